@@ -1,0 +1,22 @@
+// Package released lists the released commits. The compatibility tests and the API
+// check run once for each of them; docs/compatibility.md says how to add one.
+package released
+
+// Release is a commit whose programs and stored data every later build must support.
+type Release struct {
+	Commit string // the full hash
+	Level  int    // its protocol level
+
+	// GoPackages are the packages whose exported names are promised, relative to the
+	// module. Nil means every package outside cmd, e2e and internal.
+	GoPackages []string
+}
+
+// Name is the short hash. Fixtures and subtests are named by it.
+func (r Release) Name() string { return r.Commit[:7] }
+
+// All lists the releases, oldest first.
+var All = []Release{
+	{Commit: "87bf390170d9a089dc11f81fd830da581e998673", Level: 3, GoPackages: []string{"client", "model", "store/backup"}},
+	{Commit: "f74bd0053afd91cb9cd4d3ad86020b9843946d56", Level: 6},
+}
