@@ -12,7 +12,6 @@
 # make bench   what the speed is, beside something bare in the same run
 # make bench-scale   how costs grow with the members of a cluster, and with the records of a member
 # make lint    gofmt, vet, staticcheck
-# make figures    files in a package, methods of a type and the like, beside their goals
 
 VERSION ?= 0.0.0-dev
 BIN     ?= .build/bin
@@ -37,7 +36,7 @@ tags    := $(subst $(space),$(comma),$(strip $(subst $(comma), ,$(TAGS)) $(if $(
 # Builds with a fault are compiled once: the linker says which fault it is.
 ldflags  = -ldflags './cmd/$(1)=-s -w -X main.versionStamp=theseus-version:$(1)=$(VERSION);$(FAULT:%= -X github.com/theseusd/theseus/internal/fault.kind=%)'
 
-.PHONY: build release publish deb rpm demo screenshots test quick unit race e2e thorough chaos fuzz bench bench-scale lint clean packages machines figures
+.PHONY: build release publish deb rpm demo screenshots test quick unit race e2e thorough chaos fuzz bench bench-scale lint clean packages machines
 
 build:
 ifneq ($(FAULT),)
@@ -193,9 +192,6 @@ lint:
 	$(GO) vet ./...
 	$(GO) vet -tags era,fault,thorough $$($(tagged))
 	$(STATICCHECK) ./...
-
-figures:
-	@$(GO) run ./e2e/figures .
 
 # What the end-to-end tests call; installed only where it is missing.
 packages:
