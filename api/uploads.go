@@ -3,18 +3,13 @@ package api
 import (
 	"context"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
 
-	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/upload"
 )
 
@@ -159,60 +154,4 @@ func gapRefused(gap *upload.Gap) error {
 		refused.Header = map[string]string{"Range": fmt.Sprintf("bytes=0-%d", gap.Size-1)}
 	}
 	return refused
-}
-
-// Keys are those that this member accepts packages by.
-type Keys interface {
-	Trusted() (model.TrustedKeys, error)
-	// Next returns how many lists of keys are on record, if one more would count.
-	Next(l model.KeyList) (have int, err error)
-	// Describe is what a package on record is, and who has signed it.
-	Describe(ctx context.Context, a model.Archive) (model.Package, error)
-}
-
-// keyRoutes are for the keys that packages are trusted by, and for the package that they signed.
-type keyRoutes struct {
-	keys    Keys
-	access  *access.Control
-	records records
-}
-
-// staged answers what the package of the upgrade on record is.
-func (a *keyRoutes) staged(_ http.Header, r *http.Request) (int, any, error) {
-	p, err := ledger.Ledger{Records: a.records}.Look()
-	if err != nil {
-		return 0, nil, err
-	}
-	if p.Upgrade == nil {
-		return 0, nil, report.RefuseAbsent(p)
-	}
-	pkg, err := a.keys.Describe(r.Context(), p.Upgrade.Archive)
-	return http.StatusOK, pkg, err
-}
-
-func (a *keyRoutes) get(http.Header, *http.Request) (int, any, error) {
-	t, err := a.keys.Trusted()
-	return http.StatusOK, t, err
-}
-
-// put installs a list that was made and signed elsewhere: an admin can hand one in, and make none.
-func (a *keyRoutes) put(_ http.Header, r *http.Request) (int, any, error) {
-	var l model.KeyList
-	if err := rest.ReadStrict(r, &l); err != nil {
-		return 0, nil, err
-	}
-	if err := a.access.Opened(fsm.OpKeysPut); err != nil {
-		return 0, nil, err
-	}
-	have, err := a.keys.Next(l)
-	if err == nil {
-		err = a.access.Write(r, fsm.OpKeysPut, fsm.KeysPut{List: l, Have: have})
-	}
-	if errors.Is(err, fsm.ErrConflict) {
-		err = model.Problemf(model.Conflict, "another list of trusted keys was installed at the same time: look at that one first")
-	}
-	if err != nil {
-		return 0, nil, err
-	}
-	return a.get(nil, r)
 }

@@ -2,8 +2,6 @@ package upgrade
 
 import (
 	"context"
-	"errors"
-	"net/http"
 
 	"github.com/spf13/cobra"
 
@@ -36,41 +34,4 @@ func steering(a *cli.App, c *cobra.Command, ask func(*client.Client, context.Con
 		})
 	}
 	return c
-}
-
-func rollbackCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("rollback", "Roll back all members to the previous version", 0, 0, nil)
-	c.Long = c.Short + `.
-
-Until an upgrade is completed each member keeps its previous binary, with its
-capabilities. The members are reverted to it one at a time, the leader last, with the
-same checks as in the upgrade. Progress is written until the rollback ends; the exit
-code is 0 when every member was reverted, 8 when one could not be.`
-	wait := cli.MaxWait(c.Flags())
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		return wait(c, func() error {
-			return a.With(c, func(api *client.Client) error {
-				before, err := api.Upgrade(c.Context(), true)
-				if err != nil && !cli.Answered("", http.StatusNotFound)(err) { // then the refusal says what became of it
-					return err
-				}
-				if _, err := api.Rollback(c.Context()); err != nil {
-					return err
-				}
-				return followBack(a, c, api, before.Transcript)
-			})
-		})
-	}
-	return c
-}
-
-// followBack follows a rollback from where the transcript ended before it was asked for.
-// A server that does not say who asked says that the upgrade has failed: it is what was wanted.
-func followBack(a *cli.App, c *cobra.Command, api *client.Client, before []string) error {
-	err := followUpgrade(a, c, api, before)
-	var failed *upgradeFailed
-	if errors.As(err, &failed) && failed.WentBack() {
-		return a.Tell(nil, "%s", failed.last.FinalState)
-	}
-	return err
 }
