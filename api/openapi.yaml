@@ -13,6 +13,7 @@ info:
     What a route does not support is refused with 400, and changes nothing: query parameters that are not described here, a
     body where none is (but {}), conditions on a write (If-Match and its like), Content-Encoding, and headers that name another
     method. force, decode, aggregate and compose, which Digital Rebar's clients send, are accepted below /api/v3 and change nothing.
+    Every GET and HEAD accepts and ignores the parameter _, which polling clients add to get past caches.
 servers:
   - url: https://127.0.0.1:8092
 security:

@@ -16,6 +16,9 @@ import (
 // here: nothing is to be forced, is encrypted, or is put together from others.
 func harmless() []string { return []string{"force", "decode", "aggregate", "compose"} }
 
+// cacheBuster is the parameter that polling clients add to a read to get past caches.
+const cacheBuster = "_"
+
 // takeQuery moves the query of r to v, where a handler finds what its route takes.
 // Anything else is refused: a list that was to be filtered would be answered whole.
 func (v *request) takeQuery(r *http.Request) error {
@@ -29,7 +32,7 @@ func (v *request) takeQuery(r *http.Request) error {
 	r.URL.RawQuery = ""
 	var unknown []string
 	for name, said := range values {
-		if !slices.Contains(v.at.Params, name) && !v.at.ignores(r.URL.Path, name) && !v.at.Fields.take(name, said) {
+		if !slices.Contains(v.at.Params, name) && !v.at.ignores(r, name) && !v.at.Fields.take(name, said) {
 			unknown = append(unknown, strconv.Quote(name))
 		}
 	}
@@ -51,7 +54,7 @@ func (f *Fields) take(name string, values []string) bool {
 func AskedFields(r *http.Request) url.Values {
 	v, fields := requestOf(r), url.Values{}
 	for name, said := range v.query {
-		if !slices.Contains(v.at.Params, name) && !v.at.ignores(r.URL.Path, name) {
+		if !slices.Contains(v.at.Params, name) && !v.at.ignores(r, name) {
 			fields[name] = said
 		}
 	}
@@ -60,8 +63,11 @@ func AskedFields(r *http.Request) url.Values {
 
 // ignores reports whether a parameter is accepted without effect. Where run options
 // are taken force is one of them, and belongs into the body.
-func (e Endpoint) ignores(path, name string) bool {
-	return strings.HasPrefix(path, Root+"/") && slices.Contains(harmless(), name) && !(e.options && name == "force")
+func (e Endpoint) ignores(r *http.Request, name string) bool {
+	if name == cacheBuster {
+		return r.Method == http.MethodGet || r.Method == http.MethodHead
+	}
+	return strings.HasPrefix(r.URL.Path, Root+"/") && slices.Contains(harmless(), name) && !(e.options && name == "force")
 }
 
 // known says what the route takes.
