@@ -79,6 +79,9 @@ func NewWriter(w io.Writer, h model.BackupHeader) *Writer {
 
 // Add writes a record, whose place is behind that of the one before.
 func (b *Writer) Add(r Record) error {
+	if r.Bucket == History && b.err == nil {
+		r.Value, b.err = foldNewer(r.Value)
+	}
 	b.records++
 	b.line(r)
 	return b.err

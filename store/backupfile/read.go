@@ -91,7 +91,7 @@ func (b *reader) next(f func(model.BackupHeader, Record) error) (more bool, err 
 	if err := strictjson.Known(line, &r); err != nil {
 		return false, err
 	}
-	if err := b.take(r); err != nil {
+	if err := b.take(&r); err != nil {
 		return false, fmt.Errorf("record %s/%s: %w", r.Bucket, r.Key, err)
 	}
 	b.sum.Write(line)
@@ -101,7 +101,7 @@ func (b *reader) next(f func(model.BackupHeader, Record) error) (more bool, err 
 	return true, f(b.found.Header, r)
 }
 
-func (b *reader) take(r Record) error {
+func (b *reader) take(r *Record) error {
 	place := r.Place()
 	if bytes.Compare(b.last, place) >= 0 {
 		return errors.New("it is out of order")
@@ -121,18 +121,20 @@ func (b *reader) take(r Record) error {
 	return nil
 }
 
-// readStrictly reads a record as strictly as the store itself does.
-func readStrictly(r Record) error {
+// readStrictly reads a record as strictly as the store itself does, and gives it the form
+// that it had in the store.
+func readStrictly(r *Record) (err error) {
 	if len(r.Key) == 0 || len(r.Key) > KeyLimit {
 		return errors.New("its key is empty or too long")
 	}
 	switch r.Bucket {
 	case History:
-		return strictjson.Known(r.Value, &model.Upgrade{})
+		r.Value, err = unfoldNewer(r.Value)
+		return err
 	case Profiles:
-		return named(r, func(p *model.Profile) string { return p.Name })
+		return named(*r, func(p *model.Profile) string { return p.Name })
 	case Users:
-		return named(r, func(u *model.User) string { return u.Name })
+		return named(*r, func(u *model.User) string { return u.Name })
 	}
 	return errors.New("records of this kind do not belong in a backup")
 }

@@ -1,0 +1,97 @@
+package backupfile
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/model"
+)
+
+// Every released reader refuses a record with a field that it does not know, and the
+// oldest knows the fields of protocol level 3. So a history record is written with those
+// fields only, and its newer fields go into one more line of its transcript, as JSON. Older
+// readers see a valid record and keep that line when they restore it. Read puts the fields
+// back.
+
+// newerFields begins that line. All other lines of a transcript begin with a time.
+const newerFields = "fields of a later release: "
+
+// atLevel3 returns u without the fields that were added after protocol level 3.
+func atLevel3(u model.Upgrade) model.Upgrade {
+	u.Moved, u.Impact = nil, nil
+	u.Soaked, u.SoakedAt, u.Asked, u.Wait.At = 0, "", "", ""
+	u.Options.Soak, u.Options.Stall = 0, 0
+	if u.Schedule != nil {
+		s := *u.Schedule
+		s.Options.Soak, s.Options.Stall = 0, 0
+		u.Schedule = &s
+	}
+	u.Archive.Migrations = slices.Clone(u.Archive.Migrations)
+	for i := range u.Archive.Migrations {
+		m := &u.Archive.Migrations[i]
+		m.Stall, m.Undo = 0, false
+	}
+	return u
+}
+
+// foldNewer returns a history record in the form that every release reads. A record
+// without newer fields keeps its bytes, and so does an invalid one, which Read refuses.
+func foldNewer(value json.RawMessage) (json.RawMessage, error) {
+	var whole model.Upgrade
+	if strictjson.Known(value, &whole) != nil {
+		return value, nil
+	}
+	old := atLevel3(whole)
+	newer, err := changedFields(old, whole)
+	if err != nil || len(newer) == 0 {
+		return value, err
+	}
+	if whole.Transcript == nil {
+		newer["transcript"] = json.RawMessage("null") // removing the line would leave []
+	}
+	line, err := json.Marshal(newer)
+	if err != nil {
+		return nil, err
+	}
+	old.Transcript = append(old.Transcript, newerFields+string(line))
+	return json.Marshal(old)
+}
+
+// changedFields returns the top-level JSON fields of to that differ from those of from.
+func changedFields(from, to model.Upgrade) (map[string]json.RawMessage, error) {
+	var fields [2]map[string]json.RawMessage
+	for i, u := range []model.Upgrade{from, to} {
+		raw, err := json.Marshal(u)
+		if err != nil {
+			return nil, err
+		}
+		if err := json.Unmarshal(raw, &fields[i]); err != nil {
+			return nil, err
+		}
+	}
+	maps.DeleteFunc(fields[1], func(name string, value json.RawMessage) bool { return bytes.Equal(value, fields[0][name]) })
+	return fields[1], nil
+}
+
+// unfoldNewer reverses foldNewer. If a later release has put fields into the line that this
+// one does not know, the record stays as it is: the line is the only place that can hold them.
+func unfoldNewer(value json.RawMessage) (json.RawMessage, error) {
+	var u model.Upgrade
+	if err := strictjson.Known(value, &u); err != nil {
+		return nil, err
+	}
+	last := len(u.Transcript) - 1
+	if last < 0 {
+		return value, nil
+	}
+	line, folded := strings.CutPrefix(u.Transcript[last], newerFields)
+	u.Transcript = u.Transcript[:last]
+	if !folded || strictjson.Known([]byte(line), &u) != nil {
+		return value, nil
+	}
+	return json.Marshal(u)
+}
