@@ -36,6 +36,8 @@ type Facts struct {
 
 	// Notes are for operators. Only a Package has them, a Proof does not.
 	Notes string
+	// Unstamped are the programs without a version stamp: see Trust.AllowUnstamped.
+	Unstamped []string
 }
 
 // Open is OpenContext without an end to its time.
@@ -86,7 +88,7 @@ func (p *Package) Verify(ctx context.Context, t Trust) (Facts, error) {
 	if err != nil {
 		return Facts{}, err
 	}
-	if err := p.hash(ctx, all, f.Version); err != nil {
+	if f.Unstamped, err = p.hash(ctx, all, f.Version, t.AllowUnstamped); err != nil {
 		return Facts{}, err
 	}
 	f.Notes, err = p.Notes()
@@ -94,8 +96,8 @@ func (p *Package) Verify(ctx context.Context, t Trust) (Facts, error) {
 }
 
 // hash reads every file that the sums cover to its end, unless that was done, and
-// holds the programs to the version.
-func (p *Package) hash(ctx context.Context, all sums, version string) error {
+// holds the programs to the version. It returns the programs that were allowed to have no stamp.
+func (p *Package) hash(ctx context.Context, all sums, version string, allowUnstamped bool) (unstamped []string, err error) {
 	buf := make([]byte, 256<<10)
 	for _, e := range p.list {
 		want, covered := all[e.Name]
@@ -104,19 +106,23 @@ func (p *Package) hash(ctx context.Context, all sums, version string) error {
 		}
 		says, err := consume(ctx, e, want, buf)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if why := archivefile.Foreign(e.Name, says); why != "" {
-			return archivefile.Refused("%s: %s", e.Name, why)
+			return nil, archivefile.Refused("%s: %s", e.Name, why)
 		}
 		if _, is := archivefile.PlatformOf(e.Name); !is {
 			continue
 		}
+		if allowUnstamped && len(says.Stamps) == 0 {
+			unstamped = append(unstamped, e.Name)
+			continue
+		}
 		if why := archivefile.Mislabelled(e.Name, version, says.Stamps); why != "" {
-			return archivefile.Refused("%s: %s", e.Name, why)
+			return nil, archivefile.Refused("%s: %s", e.Name, why)
 		}
 	}
-	return nil
+	return unstamped, nil
 }
 
 // consume returns what a program states of itself.

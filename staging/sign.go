@@ -15,7 +15,7 @@ import (
 // first: what is signed is whole.
 func Sign(ctx context.Context, w io.Writer, p *Package, key Key, add bool) error {
 	bare := p.without(archivefile.SignatureName)
-	facts, err := bare.Verify(ctx, Trust{AllowUnsigned: true})
+	facts, err := bare.Verify(ctx, Trust{AllowUnsigned: true, AllowUnstamped: true})
 	if err != nil {
 		return err
 	}

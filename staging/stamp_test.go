@@ -4,6 +4,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/theseusd/theseus/internal/buildstamp"
@@ -24,7 +25,7 @@ var mislabels = []struct {
 	{"a command line of another version", "theseus", func(p string) string { return buildstamp.Text(p, "1.2.0") },
 		[]string{"version 1.2.0", "the package states 1.1.0"}},
 	{"a daemon that does not say", "theseusd", func(string) string { return "a program" },
-		[]string{"does not state its version", "make build VERSION=1.1.0"}},
+		[]string{"does not state its version", "87bf390", "make build VERSION=1.1.0"}},
 	{"a command line in the daemon's place", "theseusd", func(string) string { return buildstamp.Text("theseus", "1.1.0") },
 		[]string{"is theseus 1.1.0, not theseusd"}},
 	{"a daemon that says two versions", "theseusd", func(p string) string { return buildstamp.Text(p, "1.1.0") + buildstamp.Text(p, "1.0.0") },
@@ -69,5 +70,23 @@ func TestAMislabelledPackageIsNotSigned(t *testing.T) {
 			t.Fatal(err)
 		}
 		checkProblem(t, SignFile(t.Context(), path, archivefile.DefaultLimits(), key, false), model.Refused, "1.0.1", "1.1.0")
+	}
+}
+
+func TestVerify_AllowUnstamped(t *testing.T) {
+	const name = "bin/linux/amd64/theseusd"
+	for _, f := range formats {
+		verify := func(program string) (Facts, error) {
+			d := good(nil)
+			d.replace(name, program)
+			path := filepath.Join(t.TempDir(), "p")
+			write(t, path, string(d.in(t, f)))
+			return VerifyFile(t.Context(), path, archivefile.DefaultLimits(), Trust{AllowUnsigned: true, AllowUnstamped: true})
+		}
+		if facts, err := verify("a program"); err != nil || !slices.Equal(facts.Unstamped, []string{name}) {
+			t.Errorf("%s: unstamped %q, %v", f, facts.Unstamped, err)
+		}
+		_, err := verify(buildstamp.Text("theseusd", "1.0.1"))
+		checkProblem(t, err, model.Refused, name, "1.0.1")
 	}
 }

@@ -24,6 +24,9 @@ type Trust struct {
 	// AllowUnsigned takes packages without a signature and packages signed by a
 	// key that is not known. A signature that is wrong is refused all the same.
 	AllowUnsigned bool
+	// AllowUnstamped takes programs without a version stamp, and lists them in
+	// Facts.Unstamped. Members never set it. A wrong stamp is refused all the same.
+	AllowUnstamped bool
 }
 
 // LoadTrust reads public keys in minisign's format, each given as the key itself

@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script", RequireExplicitExec: true, RequireUniqueNames: true, Setup: serveAnswers,
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": holdCode, "requests": requests, "programs": programs},
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": holdCode, "requests": requests, "programs": programs, "unstamped": unstamped},
 	})
 }
 
@@ -83,4 +83,13 @@ func programs(ts *testscript.TestScript, neg bool, args []string) {
 	for _, name := range []string{"theseusd", "theseus"} {
 		ts.Check(os.WriteFile(filepath.Join(dir, name), []byte(buildstamp.Text(name, args[0])), 0o755))
 	}
+}
+
+// unstamped FILE: put a package there that the CLI of 87bf390 built of two text files.
+func unstamped(ts *testscript.TestScript, neg bool, args []string) {
+	raw, err := os.ReadFile("testdata/unstamped.zip")
+	ts.Check(err)
+	file := ts.MkAbs(args[0])
+	ts.Check(os.MkdirAll(filepath.Dir(file), 0o755))
+	ts.Check(os.WriteFile(file, raw, 0o644))
 }

@@ -21,6 +21,9 @@ import (
 // Testing is the channel that Build gives a pre-release.
 const Testing = "testing"
 
+// unstampedWarning is the default description of a package whose programs have no version stamp.
+const unstampedWarning = "warning: no version stamp; releases after 87bf390 refuse to stage it"
+
 // Build makes dir a catalog of the packages that lie in it: it verifies each and
 // writes the index, signed if there is a key. Channel and description of a package
 // that an index there has already are kept: they may be changed by hand, and
@@ -56,6 +59,9 @@ func describeAll(ctx context.Context, d directory, trust staging.Trust) ([]Item,
 		}
 		if old, there := known[it.SHA256]; there {
 			it.Channel, it.Description = old.Channel, old.Description
+		}
+		if it.Unstamped && it.Description == "" {
+			it.Description = unstampedWarning
 		}
 		if why := it.wrong(); why != "" {
 			return nil, model.Problemf(model.Refused, "%s: %s", e.Name(), why)
@@ -111,7 +117,7 @@ func describe(ctx context.Context, d directory, name string, trust staging.Trust
 	}
 	return Item{Name: staging.Product, Version: facts.Version, Channel: channel(facts.Version), File: name,
 		Size: size, SHA256: hex.EncodeToString(sum.Sum(nil)), Platforms: platforms(facts),
-		Reachable: reachable(facts.Rules)}, nil
+		Reachable: reachable(facts.Rules), Unstamped: len(facts.Unstamped) > 0}, nil
 }
 
 func reachable(r *model.Rules) *Reachable {

@@ -30,6 +30,10 @@ type Item struct {
 	// Reachable is what the package says of the versions that may go to it; nil: the
 	// version table alone. Who plans an upgrade has only the index.
 	Reachable *Reachable `yaml:"reachable,omitempty" json:"reachable,omitempty"`
+
+	// Unstamped reports that a program of the package has no version stamp. Only Build
+	// sets it: released readers refuse an index with a field that they do not know.
+	Unstamped bool `yaml:"-" json:"-"`
 }
 
 // Reachable is the group of that name in the manifest of a package.

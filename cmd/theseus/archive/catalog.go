@@ -107,9 +107,15 @@ func buildCatalogCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		vouchers.AllowUnstamped = true
 		items, err := catalog.Build(c.Context(), args[0], vouchers, signer)
 		if err != nil {
 			return err
+		}
+		for _, it := range items {
+			if it.Unstamped {
+				warnUnstamped(a, it.File)
+			}
 		}
 		if signer == nil {
 			err = a.Tell(nil, "wrote catalog.yaml; it is not signed, and is accepted only with --allow-unsigned")

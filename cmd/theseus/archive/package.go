@@ -181,7 +181,10 @@ func signCommand(a *cli.App) *cobra.Command {
 		if k == nil {
 			return cli.Usage(c, errors.New("--key KEY is missing"))
 		}
-		err = staging.SignFile(c.Context(), args[0], archivefile.DefaultLimits(), *k, add)
+		if err := staging.SignFile(c.Context(), args[0], archivefile.DefaultLimits(), *k, add); err != nil {
+			return err
+		}
+		_, err = verifyFile(a, c, args[0], staging.Trust{AllowUnsigned: true})
 		return a.Tell(err, "signed %s with key %s", args[0], k.ID())
 	})
 	key.define(c.Flags(), "file with the private key")
@@ -221,7 +224,7 @@ func judge(a *cli.App, c *cobra.Command, file string, trust staging.Trust) error
 	if _, err := a.Format(c); err != nil {
 		return err
 	}
-	facts, err := staging.VerifyFile(c.Context(), file, archivefile.DefaultLimits(), trust)
+	facts, err := verifyFile(a, c, file, trust)
 	if err != nil {
 		return err
 	}
@@ -231,6 +234,22 @@ func judge(a *cli.App, c *cobra.Command, file string, trust staging.Trust) error
 		return err
 	}
 	return a.Show(c, raw, contentsTable)
+}
+
+// verifyFile verifies a package, and accepts programs without a version stamp with a warning.
+func verifyFile(a *cli.App, c *cobra.Command, file string, trust staging.Trust) (staging.Facts, error) {
+	trust.AllowUnstamped = true
+	facts, err := staging.VerifyFile(c.Context(), file, archivefile.DefaultLimits(), trust)
+	if len(facts.Unstamped) > 0 {
+		warnUnstamped(a, file)
+	}
+	return facts, err
+}
+
+// warnUnstamped warns of a package whose programs have no version stamp.
+func warnUnstamped(a *cli.App, name string) {
+	fmt.Fprintf(a.Stderr, "warning: %s has programs without a version stamp, as those of release 87bf390 are: "+
+		"their version cannot be checked, and members of later releases refuse to stage the package\n", table.Printable(name))
 }
 
 // contents are the facts of an archive as they are shown.

@@ -67,6 +67,7 @@ func (f *CatalogFlags) open(ctx context.Context, a *cli.App) (*catalog.Catalog, 
 	if err != nil {
 		return nil, err
 	}
+	trust.AllowUnstamped = true
 	in, err := catalog.Open(ctx, where, trust)
 	if err != nil {
 		return nil, named(err)
@@ -124,8 +125,12 @@ func catalogFile(ctx context.Context, a *cli.App, reference string) (path string
 // receive downloads an item and says how far it is.
 func receive(ctx context.Context, a *cli.App, in *catalog.Catalog, item catalog.Item, file string) (staging.Facts, error) {
 	p := a.Progress(nil, item.Size, "")
-	defer p.End()
-	return in.Download(ctx, item, file, p.Received)
+	facts, err := in.Download(ctx, item, file, p.Received)
+	p.End()
+	if len(facts.Unstamped) > 0 {
+		warnUnstamped(a, item.Reference())
+	}
+	return facts, err
 }
 
 // loadTrust reads the keys that may sign. One that cannot be read is a wrong usage.
