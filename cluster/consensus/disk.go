@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/theseusd/theseus/store/boltfile"
+	"github.com/theseusd/theseus/store/raftlog"
 )
 
 // Log is what raft keeps on a member's disk: entries, the term and the vote.
@@ -30,6 +32,9 @@ type Disk struct {
 	wake  chan struct{}   // has room for one: the state below has changed
 	quiet *quiet          // of a leader, until there is more in the log
 
+	applied       func() uint64 // the index that the records are at
+	failedAppends atomic.Uint64 // counts the appends and cuts of a tail that have failed
+
 	// term is held while a term is saved: raft may save one for a heartbeat and
 	// one for an election at once, and the later one must stay.
 	term sync.Mutex
@@ -43,8 +48,8 @@ type Disk struct {
 }
 
 // newDisk is one that is barred if the member has yet to be admitted.
-func newDisk(life context.Context, l Log, dir string, barred bool) *Disk {
-	return &Disk{Log: l, dir: dir, life: life, barred: barred, wake: make(chan struct{}, 1), quiet: newQuiet(life, l.LastIndex), unusable: make(chan struct{})}
+func newDisk(life context.Context, l Log, dir string, barred bool, applied func() uint64) *Disk {
+	return &Disk{Log: l, applied: applied, dir: dir, life: life, barred: barred, wake: make(chan struct{}, 1), quiet: newQuiet(life, l.LastIndex), unusable: make(chan struct{})}
 }
 
 // errBarred is what a log answers that may not take part yet.
@@ -77,7 +82,24 @@ func (d *Disk) StoreLogs(logs []*raft.Log) error {
 	}
 	d.quiet.stir() // what is held back is out of the way when the entries are to be sent
 	defer d.quiet.stir()
-	return d.note(&d.append, d.Log.StoreLogs(logs))
+	return d.noteAppend(d.Log.StoreLogs(logs))
+}
+
+// DeleteRange removes entries. A tail that cannot be cut blocks every append, so that failure counts
+// as one of an append. A compaction that fails blocks nothing, and is only reported to its caller.
+func (d *Disk) DeleteRange(from, to uint64) error {
+	err := d.Log.DeleteRange(from, to)
+	if err == nil || to <= d.applied() || errors.Is(err, raftlog.ErrReplaced) { // the store reports the last itself
+		return err
+	}
+	return d.noteAppend(err)
+}
+
+func (d *Disk) noteAppend(err error) error {
+	if err != nil {
+		d.failedAppends.Add(1)
+	}
+	return d.note(&d.append, err)
 }
 
 // StoreLog is StoreLogs of one.
@@ -138,11 +160,16 @@ func (d *Disk) note(which *error, err error) error {
 	case fmt.Sprint(was) == fmt.Sprint(is):
 		return err
 	}
+	d.signal()
+	return err
+}
+
+// signal sends a value to Woken.
+func (d *Disk) signal() {
 	select {
 	case d.wake <- struct{}{}:
 	default:
 	}
-	return err
 }
 
 // failure is called with mu held.
@@ -159,7 +186,7 @@ func (d *Disk) Failure() error {
 	return failure
 }
 
-// Woken gets a value after Failure has changed.
+// Woken gets a value after Failure or Raft.NotAppending has changed.
 func (d *Disk) Woken() <-chan struct{} { return d.wake }
 
 // state is a channel that is closed as soon as the log takes nothing, and why it

@@ -73,22 +73,3 @@ func (q *quiet) grown() <-chan struct{} {
 	defer q.mu.Unlock()
 	return q.news
 }
-
-// Consumer is what raft here is sent, by others and by learn.
-func (t transport) Consumer() <-chan raft.RPC { return t.inbox }
-
-// receive passes on what others send, until raft has ended.
-func receive(from <-chan raft.RPC, inbox chan<- raft.RPC, ended <-chan struct{}) {
-	for {
-		select {
-		case message := <-from:
-			select {
-			case inbox <- message:
-			case <-ended:
-				return
-			}
-		case <-ended:
-			return
-		}
-	}
-}

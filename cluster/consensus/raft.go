@@ -46,6 +46,10 @@ type Raft struct {
 	logs      raft.LogStore // the disk's, behind a cache
 	transport *raft.NetworkTransport
 	lead      leadership
+	followers followers
+	stall     stall
+	inbound   links                  // by the id of the member
+	outbound  links                  // by address
 	vouched   atomic.Pointer[string] // who leads, by the word of another member
 
 	inbox      chan raft.RPC   // what raft here is sent
@@ -63,9 +67,9 @@ func Open(life context.Context, c Config) (*Raft, error) {
 	if c.Disk == nil {
 		c.Disk = c.Store.Log()
 	}
-	r := &Raft{store: c.Store, self: c.Self, dir: c.Dir, log: c.Log, port: c.Port, Disk: newDisk(life, c.Disk, c.Dir, c.Barred),
+	r := &Raft{store: c.Store, self: c.Self, dir: c.Dir, log: c.Log, port: c.Port, Disk: newDisk(life, c.Disk, c.Dir, c.Barred, c.Store.Applied),
 		Contact: newContact(), inbox: make(chan raft.RPC), ended: make(chan struct{}), started: make(chan struct{}), life: life}
-	r.lead.changed = make(chan struct{})
+	r.lead.changed, r.stall.changed = make(chan struct{}), r.Disk.signal
 	cache, err := raft.NewLogCache(cachedEntries, r.Disk)
 	if err != nil {
 		return nil, fmt.Errorf("open the cluster member: %w", err)
@@ -75,10 +79,10 @@ func Open(life context.Context, c Config) (*Raft, error) {
 	r.transport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: stream{r}, MaxPool: pooledConns, MaxRPCsInFlight: rpcsInFlight, Timeout: rpcTimeout, Logger: conf.Logger,
 	})
-	r.running.Go(func() { receive(r.transport.Consumer(), r.inbox, r.ended) })
+	r.running.Go(func() { receiver{r}.run(r.transport.Consumer()) })
 	lines := transcript{self: c.Self.ID, leads: r.leads, log: c.Log}
 	r.raft, err = newRaft(func() (*raft.Raft, error) {
-		return raft.NewRaft(conf, applier{c.Store, lines.add, c.Port.Recheck}, cache, r.Disk, c.Store.Snapshots(), transport{r.transport, r.Disk, r.inbox, r.Contact})
+		return raft.NewRaft(conf, applier{c.Store, lines.add, c.Port.Recheck}, rewindable{cache}, r.Disk, c.Store.Snapshots(), transport{r.transport, r})
 	})
 	if err != nil {
 		r.transport.Close()

@@ -2,7 +2,10 @@ package consensus
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -10,6 +13,9 @@ import (
 // Transfer passes leadership to a member, or to any other voter if there is none with
 // that id. That it is done means only that this member leads no more.
 func (r *Raft) Transfer(ctx context.Context, to string) error {
+	if err := r.awaitSuccessor(ctx, to); err != nil {
+		return fmt.Errorf("transfer leadership: %w", err)
+	}
 	var f raft.Future
 	if s, there := r.Server(to); there {
 		f = r.raft.LeadershipTransferToServer(raft.ServerID(s.ID), raft.ServerAddress(s.Address))
@@ -18,6 +24,30 @@ func (r *Raft) Transfer(ctx context.Context, to string) error {
 	}
 	if err := r.await(ctx, f); err != nil {
 		return fmt.Errorf("transfer leadership: %w", err)
+	}
+	return nil
+}
+
+// awaitSuccessor waits, for as long as raft would, until the target of a transfer has the present log.
+// Raft takes no write during a transfer, and a second transfer to a follower that is still busy with
+// the same append has no timeout (triggerDeferErrorCh in raft.go).
+func (r *Raft) awaitSuccessor(ctx context.Context, to string) error {
+	candidates := r.Voters()
+	if _, there := r.Server(to); there {
+		candidates = []string{to}
+	}
+	candidates = slices.DeleteFunc(candidates, func(id string) bool { return id == r.self.ID })
+	term, index := r.raft.CurrentTerm(), r.raft.LastIndex()
+	current := func(id string) bool { return r.followers.confirmed(raft.ServerID(id), term, index) }
+	tick, late := time.Tick(time.Millisecond), time.After(leadingTimeout)
+	for len(candidates) > 0 && r.Elected() && !slices.ContainsFunc(candidates, current) { // raft refuses the other cases
+		select {
+		case <-tick:
+		case <-late:
+			return errors.New("the successor is down, or behind in the log")
+		case <-ctx.Done():
+			return ctx.Err()
+		}
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func (s stream) Accept() (net.Conn, error) {
 			return nil, err
 		}
 		if member := c.(*port.Conn).Member; s.AdmitRaft(member) == nil {
-			return watched{c, s.Raft, member}, nil
+			return watched{s.inbound.add(c, member), s.Raft, member}, nil
 		}
 		c.Close()
 	}
@@ -43,7 +43,11 @@ func (s stream) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, er
 			want = m.ID
 		}
 	}
-	return s.port.Dial(ctx, string(to), port.ProtocolRaft, want)
+	c, err := s.port.Dial(ctx, string(to), port.ProtocolRaft, want)
+	if err != nil {
+		return nil, err
+	}
+	return s.outbound.pace(c, string(to)), nil
 }
 
 // watched is a connection from a member that may lead.
@@ -56,6 +60,7 @@ type watched struct {
 // Read notices that the leader's connection ends: its process may have, too.
 func (w watched) Read(p []byte) (int, error) {
 	n, err := w.Conn.Read(p)
+	w.raft.stall.read(n)
 	if err != nil {
 		if leader, _ := w.raft.Leader(); leader == w.member {
 			w.raft.Contact.Suspect()
@@ -72,15 +77,14 @@ func (a address) String() string  { return string(a) }
 // transport is raft's, for a member whose log may take nothing for a while (S31).
 type transport struct {
 	*raft.NetworkTransport
-	disk    *Disk
-	inbox   <-chan raft.RPC
-	contact *Contact
+	of *Raft
 }
 
 // SetHeartbeatHandler is called once, by raft.
 func (t transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 	t.NetworkTransport.SetHeartbeatHandler(func(q raft.RPC) {
-		t.contact.heard()
+		t.of.Contact.heard()
+		t.of.stall.heartbeat(q.Command.(*raft.AppendEntriesRequest).Term)
 		handle(q)
 	})
 }
@@ -88,34 +92,39 @@ func (t transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 // AppendEntries sends what a follower does not know yet at once.
 func (t transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
 	shorten(q)
-	t.disk.quiet.hold(id, q)
+	t.of.Disk.quiet.hold(id, q)
 	err := t.NetworkTransport.AppendEntries(id, to, q, a)
 	switch {
 	case err != nil:
-		t.disk.quiet.unheard(id)
+		t.of.Disk.quiet.unheard(id)
 	case a.Success:
-		t.disk.quiet.heard(id, q)
+		t.of.Disk.quiet.heard(id, q)
+	}
+	if beats := t.of.followers.note(id, q, a, err); beats != nil {
+		t.of.park(id, q.Term, beats)
 	}
 	return err
 }
 
 // shorten leaves out of a request what is too much for one message: raft counts entries, and
 // the chunk of an archive has 512 KiB. It goes on after the last entry that is in the request
-// (updateLastAppended in its replication.go).
+// (updateLastAppended in its replication.go). The commit index is capped for released followers,
+// which do not cap it themselves.
 func shorten(q *raft.AppendEntriesRequest) {
 	size := 0
 	for i, l := range q.Entries {
 		if size += len(l.Data); size > messageLimit && i > 0 {
 			q.Entries = q.Entries[:i]
-			return
+			break
 		}
 	}
+	capCommit(q)
 }
 
 // RequestPreVote asks nobody while this member could not lead: it would not even
 // keep the term that it stands in.
 func (t transport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, q *raft.RequestPreVoteRequest, a *raft.RequestPreVoteResponse) error {
-	if failure := t.disk.Failure(); failure != nil {
+	if failure := t.of.Disk.Failure(); failure != nil {
 		return failure
 	}
 	return t.NetworkTransport.RequestPreVote(id, to, q, a)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/cluster/port"
+	"github.com/theseusd/theseus/internal/replication"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 )
@@ -46,6 +47,7 @@ func New(c Config) *Health {
 	c.Calls.Handle(pathUnable, h.answerUnable)
 	c.Calls.Handle(pathSkipped, h.answerSkipped)
 	c.Calls.Handle(pathLost, h.answerLost)
+	c.Calls.Handle(replication.Path, h.answerLagging)
 	c.Calls.WhenTurnedAway(h.TurnedAway)
 	return h
 }

@@ -62,7 +62,7 @@ func (s *notices) current() map[string]string {
 // included, by id, each with the reason and what to do.
 func (h *Health) Unable() map[string]string {
 	reasons := h.notices.current()
-	if why := h.Raft.Disk.Failure(); why != nil {
+	if why := h.Raft.NotAppending(); why != nil {
 		reasons[h.Self.ID] = why.Error()
 	}
 	return reasons

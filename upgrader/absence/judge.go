@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/replication"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -64,22 +65,51 @@ func awayFor(p ledger.Picture) string {
 	return ""
 }
 
-// without asks the other voters whether they are healthy. Who is away for its upgrade counts
-// as missing, whatever it answers now.
+// without asks the other voters whether they are healthy, and the leader whether they append. A
+// member that is away for its upgrade counts as missing, whatever it answers now.
 func (j *Judge) without(ctx context.Context, p ledger.Picture, m model.Member, away string) (model.Absence, error) {
 	voters := j.Cluster.Voters()
 	others := slices.DeleteFunc(slices.Clone(voters), func(id string) bool { return id == m.ID || id == away })
 	var lacking rollout.Lacking
 	lacking.Down, lacking.Unready = peer.Unhealthy(ctx, j.Cluster, p.Members, others, len(others))
-	left := model.Absence{Member: m.Name, Voters: len(voters), Left: len(others) - len(lacking.Down) - len(lacking.Unready),
-		Quorum: len(voters)/2 + 1, Notes: notes(p, m)}
-	if !slices.Contains(voters, m.ID) || left.Left >= left.Quorum {
+	healthy := slices.DeleteFunc(others, func(id string) bool {
+		return slices.Contains(lacking.Down, p.Members[id].Name) || slices.Contains(lacking.Unready, p.Members[id].Name)
+	})
+	quorum, votes := len(voters)/2+1, slices.Contains(voters, m.ID)
+	var lagging []string
+	if votes && len(healthy) >= quorum {
+		var err error
+		if lagging, err = j.lagging(ctx, healthy); err != nil {
+			return model.Absence{}, model.Problemf(model.Conflict,
+				"cannot tell whether the others can write without %s: %v: try again", m.Name, err).About("members", m.Name)
+		}
+	}
+	for _, id := range lagging {
+		lacking.Add(p.Members[id].Name, true)
+	}
+	left := model.Absence{Member: m.Name, Voters: len(voters), Left: len(healthy) - len(lagging), Quorum: quorum, Notes: notes(p, m)}
+	if !votes || left.Left >= left.Quorum {
 		return left, nil
 	}
 	if slices.Contains(voters, away) {
 		lacking.Add(p.Members[away].Name, true)
 	}
 	return left, refusal(m, lacking, lacking.Missing(len(voters), m.Name))
+}
+
+// lagging returns those of ids that do not append a new entry of the leader. A leader of an earlier
+// release cannot tell: then the members' own reports are all there is.
+func (j *Judge) lagging(ctx context.Context, ids []string) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, 3*replication.Limit)
+	defer cancel()
+	for _, id := range ids { // any member of this release asks the leader
+		var a replication.Answer
+		err := j.Cluster.Call(ctx, id, replication.Path, replication.Question{Members: ids}, &a)
+		if model.KindOf(err) != model.NotFound {
+			return a.Lagging, err
+		}
+	}
+	return nil, nil
 }
 
 func refusal(m model.Member, lacking rollout.Lacking, short string) error {

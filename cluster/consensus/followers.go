@@ -1,0 +1,109 @@
+package consensus
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// parkAfter is the number of failed appends in a row after which the next one waits for a heartbeat
+// to get through. Raft doubles its pause with each failure, up to 10 s, and a member that is back
+// would be sent nothing for that long.
+const parkAfter = 4
+
+// followers is the leader's record of replication; raft does not export its own.
+type followers struct {
+	mu  sync.Mutex
+	all map[raft.ServerID]*replica
+}
+
+// replica is the record of one follower.
+type replica struct {
+	term, match uint64    // in that term it has confirmed the leader's log up to this index
+	failures    int       // appends in a row that ended in an error
+	beat        chan bool // whether a heartbeat was answered, for a parked append
+}
+
+// of is called with mu held.
+func (f *followers) of(id raft.ServerID) *replica {
+	if f.all == nil {
+		f.all = map[raft.ServerID]*replica{}
+	}
+	if f.all[id] == nil {
+		f.all[id] = &replica{beat: make(chan bool)}
+	}
+	return f.all[id]
+}
+
+// note records the result of a request. If the sender should park, it returns the results of the
+// next heartbeats.
+func (f *followers) note(id raft.ServerID, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse, err error) (beats <-chan bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	switch one := f.of(id); {
+	case lastOf(q) == 0: // a heartbeat
+		select {
+		case one.beat <- err == nil:
+		default:
+		}
+	case err != nil:
+		if one.failures++; one.failures >= parkAfter {
+			return one.beat
+		}
+	case a.Success && q.Term >= one.term:
+		one.term, one.match, one.failures = q.Term, lastOf(q), 0
+	}
+	return nil
+}
+
+func (f *followers) confirmed(id raft.ServerID, term, index uint64) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	one := f.of(id)
+	return one.term == term && one.match >= index
+}
+
+// park returns when a follower answers a heartbeat, or when replication to it in this term is over.
+func (r *Raft) park(id raft.ServerID, term uint64, beats <-chan bool) {
+	for {
+		if _, member := r.Server(string(id)); !member || !r.Elected() || r.raft.CurrentTerm() != term {
+			return
+		}
+		select {
+		case answered := <-beats:
+			if answered {
+				return
+			}
+		case <-time.After(time.Second):
+		case <-r.life.Done():
+			return
+		}
+	}
+}
+
+// Lagging appends an empty entry, if this member leads, and returns those of ids that have not
+// stored it when ctx ends.
+func (r *Raft) Lagging(ctx context.Context, ids []string) ([]string, error) {
+	term, index := r.raft.CurrentTerm(), r.raft.LastIndex()+1
+	r.raft.Barrier(patience(ctx)) // the followers' answers count, whether or not they are a majority
+	lagging := slices.Clone(ids)
+	for tick := time.Tick(commitTimeout); ; {
+		if !r.Elected() || r.raft.CurrentTerm() != term {
+			return nil, r.NotLeader()
+		}
+		lagging = slices.DeleteFunc(lagging, func(id string) bool {
+			return id == r.self.ID && r.raft.LastIndex() >= index || r.followers.confirmed(raft.ServerID(id), term, index)
+		})
+		if len(lagging) == 0 {
+			return nil, nil
+		}
+		select {
+		case <-tick:
+		case <-ctx.Done():
+			return lagging, nil
+		}
+	}
+}

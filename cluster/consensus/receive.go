@@ -1,0 +1,176 @@
+package consensus
+
+import (
+	"io"
+	"strconv"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// receiver passes the requests of other members to raft, one at a time. It corrects appends and
+// snapshots where raft's follower departs from the protocol: see DESIGN.md.
+type receiver struct{ *Raft }
+
+// Consumer delivers the requests of the receiver and of learn.
+func (t transport) Consumer() <-chan raft.RPC { return t.of.inbox }
+
+// run returns when raft has ended.
+func (r receiver) run(from <-chan raft.RPC) {
+	select {
+	case <-r.started:
+	case <-r.ended:
+		return
+	}
+	for {
+		select {
+		case rpc := <-from:
+			rpc.RespChan <- r.handle(rpc) // buffered by the transport
+		case <-r.ended:
+			return
+		}
+	}
+}
+
+func (r receiver) handle(rpc raft.RPC) raft.RPCResponse {
+	switch q := rpc.Command.(type) {
+	case *raft.AppendEntriesRequest:
+		return r.appendEntries(q)
+	case *raft.InstallSnapshotRequest:
+		return r.installSnapshot(q, rpc.Reader)
+	}
+	return r.deliver(rpc)
+}
+
+// deliver gives raft a request and waits for the response.
+func (r receiver) deliver(rpc raft.RPC) raft.RPCResponse {
+	response := make(chan raft.RPCResponse, 1)
+	rpc.RespChan = response
+	select {
+	case r.inbox <- rpc:
+	case <-r.ended:
+	}
+	select {
+	case a := <-response:
+		return a
+	case <-r.ended:
+		return raft.RPCResponse{Error: raft.ErrRaftShutdown}
+	}
+}
+
+// succeeded reports whether raft has accepted an append or a snapshot.
+func succeeded(a raft.RPCResponse) bool {
+	switch response := a.Response.(type) {
+	case *raft.AppendEntriesResponse:
+		return response.Success
+	case *raft.InstallSnapshotResponse:
+		return response.Success
+	}
+	return false
+}
+
+func (r receiver) appendEntries(q *raft.AppendEntriesRequest) raft.RPCResponse {
+	capCommit(q) // released leaders do not
+	before, failures := r.logEnd(), r.Disk.failedAppends.Load()
+	a := r.deliver(raft.RPC{Command: r.pastSnapshot(q)})
+	if succeeded(a) {
+		r.stall.accepted()
+		return a
+	}
+	if end := r.logEnd(); end < before { // raft cut a conflicting tail, and then a write failed
+		term, _ := termAt(q, end)
+		r.rewind(end, term)
+	}
+	r.refused(q.Term)
+	if r.Disk.failedAppends.Load() != failures {
+		// The leader repeats a request after an error. After a refusal it would go back in its log,
+		// entry by entry, and end with a snapshot.
+		a.Error = r.Disk.Failure()
+	}
+	return a
+}
+
+// refused records a refusal, unless the sender is a deposed leader or this member waits to be added.
+func (r receiver) refused(term uint64) {
+	if term == r.raft.CurrentTerm() && !r.Disk.Voteless() {
+		r.stall.refused(term)
+	}
+}
+
+// logEnd is the last index on disk, which raft's own LastIndex need not be.
+func (r receiver) logEnd() uint64 {
+	last, _ := r.logs.LastIndex() // kept in memory: it cannot fail
+	return last
+}
+
+// capCommit limits the commit index of a request to the last entry that the request vouches for.
+// Raft's follower commits up to the end of its own log, which may be an uncommitted tail.
+func capCommit(q *raft.AppendEntriesRequest) {
+	q.LeaderCommitIndex = min(q.LeaderCommitIndex, lastOf(q))
+}
+
+// lastOf is the index up to which a follower that accepts q has the leader's log.
+func lastOf(q *raft.AppendEntriesRequest) uint64 { return q.PrevLogEntry + uint64(len(q.Entries)) }
+
+// termAt is the term that a request gives for an index.
+func termAt(q *raft.AppendEntriesRequest, index uint64) (term uint64, named bool) {
+	switch {
+	case index < q.PrevLogEntry || index > lastOf(q):
+		return 0, false
+	case index == q.PrevLogEntry:
+		return q.PrevLogTerm, true
+	}
+	return q.Entries[index-q.PrevLogEntry-1].Term, true
+}
+
+// pastSnapshot checks a request that begins before the log against the local snapshot, and returns
+// the part after the snapshot. Raft looks for the previous entry in the log alone, and would refuse.
+func (r receiver) pastSnapshot(q *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
+	if first, err := r.logs.FirstIndex(); err != nil || first != 0 && first <= q.PrevLogEntry {
+		return q
+	}
+	stats := r.raft.Stats()
+	index, _ := strconv.ParseUint(stats["last_snapshot_index"], 10, 64) // raft has printed both
+	term, _ := strconv.ParseUint(stats["last_snapshot_term"], 10, 64)
+	if theirs, named := termAt(q, index); !named || theirs != term {
+		return q
+	}
+	rest := *q
+	rest.Entries = q.Entries[index-q.PrevLogEntry:]
+	rest.PrevLogEntry, rest.PrevLogTerm = 0, 0 // raft checks nothing then
+	return &rest
+}
+
+func (r receiver) installSnapshot(q *raft.InstallSnapshotRequest, content io.Reader) raft.RPCResponse {
+	content = stallReader{content, func() { r.inbound.close(string(q.ID)) }}
+	if r.holds(q) {
+		_, err := io.Copy(io.Discard, content)
+		return raft.RPCResponse{Error: err, Response: &raft.InstallSnapshotResponse{Term: q.Term, Success: err == nil}}
+	}
+	a := r.deliver(raft.RPC{Command: q, Reader: content})
+	if succeeded(a) {
+		r.rewind(q.LastLogIndex, q.LastLogTerm)
+	} else {
+		r.refused(q.Term)
+	}
+	return a
+}
+
+// holds reports whether the log has the last entry of a snapshot, and so all that the snapshot
+// brings. Installing it would delete the later entries, on which a majority may rest.
+func (r receiver) holds(q *raft.InstallSnapshotRequest) bool {
+	return succeeded(r.deliver(raft.RPC{Command: r.pastSnapshot(&raft.AppendEntriesRequest{RPCHeader: q.RPCHeader, Term: q.Term,
+		PrevLogEntry: q.LastLogIndex, PrevLogTerm: q.LastLogTerm, LeaderCommitIndex: q.LastLogIndex})}))
+}
+
+// stallReader calls abort when a Read gets nothing for rpcTimeout. Raft reads a snapshot in its main
+// loop, without a deadline: a frozen sender would keep this member from voting for a successor.
+type stallReader struct {
+	io.Reader
+	abort func()
+}
+
+func (s stallReader) Read(p []byte) (int, error) {
+	defer time.AfterFunc(rpcTimeout, s.abort).Stop()
+	return s.Reader.Read(p)
+}

@@ -1,0 +1,238 @@
+package consensus
+
+import (
+	"errors"
+	"io"
+	"log/slog"
+	"net"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// faultyLog fails its appends or its deletions on demand.
+type faultyLog struct {
+	*raft.InmemStore
+	failStore, failDelete atomic.Bool
+}
+
+func (*faultyLog) IsMonotonic() bool { return true }
+
+func (l *faultyLog) StoreLogs(logs []*raft.Log) error {
+	if l.failStore.Load() {
+		return syscall.ENOSPC
+	}
+	return l.InmemStore.StoreLogs(logs)
+}
+
+func (l *faultyLog) DeleteRange(from, to uint64) error {
+	if l.failDelete.Load() {
+		return syscall.ENOSPC
+	}
+	return l.InmemStore.DeleteRange(from, to)
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+var twoVoters = raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{{ID: "n1", Address: "one"}, {ID: "n2", Address: "two"}}})
+
+// tailed returns a follower with a real raft. Its entries 1 and 2 are of term 1; 3 to 20 are an
+// uncommitted tail of term 2.
+func tailed(t *testing.T) (receiver, *faultyLog) {
+	t.Helper()
+	log := &faultyLog{InmemStore: raft.NewInmemStore()}
+	check(t, log.StoreLogs([]*raft.Log{{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: twoVoters}, {Index: 2, Term: 1}}))
+	check(t, log.StoreLogs(entries(3, 20, 2)))
+	r := &Raft{self: model.Member{ID: "n1"}, inbox: make(chan raft.RPC), Disk: newDisk(t.Context(), log, "data", false, func() uint64 { return 2 })}
+	r.stall.changed = r.Disk.signal
+	cache, err := raft.NewLogCache(cachedEntries, r.Disk)
+	check(t, err)
+	conf := settings("n1", slog.New(slog.DiscardHandler))
+	conf.HeartbeatTimeout, conf.ElectionTimeout = time.Hour, time.Hour
+	_, lines := raft.NewInmemTransport("one")
+	r.logs = cache
+	r.raft, err = raft.NewRaft(conf, counter{}, rewindable{cache}, r.Disk, raft.NewInmemSnapshotStore(), unreached{lines, r.inbox})
+	check(t, err)
+	r.Engine = &Engine{raft: r.raft}
+	t.Cleanup(func() { check(t, r.raft.Shutdown().Error()) })
+	return receiver{r}, log
+}
+
+func entries(from, to, term uint64) (all []*raft.Log) {
+	for i := from; i <= to; i++ {
+		all = append(all, &raft.Log{Index: i, Term: term})
+	}
+	return all
+}
+
+var fromLeader = raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("n2"), Addr: []byte("two")}
+
+// appendAfter is a request of the leader of term 3.
+func appendAfter(index, term uint64, logs []*raft.Log) *raft.AppendEntriesRequest {
+	return &raft.AppendEntriesRequest{RPCHeader: fromLeader, Term: 3, PrevLogEntry: index, PrevLogTerm: term, Entries: logs}
+}
+
+func snapshotAt(index, term uint64) *raft.InstallSnapshotRequest {
+	return &raft.InstallSnapshotRequest{RPCHeader: fromLeader, SnapshotVersion: 1, Term: 3, LastLogIndex: index, LastLogTerm: term,
+		Configuration: twoVoters, ConfigurationIndex: 1, Size: 1}
+}
+
+func wantAccepted(t *testing.T, a raft.RPCResponse) {
+	t.Helper()
+	if !succeeded(a) || a.Error != nil {
+		t.Fatalf("refused: %+v, %v", a.Response, a.Error)
+	}
+}
+
+// wantEnd checks the end of the log with which raft votes.
+func (r receiver) wantEnd(t *testing.T, index, term uint64) {
+	t.Helper()
+	if gotTerm, gotIndex := r.Engine.Last(); gotIndex != index || gotTerm != term {
+		t.Errorf("raft ends at %d in term %d, want %d in term %d", gotIndex, gotTerm, index, term)
+	}
+}
+
+func TestReceive_CommitsNoTail(t *testing.T) {
+	r, _ := tailed(t)
+	q := appendAfter(1, 1, entries(2, 2, 1)) // shortened by a released leader
+	q.LeaderCommitIndex = 30
+	wantAccepted(t, r.appendEntries(q))
+	if got := r.CommitIndex(); got != 2 {
+		t.Errorf("committed up to %d, want 2", got)
+	}
+}
+
+func TestShorten_CapsCommitIndex(t *testing.T) {
+	q := appendAfter(2, 1, entries(3, 20, 3))
+	for _, l := range q.Entries {
+		l.Data = make([]byte, messageLimit/8)
+	}
+	q.LeaderCommitIndex = 20
+	if shorten(q); q.LeaderCommitIndex != 10 {
+		t.Errorf("entries up to 10 are sent with the commit index %d", q.LeaderCommitIndex)
+	}
+}
+
+func TestReceive_SnapshotBelowTail(t *testing.T) {
+	r, log := tailed(t)
+	wantAccepted(t, r.installSnapshot(snapshotAt(5, 3), strings.NewReader("x")))
+	r.wantEnd(t, 5, 3)
+	if last, _ := log.LastIndex(); last != 0 {
+		t.Errorf("the log ends at %d, want it empty", last)
+	}
+	wantAccepted(t, r.appendEntries(appendAfter(5, 3, entries(6, 7, 3))))
+	r.wantEnd(t, 7, 3)
+}
+
+func TestReceive_AppendAcrossSnapshot(t *testing.T) {
+	r, _ := tailed(t)
+	wantAccepted(t, r.installSnapshot(snapshotAt(25, 3), strings.NewReader("x")))
+	wantAccepted(t, r.appendEntries(appendAfter(25, 3, entries(26, 27, 3))))
+	wantAccepted(t, r.appendEntries(appendAfter(23, 3, entries(24, 29, 3))))
+	r.wantEnd(t, 29, 3)
+	if succeeded(r.appendEntries(appendAfter(25, 2, entries(26, 30, 3)))) {
+		t.Error("accepted entries after another entry 25 than the snapshot's")
+	}
+}
+
+func TestReceive_SnapshotKeepsAcknowledgedEntries(t *testing.T) {
+	r, log := tailed(t)
+	wantAccepted(t, r.appendEntries(appendAfter(2, 1, entries(3, 9, 3))))
+	content := strings.NewReader("x")
+	wantAccepted(t, r.installSnapshot(snapshotAt(5, 3), content))
+	if last, _ := log.LastIndex(); last != 9 || content.Len() > 0 {
+		t.Errorf("the log ends at %d, want 9; %d bytes of the snapshot are unread", last, content.Len())
+	}
+}
+
+func TestReceive_FailedWriteOverTail(t *testing.T) {
+	for name, fault := range map[string]func(*faultyLog) *atomic.Bool{
+		"append": func(l *faultyLog) *atomic.Bool { return &l.failStore },
+		"cut":    func(l *faultyLog) *atomic.Bool { return &l.failDelete },
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, log := tailed(t)
+			q := appendAfter(2, 1, entries(3, 4, 3))
+			fault(log).Store(true)
+			if a := r.appendEntries(q); succeeded(a) || !errors.Is(a.Error, syscall.ENOSPC) || !errors.Is(r.NotAppending(), syscall.ENOSPC) {
+				t.Errorf("answered %+v, %v, and reports %v", a.Response, a.Error, r.NotAppending())
+			}
+			fault(log).Store(false)
+			wantAccepted(t, r.appendEntries(q))
+			r.wantEnd(t, 4, 3)
+			check(t, r.NotAppending())
+		})
+	}
+}
+
+func TestDisk_FailedCompactionBlocksNothing(t *testing.T) {
+	r, log := tailed(t)
+	log.failDelete.Store(true)
+	if err := r.Disk.DeleteRange(1, 2); err == nil || r.Disk.Failure() != nil {
+		t.Errorf("got %v, and the failure %v", err, r.Disk.Failure())
+	}
+}
+
+func TestReceive_FrozenSnapshotSender(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, _ := tailed(t)
+		here, there := net.Pipe()
+		defer time.AfterFunc(time.Minute, func() { there.Close() }).Stop()
+		began := time.Now()
+		a := r.installSnapshot(snapshotAt(25, 3), io.LimitReader(r.inbound.add(here, "n2"), 1))
+		if succeeded(a) || time.Since(began) != rpcTimeout {
+			t.Errorf("answered %+v after %s", a.Response, time.Since(began))
+		}
+	})
+}
+
+func TestNotAppending_Refusals(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, _ := tailed(t)
+		r.appendEntries(appendAfter(30, 3, nil))
+		time.Sleep(time.Minute) // a snapshot on a slow link, say
+		check(t, r.NotAppending())
+		r.appendEntries(appendAfter(30, 3, nil))
+		if err := r.NotAppending(); err != errRefusing || len(r.Disk.Woken()) == 0 {
+			t.Errorf("got %v, with %d signals", err, len(r.Disk.Woken()))
+		}
+		wantAccepted(t, r.appendEntries(appendAfter(2, 1, nil)))
+		check(t, r.NotAppending())
+	})
+}
+
+func TestNotAppending_HeartbeatsAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, _ := tailed(t)
+		beatFor := func(long time.Duration, bytes int) {
+			for range long / heartbeatEvery {
+				time.Sleep(heartbeatEvery)
+				r.stall.read(bytes)
+				r.stall.heartbeat(3)
+			}
+		}
+		wantAccepted(t, r.appendEntries(appendAfter(2, 1, nil)))
+		beatFor(2*starvedLimit, 16<<10) // a large request on a slow link
+		time.Sleep(2 * starvedLimit)    // out of contact
+		beatFor(2*quietLimit, 200)
+		check(t, r.NotAppending())
+		beatFor(starvedLimit, 200)
+		if err := r.NotAppending(); err != errStarved {
+			t.Errorf("got %v", err)
+		}
+		wantAccepted(t, r.appendEntries(appendAfter(2, 1, nil)))
+		check(t, r.NotAppending())
+	})
+}

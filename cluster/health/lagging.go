@@ -1,0 +1,50 @@
+package health
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"time"
+
+	"github.com/theseusd/theseus/cluster/port"
+	"github.com/theseusd/theseus/internal/replication"
+	"github.com/theseusd/theseus/model"
+)
+
+// answerLagging reports which members do not append. Only the leader knows, also of members that
+// run an earlier release.
+func (h *Health) answerLagging(ctx context.Context, _ string, body []byte) (any, error) {
+	var q replication.Question
+	if err := json.Unmarshal(body, &q); err != nil {
+		return nil, model.Problemf(model.Malformed, "read which members to check: %w", err)
+	}
+	if q.Forwarded {
+		return h.lagging(ctx, q.Members)
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*replication.Limit)
+	defer cancel()
+	q.Forwarded = true
+	for {
+		leader, err := h.Raft.AwaitLeader(ctx)
+		if err != nil {
+			return nil, err
+		}
+		var a replication.Answer
+		err = h.Calls.Call(ctx, leader, replication.Path, q, &a)
+		if !errors.As(err, new(*port.NotLeaderError)) && !errors.As(err, new(*port.UnreachableError)) {
+			return a, err
+		}
+		select {
+		case <-time.After(lostAgain):
+		case <-ctx.Done():
+			return nil, err
+		}
+	}
+}
+
+func (h *Health) lagging(ctx context.Context, ids []string) (a replication.Answer, err error) {
+	ctx, cancel := context.WithTimeout(ctx, replication.Limit)
+	defer cancel()
+	a.Lagging, err = h.Raft.Lagging(ctx, ids)
+	return a, err
+}

@@ -1,0 +1,54 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/replication"
+)
+
+// A member whose disk hangs answers heartbeats and pings, and reports no failure.
+func TestLagging_HungDisk(t *testing.T) {
+	t.Parallel()
+	h := newCluster(t, 3)
+	asked, hung := h.members[1], h.members[2]
+	lagging := func(want ...string) func() error {
+		return func() error {
+			var a replication.Answer
+			err := asked.node.Call(h.ctx(), asked.self.ID, replication.Path, replication.Question{Members: asked.node.Voters()}, &a)
+			if err != nil || !slices.Equal(a.Lagging, want) {
+				return fmt.Errorf("got %v, %v", a.Lagging, err)
+			}
+			return nil
+		}
+	}
+	eventually(t, "all append", lagging())
+	hung.appends.Lock()
+	func() {
+		defer hung.appends.Unlock()
+		eventually(t, "one lags", lagging(hung.self.ID))
+	}()
+	eventually(t, "all append again", lagging())
+}
+
+// Raft pauses longer after each failed append, up to 10 s, and so also after the member is back.
+func TestReplication_NoBackoffWhileDown(t *testing.T) {
+	t.Parallel()
+	h := newCluster(t, 3)
+	down := h.members[2]
+	down.kill()
+	h.leader().write("while it is down")
+	eventually(t, "heartbeats have failed for a while", func() error {
+		if n := h.log.count("failed to heartbeat to", down.self.Raft); n < 10 {
+			return fmt.Errorf("%d have", n)
+		}
+		return nil
+	})
+	terms := h.log.count("this member leads the cluster")
+	if n := h.log.count("failed to appendEntries to", down.self.Raft); n > 4*terms {
+		t.Errorf("%d appends have failed in %d terms", n, terms)
+	}
+	down.start(Config{})
+	must(t, down.store.WaitApplied(h.ctx(), h.leader().store.Applied()))
+}
