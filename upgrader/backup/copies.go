@@ -9,9 +9,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/progress"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/backupfile"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
 )
 
 // A backup lies on two members where there are two: whoever made it has another member
@@ -21,8 +23,9 @@ import (
 func (k *Keeper) copy(ctx context.Context, p ledger.Picture, b *model.Backup) {
 	b.Copies = []string{k.Self.Name}
 	var failed []string
-	for _, id := range k.others(p) {
-		err := k.haveKept(ctx, id, *b)
+	others := k.others(p)
+	for i, id := range others {
+		err := k.haveKept(ctx, id, *b, i == len(others)-1)
 		if err == nil {
 			b.Copies = append(b.Copies, p.Members[id].Name)
 			return
@@ -32,11 +35,19 @@ func (k *Keeper) copy(ctx context.Context, p ledger.Picture, b *model.Backup) {
 	b.Alone = strings.Join(failed, "; ")
 }
 
-// haveKept has a member keep a backup of this one. A mute one is not waited for longer than
-// it takes at a MiB a second.
-func (k *Keeper) haveKept(ctx context.Context, id string, b model.Backup) error {
-	ctx, cancel := context.WithTimeout(ctx, callLimit+time.Duration(b.Size>>20)*time.Second)
+// haveKept has a member keep a backup of this one, at 1 MiB a second or faster. The last candidate
+// may be as slow as 16 KiB a second, as long as it reports good health.
+func (k *Keeper) haveKept(ctx context.Context, id string, b model.Backup, last bool) error {
+	ctx, cancel := context.WithTimeout(ctx, callLimit+time.Duration(b.Size>>14)*time.Second)
 	defer cancel()
+	ctx, deadline := progress.Within(ctx, callLimit+time.Duration(b.Size>>20)*time.Second)
+	defer deadline.Stop()
+	if last {
+		deadline.Poll(func(ctx context.Context) bool {
+			_, err := peer.Ask(ctx, k.Peers, id)
+			return err == nil
+		})
+	}
 	return k.Peers.Call(ctx, id, pathKeep, keepQuestion{Name: b.Name, Member: k.Self.ID, SHA256: b.SHA256}, nil)
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/progress"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/policy"
 )
@@ -71,19 +72,19 @@ func (r *Releases) ask(ctx context.Context, member string) (o Offer, err error) 
 	return o, nil
 }
 
-// takeLimit bounds the fetch of one executable from a peer.
-const takeLimit = 10 * time.Minute
+// takePause is how long a peer that sends its executable may send nothing.
+const takePause = 2 * time.Minute
 
 // Take fetches a peer's executable and lays it beside the own one.
 func (r *Releases) Take(ctx context.Context, peer, image string) (path string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, takeLimit)
-	defer cancel()
+	ctx, deadline := progress.Within(ctx, takePause)
+	defer deadline.Stop()
 	body, _, err := r.Peers.Fetch(ctx, peer, pathBinary, struct{}{})
 	if err != nil {
 		return "", fmt.Errorf("fetch the release: %w", err)
 	}
 	defer body.Close()
-	return r.Extract(ctx, body, image)
+	return r.Extract(ctx, deadline.Reader(body), image)
 }
 
 // Fetch takes an image that the record speaks of from whichever peer runs it.

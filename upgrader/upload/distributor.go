@@ -12,13 +12,13 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/attest"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
 	"golang.org/x/sync/errgroup"
 )
 
 const (
-	chunksInFlight = 8 // of 512 KiB: 4 MiB; more is no faster, and everybody else's writes queue behind it
-	answerLimit    = 10 * time.Second
-	renewEvery     = attest.Lease / 6
+	answerLimit = 10 * time.Second
+	renewEvery  = attest.Lease / 6
 )
 
 // distributor brings an archive that was admitted onto every member.
@@ -28,10 +28,8 @@ type distributor struct {
 }
 
 // distribute announces, sends, seals and waits; a staging that comes to nothing
-// is dropped on every member.
+// is dropped on every member. Each step has a deadline; the whole takes as long as the links need.
 func (d *distributor) distribute(ctx context.Context, a model.Archive, by string, exclude []string) error {
-	ctx, cancel := context.WithTimeout(ctx, stageLimit(a.Size))
-	defer cancel()
 	cmd := fsm.New(fsm.OpStageAnnounce, nil)
 	s := model.Staging{ID: cmd.ID, Archive: a, Receiver: d.Self.ID, Uploader: by, Started: ledger.Stamp(), Exclude: exclude}
 	if err := d.ledger.Propose(ctx, fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: s}); err != nil {
@@ -49,11 +47,6 @@ func (d *distributor) distribute(ctx context.Context, a model.Archive, by string
 	return err
 }
 
-// stageLimit is the longest a staging may take: attesting, and 1 MiB a second.
-func stageLimit(size int64) time.Duration {
-	return attest.Limit + time.Duration(size>>20)*time.Second
-}
-
 func (d *distributor) bring(ctx context.Context, s model.Staging) error {
 	if err := d.awaitVotes(ctx, s.ID, answerLimit, "report free space for the archive",
 		func(s *model.Staging) map[string]model.Vote { return s.Answers }); err != nil {
@@ -62,14 +55,29 @@ func (d *distributor) bring(ctx context.Context, s model.Staging) error {
 	if err := d.send(ctx, s.Archive); err != nil {
 		return d.orDropped(s.ID, err)
 	}
-	if err := d.ledger.Propose(ctx, fsm.OpStageSeal, fsm.StageRef{ID: s.ID}); err != nil {
+	sealed, err := d.seal(ctx, s.ID)
+	if err != nil {
 		return err
 	}
-	if err := d.awaitVotes(ctx, s.ID, attest.Limit, "verify its own copy",
-		func(s *model.Staging) map[string]model.Vote { return s.Attests }); err != nil {
+	if err := d.awaitAttests(ctx, s.ID, sealed); err != nil {
 		return err
 	}
+	ctx, cancel := context.WithTimeout(ctx, attest.Limit)
+	defer cancel()
 	return d.await(ctx, s.ID)
+}
+
+// seal records that all chunks are sent, and returns the index of that entry. It need not be applied
+// here yet: this member may be the one behind a slow link.
+func (d *distributor) seal(ctx context.Context, id string) (index uint64, err error) {
+	a, err := d.Cluster.Propose(ctx, fsm.New(fsm.OpStageSeal, fsm.StageRef{ID: id}))
+	if err != nil && a.Index != 0 { // it is committed, and this member is either behind or out of service
+		_, err = peer.Ask(ctx, d.Peers, d.Self.ID)
+	}
+	if err != nil {
+		return 0, fmt.Errorf("propose %s: %w", fsm.OpStageSeal, err)
+	}
+	return a.Index, a.Err()
 }
 
 // orDropped is why the archive could not be sent: nobody takes chunks of one that is not being
@@ -93,9 +101,11 @@ func (d *distributor) send(ctx context.Context, a model.Archive) error {
 		return fmt.Errorf("send the archive: %w", err)
 	}
 	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(chunksInFlight)
+	inFlight := newWindow()
 	for off := int64(0); off < a.Size && ctx.Err() == nil; off += fsm.ChunkSize {
+		free := inFlight.take()
 		g.Go(func() error {
+			defer free()
 			payload := make([]byte, min(fsm.ChunkSize, a.Size-off))
 			if _, err := archive.ReadAt(payload, off); err != nil && !errors.Is(err, io.EOF) {
 				return fmt.Errorf("send the archive: %w", err)

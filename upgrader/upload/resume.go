@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"io"
-	"time"
 
 	"github.com/theseusd/theseus/store/blob"
 	"github.com/theseusd/theseus/upgrader/peer"
 
+	"github.com/theseusd/theseus/internal/progress"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -161,8 +161,8 @@ func (r *Receiver) catch(ctx context.Context, spool *blob.Spool, in Request) err
 	return nil
 }
 
-// fetchLimit is how long the bytes that another member has may take: 1 MiB a second.
-func fetchLimit(size int64) time.Duration { return peer.Limit + time.Duration(size>>20)*time.Second }
+// fetchPause is how long a member that sends its part of an upload may send nothing.
+const fetchPause = 2 * peer.Limit
 
 // fetchMissing adds to a spool what the member that has most of the upload has beyond it.
 func (r *Receiver) fetchMissing(ctx context.Context, spool *blob.Spool, in Request) error {
@@ -180,12 +180,12 @@ func (r *Receiver) fetchMissing(ctx context.Context, spool *blob.Spool, in Reque
 	if most.Size < until || until <= size {
 		return &Gap{From: in.Part.From, Size: max(size, most.Size)}
 	}
-	ctx, cancel := context.WithTimeout(ctx, fetchLimit(until-size))
-	defer cancel()
+	ctx, deadline := progress.Within(ctx, fetchPause)
+	defer deadline.Stop()
 	body, n, err := r.Peers.Fetch(ctx, most.member, pathPart, partQuestion{Digest: in.name(), From: size, Until: until})
 	if err == nil {
 		defer body.Close()
-		_, err = io.CopyN(spool, body, n)
+		_, err = io.CopyN(spool, deadline.Reader(body), n)
 	}
 	if err != nil {
 		return model.Problemf(model.Unavailable, "fetch bytes %d to %d of the upload from %s, which has them: %v: ask for the progress of the upload, and continue from there", size, until, most.name, err)

@@ -7,8 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/progress"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/attest"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
 )
 
 // lookEvery is how often is looked who is unable to vote: that is not on record.
@@ -19,6 +22,38 @@ const lookEvery = 100 * time.Millisecond
 func (d *distributor) awaitVotes(ctx context.Context, id string, limit time.Duration, what string, of func(*model.Staging) map[string]model.Vote) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+	return d.collectVotes(ctx, id, limit, what, of)
+}
+
+// awaitAttests is awaitVotes for the members' checks of their copies. Their time does not run while
+// a member is still receiving the log up to the entry that sealed the archive.
+func (d *distributor) awaitAttests(ctx context.Context, id string, sealed uint64) error {
+	ctx, deadline := progress.Within(ctx, attest.Limit)
+	defer deadline.Stop()
+	applied := map[string]uint64{}
+	deadline.Poll(func(ctx context.Context) (advanced bool) {
+		p, err := d.ledger.Look()
+		if err != nil || p.Staging == nil {
+			return false
+		}
+		for member := range p.Members {
+			if _, voted := p.Staging.Attests[member]; voted || !p.Staging.Awaits(member) || applied[member] >= sealed {
+				continue
+			}
+			ask, cancel := context.WithTimeout(ctx, peer.Limit)
+			h, err := peer.Ask(ask, d.Peers, member)
+			cancel()
+			if err == nil && h.Applied > applied[member] {
+				applied[member], advanced = h.Applied, true
+			}
+		}
+		return advanced
+	})
+	return d.collectVotes(ctx, id, attest.Limit, "verify its own copy", func(s *model.Staging) map[string]model.Vote { return s.Attests })
+}
+
+// collectVotes waits until ctx ends; limit and what are for the error.
+func (d *distributor) collectVotes(ctx context.Context, id string, limit time.Duration, what string, of func(*model.Staging) map[string]model.Vote) error {
 	for {
 		changed := d.Records.Changed()
 		p, err := d.ledger.Look()

@@ -1,0 +1,63 @@
+// Package progress limits a transfer by its pauses instead of its duration, so that a slow link is
+// enough and a dead one is noticed.
+package progress
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+)
+
+// Deadline ends a context unless it is extended in time.
+type Deadline struct {
+	limit  time.Duration
+	timer  *time.Timer
+	ctx    context.Context
+	cancel context.CancelCauseFunc
+}
+
+// Within returns a context that ends after limit without progress. The caller calls Stop.
+func Within(ctx context.Context, limit time.Duration) (context.Context, *Deadline) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	timer := time.AfterFunc(limit, func() { cancel(fmt.Errorf("no progress for %s", limit)) })
+	return ctx, &Deadline{limit: limit, timer: timer, ctx: ctx, cancel: cancel}
+}
+
+// Stop ends the context.
+func (d *Deadline) Stop() {
+	d.cancel(nil)
+	d.timer.Stop()
+}
+
+// Poll asks advanced, several times in each limit and in the background, whether there was progress.
+func (d *Deadline) Poll(advanced func(context.Context) bool) {
+	go func() {
+		for tick := time.Tick(d.limit / 10); ; {
+			select {
+			case <-tick:
+			case <-d.ctx.Done():
+				return
+			}
+			if advanced(d.ctx) {
+				d.timer.Reset(d.limit)
+			}
+		}
+	}()
+}
+
+// Reader counts each byte read from r as progress.
+func (d *Deadline) Reader(r io.Reader) io.Reader { return reader{r, d} }
+
+type reader struct {
+	io.Reader
+	deadline *Deadline
+}
+
+func (r reader) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	if n > 0 {
+		r.deadline.timer.Reset(r.deadline.limit)
+	}
+	return n, err
+}
