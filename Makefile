@@ -11,7 +11,7 @@
 # make fuzz    every fuzzer for a while, one after the other: [TIME=10m] [ONLY=FuzzTar]
 # make bench   what the speed is, beside something bare in the same run
 # make bench-scale   how costs grow with the members of a cluster, and with the records of a member
-# make lint    gofmt, vet, staticcheck
+# make lint    gofmt, vet, staticcheck, and apidiff against each release
 
 VERSION ?= 0.0.0-dev
 BIN     ?= .build/bin
@@ -187,11 +187,13 @@ bench-scale:
 # The packages that have files for builds with these tags.
 tagged = grep -rlE --include='*.go' --exclude-dir=.build '^//go:build .*(era|fault|thorough)' . | xargs -n 1 dirname | sort -u
 
+APIDIFF ?= $(GO) run golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f
 lint:
 	@files=$$(gofmt -l $$(find . -name '*.go' -not -path './.build/*')); test -z "$$files" || { echo "not gofmt-ed: $$files"; exit 1; }
 	$(GO) vet ./...
 	$(GO) vet -tags era,fault,thorough $$($(tagged))
 	$(STATICCHECK) ./...
+	$(GO) run ./e2e/released/apicheck $(APIDIFF)
 
 # What the end-to-end tests call; installed only where it is missing.
 packages:

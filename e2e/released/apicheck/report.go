@@ -1,0 +1,65 @@
+package main
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/e2e/released"
+)
+
+// levels are the constants that state a protocol or format level. Their values may change.
+var levels = []string{
+	"./store/fsm.Level",
+	"./store/fsm.FirstLevel",
+	"./store/backup.Format",
+	"./store/backupfile.Format",
+	"./upgrader/binary/selfcheck.Version",
+	"./upgrader/binary/sidecar.Version",
+}
+
+// contradictions are the changes that a later release has made to an earlier one, by the
+// name of the earlier one. The later release stands.
+var contradictions = map[string][]string{
+	"87bf390": {
+		"./client.(*Client).Check: changed from func(context.Context, any) error to func(context.Context, RunOptions, any) error",
+		"./client.(*Client).Unstage: changed from func(context.Context) (bool, error) to func(context.Context) (" + module + "/model.Unstaged, error)",
+		"./client.Node: old is comparable, new is not",
+		"./model.Backup: old is comparable, new is not",
+		"./model.JobMigration: old is comparable, new is not",
+	},
+}
+
+// aliases are what apidiff reports of a type that has become an alias of a type in another
+// package, although programs compile as before.
+var aliases = []string{
+	"./store/backup.Record: changed from Record to " + module + "/store/backupfile.Record",
+	"./store/backup.Writer: changed from Writer to " + module + "/store/backupfile.Writer",
+	"./store/backup.NewWriter: changed from " + newWriter + " to " + newWriter,
+	"./store/backup.Read: changed from " + read + " to " + read,
+}
+
+const (
+	newWriter = "func(io.Writer, " + module + "/model.BackupHeader) *Writer"
+	read      = "func(io.Reader, func(" + module + "/model.BackupHeader, Record) error) (" + module + "/model.BackupContents, error)"
+)
+
+// packageOf finds the package in a change: "./model.Staged: removed", "package MODULE/model: removed".
+var packageOf = regexp.MustCompile(`^(?:\./|package ` + regexp.QuoteMeta(module) + `/)([\w/]+)[.:]`)
+
+// breaks returns the lines of an apidiff report that break the promise to r.
+func breaks(r released.Release, report string) (found []string) {
+	for line := range strings.Lines(report) {
+		change := strings.TrimPrefix(strings.TrimSpace(line), "- ")
+		name, what, _ := strings.Cut(change, ": ")
+		pkg := packageOf.FindStringSubmatch(change)
+		switch {
+		case pkg != nil && !r.Promises(pkg[1]):
+		case slices.Contains(levels, name) && strings.HasPrefix(what, "value changed "):
+		case slices.Contains(contradictions[r.Name()], change), slices.Contains(aliases, change):
+		default:
+			found = append(found, change)
+		}
+	}
+	return found
+}

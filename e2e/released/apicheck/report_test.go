@@ -1,0 +1,32 @@
+package main
+
+import (
+	"testing"
+
+	"github.com/theseusd/theseus/e2e/released"
+)
+
+func TestBreaks(t *testing.T) {
+	some, all := released.All[0], released.All[1]
+	for _, c := range []struct {
+		release released.Release
+		change  string
+		breaks  bool
+	}{
+		{all, "./store/fsm.New: removed", true},
+		{some, "./store/fsm.New: removed", false},
+		{some, "./model.Staged: removed", true},
+		{some, "package " + module + "/store/backup: removed", true},
+		{some, "package " + module + "/upgrader/jobs: removed", false},
+		{all, "./store/fsm.Level: value changed from 6 to 7", false},
+		{all, "./store/fsm.Level: removed", true},
+		{all, "./model.ProfileLimit: value changed from 1048576 to 1", true},
+		{some, "./model.Backup: old is comparable, new is not", false},
+		{all, "./model.Backup: old is comparable, new is not", true},
+		{some, "a line in an unknown form", true},
+	} {
+		if found := breaks(c.release, "- "+c.change+"\n"); (len(found) > 0) != c.breaks {
+			t.Errorf("%s, %s: got %q", c.release.Name(), c.change, found)
+		}
+	}
+}
