@@ -1,0 +1,68 @@
+package surface
+
+import (
+	"flag"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/e2e/released"
+)
+
+var update = flag.Bool("update", false, "write the list of each release from its source in the git history")
+
+const root = "../../.."
+
+// aliased are the released types that are now aliases. Their JSON names are checked under
+// the name that a later release has for them.
+var aliased = []string{"json store/backup.Record"}
+
+func TestReleasedSurface(t *testing.T) {
+	current, err := Read(t.Context(), released.Release{}, root, t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range released.All {
+		t.Run(r.Name(), func(t *testing.T) {
+			file := "testdata/" + r.Name() + ".txt"
+			if *update {
+				freeze(t, r, file)
+			}
+			text, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatalf("%v: write it with `go test ./e2e/released/surface -update`", err)
+			}
+			missing := slices.DeleteFunc(current.Missing(Parse(string(text))), func(item string) bool {
+				return slices.Contains(aliased, item)
+			})
+			if len(missing) > 0 {
+				t.Errorf("release %s has these, and they must stay (docs/compatibility.md):\n%s", r.Name(), strings.Join(missing, "\n"))
+			}
+		})
+	}
+}
+
+func freeze(t *testing.T, r released.Release, file string) {
+	t.Helper()
+	source := t.TempDir()
+	if err := r.Extract(t.Context(), root, source); err != nil {
+		t.Fatal(err)
+	}
+	s, err := Read(t.Context(), r, source, t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(file, []byte(s.String()), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestMissing(t *testing.T) {
+	old := Parse("command a, command b: --x --y\nroute GET /c\nroute GET /d\n")
+	current := Parse("command a: --x --y --z\ncommand b: --x\nroute GET /d: query=q\n")
+	want := []string{"command b: --y", "route GET /c"}
+	if got := current.Missing(Parse(old.String())); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
