@@ -30,9 +30,12 @@ var contradictions = map[string][]string{
 	},
 }
 
-// aliases are what apidiff reports of a type that has become an alias of a type in another
-// package, although programs compile as before.
-var aliases = []string{
+// harmless are the changes that apidiff reports although no working program notices them.
+var harmless = []string{
+	// It holds mutexes and is handed out only by pointer. Pointers stay comparable.
+	"./cluster/consensus.Disk: old is comparable, new is not",
+
+	// These types are now aliases of types in another package.
 	"./store/backup.Record: changed from Record to " + module + "/store/backupfile.Record",
 	"./store/backup.Writer: changed from Writer to " + module + "/store/backupfile.Writer",
 	"./store/backup.NewWriter: changed from " + newWriter + " to " + newWriter,
@@ -56,7 +59,7 @@ func breaks(r released.Release, report string) (found []string) {
 		switch {
 		case pkg != nil && !r.Promises(pkg[1]):
 		case slices.Contains(levels, name) && strings.HasPrefix(what, "value changed "):
-		case slices.Contains(contradictions[r.Name()], change), slices.Contains(aliases, change):
+		case slices.Contains(contradictions[r.Name()], change), slices.Contains(harmless, change):
 		default:
 			found = append(found, change)
 		}
