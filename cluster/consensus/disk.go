@@ -33,6 +33,7 @@ type Disk struct {
 	quiet *quiet          // of a leader, until there is more in the log
 
 	applied       func() uint64 // the index that the records are at
+	voteTerm      uint64        // of the vote that raft's main loop is storing
 	failedAppends atomic.Uint64 // counts the appends and cuts of a tail that have failed
 
 	// term is held while a term is saved: raft may save one for a heartbeat and
@@ -69,8 +70,11 @@ func (d *Disk) Voteless() bool {
 	return d.barred
 }
 
-// keyTerm is raft's name for its term in the stable store: keyCurrentTerm in raft.go.
-const keyTerm = "CurrentTerm"
+// Raft's keys in the stable store: keyCurrentTerm and keyLastVoteTerm in raft.go.
+const (
+	keyTerm     = "CurrentTerm"
+	keyVoteTerm = "LastVoteTerm"
+)
 
 // saveAgain is how long a term that was not kept waits for the next try.
 const saveAgain = 250 * time.Millisecond
@@ -98,6 +102,8 @@ func (d *Disk) DeleteRange(from, to uint64) error {
 func (d *Disk) noteAppend(err error) error {
 	if err != nil {
 		d.failedAppends.Add(1)
+	} else {
+		d.note(&d.save, nil) // a failed vote is not tried again
 	}
 	return d.note(&d.append, err)
 }
@@ -105,23 +111,26 @@ func (d *Disk) noteAppend(err error) error {
 // StoreLog is StoreLogs of one.
 func (d *Disk) StoreLog(log *raft.Log) error { return d.StoreLogs([]*raft.Log{log}) }
 
-// Set keeps a vote. Without it raft does not give one.
+// Set stores the candidate of a vote, and then its term. Raft writes the term first: after a failure
+// in between, the previous candidate would get the new term's vote, whatever its log.
 func (d *Disk) Set(key, value []byte) error {
 	if d.Voteless() {
 		return errBarred
 	}
-	return d.note(&d.save, d.Log.Set(key, value))
+	err := d.Log.Set(key, value)
+	if err == nil {
+		err = d.Log.SetUint64([]byte(keyVoteTerm), d.voteTerm)
+	}
+	return d.note(&d.save, err)
 }
 
-// SetUint64 keeps a term, or the term of a vote. Raft panics when it cannot save
+// SetUint64 keeps a term, or holds the term of a vote for Set. Raft panics when it cannot save
 // its term, so the term is tried again until it is kept. Raft waits that
 // long: the member takes part in no election, and nothing is lost.
 func (d *Disk) SetUint64(key []byte, value uint64) error {
-	if string(key) != keyTerm {
-		if d.Voteless() {
-			return errBarred
-		}
-		return d.note(&d.save, d.Log.SetUint64(key, value))
+	if string(key) == keyVoteTerm {
+		d.voteTerm = value
+		return nil
 	}
 	d.term.Lock()
 	defer d.term.Unlock()

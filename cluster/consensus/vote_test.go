@@ -1,0 +1,62 @@
+package consensus
+
+import (
+	"syscall"
+	"testing"
+
+	"github.com/hashicorp/raft"
+)
+
+// secondWriteFails is a log that keeps only the first of the two writes of a vote, as in a crash.
+type secondWriteFails struct {
+	Log
+	writes int
+}
+
+func (l *secondWriteFails) write(key []byte, do func() error) error {
+	if string(key) != keyTerm {
+		if l.writes++; l.writes == 2 {
+			return syscall.ENOSPC
+		}
+	}
+	return do()
+}
+
+func (l *secondWriteFails) Set(key, value []byte) error {
+	return l.write(key, func() error { return l.Log.Set(key, value) })
+}
+
+func (l *secondWriteFails) SetUint64(key []byte, value uint64) error {
+	return l.write(key, func() error { return l.Log.SetUint64(key, value) })
+}
+
+func TestVote_HalfWritten(t *testing.T) {
+	r, log := tailed(t)
+	granted := func(address string, term, lastIndex uint64) bool {
+		q := &raft.RequestVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, Addr: []byte(address)},
+			Term: term, LastLogIndex: lastIndex, LastLogTerm: 2}
+		return r.deliver(raft.RPC{Command: q}).Response.(*raft.RequestVoteResponse).Granted
+	}
+	if !granted("two", 3, 20) || granted("three", 3, 20) {
+		t.Fatal("the vote of term 3 is not for the first candidate alone")
+	}
+	r.Disk.Log = &secondWriteFails{Log: log}
+	if granted("three", 4, 20) {
+		t.Error("granted a vote that was not stored")
+	}
+	if granted("two", 4, 10) {
+		t.Error("the candidate of term 3 got the vote of term 4 with a shorter log")
+	}
+}
+
+// No election need follow, so only an append can show that the disk works again.
+func TestVote_FailureEndsWithAppend(t *testing.T) {
+	r, log := tailed(t)
+	wantAccepted(t, r.appendEntries(appendAfter(20, 2, nil))) // saves the term
+	r.Disk.Log = &secondWriteFails{Log: log}
+	if r.Disk.Set([]byte("LastVoteCand"), []byte("two")) == nil || r.Disk.Failure() == nil {
+		t.Fatal("the vote did not fail")
+	}
+	wantAccepted(t, r.appendEntries(appendAfter(20, 2, entries(21, 21, 3))))
+	check(t, r.Disk.Failure())
+}
