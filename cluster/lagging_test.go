@@ -52,3 +52,28 @@ func TestReplication_NoBackoffWhileDown(t *testing.T) {
 	down.start(Config{})
 	must(t, down.store.WaitApplied(h.ctx(), h.leader().store.Applied()))
 }
+
+// A snapshot would send a follower on a slow link the whole package a second time.
+func TestCompact_KeepsEntriesForSlowFollower(t *testing.T) {
+	t.Parallel()
+	h := newCluster(t, 3)
+	leader, slow := h.members[0], h.members[2]
+	eventually(t, "a compaction keeps what the slow follower lacks", func() error {
+		must(t, slow.node.ReadIndex(h.ctx()))
+		slow.appends.Lock()
+		defer slow.appends.Unlock()
+		failed, needed := h.log.count("failed to appendEntries"), slow.node.State().Last
+		for i := range 5 {
+			leader.write(fmt.Sprint("after-", needed, "-", i))
+		}
+		must(t, leader.node.Compact(h.ctx(), 2))
+		first, err := leader.store.Log().FirstIndex()
+		if first <= needed {
+			return err
+		}
+		if leader.node.Leading() && h.log.count("failed to appendEntries") == failed { // else the machine was too busy
+			t.Fatalf("the log begins at %d, and the follower has it up to %d", first, needed)
+		}
+		return fmt.Errorf("the log begins at %d", first)
+	})
+}

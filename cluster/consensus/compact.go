@@ -10,10 +10,16 @@ import (
 
 // Compact cuts this member's log down to its last entries; trailing says how
 // many of them stay, zero leaves only what is not applied yet. With the log go
-// the stubs of archives. It may be called again.
+// the stubs of archives. Unless trailing is zero, a leader also keeps the entries that a slow
+// follower still needs: a snapshot would send it every archive again. It may be called again.
 func (r *Raft) Compact(ctx context.Context, trailing uint64) error {
 	r.compaction.Lock()
 	defer r.compaction.Unlock()
+	if trailing > 0 {
+		last := r.raft.LastIndex()
+		behind := last - r.followers.slowest(r.raft.CurrentTerm(), last)
+		trailing = max(trailing, min(behind+trailing, trailingEntries))
+	}
 	if err := r.Engine.change(func(set *raft.ReloadableConfig) { set.TrailingLogs = trailing }); err != nil {
 		return fmt.Errorf("compact the log: %w", err)
 	}

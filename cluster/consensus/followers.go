@@ -66,6 +66,18 @@ func (f *followers) confirmed(id raft.ServerID, term, index uint64) bool {
 	return one.term == term && one.match >= index
 }
 
+// slowest is the lowest index, up to last, that a reachable follower has confirmed in a term.
+func (f *followers) slowest(term, last uint64) uint64 {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, one := range f.all {
+		if one.term == term && one.failures == 0 {
+			last = min(last, one.match)
+		}
+	}
+	return last
+}
+
 // park returns when a follower answers a heartbeat, or when replication to it in this term is over.
 func (r *Raft) park(id raft.ServerID, term uint64, beats <-chan bool) {
 	for {
