@@ -7,7 +7,7 @@ import "time"
 // How much `make test` does of what costs the most; scale_thorough_test.go has all.
 const (
 	itemProfiles   = 100 // of itemsPerProfile items each
-	chaosRuns      = 2   // of 16 kinds, drawn by the seed
+	chaosRuns      = 2   // of 20 kinds, drawn by the seed
 	deaths         = 2   // at crash points that are drawn by the seed
 	joinDeaths     = 2   // the same while a joiner installs its first snapshot
 	badBuilds      = 2   // of those that do not live, drawn by the seed

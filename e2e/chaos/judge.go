@@ -47,6 +47,7 @@ func (t *trial) judge(ctx context.Context, outcome string, whole bool, r *result
 	complain(t.runsAllowed(ctx, outcome))
 	complain(t.movedOnce(ctx, outcome))
 	complain(t.same(ctx))
+	complain(t.sparesEach(ctx))
 	return wrong
 }
 

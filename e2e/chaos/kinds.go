@@ -39,6 +39,7 @@ type scenario struct {
 	archive func(context.Context, *artifacts) (string, error) // nil: a package of next
 	prepare func(*lab.Member) error
 	power   *power // nil: its disks are ordinary ones
+	before  strike // before the clients start
 	between strike // after staging, before the start
 	strike  []strike
 	early   bool // the strikes begin with the staging
@@ -49,6 +50,8 @@ type scenario struct {
 	clears   bool // it may end unstaged
 	controls bool // it may be left paused or held
 	restage  bool // going on takes the archive once more
+
+	stageFor time.Duration // the limit of one attempt to stage
 
 	moves string // the migration that the package brings; "" is none
 }
@@ -77,6 +80,10 @@ func kinds() []kind {
 		{"data", 3, drawData},
 		{"power", 4, drawPower},
 		{"mixed", 3, drawMixed},
+		{"tail", 3, drawTail},
+		{"compaction", 2, drawCompaction},
+		{"log-full", 2, drawLogFull},
+		{"slow-link", 1, drawSlow},
 	}
 	if runtime.GOARCH == "amd64" { // see lab.Process.SetClock
 		all = append(all, kind{"clock", 2, drawClock})
@@ -90,7 +97,7 @@ func kinds() []kind {
 func (o options) draw(a *artifacts, n int) (name string, s scenario) {
 	r := o.dice(n)
 	k := o.pick(r, n)
-	s = scenario{old: v100, next: v110, leader: r.IntN(size), via: r.IntN(size)}
+	s = scenario{old: v100, next: v110, leader: r.IntN(size), via: r.IntN(size), stageFor: 20 * time.Second}
 	s.options = fmt.Sprintf(`{"probation":"%ds","deadline":"20s"}`, r.IntN(2))
 	if r.IntN(5) == 0 {
 		s.options = strings.Replace(s.options, "}", `,"onFailure":"rollback"}`, 1)

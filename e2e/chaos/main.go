@@ -9,6 +9,8 @@
 //	kinds.go     the kinds of run, and what is drawn for one
 //	strike.go    what they do to a cluster
 //	net.go       a network that can be cut
+//	slow.go      links that are slow
+//	tail.go      uncommitted tails, with compaction or a full disk
 //	disk.go      disks that can be full
 //	power.go     disks that lose at a power cut what was not synced
 //	clock.go     clocks that jump
@@ -17,6 +19,7 @@
 //	history.go   whether a history is linearizable
 //	watch.go     who was out when
 //	judge.go     what must hold at the end
+//	quorum.go    whether the cluster writes without each member
 //	report.go    what is printed
 package main
 

@@ -96,6 +96,11 @@ func (t *trial) play(ctx context.Context, seed uint64, r *result) (outcome strin
 	if err := t.seed(ctx); err != nil {
 		return "not begun", nil, err
 	}
+	if t.before != nil {
+		if err := t.before(ctx, t); err != nil {
+			return "not begun", nil, err
+		}
+	}
 	if t.l, err = startLoad(ctx, t.c, seed); err != nil {
 		return "not begun", nil, err
 	}
@@ -194,7 +199,7 @@ func (t *trial) begun(ctx context.Context) (outcome string, err error) {
 func (t *trial) staged(ctx context.Context, file string) (refused bool, err error) {
 	there := false
 	err = lab.Until(ctx, "the archive to be staged", func() (bool, error) {
-		ask, cancel := context.WithTimeout(ctx, 20*time.Second)
+		ask, cancel := context.WithTimeout(ctx, t.stageFor)
 		defer cancel()
 		a, err := t.c.Stage(ask, t.c.Members[t.via], file)
 		if err != nil {

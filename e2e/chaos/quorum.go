@@ -1,0 +1,75 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/e2e/lab"
+)
+
+// sparesEach stops each member in turn, once the cluster calls that safe, and writes through the
+// others. The member that was started last goes last: a restart would hide that it does not append.
+func (t *trial) sparesEach(ctx context.Context) error {
+	if err := t.ready(ctx); err != nil {
+		return err
+	}
+	pids := map[*lab.Member]int{}
+	for _, m := range t.c.Members {
+		p, _ := m.Daemon()
+		pids[m] = p.PID
+	}
+	for _, m := range slices.SortedFunc(slices.Values(t.c.Members), func(a, b *lab.Member) int { return pids[a] - pids[b] }) {
+		if err := t.spares(ctx, m); err != nil {
+			return fmt.Errorf("do without %s: %w", m.Name, err)
+		}
+	}
+	return nil
+}
+
+func (t *trial) spares(ctx context.Context, m *lab.Member) error {
+	other := t.others(m)[0]
+	err := withinMinute(ctx, "it to be safe to stop", func(ctx context.Context) (bool, error) {
+		a, err := t.c.Do(ctx, other, lab.Request{Method: "GET", Path: "/api/v3/system/consensus/safe-to-stop/" + m.Name})
+		if err == nil && a.Status != http.StatusOK {
+			err = a.Problem()
+		}
+		return err == nil, err
+	})
+	if err != nil {
+		return err
+	}
+	t.journal.harm(m, "stopped by the judge")
+	if err := m.Stop(ctx); err != nil {
+		return err
+	}
+	if err := errors.Join(t.writes(ctx, other), t.revive(m)); err != nil {
+		return err
+	}
+	return t.ready(ctx)
+}
+
+// writes waits until a write through m is acknowledged.
+func (t *trial) writes(ctx context.Context, m *lab.Member) error {
+	return withinMinute(ctx, "a write through "+m.Name, func(ctx context.Context) (bool, error) {
+		err := t.c.CreateProfile(ctx, m, fmt.Sprint("written-", time.Now().UnixNano()))
+		return err == nil, err
+	})
+}
+
+func withinMinute(ctx context.Context, what string, cond func(context.Context) (bool, error)) error {
+	minute, cancel := context.WithTimeoutCause(ctx, time.Minute, errors.New("not within a minute"))
+	defer cancel()
+	return lab.Until(minute, what, func() (bool, error) {
+		ask, cancel := context.WithTimeout(ctx, 20*time.Second) // not cut short: the last answer is the reason
+		defer cancel()
+		return cond(ask)
+	})
+}
+
+func (t *trial) others(m *lab.Member) []*lab.Member {
+	return slices.DeleteFunc(slices.Clone(t.c.Members), func(o *lab.Member) bool { return o == m })
+}
