@@ -14,7 +14,7 @@ import (
 // patching is a member with the profile p1, which can be patched.
 func patching(t testing.TB) *member {
 	t.Helper()
-	m := newMemberOf(t, model.Cluster{ID: "c1", Version: "1.0.0", Level: fsm.FirstLevel + 1})
+	m := newMemberOf(t, model.Cluster{ID: "c1", Version: "1.0.0", Level: fsm.Level})
 	m.SetReady(m.deps())
 	if w := m.do("POST", "/api/v3/profiles", sent); w.Code != 201 {
 		t.Fatalf("%d %s", w.Code, w.Body)
@@ -103,7 +103,7 @@ func (h *hurried) Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error
 }
 
 func TestAPatchLosesNoChangeOfSomebodyElse(t *testing.T) {
-	m := newMemberOf(t, model.Cluster{ID: "c1", Version: "1.0.0", Level: fsm.FirstLevel + 1})
+	m := newMemberOf(t, model.Cluster{ID: "c1", Version: "1.0.0", Level: fsm.Level})
 	busy := &hurried{alone: m.cluster}
 	d := m.deps()
 	d.Cluster = busy

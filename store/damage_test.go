@@ -38,7 +38,7 @@ func used(dir string) error {
 
 func TestGarbageInAPageOfAnyFileIsAnErrorWithFileAndRemedy(t *testing.T) {
 	s, c := newMember(t), newArchive(100, 1)
-	s.accepted(configAt(1, "n1"), founded(fsm.FirstLevel+1), commandAt(3, c.announced()))
+	s.accepted(configAt(1, "n1"), founded(fsm.Level), commandAt(3, c.announced()))
 	s.accepted(c.logs(4)...)
 	for i := range 30 {
 		s.accepted(commandAt(uint64(5+i), profile(strings.Repeat("p", 200)+fmt.Sprint(i))))

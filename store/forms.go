@@ -10,6 +10,9 @@ import (
 	"github.com/theseusd/theseus/store/raftlog"
 )
 
+// walLevel is the protocol level from which every member reads a Raft log in files of its own.
+const walLevel = 6
+
 // forms are those that files may have here. The release before can be rolled back to until the level is
 // raised, and does not know them all.
 type forms struct {
@@ -23,7 +26,7 @@ type forms struct {
 // mayBeOwn reads the level. Records that cannot be read are found out elsewhere.
 func (f *forms) mayBeOwn(tx *bolt.Tx) bool {
 	cluster, err := fsm.NewView(tx).Cluster()
-	f.own = err == nil && cluster.Level > fsm.FirstLevel
+	f.own = err == nil && cluster.Level >= walLevel
 	return f.own
 }
 

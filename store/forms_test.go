@@ -32,7 +32,7 @@ func TestTheReleaseBeforeReadsTheLogUntilItCannotBeRolledBackTo(t *testing.T) {
 
 func TestTheReleaseBeforeNeverTakesTheLogForAnEmptyOne(t *testing.T) {
 	s := newMember(t)
-	s.accepted(commandAt(1, profile("a")), founded(fsm.FirstLevel+1))
+	s.accepted(commandAt(1, profile("a")), founded(fsm.Level))
 	s.accepted(commandAt(3, profile("b")))
 	for range 2 {
 		s.close()

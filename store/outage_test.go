@@ -210,11 +210,11 @@ func TestAStoreOutlivesPowerCutsWithAllThatItAnsweredFor(t *testing.T) {
 		forgets string
 	}{
 		"of a cluster that can be rolled back": {level: fsm.FirstLevel},
-		"whole":                                {level: fsm.FirstLevel + 1},
-		"without syncs of the stable store":    {fsm.FirstLevel + 1, "raft.db"},
-		"without syncs of the log":             {fsm.FirstLevel + 1, "*.wal"},
-		"without syncs of the records":         {fsm.FirstLevel + 1, "records.db"},
-		"without syncs of the checkpoint":      {fsm.FirstLevel + 1, "records.db.checkpoint"},
+		"whole":                                {level: fsm.Level},
+		"without syncs of the stable store":    {fsm.Level, "raft.db"},
+		"without syncs of the log":             {fsm.Level, "*.wal"},
+		"without syncs of the records":         {fsm.Level, "records.db"},
+		"without syncs of the checkpoint":      {fsm.Level, "records.db.checkpoint"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel() // they wait for their disks

@@ -25,7 +25,7 @@ func answers(dir, told string) error {
 	}
 	var a acked
 	one := newArchive(2*fsm.ChunkSize+1, 1)
-	batches := [][]*raft.Log{{commandAt(1, profile("a")), founded(fsm.FirstLevel + 1), commandAt(3, one.announced())}, one.logs(4),
+	batches := [][]*raft.Log{{commandAt(1, profile("a")), founded(fsm.Level), commandAt(3, one.announced())}, one.logs(4),
 		{commandAt(7, profile("b"))}, {commandAt(8, profile("c"))}, {commandAt(9, dropped())}, {commandAt(10, profile("d"))}}
 	for _, batch := range batches {
 		a.vote++

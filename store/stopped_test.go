@@ -75,7 +75,7 @@ func (s *member) unsyncable(do func()) {
 func TestAStoreWhoseRecordsCouldNotBeSyncedGoesOnWithAllThatTheLogHas(t *testing.T) {
 	s := newMember(t)
 	large := fsm.New(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: "s", Uploader: strings.Repeat("x", 100<<10)}})
-	s.accepted(configAt(1, "n1"), founded(fsm.FirstLevel+1))
+	s.accepted(configAt(1, "n1"), founded(fsm.Level))
 	s.accepted(commandAt(3, large))
 	s.accepted(commandAt(4, dropped())) // there is room in the file then, and it need not grow
 	logs := []*raft.Log{commandAt(5, profile("a")), commandAt(6, newArchive(1, 1).announced())}

@@ -31,7 +31,7 @@ func founded(level int) *raft.Log {
 // What users write is synced with the log, and again with the records only now and then.
 func TestWhatUsersWroteComesAgainFromTheLog(t *testing.T) {
 	s := newMember(t)
-	s.accepted(configAt(1, "n1"), founded(fsm.FirstLevel+1))
+	s.accepted(configAt(1, "n1"), founded(fsm.Level))
 	const last = 20
 	for i := uint64(3); i <= last; i++ {
 		s.accepted(commandAt(i, profile(fmt.Sprint("p", i))))
@@ -53,7 +53,7 @@ func TestWhatUsersWroteComesAgainFromTheLog(t *testing.T) {
 // A member must not forget what it has acted upon, nor have the release before meet a
 // file that only this one can recover.
 func TestWhatMembersGoByIsSyncedWithTheRecords(t *testing.T) {
-	for _, level := range []int{fsm.FirstLevel, fsm.FirstLevel + 1} {
+	for _, level := range []int{fsm.FirstLevel, fsm.Level} {
 		s := newMember(t)
 		s.accepted(configAt(1, "n1"), founded(level), commandAt(3, profile("a")))
 		if at := s.killed().Applied(); level == fsm.FirstLevel && at != 3 {
@@ -68,7 +68,7 @@ func TestWhatMembersGoByIsSyncedWithTheRecords(t *testing.T) {
 
 func TestWhatUsersWriteDoesNotWakeWhoOnlyHeedsWhatMembersGoBy(t *testing.T) {
 	s := newMember(t)
-	s.accepted(configAt(1, "n1"), founded(fsm.FirstLevel+1))
+	s.accepted(configAt(1, "n1"), founded(fsm.Level))
 	for i, c := range []struct {
 		command fsm.Command
 		steers  bool

@@ -98,7 +98,7 @@ func (a *Control) line(ctx context.Context, act model.Act) error {
 		cluster, err = v.Cluster()
 		return err
 	})
-	if err != nil || act.Sum != nil && cluster.Level <= fsm.FirstLevel {
+	if err != nil || act.Sum != nil && fsm.Gate(fsm.OpAudit, cluster) != nil {
 		return err
 	}
 	answer, err := a.config.Cluster.Propose(ctx, fsm.NewAudit(cluster.Level, act))

@@ -151,7 +151,7 @@ func told(c fsm.Command, a fsm.Audit, by Proposer) []byte {
 	}
 	level := fsm.FirstLevel
 	if c.Op == fsm.OpAudit {
-		level++
+		level = fsm.Level
 	}
 	act := fsm.NewAudit(level, model.Act{Actor: a.Actor, Class: a.Class, What: a.What, Sum: a.Sum})
 	if a.Op != "" {

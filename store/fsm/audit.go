@@ -71,7 +71,7 @@ func notOfOperator(name Op) error {
 // NewAudit is the line alone, for what is done without a command, in a cluster at a
 // protocol level.
 func NewAudit(level int, a model.Act) Command {
-	if level > FirstLevel {
+	if behaviourAt(level).chainsAudit {
 		return New(OpAudit, Audit{Actor: a.Actor, Class: a.Class, What: shortened(a.What), Sum: a.Sum})
 	}
 	return New(OpAct, Act{Actor: a.Actor, What: shortened(a.What)})
@@ -96,7 +96,7 @@ func (c Command) GivenBy(a model.Actor, level int) Command {
 	}
 	what := shortened(cmp.Or(d.words(c.Body), string(c.Op)))
 	op, body := OpAct, any(Act{Actor: a, What: what, Op: c.Op, Body: c.Body})
-	if level > FirstLevel {
+	if behaviourAt(level).chainsAudit {
 		op, body = OpAudit, Audit{Actor: a, Class: d.classFor(a, c.Body), What: what, Op: c.Op, Body: c.Body}
 	}
 	given := New(op, body)
@@ -158,7 +158,7 @@ func actOps(table map[Op]op) map[Op]op {
 				return err
 			}
 			return chainAct(e, model.Act{Index: e.index, At: e.at, Actor: c.Actor, What: c.What, Sum: c.Sum, Class: class})
-		}, Audit{Class: "sample", What: "sample"}).from(FirstLevel + 1),
+		}, Audit{Class: "sample", What: "sample"}).from(6),
 	}
 }
 

@@ -79,10 +79,10 @@ type TokenPrune struct {
 
 func clusterOps() map[Op]op {
 	return map[Op]op{
-		OpMemberEnrol:  with(enrolMember, MemberEnrol{Enrolment: model.Enrolment{ID: "sample"}}).from(FirstLevel + 1),
-		OpMemberRevoke: with(revokeMember, MemberRevoke{ID: "sample"}).from(FirstLevel + 1),
-		OpInviteMake:   with(makeInvite, InviteMake{Token: model.JoinToken{Hash: "sample"}}).from(FirstLevel + 1),
-		OpInviteRevoke: with(revokeInvite, InviteRevoke{Hash: "sample"}).from(FirstLevel + 1),
+		OpMemberEnrol:  with(enrolMember, MemberEnrol{Enrolment: model.Enrolment{ID: "sample"}}).from(6),
+		OpMemberRevoke: with(revokeMember, MemberRevoke{ID: "sample"}).from(6),
+		OpInviteMake:   with(makeInvite, InviteMake{Token: model.JoinToken{Hash: "sample"}}).from(6),
+		OpInviteRevoke: with(revokeInvite, InviteRevoke{Hash: "sample"}).from(6),
 		OpClusterInit:  with(initCluster, ClusterInit{Admin: model.User{Name: "sample"}}),
 		OpProbe:        ofUsers(with(func(entry, Probe) error { return nil }, Probe{})), // it stands for a write of theirs
 		OpMemberReport: with(reportMember, MemberReport{Member: model.Member{ID: "sample"}}),
@@ -315,75 +315,4 @@ func moveFloor(e entry, c ClusterFloor) error {
 		cluster.Floor = c.Version
 		return nil
 	})
-}
-
-// CanaryWrite is a write that another member is to read: it shows that a write
-// through a member that runs a new version is one.
-type CanaryWrite struct {
-	Canary model.Canary `json:"canary"`
-}
-
-func writeCanary(e entry, c CanaryWrite) error {
-	return e.put(bucketRecords, keyCanary, c.Canary)
-}
-
-// Canary is the last write of a member that had a new version to prove; ok is
-// false when there was none.
-func (v *View) Canary() (c model.Canary, ok bool, err error) {
-	return get[model.Canary](v.tx, bucketRecords, keyCanary)
-}
-
-// OpAuthorityPut changes the CAs of the API.
-const OpAuthorityPut Op = "authority.put"
-
-// AuthorityPut is how they are from now on, if nobody has changed them meanwhile. Each change
-// counts one.
-type AuthorityPut struct {
-	Authorities model.Authorities `json:"authorities"`
-}
-
-var keyAuthorities = []byte("authorities")
-
-func authorityOps() map[Op]op {
-	return map[Op]op{OpAuthorityPut: with(putAuthorities, AuthorityPut{}).from(FirstLevel + 1)}
-}
-
-// putAuthorities ends the CA of protocol level 5, whose key was for all to read, and the join
-// tokens that name a CA which is retired.
-func putAuthorities(e entry, c AuthorityPut) error {
-	before, _, err := get[model.Authorities](e.tx, bucketRecords, keyAuthorities)
-	if err != nil {
-		return err
-	}
-	if c.Authorities.Number != before.Number+1 {
-		return ErrConflict
-	}
-	if len(c.Authorities.Retired) > len(before.Retired) {
-		if err := endInvites(e); err != nil {
-			return err
-		}
-	}
-	if err := changeCluster(e, func(cluster *model.Cluster) error {
-		cluster.CACert, cluster.CAKey = nil, nil
-		return nil
-	}); err != nil {
-		return err
-	}
-	return e.put(bucketRecords, keyAuthorities, c.Authorities)
-}
-
-// endInvites deletes all join tokens: each names the CA that signed when it was made.
-func endInvites(e entry) error {
-	all, err := NewView(e.tx).JoinTokens()
-	for _, t := range all {
-		err = errors.Join(err, e.tx.Bucket(bucketInvites).Delete([]byte(t.Hash)), e.tx.Bucket(bucketTokens).Delete([]byte(t.Hash)))
-	}
-	return err
-}
-
-// Authorities are the CAs of the API. A cluster that has the one of protocol level 5 has none, and
-// their number is 0.
-func Authorities(v *View) (model.Authorities, error) {
-	all, _, err := get[model.Authorities](v.tx, bucketRecords, keyAuthorities)
-	return all, err
 }

@@ -10,7 +10,7 @@ import (
 func truths(t *testing.T, version, image string) *commands {
 	t.Helper()
 	c := newCommands(t)
-	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.1.0"}, Admin: model.User{Name: "admin"}})
+	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.1.0", Level: Level}, Admin: model.User{Name: "admin"}})
 	c.must(OpMemberReport, MemberReport{Member: model.Member{ID: "n1", Platform: "linux/amd64", Version: version, Image: image}})
 	return c
 }

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"reflect"
-	"slices"
 
 	"github.com/theseusd/theseus/model"
 )
@@ -47,13 +46,13 @@ func controlOps() map[Op]op {
 		OpUpgradePause:    with(pauseUpgrade, UpgradePause{ID: "sample"}),
 		OpUpgradeResume:   with(resumeUpgrade, ref),
 		OpUpgradeStop:     with(stopUpgrade, ref),
-		OpUpgradeAbort:    with(abortUpgrade, UpgradeAbort{ID: "sample"}),
+		OpUpgradeAbort:    with(abortUpgrade, UpgradeAbort{ID: "sample"}).from(4),
 		OpUpgradeSchedule: with(scheduleUpgrade, order),
-		OpUpgradeOrder:    with(scheduleUpgrade, order),
-		OpRunOrder:        with(scheduleUpgrade, order),
+		OpUpgradeOrder:    with(scheduleUpgrade, order).from(4),
+		OpRunOrder:        with(scheduleUpgrade, order).from(5),
 		OpScheduleDue:     with(startScheduled, due),
-		OpOrderDue:        with(startScheduled, due),
-		OpRunDue:          with(startScheduled, due),
+		OpOrderDue:        with(startScheduled, due).from(4),
+		OpRunDue:          with(startScheduled, due).from(5),
 	}
 }
 
@@ -121,152 +120,4 @@ func startScheduled(e entry, c ScheduleDue) error {
 		return err
 	}
 	return startUpgrade(e, UpgradeStart{ID: c.ID, Options: c.Schedule.Options, Members: c.Members, Note: c.Note})
-}
-
-// UpgradeRollback asks for a rollback of the whole rollout.
-type UpgradeRollback struct {
-	ID   string `json:"id"`
-	By   string `json:"by"`
-	Note string `json:"note"`
-}
-
-// UpgradeRevert begins the rollback: the members in Going have to be reverted.
-type UpgradeRevert struct {
-	ID    string      `json:"id"`
-	From  model.Phase `json:"from"`
-	Going []string    `json:"going"`
-	Note  string      `json:"note"`
-}
-
-// UpgradeReverted ends the rollback, well or badly. Floor is the version that the
-// members are at now.
-type UpgradeReverted struct {
-	ID    string `json:"id"`
-	Back  string `json:"back"` // model.BackDone or model.BackFailed
-	Floor string `json:"floor"`
-	Final string `json:"final"`
-	Note  string `json:"note"`
-}
-
-// UpgradeUnfit says that the new version does not work on a member that was done: its
-// build has failed, and the member has to be reverted.
-type UpgradeUnfit struct {
-	ID     string `json:"id"`
-	Member string `json:"member"`
-	Why    string `json:"why"` // what was found, as the build is remembered by
-	Note   string `json:"note"`
-}
-
-func rollbackOps() map[Op]op {
-	return map[Op]op{
-		OpUpgradeUnfit:    with(revertUnfit, UpgradeUnfit{ID: "sample", Member: "sample"}).from(FirstLevel + 1),
-		OpRollbackBegin:   with(beginRollback, UpgradeRevert{ID: "sample"}).from(FirstLevel + 1),
-		OpUpgradeRollback: with(askRollback, UpgradeRollback{ID: "sample"}),
-		OpUpgradeRevert:   with(revertUpgrade, UpgradeRevert{ID: "sample"}),
-		OpUpgradeReverted: with(endRevert, UpgradeReverted{ID: "sample"}),
-		OpRollbackCancel:  with(cancelRollback, UpgradeRef{ID: "sample"}),
-	}
-}
-
-// reversible reports whether an upgrade can still be rolled back: not once it is completed
-// or unstaged.
-func reversible(e entry, u *model.Upgrade) bool {
-	current, ok, err := upgradeIn(e.tx, e.known, keyUpgrade)
-	return err == nil && ok && current.ID == u.ID && isNewest(e, u) && u.Runs > 0 && !u.Completed && !u.Stop && u.Phase != model.PhaseReverting && u.Phase != model.PhaseStaged
-}
-
-func askRollback(e entry, c UpgradeRollback) error {
-	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
-		if !reversible(e, u) || u.Rollback != "" {
-			return ErrConflict
-		}
-		u.Rollback, u.Paused = c.By, nil
-		return nil
-	})
-}
-
-// beginRollback is revertUpgrade, and has only members that failed say why, and when.
-func beginRollback(e entry, c UpgradeRevert) error {
-	return startRollback(e, c, func(p *model.Progress) {
-		if p.Step != model.StepFailed && p.Step != model.StepReverted {
-			p.Since, p.Reason = e.at, ""
-		}
-		p.Step = model.StepReverted
-	})
-}
-
-// revertUpgrade begins the rollback as clusters below protocol level 6 have it.
-func revertUpgrade(e entry, c UpgradeRevert) error {
-	return startRollback(e, c, func(p *model.Progress) { p.Step, p.Since = model.StepReverted, e.at })
-}
-
-// startRollback begins the rollback when no member is being upgraded. Members that run what
-// they ran before are through at once, as stay says.
-func startRollback(e entry, c UpgradeRevert, stay func(*model.Progress)) error {
-	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
-		if !reversible(e, u) || u.Phase != c.From || u.Turn != nil || len(u.Moved) > 0 { // whose data is moved back first
-			return ErrConflict
-		}
-		u.Phase, u.Since, u.Asked, u.Wait = model.PhaseReverting, e.at, u.Rollback, model.Wait{}
-		u.Soaked, u.SoakedAt = 0, ""
-		u.Rollback, u.Paused, u.Final, u.Ended, u.Back = "", nil, "", "", ""
-		if err := endMigration(e, u, true, "the upgrade goes back"); err != nil {
-			return err
-		}
-		for i := range u.Members {
-			p := &u.Members[i]
-			p.Verified, p.Before = false, p.Attempt
-			switch {
-			case slices.Contains(c.Going, p.ID):
-				p.Step, p.Since, p.Reason = model.StepReverting, e.at, ""
-			case p.Step != model.StepExcluded:
-				stay(p)
-			}
-		}
-		return nil
-	})
-}
-
-// revertUnfit remembers the build as any that a member was reverted from.
-func revertUnfit(e entry, c UpgradeUnfit) error {
-	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
-		if u.Phase != model.PhaseRolling || u.Turn != nil || p.Step != model.StepDone {
-			return ErrConflict
-		}
-		p.Step, p.Since, p.Reason = model.StepReverting, e.at, "does not work"
-		return rememberBuild(e, u, c.Member, c.Why)
-	})
-}
-
-func endRevert(e entry, c UpgradeReverted) error {
-	err := changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
-		if u.Phase != model.PhaseReverting || u.Turn != nil {
-			return ErrConflict
-		}
-		u.Phase, u.Since, u.Ended = model.PhaseFailed, e.at, e.at
-		u.Final, u.Back, u.Wait, u.Paused = c.Final, c.Back, model.Wait{}, nil
-		return nil
-	})
-	if err != nil || c.Back != model.BackDone {
-		return err
-	}
-	return changeCluster(e, func(cluster *model.Cluster) error {
-		cluster.Floor = c.Floor
-		return nil
-	})
-}
-
-// cancelRollback cancels a rollback while only data was moved for it: the upgrade goes
-// on, and all of that data is migrated again.
-func cancelRollback(e entry, c UpgradeRef) error {
-	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
-		if u.Rollback == "" || u.Stop || len(u.Moved) == 0 {
-			return ErrConflict
-		}
-		u.Rollback = ""
-		for _, name := range u.Moved {
-			u.Migrated = minus(u.Migrated, name)
-		}
-		return endMigration(e, u, false, "the rollback was cancelled")
-	})
 }

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"reflect"
@@ -8,62 +9,104 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm/outbox"
 )
 
-// form lists the fields that JSON of a type always has, those below them too, as
-// path and kind. What is left out while it is empty does not count.
+var freeze = flag.Bool("freeze", false, "add the commands and fields of this build to "+formsFile)
+
+// formsFile lists every released command with its protocol level, and every released field
+// of a command or record.
+const formsFile = "testdata/forms.txt"
+
+// storedRecords are the types that View.Check reads.
+func storedRecords() map[string]reflect.Type {
+	return map[string]reflect.Type{
+		"act": reflect.TypeFor[actRecord](), "authorities": reflect.TypeFor[model.Authorities](), "backup": reflect.TypeFor[model.Backup](),
+		"canary": reflect.TypeFor[model.Canary](), "chain": reflect.TypeFor[chainEnd](), "cluster": reflect.TypeFor[model.Cluster](),
+		"conversion": reflect.TypeFor[Converted](), "enrolment": reflect.TypeFor[model.Enrolment](), "invite": reflect.TypeFor[model.JoinToken](),
+		"job": reflect.TypeFor[model.Job](), "keys": reflect.TypeFor[model.KeyList](), "member": reflect.TypeFor[model.Member](),
+		"outbox": reflect.TypeFor[outbox.Box](), "profile": reflect.TypeFor[model.Profile](), "receipt": reflect.TypeFor[ReceiptPut](),
+		"removal": reflect.TypeFor[model.Removal](), "restore": reflect.TypeFor[restoring](), "staging": reflect.TypeFor[model.Staging](),
+		"token": reflect.TypeFor[model.Token](), "upgrade": reflect.TypeFor[model.Upgrade](), "user": reflect.TypeFor[model.User](),
+	}
+}
+
+// form lists the JSON fields of a type and of the types in it, as "path kind", followed by
+// "optional" if the field is omitted while it is empty.
 func form(path string, t reflect.Type) (all []string) {
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
 		return form(path, t.Elem())
 	case reflect.Struct:
-		for i := range t.NumField() {
-			f := t.Field(i)
-			name, rest, _ := strings.Cut(f.Tag.Get("json"), ",")
+		for f := range t.Fields() {
+			name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
 			switch {
 			case f.Anonymous:
 				all = append(all, form(path, f.Type)...)
 				continue
-			case name == "-" || strings.HasPrefix(rest, "omit"):
+			case name == "-":
 				continue
 			case name == "":
 				name = f.Name
 			}
-			all = append(all, fmt.Sprintf("%s.%s %s", path, name, f.Type.Kind()))
-			all = append(all, form(path+"."+name, f.Type)...)
+			line := fmt.Sprintf("%s/%s %s", path, name, f.Type.Kind())
+			if strings.HasPrefix(options, "omit") {
+				line += " optional"
+			}
+			all = append(append(all, line), form(path+"/"+name, f.Type)...)
 		}
 	}
 	return all
 }
 
-// What a protocol level writes is read strictly by builds that exist: a field more
-// in a command stops them, and so does one in a record that comes with a snapshot.
-// The list was made by builds that knew no later level; it stays.
-func TestWhatALevelWritesKeepsItsForm(t *testing.T) {
-	var now []string
+func currentForms() (all []string) {
 	for name, row := range ops() {
-		if row.level <= FirstLevel && row.since == "" {
-			now = append(now, "command "+string(name))
-			now = append(now, form("command "+string(name), reflect.TypeOf(row.sample))...)
-		}
+		all = append(all, fmt.Sprintf("command:%s level %d", name, max(row.level, FirstLevel)))
+		all = append(all, form("command:"+string(name), reflect.TypeOf(row.sample))...)
 	}
-	for name, r := range map[string]any{
-		"cluster": model.Cluster{}, "staging": model.Staging{}, "upgrade": model.Upgrade{}, "member": model.Member{},
-		"user": model.User{}, "token": model.Token{}, "profile": model.Profile{}, "canary": model.Canary{},
-		"job": model.Job{}, "backup": model.Backup{}, "migration": model.Migration{}, "job of a migration": model.JobMigration{},
-		"conversion": Converted{}, "act": actRecord{}, "checkpoint": model.Reached{},
-	} {
-		now = append(now, form("record "+name, reflect.TypeOf(r))...)
+	for name, t := range storedRecords() {
+		all = append(append(all, "record:"+name+" struct"), form("record:"+name, t)...)
 	}
-	slices.Sort(now)
-	raw, err := os.ReadFile(fmt.Sprintf("testdata/level-%d.txt", FirstLevel))
+	return all
+}
+
+// Commands and records are decoded strictly. A removed field makes stored data unreadable,
+// and a new field that is always written stops the members of an older release.
+func TestForms_Released(t *testing.T) {
+	raw, err := os.ReadFile(formsFile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(strings.Split(strings.TrimSpace(string(raw)), "\n"), now); diff != "" {
-		t.Errorf("members of the release before cannot read this (give new commands a level, and new fields omitempty): %s", diff)
+	released, now := strings.FieldsFunc(string(raw), func(r rune) bool { return r == '\n' }), currentForms()
+	if *freeze {
+		released = slices.Compact(slices.Sorted(slices.Values(append(released, now...))))
+		if err := os.WriteFile(formsFile, []byte(strings.Join(released, "\n")+"\n"), 0o644); err != nil {
+			t.Fatal(err)
+		}
 	}
+	paths := map[string]bool{}
+	for _, line := range released {
+		paths[strings.Fields(line)[0]] = true
+		if !slices.Contains(now, line) {
+			t.Errorf("released, and now removed or changed: %s", line)
+		}
+	}
+	for _, line := range now {
+		path := strings.Fields(line)[0]
+		end := strings.LastIndexByte(path, '/')
+		switch {
+		case paths[path]:
+		case end >= 0 && paths[path[:end]] && !strings.HasSuffix(line, " optional"):
+			t.Errorf("older releases cannot read the new field %s: make it omitempty, and fill it only at a new protocol level", line)
+		case end < 0 && strings.HasPrefix(line, "command:") && slices.ContainsFunc(released, sameLevel(line)):
+			t.Errorf("older releases do not know %s: give it a new protocol level", line)
+		}
+	}
+}
+
+// sameLevel returns a test for commands that open at the same level as the given one.
+func sameLevel(command string) func(string) bool {
+	_, level, _ := strings.Cut(command, " ")
+	return func(line string) bool { return strings.HasSuffix(line, " "+level) }
 }

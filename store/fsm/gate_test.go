@@ -21,17 +21,40 @@ func TestACommandOfALaterLevelWaitsForIt(t *testing.T) {
 	}
 }
 
-func TestRecordsOfBuildsBeforeTheFirstReleaseAreRefused(t *testing.T) {
-	c := newCommands(t)
-	if err := c.View((*View).Check); err != nil {
-		t.Errorf("none: %v", err)
+func TestCheck_Levels(t *testing.T) {
+	for level := FirstLevel - 1; level <= Level+1; level++ {
+		c := newCommands(t)
+		c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: level}, Admin: model.User{Name: "admin"}})
+		err := c.View((*View).Check)
+		if readable := level >= 3 && level <= Level; readable != (err == nil) || !readable && !strings.Contains(err.Error(), "protocol level") {
+			t.Errorf("level %d: %v", level, err)
+		}
 	}
-	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: FirstLevel - 1}, Admin: model.User{Name: "admin"}})
-	if err := c.View((*View).Check); err == nil || !strings.Contains(err.Error(), "begin a new cluster") {
-		t.Errorf("of an earlier level: %v", err)
+}
+
+func TestGate_FieldsOfLaterLevels(t *testing.T) {
+	soak, stall := model.Schedule{Options: model.Options{Soak: 1}}, model.Schedule{Options: model.Options{Stall: 1}}
+	announce := func(m model.Migration) Command {
+		return New(OpStageAnnounce, StageAnnounce{Staging: model.Staging{Archive: model.Archive{Migrations: []model.Migration{m}}}})
 	}
-	c.must(OpClusterLevel, ClusterLevel{Before: FirstLevel - 1, Level: FirstLevel})
-	if err := c.View((*View).Check); err != nil {
-		t.Errorf("of the first one: %v", err)
+	for name, c := range map[string]struct {
+		command Command
+		opens   int
+	}{
+		"hold":            {New(OpUpgradeStart, UpgradeStart{Options: model.Options{Hold: true}}), 3},
+		"soak":            {New(OpUpgradeStart, UpgradeStart{Options: soak.Options}), 4},
+		"audited soak":    {New(OpUpgradeRun, UpgradeStart{Options: soak.Options}).GivenBy(somebody(), 3), 4},
+		"scheduled soak":  {New(OpUpgradeSchedule, UpgradeSchedule{Schedule: &soak}), 4},
+		"stall":           {New(OpScheduleDue, ScheduleDue{Schedule: stall}), 5},
+		"migration":       {announce(model.Migration{}), 3},
+		"migration undo":  {announce(model.Migration{Undo: true}), 5},
+		"migration stall": {announce(model.Migration{Stall: 1}), 5},
+	} {
+		for level := FirstLevel; level <= Level; level++ {
+			err := NewTable().Gate(c.command.Encode(), model.Cluster{Version: "1.0.0", Level: level})
+			if open := level >= c.opens; open != (err == nil) || !open && !errors.Is(err, ErrGate) {
+				t.Errorf("%s at level %d: %v", name, level, err)
+			}
+		}
 	}
 }

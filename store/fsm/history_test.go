@@ -51,7 +51,7 @@ func (c *commands) wantHistory(ids ...string) {
 
 func TestHistoryKeepsWhatRanAndEnded(t *testing.T) {
 	c := newCommands(t)
-	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0"}, Admin: model.User{Name: "admin"}})
+	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}})
 	c.staged("never started")
 	c.wantHistory()
 	c.must(OpUpgradeClear, UpgradeRef{ID: "never started"})
@@ -122,7 +122,7 @@ func TestHistoryShowsWhatCameOfLaggingMembersSince(t *testing.T) {
 
 func TestWhatCameOfAReleaseStaysInTheHistoryWhenTheNextOneEnds(t *testing.T) {
 	c := newCommands(t)
-	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0"}, Admin: model.User{Name: "admin"}})
+	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}})
 	for _, id := range []string{"a", "b"} {
 		c.ended(id, model.PhaseFinished)
 		c.must(OpUpgradeClear, UpgradeRef{ID: id})
@@ -165,7 +165,7 @@ func TestTheTrialRunReadsTheHistory(t *testing.T) {
 
 func TestEachRunOfAnUpgradeIsInTheHistory(t *testing.T) {
 	c := newCommands(t)
-	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0"}, Admin: model.User{Name: "admin"}})
+	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}})
 	c.ended("a", model.PhaseFailed)
 	c.must(OpUpgradeStart, UpgradeStart{ID: "a"})
 	c.wantHistory("a") // the second run works

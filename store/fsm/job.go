@@ -120,6 +120,10 @@ func takeJob(e entry, c JobTake) error {
 }
 
 func progressJob(e entry, c JobProgress) error {
+	b, err := behaviourIn(e.tx)
+	if err != nil {
+		return err
+	}
 	return changeJob(e, c.ID, func(j *model.Job) error {
 		if j.Epoch != c.Epoch || j.State != model.JobRunning {
 			return ErrConflict
@@ -127,7 +131,9 @@ func progressJob(e entry, c JobProgress) error {
 		j.Done, j.Total, j.Checkpoint = c.Done, c.Total, c.Checkpoint
 		if j.Migration != nil {
 			j.Migration.Told = e.at
-			j.Migration.Reach(e.at, c.Done)
+			if b.keepsRate {
+				j.Migration.Reach(e.at, c.Done)
+			}
 		}
 		logJob(e, j, c.Lines...)
 		return nil

@@ -16,7 +16,7 @@ func fleet(t *testing.T) (c *commands, propose func(Op, any) error) {
 		op   Op
 		body any
 	}{
-		{OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0"}, Admin: model.User{Name: "admin"}}},
+		{OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}}},
 		{OpMemberReport, reported("n1", "new")},
 		{OpMemberReport, reported("n3", "old")},
 		{OpStageAnnounce, StageAnnounce{Staging: model.Staging{ID: "u1", Archive: archive}}},

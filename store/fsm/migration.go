@@ -68,7 +68,7 @@ func migrationOps() map[Op]op {
 		OpJobPace:          with(paceJob, JobPace{ID: "sample"}),
 		OpJobWrite:         with(writeForJob, JobWrite{ID: "sample", Op: OpParamSet, Body: json.RawMessage("{}")}),
 		OpUpgradeRemigrate: with(remigrate, UpgradeRemigrate{ID: "sample"}),
-		OpJobUndo:          with(undoMigration, JobUndo{Upgrade: "sample"}),
+		OpJobUndo:          with(undoMigration, JobUndo{Upgrade: "sample"}).from(5),
 	}
 }
 
@@ -126,10 +126,11 @@ func paceJob(e entry, c JobPace) error {
 
 // tellUpgrade has a note about a migration be in the transcript of its upgrade too.
 func tellUpgrade(e entry, j model.Job, note string) error {
-	if note == "" {
-		return nil
+	b, err := behaviourIn(e.tx)
+	if err != nil || !b.transcribesJob || note == "" {
+		return err
 	}
-	err := changeUpgrade(e, j.Migration.Upgrade, j.Action+": "+note, func(*model.Upgrade) error { return nil })
+	err = changeUpgrade(e, j.Migration.Upgrade, j.Action+": "+note, func(*model.Upgrade) error { return nil })
 	if errors.Is(err, ErrConflict) {
 		return nil // it is gone
 	}

@@ -82,7 +82,7 @@ func dataOps() map[Op]op {
 	return map[Op]op{
 		OpProfileCreate: with(createProfile, ProfileCreate{Profile: model.Profile{Name: "sample"}}),
 		OpProfilePut:    with(putProfile, ProfilePut{Profile: model.Profile{Name: "sample"}}),
-		OpProfileChange: with(changeProfile, ProfileChange{Profile: model.Profile{Name: "sample"}}).from(FirstLevel + 1),
+		OpProfileChange: with(changeProfile, ProfileChange{Profile: model.Profile{Name: "sample"}}).from(6),
 		OpProfileDelete: with(deleteProfile, ProfileDelete{Name: "sample"}),
 		OpParamSet:      with(setParam, ParamSet{Profile: "sample", Key: "k", Value: 1}),
 		OpParamsReplace: with(replaceParams, ParamsReplace{Profile: "sample"}),
@@ -318,11 +318,11 @@ func writeProfile(tx *bolt.Tx, p model.Profile) error {
 	}
 	table := profiles.In(tx)
 	if len(raw) > profiles.Whole && len(p.Params) > 0 {
-		cluster, err := NewView(tx).Recorded("")
+		b, err := behaviourIn(tx)
 		if err != nil {
 			return err
 		}
-		if cluster.Level > FirstLevel {
+		if b.splitsProfiles {
 			if split, err := table.PutSplit(p); split || err != nil {
 				return err
 			}

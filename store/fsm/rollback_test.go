@@ -13,7 +13,7 @@ import (
 func rolling(t *testing.T) *commands {
 	t.Helper()
 	c := newCommands(t)
-	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0"}, Admin: model.User{Name: "admin"}})
+	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}})
 	c.staged("u")
 	c.must(OpUpgradeRun, UpgradeStart{ID: "u", Members: []model.Progress{
 		{ID: "n1", Step: model.StepDone, Attempt: 1}, {ID: "n2", Step: model.StepWaiting}, {ID: "n3", Step: model.StepExcluded}}})
@@ -48,7 +48,7 @@ func grantOf(member string, attempt int) TurnRef {
 
 func TestTheLevelGoesUpOnce(t *testing.T) {
 	c := newCommands(t)
-	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0"}, Admin: model.User{Name: "admin"}})
+	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}})
 	c.must(OpClusterLevel, ClusterLevel{Before: 0, Level: 1})
 	for _, again := range []ClusterLevel{{Before: 0, Level: 1}, {Before: 1, Level: 1}, {Before: 1, Level: 0}} {
 		if err := c.do(OpClusterLevel, again); err != ErrConflict {
@@ -280,7 +280,7 @@ func TestABuildThatDoesNotWorkIsRememberedAndItsMemberReverted(t *testing.T) {
 // What is read as a failure of a member is one, and of its own time.
 func TestARollbackKeepsTheReasonsOfMembersThatFailedAndNoOthers(t *testing.T) {
 	c := newCommands(t)
-	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0"}, Admin: model.User{Name: "admin"}})
+	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}})
 	c.staged("u")
 	c.must(OpUpgradeStart, UpgradeStart{ID: "u", Members: []model.Progress{
 		{ID: "n1", Step: model.StepFailed, Reason: "not back", Since: "then"}, {ID: "n2", Step: model.StepWaiting, Reason: "back", Since: "then"}}})

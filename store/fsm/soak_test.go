@@ -10,7 +10,7 @@ import (
 // without anybody having asked for that.
 func TestNothingIsAnnouncedBeforeTheLastUpgradeIsCompleted(t *testing.T) {
 	c := newCommands(t)
-	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0"}, Admin: model.User{Name: "admin"}})
+	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}})
 	next := StageAnnounce{Staging: model.Staging{ID: "next"}}
 	c.must(OpStageAnnounce, StageAnnounce{Staging: model.Staging{ID: "u"}})
 	c.must(OpStageCommit, StageCommit{ID: "u", Upgrade: model.Upgrade{ID: "u", Phase: model.PhaseStaged, Archive: model.Archive{Version: "1.1.0"}}})

@@ -101,7 +101,7 @@ func (r anyChange) batch(c *commands) (all ParamsChange) {
 func TestALargeProfileIsTheSameHoweverItIsKept(t *testing.T) {
 	seed := rand.Uint64()
 	r := anyChange{rand.New(rand.NewPCG(seed, 0))}
-	whole, split := atLevel(t, FirstLevel), atLevel(t, FirstLevel+1)
+	whole, split := atLevel(t, FirstLevel), atLevel(t, Level)
 	were := 0
 	for n := range 500 {
 		op, body := r.next(whole)
@@ -226,7 +226,7 @@ func (c *commands) splits() (n int) {
 }
 
 func TestAWriteOfOneParamCostsTheSameHoweverManyThereAre(t *testing.T) {
-	c := atLevel(t, FirstLevel+1)
+	c := atLevel(t, Level)
 	for _, params := range []int{100, 8000} {
 		p := large(fmt.Sprint("p", params), params)
 		c.must(OpProfileCreate, ProfileCreate{Profile: p})
@@ -240,7 +240,7 @@ func TestAWriteOfOneParamCostsTheSameHoweverManyThereAre(t *testing.T) {
 }
 
 func TestADigestIsOfEachParamToo(t *testing.T) {
-	c := atLevel(t, FirstLevel+1)
+	c := atLevel(t, Level)
 	c.must(OpProfileCreate, ProfileCreate{Profile: large("p", 100)})
 	err := c.db.Update(func(tx *bolt.Tx) error {
 		params := profiles.In(tx).Params([]byte("p"))

@@ -46,6 +46,10 @@ func stageOps() map[Op]op {
 // has finished does not, once nobody is out who lagged behind, and it is completed: what
 // is staged next would close its rollback unseen.
 func announce(e entry, c StageAnnounce) error {
+	b, err := behaviourIn(e.tx)
+	if err != nil {
+		return err
+	}
 	if e.tx.Bucket(bucketRecords).Get(keyStaging) != nil {
 		return ErrConflict
 	}
@@ -54,7 +58,7 @@ func announce(e entry, c StageAnnounce) error {
 		if err != nil {
 			return err
 		}
-		if ok && (u.Phase != model.PhaseFinished || u.Turn != nil || !u.Completed) {
+		if ok && (u.Phase != model.PhaseFinished || u.Turn != nil || b.stageNeedsCompletion && !u.Completed) {
 			return ErrConflict
 		}
 	}

@@ -1,19 +1,6 @@
-// Package fsm is the state machine that Raft's log drives: the records of a cluster,
-// the commands that change them, and views of them. It works in transactions of bbolt
-// that it is handed: a Table applies an entry of the log in one, and a View reads in
-// one. The same commands make the same records on every member, whatever its version.
-//
-// A new command is a row in one of the tables (ops, below), with a level that is higher
-// than that of every release. What is written here is read by other versions, and compared
-// with what they write: names and fields are only ever added, and a text that a command
-// writes into a record is never reworded.
-//
-// The package must never know where its transactions come from, a clock, a file, a
-// process, or who leads: all that it answers follows from the records and the entry.
 package fsm
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -133,9 +120,6 @@ const (
 	OpUpgradeUnfit  Op = "upgrade.unfit"
 	OpRollbackBegin Op = "rollback.begin"
 )
-
-// FirstLevel is the lowest protocol level that this build reads.
-const FirstLevel = 5
 
 // op is one row of the table: since which cluster version and protocol level a
 // command may be proposed (the first release has neither), how its body is read, how it
@@ -274,68 +258,4 @@ func (t Table) Samples() []Command {
 // names of the types.
 func Samples(cluster model.Cluster) []Command {
 	return slices.DeleteFunc(NewTable().Samples(), func(c Command) bool { return Gate(c.Op, cluster) != nil })
-}
-
-// Rehearsal applies commands to a copy, one after the other, and takes all of
-// them back at its end: the records as they would be, without a disk's time.
-type Rehearsal struct {
-	tx    *bolt.Tx
-	table Table
-	known known
-	index uint64
-}
-
-// Rehearse begins a rehearsal in tx, which is to be rolled back.
-func (t Table) Rehearse(tx *bolt.Tx) *Rehearsal {
-	return &Rehearsal{tx: tx, table: t, known: known{}, index: PositionIn(tx).Index}
-}
-
-// Apply applies one command. The error is its answer, or a fault.
-func (r *Rehearsal) Apply(c Command) error {
-	r.index++
-	a, err := r.table.apply(entry{tx: r.tx, index: r.index, known: r.known}, c.Encode())
-	if err != nil {
-		return err
-	}
-	return a.Err()
-}
-
-// View is the records as they are by now; a later command shows in it.
-func (r *Rehearsal) View() *View { return &View{tx: r.tx, known: r.known} }
-
-// known are upgrades, by their keys, beside the bytes that they are kept as. To
-// decode the plan of a thousand members for every command takes too long.
-type known map[string]decoded
-
-type decoded struct {
-	raw     []byte
-	upgrade model.Upgrade
-}
-
-// upgradeIn reads the upgrade under key; k may be nil.
-func upgradeIn(tx *bolt.Tx, k known, key []byte) (u model.Upgrade, ok bool, err error) {
-	raw := tx.Bucket(bucketRecords).Get(key)
-	if d, seen := k[string(key)]; seen && raw != nil && bytes.Equal(d.raw, raw) {
-		return copyOf(d.upgrade), true, nil
-	}
-	return get[model.Upgrade](tx, bucketRecords, key)
-}
-
-// putUpgrade keeps the upgrade under key.
-func (e entry) putUpgrade(key []byte, u model.Upgrade) error {
-	if err := e.put(bucketRecords, key, u); err != nil || e.known == nil {
-		return err
-	}
-	e.known[string(key)] = decoded{raw: e.tx.Bucket(bucketRecords).Get(key), upgrade: copyOf(u)}
-	return nil
-}
-
-// copyOf is u with its own copy of what commands change in place.
-func copyOf(u model.Upgrade) model.Upgrade {
-	u.Members, u.Transcript, u.Impact = slices.Clone(u.Members), slices.Clip(u.Transcript), slices.Clone(u.Impact)
-	if u.Turn != nil {
-		turn := *u.Turn
-		u.Turn = &turn
-	}
-	return u
 }

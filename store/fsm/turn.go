@@ -200,7 +200,7 @@ func rememberBuild(e entry, u *model.Upgrade, member, why string) error {
 	build := u.Archive.Digest
 	if m, known, err := get[model.Member](e.tx, bucketMembers, []byte(member)); err != nil {
 		return err
-	} else if image := u.Archive.Images[m.Platform]; known && image != "" {
+	} else if image := u.Archive.Images[m.Platform]; known && image != "" && behaviourAt(cluster.Level).failedByImage {
 		build = image
 	}
 	cluster.Failed[build] = why

@@ -74,13 +74,13 @@ func upgradeOps() map[Op]op {
 	return map[Op]op{
 		OpUpgradeStart:    with(startUpgrade, start),
 		OpUpgradeRun:      with(startUpgrade, start),
-		OpUpgradeBegin:    with(startUpgrade, start),
-		OpRunStart:        with(startUpgrade, start),
+		OpUpgradeBegin:    with(startUpgrade, start).from(4),
+		OpRunStart:        with(startUpgrade, start).from(5),
 		OpUpgradeMove:     with(moveUpgrade, UpgradeMove{ID: "sample"}),
 		OpUpgradeElapsed:  with(noteElapsed, UpgradeElapsed{ID: "sample"}),
 		OpUpgradeWait:     with(noteWait, UpgradeWait{ID: "sample"}),
 		OpUpgradeProof:    with(noteProof, UpgradeProof{ID: "sample"}),
-		OpUpgradeSoak:     with(soakUpgrade, UpgradeSoak{ID: "sample"}),
+		OpUpgradeSoak:     with(soakUpgrade, UpgradeSoak{ID: "sample"}).from(4),
 		OpUpgradeNote:     with(noteUpgrade, ref),
 		OpUpgradeComplete: with(completeUpgrade, UpgradeComplete{ID: "sample"}),
 		OpUpgradeClear:    with(clearUpgrade, ref),
@@ -88,11 +88,15 @@ func upgradeOps() map[Op]op {
 }
 
 func startUpgrade(e entry, c UpgradeStart) error {
+	b, err := behaviourIn(e.tx)
+	if err != nil {
+		return err
+	}
 	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
 		if u.Phase != model.PhaseStaged && u.Phase != model.PhaseFailed || rollingBack(u) {
 			return ErrConflict
 		}
-		if u.Runs > 0 {
+		if u.Runs > 0 && b.historyPerRun {
 			if err := addToHistory(e, *u); err != nil {
 				return err
 			}
@@ -107,7 +111,9 @@ func startUpgrade(e entry, c UpgradeStart) error {
 			return err
 		}
 		u.Runs++
-		u.Started = e.at
+		if u.Runs == 1 || b.historyPerRun {
+			u.Started = e.at
+		}
 		return nil
 	})
 }
@@ -143,8 +149,7 @@ func noteElapsed(e entry, c UpgradeElapsed) error {
 		if u.Wait.For == c.For && u.Wait.Passed >= c.Passed {
 			return ErrConflict
 		}
-		u.Wait = model.Wait{For: c.For, Passed: c.Passed, At: e.at}
-		return nil
+		return setWait(e, u, model.Wait{For: c.For, Passed: c.Passed})
 	})
 }
 
@@ -154,10 +159,17 @@ func noteWait(e entry, c UpgradeWait) error {
 		if u.Wait.For == c.Wait.For && u.Wait.Passed > c.Wait.Passed {
 			return ErrConflict
 		}
-		u.Wait = c.Wait
-		u.Wait.At = e.at
-		return nil
+		return setWait(e, u, c.Wait)
 	})
+}
+
+func setWait(e entry, u *model.Upgrade, w model.Wait) error {
+	b, err := behaviourIn(e.tx)
+	if b.stampsWaits {
+		w.At = e.at
+	}
+	u.Wait = w
+	return err
 }
 
 func noteProof(e entry, c UpgradeProof) error {
@@ -193,19 +205,23 @@ func completeUpgrade(e entry, c UpgradeComplete) error {
 	if err != nil {
 		return err
 	}
+	strict := behaviourAt(cluster.Level).checksCompletion
 	err = changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
 		if u.Phase != model.PhaseFinished || u.Completed || u.Archive.Version != c.Version || u.Rollback != "" || unmigrated(u) {
 			return ErrConflict
 		}
-		if older(c.Version, cluster.Version) {
+		if strict && older(c.Version, cluster.Version) {
 			return ErrConflict
 		}
 		for _, m := range members {
-			if !u.Archive.RunsOn(m) && !slices.Contains(c.Without, m.ID) {
+			upgraded := u.Archive.RunsOn(m) || !strict && m.Image == u.Archive.Images[m.Platform]
+			if !upgraded && !slices.Contains(c.Without, m.ID) {
 				return ErrConflict
 			}
 		}
-		cluster.Forgive(u.Archive)
+		if strict {
+			cluster.Forgive(u.Archive)
+		}
 		u.Completed = true
 		return nil
 	})

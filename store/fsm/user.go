@@ -62,7 +62,7 @@ func userOps() map[Op]op {
 		OpKeysPut:      with(putKeys, KeysPut{List: model.KeyList{List: "sample"}}),
 	}
 	for name, row := range rows {
-		row.level = FirstLevel + 1
+		row.level = 6
 		rows[name] = row
 	}
 	return rows

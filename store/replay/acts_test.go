@@ -83,7 +83,7 @@ func TestAnActDoesWhatItsCommandDoes(t *testing.T) {
 		commands = append(commands, commandOf(t, e.Data))
 	}
 	plain, _ := applied(t, commands, func(c fsm.Command) fsm.Command { return c })
-	for _, level := range []int{fsm.FirstLevel, fsm.FirstLevel + 1} {
+	for _, level := range []int{fsm.FirstLevel, fsm.Level} {
 		given, acts := applied(t, commands, func(c fsm.Command) fsm.Command { return c.GivenBy(somebody(), level) })
 		if diff := cmp.Diff(plain, given); diff != "" {
 			t.Errorf("level %d: %s", level, diff)

@@ -17,8 +17,14 @@ import (
 // bytes whenever one version makes it for such a cluster.
 func Scenario(cluster model.Cluster) *Commands {
 	c := &Commands{each: true}
-	for _, part := range []func(before int) []fsm.Command{scenarioBegin(cluster), scenarioRestore, scenarioRecords, scenarioLarge(cluster), scenarioForward, scenarioBack, scenarioUnfit(cluster),
-		scenarioRun, scenarioUndo, scenarioSoak, scenarioData, scenarioLate, scenarioJobs, scenarioActs, scenarioUsers, scenarioMembers, scenarioNotices} {
+	needs := func(op fsm.Op, part func(int) []fsm.Command) func(int) []fsm.Command {
+		if fsm.Gate(op, cluster) != nil {
+			return func(int) []fsm.Command { return nil }
+		}
+		return part
+	}
+	for _, part := range []func(before int) []fsm.Command{scenarioBegin(cluster), scenarioRestore, scenarioRecords, scenarioLarge(cluster), scenarioForward, scenarioBack, needs(fsm.OpUpgradeUnfit, scenarioUnfit),
+		needs(fsm.OpRunStart, scenarioRun), needs(fsm.OpJobUndo, scenarioUndo), needs(fsm.OpUpgradeSoak, scenarioSoak), scenarioData, scenarioLate, scenarioJobs, scenarioActs, scenarioUsers, scenarioMembers, scenarioNotices} {
 		for _, one := range part(len(c.entries)) {
 			if fsm.Gate(one.Op, cluster) == nil {
 				one.ID, one.At = fmt.Sprintf("scenario-%d", len(c.entries)+1), scenarioTime
@@ -78,7 +84,7 @@ func scenarioRecords(int) []fsm.Command {
 // scenarioLarge is a profile whose params are records of their own.
 func scenarioLarge(like model.Cluster) func(int) []fsm.Command {
 	return func(int) []fsm.Command {
-		if like.Level <= fsm.FirstLevel {
+		if like.Level < 6 {
 			return nil // a digest of what this level makes is on record
 		}
 		const profile = "large"
@@ -187,20 +193,16 @@ func scenarioBack(int) []fsm.Command {
 
 // scenarioUnfit is an upgrade to what does not work on the first member, for clusters that
 // remember it.
-func scenarioUnfit(cluster model.Cluster) func(int) []fsm.Command {
+func scenarioUnfit(int) []fsm.Command {
 	const id = "unfit"
-	if fsm.Gate(fsm.OpUpgradeUnfit, cluster) != nil {
-		return func(int) []fsm.Command { return nil }
-	}
 	ref := fsm.UpgradeRef{ID: id}
-	all := slices.Concat(scenarioStaged(id), []fsm.Command{
+	return slices.Concat(scenarioStaged(id), []fsm.Command{
 		fsm.New(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: id, Members: scenarioPlan()}), scenarioMove(id, model.PhaseChecking, model.PhaseRolling),
 	}, scenarioTurn(id, "n1", 1, fsm.OpTurnGrant, model.StepDone), []fsm.Command{
 		fsm.New(fsm.OpUpgradeUnfit, fsm.UpgradeUnfit{ID: id, Member: "n1", Why: "drill"}),
 		fsm.New(fsm.OpRollbackBegin, fsm.UpgradeRevert{ID: id, From: model.PhaseRolling, Going: []string{"n1"}}),
 		fsm.New(fsm.OpUpgradeStop, ref), fsm.New(fsm.OpUpgradeClear, ref),
 	})
-	return func(int) []fsm.Command { return all }
 }
 
 // scenarioLate is an upgrade that a member follows after its end.
@@ -280,7 +282,7 @@ func scenarioUsers(int) []fsm.Command {
 func scenarioActs(int) []fsm.Command {
 	who := model.Actor{By: "admin", From: "192.0.2.1", Through: "n1"}
 	note := model.Act{Actor: who, What: "drill", Class: model.AuditWork}
-	const chained = fsm.FirstLevel + 1
+	const chained = 6 // the protocol level
 	return []fsm.Command{
 		fsm.New(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: "acts"}}).GivenBy(who, fsm.FirstLevel),
 		fsm.New(fsm.OpParamSet, fsm.ParamSet{Profile: "acts", Key: "k", Value: "v"}).GivenBy(who, fsm.FirstLevel),

@@ -7,6 +7,7 @@ import (
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
 	"github.com/theseusd/theseus/store/blob"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/compat"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
@@ -80,6 +81,12 @@ func stated(a model.Archive, facts staging.Facts) model.Archive {
 func fits(p ledger.Picture, a model.Archive) error {
 	if reasons := compat.Refusals(p, a); len(reasons) > 0 {
 		return &model.Problem{Kind: model.Refused, Messages: reasons}
+	}
+	for _, m := range a.Migrations {
+		if (m.Stall > 0 || m.Undo) && fsm.Gate(fsm.OpJobUndo, p.Cluster) != nil {
+			return model.Problemf(model.Refused, "migration %s of the package of %s uses stall or undo, which protocol level %d of this cluster does not have: build the package without them, or first complete an upgrade that has no such migration",
+				m.Name, a.Version, p.Cluster.Level)
+		}
 	}
 	return nil
 }

@@ -182,6 +182,12 @@ func (b *batch) flush() error {
 		return nil
 	}
 	err := b.send(b.put)
+	if model.KindOf(err) == model.TooLarge {
+		// Protocol level 3 had no limit on a profile, and a follower cannot forward one of any size.
+		r := b.put.Records[0]
+		err = model.Problemf(model.TooLarge, "record %s/%s has %d bytes, more than a follower can forward: nothing was restored: send the backup to the leader, which `theseus system ha leader` names",
+			r.Bucket, r.Key, len(r.Value))
+	}
 	b.put.Have += len(b.put.Records)
 	b.put.Records, b.size = nil, 0
 	return err

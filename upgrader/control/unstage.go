@@ -49,5 +49,9 @@ func (s *Service) Unstage(ctx context.Context, by string) (came model.Unstaged, 
 
 // stop asks that a running upgrade ends after the current step.
 func (s *Service) stop(ctx context.Context, p ledger.Picture, by string) error {
-	return s.propose(ctx, fsm.OpUpgradeAbort, fsm.UpgradeAbort{ID: p.Upgrade.ID, By: by, Note: "stop asked by " + by})
+	id, note := p.Upgrade.ID, "stop asked by "+by
+	if fsm.Gate(fsm.OpUpgradeAbort, p.Cluster) != nil {
+		return s.propose(ctx, fsm.OpUpgradeStop, fsm.UpgradeRef{ID: id, Note: note})
+	}
+	return s.propose(ctx, fsm.OpUpgradeAbort, fsm.UpgradeAbort{ID: id, By: by, Note: note})
 }

@@ -42,9 +42,9 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 		return o.Options, []model.Finding{preflight.Hard(preflight.Finished, "the upgrade to "+up.Archive.Version+" is finished",
 			"unstage it with `theseus system upgrade unstage`, then stage another archive")}
 	}
-	options := o.Options
-	ids, found := excluded(p, o.Exclude)
-	options.Exclude = ids
+	options, found := o.atLevel(p.Cluster)
+	ids, unknown := excluded(p, o.Exclude)
+	options.Exclude, found = ids, append(found, unknown...)
 	if InProgress(p) {
 		return options, append(found, besides(up, o, options)...)
 	}

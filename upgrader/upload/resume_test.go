@@ -20,7 +20,7 @@ func TestNothingIsKeptOfAnUploadThatIsOverTheLimit(t *testing.T) {
 	}
 	t.Cleanup(func() { s.Close() })
 	l := &lone{store: s}
-	if a, err := l.Propose(t.Context(), fsm.New(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0"}, Admin: model.User{Name: "admin"}})); err != nil || a.Err() != nil {
+	if a, err := l.Propose(t.Context(), fsm.New(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}})); err != nil || a.Err() != nil {
 		t.Fatal(err, a.Err())
 	}
 	r := &Receiver{ledger: ledger.Ledger{Records: s, Proposer: l}, taking: map[string]int{}, Config: Config{Records: s, Cluster: l, Limit: 4,

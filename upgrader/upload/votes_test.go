@@ -39,7 +39,7 @@ func TestAStageNamesTheMemberThatCannotAppendAndDoesNotWaitForIt(t *testing.T) {
 	t.Cleanup(func() { s.Close() })
 	l := &lone{store: s}
 	for _, c := range []fsm.Command{
-		fsm.New(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0"}, Admin: model.User{Name: "admin"}}),
+		fsm.New(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}}),
 		fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: "1", Name: "n1"}}),
 		fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: "2", Name: "n2"}}),
 		fsm.New(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: "s", Archive: model.Archive{Digest: "ab"}}}),
@@ -94,7 +94,7 @@ func TestARefusedStageNamesEveryMemberThatRefuses(t *testing.T) {
 	refuse := func(id string) {
 		done(fsm.OpStageAnswer, fsm.StageVote{ID: "s", Member: id, Vote: model.Vote{Reasons: []string{"no room"}}})
 	}
-	done(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0"}, Admin: model.User{Name: "admin"}})
+	done(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}})
 	for _, id := range []string{"1", "2", "3"} {
 		done(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: id, Name: "n" + id}})
 	}
@@ -120,7 +120,7 @@ func TestAnArchiveThatIsBeingDeletedIsNotStagedAlready(t *testing.T) {
 	t.Cleanup(func() { s.Close() })
 	l, archive := &lone{store: s}, model.Archive{Digest: "ab", Version: "1.1.0"}
 	for _, c := range []fsm.Command{
-		fsm.New(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0"}, Admin: model.User{Name: "admin"}}),
+		fsm.New(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}}),
 		fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: "1", Name: "n1"}}),
 		fsm.New(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: "u", Archive: archive}}),
 		fsm.New(fsm.OpStageCommit, fsm.StageCommit{ID: "u", Upgrade: model.Upgrade{ID: "u", Archive: archive, From: "1.0.0", Phase: model.PhaseStaged}}),

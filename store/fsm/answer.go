@@ -1,0 +1,96 @@
+package fsm
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	bolt "go.etcd.io/bbolt"
+)
+
+// What a command can be answered with. An answer is the same on every member;
+// the sentences for people are made by whoever proposed.
+var (
+	ErrConflict = errors.New("conflict: the record is not in the state the command asks for")
+	ErrNotFound = errors.New("not found")
+	ErrExists   = errors.New("already exists")
+	ErrInvalid  = errors.New("invalid: the name is empty or too long")
+	ErrHeld     = errors.New("held: a migration is running, and other writes are refused until it is done")
+	ErrStale    = errors.New("stale: another attempt has taken over the job, or it is over")
+	ErrStopped  = errors.New("this member has stopped at an entry that it cannot read")
+)
+
+// Answer is what became of a command.
+type Answer struct {
+	Index uint64 `json:"index"`
+	Code  string `json:"code,omitempty"` // "" is yes
+	Lines []Line `json:"-"`              // that a transcript got by it; only where it is applied
+	Users bool   `json:"-"`              // it changed what is kept for users, and nothing that members go by
+}
+
+// Err is the sentinel for a's code, or nil.
+func (a Answer) Err() error {
+	if a.Code == "" {
+		return nil
+	}
+	for code, err := range codes() {
+		if code == a.Code {
+			return err
+		}
+	}
+	return fmt.Errorf("command answered %q", a.Code)
+}
+
+func codes() map[string]error {
+	return map[string]error{"conflict": ErrConflict, "not-found": ErrNotFound, "exists": ErrExists, "invalid": ErrInvalid, "held": ErrHeld, "stale": ErrStale, "stopped": ErrStopped}
+}
+
+// code is the word for an answer; ok is false for anything else: a fault.
+func code(err error) (word string, ok bool) {
+	if err == nil {
+		return "", true
+	}
+	for c, sentinel := range codes() {
+		if errors.Is(err, sentinel) {
+			return c, true
+		}
+	}
+	return "", false
+}
+
+// AnswersKept is how many request ids are remembered. Others may write more than that while
+// a proposer has no answer: the leader must not take its command again then.
+const AnswersKept = 4096
+
+// answered looks up a request that was applied before.
+func answered(tx *bolt.Tx, id string) (Answer, bool) {
+	raw := tx.Bucket(bucketAnswers).Get([]byte(id))
+	if len(raw) < 8 {
+		return Answer{}, false
+	}
+	return Answer{Index: binary.BigEndian.Uint64(raw), Code: string(raw[8:])}, true
+}
+
+// remember keeps an answer, and forgets the oldest when there are enough.
+func remember(tx *bolt.Tx, id string, a Answer) error {
+	answers, order := tx.Bucket(bucketAnswers), tx.Bucket(bucketOrder)
+	n, err := order.NextSequence()
+	if err != nil {
+		return err
+	}
+	if n > AnswersKept {
+		old := sequence(n - AnswersKept)
+		if err := answers.Delete(order.Get(old)); err != nil {
+			return err
+		}
+		if err := order.Delete(old); err != nil {
+			return err
+		}
+	}
+	if err := order.Put(sequence(n), []byte(id)); err != nil {
+		return err
+	}
+	return answers.Put([]byte(id), append(sequence(a.Index), a.Code...))
+}
+
+func sequence(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }

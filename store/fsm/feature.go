@@ -1,0 +1,33 @@
+package fsm
+
+// Feature is a capability that operators can use once the cluster may write the command
+// that it needs.
+type Feature struct {
+	Name  string
+	What  string
+	Needs Op
+	Form  string // the conversion that must be done first; "" is none
+}
+
+// Features lists the features in display order. Clients look them up by name, so a name
+// is never removed.
+func Features() []Feature {
+	return append([]Feature{
+		{Name: "run-options", What: "hold, hold-after, on-failure, ignore, await and force at the start of an upgrade", Needs: OpUpgradeRun},
+		{Name: "pause", What: "pausing and resuming an upgrade", Needs: OpUpgradePause},
+		{Name: "rollback", What: "rolling back an upgrade before it is completed", Needs: OpUpgradeRollback},
+		{Name: "proof", What: "the first member's proof that the new version works, and can be rolled back", Needs: OpUpgradeProof},
+		{Name: "leadership-floor", What: "leadership stays with members of the newest version that has led", Needs: OpClusterFloor},
+		{Name: "digests", What: "members compare what two versions made of the same commands", Needs: OpStateDigest},
+		{Name: "backups", What: "the automatic backup before a minor or major upgrade, and restoring", Needs: OpBackupMade},
+		{Name: "jobs", What: "work that the cluster does once, whichever member leads", Needs: OpJobMake},
+		{Name: "migrations", What: "migrations that packages bring, and writing parameters in batches", Needs: OpJobMigrate},
+		{Name: "audit", What: "the audit trail: who changed what, and from where", Needs: OpAct},
+		{Name: "soak", What: "the time between the end of a rollout and its completion, in which it can be rolled back", Needs: OpUpgradeSoak},
+		{Name: "migration-undo", What: "stall limits for migrations, and undoing them in a rollback", Needs: OpJobUndo},
+		{Name: "users", What: "more users, roles, and revoking tokens", Needs: OpUserCreate},
+		{Name: "key-lists", What: "signed lists of trusted keys", Needs: OpKeysPut},
+		{Name: "notifications", What: "messages about upgrades by webhook, mail and chat", Needs: OpNoticePut},
+		{Name: "receipts", What: "signed receipts of upgrades", Needs: OpReceiptPut},
+	}, nextFeatures()...)
+}

@@ -1,0 +1,93 @@
+package fsm
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+
+	bolt "go.etcd.io/bbolt"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm/changes"
+)
+
+// note adds what became of a record to the change feed, by what the API shows of it. The upgrade
+// is shown as the tracking profile, which has members and jobs in it too.
+func (e entry) note(bucket, key []byte, action changes.Action) {
+	if e.feed == nil {
+		return
+	}
+	one := changes.Change{Kind: string(bucket), Action: action, Key: string(key)}
+	tracking := changes.Change{Kind: string(bucketProfiles), Action: changes.Update, Key: model.TrackingProfile}
+	switch {
+	case !bytes.Equal(bucket, bucketRecords):
+		e.feed.Note(one)
+	case bytes.Equal(key, keyUpgrade):
+		tracking.Action = action
+		e.feed.Note(tracking)
+		return
+	}
+	users := bytes.Equal(bucket, bucketProfiles) || bytes.Equal(bucket, bucketUsers)
+	if !users && e.tx.Bucket(bucketRecords).Get(keyUpgrade) != nil {
+		e.feed.Note(tracking)
+	}
+}
+
+// KindTranscript is what the change feed calls a new line of the transcript. Its key is that of the
+// tracking profile, so that both can be followed by it, and its detail is a Line.
+const KindTranscript = "transcript"
+
+// OpEventPost tells who follows the change feed of something that is on record nowhere.
+const OpEventPost Op = "event.post"
+
+// EventPost is an event of somebody's own.
+type EventPost struct {
+	Type   string          `json:"type"`
+	Action string          `json:"action"`
+	Key    string          `json:"key"`
+	Object json.RawMessage `json:"object,omitempty"`
+}
+
+// KindPosted is what the change feed calls these; its detail is an EventPost.
+const KindPosted = "event"
+
+func eventOps() map[Op]op {
+	return map[Op]op{OpEventPost: ofUsers(with(postEvent, EventPost{Type: "sample"}).from(6))}
+}
+
+func postEvent(e entry, c EventPost) error {
+	if e.feed == nil {
+		return nil
+	}
+	raw, err := json.Marshal(c)
+	if err != nil {
+		return ErrInvalid
+	}
+	e.feed.Note(changes.Change{Kind: KindPosted, Action: changes.Create, Key: c.Key, Detail: raw})
+	return nil
+}
+
+// publish adds to the change feed what a command has changed.
+func (e entry) publish(lines []Line) error {
+	for _, l := range lines {
+		raw, err := json.Marshal(l)
+		if err != nil {
+			return fmt.Errorf("write a line of the transcript: %w", err)
+		}
+		e.feed.Note(changes.Change{Kind: KindTranscript, Action: changes.Create, Key: model.TrackingProfile, Detail: raw})
+	}
+	if len(e.feed.Changes) == 0 {
+		return nil
+	}
+	e.feed.At = e.at
+	return feedIn(e.tx).Add(*e.feed)
+}
+
+func feedIn(tx *bolt.Tx) changes.Feed {
+	return changes.Feed{Bucket: Meta(tx), Position: Meta(tx).Get(keyPosition)}
+}
+
+// Changes is what the entries of the log after an index changed, see changes.Feed.After.
+func (v *View) Changes(after uint64, limit int) ([]changes.Entry, error) {
+	return feedIn(v.tx).After(after, limit)
+}

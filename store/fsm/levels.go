@@ -1,0 +1,102 @@
+package fsm
+
+import (
+	"fmt"
+
+	bolt "go.etcd.io/bbolt"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// This file holds every difference between protocol levels, apart from the level at which
+// a command opens (op.from).
+//
+// The old release runs an upgrade and compares digests of the records. So while a cluster
+// is at an older level, Apply must write exactly the bytes of that level's release, and the
+// leader must refuse fields that the release cannot decode.
+
+// FirstLevel is the lowest protocol level that this build reads.
+const FirstLevel = 3
+
+// Released returns an error for a protocol level that no release has written.
+func Released(level int) error {
+	if level >= FirstLevel {
+		return nil
+	}
+	return model.Problemf(model.Refused, "the data is at protocol level %d, from a development build older than the first release (level %d): keep it, run it with that build, complete an upgrade to a release of level %[2]d, and try again", level, FirstLevel)
+}
+
+// behaviour selects what Apply does where levels differ. The zero value is level 3.
+type behaviour struct {
+	// From level 4.
+	stageNeedsCompletion bool // a finished upgrade blocks the next staging until it is completed
+	checksCompletion     bool // completion checks versions as well as images, and clears failed builds
+	failedByImage        bool // a failed build is recorded by its image, not by its package
+	recordsRequester     bool // a rollback records who asked for it
+	updatesHistory       bool // the history entry of a release follows its late members
+
+	// From level 5.
+	historyPerRun  bool // each run has its own start time and history entry
+	stampsWaits    bool // a wait records when it was last updated
+	keepsRate      bool // a migration job keeps its recent checkpoints
+	transcribesJob bool // pacing a migration adds a line to the upgrade's transcript
+
+	// From level 6.
+	chainsAudit    bool // audit lines form hash chains
+	splitsProfiles bool // the params of a large profile are separate records
+	restoresAnyKey bool // a restore takes keys of the full length, and renumbers the history
+}
+
+func behaviourAt(level int) behaviour {
+	four, five, six := level >= 4, level >= 5, level >= 6
+	return behaviour{
+		stageNeedsCompletion: four, checksCompletion: four, failedByImage: four, recordsRequester: four, updatesHistory: four,
+		historyPerRun: five, stampsWaits: five, keepsRate: five, transcribesJob: five,
+		chainsAudit: six, splitsProfiles: six, restoresAnyKey: six,
+	}
+}
+
+// behaviourIn returns the behaviour at the level on record.
+func behaviourIn(tx *bolt.Tx) (behaviour, error) {
+	r, err := NewView(tx).Recorded("")
+	return behaviourAt(r.Level), err
+}
+
+// Commands of level 3 gained optional fields later. These methods close those fields.
+
+func (c UpgradeStart) gate(cluster model.Cluster) error { return gateOptions(c.Options, cluster) }
+
+func (c ScheduleDue) gate(cluster model.Cluster) error {
+	return gateOptions(c.Schedule.Options, cluster)
+}
+
+func (c UpgradeSchedule) gate(cluster model.Cluster) error {
+	for _, s := range []*model.Schedule{c.Before, c.Schedule} {
+		if s == nil {
+			continue
+		}
+		if err := gateOptions(s.Options, cluster); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func gateOptions(o model.Options, cluster model.Cluster) error {
+	switch {
+	case o.Stall != 0:
+		return op{level: 5}.gate("run option stall", cluster)
+	case o.Soak != 0:
+		return op{level: 4}.gate("run option soak", cluster)
+	}
+	return nil
+}
+
+func (c StageAnnounce) gate(cluster model.Cluster) error {
+	for _, m := range c.Staging.Archive.Migrations {
+		if m.Stall != 0 || m.Undo {
+			return op{level: 5}.gate(fmt.Sprintf("the field stall or undo of migration %s", m.Name), cluster)
+		}
+	}
+	return nil
+}

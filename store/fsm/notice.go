@@ -1,0 +1,104 @@
+package fsm
+
+import (
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm/outbox"
+)
+
+// Commands about messages to operators, see store/fsm/outbox.
+const (
+	OpReceiverPut    Op = "receiver.put"
+	OpReceiverDelete Op = "receiver.delete"
+	OpNoticePut      Op = "notice.put"
+	OpNoticeClaim    Op = "notice.claim"
+	OpNoticeEnd      Op = "notice.end"
+)
+
+// ReceiverPut adds a receiver, or takes the place of the one of its name, if the key of that is
+// still the one that it was made from: two requests at once must not each make one.
+type ReceiverPut struct {
+	Receiver model.Receiver `json:"receiver"`
+	Was      string         `json:"was,omitempty"` // KeyDigest of the one on record
+}
+
+// KeyDigest names the key of a receiver; "" is none.
+func KeyDigest(secret string) string {
+	if secret == "" {
+		return ""
+	}
+	return EntryDigest([]byte(secret))
+}
+
+func putReceiver(e entry, c ReceiverPut) error {
+	if c.Receiver.Name == "" {
+		return ErrInvalid
+	}
+	box, err := Past{NewView(e.tx)}.Outbox()
+	if err != nil {
+		return err
+	}
+	was := ""
+	if r := box.Receiver(c.Receiver.Name); r != nil {
+		was = KeyDigest(r.Secret)
+	}
+	if was != c.Was {
+		return ErrExists
+	}
+	return e.changeOutbox(ErrConflict, func(b *outbox.Box) bool { return b.Put(c.Receiver) })
+}
+
+// ReceiverDelete deletes a receiver.
+type ReceiverDelete struct {
+	Name string `json:"name"`
+}
+
+// NoticePut is a message, if it is not on record. What is to become of it is not the proposer's say.
+type NoticePut struct {
+	Notice model.Notice `json:"notice"`
+}
+
+// NoticeEnd is how an attempt to send a message has ended.
+type NoticeEnd struct {
+	outbox.Attempt
+	Error string `json:"error,omitempty"` // "": it was received
+	Last  bool   `json:"last,omitempty"`  // it is given up
+}
+
+func noticeOps() map[Op]op {
+	return map[Op]op{
+		OpReceiverPut: with(putReceiver, ReceiverPut{Receiver: model.Receiver{Name: "sample"}}).from(6),
+		OpReceiverDelete: with(func(e entry, c ReceiverDelete) error {
+			return e.changeOutbox(ErrNotFound, func(b *outbox.Box) bool { return b.Delete(c.Name) })
+		}, ReceiverDelete{Name: "sample"}).from(6),
+		OpNoticePut: with(func(e entry, c NoticePut) error {
+			c.Notice.At = e.at
+			return e.changeOutbox(ErrExists, func(b *outbox.Box) bool { return b.Add(c.Notice) })
+		}, NoticePut{Notice: model.Notice{ID: "sample"}}).from(6),
+		OpNoticeClaim: with(func(e entry, c outbox.Attempt) error {
+			return e.changeOutbox(ErrConflict, func(b *outbox.Box) bool { return b.Claim(c, e.at) })
+		}, outbox.Attempt{ID: "sample"}).from(6),
+		OpNoticeEnd: with(func(e entry, c NoticeEnd) error {
+			return e.changeOutbox(ErrConflict, func(b *outbox.Box) bool { return b.End(c.Attempt, e.at, c.Error, c.Last) })
+		}, NoticeEnd{Attempt: outbox.Attempt{ID: "sample"}}).from(6),
+	}
+}
+
+var keyOutbox = []byte("outbox")
+
+// changeOutbox keeps what change does, or answers no when it does nothing.
+func (e entry) changeOutbox(no error, change func(*outbox.Box) bool) error {
+	b, _, err := get[outbox.Box](e.tx, bucketRecords, keyOutbox)
+	if err != nil {
+		return err
+	}
+	if !change(&b) {
+		return no
+	}
+	return e.put(bucketRecords, keyOutbox, b)
+}
+
+// Outbox are the receivers of messages, with their secrets, and the newest messages.
+func (p Past) Outbox() (outbox.Box, error) {
+	b, _, err := get[outbox.Box](p.tx, bucketRecords, keyOutbox)
+	return b, err
+}

@@ -1,0 +1,162 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// UpgradeRollback asks for a rollback of the whole rollout.
+type UpgradeRollback struct {
+	ID   string `json:"id"`
+	By   string `json:"by"`
+	Note string `json:"note"`
+}
+
+// UpgradeRevert begins the rollback: the members in Going have to be reverted.
+type UpgradeRevert struct {
+	ID    string      `json:"id"`
+	From  model.Phase `json:"from"`
+	Going []string    `json:"going"`
+	Note  string      `json:"note"`
+}
+
+// UpgradeReverted ends the rollback, well or badly. Floor is the version that the
+// members are at now.
+type UpgradeReverted struct {
+	ID    string `json:"id"`
+	Back  string `json:"back"` // model.BackDone or model.BackFailed
+	Floor string `json:"floor"`
+	Final string `json:"final"`
+	Note  string `json:"note"`
+}
+
+// UpgradeUnfit says that the new version does not work on a member that was done: its
+// build has failed, and the member has to be reverted.
+type UpgradeUnfit struct {
+	ID     string `json:"id"`
+	Member string `json:"member"`
+	Why    string `json:"why"` // what was found, as the build is remembered by
+	Note   string `json:"note"`
+}
+
+func rollbackOps() map[Op]op {
+	return map[Op]op{
+		OpUpgradeUnfit:    with(revertUnfit, UpgradeUnfit{ID: "sample", Member: "sample"}).from(6),
+		OpRollbackBegin:   with(beginRollback, UpgradeRevert{ID: "sample"}).from(6),
+		OpUpgradeRollback: with(askRollback, UpgradeRollback{ID: "sample"}),
+		OpUpgradeRevert:   with(revertUpgrade, UpgradeRevert{ID: "sample"}),
+		OpUpgradeReverted: with(endRevert, UpgradeReverted{ID: "sample"}),
+		OpRollbackCancel:  with(cancelRollback, UpgradeRef{ID: "sample"}).from(5),
+	}
+}
+
+// reversible reports whether an upgrade can still be rolled back: not once it is completed
+// or unstaged.
+func reversible(e entry, u *model.Upgrade) bool {
+	current, ok, err := upgradeIn(e.tx, e.known, keyUpgrade)
+	return err == nil && ok && current.ID == u.ID && isNewest(e, u) && u.Runs > 0 && !u.Completed && !u.Stop && u.Phase != model.PhaseReverting && u.Phase != model.PhaseStaged
+}
+
+func askRollback(e entry, c UpgradeRollback) error {
+	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
+		if !reversible(e, u) || u.Rollback != "" {
+			return ErrConflict
+		}
+		u.Rollback, u.Paused = c.By, nil
+		return nil
+	})
+}
+
+// beginRollback is revertUpgrade, and has only members that failed say why, and when.
+func beginRollback(e entry, c UpgradeRevert) error {
+	return startRollback(e, c, func(p *model.Progress) {
+		if p.Step != model.StepFailed && p.Step != model.StepReverted {
+			p.Since, p.Reason = e.at, ""
+		}
+		p.Step = model.StepReverted
+	})
+}
+
+// revertUpgrade begins the rollback as clusters below protocol level 6 have it.
+func revertUpgrade(e entry, c UpgradeRevert) error {
+	return startRollback(e, c, func(p *model.Progress) { p.Step, p.Since = model.StepReverted, e.at })
+}
+
+// startRollback begins the rollback when no member is being upgraded. Members that run what
+// they ran before are through at once, as stay says.
+func startRollback(e entry, c UpgradeRevert, stay func(*model.Progress)) error {
+	b, err := behaviourIn(e.tx)
+	if err != nil {
+		return err
+	}
+	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
+		if !reversible(e, u) || u.Phase != c.From || u.Turn != nil || len(u.Moved) > 0 { // whose data is moved back first
+			return ErrConflict
+		}
+		if b.recordsRequester {
+			u.Asked = u.Rollback
+		}
+		u.Phase, u.Since, u.Wait = model.PhaseReverting, e.at, model.Wait{}
+		u.Soaked, u.SoakedAt = 0, ""
+		u.Rollback, u.Paused, u.Final, u.Ended, u.Back = "", nil, "", "", ""
+		if err := endMigration(e, u, true, "the upgrade goes back"); err != nil {
+			return err
+		}
+		for i := range u.Members {
+			p := &u.Members[i]
+			p.Verified, p.Before = false, p.Attempt
+			switch {
+			case slices.Contains(c.Going, p.ID):
+				p.Step, p.Since, p.Reason = model.StepReverting, e.at, ""
+			case p.Step != model.StepExcluded:
+				stay(p)
+			}
+		}
+		return nil
+	})
+}
+
+// revertUnfit remembers the build as any that a member was reverted from.
+func revertUnfit(e entry, c UpgradeUnfit) error {
+	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
+		if u.Phase != model.PhaseRolling || u.Turn != nil || p.Step != model.StepDone {
+			return ErrConflict
+		}
+		p.Step, p.Since, p.Reason = model.StepReverting, e.at, "does not work"
+		return rememberBuild(e, u, c.Member, c.Why)
+	})
+}
+
+func endRevert(e entry, c UpgradeReverted) error {
+	err := changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
+		if u.Phase != model.PhaseReverting || u.Turn != nil {
+			return ErrConflict
+		}
+		u.Phase, u.Since, u.Ended = model.PhaseFailed, e.at, e.at
+		u.Final, u.Back, u.Wait, u.Paused = c.Final, c.Back, model.Wait{}, nil
+		return nil
+	})
+	if err != nil || c.Back != model.BackDone {
+		return err
+	}
+	return changeCluster(e, func(cluster *model.Cluster) error {
+		cluster.Floor = c.Floor
+		return nil
+	})
+}
+
+// cancelRollback cancels a rollback while only data was moved for it: the upgrade goes
+// on, and all of that data is migrated again.
+func cancelRollback(e entry, c UpgradeRef) error {
+	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
+		if u.Rollback == "" || u.Stop || len(u.Moved) == 0 {
+			return ErrConflict
+		}
+		u.Rollback = ""
+		for _, name := range u.Moved {
+			u.Migrated = minus(u.Migrated, name)
+		}
+		return endMigration(e, u, false, "the rollback was cancelled")
+	})
+}

@@ -1,0 +1,35 @@
+package start
+
+import (
+	"fmt"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/preflight"
+)
+
+// protocolLevel names the finding for a run option that the cluster's level does not have.
+const protocolLevel = "protocol-level"
+
+func canSoak(c model.Cluster) bool { return fsm.Gate(fsm.OpUpgradeSoak, c) == nil }
+
+// atLevel returns the options for the cluster's protocol level. Where the level has no soak,
+// the default soak is dropped, and the upgrade completes at once as it did in that release.
+// An option that the operator gave is refused instead.
+func (o Request) atLevel(c model.Cluster) (options model.Options, found []model.Finding) {
+	options = o.Options
+	refuse := func(name, remedy string) {
+		found = append(found, preflight.Hard(protocolLevel,
+			fmt.Sprintf("run option %s: the cluster is at protocol level %d, which does not have it", name, c.Level), remedy))
+	}
+	if options.Soak > 0 && !canSoak(c) {
+		if o.gave("soak") {
+			refuse("soak", "use --hold instead, and `theseus system upgrade complete` when you are satisfied")
+		}
+		options.Soak = 0
+	}
+	if options.Stall > 0 && fsm.Gate(fsm.OpRunStart, c) != nil {
+		refuse("stall", "leave it out; it is available once this upgrade is completed")
+	}
+	return options, found
+}
