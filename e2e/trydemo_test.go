@@ -21,7 +21,7 @@ var exported = regexp.MustCompile(`(THESEUS_[A-Z_]+)='?([^' ]+)`)
 // notice neither. Nothing is left of it.
 func TestTheDemoOfAReleaseTakesItsTwoPackagesAndNoRequestFails(t *testing.T) {
 	t.Parallel()
-	dir := released(t, lab.Build{Version: "1.1.0", Fault: "exit-early"}, v110)
+	dir := releaseDir(t, lab.Build{Version: "1.1.0", Fault: "exit-early"}, v110)
 	demo := exec.CommandContext(within(t), filepath.Join(dir, "theseus"), "demo")
 	demo.Cancel = func() error { return demo.Process.Signal(syscall.SIGINT) }
 	demo.Stderr = t.Output()
@@ -67,15 +67,15 @@ func TestTheDemoOfAReleaseTakesItsTwoPackagesAndNoRequestFails(t *testing.T) {
 
 func TestTheDemoSaysThatNothingCanRunWhereItIs(t *testing.T) {
 	t.Parallel()
-	_, err := lab.Output(within(t), released(t), []string{"PATH=" + os.Getenv("PATH"), "TMPDIR=" + t.TempDir()},
+	_, err := lab.Output(within(t), releaseDir(t), []string{"PATH=" + os.Getenv("PATH"), "TMPDIR=" + t.TempDir()},
 		"unshare", "--mount", "sh", "-ec", `mount -t tmpfs -o noexec tmpfs "$TMPDIR"; exec ./theseus demo`)
 	if err == nil || !strings.Contains(err.Error(), "mounted noexec; set TMPDIR") {
 		t.Errorf("it says %v", err)
 	}
 }
 
-// released is a directory as `make release` makes it, with packages of these builds.
-func released(t *testing.T, builds ...lab.Build) (dir string) {
+// releaseDir is a directory as `make release` makes it, with packages of these builds.
+func releaseDir(t *testing.T, builds ...lab.Build) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
 	check(t, os.Mkdir(filepath.Join(dir, "demo"), 0o755))

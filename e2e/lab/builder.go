@@ -99,6 +99,11 @@ func (b *Builder) Binaries(ctx context.Context, build Build) (dir string, err er
 		return "", err
 	}
 	return b.Once("bin/"+name, func(path string) error {
+		if _, err := os.Stat(filepath.Join(source, "internal", "buildstamp")); errors.Is(err, os.ErrNotExist) {
+			// The programs of this commit have no version stamp to rewrite.
+			_, err := Output(ctx, source, nil, "make", "--no-print-directory", "build", "VERSION="+build.Version, "BIN="+path)
+			return err
+		}
 		linked, err := b.linked(ctx, source, build)
 		if err != nil {
 			return err
@@ -139,7 +144,7 @@ func (b *Builder) source(ctx context.Context, commit string) (string, error) {
 		tar := path + ".tar"
 		defer os.Remove(tar)
 		if _, err := Output(ctx, b.root, nil, "git", "archive", "-o", tar, commit); err != nil {
-			return fmt.Errorf("an earlier build needs the history of the source, of which a shallow clone has none: %w", err)
+			return fmt.Errorf("this test builds commit %s, which the clone does not have: run `git fetch --unshallow`: %w", commit, err)
 		}
 		_, err := Output(ctx, path, nil, "tar", "-xf", tar)
 		return err

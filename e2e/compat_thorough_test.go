@@ -1,0 +1,14 @@
+//go:build thorough
+
+package e2e
+
+import "github.com/theseusd/theseus/e2e/released"
+
+// levelsBetween are commits of the protocol levels that a cluster may have passed through
+// between two releases.
+var levelsBetween = []released.Release{
+	{Commit: "ddea2a664ae935c1c3a8eba6c7d6f0640944079a", Level: 4},
+	{Commit: "6bea7d246415cd469694bc4fea8e6b5f226e4c4b", Level: 5},
+}
+
+const scenarioShuffles = 100

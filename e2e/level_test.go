@@ -1,0 +1,61 @@
+package e2e
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/model"
+)
+
+// What it cannot read would stop it; it is told so before it is sent anything.
+func TestAJoinerThatIsTooOldOrTooNewIsRefusedWithAdvice(t *testing.T) {
+	t.Parallel()
+	for _, one := range []struct {
+		cluster, build lab.Build
+		says           string
+	}{
+		{v100, lab.Build{Version: "0.9.0"}, "n2 runs 0.9.0, and the cluster is at 1.0.0: start it with theseusd 1.0.0"},
+		{v100, lab.Build{Version: "1.2.0"}, "upgrade to 1.1.x first: start it with theseusd 1.0.0"},
+		{v110, behind, "start n2 with the theseusd that the members run"},
+	} {
+		c := newCluster(t, func(p *lab.Plan) { p.Size, p.Bin = 1, binaries(t, one.cluster) })
+		ctx := within(t)
+		m := furtherOf(t, c, one.build)
+		check(t, c.Invite(ctx, m))
+		check(t, m.Start())
+		check(t, lab.Until(ctx, "it to give up", func() (bool, error) {
+			_, runs := m.Daemon()
+			return !runs, nil
+		}))
+		if log := m.LogTail(20); !strings.Contains(log, one.says) {
+			t.Errorf("%s: it does not say %q", one.build.Version, one.says)
+		}
+		if peers := must[[]model.Peer](t)(c.Peers(ctx, c.Members[0])); len(peers) != 1 {
+			t.Errorf("%s: it slipped in: %v", one.build.Version, peers)
+		}
+		release := filepath.Join(binaries(t, one.cluster), "theseusd")
+		_, err := lab.Output(ctx, "", nil, release, "seed", "--binary", m.Binary())
+		check(t, err)
+		copyOf(t, m.Binary(), release) // the package of that version replaces it
+		_, err = lab.Output(ctx, "", nil, filepath.Join(binaries(t, one.build), "theseusd"), "seed", "--binary", c.Members[0].Binary())
+		check(t, err)
+		copyOf(t, c.Members[0].Binary(), release) // and no package that of a member
+	}
+}
+
+// behind has a higher version than v110, and a lower protocol level.
+var behind = lab.Build{Version: "1.1.1"}
+
+// Its version is higher, and its code is older than what the cluster has reached.
+func TestABuildThatCannotReadTheClusterIsFoundOutBeforeAnythingChanges(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, func(p *lab.Plan) { p.Bin = binaries(t, v110) })
+	before := must[lab.Snapshot](t)(c.Look(within(t)))
+	end := upgraded(t, c, behind, quick)
+	if end.Status != string(model.PhaseFailed) || !strings.Contains(end.Final, "level") || len(turns(end.Transcript)) != 0 {
+		t.Errorf("it ended %+v", end)
+	}
+	runs(t, c, before, v110, samePID)
+}
