@@ -1,5 +1,5 @@
 # make demo    three members go from 1.0.0 to 1.1.0 under load; KEEP=1 leaves them running
-# make test    everything that must hold; what CI runs
+# make test    lint, unit and end-to-end tests, with one summary of all failures; what CI runs
 # make quick   build, vet and the tests that take no time: for every change while at work
 # make race    the unit tests with the race detector, and the sweeps with it too: hours
 # make thorough   the end-to-end tests at full size: more than half an hour, and a download of Debian
@@ -112,7 +112,19 @@ endef
 demo:
 	$(GO) run ./e2e/demo
 
-test: lint unit e2e
+# Runs every group to its end and prints one summary. A group is a target; groups joined by commas
+# run in turn, and the lists at the same time. A skipped test fails unless e2e/skips.txt gives a reason.
+run-groups  = $(GO) run ./e2e/skips e2e/skips.txt
+unit-groups = unit-race,unit-plain,unit-era,unit-sweeps
+
+test:
+	@$(run-groups) $(unit-groups),lint e2e-tests
+
+unit:
+	@$(run-groups) $(unit-groups)
+
+e2e:
+	@$(run-groups) e2e-tests
 
 # The go command ends a package's tests after ten minutes unless it is told otherwise:
 # too few on a machine that has other work. It need not vet again what lint or quick has.
@@ -135,28 +147,41 @@ homes = $(apart) | xargs -n 1 dirname | sort -u
 single = /(e2e|cmd/theseus|model)(/|$$)
 daemon = $(GO) list ./... | grep -vE '$(single)'
 
-# A test that is skipped fails the run unless e2e/skips.txt gives a reason. GORACE: a
-# child that ends does not wait a second for races. The packages that wait the most begin
-# first: others use the processors meanwhile.
-unit:
-	CGO_ENABLED=1 GORACE=atexit_sleep_ms=20 $(GO) test $(limit) -p 4 -race -json ./upgrader/binary ./cluster $$($(daemon)) | $(GO) run ./e2e/skips e2e/skips.txt
-	$(GO) test $(limit) -json $$($(GO) list ./... | grep -E '$(single)' | grep -v /e2e) | $(GO) run ./e2e/skips e2e/skips.txt
-	$(GO) test $(limit) -tags era -run Conversion -json ./store/fsm | $(GO) run ./e2e/skips e2e/skips.txt
-	$(GO) test $(limit) -tags fault -run "^($$($(names)))$$" -json $$($(homes)) | $(GO) run ./e2e/skips e2e/skips.txt
+# GORACE: a child that ends does not wait a second for races. The packages that wait the most
+# begin first: others use the processors meanwhile.
+unit-race:
+	CGO_ENABLED=1 GORACE=atexit_sleep_ms=20 $(GO) test $(limit) -p 4 -race -json ./upgrader/binary ./cluster $$($(daemon))
+
+unit-plain:
+	$(GO) test $(limit) -json $$($(GO) list ./... | grep -E '$(single)' | grep -v /e2e)
+
+unit-era:
+	$(GO) test $(limit) -tags era -run Conversion -json ./store/fsm
+
+unit-sweeps:
+	$(GO) test $(limit) -tags fault -run "^($$($(names)))$$" -json $$($(homes))
+
+# Most end-to-end tests wait more than they compute.
+e2e-tests: packages
+	$(GO) test $(limit) -count=1 -parallel=6 -json ./e2e/...
 
 # Not a part of test: the sweeps too.
 race:
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=20 $(GO) test -timeout=6h -race -tags fault,sweep $$($(GO) list ./... | grep -v /e2e)
 
-e2e: packages
-	$(GO) test $(limit) -count=1 -parallel=4 -json ./e2e/... | $(GO) run ./e2e/skips e2e/skips.txt
+# Not a part of test: all end-to-end tests at full size, simulated rollouts of up to a thousand
+# members, and power cuts, for which the machine needs /dev/fuse.
+thorough:
+	@$(run-groups) thorough-simulations,thorough-power,thorough-e2e
 
-# Not a part of test: the end-to-end tests with every death, kind of harm and item, simulated
-# rollouts of up to a thousand members, and power cuts, for which the machine needs /dev/fuse.
-thorough: packages machines
-	$(GO) test $(limit) -tags thorough -run 'TestALargeCluster|TestClustersOfMany' -json ./upgrader | $(GO) run ./e2e/skips e2e/skips.txt
-	$(GO) test $(limit) -tags thorough -run PowerCuts -json ./store | $(GO) run ./e2e/skips e2e/skips.txt
-	$(GO) test $(limit) -tags thorough -count=1 -parallel=4 -json ./e2e/... | $(GO) run ./e2e/skips e2e/skips.txt
+thorough-simulations:
+	$(GO) test $(limit) -tags thorough -run 'TestALargeCluster|TestClustersOfMany' -json ./upgrader
+
+thorough-power:
+	$(GO) test $(limit) -tags thorough -run PowerCuts -json ./store
+
+thorough-e2e: packages machines
+	$(GO) test $(limit) -tags thorough -count=1 -parallel=4 -json ./e2e/...
 
 # Inside its namespaces there is no network to fetch modules by.
 chaos: packages

@@ -1,71 +1,122 @@
-// Command skips reads what `go test -json` prints and shows what a person wants to see
-// of it: what failed, and which tests took longest. What failed is said once more at the end,
-// with the lines by which it failed. It fails when a test failed, or was skipped without
-// standing in the list that is its one argument. A line of the list is
+// Command skips runs groups of checks to their end and prints one summary of all failures.
+//
+//	skips LIST LANE…
+//
+// A group is a make target that prints `go test -json` events or plain text. A lane is a
+// comma-separated list of groups that run one after the other; all lanes run at the same time.
+//
+// The run fails if a group exits with an error, if a test fails or does not end, if a group of
+// tests has none that passed, or if a test is skipped that is not in LIST. A line of LIST is
 //
 //	package test reason…
 //
-// and blank lines and lines that begin with # are left out.
+// Blank lines and lines that begin with # are ignored.
 package main
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"regexp"
+	"os/exec"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 )
 
 func main() {
-	if len(os.Args) != 2 {
-		fmt.Fprintln(os.Stderr, "usage: go test -json … | skips LIST")
+	if len(os.Args) < 3 {
+		fmt.Fprintln(os.Stderr, "usage: skips LIST GROUP[,GROUP…]…")
 		os.Exit(2)
 	}
 	list, err := os.ReadFile(os.Args[1])
 	if err == nil {
-		err = run(os.Stdin, list, os.Stdout)
+		err = run(os.Args[2:], list, makeTarget, os.Stdout)
 	}
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "test:", err)
+		fmt.Fprintf(os.Stderr, "\n%v\n", err)
 		os.Exit(1)
 	}
 }
 
-// event is one line of test2json's output, see `go doc test2json`.
-type event struct {
-	Action     string
-	Package    string
-	ImportPath string // of a build that failed
-	Test       string
-	Elapsed    float64
-	Output     string
+// runner runs a group and writes its output to out.
+type runner func(group string, out io.Writer) error
+
+func makeTarget(group string, out io.Writer) error {
+	cmd := exec.Command("make", "--silent", "--no-print-directory", group)
+	cmd.Stdout, cmd.Stderr = out, out
+	return cmd.Run()
 }
 
-func (e event) name() string { return strings.TrimSpace(e.Package + " " + e.Test) }
+// result is the outcome of one group.
+type result struct {
+	judge
+	group string
+	took  time.Duration
+	err   error
+}
 
-func run(in io.Reader, list []byte, w io.Writer) error {
+// run runs all groups and prints the summary to w, which must be safe for concurrent use.
+// The error names every failure.
+func run(lanes []string, list []byte, runGroup runner, w io.Writer) error {
 	allowed, err := parse(list)
 	if err != nil {
 		return err
 	}
-	j := judge{w: w, output: map[string][]string{}}
-	lines := bufio.NewScanner(in)
-	lines.Buffer(nil, 1<<20)
-	for lines.Scan() {
-		var e event
-		if json.Unmarshal(lines.Bytes(), &e) != nil {
-			fmt.Fprintln(w, lines.Text()) // the go command speaks
-			continue
-		}
-		j.take(e)
+	results := make([][]result, len(lanes))
+	var running sync.WaitGroup
+	for i, lane := range lanes {
+		running.Go(func() {
+			for group := range strings.SplitSeq(lane, ",") {
+				results[i] = append(results[i], judgeGroup(group, allowed, runGroup, w))
+			}
+		})
 	}
-	return errors.Join(lines.Err(), j.verdict(allowed))
+	running.Wait()
+	return summarize(slices.Concat(results...), w)
+}
+
+func judgeGroup(group string, allowed []string, runGroup runner, w io.Writer) result {
+	r, began := result{judge: judge{w: w}, group: group}, time.Now()
+	in, out := io.Pipe()
+	exit := make(chan error, 1)
+	go func() {
+		exit <- runGroup(group, out)
+		out.Close()
+	}()
+	err := r.read(in)
+	r.err = errors.Join(err, r.verdict(allowed, <-exit))
+	r.took = time.Since(began).Round(time.Second)
+	return r
+}
+
+// slowShown is how many slow tests the summary names.
+const slowShown = 10
+
+func summarize(results []result, w io.Writer) error {
+	var slow []event
+	for _, r := range results {
+		slow = append(slow, r.slow...)
+	}
+	slices.SortStableFunc(slow, func(a, b event) int { return cmp.Compare(b.Elapsed, a.Elapsed) })
+	for _, e := range slow[:min(len(slow), slowShown)] {
+		fmt.Fprintf(w, "%5.0f s  %s\n", e.Elapsed, e.name())
+	}
+	var errs []error
+	for _, r := range results {
+		status, tests := "ok", ""
+		if r.err != nil {
+			status, errs = "FAIL", append(errs, fmt.Errorf("%s: %w", r.group, r.err))
+		}
+		if r.events > 0 {
+			tests = fmt.Sprintf(", %d tests passed", r.passed)
+		}
+		fmt.Fprintf(w, "%-4s  %s: %s%s\n", status, r.group, r.took, tests)
+	}
+	return errors.Join(errs...)
 }
 
 // parse reads the list; a line without a reason is an error.
@@ -81,109 +132,4 @@ func parse(list []byte) (allowed []string, err error) {
 		allowed = append(allowed, fields[0]+" "+fields[1])
 	}
 	return allowed, nil
-}
-
-// judge takes events and remembers what matters.
-type judge struct {
-	w               io.Writer
-	output          map[string][]string // of tests not over yet, by name
-	passed          int
-	failed, skipped []string
-	longest         []event // tests, the longest first
-}
-
-// said is a line that a test printed by t.Error, t.Fatal or t.Log. test2json does not tell
-// them apart, so logs that are long are printed by t.Output.
-var said = regexp.MustCompile(`^ +[a-z0-9_]+_test\.go:\d+: `)
-
-// A message of several lines is indented further from the second on; so many of those are repeated.
-const (
-	indent    = "        "
-	moreLines = 30
-)
-
-// failure is the name of what failed, and the lines that it said.
-func (j *judge) failure(name string) string {
-	failure, left := name+" failed", 0
-	for _, line := range j.output[name] {
-		switch text := strings.TrimSpace(line); {
-		case said.MatchString(line):
-			failure, left = failure+"\n  "+text, moreLines
-		case !strings.HasPrefix(line, indent):
-			left = 0
-		case left > 0 && text != "":
-			failure, left = failure+"\n    "+text, left-1
-		}
-	}
-	return failure
-}
-
-// shown is how many of the longest tests are named, if they took a while.
-const (
-	shown  = 10
-	aWhile = 20 // seconds
-)
-
-// time keeps e if it is one of the longest; tests within a test are a part of that.
-func (j *judge) time(e event) {
-	if e.Test == "" || strings.Contains(e.Test, "/") || e.Elapsed < aWhile {
-		return
-	}
-	j.longest = append(j.longest, e)
-	slices.SortStableFunc(j.longest, func(a, b event) int { return cmp.Compare(b.Elapsed, a.Elapsed) })
-	j.longest = j.longest[:min(len(j.longest), shown)]
-}
-
-func (j *judge) take(e event) {
-	switch e.Action {
-	case "output", "build-output":
-		name := e.name() + e.ImportPath
-		j.output[name] = append(j.output[name], e.Output)
-	case "pass":
-		j.passed++
-		j.end(e, false)
-	case "skip":
-		if e.Test != "" { // a package without tests is no skip
-			j.skipped = append(j.skipped, e.name())
-		}
-		j.end(e, e.Test != "")
-	case "fail", "build-fail":
-		j.failed = append(j.failed, j.failure(e.name()+e.ImportPath))
-		j.end(e, true)
-	}
-}
-
-// end shows a test's output if somebody wants to see it, and one line a package.
-func (j *judge) end(e event, show bool) {
-	name := e.name() + e.ImportPath
-	if show {
-		fmt.Fprint(j.w, strings.Join(j.output[name], ""))
-	}
-	delete(j.output, name)
-	j.time(e)
-	if e.Test == "" && e.Package != "" {
-		fmt.Fprintf(j.w, "%-4s  %s  %.1fs\n", e.Action, e.Package, e.Elapsed)
-	}
-}
-
-func (j *judge) verdict(allowed []string) error {
-	for _, e := range j.longest {
-		fmt.Fprintf(j.w, "%5.0f s  %s\n", e.Elapsed, e.name())
-	}
-	var errs []error
-	for _, failure := range j.failed {
-		errs = append(errs, errors.New(failure))
-	}
-	for _, name := range j.skipped {
-		if !slices.Contains(allowed, name) {
-			errs = append(errs, fmt.Errorf("%s was skipped and is not on the list of skips", name))
-		}
-	}
-	for name := range j.output {
-		errs = append(errs, fmt.Errorf("%s did not end", name))
-	}
-	if j.passed == 0 {
-		errs = append(errs, errors.New("no test passed"))
-	}
-	return errors.Join(errs...)
 }

@@ -1,12 +1,41 @@
 package main
 
 import (
+	"errors"
+	"io"
 	"strings"
 	"testing"
 )
 
 const passed = `{"Action":"pass","Package":"p","Test":"TestA"}
 `
+
+// judged runs one group that prints events and exits with 0.
+func judged(events string, list []byte, w io.Writer) error {
+	return run([]string{"unit"}, list, func(_ string, out io.Writer) error {
+		_, err := io.WriteString(out, events)
+		return err
+	}, w)
+}
+
+func TestRun_NamesFailuresOfAllGroups(t *testing.T) {
+	output := map[string]string{
+		"lint": "a.go:1:1: unused function\n",
+		"unit": passed + `{"Action":"fail","Package":"p","Test":"TestB"}`,
+		"good": passed,
+		"e2e":  passed + `{"Action":"fail","Package":"e","Test":"TestC"}`,
+	}
+	err := run([]string{"lint,unit,good", "e2e"}, nil, func(group string, out io.Writer) error {
+		if _, err := io.WriteString(out, output[group]); err != nil || group == "good" {
+			return err
+		}
+		return errors.New("exit status 2")
+	}, t.Output())
+	want := "lint: exit status 2\n  a.go:1:1: unused function\nunit: p TestB failed\ne2e: e TestC failed"
+	if err == nil || err.Error() != want {
+		t.Errorf("got %v, want %q", err, want)
+	}
+}
 
 func TestWhatFailsTheRun(t *testing.T) {
 	for _, row := range []struct{ name, events, list, want string }{
@@ -19,10 +48,10 @@ func TestWhatFailsTheRun(t *testing.T) {
 		{"a skip without a reason", passed, "p TestB\n", "want package, test and reason"},
 		{"a package without tests", passed + `{"Action":"skip","Package":"q"}`, "", ""},
 		{"a test that never ended", passed + `{"Action":"output","Package":"p","Test":"TestB","Output":"=== RUN"}`, "", "p TestB did not end"},
-		{"nothing at all", "", "", "no test passed"},
+		{"no test matched", `{"Action":"pass","Package":"p"}`, "", "no test passed"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			err := run(strings.NewReader(row.events), []byte(row.list), t.Output())
+			err := judged(row.events, []byte(row.list), t.Output())
 			if row.want == "" && err != nil || row.want != "" && (err == nil || !strings.Contains(err.Error(), row.want)) {
 				t.Errorf("got %v, want %q", err, row.want)
 			}
@@ -32,32 +61,32 @@ func TestWhatFailsTheRun(t *testing.T) {
 
 func TestTheOutputOfAFailedTestIsShown(t *testing.T) {
 	var out strings.Builder
-	run(strings.NewReader(`{"Action":"output","Package":"p","Test":"TestB","Output":"it broke\n"}
-{"Action":"fail","Package":"p","Test":"TestB"}`), nil, &out)
+	judged(`{"Action":"output","Package":"p","Test":"TestB","Output":"it broke\n"}
+{"Action":"fail","Package":"p","Test":"TestB"}`, nil, &out)
 	if !strings.Contains(out.String(), "it broke\n") {
 		t.Errorf("got %q", out.String())
 	}
 }
 
 func TestTheLinesByWhichATestFailedAreSaidAtTheEnd(t *testing.T) {
-	err := run(strings.NewReader(`{"Action":"output","Package":"p","Test":"TestB","Output":"a long log\n"}
+	err := judged(`{"Action":"output","Package":"p","Test":"TestB","Output":"a long log\n"}
 {"Action":"output","Package":"p","Test":"TestB","Output":"    b_test.go:7: it broke\n"}
 {"Action":"output","Package":"p","Test":"TestB","Output":"        in this way\n"}
 {"Action":"output","Package":"p","Test":"TestB","Output":"    another long log\n"}
 {"Action":"output","Package":"p","Test":"TestB","Output":"        with an indented line\n"}
-{"Action":"fail","Package":"p","Test":"TestB"}`), nil, t.Output())
-	if want := "p TestB failed\n  b_test.go:7: it broke\n    in this way\nno test passed"; err == nil || err.Error() != want {
+{"Action":"fail","Package":"p","Test":"TestB"}`, nil, t.Output())
+	if want := "unit: p TestB failed\n  b_test.go:7: it broke\n    in this way\nno test passed"; err == nil || err.Error() != want {
 		t.Errorf("got %v, want %q", err, want)
 	}
 }
 
 func TestTheLongestTestsAreNamed(t *testing.T) {
 	var out strings.Builder
-	run(strings.NewReader(`{"Action":"pass","Package":"p","Test":"TestQuick","Elapsed":1}
+	judged(`{"Action":"pass","Package":"p","Test":"TestQuick","Elapsed":1}
 {"Action":"pass","Package":"p","Test":"TestLong","Elapsed":30}
 {"Action":"pass","Package":"p","Test":"TestLonger","Elapsed":60}
-{"Action":"pass","Package":"p","Test":"TestLonger/part","Elapsed":59}`), nil, &out)
-	if want := "   60 s  p TestLonger\n   30 s  p TestLong\n"; out.String() != want {
+{"Action":"pass","Package":"p","Test":"TestLonger/part","Elapsed":59}`, nil, &out)
+	if want := "   60 s  p TestLonger\n   30 s  p TestLong\n"; !strings.HasPrefix(out.String(), want+"ok") {
 		t.Errorf("got %q, want %q", out.String(), want)
 	}
 }

@@ -1,0 +1,144 @@
+package main
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// event is one line of test2json's output, see `go doc test2json`.
+type event struct {
+	Action     string
+	Package    string
+	ImportPath string // of a build that failed
+	Test       string
+	Elapsed    float64
+	Output     string
+}
+
+func (e event) name() string { return strings.TrimSpace(e.Package + " " + e.Test) }
+
+// judge collects the results of one group.
+type judge struct {
+	w               io.Writer
+	output          map[string][]string // of tests not over yet, by name
+	plain           []string            // lines that are not events
+	events, passed  int
+	failed, skipped []string
+	slow            []event
+}
+
+// read consumes a group's output to its end.
+func (j *judge) read(in io.Reader) error {
+	j.output = map[string][]string{}
+	for lines := bufio.NewReader(in); ; {
+		line, err := lines.ReadString('\n')
+		var e event
+		if json.Unmarshal([]byte(line), &e) == nil && e.Action != "" {
+			j.take(e)
+		} else if line = strings.TrimRight(line, "\n"); line != "" {
+			j.plain = append(j.plain, line)
+			fmt.Fprintln(j.w, line)
+		}
+		if errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+}
+
+// said is a line that a test printed by t.Error, t.Fatal or t.Log. test2json does not tell
+// them apart, so logs that are long are printed by t.Output.
+var said = regexp.MustCompile(`^ +[a-z0-9_]+_test\.go:\d+: `)
+
+// A message of several lines is indented further from the second on; so many of those are repeated.
+const (
+	indent    = "        "
+	moreLines = 30
+)
+
+// failure is the name of what failed, and the lines that it said.
+func (j *judge) failure(name string) string {
+	failure, left := name+" failed", 0
+	for _, line := range j.output[name] {
+		switch text := strings.TrimSpace(line); {
+		case said.MatchString(line):
+			failure, left = failure+"\n  "+text, moreLines
+		case !strings.HasPrefix(line, indent):
+			left = 0
+		case left > 0 && text != "":
+			failure, left = failure+"\n    "+text, left-1
+		}
+	}
+	return failure
+}
+
+// slowSeconds is the duration from which the summary may name a test as slow.
+const slowSeconds = 20
+
+func (j *judge) take(e event) {
+	j.events++
+	switch e.Action {
+	case "output", "build-output":
+		name := e.name() + e.ImportPath
+		j.output[name] = append(j.output[name], e.Output)
+	case "pass":
+		if e.Test != "" {
+			j.passed++
+		}
+		j.end(e, false)
+	case "skip":
+		if e.Test != "" { // a package without tests is no skip
+			j.skipped = append(j.skipped, e.name())
+		}
+		j.end(e, e.Test != "")
+	case "fail", "build-fail":
+		j.failed = append(j.failed, j.failure(e.name()+e.ImportPath))
+		j.end(e, true)
+	}
+}
+
+// end shows a test's output if somebody wants to see it, and one line a package.
+func (j *judge) end(e event, show bool) {
+	name := e.name() + e.ImportPath
+	if show {
+		fmt.Fprint(j.w, strings.Join(j.output[name], ""))
+	}
+	delete(j.output, name)
+	if e.Test != "" && !strings.Contains(e.Test, "/") && e.Elapsed >= slowSeconds {
+		j.slow = append(j.slow, e)
+	}
+	if e.Test == "" && e.Package != "" && e.Action != "skip" {
+		fmt.Fprintf(j.w, "%-4s  %s  %.1fs\n", e.Action, e.Package, e.Elapsed)
+	}
+}
+
+// verdict names every failure of the group; exit is how its command ended.
+func (j *judge) verdict(allowed []string, exit error) error {
+	var errs []error
+	for _, failure := range j.failed {
+		errs = append(errs, errors.New(failure))
+	}
+	for _, name := range j.skipped {
+		if !slices.Contains(allowed, name) {
+			errs = append(errs, fmt.Errorf("%s was skipped and is not on the list of skips", name))
+		}
+	}
+	for name := range j.output {
+		errs = append(errs, fmt.Errorf("%s did not end", name))
+	}
+	if j.events > 0 && j.passed == 0 {
+		errs = append(errs, errors.New("no test passed"))
+	}
+	if exit != nil && len(j.failed) == 0 { // no test explains it: lint, or the go command itself
+		tail := j.plain[max(0, len(j.plain)-moreLines):]
+		errs = append(errs, fmt.Errorf("%w\n  %s", exit, strings.Join(tail, "\n  ")))
+	}
+	return errors.Join(errs...)
+}
