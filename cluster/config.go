@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"time"
 
 	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/cluster/join"
@@ -47,6 +48,7 @@ type Config struct {
 	Log    *slog.Logger
 
 	before func(consensus.Log) consensus.Log // a log that fails when a test wants it to; nil
+	hold   time.Duration                     // replaces route.HoldLimit in tests; 0
 }
 
 func (c Config) check() error {

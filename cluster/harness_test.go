@@ -129,6 +129,7 @@ func (m *member) tryOpen(c Config) (err error) {
 	}
 	c.Store, c.Keys, c.Dir, c.Self, c.Log = m.store, m.keys, m.dir, m.self, m.log
 	c.Hosts, c.Listener = []string{"127.0.0.1", "localhost"}, m.listener
+	c.hold = patienceInTests // a test that expects a request to time out gives it a deadline
 	c.before = func(l consensus.Log) consensus.Log { return tight{l, m} }
 	c.MayJoin = func(cluster, joiner string) error {
 		if m.mayJoin == nil {

@@ -91,7 +91,7 @@ func (n *Node) connect(b beginning) {
 	c, self := n.Config, n.Self
 	n.calls = port.NewCalls(n.port, self, n.raft, c.Traces, c.Log)
 	n.health = health.New(health.Config{Raft: n.raft, Calls: n.calls, Store: c.Store, Self: self, Dir: c.Dir, Log: c.Log, WasRemoved: b.removed})
-	router := &route.Router{Self: self.ID, Raft: n.raft, Health: n.health, Hint: c.LeaderHint, Life: n.life}
+	router := &route.Router{Self: self.ID, Raft: n.raft, Health: n.health, Hint: c.LeaderHint, Life: n.life, Hold: c.hold}
 	n.commits = commit.New(commit.Config{Raft: n.raft, Calls: n.calls, Health: n.health, Router: router, Store: c.Store, Self: self.ID, Now: c.Keys.Clock.Now, Log: c.Log})
 	n.cas = authority.New(authority.Config{Issuer: c.issuer(), Raft: n.raft, Calls: n.calls, Router: router, Commits: n.commits, Log: c.Log})
 	n.members = membership.New(membership.Config{Raft: n.raft, Calls: n.calls, Health: n.health, Router: router, Commits: n.commits,

@@ -7,8 +7,6 @@ import (
 	"syscall"
 	"testing"
 	"time"
-
-	"github.com/theseusd/theseus/cluster/route"
 )
 
 // A leader that is stopped, or whose cable is cut, closes no connection: whoever
@@ -36,9 +34,8 @@ func TestWritesGoOnThroughTheOthersWhileTheLeaderIsSilent(t *testing.T) {
 				if err == nil {
 					err = a.Err()
 				}
-				took := time.Since(began)
-				if err != nil && (after || took < route.HoldLimit) { // an election may take longer on a busy machine
-					t.Errorf("through %s, after %s: %v", m.self.Name, took.Round(time.Millisecond), err)
+				if err != nil {
+					t.Errorf("through %s, after %s: %v", m.self.Name, time.Since(began).Round(time.Millisecond), err)
 				}
 				if after {
 					return

@@ -67,7 +67,7 @@ func playMember(raw []byte) error {
 	if err != nil {
 		return err
 	}
-	n, err := Open(context.Background(), Config{Store: s, Keys: keys, Dir: r.Dir, Listener: l, Log: slog.New(slog.DiscardHandler),
+	n, err := Open(context.Background(), Config{Store: s, Keys: keys, Dir: r.Dir, Listener: l, Log: slog.New(slog.DiscardHandler), hold: patienceInTests,
 		Join: &join.Invitation{URL: r.URL, Token: r.Token}, Self: model.Member{ID: id.ID, Incarnation: id.Incarnation, Name: "child",
 			API: "https://child", Raft: l.Addr().String(), Version: "1.0.0"}})
 	if err != nil {

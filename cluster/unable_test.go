@@ -15,7 +15,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/theseusd/theseus/cluster/consensus"
-	"github.com/theseusd/theseus/cluster/route"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -97,7 +96,7 @@ func (h *harness) keepsNothing(errno syscall.Errno, says string) {
 	full.fills(errno)
 	began := time.Now()
 	_, err := full.node.Propose(h.ctx(), createProfile("through the full one"))
-	if model.KindOf(err) != model.Unavailable || !strings.Contains(err.Error(), says) || time.Since(began) >= route.HoldLimit {
+	if model.KindOf(err) != model.Unavailable || !strings.Contains(err.Error(), says) || time.Since(began) >= patienceInTests {
 		t.Errorf("a write through it, after %s: %v", time.Since(began), err)
 	}
 	if !strings.Contains(err.Error(), full.dir) {

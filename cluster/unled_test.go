@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -8,10 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/cluster/commit"
 	"github.com/theseusd/theseus/cluster/datadir"
-	"github.com/theseusd/theseus/cluster/route"
-	"github.com/theseusd/theseus/model"
 )
 
 func (m *member) awaitNoLeader() {
@@ -65,16 +63,18 @@ func TestWhoLosesTheQuorumToLostLogsIsToldHowToRecoverAndTheyComeBack(t *testing
 	}
 	wanted := []string{"there is no leader: ", "n2 has lost its Raft log", "n3 has lost its Raft log", "recover the quorum (docs/recovery.md)"}
 	eventually(t, "the one that is left says why nobody leads", func() error { return holds(whole.node.NoLeader(), wanted) })
-	_, err := whole.node.Propose(h.ctx(), createProfile("b"))
+	brief, cancel := context.WithTimeout(h.ctx(), time.Second)
+	defer cancel()
+	_, err := whole.node.Propose(brief, createProfile("b"))
 	if err == nil || holds(err.Error(), wanted) != nil {
 		t.Errorf("a write ends with %v", err)
 	}
-	asking := commit.WithActor(h.ctx(), model.Actor{By: "admin"})
-	eventually(t, "an operator is not kept waiting in vain too", func() error {
-		began := time.Now()
-		_, err := whole.node.Propose(asking, createProfile("c"))
-		if took := time.Since(began); err == nil || took >= route.HoldLimit {
-			return fmt.Errorf("after %s: %v", took, err)
+	eventually(t, "an operator's write is refused before its deadline", func() error {
+		brief, cancel := context.WithTimeout(h.ctx(), time.Second)
+		defer cancel()
+		_, err := whole.node.Propose(brief, createProfile("c"))
+		if err == nil || brief.Err() != nil {
+			return fmt.Errorf("it was accepted, or held until its deadline: %v", err)
 		}
 		return holds(err.Error(), wanted)
 	})

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/theseusd/theseus/model"
@@ -100,15 +101,17 @@ func TestANewTokenIsGoodAtOnceEverywhereAndFromEverywhere(t *testing.T) {
 }
 
 func TestAnExpiredTokenIsRefusedThoughItIsRemembered(t *testing.T) {
-	m := newMember(t)
-	secret := newSecret()
-	expires := time.Now().Add(4 * time.Second).Truncate(time.Second)
-	m.must(t, fsm.OpTokenPut, fsm.TokenPut{Token: model.Token{Hash: tokenHash(secret), User: "admin", Expires: expires.UTC().Format(time.RFC3339)}})
-	if got := m.status("Bearer " + secret); got != 200 {
-		t.Fatalf("before it expires: %d", got)
-	}
-	<-time.After(time.Until(expires))
-	if got := m.status("Bearer " + secret); got != 401 {
-		t.Errorf("after it expired: %d", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		m := newMember(t)
+		secret := newSecret()
+		expires := time.Now().Add(4 * time.Second).Truncate(time.Second)
+		m.must(t, fsm.OpTokenPut, fsm.TokenPut{Token: model.Token{Hash: tokenHash(secret), User: "admin", Expires: expires.UTC().Format(time.RFC3339)}})
+		if got := m.status("Bearer " + secret); got != 200 {
+			t.Fatalf("before it expires: %d", got)
+		}
+		<-time.After(time.Until(expires))
+		if got := m.status("Bearer " + secret); got != 401 {
+			t.Errorf("after it expired: %d", got)
+		}
+	})
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/pki"
-	"github.com/theseusd/theseus/cluster/route"
 	"github.com/theseusd/theseus/internal/strictjson"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -42,7 +41,7 @@ func (a *Authority) Retire(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, route.HoldLimit)
+	ctx, cancel := context.WithTimeout(ctx, a.Router.Limit())
 	defer cancel()
 	for again := time.Tick(lookAgain / 10); a.Commits.ReadIndex(ctx) == nil; {
 		if served, err := a.served(ctx); served || err != nil {
@@ -143,7 +142,7 @@ func (s sight) succeeded(now time.Time) (cas model.Authorities, err error) {
 // Settle waits a while for the leader to make a new CA, if somebody has the key of the only one who
 // is no member any more. It is made all the same if nobody waits.
 func (a *Authority) Settle(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, route.HoldLimit)
+	ctx, cancel := context.WithTimeout(ctx, a.Router.Limit())
 	defer cancel()
 	for {
 		changed := a.Store.Changed()

@@ -10,7 +10,6 @@ import (
 
 	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/cluster/port"
-	"github.com/theseusd/theseus/cluster/route"
 	"github.com/theseusd/theseus/internal/trace"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -21,7 +20,7 @@ import (
 // leadership moves; an operator's is refused at once when there was no leader for longer. The command carries a request id: the same one, proposed
 // again, is answered again and not applied again.
 func (c *Client) Propose(ctx context.Context, command fsm.Command) (_ fsm.Answer, err error) {
-	ctx, cancel := context.WithTimeout(ctx, route.HoldLimit)
+	ctx, cancel := context.WithTimeout(ctx, c.Router.Limit())
 	defer cancel()
 	if dropped(command) {
 		return fsm.Answer{}, nil
@@ -60,7 +59,7 @@ const pieceLimit = 30 * time.Second
 // ProposeChunk commits a piece of an archive. It does not wait until the piece
 // is here. The same piece may be proposed again.
 func (c *Client) ProposeChunk(ctx context.Context, chunk fsm.Chunk) error {
-	ctx, cancel := context.WithTimeout(trace.Unrecorded(ctx), pieceLimit)
+	ctx, cancel := context.WithTimeout(trace.Unrecorded(ctx), max(pieceLimit, c.Router.Limit()))
 	defer cancel()
 	_, _, err := c.append(ctx, fmt.Sprintf("commit piece %d of archive %x", chunk.Number, chunk.Digest), fsm.EncodeChunk(chunk))
 	return err

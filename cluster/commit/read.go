@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/consensus"
-	"github.com/theseusd/theseus/cluster/route"
 	"github.com/theseusd/theseus/internal/trace"
 	"github.com/theseusd/theseus/model"
 )
@@ -27,12 +26,12 @@ func (c *Client) ReadIndex(ctx context.Context) error {
 
 // readLimit ends before those give up who wait for as long as a request is held: they are told
 // why it took so long.
-const readLimit = route.HoldLimit - 500*time.Millisecond
+func (c *Client) readLimit() time.Duration { return c.Router.Limit() - 500*time.Millisecond }
 
 // catchUp brings the store up to where the cluster is.
 func (c *Client) catchUp() (committed position, err error) {
 	var by string
-	ctx, cancel := context.WithTimeout(c.Router.Life, readLimit)
+	ctx, cancel := context.WithTimeout(c.Router.Life, c.readLimit())
 	defer cancel()
 	err = c.Router.Read(ctx, "read consistently", func(ctx context.Context, leader string) (err error) {
 		by = leader
@@ -98,7 +97,7 @@ func (c *Client) answerReadIndex(ctx context.Context, peer string, body []byte) 
 // answers are under way waits for the next round. Were it to take this one, a leader that was
 // stopped meanwhile would give it an index from before the stop, and others may have led since.
 func (c *Client) readHere() (position, error) {
-	ctx, cancel := context.WithTimeout(c.Router.Life, readLimit)
+	ctx, cancel := context.WithTimeout(c.Router.Life, c.readLimit())
 	defer cancel()
 	term, leading := c.Raft.LeadingTerm()
 	if !leading {

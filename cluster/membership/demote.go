@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/theseusd/theseus/cluster/route"
 	"github.com/theseusd/theseus/internal/strictjson"
 	"github.com/theseusd/theseus/model"
 )
@@ -36,7 +35,7 @@ func (ms *Members) answerDemote(ctx context.Context, peer string, body []byte) (
 	if err := ms.belongs(); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, route.HoldLimit)
+	ctx, cancel := context.WithTimeout(ctx, ms.Router.Limit())
 	defer cancel()
 	return struct{}{}, ms.Router.Through(ctx, "remove a member's vote", func(ctx context.Context, leader string) error {
 		return ms.Calls.Call(ctx, leader, pathDemote, r, nil)

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/cluster/consensus"
-	"github.com/theseusd/theseus/cluster/route"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -56,7 +55,7 @@ func (ms *Members) forgetGone(ctx context.Context) {
 // forget removes a member's record. Nobody has removed one that a peers file leaves out: it
 // may have lost its log only, and is added again when it asks for that.
 func (ms *Members) forget(ctx context.Context, m model.Member) error {
-	ctx, cancel := context.WithTimeout(ctx, route.HoldLimit)
+	ctx, cancel := context.WithTimeout(ctx, ms.Router.Limit())
 	defer cancel()
 	lost, key := false, ""
 	err := ms.Store.View(func(v *fsm.View) error {

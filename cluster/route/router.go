@@ -1,6 +1,7 @@
 package route
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -51,7 +52,11 @@ type Router struct {
 	Health Health
 	Hint   string          // who is asked first while nobody is known to lead; may be empty
 	Life   context.Context // nothing is held any longer when it has ended
+	Hold   time.Duration   // replaces HoldLimit unless it is 0; tests raise it
 }
+
+// Limit is how long a write or a consistent read is held.
+func (r *Router) Limit() time.Duration { return cmp.Or(r.Hold, HoldLimit) }
 
 // Through runs try against the leader, wherever it is, until it is
 // answered or ctx is over. What is tried must bear being tried again.
