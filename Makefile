@@ -33,14 +33,15 @@ space   := $(empty) $(empty)
 tags    := $(subst $(space),$(comma),$(strip $(subst $(comma), ,$(TAGS)) $(if $(FAULT),fault)))
 
 # Each program carries its version as a text that can be read from the file (internal/buildstamp).
-# Builds with a fault are compiled once: the linker says which fault it is.
+# Builds with a fault are compiled once: the linker says which fault it is. e2e/lab links a placeholder, and overwrites it.
 ldflags  = -ldflags './cmd/$(1)=-s -w -X main.versionStamp=theseus-version:$(1)=$(VERSION);$(FAULT:%= -X github.com/theseusd/theseus/internal/fault.kind=%)'
 
 .PHONY: build release publish deb rpm demo screenshots test quick unit race e2e thorough chaos fuzz bench bench-scale lint clean packages machines
+.PHONY: unit-race unit-plain unit-era unit-sweeps e2e-tests thorough-simulations thorough-power thorough-e2e
 
 build:
 ifneq ($(FAULT),)
-ifeq ($(filter $(FAULT),$(faults) $(seams)),)
+ifeq ($(filter $(FAULT),$(faults) $(seams) theseus-fault-placeholder),)
 	$(error FAULT=$(FAULT): there is no such fault; the kinds are: $(faults) $(seams))
 endif
 endif

@@ -112,7 +112,7 @@ func (b *Builder) Binaries(ctx context.Context, build Build) (dir string, err er
 			return err
 		}
 		for _, name := range []string{"theseusd", "theseus"} {
-			if err := restamp(filepath.Join(linked, name), filepath.Join(path, name), neutral(build.Version), build.Version); err != nil {
+			if err := restamp(filepath.Join(linked, name), filepath.Join(path, name), build); err != nil {
 				return err
 			}
 		}
@@ -120,10 +120,13 @@ func (b *Builder) Binaries(ctx context.Context, build Build) (dir string, err er
 	})
 }
 
-// linked is a directory with the programs of build, but for its version. The linker takes seconds,
-// and what it makes for two versions of the same length differs in that and in the build ID alone.
+// linked is a directory with the programs of build, with placeholders for its version and fault.
+// Linking takes seconds, and its results differ only in these two texts and the build ID.
 func (b *Builder) linked(ctx context.Context, source string, build Build) (dir string, err error) {
 	version := neutral(build.Version)
+	if build.stampsFault() {
+		build.Fault = faultPlaceholder
+	}
 	name := strings.Join([]string{"linked/" + version, build.Fault, strings.ReplaceAll(build.Tags, ",", "-"), build.Commit}, "_")
 	return b.Once(name, func(path string) error {
 		_, err := Output(ctx, source, nil, "make", "--no-print-directory", "build",

@@ -2,10 +2,7 @@ package lab
 
 import (
 	"bytes"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -66,20 +63,6 @@ func (p Process) Serves() bool {
 
 // Image is sha256:<hex> of what p runs, as the kernel has it.
 func (p Process) Image() (string, error) { return FileImage(procPath(p.PID, "exe")) }
-
-// FileImage is sha256:<hex> of a file.
-func FileImage(path string) (string, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	h := sha256.New()
-	if _, err := io.Copy(h, f); err != nil {
-		return "", err
-	}
-	return "sha256:" + hex.EncodeToString(h.Sum(nil)), nil
-}
 
 // Status is one field of /proc/PID/status, such as CapEff or RssAnon.
 func (p Process) Status(field string) (string, error) { return p.field("status", field) }

@@ -13,18 +13,37 @@ import (
 // neutral is a version as long as version, and one that no build has.
 func neutral(version string) string { return strings.Repeat("0", len(version)) }
 
-// restamp copies a program, and has the copy state another version of the same length.
-func restamp(from, to, version, next string) error {
+// faultPlaceholder is linked into a build in the place of its fault; see internal/fault.
+const faultPlaceholder = "theseus-fault-placeholder"
+
+// stampsFault reports whether the fault is written into the binary after linking. The Makefile
+// of an earlier commit does not accept the placeholder.
+func (b Build) stampsFault() bool { return b.Fault != "" && b.Commit == "" }
+
+// restamp copies a program and replaces its placeholders with the version and fault of build.
+func restamp(from, to string, build Build) error {
 	name := filepath.Base(from)
-	was, is := stamp(name, version), stamp(name, next)
 	image, err := os.ReadFile(from)
 	if err != nil {
 		return err
 	}
-	if n := bytes.Count(image, was); n != 1 || len(was) != len(is) {
-		return fmt.Errorf("have a copy of %s state version %s: it has the text %q %d times", from, next, was, n)
+	err = overwrite(image, stamp(name, neutral(build.Version)), stamp(name, build.Version))
+	if err == nil && name == "theseusd" && build.stampsFault() {
+		err = overwrite(image, []byte(faultPlaceholder), fmt.Appendf(nil, "%-*s", len(faultPlaceholder), build.Fault))
 	}
-	return program.Write(to, bytes.NewReader(bytes.Replace(image, was, is, 1)))
+	if err != nil {
+		return fmt.Errorf("stamp a copy of %s: %w", from, err)
+	}
+	return program.Write(to, bytes.NewReader(image))
+}
+
+// overwrite replaces the only occurrence of old in image with a text of the same length.
+func overwrite(image, old, with []byte) error {
+	if n := bytes.Count(image, old); n != 1 || len(old) != len(with) {
+		return fmt.Errorf("replace %q, which occurs %d times, with %q", old, n, with)
+	}
+	copy(image[bytes.Index(image, old):], with)
+	return nil
 }
 
 // stamp is the text that the Makefile sets into a program.
