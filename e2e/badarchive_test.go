@@ -153,12 +153,10 @@ func (b *box) move(from, to string) {
 	b.replace("manifest.yaml", from, to)
 }
 
-// call makes a package of 1.1.0 one of another version, its programs too.
+// call makes a package of 1.1.0 one of another version, its daemon too.
 func (b *box) call(version string) {
 	b.replace("manifest.yaml", "1.1.0", version)
-	for _, program := range []string{"theseusd", "theseus"} {
-		b.replace("bin/linux/amd64/"+program, "theseus-version:"+program+"=1.1.0;", "theseus-version:"+program+"="+version+";")
-	}
+	b.replace(theseusd, "theseus-version:theseusd=1.1.0;", "theseus-version:theseusd="+version+";")
 }
 
 func TestABadArchiveIsRefusedAndChangesNothing(t *testing.T) {

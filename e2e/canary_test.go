@@ -14,10 +14,11 @@ import (
 // A build that lives and does not work is stopped at the first member.
 func TestACanaryThatDoesNotWorkStopsTheRollout(t *testing.T) {
 	t.Parallel()
-	for fault, want := range map[string]string{
-		"shadow": "its writes are lost",
-		"schema": "/api/v3/info.cluster_version is missing",
-	} {
+	for _, row := range []struct{ fault, want string }{
+		{"schema", "/api/v3/info.cluster_version is missing"},
+		{"shadow", "its writes are lost"},
+	}[:badCanaries] {
+		fault, want := row.fault, row.want
 		t.Run(fault, func(t *testing.T) {
 			t.Parallel()
 			c := newCluster(t, nil)

@@ -35,6 +35,7 @@ func download(t *testing.T, where, to string) (args []string) {
 }
 
 func TestACatalogIsADirectoryOrAnAddress(t *testing.T) {
+	t.Parallel()
 	dir := newCatalog(t)
 	server := httptest.NewServer(http.FileServer(http.Dir(dir)))
 	defer server.Close()
@@ -93,6 +94,7 @@ func (c *measured) Write(b []byte) (int, error) {
 }
 
 func TestADownloadThatWasKilledGoesOnWhereItWas(t *testing.T) {
+	t.Parallel()
 	dir := newCatalog(t)
 	size := fileSize(t, archive(t, v110))
 	h := &halving{files: http.FileServer(http.Dir(dir)), half: size / 2}

@@ -46,7 +46,7 @@ func TestTheREADMEWorksWhenPasted(t *testing.T) {
 	t.Parallel()
 	dir := sourceCopy(t)
 	t.Cleanup(func() { check(t, lab.KillBelow(context.WithoutCancel(t.Context()), "the README's members", dir)) })
-	paste(t, dir, nil, "README.md", "", "sh", "-euv") // what anyone's shell takes
+	paste(t, dir, append(os.Environ(), readmeEnv...), "README.md", "", "sh", "-euv") // what anyone's shell takes
 }
 
 // A member that runs is not started when the same line is typed again, whoever has started it: after a bad

@@ -39,6 +39,7 @@ var faults = map[string]string{
 }
 
 func TestABuildThatDoesNotLiveIsPutBack(t *testing.T) {
+	t.Parallel()
 	kinds := slices.Sorted(maps.Keys(faults))
 	seed(t).Shuffle(len(kinds), func(i, j int) { kinds[i], kinds[j] = kinds[j], kinds[i] })
 	for _, fault := range kinds[:badBuilds] {
@@ -53,8 +54,7 @@ func TestABuildThatDoesNotLiveIsPutBack(t *testing.T) {
 			archive(t, bad) // it takes a while to build, under no load
 			load := must[*lab.Load](t)(c.StartLoad(ctx, loadPace))
 
-			// One that hangs does so two seconds after it was there.
-			end := upgraded(t, c, bad, `{"probation":"8s"}`)
+			end := upgraded(t, c, bad, endless)
 
 			putBack(t, c, end, reason)
 			tallies := load.Stop()
@@ -119,17 +119,4 @@ func capabilities(t *testing.T, c *lab.Cluster) map[string]string {
 		}
 	}
 	return all
-}
-
-func TestABuildThatCannotReadTheStateIsRefusedInChecking(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, nil)
-	before := must[lab.Snapshot](t)(c.Look(within(t)))
-
-	end := upgraded(t, c, lab.Build{Version: "1.1.0", Fault: "badstate"}, quick)
-
-	if end.Status != "failed" || !strings.Contains(end.Final, "cannot read members") {
-		t.Errorf("the upgrade ended %+v", end)
-	}
-	runs(t, c, before, v100, samePID)
 }

@@ -39,7 +39,7 @@ func TestAGoodBuildThatIsStoppedInProbationIsPutBackAndCanBeForced(t *testing.T)
 	m := followers(t, c)[0]
 	load := must[*lab.Load](t)(c.StartWriters(ctx, loadPace))
 	check(t, c.Staged(ctx, m, archive(t, v110)))
-	check(t, c.Run(ctx, m, `{"probation":"20s"}`))
+	check(t, c.Run(ctx, m, endless))
 	victim := inProbation(t, c)
 	p, _ := victim.Daemon()
 	check(t, syscall.Kill(p.PID, syscall.SIGSTOP))

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"encoding/base64"
 	"fmt"
 	"net/http"
 	"strings"
@@ -14,8 +13,8 @@ import (
 
 const completePath = "/api/v3/system/upgrade/complete"
 
-// pace has a migration take some ten seconds, long enough to be met in its middle.
-var pace = fmt.Sprint(allItems / 12)
+// pace has a migration take some seconds, so that other writes meet it.
+var pace = fmt.Sprint(allItems / 6)
 
 // slow has one take longer than the members take to be upgraded, fast a second or two.
 var slow, fast = fmt.Sprint(allItems / 30), fmt.Sprint(allItems)
@@ -23,7 +22,7 @@ var slow, fast = fmt.Sprint(allItems / 30), fmt.Sprint(allItems)
 // In the background: two attempts fail, and the leader is killed in the third.
 func TestABackgroundMigrationFailsTwiceLosesItsLeaderAndMovesEveryItemOnce(t *testing.T) {
 	t.Parallel()
-	const name = "item-form-2"
+	const name = "item-wait-2"
 	c := newCluster(t, nil)
 	ctx := within(t)
 	seeded(t, c)
@@ -86,8 +85,8 @@ func stillOpen(t *testing.T, c *lab.Cluster, m *lab.Member, name, later string) 
 func loseLeader(t *testing.T, c *lab.Cluster, name string) (killed *lab.Member) {
 	t.Helper()
 	ctx := within(t)
-	before := awaitMigration(t, c, c.Members[0], name, "the third attempt to be half through", func(j model.Job) bool {
-		return j.Attempts == 2 && j.State == model.JobRunning && j.Done >= allItems*7/10
+	before := awaitMigration(t, c, c.Members[0], name, "the third attempt to wait", func(j model.Job) bool {
+		return j.Attempts == 2 && j.State == model.JobRunning && j.Done >= allItems*8/10
 	})
 	killed = must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
 	if len(children(t, killed)) != 1 {
@@ -144,7 +143,7 @@ func servedBut(t *testing.T, load *lab.Load, killed, m *lab.Member) {
 // In mode complete nobody else writes; what is lost and fails is the same.
 func TestAMigrationInModeCompleteHoldsTheWritesOfOthers(t *testing.T) {
 	t.Parallel()
-	const name = "item-form-2"
+	const name = "item-wait-2"
 	c := newCluster(t, nil)
 	ctx := within(t)
 	seeded(t, c)
@@ -223,61 +222,11 @@ func writesHeld(t *testing.T, c *lab.Cluster) {
 	}
 }
 
-// Three attempts fail: others may write until a person has it tried again.
-func TestAMigrationThatFailsThreeTimesWaitsForAPerson(t *testing.T) {
-	t.Parallel()
-	const name = "item-form-3"
-	c := newCluster(t, nil)
-	ctx := within(t)
-	seeded(t, c)
-	load, held := heldLoad(t, c)
-	m := c.Members[0]
-	check(t, c.Staged(ctx, m, migrating(t, v110, name)))
-	check(t, c.Run(ctx, m, `{"probation":"0s"}`))
-	j := awaitMigration(t, c, m, name, "the third failure", func(j model.Job) bool { return j.State == model.JobFailed })
-
-	if j.Attempts != 3 || !strings.Contains(j.Error, "fails on purpose") || j.Done >= allItems*9/10 || j.Checkpoint == "" {
-		t.Errorf("the job is %+v", j)
-	}
-	s := must[lab.Status](t)(c.Status(ctx, m))
-	if s.Status != "working" || s.WaitingFor == nil || !strings.Contains(s.WaitingFor.What, name) ||
-		!strings.Contains(strings.Join(s.WaitingFor.Choices, "\n"), "theseus jobs run "+name) {
-		t.Errorf("it is %+v, waiting for %+v", s, s.WaitingFor)
-	}
-	if r := progress(t, c, m); r.State != "failed" || r.Percent != (allItems*9/10-itemsPerCheckpoint)*100/allItems || !strings.Contains(r.What, name) {
-		t.Errorf("it says %+v", r)
-	}
-	for _, m := range c.Members {
-		check(t, c.CreateProfile(ctx, m, "written-while-it-waits-"+m.Name))
-	}
-	byUser := *c
-	byUser.Auth = "Basic " + base64.StdEncoding.EncodeToString([]byte("admin:"+c.Token))
-	a, err := byUser.Do(ctx, followers(t, c)[0], lab.Text("POST", "/api/v0/jobs", "", `{"action":"`+name+`"}`))
-	answered(t, a, err, http.StatusAccepted)
-	if !strings.Contains(string(a.Body), `"id":"`+j.ID+`"`) {
-		t.Errorf("it was answered %s", a.Body)
-	}
-	end := followed(t, c)
-
-	if end.Status != "finished" || !end.Completed {
-		t.Errorf("it ended %+v", end)
-	}
-	log := must[string](t)(c.CLI(ctx, m, "jobs", "log", j.ID))
-	if !strings.Contains(log, "continues from checkpoint "+j.Checkpoint) {
-		t.Errorf("it went on from elsewhere:\n%s", log)
-	}
-	movedOnce(t, c, m)
-	if held.Load() == 0 {
-		t.Error("no write of the load was held")
-	}
-	servedBut(t, load, nil, m)
-}
-
 // Members are rolled back while data is moved: the migration ends, and the version before
 // reads what it has left. The next package can undo its work: nothing is left of it.
 func TestARollBackEndsABackgroundMigration(t *testing.T) {
 	t.Parallel()
-	const name = "item-form-0"
+	const name = "item-wait-0"
 	c := newCluster(t, nil)
 	ctx := within(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
@@ -334,7 +283,7 @@ func TestARollBackEndsABackgroundMigration(t *testing.T) {
 func TestTheCompletionFindsWhatAMigrationLeftOver(t *testing.T) {
 	t.Parallel()
 	const name = "item-form-0"
-	c := newCluster(t, nil)
+	c := newCluster(t, single)
 	ctx := within(t)
 	seeded(t, c)
 	m := c.Members[0]

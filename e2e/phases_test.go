@@ -82,7 +82,7 @@ func inPhases(t *testing.T, b lab.Build) string {
 	extra := filepath.Join(t.TempDir(), "manifest.yaml")
 	check(t, os.WriteFile(extra, []byte(manifest), 0o644))
 	path := filepath.Join(t.TempDir(), "phases.zip")
-	must[string](t)(lab.Output(t.Context(), "", nil, cli(t), "package", "build", "--version", b.Version, "--bin", lab.Platform()+"="+binaries(t, b),
+	must[string](t)(lab.Output(t.Context(), "", nil, cli(t), "package", "build", "--version", b.Version, "--bin", lab.Platform()+"="+daemonOnly(t, b),
 		"--migrations", lab.Platform()+"="+dir, "--manifest", extra, "--key", key(t, "release"), "-o", path))
 	return path
 }

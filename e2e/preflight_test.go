@@ -143,7 +143,7 @@ func TestWhatAPackageAsksForIsHeldAgainstWhatOperatorsKeep(t *testing.T) {
 // the version below which it may not.
 func TestAnUpgradeByAListedException(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, nil)
+	c := newCluster(t, single)
 	ctx := within(t)
 	m := c.Members[0]
 	before := must[lab.Snapshot](t)(c.Look(ctx))
@@ -172,7 +172,7 @@ func demanding(t *testing.T, b lab.Build, more string) (path string) {
 	extra, path := filepath.Join(dir, "extra.yaml"), filepath.Join(dir, "theseus.zip")
 	check(t, os.WriteFile(extra, []byte(more), 0o600))
 	must[string](t)(lab.Output(t.Context(), dir, nil, cli(t), "package", "build", "--version", b.Version, "--manifest", extra,
-		"--bin", lab.Platform()+"="+binaries(t, b), "--key", key(t, "release"), "-o", path))
+		"--bin", lab.Platform()+"="+daemonOnly(t, b), "--key", key(t, "release"), "-o", path))
 	return path
 }
 

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -96,41 +95,6 @@ func TestAHeldUpgradeGoesBackAndForthAndLosesNothing(t *testing.T) {
 	}
 	a := must[lab.Answer](t)(c.Do(ctx, m, lab.Request{Method: "POST", Path: rollbackPath}))
 	refused(t, a, http.StatusConflict, "completed", "cannot be rolled back any more")
-}
-
-func TestAMemberThatFailsTakesTheRolloutBackIfThatIsWanted(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, nil)
-	ctx := within(t)
-	before := must[lab.Snapshot](t)(c.Look(ctx))
-	leader := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
-	check(t, c.Staged(ctx, leader, archive(t, v110)))
-	check(t, c.Run(ctx, leader, `{"probation":"1s","deadline":"10s","onFailure":"rollback"}`))
-	order := until(t, c, leader, "the first to be done", func(s lab.Status) bool { return len(turns(s.Transcript)) == 1 && s.InStep("done") == 1 })
-	second := others(c, leader, order)
-	p, _ := second.Daemon()
-	check(t, syscall.Kill(p.PID, syscall.SIGSTOP))
-	until(t, c, leader, "the second to fail and the first to go back", func(s lab.Status) bool {
-		return s.Working == "" && len(turns(s.Transcript)) >= 1 && s.Mentions("rolling back to 1.0.0")
-	})
-	check(t, syscall.Kill(p.PID, syscall.SIGCONT))
-
-	end := until(t, c, leader, "all to be back", func(s lab.Status) bool { return s.Status == "failed" })
-
-	if end.Back != model.BackDone {
-		t.Errorf("it ended %+v", end)
-	}
-	runs(t, c, before, v100, anyPID)
-}
-
-// others is the member that is neither m nor through in s.
-func others(c *lab.Cluster, m *lab.Member, s lab.Status) *lab.Member {
-	for _, n := range s.Nodes {
-		if n.Name != m.Name && n.Step != "done" {
-			return c.Named(n.Name)
-		}
-	}
-	return nil
 }
 
 func TestAPausedUpgradeGoesOnWithoutRestartingWhoIsDone(t *testing.T) {

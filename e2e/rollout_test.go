@@ -17,12 +17,13 @@ import (
 func TestARollingUpgradeIsNoticedByNobody(t *testing.T) {
 	c := newCluster(t, nil)
 	ctx := within(t)
+	file := fullArchive(t, v110)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	load := must[*lab.Load](t)(c.StartLoad(ctx, 20*time.Millisecond))
 	watch := c.Watch(ctx)
 	compare := watching(t, c)
 
-	end := upgraded(t, c, v110, quick)
+	end := upgradedWith(t, c, file, quick)
 
 	tallies := load.Stop()
 	compare()
@@ -103,7 +104,7 @@ func TestUnstagingWhileWorkingEndsTheStepAndClearsEverything(t *testing.T) {
 	ctx := within(t)
 	m := followers(t, c)[0]
 	check(t, c.Staged(ctx, m, archive(t, v110)))
-	check(t, c.Run(ctx, m, `{"probation":"3s"}`))
+	check(t, c.Run(ctx, m, `{"probation":"10s"}`))
 	check(t, lab.Until(ctx, "a member to be on probation", func() (bool, error) { return c.AnyInStep(ctx, m, model.StepProbation) }))
 
 	a, err := c.Unstage(ctx, m)

@@ -4,16 +4,21 @@ package e2e
 
 import "time"
 
-// How much `make test` does of what costs the most; scale_thorough_test.go has all.
+// The sizes of the costliest tests in `make test`; scale_thorough_test.go has the full ones.
 const (
-	itemProfiles   = 100 // of itemsPerProfile items each
-	chaosRuns      = 2   // of 20 kinds, drawn by the seed
-	deaths         = 2   // at crash points that are drawn by the seed
-	joinDeaths     = 2   // the same while a joiner installs its first snapshot
-	badBuilds      = 2   // of those that do not live, drawn by the seed
-	badUnits       = 2   // the same under systemd: one that dies, and one that hangs
-	largestStopped = 3   // members of a cluster in which each is stopped once
+	itemProfiles   = 100      // of itemsPerProfile items each
+	chaosRuns      = 1        // of 20 kinds, drawn by the seed
+	deaths         = 1        // at a crash point that is drawn by the seed
+	joinDeaths     = 1        // the same while a joiner installs its first snapshot
+	badBuilds      = 1        // of those that do not live, drawn by the seed
+	badUnits       = 1        // the same under systemd: one that dies
+	badCanaries    = 1        // of those that live and do not work
+	largestStopped = 3        // members of a cluster in which each is stopped once
+	resumedUpload  = 16 << 20 // bytes added to the package whose upload is resumed
 
 	// loadPace is what each client of the load waits between its requests.
 	loadPace = 300 * time.Millisecond
 )
+
+// readmeEnv shortens the probation of the README's upgrade with the CLI.
+var readmeEnv = []string{"THESEUS_PROBATION=1s"}

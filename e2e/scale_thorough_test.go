@@ -12,7 +12,12 @@ const (
 	joinDeaths     = 100 // all
 	badBuilds      = 6   // all
 	badUnits       = 4   // all
+	badCanaries    = 2   // all
 	largestStopped = 5
+	resumedUpload  = 300 << 20
 
 	loadPace = lab.LookEvery
 )
+
+// readmeEnv is empty: the README runs with its defaults.
+var readmeEnv []string

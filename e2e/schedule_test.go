@@ -25,7 +25,7 @@ func TestAScheduledStartIsMadeByWhoeverLeadsThen(t *testing.T) {
 	refused(t, must[lab.Answer](t)(c.Do(ctx, m, cancel)), http.StatusNotFound, "no start is scheduled")
 
 	at := time.Now().Add(8 * time.Second)
-	check(t, c.Run(ctx, m, fmt.Sprintf(`{"at":%q,"probation":"1s"}`, at.Format(time.RFC3339Nano))))
+	check(t, c.Run(ctx, m, fmt.Sprintf(`{"at":%q,"probation":"1h"}`, at.Format(time.RFC3339Nano))))
 	check(t, c.Transfer(ctx, rest[1]))
 
 	s := lab.Status{}

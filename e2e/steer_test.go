@@ -15,7 +15,7 @@ func TestAMigrationIsSteeredFromTheCommandLine(t *testing.T) {
 	t.Parallel()
 	const name = "item-form-0"
 	faster := fmt.Sprint(allItems / 10)
-	c := newCluster(t, nil)
+	c := newCluster(t, single)
 	ctx := within(t)
 	seeded(t, c)
 	m := c.Members[0]

@@ -29,6 +29,13 @@ var (
 // quick is the body of a run whose probation is a second.
 const quick = `{"probation":"1s"}`
 
+// endless is the body of a run that stays in its first probation, for tests in which that
+// probation must not end before an event, however slow the machine is.
+const endless = `{"probation":"1h"}`
+
+// single makes a cluster of one, for tests in which further members add nothing.
+func single(p *lab.Plan) { p.Size = 1 }
+
 // builder makes what the tests share, and after them comes the reaper; TestMain sets them.
 var (
 	builder *lab.Builder
@@ -97,9 +104,31 @@ func key(t *testing.T, name string) (path string) {
 	return must[string](t)(builder.Key(t.Context(), cli(t), name))
 }
 
-// archive is a package of b, signed by the key that newCluster's members trust. One
-// of an earlier build is made by that: its programs may not state their version yet.
+// archive is a package of b, signed by the key that newCluster's members trust. For this
+// source it holds no CLI, which saves a third of the cost of staging.
 func archive(t *testing.T, b lab.Build) (path string) {
+	t.Helper()
+	if b.Commit != "" {
+		return fullArchive(t, b)
+	}
+	return must[string](t)(builder.Package(t.Context(), cli(t), b.Version, daemonOnly(t, b), key(t, "release")))
+}
+
+// daemonOnly is a directory with the theseusd of b and no CLI.
+func daemonOnly(t *testing.T, b lab.Build) (dir string) {
+	t.Helper()
+	bin := binaries(t, b)
+	return must[string](t)(builder.Once("bin/"+filepath.Base(bin)+"-daemon", func(path string) error {
+		if err := os.Mkdir(path, 0o755); err != nil {
+			return err
+		}
+		return os.Link(filepath.Join(bin, "theseusd"), filepath.Join(path, "theseusd"))
+	}))
+}
+
+// fullArchive is a signed package with both programs of b. That of an earlier commit is built
+// by its own CLI: its programs may not state their version yet.
+func fullArchive(t *testing.T, b lab.Build) (path string) {
 	t.Helper()
 	with := cli(t)
 	if b.Commit != "" {
@@ -108,10 +137,10 @@ func archive(t *testing.T, b lab.Build) (path string) {
 	return must[string](t)(builder.Package(t.Context(), with, b.Version, binaries(t, b), key(t, "release")))
 }
 
-// unsigned is a package of b that nobody signed.
+// unsigned is a package of b without a signature and without the CLI.
 func unsigned(t *testing.T, b lab.Build) (path string) {
 	t.Helper()
-	return must[string](t)(builder.Package(t.Context(), cli(t), b.Version, binaries(t, b), ""))
+	return must[string](t)(builder.Package(t.Context(), cli(t), b.Version, daemonOnly(t, b), ""))
 }
 
 // newCluster starts three members of 1.0.0 that trust the release key, changed
@@ -150,9 +179,15 @@ func end(t *testing.T, c *lab.Cluster, dir string) {
 // upgraded stages b through a follower, runs it and follows it to its end.
 func upgraded(t *testing.T, c *lab.Cluster, b lab.Build, options string) lab.Status {
 	t.Helper()
+	return upgradedWith(t, c, archive(t, b), options)
+}
+
+// upgradedWith is upgraded for a package file.
+func upgradedWith(t *testing.T, c *lab.Cluster, file, options string) lab.Status {
+	t.Helper()
 	ctx := within(t)
 	m := followers(t, c)[0]
-	check(t, c.Staged(ctx, m, archive(t, b)))
+	check(t, c.Staged(ctx, m, file))
 	check(t, c.Run(ctx, m, options))
 	return followed(t, c)
 }

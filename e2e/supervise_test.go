@@ -70,7 +70,7 @@ func TestMembersThatExitAreStartedBySupervisorsAndTheirCLIsFollow(t *testing.T) 
 		t.Cleanup(supervisors[m.Name].stop)
 	}
 
-	end := upgraded(t, c, v110, quick)
+	end := upgradedWith(t, c, fullArchive(t, v110), quick)
 
 	if end.Status != "finished" || !end.Completed {
 		t.Errorf("the upgrade ended %+v", end)
@@ -100,10 +100,10 @@ func TestABuildThatDiesUnderASupervisorIsPutBack(t *testing.T) {
 	c := newCluster(t, func(p *lab.Plan) { p.Size, p.Prepare = 1, exiting })
 	ctx := within(t)
 	m, before, had := c.Members[0], must[lab.Snapshot](t)(c.Look(ctx)), capabilities(t, c)
-	check(t, c.Staged(ctx, m, archive(t, lab.Build{Version: "1.1.0", Fault: "exit"})))
+	check(t, c.Staged(ctx, m, fullArchive(t, lab.Build{Version: "1.1.0", Fault: "exit"})))
 	s := supervise(ctx, m)
 	t.Cleanup(s.stop)
-	check(t, c.Run(ctx, m, quick))
+	check(t, c.Run(ctx, m, endless))
 
 	end := followed(t, c)
 

@@ -15,7 +15,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/model"
 )
 
 // underSystemd is a cluster whose members all run from the unit that we ship, in
@@ -216,18 +215,19 @@ func leastPrivilege(t *testing.T, c *lab.Cluster, hook string) {
 // ExecStartPre. One that hangs is reverted by the watcher, and ended once.
 func TestABuildThatDoesNotLiveUnderSystemdIsPutBack(t *testing.T) {
 	t.Parallel()
-	for _, bad := range []struct{ fault, run, says, restarts string }{
-		{"exit", quick, "died 3 times", "3"},
-		{"hang-late", `{"probation":"10s"}`, "heartbeat", "1"}, // within probation
-		{"segv", quick, "died 3 times", "3"},
-		{"hang-early", quick, "heartbeat", "1"},
+	for _, bad := range []struct{ fault, says, restarts string }{
+		{"exit", "died 3 times", "3"},
+		{"hang-late", "heartbeat", "1"},
+		{"segv", "died 3 times", "3"},
+		{"hang-early", "heartbeat", "1"},
 	}[:badUnits] {
 		t.Run(bad.fault, func(t *testing.T) {
+			t.Parallel()
 			c, s := underSystemd(t, nil)
 			ctx := within(t)
 			before := must[lab.Snapshot](t)(c.Look(ctx))
 			check(t, c.Staged(ctx, c.Members[0], unsigned(t, lab.Build{Version: "1.1.0", Fault: bad.fault})))
-			check(t, c.Run(ctx, c.Members[0], bad.run))
+			check(t, c.Run(ctx, c.Members[0], endless))
 
 			end := followed(t, c)
 
@@ -257,48 +257,6 @@ func healed(t *testing.T, c *lab.Cluster, s *lab.Machine, before lab.Snapshot, r
 	}
 	runs(t, c, before, v100, anyPID)
 	check(t, c.CreateProfile(ctx, c.Members[0], "after"))
-}
-
-// The members listen on a port that they may use by the unit's word alone.
-func TestOneKillUnderSystemdIsNoVerdict(t *testing.T) {
-	t.Parallel()
-	const grant = "CAP_NET_BIND_SERVICE"
-	c, s := underSystemd(t, func(p *lab.Plan) { p.APIPort, p.Prepare = 445, setcap("cap_net_bind_service=ep") },
-		"CapabilityBoundingSet="+grant, "AmbientCapabilities="+grant)
-	ctx := within(t)
-	before, effective := must[lab.Snapshot](t)(c.Look(ctx)), effective(t, c)
-	check(t, c.Staged(ctx, c.Members[0], unsigned(t, v110)))
-	check(t, c.Run(ctx, c.Members[0], `{"probation":"5s"}`))
-	var killed *lab.Member
-	check(t, lab.Until(ctx, "a member in probation", func() (bool, error) {
-		status, err := c.Status(ctx, c.Members[0])
-		for _, n := range status.Nodes {
-			if n.Step == string(model.StepProbation) {
-				killed = c.Named(n.Name)
-			}
-		}
-		return killed != nil, err
-	}))
-	check(t, killed.Signal(syscall.SIGKILL))
-
-	end := followed(t, c)
-
-	if end.Status != "finished" {
-		t.Errorf("the upgrade ended %+v", end)
-	}
-	runs(t, c, before, v110, anyPID)
-	if diff := cmp.Diff(effective, effectiveOf(t, c)); diff != "" {
-		t.Errorf("effective capabilities are not as before: %s", diff)
-	}
-	for _, m := range c.Members {
-		want := "0"
-		if m == killed {
-			want = "1"
-		}
-		if got := property(t, s, m, "NRestarts"); got != want {
-			t.Errorf("systemd has started %s again %s times, want %s", m.Name, got, want)
-		}
-	}
 }
 
 func TestADaemonThatStandsStillIsEndedBySystemdsWatchdog(t *testing.T) {

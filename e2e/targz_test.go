@@ -16,7 +16,7 @@ import (
 // not signed.
 func tarred(t *testing.T, b lab.Build, by string) (path string) {
 	t.Helper()
-	bin, with := binaries(t, b), cli(t)
+	bin, with := daemonOnly(t, b), cli(t)
 	args := []string{"package", "build", "--version", b.Version, "--bin", lab.Platform() + "=" + bin, "--format", "tar.gz"}
 	if by != "" {
 		args = append(args, "--key", key(t, by))
@@ -29,10 +29,10 @@ func tarred(t *testing.T, b lab.Build, by string) (path string) {
 
 func TestATarGzThatIsCalledZipIsStagedAndUpgradedTo(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, nil)
+	c := newCluster(t, single)
 	ctx := within(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
-	m := followers(t, c)[0]
+	m := c.Members[0]
 	check(t, c.Staged(ctx, m, tarred(t, v110, "release")))
 	check(t, c.Run(ctx, m, quick))
 	if end := followed(t, c); end.Status != string(model.PhaseFinished) || end.To != "1.1.0" {

@@ -84,7 +84,7 @@ func releaseDir(t *testing.T, builds ...lab.Build) (dir string) {
 	}
 	check(t, os.Symlink(key(t, "release")+".pub", filepath.Join(dir, "demo", "demo.pub")))
 	for i, b := range builds {
-		check(t, os.Symlink(archive(t, b), filepath.Join(dir, "demo", []string{"1.zip", "2.zip"}[i])))
+		check(t, os.Symlink(fullArchive(t, b), filepath.Join(dir, "demo", []string{"1.zip", "2.zip"}[i])))
 	}
 	return dir
 }

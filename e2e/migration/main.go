@@ -2,7 +2,8 @@
 // items: parameters of profiles, from their old form to the new one. Its name says
 // at how many attempts it fails on purpose: item-form-2 fails at two, the first at
 // 30 % of the items and the second at 60 %, each after a write and before the
-// checkpoint of it.
+// checkpoint of it. With "wait" in its name, the attempt that reaches 80 % stays there until
+// it is ended, so that a test can act during the migration however slow the machine is.
 package main
 
 import (
@@ -50,6 +51,8 @@ func move(c *client, way way) error {
 		return err
 	}
 	in := bufio.NewReader(os.Stdin)
+	waitAt := at.total * 8 / 10
+	waits := strings.Contains(os.Getenv("THESEUS_MIGRATION"), "wait") && at.done < waitAt
 	for {
 		passed, conflicts, err := c.movePage(at.name, way)
 		if conflicts > 0 {
@@ -64,6 +67,10 @@ func move(c *client, way way) error {
 		at.name = passed.last
 		if err := at.tell(in); err != nil {
 			return err
+		}
+		if waits && at.done >= waitAt {
+			line, err := in.ReadString('\n') // the member sends nothing until the next checkpoint
+			return errors.Join(fmt.Errorf("wait to be ended: read %q", line), err)
 		}
 	}
 }

@@ -1,0 +1,46 @@
+//go:build thorough
+
+package e2e
+
+import (
+	"syscall"
+	"testing"
+
+	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/model"
+)
+
+func TestAMemberThatFailsTakesTheRolloutBackIfThatIsWanted(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, nil)
+	ctx := within(t)
+	before := must[lab.Snapshot](t)(c.Look(ctx))
+	leader := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
+	check(t, c.Staged(ctx, leader, archive(t, v110)))
+	check(t, c.Run(ctx, leader, `{"probation":"1s","deadline":"30s","onFailure":"rollback"}`))
+	order := until(t, c, leader, "the first to be done", func(s lab.Status) bool { return len(turns(s.Transcript)) == 1 && s.InStep("done") == 1 })
+	second := others(c, leader, order)
+	p, _ := second.Daemon()
+	check(t, syscall.Kill(p.PID, syscall.SIGSTOP))
+	until(t, c, leader, "the second to fail and the first to go back", func(s lab.Status) bool {
+		return s.Working == "" && len(turns(s.Transcript)) >= 1 && s.Mentions("rolling back to 1.0.0")
+	})
+	check(t, syscall.Kill(p.PID, syscall.SIGCONT))
+
+	end := until(t, c, leader, "all to be back", func(s lab.Status) bool { return s.Status == "failed" })
+
+	if end.Back != model.BackDone {
+		t.Errorf("it ended %+v", end)
+	}
+	runs(t, c, before, v100, anyPID)
+}
+
+// others is the member that is neither m nor through in s.
+func others(c *lab.Cluster, m *lab.Member, s lab.Status) *lab.Member {
+	for _, n := range s.Nodes {
+		if n.Name != m.Name && n.Step != "done" {
+			return c.Named(n.Name)
+		}
+	}
+	return nil
+}

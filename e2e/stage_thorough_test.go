@@ -1,0 +1,32 @@
+//go:build thorough
+
+package e2e
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/theseusd/theseus/e2e/lab"
+)
+
+func TestAMemberThatIsDownIsNamedAtRun(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, nil)
+	ctx := within(t)
+	up, down := c.Members[0], c.Members[2]
+	check(t, c.Staged(ctx, up, archive(t, v110)))
+	check(t, down.Kill(ctx))
+	check(t, lab.Until(ctx, "a leader", func() (bool, error) { _, err := c.Leader(ctx, up); return err == nil, err }))
+	before := still(t, c)
+
+	a := must[lab.Answer](t)(c.Do(ctx, up, lab.Request{Method: "POST", Path: lab.RunPath}))
+
+	refused(t, a, http.StatusConflict, down.Name, "start it", "remove")
+	unchanged(t, c, before)
+	check(t, down.Start())
+	check(t, down.AwaitReady(ctx))
+	check(t, c.Run(ctx, up, quick))
+	if end := followed(t, c); end.Status != "finished" {
+		t.Errorf("the upgrade ended %+v", end)
+	}
+}
