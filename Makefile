@@ -115,14 +115,15 @@ demo:
 
 # Runs every group to its end and prints one summary. A group is a target; groups joined by commas
 # run in turn, and the lists at the same time. A skipped test fails unless e2e/skips.txt gives a reason.
-run-groups  = $(GO) run ./e2e/skips e2e/skips.txt
-unit-groups = unit-race,unit-plain,unit-era,unit-sweeps
+run-groups   = $(GO) run ./e2e/skips e2e/skips.txt
+plain-groups = unit-plain,unit-era,unit-sweeps
 
+# The members of the end-to-end tests would starve the tests under the race detector.
 test:
-	@$(run-groups) $(unit-groups),lint e2e-tests
+	@$(run-groups) unit-race,e2e-tests lint,$(plain-groups)
 
 unit:
-	@$(run-groups) $(unit-groups)
+	@$(run-groups) unit-race $(plain-groups)
 
 e2e:
 	@$(run-groups) e2e-tests

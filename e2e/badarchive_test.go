@@ -189,10 +189,19 @@ func TestABadArchiveIsRefusedAndChangesNothing(t *testing.T) {
 			unchanged(t, c, before)
 		})
 	}
+	t.Run("announced as too large", func(t *testing.T) {
+		s := must[*lab.Sending](t)(c.BeginUpload(within(t), c.Members[1], strings.Repeat("ab", 32), 0, tooLarge))
+		refused(t, must[lab.Answer](t)(s.Answer()), http.StatusRequestEntityTooLarge)
+		check(t, s.Cut())
+		unchanged(t, c, before)
+	})
 	a := must[lab.Answer](t)(c.Stage(within(t), c.Members[1], unsigned(t, v100)))
 	refused(t, a, http.StatusUnprocessableEntity, "already")
 	unchanged(t, c, before)
 }
+
+// tooLarge is one byte more than a package may have.
+const tooLarge = 2<<30 + 1
 
 type upload struct {
 	name   string
@@ -210,7 +219,6 @@ func unreadable(t *testing.T, good string) []upload {
 		{"empty and chunked", bytes.NewReader(nil), -1, http.StatusBadRequest},
 		{"not an archive", strings.NewReader("hello"), 5, http.StatusBadRequest},
 		{"truncated", bytes.NewReader(whole[:len(whole)/2]), -1, http.StatusBadRequest},
-		{"too large", zeros{}, 2<<30 + 1, http.StatusRequestEntityTooLarge},
 	}
 }
 
@@ -250,7 +258,3 @@ func TestAnArchiveThatNobodyTrustedSignedIsRefused(t *testing.T) {
 	}
 	unchanged(t, c, before)
 }
-
-type zeros struct{}
-
-func (zeros) Read(p []byte) (int, error) { clear(p); return len(p), nil }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/pki"
+	"github.com/theseusd/theseus/cluster/route"
 	"github.com/theseusd/theseus/internal/strictjson"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -142,7 +143,7 @@ func (s sight) succeeded(now time.Time) (cas model.Authorities, err error) {
 // Settle waits a while for the leader to make a new CA, if somebody has the key of the only one who
 // is no member any more. It is made all the same if nobody waits.
 func (a *Authority) Settle(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, a.Router.Limit())
+	ctx, cancel := context.WithTimeout(ctx, route.HoldLimit)
 	defer cancel()
 	for {
 		changed := a.Store.Changed()

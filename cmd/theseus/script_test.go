@@ -22,6 +22,9 @@ func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){"theseus": func() {
 		a := cli.New(buildstamp.Version(versionStamp))
 		a.Patience = time.Second
+		if os.Getenv("PATIENT") != "" { // set by a script in which a dropped read must be retried
+			a.Patience = 5 * time.Minute
+		}
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 		code := run(ctx, a, os.Args[1:])
 		stop()
