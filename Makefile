@@ -141,7 +141,7 @@ quick:
 # What the race detector is too slow for, and what needs a build that can be told to
 # die, is in files of its own: their tests run without it, see docs/testing.md.
 apart = grep -rlE --include='*_test.go' --exclude-dir=.build '^//go:build (!race|fault)' .
-names = $(apart) | xargs sed -n 's/^func \(Test[A-Za-z0-9]*\)(t .*/\1/p' | paste -sd '|'
+names = $(apart) | xargs sed -n 's/^func \(Test[A-Za-z0-9_]*\)(t .*/\1/p' | paste -sd '|'
 homes = $(apart) | xargs -n 1 dirname | sort -u
 
 # What runs in the daemon, where much happens at once, is tested with the race detector. It takes five
@@ -195,7 +195,7 @@ chaos: packages
 # minute on making each new input smaller, and with large ones nearly all of the time.
 TIME ?= 1m
 fuzz:
-	@bad=0; for at in $$(grep -rhoE --include='*_test.go' --exclude-dir=.build -H '^func Fuzz[A-Za-z0-9]*' . | sed 's/func //' | grep '$(ONLY)'); do \
+	@bad=0; for at in $$(grep -rhoE --include='*_test.go' --exclude-dir=.build -H '^func Fuzz[A-Za-z0-9_]*' . | sed 's/func //' | grep '$(ONLY)'); do \
 		echo "$${at#*:} of $$(dirname $$at)"; \
 		$(GO) test -run '^$$' -fuzz "^$${at#*:}$$" -fuzztime $(TIME) -fuzzminimizetime 20x $$(dirname $$at) || bad=1; \
 	done; exit $$bad

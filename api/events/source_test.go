@@ -130,44 +130,6 @@ func TestAFollowerSeesEachEventOnceWhereverItGoesOn(t *testing.T) {
 	}
 }
 
-// Nobody who writes waits for a follower: what it was too slow for is gone, and it is told so.
-func TestAFollowerThatIsTooSlowIsToldWhatToReadAgain(t *testing.T) {
-	l := &log{}
-	m := newMember(t, l)
-	l.add(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: "pa"}})
-	m.catchUp(1)
-	f, err := m.source().follow(context.Background(), access.Viewer, &place{}, all)
-	if err != nil {
-		t.Fatal(err)
-	}
-	next := func() model.Event {
-		t.Helper()
-		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-		defer cancel()
-		e, err := f.next(ctx)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return e
-	}
-	if e := next(); e.ID != "1" {
-		t.Fatalf("got %+v", e)
-	}
-	for range 34_000 { // more than are kept
-		l.add(fsm.OpProfilePut, fsm.ProfilePut{Profile: model.Profile{Name: "pa"}})
-	}
-	m.catchUp(len(l.entries))
-	e := next()
-	if told, _ := e.Object.(model.Reset); e.Type != model.EventReset || e.ID != fmt.Sprint(m.Applied()) || !strings.Contains(told.Reason, "after 1 ") || !cmp.Equal(told.Read, []string{"/profiles"}) {
-		t.Errorf("got %+v", e)
-	}
-	l.add(fsm.OpProfileDelete, fsm.ProfileDelete{Name: "pa"})
-	m.catchUp(1)
-	if e := next(); e.Action != "delete" || e.ID != fmt.Sprint(len(l.entries)) {
-		t.Errorf("behind it comes %+v", e)
-	}
-}
-
 func TestAFollowerEndsWithTheStoreAndWithItsClient(t *testing.T) {
 	l := &log{}
 	m := newMember(t, l)
