@@ -60,6 +60,7 @@ func TestS3NoRequestIsLostWhenTheServerIsExchanged(t *testing.T) {
 		}) {
 			<-served
 		}
+		now.Tolerate(5 * time.Minute)
 		left := gracefultest.Leave(t, now)
 		handed += len(left)
 		now.Recover() // the API is of the next server

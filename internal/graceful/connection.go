@@ -144,7 +144,7 @@ func (c *connection) stalled(now time.Time) bool {
 	case c.loggedIn:
 		return c.overdue(now)
 	case !c.writing.IsZero():
-		return now.Sub(c.writing) >= partialLimit
+		return now.Sub(c.writing) >= partialLimit+c.conns.grace
 	case c.state == http.StateActive:
 		return c.owes && c.conns.late(c.since, now)
 	}
@@ -163,7 +163,7 @@ func (c *connection) overdue(now time.Time) bool {
 	case c.state == http.StateActive:
 		return c.owes && had(c.since, knownLimit)
 	}
-	return c.reading && !c.began.IsZero() && had(c.began, partialLimit)
+	return c.reading && !c.began.IsZero() && had(c.began, partialLimit+c.conns.grace)
 }
 
 // senderKey is the connection that a request came on.

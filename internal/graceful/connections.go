@@ -26,9 +26,10 @@ type connections struct {
 
 	mu     sync.Mutex // held for what follows, and for the states of each
 	all    map[*connection]bool
-	lame   time.Time // since when clients are asked to come back; zero: they are not
-	parked time.Time // since when nothing is accepted any more; zero: it is
-	soon   bool      // the drain begins soon
+	lame   time.Time     // since when clients are asked to come back; zero: they are not
+	parked time.Time     // since when nothing is accepted any more; zero: it is
+	soon   bool          // the drain begins soon
+	grace  time.Duration // added to partialLimit and busyWithin, see Server.Tolerate
 }
 
 func newConnections(l limits, refused *tally) *connections {
@@ -115,7 +116,7 @@ func (s *connections) setParked(since time.Time) {
 // one since the server was parked, but for what has begun just now: that may be here already.
 // Held: mu.
 func (s *connections) late(began, now time.Time) bool {
-	took := now.Sub(began)
+	took := now.Sub(began) - s.grace
 	return took >= partialLimit || took >= partialLimit/4 && !s.parked.IsZero() && now.Sub(s.parked) >= partialLimit
 }
 
@@ -145,7 +146,7 @@ func (s *connections) unaware(now time.Time) int {
 		case http.StateActive:
 			return true
 		case http.StateIdle:
-			return c.receiving() || now.Sub(c.since) < busyWithin
+			return c.receiving() || now.Sub(c.since) < busyWithin+s.grace
 		}
 		return false
 	})

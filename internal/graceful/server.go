@@ -64,6 +64,14 @@ func NewServer(l net.Listener, left []net.Conn, conf *tls.Config, h Handler, log
 	return s, nil
 }
 
+// Tolerate makes a drain wait longer for slow clients. It is for tests, whose clients may get
+// no processor for more than a second.
+func (s *Server) Tolerate(grace time.Duration) {
+	s.conns.mu.Lock()
+	defer s.conns.mu.Unlock()
+	s.conns.grace = grace
+}
+
 // Connections is how many clients have open.
 func (s *Server) Connections() int { return s.conns.count(func(*connection) bool { return true }) }
 
