@@ -25,7 +25,7 @@ func TestTheContainersPageWorksWhenPasted(t *testing.T) {
 	check(t, lab.CopyFile(filepath.Join(builder.Root(), "deploy/container/Dockerfile"), filepath.Join(dir, "Dockerfile")))
 	check(t, lab.CopyFile(key(t, "release")+".pub", filepath.Join(dir, "release.key.pub")))
 	for _, v := range []string{"1.4.0", "1.5.0"} {
-		check(t, os.Symlink(archive(t, lab.Build{Version: v}), filepath.Join(dir, "theseus-"+v+".zip")))
+		check(t, os.Symlink(fullArchive(t, lab.Build{Version: v}), filepath.Join(dir, "theseus-"+v+".zip")))
 	}
 	env := append(podman(t, filepath.Join(dir, "podman")), "PATH="+binaries(t, v100)+":"+os.Getenv("PATH"), "HOME="+dir)
 	paste(t, dir, env, "docs/containers.md", "trap 'podman rm --all --force' EXIT",

@@ -75,7 +75,7 @@ func directoryOf(t *testing.T, versions []string) string {
 	check(t, lab.CopyFile(key(t, "release")+".pub", filepath.Join(dir, "release.key.pub")))
 	for _, v := range versions {
 		check(t, lab.CopyFile(filepath.Join(shipped(t, v), "theseus_"+v+"-1_amd64.deb"), filepath.Join(dir, "theseus_"+v+"-1_amd64.deb")))
-		check(t, lab.CopyFile(archive(t, lab.Build{Version: v}), filepath.Join(dir, "theseus-"+v+".zip")))
+		check(t, lab.CopyFile(fullArchive(t, lab.Build{Version: v}), filepath.Join(dir, "theseus-"+v+".zip")))
 	}
 	return dir
 }

@@ -17,7 +17,7 @@ func TestAnOperatorInstallsThreeMembersAndUpgradesThem(t *testing.T) {
 	t.Parallel()
 	nodes := connected(t, 3, map[string]string{
 		"theseus-1.4.0-linux-amd64.tar.gz": tarball(t, "1.4.0"),
-		"theseus-1.5.0.zip":                archive(t, lab.Build{Version: "1.5.0"}),
+		"theseus-1.5.0.zip":                fullArchive(t, lab.Build{Version: "1.5.0"}),
 	})
 	step := sections(t, onMachines[3].name)
 
