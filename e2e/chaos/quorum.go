@@ -46,10 +46,21 @@ func (t *trial) spares(ctx context.Context, m *lab.Member) error {
 	if err := m.Stop(ctx); err != nil {
 		return err
 	}
-	if err := errors.Join(t.writes(ctx, other), t.revive(m)); err != nil {
+	if err := errors.Join(t.writes(ctx, other), t.restart(ctx, m)); err != nil {
 		return err
 	}
 	return t.ready(ctx)
+}
+
+// restart starts m and waits for its process, so that ready does not start a second one.
+func (t *trial) restart(ctx context.Context, m *lab.Member) error {
+	if err := t.revive(m); err != nil {
+		return err
+	}
+	return withinMinute(ctx, m.Name+" to run", func(context.Context) (bool, error) {
+		_, runs := m.Daemon()
+		return runs, nil
+	})
 }
 
 // writes waits until a write through m is acknowledged.

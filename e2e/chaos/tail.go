@@ -113,7 +113,7 @@ func (tl tail) leave(ctx context.Context, t *trial) (err error) {
 	if tl.back != nil {
 		return tl.back(ctx, t, former)
 	}
-	return t.revive(former)
+	return t.restart(ctx, former)
 }
 
 // burst opens connections to m. Send creates a profile over each, and waits that long for the answers.
