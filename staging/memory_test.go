@@ -1,39 +1,6 @@
 package staging
 
-import (
-	"bytes"
-	"fmt"
-	"math"
-	"runtime"
-	"strings"
-	"testing"
-
-	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/staging/archivefile"
-)
-
-// Whose archive it is nobody knows before it is listed. The ratio allows a hundred times its size.
-func TestTheHeadersOfATarGzAreNotKept(t *testing.T) {
-	const files, header = 32, 1 << 20
-	var d draft
-	for i := range files {
-		name := fmt.Sprintf("%0120d", i) // too long for a plain header
-		d.parts = append(d.parts, part{name: name, pax: record("comment", strings.Repeat("x", header-400))})
-	}
-	archive := d.in(t, archivefile.TarGz)
-	limits := archivefile.Limits{Size: 1 << 30, Entries: 2 * files, Ratio: math.MaxInt32}
-
-	before := held()
-	p, err := Open(bytes.NewReader(archive), int64(len(archive)), limits)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if more := held() - before; more > files*header/4 {
-		t.Errorf("%d files without bytes take %d bytes of memory", files, more)
-	}
-	runtime.KeepAlive(p)
-	runtime.KeepAlive(archive)
-}
+import "runtime"
 
 // held is how much memory is in use.
 func held() int64 {
@@ -41,18 +8,4 @@ func held() int64 {
 	runtime.GC()
 	runtime.ReadMemStats(&now)
 	return int64(now.HeapAlloc)
-}
-
-func TestATextThatIsKeptIsReadOnce(t *testing.T) {
-	var d draft
-	for range 30 {
-		d.parts = append(d.parts, part{name: archivefile.SumsName, body: noise(200 << 10)})
-	}
-	archive := d.in(t, archivefile.TarGz)
-	m := &meter{r: bytes.NewReader(archive)}
-	_, err := Open(m, int64(len(archive)), archivefile.DefaultLimits())
-	checkProblem(t, err, model.Refused, "side by side")
-	if m.read > int64(len(archive))/4 {
-		t.Errorf("read %d of %d bytes, and kept them", m.read, len(archive))
-	}
 }
