@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 )
@@ -119,6 +120,21 @@ func (g *gate) reread(next rest.Handler) rest.Handler {
 			return 0, nil, err
 		}
 		return next(h, r)
+	}
+}
+
+// named passes on which upgrade a request is for, if it names one. The store is brought up
+// to date first: the client may have seen that upgrade on another member.
+func (g *gate) named(next rest.Handler) rest.Handler {
+	return func(h http.Header, r *http.Request) (int, any, error) {
+		names := r.Header.Values(target.Header)
+		switch {
+		case len(names) == 0:
+			return next(h, r)
+		case len(names) > 1 || !target.Valid(names[0]):
+			return 0, nil, model.Problemf(model.Malformed, "header %s: expected one value sha256:<64 hex digits>, as in the param archive of the upgrade's status", target.Header)
+		}
+		return g.reread(next)(h, r.WithContext(target.With(r.Context(), names[0])))
 	}
 }
 

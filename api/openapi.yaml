@@ -30,6 +30,11 @@ components:
       in: query
       description: true for an answer that is at least as new as everything the cluster had answered before
       schema: {type: boolean, default: false}
+    upgrade:
+      name: X-Theseus-Upgrade
+      in: header
+      description: the upgrade that the request is for, by the param `archive` of its status; 409 when another one is on record
+      schema: {type: string, pattern: "^sha256:[0-9a-f]{64}$"}
     limit:
       name: limit
       in: query
@@ -1195,6 +1200,7 @@ paths:
         default: {$ref: "#/components/responses/error"}
     delete:
       operationId: unstageUpgrade
+      parameters: [{$ref: "#/components/parameters/upgrade"}]
       summary: Delete the upgrade; 202 while the current step ends first. One that has finished is completed first.
       responses:
         "200":
@@ -1210,6 +1216,7 @@ paths:
   /api/v3/system/upgrade/run:
     post:
       operationId: startUpgrade
+      parameters: [{$ref: "#/components/parameters/upgrade"}]
       summary: >-
         Begin what is staged, or continue with what failed. While an upgrade works nothing new begins, and options other than its own are refused with 409.
       requestBody:
@@ -1221,6 +1228,7 @@ paths:
         default: {$ref: "#/components/responses/error"}
     delete:
       operationId: cancelUpgrade
+      parameters: [{$ref: "#/components/parameters/upgrade"}]
       summary: Cancel a start that was scheduled, or a rollback while it undoes data migrations; 404 when there is none, 409 when the upgrade or the rollback has started already.
       responses:
         "200": {$ref: "#/components/responses/done"}
@@ -1717,6 +1725,7 @@ paths:
   /api/v3/system/upgrade/complete:
     post:
       operationId: completeUpgrade
+      parameters: [{$ref: "#/components/parameters/upgrade"}]
       summary: Move the cluster version although members that were left out have not followed yet.
       requestBody:
         content:
@@ -1735,6 +1744,7 @@ paths:
   /api/v3/system/upgrade/pause:
     post:
       operationId: pauseUpgrade
+      parameters: [{$ref: "#/components/parameters/upgrade"}]
       summary: "Pause the upgrade after the current step, members that are done stay so."
       responses:
         "202": {$ref: "#/components/responses/profile"}
@@ -1742,6 +1752,7 @@ paths:
   /api/v3/system/upgrade/resume:
     post:
       operationId: resumeUpgrade
+      parameters: [{$ref: "#/components/parameters/upgrade"}]
       summary: "Resume an upgrade that was paused or held."
       responses:
         "202": {$ref: "#/components/responses/profile"}
@@ -1749,6 +1760,7 @@ paths:
   /api/v3/system/upgrade/rollback:
     post:
       operationId: rollBackUpgrade
+      parameters: [{$ref: "#/components/parameters/upgrade"}]
       summary: "Take the whole rollout back to the version before, until it is completed."
       responses:
         "202": {$ref: "#/components/responses/profile"}

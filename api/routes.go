@@ -226,7 +226,7 @@ func (a *API) routeUpgrade() {
 	r.Post(upgrade, a.write(operator, a.uploads.inline).WithBody())
 	r.Post(upgrade+"/stage", a.write(operator, a.uploads.stage).Asks("sha256", "exclude").WithParts())
 	r.Get(upgrade+"/stage", a.read(viewer, a.uploads.received).Asks("sha256"))
-	r.Delete(upgrade+"/stage", a.write(operator, a.uploads.unstage))
+	r.Delete(upgrade+"/stage", a.write(operator, a.gate.named(a.uploads.unstage)))
 
 	r.Get(upgrade+"/package", a.read(viewer, a.keys.staged))
 	r.Get(upgrade+"/plan", a.read(viewer, a.inspected.plan).Asks("to", "known"))
@@ -235,13 +235,13 @@ func (a *API) routeUpgrade() {
 	r.Handle(http.MethodGet, upgrade+"/verify", a.read(operator, a.inspected.verify).ThatIsCostly())
 	r.Post(upgrade+"/verify", a.write(operator, a.inspected.verify))
 
-	r.Post(upgrade+"/run", a.write(operator, a.rollout.run).WithOptions())
-	r.Delete(upgrade+"/run", a.write(operator, a.rollout.cancel))
+	r.Post(upgrade+"/run", a.write(operator, a.gate.named(a.rollout.run)).WithOptions())
+	r.Delete(upgrade+"/run", a.write(operator, a.gate.named(a.rollout.cancel)))
 	r.Post(upgrade+"/exec", a.write(operator, a.rollout.exec))
-	r.Post(upgrade+"/pause", a.write(operator, a.rollout.pause))
-	r.Post(upgrade+"/resume", a.write(operator, a.rollout.resume))
-	r.Post(upgrade+"/rollback", a.write(operator, a.rollout.rollback))
-	r.Post(upgrade+"/complete", a.write(operator, a.rollout.complete).WithBody())
+	r.Post(upgrade+"/pause", a.write(operator, a.gate.named(a.rollout.pause)))
+	r.Post(upgrade+"/resume", a.write(operator, a.gate.named(a.rollout.resume)))
+	r.Post(upgrade+"/rollback", a.write(operator, a.gate.named(a.rollout.rollback)))
+	r.Post(upgrade+"/complete", a.write(operator, a.gate.named(a.rollout.complete)).WithBody())
 
 	r.Get(upgrade+"/status", a.vital(viewer, a.tracked.get))
 	r.Get(upgrade+"/progress", a.read(viewer, a.tracked.getProgress))

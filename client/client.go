@@ -33,6 +33,9 @@ type Client struct {
 	patience  time.Duration
 	others    []*Client
 	from      *atomic.Int32 // who is asked first: c, or one of others, that answered last
+
+	upgrade    string                  // see ForUpgrade
+	lastStaged *atomic.Pointer[string] // the package that Start is for, until it is started or unstaged
 }
 
 // New makes a client; nothing is sent yet.
@@ -45,7 +48,7 @@ func New(c Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	made := &Client{base: base, authorize: authorization(c), http: connections(trust), patience: c.Patience, from: new(atomic.Int32)}
+	made := &Client{base: base, authorize: authorization(c), http: connections(trust), patience: c.Patience, from: new(atomic.Int32), lastStaged: new(atomic.Pointer[string])}
 	for _, endpoint := range c.Others {
 		other, err := made.at(endpoint)
 		if err != nil {

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -78,13 +79,15 @@ func impatient(all []*Client) (once []*Client) {
 // an err without over is a silence that may pass.
 func (w *follow) look(ctx context.Context) (over bool, err error) {
 	u, err := w.ask[0].Upgrade(ctx, false)
-	if err == nil && u.Over() || missing(err) {
+	if err == nil && (u.Over() || w.Client.replaced(u)) || missing(err) {
 		u, err = w.ask[0].Upgrade(ctx, true)
 	}
 	switch what := beingStaged(u, err); {
 	case what != "" && !w.seen && w.Staging != nil:
 		w.Staging(what)
 		return false, nil
+	case err == nil && w.Client.replaced(u):
+		return true, ErrCleared
 	case err == nil:
 		return w.take(u), nil
 	case ctx.Err() != nil:
@@ -106,6 +109,7 @@ func (w *follow) take(u Upgrade) (over bool) {
 	}
 	if !w.seen {
 		w.meet(u.Nodes)
+		w.Client = w.Client.ForUpgrade(cmp.Or(w.Client.upgrade, u.Archive))
 	}
 	w.last, w.seen = u, true
 	w.See(u)

@@ -133,7 +133,9 @@ func TestRunOptionsSayWhatWasSaidAndNothingElse(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		}
-		got = append(got, string(body))
+		if r.Method == http.MethodPost {
+			got = append(got, string(body))
+		}
 		w.WriteHeader(http.StatusAccepted)
 		io.WriteString(w, `{"Params":{"status":"working"}}`)
 	})

@@ -22,10 +22,7 @@ func (c *Client) Complete(ctx context.Context, without []string, into any) error
 	if err != nil {
 		return err
 	}
-	a, err := c.do(ctx, request{method: http.MethodPost, path: path, body: bytes.NewReader(raw), size: int64(len(raw)),
-		header: http.Header{"Content-Type": {"application/json"}}})
-	if err != nil {
-		return err
-	}
-	return decode(path, a.body, into)
+	_, err = c.act(ctx, request{method: http.MethodPost, path: path, body: bytes.NewReader(raw), size: int64(len(raw)),
+		header: http.Header{"Content-Type": {"application/json"}}}, into)
+	return err
 }

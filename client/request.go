@@ -70,10 +70,16 @@ func (c *Client) Read(ctx context.Context, path string, query url.Values, into a
 	return a.index, decode(path, a.body, into)
 }
 
-func (c *Client) read(ctx context.Context, path string, query url.Values) (a answer, err error) {
+func (c *Client) read(ctx context.Context, path string, query url.Values) (answer, error) {
+	return c.get(ctx, request{path: path, query: query})
+}
+
+// get sends r as a GET, and repeats it while nothing answers.
+func (c *Client) get(ctx context.Context, r request) (a answer, err error) {
+	r.method, r.within = http.MethodGet, readWithin
 	until := time.Now().Add(c.patience)
 	for pause := firstPause; ; pause = min(2*pause, longPause) {
-		a, err = c.do(ctx, request{method: http.MethodGet, path: path, query: query, within: readWithin})
+		a, err = c.do(ctx, r)
 		if !again(err) || time.Until(until) < pause || !rest(ctx, pause) {
 			return a, err
 		}

@@ -24,7 +24,9 @@ import (
 func (c *Client) Stage(ctx context.Context, body io.Reader, size int64, exclude ...string) (blob model.BlobInfo, created bool, err error) {
 	r := uploading(body, size)
 	r.query = exclusion(exclude)
-	return c.staged(ctx, r)
+	blob, created, err = c.staged(ctx, r)
+	c.noteStaged(blob, err)
+	return blob, created, err
 }
 
 // Inline uploads an archive to a server that upgrades itself alone: it is staged
@@ -34,6 +36,13 @@ func (c *Client) Inline(ctx context.Context, body io.Reader, size int64) (blob m
 	r.path = "system/upgrade"
 	blob, _, err = c.staged(ctx, r)
 	return blob, err
+}
+
+// noteStaged has the next Start be for a package that was staged without an error.
+func (c *Client) noteStaged(blob model.BlobInfo, err error) {
+	if err == nil {
+		c.lastStaged.Store(&blob.Path)
+	}
 }
 
 func (c *Client) staged(ctx context.Context, r request) (blob model.BlobInfo, created bool, err error) {
@@ -46,8 +55,9 @@ func (c *Client) staged(ctx context.Context, r request) (blob model.BlobInfo, cr
 
 // Unstage deletes the upgrade, and returns what came of it. It may be called again.
 func (c *Client) Unstage(ctx context.Context) (came model.Unstaged, err error) {
-	status, err := c.Write(ctx, http.MethodDelete, "system/upgrade/stage", nil, &came)
-	came.Pending = status == http.StatusAccepted
+	c.lastStaged.Store(nil)
+	a, err := c.act(ctx, request{method: http.MethodDelete, path: "system/upgrade/stage", within: writeWithin}, &came)
+	came.Pending = a.status == http.StatusAccepted
 	return came, err
 }
 
@@ -135,11 +145,19 @@ func (o RunOptions) care(said map[string]any) {
 
 // Start runs what is staged. While it is under way already, nothing new begins.
 func (c *Client) Start(ctx context.Context, o RunOptions) (Upgrade, error) {
-	var raw json.RawMessage
-	if _, err := c.Write(ctx, http.MethodPost, "system/upgrade/run", o.body(), &raw); err != nil {
+	r, err := carrying(http.MethodPost, "system/upgrade/run", o.body())
+	if err != nil {
 		return Upgrade{}, err
 	}
-	return upgradeOf(raw, 0)
+	staged := c.lastStaged.Load()
+	if staged != nil && c.upgrade == "" {
+		c = c.ForUpgrade(*staged)
+	}
+	u, err := c.change(ctx, r)
+	if err == nil {
+		c.lastStaged.CompareAndSwap(staged, nil)
+	}
+	return u, err
 }
 
 // Pause has nothing new begin. It may be called again, as may the next two.
@@ -152,11 +170,17 @@ func (c *Client) Resume(ctx context.Context) (Upgrade, error) { return c.steer(c
 func (c *Client) Rollback(ctx context.Context) (Upgrade, error) { return c.steer(ctx, "rollback") }
 
 func (c *Client) steer(ctx context.Context, how string) (Upgrade, error) {
-	var raw json.RawMessage
-	if _, err := c.Write(ctx, http.MethodPost, "system/upgrade/"+how, nil, &raw); err != nil {
+	return c.change(ctx, request{method: http.MethodPost, path: "system/upgrade/" + how})
+}
+
+// change acts on the upgrade and returns its state afterwards.
+func (c *Client) change(ctx context.Context, r request) (Upgrade, error) {
+	r.within = writeWithin
+	a, err := c.act(ctx, r, nil)
+	if err != nil {
 		return Upgrade{}, err
 	}
-	return upgradeOf(raw, 0)
+	return upgradeOf(a.body, 0)
 }
 
 // Upgrade reads the state of the upgrade. With consistent it is at least as new

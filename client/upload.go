@@ -70,6 +70,7 @@ func (c *Client) Upload(ctx context.Context, u Upload) (blob model.BlobInfo, cre
 		best := w.best
 		blob, created, err = w.try(ctx)
 		if err == nil || ctx.Err() != nil || !w.passing(err) {
+			c.noteStaged(blob, err)
 			return blob, created, w.sent, err
 		}
 		if time.Since(w.moved) > w.Patience {

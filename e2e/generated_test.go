@@ -37,7 +37,7 @@ func upgradedByGenerated(t *testing.T, c *lab.Cluster, b lab.Build, options gene
 	if checked.JSON200 == nil || !*checked.JSON200.Ok {
 		t.Fatalf("check: %s %s", checked.Status(), checked.Body)
 	}
-	started := must[*generated.StartUpgradeResponse](t)(client.StartUpgradeWithResponse(ctx, options))
+	started := must[*generated.StartUpgradeResponse](t)(client.StartUpgradeWithResponse(ctx, nil, options))
 	if started.JSON202 == nil {
 		t.Fatalf("start: %s %s", started.Status(), started.Body)
 	}
@@ -49,7 +49,7 @@ func upgradedByGenerated(t *testing.T, c *lab.Cluster, b lab.Build, options gene
 		status := (*shown.JSON200.Params)["status"]
 		return status == "finished" || status == "failed", nil
 	}))
-	completed := must[*generated.CompleteUpgradeResponse](t)(client.CompleteUpgradeWithResponse(ctx, generated.CompleteUpgradeJSONRequestBody{}))
+	completed := must[*generated.CompleteUpgradeResponse](t)(client.CompleteUpgradeWithResponse(ctx, nil, generated.CompleteUpgradeJSONRequestBody{}))
 	if completed.JSON200 == nil {
 		t.Fatalf("complete: %s %s", completed.Status(), completed.Body)
 	}

@@ -23,7 +23,8 @@ import (
 //
 // PATH is below /api/v3. Answers to the same request are played in their order,
 // the last one again and again; drop breaks the connection off. $URL in a body is
-// the server's own.
+// the server's own. RECHECK in the place of method and path stands for the read of the status
+// before an action; without such a line nothing is on record.
 type recording struct {
 	*httptest.Server
 	dir string
@@ -55,7 +56,13 @@ func (r *recording) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		panic(http.ErrAbortHandler)
 	}
 	key := req.Method + " " + strings.TrimPrefix(req.URL.RequestURI(), "/api/v3")
+	if req.Header.Get("Cache-Control") == "no-cache" {
+		key = "RECHECK"
+	}
 	line := r.next(key, fmt.Sprintf("%s %s %s", key, login(req), digest(body)))
+	if key == "RECHECK" && line == "" {
+		line = `404 {"Model":"system","Messages":["nothing is staged"],"Code":404}`
+	}
 	status, answer, _ := strings.Cut(line, " ")
 	code, err := strconv.Atoi(status)
 	if err != nil {
@@ -94,7 +101,9 @@ func digest(body []byte) string {
 func (r *recording) next(key, asked string) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.asked = append(r.asked, strings.TrimSpace(asked))
+	if key != "RECHECK" {
+		r.asked = append(r.asked, strings.TrimSpace(asked))
+	}
 	found, at, more := "", -1, false
 	for i, line := range r.lines {
 		if rest, fits := strings.CutPrefix(line, key+" "); fits {

@@ -247,6 +247,9 @@ type Key = string
 // Name defines model for name.
 type Name = string
 
+// Upgrade defines model for upgrade.
+type Upgrade = string
+
 // Blob defines model for blob.
 type Blob = BlobInfo
 
@@ -265,12 +268,24 @@ type CompleteUpgradeJSONBody struct {
 	Without *[]string `json:"without,omitempty"`
 }
 
+// CompleteUpgradeParams defines parameters for CompleteUpgrade.
+type CompleteUpgradeParams struct {
+	// XTheseusUpgrade the upgrade that the request is for, by the param `archive` of its status; 409 when another one is on record
+	XTheseusUpgrade *Upgrade `json:"X-Theseus-Upgrade,omitempty"`
+}
+
 // CompleteUpgrade200JSONResponseBody1 defines parameters for CompleteUpgrade.
 type CompleteUpgrade200JSONResponseBody1 = map[string]interface{}
 
 // CompleteUpgrade200JSONResponseBody defines parameters for CompleteUpgrade.
 type CompleteUpgrade200JSONResponseBody struct {
 	union json.RawMessage
+}
+
+// StartUpgradeParams defines parameters for StartUpgrade.
+type StartUpgradeParams struct {
+	// XTheseusUpgrade the upgrade that the request is for, by the param `archive` of its status; 409 when another one is on record
+	XTheseusUpgrade *Upgrade `json:"X-Theseus-Upgrade,omitempty"`
 }
 
 // StageUpgradeParams defines parameters for StageUpgrade.
@@ -455,28 +470,28 @@ type ClientInterface interface {
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v3/system/upgrade/complete (the `CompleteUpgrade` operationId).
-	CompleteUpgradeWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	CompleteUpgradeWithBody(ctx context.Context, params *CompleteUpgradeParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// CompleteUpgrade Move the cluster version although members that were left out have not followed yet.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v3/system/upgrade/complete (the `CompleteUpgrade` operationId).
-	CompleteUpgrade(ctx context.Context, body CompleteUpgradeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	CompleteUpgrade(ctx context.Context, params *CompleteUpgradeParams, body CompleteUpgradeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// StartUpgradeWithBody Begin what is staged, or continue with what failed. While an upgrade works nothing new begins, and options other than its own are refused with 409.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v3/system/upgrade/run (the `StartUpgrade` operationId).
-	StartUpgradeWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+	StartUpgradeWithBody(ctx context.Context, params *StartUpgradeParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// StartUpgrade Begin what is staged, or continue with what failed. While an upgrade works nothing new begins, and options other than its own are refused with 409.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v3/system/upgrade/run (the `StartUpgrade` operationId).
-	StartUpgrade(ctx context.Context, body StartUpgradeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+	StartUpgrade(ctx context.Context, params *StartUpgradeParams, body StartUpgradeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// StageUpgradeWithBody Upload an upgrade archive; answers when every member has verified its own copy.
 	//
@@ -534,8 +549,8 @@ func (c *Client) CheckUpgrade(ctx context.Context, body CheckUpgradeJSONRequestB
 // Takes any type of body and a specified content type.
 //
 // Corresponds with POST /api/v3/system/upgrade/complete (the `CompleteUpgrade` operationId).
-func (c *Client) CompleteUpgradeWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewCompleteUpgradeRequestWithBody(c.Server, contentType, body)
+func (c *Client) CompleteUpgradeWithBody(ctx context.Context, params *CompleteUpgradeParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCompleteUpgradeRequestWithBody(c.Server, params, contentType, body)
 	if err != nil {
 		return nil, err
 	}
@@ -551,8 +566,8 @@ func (c *Client) CompleteUpgradeWithBody(ctx context.Context, contentType string
 // Takes a body of the `application/json` content type.
 //
 // Corresponds with POST /api/v3/system/upgrade/complete (the `CompleteUpgrade` operationId).
-func (c *Client) CompleteUpgrade(ctx context.Context, body CompleteUpgradeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewCompleteUpgradeRequest(c.Server, body)
+func (c *Client) CompleteUpgrade(ctx context.Context, params *CompleteUpgradeParams, body CompleteUpgradeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCompleteUpgradeRequest(c.Server, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -568,8 +583,8 @@ func (c *Client) CompleteUpgrade(ctx context.Context, body CompleteUpgradeJSONRe
 // Takes any type of body and a specified content type.
 //
 // Corresponds with POST /api/v3/system/upgrade/run (the `StartUpgrade` operationId).
-func (c *Client) StartUpgradeWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewStartUpgradeRequestWithBody(c.Server, contentType, body)
+func (c *Client) StartUpgradeWithBody(ctx context.Context, params *StartUpgradeParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewStartUpgradeRequestWithBody(c.Server, params, contentType, body)
 	if err != nil {
 		return nil, err
 	}
@@ -585,8 +600,8 @@ func (c *Client) StartUpgradeWithBody(ctx context.Context, contentType string, b
 // Takes a body of the `application/json` content type.
 //
 // Corresponds with POST /api/v3/system/upgrade/run (the `StartUpgrade` operationId).
-func (c *Client) StartUpgrade(ctx context.Context, body StartUpgradeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewStartUpgradeRequest(c.Server, body)
+func (c *Client) StartUpgrade(ctx context.Context, params *StartUpgradeParams, body StartUpgradeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewStartUpgradeRequest(c.Server, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -674,18 +689,18 @@ func NewCheckUpgradeRequestWithBody(server string, contentType string, body io.R
 }
 
 // NewCompleteUpgradeRequest calls the generic CompleteUpgrade builder with application/json body
-func NewCompleteUpgradeRequest(server string, body CompleteUpgradeJSONRequestBody) (*http.Request, error) {
+func NewCompleteUpgradeRequest(server string, params *CompleteUpgradeParams, body CompleteUpgradeJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
 	}
 	bodyReader = bytes.NewReader(buf)
-	return NewCompleteUpgradeRequestWithBody(server, "application/json", bodyReader)
+	return NewCompleteUpgradeRequestWithBody(server, params, "application/json", bodyReader)
 }
 
 // NewCompleteUpgradeRequestWithBody constructs an http.Request for the CompleteUpgrade method, with any body, and a specified content type
-func NewCompleteUpgradeRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+func NewCompleteUpgradeRequestWithBody(server string, params *CompleteUpgradeParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	serverURL, err := url.Parse(server)
@@ -710,22 +725,37 @@ func NewCompleteUpgradeRequestWithBody(server string, contentType string, body i
 
 	req.Header.Add("Content-Type", contentType)
 
+	if params != nil {
+
+		if params.XTheseusUpgrade != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "X-Theseus-Upgrade", *params.XTheseusUpgrade, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("X-Theseus-Upgrade", headerParam0)
+		}
+
+	}
+
 	return req, nil
 }
 
 // NewStartUpgradeRequest calls the generic StartUpgrade builder with application/json body
-func NewStartUpgradeRequest(server string, body StartUpgradeJSONRequestBody) (*http.Request, error) {
+func NewStartUpgradeRequest(server string, params *StartUpgradeParams, body StartUpgradeJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
 	buf, err := json.Marshal(body)
 	if err != nil {
 		return nil, err
 	}
 	bodyReader = bytes.NewReader(buf)
-	return NewStartUpgradeRequestWithBody(server, "application/json", bodyReader)
+	return NewStartUpgradeRequestWithBody(server, params, "application/json", bodyReader)
 }
 
 // NewStartUpgradeRequestWithBody constructs an http.Request for the StartUpgrade method, with any body, and a specified content type
-func NewStartUpgradeRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+func NewStartUpgradeRequestWithBody(server string, params *StartUpgradeParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
 
 	serverURL, err := url.Parse(server)
@@ -749,6 +779,21 @@ func NewStartUpgradeRequestWithBody(server string, contentType string, body io.R
 	}
 
 	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.XTheseusUpgrade != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "X-Theseus-Upgrade", *params.XTheseusUpgrade, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("X-Theseus-Upgrade", headerParam0)
+		}
+
+	}
 
 	return req, nil
 }
@@ -953,28 +998,28 @@ type ClientWithResponsesInterface interface {
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v3/system/upgrade/complete (the `CompleteUpgrade` operationId).
-	CompleteUpgradeWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CompleteUpgradeResponse, error)
+	CompleteUpgradeWithBodyWithResponse(ctx context.Context, params *CompleteUpgradeParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CompleteUpgradeResponse, error)
 
 	// CompleteUpgradeWithResponse Move the cluster version although members that were left out have not followed yet.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v3/system/upgrade/complete (the `CompleteUpgrade` operationId).
-	CompleteUpgradeWithResponse(ctx context.Context, body CompleteUpgradeJSONRequestBody, reqEditors ...RequestEditorFn) (*CompleteUpgradeResponse, error)
+	CompleteUpgradeWithResponse(ctx context.Context, params *CompleteUpgradeParams, body CompleteUpgradeJSONRequestBody, reqEditors ...RequestEditorFn) (*CompleteUpgradeResponse, error)
 
 	// StartUpgradeWithBodyWithResponse Begin what is staged, or continue with what failed. While an upgrade works nothing new begins, and options other than its own are refused with 409.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v3/system/upgrade/run (the `StartUpgrade` operationId).
-	StartUpgradeWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*StartUpgradeResponse, error)
+	StartUpgradeWithBodyWithResponse(ctx context.Context, params *StartUpgradeParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*StartUpgradeResponse, error)
 
 	// StartUpgradeWithResponse Begin what is staged, or continue with what failed. While an upgrade works nothing new begins, and options other than its own are refused with 409.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v3/system/upgrade/run (the `StartUpgrade` operationId).
-	StartUpgradeWithResponse(ctx context.Context, body StartUpgradeJSONRequestBody, reqEditors ...RequestEditorFn) (*StartUpgradeResponse, error)
+	StartUpgradeWithResponse(ctx context.Context, params *StartUpgradeParams, body StartUpgradeJSONRequestBody, reqEditors ...RequestEditorFn) (*StartUpgradeResponse, error)
 
 	// StageUpgradeWithBodyWithResponse Upload an upgrade archive; answers when every member has verified its own copy.
 	//
@@ -1310,8 +1355,8 @@ func (c *ClientWithResponses) CheckUpgradeWithResponse(ctx context.Context, body
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /api/v3/system/upgrade/complete (the `CompleteUpgrade` operationId).
-func (c *ClientWithResponses) CompleteUpgradeWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CompleteUpgradeResponse, error) {
-	rsp, err := c.CompleteUpgradeWithBody(ctx, contentType, body, reqEditors...)
+func (c *ClientWithResponses) CompleteUpgradeWithBodyWithResponse(ctx context.Context, params *CompleteUpgradeParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CompleteUpgradeResponse, error) {
+	rsp, err := c.CompleteUpgradeWithBody(ctx, params, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
@@ -1323,8 +1368,8 @@ func (c *ClientWithResponses) CompleteUpgradeWithBodyWithResponse(ctx context.Co
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /api/v3/system/upgrade/complete (the `CompleteUpgrade` operationId).
-func (c *ClientWithResponses) CompleteUpgradeWithResponse(ctx context.Context, body CompleteUpgradeJSONRequestBody, reqEditors ...RequestEditorFn) (*CompleteUpgradeResponse, error) {
-	rsp, err := c.CompleteUpgrade(ctx, body, reqEditors...)
+func (c *ClientWithResponses) CompleteUpgradeWithResponse(ctx context.Context, params *CompleteUpgradeParams, body CompleteUpgradeJSONRequestBody, reqEditors ...RequestEditorFn) (*CompleteUpgradeResponse, error) {
+	rsp, err := c.CompleteUpgrade(ctx, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
@@ -1336,8 +1381,8 @@ func (c *ClientWithResponses) CompleteUpgradeWithResponse(ctx context.Context, b
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /api/v3/system/upgrade/run (the `StartUpgrade` operationId).
-func (c *ClientWithResponses) StartUpgradeWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*StartUpgradeResponse, error) {
-	rsp, err := c.StartUpgradeWithBody(ctx, contentType, body, reqEditors...)
+func (c *ClientWithResponses) StartUpgradeWithBodyWithResponse(ctx context.Context, params *StartUpgradeParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*StartUpgradeResponse, error) {
+	rsp, err := c.StartUpgradeWithBody(ctx, params, contentType, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}
@@ -1349,8 +1394,8 @@ func (c *ClientWithResponses) StartUpgradeWithBodyWithResponse(ctx context.Conte
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
 // Corresponds with POST /api/v3/system/upgrade/run (the `StartUpgrade` operationId).
-func (c *ClientWithResponses) StartUpgradeWithResponse(ctx context.Context, body StartUpgradeJSONRequestBody, reqEditors ...RequestEditorFn) (*StartUpgradeResponse, error) {
-	rsp, err := c.StartUpgrade(ctx, body, reqEditors...)
+func (c *ClientWithResponses) StartUpgradeWithResponse(ctx context.Context, params *StartUpgradeParams, body StartUpgradeJSONRequestBody, reqEditors ...RequestEditorFn) (*StartUpgradeResponse, error) {
+	rsp, err := c.StartUpgrade(ctx, params, body, reqEditors...)
 	if err != nil {
 		return nil, err
 	}

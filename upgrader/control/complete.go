@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -29,7 +30,7 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 	if err != nil {
 		return err
 	}
-	p, err := s.look()
+	p, err := s.lookFor(ctx)
 	if err != nil {
 		return err
 	}
@@ -66,7 +67,7 @@ func (s *Service) completeFirst(ctx context.Context, p ledger.Picture, by string
 	if late(p) {
 		return "", nil
 	}
-	return p.Upgrade.Archive.Version, s.Complete(ctx, nil, by)
+	return p.Upgrade.Archive.Version, s.Complete(target.With(ctx, "sha256:"+p.Upgrade.Archive.Digest), nil, by)
 }
 
 func parseCompletion(body []byte) ([]string, error) {

@@ -12,7 +12,7 @@ import (
 // Pause has nothing new begin: the step under way ends, and members that are
 // through stay so. Paused already is no error.
 func (s *Service) Pause(ctx context.Context, by string) error {
-	p, err := s.current()
+	p, err := s.current(ctx)
 	if err != nil {
 		return err
 	}
@@ -36,7 +36,7 @@ func unpausable(up *model.Upgrade, j *model.Job) error {
 // Resume goes on with what was paused or held, and with a migration that was paused
 // because it made no progress.
 func (s *Service) Resume(ctx context.Context, by string) error {
-	p, err := s.current()
+	p, err := s.current(ctx)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 // Rollback takes the whole rollout back to the version before, as long as it is
 // not completed. Asked already is no error, and resumes a rollback that is paused.
 func (s *Service) Rollback(ctx context.Context, by string) error {
-	p, err := s.current()
+	p, err := s.current(ctx)
 	up := p.Upgrade
 	switch {
 	case up == nil && p.Staging == nil && p.Release != nil && p.Release.Completed:

@@ -27,7 +27,7 @@ func (s *Service) schedule(ctx context.Context, p ledger.Picture, o model.Option
 // Cancel takes back a start that was scheduled, and what is staged stays so; or a
 // rollback while data is moved back for it.
 func (s *Service) Cancel(ctx context.Context, by string) error {
-	p, err := s.look()
+	p, err := s.lookFor(ctx)
 	if err != nil {
 		return err
 	}
@@ -37,7 +37,7 @@ func (s *Service) Cancel(ctx context.Context, by string) error {
 		if !errors.Is(err, fsm.ErrConflict) {
 			return err
 		}
-		if p, err = s.look(); err != nil { // it started, or was cancelled, meanwhile
+		if p, err = s.lookFor(ctx); err != nil { // it started, or was cancelled, meanwhile
 			return err
 		}
 	}

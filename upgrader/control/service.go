@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -59,9 +60,23 @@ func (s *Service) propose(ctx context.Context, op fsm.Op, body any) error {
 	return ledger.Ledger{Proposer: s.Cluster}.Propose(ctx, op, body)
 }
 
-// current is the picture with an upgrade that people deal with.
-func (s *Service) current() (ledger.Picture, error) {
+// lookFor is look for an action: it refuses one that names another upgrade than the one on
+// record. Each command carries the id from this picture, so a later change is a conflict too.
+func (s *Service) lookFor(ctx context.Context) (ledger.Picture, error) {
 	p, err := s.look()
+	switch {
+	case err != nil:
+	case p.Staging != nil:
+		err = target.Check(ctx, p.Staging.Archive)
+	case p.Record() != nil:
+		err = target.Check(ctx, p.Record().Archive)
+	}
+	return p, err
+}
+
+// current is lookFor that requires an upgrade.
+func (s *Service) current(ctx context.Context) (ledger.Picture, error) {
+	p, err := s.lookFor(ctx)
 	if err == nil && p.Upgrade == nil {
 		err = report.RefuseAbsent(p)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -23,7 +24,7 @@ func (s *Service) Start(ctx context.Context, body []byte, by string) error {
 	if err != nil {
 		return err
 	}
-	p, err := s.look()
+	p, err := s.lookFor(ctx)
 	if err != nil {
 		return err
 	}
@@ -83,5 +84,5 @@ func (s *Service) Inline(ctx context.Context, in upload.Request) (info model.Blo
 	if info, came, err = s.Uploads.Stage(ctx, in); err != nil {
 		return info, came, err
 	}
-	return info, came, s.Start(context.WithoutCancel(ctx), nil, in.By)
+	return info, came, s.Start(target.With(context.WithoutCancel(ctx), info.Path), nil, in.By)
 }

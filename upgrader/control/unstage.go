@@ -14,7 +14,7 @@ import (
 // under way. One that has finished is completed first. A staging under way is
 // dropped.
 func (s *Service) Unstage(ctx context.Context, by string) (came model.Unstaged, err error) {
-	p, err := s.look()
+	p, err := s.lookFor(ctx)
 	if err != nil {
 		return came, err
 	}

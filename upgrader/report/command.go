@@ -104,7 +104,7 @@ func UnstageAction(up *model.Upgrade) Action {
 	if up.Status() == "working" {
 		effect = "the current step ends, then " + effect
 	} else if up.Phase == model.PhaseFinished && !up.Completed {
-		effect = "the upgrade is completed, and the archive deleted"
+		effect = "the upgrade is completed as by complete, and the archive deleted; to return to " + up.From + ", use rollback instead"
 	} else {
 		effect += "; then another one can be staged"
 	}

@@ -7,14 +7,16 @@ const titles = {
   pause: () => "Pause",
   complete: () => "Complete now",
   rollback: ({ from }) => `Roll back to ${from}`,
-  unstage: ({ to, status }) => (status === "working" ? "Stop and unstage" : `Unstage ${to}`),
+  unstage: ({ to, status, permanent }) => (status === "working" ? "Stop and unstage" : permanent ? `Make ${to} permanent and unstage it` : `Unstage ${to}`),
 };
 
 // actionsOf are the buttons for an upgrade. One that is not known here has its command for a title.
 export function actionsOf(params) {
-  const about = { from: params["from-version"], to: params["to-version"], status: params.status, outcome: params.outcome, scheduled: params.scheduled };
+  const about = { from: params["from-version"], to: params["to-version"], status: params.status, outcome: params.outcome, scheduled: params.scheduled,
+    permanent: params.status === "finished" && !params.completed };
   return (params.actions ?? []).map((action) => ({
     ...action,
+    archive: params.archive, // the request names the upgrade that the operator was asked about
     title: action.body?.force ? `Try ${about.to} again with force` : (titles[action.id]?.(about) ?? action.command),
     text: (action.body?.force ? "This build has failed before. " : "") + sentence(action.effect),
     main: ["start", "resume"].includes(action.id) && !action.body?.force,

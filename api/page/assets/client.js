@@ -46,8 +46,8 @@ export class Client {
   }
 
   // send is for what changes something; body is written as JSON.
-  async send(method, path, body) {
-    const response = await this.ask(path, { method, body: body && JSON.stringify(body) });
+  async send(method, path, body, headers) {
+    const response = await this.ask(path, { method, headers, body: body && JSON.stringify(body) });
     return response.status === 204 ? null : response.json();
   }
 }

@@ -86,10 +86,11 @@ func (g *guide) run() error {
 	if known != nil && known.Status == "working" {
 		return g.join(api, *known)
 	}
-	if err := g.put(api, known); err != nil {
+	name, err := g.put(api, known)
+	if err != nil {
 		return err
 	}
-	return g.upgradeStaged(api)
+	return g.upgradeStaged(api.ForUpgrade(name))
 }
 
 // join follows what is under way, if that is what was asked for.
@@ -105,6 +106,7 @@ func (g *guide) join(api *client.Client, known client.Upgrade) error {
 	if err := g.app.Tell(nil, "the upgrade to %s is in progress", known.To); err != nil {
 		return err
 	}
+	api = api.ForUpgrade(known.Archive)
 	if g.o.Said() {
 		if _, err := api.Start(g.c.Context(), g.o); err != nil {
 			return cli.Misread(g.c, err)
@@ -204,38 +206,38 @@ func onRecord(ctx context.Context, api *client.Client) (*client.Upgrade, error) 
 }
 
 // put stages what is named, unless that is what is staged. A person who named an archive
-// that is refused may name another.
-func (g *guide) put(api *client.Client, known *client.Upgrade) error {
+// that is refused may name another. It returns the digest of the package.
+func (g *guide) put(api *client.Client, known *client.Upgrade) (name string, err error) {
 	staged := ""
 	if known != nil && known.Status != "finished" {
-		staged = known.To
+		staged, name = known.To, known.Archive
 	}
 	if g.staged {
 		if staged == "" {
-			return model.Problemf(model.NotFound, "nothing is staged: name a FILE, or see theseus system upgrade stage")
+			return "", model.Problemf(model.NotFound, "nothing is staged: name a FILE, or see theseus system upgrade stage")
 		}
-		return nil
+		return name, nil
 	}
 	for {
 		in, err := g.archive(staged)
 		if err != nil || in == nil {
-			return err
+			return name, err
 		}
-		err = g.putArchive(api, known, in)
+		put, err := g.putArchive(api, known, in)
 		if g.file != "" || !refusesArchive(err) {
-			return err
+			return put, err
 		}
 		cli.Report(g.app.Stderr, err)
 	}
 }
 
-func (g *guide) putArchive(api *client.Client, known *client.Upgrade, in *archive.File) error {
+func (g *guide) putArchive(api *client.Client, known *client.Upgrade, in *archive.File) (name string, err error) {
 	defer in.Close()
 	if known != nil && in.Digest != "" && known.Archive == "sha256:"+in.Digest {
-		return g.app.Tell(nil, "this archive is staged already")
+		return known.Archive, g.app.Tell(nil, "this archive is staged already")
 	}
-	_, _, err := stage(g.app, g.c, api, in, g.o.Exclude)
-	return err
+	blob, _, err := stage(g.app, g.c, api, in, g.o.Exclude)
+	return blob.Path, err
 }
 
 // refusesArchive reports whether another archive may be taken.

@@ -26,6 +26,7 @@ code is 0 when every member was reverted, 8 when one could not be.`
 				if err != nil && !cli.Answered("", http.StatusNotFound)(err) { // then the refusal says what became of it
 					return err
 				}
+				api = api.ForUpgrade(before.Archive)
 				if _, err := api.Rollback(c.Context()); err != nil {
 					return err
 				}

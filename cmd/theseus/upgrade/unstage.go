@@ -1,6 +1,9 @@
 package upgrade
 
 import (
+	"errors"
+	"fmt"
+
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/client"
@@ -10,6 +13,10 @@ import (
 func unstageCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("unstage", "Unstage the archive; an upgrade in progress ends after the current step", 0, 0, func(c *cobra.Command, _ []string) error {
 		return a.With(c, func(api *client.Client) error {
+			api, err := confirmUnstage(a, c, api)
+			if err != nil {
+				return err
+			}
 			came, err := api.Unstage(c.Context())
 			switch {
 			case came.Pending:
@@ -21,6 +28,27 @@ func unstageCommand(a *cli.App) *cobra.Command {
 		})
 	})
 	c.Aliases = []string{"remove"} // as Digital Rebar's clients say
-	c.Long = c.Short + ".\n\nAn upgrade that has finished and is not completed is completed first: it cannot be\nrolled back any more."
+	c.Long = c.Short + ".\n\nAn upgrade that has finished and is not completed is completed first: it cannot be\nrolled back any more. On a terminal the command asks before it does that."
 	return c
+}
+
+// confirmUnstage asks a person at a terminal before unstage makes an upgrade permanent: in
+// every other state it means "discard". It returns a client for the upgrade that was seen.
+func confirmUnstage(a *cli.App, c *cobra.Command, api *client.Client) (*client.Client, error) {
+	if !a.InTerminal {
+		return api, nil
+	}
+	u, err := onRecord(c.Context(), api)
+	if err != nil || u == nil || u.Staging != "" {
+		return api, err
+	}
+	api = api.ForUpgrade(u.Archive)
+	if u.Status != "finished" || u.Completed {
+		return api, nil
+	}
+	yes, err := a.AskYes(c.Context(), fmt.Sprintf("Every member runs %s. Unstaging makes that permanent, as `theseus system upgrade complete` does; `theseus system upgrade rollback` returns to %s. Make %[1]s permanent?", u.To, u.From))
+	if err == nil && !yes {
+		err = errors.New("not unstaged, as you answered: nothing was changed")
+	}
+	return api, err
 }

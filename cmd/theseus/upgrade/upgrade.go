@@ -98,17 +98,20 @@ func rolling(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File,
 	if err != nil {
 		return err
 	}
+	name := u.Archive
 	if !known {
 		blob, created, err := stage(a, c, api, in, o.Exclude)
 		if err != nil {
 			return err
 		}
+		name = blob.Path
 		if !created { // only the upload told which archive it is
 			if u, _, err = standing(c.Context(), api, strings.TrimPrefix(blob.Path, "sha256:")); err != nil {
 				return err
 			}
 		}
 	}
+	api = api.ForUpgrade(name)
 	if u.Status != "finished" && (u.Status != "working" || o.Said()) { // at work it has its options
 		if _, err := api.Start(c.Context(), o); err != nil {
 			return cli.Misread(c, err)

@@ -11,8 +11,8 @@ export function Actions({ upgrade, session, report }) {
   const actions = session.may("operator") ? actionsOf(upgrade) : [];
   if (actions.length === 0 && !asked) return null;
   const run = (form) => {
-    const { method, path, body, options } = asked;
-    return session.client.send(method, path.replace("/api/v3/", ""), options ? { ...body, ...optionsIn(form) } : body);
+    const { method, path, body, options, archive } = asked;
+    return session.client.send(method, path.replace("/api/v3/", ""), options ? { ...body, ...optionsIn(form) } : body, { "X-Theseus-Upgrade": archive });
   };
   return html`<section class="actions" aria-label="Actions">
     ${actions.map((action) => html`<button key=${action.id} class="action ${action.main ? "main" : ""} ${action.danger ? "danger" : ""}" onClick=${() => ask(action)}>

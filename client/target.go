@@ -1,0 +1,76 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"net/url"
+
+	"github.com/theseusd/theseus/internal/target"
+	"github.com/theseusd/theseus/model"
+)
+
+// ForUpgrade returns a client that acts on one upgrade only. archive is the digest of its
+// package as sha256:<hex>, from Upgrade.Archive or BlobInfo.Path. While another upgrade is on
+// record, Start, Pause, Resume, Rollback, Complete, Cancel and Unstage change nothing and
+// return a refusal with code 409, and a Follower returns ErrCleared.
+//
+// Without ForUpgrade, Start is for the package that the client has just staged, if there is
+// one, and every other call is for the upgrade that is on record when it is made.
+func (c *Client) ForUpgrade(archive string) *Client {
+	bound := *c
+	bound.upgrade = archive
+	return &bound
+}
+
+// act sends a request that acts on an upgrade, and names the upgrade in a header. Members of
+// older releases ignore the header, so the record is also read just before.
+func (c *Client) act(ctx context.Context, r request, into any) (answer, error) {
+	name, err := c.recheck(ctx)
+	if err != nil {
+		return answer{}, err
+	}
+	if name != "" {
+		if r.header == nil {
+			r.header = http.Header{}
+		}
+		r.header.Set(target.Header, name)
+	}
+	a, err := c.do(ctx, r)
+	if err != nil || into == nil {
+		return a, err
+	}
+	return a, decode(r.path, a.body, into)
+}
+
+// recheck returns the name of the upgrade to act on, or "" if there is none to name: the
+// member then says what is missing, or drops the upload that is under way.
+func (c *Client) recheck(ctx context.Context) (name string, err error) {
+	a, err := c.get(ctx, request{path: "system/upgrade/status", query: url.Values{"consistent": {"true"}}, header: http.Header{"Cache-Control": {"no-cache"}}})
+	var u Upgrade
+	if err == nil {
+		u, err = upgradeOf(a.body, a.index)
+	}
+	upload := beingStaged(u, err)
+	switch {
+	case err != nil && !missing(err):
+		return "", err
+	case c.upgrade == "" && upload != "":
+		return "", nil
+	case upload != "":
+		return "", c.conflict(target.Mismatch(c.upgrade, "an upload", upload))
+	case c.replaced(u):
+		return "", c.conflict(target.Mismatch(c.upgrade, u.To, u.Archive))
+	}
+	return cmp.Or(c.upgrade, u.Archive), nil
+}
+
+// replaced reports whether u is another upgrade than the one that c is for.
+func (c *Client) replaced(u Upgrade) bool {
+	return c.upgrade != "" && u.Archive != "" && u.Archive != c.upgrade
+}
+
+// conflict is the refusal that a member gives for err.
+func (c *Client) conflict(err error) error {
+	return &Refusal{c.Endpoint(), &model.Error{Model: "system", Key: "upgrade", Type: string(model.Conflict), Messages: []string{err.Error()}, Code: http.StatusConflict}}
+}

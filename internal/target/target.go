@@ -1,0 +1,40 @@
+// Package target carries the name of the upgrade that a request is meant for, from the
+// API to the code that acts on the upgrade. The name is the digest of its package.
+package target
+
+import (
+	"context"
+	"regexp"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// Header is the request header that holds the name.
+const Header = "X-Theseus-Upgrade"
+
+var form = regexp.MustCompile(`^sha256:[0-9a-f]{64}$`)
+
+// Valid reports whether name has the form sha256:<hex>.
+func Valid(name string) bool { return form.MatchString(name) }
+
+type key struct{}
+
+// With returns a context whose actions are meant for the upgrade with that name.
+func With(ctx context.Context, name string) context.Context {
+	return context.WithValue(ctx, key{}, name)
+}
+
+// Check returns a conflict if ctx names another upgrade than the one to package a.
+func Check(ctx context.Context, a model.Archive) error {
+	name, named := ctx.Value(key{}).(string)
+	if !named || name == "sha256:"+a.Digest {
+		return nil
+	}
+	return Mismatch(name, a.Version, "sha256:"+a.Digest)
+}
+
+// Mismatch is the error for a request for one upgrade while another is on record.
+func Mismatch(wanted, version, found string) error {
+	return model.Problemf(model.Conflict, "the request is for the upgrade to package %s, but the cluster now has %s (%s): nothing was changed; inspect it with `theseus system upgrade status`",
+		wanted, version, found)
+}
