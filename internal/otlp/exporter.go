@@ -130,7 +130,9 @@ func (x *Exporter) send(ctx context.Context, spans []trace.Span) {
 		return
 	}
 	missed := x.missed.Swap(0)
-	if err != nil {
+	if p, partial := errors.AsType[partialSuccess](err); partial {
+		missed += p.rejected
+	} else if err != nil {
 		missed += int64(len(spans))
 	}
 	switch {
@@ -166,9 +168,12 @@ func (x *Exporter) post(ctx context.Context, spans []trace.Span) error {
 		return bare(err)
 	}
 	defer answer.Body.Close()
-	io.Copy(io.Discard, io.LimitReader(answer.Body, 64<<10)) // the connection is used again
+	text, _ := io.ReadAll(io.LimitReader(answer.Body, 64<<10)) // the status counts, even if the body breaks off
 	if answer.StatusCode/100 != 2 {
 		return fmt.Errorf("it answers %s", answer.Status)
+	}
+	if p := partialSuccessIn(text); p.rejected > 0 {
+		return p
 	}
 	return nil
 }
