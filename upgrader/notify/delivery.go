@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -9,6 +10,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/fsm/outbox"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/notify/post"
+	"github.com/theseusd/theseus/upgrader/peer"
 )
 
 // deliver begins an attempt for each receiver that something waits for, unless it is busy or is
@@ -32,7 +35,7 @@ func (s *Sender) deliver(ctx context.Context, box outbox.Box, now time.Time) (na
 		due := l.until
 		if d.Claimed != "" { // by another leader, or by this one before it was started again
 			began := s.since(fmt.Sprint(n.ID, r.Name, d.Attempts), now)
-			due = began.Add(s.Patience)
+			due = began.Add(cmp.Or(s.Patience, post.LimitFor(r)+peer.Limit))
 		}
 		if left := due.Sub(now); left > 0 {
 			nap = min(nap, left)
@@ -68,7 +71,7 @@ func (s *Sender) attempt(ctx context.Context, r model.Receiver, n model.Notice, 
 	end := fsm.NoticeEnd{Attempt: a}
 	err := s.Poster.Send(ctx, r, n)
 	if err != nil {
-		l.until = time.Now().Add(min(restLeast<<min(l.failures, 16), restMost))
+		l.until = time.Now().Add(retryDelay(l.failures, err))
 		l.failures++
 		end.Error, end.Last = err.Error(), expired(n, time.Now())
 		s.Log.Warn("send a notification", "receiver", r.Name, "message", n.ID, "attempt", a.Number, "given-up", end.Last, "error", err)
@@ -81,6 +84,11 @@ func (s *Sender) attempt(ctx context.Context, r model.Receiver, n model.Notice, 
 		}
 	}
 	s.Log.Warn("record that a notification was sent; it will be sent again", "receiver", r.Name, "message", n.ID, "error", err)
+}
+
+// retryDelay doubles with each failure, and is at least what the receiver has asked for.
+func retryDelay(failures int, err error) time.Duration {
+	return max(min(restLeast<<min(failures, 16), restMost), min(post.RetryAfter(err), askedMost))
 }
 
 // expired reports whether a message is so old that a failed attempt is the last.

@@ -10,7 +10,6 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/fsm/outbox"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/notify/post"
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
@@ -56,6 +55,7 @@ const (
 	breath     = time.Second            // before looking again after something went wrong
 	restLeast  = time.Second            // after the first failure; twice as long after each that follows
 	restMost   = 5 * time.Minute
+	askedMost  = time.Hour // the longest Retry-After that is honoured
 	giveUpPast = 24 * time.Hour
 )
 
@@ -79,9 +79,6 @@ type line struct {
 
 // New makes a Sender. Run it.
 func New(c Config) *Sender {
-	if c.Patience == 0 {
-		c.Patience = post.Limit + peer.Limit
-	}
 	s := &Sender{Config: c, ended: make(chan string, outbox.ReceiversMost)}
 	s.forget()
 	return s

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -15,6 +16,9 @@ import (
 
 // PathTest has a member send a message that says that it is a test.
 const PathTest = "/notify/test"
+
+// testLimit is shorter than the time that a client waits for the answer.
+const testLimit = 25 * time.Second
 
 // testAsk names the receiver.
 type testAsk struct {
@@ -75,6 +79,8 @@ func (s *Sender) AnswerTest(ctx context.Context, raw json.RawMessage) (any, erro
 	if err := json.Unmarshal(raw, &ask); err != nil {
 		return nil, err
 	}
+	ctx, cancel := context.WithTimeout(ctx, testLimit)
+	defer cancel()
 	if err := s.Cluster.ReadIndex(ctx); err != nil { // the receiver may have been set just now
 		return nil, err
 	}

@@ -14,16 +14,19 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/discord"
-	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/googlechat"
-	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/mattermost"
-	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/rocketchat"
-	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/slack"
-	"github.com/nicholas-fedor/shoutrrr/pkg/services/email/smtp"
-	"github.com/nicholas-fedor/shoutrrr/pkg/services/incident/opsgenie"
-	"github.com/nicholas-fedor/shoutrrr/pkg/services/push/gotify"
-	"github.com/nicholas-fedor/shoutrrr/pkg/util/jsonclient"
+	"github.com/wneessen/go-mail/smtp"
 )
+
+// safe returns an error of an HTTP attempt in a form that may be logged, or nil.
+func safe(err error, began time.Time) error {
+	if r, is := errors.AsType[*rejection](err); is {
+		return r
+	}
+	if err == nil {
+		return nil
+	}
+	return errors.New(cause(err, time.Since(began)))
+}
 
 // cause says in our own words why a message was not received. No text of the receiver, nor of the
 // libraries, is in it: they quote what was sent, with its secrets, in whichever form.
@@ -33,7 +36,7 @@ func cause(err error, took time.Duration) string {
 			return text
 		}
 	}
-	return "it did not accept the message, or a proxy refused the connection"
+	return "it did not accept the message"
 }
 
 // refusal is the status with which a proxy refused to connect.
@@ -47,22 +50,13 @@ func status(code int) string { return strings.TrimSpace(fmt.Sprint(code, " ", ht
 func answered(err error) string {
 	var proxy refusal
 	var mail *textproto.Error
-	var call jsonclient.Error
 	switch {
 	case errors.As(err, &proxy):
 		return proxy.Error()
 	case errors.As(err, &mail):
 		return fmt.Sprintf("it answered %d", mail.Code)
-	case errors.As(err, &call):
-		return "it answered " + status(call.StatusCode)
-	}
-	for _, before := range []error{discord.ErrUnexpectedStatus, googlechat.ErrUnexpectedStatus, gotify.ErrUnexpectedStatus,
-		mattermost.ErrSendFailed, opsgenie.ErrUnexpectedStatus, rocketchat.ErrNotificationFailed, slack.ErrWebhookStatusFailure} {
-		code := 0
-		_, after, _ := strings.Cut(err.Error(), before.Error()+": ")
-		if _, bad := fmt.Sscanf(after, "%3d", &code); errors.Is(err, before) && bad == nil && code >= 100 {
-			return "it answered " + status(code)
-		}
+	case errors.Is(err, errAddress):
+		return errAddress.Error()
 	}
 	return ""
 }
@@ -84,8 +78,10 @@ func untrusted(err error) string {
 		return "its certificate is not valid"
 	case errors.As(err, &record), errors.Is(err, http.ErrSchemeMismatch):
 		return "it does not use TLS on this port"
-	case errors.Is(err, smtp.ErrServerNoStartTLS):
+	case errors.Is(err, errNoStartTLS):
 		return "it does not offer STARTTLS"
+	case errors.Is(err, smtp.ErrUnencrypted):
+		return "a password is sent over TLS only, which the server does not offer"
 	}
 	return ""
 }
@@ -108,49 +104,4 @@ func unreached(err error, took time.Duration) string {
 		return "it closed the connection without an answer"
 	}
 	return ""
-}
-
-// mailCause is cause with what was being done: a mail takes several steps.
-func mailCause(err error, took time.Duration) string {
-	text := cause(err, took)
-	if innermost(err) == "unencrypted connection" { // net/smtp has no error of its own for it
-		text = "a password is sent over TLS only, which the server does not offer"
-	}
-	step := ""
-	switch lastID(err, smtp.FailUnknown) {
-	case smtp.FailConnectToServer:
-		step = "connect"
-	case smtp.FailCreateSMTPClient, smtp.FailHandshake:
-		step = "greeting"
-	case smtp.FailEnableStartTLS:
-		step = "TLS"
-	case smtp.FailAuthenticating:
-		step = "login"
-	case smtp.FailSetSender:
-		step = "sender"
-	case smtp.FailSetRecipient:
-		step = "recipient"
-	default:
-		step = "message"
-	}
-	return step + ": " + text
-}
-
-// lastID is the innermost id of a failure of the library, which does not export their type.
-func lastID[T any](err error, id T) T {
-	var f interface {
-		error
-		ID() T
-	}
-	for errors.As(err, &f) {
-		id, err = f.ID(), errors.Unwrap(f)
-	}
-	return id
-}
-
-func innermost(err error) string {
-	for next := errors.Unwrap(err); next != nil; next = errors.Unwrap(err) {
-		err = next
-	}
-	return err.Error()
 }

@@ -14,25 +14,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// parrot is a mail server that refuses each command but the first, and quotes it.
-func parrot(t *testing.T) (address string) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { l.Close() })
-	go func() {
-		for {
-			conn, err := l.Accept()
-			if err != nil {
-				return
-			}
-			go quote(conn)
-		}
-	}()
-	return l.Addr().String()
-}
-
+// quote is a mail server that refuses each command but the first, and quotes it.
 func quote(conn net.Conn) {
 	defer conn.Close()
 	fmt.Fprint(conn, "220 here\r\n")
@@ -46,7 +28,7 @@ func quote(conn net.Conn) {
 }
 
 func TestWhatAReceiverQuotesIsNotShown(t *testing.T) {
-	mail := parrot(t)
+	mail := listen(t, quote)
 	for _, how := range []string{"", "&auth=Plain", "&auth=OAuth2", "&auth=CRAMMD5"} {
 		err := New().Send(t.Context(), model.Receiver{URL: "smtp://ops:hunter2@" + mail + "/?from=a@example.com&to=b@example.com" + how}, message())
 		if want := "smtp://" + mail + ": login: it answered 535"; err == nil || err.Error() != want {

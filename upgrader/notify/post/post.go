@@ -1,11 +1,11 @@
-// Package post sends one message to one receiver: a signed request to a webhook, or whatever mail,
-// Slack and the like want.
+// Package post sends one message to one receiver: a webhook, a mail server, a chat or a pager.
 //
-// It must never know of an upgrade, nor whether a message was sent before. Its errors are in words
-// of its own: they go into the records and into logs, and what others say may quote a secret.
+// Its errors never quote the receiver or a library, which may repeat a secret: they go into
+// records and logs.
 package post
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,46 +15,71 @@ import (
 	"strings"
 	"time"
 
+	lru "github.com/hashicorp/golang-lru/v2"
+	"github.com/nicholas-fedor/shoutrrr/pkg/services/email/smtp"
+
 	"github.com/theseusd/theseus/model"
 )
 
-// Limit is how long a receiver may take.
+// Limit is how long a receiver may take, except a mail server.
 const Limit = 15 * time.Second
 
-// Poster sends messages. It may be called at any time.
+// mailLimit is longer: mail servers delay their greeting on purpose, to deter spam.
+const mailLimit = time.Minute
+
+// LimitFor returns how long Send takes at most for a receiver.
+func LimitFor(r model.Receiver) time.Duration {
+	if isMail(r) {
+		return mailLimit
+	}
+	return Limit
+}
+
+// Poster sends messages. It is safe for concurrent use, and no receiver can delay another.
 type Poster struct {
-	client *http.Client
-	hangs  chan struct{} // has room for as many sends as may hang in services that know no limit
+	client     *http.Client
+	unverified *http.Client // for URLs that turn off the check of the certificate
+	mailed     *lru.Cache[mailed, struct{}]
 }
 
 // New makes a Poster.
 func New() *Poster {
-	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	by := &http.Transport{Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true, IdleConnTimeout: time.Minute,
-		OnProxyConnectResponse: func(_ context.Context, _ *url.URL, _ *http.Request, answer *http.Response) error {
-			if answer.StatusCode != http.StatusOK {
-				return refusal(answer.StatusCode)
-			}
-			return nil
-		}}
-	return &Poster{client: &http.Client{CheckRedirect: stay, Transport: by}, hangs: make(chan struct{}, 16)}
+	recent, _ := lru.New[mailed, struct{}](4096) // fails only for a size below 1
+	return &Poster{client: newClient(false), unverified: newClient(true), mailed: recent}
 }
 
-// Send returns nil when the receiver has said that it has the message.
+// Send returns nil when the receiver has said that it has the message. Nothing is sent after it returns.
 func (p *Poster) Send(ctx context.Context, r model.Receiver, n model.Notice) error {
-	ctx, cancel := context.WithTimeout(ctx, Limit)
+	ctx, cancel := context.WithTimeout(ctx, LimitFor(r))
 	defer cancel()
-	var err error
-	if IsWebhook(r) {
-		err = p.call(ctx, r, n)
-	} else {
-		err = p.serve(ctx, r, n)
-	}
-	if err != nil {
+	if err := p.send(ctx, r, n); err != nil {
 		return fmt.Errorf("%s: %w", Place(r), err)
 	}
 	return nil
 }
+
+func (p *Poster) send(ctx context.Context, r model.Receiver, n model.Notice) error {
+	x, began := &exchange{ctx: ctx, client: p.client}, time.Now()
+	if IsWebhook(r) {
+		key, err := keyOf(r.Secret)
+		if err != nil {
+			return err
+		}
+		return safe(callWebhook(x, r.URL, key, n), began)
+	}
+	service, err := serviceOf(r)
+	if err != nil {
+		return err
+	}
+	if server, is := service.(*smtp.Service); is {
+		return p.mail(ctx, server.Config, r.Name, n)
+	}
+	err = p.serve(x, service, n)
+	return safe(cmp.Or(x.failure, err), began)
+}
+
+// textOf is the message as people read it. The id in its last line identifies a duplicate.
+func textOf(n model.Notice) string { return n.Text + "\n\nmessage " + n.ID }
 
 var errURL = errors.New("url: expected one such as https://hooks.example.com/theseus or smtp://user:password@mail.example.com/?from=a@example.com&to=b@example.com")
 
@@ -90,8 +115,10 @@ func IsWebhook(r model.Receiver) bool {
 
 // showsHost reports whether the host in a URL is one: some services have a secret there.
 func showsHost(r model.Receiver) bool {
-	return IsWebhook(r) || strings.HasPrefix(strings.ToLower(r.URL), "smtp:")
+	return IsWebhook(r) || isMail(r)
 }
+
+func isMail(r model.Receiver) bool { return strings.HasPrefix(strings.ToLower(r.URL), "smtp:") }
 
 // Place is what may be shown of where a receiver is.
 func Place(r model.Receiver) string {

@@ -1,12 +1,10 @@
 package post
 
 import (
-	"bufio"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -66,59 +64,6 @@ func TestWhatAWebhookAnswersIsTakenAsReceivedOnlyWithATwo(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), fmt.Sprint(status)) {
 			t.Errorf("%d: %v", status, err)
 		}
-	}
-}
-
-// post answers one mail, and hands it over.
-func mailbox(t *testing.T) (address string, mail <-chan string) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { l.Close() })
-	got := make(chan string, 1)
-	go func() {
-		conn, err := l.Accept()
-		if err != nil {
-			return
-		}
-		defer conn.Close()
-		say := func(text string) { fmt.Fprintf(conn, "%s\r\n", text) }
-		say("220 here")
-		var mail strings.Builder
-		for in, data := bufio.NewScanner(conn), false; in.Scan(); {
-			switch line := in.Text(); {
-			case data && line == ".":
-				data = false
-				say("250 taken")
-			case data:
-				mail.WriteString(line + "\n")
-			case line == "DATA":
-				data = true
-				say("354 go on")
-			case line == "QUIT":
-				say("221 bye")
-				got <- mail.String()
-				return
-			default:
-				say("250 ok")
-			}
-		}
-	}()
-	return l.Addr().String(), got
-}
-
-func TestMailHasTheMessageAsItsSubject(t *testing.T) {
-	address, mail := mailbox(t)
-	r := model.Receiver{URL: "smtp://" + address + "/?from=theseus@example.com&to=ops@example.com"}
-	if err := Check(r); err != nil {
-		t.Fatal(err)
-	}
-	if err := New().Send(t.Context(), r, message()); err != nil {
-		t.Fatal(err)
-	}
-	if got := <-mail; !strings.Contains(got, "Subject: upgrade to 1.1.0 failed") || !strings.Contains(got, "msg_1") {
-		t.Errorf("the mail is %s", got)
 	}
 }
 

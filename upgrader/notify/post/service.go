@@ -1,14 +1,16 @@
 package post
 
 import (
-	"context"
+	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
+	"net"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/nicholas-fedor/shoutrrr/pkg/format"
 	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/discord"
@@ -59,36 +61,75 @@ func serviceOf(r model.Receiver) (types.Service, error) {
 	return service, nil
 }
 
-// serve has a service send a message. Some of them know no limit, and are left behind.
-func (p *Poster) serve(ctx context.Context, r model.Receiver, n model.Notice) error {
-	service, err := serviceOf(r)
-	if err != nil {
+// serve sends a message through x. Three services of the library take no HTTP client, so
+// their requests are made here.
+func (p *Poster) serve(x *exchange, service types.Service, n model.Notice) error {
+	client := &http.Client{Transport: x}
+	switch s := service.(type) {
+	case *googlechat.Service:
+		return sendGoogleChat(x, s.Config, n)
+	case *opsgenie.Service:
+		return sendOpsgenie(x, s.Config, n)
+	case *slack.Service:
+		return sendSlack(x, s.Config, n)
+	case *discord.Service:
+		s.HTTPClient, s.Sleeper = client, x
+	case *rocketchat.Service:
+		s.Client = client
+	case *mattermost.Service:
+		s.GetHTTPClient().Transport = x
+	case *gotify.Service:
+		*s.GetHTTPClient() = *client
+		if s.Config.InsecureSkipVerify {
+			x.client = p.unverified
+		}
+	case *ntfy.Service:
+		s.SetHTTPClient(client)
+		if s.Config.DisableTLSVerification {
+			x.client = p.unverified
+		}
+	case *pagerduty.Service:
+		s.SetHTTPClient(client)
+		s.Config.DedupKey = cmp.Or(s.Config.DedupKey, n.ID)
+	}
+	return service.Send(textOf(n), &types.Params{})
+}
+
+func sendGoogleChat(x *exchange, c *googlechat.Config, n model.Notice) error {
+	address := url.URL{Scheme: "https", Host: c.Host, Path: c.Path, RawQuery: url.Values{"key": {c.Key}, "token": {c.Token}}.Encode()}
+	_, err := postJSON(x, address.String(), http.Header{}, googlechat.JSON{Text: textOf(n)})
+	return err
+}
+
+func sendOpsgenie(x *exchange, c *opsgenie.Config, n model.Notice) error {
+	address := url.URL{Scheme: "https", Host: net.JoinHostPort(c.Host, fmt.Sprint(c.Port)), Path: "/v2/alerts"}
+	_, err := postJSON(x, address.String(), http.Header{"Authorization": {"GenieKey " + c.APIKey}}, opsgenie.AlertPayload{
+		Message: cmp.Or(c.Title, headline(n.Text, opsgenie.MaxMessageLength)), Description: strings.TrimSpace(textOf(n) + "\n" + c.Description),
+		Alias:      cmp.Or(c.Alias, n.ID), // Opsgenie's key against duplicates
+		Responders: c.Responders, VisibleTo: c.VisibleTo, Actions: c.Actions, Tags: c.Tags, Details: c.Details,
+		Entity: c.Entity, Source: c.Source, Priority: c.Priority, User: c.User, Note: c.Note,
+	})
+	return err
+}
+
+var errNotOK = errors.New("the answer is not ok")
+
+// sendSlack reads the answer too: Slack refuses some messages with status 200.
+func sendSlack(x *exchange, c *slack.Config, n model.Notice) error {
+	payload := slack.CreateJSONPayload(c, textOf(n))
+	if !c.Token.IsAPIToken() {
+		answer, err := postJSON(x, c.Token.WebhookURL(), http.Header{}, payload)
+		if err == nil && len(answer) > 0 && string(answer) != "ok" {
+			return errNotOK
+		}
 		return err
 	}
-	params, why := types.Params{}, cause
-	if service.GetID() == smtp.Scheme {
-		subject, _, _ := strings.Cut(n.Text, "\n")
-		params["subject"], why = subject, mailCause
+	answer, err := postJSON(x, "https://slack.com/api/chat.postMessage", http.Header{"Authorization": {c.Token.Authorization()}}, payload)
+	var result slack.APIResponse
+	if err == nil && (json.Unmarshal(answer, &result) != nil || !result.Ok) {
+		return errNotOK
 	}
-	select {
-	case p.hangs <- struct{}{}:
-	default:
-		return errors.New("earlier messages to services still wait for an answer")
-	}
-	began, done := time.Now(), make(chan error, 1)
-	go func() {
-		defer func() { <-p.hangs }()
-		done <- service.Send(n.Text+"\n\nmessage "+n.ID, &params)
-	}()
-	select {
-	case err = <-done:
-	case <-ctx.Done():
-		return errors.New(cause(ctx.Err(), time.Since(began)))
-	}
-	if err != nil {
-		return errors.New(why(err, time.Since(began)))
-	}
-	return nil
+	return err
 }
 
 // faultOf says what is wrong with the URL of a service. It names options, and no value: the library

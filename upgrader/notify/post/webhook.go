@@ -1,8 +1,6 @@
 package post
 
 import (
-	"bytes"
-	"context"
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
@@ -52,35 +50,14 @@ type data struct {
 	model.NoticeData
 }
 
-func (p *Poster) call(ctx context.Context, r model.Receiver, n model.Notice) error {
-	key, err := keyOf(r.Secret)
-	if err != nil {
-		return err
-	}
+func callWebhook(x *exchange, address string, key []byte, n model.Notice) error {
 	body, err := json.Marshal(call{Type: n.Type, Timestamp: n.At, Data: data{n.Text, n.About}})
 	if err != nil {
 		return err
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, r.URL, bytes.NewReader(body))
-	if err != nil {
-		return errURL
-	}
 	now := strconv.FormatInt(time.Now().Unix(), 10)
-	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set("User-Agent", "theseusd")
-	req.Header.Set("Webhook-Id", n.ID)
-	req.Header.Set("Webhook-Timestamp", now)
-	req.Header.Set("Webhook-Signature", signature(key, n.ID, now, body))
-	began := time.Now()
-	answer, err := p.client.Do(req)
-	if err != nil {
-		return errors.New(cause(err, time.Since(began)))
-	}
-	answer.Body.Close()
-	if answer.StatusCode/100 != 2 {
-		return errors.New("it answered " + status(answer.StatusCode))
-	}
-	return nil
+	_, err = x.post(address, http.Header{"Webhook-Id": {n.ID}, "Webhook-Timestamp": {now}, "Webhook-Signature": {signature(key, n.ID, now, body)}}, body)
+	return err
 }
 
 func signature(key []byte, id, at string, body []byte) string {

@@ -1,0 +1,25 @@
+package notify
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/notify/post"
+)
+
+func TestRetryDelay_RetryAfter(t *testing.T) {
+	for header, want := range map[string]time.Duration{"": restLeast, "120": 2 * time.Minute, "999999": askedMost} {
+		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Retry-After", header)
+			w.WriteHeader(http.StatusTooManyRequests)
+		}))
+		err := post.New().Send(t.Context(), model.Receiver{URL: s.URL, Secret: post.NewSecret()}, model.Notice{})
+		s.Close()
+		if got := retryDelay(0, err); got != want {
+			t.Errorf("Retry-After %q: the next attempt is after %s: %v", header, got, err)
+		}
+	}
+}
