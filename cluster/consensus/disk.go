@@ -32,7 +32,7 @@ type Disk struct {
 	wake  chan struct{}   // has room for one: the state below has changed
 	quiet *quiet          // of a leader, until there is more in the log
 
-	applied       func() uint64 // the index that the records are at
+	records       appliedIndex
 	voteTerm      uint64        // of the vote that raft's main loop is storing
 	failedAppends atomic.Uint64 // counts the appends and cuts of a tail that have failed
 
@@ -49,8 +49,11 @@ type Disk struct {
 }
 
 // newDisk is one that is barred if the member has yet to be admitted.
-func newDisk(life context.Context, l Log, dir string, barred bool, applied func() uint64) *Disk {
-	return &Disk{Log: l, applied: applied, dir: dir, life: life, barred: barred, wake: make(chan struct{}, 1), quiet: newQuiet(life, l.LastIndex), unusable: make(chan struct{})}
+// appliedIndex tells the index that the records are at.
+type appliedIndex interface{ Applied() uint64 }
+
+func newDisk(life context.Context, l Log, dir string, barred bool, records appliedIndex) *Disk {
+	return &Disk{Log: l, records: records, dir: dir, life: life, barred: barred, wake: make(chan struct{}, 1), quiet: newQuiet(life, l.LastIndex), unusable: make(chan struct{})}
 }
 
 // errBarred is what a log answers that may not take part yet.
@@ -93,7 +96,7 @@ func (d *Disk) StoreLogs(logs []*raft.Log) error {
 // as one of an append. A compaction that fails blocks nothing, and is only reported to its caller.
 func (d *Disk) DeleteRange(from, to uint64) error {
 	err := d.Log.DeleteRange(from, to)
-	if err == nil || to <= d.applied() || errors.Is(err, raftlog.ErrReplaced) { // the store reports the last itself
+	if err == nil || to <= d.records.Applied() || errors.Is(err, raftlog.ErrReplaced) { // the store reports the last itself
 		return err
 	}
 	return d.noteAppend(err)

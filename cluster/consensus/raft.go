@@ -67,7 +67,7 @@ func Open(life context.Context, c Config) (*Raft, error) {
 	if c.Disk == nil {
 		c.Disk = c.Store.Log()
 	}
-	r := &Raft{store: c.Store, self: c.Self, dir: c.Dir, log: c.Log, port: c.Port, Disk: newDisk(life, c.Disk, c.Dir, c.Barred, c.Store.Applied),
+	r := &Raft{store: c.Store, self: c.Self, dir: c.Dir, log: c.Log, port: c.Port, Disk: newDisk(life, c.Disk, c.Dir, c.Barred, c.Store),
 		Contact: newContact(), inbox: make(chan raft.RPC), ended: make(chan struct{}), started: make(chan struct{}), life: life}
 	r.lead.changed, r.stall.changed = make(chan struct{}), r.Disk.signal
 	cache, err := raft.NewLogCache(cachedEntries, r.Disk)

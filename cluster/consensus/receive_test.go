@@ -55,7 +55,7 @@ func tailed(t *testing.T) (receiver, *faultyLog) {
 	log := &faultyLog{InmemStore: raft.NewInmemStore()}
 	check(t, log.StoreLogs([]*raft.Log{{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: twoVoters}, {Index: 2, Term: 1}}))
 	check(t, log.StoreLogs(entries(3, 20, 2)))
-	r := &Raft{self: model.Member{ID: "n1"}, inbox: make(chan raft.RPC), Disk: newDisk(t.Context(), log, "data", false, func() uint64 { return 2 })}
+	r := &Raft{self: model.Member{ID: "n1"}, inbox: make(chan raft.RPC), Disk: newDisk(t.Context(), log, "data", false, appliedAt(2))}
 	r.stall.changed = r.Disk.signal
 	cache, err := raft.NewLogCache(cachedEntries, r.Disk)
 	check(t, err)
@@ -236,3 +236,7 @@ func TestNotAppending_HeartbeatsAlone(t *testing.T) {
 		check(t, r.NotAppending())
 	})
 }
+
+type appliedAt uint64
+
+func (a appliedAt) Applied() uint64 { return uint64(a) }

@@ -32,9 +32,6 @@ var contradictions = map[string][]string{
 
 // harmless are the changes that apidiff reports although no working program notices them.
 var harmless = []string{
-	// It holds mutexes and is handed out only by pointer. Pointers stay comparable.
-	"./cluster/consensus.Disk: old is comparable, new is not",
-
 	// These types are now aliases of types in another package.
 	"./store/backup.Record: changed from Record to " + module + "/store/backupfile.Record",
 	"./store/backup.Writer: changed from Writer to " + module + "/store/backupfile.Writer",
