@@ -9,7 +9,7 @@ import (
 )
 
 func TestUpgradeHeader_Malformed(t *testing.T) {
-	m := newMember(t)
+	m := readyMember(t)
 	for _, route := range []string{"POST run", "DELETE run", "DELETE stage", "POST pause", "POST resume", "POST rollback", "POST complete"} {
 		method, path, _ := strings.Cut(route, " ")
 		for _, name := range []string{"", "1.1.0", "sha256:ab"} {

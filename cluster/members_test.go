@@ -387,7 +387,7 @@ func TestWhoCannotReadTheClustersLevelIsNotAdded(t *testing.T) {
 
 	err = h.add("n2").tryOpen(Config{Join: &join.Invitation{URL: earlier.URL, Token: token}})
 
-	if err == nil || !strings.Contains(err.Error(), "before the first release") {
+	if err == nil || !strings.Contains(err.Error(), "older than the first release") {
 		t.Errorf("it joins: %v", err)
 	}
 	if n := len(through.node.Voters()); n != 1 {

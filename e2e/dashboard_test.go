@@ -81,6 +81,18 @@ func TestAnUpgradeIsMadeAndWatchedInABrowser(t *testing.T) {
 	check(t, p.Click("Start the upgrade to 1.1.0"))
 	check(t, p.Type("probation", "1s"))
 	usable(t, p)
+	// The first request names another package than the page did, as if that had been replaced meanwhile.
+	must[string](t)(p.Value(`(() => {
+		const send = window.fetch;
+		window.fetch = (url, options) => {
+			if (!options?.headers?.["X-Theseus-Upgrade"]) return send(url, options);
+			window.fetch = send;
+			return send(url, { ...options, headers: { ...options.headers, "X-Theseus-Upgrade": "sha256:" + "0".repeat(64) } });
+		};
+		return true;
+	})()`))
+	check(t, p.Click("Start the upgrade to 1.1.0"))
+	check(t, p.Await("but the cluster now has 1.1.0"))
 	check(t, p.Click("Start the upgrade to 1.1.0"))
 
 	check(t, p.Await("Upgrading 1.0.0 → 1.1.0"))

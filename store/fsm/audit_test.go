@@ -2,14 +2,11 @@ package fsm
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"time"
-
-	bolt "go.etcd.io/bbolt"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -40,55 +37,6 @@ func TestWhatWasRefusedIsNoAct(t *testing.T) {
 	}
 	if strings.Contains(fmt.Sprint(acts), "hunter2") {
 		t.Error("the trail has the value of a param")
-	}
-}
-
-// Programs that write all day do not drive out what was done to the cluster.
-func TestTheTrailForgetsTheOldestOfEachKind(t *testing.T) {
-	c := newCommands(t)
-	const more = 5
-	err := c.db.Update(func(tx *bolt.Tx) error {
-		for i := range uint64(actsKept + more) {
-			if err := addAct(entry{tx: tx}, actOnData, model.Act{Index: i + 2, What: "data"}); err != nil {
-				return err
-			}
-		}
-		return errors.Join(
-			addAct(entry{tx: tx}, actOnCluster, model.Act{Index: 1, What: "cluster"}),
-			addAct(entry{tx: tx}, actOnCluster, model.Act{Index: 2 * actsKept, What: "cluster"}))
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	err = c.db.View(func(tx *bolt.Tx) error {
-		v := NewView(tx)
-		all, err := v.Acts(0, 2*actsKept)
-		if err != nil {
-			return err
-		}
-		oldest := all[len(all)-2]
-		if len(all) != actsKept+2 || all[len(all)-1].Index != 1 || oldest.Index != more+2 {
-			t.Errorf("%d acts are kept, the oldest are %+v, %+v", len(all), all[len(all)-1], oldest)
-		}
-		var paged []model.Act
-		for before := uint64(0); ; {
-			page, err := v.Acts(before, 999)
-			if err != nil {
-				return err
-			}
-			if len(page) == 0 {
-				break
-			}
-			paged = append(paged, page...)
-			before = page[len(page)-1].Index
-		}
-		if diff := cmp.Diff(all, paged); diff != "" {
-			t.Error(diff)
-		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 }
 
@@ -211,47 +159,6 @@ func TestAChangedAuditTrailDoesNotFitTogether(t *testing.T) {
 	shorter.note(model.AuditData, "write 0")
 	if err := shorter.verified().Continues(export); err == nil || !strings.Contains(err.Error(), "class admin: the cluster has none of its 5 lines") || !strings.Contains(err.Error(), "class data: the cluster ends with line 1") {
 		t.Errorf("cut short: %v", err)
-	}
-}
-
-// A program that writes all day drives out its own lines and no others, and what is left still
-// shows what was before.
-func TestEachClassForgetsItsOwnOldestAndKeepsItsDigest(t *testing.T) {
-	c := newCommands(t)
-	c.note(model.AuditAdmin, "removed a member")
-	c.note(model.AuditData, "the first write")
-	first := c.verified()
-	const more = 100 // several pages of the file: what is behind them has to be found all the same
-	add := func(class model.AuditClass, index, lines uint64) {
-		err := c.db.Update(func(tx *bolt.Tx) error {
-			for i := range lines {
-				if err := chainAct(entry{tx: tx}, model.Act{Index: index + i, Actor: somebody(), What: "write", Class: class}); err != nil {
-					return err
-				}
-			}
-			return nil
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	add(model.AuditData, 10, more)
-	early := c.verified()
-	add(model.AuditData, 10+more, auditfile.Kept-1)
-	add(model.AuditAdmin, 2*auditfile.Kept, 1)
-	now := c.verified()
-	all := now.Summaries(first)
-	if len(all) != 2 || all[0].Lines != 2 || all[0].Same != 1 || all[1].Lines != auditfile.Kept {
-		t.Errorf("got %+v", all)
-	}
-	if err := now.Continues(first); err == nil || !strings.Contains(err.Error(), "export more often") || strings.Contains(err.Error(), "admin") {
-		t.Errorf("after a gap: %v", err)
-	}
-	if err := now.Continues(early); err != nil {
-		t.Errorf("after most of it has gone: %v", err)
-	}
-	if _, err := auditfile.Read(slices.Delete(c.trail(), 1, 2)); err == nil || !strings.Contains(err.Error(), "class data: it begins with line 102 and has only 9999: older ones were deleted") {
-		t.Errorf("without the oldest that is left: %v", err)
 	}
 }
 

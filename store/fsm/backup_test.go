@@ -201,38 +201,6 @@ func TestEveryKindOfRecordIsInABackupOrLeftOutOnPurpose(t *testing.T) {
 	}
 }
 
-func TestADamagedBackupIsRefused(t *testing.T) {
-	file := inUse(t).backup()
-	for at := 0; at < len(file); at += 1 + len(file)/199 {
-		for _, bit := range []byte{1, 4, 128} {
-			damaged := bytes.Clone(file)
-			damaged[at] ^= bit
-			if _, _, err := readAll(damaged); err == nil {
-				t.Errorf("bit %d of byte %d of %d flipped: read all the same", bit, at, len(file))
-			}
-		}
-		if _, _, err := readAll(file[:at]); err == nil {
-			t.Errorf("cut to %d of %d bytes: read all the same", at, len(file))
-		}
-	}
-	if _, _, err := readAll(file[:len(file)-1]); err == nil {
-		t.Error("without its last byte: read all the same")
-	}
-	if _, _, err := readAll(append(bytes.Clone(file), '\n')); err == nil {
-		t.Error("with a byte more: read all the same")
-	}
-	lines := bytes.SplitAfter(file, []byte("\n"))
-	for name, other := range map[string][][]byte{
-		"a record gone":  slices.Delete(slices.Clone(lines), 5, 6),
-		"a record twice": slices.Insert(slices.Clone(lines), 5, lines[5]),
-		"two swapped":    slices.Concat(lines[:5], [][]byte{lines[6], lines[5]}, lines[7:]),
-	} {
-		if _, _, err := readAll(bytes.Join(other, nil)); err == nil {
-			t.Errorf("%s: read all the same", name)
-		}
-	}
-}
-
 func TestAFormatOfALaterVersionIsRefusedByItsNumber(t *testing.T) {
 	_, _, err := readAll([]byte(`{"format":2,"what":"is new"}` + "\n"))
 	if err == nil || !strings.Contains(err.Error(), "format 2 is not known to this version") {

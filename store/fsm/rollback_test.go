@@ -48,7 +48,7 @@ func grantOf(member string, attempt int) TurnRef {
 
 func TestTheLevelGoesUpOnce(t *testing.T) {
 	c := newCommands(t)
-	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}})
+	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0"}, Admin: model.User{Name: "admin"}})
 	c.must(OpClusterLevel, ClusterLevel{Before: 0, Level: 1})
 	for _, again := range []ClusterLevel{{Before: 0, Level: 1}, {Before: 1, Level: 1}, {Before: 1, Level: 0}} {
 		if err := c.do(OpClusterLevel, again); err != ErrConflict {

@@ -38,38 +38,6 @@ func TestWhatMembersSawOfEachOtherAddsUp(t *testing.T) {
 	}
 }
 
-func TestTheSeriesOfProbesIsBoundedAndLosesNoPeak(t *testing.T) {
-	c := rolling(t)
-	const peak = 70 // of the reports, the one that has it
-	for i := range 1000 {
-		p := model.Probes{Sent: 1, Stall: 1}
-		if i == peak {
-			p.Stall, p.Failed = time.Minute, 1
-		}
-		report := New(OpUpgradeProbed, saw(1, "1.0.0", p))
-		report.At = fmt.Sprintf("%04d", i)
-		c.give(report)
-	}
-	u := c.upgrade()
-	series := u.Impact[1].Series
-	if limit := seriesKept / len(u.Members); len(series) > limit || len(series) < limit/4 {
-		t.Errorf("%d moments are kept, and the limit is %d", len(series), limit)
-	}
-	all, at := model.Probes{}, ""
-	for i, m := range series {
-		if m.Stall == time.Minute {
-			at = m.At
-			if next := series[i+1].At; at > "0070" || next <= "0070" {
-				t.Errorf("the peak is between %s and %s", at, next)
-			}
-		}
-		all.Add(m.Probes)
-	}
-	if diff := cmp.Diff(u.Impact[1].Probes, all); diff != "" || at == "" {
-		t.Errorf("the series adds up to something else: %s", diff)
-	}
-}
-
 func TestReceiptsHaveNumbersWithoutGapsAndTheOldestGo(t *testing.T) {
 	c := newCommands(t)
 	for n := 1; n <= receiptsKept+2; n++ {

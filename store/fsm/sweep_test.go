@@ -1,0 +1,173 @@
+//go:build !race || sweep
+
+package fsm
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	bolt "go.etcd.io/bbolt"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/auditfile"
+)
+
+// Programs that write all day do not drive out what was done to the cluster.
+func TestTheTrailForgetsTheOldestOfEachKind(t *testing.T) {
+	c := newCommands(t)
+	const more = 5
+	err := c.db.Update(func(tx *bolt.Tx) error {
+		for i := range uint64(actsKept + more) {
+			if err := addAct(entry{tx: tx}, actOnData, model.Act{Index: i + 2, What: "data"}); err != nil {
+				return err
+			}
+		}
+		return errors.Join(
+			addAct(entry{tx: tx}, actOnCluster, model.Act{Index: 1, What: "cluster"}),
+			addAct(entry{tx: tx}, actOnCluster, model.Act{Index: 2 * actsKept, What: "cluster"}))
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = c.db.View(func(tx *bolt.Tx) error {
+		v := NewView(tx)
+		all, err := v.Acts(0, 2*actsKept)
+		if err != nil {
+			return err
+		}
+		oldest := all[len(all)-2]
+		if len(all) != actsKept+2 || all[len(all)-1].Index != 1 || oldest.Index != more+2 {
+			t.Errorf("%d acts are kept, the oldest are %+v, %+v", len(all), all[len(all)-1], oldest)
+		}
+		var paged []model.Act
+		for before := uint64(0); ; {
+			page, err := v.Acts(before, 999)
+			if err != nil {
+				return err
+			}
+			if len(page) == 0 {
+				break
+			}
+			paged = append(paged, page...)
+			before = page[len(page)-1].Index
+		}
+		if diff := cmp.Diff(all, paged); diff != "" {
+			t.Error(diff)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// A program that writes all day drives out its own lines and no others, and what is left still
+// shows what was before.
+func TestEachClassForgetsItsOwnOldestAndKeepsItsDigest(t *testing.T) {
+	c := newCommands(t)
+	c.note(model.AuditAdmin, "removed a member")
+	c.note(model.AuditData, "the first write")
+	first := c.verified()
+	const more = 100 // several pages of the file: what is behind them has to be found all the same
+	add := func(class model.AuditClass, index, lines uint64) {
+		err := c.db.Update(func(tx *bolt.Tx) error {
+			for i := range lines {
+				if err := chainAct(entry{tx: tx}, model.Act{Index: index + i, Actor: somebody(), What: "write", Class: class}); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	add(model.AuditData, 10, more)
+	early := c.verified()
+	add(model.AuditData, 10+more, auditfile.Kept-1)
+	add(model.AuditAdmin, 2*auditfile.Kept, 1)
+	now := c.verified()
+	all := now.Summaries(first)
+	if len(all) != 2 || all[0].Lines != 2 || all[0].Same != 1 || all[1].Lines != auditfile.Kept {
+		t.Errorf("got %+v", all)
+	}
+	if err := now.Continues(first); err == nil || !strings.Contains(err.Error(), "export more often") || strings.Contains(err.Error(), "admin") {
+		t.Errorf("after a gap: %v", err)
+	}
+	if err := now.Continues(early); err != nil {
+		t.Errorf("after most of it has gone: %v", err)
+	}
+	if _, err := auditfile.Read(slices.Delete(c.trail(), 1, 2)); err == nil || !strings.Contains(err.Error(), "class data: it begins with line 102 and has only 9999: older ones were deleted") {
+		t.Errorf("without the oldest that is left: %v", err)
+	}
+}
+
+func TestADamagedBackupIsRefused(t *testing.T) {
+	file := inUse(t).backup()
+	for at := 0; at < len(file); at += 1 + len(file)/199 {
+		for _, bit := range []byte{1, 4, 128} {
+			damaged := bytes.Clone(file)
+			damaged[at] ^= bit
+			if _, _, err := readAll(damaged); err == nil {
+				t.Errorf("bit %d of byte %d of %d flipped: read all the same", bit, at, len(file))
+			}
+		}
+		if _, _, err := readAll(file[:at]); err == nil {
+			t.Errorf("cut to %d of %d bytes: read all the same", at, len(file))
+		}
+	}
+	if _, _, err := readAll(file[:len(file)-1]); err == nil {
+		t.Error("without its last byte: read all the same")
+	}
+	if _, _, err := readAll(append(bytes.Clone(file), '\n')); err == nil {
+		t.Error("with a byte more: read all the same")
+	}
+	lines := bytes.SplitAfter(file, []byte("\n"))
+	for name, other := range map[string][][]byte{
+		"a record gone":  slices.Delete(slices.Clone(lines), 5, 6),
+		"a record twice": slices.Insert(slices.Clone(lines), 5, lines[5]),
+		"two swapped":    slices.Concat(lines[:5], [][]byte{lines[6], lines[5]}, lines[7:]),
+	} {
+		if _, _, err := readAll(bytes.Join(other, nil)); err == nil {
+			t.Errorf("%s: read all the same", name)
+		}
+	}
+}
+
+func TestTheSeriesOfProbesIsBoundedAndLosesNoPeak(t *testing.T) {
+	c := rolling(t)
+	const peak = 70 // of the reports, the one that has it
+	for i := range 1000 {
+		p := model.Probes{Sent: 1, Stall: 1}
+		if i == peak {
+			p.Stall, p.Failed = time.Minute, 1
+		}
+		report := New(OpUpgradeProbed, saw(1, "1.0.0", p))
+		report.At = fmt.Sprintf("%04d", i)
+		c.give(report)
+	}
+	u := c.upgrade()
+	series := u.Impact[1].Series
+	if limit := seriesKept / len(u.Members); len(series) > limit || len(series) < limit/4 {
+		t.Errorf("%d moments are kept, and the limit is %d", len(series), limit)
+	}
+	all, at := model.Probes{}, ""
+	for i, m := range series {
+		if m.Stall == time.Minute {
+			at = m.At
+			if next := series[i+1].At; at > "0070" || next <= "0070" {
+				t.Errorf("the peak is between %s and %s", at, next)
+			}
+		}
+		all.Add(m.Probes)
+	}
+	if diff := cmp.Diff(u.Impact[1].Probes, all); diff != "" || at == "" {
+		t.Errorf("the series adds up to something else: %s", diff)
+	}
+}
