@@ -44,6 +44,9 @@ func (o *Own) Arm(p Plan) error {
 	if err := crash.Point("prepare-link", o.keep); err != nil {
 		return fmt.Errorf("arm: keep the running executable: %w", err)
 	}
+	if err := o.makeAlias(); err != nil {
+		return fmt.Errorf("arm: link the previous binary beside the symlink that the supervisor starts: %w", err)
+	}
 	err = crash.Point("prepare-attempt", func() error { return o.Records().Begin(a) })
 	if err == nil {
 		err = crash.Point("prepare-watcher", func() error { return o.watch(a) })

@@ -4,6 +4,8 @@
 //
 //	own.go            the running executable
 //	prerequisites.go  what must hold before anything is changed, place.go too
+//	healable.go       what the watcher and `heal` need of the host
+//	alias.go          the previous binary for a supervisor that starts a symlink
 //	issues.go         what people should know while it runs
 //	extract.go        the next executable: bytes, owner, mode, capabilities
 //	arm.go, swap.go   the swap, in the order in which a kill does no harm

@@ -108,15 +108,18 @@ func (o *Own) Sweep(keep ...string) error {
 	o.files.Lock()
 	defer o.files.Unlock()
 	patterns := []string{"next-*", "part-*"}
+	var spares []string
 	if _, open, err := o.Records().Attempt(); err != nil || !open {
 		patterns = append(patterns, "previous", "verdict", "stopped", "ends")
+	} else {
+		spares = o.Records().Spares()
 	}
 	if len(keep) == 0 {
 		patterns = append(patterns, "beat", "tried")
 	}
 	var errs []error
 	for _, pattern := range patterns {
-		errs = append(errs, o.beside().Sweep(pattern, keep))
+		errs = append(errs, o.beside().Sweep(pattern, append(spares, keep...)))
 	}
 	return errors.Join(errs...)
 }

@@ -37,6 +37,7 @@ func (o *Own) Prerequisites(ctx context.Context, dataDir string, room uint64) []
 		found = append(found, Finding{"own binary found", o.Path, err.Error(), "put the executable there, then stage again"})
 	} else {
 		found = append(found, o.replaceable(ctx, dataDir, room)...)
+		found = append(found, o.healable()...)
 	}
 	if o.CLI != nil {
 		found = append(found, o.CLI.replaceable(ctx, o.Path)...)

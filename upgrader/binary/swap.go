@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"syscall"
 
 	"github.com/theseusd/theseus/internal/crash"
 	"github.com/theseusd/theseus/internal/durable"
@@ -51,7 +52,7 @@ func (o *Own) unchanged(a attempt.Attempt) error {
 }
 
 // Restore puts the kept executable back at the path and keeps it as Previous
-// too. One that is damaged or gone is replaced by the image that this process runs,
+// too, unless the disk is too full for that. One that is damaged or gone is replaced by the image that this process runs,
 // if that is the same. May be called again.
 func (o *Own) Restore() error {
 	err := o.beside().Locked(func() error {
@@ -63,10 +64,13 @@ func (o *Own) Restore() error {
 			return err
 		}
 		defer os.Remove(tmp) // it stays if the path is a name of the same file already
-		if err := o.again(tmp); err != nil {
+		from := tmp
+		if err := o.again(tmp); errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+			from = o.Previous() // a rename over an existing name needs no space
+		} else if err != nil {
 			return err
 		}
-		if err := os.Rename(tmp, o.Path); err != nil {
+		if err := os.Rename(from, o.Path); err != nil {
 			return err
 		}
 		return durable.SyncDir(o.beside().Dir())

@@ -62,8 +62,8 @@ func (x Exchange) Arm(upgrade string, attempt int, image string, deadline time.D
 	})
 }
 
-// Armed returns the attempt at an upgrade that this member is ready to swap for, or 0. It is for none
-// after a reboot: nobody watches it any more.
+// Armed returns the attempt at an upgrade that this member is ready to swap for, or 0. After a
+// reboot it is 0: the swap is prepared again, with a watcher that holds the sockets.
 func (x Exchange) Armed(upgrade string) int {
 	a, open, err := x.Own.Records().Attempt()
 	if err != nil || !open || a.Upgrade != upgrade {

@@ -1,6 +1,8 @@
 package attempt
 
 import (
+	"errors"
+
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
@@ -29,7 +31,7 @@ type Attempt struct {
 	Deadline   string        `json:"deadline"` // of the member's turn, for people and later healers
 	Start      launch.Start  `json:"start"`
 	Supervised bool          `json:"supervised"` // something else starts the daemon when it dies
-	Kernel     string        `json:"kernel"`     // boot id: after a reboot nothing here is under way
+	Kernel     string        `json:"kernel"`     // boot id at Arm, or when the new binary was started after a reboot
 	Started    string        `json:"started"`    // RFC 3339, for people
 }
 
@@ -39,12 +41,17 @@ func (r Records) Attempt() (a Attempt, open bool, err error) {
 	return a, open, err
 }
 
-// Begin writes a down, in the place of the one before.
-func (r Records) Begin(a Attempt) error { return r.files.Write("attempt", a) }
+// Begin records a in the place of the attempt before, and reserves disk space for its other records.
+func (r Records) Begin(a Attempt) error {
+	if err := r.allocateSpares(); err != nil {
+		return err
+	}
+	return r.files.Write("attempt", a)
+}
 
 // Path is where the attempt is written down: each is a file of its own.
 func (r Records) Path() string { return r.files.Path("attempt") }
 
 // Close ends the attempt, if one is open: its watcher goes away and the daemon
 // is on its own again. May be called again.
-func (r Records) Close() error { return r.files.Drop("attempt") }
+func (r Records) Close() error { return errors.Join(r.removeSpares(), r.files.Drop("attempt")) }

@@ -70,14 +70,14 @@ func (r Records) countDeath(a Attempt, e ends, how string) (Verdict, error) {
 		return v, err
 	}
 	e.Deaths = v.Deaths + 1
-	if err := r.files.Write("ends", e); err != nil {
+	if err := r.write("ends", e); err != nil {
 		return v, err
 	}
 	v.Deaths = e.Deaths
 	if !v.PutBack { // else its reason stands: this one was started before
 		v.Reason = how
 	}
-	return v, r.files.Write("verdict", v)
+	return v, r.write("verdict", v)
 }
 
 // Announce judges the end of the daemon before this start, and notes the start.
@@ -102,7 +102,7 @@ func (r Records) Announce(a Attempt, isNew bool) (v Verdict, err error) {
 		if died {
 			v, err = r.countDeath(a, e, "the cause is not known: its supervisor restarted it")
 		} else {
-			err = r.files.Write("ends", e)
+			err = r.write("ends", e)
 		}
 		return errors.Join(err, r.files.Drop("stopped")) // it was about the one before
 	})

@@ -153,7 +153,7 @@ func (h *Heartbeat) write() {
 	a, open, err := h.records.Attempt()
 	if err == nil && open {
 		if b, alive := h.next(a); alive {
-			err = h.records.files.Write("beat", b)
+			err = h.records.write("beat", b)
 		}
 	}
 	if err == nil {
@@ -200,7 +200,7 @@ func (h *Heartbeat) Leaving(quiet time.Duration) error {
 	if err != nil || !open {
 		return err
 	}
-	return h.records.files.Write("beat", h.last(a, quiet))
+	return h.records.write("beat", h.last(a, quiet))
 }
 
 func (h *Heartbeat) last(a Attempt, quiet time.Duration) Beat {

@@ -40,7 +40,7 @@ func (r Records) stopping(next bool) error {
 	if err != nil || !open {
 		return err
 	}
-	return r.files.Write("stopped", stopping{sidecar.Version, a.Upgrade, a.Number, os.Getpid(), next})
+	return r.write("stopped", stopping{sidecar.Version, a.Upgrade, a.Number, os.Getpid(), next})
 }
 
 // LastWord is what process pid said within a before it ended: that the next one is to be

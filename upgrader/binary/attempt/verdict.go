@@ -51,6 +51,6 @@ func (r Records) PutBack(a Attempt, reason string) error {
 			return fmt.Errorf("restore the previous binary: %w", err)
 		}
 		v.PutBack, v.Reason = true, reason
-		return r.files.Write("verdict", v)
+		return r.write("verdict", v)
 	})
 }

@@ -85,11 +85,13 @@ func Holder(dir string) (pid int, held bool, err error) {
 	return 0, false, err
 }
 
+// writePID overwrites before it truncates, so that a restart on a full disk needs no new block.
 func writePID(f *os.File) error {
-	if err := f.Truncate(0); err != nil {
+	n, err := f.WriteAt([]byte(strconv.Itoa(os.Getpid())+"\n"), 0)
+	if err != nil {
 		return err
 	}
-	if _, err := f.WriteAt([]byte(strconv.Itoa(os.Getpid())+"\n"), 0); err != nil {
+	if err := f.Truncate(int64(n)); err != nil {
 		return err
 	}
 	return f.Sync()

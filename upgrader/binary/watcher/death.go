@@ -33,7 +33,7 @@ func (w *watcher) died(ctx context.Context, daemon *process) (*process, error) {
 	}
 	v, judged, err := w.records.Judge(w.attempt, daemon.number, how)
 	if err != nil {
-		return w.uncounted(ctx, other, err)
+		return w.unrecorded(ctx, other, how, err)
 	}
 	if !judged && v.PutBack {
 		return nil, nil
@@ -41,24 +41,41 @@ func (w *watcher) died(ctx context.Context, daemon *process) (*process, error) {
 	if !judged {
 		return w.await(ctx) // Heal has judged it, or is about to
 	}
-	w.log.Warn("the daemon died", "pid", daemon.pid, "how", how, "deaths", v.Deaths)
+	w.deaths = max(w.deaths+1, v.Deaths)
+	w.log.Warn("the daemon died", "pid", daemon.pid, "how", how, "deaths", w.deaths)
+	return w.afterDeath(ctx, other, how)
+}
+
+// afterDeath follows the daemon that was started meanwhile, restores the previous binary, or restarts.
+func (w *watcher) afterDeath(ctx context.Context, other *process, how string) (*process, error) {
 	if other != nil {
 		return other, nil
 	}
-	if v.Deaths >= maxDeaths {
-		return w.giveUp(ctx, fmt.Sprintf("theseusd died %d times in this attempt; the last time: %s", v.Deaths, how))
+	if w.deaths >= maxDeaths {
+		return w.giveUp(ctx, fmt.Sprintf("theseusd died %d times in this attempt; the last time: %s", w.deaths, how))
 	}
 	return w.resume(ctx)
 }
 
-// uncounted is what comes after a death that cannot be written down, as on a full disk: a daemon
-// that nobody starts again would be down for good. Once there is room the next death counts.
-func (w *watcher) uncounted(ctx context.Context, other *process, err error) (*process, error) {
-	w.log.Error("count a death of the daemon", "error", err)
-	if other != nil || !launch.Pause(ctx, lookEvery) {
-		return other, nil
+// unrecorded handles a death that cannot be written to disk: it is counted in memory.
+func (w *watcher) unrecorded(ctx context.Context, other *process, how string, err error) (*process, error) {
+	w.deaths++
+	w.log.Error("record a death of the daemon", "how", how, "deaths", w.deaths, "error", err)
+	return w.afterDeath(ctx, other, how)
+}
+
+// restore puts the previous binary back. A verdict that cannot be written is only logged: the
+// daemon must be started all the same.
+func (w *watcher) restore(reason string) error {
+	err := w.putBack(w.path, reason)
+	if err == nil {
+		return nil
 	}
-	return w.resume(ctx)
+	if at, hashErr := digest.Of(w.path); hashErr != nil || at != w.attempt.OldImage {
+		return err
+	}
+	w.log.Error("record that the previous executable was restored", "error", err)
+	return nil
 }
 
 // present is the daemon that somebody else started meanwhile, or nil.
@@ -124,7 +141,7 @@ func (w *watcher) giveUp(ctx context.Context, reason string) (*process, error) {
 		return nil, fmt.Errorf("the previous executable is installed, and it fails too: %s", reason)
 	}
 	w.log.Error("restoring the previous executable", "reason", reason)
-	if err := w.putBack(w.path, reason); err != nil {
+	if err := w.restore(reason); err != nil {
 		return nil, err
 	}
 	if w.attempt.Supervised {

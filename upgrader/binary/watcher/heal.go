@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
+	"path/filepath"
 
 	"github.com/theseusd/theseus/upgrader/binary/attempt"
 	"github.com/theseusd/theseus/upgrader/binary/digest"
@@ -35,6 +36,7 @@ func Heal(args []string, putBack PutBack, log *slog.Logger) error {
 	if err != nil {
 		return fmt.Errorf("heal: %w", err)
 	}
+	*path = followLinks(*path)
 	records := attempt.Beside(*path)
 	a, open, err := records.Attempt()
 	if err == nil && open {
@@ -45,6 +47,26 @@ func Heal(args []string, putBack PutBack, log *slog.Logger) error {
 		return fmt.Errorf("heal: %w", err)
 	}
 	return nil
+}
+
+// followLinks returns the file that a symlink leads to. Unlike filepath.EvalSymlinks it also
+// works when that file is missing, which Heal repairs.
+func followLinks(path string) string {
+	for range 40 { // the kernel's limit
+		target, err := os.Readlink(path)
+		if err != nil {
+			break
+		}
+		if !filepath.IsAbs(target) {
+			dir, err := filepath.EvalSymlinks(filepath.Dir(path))
+			if err != nil {
+				break
+			}
+			target = filepath.Join(dir, target)
+		}
+		path = target
+	}
+	return path
 }
 
 // healer decides before a start by a supervisor.
@@ -65,6 +87,11 @@ func (h *healer) decide(a attempt.Attempt) error {
 		return nil
 	}
 	v, err := h.records.Announce(a, at == a.NewImage)
+	if err != nil && at == a.NewImage { // without a count, a bad build would be started for ever
+		reason := fmt.Sprintf("its deaths cannot be counted: %v", err)
+		h.log.Error("restoring the previous executable", "reason", reason)
+		return h.putBack(h.path, reason)
+	}
 	if err != nil || v.PutBack || at == a.OldImage && !h.unsaid(a, v) {
 		return err
 	}

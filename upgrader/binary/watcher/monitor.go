@@ -130,7 +130,7 @@ func (w *watcher) replace(ctx context.Context, daemon *process, reason string) (
 	}
 	w.log.Error("restoring the previous executable, and ending the daemon", "pid", daemon.pid, "reason", reason)
 	w.condemned = true
-	if err := w.putBack(w.path, reason); err != nil {
+	if err := w.restore(reason); err != nil {
 		w.log.Error("restore the previous executable; trying again", "error", err)
 		launch.Pause(ctx, silenceLimit)
 		return daemon, nil

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/theseusd/theseus/upgrader/binary/attempt"
+	"github.com/theseusd/theseus/upgrader/binary/digest"
 	"github.com/theseusd/theseus/upgrader/binary/filelock"
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
@@ -34,11 +35,29 @@ const (
 // and none is alive. The daemon calls it at its start: the kept executable, old code, does
 // the watching.
 func Resume(path string) error {
-	_, open, err := attempt.Beside(path).Attempt()
+	a, open, err := attempt.Beside(path).Attempt()
 	if err != nil || !open || watched(path) {
 		return err
 	}
-	return Start(path, sidecar.Files{Executable: path}.Previous(), nil) // which may not know what to do with sockets
+	adopted := adopt(path, a)
+	return errors.Join(adopted, Start(path, sidecar.Files{Executable: path}.Previous(), nil)) // which may not know what to do with sockets
+}
+
+// adopt moves an attempt from before a reboot into the current boot, if the new binary is
+// installed. The watchers of earlier releases follow no attempt of another boot.
+func adopt(path string, a attempt.Attempt) error {
+	boot, err := attempt.Boot()
+	if err != nil || a.Kernel == boot {
+		return err
+	}
+	if at, err := digest.Of(path); err != nil || at != a.NewImage {
+		return err
+	}
+	a.Kernel = boot
+	if err := attempt.Beside(path).Begin(a); err != nil {
+		return fmt.Errorf("continue the attempt after a reboot: %w", err)
+	}
+	return nil
 }
 
 // watched reports whether a watcher lives for the attempt at path. The next image goes on

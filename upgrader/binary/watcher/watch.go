@@ -109,13 +109,14 @@ type watcher struct {
 	record  *os.File            // of the attempt, locked: one attempt, one watcher
 	held    map[string]*os.File // sockets, for each daemon that this watcher starts
 
+	deaths    int // in this attempt, including those that could not be recorded
 	monitor   monitor
 	begins    time.Duration // the new image may be opening; 0: it is not known to beat
 	condemned bool          // the new image hangs, and is to be reverted
 }
 
 // hold makes this process the watcher of the open attempt; held is false when there is
-// none, when it is watched already, or when it is from before a reboot.
+// none, or when it is watched already.
 func (w *watcher) hold() (held bool, err error) {
 	w.record, err = os.Open(w.records.Path())
 	if errors.Is(err, os.ErrNotExist) {
@@ -126,8 +127,7 @@ func (w *watcher) hold() (held bool, err error) {
 	}
 	var open bool
 	w.attempt, open, err = w.records.Attempt()
-	boot, bootErr := attempt.Boot()
-	if err = errors.Join(err, bootErr); err == nil && open && w.attempt.Kernel == boot && w.open() {
+	if err == nil && open && w.open() {
 		err = filelock.Take(w.record, unix.LOCK_EX|unix.LOCK_NB)
 		if err == nil {
 			w.begins = w.records.StartOf(w.attempt.NewImage)

@@ -1,0 +1,86 @@
+package attempt
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"syscall"
+
+	"github.com/theseusd/theseus/internal/durable"
+)
+
+// Healing writes records after the swap, when the disk may be full. Begin therefore allocates a
+// spare file for each of them. The names start with "part-", which every release sweeps.
+
+// spareSize is one block, and more than any of these records takes.
+const spareSize = 4096
+
+func (r Records) spare(what string) string { return r.files.Path("part-spare-" + what) }
+
+// Spares returns the paths of the spare files, which must stay while an attempt is open.
+func (r Records) Spares() []string {
+	return []string{r.spare("ends"), r.spare("verdict"), r.spare("beat"), r.spare("stopped")}
+}
+
+// allocateSpares does not sync: the file system reserves the blocks at the write.
+func (r Records) allocateSpares() error {
+	for _, path := range r.Spares() {
+		if err := overwrite(path, os.O_CREATE, bytes.Repeat([]byte(" "), spareSize), false); err != nil {
+			return fmt.Errorf("reserve disk space for the records of an attempt: %w", err)
+		}
+	}
+	return nil
+}
+
+func (r Records) removeSpares() error {
+	var errs []error
+	for _, path := range r.Spares() {
+		if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+			errs = append(errs, err)
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// write replaces a record. On a full disk it uses blocks that are allocated already: those of the
+// spare file, which is renamed, and after that those of the record itself.
+func (r Records) write(what string, record any) error {
+	full := r.files.Write(what, record)
+	if !errors.Is(full, syscall.ENOSPC) && !errors.Is(full, syscall.EDQUOT) {
+		return full
+	}
+	raw, err := json.Marshal(record)
+	if err != nil {
+		return err
+	}
+	err = overwrite(r.spare(what), 0, raw, true)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = overwrite(r.files.Path(what), 0, raw, true)
+	} else if err == nil {
+		err = durable.Rename(r.spare(what), r.files.Path(what))
+	}
+	if err != nil {
+		return full // the cause, whatever the fallback met
+	}
+	return nil
+}
+
+// overwrite replaces the content of a file with a single write, padded with blanks. It does not
+// truncate, which would release the blocks.
+func overwrite(path string, flags int, raw []byte, sync bool) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|syscall.O_NOFOLLOW|flags, 0o600)
+	if err != nil {
+		return err
+	}
+	info, err := f.Stat()
+	if err == nil {
+		_, err = f.Write(append(raw, bytes.Repeat([]byte(" "), max(0, int(info.Size())-len(raw)))...))
+	}
+	if err == nil && sync {
+		err = f.Sync()
+	}
+	return errors.Join(err, f.Close())
+}
