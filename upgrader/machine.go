@@ -9,6 +9,7 @@ import (
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/upgrader/binary"
+	"github.com/theseusd/theseus/upgrader/binary/launch"
 	"github.com/theseusd/theseus/upgrader/hook"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
@@ -26,7 +27,9 @@ func (u *Upgrader) machine(ctx context.Context, q readiness.Question) ([]model.F
 		return nil, nil // it was brought there by hand: nothing of it will change
 	}
 	found := findings(u.Own.Prerequisites(ctx, u.DataDir, 0))
-	found = append(found, preflight.Here(u.DataDir).Look(u.needs(q))...)
+	needs := u.needs(q)
+	needs.Supervised = u.Own.Supervised || launch.Supervised()
+	found = append(found, preflight.Here(u.DataDir).Look(needs)...)
 	found = append(found, u.withdrawn(ctx, q)...)
 	return append(found, u.Hooks.Check()...), nil
 }
@@ -59,13 +62,12 @@ func (u *Upgrader) needs(q readiness.Question) preflight.Needs {
 	if have, err := u.Store.Archives(); err == nil && q.Archive != "" && !slices.Contains(have, q.Archive) {
 		room += uint64(q.Size + q.Size/8)
 	}
-	return preflight.Needs{Room: room, Memory: uint64(max(q.Memory, 0)), Programs: u.runsOthers()}
-}
-
-// runsOthers reports whether this member may run programs in an upgrade that are not its own.
-func (u *Upgrader) runsOthers() bool {
 	p, err := u.look()
-	return u.Hooks != hook.Paths{} || err == nil && p.Upgrade != nil && len(p.Upgrade.Archive.Migrations) > 0
+	migrates := err == nil && p.Upgrade != nil && len(p.Upgrade.Archive.Migrations) > 0
+	return preflight.Needs{
+		Room: room, Memory: uint64(max(q.Memory, 0)), Programs: migrates || u.Hooks != hook.Paths{},
+		Migrations: migrates && p.Upgrade.Archive.Digest == q.Archive && !p.Members[u.Self.ID].Observer,
+	}
 }
 
 // readiness is how this member takes part in finding out whether the cluster is ready.

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/theseusd/theseus/internal/mount"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/preflight"
 )
@@ -19,9 +20,13 @@ func (p Paths) Check() (found []model.Finding) {
 			continue
 		}
 		if err := runnable(one.path); err != nil {
+			remedy := "put an executable file there, or start the member without it"
+			if errors.Is(err, mount.ErrNoexec) {
+				remedy = "remount it with exec, or move the hook to another file system"
+			}
 			found = append(found, model.Finding{Name: preflight.Prerequisites, Severity: model.Hard,
 				What:   one.name + ": " + one.path + ": " + err.Error(),
-				Remedy: "put an executable file there, or start the member without it"})
+				Remedy: remedy})
 		}
 	}
 	return found
@@ -37,6 +42,8 @@ func runnable(path string) error {
 		return err
 	case !info.Mode().IsRegular():
 		return errors.New("it is not a file")
+	case mount.Noexec(path):
+		return mount.ErrNoexec
 	}
 	if err := unix.Faccessat(unix.AT_FDCWD, path, unix.X_OK, unix.AT_EACCESS); err != nil {
 		return fmt.Errorf("this process may not execute it: %w", err)

@@ -1,6 +1,11 @@
 package preflight
 
-import "github.com/theseusd/theseus/model"
+import (
+	"os"
+
+	"github.com/theseusd/theseus/internal/mount"
+	"github.com/theseusd/theseus/model"
+)
 
 // Machine is what one member runs on.
 type Machine struct {
@@ -17,6 +22,9 @@ type Needs struct {
 	Room     uint64 // bytes free in the file system of the data directory
 	Memory   uint64 // bytes in all
 	Programs bool   // migrations or hooks, which are to be confined
+
+	Migrations bool // run from the data directory
+	Supervised bool // a supervisor restarts the daemon, and has to call `heal`
 }
 
 // Look finds what stands in the way on this machine. It may be called at any time.
@@ -27,5 +35,17 @@ func (m Machine) Look(n Needs) []model.Finding {
 	found = append(found, m.memory(n.Memory)...)
 	found = append(found, m.limits()...)
 	found = append(found, confinement(n.Programs)...)
+	found = append(found, m.noexec(n.Migrations)...)
+	found = append(found, m.supervision(n.Supervised, "/", os.Getppid())...)
 	return append(found, clockSync()...)
+}
+
+// noexec finds a data directory from which migrations cannot be executed.
+func (m Machine) noexec(migrations bool) []model.Finding {
+	if !migrations || !mount.Noexec(m.Data) {
+		return nil
+	}
+	return []model.Finding{{Name: Migrations, Severity: model.Hard, Measured: "noexec", Limit: "exec",
+		What:   "migrations run from the data directory " + m.Data + ", and " + mount.ErrNoexec.Error(),
+		Remedy: "remount it with exec for the upgrade"}}
 }
