@@ -8,6 +8,7 @@ import (
 	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/cluster/join"
+	"github.com/theseusd/theseus/internal/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -50,7 +51,7 @@ func (a *inviteRoutes) create(_ http.Header, r *http.Request) (int, any, error) 
 	var life time.Duration // the cluster chooses
 	if ask.TTL != "" {
 		var err error
-		if life, err = time.ParseDuration(ask.TTL); err != nil || life <= 0 {
+		if life, err = timetext.Duration(ask.TTL); err != nil || life <= 0 {
 			return 0, nil, model.Problemf(model.Malformed, "ttl %q: expected a duration such as 1h or 30m", ask.TTL)
 		}
 	}

@@ -23,6 +23,8 @@ type part struct {
 // [DAYS ]HH:MM[:SS]-HH:MM[:SS][ ZONE]. DAYS are as in Mon-Fri or Sat,Sun and are
 // those of the opening; none is every day. A window may go over midnight. ZONE
 // is a name of the IANA time zone database; none is UTC.
+//
+// This is the stored form, which members of earlier releases read too: it must not be extended.
 func ParseWindow(text string) (Window, error) {
 	var w Window
 	for _, one := range strings.Split(text, ";") {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/internal/timetext"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/policy"
 	"github.com/theseusd/theseus/upgrader/preflight"
@@ -190,10 +191,14 @@ func (r Body) pace(o *model.Options) error {
 // passed is now.
 func (o *Request) when(r Body, now time.Time) error {
 	if r.Window != "" {
-		if _, err := policy.ParseWindow(r.Window); err != nil {
+		window, err := timetext.Window(r.Window)
+		if err == nil {
+			_, err = policy.ParseWindow(window)
+		}
+		if err != nil {
 			return model.Problemf(model.Malformed, "run option window: %v", err)
 		}
-		o.Options.Window = r.Window
+		o.Options.Window = window
 	}
 	if r.At == "" {
 		return nil
@@ -224,7 +229,7 @@ func duration(field string, text *string, least time.Duration, into *time.Durati
 	if text == nil {
 		return nil
 	}
-	d, err := time.ParseDuration(*text)
+	d, err := timetext.Duration(*text)
 	if err != nil {
 		return model.Problemf(model.Malformed, "run option %s: %v; write it as 1h, 90s or 500ms", field, err)
 	}

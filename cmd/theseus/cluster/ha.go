@@ -158,7 +158,7 @@ func absence(w io.Writer, raw json.RawMessage) error {
 func joinTokenCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("join-token", "Make a token that lets new members join, and print it", 0, 0, nil)
 	c.Long = c.Short + ".\n\nOnly the token is written to stdout; -o json or yaml also has when it expires."
-	ttl := c.Flags().Duration("ttl", time.Hour, "how long the token is valid")
+	ttl := cli.Duration(c.Flags(), "ttl", time.Hour, "how long the token is valid")
 	uses := c.Flags().Int("uses", 10, "how many members can join with it")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if *ttl <= 0 {

@@ -47,7 +47,7 @@ that of tls/ca.pem in the data directory of a member. Without a terminal give --
 	l := login{App: a}
 	c.Flags().StringVar(&l.print, "ca-fingerprint", "", "SHA-256 of the cluster's CA certificate, in hexadecimal")
 	c.Flags().StringVar(&l.user, "user", "", "who logs in (default: that of THESEUS_KEY, who did so last, or admin)")
-	c.Flags().DurationVar(&l.ttl, "ttl", 8*time.Hour, "how long the login lasts, 30 days at most")
+	cli.DurationVar(c.Flags(), &l.ttl, "ttl", 8*time.Hour, "how long the login lasts, 30 days at most")
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if err := cli.Without(c, "with theseus login, which remembers whom to trust", "insecure", "via"); err != nil {
 			return err

@@ -2,12 +2,14 @@ package upgrade
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/internal/timetext"
 )
 
 // schedule puts the flags that say when into o; "" says nothing.
@@ -29,23 +31,50 @@ func schedule(o *client.RunOptions, at, window string, now time.Time, zone func(
 	return nil
 }
 
-// parseAt reads a time; one without a zone is in that of now.
+// parseAt reads a time with an offset, with the name of a zone after it, or else in the zone of now.
 func parseAt(text string, now time.Time) (time.Time, error) {
-	if t, err := time.Parse(time.RFC3339, text); err == nil {
-		return t, nil
+	for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", "2006-01-02 15:04Z07:00"} {
+		if t, err := time.Parse(layout, text); err == nil {
+			return t, nil
+		}
 	}
-	if t, err := time.ParseInLocation("2006-01-02 15:04", text, now.Location()); err == nil {
-		return t, nil
+	words := strings.Fields(text)
+	if n := len(words); n > 1 && !strings.Contains(words[n-1], ":") {
+		zone, err := timetext.Zone(words[n-1])
+		if err != nil {
+			return now, fmt.Errorf("at %q: %w", text, err)
+		}
+		now, words = now.In(zone), words[:n-1]
 	}
-	clock, err := time.Parse("15:04", text)
-	if err != nil {
+	t, ok := parseWallClock(strings.Join(words, " "), now)
+	if !ok {
 		return now, fmt.Errorf("at %q: expected 22:00, 2026-11-21 22:00 or 2026-11-21T22:00:00+01:00", text)
 	}
-	today := time.Date(now.Year(), now.Month(), now.Day(), clock.Hour(), clock.Minute(), 0, 0, now.Location())
-	if today.After(now) {
-		return today, nil
+	if err := checkLocal(); err != nil && now.Location() == time.Local {
+		return now, fmt.Errorf("at %q: %w: set it to one such as Asia/Tokyo, or write the zone after the time", text, err)
 	}
-	return time.Date(now.Year(), now.Month(), now.Day()+1, clock.Hour(), clock.Minute(), 0, 0, now.Location()), nil
+	return t, nil
+}
+
+// parseWallClock reads a date and time in the zone of now, or a time of day as its next occurrence.
+func parseWallClock(text string, now time.Time) (t time.Time, ok bool) {
+	for _, layout := range []string{"15:04", time.TimeOnly} {
+		if t, err := time.ParseInLocation(time.DateOnly+" "+layout, text, now.Location()); err == nil {
+			return t, true
+		}
+		clock, err := time.Parse(layout, text)
+		if err != nil {
+			continue
+		}
+		on := func(day int) time.Time {
+			return time.Date(now.Year(), now.Month(), day, clock.Hour(), clock.Minute(), clock.Second(), 0, now.Location())
+		}
+		if today := on(now.Day()); today.After(now) {
+			return today, true
+		}
+		return on(now.Day() + 1), true
+	}
+	return now, false
 }
 
 func cancelCommand(a *cli.App) *cobra.Command {

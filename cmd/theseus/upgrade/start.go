@@ -16,12 +16,12 @@ import (
 // runFlags are what may be said at the start of a run; a flag that was not given
 // leaves it to the server.
 func runFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error) {
-	deadline := f.Duration("deadline", time.Hour, "how long the upgrade of each member may take")
-	probation := f.Duration("probation", 10*time.Second, "how long each member must stay healthy on the new version")
-	soak := f.Duration("soak", 30*time.Minute, "how long the upgrade can still be rolled back when every member is done, before it completes automatically (0: it completes at once)")
+	deadline := cli.Duration(f, "deadline", time.Hour, "how long the upgrade of each member may take")
+	probation := cli.Duration(f, "probation", 10*time.Second, "how long each member must stay healthy on the new version")
+	soak := cli.Duration(f, "soak", 30*time.Minute, "how long the upgrade can still be rolled back when every member is done, before it completes automatically (0: it completes at once)")
 	exclude := f.StringSlice("exclude", nil, "leave this member out, by name or id (repeatable; empty: none)")
-	await := f.Duration("await", 0, "how long to wait for members that are down before the upgrade fails with nothing changed")
-	stall := f.Duration("stall", 2*time.Minute, "how long a migration may block other writes without progress, before it is paused")
+	await := cli.Duration(f, "await", 0, "how long to wait for members that are down before the upgrade fails with nothing changed")
+	stall := cli.Duration(f, "stall", 2*time.Minute, "how long a migration may block other writes without progress, before it is paused")
 	var o client.RunOptions
 	f.Var(cli.OneOf(&o.OnFailure, "halt", "rollback"), "on-failure", "what to do when a member fails: halt, or rollback of every member")
 	f.StringSliceVar(&o.Ignore, "ignore", nil, "accept this soft finding, by `NAME` (repeatable); system upgrade check shows them")

@@ -2,14 +2,22 @@ package upgrade
 
 import (
 	"errors"
+	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"time"
+
+	"github.com/theseusd/theseus/internal/timetext"
 )
 
-// inZone gives every window in text that names no time zone that of this machine,
-// which the members need not share.
+// inZone normalizes the windows in text, and gives each that names no time zone that of this
+// machine, which the members need not share.
 func inZone(text string, zone func() (string, bool)) (string, error) {
+	text, err := timetext.Window(text)
+	if err != nil {
+		return "", fmt.Errorf("window: %w", err)
+	}
 	windows := strings.Split(text, ";")
 	for i, w := range windows {
 		words := strings.Fields(w)
@@ -19,24 +27,56 @@ func inZone(text string, zone func() (string, bool)) (string, error) {
 		}
 		name, known := zone()
 		if !known {
-			return "", errors.New("window: the time zone of this machine has no standard name: write one after the window, as in 22:00-04:00 Europe/Berlin, or UTC")
+			return "", errors.New("window: the time zone of this machine (TZ, or /etc/localtime) has no standard name: write one after the window, as in 22:00-04:00 Europe/Berlin, or UTC")
 		}
 		windows[i] = strings.Join(append(words, name), " ")
 	}
 	return strings.Join(windows, "; "), nil
 }
 
-// ownZone is the name of this machine's time zone in the IANA database, if it can
-// be told: by TZ, or by where /etc/localtime leads.
+// utcRule matches the values of TZ that mean UTC, such as utc, UTC0 and GMT+0.
+var utcRule = regexp.MustCompile(`(?i)^:?(|utc|[a-z]{3,}[+-]?0+(:00)*)$`)
+
+// checkLocal fails if Go fell back to UTC for a TZ that it cannot read, such as the POSIX rule JST-9.
+func checkLocal() error {
+	if tz := os.Getenv("TZ"); time.Local.String() == "UTC" && !utcRule.MatchString(tz) {
+		return fmt.Errorf("TZ=%q is not the name of a time zone", tz)
+	}
+	return nil
+}
+
+// ownZone returns the IANA name of this machine's time zone, from TZ or from the target of /etc/localtime.
 func ownZone() (name string, known bool) {
-	name = time.Local.String()
+	if checkLocal() != nil {
+		return "", false
+	}
+	return zoneName(time.Local, "/etc/localtime")
+}
+
+// zoneName finds the name of local, which was loaded from the file at path if it is called "Local".
+func zoneName(local *time.Location, path string) (name string, known bool) {
+	name = local.String()
 	if name == "Local" {
-		target, err := os.Readlink("/etc/localtime")
-		if err != nil {
+		name, _ = os.Readlink(path) // a copy has no name
+	}
+	if _, below, found := strings.Cut(name, "zoneinfo/"); found {
+		name = below
+	}
+	zone, err := timetext.Zone(strings.TrimPrefix(name, "posix/"))
+	if err != nil {
+		return "", false
+	}
+	// A container may have the host's zone file mounted over the link's target, which is Etc/UTC
+	// as a rule. Loading that name would read the same file.
+	compared := zone
+	if strings.HasSuffix(name, "UTC") {
+		compared = time.UTC
+	}
+	for month := range 12 {
+		at := time.Now().AddDate(0, month, 0)
+		if at.In(local).Format(time.DateTime) != at.In(compared).Format(time.DateTime) {
 			return "", false
 		}
-		_, name, _ = strings.Cut(target, "zoneinfo/")
 	}
-	_, err := time.LoadLocation(name)
-	return name, err == nil && name != "" && name != "Local"
+	return zone.String(), true
 }

@@ -87,7 +87,7 @@ func passwordCommand(a *cli.App) *cobra.Command {
 func tokenCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("token NAME", "Make a token for the user who is logged in, and print it", 1, 1, nil)
 	c.Long = c.Short + ".\n\nGive it to a program as THESEUS_TOKEN. A token that is made with another token ends with it at the latest."
-	ttl := c.Flags().Duration("ttl", 8*time.Hour, "how long the token is valid, 30 days at most")
+	ttl := cli.Duration(c.Flags(), "ttl", 8*time.Hour, "how long the token is valid, 30 days at most")
 	role := c.Flags().String("role", "", "what the token may do, if that is less than the user may: "+roles)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if *ttl < time.Second {

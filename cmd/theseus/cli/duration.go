@@ -1,0 +1,40 @@
+package cli
+
+import (
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/theseusd/theseus/internal/timetext"
+)
+
+// Duration adds a flag like pflag's Duration, which also takes days, as in 1d.
+func Duration(f *pflag.FlagSet, name string, value time.Duration, usage string) *time.Duration {
+	DurationVar(f, &value, name, value, usage)
+	return &value
+}
+
+// DurationVar is Duration with a variable of the caller.
+func DurationVar(f *pflag.FlagSet, into *time.Duration, name string, value time.Duration, usage string) {
+	*into = value
+	f.Var((*duration)(into), name, usage)
+}
+
+type duration time.Duration
+
+func (d *duration) Type() string { return "duration" }
+
+func (d *duration) String() string {
+	if *d == 0 {
+		return "0" // which pflag does not print as a default
+	}
+	return time.Duration(*d).String()
+}
+
+func (d *duration) Set(text string) error {
+	parsed, err := timetext.Duration(text)
+	if err == nil {
+		*d = duration(parsed)
+	}
+	return err
+}
