@@ -21,7 +21,8 @@
 #api-cert: /etc/theseus/api.pem
 #api-key: /etc/theseus/api.key
 
-# The name of this member in its cluster. Default: the host name.
+# The name of this member in its cluster, in printable ASCII. Default: the host name at its
+# first start. A member keeps its name if the one given here is invalid or another member's.
 #name: node1
 
 # For the first start of a member that joins a cluster, and of no account after it: the

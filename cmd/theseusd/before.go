@@ -27,6 +27,9 @@ func (d *daemon) checkBefore() (err error) {
 	if err != nil {
 		return err
 	}
+	if err := d.checkNewName(); err != nil {
+		return err
+	}
 	return mayBegin(d.conf)
 }
 

@@ -84,6 +84,8 @@ type daemon struct {
 	traces       *trace.Recorder // for spans; nil as well
 	served       chan error      // how serving ended
 
+	nameIssues []string // why --name was not taken
+
 	trusted  staging.Trust
 	own      *binary.Own
 	self     model.Member
@@ -236,6 +238,7 @@ func (d *daemon) openCluster(ctx context.Context) error {
 		return err
 	}
 	d.keepAddress(id.ID)
+	d.keepName(id.ID)
 	d.self = model.Member{
 		ID: id.ID, Incarnation: id.Incarnation, Name: d.conf.Name, Version: version, Image: d.own.Image,
 		Platform: platform(), Boot: bootID(), PID: os.Getpid(), Observer: d.conf.Observer,
@@ -312,7 +315,7 @@ func (d *daemon) openUpgrader(context.Context) error {
 
 // issues are what people should know of this process beside its executable.
 func (d *daemon) issues() []string {
-	return slices.Concat(d.stderr.Issues(), d.node.Issues(), d.cert.Issues(time.Now()))
+	return slices.Concat(d.nameIssues, d.stderr.Issues(), d.node.Issues(), d.cert.Issues(time.Now()))
 }
 
 func (d *daemon) openJobs(context.Context) error {

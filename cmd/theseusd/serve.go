@@ -69,7 +69,7 @@ func serve(ctx context.Context, c config.Config, stderr *logqueue.Queue, hangups
 		}
 		return err
 	}
-	log.Info("serving", "version", version, "image", d.self.Image, "name", c.Name, "api", d.self.API, "raft", d.self.Raft, "pid", os.Getpid())
+	log.Info("serving", "version", version, "image", d.self.Image, "name", d.self.Name, "api", d.self.API, "raft", d.self.Raft, "pid", os.Getpid(), "data-dir", c.DataDir)
 	d.manager.Ready("serving, version " + version)
 	fault.Serving()
 	return d.run(ctx)

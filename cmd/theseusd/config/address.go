@@ -7,7 +7,10 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
+
+	"github.com/theseusd/theseus/internal/membername"
 )
 
 // Address is where others reach a listener of this member.
@@ -31,7 +34,8 @@ func (c Config) Hosts(api net.Listener) []string {
 	if name, err := os.Hostname(); err == nil {
 		hosts = append(hosts, name)
 	}
-	return hosts
+	// A host name, or a name from an earlier release, may be one that no certificate can hold.
+	return slices.DeleteFunc(hosts, func(host string) bool { return membername.Check(host) != nil })
 }
 
 // checkCertificate fails if nobody can check whether the certificate of the API is the right one.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/theseusd/theseus/internal/membername"
 	"github.com/theseusd/theseus/staging"
 )
 
@@ -24,6 +25,7 @@ type Config struct {
 	Advertise     string
 	Guessed       bool // Advertise is, from the default route
 	Name          string
+	NameGuessed   bool // Name is the host name
 	Join          string
 	JoinToken     string
 	JoinTokenFile string // read only when there is something to join
@@ -57,7 +59,7 @@ func DefineFlags(f *pflag.FlagSet) {
 	f.String("listen", ":8092", "address of the API")
 	f.String("raft-listen", "", "address for other members (default: the host of --listen, port 8093)")
 	f.String("advertise", "", "host that others reach this member by (default: the default route's address, else 127.0.0.1)")
-	f.String("name", "", "name of this member (default: the host name)")
+	f.String("name", "", "name of this member (default: the host name at its first start)")
 	f.String("join", "", "API URL of a member to join through, on the first start only")
 	f.String("join-token", "", "join token, as printed by 'theseus system ha join-token'")
 	f.String("join-token-file", "", "file with the join token")
@@ -164,7 +166,7 @@ func (c *Config) complete() (err error) {
 	if err := c.checkLog(); err != nil {
 		return err
 	}
-	if c.Name == "" {
+	if c.NameGuessed = c.Name == ""; c.NameGuessed {
 		if c.Name, err = os.Hostname(); err != nil {
 			return fmt.Errorf("find the host name; set --name: %w", err)
 		}
@@ -198,6 +200,9 @@ func (c *Config) checkAdvertise() error {
 	}
 	if _, err := netip.ParseAddr(host); err != nil && strings.Contains(host, ":") {
 		return fmt.Errorf("--advertise %q: expected a host name or an address, without a port", c.Advertise)
+	}
+	if err := membername.Check(host); err != nil {
+		return fmt.Errorf("--advertise %w; write an international host name in its xn-- form", err)
 	}
 	return nil
 }

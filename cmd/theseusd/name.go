@@ -1,0 +1,58 @@
+package main
+
+import (
+	"fmt"
+
+	"github.com/theseusd/theseus/internal/membername"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// checkNewName refuses the name of a member that has no state yet.
+func (d *daemon) checkNewName() error {
+	err := membername.Check(d.conf.Name)
+	switch {
+	case err == nil:
+		return nil
+	case d.conf.NameGuessed:
+		return fmt.Errorf("the host name cannot be the name of a member; set --name: %w", err)
+	}
+	return fmt.Errorf("--name %w", err)
+}
+
+// keepName keeps the name on record, unless --name sets another one that can be used. A member
+// with state always starts: it may be in the middle of an upgrade.
+func (d *daemon) keepName(id string) {
+	var members []model.Member
+	d.store.View(func(v *fsm.View) (err error) { // records that cannot be read hold no name to keep
+		members, err = v.Members()
+		return err
+	})
+	recorded, refusal := renameRefusal(members, id, d.conf.Name)
+	switch {
+	case recorded == "" || recorded == d.conf.Name:
+		return
+	case d.conf.NameGuessed:
+		d.log.Info("keeping the name that is on record; --name sets another", "name", recorded, "host-name", d.conf.Name)
+	case refusal != nil:
+		d.log.Warn("keeping the name that is on record", "name", recorded, "error", refusal)
+		d.nameIssues = []string{fmt.Sprintf("it keeps its name, since it cannot take --name %v", refusal)}
+	default:
+		d.log.Info("renaming this member, as --name says", "from", recorded, "to", d.conf.Name)
+		return
+	}
+	d.conf.Name = recorded
+}
+
+// renameRefusal returns the recorded name of member id, or "", and why it cannot take name instead.
+func renameRefusal(members []model.Member, id, name string) (recorded string, refusal error) {
+	refusal = membername.Check(name)
+	for _, m := range members {
+		if m.ID == id {
+			recorded = m.Name
+		} else if m.Name == name {
+			refusal = fmt.Errorf("%q: member %s has that name", name, m.ID)
+		}
+	}
+	return recorded, refusal
+}
