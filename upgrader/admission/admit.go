@@ -39,7 +39,14 @@ type Control struct{ Config }
 // New makes a Control.
 func New(c Config) *Control { return &Control{c} }
 
-func (c *Control) look() (ledger.Picture, error) { return ledger.Ledger{Records: c.Records}.Look() }
+func (c *Control) look() (ledger.Picture, error) {
+	records := ledger.Ledger{Records: c.Records}
+	p, err := records.Look()
+	if err != nil {
+		return p, err
+	}
+	return records.WithPast(p, p.Above)
+}
 
 // Admit decides whether an upload may go to the cluster: the package itself,
 // then each member by its own version and platform, then who is there at all.

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Refusals are why members may not go to this archive, by name.
+// Refusals are why members may not go to this archive, by name. p needs Past if a member is above the cluster.
 func Refusals(p ledger.Picture, a model.Archive) []string {
 	var reasons []string
 	ahead := 0
@@ -47,6 +47,11 @@ func refusal(p ledger.Picture, m model.Member, a model.Archive) string {
 		from, ahead = cluster, "it runs this build already, but the cluster cannot be upgraded to it: "
 	case policy.Same(m.Version, a.Version) && (ownBuild(p, a) || policy.Decide(cluster, a.Version, Rules(a)).Allowed):
 		return "" // somebody put it on another build: it comes to the one of the others
+	case p.RolledBack(m):
+		var image string
+		if from, image = p.Origin(m); image == a.Images[m.Platform] {
+			return "" // the cluster's own package reverts it again
+		}
 	}
 	if v := policy.Decide(from, a.Version, Rules(a)); !v.Allowed {
 		return ahead + v.Reason

@@ -104,6 +104,13 @@ func (p Picture) Origin(m model.Member) (version, image string) {
 	return m.Version, m.Image
 }
 
+// RolledBack reports whether a member is above the cluster on a build that it was reverted from,
+// as after its host was restored from a snapshot. It needs Past.
+func (p Picture) RolledBack(m model.Member) bool {
+	up := BroughtBy(p.Past, m)
+	return p.Above(m) && up != nil && (up.Back == model.BackDone || up.Member(m.ID).Step == model.StepReverted)
+}
+
 // BroughtBy is the last upgrade that ended before its completion and left a member on an
 // image which it did not run at first, or nil.
 func BroughtBy(past []model.Upgrade, m model.Member) *model.Upgrade {

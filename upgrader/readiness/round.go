@@ -32,6 +32,10 @@ type round struct {
 // Members gathers what stands in the way of what is staged, or of any upgrade
 // when nothing is. It changes nothing.
 func (c *Checker) Members(ctx context.Context, p ledger.Picture, o model.Options) ([]model.Finding, error) {
+	p, err := ledger.Ledger{Records: c.Records}.WithPast(p, p.Above)
+	if err != nil {
+		return nil, err
+	}
 	r := &round{checker: c, Picture: p, options: o}
 	peer.Everyone(ctx, r.Without(o.Exclude...).Members, func(ctx context.Context, m model.Member) []string {
 		r.gather(ctx, m)

@@ -26,6 +26,10 @@ func Unexpected(p ledger.Picture, m model.Member) []string {
 		return nil
 	}
 	remedy := RemedyUnexpected(p, m)
+	if p.RolledBack(m) {
+		return []string{fmt.Sprintf("runs %s again, which was rolled back, and the cluster is at %s: its host may have been restored from a snapshot; %s",
+			m.Version, p.Cluster.Version, remedy)}
+	}
 	if up := ledger.BroughtBy(p.Past, m); up != nil {
 		return []string{fmt.Sprintf("runs %s, installed by an upgrade that was not completed (%s), and the cluster is at %s: %s",
 			m.Version, pastOutcome(*up), p.Cluster.Version, remedy)}
@@ -40,6 +44,9 @@ func Unexpected(p ledger.Picture, m model.Member) []string {
 // RemedyUnexpected is how all members come to one build again, in commands that work.
 func RemedyUnexpected(p ledger.Picture, m model.Member) string {
 	version, first := p.Cluster.Version, ""
+	if p.RolledBack(m) {
+		m.Version, _ = p.Origin(m) // nobody is to follow it to that build
+	}
 	if up := p.Upgrade; up != nil {
 		if !policy.Older(up.Archive.Version, version) {
 			version = up.Archive.Version

@@ -52,6 +52,9 @@ func aboveFloor(v Situation) bool {
 	if v.turned() {
 		return v.Floor != "" && policy.Older(v.Version, v.Floor)
 	}
+	if v.U != nil && (v.U.Back == model.BackDone || policy.Older(v.U.Archive.Version, v.Version)) {
+		return false // the cluster is not going to this version, so the floor would stay above it
+	}
 	return policy.Older(v.Gate, v.Version) && (v.Floor == "" || policy.Older(v.Floor, v.Version))
 }
 
