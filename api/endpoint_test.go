@@ -103,7 +103,7 @@ func TestTheDescriptionSaysWhatEachRouteTakes(t *testing.T) {
 		for _, p := range d.Parameters {
 			if of := strings.TrimPrefix(p.Ref, "#/components/parameters/"); of == "fields" {
 				fields = true
-			} else if of != "" && of != "name" {
+			} else if of != "" && of != "name" && of != "upgrade" { // in the path, and in a header
 				named = append(named, of)
 			} else if p.In == "query" {
 				named = append(named, p.Name)

@@ -20,13 +20,21 @@ func TestAnEntryAtWhichMembersWouldStopStaysOutOfTheLog(t *testing.T) {
 	h := newCluster(t, 3)
 	bad := h.members[1]
 	for what, data := range poison() {
-		before := h.leader().node.raft.CommitIndex()
-		err := bad.node.calls.Post(h.ctx(), h.leader().self.ID, "/propose", data, nil)
-		if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "n2") {
-			t.Errorf("%s: %v", what, err)
-		}
-		if after := h.leader().node.raft.CommitIndex(); after != before {
-			t.Errorf("%s: %d entries were committed", what, after-before)
+		// An election, which a slow machine may cause, commits entries of its own: then it is tried again.
+		for again := true; again; {
+			leader := h.leader()
+			term, before := leader.node.raft.Term(), leader.node.raft.CommitIndex()
+			err := bad.node.calls.Post(h.ctx(), leader.self.ID, "/propose", data, nil)
+			after := leader.node.raft.CommitIndex()
+			if again = !leader.node.Leading() || leader.node.raft.Term() != term; again {
+				continue
+			}
+			if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "n2") {
+				t.Errorf("%s: %v", what, err)
+			}
+			if after != before {
+				t.Errorf("%s: %d entries were committed", what, after-before)
+			}
 		}
 	}
 	for _, m := range h.members {

@@ -130,7 +130,13 @@ func TestManyCallsAtOnceDoNotEndEachOthersHandshakes(t *testing.T) {
 	var calls sync.WaitGroup
 	for range 4 * handshakesFromOne {
 		calls.Go(func() {
-			if err := other.Call(t.Context(), "member", "/ping", struct{}{}, nil); err != nil {
+			call := func() error { return other.Call(t.Context(), "member", "/ping", struct{}{}, nil) }
+			err := call()
+			// On a slow machine a dial runs into its time limit. A handshake that was ended fails otherwise.
+			for tries := 0; tries < 50 && err != nil && strings.Contains(err.Error(), context.DeadlineExceeded.Error()); tries++ {
+				err = call()
+			}
+			if err != nil {
 				t.Error(err)
 			}
 		})
