@@ -230,7 +230,8 @@ packages:
 	@command -v ip >/dev/null || $(call install,iproute2)
 	@command -v chromium >/dev/null || $(call install,chromium)
 	@test -x /lib/systemd/systemd || $(call install,systemd)
-	@command -v promtool >/dev/null || $(promtool)
+	@command -v promtool >/dev/null || $(call extract,prometheus,usr/bin/promtool)
+	@command -v nginx >/dev/null || $(call extract,nginx,usr/sbin/nginx)
 
 # What only make thorough calls.
 machines:
@@ -244,9 +245,9 @@ machines:
 
 root    := $(shell test "$$(id -u)" = 0 || echo sudo -n)
 install = { $(root) apt-get update -qq && $(root) apt-get install -y -qq --no-install-recommends $(1); }
-# From the package of Prometheus, which would start a server.
-promtool = { $(root) apt-get update -qq && at=$$(mktemp -d) && (cd $$at && apt-get download -qq -o APT::Sandbox::User=root prometheus && dpkg-deb --fsys-tarfile prometheus_*.deb | tar -x ./usr/bin/promtool && \
-	$(root) install usr/bin/promtool /usr/local/bin/); bad=$$?; rm -rf "$$at"; exit $$bad; }
+# One program of a package whose installation would start a server.
+extract = { $(root) apt-get update -qq && at=$$(mktemp -d) && (cd $$at && apt-get download -qq -o APT::Sandbox::User=root $(1) && dpkg-deb --fsys-tarfile $(1)_*.deb | tar -x ./$(2) && \
+	$(root) install $(2) /usr/local/bin/); bad=$$?; rm -rf "$$at"; exit $$bad; }
 
 clean:
 	rm -rf .build

@@ -78,13 +78,20 @@ func refusal(status int, body []byte) error {
 	return &e
 }
 
+// notTheseus is the type of a refusal that a proxy or another server has written.
+const notTheseus = "CLIENT_ERROR"
+
 func strange(status int, body []byte) error {
+	if status == http.StatusRequestEntityTooLarge {
+		return &model.Error{Type: notTheseus, Code: status, Messages: []string{
+			"a proxy refuses the request as too large (413): raise its limit, which is client_max_body_size in nginx, or use a member directly"}}
+	}
 	const shown = 200
 	text := bytes.TrimSpace(body)
 	if len(text) > shown {
 		text = text[:shown]
 	}
-	return &model.Error{Type: "CLIENT_ERROR", Code: status, Messages: []string{
+	return &model.Error{Type: notTheseus, Code: status, Messages: []string{
 		fmt.Sprintf("the answer is not from a Theseus server: %d %s: %q", status, http.StatusText(status), text)}}
 }
 

@@ -13,8 +13,15 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// stallLimit is how long a member may take no byte before it is asked anew.
-const stallLimit = time.Minute
+const (
+	// stallLimit is how long a member may take no byte before it is asked anew.
+	stallLimit = time.Minute
+
+	// An archive is sent in one request. If a proxy refuses that as too large, it is sent in
+	// parts: first as large as nginx takes by default, then half as large each time.
+	firstPart    = 1 << 20
+	smallestPart = 64 << 10
+)
 
 // Upload is an archive to be put on every member, continued where it was cut.
 type Upload struct {
@@ -58,6 +65,7 @@ type upload struct {
 	best  int64
 	moved time.Time // when more had come last
 	sent  Sent
+	part  int64 // the most bytes in one request
 }
 
 // Upload stages an archive through the member that c asks, or through the
@@ -65,7 +73,7 @@ type upload struct {
 // does not have, and returns when every member has attested its own copy;
 // created is false when this archive was there already.
 func (c *Client) Upload(ctx context.Context, u Upload) (blob model.BlobInfo, created bool, sent Sent, err error) {
-	w := &upload{Upload: u, ask: append([]*Client{c}, c.others...), moved: time.Now()}
+	w := &upload{Upload: u, ask: append([]*Client{c}, c.others...), moved: time.Now(), part: u.Size}
 	for pause := firstPause; ; pause = min(2*pause, longPause) {
 		best := w.best
 		blob, created, err = w.try(ctx)
@@ -104,7 +112,33 @@ func (w *upload) try(ctx context.Context) (blob model.BlobInfo, created bool, er
 	if at > 0 {
 		w.sent.Resumed = at
 	}
-	return w.send(ctx, at)
+	return w.sendParts(ctx, at)
+}
+
+// sendParts sends the archive from byte at on.
+func (w *upload) sendParts(ctx context.Context, at int64) (blob model.BlobInfo, created bool, err error) {
+	for {
+		end := min(at+w.part, w.Size)
+		a, err := w.send(ctx, at, end)
+		switch {
+		case tooLargeForProxy(err) && end-at > smallestPart:
+			w.part = max(smallestPart, min(firstPart, (end-at)/2))
+		case err != nil:
+			return blob, false, err
+		case a.status != http.StatusAccepted:
+			return blob, a.status == http.StatusCreated, decode("system/upgrade/stage", a.body, &blob)
+		case end == w.Size: // another member has more of it, or had
+			return blob, false, &Unreachable{Endpoint: w.ask[0].Endpoint(), Sent: true, Err: errors.New("it has received a part of the archive, and not the rest")}
+		default:
+			at, w.best, w.moved = end, max(w.best, end), time.Now()
+		}
+	}
+}
+
+// tooLargeForProxy reports whether err is a 413 that no member has written.
+func tooLargeForProxy(err error) bool {
+	var e *model.Error
+	return errors.As(err, &e) && e.Code == http.StatusRequestEntityTooLarge && e.Type == notTheseus
 }
 
 // received is how much of the archive the cluster has. A server that can't tell
@@ -126,14 +160,14 @@ func (w *upload) received(ctx context.Context) (int64, error) {
 	return got.Size, err
 }
 
-// send sends the archive from byte at on.
-func (w *upload) send(ctx context.Context, at int64) (blob model.BlobInfo, created bool, err error) {
+// send sends the bytes from at up to end in one request.
+func (w *upload) send(ctx context.Context, at, end int64) (answer, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	body := &outgoing{from: io.NewSectionReader(w.Archive, at, w.Size-at), at: at, tell: w.At}
+	body := &outgoing{from: io.NewSectionReader(w.Archive, at, end-at), at: at, tell: w.At}
 	body.stall = time.AfterFunc(stallLimit, func() { body.stalled.Store(true); cancel() })
 	defer body.stall.Stop()
-	r := uploading(body, w.Size-at)
+	r := uploading(body, end-at)
 	r.query = exclusion(w.Exclude)
 	r.query.Set("sha256", w.Digest)
 	switch {
@@ -142,21 +176,15 @@ func (w *upload) send(ctx context.Context, at int64) (blob model.BlobInfo, creat
 		r.header.Set("Content-Range", fmt.Sprintf("bytes */%d", w.Size))
 		r.header.Del("Expect")
 		body.stall.Stop()
-	case at > 0:
-		r.header.Set("Content-Range", fmt.Sprintf("bytes %d-%d/%d", at, w.Size-1, w.Size))
+	case at > 0 || end < w.Size:
+		r.header.Set("Content-Range", fmt.Sprintf("bytes %d-%d/%d", at, end-1, w.Size))
 	}
 	a, err := w.ask[0].do(ctx, r)
 	w.sent.Bytes += body.sent.Load()
 	if body.stalled.Load() {
 		err = &Unreachable{Endpoint: w.ask[0].Endpoint(), Sent: true, Err: fmt.Errorf("it has accepted no data for %s", stallLimit)}
 	}
-	if err == nil && a.status == http.StatusAccepted { // another member has more of it, or had
-		err = &Unreachable{Endpoint: w.ask[0].Endpoint(), Sent: true, Err: errors.New("it has received a part of the archive, and not the rest")}
-	}
-	if err != nil {
-		return blob, false, err
-	}
-	return blob, a.status == http.StatusCreated, decode(r.path, a.body, &blob)
+	return a, err
 }
 
 // uploading is the request that carries an archive. It is only sent when the

@@ -186,3 +186,32 @@ func TestAnUploadThatIsCalledOffEnds(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 }
+
+func TestUpload_ProxyLimit(t *testing.T) {
+	const size = 3<<20 + 1
+	for limit, parts := range map[int64]int{1 << 20: 4, 300 << 10: 13, 1 << 10: 0} {
+		received, accepted := int64(0), 0
+		c := serve(t, func(w http.ResponseWriter, r *http.Request) {
+			switch {
+			case r.Method == http.MethodGet:
+				refuse(w, http.StatusNotFound, "uploads")
+			case r.ContentLength > limit:
+				http.Error(w, "<html>too large</html>", http.StatusRequestEntityTooLarge)
+			case r.Header.Get("Content-Range") != fmt.Sprintf("bytes %d-%d/%d", received, received+r.ContentLength-1, size):
+				refuse(w, http.StatusBadRequest, "uploads")
+			default:
+				n, _ := io.Copy(io.Discard, r.Body)
+				if received, accepted = received+n, accepted+1; received < size {
+					w.WriteHeader(http.StatusAccepted)
+				}
+				io.WriteString(w, `{"Path":"sha256:ab"}`)
+			}
+		})
+		u := hundredBytes()
+		u.Archive, u.Size = strings.NewReader(strings.Repeat("x", size)), size
+		_, _, _, err := c.Upload(t.Context(), u)
+		if accepted != parts || (err == nil) != (parts > 0) || err != nil && !strings.Contains(err.Error(), "client_max_body_size") {
+			t.Errorf("with a limit of %d: %d parts: %v", limit, accepted, err)
+		}
+	}
+}

@@ -65,6 +65,10 @@
 # "*" lets the pages of all others read. Default: none.
 #cors-origin: [https://tools.example.com]
 
+# Reverse proxies whose X-Forwarded-For header names the client, by address or network: docs/proxy.md.
+# Default: none.
+#trusted-proxy: [192.0.2.7]
+
 # An OpenTelemetry collector to send traces to, by OTLP over HTTP, and the share of the requests that
 # is traced, from 0 to 1: docs/monitoring.md. Default: none.
 #trace-endpoint: http://localhost:4318

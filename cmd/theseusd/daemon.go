@@ -224,7 +224,7 @@ func (d *daemon) openAPI() (err error) {
 	}
 	d.cert.Cluster = d.keys.ServerCertificate
 	conf := &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: d.cert.Choose}
-	if d.server, err = graceful.NewServer(d.apiListener, left, conf, d.api, d.log); err != nil {
+	if d.server, err = graceful.NewServer(d.apiListener, left, conf, proxied{d.api, d.conf.Proxies}, d.log); err != nil {
 		return err
 	}
 	d.served = make(chan error, 1)

@@ -58,7 +58,7 @@ func main() {
 
 func run(ctx context.Context, args []string, stdout io.Writer, stderr *logqueue.Queue) error {
 	root := serveCommand(stderr)
-	root.AddCommand(selfCheckCommand(), watchCommand(stderr), healCommand(stderr), seedCommand(), repairCommand(), crashPointsCommand())
+	root.AddCommand(checkConfigCommand(), selfCheckCommand(), watchCommand(stderr), healCommand(stderr), seedCommand(), repairCommand(), crashPointsCommand())
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)

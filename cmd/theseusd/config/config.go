@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/theseusd/theseus/internal/membername"
+	"github.com/theseusd/theseus/internal/proxy"
 	"github.com/theseusd/theseus/staging"
 )
 
@@ -41,6 +42,7 @@ type Config struct {
 	PostHook      string
 	MetricsPublic bool
 	CORSOrigins   []string // "*" is all
+	Proxies       proxy.Trusted
 	Traces        Traces
 	LogLevel      string
 	LogFormat     string
@@ -75,6 +77,7 @@ func DefineFlags(f *pflag.FlagSet) {
 	f.String("post-hook", "", "executable to run after this member was upgraded, also if that failed (default: none)")
 	f.Bool("metrics-public", false, "let everybody read /metrics, without a login")
 	f.StringArray("cors-origin", nil, "origin whose pages may use the API in a browser, as in https://tools.example.com; * lets all read (repeatable, default: none)")
+	f.StringArray("trusted-proxy", nil, "address or network of a reverse proxy whose X-Forwarded-For header names the client (repeatable, default: none)")
 	f.String("trace-endpoint", "", "OpenTelemetry collector to send traces to, by OTLP over HTTP, as in http://localhost:4318 (default: none)")
 	f.Float64("trace-ratio", 1, "share of the requests that are traced, from 0 to 1; who sends a request with a traceparent decides for it")
 	f.String("log-level", "info", "debug, info, warn or error")
@@ -116,6 +119,10 @@ func Load(f *pflag.FlagSet, env func(string) (string, bool)) (Config, error) {
 	c.MetricsPublic, _ = f.GetBool("metrics-public")
 	ratio, _ := f.GetFloat64("trace-ratio")
 	var err error
+	proxies, _ := f.GetStringArray("trusted-proxy")
+	if c.Proxies, err = proxy.Parse(proxies); err != nil {
+		return c, fmt.Errorf("--trusted-proxy %w", err)
+	}
 	if c.Traces, err = readTraces(get("trace-endpoint"), ratio, env); err != nil {
 		return c, err
 	}
