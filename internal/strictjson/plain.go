@@ -13,13 +13,13 @@ func plain(err error) error {
 	var wrong *json.UnmarshalTypeError
 	if !errors.As(err, &wrong) {
 		if text, ours := strings.CutPrefix(err.Error(), "json: "); ours {
-			return errors.New(text)
+			return fmt.Errorf("%.200s", text)
 		}
 		return err
 	}
 	what := "the value"
 	if wrong.Field != "" {
-		what = fmt.Sprintf("the field %q", wrong.Field)
+		what = fmt.Sprintf("the field %.64q", wrong.Field)
 	}
 	return fmt.Errorf("%s is %s: expected %s", what, given(wrong.Value), expected(wrong.Type))
 }
@@ -31,7 +31,7 @@ func given(value string) string {
 	case value == "array", value == "object":
 		return "an " + value
 	case strings.HasPrefix(value, "number "): // with its digits, where they are what is wrong
-		return "the " + value
+		return fmt.Sprintf("the %.64s", value)
 	}
 	return "a " + value
 }

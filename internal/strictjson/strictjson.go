@@ -41,10 +41,13 @@ func decode(raw []byte, into any, known bool) error {
 		d.DisallowUnknownFields()
 	}
 	if err := d.Decode(into); err != nil {
+		if len(raw) > 0 && !json.Valid(raw) {
+			return syntaxError(raw)
+		}
 		return plain(err)
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return errors.New("more bytes after the value")
+		return syntaxError(raw)
 	}
 	// The value was decoded, so that it is valid and not nested too deep to recurse.
 	return once(json.NewDecoder(bytes.NewReader(raw)), reflect.Indirect(reflect.ValueOf(into)).Kind() == reflect.Struct)
@@ -88,7 +91,7 @@ func unseen(d *json.Decoder, seen map[string]bool, fields bool) error {
 		key = strings.ToLower(key)
 	}
 	if seen[key] {
-		return fmt.Errorf("the key %q is given twice: keep one", t)
+		return fmt.Errorf("the key %.64q is given twice: keep one", t)
 	}
 	seen[key] = true
 	return nil

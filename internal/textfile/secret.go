@@ -1,0 +1,56 @@
+package textfile
+
+import (
+	"bufio"
+	"errors"
+	"io"
+	"strings"
+)
+
+// lineLimit is the size limit of FirstLine, in bytes.
+const lineLimit = 1 << 20
+
+// FirstLine returns the bytes of the first line in r, with its end. It does not wait for more input.
+func FirstLine(r io.Reader) ([]byte, error) {
+	var line []byte
+	for in := bufio.NewReader(r); !endsLine(line); {
+		b, err := in.ReadByte()
+		switch {
+		case errors.Is(err, io.EOF):
+			return line, nil
+		case err != nil:
+			return nil, err
+		case len(line) == lineLimit:
+			return nil, tooLarge(lineLimit)
+		}
+		line = append(line, b)
+	}
+	return line, nil
+}
+
+func endsLine(line []byte) bool {
+	if order := utf16Order(line); order != nil {
+		return len(line)%2 == 0 && order.Uint16(line[len(line)-2:]) == '\n'
+	}
+	return len(line) > 0 && line[len(line)-1] == '\n'
+}
+
+// Secret decodes a password. Blanks belong to it; line ends after it do not.
+// The error quotes none of its bytes.
+func Secret(raw []byte) (string, error) {
+	text := fromUTF16(raw)
+	if firstInvalid(text) >= 0 {
+		return "", errors.New("it is not text in UTF-8 or UTF-16: save it as UTF-8")
+	}
+	return strings.TrimRight(strings.TrimLeft(string(text), byteOrderMark), "\r\n"), nil
+}
+
+// Readings returns what an existing secret may have been set to from raw: the decoded text, then
+// the bytes themselves if they differ. Earlier releases did not decode.
+func Readings(raw []byte) []string {
+	verbatim := strings.TrimRight(string(raw), "\r\n")
+	if text, err := Secret(raw); err == nil && text != verbatim {
+		return []string{text, verbatim}
+	}
+	return []string{verbatim}
+}
