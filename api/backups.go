@@ -64,8 +64,12 @@ func (a *backupRoutes) drop(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, rest.Empty{}, a.backups.Drop(r.Context(), r.PathValue("name"))
 }
 
-// restore takes a backup in the body, of any content type.
+// restore takes a backup in the body, of any content type, or in a form.
 func (a *backupRoutes) restore(_ http.Header, r *http.Request) (int, any, error) {
-	restored, err := a.backups.Restore(r.Context(), r.Body, rest.User(r))
-	return http.StatusOK, restored, err
+	body, err := openUpload(r)
+	if err != nil {
+		return 0, nil, err
+	}
+	restored, err := a.backups.Restore(r.Context(), body, rest.User(r))
+	return http.StatusOK, restored, body.explain(err)
 }

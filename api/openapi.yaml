@@ -1132,6 +1132,7 @@ paths:
       operationId: upgradeInOneStep
       summary: Stage and start in one step, in a cluster of one; a larger one answers 409 before it reads the body.
       requestBody:
+        description: The file itself, or a form (multipart/form-data) with the file as its only field.
         required: true
         content:
           application/octet-stream: {}
@@ -1183,6 +1184,7 @@ paths:
           description: "bytes FIRST-LAST/TOTAL, both included; bytes */TOTAL with an empty body when all bytes were received"
           schema: {type: string}
       requestBody:
+        description: The file itself, or a form (multipart/form-data) with the file as its only field.
         required: true
         content:
           application/octet-stream: {}
@@ -1608,6 +1610,7 @@ paths:
         Restore a backup into a new cluster. Its records are replaced on all members at once, users too, and every login
         ends. 409 for a cluster in use, 422 for a file that is damaged or of a later version.
       requestBody:
+        description: The file itself, or a form (multipart/form-data) with the file as its only field.
         content:
           application/octet-stream: {schema: {type: string, format: binary}}
       responses:

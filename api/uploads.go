@@ -39,8 +39,20 @@ func (a *uploadRoutes) stage(_ http.Header, r *http.Request) (int, any, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	blob, came, err := a.uploads.Stage(r.Context(), up)
-	return stagedStatus(came), blob, err
+	return receiveArchive(r, up, a.uploads.Stage)
+}
+
+// receiveArchive passes the file in r to stage.
+func receiveArchive(r *http.Request, up upload.Request, stage func(context.Context, upload.Request) (model.BlobInfo, upload.Outcome, error)) (int, any, error) {
+	body, err := openUpload(r)
+	if err != nil {
+		return 0, nil, err
+	}
+	if up.Body = body; body.form {
+		up.Total = 0 // Content-Length is that of the form
+	}
+	blob, came, err := stage(r.Context(), up)
+	return stagedStatus(came), blob, body.explain(err)
 }
 
 func stagedStatus(came upload.Outcome) int {
@@ -78,13 +90,12 @@ func (a *uploadRoutes) unstage(_ http.Header, r *http.Request) (int, any, error)
 // inline is Digital Rebar's single step. Its answer is out in full before
 // anything restarts: a swap waits for requests in flight.
 func (a *uploadRoutes) inline(_ http.Header, r *http.Request) (int, any, error) {
-	blob, came, err := a.staging.Inline(r.Context(), upload.Request{Body: r.Body, By: rest.User(r)})
-	return stagedStatus(came), blob, err
+	return receiveArchive(r, upload.Request{By: rest.User(r)}, a.staging.Inline)
 }
 
 // readUpload reads what a request says of its body.
 func readUpload(r *http.Request) (up upload.Request, err error) {
-	up = upload.Request{Body: r.Body, By: rest.User(r), Total: max(0, r.ContentLength), Exclude: rest.QueryList(r, "exclude")}
+	up = upload.Request{By: rest.User(r), Total: max(0, r.ContentLength), Exclude: rest.QueryList(r, "exclude")}
 	if up.Digest, err = digestAsked(r); err != nil {
 		return up, err
 	}

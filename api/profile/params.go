@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"unicode/utf8"
 
 	"github.com/theseusd/theseus/api/rest"
 	"github.com/theseusd/theseus/model"
@@ -19,6 +20,9 @@ func paramKey(r *http.Request) (string, error) {
 	key := r.PathValue("*")
 	if key == "" {
 		return "", model.Problemf(model.Malformed, "no param given")
+	}
+	if !utf8.ValidString(key) {
+		return "", model.Problemf(model.Malformed, "param %.64q: its name is not UTF-8: percent-encode its UTF-8 bytes", key)
 	}
 	return key, nil
 }

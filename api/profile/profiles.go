@@ -1,12 +1,15 @@
 package profile
 
 import (
+	"cmp"
+	"encoding/json"
 	"errors"
 	"net/http"
 	"regexp"
 	"sync"
 
 	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/internal/strictjson"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -92,7 +95,15 @@ var profileName = sync.OnceValue(func() *regexp.Regexp {
 
 // readProfile reads a profile and gives it the fields that the server owns.
 func readProfile(r *http.Request) (p model.Profile, err error) {
-	if err := rest.ReadLoose(r, &p); err != nil {
+	var body json.RawMessage
+	if err := rest.ReadLoose(r, &body); err != nil {
+		return p, err
+	}
+	var fields map[string]json.RawMessage
+	if err := cmp.Or(strictjson.DecodeLoose(body, &p), json.Unmarshal(body, &fields)); err != nil {
+		return p, model.Problemf(model.Malformed, "read the body as JSON: %v", err)
+	}
+	if err := checkSpelling(fields); err != nil {
 		return p, err
 	}
 	p.ReadOnly, p.Errors = false, nil

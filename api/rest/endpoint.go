@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -130,7 +131,7 @@ func (e Endpoint) takeBody(r *http.Request) error {
 	if User(r) != "" {
 		return nil
 	}
-	raw, err := ReadBody(r)
+	raw, err := readLimited(r)
 	r.Body = io.NopCloser(bytes.NewReader(raw))
 	return err
 }
@@ -173,10 +174,11 @@ func noBody(r *http.Request) error {
 		return nil
 	}
 	raw, err := receive(r, emptyLimit)
-	if err != nil || len(strings.TrimSpace(string(raw))) == 0 && len(raw) <= emptyLimit {
+	text := textfile.Normalize(raw)
+	if err != nil || len(bytes.TrimSpace(text)) == 0 && len(raw) <= emptyLimit {
 		return err
 	}
-	if len(raw) > emptyLimit || strictjson.Decode(raw, &Empty{}) != nil {
+	if len(raw) > emptyLimit || strictjson.Decode(text, &Empty{}) != nil {
 		return model.Problemf(model.Malformed, "%s %s takes no body, and the request has one: nothing was changed", r.Method, r.URL.Path)
 	}
 	return nil

@@ -4,18 +4,20 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"maps"
 	"net/http"
 	"strconv"
 
-	jsonpatch "github.com/evanphx/json-patch/v5"
-
+	"github.com/theseusd/theseus/internal/jsonpatch"
 	"github.com/theseusd/theseus/internal/strictjson"
 	"github.com/theseusd/theseus/model"
 )
 
-// patchedLimit is how large a patch may make a value, in bytes: its copies may double it.
-const patchedLimit = 1 << 20
+const (
+	// patchedLimit is how large a patch may make a value, in bytes: its copies may double it.
+	patchedLimit = 1 << 20
+	// patchedNestLimit is how deep a patch may nest a value: each operation may add nestLimit levels.
+	patchedNestLimit = 2 * nestLimit
+)
 
 // Patch is a JSON patch (RFC 6902), which is a list, or a merge patch (RFC 7396), an object.
 // Digital Rebar's clients send both as application/json.
@@ -24,10 +26,13 @@ type Patch []byte
 // ReadPatch reads the body of r as one.
 func ReadPatch(r *http.Request) (Patch, error) {
 	patch, err := ReadBody(r)
-	if err == nil && (!json.Valid(patch) || deeperThan(nestLimit, patch)) {
-		err = model.Problemf(model.Malformed, "read the patch: expected JSON, nested %d deep at most", nestLimit)
+	if err != nil {
+		return nil, err
 	}
-	return patch, err
+	if err := checkJSON(patch); err != nil {
+		return nil, model.Problemf(model.Malformed, "read the patch: expected JSON: %v", err)
+	}
+	return patch, nil
 }
 
 // Apply reads into into what the patch makes of v.
@@ -36,12 +41,19 @@ func (patch Patch) Apply(v, into any) error {
 	if err != nil {
 		return err
 	}
+	var doc any
+	if err := strictjson.Known(value, &doc); err != nil {
+		return err
+	}
 	if bytes.HasPrefix(bytes.TrimSpace(patch), []byte("[")) {
-		value, err = patched(value, patch)
-	} else if value, err = jsonpatch.MergePatch(value, patch); err != nil {
-		err = model.Problemf(model.Malformed, "read the patch: expected an object, or a list of operations: %v", err)
+		doc, err = patch.operate(doc, max(patchedLimit, len(value)))
+	} else {
+		doc, err = patch.merge(doc)
 	}
 	if err != nil {
+		return err
+	}
+	if value, err = json.Marshal(doc); err != nil {
 		return err
 	}
 	if err := strictjson.Decode(value, into); err != nil {
@@ -50,22 +62,27 @@ func (patch Patch) Apply(v, into any) error {
 	return nil
 }
 
-// patched applies the operations one by one, so that the one that fails can be named.
-func patched(value, patch []byte) ([]byte, error) {
-	all, err := jsonpatch.DecodePatch(patch)
+func (patch Patch) merge(doc any) (any, error) {
+	var changes map[string]any
+	err := strictjson.Decode(patch, &changes)
+	if err == nil && changes == nil {
+		err = errors.New("it is null")
+	}
+	if err != nil {
+		return nil, model.Problemf(model.Malformed, "read the patch: expected an object, or a list of operations: %v", err)
+	}
+	return jsonpatch.Merge(doc, changes), nil
+}
+
+// operate applies the operations in order. None may make doc larger than limit bytes.
+func (patch Patch) operate(doc any, limit int) (any, error) {
+	var all []jsonpatch.Operation
+	err := strictjson.Decode(patch, &all)
 	if err != nil {
 		return nil, model.Problemf(model.Malformed, "read the patch: %v", err)
 	}
-	options := jsonpatch.NewApplyOptions()
-	options.SupportNegativeIndices = false
-	limit := max(patchedLimit, len(value))
 	for i, one := range all {
-		if one.Kind() == "test" {
-			err = tested(value, one, options)
-		} else {
-			value, err = all[i:i+1].ApplyWithOptions(value, options)
-		}
-		switch {
+		switch doc, err = one.Apply(doc); {
 		case errors.Is(err, jsonpatch.ErrTestFailed):
 			var shown bytes.Buffer
 			err := json.Indent(&shown, patch, "", "  ")
@@ -73,45 +90,17 @@ func patched(value, patch []byte) ([]byte, error) {
 				"Patch error at line " + strconv.Itoa(i) + ": Test op failed.", "Patch: " + shown.String()}})
 		case err != nil:
 			return nil, model.Problemf(model.Malformed, "Patch error at line %d: %v", i, err)
+		case one["op"] == "test" || one["op"] == "remove":
+			continue
+		}
+		switch value, err := json.Marshal(doc); {
+		case err != nil:
+			return nil, err
 		case len(value) > limit:
 			return nil, model.Problemf(model.TooLarge, "Patch error at line %d: the object would be larger than %d bytes, the limit", i, limit)
+		case deeperThan(patchedNestLimit, value):
+			return nil, model.Problemf(model.Malformed, "Patch error at line %d: the object would be nested more than %d deep, the limit", i, patchedNestLimit)
 		}
 	}
-	return value, nil
-}
-
-// tested returns jsonpatch.ErrTestFailed if value is not what the operation says. Numbers are
-// the same if clients read them as the same: many know 1.0 as 1, and the first 16 digits only.
-func tested(value []byte, test jsonpatch.Operation, options *jsonpatch.ApplyOptions) error {
-	want, said := test["value"]
-	if !said {
-		return errors.New("test without a value")
-	}
-	_, err := jsonpatch.Patch{test}.ApplyWithOptions(value, options)
-	if errors.Is(err, jsonpatch.ErrMissing) {
-		return jsonpatch.ErrTestFailed
-	}
-	if want == nil || !errors.Is(err, jsonpatch.ErrTestFailed) {
-		return err
-	}
-	is, known := rounded(value)
-	as, too := rounded(*want)
-	if !known || !too {
-		return err
-	}
-	again, read := maps.Clone(test), *want
-	read = as
-	again["value"] = &read
-	_, err = jsonpatch.Patch{again}.ApplyWithOptions(is, options)
-	return err
-}
-
-// rounded is a value as a client has it that keeps numbers with 53 bits.
-func rounded(raw []byte) (as []byte, ok bool) {
-	var v any
-	if json.Unmarshal(raw, &v) != nil {
-		return nil, false
-	}
-	as, err := json.Marshal(v)
-	return as, err == nil
+	return doc, nil
 }

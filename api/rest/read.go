@@ -3,11 +3,14 @@ package rest
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"reflect"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -23,8 +26,27 @@ const strangerLimit = 64 << 10
 // member can read would stop them all.
 const nestLimit = 1000
 
-// ReadBody reads a whole body.
+// ReadBody reads a whole body of text, and returns it in UTF-8 without a byte-order mark.
 func ReadBody(r *http.Request) ([]byte, error) {
+	raw, err := readLimited(r)
+	if err != nil {
+		return nil, err
+	}
+	if bytes.HasPrefix(raw, []byte("--")) && strings.HasPrefix(r.Header.Get("Content-Type"), "multipart/") {
+		return nil, model.Problemf(model.Malformed, "read the body: it is a form: send the JSON itself, with curl as --data-binary @FILE")
+	}
+	text, err := textfile.Decode(raw)
+	if err != nil {
+		return nil, model.Problemf(model.Malformed, "read the body: %v", err)
+	}
+	if len(text) > bodyLimit {
+		return nil, model.Problemf(model.TooLarge, "the body is larger than %d bytes in UTF-8, the limit", bodyLimit)
+	}
+	return text, nil
+}
+
+// readLimited reads a whole body as it was sent.
+func readLimited(r *http.Request) ([]byte, error) {
 	limit, who := bodyLimit, ""
 	if User(r) == "" {
 		limit, who = strangerLimit, " without a login"
@@ -62,8 +84,8 @@ func readJSON(r *http.Request, into any, strict bool) error {
 	if strict && len(bytes.TrimSpace(raw)) == 0 {
 		return nil
 	}
-	if deeperThan(nestLimit, raw) {
-		return model.Problemf(model.Malformed, "read the body as JSON: it is nested more than %d deep, the limit", nestLimit)
+	if err := checkJSON(raw); err != nil {
+		return model.Problemf(model.Malformed, "read the body as JSON: %v", err)
 	}
 	decode := strictjson.DecodeLoose
 	if strict {
@@ -76,6 +98,13 @@ func readJSON(r *http.Request, into any, strict bool) error {
 		return model.Problemf(model.Malformed, "read the body as JSON: %v", err)
 	}
 	return nil
+}
+
+func checkJSON(text []byte) error {
+	if deeperThan(nestLimit, text) {
+		return fmt.Errorf("it is nested more than %d deep, the limit", nestLimit)
+	}
+	return strictjson.Check(text)
 }
 
 // deeperThan reports whether values lie in more than limit others. What is no JSON

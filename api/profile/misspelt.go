@@ -1,0 +1,48 @@
+package profile
+
+import (
+	"encoding/json"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// checkSpelling refuses an unknown field that resembles a field which the body lacks: its value
+// would be lost. Other unknown fields are dropped, since newer Digital Rebar clients send some.
+func checkSpelling(body map[string]json.RawMessage) error {
+	unknown := slices.Sorted(maps.Keys(body))
+	var missing []string
+	for field := range reflect.TypeFor[model.Profile]().Fields() {
+		before := len(unknown)
+		unknown = slices.DeleteFunc(unknown, func(key string) bool { return strings.EqualFold(key, field.Name) })
+		if len(unknown) == before {
+			missing = append(missing, field.Name)
+		}
+	}
+	for _, key := range unknown {
+		for _, field := range missing {
+			if resembles(strings.ToLower(strings.TrimSpace(key)), strings.ToLower(field)) {
+				return model.Problemf(model.Malformed, "read the body as JSON: unknown field %.64q: did you mean %q? Nothing was changed", key, field)
+			}
+		}
+	}
+	return nil
+}
+
+// resembles reports whether key has the first four letters of field, or differs from it by one
+// wrong, missing or extra letter, or by two swapped letters.
+func resembles(key, field string) bool {
+	same := 0
+	for same < min(len(key), len(field)) && key[same] == field[same] {
+		same++
+	}
+	key, field = key[same:], field[same:]
+	for key != "" && field != "" && key[len(key)-1] == field[len(field)-1] {
+		key, field = key[:len(key)-1], field[:len(field)-1]
+	}
+	swapped := len(key) == 2 && len(field) == 2 && key[0] == field[1] && key[1] == field[0]
+	return same >= 4 || len(key) <= 1 && len(field) <= 1 || swapped
+}
