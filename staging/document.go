@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -41,7 +42,7 @@ func (t Trust) JudgeDocument(name string, text, sig []byte) (signer string, err 
 		}
 		return "", model.Problemf(model.Refused, "%s is not signed (no %s.minisig): have it signed by a key that you trust, or allow unsigned ones", name, name)
 	}
-	by, err := t.verify(text, sig)
+	by, err := t.verify(text, textfile.Normalize(sig))
 	switch {
 	case errors.Is(err, errUnreadable):
 		return "", model.Problemf(model.Refused, "%s.minisig %v: have %s signed again", name, err, name)

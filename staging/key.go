@@ -11,6 +11,7 @@ import (
 	"aead.dev/minisign"
 
 	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -72,9 +73,12 @@ func marshalKey(private minisign.PrivateKey, passphrase string) ([]byte, error) 
 
 // LoadKey reads a private key; the passphrase is not used if it is not encrypted.
 func LoadKey(path, passphrase string) (Key, error) {
-	text, err := os.ReadFile(path)
+	text, err := textfile.ReadArmored(path)
 	if err != nil {
 		return Key{}, fmt.Errorf("read the key: %w", err)
+	}
+	if text = bytes.TrimSpace(text); bytes.HasPrefix(text, []byte("untrusted comment:")) {
+		_, text, _ = bytes.Cut(text, []byte("\n"))
 	}
 	var k Key
 	if !minisign.IsEncrypted(text) {
@@ -83,10 +87,11 @@ func LoadKey(path, passphrase string) (Key, error) {
 		}
 		return k, nil
 	}
-	if passphrase == "" {
+	k.private, err = minisign.DecryptKey(passphrase, text) // minisign also encrypts with an empty passphrase
+	if err != nil && passphrase == "" {
 		return Key{}, model.Problemf(model.Refused, "read the key: %s is encrypted: give its passphrase with --passphrase-file", path)
 	}
-	if k.private, err = minisign.DecryptKey(passphrase, text); err != nil {
+	if err != nil {
 		return Key{}, model.Problemf(model.Refused, "read the key: wrong passphrase for %s: give the one it was made with", path)
 	}
 	return k, nil

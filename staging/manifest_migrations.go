@@ -99,10 +99,9 @@ func setMigration(one *model.Migration, field string, value *yaml.Node) string {
 	case "stall":
 		return age(value, &one.Stall)
 	case "undo":
-		if value.Kind != yaml.ScalarNode || value.Value != "true" || value.Tag != "!!bool" {
-			return "it must be true, or left out"
+		if value.Kind != yaml.ScalarNode || value.Tag == "!!null" || value.Decode(&one.Undo) != nil {
+			return "it must be true or false"
 		}
-		one.Undo = true
 		return ""
 	}
 	return unknownField

@@ -107,7 +107,7 @@ func TestAWrongMigrationIsRefusedByItsLineAndField(t *testing.T) {
 		{"a deadline of days", one("{name: a, phase: task, deadline: 1d}"), `"migrations.deadline": item 1: it must be a duration such as 24h`},
 		{"a stall where nobody waits", one("{name: a, phase: task, stall: 5m}"), `"migrations.stall": item 1: only a migration of the phase migrate can block other writes: leave it out`},
 		{"an undo of what moves nothing", one("{name: a, phase: expand, undo: true}"), `"migrations.undo": item 1: only data moved in the phase migrate can be undone: leave it out`},
-		{"an undo that is a program", one("{name: a, phase: migrate, undo: b}"), `"migrations.undo": item 1: it must be true, or left out`},
+		{"an undo that is a program", one("{name: a, phase: migrate, undo: b}"), `"migrations.undo": item 1: it must be true or false`},
 		{"a deadline that is over", one("{name: a, phase: task, deadline: 0s}"), `"migrations.deadline"`},
 	}
 	for _, r := range rows {

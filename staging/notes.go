@@ -3,10 +3,11 @@ package staging
 import (
 	"bytes"
 	"crypto/sha256"
-	"strings"
+	"fmt"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging/archivefile"
 )
@@ -57,6 +58,7 @@ func (r Recipe) packNotes(to archivefile.Packer) error {
 
 // unreadable says why a text cannot be shown as it is, on a page and in a terminal; or "".
 func unreadable(text []byte) string {
+	const plain = "it must be plain text in UTF-8, with Unix line ends and no characters that change the direction of text"
 	odd := func(r rune) bool {
 		return unicode.IsControl(r) && r != '\n' && r != '\t' || unicode.Is(unicode.Bidi_Control, r)
 	}
@@ -65,8 +67,12 @@ func unreadable(text []byte) string {
 		return "it is empty: leave it out"
 	case len(text) > archivefile.NotesLimit:
 		return "it is too long: write at most 16 KiB, and where to read more"
-	case !utf8.Valid(text) || strings.ContainsFunc(string(text), odd):
-		return "it must be plain text in UTF-8, with Unix line ends and no characters that change the direction of text"
+	case !utf8.Valid(text):
+		return plain
+	}
+	if at := bytes.IndexFunc(text, odd); at >= 0 {
+		r, _ := utf8.DecodeRune(text[at:])
+		return fmt.Sprintf("%s: character %+q: %s", textfile.Position(text, at), r, plain)
 	}
 	return ""
 }

@@ -69,6 +69,10 @@ func OpenContext(ctx context.Context, r io.ReaderAt, size int64, l archivefile.L
 	return p, nil
 }
 
+// Folder returns the top folder that holds all files of the package, with its slash, or "".
+// Earlier releases cannot read a package that has one.
+func (p *Package) Folder() string { return p.entries[archivefile.SumsName].Folder }
+
 // Verify holds that the package is whole, signed by someone trusted, and for this
 // product, and says what it holds. It reads every byte once, or not at all if
 // Open had to read it, and holds none of the binaries in memory.

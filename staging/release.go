@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 
 	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging/archivefile"
 )
@@ -44,7 +44,7 @@ func VerifyRelease(path string, t Trust) (Released, error) {
 	if err != nil {
 		return Released{}, fmt.Errorf("verify a release: %w", err)
 	}
-	signatures, err := os.ReadFile(path + ".minisig")
+	signatures, err := textfile.ReadVerbatim(path+".minisig", textfile.Limit)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return Released{}, fmt.Errorf("verify a release: %w", err)
 	}
@@ -68,13 +68,13 @@ func readList(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
-	return io.ReadAll(f)
+	f.Close()
+	return textfile.ReadVerbatim(path, archivefile.SumsLimit)
 }
 
 // compare compares the files beside the list in path with text, what it says.
 func compare(path string, text []byte) (r Released, err error) {
-	all, why := readSums(text)
+	all, why := readSums(textfile.Normalize(text))
 	if why != "" {
 		return r, model.Problemf(model.Refused, "%s, %s; create it with sha256sum", path, why)
 	}

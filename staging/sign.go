@@ -46,7 +46,9 @@ func (p *Package) again(ctx context.Context, to archivefile.Packer) error {
 		return p.untarInto(ctx, to)
 	}
 	for _, e := range p.list {
-		if err := to.(archivefile.ZipPacker).Copy(e.Zipped); err != nil {
+		zipped := *e.Zipped
+		zipped.Name = e.Name // without a top folder
+		if err := to.(archivefile.ZipPacker).Copy(&zipped); err != nil {
 			return fmt.Errorf("copy %s: %w", e.Name, err)
 		}
 	}

@@ -1,15 +1,16 @@
 package staging
 
 import (
+	"bytes"
 	"crypto/ed25519"
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"aead.dev/minisign"
 
+	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging/archivefile"
 )
@@ -35,7 +36,7 @@ func LoadTrust(keys []string, allowUnsigned bool) (Trust, error) {
 	t := Trust{AllowUnsigned: allowUnsigned}
 	for _, given := range keys {
 		var key minisign.PublicKey
-		if err := key.UnmarshalText([]byte(strings.TrimSpace(given))); err == nil {
+		if err := key.UnmarshalText(bytes.TrimSpace(textfile.Normalize([]byte(given)))); err == nil {
 			t.keys = append(t.keys, key)
 			continue
 		}
@@ -49,13 +50,12 @@ func LoadTrust(keys []string, allowUnsigned bool) (Trust, error) {
 }
 
 func keysOf(path string) ([]minisign.PublicKey, error) {
-	text, err := os.ReadFile(path)
+	text, err := textfile.ReadArmored(path)
 	if err != nil {
 		return nil, fmt.Errorf("read trusted key: %q is neither a public key of minisign nor a file with one: %w", path, err)
 	}
 	var keys []minisign.PublicKey
 	for i, line := range strings.Split(string(text), "\n") {
-		line = strings.TrimSpace(line)
 		if line == "" || strings.HasPrefix(line, "untrusted comment:") {
 			continue
 		}

@@ -10,9 +10,10 @@ import (
 
 // Entry is one regular file of the archive.
 type Entry struct {
-	Name string
-	Size int64 // in a zip, as the directory states it
-	Open func() (io.ReadCloser, error)
+	Name   string // without Folder
+	Folder string // the top folder of the archive, with its slash; "" if it has none
+	Size   int64  // in a zip, as the directory states it
+	Open   func() (io.ReadCloser, error)
 
 	// In a zip only: what the directory states.
 	packed int64

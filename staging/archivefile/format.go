@@ -66,10 +66,45 @@ func Detect(s *Source) (Format, error) {
 	return "", malformed("it is neither a zip nor a tar.gz archive, it begins with %q: "+handIn, head)
 }
 
-// List reads what files an archive of this format holds.
-func (f Format) List(ctx context.Context, s *Source, l Limits) ([]Entry, error) {
+// List reads what files an archive of this format holds. If the package lies in one top folder,
+// their names are relative to it.
+func (f Format) List(ctx context.Context, s *Source, l Limits) (entries []Entry, err error) {
 	if f == TarGz {
-		return untar(ctx, s, l)
+		entries, err = untar(ctx, s, l, "")
+	} else {
+		entries, err = unzip(s, l)
 	}
-	return unzip(s, l)
+	if err != nil {
+		return nil, err
+	}
+	folder, err := topFolder(entries)
+	switch {
+	case err != nil || folder == "":
+		return entries, err
+	case f == TarGz: // what is kept of a file depends on its name
+		return untar(ctx, s, l, folder)
+	}
+	for i, e := range entries {
+		entries[i].Name, entries[i].Folder = strings.TrimPrefix(e.Name, folder), folder
+	}
+	return entries, nil
+}
+
+// topFolder returns the folder, with its slash, that has the checksums of an archive without any
+// at its root; or "". Every file must be in it.
+func topFolder(entries []Entry) (folder string, err error) {
+	for _, e := range entries {
+		if e.Name == SumsName {
+			return "", nil
+		}
+		if top, name, _ := strings.Cut(e.Name, "/"); name == SumsName && folder == "" {
+			folder = top + "/"
+		}
+	}
+	for _, e := range entries {
+		if !strings.HasPrefix(e.Name, folder) {
+			return "", Refused("%s is outside of %s, the folder of the package, so no checksum covers it: leave it out", e.Name, folder)
+		}
+	}
+	return folder, nil
 }

@@ -29,11 +29,14 @@ type tarball struct {
 	buf     []byte
 	names   []string
 	entries []Entry
+	headers int    // read so far
+	dot     string // "./" if the first name begins so, as those of `tar -c .` do
+	folder  string // the top folder, after dot
 }
 
 // untar lists the files of a tar.gz archive and holds every rule on them that
-// does not need to know what they are for.
-func untar(ctx context.Context, s *Source, l Limits) ([]Entry, error) {
+// does not need to know what they are for. Their names are relative to folder.
+func untar(ctx context.Context, s *Source, l Limits, folder string) ([]Entry, error) {
 	s.free = true
 	in, err := Inflate(ctx, s, l)
 	if err != nil {
@@ -42,7 +45,7 @@ func untar(ctx context.Context, s *Source, l Limits) ([]Entry, error) {
 	if in.gz.Comment != "" || len(in.gz.Extra) > 0 {
 		return nil, malformed("the gzip file has a comment or an extra field, which no checksum covers: build it with `theseus package build`")
 	}
-	t := &tarball{source: s, limits: l, in: in, tar: tar.NewReader(in), buf: make([]byte, 256<<10)}
+	t := &tarball{folder: folder, source: s, limits: l, in: in, tar: tar.NewReader(in), buf: make([]byte, 256<<10)}
 	if err := t.files(); err != nil {
 		return nil, t.stopped(err)
 	}
@@ -73,9 +76,20 @@ func (t *tarball) files() error {
 
 // file judges and reads one file or directory.
 func (t *tarball) file(h *tar.Header) error {
+	if t.headers++; t.headers == 1 && strings.HasPrefix(h.Name, "./") {
+		t.dot = "./"
+	}
+	if t.headers == 1 && h.Name == "./" && h.Typeflag == tar.TypeDir && h.Size == 0 {
+		return nil
+	}
+	h.Name = strings.TrimPrefix(h.Name, t.dot)
 	if why := untarred(h); why != "" {
 		return unfit(h.Name, why)
 	}
+	if h.Name == t.folder {
+		return nil
+	}
+	h.Name = strings.TrimPrefix(h.Name, t.folder)
 	h.Name = strings.Clone(h.Name) // it may be a piece of a header of a MiB, which would stay in memory
 	if limitOf(h.Name) > 0 && slices.Contains(t.names, h.Name) {
 		return disjoint([]string{h.Name, h.Name}) // at once: the text of each is kept
@@ -106,7 +120,7 @@ func (t *tarball) entry(h *tar.Header) (Entry, error) {
 	}
 	sum := Digest(hash.Sum(nil))
 	// Open must not keep the header, which may have a MiB.
-	return Entry{Name: h.Name, Mode: fs.FileMode(h.Mode).Perm(), Size: size, At: at, Seen: &sum, Text: text.Bytes(), Says: found.Statement(),
+	return Entry{Name: h.Name, Folder: t.dot + t.folder, Mode: fs.FileMode(h.Mode).Perm(), Size: size, At: at, Seen: &sum, Text: text.Bytes(), Says: found.Statement(),
 		Open: func() (io.ReadCloser, error) { return t.slice(at, size) }}, nil
 }
 

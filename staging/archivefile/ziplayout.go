@@ -44,10 +44,16 @@ func (s *Source) layout(files []*zip.File) error {
 	}
 	size, begins := int64(binary.LittleEndian.Uint32(end[12:])), int64(binary.LittleEndian.Uint32(end[16:]))
 	if begins+size != s.Size-EndLength {
+		if locator, err := s.piece(s.Size-EndLength-LocatorLength, 4); err == nil && string(locator) == LocatorMark {
+			return malformed("the zip archive is in the zip64 format: " + withoutZip64)
+		}
 		return stowaway("before its end")
 	}
 	at, central := int64(0), begins
 	for _, f := range files {
+		if hasZip64(f.Extra) {
+			return zip64Entry(f)
+		}
 		offset, err := s.piece(central+42, 4)
 		if err != nil {
 			return err
@@ -64,6 +70,23 @@ func (s *Source) layout(files []*zip.File) error {
 		return stowaway("after its last file")
 	}
 	return nil
+}
+
+// hasZip64 reports whether the extra fields of a header include that of zip64 (APPNOTE 4.5.3).
+func hasZip64(fields []byte) bool {
+	for len(fields) >= 4 {
+		if binary.LittleEndian.Uint16(fields) == 1 {
+			return true
+		}
+		fields = fields[min(len(fields), 4+int(binary.LittleEndian.Uint16(fields[2:]))):]
+	}
+	return false
+}
+
+const withoutZip64 = "pack it without zip64 (zip -fz-) or as a tar.gz, or build it with `theseus package build`"
+
+func zip64Entry(f *zip.File) error {
+	return Refused("%q is a zip64 entry (extra field 0x0001): "+withoutZip64, f.Name)
 }
 
 func stowaway(where string) error {
@@ -84,6 +107,9 @@ func (s *Source) pass(f *zip.File, at int64) (next int64, err error) {
 	rest, err := s.piece(at+LocalLength, name+extra)
 	if err != nil {
 		return 0, err
+	}
+	if hasZip64(rest[name:]) {
+		return 0, zip64Entry(f)
 	}
 	if why := disagrees(f, local, string(rest[:name]), rest[name:]); why != "" {
 		return 0, unfit(f.Name, why)

@@ -2,6 +2,9 @@ package admission
 
 import (
 	"context"
+	"maps"
+	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -68,6 +71,9 @@ func (c *Control) Admit(ctx context.Context, spool *blob.Spool, a model.Archive,
 	if err != nil {
 		return a, err
 	}
+	if err := readableByAll(p, pkg.Folder()); err != nil {
+		return a, err
+	}
 	a = stated(a, facts)
 	a.Migrations = compat.Migrations(a, p.Cluster.Version)
 	p = p.Without(exclude...)
@@ -75,6 +81,20 @@ func (c *Control) Admit(ctx context.Context, spool *blob.Spool, a model.Archive,
 		return a, err
 	}
 	return a, c.Members.CanTake(ctx, p, a)
+}
+
+// readableByAll refuses a package with a top folder while members run different versions: each
+// reads the archive itself, and earlier releases look for its files at the root.
+func readableByAll(p ledger.Picture, folder string) error {
+	versions := map[string]bool{}
+	for _, m := range p.Members {
+		versions[m.Version] = true
+	}
+	if folder == "" || len(versions) < 2 {
+		return nil
+	}
+	return model.Problemf(model.Refused, "the files of the package are in the folder %s, which earlier releases cannot read, and the members run different versions (%s): pack the files without the folder, or stage the package as it was built",
+		folder, strings.Join(slices.Sorted(maps.Keys(versions)), ", "))
 }
 
 // stated is an archive with what its package states.

@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"archive/zip"
 	"bytes"
 	"context"
 	"os"
@@ -58,17 +59,21 @@ func migrating(t *testing.T, extra string) []byte {
 	return archive.Bytes()
 }
 
-// admitted is what a cluster of one at a version says to a package.
-func admitted(t *testing.T, version string, archive []byte) (model.Archive, error) {
+// admitted is what a cluster of one at a version says to a package. others are further members.
+func admitted(t *testing.T, version string, archive []byte, others ...model.Member) (model.Archive, error) {
 	t.Helper()
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, c := range []fsm.Command{
+	commands := []fsm.Command{
 		fsm.New(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: version, Level: fsm.Level}, Admin: model.User{Name: "admin"}}),
 		fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: "1", Name: "n1", Version: version, Platform: platform()}}),
-	} {
+	}
+	for _, m := range others {
+		commands = append(commands, fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: m}))
+	}
+	for i, c := range commands {
 		if a := s.Apply([]store.Entry{{Index: uint64(i + 1), Term: 1, Data: c.Encode()}})[0]; a.Err() != nil {
 			t.Fatalf("%s: %v", c.Op, a.Err())
 		}
@@ -92,6 +97,36 @@ func admitted(t *testing.T, version string, archive []byte) (model.Archive, erro
 	}
 	control := New(Config{Records: s, Members: spacious{}, Limits: archivefile.DefaultLimits(), Trust: anybody})
 	return control.Admit(t.Context(), spool, model.Archive{Digest: digest, Size: size}, nil)
+}
+
+func TestAdmit_TopFolder(t *testing.T) {
+	flat := migrating(t, "")
+	in, err := zip.NewReader(bytes.NewReader(flat), int64(len(flat)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var inFolder bytes.Buffer
+	out := zip.NewWriter(&inFolder)
+	for _, f := range in.File {
+		f.Name = "release/" + f.Name
+		if err := out.Copy(f); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := out.Close(); err != nil {
+		t.Fatal(err)
+	}
+	other := model.Member{ID: "2", Name: "n2", Version: "1.1.1", Platform: platform()}
+	if _, err := admitted(t, "1.1.1", inFolder.Bytes(), other); err != nil {
+		t.Errorf("members of one version: %v", err)
+	}
+	other.Version = "1.1.0"
+	if _, err := admitted(t, "1.1.1", inFolder.Bytes(), other); model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "folder release/") {
+		t.Errorf("members of two versions: %v", err)
+	}
+	if _, err := admitted(t, "1.1.1", flat, other); err != nil {
+		t.Errorf("members of two versions, no folder: %v", err)
+	}
 }
 
 func TestMigrationsRunOnlyOnTheWayToAnotherReleaseLine(t *testing.T) {
