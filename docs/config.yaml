@@ -2,7 +2,8 @@
 # file that --config names. Every setting is here once, with its default or an example.
 # A flag of the same name beats the environment (THESEUS_DATA_DIR for data-dir), that
 # beats this file. SIGHUP reloads log-level and reads the files of api-cert and api-key again;
-# everything else needs a restart.
+# everything else needs a restart. A switch is true or false, yes or no, on or off. A path may
+# begin with ~/ for the home directory.
 
 # Where this member keeps its state. Not as root: $XDG_STATE_HOME/theseus.
 #data-dir: /var/lib/theseus

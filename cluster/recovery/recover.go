@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/cluster/datadir"
 	"github.com/theseusd/theseus/internal/durable"
 	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 )
@@ -39,7 +39,7 @@ type filePeer struct {
 // in the same place.
 func Recover(dir string, s *store.Store, self model.Member, log *slog.Logger) error {
 	path := filepath.Join(dir, peersFile)
-	raw, err := os.ReadFile(path)
+	raw, err := textfile.ReadFile(path, textfile.Limit)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

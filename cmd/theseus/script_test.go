@@ -16,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/internal/buildstamp"
+	"github.com/theseusd/theseus/internal/textfile/savedas"
 )
 
 func TestMain(m *testing.M) {
@@ -36,7 +37,7 @@ func TestMain(m *testing.M) {
 func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script", RequireExplicitExec: true, RequireUniqueNames: true, Setup: serveAnswers,
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": holdCode, "requests": requests, "programs": programs, "unstamped": unstamped},
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": holdCode, "requests": requests, "programs": programs, "unstamped": unstamped, "powershell": powershell},
 	})
 }
 
@@ -95,4 +96,9 @@ func unstamped(ts *testscript.TestScript, neg bool, args []string) {
 	file := ts.MkAbs(args[0])
 	ts.Check(os.MkdirAll(filepath.Dir(file), 0o755))
 	ts.Check(os.WriteFile(file, raw, 0o644))
+}
+
+// powershell FILE: save a file again in UTF-16, with a byte-order mark and CRLF.
+func powershell(ts *testscript.TestScript, neg bool, args []string) {
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]), savedas.PowerShell(ts.ReadFile(args[0])), 0o600))
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/theseusd/theseus/api/passhash"
 	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
@@ -66,8 +67,8 @@ func givenPassword() (string, error) {
 
 func writtenPassword(dataDir string) (string, error) {
 	path := filepath.Join(dataDir, adminPassword)
-	raw, err := os.ReadFile(path)
-	if there := strings.TrimSpace(string(raw)); err == nil && there != "" {
+	raw, err := textfile.ReadVerbatim(path, textfile.Limit)
+	if there := strings.TrimSpace(textfile.Readings(raw)[0]); err == nil && there != "" {
 		return there, nil
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -89,7 +90,7 @@ type firstPassword struct {
 func (f *firstPassword) run(ctx context.Context) error {
 	for tried := ""; ; {
 		changed := f.store.Changed()
-		text, err := os.ReadFile(f.path)
+		text, err := textfile.ReadVerbatim(f.path, textfile.Limit)
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
@@ -98,7 +99,7 @@ func (f *firstPassword) run(ctx context.Context) error {
 			hash, err = f.hash()
 		}
 		if err == nil && hash != tried { // a try takes some ten milliseconds
-			err = f.try(hash, strings.TrimSpace(string(text)))
+			err = f.try(hash, textfile.Readings(text))
 			tried = hash
 		}
 		if err != nil {
@@ -131,9 +132,11 @@ func (f *firstPassword) hash() (hash string, err error) {
 	return hash, err
 }
 
-func (f *firstPassword) try(hash, password string) error {
-	if fits, err := passhash.Fits(hash, password); err != nil || fits {
-		return err
+func (f *firstPassword) try(hash string, passwords []string) error {
+	for _, password := range passwords {
+		if fits, err := passhash.Fits(hash, strings.TrimSpace(password)); err != nil || fits {
+			return err
+		}
 	}
 	f.log.Info("the first password was changed; removing its file", "file", f.path)
 	return durable.Remove(f.path)

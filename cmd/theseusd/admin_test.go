@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/theseusd/theseus/internal/textfile/savedas"
 )
 
 // as sends a request as the first user and fails unless it is accepted.
@@ -69,5 +71,17 @@ func TestAnEmptyLineIsNoPassword(t *testing.T) {
 	password, err := writtenPassword(dir)
 	if again, bad := writtenPassword(dir); err != nil || bad != nil || password == "" || again != password {
 		t.Errorf("the password is %q and then %q: %v", password, again, errors.Join(err, bad))
+	}
+}
+
+func TestWrittenPassword_Encodings(t *testing.T) {
+	dir := t.TempDir()
+	for form, raw := range savedas.Forms("correct horse\n") {
+		if err := os.WriteFile(filepath.Join(dir, adminPassword), raw, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := writtenPassword(dir); got != "correct horse" || err != nil {
+			t.Errorf("%s: %q, %v", form, got, err)
+		}
 	}
 }

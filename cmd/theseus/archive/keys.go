@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/keylist"
@@ -73,9 +75,12 @@ func create(path, text string) error {
 func (f *listFlags) list(c *cobra.Command) (l keylist.List, err error) {
 	l = keylist.List{Number: 1, Threshold: 1}
 	if f.after != "" {
-		text, err := os.ReadFile(f.after)
+		text, err := textfile.ReadVerbatim(f.after, textfile.Limit)
 		if err != nil {
 			return l, err
+		}
+		if !json.Valid(text) { // it cannot be the list as it was signed: a shell has re-encoded it
+			text = textfile.Normalize(text)
 		}
 		if l, err = keylist.After(string(text)); err != nil {
 			return l, fmt.Errorf("%s: %w", f.after, err)
@@ -138,18 +143,18 @@ func signKeysCommand(a *cli.App) *cobra.Command {
 }
 
 func signKeys(file string, key staging.Key) error {
-	text, err := os.ReadFile(file)
+	text, err := textfile.ReadVerbatim(file, textfile.Limit)
 	if err != nil {
 		return err
 	}
 	if _, err := keylist.Parse(string(text)); err != nil {
 		return err
 	}
-	there, err := os.ReadFile(SignaturesOf(file))
+	there, err := textfile.ReadVerbatim(SignaturesOf(file), textfile.Limit)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	all, err := key.AddSignature(there, text, "theseus trusted keys")
+	all, err := key.AddSignature(textfile.Normalize(there), text, "theseus trusted keys")
 	if err != nil {
 		return fmt.Errorf("%s %w", SignaturesOf(file), err)
 	}

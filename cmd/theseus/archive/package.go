@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 
@@ -16,6 +15,7 @@ import (
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
@@ -35,20 +35,16 @@ func (k *keyFlags) define(f *pflag.FlagSet, what string) {
 	f.StringVar(&k.passphrase, "passphrase-file", "", "file with the passphrase of the key")
 }
 
-// open reads the passphrase; a line end after it does not belong to it.
-func (k *keyFlags) open() (string, error) {
+// passphrases returns the readings of the passphrase file. A new key gets the first.
+func (k *keyFlags) passphrases() ([]string, error) {
 	if k.passphrase == "" {
-		return "", nil
+		return []string{""}, nil
 	}
-	text, err := os.ReadFile(k.passphrase)
+	raw, err := textfile.ReadVerbatim(k.passphrase, textfile.Limit)
 	if err != nil {
-		return "", fmt.Errorf("read the passphrase: %w", err)
+		return nil, fmt.Errorf("read the passphrase: %w", err)
 	}
-	phrase := strings.TrimRight(string(text), "\r\n")
-	if phrase == "" {
-		return "", fmt.Errorf("read the passphrase: %s is empty", k.passphrase)
-	}
-	return phrase, nil
+	return textfile.Readings(raw), nil
 }
 
 // load is the key, or nil when none was named.
@@ -56,11 +52,19 @@ func (k *keyFlags) load() (*staging.Key, error) {
 	if k.file == "" {
 		return nil, nil
 	}
-	phrase, err := k.open()
+	phrases, err := k.passphrases()
 	if err != nil {
 		return nil, err
 	}
-	key, err := staging.LoadKey(k.file, phrase)
+	var key staging.Key
+	for _, phrase := range phrases {
+		if key, err = staging.LoadKey(k.file, phrase); model.KindOf(err) != model.Refused {
+			break
+		}
+	}
+	if model.KindOf(err) == model.Refused && k.passphrase != "" && phrases[0] == "" {
+		return nil, fmt.Errorf("read the passphrase: %s is empty, and %s has a passphrase", k.passphrase, k.file)
+	}
 	return &key, err
 }
 
@@ -70,11 +74,14 @@ func keygenCommand(a *cli.App) *cobra.Command {
 		if key.file == "" {
 			return cli.Usage(c, errors.New("--key FILE is missing"))
 		}
-		phrase, err := key.open()
+		phrases, err := key.passphrases()
 		if err != nil {
 			return err
 		}
-		err = staging.Keygen(key.file, phrase)
+		if key.passphrase != "" && phrases[0] == "" {
+			return fmt.Errorf("read the passphrase: %s is empty", key.passphrase)
+		}
+		err = staging.Keygen(key.file, phrases[0])
 		return a.Tell(err, "wrote %s (keep it secret) and %s.pub (give it to theseusd --trusted-key)", key.file, key.file)
 	})
 	key.define(c.Flags(), "file to write the private key to")
@@ -94,7 +101,7 @@ func buildCommand(a *cli.App) *cobra.Command {
 			return cli.Usage(c, errors.New("-o FILE is missing"))
 		}
 		if notes != "" {
-			if r.Notes, err = os.ReadFile(notes); err != nil {
+			if r.Notes, err = textfile.ReadFile(notes, textfile.Limit); err != nil {
 				return fmt.Errorf("read the notes for operators: %w", err)
 			}
 		}
@@ -153,7 +160,7 @@ func recipe(c *cobra.Command, version string, bins, migrations []string, manifes
 		}
 		return r, nil
 	}
-	r.Extra, err = os.ReadFile(manifest)
+	r.Extra, err = textfile.ReadFile(manifest, textfile.Limit)
 	return r, err
 }
 

@@ -13,7 +13,7 @@ func TestALineEndIsNoPartOfAPassphrase(t *testing.T) {
 			t.Fatal(err)
 		}
 		key := keyFlags{passphrase: file}
-		if got, err := key.open(); got != want || err != nil {
+		if got, err := key.passphrases(); len(got) != 1 || got[0] != want || err != nil {
 			t.Errorf("%q: got %q, want %q, %v", text, got, want, err)
 		}
 	}

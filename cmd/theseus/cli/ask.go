@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -13,6 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/textfile"
 )
 
 // Ask puts a question to the person at the terminal. An empty answer is fallback.
@@ -56,20 +56,41 @@ func (a *App) askSecret(ctx context.Context, question string) (string, error) {
 	})
 }
 
-// Secret asks for a password on a terminal; else it is the first line of stdin.
+// Secret asks for a new password on a terminal; else it is the first line of stdin.
 func (a *App) Secret(ctx context.Context, question string) (string, error) {
+	raw, err := a.secretLine(ctx, question)
+	if err != nil {
+		return "", err
+	}
+	password, err := textfile.Secret(raw)
+	if err != nil {
+		return "", fmt.Errorf("read the password: %w", err)
+	}
+	if password != strings.TrimSpace(password) { // as `echo PASSWORD > FILE` writes it in cmd.exe
+		fmt.Fprintln(a.Stderr, "warning: the password begins or ends with a blank, which is part of it")
+	}
+	return password, nil
+}
+
+// ExistingSecret is Secret for a password that is already set. It returns the readings to try, in order.
+func (a *App) ExistingSecret(ctx context.Context, question string) ([]string, error) {
+	raw, err := a.secretLine(ctx, question)
+	return textfile.Readings(raw), err
+}
+
+func (a *App) secretLine(ctx context.Context, question string) ([]byte, error) {
 	if file, is := a.Stdin.(*os.File); is && term.IsTerminal(int(file.Fd())) {
-		return a.askSecret(ctx, question)
+		typed, err := a.askSecret(ctx, question)
+		return []byte(typed), err
 	}
-	text, err := bufio.NewReader(a.Stdin).ReadString('\n')
-	text = strings.TrimRight(text, "\r\n")
-	if text == "" {
-		return "", errors.New("read the password from stdin: there is no password on its first line")
+	raw, err := textfile.FirstLine(a.Stdin)
+	if err != nil {
+		return nil, fmt.Errorf("read the password from stdin: %w", err)
 	}
-	if errors.Is(err, io.EOF) {
-		err = nil
+	if textfile.Readings(raw)[0] == "" {
+		return nil, errors.New("read the password from stdin: there is no password on its first line")
 	}
-	return text, err
+	return raw, nil
 }
 
 // AskYes is no unless yes is said.

@@ -6,12 +6,12 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -81,7 +81,7 @@ func (a *App) CACert() ([]byte, error) {
 	if file == "" {
 		return nil, nil
 	}
-	pem, err := os.ReadFile(file)
+	pem, err := textfile.ReadArmored(file)
 	if err == nil && !x509.NewCertPool().AppendCertsFromPEM(pem) {
 		err = fmt.Errorf("no PEM certificate in %s", file)
 	}
@@ -148,7 +148,7 @@ func (a *App) login(conf *client.Config) error {
 		return nil
 	}
 	for _, prefix := range []string{"THESEUS_", "RS_"} {
-		if conf.Token = a.Env(prefix + "TOKEN"); conf.Token != "" {
+		if conf.Token = strings.TrimSpace(string(textfile.Normalize([]byte(a.Env(prefix + "TOKEN"))))); conf.Token != "" {
 			return nil
 		}
 		key := a.Env(prefix + "KEY")

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -13,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -66,17 +66,17 @@ func getKeysCommand(a *cli.App) *cobra.Command {
 
 func installKeysCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("install FILE", "Install the next list of trusted keys", 1, 1, func(c *cobra.Command, args []string) error {
-		text, err := os.ReadFile(args[0])
+		text, err := textfile.ReadVerbatim(args[0], textfile.Limit)
 		if err != nil {
 			return err
 		}
-		signatures, err := os.ReadFile(args[0] + ".minisig")
+		signatures, err := textfile.ReadVerbatim(args[0]+".minisig", textfile.Limit)
 		if err != nil {
 			return fmt.Errorf("the list is not signed: %w", err)
 		}
 		return a.With(c, func(api *client.Client) error {
 			var t model.TrustedKeys
-			_, err := api.Write(c.Context(), "PUT", "system/keys", model.KeyList{List: string(text), Signatures: string(signatures)}, &t)
+			_, err := api.Write(c.Context(), "PUT", "system/keys", model.KeyList{List: string(text), Signatures: string(textfile.Normalize(signatures))}, &t)
 			return a.Tell(err, "installed list %d: packages need %s", t.Number, model.Counted(t.Threshold, "signature"))
 		})
 	})

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"os"
 	"slices"
 	"strconv"
 
@@ -18,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/auditfile"
 )
@@ -135,9 +135,12 @@ func verifyCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
+// exportLimit is the size limit of an exported trail, in bytes.
+const exportLimit = 256 << 20
+
 // exported is the trail in a file, if it fits together.
 func exported(name string) (*auditfile.Trail, error) {
-	raw, err := os.ReadFile(name)
+	raw, err := textfile.ReadFile(name, exportLimit)
 	if err != nil {
 		return nil, fmt.Errorf("read the export: %w", err)
 	}

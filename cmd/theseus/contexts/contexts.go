@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -62,7 +63,7 @@ func Read(path string) (b Book, err error) {
 	if info.Mode().Perm()&0o077 != 0 {
 		return b, model.Problemf(model.Refused, "%s has logins, and others can read it: run `chmod 600 %s`", path, path)
 	}
-	raw, err := os.ReadFile(path)
+	raw, err := textfile.ReadFile(path, 4*textfile.Limit)
 	if err == nil {
 		err = json.Unmarshal(raw, &b)
 	}

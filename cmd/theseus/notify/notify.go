@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -16,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -97,9 +97,9 @@ func keep(a *cli.App, file, secret string) error {
 }
 
 func firstLine(a *cli.App, file string) (string, error) {
-	read := func() ([]byte, error) { return os.ReadFile(file) }
+	read := func() ([]byte, error) { return textfile.ReadFile(file, textfile.Limit) }
 	if file == "-" {
-		read = func() ([]byte, error) { return io.ReadAll(a.Stdin) }
+		read = func() ([]byte, error) { return textfile.Read(a.Stdin, textfile.Limit) }
 	}
 	raw, err := read()
 	line, _, _ := strings.Cut(string(raw), "\n")

@@ -3,9 +3,14 @@
 package profiles
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -14,6 +19,8 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -54,11 +61,21 @@ func word(c *cobra.Command, args []string, i int, want string) error {
 }
 
 func createProfile(a *cli.App, c *cobra.Command, args []string) error {
-	body := json.RawMessage(args[0])
-	if args[0] != "-" && !strings.HasPrefix(strings.TrimSpace(args[0]), "{") {
+	body, err := textfile.Decode([]byte(args[0]))
+	if err != nil {
+		return cli.Usage(c, fmt.Errorf("read the argument: %w", err))
+	}
+	if args[0] != "-" && !bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
+		if isFileName(args[0]) {
+			return cli.Usage(c, fmt.Errorf(`%.200q looks like a file: give its JSON on stdin, as in theseus profiles create - < FILE; for a profile of that name give {"Name":"NAME"}`, args[0]))
+		}
 		body, _ = json.Marshal(map[string]string{"Name": args[0]}) // strings always marshal
 	}
 	return writeProfile(a, c, client.Path("profiles"), body)
+}
+
+func isFileName(arg string) bool {
+	return slices.Contains([]string{".json", ".yaml", ".yml"}, strings.ToLower(filepath.Ext(arg)))
 }
 
 func setParam(a *cli.App, c *cobra.Command, args []string) error {
@@ -68,7 +85,10 @@ func setParam(a *cli.App, c *cobra.Command, args []string) error {
 	if err := word(c, args, 3, "to"); err != nil {
 		return err
 	}
-	body := json.RawMessage(args[4])
+	body, err := textfile.Decode([]byte(args[4]))
+	if err != nil {
+		return cli.Usage(c, fmt.Errorf("read the value: %w", err))
+	}
 	if args[4] != "-" && !json.Valid(body) {
 		body, _ = json.Marshal(args[4]) // strings always marshal
 	}
@@ -80,6 +100,9 @@ func params(a *cli.App, c *cobra.Command, args []string) error {
 	if len(args) == 1 {
 		return a.Read(c, table.Fields, path)
 	}
+	if isFileName(args[1]) {
+		return cli.Usage(c, fmt.Errorf("%.200q looks like a file: give its JSON on stdin, as in theseus profiles params NAME - < FILE", args[1]))
+	}
 	return writeProfile(a, c, path, json.RawMessage(args[1]))
 }
 
@@ -87,16 +110,24 @@ func writeProfile(a *cli.App, c *cobra.Command, path string, body json.RawMessag
 	return send(a, c, path, body, table.Fields)
 }
 
+// stdinLimit is well over the API's limit for a body: JSON is sent without its indentation.
+const stdinLimit = 16 << 20
+
 // send posts body, which "-" takes from stdin, and shows the answer.
 func send(a *cli.App, c *cobra.Command, path string, body json.RawMessage, t table.Rows) error {
+	source, in := "the argument", io.Reader(bytes.NewReader(body))
 	if string(body) == "-" {
-		var err error
-		if body, err = io.ReadAll(a.Stdin); err != nil {
-			return fmt.Errorf("read stdin: %w", err)
-		}
+		source, in = "stdin", a.Stdin
 	}
-	if !json.Valid(body) {
-		return cli.Usage(c, fmt.Errorf("%q is not JSON", body))
+	body, err := textfile.Read(in, stdinLimit)
+	if err == nil {
+		err = strictjson.Check(body)
+	}
+	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
+		return fmt.Errorf("read stdin: %w", err)
+	}
+	if err != nil {
+		return cli.Usage(c, fmt.Errorf("read %s as JSON: %w", source, err))
 	}
 	return a.With(c, func(api *client.Client) error {
 		var raw json.RawMessage

@@ -95,10 +95,20 @@ func (l *login) run(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	user, password, err := l.credentials(c.Context())
+	user, passwords, err := l.credentials(c.Context())
 	if err != nil {
 		return err
 	}
+	for _, password := range passwords {
+		err = l.runWith(c, ca, user, password)
+		if refused, is := errors.AsType[*model.Error](err); !is || refused.Code != http.StatusUnauthorized {
+			break
+		}
+	}
+	return err
+}
+
+func (l *login) runWith(c *cobra.Command, ca []byte, user, password string) error {
 	api, err := client.New(client.Config{Endpoint: l.endpoint, User: user, Password: password, CA: ca})
 	if err != nil {
 		return cli.Usage(c, err)
@@ -115,11 +125,11 @@ func (l *login) run(c *cobra.Command) error {
 }
 
 // credentials are those of the environment, or what an operator types.
-func (l *login) credentials(ctx context.Context) (user, password string, err error) {
+func (l *login) credentials(ctx context.Context) (user string, passwords []string, err error) {
 	if key := cmp.Or(l.Env("THESEUS_KEY"), l.Env("RS_KEY")); key != "" {
 		name, password, _ := strings.Cut(key, ":")
 		if l.user == "" || l.user == name {
-			return name, password, nil
+			return name, []string{password}, nil
 		}
 	}
 	if user = l.user; user == "" {
@@ -129,12 +139,12 @@ func (l *login) credentials(ctx context.Context) (user, password string, err err
 		}
 		if l.InTerminal {
 			if user, err = l.Ask(ctx, "User", user); err != nil {
-				return "", "", err
+				return "", nil, err
 			}
 		}
 	}
-	password, err = l.Secret(ctx, "Password of "+user)
-	return user, password, err
+	passwords, err = l.ExistingSecret(ctx, "Password of "+user)
+	return user, passwords, err
 }
 
 // meet adds what is to be known of the cluster.

@@ -97,13 +97,16 @@ func cell(raw json.RawMessage) string {
 	return b.String()
 }
 
+// separators keeps the parts of a cell apart where Printable would drop the character between them.
+var separators = strings.NewReplacer("\t", " ", "\r", `\r`, "\v", `\v`, "\f", `\f`, "\x00", `\0`, "\u0085", `\u0085`)
+
 // Row writes one line of a table.
 func Row(w io.Writer, cells ...string) {
 	if s, is := w.(*sheet); is {
 		cells = s.keep(cells)
 	}
 	for i := range cells {
-		cells[i] = strings.ReplaceAll(Printable(cells[i]), "\t", " ")
+		cells[i] = Printable(separators.Replace(strings.TrimRight(cells[i], "\r\n")))
 	}
 	fmt.Fprintln(w, strings.Join(cells, "\t"))
 }

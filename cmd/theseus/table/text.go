@@ -52,14 +52,14 @@ func Size(n int64) string {
 }
 
 // Printable keeps what a server sent from steering the terminal, and from reading as something else
-// than it is.
+// than it is. A line feed within s is shown as \n, and other control characters are dropped.
 func Printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' && r != '\t' || r >= 0x7f && r < 0xa0 || unicode.Is(unicode.Bidi_Control, r) {
 			return -1
 		}
 		return r
-	}, s)
+	}, strings.ReplaceAll(strings.TrimRight(s, "\r\n"), "\n", `\n`))
 }
 
 // Folded is text in so many lines at most, cut between words. The last one has all the rest.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/receiptfile"
 )
@@ -143,7 +143,7 @@ func verifyFiles(a *cli.App, c *cobra.Command, names []string) error {
 	}
 	all, by := []model.Receipt{}, map[string]model.Receipt{}
 	for _, name := range names {
-		raw, err := os.ReadFile(name)
+		raw, err := textfile.ReadFile(name, 4*textfile.Limit)
 		if err != nil {
 			return fmt.Errorf("read the receipt: %w", err)
 		}

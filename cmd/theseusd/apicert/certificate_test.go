@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/theseusd/theseus/internal/textfile/savedas"
+
 	"github.com/theseusd/theseus/cluster/pki"
 )
 
@@ -107,6 +109,21 @@ func TestACertificateThatIsNotGoodIsRefusedWithWhatIsMissing(t *testing.T) {
 				t.Errorf("issues are %q", issues)
 			}
 		})
+	}
+}
+
+func TestFiles_Encodings(t *testing.T) {
+	f := filesIn(t.TempDir())
+	newIssuer(t).certify(t, f, time.Now(), host)
+	for _, path := range []string{f.Cert, f.Key} {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		write(t, path, string(savedas.PowerShell(string(text))))
+	}
+	if err := f.Check(); err != nil {
+		t.Error(err)
 	}
 }
 

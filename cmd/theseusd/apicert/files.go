@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/theseusd/theseus/internal/textfile"
 )
 
 // Files are a certificate, with those that lead from it to its CA, and its private key (PEM).
@@ -34,7 +36,7 @@ func (f Files) read() (*tls.Certificate, error) {
 	if err := f.closed(); err != nil {
 		return nil, fmt.Errorf("read --api-key %s: %w", f.Key, err)
 	}
-	pair, err := tls.LoadX509KeyPair(f.Cert, f.Key)
+	pair, err := f.load()
 	if err != nil {
 		return nil, fmt.Errorf("read --api-cert %s with --api-key %s: %w", f.Cert, f.Key, err)
 	}
@@ -42,6 +44,18 @@ func (f Files) read() (*tls.Certificate, error) {
 		return nil, fmt.Errorf("read --api-cert %s: %w", f.Cert, err)
 	}
 	return &pair, nil
+}
+
+func (f Files) load() (tls.Certificate, error) {
+	cert, err := textfile.ReadArmored(f.Cert)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	key, err := textfile.ReadArmored(f.Key)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(cert, key)
 }
 
 // closed fails if others than the owner and the group may reach the key.

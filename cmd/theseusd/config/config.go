@@ -14,6 +14,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/membername"
 	"github.com/theseusd/theseus/internal/proxy"
+	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/staging"
 )
 
@@ -140,7 +141,7 @@ func fromEnvironment(f *pflag.FlagSet, env func(string) (string, bool)) (err err
 			return
 		}
 		for _, one := range split(flag, value) {
-			if e := f.Set(flag.Name, one); e != nil && err == nil {
+			if e := set(f, flag, one); e != nil && err == nil {
 				err = fmt.Errorf("read %s: %w", envName(flag.Name), e)
 			}
 		}
@@ -158,6 +159,9 @@ func split(flag *pflag.Flag, value string) []string {
 
 // complete checks what was set and works out what was not.
 func (c *Config) complete() (err error) {
+	if err := c.expandHomes(); err != nil {
+		return err
+	}
 	if c.DataDir, err = filepath.Abs(c.DataDir); err != nil {
 		return fmt.Errorf("find the data directory: %w", err)
 	}
@@ -232,7 +236,7 @@ func (c *Config) ReadToken() error {
 	if c.JoinTokenFile == "" {
 		return nil
 	}
-	raw, err := os.ReadFile(c.JoinTokenFile)
+	raw, err := textfile.ReadArmored(c.JoinTokenFile)
 	if err != nil {
 		return fmt.Errorf("read the join token: %w", err)
 	}

@@ -6,10 +6,11 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/theseusd/theseus/internal/textfile"
 )
 
 const defaultConfigFile = "/etc/theseus/config.yaml"
@@ -21,7 +22,10 @@ func fromFile(f *pflag.FlagSet) error {
 	if !named {
 		path = defaultConfigFile
 	}
-	raw, err := os.ReadFile(path)
+	if err := expandHome(&path); err != nil {
+		return err
+	}
+	raw, err := textfile.ReadFile(path, textfile.Limit)
 	if !named && errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -87,7 +91,7 @@ func target(n *yaml.Node) *yaml.Node {
 func fromNode(f *pflag.FlagSet, name string, node *yaml.Node) error {
 	flag := f.Lookup(name)
 	if flag == nil || name == "config" || name == "version" || name == "help" {
-		return fmt.Errorf("there is no setting %q", name)
+		return fmt.Errorf("there is no setting %.64q", name)
 	}
 	values := []*yaml.Node{node}
 	if list := target(node); list.Kind == yaml.SequenceNode {
@@ -105,7 +109,7 @@ func fromNode(f *pflag.FlagSet, name string, node *yaml.Node) error {
 		if !open || value.Tag == "!!null" {
 			continue
 		}
-		if err := f.Set(name, value.Value); err != nil {
+		if err := set(f, flag, value.Value); err != nil {
 			return err
 		}
 	}

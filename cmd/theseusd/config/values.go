@@ -1,0 +1,67 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/pflag"
+)
+
+// set sets a flag from the file or the environment, where a switch may also be yes, no, on or off.
+func set(f *pflag.FlagSet, flag *pflag.Flag, value string) error {
+	if flag.Value.Type() != "bool" {
+		return f.Set(flag.Name, value)
+	}
+	word := strings.ToLower(strings.TrimSpace(value))
+	switch word {
+	case "yes", "y", "on":
+		word = "true"
+	case "no", "n", "off":
+		word = "false"
+	}
+	if f.Set(flag.Name, word) != nil {
+		return fmt.Errorf("%s %.64q: expected true or false", flag.Name, value)
+	}
+	return nil
+}
+
+// expandHomes applies expandHome to every setting that may be a path.
+func (c *Config) expandHomes() error {
+	paths := []*string{&c.DataDir, &c.CLIPath, &c.DrainHook, &c.PostHook, &c.JoinTokenFile, &c.APICert, &c.APIKey}
+	for i := range c.TrustedKeys {
+		paths = append(paths, &c.TrustedKeys[i])
+	}
+	for _, path := range paths {
+		if err := expandHome(path); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// expandHome replaces a leading ~ by the home directory. A path that exists as it is written stays:
+// earlier releases created a directory named ~, and a member's data may be in it.
+func expandHome(path *string) error {
+	rest, tilde := strings.CutPrefix(*path, "~")
+	if !tilde {
+		return nil
+	}
+	if _, err := os.Lstat(*path); err == nil {
+		return nil
+	} else if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	if rest != "" && rest[0] != '/' {
+		return fmt.Errorf("path %q: only ~/ stands for a home directory: write the whole path", *path)
+	}
+	home, err := os.UserHomeDir()
+	if err != nil {
+		return fmt.Errorf("path %q: %w: write the whole path", *path, err)
+	}
+	*path = filepath.Join(home, rest)
+	return nil
+}
