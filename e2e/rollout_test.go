@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"net/http"
+	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -44,12 +45,25 @@ func TestARollingUpgradeIsNoticedByNobody(t *testing.T) {
 	verified(t, c, v110.Version)
 	receipted(t, c, tallies)
 	told(t, end)
+	loggedNoError(t, c)
 	var kept model.BackupList
 	check(t, c.Get(ctx, c.Members[0], "/api/v3/backups", &kept))
 	if len(kept.Backups) != 1 || kept.Backups[0].Version != "1.0.0" || !strings.Contains(strings.Join(end.Transcript, "\n"), kept.Backups[0].Name) {
 		t.Errorf("the backups are %+v", kept)
 	}
 	t.Logf("%d requests, out of service for %s, writes stalled for %s", tallies.Requests(), tallies.LongestGap(), tallies.LongestStall())
+}
+
+// loggedNoError checks that no member has logged a line at the level ERROR.
+func loggedNoError(t *testing.T, c *lab.Cluster) {
+	t.Helper()
+	for _, m := range c.Members {
+		for line := range strings.Lines(string(must[[]byte](t)(os.ReadFile(m.Log())))) {
+			if strings.Contains(line, " level=ERROR ") {
+				t.Errorf("%s logged: %s", m.Name, line)
+			}
+		}
+	}
 }
 
 const (

@@ -7,9 +7,12 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 )
 
 // logger gives raft a logger that writes to ours. What raft logs as information is
@@ -25,7 +28,7 @@ type sink struct{ log *slog.Logger }
 // Accept implements hclog.SinkAdapter; it sees every level.
 func (s sink) Accept(_ string, level hclog.Level, msg string, args ...any) {
 	at := min(slogLevel(level), gravity(args))
-	if catchesUp(msg) {
+	if routine(msg) {
 		at = slog.LevelDebug
 	}
 	if !s.log.Enabled(context.Background(), at) {
@@ -37,11 +40,11 @@ func (s sink) Accept(_ string, level hclog.Level, msg string, args ...any) {
 	s.log.Log(context.Background(), at, msg, args...)
 }
 
-// catchesUp reports whether raft warns of what belongs to every start and every join: a member
-// that has other entries than the leader thinks, or has applied them before.
-func catchesUp(msg string) bool {
+// routine reports whether a message belongs to every start, join or leadership transfer.
+func routine(msg string) bool {
 	switch msg {
-	case "skipping application of old log", "failed to get previous log", "appendEntries rejected, sending older logs":
+	case "skipping application of old log", "failed to get previous log", "appendEntries rejected, sending older logs",
+		"peer has newer term, stopping replication":
 		return true
 	}
 	return false
@@ -57,22 +60,30 @@ func slogLevel(l hclog.Level) slog.Level {
 	return slog.LevelDebug
 }
 
-// gravity is how bad the error among args may be called. Raft calls it an error that another
-// member does not answer, which members outlive all the time, and that a connection is closed
-// which this member closes as it stops.
+// gravity is the highest level for a line with these arguments. Raft logs at ERROR whenever a member
+// stops, which each one does in an upgrade. A failed request to a peer is a warning: if the peer has
+// a fault, it logs the error itself.
 func gravity(args []any) slog.Level {
+	level := slog.LevelError
 	for _, a := range args {
 		err, is := a.(error)
 		var lost *net.OpError
 		switch {
+		case a == "peer", a == "target":
+			level = slog.LevelWarn
 		case !is:
-		case strings.Contains(err.Error(), net.ErrClosed.Error()): // some are wrapped as text alone
+		case mentions(err, net.ErrClosed, raft.ErrTransportShutdown, raft.ErrRaftShutdown, raft.ErrNothingNewToSnapshot):
 			return slog.LevelDebug
-		case errors.Is(err, io.EOF), errors.As(err, &lost):
-			return slog.LevelWarn
+		case mentions(err, io.EOF, syscall.ECONNRESET, raft.ErrLogNotFound), errors.As(err, &lost):
+			level = slog.LevelWarn
 		}
 	}
-	return slog.LevelError
+	return level
+}
+
+// mentions reports whether err contains the text of one of causes: raft wraps errors as text alone.
+func mentions(err error, causes ...error) bool {
+	return slices.ContainsFunc(causes, func(cause error) bool { return strings.Contains(err.Error(), cause.Error()) })
 }
 
 // plain makes text of what raft passes as formats and structs.

@@ -9,6 +9,8 @@ import (
 	"net"
 	"strings"
 	"testing"
+
+	"github.com/hashicorp/raft"
 )
 
 func TestAConnectionThatEndsIsNoErrorOfThisMember(t *testing.T) {
@@ -47,5 +49,28 @@ func TestAMemberThatCatchesUpIsNoWarning(t *testing.T) {
 	}
 	if log.Warn("rejecting vote request"); out.Len() == 0 {
 		t.Error("another warning is lost")
+	}
+}
+
+func TestLogger_RestartIsNoError(t *testing.T) {
+	for _, c := range []struct {
+		msg  string
+		args []any
+		want string
+	}{
+		{"peer has newer term, stopping replication", []any{"peer", "n2"}, "DEBUG"},
+		{"failed to decode incoming command", []any{"error", raft.ErrTransportShutdown}, "DEBUG"},
+		{"failed to decode incoming command", []any{"error", errors.New("msgpack decode error [pos 9]: unexpected EOF")}, "WARN"},
+		{"failed to appendEntries to", []any{"peer", "n2", "error", errors.New("raft is already shutdown")}, "DEBUG"},
+		{"failed to heartbeat to", []any{"peer", "n2", "error", errors.New("context deadline exceeded")}, "WARN"},
+		{"failed to make requestVote RPC", []any{"target", "n2", "error", errors.New("context canceled")}, "WARN"},
+		{"failed to get log", []any{"index", 7, "error", raft.ErrLogNotFound}, "WARN"}, // compacted: a snapshot is sent
+		{"failed to append to logs", []any{"error", errors.New("no space left on device")}, "ERROR"},
+	} {
+		var out bytes.Buffer
+		logger(slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelDebug}))).Error(c.msg, c.args...)
+		if !strings.Contains(out.String(), "level="+c.want+" ") {
+			t.Errorf("%swant %s", out.String(), c.want)
+		}
 	}
 }
