@@ -10,16 +10,17 @@ type Receiver struct {
 
 // Types of messages.
 const (
-	NoticeWaiting  = "upgrade.waiting"  // for an operator
-	NoticeReverted = "member.reverted"  // to its previous executable
-	NoticeFailed   = "upgrade.failed"   // or rolled back
-	NoticeFinished = "upgrade.finished" // every member that takes part runs the new version
-	NoticeTest     = "test"
+	NoticeWaiting    = "upgrade.waiting"     // for an operator
+	NoticeReverted   = "member.reverted"     // to its previous executable
+	NoticeFailed     = "upgrade.failed"      // or was rolled back because of a failure
+	NoticeRolledBack = "upgrade.rolled-back" // at an operator's request
+	NoticeFinished   = "upgrade.finished"    // every member that takes part runs the new version
+	NoticeTest       = "test"
 )
 
 // NoticeTypes are those that a receiver can choose from.
 func NoticeTypes() []string {
-	return []string{NoticeWaiting, NoticeReverted, NoticeFailed, NoticeFinished}
+	return []string{NoticeWaiting, NoticeReverted, NoticeFailed, NoticeRolledBack, NoticeFinished}
 }
 
 // Notice is a message, and what became of it with each receiver.

@@ -26,6 +26,7 @@ func (s scrape) upgrade(f report.Figures) {
 	s.is("upgrade_status", "How the upgrade on record is; there is no outcome while it is running.", "status", up.Status, "phase", up.Phase, "outcome", up.Outcome)
 	s.gauge("upgrade_progress_ratio", "How much of the upgrade is done, from 0 to 1.", up.Progress)
 	s.flag("upgrade_needs_operator", "Whether the upgrade continues only after an operator has done something.", up.Stuck)
+	s.flag("upgrade_rollback_requested", "Whether an operator has requested the rollback of this upgrade.", up.RollbackRequested)
 	s.moment("upgrade_start_time_seconds", "When the upgrade was started.", up.Began)
 	s.span("upgrade_duration_seconds", "From the start of the upgrade to its end, or until now.", up.Took(time.Now()))
 	for _, m := range f.Members {

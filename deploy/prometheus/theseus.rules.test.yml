@@ -23,6 +23,7 @@ tests:
       - {series: 'theseus_upgrade_status{job="theseus",instance="n1",status="failed",phase="failed",outcome="failed"}', values: '_x10 1x30'}
       - {series: 'theseus_upgrade_member_reverted{job="theseus",instance="n1",member="n2"}', values: '0x10 1x30'}
       - {series: 'theseus_upgrade_member_reverted{job="theseus",instance="n1",member="n3"}', values: '0x40'}
+      - {series: 'theseus_upgrade_rollback_requested{job="theseus",instance="n1"}', values: '0x40'}
     alert_rule_test:
       - {eval_time: 9m, alertname: TheseusUpgradeFailed}
       - eval_time: 12m
@@ -40,6 +41,15 @@ tests:
             exp_annotations:
               summary: "n2 of theseus was reverted to its previous binary."
               description: "`theseus system upgrade why` shows the reason. The alert ends when the upgrade is unstaged."
+  - name: a rollback that an operator has requested
+    interval: 1m
+    input_series:
+      - {series: 'theseus_upgrade_status{job="theseus",instance="n1",status="failed",phase="failed",outcome="rolled-back"}', values: '1x30'}
+      - {series: 'theseus_upgrade_member_reverted{job="theseus",instance="n1",member="n2"}', values: '1x30'}
+      - {series: 'theseus_upgrade_rollback_requested{job="theseus",instance="n1"}', values: '1x30'}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: TheseusUpgradeFailed}
+      - {eval_time: 20m, alertname: TheseusMemberReverted}
   - name: a member whose turn takes longer than it may
     interval: 1m
     input_series:

@@ -18,7 +18,7 @@ groups:
           description: "`theseus system upgrade why` shows the reason. Start it again, roll it back or unstage it: docs/upgrade.md."
 
       - alert: TheseusMemberReverted
-        expr: max by (job, member) (theseus_upgrade_member_reverted) == 1
+        expr: max by (job, member) (theseus_upgrade_member_reverted) == 1 unless on (job) theseus_upgrade_rollback_requested == 1
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.member }} of {{ $labels.job }} was reverted to its previous binary."

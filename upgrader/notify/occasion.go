@@ -65,14 +65,19 @@ func ended(p ledger.Picture, u *model.Upgrade) []model.Notice {
 	case u.Phase == model.PhaseFinished:
 		n = about(p, u, model.NoticeFinished, "")
 		n.Text = fmt.Sprintf("the upgrade from %s to %s has finished: %s", u.From, u.Archive.Version, s.Final)
-	case s.Outcome == model.OutcomeFailed, s.Outcome == model.OutcomeRolledBack:
+	case s.Outcome == model.OutcomeFailed:
 		n = about(p, u, model.NoticeFailed, string(s.Outcome))
 		n.About.Reason = s.Final
 		n.Text = fmt.Sprintf("the upgrade from %s to %s has failed", u.From, u.Archive.Version) + because(s.Final)
-		if s.Outcome == model.OutcomeRolledBack {
-			n.About.Reason = whyBack(u)
-			n.Text = fmt.Sprintf("the upgrade from %s to %s was rolled back", u.From, u.Archive.Version) + because(n.About.Reason)
+	case s.Outcome == model.OutcomeRolledBack:
+		// Released members call every rollback a failure. With their id, a change of leader
+		// between versions does not announce a rollback twice.
+		n = about(p, u, model.NoticeFailed, string(s.Outcome))
+		if u.Asked != "" {
+			n.Type = model.NoticeRolledBack
 		}
+		n.About.Reason = whyBack(u)
+		n.Text = fmt.Sprintf("the upgrade from %s to %s was rolled back", u.From, u.Archive.Version) + because(n.About.Reason)
 	default:
 		return nil
 	}

@@ -146,3 +146,22 @@ func TestAMemberThatFollowsIsNoOtherMessage(t *testing.T) {
 		t.Errorf("%+v\n%+v", out, back)
 	}
 }
+
+func TestOccasions_RollbackType(t *testing.T) {
+	for _, c := range []struct{ name, asked, back, want string }{
+		{"requested", "alice", model.BackDone, "upgrade.rolled-back"},
+		{"requested, and it failed", "alice", model.BackFailed, "upgrade.failed"},
+		{"automatic", "", model.BackDone, "upgrade.failed"},
+	} {
+		u := sample.Rollout()
+		u.Phase, u.Asked, u.Back = model.PhaseFailed, c.asked, c.back
+		started(u)
+		p := ledger.Picture{Upgrade: u, Members: sample.Members()}
+		all := occasions(p, nil)
+		if len(all) != 1 || all[0].Type != c.want || !slices.Contains(model.NoticeTypes(), c.want) {
+			t.Errorf("%s: %+v, want one %s", c.name, all, c.want)
+		} else if released := about(p, u, "upgrade.failed", string(all[0].About.Outcome)); all[0].ID != released.ID {
+			t.Errorf("%s: the id differs from the one that a released leader records", c.name)
+		}
+	}
+}

@@ -42,6 +42,8 @@ type UpgradeFigures struct {
 	Began    time.Time
 	Ended    time.Time
 	Turn     time.Duration // that a member may take, with its probation
+
+	RollbackRequested bool // by an operator; it stays true after the rollback
 }
 
 // FiguresOf are those of a picture.
@@ -52,8 +54,10 @@ func FiguresOf(p ledger.Picture) Figures {
 	}
 	if up := p.Upgrade; up != nil {
 		w := Waiting(p)
+		requested := up.Rollback != "" || up.Asked != "" && wentBack(up)
+		settled := requested && outcomeOf(up) == model.OutcomeRolledBack // the operator has decided already
 		f.Upgrade = &UpgradeFigures{From: up.From, To: up.Archive.Version, Status: up.Status(), Phase: string(up.Phase), Outcome: string(outcomeOf(up)),
-			Progress: float64(Percent(up)) / 100, Stuck: w != nil && (w.Why != "" || w.ForOperator()),
+			Progress: float64(Percent(up)) / 100, Stuck: w != nil && (w.Why != "" || w.ForOperator() && !settled), RollbackRequested: requested,
 			Began: timeOf(up.Started), Ended: timeOf(up.Ended), Turn: up.Options.Deadline + up.Options.Probation}
 		for _, row := range up.Members {
 			f.add(row, p.Members[row.ID], up)

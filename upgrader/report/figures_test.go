@@ -79,6 +79,27 @@ func TestWhatNeedsAnOperator(t *testing.T) {
 	}
 }
 
+func TestFigures_Rollback(t *testing.T) {
+	for _, c := range []struct {
+		name             string
+		phase            model.Phase
+		asked, back      string
+		requested, stuck bool
+	}{
+		{"requested, running", model.PhaseReverting, "alice", "", true, false},
+		{"requested, done", model.PhaseFailed, "alice", model.BackDone, true, false},
+		{"requested, failed", model.PhaseFailed, "alice", model.BackFailed, true, true},
+		{"automatic", model.PhaseFailed, "", model.BackDone, false, true},
+		{"a stop was requested", model.PhaseRolling, "alice", "", false, false},
+	} {
+		u := sample.Rollout()
+		u.Phase, u.Asked, u.Back = c.phase, c.asked, c.back
+		if f := FiguresOf(ledger.Picture{Members: sample.Members(), Upgrade: u}).Upgrade; f.RollbackRequested != c.requested || f.Stuck != c.stuck {
+			t.Errorf("%s: %+v", c.name, f)
+		}
+	}
+}
+
 // A rollback gives every member the step "reverted", also those that never left the previous version.
 func TestAMemberThatNeverHadATurnWasNotReverted(t *testing.T) {
 	u := sample.Reverting()

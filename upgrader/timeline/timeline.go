@@ -80,7 +80,7 @@ func (t *Timeline) upgrade(before, up *model.Upgrade) {
 		s.Place, s.Name = t.whole(up), "upgrade to "+up.Archive.Version
 		s.Set("theseus.upgrade", up.ID)
 		s.Set("theseus.from", up.From)
-		if up.Phase == model.PhaseFailed {
+		if requested := up.Asked != "" && up.Back == model.BackDone; up.Phase == model.PhaseFailed && !requested {
 			s.Failed, s.Failure = true, up.Final
 		}
 		s.Record()

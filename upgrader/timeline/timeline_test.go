@@ -78,3 +78,19 @@ func TestATurnThatFailsSaysWhy(t *testing.T) {
 		t.Errorf("got %v", why)
 	}
 }
+
+func TestTimeline_RequestedRollback(t *testing.T) {
+	for asked, want := range map[string]bool{"alice": false, "": true} {
+		all := moments()[5:]
+		up := all[1].Upgrade
+		up.Phase, up.Back, up.Asked = model.PhaseFailed, model.BackDone, asked
+		failed := false
+		leader := &Timeline{Self: "n1", Recorder: &trace.Recorder{Take: func(s trace.Span) { failed = failed || s.Failed }}}
+		for _, p := range all {
+			leader.Heed(p, true)
+		}
+		if failed != want {
+			t.Errorf("requested by %q: a span failed: %t, want %t", asked, failed, want)
+		}
+	}
+}

@@ -257,6 +257,9 @@ func taken(up *model.Upgrade) error {
 	case "working":
 		return model.Problemf(model.Conflict, "the upgrade to %s is in progress: wait for its end, `theseus system upgrade status --follow` shows it; if you unstage it now, members may stay on two versions", up.Archive.Version)
 	case "failed":
+		if up.Back == model.BackDone {
+			return model.Problemf(model.Conflict, "the upgrade to %s was rolled back: "+unstage, up.Archive.Version)
+		}
 		return model.Problemf(model.Conflict, "the upgrade to %s has failed: "+unstage, up.Archive.Version)
 	}
 	return model.Problemf(model.Conflict, "%s is staged already: "+unstage, up.Archive.Version)
