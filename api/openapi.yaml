@@ -715,7 +715,7 @@ components:
                         ended: {type: string, format: date-time}
                         took: {type: string, example: 1.5s}
                   impact: {$ref: "#/components/schemas/Impact"}
-    NotificationType: {type: string, enum: [upgrade.waiting, member.reverted, upgrade.failed, upgrade.finished]}
+    NotificationType: {type: string, enum: [upgrade.waiting, member.reverted, upgrade.failed, upgrade.rolled-back, upgrade.finished]}
     SignedReceipt:
       type: object
       description: a JSON Web Signature (RFC 7515) in its flattened form, by ES256
@@ -729,7 +729,7 @@ components:
       description: what the upgrade did to clients of a member, as others saw it by requests through it; left out where there were none
       required: [out-of-service, longest-stall, probes, failed-probes]
       properties:
-        out-of-service: {type: string, example: 312ms, description: the longest wait for a new connection to be served}
+        out-of-service: {type: string, example: 312ms, description: "the longest wait for a new connection to be served; 0s for a member that had no turn and failed no probe"}
         longest-stall: {type: string, example: 340ms, description: the longest wait for a write or a consistent read}
         probes: {type: integer}
         failed-probes: {type: integer}

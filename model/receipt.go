@@ -42,7 +42,7 @@ type ReceiptMember struct {
 	Step Step         `json:"step"` // in which it ended
 	Ran  []Executable `json:"ran"`  // by its own report, from the one before the upgrade to the last
 
-	Out    string `json:"out-of-service"` // the longest wait for a new connection to be served: 312ms
+	Out    string `json:"out-of-service"` // the longest wait for a new connection to be served: 312ms; 0s if it stayed up
 	Stall  string `json:"longest-stall"`  // and for a write or a consistent read
 	Probes int    `json:"probes"`         // requests that other members sent; 0: nobody did, and nothing is known
 	Failed int    `json:"failed-probes"`

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/outage"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/receiptfile"
@@ -64,7 +65,7 @@ func memberOf(u model.Upgrade, row model.Progress, name string) model.ReceiptMem
 		m.Ran = append(m.Ran, seen.Ran...)
 		m.Probes, m.Failed = seen.Sent, seen.Failed
 		if seen.Sent > 0 {
-			m.Out, m.Stall = report.Millis(seen.Out), report.Millis(seen.Stall)
+			m.Out, m.Stall = report.Millis(outage.Of(&u, seen)), report.Millis(seen.Stall)
 		}
 	}
 	return m

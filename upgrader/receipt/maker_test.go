@@ -201,3 +201,12 @@ func TestOnlyTheLeaderMakesReceipts(t *testing.T) {
 		t.Errorf("a follower has made %d", n)
 	}
 }
+
+func TestReceipt_MemberNeverRestarted(t *testing.T) {
+	row := model.Progress{ID: "1", Step: model.StepWaiting}
+	u := model.Upgrade{Members: []model.Progress{row}, Impact: []model.Impact{{Member: "1", Ran: []model.Executable{{Version: "1.0.0"}},
+		Probes: model.Probes{Sent: 5, Out: 40 * time.Millisecond, Stall: time.Second}}}}
+	if m := memberOf(u, row, "n1"); m.Out != "0s" || m.Stall != "1s" {
+		t.Errorf("the receipt says %+v", m)
+	}
+}

@@ -116,18 +116,40 @@ func EndOfRollout(up *model.Upgrade, past []model.Upgrade, now time.Time) string
 	if len(times) == 0 || up.Paused != nil || up.Stop || up.Rollback != "" || up.Wait.Why != "" || !schedule.Open(up.Options, now) {
 		return ""
 	}
-	end := stepBegan(up)
-	for _, row := range up.Members {
-		took := times.of(row.ID) + up.Options.Probation
-		out := up.Turn != nil && up.Turn.Member == row.ID
-		if out || row.Step == model.StepWaiting || row.Step == model.StepReverting {
-			end = end.Add(took)
-		}
+	rows, probation := turnsLeft(up), up.Options.Probation
+	if len(rows) == 0 {
+		return ""
+	}
+	var later time.Duration
+	for _, row := range rows[1:] {
+		later += times.of(row.ID) + probation
+	}
+	end := stepBegan(up).Add(times.of(rows[0].ID) + probation + later)
+	earliest := now.Add(probation + later) // a turn that is late still has all of its probation to come
+	if rows[0].Step == model.StepProbation {
+		end = timeOf(waitBegan(up)).Add(probation + later)
+		earliest = now.Add(later)
 	}
 	if !end.After(now) {
 		return ""
 	}
+	if end.Before(earliest) {
+		end = earliest
+	}
 	return stampOf(end)
+}
+
+// turnsLeft returns the members whose turn is not over, beginning with the one that has it.
+func turnsLeft(up *model.Upgrade) (rows []model.Progress) {
+	for _, row := range up.Members {
+		switch {
+		case up.Turn != nil && up.Turn.Member == row.ID:
+			rows = slices.Insert(rows, 0, row)
+		case row.Step == model.StepWaiting, row.Step == model.StepReverting:
+			rows = append(rows, row)
+		}
+	}
+	return rows
 }
 
 // ExpectedEnd is the one that a tracking profile states; the zero time is none. From then

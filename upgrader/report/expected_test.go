@@ -25,6 +25,10 @@ func TestTheEndOfARolloutIsExpectedByWhatTurnsTook(t *testing.T) {
 	out.Step, out.Claimed = model.StepLeaving, stamp(15*time.Second)
 	late := out
 	late.Claimed = stamp(time.Hour)
+	slow := out
+	slow.Claimed = stamp(28 * time.Second)
+	tried := slow
+	tried.Step, tried.Since = model.StepProbation, stamp(time.Second)
 	back := took("n2", 20*time.Second)
 	back.Step = model.StepReverting
 	for _, one := range []struct {
@@ -38,6 +42,9 @@ func TestTheEndOfARolloutIsExpectedByWhatTurnsTook(t *testing.T) {
 		{"by each member's turn in the upgrade before", rolling(waits("n1"), waits("n2"), waits("n3")), before, "", 20*time.Second + 40*time.Second + 30*time.Second},
 		{"by the turns of this one", rolling(took("n1", 30*time.Second), waits("n2"), waits("n3")), before, "", time.Minute},
 		{"with one out", rolling(took("n1", 30*time.Second), out, waits("n3")), before, "n2", 45 * time.Second},
+		{"a slow restart, with its probation to come", rolling(took("n1", 30*time.Second), slow, waits("n3")), nil, "n2", 40 * time.Second},
+		{"on probation after a slow restart", rolling(took("n1", 30*time.Second), tried), nil, "n2", 9 * time.Second},
+		{"a slow hand-over before the last turn", sample.Asking(rolling(took("n1", 30*time.Second), waits("n2")), func(up *model.Upgrade) { up.Since = stamp(27 * time.Second) }), nil, "", 10 * time.Second},
 		{"that has passed", rolling(took("n1", 30*time.Second), late, waits("n3")), before, "n2", -1},
 		{"nobody went yet", sample.Asking(rolling(took("n1", 30*time.Second), waits("n2")), func(up *model.Upgrade) { up.Since = stamp(20 * time.Second) }), nil, "", 10 * time.Second},
 		{"nobody went in time", sample.Asking(rolling(took("n1", 30*time.Second), waits("n2")), func(up *model.Upgrade) { up.Since = stamp(time.Minute) }), nil, "", -1},

@@ -3,13 +3,14 @@ package report
 import (
 	"time"
 
+	"github.com/theseusd/theseus/internal/outage"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // Impact is what an upgrade did to the clients of a member, as other members saw it.
 type Impact struct {
-	Out    string   `json:"out-of-service"` // the longest wait for a new connection to be served: 312ms
+	Out    string   `json:"out-of-service"` // the longest wait for a new connection to be served: 312ms; 0s if it stayed up
 	Stall  string   `json:"longest-stall"`  // and for a write or a consistent read
 	Probes int      `json:"probes"`
 	Failed int      `json:"failed-probes"`
@@ -30,7 +31,7 @@ func impactsOf(up *model.Upgrade) map[string]*Impact {
 		if i.Sent == 0 {
 			continue
 		}
-		one := &Impact{Out: Millis(i.Out), Stall: Millis(i.Stall), Probes: i.Sent, Failed: i.Failed}
+		one := &Impact{Out: Millis(outage.Of(up, i)), Stall: Millis(i.Stall), Probes: i.Sent, Failed: i.Failed}
 		for _, m := range i.Series {
 			one.Series = append(one.Series, Moment{At: m.At, Slowest: max(m.Out, m.Stall).Milliseconds(), Failed: m.Failed})
 		}

@@ -21,7 +21,8 @@ func migratingFor(p ledger.Picture, w *WaitingFor) {
 	choices := func(all ...string) []string { return append(all, back...) }
 	w.What = DataText(p, names)
 	if rollout.HoldsWrites(up, p.Job) {
-		w.Until, w.Then = stallsAt(up, p.Job), "without progress until then the migration is paused, and other writes are accepted again"
+		w.Until, w.Then = stallsAt(up, p.Job), "the migration is paused if it has made no progress, and other writes are accepted again"
+		w.Timeout = true
 	}
 	switch j := p.Job; {
 	case j != nil && j.State == model.JobFailed:
@@ -118,7 +119,8 @@ func undoingFor(p ledger.Picture) *WaitingFor {
 		w.Choices = []string{"wait", "theseus jobs pause " + j.ID, forward}
 	}
 	if rollout.HoldsWrites(up, j) {
-		w.Until, w.Then = stallsAt(up, j), "without progress until then it is paused, and other writes are accepted again"
+		w.Until, w.Then = stallsAt(up, j), "the migration is paused if it has made no progress, and other writes are accepted again"
+		w.Timeout = true
 	}
 	if up.Paused != nil {
 		w.What, w.Since = "the operator: paused by "+up.Paused.By+"; then for "+w.What, up.Paused.Since

@@ -143,6 +143,7 @@ func workingFor(p ledger.Picture) *WaitingFor {
 	}
 	if up.Phase != model.PhaseMigrating && (row != nil || up.Options.Window == "" || schedule.Open(up.Options, time.Now())) {
 		w.Until, w.Then = until(p, row, w.Since)
+		w.Timeout = w.Until != "" && (row == nil || row.Step != model.StepProbation)
 	}
 	return w
 }
@@ -192,9 +193,13 @@ func until(p ledger.Picture, row *model.Progress, since string) (at, then string
 	if row != nil && row.Step == model.StepProbation {
 		return stampOf(began.Add(up.Options.Probation)), "the member is " + string(settledStep(up.Turn))
 	}
-	then = "the upgrade fails; it can be started again"
-	if up.Options.OnFailure == model.OnFailureRollback && up.Phase == model.PhaseRolling && len(Bound(p)) == 0 {
-		then = "every member is reverted"
+	switch {
+	case up.Phase == model.PhaseReverting:
+		then = "the rollback fails if it is still waiting"
+	case up.Options.OnFailure == model.OnFailureRollback && up.Phase == model.PhaseRolling && len(Bound(p)) == 0:
+		then = "every member is reverted if the upgrade is still waiting"
+	default:
+		then = "the upgrade fails if it is still waiting; it can be started again"
 	}
 	return stampOf(began.Add(rollout.Limit(up))), then
 }
@@ -356,9 +361,10 @@ func Obstructed(up *model.Upgrade) string {
 type WaitingFor struct {
 	What    string   `json:"what"`
 	Since   string   `json:"since"`
-	Until   string   `json:"until,omitempty"` // RFC 3339; for people
-	Then    string   `json:"then,omitempty"`  // what happens at that time
-	Why     string   `json:"why,omitempty"`   // what stands in the way, which What ends with
+	Until   string   `json:"until,omitempty"`   // RFC 3339; for people
+	Then    string   `json:"then,omitempty"`    // what happens at that time
+	Timeout bool     `json:"timeout,omitempty"` // Until is a time limit, which a healthy wait does not reach
+	Why     string   `json:"why,omitempty"`     // what stands in the way, which What ends with
 	Choices []string `json:"choices"`
 }
 

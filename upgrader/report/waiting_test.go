@@ -139,9 +139,9 @@ func TestWhatComesWhenTheTimeIsOver(t *testing.T) {
 		at   string
 		then string
 	}{
-		{sample.Rollout(), "2026-11-21T11:00:00Z", "the upgrade fails; it can be started again"},
-		{sample.Asking(sample.Rollout(), orBack), "2026-11-21T11:00:00Z", "every member is reverted"},
-		{sample.Asking(sample.Reverting("n2"), orBack), "2026-11-21T11:00:00Z", "the upgrade fails; it can be started again"},
+		{sample.Rollout(), "2026-11-21T11:00:00Z", "the upgrade fails if it is still waiting; it can be started again"},
+		{sample.Asking(sample.Rollout(), orBack), "2026-11-21T11:00:00Z", "every member is reverted if the upgrade is still waiting"},
+		{sample.Asking(sample.Reverting("n2"), orBack), "2026-11-21T11:00:00Z", "the rollback fails if it is still waiting"},
 		{sample.Turn(sample.Rollout(), "n2", model.StepProbation), "2026-11-21T10:00:10Z", "the member is done"},
 		{sample.BackTurn(sample.Reverting(), "n2", model.StepProbation), "2026-11-21T10:00:10Z", "the member is reverted"},
 		{sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Paused = &model.Pause{By: "admin", Since: began} }), "", ""},
@@ -160,6 +160,9 @@ func TestWhatComesWhenTheTimeIsOver(t *testing.T) {
 		w := Waiting(ledger.Picture{Upgrade: c.u, Members: members})
 		if w.Until != c.at || w.Then != c.then {
 			t.Errorf("phase %s, turn %+v: until %q, then %q; want %q, %q", c.u.Phase, c.u.Turn, w.Until, w.Then, c.at, c.then)
+		}
+		if want := strings.Contains(c.then, "still waiting"); w.Timeout != want {
+			t.Errorf("%q: timeout is %t, want %t", c.then, w.Timeout, want)
 		}
 	}
 }
