@@ -46,11 +46,15 @@ func newBrowser(t *testing.T) *browser.Browser {
 	return b
 }
 
-// usable checks that whoever has no mouse, or does not see the page, can use it as it is now.
+// usable checks that whoever has no mouse, or does not see the page, can use it as it is now,
+// and that it fits on the screen.
 func usable(t *testing.T, p *browser.Page) {
 	t.Helper()
 	for _, barrier := range must[[]string](t)(p.Barriers()) {
 		t.Error(barrier)
+	}
+	for _, markup := range must[[]string](t)(p.Overflow()) {
+		t.Errorf("this does not fit on the screen: %s", markup)
 	}
 }
 
@@ -73,10 +77,11 @@ func TestAnUpgradeIsMadeAndWatchedInABrowser(t *testing.T) {
 	check(t, p.Await("All 3 members run 1.0.0"))
 	usable(t, p)
 
-	check(t, p.Visit("Upgrade"))
 	check(t, p.Drop(archive(t, v110), "Drop an upgrade archive here"))
-	check(t, p.Await("Nothing blocks the start."))
-	check(t, p.Await("trusted as --trusted-key"))
+	check(t, p.Await("Start the upgrade to 1.1.0"))
+	if text := must[string](t)(p.Text()); !strings.Contains(text, "trusted as --trusted-key") || !strings.Contains(text, "Nothing blocks the start.") {
+		t.Errorf("the start is offered without the signer or the findings:\n%s", text)
+	}
 	usable(t, p)
 	check(t, p.Click("Start the upgrade to 1.1.0"))
 	check(t, p.Type("probation", "1s"))
@@ -96,6 +101,13 @@ func TestAnUpgradeIsMadeAndWatchedInABrowser(t *testing.T) {
 	check(t, p.Click("Start the upgrade to 1.1.0"))
 
 	check(t, p.Await("Upgrading 1.0.0 → 1.1.0"))
+	check(t, lab.Until(within(t), "the start dialog to close", func() (bool, error) {
+		open, err := p.Value(`document.querySelector("dialog") !== null`)
+		return open == "false", err
+	}))
+	if focused := must[string](t)(p.Value(`document.activeElement.tagName`)); focused != `"MAIN"` {
+		t.Errorf("after the start the focus is on %s", focused)
+	}
 	check(t, p.Visit("Now"))
 	check(t, p.Reload())
 	check(t, p.Await("All 3 members run 1.1.0"))

@@ -1,9 +1,11 @@
 package e2e
 
 import (
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"net/http/httptest"
+	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/api/page"
@@ -52,4 +54,33 @@ func TestWhatThePageMakesOfStatesThatAreRare(t *testing.T) {
 			t.Errorf("%s makes\n%s, want\n%s", row.script, got, row.want)
 		}
 	}
+
+	const wait = `what: "n2", since: "2026-01-01T00:00:00Z", until: "2026-01-01T01:00:00Z", then: "the upgrade fails"`
+	const slowMember = `{members: [{name: "n1", impact: {"out-of-service": "0s", "failed-probes": 0, series: [{at: "2026-01-01T00:00:00Z", "slowest-ms": 400, failed: 0}]}}]}`
+	const staged = `upgrade: {status: "staged", "to-version": "1.1.0", actions: [{id: "start", effect: "it starts"}]}, session: {may: () => true}`
+	for _, row := range []struct{ part, props, has, lacks string }{
+		{"Waiting", `{wait: {` + wait + `, timeout: true}}`, "timeout at", "fails"},
+		{"Waiting", `{wait: {` + wait + `, timeout: true, why: "n3 is down"}}`, "At the timeout the upgrade fails.", "Then"},
+		{"Waiting", `{wait: {` + wait + `, then: "the member is done"}}`, "Then the member is done.", "timeout"},
+		{"Impact", slowMember, `<rect class="slow"`, `<rect class="bad"`},
+		{"Impact", slowMember, `<i class="bad"></i>a request failed`, `<td class="bad"`},
+		{"Impact", slowMember, "<td>none</td>", "<td>0 ms"},
+		{"Actions", `{` + staged + `, start: "elsewhere"}`, "Review 1.1.0", "Start the upgrade"},
+	} {
+		if got := rendered(t, p, row.part, row.props); !strings.Contains(got, row.has) || strings.Contains(got, row.lacks) {
+			t.Errorf("%s of %s is\n%s\nwant %q and no %q", row.part, row.props, got, row.has, row.lacks)
+		}
+	}
+}
+
+// rendered returns the markup of a component in parts/.
+func rendered(t *testing.T, p *browser.Page, part, props string) (markup string) {
+	t.Helper()
+	script := fmt.Sprintf(`Promise.all([import("/page/html.js"), import("/page/parts/%s.js")]).then(([{html, render}, part]) => {
+		const box = document.createElement("div")
+		render(html(["<", " ...", " />"], part.%s, %s), box)
+		return box.innerHTML
+	})`, strings.ToLower(part), part, props)
+	check(t, json.Unmarshal([]byte(must[string](t)(p.Value(script))), &markup))
+	return markup
 }

@@ -63,17 +63,17 @@ func (s *studio) play(one scene) error {
 	return nil
 }
 
-// starts starts what is staged, and accepts nothing.
+// starts starts what is staged, accepts nothing, and opens the view Now.
 func starts(version, probation string) func(*studio, *browser.Page) error {
 	return func(_ *studio, p *browser.Page) error {
 		start := "Start the upgrade to " + version
-		if err := p.Click(start); err != nil {
-			return err
-		}
-		if err := p.Type("probation", probation); err != nil {
-			return err
-		}
-		return p.Click(start)
+		return inTurn(
+			func() error { return p.Visit("Upgrade") },
+			func() error { return p.Click(start) },
+			func() error { return p.Type("probation", probation) },
+			func() error { return p.Click(start) },
+			func() error { return p.Visit("Now") },
+		)
 	}
 }
 
@@ -95,7 +95,6 @@ func goesBack(s *studio, p *browser.Page) error {
 		func() error { return p.Choose(s.good) },
 		func() error { return p.Await("Nothing blocks the start.") },
 		func() error { return starts("1.1.0", "8s")(s, p) },
-		func() error { return p.Visit("Now") },
 		func() error { return p.Await("n2 runs 1.1.0 on probation") },
 		func() error { return asks("Roll back to 1.0.0")(s, p) },
 	)

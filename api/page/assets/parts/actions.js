@@ -6,16 +6,18 @@ import { Icon } from "./icon.js";
 import { Question } from "./question.js";
 import { StartOptions, optionsIn } from "./start.js";
 
-export function Actions({ upgrade, session, report }) {
+// An upgrade is started only beside its package and findings. With start "here" they are on the page,
+// with "pending" they are still loading, and with "elsewhere" the button opens the view that has them.
+export function Actions({ upgrade, session, report, start }) {
   const [asked, ask] = useState(null);
-  const actions = session.may("operator") ? actionsOf(upgrade) : [];
+  const actions = session.may("operator") ? actionsOf(upgrade).filter(({ id }) => id !== "start" || start !== "pending") : [];
   if (actions.length === 0 && !asked) return null;
   const run = (form) => {
     const { method, path, body, options, archive } = asked;
     return session.client.send(method, path.replace("/api/v3/", ""), options ? { ...body, ...optionsIn(form) } : body, { "X-Theseus-Upgrade": archive });
   };
   return html`<section class="actions" aria-label="Actions">
-    ${actions.map((action) => html`<button key=${action.id} class="action ${action.main ? "main" : ""} ${action.danger ? "danger" : ""}" onClick=${() => ask(action)}>
+    ${actions.map((action) => action.id === "start" && start === "elsewhere" ? html`<${Review} key="review" upgrade=${upgrade} main=${action.main} />` : html`<button key=${action.id} class="action ${action.main ? "main" : ""} ${action.danger ? "danger" : ""}" onClick=${() => ask(action)}>
       <b>${action.title}</b><span>${action.text}</span><${Undo} action=${action} />
     </button>`)}
     ${asked && html`<${Question} title=${`${asked.title}?`} confirm=${asked.title} danger=${asked.danger} run=${run} close=${() => ask(null)}>
@@ -24,6 +26,12 @@ export function Actions({ upgrade, session, report }) {
     <//>`}
   </section>`;
 }
+
+export const openUpgradeView = () => location.assign("#/upgrade");
+
+const Review = ({ upgrade, main }) => html`<button class="action ${main ? "main" : ""}" onClick=${openUpgradeView}>
+  <b>Review ${upgrade["to-version"]}</b><span>Opens the package with its signer and notes. The upgrade is started from there.</span>
+</button>`;
 
 function Undo({ action }) {
   const until = action.until && html`Possible until <${Moment} at=${action.until} />. `;

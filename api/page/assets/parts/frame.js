@@ -1,8 +1,10 @@
 // What is around every view: where one is, who one is, and whether the member answers.
+import { useFocusFallback } from "../focus.js";
 import { html } from "../html.js";
 import { Moment } from "../moment.js";
 
 export function Frame({ session, seen, views, at, children }) {
+  const main = useFocusFallback();
   return html`
     <a class="skip" href="#main">Skip to the content</a>
     <header class="top">
@@ -14,7 +16,7 @@ export function Frame({ session, seen, views, at, children }) {
     </header>
     ${seen.lost && seen.peers && html`<${Lost} seen=${seen} />`}
     ${seen.served !== seen.info?.version && seen.upgrade?.status !== "working" && html`<p class="notice" role="status">This page is of ${seen.served}, and ${seen.info.server_hostname} runs ${seen.info.version}. <button onClick=${() => location.reload()}>Reload it</button></p>`}
-    <main id="main" tabindex="-1">${children}</main>`;
+    <main id="main" ref=${main} tabindex="-1">${children}</main>`;
 }
 
 function Link({ seen }) {

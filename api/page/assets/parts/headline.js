@@ -26,7 +26,7 @@ function sentence(seen, members) {
       return { title: `${all(members, "All")} run ${to}`, more: upgrade.outcome === "soaking" ? "Soaking: the upgrade can still be rolled back, and completes automatically." : "The upgrade is not completed: it can still be rolled back." };
     case "failed":
       if (upgrade.outcome === "rolled-back") return { title: `Rolled back to ${from}`, more: `${upgrade["asked-by"] ? `Asked by ${upgrade["asked-by"]}. ` : ""}${serving(members)}` };
-      return { title: `The upgrade to ${to} has failed`, more: `${upgrade["final-state"]}. ${serving(members)}` };
+      return { title: upgrade["roll-back"] === "failed" ? `The rollback to ${from} has failed` : `The upgrade to ${to} has failed`, more: `${upgrade["final-state"]}. ${serving(members)}` };
   }
   if (upgrade.paused) return { title: `Paused between ${from} and ${to}`, more: `Asked by ${upgrade.paused.by}. ${serving(members)}` };
   if (upgrade["roll-back"]) return { title: `Rolling back to ${from}`, more: doing || "The current step ends first." };

@@ -4,6 +4,7 @@ import { millis, Moment, span } from "../moment.js";
 
 const length = 600; // of the drawing; the page stretches it
 const slow = 250; // milliseconds that a person notices
+const legend = { quick: `answered within ${slow} ms`, slow: "answered later", bad: "a request failed" };
 
 export function Impact({ members }) {
   const probed = members.filter((member) => member.impact);
@@ -15,11 +16,19 @@ export function Impact({ members }) {
     <tbody>${probed.map((member) => html`<tr key=${member.name}>
       <th scope="row">${member.name}</th>
       <td><${Bars} series=${member.impact.series ?? []} range=${range} /></td>
-      <td>${span(millis(member.impact["out-of-service"]))}</td>
+      <td>${outage(millis(member.impact["out-of-service"]))}</td>
       <td class=${member.impact["failed-probes"] ? "bad" : ""}>${member.impact["failed-probes"]}</td>
     </tr>`)}</tbody>
     ${series.length > 0 && html`<tfoot><tr><td></td><td><${Moment} at=${range.from} /><${Moment} at=${range.to} /></td><td></td><td></td></tr></tfoot>`}
-  </table>`;
+  </table>
+  <ul class="legend">${Object.entries(legend).map(([kind, text]) => html`<li key=${kind}><i class=${kind} />${text}</li>`)}</ul>`;
+}
+
+const outage = (time) => (time > 0 ? span(time) : "none");
+
+function kindOf(moment) {
+  if (moment.failed > 0) return "bad";
+  return moment["slowest-ms"] >= slow ? "slow" : "quick";
 }
 
 function Bars({ series, range }) {
@@ -29,8 +38,7 @@ function Bars({ series, range }) {
       const from = x(+new Date(moment.at));
       const to = i + 1 < series.length ? x(+new Date(series[i + 1].at)) : from + 8;
       const height = 2 + 28 * Math.sqrt(moment["slowest-ms"] / range.most);
-      const bad = moment.failed > 0 || moment["slowest-ms"] >= slow;
-      return html`<rect class=${bad ? "bad" : ""} x=${from} y=${30 - height} width=${Math.min(Math.max((to - from) * 0.7, 2), 10)} height=${height} />`;
+      return html`<rect class=${kindOf(moment)} x=${from} y=${30 - height} width=${Math.min(Math.max((to - from) * 0.7, 2), 10)} height=${height} />`;
     })}
   </svg>`;
 }

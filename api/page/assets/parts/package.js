@@ -2,12 +2,10 @@
 import { shortly } from "../cluster.js";
 import { html } from "../html.js";
 import { Moment, size } from "../moment.js";
-import { useRead } from "../read.js";
 import { Icon } from "./icon.js";
 import { Panel } from "./panel.js";
 
-export function Package({ upgrade, session }) {
-  const { data: made, problem } = useRead(session, "system/upgrade/package", 30000, upgrade.archive);
+export function Package({ upgrade, made, problem }) {
   if (!made) return problem ? html`<p class="note">${problem}</p>` : null;
   return html`<${Panel} title="Package ${made.version}" aside=${html`<${Staged} upgrade=${upgrade} />`}><div class="package">
     <dl>

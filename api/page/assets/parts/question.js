@@ -12,6 +12,7 @@ export function Question({ title, confirm, danger, run, close, children }) {
     setState({ busy: true, problems: [] });
     try {
       await run(form);
+      dialog.current?.close(); // returns the focus to the button that opened it
       close();
     } catch (error) {
       setState({ problems: error.messages ?? [error.message] });

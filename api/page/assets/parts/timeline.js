@@ -12,7 +12,7 @@ export function Timeline({ past, lines }) {
   return html`<div class="timeline">
     ${past.members.toSorted((a, b) => turn(a) - turn(b)).map((member) => html`<div key=${member.id}><b>${member.name}</b><${Turns} steps=${member.steps} from=${from} to=${to} /></div>`)}
     <div><span></span><p><${Moment} at=${from} /><${Moment} at=${to} /></p></div>
-    <ul>${Object.entries(legend).map(([kind, text]) => html`<li key=${kind}><i class=${kind} />${text}</li>`)}<${Soaked} past=${past} lines=${lines} /></ul>
+    <ul class="legend">${Object.entries(legend).map(([kind, text]) => html`<li key=${kind}><i class=${kind} />${text}</li>`)}<${Soaked} past=${past} lines=${lines} /></ul>
   </div>`;
 }
 

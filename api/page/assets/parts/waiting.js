@@ -5,11 +5,14 @@ import { Icon } from "./icon.js";
 import { Prose } from "./prose.js";
 
 export function Waiting({ wait, failed }) {
-  const now = useClock(wait.until ? 500 : 0);
+  const healthy = wait.timeout && !wait.why; // it is expected to end long before its timeout
+  const counts = wait.until && !healthy;
+  const now = useClock(counts ? 500 : 0);
   return html`<section class="waiting ${failed ? "failed" : ""}" aria-label="Waiting for">
     <${Icon} name=${failed ? "cross" : "clock"} />
-    <p>Waiting for <b><${Prose} text=${wait.what} /></b>, since <${Moment} at=${wait.since} />.${wait.then && html` Then ${wait.then}.`}</p>
-    ${wait.until && html`<progress max="1" value=${passed(wait, now)} aria-label="time passed" /><small>until <${Moment} at=${wait.until} /></small>`}
+    <p>Waiting for <b><${Prose} text=${wait.what} /></b>, since <${Moment} at=${wait.since} />.${wait.then && !healthy && ` ${wait.timeout ? "At the timeout" : "Then"} ${wait.then}.`}</p>
+    ${counts && html`<progress max="1" value=${passed(wait, now)} aria-label="time passed" />`}
+    ${wait.until && html`<small>${wait.timeout ? "timeout at" : "until"} <${Moment} at=${wait.until} /></small>`}
   </section>`;
 }
 

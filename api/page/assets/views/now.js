@@ -2,7 +2,7 @@
 import { columns, membersOf } from "../cluster.js";
 import { html } from "../html.js";
 import { Moment } from "../moment.js";
-import { Actions } from "../parts/actions.js";
+import { Actions, openUpgradeView } from "../parts/actions.js";
 import { Drop } from "../parts/drop.js";
 import { Headline } from "../parts/headline.js";
 import { Hull } from "../parts/hull.js";
@@ -29,7 +29,7 @@ export function Now({ seen, session, uploads }) {
       ${members.map((member) => html`<${Member} key=${member.id} member=${member} seen=${seen} />`)}
     </div>
     ${wait && html`<${Waiting} wait=${wait} failed=${upgrade.outcome === "failed"} />`}
-    ${upgrade && html`<${Actions} upgrade=${upgrade} session=${session} />`}
+    ${upgrade && html`<${Actions} upgrade=${upgrade} session=${session} start="elsewhere" />`}
     ${!upgrade && html`<${Rest} session=${session} uploads=${uploads} />`}
     <div class="panels">
       <div>
@@ -48,6 +48,10 @@ const Issues = ({ issues, session }) => html`<ul class="issues">
 function Rest({ session, uploads }) {
   const { data } = useRead(session, "system/upgrade/history?limit=1", 30000);
   const last = data?.[0];
-  return html`${session.may("operator") && html`<${Drop} ...${uploads} />`}
+  const send = (file) => {
+    openUpgradeView();
+    uploads.send(file);
+  };
+  return html`${session.may("operator") && html`<${Drop} sending=${uploads.sending} send=${send} />`}
     ${last && html`<p class="note">The last upgrade was ${last.from} → ${last.to}, <${Moment} at=${last.ended} />: ${last.outcome}. <a href="#/story">What happened</a></p>`}`;
 }

@@ -11,11 +11,11 @@ import { Package } from "../parts/package.js";
 import { Panel } from "../parts/panel.js";
 import { Plan } from "../parts/plan.js";
 import { Waiting } from "../parts/waiting.js";
+import { useRead } from "../read.js";
 
 export function Upgrade({ seen, session, uploads }) {
   const { upgrade } = seen;
   const free = !upgrade || upgrade.completed;
-  const prepared = usePrepared(session, upgrade);
   const members = membersOf(seen);
   return html`
     <${Headline} seen=${seen} members=${members} />
@@ -23,12 +23,22 @@ export function Upgrade({ seen, session, uploads }) {
     ${upgrade?.staging && html`<p class="note" role="status">${upgrade.staging}</p>`}
     ${free && session.may("operator") && html`<${Drop} ...${uploads} />`}
     ${free && !session.may("operator") && html`<p class="note">No upgrade is staged. An operator can stage one.</p>`}
-    ${!free && html`
-      <${Package} upgrade=${upgrade} session=${session} />
-      ${upgrade.status === "staged" && session.may("operator") && html`<${Check} ...${prepared} session=${session} />`}
-      ${(upgrade.status !== "staged" || upgrade.scheduled) && html`<${Waiting} wait=${upgrade["waiting-for"]} failed=${upgrade.outcome === "failed"} />`}
-      <${Actions} upgrade=${upgrade} session=${session} report=${prepared.report} />
-      ${prepared.plan && html`<${Panel} title="Plan"><${Plan} plan=${prepared.plan} /><//>`}`}`;
+    ${!free && html`<${Staged} upgrade=${upgrade} session=${session} />`}`;
+}
+
+// Staged offers the start once the package and the findings are shown, or the reason why they cannot be.
+function Staged({ upgrade, session }) {
+  const read = useRead(session, "system/upgrade/package", 30000, upgrade.archive);
+  const made = read.data?.digest === upgrade.archive ? read.data : null; // not that of the package before
+  const prepared = usePrepared(session, upgrade);
+  const staged = upgrade.status === "staged";
+  const shown = (made || read.problem) && (!staged || prepared.report || prepared.problem);
+  return html`
+    <${Package} upgrade=${upgrade} made=${made} problem=${read.problem} />
+    ${staged && session.may("operator") && html`<${Check} ...${prepared} session=${session} />`}
+    ${(!staged || upgrade.scheduled) && html`<${Waiting} wait=${upgrade["waiting-for"]} failed=${upgrade.outcome === "failed"} />`}
+    <${Actions} upgrade=${upgrade} session=${session} report=${prepared.report} start=${shown ? "here" : "pending"} />
+    ${prepared.plan && html`<${Panel} title="Plan"><${Plan} plan=${prepared.plan} /><//>`}`;
 }
 
 // usePrepared is what is asked once of each archive that is staged: the plan, and what a check
