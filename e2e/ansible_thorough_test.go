@@ -29,15 +29,13 @@ func TestTheAnsibleRoleInstallsAndUpgradesThreeMembers(t *testing.T) {
 	}
 	check(t, os.WriteFile(filepath.Join(dir, "ssh"), []byte(instead), 0o755))
 	check(t, os.Mkdir(filepath.Join(dir, "host_vars"), 0o755))
-	var first *lab.Machine
+	var machines []*lab.Machine
 	for i := range 3 {
 		shared := must[string](t)(os.MkdirTemp("/opt", "theseus-e2e-"))
 		check(t, after.Include(shared))
 		t.Cleanup(func() { os.RemoveAll(shared) })
 		m := booted(t, shared, false)
-		if first == nil {
-			first = m
-		}
+		machines = append(machines, m)
 		host, address := fmt.Sprintf("node%d.example.com", i+1), fmt.Sprintf("127.0.1.%d", i+1)
 		check(t, os.WriteFile(filepath.Join(dir, host), []byte(strings.Join(m.Enter(), " ")), 0o644))
 		check(t, os.WriteFile(filepath.Join(dir, "host_vars", host+".yml"), fmt.Appendf(nil,
@@ -52,7 +50,22 @@ func TestTheAnsibleRoleInstallsAndUpgradesThreeMembers(t *testing.T) {
 	if strings.Count(again, "changed=0 ") != 3 {
 		t.Errorf("run again it changes something:\n%s", again)
 	}
-	shown := must[string](t)(first.Output(within(t), "sh", "-c", `THESEUS_KEY="admin:$(cat /var/lib/theseus/admin-password)" \
+	// A typo changes nothing. A setting that fails only at the start stops one member, also when the play is repeated.
+	for _, setting := range []string{"log-levl: debug", "listen: '192.0.2.1:8092'", "listen: '192.0.2.1:8092'"} {
+		out, err := lab.Output(within(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.5.0", "-e", "{theseus_settings: {"+setting+"}}")
+		if err == nil {
+			t.Errorf("the play has ended well with %s:\n%s", setting, out)
+		}
+		for i, m := range machines {
+			state := must[string](t)(m.Property(within(t), "theseusd", "ActiveState"))
+			if state != "active" && (i > 0 || strings.HasPrefix(setting, "log")) {
+				t.Fatalf("after %s member %d is %s:\n%s", setting, i+1, state, out)
+			}
+		}
+	}
+	must[string](t)(lab.Output(within(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.5.0"))
+
+	shown := must[string](t)(machines[0].Output(within(t), "sh", "-c", `THESEUS_KEY="admin:$(cat /var/lib/theseus/admin-password)" \
 		THESEUS_ENDPOINT=https://127.0.1.1:8092 THESEUS_CA_CERT=/var/lib/theseus/tls/ca.pem theseus status -o json`))
 	var cluster struct {
 		Version string

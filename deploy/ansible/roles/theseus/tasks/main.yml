@@ -1,6 +1,12 @@
+- name: Ask for the architecture
+  ansible.builtin.command: dpkg --print-architecture
+  register: theseus_architecture
+  changed_when: false
+
+# Debian writes the pre-release 1.5.0-rc.1 as 1.5.0~rc.1.
 - name: Copy the Debian package
   ansible.builtin.copy:
-    src: "{{ theseus_files }}/theseus_{{ theseus_version }}-1_amd64.deb"
+    src: "{{ theseus_files }}/theseus_{{ theseus_version | replace('-', '~', 1) }}-1_{{ theseus_architecture.stdout }}.deb"
     dest: /var/cache/theseus.deb
     mode: "0644"
 
@@ -14,23 +20,16 @@
     dest: /etc/theseus/release.pub
     mode: "0644"
 
-- name: Write the settings
-  ansible.builtin.copy:
-    content: "{{ own | combine(joining if inventory_hostname != theseus_first else {}) | combine(theseus_settings) | to_nice_yaml }}"
-    dest: /etc/theseus/config.yaml
-    mode: "0644"
-  vars:
-    own:
-      name: "{{ inventory_hostname }}"
-      advertise: "{{ theseus_address }}"
-      trusted-key: [/etc/theseus/release.pub]
-    joining: # read by the first start alone
-      join: "{{ theseus_api }}"
-      join-token-file: /etc/theseus/join-token
-  notify: Restart one member after the other
+- name: Look for a member that has run here
+  ansible.builtin.stat:
+    path: /opt/theseus/bin/.theseusd.owner
+  register: theseus_member
 
-- name: Restart members whose settings have changed
-  ansible.builtin.meta: flush_handlers
+- name: Apply the settings, one host after the other
+  ansible.builtin.include_tasks: settings.yml
+  loop: "{{ ansible_play_hosts }}"
+  loop_control:
+    loop_var: theseus_turn
 
 - name: Start the first member, which creates the cluster
   ansible.builtin.systemd:
@@ -39,14 +38,9 @@
     state: started
   when: inventory_hostname == theseus_first
 
-- name: Look for a member that has run here
-  ansible.builtin.stat:
-    path: /opt/theseus/bin/.theseusd.owner
-  register: theseus_member
-
 - name: Join the others
   ansible.builtin.include_tasks: join.yml
-  when: not theseus_member.stat.exists
+  when: not theseus_member.stat.exists and inventory_hostname != theseus_first
 
 - name: Start the others
   ansible.builtin.systemd:
