@@ -66,7 +66,7 @@ func TestWhatIsDoneInTheSoak(t *testing.T) {
 		{"unstaged while one that joined has not followed", func(u *Upgrader) error { _, err := u.Control.Unstage(t.Context(), "admin"); return err }, sample.OldImage, "", "1.0.0"},
 		{"rolled back", func(u *Upgrader) error { return u.Control.Rollback(t.Context(), "admin") }, "", "", "1.0.0"},
 		{"rolled back with one that joined before it followed", func(u *Upgrader) error { return u.Control.Rollback(t.Context(), "admin") }, sample.OldImage, "", "1.0.0"},
-		{"one joined on the new version", func(u *Upgrader) error { return u.Control.Rollback(t.Context(), "admin") }, sample.NewImage, "n2 joined with a later version than 1.0.0", "1.0.0"},
+		{"one joined on the new version", func(u *Upgrader) error { return u.Control.Rollback(t.Context(), "admin") }, sample.NewImage, "n2 came into this upgrade with a later version than 1.0.0", "1.0.0"},
 		{"started again", func(u *Upgrader) error { return u.Control.Start(t.Context(), nil, "admin") }, "", "is finished", "1.0.0"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -117,7 +117,7 @@ func TestAFinishedUpgradeThatIsToBeRolledBackIsWorking(t *testing.T) {
 
 func TestNobodySaysThatARollbackIsPossibleThatIsRefused(t *testing.T) {
 	u, l := ended(t, model.Options{Soak: time.Hour})
-	for _, want := range []string{"it can be rolled back", "it cannot be rolled back: n2 joined with a later version than 1.0.0"} {
+	for _, want := range []string{"it can be rolled back", "it cannot be rolled back: n2 came into this upgrade with a later version than 1.0.0"} {
 		p, err := u.look()
 		if err != nil {
 			t.Fatal(err)

@@ -104,7 +104,10 @@ func (k *Keeper) suits(found model.BackupContents) error {
 		return err
 	}
 	switch h := found.Header; {
-	case h.Level > p.Cluster.Level || policy.Older(p.Cluster.Version, h.Version):
+	case h.Level > p.Cluster.Level && !policy.Older(p.Cluster.Version, h.Version):
+		return model.Problemf(model.Refused, "the backup is of protocol level %d, and this cluster is at %d: restore it into a new cluster of the build that wrote it (%s), or of a later one",
+			h.Level, p.Cluster.Level, h.Product)
+	case policy.Older(p.Cluster.Version, h.Version):
 		return model.Problemf(model.Refused, "the backup is of a cluster of version %s (protocol level %d), and this one is at %s (%d): restore it into a cluster of %s or later",
 			h.Version, h.Level, p.Cluster.Version, p.Cluster.Level, h.Version)
 	case found.Users == 0:

@@ -85,7 +85,7 @@ func (c *Checker) checkOne(ctx context.Context, p ledger.Picture, o model.Option
 		row.Note = "left out by the operator"
 		return
 	case p.Upgrade == nil:
-		row.Note = "nothing is staged: no trial run"
+		row.Note = "no upgrade waits for its start: no trial run"
 		return
 	case start.InProgress(p):
 		row.Note = "the upgrade is in progress, and has its own trial runs"

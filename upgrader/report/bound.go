@@ -47,7 +47,7 @@ func BoundText(p ledger.Picture) string {
 			all = append(all, strings.Join(Names(p, ids), ", ")+" "+what)
 		}
 	}
-	say(cameLater, fmt.Sprintf("joined with a later version than %s, and has no previous binary", p.Upgrade.From))
+	say(cameLater, fmt.Sprintf("came into this upgrade with a later version than %s, and has no previous binary on record", p.Upgrade.From))
 	say(rollout.Lost, "has lost its previous binary")
 	return strings.Join(all, "; ")
 }

@@ -63,7 +63,11 @@ func unknownFlag(c *cobra.Command, err error) error {
 func Misread(c *cobra.Command, err error) error {
 	var answer *model.Error
 	if errors.As(err, &answer) && answer.Code == http.StatusBadRequest {
-		return Usage(c, errors.New(strings.Join(answer.Messages, "; ")))
+		text := strings.Join(answer.Messages, "; ")
+		if strings.Contains(text, "unknown field") { // this program sends only what it knows
+			text += ": the member runs an older release, which does not have this option: leave it out"
+		}
+		return Usage(c, errors.New(text))
 	}
 	return err
 }
