@@ -51,7 +51,8 @@ func TestTheAnsibleRoleInstallsAndUpgradesThreeMembers(t *testing.T) {
 		t.Errorf("run again it changes something:\n%s", again)
 	}
 	// A typo changes nothing. A setting that fails only at the start stops one member, also when the play is repeated.
-	for _, setting := range []string{"log-levl: debug", "listen: '192.0.2.1:8092'", "listen: '192.0.2.1:8092'"} {
+	const samePort = "listen: '127.0.1.1:8093', raft-listen: '127.0.1.1:8093'"
+	for _, setting := range []string{"log-levl: debug", samePort, samePort} {
 		out, err := lab.Output(within(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.5.0", "-e", "{theseus_settings: {"+setting+"}}")
 		if err == nil {
 			t.Errorf("the play has ended well with %s:\n%s", setting, out)
