@@ -37,7 +37,7 @@ tags    := $(subst $(space),$(comma),$(strip $(subst $(comma), ,$(TAGS)) $(if $(
 ldflags  = -ldflags './cmd/$(1)=-s -w -X main.versionStamp=theseus-version:$(1)=$(VERSION);$(FAULT:%= -X github.com/theseusd/theseus/internal/fault.kind=%)'
 
 .PHONY: build release publish deb rpm demo screenshots test quick unit race e2e thorough chaos fuzz bench bench-scale lint clean packages machines
-.PHONY: unit-race unit-plain unit-era unit-sweeps e2e-tests thorough-simulations thorough-power thorough-e2e
+.PHONY: unit-race unit-plain unit-era unit-sweeps e2e-tests thorough-sweeps thorough-simulations thorough-power thorough-e2e
 
 build:
 ifneq ($(FAULT),)
@@ -160,8 +160,11 @@ unit-plain:
 unit-era:
 	$(GO) test $(limit) -tags era -run Conversion -json ./store/fsm
 
-unit-sweeps:
-	$(GO) test $(limit) -tags fault -run "^($$($(names)))$$" -json $$($(homes))
+# Each property is tried with so many random cases.
+unit-sweeps:     cases = 25
+thorough-sweeps: cases = 500
+unit-sweeps thorough-sweeps:
+	RAPID_CHECKS=$(cases) $(GO) test $(limit) -tags fault -run "^($$($(names)))$$" -json $$($(homes))
 
 # Most end-to-end tests wait more than they compute.
 e2e-tests: packages
@@ -174,7 +177,7 @@ race:
 # Not a part of test: all end-to-end tests at full size, simulated rollouts of up to a thousand
 # members, and power cuts, for which the machine needs /dev/fuse.
 thorough:
-	@$(run-groups) thorough-simulations,thorough-power,thorough-e2e
+	@$(run-groups) thorough-sweeps,thorough-simulations,thorough-power,thorough-e2e
 
 thorough-simulations:
 	$(GO) test $(limit) -tags thorough -run 'TestALargeCluster|TestClustersOfMany' -json ./upgrader
