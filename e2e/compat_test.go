@@ -235,7 +235,10 @@ func TestRelease_ColdSwapAndRestore(t *testing.T) {
 		check(t, err)
 		fresh.Auth = login
 		var token struct{ Token string }
-		check(t, fresh.Get(ctx, follower, "/api/v3/users/admin/token", &token))
+		check(t, lab.Until(ctx, "the follower to have the restored users", func() (bool, error) {
+			err := fresh.Get(ctx, follower, "/api/v3/users/admin/token", &token)
+			return err == nil, err
+		}))
 		fresh.Token, fresh.Auth = token.Token, "Bearer "+token.Token
 		restored := storedIn(t, fresh, follower)
 		had.sameRecords(t, "after the restore", restored)

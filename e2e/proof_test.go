@@ -41,7 +41,7 @@ func TestCheckTriesTheStagedVersionOutOnEveryMemberAndChangesNothing(t *testing.
 	c := newCluster(t, nil)
 	ctx := within(t)
 	m := c.Members[0]
-	if r := checkReport(ctx, t, c, "POST"); r.OK || r.Version != "" || len(r.Members) != 3 || !strings.Contains(r.Members[0].Note, "nothing is staged") {
+	if r := checkReport(ctx, t, c, "POST"); r.OK || r.Version != "" || len(r.Members) != 3 || !strings.Contains(r.Members[0].Note, "no trial run") {
 		t.Errorf("with nothing staged the report is %+v", r)
 	}
 	check(t, c.Staged(ctx, m, archive(t, v110)))
