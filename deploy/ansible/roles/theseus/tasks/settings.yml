@@ -19,8 +19,8 @@
       register: theseus_written
 
     # It returns when the member serves. One that is down must be up before the next is restarted.
+    # The systemd module would take a member that fails again and again for started.
     - name: Restart the member if its settings have changed, or start it
-      ansible.builtin.systemd:
-        name: theseusd
-        state: "{{ 'restarted' if theseus_written is changed else 'started' }}"
+      ansible.builtin.shell: systemctl {{ 'restart' if theseus_written is changed else 'start' }} theseusd && systemctl is-active theseusd
+      changed_when: theseus_written is changed
       when: theseus_member.stat.exists
