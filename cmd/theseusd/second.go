@@ -20,40 +20,32 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/filelock"
 )
 
-// alreadyRunning ends a second start on one data directory: well, when the
-// first one is healthy.
-func alreadyRunning(ctx context.Context, c config.Config, log *slog.Logger, err error) error {
-	var held *filelock.HeldError
-	if !errors.As(err, &held) {
-		return err
-	}
-	if err := healthy(ctx, c); err != nil {
-		return fmt.Errorf("%w, which does not answer as healthy at the address that this one should listen on; stop it first, or start this one with its own --data-dir: %w", held, err)
-	}
-	log.Info("another theseusd serves this data directory and is healthy; nothing to do", "pid", held.PID)
-	return nil
-}
-
-// secondLimit is how long the first daemon has to answer the second: it may be
-// starting too.
+// secondLimit is how long the holder of the data directory has to answer or to end: it may be
+// starting too, or have been killed a moment ago.
 const secondLimit = 10 * time.Second
 
-// healthy asks the daemon that has the data directory whether it is alive, until
-// it says so.
-func healthy(ctx context.Context, c config.Config) error {
+// lockOrYield takes the data directory with lock. If a healthy daemon has it, locked is false
+// and there is no error: this start has nothing to do.
+func lockOrYield(ctx context.Context, c config.Config, log *slog.Logger, lock func() error) (locked bool, err error) {
+	err = lock()
 	ctx, cancel := context.WithTimeout(ctx, secondLimit)
 	defer cancel()
-	for why := error(nil); ; {
-		err := askHealth(ctx, c)
-		if err == nil {
-			return nil
+	for why := error(nil); ; err = lock() {
+		held, is := errors.AsType[*filelock.HeldError](err)
+		if !is {
+			return err == nil, err
+		}
+		unwell := askHealth(ctx, c)
+		if unwell == nil {
+			log.Info("another theseusd serves this data directory and is healthy; nothing to do", "pid", held.PID)
+			return false, nil
 		}
 		if why == nil || ctx.Err() == nil { // that the time was over says less than what came before
-			why = err
+			why = unwell
 		}
 		select {
 		case <-ctx.Done():
-			return why
+			return false, fmt.Errorf("%w, which does not answer as healthy at the address that this one should listen on; stop it first, or start this one with its own --data-dir: %w", held, why)
 		case <-time.After(secondLimit / 100):
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/theseusd/theseus/cluster/pki"
@@ -50,7 +51,7 @@ func TestASecondStartJudgesOnlyTheProcessThatHasTheDataDirectory(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), patience)
 		err := askHealth(ctx, c)
 		if one.word == "" {
-			err = alreadyRunning(ctx, c, slog.New(slog.DiscardHandler), &filelock.HeldError{Dir: dir, PID: 7})
+			_, err = lockOrYield(ctx, c, slog.New(slog.DiscardHandler), func() error { return &filelock.HeldError{Dir: dir, PID: 7} })
 		}
 		cancel()
 		if one.word == "" && err != nil || one.word != "" && (err == nil || !strings.Contains(err.Error(), one.word)) {
@@ -59,8 +60,24 @@ func TestASecondStartJudgesOnlyTheProcessThatHasTheDataDirectory(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second) // it asks until then
 	defer cancel()
-	err = alreadyRunning(ctx, config.Config{DataDir: t.TempDir(), Listen: there}, slog.New(slog.DiscardHandler), &filelock.HeldError{PID: 7})
+	_, err = lockOrYield(ctx, config.Config{DataDir: t.TempDir(), Listen: there}, slog.New(slog.DiscardHandler), func() error { return &filelock.HeldError{PID: 7} })
 	if err == nil || !strings.Contains(err.Error(), "in use by process 7") || strings.Contains(err.Error(), "is not healthy") {
 		t.Errorf("without an answer: %v", err)
 	}
+}
+
+// A process that was just killed holds the lock for a moment longer than its port.
+func TestLockOrYield_HolderEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tries := 0
+		locked, err := lockOrYield(t.Context(), config.Config{DataDir: t.TempDir()}, slog.New(slog.DiscardHandler), func() error {
+			if tries++; tries < 3 {
+				return &filelock.HeldError{PID: 1}
+			}
+			return nil
+		})
+		if !locked || err != nil {
+			t.Errorf("the lock is free at the third try, and it ends after %d: %v", tries, err)
+		}
+	})
 }

@@ -56,8 +56,8 @@ func serve(ctx context.Context, c config.Config, stderr *logqueue.Queue, hangups
 	if err := d.checkBefore(); err != nil {
 		return err
 	}
-	if err := d.lock(); err != nil {
-		return alreadyRunning(ctx, c, log, err)
+	if locked, err := lockOrYield(ctx, c, log, d.lock); !locked {
+		return err
 	}
 	defer d.close()
 	d.heedEnd(ctx)
