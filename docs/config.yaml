@@ -3,7 +3,7 @@
 # A flag of the same name beats the environment (THESEUS_DATA_DIR for data-dir), that
 # beats this file. SIGHUP reloads log-level and reads the files of api-cert and api-key again;
 # everything else needs a restart. A switch is true or false, yes or no, on or off. A path may
-# begin with ~/ for the home directory.
+# begin with ~/ for the home directory. `theseusd check-config --config FILE` checks a file.
 
 # Where this member keeps its state. Not as root: $XDG_STATE_HOME/theseus.
 #data-dir: /var/lib/theseus
