@@ -1,0 +1,82 @@
+// Package host manages the adopted services of one host: their trees, the links to them, and
+// the commands of their manifests. It knows nothing of the cluster.
+package host
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+)
+
+// Host is what a member may do with the services of its host, either directly or through the
+// root helper. Its methods may be called concurrently, and repeated after a crash.
+type Host interface {
+	// Services lists the adopted services by name. It runs no command, and is cheap.
+	Services(ctx context.Context) ([]Service, error)
+
+	// Install verifies a package and unpacks its trees for the services that were adopted
+	// here. Trees that are there already are kept. lists are the cluster's signed key lists.
+	Install(ctx context.Context, pkg io.ReaderAt, size int64, lists []model.KeyList) error
+
+	// Drift lists each adopted link that was replaced and each change to the current tree,
+	// with a remedy. It reads the tree.
+	Drift(ctx context.Context, service string) ([]string, error)
+
+	// Probe runs healthy, running-version and leader of the current tree's manifest.
+	Probe(ctx context.Context, service string) (Probe, error)
+
+	// Run runs one of check, backup, safe-to-stop, drain, undrain and hand-over from the
+	// manifest of an installed tree. A command that the manifest lacks succeeds.
+	Run(ctx context.Context, service, image string, c manifest.Command) (Result, error)
+
+	// Switch records its intent, stops the service, points current at an installed tree and
+	// starts the service. The way back to the kept tree runs before-rollback after the stop.
+	// A switch to the current tree is a restart. It is not interrupted when ctx ends.
+	Switch(ctx context.Context, service, image string) (Result, error)
+
+	// Resume finishes a switch that a crash interrupted, if there is one.
+	Resume(ctx context.Context, service string) (Result, error)
+
+	// Prune deletes trees other than the current one, the kept one and those in keep.
+	Prune(ctx context.Context, service string, keep []string) error
+}
+
+// Service is an adopted service.
+type Service struct {
+	Name    string        `json:"name"`
+	Version string        `json:"version"` // of the current tree
+	Image   string        `json:"image"`   // of the current tree: sha256:<hex>
+	Timeout time.Duration `json:"timeout"` // of the current tree's manifest
+	// Commands are the names of the commands of the current tree's manifest, sorted.
+	Commands []string `json:"commands"`
+
+	Kept      string   `json:"kept,omitempty"` // image of the tree that ran before the current one
+	Installed []string `json:"installed"`      // images of all whole trees
+	Switching bool     `json:"switching"`      // a switch was begun and has not ended
+	// Issues are adopted links that were replaced, and why the service cannot be managed.
+	Issues []string `json:"issues,omitempty"`
+}
+
+// Probe is the state of a running service.
+type Probe struct {
+	Image   string `json:"image"` // of the current tree when the probe began
+	Healthy bool   `json:"healthy"`
+	Reason  string `json:"reason,omitempty"`  // why it is not healthy
+	Version string `json:"version,omitempty"` // from running-version; "" if that failed
+	Leader  bool   `json:"leader"`
+	// Stale says that the unit's process runs another tree than the current one; "" if it does not.
+	Stale string `json:"stale,omitempty"`
+}
+
+// Result is the outcome of a command or a switch. A method's error means instead that the
+// host could not be asked, or refused.
+type Result struct {
+	// Failure names the step, its exit status or time limit, and the end of its output, in one
+	// line with secrets masked; "" is success.
+	Failure string `json:"failure,omitempty"`
+	// Backup is the directory that the command backup wrote to.
+	Backup string `json:"backup,omitempty"`
+}

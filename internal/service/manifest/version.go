@@ -1,0 +1,68 @@
+package manifest
+
+import (
+	"fmt"
+
+	"github.com/Masterminds/semver/v3"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// SameVersion reports whether two texts name one version: 15.20, v15.20 and 15.20.0 do.
+func SameVersion(a, b string) bool {
+	one, errA := semver.NewVersion(a)
+	other, errB := semver.NewVersion(b)
+	return errA == nil && errB == nil && one.Equal(other)
+}
+
+// Lower reports whether version a is lower than b. A text that is no version is not.
+func Lower(a, b string) bool {
+	one, errA := semver.NewVersion(a)
+	other, errB := semver.NewVersion(b)
+	return errA == nil && errB == nil && one.LessThan(other)
+}
+
+// MayFollow returns why version next may not replace version running. from is the manifest's
+// field of that name. The same version is always allowed: its files may differ.
+func MayFollow(next, from, running string) error {
+	now, err := semver.NewVersion(running)
+	if err != nil {
+		return fmt.Errorf("its version %q cannot be read: correct the command running-version, and adopt the service again", running)
+	}
+	switch {
+	case SameVersion(next, running):
+		return nil
+	case Lower(next, running):
+		return fmt.Errorf("%s is lower than %s, which runs there: stage %[2]s or a later version", next, running)
+	case from == "" && !sameLine(next, running):
+		return fmt.Errorf("%s is not in the release line of %s, which runs there: if the service supports this step, allow it with the manifest's field from", next, running)
+	case from == "":
+		return nil
+	}
+	allowed, err := semver.NewConstraint(from)
+	if err != nil {
+		return fmt.Errorf("the manifest's field from: %w", err)
+	}
+	allowed.IncludePrerelease = true
+	if !allowed.Check(now) {
+		return fmt.Errorf("%s may only follow versions %s, and %s runs there: upgrade to such a version first", next, from, running)
+	}
+	return nil
+}
+
+// RollbackOf returns the rule for the step from version running to a build.
+func RollbackOf(b model.ServiceBuild, running string) model.RollbackRule {
+	switch {
+	case b.Rollback != "":
+		return b.Rollback
+	case sameLine(b.Version, running):
+		return model.RollbackAlways
+	}
+	return model.RollbackUntilLast
+}
+
+func sameLine(a, b string) bool {
+	one, errA := semver.NewVersion(a)
+	other, errB := semver.NewVersion(b)
+	return errA == nil && errB == nil && one.Major() == other.Major() && one.Minor() == other.Minor()
+}
