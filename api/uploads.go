@@ -90,7 +90,7 @@ func (a *uploadRoutes) unstage(_ http.Header, r *http.Request) (int, any, error)
 // inline is Digital Rebar's single step. Its answer is out in full before
 // anything restarts: a swap waits for requests in flight.
 func (a *uploadRoutes) inline(_ http.Header, r *http.Request) (int, any, error) {
-	return receiveArchive(r, upload.Request{By: rest.User(r)}, a.staging.Inline)
+	return receiveArchive(r, upload.Request{By: rest.User(r), Total: max(0, r.ContentLength)}, a.staging.Inline)
 }
 
 // readUpload reads what a request says of its body.

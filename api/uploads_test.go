@@ -100,6 +100,9 @@ func TestTheSingleStepAnswersAsStageDoes(t *testing.T) {
 	m := readyMember(t)
 	m.upgrader.came = upload.NewlyStaged
 	m.want(t, "POST", "/api/v3/system/upgrade", "bytes", 201, `{"Path":"sha256:00","Size":5}`)
+	if total := m.upgrader.in.Total; total != 5 {
+		t.Errorf("the announced size is passed on as %d", total)
+	}
 	m.upgrader.err = model.Problemf(model.Conflict, "this cluster has 3 members")
 	m.want(t, "POST", "/api/v3/system/upgrade", "bytes", 409, "")
 }

@@ -3,18 +3,19 @@
 package e2e
 
 import (
+	"io"
 	"net/http"
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// An upload without a digest is received up to the limit before it is refused.
+// An upload without a Content-Length is received up to the limit before it is refused.
 func TestStage_TooLarge(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
 	before := still(t, c)
-	a := must[lab.Answer](t)(c.Do(within(t), c.Members[1], lab.Request{Method: "POST", Path: lab.StagePath, Body: zeros{}, Size: tooLarge}))
+	a := must[lab.Answer](t)(c.Do(within(t), c.Members[1], lab.Request{Method: "POST", Path: lab.StagePath, Body: io.LimitReader(zeros{}, tooLarge), Size: -1}))
 	refused(t, a, http.StatusRequestEntityTooLarge)
 	unchanged(t, c, before)
 }

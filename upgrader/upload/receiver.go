@@ -99,6 +99,9 @@ func (r *Receiver) Stage(ctx context.Context, in Request) (model.BlobInfo, Outco
 	if in.Digest != "" {
 		return r.stageNamed(ctx, in, exclude)
 	}
+	if in.Total > r.Limit {
+		return model.BlobInfo{}, 0, tooLarge(r.Limit)
+	}
 	spool, err := r.Records.Uploads().Spool()
 	if err != nil {
 		return model.BlobInfo{}, 0, fmt.Errorf("stage: %w", err)

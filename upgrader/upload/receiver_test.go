@@ -14,3 +14,12 @@ func TestTaken_AfterRollback(t *testing.T) {
 		}
 	}
 }
+
+func TestStage_AnnouncedTooLarge(t *testing.T) {
+	r := &Receiver{Config: Config{Limit: 4}} // without records: nothing may be spooled
+	body := strings.NewReader("12345")
+	_, _, err := r.Stage(t.Context(), Request{Body: body, Total: body.Size()})
+	if model.KindOf(err) != model.TooLarge || body.Len() != 5 {
+		t.Errorf("got %v, with %d bytes unread", err, body.Len())
+	}
+}
