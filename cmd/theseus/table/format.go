@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"text/tabwriter"
 
 	"go.yaml.in/yaml/v3"
@@ -42,8 +43,8 @@ func writeYAML(w io.Writer, raw json.RawMessage) error {
 func numbers(v any) any {
 	switch v := v.(type) {
 	case json.Number:
-		if i, err := v.Int64(); err == nil {
-			return i
+		if !strings.ContainsAny(v.String(), "eE") { // a float64 would lose digits
+			return &yaml.Node{Kind: yaml.ScalarNode, Value: v.String()}
 		}
 		if f, err := v.Float64(); err == nil {
 			return f
