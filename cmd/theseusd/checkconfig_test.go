@@ -33,3 +33,16 @@ func TestCheckConfig(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckConfig_InvalidName(t *testing.T) {
+	for name, warned := range map[string]bool{"zurich-1": false, "zürich-1": true} {
+		var stderr strings.Builder
+		c := checkConfigCommand()
+		c.SetArgs([]string{"--config", os.DevNull, "--name", name, "--data-dir", t.TempDir(), "--advertise", "127.0.0.1"})
+		c.SetOut(io.Discard)
+		c.SetErr(&stderr)
+		if err := c.Execute(); err != nil || strings.Contains(stderr.String(), "printable ASCII") != warned {
+			t.Errorf("%s: got %v and %q", name, err, stderr.String())
+		}
+	}
+}
