@@ -247,3 +247,37 @@ func TestPrerequisites_Noexec(t *testing.T) {
 		t.Errorf("findings: %v", found)
 	}
 }
+
+func TestHealable_NoExecuteBit(t *testing.T) {
+	own := &Own{Path: filepath.Join(t.TempDir(), "theseusd")}
+	if err := os.WriteFile(own.Path, nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if found := own.healable(); len(found) != 1 || found[0].Name != "binary executable" || !strings.Contains(found[0].Remedy, "chmod u+x") {
+		t.Errorf("findings: %v", found)
+	}
+}
+
+func TestHealable_UnreadableBootID(t *testing.T) {
+	own := &Own{Path: filepath.Join(t.TempDir(), "theseusd")}
+	if err := os.WriteFile(own.Path, nil, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	var found []Finding
+	withoutSyscall(t, unix.SYS_OPENAT, func() { found = own.healable() })
+	if !slices.ContainsFunc(found, func(f Finding) bool { return f.Name == "watcher possible" && strings.Contains(f.What, "boot id") }) {
+		t.Errorf("findings: %v", found)
+	}
+}
+
+func TestPrerequisites_MovedSymlink(t *testing.T) {
+	m := newMember(t, os.Geteuid(), "", "THESEUS_TEST_RESTART=exit")
+	link := m.startThrough(0o755)
+	other := filepath.Join(filepath.Dir(link), "other")
+	if err := errors.Join(os.WriteFile(other, nil, 0o755), os.Remove(link), os.Symlink(other, link)); err != nil {
+		t.Fatal(err)
+	}
+	if found := m.asked(); len(found) != 1 || found[0].Name != "symlink healable" || !strings.Contains(found[0].What, "now leads to "+other) {
+		t.Errorf("findings: %v", found)
+	}
+}
