@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/notify"
 	"github.com/theseusd/theseus/cmd/theseus/overview"
 	"github.com/theseusd/theseus/cmd/theseus/profiles"
+	"github.com/theseusd/theseus/cmd/theseus/service"
 	"github.com/theseusd/theseus/cmd/theseus/session"
 	"github.com/theseusd/theseus/cmd/theseus/upgrade"
 	"github.com/theseusd/theseus/cmd/theseus/users"
@@ -23,7 +24,7 @@ import (
 func rootCommand(a *cli.App) *cobra.Command {
 	root := cli.Group("theseus", "Operate a Theseus cluster")
 	cli.CommandGroup(root, "To see how it stands", overview.Command(a), cluster.VersionCommand(a), cluster.InfoCommand(a), cluster.FeaturesCommand(a), events.Command(a), cluster.AuditCommand(a))
-	cli.CommandGroup(root, "To upgrade and change it", systemCommand(a), profiles.Command(a), users.Command(a), jobs.Command(a), backup.Command(a), notify.Command(a))
+	cli.CommandGroup(root, "To upgrade and change it", systemCommand(a), service.Command(a), profiles.Command(a), users.Command(a), jobs.Command(a), backup.Command(a), notify.Command(a))
 	cli.CommandGroup(root, "To make and find upgrades", archive.PackageCommand(a), archive.CatalogCommand(a))
 	root.AddCommand(session.LoginCommand(a), session.LogoutCommand(a), session.ContextCommand(a), demo.Command(a), manual.Command(a))
 	a.Govern(root)

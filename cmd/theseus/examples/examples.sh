@@ -344,3 +344,6 @@ export THESEUS_CA_CERT=$PWD/ca.pem
 
 #: theseus system ha retire-ca
 theseus system ha retire-ca
+
+#: theseus service
+theseus service --help

@@ -1,0 +1,13 @@
+// Package service holds the commands for the services that Theseus upgrades.
+package service
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+)
+
+// Command is theseus service.
+func Command(a *cli.App) *cobra.Command {
+	return cli.Group("service", "Adopt and inspect the services that Theseus upgrades")
+}
