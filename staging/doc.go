@@ -18,6 +18,10 @@
 // compared at the end. What is refused is refused with a model.Problem that
 // says what to do; any other error is the disk's or the caller's.
 //
+// A service package has no programs. Its manifest has the field services, and for each of
+// them it holds services/NAME.tar: the service's files by host path, in an uncompressed tar
+// that this package verifies but does not unpack.
+//
 // The proof of a package is its small part: sums, signature and manifest. It is
 // judged by the same rules without the programs.
 //

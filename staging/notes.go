@@ -3,11 +3,8 @@ package staging
 import (
 	"bytes"
 	"crypto/sha256"
-	"fmt"
-	"unicode"
-	"unicode/utf8"
 
-	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/internal/notes"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging/archivefile"
 )
@@ -33,7 +30,7 @@ func (p *Package) Notes() (string, error) {
 	if sha256.Sum256(text) != all[archivefile.NotesName] {
 		return "", changed(archivefile.NotesName)
 	}
-	if why := unreadable(text); why != "" {
+	if why := notes.Unreadable(text); why != "" {
 		return "", archivefile.Refused("%s: %s", archivefile.NotesName, why)
 	}
 	return string(text), nil
@@ -43,7 +40,7 @@ func (r Recipe) checkNotes() error {
 	if r.Notes == nil {
 		return nil
 	}
-	if why := unreadable(r.Notes); why != "" {
+	if why := notes.Unreadable(r.Notes); why != "" {
 		return model.Problemf(model.Refused, "build the package: the notes for operators: %s", why)
 	}
 	return nil
@@ -54,25 +51,4 @@ func (r Recipe) packNotes(to archivefile.Packer) error {
 		return nil
 	}
 	return packFile(to, archivefile.NotesName, 0o644, int64(len(r.Notes)), bytes.NewReader(r.Notes))
-}
-
-// unreadable says why a text cannot be shown as it is, on a page and in a terminal; or "".
-func unreadable(text []byte) string {
-	const plain = "it must be plain text in UTF-8, with Unix line ends and no characters that change the direction of text"
-	odd := func(r rune) bool {
-		return unicode.IsControl(r) && r != '\n' && r != '\t' || unicode.Is(unicode.Bidi_Control, r)
-	}
-	switch {
-	case len(bytes.TrimSpace(text)) == 0:
-		return "it is empty: leave it out"
-	case len(text) > archivefile.NotesLimit:
-		return "it is too long: write at most 16 KiB, and where to read more"
-	case !utf8.Valid(text):
-		return plain
-	}
-	if at := bytes.IndexFunc(text, odd); at >= 0 {
-		r, _ := utf8.DecodeRune(text[at:])
-		return fmt.Sprintf("%s: character %+q: %s", textfile.Position(text, at), r, plain)
-	}
-	return ""
 }

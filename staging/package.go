@@ -25,6 +25,11 @@ type Facts struct {
 	// the same for theseus, where the package brings it.
 	Images, CLIs map[string]string
 
+	// Service is the name in the manifest of a service package, and "" in a package of theseusd.
+	Service string
+	// Services are in the order of their passes. A package that has any has no Images or CLIs.
+	Services []model.ServiceBuild
+
 	Rules *model.Rules // what it asks for beside the version table; nil: nothing
 	// Migrations are in the order in which they run.
 	Migrations []model.Migration

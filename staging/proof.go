@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 
+	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
@@ -94,6 +95,9 @@ func (p Proof) judge(t Trust) (signature, error) {
 func (p Proof) facts(all sums, by signature) (Facts, error) {
 	if sha256.Sum256(p.Manifest) != all[archivefile.ManifestName] {
 		return Facts{}, changed(archivefile.ManifestName)
+	}
+	if manifest.IsService(p.Manifest) {
+		return serviceFacts(p.Manifest, all, by)
 	}
 	m, err := parseManifest(p.Manifest)
 	if err != nil {

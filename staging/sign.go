@@ -1,6 +1,7 @@
 package staging
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -23,7 +24,7 @@ func Sign(ctx context.Context, w io.Writer, p *Package, key Key, add bool) error
 	if err != nil {
 		return err
 	}
-	signed := key.sign(proof.Sums, comment(facts.Version))
+	signed := key.sign(proof.Sums, cmp.Or(facts.Service, Product)+" "+facts.Version)
 	if proof.Signature != nil && add {
 		if signed, err = key.beside(proof.Signature, signed); err != nil {
 			return fmt.Errorf("sign the package: %s: %w", archivefile.SignatureName, err)

@@ -63,3 +63,8 @@ func Fits(name string, size int64) error {
 
 // MigrationsDir is where the executables of migrations lie in a package.
 const MigrationsDir = "migrations/"
+
+const servicesDir = "services/"
+
+// TreeName returns the name of a service's inner tar in a package.
+func TreeName(service string) string { return servicesDir + service + ".tar" }

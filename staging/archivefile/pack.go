@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"strings"
 	"time"
 )
 
@@ -21,8 +22,9 @@ type Packer interface {
 // NewPacker writes an archive of a format to w.
 func NewPacker(w io.Writer, f Format) Packer {
 	if f == TarGz {
-		gz := gzip.NewWriter(w)
-		return tarPacker{tar.NewWriter(gz), gz}
+		out := &counter{w: w}
+		gz := gzip.NewWriter(out)
+		return tarPacker{tar.NewWriter(gz), gz, out}
 	}
 	return ZipPacker{zip.NewWriter(w)}
 }
@@ -46,11 +48,15 @@ func (z ZipPacker) Create(name string, mode fs.FileMode, _ int64) (io.Writer, er
 // tarPacker deflates: who wants the bytes stored takes a zip.
 type tarPacker struct {
 	*tar.Writer
-	gz *gzip.Writer
+	gz  *gzip.Writer
+	out *counter
 }
 
 func (t tarPacker) Create(name string, mode fs.FileMode, size int64) (io.Writer, error) {
 	h := tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: int64(mode), Size: size, ModTime: epoch()}
+	if strings.HasPrefix(name, servicesDir) {
+		return &padder{file: t.Writer, gz: t.gz, out: t.out, start: t.out.n}, t.WriteHeader(&h)
+	}
 	return t.Writer, t.WriteHeader(&h)
 }
 

@@ -141,5 +141,9 @@ func verify(ctx context.Context, r io.ReaderAt, size int64, trust staging.Trust)
 	if err != nil {
 		return staging.Facts{}, err
 	}
-	return p.Verify(ctx, trust)
+	facts, err := p.Verify(ctx, trust)
+	if err == nil && facts.Service != "" {
+		return staging.Facts{}, model.Problemf(model.Refused, "it is a package of the service %s, and a catalog offers only versions of Theseus: keep it outside of the catalog, and stage it by its file name", facts.Service)
+	}
+	return facts, err
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/service/pack"
 	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -92,8 +93,13 @@ func buildCommand(a *cli.App) *cobra.Command {
 	var key keyFlags
 	var version, out, manifest, notes, format string
 	var bins, migrations []string
-	c := cli.Leaf("build --version X --bin OS/ARCH=DIR -o FILE", "Build an upgrade archive of programs", 0, 0, func(c *cobra.Command, _ []string) error {
-		r, err := recipe(c, version, bins, migrations, manifest)
+	c := cli.Leaf("build {SERVICE.yaml | --version X --bin OS/ARCH=DIR} -o FILE", "Build an upgrade archive of a service, or of Theseus", 0, 1, func(c *cobra.Command, args []string) (err error) {
+		var r staging.Recipe
+		if len(args) == 0 {
+			r, err = recipe(c, version, bins, migrations, manifest)
+		} else if len(bins)+len(migrations) > 0 || manifest != "" {
+			err = cli.Usage(c, errors.New("an archive holds either services or Theseus: give SERVICE.yaml without --bin, --migrations and --manifest"))
+		}
 		if err != nil {
 			return err
 		}
@@ -111,7 +117,12 @@ func buildCommand(a *cli.App) *cobra.Command {
 		if r.Key, err = key.load(); err != nil {
 			return err
 		}
-		if err := staging.BuildFile(out, r); err != nil {
+		if len(args) == 0 {
+			err = staging.BuildFile(out, r)
+		} else {
+			err = pack.BuildFile(c.Context(), out, args[0], pack.Options{Key: r.Key, Version: version, Notes: r.Notes, Format: r.Format})
+		}
+		if err != nil {
 			return err
 		}
 		if r.Key == nil {
@@ -120,7 +131,7 @@ func buildCommand(a *cli.App) *cobra.Command {
 		return a.Tell(nil, "built %s, signed with key %s", out, r.Key.ID())
 	})
 	key.define(c.Flags(), "file with the private key to sign with; without one the archive is not signed")
-	c.Flags().StringVar(&version, "version", "", "version of the programs")
+	c.Flags().StringVar(&version, "version", "", "version of the programs; for a service it replaces the version in SERVICE.yaml")
 	c.Flags().StringArrayVar(&bins, "bin", nil, "directory with theseusd and theseus for a platform, as linux/amd64=DIR (repeatable)")
 	c.Flags().StringArrayVar(&migrations, "migrations", nil, "directory with the programs of the migrations that the manifest declares for a platform, as linux/amd64=DIR (repeatable)")
 	c.Flags().StringVar(&manifest, "manifest", "", "file with further fields of the manifest")
@@ -236,11 +247,24 @@ func judge(a *cli.App, c *cobra.Command, file string, trust staging.Trust) error
 		return err
 	}
 	raw, err := json.Marshal(contents{
-		facts.Version, slices.Sorted(maps.Keys(facts.Images)), facts.Images, facts.CLIs, facts.Signer, facts.Trusted, facts.Notes, facts.Rules, facts.Migrations})
+		facts.Version, platformsOf(facts), facts.Images, facts.CLIs, facts.Signer, facts.Trusted, facts.Notes, facts.Rules, facts.Migrations,
+		facts.Service, facts.Services})
 	if err != nil {
 		return err
 	}
 	return a.Show(c, raw, contentsTable)
+}
+
+// platformsOf returns the platforms of a package's programs and trees, sorted.
+func platformsOf(facts staging.Facts) []string {
+	platforms := slices.AppendSeq([]string{}, maps.Keys(facts.Images))
+	for _, s := range facts.Services {
+		if s.Platform != "" {
+			platforms = append(platforms, s.Platform)
+		}
+	}
+	slices.Sort(platforms)
+	return slices.Compact(platforms)
 }
 
 // verifyFile verifies a package, and accepts programs without a version stamp with a warning.
@@ -271,6 +295,9 @@ type contents struct {
 	Rules     *model.Rules      `json:"rules,omitempty"`
 
 	Migrations []model.Migration `json:"migrations,omitempty"`
+
+	Service  string               `json:"service,omitempty"`
+	Services []model.ServiceBuild `json:"services,omitempty"`
 }
 
 func contentsTable(w io.Writer, raw json.RawMessage) error {
@@ -278,10 +305,11 @@ func contentsTable(w io.Writer, raw json.RawMessage) error {
 	if err != nil {
 		return err
 	}
+	table.Optional(w, "name", held.Service)
 	table.Row(w, "version", held.Version)
 	table.Row(w, "signed by", cmp.Or(held.Signer, "nobody"))
 	table.Row(w, "trusted", table.Yes(held.Trusted))
-	for _, platform := range held.Platforms {
+	for _, platform := range slices.Sorted(maps.Keys(held.Images)) {
 		table.Row(w, platform, "theseusd "+held.Images[platform])
 		if cli, there := held.CLIs[platform]; there {
 			table.Row(w, platform, "theseus  "+cli)
@@ -293,8 +321,21 @@ func contentsTable(w io.Writer, raw json.RawMessage) error {
 	for _, m := range held.Migrations {
 		migrationRows(w, m)
 	}
+	for _, s := range held.Services {
+		serviceRows(w, s)
+	}
 	table.Text(w, "notes", held.Notes)
 	return nil
+}
+
+// serviceRows show a service's tree and the rules for its upgrade.
+func serviceRows(w io.Writer, s model.ServiceBuild) {
+	table.Row(w, "service "+s.Name, s.Version+" "+s.Image)
+	table.Row(w, "  platform", cmp.Or(s.Platform, "any"))
+	table.Row(w, "  from", cmp.Or(s.From, "the same x.y line"))
+	table.Row(w, "  rollback", cmp.Or(string(s.Rollback), "always within one x.y line, else until-last"))
+	table.Row(w, "  timeout", s.Timeout.String())
+	table.Optional(w, "  commands", strings.Join(s.Commands, ", "))
 }
 
 // migrationRows show when a migration runs, within what limits, and its programs.

@@ -3,10 +3,16 @@
 package manifest
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/model"
 )
+
+// DefaultTimeout is the limit of each step unless the manifest sets another.
+const DefaultTimeout = 5 * time.Minute
 
 // Manifest describes a package of one or more services.
 type Manifest struct {
@@ -21,8 +27,11 @@ type Service struct {
 	Version string `json:"version"`
 	// Paths are the absolute host paths of the field files, sorted.
 	Paths []string `json:"paths"`
-	Unit  string   `json:"unit,omitempty"` // "" if the commands start and stop are set
-	User  string   `json:"user,omitempty"` // "" is the unit's user, else the user who adopted the service
+	// Platform is that of the tree's ELF files, such as linux/amd64; "" fits every platform.
+	Platform string `json:"platform,omitempty"`
+
+	Unit string `json:"unit,omitempty"` // "" if the commands start and stop are set
+	User string `json:"user,omitempty"` // "" is the unit's user, else the user who adopted the service
 
 	From     string             `json:"from,omitempty"`
 	Rollback model.RollbackRule `json:"rollback,omitempty"`
@@ -48,3 +57,24 @@ const (
 	Backup         Command = "backup"
 	BeforeRollback Command = "before-rollback"
 )
+
+var (
+	basicCommands    = []Command{Start, Stop, RunningVersion, Healthy}
+	optionalCommands = []Command{Leader, HandOver, SafeToStop, Check, Drain, Undrain, Backup, BeforeRollback}
+	allCommands      = slices.Concat(basicCommands, optionalCommands)
+)
+
+// Build returns the service as a package holds it. The digests are those of the package's
+// manifest.yaml and of the service's inner tar.
+func (s Service) Build(manifest, tree [sha256.Size]byte) model.ServiceBuild {
+	image := sha256.Sum256(slices.Concat(manifest[:], tree[:], []byte(s.Name)))
+	b := model.ServiceBuild{Name: s.Name, Version: s.Version, Image: "sha256:" + hex.EncodeToString(image[:]),
+		Platform: s.Platform, From: s.From, Rollback: s.Rollback, Timeout: s.Timeout}
+	for _, c := range optionalCommands {
+		if s.Commands[c] != "" {
+			b.Commands = append(b.Commands, string(c))
+		}
+	}
+	slices.Sort(b.Commands)
+	return b
+}

@@ -1,0 +1,124 @@
+package manifest
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/Masterminds/semver/v3"
+
+	"github.com/theseusd/theseus/model"
+)
+
+var (
+	namePattern     = regexp.MustCompile(`^[a-z0-9]([a-z0-9._-]{0,61}[a-z0-9])?$`)
+	versionPattern  = regexp.MustCompile(`^v?\d+\.\d+`)
+	unitPattern     = regexp.MustCompile(`^\w[\w:.\\-]{0,120}(@[\w:.\\-]{1,120})?\.service$`)
+	otherUnit       = regexp.MustCompile(`\.(socket|target|timer|mount|path|slice|scope)$`)
+	userPattern     = regexp.MustCompile(`^\w[\w.-]{0,31}$`)
+	platformPattern = regexp.MustCompile(`^[a-z0-9]{1,20}/[a-z0-9]{1,20}$`)
+	rollbackRules   = []model.RollbackRule{model.RollbackAlways, model.RollbackUntilLast, model.RollbackUntilLeader, model.RollbackNever}
+)
+
+// set reads a field whose value is a text.
+func (s *Service) set(f field) error {
+	text, err := f.text()
+	if err != nil {
+		return err
+	}
+	if why := s.setText(f.name, text); why != "" {
+		return f.errorf("%s", why)
+	}
+	return nil
+}
+
+// setText returns what is wrong with the value, or "".
+func (s *Service) setText(name, text string) string {
+	unless := func(ok bool, why string) string {
+		if ok {
+			return ""
+		}
+		return fmt.Sprintf("%q %s", text, why)
+	}
+	switch name {
+	case "name":
+		if s.Name = text; text == "theseus" || text == "theseusd" {
+			return text + " is reserved: choose another name, or build a package of Theseus itself with --bin"
+		}
+		return unless(namePattern.MatchString(text), "is not a service name: use at most 63 lower-case letters and digits, with . _ or - between them")
+	case "version":
+		s.Version = text
+		return wrongVersion(text)
+	case "from":
+		s.From = text
+		_, err := semver.NewConstraint(text)
+		return unless(err == nil, `is not a range of versions: write it as in ">= 3.3, < 3.5"`)
+	case "rollback":
+		s.Rollback = model.RollbackRule(text)
+		return unless(slices.Contains(rollbackRules, s.Rollback), "is not a rollback rule: use always, until-last, until-leader or never")
+	case "timeout":
+		d, err := time.ParseDuration(text)
+		s.Timeout = d
+		return unless(err == nil && d > 0 && d <= 24*time.Hour, "is not a duration of up to 24h: write it as in 90s or 5m")
+	case "unit":
+		if s.Unit = strings.TrimSuffix(text, ".service") + ".service"; s.Unit == "theseusd.service" {
+			return "Theseus upgrades itself from a package of its own: name the unit of the service"
+		}
+		return unless(unitPattern.MatchString(s.Unit) && !otherUnit.MatchString(text), "is not a systemd service: name one such as etcd.service or postgresql@15-main.service")
+	case "user":
+		s.User = text
+		return unless(userPattern.MatchString(text), "is not a user name: name an account of the hosts, such as postgres")
+	case "platform":
+		s.Platform = text
+		return unless(platformPattern.MatchString(text), "is not a platform: write it as in linux/amd64")
+	}
+	s.Commands[Command(name)] = text
+	return ""
+}
+
+func wrongVersion(text string) string {
+	if _, err := semver.NewVersion(text); err != nil || !versionPattern.MatchString(text) || len(text) > 128 {
+		return fmt.Sprintf("%q is not a version: write two or three numbers, such as 15.20 or 3.4.23", text)
+	}
+	return ""
+}
+
+var remedies = map[string]string{
+	"name":            "name the service, as in `name: etcd`",
+	"version":         "state the version of the files, as in `version: 3.4.23`",
+	"files":           "map each host path to its source, as in `/usr/bin/etcd: dist/etcd`",
+	"paths":           "build the package with `theseus package build`",
+	"running-version": "give a command that prints the version of the running service",
+	"healthy":         "give a command that exits 0 when this host's instance does its job",
+	"unit":            "name the systemd unit, or give the commands start and stop",
+	"start":           "give both start and stop, or a unit in their place",
+	"stop":            "give both start and stop, or a unit in their place",
+}
+
+// require returns an error for the first of the named fields that b lacks.
+func require(b block, where string, names ...string) error {
+	for _, name := range names {
+		if !b.has(name) {
+			return fmt.Errorf("%sfield %q: it is missing: %s", where, name, remedies[name])
+		}
+	}
+	return nil
+}
+
+// checkCommands checks the fields that depend on each other.
+func checkCommands(s Service, b block, where string) error {
+	ownSupervisor := b.has("start") || b.has("stop")
+	switch {
+	case ownSupervisor && b.has("unit"):
+		return b["unit"].errorf("the service also has the command start or stop: keep either the unit or the commands")
+	case b.has("hand-over") && !b.has("leader"):
+		return b["hand-over"].errorf("it runs only on the leader: add the command leader")
+	case s.Rollback == model.RollbackUntilLeader && !b.has("leader"):
+		return b["rollback"].errorf("until-leader needs to know the leader: add the command leader, or use until-last")
+	case ownSupervisor:
+		return require(b, where, "start", "stop")
+	}
+	return require(b, where, "unit")
+}

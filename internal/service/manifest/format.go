@@ -1,0 +1,36 @@
+package manifest
+
+import (
+	"bytes"
+	"fmt"
+)
+
+// Format returns the manifest.yaml of a package, with every service written out in full.
+func (m Manifest) Format() []byte {
+	// Go's quoted form of valid UTF-8 is a YAML double-quoted scalar.
+	var text bytes.Buffer
+	optional := func(name, value string) {
+		if value != "" {
+			fmt.Fprintf(&text, "    %s: %q\n", name, value)
+		}
+	}
+	fmt.Fprintf(&text, "name: %q\nversion: %q\nservices:\n", m.Name, m.Version)
+	for _, s := range m.Services {
+		fmt.Fprintf(&text, "  - name: %q\n", s.Name)
+		optional("version", s.Version)
+		optional("platform", s.Platform)
+		optional("from", s.From)
+		optional("rollback", string(s.Rollback))
+		optional("timeout", s.Timeout.String())
+		optional("unit", s.Unit)
+		optional("user", s.User)
+		text.WriteString("    paths:\n")
+		for _, path := range s.Paths {
+			fmt.Fprintf(&text, "      - %q\n", path)
+		}
+		for _, c := range allCommands {
+			optional(string(c), s.Commands[c])
+		}
+	}
+	return text.Bytes()
+}

@@ -1,0 +1,211 @@
+package pack
+
+import (
+	"archive/tar"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"slices"
+	"strings"
+)
+
+// Limits of one source archive, of which a package may take only a part.
+const (
+	maxUnpacked = 8 << 30
+	maxEntries  = 1_000_000
+	maxLinks    = 40 // followed for one path, as in Linux
+)
+
+// archive is an unpacked .deb or .tar.gz. The content of its files is in one unlinked
+// temporary file, so that no name from the archive reaches the file system.
+type archive struct {
+	nodes map[string]node // by clean relative path; "." is the root
+	spool *os.File
+	size  int64
+}
+
+func readArchive(ctx context.Context, file string) (*archive, error) {
+	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
+		return nil, errors.New("it is not a regular file: name a .deb or a .tar.gz")
+	}
+	f, err := os.Open(file)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	data, err := openTar(f)
+	if err != nil {
+		return nil, damaged(err)
+	}
+	defer data.Close()
+	spool, err := os.CreateTemp("", "theseus-pack-")
+	if err != nil {
+		return nil, damaged(err)
+	}
+	a := &archive{nodes: map[string]node{".": {mode: fs.ModeDir}}, spool: spool}
+	if err := errors.Join(os.Remove(spool.Name()), a.read(cancelable{ctx, data})); err != nil {
+		spool.Close()
+		return nil, err
+	}
+	return a, nil
+}
+
+// damaged adds a remedy to an error from unpacking.
+func damaged(err error) error {
+	var disk *fs.PathError
+	if errors.As(err, &disk) && disk.Op != "read" {
+		return fmt.Errorf("%w: set TMPDIR to a directory with room for the unpacked archive", err)
+	}
+	return fmt.Errorf("it cannot be unpacked (%w): download it again", err)
+}
+
+func (a *archive) read(data io.Reader) error {
+	in, buf := tar.NewReader(data), make([]byte, 256<<10)
+	for {
+		h, err := in.Next()
+		if errors.Is(err, io.EOF) {
+			// The compression's checksum comes after the end of the tar.
+			if _, err = io.Copy(io.Discard, data); err == nil {
+				return nil
+			}
+		}
+		if err != nil && !errors.Is(err, tar.ErrInsecurePath) {
+			return damaged(err)
+		}
+		if h.Typeflag == tar.TypeXGlobalHeader {
+			continue
+		}
+		if err := a.add(h, in, buf); err != nil {
+			return err
+		}
+	}
+}
+
+func (a *archive) add(h *tar.Header, content io.Reader, buf []byte) error {
+	name, n := relative(h.Name), node{mode: h.FileInfo().Mode()}
+	switch {
+	case slices.Contains(strings.Split(h.Name, "/"), ".."):
+		return fmt.Errorf("its entry %q leads out of the archive: use another archive", h.Name)
+	case h.Size > maxUnpacked-a.size || len(a.nodes) > maxEntries:
+		return errors.New("it unpacks to more than 8 GiB or a million files: unpack the files that you need, and name those")
+	case h.Typeflag == tar.TypeLink:
+		var found bool
+		if n, found = a.nodes[relative(h.Linkname)]; !found {
+			return damaged(fmt.Errorf("%q is a hard link to the missing file %q", h.Name, h.Linkname))
+		}
+	case h.Typeflag == tar.TypeSymlink:
+		n.link = h.Linkname
+	case n.mode.IsRegular():
+		written, err := io.CopyBuffer(struct{ io.Writer }{a.spool}, content, buf)
+		if err != nil {
+			return damaged(err)
+		}
+		n.spool, n.offset, n.size = a.spool, a.size, written
+		a.size += written
+	}
+	a.nodes[name] = n
+	for dir := path.Dir(name); a.nodes[dir] == (node{}); dir = path.Dir(dir) {
+		a.nodes[dir] = node{mode: fs.ModeDir}
+	}
+	return nil
+}
+
+// relative returns the clean form of a path in an archive.
+func relative(name string) string { return path.Join(".", path.Clean("/"+name)) }
+
+// collect adds the file or directory at inside to a tree under name.
+func (a *archive) collect(t *tree, name, inside string) error {
+	wanted, err := a.match(relative(inside))
+	if err != nil {
+		return err
+	}
+	root, err := a.resolve(wanted)
+	if err != nil {
+		return err
+	}
+	if err := t.add(name, a.nodes[root]); err != nil || !a.nodes[root].mode.IsDir() {
+		return err
+	}
+	prefix := strings.TrimPrefix(root+"/", "./")
+	for _, entry := range slices.Sorted(maps.Keys(a.nodes)) {
+		if below, found := strings.CutPrefix(entry, prefix); found {
+			if err := t.add(path.Join(name, below), a.nodes[entry]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// match returns the one entry that a glob matches, or the pattern itself if there is none.
+func (a *archive) match(pattern string) (string, error) {
+	if _, exact := a.nodes[pattern]; exact {
+		return pattern, nil
+	}
+	var matches []string
+	for entry := range a.nodes {
+		if ok, _ := path.Match(pattern, entry); ok && entry != "." {
+			matches = append(matches, entry)
+		}
+	}
+	slices.Sort(matches)
+	switch len(matches) {
+	case 0:
+		return pattern, nil
+	case 1:
+		return matches[0], nil
+	}
+	return "", fmt.Errorf("%s matches both %q and %q in it: write the full path", pattern, matches[0], matches[1])
+}
+
+// resolve follows the symbolic links of a path within the archive.
+func (a *archive) resolve(name string) (string, error) {
+	at, rest, links := ".", strings.Split(name, "/"), 0
+	for len(rest) > 0 {
+		next := relative(at + "/" + rest[0])
+		n, found := a.nodes[next]
+		switch rest = rest[1:]; {
+		case !found && links > 0:
+			return "", fmt.Errorf("%[1]s is a link to %[2]q, which it does not hold: name the archive that has the target, as in OTHER.deb:%[2]s", name, path.Join(next, path.Join(rest...)))
+		case !found:
+			return "", fmt.Errorf("it holds no %s%s: write the path inside the archive after a colon, as in ARCHIVE:PATH", name, a.similar(name))
+		case n.mode&fs.ModeSymlink == 0:
+			at = next
+			continue
+		case links == maxLinks:
+			return "", fmt.Errorf("%s is a loop of links: name a file or directory", name)
+		case path.IsAbs(n.link):
+			at = "."
+		}
+		rest, links = append(strings.Split(n.link, "/"), rest...), links+1
+	}
+	return at, nil
+}
+
+// similar names an entry with the same last element as a missing path, for an error.
+func (a *archive) similar(name string) string {
+	for _, entry := range slices.Sorted(maps.Keys(a.nodes)) {
+		if path.Base(entry) == path.Base(name) {
+			return fmt.Sprintf(" (but %q)", entry)
+		}
+	}
+	return ""
+}
+
+// cancelable reads until its context ends.
+type cancelable struct {
+	ctx context.Context
+	r   io.Reader
+}
+
+func (c cancelable) Read(p []byte) (int, error) {
+	if err := c.ctx.Err(); err != nil {
+		return 0, err
+	}
+	return c.r.Read(p)
+}

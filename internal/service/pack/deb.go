@@ -1,0 +1,74 @@
+package pack
+
+import (
+	"bufio"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+
+	"github.com/klauspost/compress/zstd"
+	"github.com/ulikunitz/xz"
+)
+
+// A .deb is an ar archive: see deb(5).
+const (
+	arMagic      = "!<arch>\n"
+	arHeaderSize = 60
+)
+
+// openTar returns the tar of a .tar.gz, or the data tar of a .deb. It tells them apart by content.
+func openTar(r io.Reader) (io.ReadCloser, error) {
+	in := bufio.NewReaderSize(r, 64<<10)
+	magic, _ := in.Peek(len(arMagic))
+	switch {
+	case string(magic) == arMagic:
+		return openDebData(in)
+	case strings.HasPrefix(string(magic), "\x1f\x8b"):
+		return gzip.NewReader(in)
+	}
+	return nil, fmt.Errorf("neither a .deb nor a .tar.gz begins with %q", magic)
+}
+
+func openDebData(in *bufio.Reader) (io.ReadCloser, error) {
+	for skip := int64(len(arMagic)); ; {
+		var header [arHeaderSize]byte
+		_, err := io.CopyN(io.Discard, in, skip)
+		if err == nil {
+			_, err = io.ReadFull(in, header[:])
+		}
+		if err != nil {
+			return nil, fmt.Errorf("no data.tar: %w", err)
+		}
+		name := strings.TrimRight(string(header[:16]), " /")
+		size, err := strconv.ParseInt(strings.TrimSpace(string(header[48:58])), 10, 64)
+		if err != nil || size < 0 {
+			return nil, errors.New("invalid ar header")
+		}
+		if compression, found := strings.CutPrefix(name, "data.tar"); found {
+			return decompress(bufio.NewReader(io.LimitReader(in, size)), compression)
+		}
+		skip = size + size%2
+	}
+}
+
+func decompress(r io.Reader, suffix string) (io.ReadCloser, error) {
+	switch suffix {
+	case "":
+		return io.NopCloser(r), nil
+	case ".gz":
+		return gzip.NewReader(r)
+	case ".xz":
+		data, err := xz.NewReader(r)
+		return io.NopCloser(data), err
+	case ".zst":
+		data, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1))
+		if err != nil {
+			return nil, err
+		}
+		return data.IOReadCloser(), nil
+	}
+	return nil, fmt.Errorf("its data is compressed as %q; only xz, zstd and gzip are supported", suffix)
+}

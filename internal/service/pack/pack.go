@@ -1,0 +1,161 @@
+// Package pack builds service packages. BuildFile is the entry point, for the CLI and for tests:
+//
+//	err := pack.BuildFile(ctx, "etcd.zip", "etcd.yaml", pack.Options{Key: &key})
+//
+// Each service's inner tar is sorted, and has an entry for every directory above a file. It holds
+// directories (0755), regular files (0755 or 0644) and symbolic links, without owners or times.
+//
+// The package links xz and zstd decoders, so theseusd must not import it.
+package pack
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/notes"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
+	"github.com/theseusd/theseus/staging/archivefile"
+)
+
+// Options are the optional inputs of a build.
+type Options struct {
+	Key     *staging.Key       // nil leaves the package unsigned
+	Version string             // replaces the manifest's top-level version; "" keeps it
+	Notes   []byte             // for operators; nil is none
+	Format  archivefile.Format // "" follows the name of the package
+}
+
+// BuildFile builds the package out from a manifest file, whole or not at all. Equal input gives equal bytes.
+func BuildFile(ctx context.Context, out, manifestFile string, o Options) error {
+	if err := buildFile(ctx, out, manifestFile, o); err != nil {
+		if errors.Is(err, ctx.Err()) {
+			return err
+		}
+		return model.Problemf(model.Refused, "build the package: %v", err)
+	}
+	return nil
+}
+
+func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
+	text, err := textfile.ReadFile(manifestFile, archivefile.ManifestLimit)
+	if err != nil {
+		return fmt.Errorf("read the manifest: %w", err)
+	}
+	source, err := manifest.ParseSource(text, o.Version)
+	if err != nil {
+		return fmt.Errorf("%s: %w", manifestFile, err)
+	}
+	if why := notes.Unreadable(o.Notes); o.Notes != nil && why != "" {
+		return fmt.Errorf("the notes for operators: %s", why)
+	}
+	from := &sources{dir: filepath.Dir(manifestFile), archives: map[string]*archive{}}
+	defer from.close()
+	var trees []*tree
+	for i, s := range source.Services {
+		t, err := from.tree(ctx, s, source.Files)
+		if err != nil {
+			return fmt.Errorf("%s: %w", manifestFile, err)
+		}
+		source.Services[i].Platform = t.platform
+		trees = append(trees, t)
+	}
+	if err := checkOutput(out, manifestFile, from, trees); err != nil {
+		return err
+	}
+	if o.Format == "" {
+		o.Format = archivefile.FormatFor(out)
+	}
+	return durable.Write(out, 0o644, func(w io.Writer) error { return write(ctx, w, source.Manifest, trees, o) })
+}
+
+// write writes the package. Its proof comes first, so that a receiver can refuse it early.
+func write(ctx context.Context, w io.Writer, m manifest.Manifest, trees []*tree, o Options) error {
+	small := map[string][]byte{archivefile.ManifestName: m.Format()}
+	if o.Notes != nil {
+		small[archivefile.NotesName] = o.Notes
+	}
+	small[archivefile.SumsName] = formatSums(small, trees)
+	if o.Key != nil {
+		small[archivefile.SignatureName] = o.Key.SignDocument(small[archivefile.SumsName], m.Name+" "+m.Version)
+	}
+	to := archivefile.NewPacker(w, o.Format)
+	for _, name := range []string{archivefile.ManifestName, archivefile.SumsName, archivefile.SignatureName, archivefile.NotesName} {
+		if err := writeSmall(to, name, small[name]); err != nil {
+			return err
+		}
+	}
+	for _, t := range trees {
+		if err := t.pack(ctx, to); err != nil {
+			return err
+		}
+	}
+	return to.Close()
+}
+
+func writeSmall(to archivefile.Packer, name string, text []byte) error {
+	if text == nil {
+		return nil
+	}
+	if err := archivefile.Fits(name, int64(len(text))); err != nil {
+		return err
+	}
+	w, err := to.Create(name, 0o644, int64(len(text)))
+	if err == nil {
+		_, err = w.Write(text)
+	}
+	return err
+}
+
+func formatSums(small map[string][]byte, trees []*tree) []byte {
+	sums := map[string][sha256.Size]byte{}
+	for name, text := range small {
+		sums[name] = sha256.Sum256(text)
+	}
+	for _, t := range trees {
+		sums[archivefile.TreeName(t.service)] = t.digest
+	}
+	var text bytes.Buffer
+	for _, name := range slices.Sorted(maps.Keys(sums)) {
+		fmt.Fprintf(&text, "%x  %s\n", sums[name], name)
+	}
+	return text.Bytes()
+}
+
+// checkOutput refuses a package that members would not accept for its size, or that would replace one of its inputs.
+func checkOutput(out, manifestFile string, from *sources, trees []*tree) error {
+	existing, _ := os.Stat(out)
+	isOut := func(file string) bool {
+		if existing == nil || file == "" {
+			return false
+		}
+		info, err := os.Stat(file)
+		return err == nil && os.SameFile(info, existing)
+	}
+	input := isOut(manifestFile) || slices.ContainsFunc(slices.Collect(maps.Keys(from.archives)), isOut)
+	var size int64
+	for _, t := range trees {
+		size += t.size
+		for _, n := range t.nodes {
+			input = input || isOut(n.file)
+		}
+	}
+	switch {
+	case input:
+		return fmt.Errorf("%s is one of the package's own sources: write the package elsewhere", out)
+	case size > maxSize:
+		return errTooLarge
+	}
+	return nil
+}

@@ -1,0 +1,140 @@
+package pack
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+)
+
+var archiveSuffixes = []string{".deb", ".tar.gz", ".tgz"}
+
+// sources resolves the values of the field files. It unpacks each archive once.
+type sources struct {
+	dir      string              // of the manifest
+	archives map[string]*archive // by file
+}
+
+func (s *sources) close() {
+	for _, a := range s.archives {
+		a.spool.Close()
+	}
+}
+
+// tree collects and measures the files of a service.
+func (s *sources) tree(ctx context.Context, service manifest.Service, files map[string][]manifest.Origin) (*tree, error) {
+	t := &tree{service: service.Name, nodes: map[string]node{}}
+	for _, hostPath := range service.Paths {
+		for _, origin := range files[hostPath] {
+			text := strings.ReplaceAll(origin.Text, "$VERSION", service.Version)
+			if err := s.collect(ctx, t, hostPath[1:], text); err != nil {
+				return nil, fmt.Errorf("line %d, field %q: %w", origin.Line, hostPath, err)
+			}
+		}
+	}
+	return t, t.measure(ctx)
+}
+
+// collect adds one source to a tree under name.
+func (s *sources) collect(ctx context.Context, t *tree, name, origin string) error {
+	pattern, inside, isArchive := splitArchive(origin, name)
+	if !isArchive {
+		return collectLocal(t, name, s.resolve(origin))
+	}
+	file, err := matchOne(s.resolve(pattern))
+	if err != nil {
+		return err
+	}
+	if s.archives[file] == nil {
+		a, err := readArchive(ctx, file)
+		if err != nil {
+			return fmt.Errorf("%s: %w", file, err)
+		}
+		s.archives[file] = a
+	}
+	if err := s.archives[file].collect(t, name, inside); err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
+	return nil
+}
+
+func (s *sources) resolve(file string) string {
+	if filepath.IsAbs(file) {
+		return file
+	}
+	return filepath.Join(s.dir, file)
+}
+
+// splitArchive splits ARCHIVE[:PATH]. PATH defaults to the host path, unless that is itself the
+// name of such an archive: then the source is an ordinary file.
+func splitArchive(origin, name string) (pattern, inside string, isArchive bool) {
+	for _, suffix := range archiveSuffixes {
+		if before, after, found := strings.Cut(origin, suffix+":"); found {
+			return before + suffix, after, true
+		}
+	}
+	for _, suffix := range archiveSuffixes {
+		if strings.HasSuffix(origin, suffix) && !strings.HasSuffix(name, suffix) {
+			return origin, name, true
+		}
+	}
+	return "", "", false
+}
+
+// matchOne returns the one file that matches a path whose last element may be a glob.
+func matchOne(pattern string) (string, error) {
+	dir, base := filepath.Dir(pattern), filepath.Base(pattern)
+	entries, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return "", err
+	}
+	var matches []string
+	for _, e := range entries {
+		if ok, _ := path.Match(base, e.Name()); ok || e.Name() == base {
+			matches = append(matches, e.Name())
+		}
+	}
+	switch len(matches) {
+	case 0:
+		return "", fmt.Errorf("no file matches %s: put the archive there, or correct its name or the version in the manifest", pattern)
+	case 1:
+		return filepath.Join(dir, matches[0]), nil
+	}
+	return "", fmt.Errorf("%s matches %s: keep one of these files, or write its full name", pattern, strings.Join(matches, " and "))
+}
+
+// collectLocal adds a file or directory of this machine. A link is followed only if it is the source itself.
+func collectLocal(t *tree, name, source string) error {
+	root, err := filepath.EvalSymlinks(source)
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%s does not exist: name a file, a directory, a .deb or a .tar.gz, relative to the manifest", source)
+	}
+	if err != nil {
+		return err
+	}
+	return filepath.Walk(root, func(file string, info fs.FileInfo, err error) error {
+		if err != nil {
+			return err
+		}
+		n := node{mode: info.Mode()}
+		if n.mode.IsRegular() {
+			n.file, n.size = file, info.Size()
+		}
+		if n.mode&fs.ModeSymlink != 0 {
+			if n.link, err = os.Readlink(file); err != nil {
+				return err
+			}
+		}
+		below, err := filepath.Rel(root, file)
+		if err != nil {
+			return err
+		}
+		return t.add(path.Join(name, filepath.ToSlash(below)), n)
+	})
+}

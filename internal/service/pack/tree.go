@@ -1,0 +1,191 @@
+package pack
+
+import (
+	"archive/tar"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/buildstamp"
+	"github.com/theseusd/theseus/staging/archivefile"
+)
+
+// maxSize bounds the trees of a package. It leaves room for the other files and for gzip's framing.
+var maxSize = archivefile.DefaultLimits().Size - 4<<20
+
+var errTooLarge = errors.New("the files are larger than a package may be, 2 GiB: leave out data and other files that need no upgrade")
+
+// node is a file, directory or link of a source.
+type node struct {
+	mode fs.FileMode
+	size int64
+	link string // the target of a symbolic link
+
+	// The content is in a file of its own, or at an offset of an archive's spool.
+	file   string
+	spool  *os.File
+	offset int64
+}
+
+// tree holds the files of one service by host path, without the leading slash.
+type tree struct {
+	service string
+	nodes   map[string]node
+	content int64 // bytes in regular files
+
+	// Set by measure.
+	platform string
+	size     int64
+	digest   [sha256.Size]byte
+}
+
+// add adds a node and the directories above it.
+func (t *tree) add(name string, n node) error {
+	old, taken := t.nodes[name]
+	switch {
+	case n.mode.Type()&^(fs.ModeDir|fs.ModeSymlink) != 0:
+		return fmt.Errorf("/%s would be a device, pipe or socket: a package holds only files, directories and symbolic links, so leave it out", name)
+	case n.mode.IsRegular() && n.mode&(fs.ModeSetuid|fs.ModeSetgid) != 0:
+		return fmt.Errorf("/%s would have the setuid or setgid bit, which a package cannot carry: clear the bit, or leave the file out", name)
+	case taken && old.mode.IsDir() && n.mode.IsDir():
+		return nil
+	case taken:
+		return fmt.Errorf("/%s comes from two sources: only directories can be merged, so keep one source for it", name)
+	}
+	if t.content += n.size; t.content > maxSize {
+		return errTooLarge
+	}
+	t.nodes[name] = n
+	if parent := path.Dir(name); parent != "." {
+		return t.add(parent, node{mode: fs.ModeDir})
+	}
+	return nil
+}
+
+// measure reads the tree once, for its platform and for the size and digest of its tar.
+func (t *tree) measure(ctx context.Context) error {
+	var first string
+	sum, size := sha256.New(), new(byteCount)
+	err := t.write(ctx, io.MultiWriter(sum, size), func(name string, head []byte) error {
+		platform := platformOf(head)
+		switch {
+		case platform == "" || platform == t.platform:
+			return nil
+		case t.platform != "":
+			return fmt.Errorf("/%s is built for %s, but /%s for %s: build one package for each platform", name, platform, first, t.platform)
+		}
+		t.platform, first = platform, name
+		return nil
+	})
+	t.size, t.digest = int64(*size), [sha256.Size]byte(sum.Sum(nil))
+	return err
+}
+
+// platformOf returns the platform of an ELF file that begins with head. Other files have none,
+// nor has ELF for a machine that no host can be, such as BPF or firmware.
+func platformOf(head []byte) string {
+	if !strings.HasPrefix(string(head), "\x7fELF") {
+		return ""
+	}
+	var f buildstamp.Finder
+	if _, err := f.Write(head); err != nil || strings.ToLower(f.Platform()) != f.Platform() {
+		return ""
+	}
+	return f.Platform()
+}
+
+// pack writes the tree into a package. It must not have changed since measure.
+func (t *tree) pack(ctx context.Context, to archivefile.Packer) error {
+	w, err := to.Create(archivefile.TreeName(t.service), 0o644, t.size)
+	if err != nil {
+		return err
+	}
+	sum := sha256.New()
+	if err := t.write(ctx, io.MultiWriter(w, sum), func(string, []byte) error { return nil }); err != nil {
+		return err
+	}
+	if [sha256.Size]byte(sum.Sum(nil)) != t.digest {
+		return fmt.Errorf("the files of %s changed during the build: build again when nothing writes to them", t.service)
+	}
+	return nil
+}
+
+// write writes the tar, and calls inspect with the first bytes of each regular file.
+func (t *tree) write(ctx context.Context, w io.Writer, inspect func(name string, head []byte) error) error {
+	out, buf := tar.NewWriter(w), make([]byte, 256<<10)
+	for _, name := range slices.Sorted(maps.Keys(t.nodes)) {
+		n := t.nodes[name]
+		if err := out.WriteHeader(n.header(name)); err != nil {
+			return fmt.Errorf("/%s: %w", name, err)
+		}
+		if !n.mode.IsRegular() {
+			continue
+		}
+		if err := n.copy(ctx, out, buf, func(head []byte) error { return inspect(name, head) }); err != nil {
+			return err
+		}
+	}
+	return out.Close()
+}
+
+// header keeps only whether a file is executable, so that the builder's umask has no effect.
+func (n node) header(name string) *tar.Header {
+	h := &tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: 0o755, Size: n.size, ModTime: time.Unix(0, 0)}
+	switch {
+	case n.mode.IsDir():
+		h.Typeflag, h.Name = tar.TypeDir, name+"/"
+	case n.mode&fs.ModeSymlink != 0:
+		h.Typeflag, h.Linkname, h.Mode = tar.TypeSymlink, n.link, 0o777
+	case n.mode&0o111 == 0:
+		h.Mode = 0o644
+	}
+	return h
+}
+
+// copy writes the content of a regular file.
+func (n node) copy(ctx context.Context, w io.Writer, buf []byte, inspect func(head []byte) error) (err error) {
+	f := n.spool
+	if f == nil {
+		if f, err = os.Open(n.file); err != nil {
+			return err
+		}
+		defer f.Close()
+	}
+	for done := int64(0); done < n.size; {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		chunk := buf[:min(int64(len(buf)), n.size-done)]
+		if _, err := f.ReadAt(chunk, n.offset+done); errors.Is(err, io.EOF) {
+			return fmt.Errorf("%s changed during the build: build again when nothing writes to it", f.Name())
+		} else if err != nil {
+			return err
+		}
+		if done == 0 {
+			if err := inspect(chunk[:min(len(chunk), 64)]); err != nil {
+				return err
+			}
+		}
+		if _, err := w.Write(chunk); err != nil {
+			return err
+		}
+		done += int64(len(chunk))
+	}
+	return nil
+}
+
+type byteCount int64
+
+func (c *byteCount) Write(p []byte) (int, error) {
+	*c += byteCount(len(p))
+	return len(p), nil
+}
