@@ -21,6 +21,7 @@ var mayImport = map[string][]string{
 	"staging":  {"model"},
 	"client":   {"model"},
 	"model":    {},
+	"examples": {},
 }
 
 func TestImportDirection(t *testing.T) {

@@ -1,0 +1,56 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+)
+
+// release is the file of that name beside the program: VERSION [FAULT [DELAY]]. With it one
+// binary serves as many versions, bad ones included. A real service compiles its version in.
+type release struct {
+	version string
+	fault   string
+	delay   time.Duration // from the first good health to the fault sickens
+}
+
+var knownFault = regexp.MustCompile(`^(|exits|never-healthy|sickens|wrong-version|(start|stop|drain|undrain|hand-over|safe-to-stop|check|backup)-(fails|hangs))$`)
+
+func loadRelease() (release, error) {
+	// The path has its links resolved, so the file is that of this program's own tree.
+	program, err := os.Executable()
+	if err == nil {
+		program, err = filepath.EvalSymlinks(program)
+	}
+	if err != nil {
+		return release{}, err
+	}
+	file := filepath.Join(filepath.Dir(program), "release")
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return release{}, fmt.Errorf("%w: write the version into that file", err)
+	}
+	words := append(strings.Fields(string(text)), "", "", "")
+	r := release{version: words[0], fault: cmp.Or(os.Getenv("KV_FAULT"), words[1])}
+	if r.delay, err = time.ParseDuration(cmp.Or(words[2], "1s")); err != nil || r.version == "" || !knownFault.MatchString(r.fault) {
+		return r, fmt.Errorf("%s: expected VERSION [FAULT [DELAY]], with a fault (here or in KV_FAULT) that README.md lists", file)
+	}
+	return r, nil
+}
+
+// misbehave fails or hangs if the fault concerns a command.
+func (r release) misbehave(command string) error {
+	switch {
+	case r.fault == command+"-hangs":
+		time.Sleep(time.Hour)
+		fallthrough
+	case r.fault == command+"-fails", r.fault == "exits" && command == "serve":
+		return errors.New("this build has the fault " + r.fault)
+	}
+	return nil
+}
