@@ -18,8 +18,9 @@ import (
 
 // Bounds are what a command is held by, with all that it starts.
 type Bounds struct {
-	Grace time.Duration // from SIGTERM to SIGKILL, once its context is over
-	Files *Files        // that it may reach; nil: those that this process may
+	Grace time.Duration       // from SIGTERM to SIGKILL, once its context is over
+	Files *Files              // that it may reach; nil: those that this process may
+	User  *syscall.Credential // that it runs as; nil: this process's user
 }
 
 // Start starts a command as the head of a process group, and of a control group where this
@@ -28,7 +29,7 @@ type Bounds struct {
 // with no signal blocked, whatever this process began with. Call end when the command was
 // waited for: what is left of the groups is killed.
 func Start(cmd *exec.Cmd, b Bounds) (end func(), err error) {
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL, Credential: b.User}
 	g, err := newGroup()
 	if err == nil {
 		cmd.SysProcAttr.UseCgroupFD, cmd.SysProcAttr.CgroupFD = true, int(g.dir.Fd())

@@ -32,3 +32,27 @@ func Points() []string {
 		"install-remove",  // the one before is removed
 	}
 }
+
+// HostPoints are the further names that Point may be called with, by the code that changes the
+// files of a service. They are tested with that code.
+func HostPoints() []string {
+	return []string{
+		"adopt-record",   // the adoption is recorded as unfinished
+		"adopt-tree",     // the copy of the installed files moves into a tree
+		"adopt-index",    // the tree's index and record are written
+		"adopt-current",  // current leads to the tree
+		"adopt-hold",     // the distribution's packages are held
+		"adopt-link",     // a host path becomes a link
+		"adopt-done",     // the adoption is recorded as finished
+		"unpack-commit",  // an unpacked tree gets its name
+		"switch-intent",  // the intent is recorded
+		"switch-stop",    // the service stops
+		"switch-link",    // current leads to the other tree
+		"switch-start",   // the service starts
+		"switch-done",    // the intent is cleared
+		"release-record", // the release is recorded as begun
+		"release-file",   // a link becomes a plain file or directory
+		"release-hold",   // the holds are lifted
+		"release-done",   // the adoption's record is removed
+	}
+}

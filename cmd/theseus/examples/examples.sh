@@ -345,5 +345,14 @@ export THESEUS_CA_CERT=$PWD/ca.pem
 #: theseus system ha retire-ca
 theseus system ha retire-ca
 
-#: theseus service
-theseus service --help
+mkdir -p host/usr/bin && printf '#!/bin/sh\necho 1.0.0\n' > app && install app host/usr/bin/app
+printf '%s\n' 'name: app' 'version: 1.0.0' 'files: {/usr/bin/app: app}' 'start: "true"' 'stop: "true"' 'healthy: "true"' 'running-version: $THESEUS_ROOT/usr/bin/app' > app.yaml
+theseus package build app.yaml --key packages.key -o app.zip
+
+#: theseus service adopt
+# sudo theseus service adopt etcd.zip --trusted-key release.key.pub
+theseus service adopt app.zip --root host --yes
+
+#: theseus service release
+# sudo theseus service release etcd
+theseus service release app --root host

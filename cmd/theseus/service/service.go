@@ -9,5 +9,5 @@ import (
 
 // Command is theseus service.
 func Command(a *cli.App) *cobra.Command {
-	return cli.Group("service", "Adopt and inspect the services that Theseus upgrades")
+	return cli.Group("service", "Adopt and inspect the services that Theseus upgrades", adoptCommand(a), releaseCommand(a))
 }

@@ -1,0 +1,159 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host/shell"
+	"github.com/theseusd/theseus/internal/service/host/tree"
+	"github.com/theseusd/theseus/internal/service/manifest"
+)
+
+// runner runs the commands of one service.
+type runner struct {
+	env  shell.Env
+	user shell.User
+}
+
+func (s service) runner(runAs, member string) (r runner, err error) {
+	if r.user, err = shell.LookupUser(runAs); err != nil {
+		return r, refused("%s: %v", s.name, err)
+	}
+	if !r.user.Reachable() {
+		return r, refused("the commands of %s run as the user %s: run this as root or as that user", s.name, r.user.Name)
+	}
+	if r.env, err = shell.ReadEnv(s.envFile()); err != nil {
+		return r, refused("%s: %v", s.name, err)
+	}
+	r.env = append(r.env, "THESEUS_ROOT="+s.root, "THESEUS_MEMBER="+member, "THESEUS_SERVICE="+s.name)
+	return r, nil
+}
+
+// run runs a command of a manifest. A command that the manifest lacks succeeds.
+func (r runner) run(ctx context.Context, m manifest.Service, c manifest.Command, env ...string) shell.Outcome {
+	if m.Commands[c] == "" {
+		return shell.Outcome{}
+	}
+	env = slices.Concat(r.env, []string{"THESEUS_VERSION=" + m.Version}, env)
+	return shell.Run(ctx, shell.Command{Name: string(c), Line: m.Commands[c], Env: env, User: r.user, Timeout: m.Timeout})
+}
+
+// runningVersion returns the first line that running-version prints, or why there is none.
+func (r runner) runningVersion(ctx context.Context, m manifest.Service) (version, failure string) {
+	o := r.run(ctx, m, manifest.RunningVersion)
+	if o.Failure != "" {
+		return "", o.Failure
+	}
+	version, _, _ = strings.Cut(strings.TrimSpace(o.Stdout), "\n")
+	if version = strings.TrimSpace(version); !isVersion(version) {
+		version, _, _ = strings.Cut(strings.TrimSpace(r.env.Mask(o.Stdout)), "\n")
+	}
+	return shell.Excerpt(version), ""
+}
+
+func isVersion(text string) bool { return manifest.SameVersion(text, text) }
+
+// Probe implements Host. A command that outlasts the deadline of ctx counts as failed.
+func (l Local) Probe(ctx context.Context, name string) (Probe, error) {
+	s := l.service(name)
+	v, err := s.view()
+	if err != nil {
+		return Probe{}, err
+	}
+	r, err := s.runner(v.RunAs, l.config.Member)
+	if err != nil {
+		return Probe{}, err
+	}
+	m, p := v.current.Manifest, Probe{Image: v.current.Image}
+	var all sync.WaitGroup
+	all.Go(func() { p.Reason = r.run(ctx, m, manifest.Healthy).Failure })
+	all.Go(func() { p.Version, _ = r.runningVersion(ctx, m) })
+	if m.Commands[manifest.Leader] != "" {
+		all.Go(func() { p.Leader = r.run(ctx, m, manifest.Leader).Failure == "" })
+	}
+	if m.Unit != "" {
+		all.Go(func() { p.Stale, err = s.stale(ctx, v.current) })
+	}
+	all.Wait()
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return Probe{}, ctx.Err()
+	}
+	if err != nil && p.Reason == "" {
+		p.Reason = err.Error()
+	}
+	p.Healthy = p.Reason == ""
+	return p, nil
+}
+
+// runnable are the commands that Run accepts. The others belong to a probe or a switch.
+var runnable = []manifest.Command{manifest.Check, manifest.Backup, manifest.SafeToStop, manifest.Drain, manifest.Undrain, manifest.HandOver}
+
+// Run implements Host.
+func (l Local) Run(ctx context.Context, name, image string, c manifest.Command) (result Result, err error) {
+	if !slices.Contains(runnable, c) {
+		return result, refused("%.64q is not a command that runs on its own: use one of %v", c, runnable)
+	}
+	s := l.service(name)
+	v, err := s.view()
+	if err != nil {
+		return result, err
+	}
+	t, err := s.reachable(v, image)
+	if err != nil || t.Manifest.Commands[c] == "" {
+		return result, err
+	}
+	r, err := s.runner(v.RunAs, l.config.Member)
+	if err != nil {
+		return result, err
+	}
+	var env []string
+	switch c {
+	case manifest.Check:
+		env = []string{"THESEUS_NEW=" + s.treeDir(image)}
+	case manifest.Backup:
+		if result.Backup, err = s.newBackupDir(r.user); err != nil {
+			return Result{}, fmt.Errorf("create a directory for the backup of %s: %w", name, err)
+		}
+		env = []string{"THESEUS_BACKUP=" + result.Backup}
+	}
+	result.Failure = r.run(ctx, t.Manifest, c, env...).Failure
+	if c == manifest.Backup && result.Failure == "" {
+		err = tree.Sync(result.Backup)
+	}
+	if result.Failure != "" && errors.Is(ctx.Err(), context.Canceled) {
+		err = ctx.Err()
+	}
+	return result, err
+}
+
+// reachable returns the record of an installed tree if it is the current one, the kept one, or a
+// step forward.
+func (s service) reachable(v view, image string) (treeRecord, error) {
+	t, err := s.tree(image)
+	switch {
+	case err != nil || image == v.current.Image:
+		return t, err
+	case image == v.Kept:
+		return t, s.admits(v.adoption, t.Manifest)
+	}
+	return t, s.mayFollow(v, image, t.Manifest)
+}
+
+func (s service) backups() string { return s.root + backupsDir + "/" + s.name }
+
+func (s service) newBackupDir(owner shell.User) (string, error) {
+	if err := tree.MakeDirs(s.backups()); err != nil {
+		return "", err
+	}
+	dir, err := os.MkdirTemp(s.backups(), time.Now().UTC().Format("20060102T150405Z-"))
+	if err != nil {
+		return "", err
+	}
+	return dir, owner.Own(dir)
+}

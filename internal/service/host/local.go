@@ -1,0 +1,146 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/theseusd/theseus/internal/service/host/tree"
+	"github.com/theseusd/theseus/model"
+)
+
+// Local is a Host that does all work in this process, as the root helper does.
+type Local struct{ config Config }
+
+// OpenLocal returns a Local. It does no I/O.
+func OpenLocal(c Config) Local {
+	c.Root = absoluteRoot(c.Root)
+	return Local{c}
+}
+
+func (l Local) service(name string) service { return service{l.config.Root, name} }
+
+// Services implements Host. It needs only read access.
+func (l Local) Services(context.Context) ([]Service, error) {
+	dirs, err := servicesBelow(l.config.Root)
+	var all []Service
+	for _, s := range dirs {
+		if described, listed := s.describe(); listed {
+			all = append(all, described)
+		}
+	}
+	return all, err
+}
+
+func (s service) describe() (d Service, listed bool) {
+	d = Service{Name: s.name}
+	a, err := s.readAdoption()
+	switch {
+	case model.KindOf(err) == model.NotFound:
+		return d, false
+	case err == nil && a.Unfinished != "" && a.PID > 0 && !errors.Is(syscall.Kill(a.PID, 0), syscall.ESRCH):
+		return d, false // adopt or release is still running
+	}
+	v, err := s.view()
+	if err != nil {
+		v.current, _ = s.readCurrent() // to show the version, if there is one
+		d.Issues = []string{err.Error()}
+	} else {
+		d.Issues = s.replacedLinks(v.adoption)
+	}
+	m := v.current.Manifest
+	d.Version, d.Image, d.Timeout, d.Kept, d.Switching = m.Version, v.current.Image, m.Timeout, v.Kept, v.Intent != nil
+	for _, name := range slices.Sorted(maps.Keys(m.Commands)) {
+		d.Commands = append(d.Commands, string(name))
+	}
+	if d.Installed, err = s.installed(); err != nil {
+		d.Issues = append(d.Issues, err.Error())
+	}
+	return d, true
+}
+
+// driftLimit is how many changes of a tree are named.
+const driftLimit = 20
+
+// Drift implements Host.
+func (l Local) Drift(_ context.Context, name string) ([]string, error) {
+	s := l.service(name)
+	v, err := s.view()
+	if err != nil {
+		return nil, err
+	}
+	dir := s.treeDir(v.current.Image)
+	changes, err := tree.Changes(dir, s.index(v.current.Image))
+	if err != nil {
+		return nil, fmt.Errorf("check the tree of %s: %w", name, err)
+	}
+	found := s.replacedLinks(v.adoption)
+	for _, change := range changes[:min(len(changes), driftLimit)] {
+		found = append(found, fmt.Sprintf("%s in the tree %s: undo that, or to keep it, %s", change, dir, s.adoptAgain()))
+	}
+	if more := len(changes) - driftLimit; more > 0 {
+		found = append(found, fmt.Sprintf("%d more files differ in the tree %s", more, dir))
+	}
+	return found, nil
+}
+
+// Prune implements Host. It also spares a tree that a process still runs from.
+func (l Local) Prune(ctx context.Context, name string, keep []string) error {
+	s := l.service(name)
+	v, err := s.view()
+	if err != nil {
+		return err
+	}
+	unlockInstall, err := s.lockInstall(ctx, installWait)
+	if err != nil {
+		return err
+	}
+	defer unlockInstall()
+	// Only the records go under the switch lock, so that a switch does not wait for large trees.
+	unlockSwitch, err := s.lockSwitch(ctx, switchLimit(v.current))
+	if err != nil {
+		return err
+	}
+	keep, err = s.retire(keep)
+	unlockSwitch()
+	if err != nil {
+		return err
+	}
+	return s.deleteTrees(keep)
+}
+
+// retire removes the records of the trees that are not needed, and returns the images that are.
+func (s service) retire(keep []string) ([]string, error) {
+	v, err := s.view()
+	if err != nil {
+		return nil, err
+	}
+	keep = slices.Concat(keep, []string{v.current.Image, v.Kept}, s.treesInUse())
+	if v.Intent != nil {
+		keep = append(keep, v.Intent.From, v.Intent.To)
+	}
+	images, err := s.installed()
+	for _, image := range images {
+		if !slices.Contains(keep, image) {
+			err = errors.Join(err, s.forget(image))
+		}
+	}
+	return keep, err
+}
+
+// deleteTrees deletes the files of all trees but those in keep, and what an interrupted install left.
+func (s service) deleteTrees(keep []string) error {
+	entries, err := os.ReadDir(s.dir())
+	for _, e := range entries {
+		digest, _, _ := strings.Cut(e.Name(), ".")
+		if image := "sha256:" + digest; e.Name() == scratchDir || validImage.MatchString(image) && !slices.Contains(keep, image) {
+			err = errors.Join(err, os.RemoveAll(s.file(e.Name())))
+		}
+	}
+	return err
+}

@@ -1,0 +1,322 @@
+package host
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+)
+
+// The places of services on a host, below the root.
+const (
+	treesDir   = "/usr/lib/theseus-services"
+	envDir     = "/etc/theseus/services"
+	backupsDir = "/var/backups/theseus-services"
+)
+
+// The files in a service's directory. Beside them, each tree DIGEST has DIGEST.index and DIGEST.json.
+const (
+	adoptionFile = "adoption.json"
+	stateFile    = "state.json"
+	ownersFile   = "owners.json"    // the adopted files by the distribution's package
+	keyListsFile = "key-lists.json" // the signed key lists that were followed
+	currentLink  = "current"
+	switchLock   = "switch.lock"  // held while current or the state changes
+	installLock  = "install.lock" // held while trees are added or deleted
+	scratchDir   = ".new"         // trees that are not whole yet; under installLock
+)
+
+// format is the version of the records. A reader ignores fields that it does not know.
+const format = 1
+
+// adoption is what the operator allowed. Only adopt and release write it.
+type adoption struct {
+	Format int      `json:"format"`
+	Paths  []string `json:"paths"`
+	Unit   string   `json:"unit,omitempty"`
+	User   string   `json:"user,omitempty"` // the manifest's field
+	RunAs  string   `json:"runAs"`          // who runs the commands: a name or a number
+	Keys   []string `json:"keys,omitempty"` // pinned public keys
+	// Links are the baseline's links that leave the tree, by host path.
+	Links map[string]string `json:"links,omitempty"`
+	Holds []string          `json:"holds,omitempty"` // packages that adoption held
+
+	Unfinished string `json:"unfinished,omitempty"` // "adopt" or "release", while one is under way
+	PID        int    `json:"pid,omitempty"`        // of a first adoption or a release; while it runs, the service is not listed
+}
+
+// state is the history of switches. The link current says which tree is in use.
+type state struct {
+	Kept       string   `json:"kept,omitempty"`
+	Superseded []string `json:"superseded,omitempty"` // images that were once kept
+	Intent     *intent  `json:"intent,omitempty"`
+	Failure    string   `json:"failure,omitempty"` // of the last switch
+}
+
+// intent is a switch that has begun.
+type intent struct {
+	From string `json:"from"`
+	To   string `json:"to"`
+	Back bool   `json:"back,omitempty"`
+}
+
+// treeRecord is written last: a tree without it is not whole.
+type treeRecord struct {
+	Image    string           `json:"image"`
+	Baseline bool             `json:"baseline,omitempty"` // a copy of what was installed
+	Manifest manifest.Service `json:"manifest"`
+}
+
+// service is the directory of one service.
+type service struct{ root, name string }
+
+var (
+	validName  = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.@-]{0,127}$`)
+	validImage = regexp.MustCompile(`^sha256:[0-9a-f]{64}$`)
+)
+
+func (s service) dir() string             { return s.root + treesDir + "/" + s.name }
+func (s service) file(name string) string { return s.dir() + "/" + name }
+func (s service) envFile() string         { return s.root + envDir + "/" + s.name + ".env" }
+
+func (s service) treeDir(image string) string { return s.file(strings.TrimPrefix(image, "sha256:")) }
+func (s service) index(image string) string   { return s.treeDir(image) + ".index" }
+
+// servicesBelow returns the services that have a directory, by name.
+func servicesBelow(root string) ([]service, error) {
+	entries, err := os.ReadDir(root + treesDir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	var all []service
+	for _, e := range entries {
+		if e.IsDir() && validName.MatchString(e.Name()) {
+			all = append(all, service{root, e.Name()})
+		}
+	}
+	return all, err
+}
+
+// absoluteRoot returns a root that host paths can be appended to.
+func absoluteRoot(root string) string {
+	if whole, err := filepath.Abs(root); root != "" && err == nil {
+		root = whole
+	}
+	return strings.TrimSuffix(root, "/")
+}
+
+func readJSON[T any](path string) (value T, err error) {
+	raw, err := os.ReadFile(path)
+	if err != nil {
+		return value, err
+	}
+	if err := json.Unmarshal(raw, &value); err != nil {
+		return value, fmt.Errorf("%s is damaged (%w): restore it from a backup of this host", path, err)
+	}
+	return value, nil
+}
+
+// readOptional returns the zero value for a missing file.
+func readOptional[T any](path string) (T, error) {
+	value, err := readJSON[T](path)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	return value, err
+}
+
+func writeJSON[T any](path string, value T) error {
+	raw, err := json.MarshalIndent(value, "", "  ")
+	if err != nil {
+		return err
+	}
+	return durable.WriteBytes(path, 0o644, append(raw, '\n'))
+}
+
+func refused(format string, args ...any) error { return model.Problemf(model.Refused, format, args...) }
+
+// readAdoption reads the adoption's record. The error is model.NotFound if there is none.
+func (s service) readAdoption() (adoption, error) {
+	if !validName.MatchString(s.name) {
+		return adoption{}, model.Problemf(model.NotFound, "%.64q is not the name of a service", s.name)
+	}
+	a, err := readJSON[adoption](s.file(adoptionFile))
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return a, model.Problemf(model.NotFound, "the service %s is not adopted on this host: run `theseus service adopt PACKAGE%s` on it", s.name, s.rootFlag())
+	case err == nil && a.Format != format:
+		return a, refused("%s has the format %d, and this program reads %d: install the release of Theseus that adopted the service", s.file(adoptionFile), a.Format, format)
+	}
+	return a, err
+}
+
+// adopted reads the record of a finished adoption.
+func (s service) adopted() (adoption, error) {
+	a, err := s.readAdoption()
+	if err == nil && a.Unfinished != "" {
+		err = refused("%s", s.unfinished(a))
+	}
+	return a, err
+}
+
+func (s service) unfinished(a adoption) string {
+	if a.Unfinished == "release" {
+		return fmt.Sprintf("the release of %s has not finished: run `theseus service release %[1]s%s` on this host again", s.name, s.rootFlag())
+	}
+	return fmt.Sprintf("the adoption of %s has not finished: %s", s.name, s.adoptAgain())
+}
+
+func (s service) adoptAgain() string {
+	return "run `theseus service adopt PACKAGE" + s.rootFlag() + "` on this host again"
+}
+
+func (s service) rootFlag() string {
+	if s.root == "" {
+		return ""
+	}
+	return " --root " + s.root
+}
+
+// tree reads the record of a whole tree.
+func (s service) tree(image string) (treeRecord, error) {
+	if !validImage.MatchString(image) {
+		return treeRecord{}, refused("%.80q is not an image of the form sha256:<hex>", image)
+	}
+	t, err := readJSON[treeRecord](s.treeDir(image) + ".json")
+	if errors.Is(err, fs.ErrNotExist) {
+		return t, model.Problemf(model.NotFound, "the tree %s of %s is not installed on this host: stage its package again", image, s.name)
+	}
+	return t, err
+}
+
+func (s service) writeTree(t treeRecord) error { return writeJSON(s.treeDir(t.Image)+".json", t) }
+
+// installed returns the images of the whole trees, sorted.
+func (s service) installed() (images []string, err error) {
+	entries, err := os.ReadDir(s.dir())
+	for _, e := range entries {
+		if digest, cut := strings.CutSuffix(e.Name(), ".json"); cut && validImage.MatchString("sha256:"+digest) {
+			images = append(images, "sha256:"+digest)
+		}
+	}
+	return images, err
+}
+
+// readCurrent reads the record of the tree in use.
+func (s service) readCurrent() (treeRecord, error) {
+	digest, err := os.Readlink(s.file(currentLink))
+	if err == nil {
+		var t treeRecord
+		if t, err = s.tree("sha256:" + digest); model.KindOf(err) == "" {
+			return t, err
+		}
+	}
+	return treeRecord{}, refused("%s does not lead to a tree of %s: install the service's files, and %s", s.file(currentLink), s.name, s.adoptAgain())
+}
+
+// setCurrent swaps the link current, durably.
+func (s service) setCurrent(image string) error {
+	next := s.file("." + currentLink)
+	if err := os.RemoveAll(next); err != nil {
+		return err
+	}
+	if err := os.Symlink(strings.TrimPrefix(image, "sha256:"), next); err != nil {
+		return err
+	}
+	return durable.Rename(next, s.file(currentLink))
+}
+
+// view is the records of a service at one moment.
+type view struct {
+	adoption
+	state
+	current treeRecord
+}
+
+// view reads the records of a finished adoption.
+func (s service) view() (v view, err error) {
+	if v.adoption, err = s.adopted(); err != nil {
+		return v, err
+	}
+	// The link first: an intent is recorded before the link changes, so the state then covers it.
+	if v.current, err = s.readCurrent(); err != nil {
+		return v, err
+	}
+	v.state, err = readOptional[state](s.file(stateFile))
+	v.state = v.state.at(v.current.Image)
+	return v, err
+}
+
+// at returns the state once the link leads to current, which may be the tree of an unfinished switch.
+func (st state) at(current string) state {
+	switch in := st.Intent; {
+	case in == nil || in.To != current || in.From == in.To:
+	case in.Back:
+		st.Kept = ""
+	case st.Kept != in.From:
+		st = st.keeping(in.From)
+	}
+	return st
+}
+
+// keeping returns the state in which image is the kept tree, and the one before it is superseded.
+func (st state) keeping(image string) state {
+	if st.Kept != "" && st.Kept != image {
+		st.Superseded = append(slices.Clone(st.Superseded), st.Kept)
+	}
+	st.Kept = image
+	return st
+}
+
+// admits returns why a manifest asks for something that was not adopted.
+func (s service) admits(a adoption, m manifest.Service) error {
+	adopt := "to allow that, run `theseus service adopt PACKAGE" + s.rootFlag() + "` with this package on this host"
+	for _, path := range m.Paths {
+		if !slices.Contains(a.Paths, path) {
+			return refused("%s %s names the path %s, which was not adopted: %s", s.name, m.Version, path, adopt)
+		}
+	}
+	if err := s.covers(a, m); err != nil {
+		return err
+	}
+	for _, field := range [][3]string{{"unit", m.Unit, a.Unit}, {"user", m.User, a.User}} {
+		if field[1] != field[2] {
+			return refused("%s %s has the %s %s, and %s was adopted: %s", s.name, m.Version, field[0], cmp.Or(field[1], "(none)"), cmp.Or(field[2], "(none)"), adopt)
+		}
+	}
+	return nil
+}
+
+// covers returns an error if a manifest lacks an adopted path, whose link would then dangle.
+func (s service) covers(a adoption, m manifest.Service) error {
+	for _, path := range a.Paths {
+		if !slices.Contains(m.Paths, path) {
+			return refused("%s %s lacks the adopted path %s: add it to the manifest's field files, or run `theseus service release %[1]s%[4]s` and adopt this package", s.name, m.Version, path, s.rootFlag())
+		}
+	}
+	return nil
+}
+
+// mayFollow returns why a tree is no step forward from the current one.
+func (s service) mayFollow(v view, image string, m manifest.Service) error {
+	if err := s.admits(v.adoption, m); err != nil {
+		return err
+	}
+	if err := manifest.MayFollow(m.Version, m.From, v.current.Manifest.Version); err != nil {
+		return refused("%s: %v", s.name, err)
+	}
+	if slices.Contains(v.Superseded, image) {
+		return refused("this build of %s %s ran on this host before and was superseded: to return to its files, change the manifest (its timeout, for instance) and build a new package", s.name, m.Version)
+	}
+	return nil
+}

@@ -1,0 +1,119 @@
+package host
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+)
+
+// remote asks the root helper.
+type remote struct {
+	config Config
+	limit  time.Duration // of a call whose context has no earlier deadline
+}
+
+// answerGrace is how long after its deadline the helper may take to say what was late.
+const answerGrace = 3 * time.Second
+
+func (r remote) dial(ctx context.Context) (net.Conn, error) {
+	conn, err := (&net.Dialer{Timeout: 10 * time.Second}).DialContext(ctx, "unix", r.config.Root+HelperSocket)
+	if err != nil {
+		return nil, model.Problemf(model.Unavailable, "the root helper cannot be reached (%v): install Theseus from its deb or rpm, and run `systemctl enable --now %s`", err, HelperUnit)
+	}
+	return conn, nil
+}
+
+// call sends a request, and pkg if the helper asks for it.
+func (r remote) call(ctx context.Context, q Request, pkg io.Reader) (Response, error) {
+	conn, err := r.dial(ctx)
+	if err != nil {
+		return Response{}, err
+	}
+	defer conn.Close()
+	q.Protocol, q.Member, q.Limit = Protocol, r.config.Member, r.limit
+	if deadline, has := ctx.Deadline(); has {
+		q.Limit = max(min(q.Limit, time.Until(deadline)), 1)
+	}
+	wait := q.Limit + answerGrace
+	if q.Operation == OpSwitch || q.Operation == OpResume {
+		wait += r.limit // the deadline ends only the wait for another switch
+	}
+	conn.SetDeadline(time.Now().Add(wait))
+	defer context.AfterFunc(ctx, func() {
+		if errors.Is(ctx.Err(), context.Canceled) {
+			conn.Close()
+		}
+	})()
+	a, err := exchange(conn, q, pkg)
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return a, ctx.Err()
+	case err != nil:
+		return a, model.Problemf(model.Unavailable, "the root helper did not answer (%v): see `journalctl -u theseus-service-helper`", err)
+	case a.Kind != "":
+		return a, model.Problemf(a.Kind, "%s", a.Error)
+	case a.Error != "":
+		return a, fmt.Errorf("the root helper: %s", a.Error)
+	}
+	return a, nil
+}
+
+func exchange(conn net.Conn, q Request, pkg io.Reader) (a Response, err error) {
+	// A refusal may come before everything is written, and says more than the write's error.
+	writeErr := json.NewEncoder(conn).Encode(q)
+	answers := json.NewDecoder(conn)
+	if err = answers.Decode(&a); err == nil && a.Send && pkg != nil {
+		_, writeErr = io.Copy(conn, pkg)
+		if writeErr != nil {
+			conn.(*net.UnixConn).CloseWrite()
+		}
+		a = Response{}
+		err = answers.Decode(&a)
+	}
+	if err != nil {
+		err = errors.Join(writeErr, err)
+	}
+	return a, err
+}
+
+func (r remote) install(ctx context.Context, o Offer, pkg io.ReaderAt, size int64) error {
+	_, err := r.call(ctx, Request{Operation: OpInstall, Services: o.Services, Proof: o.Proof, Lists: o.Lists, Size: size}, io.NewSectionReader(pkg, 0, size))
+	return err
+}
+
+func (r remote) Drift(ctx context.Context, service string) ([]string, error) {
+	a, err := r.call(ctx, Request{Operation: OpDrift, Services: []string{service}}, nil)
+	return a.Drift, err
+}
+
+func (r remote) Probe(ctx context.Context, service string) (Probe, error) {
+	a, err := r.call(ctx, Request{Operation: OpProbe, Services: []string{service}}, nil)
+	return a.Probe, err
+}
+
+func (r remote) Run(ctx context.Context, service, image string, c manifest.Command) (Result, error) {
+	a, err := r.call(ctx, Request{Operation: OpRun, Services: []string{service}, Image: image, Command: c}, nil)
+	return a.Result, err
+}
+
+func (r remote) Switch(ctx context.Context, service, image string) (Result, error) {
+	a, err := r.call(ctx, Request{Operation: OpSwitch, Services: []string{service}, Image: image}, nil)
+	return a.Result, err
+}
+
+func (r remote) Resume(ctx context.Context, service string) (Result, error) {
+	a, err := r.call(ctx, Request{Operation: OpResume, Services: []string{service}}, nil)
+	return a.Result, err
+}
+
+func (r remote) Prune(ctx context.Context, service string, keep []string) error {
+	_, err := r.call(ctx, Request{Operation: OpPrune, Services: []string{service}, Keep: keep}, nil)
+	return err
+}

@@ -1,0 +1,113 @@
+// Package shell runs the commands of a service's manifest: as a given user, with a time limit and
+// bounded output, and so that no process of theirs stays behind.
+package shell
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/child"
+)
+
+// Command is a line for sh -c.
+type Command struct {
+	Name    string // for messages, such as "healthy"
+	Line    string
+	Args    []string // $1 and so on
+	Env     Env
+	User    User
+	Timeout time.Duration
+}
+
+// Outcome is how a command ended.
+type Outcome struct {
+	// Failure is one line with the command's name, its exit status or time limit, and the end of
+	// its output, with secrets masked; "" is success.
+	Failure  string
+	TimedOut bool
+	Stdout   string // its end, not masked
+}
+
+// guarded runs $0 beside a process that kills the whole process group when descriptor 3 reaches
+// its end. That happens when this process dies, however it dies.
+const guarded = `( (trap '' TERM HUP INT; read -r _ <&3; kill -KILL 0) >/dev/null 2>&1 & ); exec /bin/sh -c "$0" sh "$@" 3<&-`
+
+const (
+	grace       = time.Second // from SIGTERM to SIGKILL
+	defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+)
+
+// Run runs a command to its end, its time limit or the end of ctx.
+func Run(ctx context.Context, c Command) Outcome {
+	began := time.Now()
+	limited, cancel := context.WithTimeout(ctx, c.Timeout)
+	defer cancel()
+	stdout, stderr, err := c.run(limited)
+	o := Outcome{Stdout: stdout.text}
+	var exit *exec.ExitError
+	switch {
+	case err == nil:
+		return o
+	case errors.Is(ctx.Err(), context.Canceled):
+		o.Failure = c.Name + " was interrupted"
+	case limited.Err() != nil:
+		limit := c.Timeout
+		if ctx.Err() != nil {
+			limit = time.Since(began).Round(100 * time.Millisecond)
+		}
+		o.Failure, o.TimedOut = fmt.Sprintf("%s did not end within %v", c.Name, limit), true
+	case errors.As(err, &exit):
+		o.Failure = fmt.Sprintf("%s failed (%v)", c.Name, exit)
+	default:
+		o.Failure = fmt.Sprintf("%s could not be run: %v", c.Name, err)
+	}
+	if end := Excerpt(c.Env.maskEnd(stdout) + "\n" + c.Env.maskEnd(stderr)); end != "" {
+		o.Failure += ": " + end
+	}
+	return o
+}
+
+func (c Command) run(ctx context.Context) (stdout, stderr output, err error) {
+	guard, alive, err := os.Pipe()
+	if err != nil {
+		return stdout, stderr, err
+	}
+	defer guard.Close()
+	defer alive.Close()
+	out, err := newCapture()
+	if err != nil {
+		return stdout, stderr, err
+	}
+	defer func() { stdout = out.finish() }()
+	errs, err := newCapture()
+	if err != nil {
+		return stdout, stderr, err
+	}
+	defer func() { stderr = errs.finish() }()
+
+	cmd := exec.CommandContext(ctx, "/bin/sh", append([]string{"-c", guarded, c.Line}, c.Args...)...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = "/", out.w, errs.w, []*os.File{guard}
+	cmd.Env = append([]string{"PATH=" + cmp.Or(os.Getenv("PATH"), defaultPath), "HOME=" + cmp.Or(c.User.Home, "/"), "USER=" + c.User.Name}, c.Env...)
+	end, err := child.Start(cmd, child.Bounds{Grace: grace, User: c.User.credential})
+	if err != nil {
+		return stdout, stderr, err
+	}
+	defer end()
+	return stdout, stderr, cmd.Wait()
+}
+
+// Excerpt returns the end of a text as one short line without control characters.
+func Excerpt(text string) string {
+	const limit = 300
+	line := []rune(strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r <= ' ' || r >= 0x7f && r < 0xa0 }), " "))
+	if len(line) > limit {
+		return "..." + string(line[len(line)-limit:])
+	}
+	return string(line)
+}

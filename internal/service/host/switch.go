@@ -1,0 +1,216 @@
+package host
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/internal/service/host/shell"
+	"github.com/theseusd/theseus/internal/service/host/unit"
+	"github.com/theseusd/theseus/internal/service/manifest"
+)
+
+// switchLimit is the longest that a switch can take: it has at most six steps.
+func switchLimit(t treeRecord) time.Duration { return 6*t.Manifest.Timeout + time.Minute }
+
+// Switch implements Host. It first waits for a switch that is under way, until ctx ends.
+func (l Local) Switch(ctx context.Context, name, image string) (Result, error) {
+	s := l.service(name)
+	before, v, unlock, err := s.awaitSwitch(ctx)
+	if err != nil {
+		return Result{}, err
+	}
+	defer unlock()
+	switch {
+	case v.Intent != nil && v.Intent.To == image:
+		return l.carryOut(ctx, s, v, true)
+	case before.Intent != nil && before.Intent.To == image:
+		return Result{Failure: v.Failure}, nil // the switch that this call waited for
+	}
+	if _, err := s.reachable(v, image); err != nil {
+		return Result{}, err
+	}
+	in := intent{From: v.current.Image, To: image, Back: image == v.Kept}
+	if found := s.replacedLinks(v.adoption); len(found) > 0 && !in.Back && in.From != in.To {
+		return Result{}, refused("%s", found[0])
+	}
+	interrupted := v.Intent != nil
+	v.Intent = &in
+	return l.carryOut(ctx, s, v, interrupted)
+}
+
+// Resume implements Host. If a switch is under way, it waits for it and returns its result.
+func (l Local) Resume(ctx context.Context, name string) (Result, error) {
+	s := l.service(name)
+	before, v, unlock, err := s.awaitSwitch(ctx)
+	if err != nil {
+		return Result{}, err
+	}
+	defer unlock()
+	switch {
+	case v.Intent != nil:
+		return l.carryOut(ctx, s, v, true)
+	case before.Intent != nil:
+		return Result{Failure: v.Failure}, nil
+	}
+	return Result{}, nil
+}
+
+// awaitSwitch takes the switch lock, and returns the records before and after the wait.
+func (s service) awaitSwitch(ctx context.Context) (before, now view, unlock func(), err error) {
+	if before, err = s.view(); err != nil {
+		return before, now, nil, err
+	}
+	limit := switchLimit(before.current)
+	if before.Intent != nil {
+		to, _ := s.tree(before.Intent.To) // carryOut reports a missing tree
+		limit += switchLimit(to)
+	}
+	if unlock, err = s.lockSwitch(ctx, limit); err != nil {
+		return before, now, nil, err
+	}
+	if now, err = s.view(); err != nil {
+		unlock()
+	}
+	return before, now, unlock, err
+}
+
+// carryOut records the intent of v, does what remains of it, and clears it. interrupted says that
+// an earlier switch may have stopped the service already.
+func (l Local) carryOut(ctx context.Context, s service, v view, interrupted bool) (Result, error) {
+	r, err := s.runner(v.RunAs, l.config.Member)
+	if err != nil {
+		return Result{}, err
+	}
+	to, err := s.tree(v.Intent.To)
+	if err != nil {
+		return Result{}, err
+	}
+	if err := crash.Point("switch-intent", func() error { return writeJSON(s.file(stateFile), v.state) }); err != nil {
+		return Result{}, fmt.Errorf("record the switch of %s, which was not stopped: %w", s.name, err)
+	}
+	w := switcher{service: s, runner: r, from: v.current, to: to, back: v.Intent.Back, mayBeDown: interrupted || v.Intent.Back}
+	ctx, failure := context.WithoutCancel(ctx), ""
+	if swapped := v.current.Image != v.Intent.From; !swapped {
+		failure = w.stopAndSwap(ctx)
+	}
+	if failure == "" {
+		failure = w.startNext(ctx)
+	}
+	now, err := s.readCurrent()
+	if err != nil {
+		return Result{}, err
+	}
+	done := v.state.at(now.Image)
+	done.Intent, done.Failure = nil, failure
+	if err := crash.Point("switch-done", func() error { return writeJSON(s.file(stateFile), done) }); err != nil {
+		return Result{Failure: failure}, fmt.Errorf("record the end of the switch of %s: %w", s.name, err)
+	}
+	return Result{Failure: failure}, nil
+}
+
+// switcher does the steps of one switch.
+type switcher struct {
+	service
+	runner
+	from, to  treeRecord
+	back      bool
+	mayBeDown bool // so a stop that fails may have had nothing to stop
+}
+
+// newer is the manifest whose stop and before-rollback count.
+func (w switcher) newer() manifest.Service {
+	if w.back {
+		return w.from.Manifest
+	}
+	return w.to.Manifest
+}
+
+// stopAndSwap returns "" if the service is stopped and current leads to the next tree.
+func (w switcher) stopAndSwap(ctx context.Context) (failure string) {
+	crash.Point("switch-stop", func() error {
+		failure = w.stop(ctx)
+		return nil
+	})
+	if failure != "" {
+		return w.giveUp(ctx, failure, "find out why it does not stop")
+	}
+	if w.back {
+		if failure := w.run(ctx, w.newer(), manifest.BeforeRollback).Failure; failure != "" {
+			return w.giveUp(ctx, failure, "mend the cause")
+		}
+	}
+	if w.from.Image == w.to.Image {
+		return ""
+	}
+	if err := crash.Point("switch-link", func() error { return w.setCurrent(w.to.Image) }); err != nil {
+		w.setCurrent(w.from.Image) // in case only the sync failed
+		return w.giveUp(ctx, "swap the link: "+err.Error(), "repair the file system")
+	}
+	return ""
+}
+
+func (w switcher) stop(ctx context.Context) (failure string) {
+	m := w.newer()
+	if m.Unit != "" {
+		u := unit.Unit{Name: m.Unit, Timeout: m.Timeout}
+		o := u.Stop(ctx)
+		if o.TimedOut && w.back {
+			o = u.Kill(ctx)
+		}
+		return o.Failure
+	}
+	failure = w.run(ctx, m, manifest.Stop).Failure
+	if failure != "" && w.mayBeDown && w.down(ctx) {
+		return ""
+	}
+	return failure
+}
+
+// down reports whether nothing shows that the service runs: no process of its tree, and probes
+// that fail instead of hanging.
+func (w switcher) down(ctx context.Context) bool {
+	if slices.Contains(w.treesInUse(), w.from.Image) {
+		return false
+	}
+	version, healthy := w.run(ctx, w.from.Manifest, manifest.RunningVersion), shell.Outcome{}
+	if !version.TimedOut && (version.Failure != "" || shell.Excerpt(version.Stdout) == "") {
+		healthy = w.run(ctx, w.from.Manifest, manifest.Healthy)
+	}
+	return healthy.Failure != "" && !healthy.TimedOut
+}
+
+func (w switcher) start(ctx context.Context, m manifest.Service) (failure string) {
+	if m.Unit != "" {
+		return unit.Unit{Name: m.Unit, Timeout: m.Timeout}.Start(ctx).Failure
+	}
+	return w.run(ctx, m, manifest.Start).Failure
+}
+
+func (w switcher) startNext(ctx context.Context) (failure string) {
+	m := w.to.Manifest
+	crash.Point("switch-start", func() error {
+		failure = w.start(ctx, m)
+		return nil
+	})
+	if failure != "" && m.Unit != "" {
+		failure += "; inspect: journalctl -u " + m.Unit
+	}
+	return failure
+}
+
+// giveUp starts the version that ran before the switch, and returns the failure with what to do.
+func (w switcher) giveUp(ctx context.Context, failure, remedy string) string {
+	m := w.from.Manifest
+	again := w.start(ctx, m)
+	if again == "" {
+		return fmt.Sprintf("%s; the files of %s %s are unchanged, and it was started again: check that it runs, %s, and try again", failure, w.name, m.Version, remedy)
+	}
+	how := "end its processes and run the manifest's start command"
+	if m.Unit != "" {
+		how = fmt.Sprintf("run `systemctl kill --signal=KILL %s` and `systemctl start %[1]s`", m.Unit)
+	}
+	return fmt.Sprintf("%s; the files of %s %s are unchanged, but it may be down, because %s: on this host, %s", failure, w.name, m.Version, again, how)
+}

@@ -1,0 +1,162 @@
+// Package tree writes, copies and checks the trees of a service: read-only directories that are
+// laid out by host path. Each tree has an index, which lists what it must hold.
+package tree
+
+import (
+	"bufio"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/theseusd/theseus/internal/durable"
+)
+
+// Entry is one line of an index.
+type Entry struct {
+	Path string      `json:"path"` // in the tree: the host path without its leading slash
+	Mode fs.FileMode `json:"mode"`
+	Link string      `json:"link,omitempty"`
+	Sum  string      `json:"sum,omitempty"` // SHA-256 of a file
+	Size int64       `json:"size,omitempty"`
+	// Modified and Changed are a file's times, in nanoseconds. While they stay, the file is not read.
+	Modified int64 `json:"mtime,omitempty"`
+	Changed  int64 `json:"ctime,omitempty"`
+}
+
+// describe returns the entry of one file of the tree in dir, without its sum.
+func describe(dir, path string) (Entry, error) {
+	file := filepath.Join(dir, path)
+	info, err := os.Lstat(file)
+	if err != nil {
+		return Entry{}, err
+	}
+	e := Entry{Path: path, Mode: info.Mode()}
+	switch {
+	case info.Mode().IsRegular():
+		e.Size, e.Modified, e.Changed = info.Size(), info.ModTime().UnixNano(), info.Sys().(*syscall.Stat_t).Ctim.Nano()
+	case info.Mode()&fs.ModeSymlink != 0:
+		e.Link, err = os.Readlink(file)
+	}
+	return e, err
+}
+
+func sumOf(file string, buffer []byte) (string, error) {
+	f, err := os.Open(file)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	sum := sha256.New()
+	_, err = io.CopyBuffer(sum, struct{ io.Reader }{f}, buffer)
+	return hex.EncodeToString(sum.Sum(nil)), err
+}
+
+// walk calls visit with the path of everything in the tree, in lexical order.
+func walk(dir string, visit func(path string) error) error {
+	return filepath.WalkDir(dir, func(file string, _ fs.DirEntry, err error) error {
+		if err != nil || file == dir {
+			return err
+		}
+		return visit(file[len(dir)+1:])
+	})
+}
+
+// WriteIndex reads the tree in dir and writes its index to a file. It returns a digest of the
+// names, modes and contents.
+func WriteIndex(dir, index string) (digest []byte, err error) {
+	whole, buffer := sha256.New(), make([]byte, 128<<10)
+	err = durable.Write(index, 0o644, func(w io.Writer) error {
+		buffered := bufio.NewWriter(w)
+		lines := json.NewEncoder(buffered)
+		err := walk(dir, func(path string) error {
+			e, err := describe(dir, path)
+			if err == nil && e.Mode.IsRegular() {
+				e.Sum, err = sumOf(filepath.Join(dir, path), buffer)
+			}
+			if err != nil {
+				return err
+			}
+			fmt.Fprintf(whole, "%q %o %q %s\n", e.Path, e.Mode, e.Link, e.Sum)
+			return lines.Encode(e)
+		})
+		return errors.Join(err, buffered.Flush())
+	})
+	return whole.Sum(nil), err
+}
+
+// ReadIndex calls visit for each entry of an index.
+func ReadIndex(index string, visit func(Entry) error) error {
+	f, err := os.Open(index)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	for lines := json.NewDecoder(f); lines.More(); {
+		var e Entry
+		if err := lines.Decode(&e); err != nil {
+			return fmt.Errorf("read %s: %w", index, err)
+		}
+		if err := visit(e); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Added ends the change for a file that the index lacks.
+const Added = " was added"
+
+// Changes lists how the tree in dir differs from its index, as in "/usr/bin/etcd was changed".
+func Changes(dir, index string) ([]string, error) {
+	var changes []string
+	known, buffer := map[string]struct{}{}, make([]byte, 128<<10)
+	err := ReadIndex(index, func(want Entry) error {
+		known[want.Path] = struct{}{}
+		change, err := compare(dir, want, buffer)
+		if change != "" {
+			changes = append(changes, "/"+want.Path+" "+change)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	err = walk(dir, func(path string) error {
+		if _, listed := known[path]; !listed {
+			changes = append(changes, "/"+path+Added)
+		}
+		return nil
+	})
+	if errors.Is(err, fs.ErrNotExist) && len(changes) > 0 {
+		err = nil // the whole tree was deleted
+	}
+	return changes, err
+}
+
+func compare(dir string, want Entry, buffer []byte) (change string, err error) {
+	got, err := describe(dir, want.Path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR):
+		return "was deleted", nil
+	case err != nil:
+		return "", err
+	case got.Mode.Type() != want.Mode.Type() || got.Link != want.Link || got.Size != want.Size:
+		return "was changed", nil
+	}
+	if got.Modified != want.Modified || got.Changed != want.Changed {
+		if sum, err := sumOf(filepath.Join(dir, want.Path), buffer); err != nil || sum != want.Sum {
+			return "was changed", err
+		}
+	}
+	if got.Mode != want.Mode {
+		return fmt.Sprintf("has the mode %v instead of %v", got.Mode, want.Mode), nil
+	}
+	return "", nil
+}
