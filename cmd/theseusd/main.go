@@ -7,9 +7,10 @@
 //	theseusd watch           follow a daemon through one attempt at a new binary
 //	theseusd heal            restore the previous binary if the new one does not start
 //	theseusd seed            install this executable for a member that has not run yet
+//	theseusd service-helper  switch adopted services as root, for a member that is not root
 //	theseusd crash-points    list the points a test can kill it at
 //
-// self-check and watch are called by another theseusd, heal and seed by a supervisor,
+// self-check and watch are called by another theseusd, heal, seed and service-helper by a supervisor,
 // not by people; what passes between them is in docs/protocol.md.
 package main
 
@@ -58,7 +59,7 @@ func main() {
 
 func run(ctx context.Context, args []string, stdout io.Writer, stderr *logqueue.Queue) error {
 	root := serveCommand(stderr)
-	root.AddCommand(checkConfigCommand(), selfCheckCommand(), watchCommand(stderr), healCommand(stderr), seedCommand(), repairCommand(), crashPointsCommand())
+	root.AddCommand(checkConfigCommand(), selfCheckCommand(), watchCommand(stderr), healCommand(stderr), seedCommand(), serviceHelperCommand(stderr), repairCommand(), crashPointsCommand())
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)

@@ -23,6 +23,8 @@ contents:
   - {src: docs/config.yaml, dst: /etc/theseus/config.yaml, type: config|noreplace, file_info: &text {mode: 0644}}
   - {src: docs/systemd/theseusd.service, dst: "${UNITS}/theseusd.service", expand: true, file_info: *text}
   - {src: deploy/package/seed.conf, dst: "${UNITS}/theseusd.service.d/seed.conf", expand: true, file_info: *text}
+  - {src: deploy/package/theseus-service-helper.socket, dst: "${UNITS}/theseus-service-helper.socket", expand: true, file_info: *text}
+  - {src: deploy/package/theseus-service-helper.service, dst: "${UNITS}/theseus-service-helper.service", expand: true, file_info: *text}
   - {src: deploy/package/sysusers.conf, dst: /usr/lib/sysusers.d/theseus.conf, file_info: *text}
   - {src: deploy/package/tmpfiles.conf, dst: /usr/lib/tmpfiles.d/theseus.conf, file_info: *text}
 

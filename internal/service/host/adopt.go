@@ -199,7 +199,26 @@ func (p Plan) Adopt(ctx context.Context) (done Adopted, err error) {
 			err = fmt.Errorf("%w; undo the adoption: %w", err, undoErr)
 		}
 	}
+	if err == nil {
+		done.Notes = append(done.Notes, p.enableHelper(ctx)...)
+	}
 	return done, err
+}
+
+// enableHelper enables the root helper's socket, which stays off on a host without services. It
+// returns what the operator still has to do.
+func (p Plan) enableHelper(ctx context.Context) (notes []string) {
+	s := p.service
+	if s.root != "" || os.Geteuid() != 0 {
+		return nil
+	}
+	if err := (Local{}).CheckPrivileged(s.name); err != nil {
+		return []string{"unless theseusd runs as root, it cannot upgrade the service yet: " + err.Error()}
+	}
+	if failure := (unit.Unit{Name: HelperUnit, Timeout: time.Minute}).Enable(ctx).Failure; failure != "" {
+		return []string{"unless theseusd runs as root, it needs the root helper, which the deb and rpm of Theseus install: " + failure}
+	}
+	return nil
 }
 
 func (p Plan) runningVersion(ctx context.Context) (string, error) {

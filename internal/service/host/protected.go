@@ -37,12 +37,16 @@ func checkOwners(top, file string) error {
 	return nil
 }
 
-// CheckProtected returns an error unless the service is adopted, and only root can change its
-// records and its env file. They decide what the helper runs.
-func (l Local) CheckProtected(name string) error {
+// CheckPrivileged returns an error unless root may manage a service for another user: it was
+// adopted with pinned keys, and only root can change its records and its env file.
+func (l Local) CheckPrivileged(name string) error {
 	s := l.service(name)
-	if _, err := s.readAdoption(); err != nil {
+	a, err := s.readAdoption()
+	if err != nil {
 		return err
+	}
+	if len(a.Keys) == 0 {
+		return refused("%s", s.noKeys())
 	}
 	for _, file := range []string{s.file(adoptionFile), s.envFile(), s.backups()} {
 		if err := CheckProtected(s.root, file); err != nil {

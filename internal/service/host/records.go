@@ -65,9 +65,10 @@ type state struct {
 
 // intent is a switch that has begun.
 type intent struct {
-	From string `json:"from"`
-	To   string `json:"to"`
-	Back bool   `json:"back,omitempty"`
+	From   string `json:"from"`
+	To     string `json:"to"`
+	Back   bool   `json:"back,omitempty"`
+	Member string `json:"member,omitempty"` // for a helper that resumes the switch on its own
 }
 
 // treeRecord is written last: a tree without it is not whole.

@@ -25,20 +25,20 @@ func (l Local) Switch(ctx context.Context, name, image string) (Result, error) {
 	defer unlock()
 	switch {
 	case v.Intent != nil && v.Intent.To == image:
-		return l.carryOut(ctx, s, v, true)
+		return s.carryOut(ctx, v, true)
 	case before.Intent != nil && before.Intent.To == image:
 		return Result{Failure: v.Failure}, nil // the switch that this call waited for
 	}
 	if _, err := s.reachable(v, image); err != nil {
 		return Result{}, err
 	}
-	in := intent{From: v.current.Image, To: image, Back: image == v.Kept}
+	in := intent{From: v.current.Image, To: image, Back: image == v.Kept, Member: l.config.Member}
 	if found := s.replacedLinks(v.adoption); len(found) > 0 && !in.Back && in.From != in.To {
 		return Result{}, refused("%s", found[0])
 	}
 	interrupted := v.Intent != nil
 	v.Intent = &in
-	return l.carryOut(ctx, s, v, interrupted)
+	return s.carryOut(ctx, v, interrupted)
 }
 
 // Resume implements Host. If a switch is under way, it waits for it and returns its result.
@@ -51,7 +51,7 @@ func (l Local) Resume(ctx context.Context, name string) (Result, error) {
 	defer unlock()
 	switch {
 	case v.Intent != nil:
-		return l.carryOut(ctx, s, v, true)
+		return s.carryOut(ctx, v, true)
 	case before.Intent != nil:
 		return Result{Failure: v.Failure}, nil
 	}
@@ -79,8 +79,8 @@ func (s service) awaitSwitch(ctx context.Context) (before, now view, unlock func
 
 // carryOut records the intent of v, does what remains of it, and clears it. interrupted says that
 // an earlier switch may have stopped the service already.
-func (l Local) carryOut(ctx context.Context, s service, v view, interrupted bool) (Result, error) {
-	r, err := s.runner(v.RunAs, l.config.Member)
+func (s service) carryOut(ctx context.Context, v view, interrupted bool) (Result, error) {
+	r, err := s.runner(v.RunAs, v.Intent.Member)
 	if err != nil {
 		return Result{}, err
 	}
@@ -139,7 +139,7 @@ func (w switcher) stopAndSwap(ctx context.Context) (failure string) {
 	}
 	if w.back {
 		if failure := w.run(ctx, w.newer(), manifest.BeforeRollback).Failure; failure != "" {
-			return w.giveUp(ctx, failure, "mend the cause")
+			return w.giveUp(ctx, failure, "remove the cause")
 		}
 	}
 	if w.from.Image == w.to.Image {

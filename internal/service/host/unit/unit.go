@@ -40,6 +40,11 @@ func (u Unit) Start(ctx context.Context) shell.Outcome {
 	return u.systemctl(ctx, "start", `systemctl --no-ask-password reset-failed -- "$1" 2>/dev/null; exec systemctl --no-ask-password start -- "$1"`)
 }
 
+// Enable starts the unit, now and at every boot.
+func (u Unit) Enable(ctx context.Context) shell.Outcome {
+	return u.systemctl(ctx, "enable", `exec systemctl --no-ask-password enable --now -- "$1"`)
+}
+
 func (u Unit) show(ctx context.Context, properties string) (map[string]string, error) {
 	o := u.systemctl(ctx, "show", `exec systemctl show --property=`+properties+` -- "$1"`)
 	if o.Failure != "" {

@@ -1,0 +1,49 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"os/user"
+	"strconv"
+
+	"github.com/coreos/go-systemd/v22/activation"
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/internal/service/helper"
+	"github.com/theseusd/theseus/internal/service/host"
+)
+
+func serviceHelperCommand(stderr io.Writer) *cobra.Command {
+	c := &cobra.Command{Use: "service-helper", Short: "Switch adopted services as root for a member (started by systemd)", Args: cobra.NoArgs}
+	name := c.Flags().String("user", "theseus", "the user that the member runs as; only it and root may call")
+	root := c.Flags().String("service-root", "", "directory to put before every host path of a service")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		listener, err := helperSocket()
+		if err != nil {
+			return err
+		}
+		member, err := user.Lookup(*name)
+		if err != nil {
+			return fmt.Errorf("--user: %w: name the user that theseusd runs as", err)
+		}
+		uid, err := strconv.Atoi(member.Uid)
+		if err != nil {
+			return err
+		}
+		return helper.Server{Root: *root, Callers: []int{0, uid}, Log: slog.New(slog.NewTextHandler(stderr, nil))}.Serve(c.Context(), listener)
+	}
+	return c
+}
+
+// helperSocket returns the socket that systemd passed. It refuses one that the network can reach.
+func helperSocket() (*net.UnixListener, error) {
+	if passed, _ := activation.Listeners(); len(passed) == 1 {
+		if listener, ok := passed[0].(*net.UnixListener); ok {
+			return listener, nil
+		}
+	}
+	return nil, errors.New("the helper needs one Unix socket from systemd: run `systemctl enable --now " + host.HelperUnit + "`")
+}

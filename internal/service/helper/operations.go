@@ -1,0 +1,79 @@
+package helper
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
+)
+
+// answer carries out a request, and logs it unless it only reads.
+func (s Server) answer(ctx context.Context, q host.Request, c *call) host.Response {
+	a, err := s.carryOut(ctx, q, c)
+	if err != nil {
+		a = failed(err)
+	}
+	if q.Operation != host.OpProbe && q.Operation != host.OpDrift {
+		s.Log.Info("call", "operation", q.Operation, "services", q.Services, "image", q.Image, "command", q.Command, "failure", a.Result.Failure, "error", a.Error)
+	}
+	return a
+}
+
+func (s Server) carryOut(ctx context.Context, q host.Request, c *call) (a host.Response, err error) {
+	local := host.OpenLocal(host.Config{Root: s.Root, Member: q.Member}) // no Trust: only pinned keys count
+	for _, name := range q.Services {
+		if err := local.CheckPrivileged(name); err != nil {
+			return a, err
+		}
+	}
+	switch name := q.Services[0]; q.Operation {
+	case host.OpInstall:
+		err = c.install(ctx, local, q)
+	case host.OpDrift:
+		a.Drift, err = local.Drift(ctx, name)
+	case host.OpProbe:
+		a.Probe, err = local.Probe(ctx, name)
+	case host.OpRun:
+		a.Result, err = local.Run(ctx, name, q.Image, q.Command)
+	case host.OpSwitch:
+		a.Result, err = local.Switch(ctx, name, q.Image)
+	case host.OpResume:
+		a.Result, err = local.Resume(ctx, name)
+	case host.OpPrune:
+		err = local.Prune(ctx, name, q.Keep)
+	default:
+		err = model.Problemf(model.Refused, "the root helper has no operation %.64q: install the deb or rpm of the cluster's version", q.Operation)
+	}
+	return a, err
+}
+
+// install asks for the package only once its signature is verified and a tree is missing. It
+// unpacks its own copy, which the caller cannot change after the check.
+func (c *call) install(ctx context.Context, local host.Local, q host.Request) error {
+	var own *os.File
+	defer func() { own.Close() }()
+	return local.InstallOffer(ctx, host.Offer{Proof: q.Proof, Lists: q.Lists, Services: q.Services, Open: func(scratch string) (*staging.Package, error) {
+		err := host.CheckRoom(scratch, q.Size)
+		if err != nil {
+			return nil, err
+		}
+		if own, err = os.CreateTemp(scratch, "package"); err != nil {
+			return nil, err
+		}
+		if err := os.Remove(own.Name()); err != nil { // so that not even a crash leaves it behind
+			return nil, err
+		}
+		if err := c.respond(host.Response{Send: true}); err != nil {
+			return nil, err
+		}
+		if _, err := io.CopyN(own, c, q.Size); err != nil {
+			return nil, fmt.Errorf("receive the package: %w", err)
+		}
+		p, _, err := host.OpenPackage(ctx, own, q.Size)
+		return p, err
+	}})
+}

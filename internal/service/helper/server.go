@@ -1,0 +1,179 @@
+// Package helper is the root helper: it does for an unprivileged theseusd what only root may do
+// with the adopted services of a host. It trusts its callers with nothing but the choice of an
+// operation; see SECURITY.md. The protocol is in package host.
+package helper
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"regexp"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/model"
+)
+
+const (
+	maxCalls   = 64 // at one time; further callers wait
+	maxRequest = 4 << 20
+	ioLimit    = time.Minute // for a request, an answer, and each part of a package
+)
+
+// plainName is the one text of a caller that commands see, as THESEUS_MEMBER. It is no path, no
+// option and nothing that a shell expands.
+var plainName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.:@-]{0,252}$`)
+
+// Server answers calls on a Unix socket.
+type Server struct {
+	Root    string // the directory before every host path; "" is none
+	Callers []int  // the user IDs that may call
+	Log     *slog.Logger
+}
+
+// Serve finishes interrupted switches and answers calls until ctx ends. It then waits for the
+// switches that are under way.
+func (s Server) Serve(ctx context.Context, l *net.UnixListener) error {
+	var calls sync.WaitGroup
+	defer calls.Wait()
+	defer context.AfterFunc(ctx, func() { l.Close() })()
+	s.resumeAll(ctx, &calls)
+	slots := make(chan struct{}, maxCalls)
+	for {
+		slots <- struct{}{}
+		conn, err := l.AcceptUnix()
+		if err != nil {
+			if ctx.Err() != nil {
+				return nil
+			}
+			return err
+		}
+		calls.Go(func() {
+			defer func() { <-slots }()
+			defer conn.Close()
+			s.serve(ctx, conn)
+		})
+	}
+}
+
+// resumeAll finishes the switches that the helper's death interrupted, without waiting for theseusd.
+func (s Server) resumeAll(ctx context.Context, calls *sync.WaitGroup) {
+	all, err := host.OpenLocal(host.Config{Root: s.Root}).Services(ctx)
+	if err != nil {
+		s.Log.Error("list the services", "error", err)
+	}
+	for _, service := range all {
+		if service.Switching {
+			q := host.Request{Operation: host.OpResume, Services: []string{service.Name}}
+			calls.Go(func() { s.answer(ctx, q, nil) })
+		}
+	}
+}
+
+// call is one connection.
+type call struct {
+	conn *net.UnixConn
+	in   *bufio.Reader
+}
+
+func (s Server) serve(ctx context.Context, conn *net.UnixConn) {
+	c := &call{conn, bufio.NewReader(conn)}
+	defer context.AfterFunc(ctx, func() { conn.CloseRead() })()
+	err := s.checkCaller(conn)
+	var q host.Request
+	if err == nil {
+		q, err = c.readRequest()
+	}
+	switch {
+	case err == io.EOF: // the caller only checked that the helper is there
+		return
+	case err != nil:
+		s.Log.Warn("refused a call", "error", err)
+		c.respond(failed(err))
+		return
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if q.Limit > 0 {
+		ctx, cancel = context.WithTimeout(ctx, q.Limit)
+		defer cancel()
+	}
+	if q.Operation != host.OpInstall {
+		go func() { // a caller that is gone ends its command; a switch ignores this
+			c.in.ReadByte()
+			cancel()
+		}()
+	}
+	c.respond(s.answer(ctx, q, c))
+}
+
+func (s Server) checkCaller(conn *net.UnixConn) error {
+	raw, err := conn.SyscallConn()
+	if err != nil {
+		return err
+	}
+	var peer *unix.Ucred
+	controlErr := raw.Control(func(fd uintptr) { peer, err = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED) })
+	if err = errors.Join(err, controlErr); err != nil {
+		return err
+	}
+	if !slices.Contains(s.Callers, int(peer.Uid)) {
+		return model.Problemf(model.Forbidden, "the root helper does not serve user %d: if theseusd runs as that user, name it with --user in theseus-service-helper.service", peer.Uid)
+	}
+	return nil
+}
+
+func (c *call) readRequest() (q host.Request, err error) {
+	c.conn.SetReadDeadline(time.Now().Add(ioLimit))
+	defer c.conn.SetReadDeadline(time.Time{})
+	var line []byte
+	for err = bufio.ErrBufferFull; err == bufio.ErrBufferFull; {
+		var part []byte
+		part, err = c.in.ReadSlice('\n')
+		if line = append(line, part...); len(line) > maxRequest {
+			return q, model.Problemf(model.TooLarge, "a request to the root helper may have %d bytes", maxRequest)
+		}
+	}
+	if err != nil {
+		return q, err
+	}
+	var version struct{ Protocol int }
+	if json.Unmarshal(line, &version) == nil && version.Protocol != host.Protocol {
+		return q, model.Problemf(model.Refused, "the root helper speaks protocol %d, and theseusd %d: install the deb or rpm of the cluster's version", host.Protocol, version.Protocol)
+	}
+	if err = strictjson.Decode(line, &q); err == nil && !plainName.MatchString(q.Member) {
+		err = fmt.Errorf("a member that manages services needs a name of letters, digits and _.:@-, not %.64q", q.Member)
+	}
+	if err == nil && (len(q.Services) == 0 || len(q.Services) > 1 && q.Operation != host.OpInstall) {
+		err = fmt.Errorf("it names %d services", len(q.Services))
+	}
+	if err != nil {
+		return q, model.Problemf(model.Malformed, "the root helper cannot read the request: %.200v", err)
+	}
+	return q, nil
+}
+
+func (c *call) respond(a host.Response) error {
+	c.conn.SetWriteDeadline(time.Now().Add(ioLimit))
+	return json.NewEncoder(c.conn).Encode(a)
+}
+
+// Read reads the bytes of a package.
+func (c *call) Read(p []byte) (int, error) {
+	c.conn.SetReadDeadline(time.Now().Add(ioLimit))
+	return c.in.Read(p)
+}
+
+func failed(err error) host.Response {
+	return host.Response{Error: err.Error(), Kind: model.KindOf(err)}
+}
