@@ -16,10 +16,10 @@ import (
 
 // debian is the root of a new Debian with systemd. What its units want at boot is for a machine
 // with devices.
-func debian(t *testing.T) (dir string) {
+func debian(t *testing.T, more ...string) (dir string) {
 	t.Helper()
-	return must[string](t)(builder.Once("debian", func(path string) error {
-		_, err := lab.Output(within(t), "/", os.Environ(), "mmdebstrap", "--quiet", "--variant=minbase", "--include=systemd,python3,python3-apt",
+	return must[string](t)(builder.Once(strings.Join(append([]string{"debian"}, more...), "-"), func(path string) error {
+		_, err := lab.Output(within(t), "/", os.Environ(), "mmdebstrap", "--quiet", "--variant=minbase", "--include=systemd,python3,python3-apt,"+strings.Join(more, ","),
 			"--customize-hook=rm -rf \"$1\"/lib/systemd/system/*.wants", "bookworm", path)
 		return err
 	}))
@@ -33,21 +33,6 @@ func shipped(t *testing.T, version string) (dir string) {
 		return err
 	}))
 	return filepath.Join(bin, "release")
-}
-
-// operator types at a machine, as root in the directory that it shares.
-type operator struct {
-	t   *testing.T
-	m   *lab.Machine
-	dir string
-}
-
-func (o operator) types(script string) string {
-	o.t.Helper()
-	out, err := o.m.Output(within(o.t), "bash", "-euo", "pipefail", "-c", "exec 2>&1; cd "+o.dir+"; "+script)
-	o.t.Logf("%s\n%s", script, out)
-	check(o.t, err)
-	return strings.TrimSpace(out)
 }
 
 // onDebian is an operator at a new machine of its own that has these packages at hand.

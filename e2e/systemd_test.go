@@ -279,3 +279,18 @@ func TestADaemonThatStandsStillIsEndedBySystemdsWatchdog(t *testing.T) {
 		}
 	}
 }
+
+// operator types at a machine, as root in the directory that it shares.
+type operator struct {
+	t   *testing.T
+	m   *lab.Machine
+	dir string
+}
+
+func (o operator) types(script string) string {
+	o.t.Helper()
+	out, err := o.m.Output(within(o.t), "bash", "-euo", "pipefail", "-c", "exec 2>&1; cd "+o.dir+"; "+script)
+	o.t.Logf("%s\n%s", script, out)
+	check(o.t, err)
+	return strings.TrimSpace(out)
+}

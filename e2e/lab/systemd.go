@@ -39,8 +39,9 @@ const machine2 = `
 [ -z "$NET" ] || ip link set lo up
 mount -t tmpfs -o mode=755 tmpfs "$DIR/layer"
 mkdir "$DIR/layer/upper" "$DIR/layer/work" "$DIR/layer/root"
+[ ! -d "$DIR/disk" ] || cp -a "$DIR/disk/." "$DIR/layer/upper"
 root=$DIR/layer/root
-mount -t overlay overlay -o "lowerdir=$ROOT,upperdir=$DIR/layer/upper,workdir=$DIR/layer/work" "$root"
+mount -t overlay overlay -o "redirect_dir=on,lowerdir=$ROOT,upperdir=$DIR/layer/upper,workdir=$DIR/layer/work" "$root"
 mount -t proc proc "$root/proc"
 for path in sys sysrq-trigger; do
 	[ -e "$root/proc/$path" ] || continue
@@ -58,7 +59,8 @@ for name in null zero full random urandom tty; do
 	mount --bind "/dev/$name" "$root/dev/$name"
 done
 ln -s pts/ptmx "$root/dev/ptmx" # for PrivateDevices=
-mkdir -p "$root/run/units" "$root/run/none" "$root$SHARED"
+mkdir -p "$root/run/units" "$root/run/none" "$root/run/disk" "$root$SHARED"
+mount --bind "$DIR/layer/upper" "$root/run/disk"
 cp "$DIR"/units/* "$root/run/units"
 mount --bind "$SHARED" "$root$SHARED"
 mkdir "$root/run/old"
@@ -181,6 +183,23 @@ func (m *Machine) Network() string { return procPath(m.pid, "ns/net") }
 func (m *Machine) Property(ctx context.Context, unit, name string) (string, error) {
 	out, err := m.Systemctl(ctx, "show", unit, "--property", name, "--value")
 	return strings.TrimSpace(out), err
+}
+
+// Reboot ends all processes at once and boots again with the same files, but for /run and /tmp.
+// Like the first boot, it reaches only basic.target.
+func (m *Machine) Reboot(ctx context.Context) error {
+	if err := os.WriteFile(procPath(m.pid, "root/sys/fs/cgroup/cgroup.freeze"), []byte("1"), 0); err != nil {
+		return err
+	}
+	disk := filepath.Join(m.dir, "disk")
+	err := os.RemoveAll(disk)
+	if err == nil {
+		_, err = Output(ctx, "/", os.Environ(), "cp", "--archive", procPath(m.pid, "root/run/disk"), disk)
+	}
+	if err = errors.Join(err, m.Halt(ctx)); err != nil {
+		return err
+	}
+	return m.boot(ctx)
 }
 
 // removeGroup removes the control group, the innermost first.

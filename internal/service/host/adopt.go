@@ -302,7 +302,8 @@ func (a adopter) adopt(ctx context.Context) (done Adopted, err error) {
 	}
 	missing := m.Paths
 	if intact {
-		missing = slices.DeleteFunc(slices.Clone(m.Paths), func(path string) bool { return slices.Contains(current.Manifest.Paths, path) })
+		missing = a.lacking(current)
+		record.Adding = missing
 	}
 	if err := a.capture(layout, missing); err != nil {
 		return done, err
@@ -336,7 +337,7 @@ func (a adopter) adopt(ctx context.Context) (done Adopted, err error) {
 			return done, err
 		}
 	}
-	record.Unfinished, record.PID = "", 0
+	record.Unfinished, record.PID, record.Adding = "", 0, nil
 	err = crash.Point("adopt-done", func() error { return writeJSON(a.file(adoptionFile), record) })
 	return Adopted{Version: current.Manifest.Version, Image: current.Image, Notes: holds.notes}, err
 }
@@ -353,13 +354,26 @@ func (a adopter) intactTree() (current treeRecord, intact bool) {
 	}
 	changes, err := tree.Changes(a.treeDir(current.Image), a.index(current.Image))
 	// An interrupted adoption may have moved a new path into the tree, which its index then lacks.
+	lacking := a.lacking(current)
 	changes = slices.DeleteFunc(changes, func(change string) bool {
 		file, added := strings.CutSuffix(change, tree.Added)
-		return added && slices.ContainsFunc(a.earlier.Paths, func(path string) bool {
-			return !slices.Contains(current.Manifest.Paths, path) && (tree.Within(file, path) || tree.Within(path, file))
+		return added && slices.ContainsFunc(a.earlier.Adding, func(path string) bool {
+			return slices.Contains(lacking, path) && (tree.Within(file, path) || tree.Within(path, file))
 		})
 	})
-	return current, err == nil && len(changes) == 0 && !slices.ContainsFunc(current.Manifest.Paths, func(path string) bool { return !a.linked(path) })
+	replaced := func(path string) bool { return !slices.Contains(lacking, path) && !a.linked(path) }
+	return current, err == nil && len(changes) == 0 && !slices.ContainsFunc(current.Manifest.Paths, replaced)
+}
+
+// lacking returns the paths to copy into an existing tree: new ones, and those that an
+// interrupted adoption was adding and had not linked yet.
+func (a adopter) lacking(t treeRecord) (paths []string) {
+	for _, path := range a.Manifest.Paths {
+		if !slices.Contains(t.Manifest.Paths, path) || slices.Contains(a.earlier.Adding, path) && !a.linked(path) {
+			paths = append(paths, path)
+		}
+	}
+	return paths
 }
 
 // capture copies those of the host paths that exist to the scratch tree.
@@ -428,7 +442,7 @@ func (a adopter) amend(layout tree.Layout, current treeRecord, st state) (treeRe
 	if err != nil {
 		return current, err
 	}
-	if err := a.capture(layout, slices.DeleteFunc(slices.Clone(layout.Paths), func(path string) bool { return slices.Contains(kept.Manifest.Paths, path) })); err != nil {
+	if err := a.capture(layout, a.lacking(kept)); err != nil {
 		return current, err
 	}
 	_, err = a.amendTree(kept)
@@ -438,8 +452,8 @@ func (a adopter) amend(layout tree.Layout, current treeRecord, st state) (treeRe
 // amendTree moves the paths that a tree lacks from the scratch tree into it, and rewrites its record.
 func (a adopter) amendTree(t treeRecord) (treeRecord, error) {
 	dir, added := a.treeDir(t.Image), false
-	for _, path := range a.Manifest.Paths {
-		if slices.Contains(t.Manifest.Paths, path) || !exists(a.scratchTree()+path) {
+	for _, path := range a.lacking(t) {
+		if !exists(a.scratchTree() + path) {
 			continue
 		}
 		added = true

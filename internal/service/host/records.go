@@ -51,8 +51,9 @@ type adoption struct {
 	Links map[string]string `json:"links,omitempty"`
 	Holds []string          `json:"holds,omitempty"` // packages that adoption held
 
-	Unfinished string `json:"unfinished,omitempty"` // "adopt" or "release", while one is under way
-	PID        int    `json:"pid,omitempty"`        // of a first adoption or a release; while it runs, the service is not listed
+	Unfinished string   `json:"unfinished,omitempty"` // "adopt" or "release", while one is under way
+	Adding     []string `json:"adding,omitempty"`     // paths that an unfinished adoption adds to the existing trees
+	PID        int      `json:"pid,omitempty"`        // of a first adoption or a release; while it runs, the service is not listed
 }
 
 // state is the history of switches. The link current says which tree is in use.

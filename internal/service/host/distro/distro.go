@@ -74,8 +74,8 @@ func (s System) Owners(ctx context.Context, paths []string) (map[string][]string
 				continue
 			}
 			path := n.path + file[len(n.alias):]
-			if info, err := os.Lstat(s.Root + path); err != nil || info.IsDir() {
-				continue
+			if info, err := os.Stat(s.Root + path); err != nil || info.IsDir() {
+				continue // many packages list one directory
 			}
 			for name := range strings.SplitSeq(packages, ", ") {
 				owners[name] = append(owners[name], path)

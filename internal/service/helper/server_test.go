@@ -1,0 +1,234 @@
+package helper
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/pack"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
+)
+
+// fixture is a helper on a root of its own, where version 1.0.0 of the service app is adopted.
+type fixture struct {
+	*testing.T
+	root string
+	key  staging.Key
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func (f fixture) check(err error) {
+	f.Helper()
+	if err != nil {
+		f.Fatal(err)
+	}
+}
+
+func (f fixture) write(file, text string) {
+	f.check(os.MkdirAll(filepath.Dir(file), 0o755))
+	f.check(os.WriteFile(file, []byte(text), 0o644))
+}
+
+func (f fixture) newKey() *staging.Key {
+	path := filepath.Join(f.TempDir(), "key")
+	f.check(staging.Keygen(path, ""))
+	return new(must(staging.LoadKey(path, "")))
+}
+
+// build returns a package whose stop waits while the file gate exists.
+func (f fixture) build(version string, key *staging.Key) []byte {
+	dir := f.TempDir()
+	f.write(dir+"/app", version)
+	f.write(dir+"/app.yaml", `name: app
+version: `+version+`
+files: {/app: app}
+start: cd "$THESEUS_ROOT"; cp app started
+stop: cd "$THESEUS_ROOT"; touch stopping; while [ -e gate ]; do sleep 0.01; done
+healthy: "true"
+running-version: cat "$THESEUS_ROOT/app"
+`)
+	f.check(pack.BuildFile(f.Context(), dir+"/app.zip", dir+"/app.yaml", pack.Options{Key: key}))
+	return must(os.ReadFile(dir + "/app.zip"))
+}
+
+func start(t *testing.T, pinned bool, caller int) fixture {
+	t.Parallel()
+	f := fixture{T: t, root: t.TempDir()}
+	f.key = *f.newKey()
+	f.write(f.root+"/app", "1.0.0")
+	pkg, o := f.build("1.0.0", &f.key), host.AdoptOptions{Root: f.root}
+	if pinned {
+		o.Keys = []string{f.key.Public()}
+	}
+	plans, _, err := host.PlanAdoption(t.Context(), bytes.NewReader(pkg), int64(len(pkg)), o)
+	f.check(err)
+	must(plans[0].Adopt(t.Context()))
+
+	l := must(net.ListenUnix("unix", &net.UnixAddr{Name: f.root + "/s"}))
+	ctx, stop := context.WithCancel(context.Background())
+	ended := make(chan error)
+	go func() { ended <- Server{f.root, []int{caller}, slog.New(slog.DiscardHandler)}.Serve(ctx, l) }()
+	t.Cleanup(func() { stop(); f.check(<-ended) })
+	return f
+}
+
+func request(op host.Operation) host.Request {
+	return host.Request{Protocol: host.Protocol, Operation: op, Member: "n1", Services: []string{"app"}}
+}
+
+func (f fixture) send(line []byte) net.Conn {
+	conn := must(net.Dial("unix", f.root+"/s"))
+	f.Cleanup(func() { conn.Close() })
+	conn.SetDeadline(time.Now().Add(2 * time.Minute))
+	conn.Write(append(line, '\n')) // a refusal may come first
+	return conn
+}
+
+func (f fixture) receive(conn net.Conn) (a host.Response) {
+	f.Helper()
+	f.check(json.NewDecoder(conn).Decode(&a))
+	return a
+}
+
+func (f fixture) call(q host.Request) host.Response { return f.receive(f.send(must(json.Marshal(q)))) }
+
+// install offers the proof of one package, and sends the bytes of another if they are asked for.
+func (f fixture) install(offered, sent []byte) (a host.Response, asked bool) {
+	_, proof, err := host.OpenPackage(f.Context(), bytes.NewReader(offered), int64(len(offered)))
+	f.check(err)
+	q := request(host.OpInstall)
+	q.Proof, q.Size = proof, int64(len(sent))
+	conn := f.send(must(json.Marshal(q)))
+	if a = f.receive(conn); !a.Send {
+		return a, false
+	}
+	must(conn.Write(sent))
+	return f.receive(conn), true
+}
+
+func (f fixture) app() host.Service {
+	return must(host.OpenLocal(host.Config{Root: f.root}).Services(f.Context()))[0]
+}
+
+func (f fixture) wantRefusal(a host.Response, kind model.Kind, text string) {
+	f.Helper()
+	if a.Kind != kind || !strings.Contains(a.Error, text) {
+		f.Errorf("got %+v, want %s with %q", a, kind, text)
+	}
+}
+
+func (f fixture) await(file, text string) {
+	f.Helper()
+	for late := time.Now().Add(2 * time.Minute); time.Now().Before(late); time.Sleep(2 * time.Millisecond) {
+		if got, err := os.ReadFile(f.root + file); err == nil && string(got) == text {
+			return
+		}
+	}
+	f.Fatalf("waited in vain for %q in %s", text, file)
+}
+
+func TestOtherUser(t *testing.T) {
+	f := start(t, true, os.Geteuid()+1)
+	f.wantRefusal(f.call(request(host.OpProbe)), model.Forbidden, "does not serve user")
+}
+
+func TestNoPinnedKeys(t *testing.T) {
+	f := start(t, false, os.Geteuid())
+	f.wantRefusal(f.call(request(host.OpProbe)), model.Refused, "no keys were pinned")
+}
+
+func TestBadRequests(t *testing.T) {
+	f := start(t, true, os.Geteuid())
+	const head = `{"protocol": 1, "member": "n1", `
+	run := fmt.Sprintf(head+`"services": ["app"], "operation": "run", "image": %q, `, f.app().Image)
+	for _, c := range []struct {
+		line string
+		kind model.Kind
+		text string
+	}{
+		{`{"protocol": 2, "new": 1}`, model.Refused, "speaks protocol 1"},
+		{`not json`, model.Malformed, "cannot read"},
+		{strings.Repeat(" ", maxRequest+1), model.TooLarge, "may have"},
+		{head + `"services": ["app"], "operation": "probe", "env": ["A=b"]}`, model.Malformed, "env"},
+		{head + `"services": [], "operation": "probe"}`, model.Malformed, "0 services"},
+		{head + `"services": ["app"], "operation": "adopt"}`, model.Refused, "no operation"},
+		{head + `"services": ["other"], "operation": "probe"}`, model.NotFound, "not adopted"},
+		{head + `"services": ["../theseus-services/app"], "operation": "probe"}`, model.NotFound, "not the name"},
+		{head + `"services": ["app"], "operation": "switch", "image": "sha256:../app/state"}`, model.Refused, "not an image"},
+		{`{"protocol": 1, "member": "../x", "services": ["app"], "operation": "probe"}`, model.Malformed, "letters, digits"},
+		{run + `"command": "stop"}`, model.Refused, "not a command"},
+		{run + `"command": "id"}`, model.Refused, "not a command"},
+	} {
+		f.wantRefusal(f.receive(f.send([]byte(c.line))), c.kind, c.text)
+	}
+}
+
+func TestFilesThatOthersCanChange(t *testing.T) {
+	f := start(t, true, os.Geteuid())
+	f.write(f.root+"/etc/theseus/services/app.env", "A=b")
+	for _, path := range []string{"/etc/theseus/services/app.env", "/etc/theseus", "/usr/lib/theseus-services/app/adoption.json", "/usr/lib/theseus-services/app"} {
+		f.check(os.Chmod(f.root+path, 0o775))
+		f.wantRefusal(f.call(request(host.OpProbe)), model.Refused, "can change "+f.root+path+",")
+		f.check(os.Chmod(f.root+path, 0o755))
+	}
+	if a := f.call(request(host.OpProbe)); !a.Probe.Healthy {
+		t.Errorf("%+v", a)
+	}
+	if os.Geteuid() == 0 {
+		f.check(os.Chown(f.root+"/etc/theseus/services/app.env", 1, 1))
+		f.wantRefusal(f.call(request(host.OpProbe)), model.Refused, "can change")
+	}
+}
+
+func TestInstall(t *testing.T) {
+	f := start(t, true, os.Geteuid())
+	good, unsigned, foreign := f.build("1.0.1", &f.key), f.build("1.0.2", nil), f.build("1.0.2", f.newKey())
+	for _, pkg := range [][]byte{unsigned, foreign} {
+		a, asked := f.install(pkg, pkg)
+		if f.wantRefusal(a, model.Refused, "keys of its adoption"); asked {
+			t.Error("the helper took the bytes of an untrusted package")
+		}
+	}
+	a, _ := f.install(good, foreign)
+	f.wantRefusal(a, model.Refused, "not the one whose signature was verified")
+	if got := f.app().Installed; len(got) != 1 {
+		t.Errorf("installed: %v", got)
+	}
+	for _, wantAsked := range []bool{true, false} {
+		if a, asked := f.install(good, good); a.Error != "" || asked != wantAsked {
+			t.Errorf("%+v, asked for the bytes: %v", a, asked)
+		}
+	}
+}
+
+func TestSwitch_CallerGone(t *testing.T) {
+	f := start(t, true, os.Geteuid())
+	pkg := f.build("1.0.1", &f.key)
+	f.install(pkg, pkg)
+	q := request(host.OpSwitch)
+	q.Image = slices.DeleteFunc(f.app().Installed, func(image string) bool { return image == f.app().Image })[0]
+	f.write(f.root+"/gate", "")
+	conn := f.send(must(json.Marshal(q)))
+	f.await("/stopping", "")
+	conn.Close()
+	f.call(request(host.OpProbe))
+	f.check(os.Remove(f.root + "/gate"))
+	f.await("/started", "1.0.1")
+}

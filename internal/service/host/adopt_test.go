@@ -1,0 +1,230 @@
+package host
+
+import (
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/theseusd/theseus/model"
+)
+
+func TestServices_NothingAdopted(t *testing.T) {
+	t.Parallel()
+	if all, err := Open(Config{Root: t.TempDir() + "/none"}).Services(t.Context()); all != nil || err != nil {
+		t.Errorf("%v, %v", all, err)
+	}
+}
+
+func TestAdopt_Baseline(t *testing.T) {
+	t.Parallel()
+	f := installed(t)
+	f.check(os.Rename(f.root+program, f.root+program+"-real"))
+	f.check(os.Symlink("app-real", f.root+program))
+	f.check(os.Symlink("../../../running", f.root+library+"/outward"))
+	pkg := f.build("1.1.0")
+	done := must(f.adopt(pkg))
+
+	f.wantRunning("1.0.0")
+	f.wantLog("")
+	if s := f.app(); s.Version != "1.0.0" || s.Image != done.Image || s.Image == f.imageOf(pkg) || len(s.Issues) > 0 || !slices.Contains(s.Commands, "healthy") {
+		t.Errorf("%+v", s)
+	}
+	if got := must(os.Readlink(f.root + program)); got != f.root+"/usr/lib/theseus-services/app/current"+program {
+		t.Errorf("link to %s", got)
+	}
+	if !exists(f.root+program+"-real") || f.read(library+"/outward") != "1.0.0" {
+		t.Error("a link's target is lost")
+	}
+	before := f.files()
+	if again := must(f.adopt(pkg)); again.Image != done.Image || !slices.Equal(before, f.files()) {
+		t.Errorf("a repeated adoption changed something: %+v", again)
+	}
+}
+
+func TestAdopt_Refusals(t *testing.T) {
+	t.Parallel()
+	for want, prepare := range map[string]func(f fixture) (fields []string){
+		"running-version failed":  func(f fixture) []string { f.check(os.Remove(f.root + "/running")); return nil },
+		`printed "soon"`:          func(f fixture) []string { f.write(f.root+"/running", "soon"); return nil },
+		"is not installed":        func(f fixture) []string { f.check(os.Rename(f.root+"/usr", f.root+"/old")); return nil },
+		"setuid":                  func(f fixture) []string { f.check(syscall.Chmod(f.root+program, 0o4755)); return nil },
+		"a pipe":                  func(f fixture) []string { f.check(syscall.Mkfifo(f.root+library+"/pipe", 0o600)); return nil },
+		"line 1: write KEY=value": func(f fixture) []string { f.write(f.root+envDir+"/app.env", "export A=b"); return nil },
+		"not in /etc/passwd":      func(fixture) []string { return []string{"user", "no-such-user"} },
+		"add --trusted-key":       func(fixture) []string { return []string{"start", "", "stop", "", "unit", "app.service"} },
+		"belongs to the service app": func(f fixture) []string {
+			must(f.adopt(f.build("1.0.0")))
+			return []string{"name", "other"}
+		},
+	} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			f := installed(t)
+			f.check(os.MkdirAll(f.root+treesDir, 0o755))
+			pkg := f.build("1.0.0", prepare(f)...)
+			before := f.files()
+			_, err := f.adopt(pkg)
+			f.wantProblem(err, model.Refused, want)
+			if after := f.files(); !slices.Equal(before, after) {
+				t.Errorf("files before: %v\nafter: %v", before, after)
+			}
+		})
+	}
+}
+
+func TestAdopt_OtherSigner(t *testing.T) {
+	t.Parallel()
+	f := installed(t)
+	_, err := f.adopt(f.build("1.0.0"), newKey(t).Public())
+	f.wantProblem(err, model.Refused, f.key.ID())
+	f.wantPlain()
+}
+
+const tool = "/usr/bin/tool"
+
+func (f fixture) withTool(dir string) []string {
+	f.write(dir+tool, "new tool")
+	return []string{tool}
+}
+
+func TestAdopt_AddsPath(t *testing.T) {
+	t.Parallel()
+	f, baseline := adopted(t)
+	current := f.stage("1.1.0")
+	f.switchTo(current)
+	f.write(f.root+tool, "old tool")
+	pkg := f.buildWith("1.2.0", f.withTool, "leader", "true")
+	f.wantProblem(f.install(pkg), model.Refused, "/usr/bin/tool, which was not adopted")
+
+	if done := must(f.adopt(pkg)); done.Image != current || done.Version != "1.1.0" {
+		t.Errorf("%+v", done)
+	}
+	if drift := must(f.Drift(t.Context(), "app")); len(drift) > 0 || !must(f.Probe(t.Context(), "app")).Leader {
+		t.Errorf("drift %v, or the old commands", drift)
+	}
+	f.switchTo(baseline)
+	f.wantText(f.read(tool), "old tool")
+	f.check(f.install(pkg))
+	f.switchTo(f.imageOf(pkg))
+	f.wantText(f.read(tool), "new tool")
+	_, err := f.adopt(f.build("1.2.0"))
+	f.wantProblem(err, model.Refused, "lacks the adopted path /usr/bin/tool")
+}
+
+func TestAdopt_PathThatIsNew(t *testing.T) {
+	t.Parallel()
+	f := installed(t)
+	pkg := f.buildWith("1.1.0", f.withTool)
+	baseline := must(f.adopt(pkg)).Image
+	f.check(f.install(pkg))
+	f.switchTo(f.imageOf(pkg))
+	f.wantText(f.read(tool), "new tool")
+	f.switchTo(baseline)
+	must(Release(t.Context(), f.root, "app"))
+	if exists(f.root + tool) {
+		t.Error("a dangling link is left")
+	}
+}
+
+func TestDrift(t *testing.T) {
+	t.Parallel()
+	data := library + "/share/data"
+	for want, change := range map[string]func(f fixture){
+		"/usr/bin/app is no longer a link": func(f fixture) {
+			f.check(os.Remove(f.root + program))
+			f.write(f.root+program, "by hand")
+		},
+		data + " was changed": func(f fixture) { // in the same size, with the same time
+			time := must(os.Stat(f.root + data)).ModTime()
+			f.check(os.Chmod(f.root+data, 0o755))
+			f.write(f.root+data, "1.0.1")
+			f.check(os.Chmod(f.root+data, 0o555))
+			f.check(os.Chtimes(f.root+data, time, time))
+		},
+		data + " was deleted":      func(f fixture) { f.check(os.Remove(f.root + data)) },
+		data + " has the mode":     func(f fixture) { f.check(os.Chmod(f.root+data, 0o777)) },
+		library + "/new was added": func(f fixture) { f.write(f.root+library+"/new", "") },
+	} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			f, _ := adopted(t)
+			f.check(os.Chmod(f.root+program, 0o555)) // no change but to its ctime
+			if drift := must(f.Drift(t.Context(), "app")); len(drift) > 0 {
+				t.Fatal(drift)
+			}
+			change(f)
+			f.wantText(strings.Join(must(f.Drift(t.Context(), "app")), "\n"), want, "theseus service adopt")
+			before := f.read(program) + f.read(data)
+			must(f.adopt(f.build("1.0.0")))
+			if drift := must(f.Drift(t.Context(), "app")); len(drift) > 0 || f.read(program)+f.read(data) != before {
+				t.Errorf("after the remedy: %v", drift)
+			}
+		})
+	}
+}
+
+func TestRelease(t *testing.T) {
+	t.Parallel()
+	f, _ := adopted(t)
+	f.switchTo(f.stage("1.1.0"))
+	f.wantLog("stop 1.1.0, start 1.1.0")
+	must(Release(t.Context(), f.root, "app"))
+	f.check(os.RemoveAll(f.root + treesDir))
+	f.wantPlain()
+	f.wantFiles("1.1.0")
+	f.wantLog("")
+	for _, name := range []string{"app", "..", ""} {
+		_, err := Release(t.Context(), f.root, name)
+		f.wantProblem(err, model.NotFound, "no service")
+	}
+}
+
+// withDpkg gives the root a database of dpkg. The operator holds app-data.
+func (f fixture) withDpkg() (held func() string) {
+	if _, err := exec.LookPath("dpkg-query"); err != nil {
+		f.Skip("needs dpkg")
+	}
+	f.write(f.root+library+"/extension.so", "")
+	status, admin := "", f.root+"/var/lib/dpkg"
+	for _, p := range [][3]string{{"app", "install", program}, {"app-data", "hold", library + "/share/data"}, {"app-extension", "install", library + "/extension.so"}, {"other", "install", "/usr/bin/other"}} {
+		status += "Package: " + p[0] + "\nStatus: " + p[1] + " ok installed\nArchitecture: all\nVersion: 5:1.0.0-2+deb12u1\nMaintainer: m\nDescription: d\n\n"
+		f.write(admin+"/info/"+p[0]+".list", "/usr\n"+library+"\n"+p[2]+"\n")
+	}
+	f.write(admin+"/status", status)
+	f.check(os.Mkdir(admin+"/updates", 0o755))
+	return func() (names string) {
+		for line := range strings.Lines(string(must(exec.Command("dpkg", "--admindir="+admin, "--get-selections").Output()))) {
+			if words := strings.Fields(line); words[1] == "hold" {
+				names += words[0] + " "
+			}
+		}
+		return strings.TrimSpace(names)
+	}
+}
+
+func TestHolds(t *testing.T) {
+	t.Parallel()
+	for version, want := range map[string]string{"1.0.0": "app-data", "1.1.0": "app app-data app-extension"} {
+		t.Run(version, func(t *testing.T) {
+			t.Parallel()
+			f := installed(t)
+			held := f.withDpkg()
+			must(f.adopt(f.build("1.0.0")))
+			must(f.adopt(f.build("1.0.0")))
+			if got := held(); got != "app app-data app-extension" {
+				t.Errorf("held after adoption: %s", got)
+			}
+			f.wantProblem(f.install(f.build(version)), model.Refused, "drops the files of the package app-extension")
+			pkg := f.buildWith(version, func(dir string) []string { f.write(dir+library+"/extension.so", "new"); return nil })
+			f.check(f.install(pkg))
+			f.switchTo(f.imageOf(pkg))
+			notes := must(Release(t.Context(), f.root, "app"))
+			if got := held(); got != want || strings.Contains(strings.Join(notes, ""), "apt-mark unhold app") != (version == "1.1.0") {
+				t.Errorf("held after release: %s; %v", got, notes)
+			}
+		})
+	}
+}

@@ -1,0 +1,67 @@
+package host
+
+import (
+	"context"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+)
+
+func TestRun(t *testing.T) {
+	t.Parallel()
+	f, _ := adopted(t)
+	f.write(f.root+envDir+"/app.env", "URL=here\nDB_PASSWORD='s3 cret'\nTHESEUS_SERVICE=other\n")
+	next := f.stage("1.1.0",
+		"check", `echo "$URL $DB_PASSWORD $THESEUS_MEMBER $THESEUS_SERVICE $THESEUS_VERSION $("$THESEUS_NEW/usr/bin/app")"; exit 1`,
+		"backup", `echo data > "$THESEUS_BACKUP/dump"`)
+	run := func(c manifest.Command) Result { return must(f.Host.Run(t.Context(), "app", next, c)) }
+
+	if got, want := run(manifest.Check).Failure, "check failed (exit status 1): here *** n1 app 1.1.0 1.1.0"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if got := run(manifest.Drain); got != (Result{}) {
+		t.Errorf("a missing command: %+v", got)
+	}
+	first, second := run(manifest.Backup), run(manifest.Backup)
+	must(Release(t.Context(), f.root, "app"))
+	if first.Backup == second.Backup || !exists(first.Backup+"/dump") || !exists(second.Backup+"/dump") {
+		t.Errorf("backups: %+v, %+v", first, second)
+	}
+}
+
+func TestRun_AsUser(t *testing.T) {
+	t.Parallel()
+	if os.Geteuid() != 0 {
+		t.Skip("needs root")
+	}
+	f := installed(t)
+	f.check(os.Chmod(f.root+"/..", 0o755))
+	image := must(f.adopt(f.build("1.0.0", "user", "nobody", "backup", `id -un > "$THESEUS_BACKUP/user"`))).Image
+	result := must(f.Host.Run(t.Context(), "app", image, manifest.Backup))
+	f.wantText(f.read(result.Backup[len(f.root):]+"/user")+result.Failure, "nobody")
+}
+
+func TestProbe_Concurrent(t *testing.T) {
+	t.Parallel()
+	f, _ := adopted(t)
+	meet := func(own string) string {
+		return `cd "$THESEUS_ROOT"; touch ` + own + `; until [ -e a ] && [ -e b ] && [ -e c ]; do sleep 0.01; done; `
+	}
+	f.switchTo(f.stage("1.1.0", "healthy", meet("a")+"echo sick; exit 1", "leader", meet("b"), "running-version", meet("c")+"echo ' v1.1.0'; echo more"))
+	if got, want := must(f.Probe(t.Context(), "app")), (Probe{Image: f.app().Image, Reason: "healthy failed (exit status 1): sick", Version: "v1.1.0", Leader: true}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestProbe_Deadline(t *testing.T) {
+	t.Parallel()
+	f, _ := adopted(t, "healthy", "sleep 600")
+	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+	defer cancel()
+	f.wantText(must(f.Probe(ctx, "app")).Reason, "healthy did not end within")
+	_, err := f.Probe(t.Context(), "other")
+	f.wantProblem(err, model.NotFound, "not adopted")
+}
