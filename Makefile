@@ -37,7 +37,7 @@ tags    := $(subst $(space),$(comma),$(strip $(subst $(comma), ,$(TAGS)) $(if $(
 ldflags  = -ldflags './cmd/$(1)=-s -w -X main.versionStamp=theseus-version:$(1)=$(VERSION);$(FAULT:%= -X github.com/theseusd/theseus/internal/fault.kind=%)'
 
 .PHONY: build release publish deb rpm demo screenshots test quick unit race e2e thorough chaos fuzz bench bench-scale lint clean packages machines
-.PHONY: unit-race unit-plain unit-era unit-sweeps e2e-tests thorough-sweeps thorough-simulations thorough-power thorough-e2e
+.PHONY: unit-race unit-plain unit-era unit-sweeps e2e-tests thorough-sweeps thorough-simulations thorough-trees thorough-power thorough-e2e
 
 build:
 ifneq ($(FAULT),)
@@ -146,7 +146,7 @@ homes = $(apart) | xargs -n 1 dirname | sort -u
 
 # What runs in the daemon, where much happens at once, is tested with the race detector. It takes five
 # times as long: `make race` has it for all.
-single = /(e2e|cmd/theseus|model)(/|$$)
+single = /(e2e|cmd/theseus|examples|model|service/pack|service/recipes)(/|$$)
 daemon = $(GO) list ./... | grep -vE '$(single)'
 
 # GORACE: a child that ends does not wait a second for races. The packages that wait the most
@@ -177,10 +177,13 @@ race:
 # Not a part of test: all end-to-end tests at full size, simulated rollouts of up to a thousand
 # members, and power cuts, for which the machine needs /dev/fuse.
 thorough:
-	@$(run-groups) thorough-sweeps,thorough-simulations,thorough-power,thorough-e2e
+	@$(run-groups) thorough-sweeps,thorough-simulations,thorough-trees,thorough-power,thorough-e2e
 
 thorough-simulations:
 	$(GO) test $(limit) -tags thorough -run 'TestALargeCluster|TestClustersOfMany' -json ./upgrader
+
+thorough-trees:
+	$(GO) test $(limit) -tags thorough -run LargeTree -json ./internal/service/pack
 
 thorough-power:
 	$(GO) test $(limit) -tags thorough -run PowerCuts -json ./store

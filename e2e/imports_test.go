@@ -50,6 +50,17 @@ func TestImportDirection(t *testing.T) {
 	}
 }
 
+// Decoders for the sources of a service package belong in the CLI: members never read such files.
+func TestDaemonLinksNoBuilder(t *testing.T) {
+	t.Parallel()
+	linked := strings.Fields(must[string](t)(lab.Output(t.Context(), builder.Root(), nil, "go", "list", "-deps", "./cmd/theseusd")))
+	for _, path := range []string{"github.com/theseusd/theseus/internal/service/pack", "github.com/ulikunitz/xz", "github.com/klauspost/compress/zstd"} {
+		if slices.Contains(linked, path) {
+			t.Errorf("theseusd links %s", path)
+		}
+	}
+}
+
 // topFolder returns the top-level folder of an import path, and whether the path is in this module.
 func topFolder(importPath string) (folder string, ours bool) {
 	rest, ours := strings.CutPrefix(importPath, "github.com/theseusd/theseus/")

@@ -9,6 +9,9 @@ theseus package keygen --key release.key
 #: theseus package build
 theseus package build --version 1.1.0 --bin linux/amd64=bin --key packages.key -o theseus-1.1.0.zip
 
+#: theseus service init
+theseus service init etcd
+
 #: theseus package inspect
 theseus package inspect theseus-1.1.0.zip
 

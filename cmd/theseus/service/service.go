@@ -9,5 +9,5 @@ import (
 
 // Command is theseus service.
 func Command(a *cli.App) *cobra.Command {
-	return cli.Group("service", "Adopt and inspect the services that Theseus upgrades", adoptCommand(a), releaseCommand(a))
+	return cli.Group("service", "Adopt and inspect the services that Theseus upgrades", initCommand(a), adoptCommand(a), releaseCommand(a))
 }

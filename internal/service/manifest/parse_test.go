@@ -95,6 +95,8 @@ func TestParseSource_Mistakes(t *testing.T) {
 		`expected fields such as`:                                 "# nothing\n",
 		`field "name": it is missing`:                             "{}",
 		`line 5: mapping values are not allowed`:                  with("true", "echo a: b"),
+		`line 1: a Markdown code fence`:                           "```yaml\n" + minimal + "```\n",
+		`line 1: it has a no-break space`:                         with(": ", ":\u00a0"),
 		`line 8: a second YAML document`:                          minimal + "---\nname: b\n",
 		`line 8, field "name": it is already in line 1`:           minimal + "name: b\n",
 		`line 8, field "helthy": there is no such field`:          minimal + "helthy: b\n",

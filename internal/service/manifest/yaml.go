@@ -72,7 +72,7 @@ func document(text []byte) (*yaml.Node, error) {
 	var doc, more yaml.Node
 	d := yaml.NewDecoder(bytes.NewReader(text))
 	if err := d.Decode(&doc); err != nil && !errors.Is(err, io.EOF) {
-		return nil, syntaxError(err)
+		return nil, syntaxError(text, err)
 	}
 	if len(doc.Content) != 1 || doc.Content[0].Kind != yaml.MappingNode {
 		return nil, errors.New("expected fields such as name, version and files: `theseus service init generic` writes an example")
@@ -83,14 +83,24 @@ func document(text []byte) (*yaml.Node, error) {
 		case errors.Is(err, io.EOF):
 			return doc.Content[0], nil
 		case err != nil:
-			return nil, syntaxError(err)
+			return nil, syntaxError(text, err)
 		case more.Content[0].Tag != "!!null":
 			return nil, fmt.Errorf("line %d: a second YAML document begins: list several services in the field services", more.Line)
 		}
 	}
 }
 
-func syntaxError(err error) error {
+// pasted matches what a copy from a web page or a chat leaves in a text.
+var pasted = regexp.MustCompile("(?m)^```|^ *([^ #:\n]+:)?\u00a0")
+
+func syntaxError(text []byte, err error) error {
+	if at := pasted.FindIndex(text); at != nil {
+		line := 1 + bytes.Count(text[:at[0]], []byte("\n"))
+		if text[at[0]] == '`' {
+			return fmt.Errorf("line %d: a Markdown code fence is not YAML: remove the line", line)
+		}
+		return fmt.Errorf("line %d: it has a no-break space (U+00A0): replace that with an ordinary space", line)
+	}
 	return fmt.Errorf(`%s: indent with spaces, and put a value in quotes if it contains ": " or begins with a special character`,
 		strings.TrimPrefix(err.Error(), "yaml: "))
 }

@@ -1,0 +1,23 @@
+// Package recipes holds the manifests that `theseus service init` writes.
+package recipes
+
+import (
+	"embed"
+	"fmt"
+	"strings"
+)
+
+//go:embed *.yaml
+var files embed.FS
+
+// Names returns the names of the recipes.
+func Names() []string { return []string{"etcd", "redis", "postgresql", "nginx", "generic"} }
+
+// Text returns the manifest of a recipe.
+func Text(name string) ([]byte, error) {
+	text, err := files.ReadFile(name + ".yaml")
+	if err != nil {
+		return nil, fmt.Errorf("there is no recipe %q: choose one of %s", name, strings.Join(Names(), ", "))
+	}
+	return text, nil
+}
