@@ -59,6 +59,9 @@ type Member struct {
 
 	// Verdict is set by a member that was reverted to its kept binary.
 	Verdict *Verdict `json:"verdict,omitempty"`
+
+	// Services are the services that its host has adopted, by name, from protocol level 7 on.
+	Services []Instance `json:"services,omitempty"`
 }
 
 // Verdict says why an attempt at the new binary ended in the old one.

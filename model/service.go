@@ -28,3 +28,93 @@ type ServiceBuild struct {
 	// Commands are the names of the optional commands that the manifest has, such as backup, sorted.
 	Commands []string `json:"commands,omitempty"`
 }
+
+// OfServices reports whether the archive holds services and not theseusd.
+func (a Archive) OfServices() bool { return len(a.Services) > 0 }
+
+// Build returns what the archive holds for a service, or nil.
+func (a Archive) Build(service string) *ServiceBuild {
+	for i := range a.Services {
+		if a.Services[i].Name == service {
+			return &a.Services[i]
+		}
+	}
+	return nil
+}
+
+// Title names the archive for people: its version, after the name of a service package.
+func (a Archive) Title() string {
+	if a.Service == "" {
+		return a.Version
+	}
+	return a.Service + " " + a.Version
+}
+
+// OfServices reports whether there is an upgrade, and it is one of services. u may be nil.
+func (u *Upgrade) OfServices() bool { return u != nil && u.Archive.OfServices() }
+
+// Key tells the rows of an upgrade apart: a member has one for each of its services.
+func (p Progress) Key() string {
+	if p.Service == "" {
+		return p.ID
+	}
+	return p.Service + "/" + p.ID
+}
+
+// Instance is what a member last reported of one service on its host.
+type Instance struct {
+	Service string `json:"service"`
+	Version string `json:"version"` // of the current tree
+	Image   string `json:"image"`   // of the current tree
+	Healthy bool   `json:"healthy"`
+	Reason  string `json:"reason,omitempty"` // why it is not healthy
+	Leader  bool   `json:"leader,omitempty"`
+
+	Timeout  time.Duration `json:"timeout"`            // of the current tree's manifest
+	Commands []string      `json:"commands,omitempty"` // the names of that manifest's commands
+	// Issues are drift, and why the member cannot manage the service.
+	Issues []string `json:"issues,omitempty"`
+}
+
+// Instance returns the member's instance of a service, or nil if its host has not adopted it.
+func (m Member) Instance(service string) *Instance {
+	for i := range m.Services {
+		if m.Services[i].Service == service {
+			return &m.Services[i]
+		}
+	}
+	return nil
+}
+
+// NoReturn records that an upgrade of a service has passed its point of no return.
+type NoReturn struct {
+	At     string `json:"at"` // RFC 3339
+	Reason string `json:"reason"`
+}
+
+// ServiceBackup is a backup that a manifest's command made before the first host was upgraded.
+type ServiceBackup struct {
+	Service string `json:"service"`
+	Member  string `json:"member"` // name of the member whose host holds it
+	Path    string `json:"path"`   // directory on that host
+	Run     int    `json:"run"`
+}
+
+// Service is an adopted service, as GET /api/v3/services lists it.
+type Service struct {
+	Name    string
+	Version string          // the lowest that a host runs
+	Members []ServiceMember // by name
+}
+
+// ServiceMember is one host of a service.
+type ServiceMember struct {
+	Name    string
+	Version string
+	Image   string
+	Healthy bool // false too if the member does not answer
+	Leader  bool
+	Offline bool     `json:",omitempty"` // the member does not answer; Version and Image are its last report
+	Reason  string   `json:",omitempty"` // why it is not healthy
+	Issues  []string `json:",omitempty"`
+}

@@ -19,6 +19,13 @@ type Archive struct {
 	Rules  *Rules            `json:"rules,omitempty"` // nil: the version table alone
 	// Migrations are in the order of their phases, and in each as the package has them.
 	Migrations []Migration `json:"migrations,omitempty"`
+
+	// Service is the name of a package of services, and Services are its contents in the order
+	// of their passes. Such an archive has no Images.
+	Service  string         `json:"service,omitempty"`
+	Services []ServiceBuild `json:"services,omitempty"`
+	// Restart marks a rolling restart of a service: there is no package, and Digest only names it.
+	Restart bool `json:"restart,omitempty"`
 }
 
 // RunsOn reports whether a member runs what the archive brings to its platform, by
@@ -150,13 +157,24 @@ type Options struct {
 	// Stall is how long a migration that holds the writes of others may be without
 	// progress; 0: what the package says, or DefaultStall.
 	Stall time.Duration `json:"stall,omitempty"`
+
+	// More holds the options of protocol level 7 and later by name. A new option needs a
+	// name here and a level in store/fsm/levels.go, and no new command.
+	More map[string]string `json:"more,omitempty"`
 }
+
+// OptionHealthWait in Options.More is how long a restarted instance of a service may take to
+// become healthy, such as 90s. Without it the manifest's timeout applies.
+const OptionHealthWait = "healthWait"
 
 // OnFailureRollback has a rollout that fails rolled back automatically.
 const OnFailureRollback = "rollback"
 
 // BackupNone has a run begin without a backup of its own.
 const BackupNone = "none"
+
+// IgnoreUnhealthy accepts instances of a service that are unhealthy before the start: they go first.
+const IgnoreUnhealthy = "unhealthy"
 
 // IgnoreQuorum accepts restarts that leave too few voters to write for a moment.
 const IgnoreQuorum = "quorum"
@@ -212,6 +230,16 @@ type Upgrade struct {
 	Asked    string        `json:"asked,omitempty"`     // who asked for the rollback that runs or ran, or for the end
 
 	Impact []Impact `json:"impact,omitempty"` // of its last run, from protocol level 6 on
+
+	// Events are the meanings of the last lines of Transcript, from protocol level 7 on; see Event.
+	Events []LineEvent `json:"events,omitempty"`
+
+	// The remaining fields are for upgrades of services.
+
+	Pass           string          `json:"pass,omitempty"`      // the service whose hosts take turns; "" while all hosts check or verify
+	NoReturn       *NoReturn       `json:"no-return,omitempty"` // nil while it can be rolled back
+	Approved       string          `json:"approved,omitempty"`  // who ended the soak or the hold before that point
+	ServiceBackups []ServiceBackup `json:"service-backups,omitempty"`
 }
 
 // Unstaged is what came of an upgrade that was unstaged.
@@ -261,6 +289,9 @@ type Progress struct {
 	// Checked is the run (Upgrade.Runs) whose trial run this member passed or failed.
 	Checked  int      `json:"checked"`
 	Findings []string `json:"findings,omitempty"`
+
+	// Service is the service that this row is for. From and Image are then those of the instance.
+	Service string `json:"service,omitempty"`
 }
 
 // Canary is a write through a member that has a new version to prove.
@@ -299,10 +330,11 @@ func (u *Upgrade) RunID() string {
 // SameRun reports whether both are of one run.
 func (u *Upgrade) SameRun(v Upgrade) bool { return u.ID == v.ID && u.Runs == v.Runs }
 
-// Progress of member id, or nil.
+// Member returns the row of a member, or nil. In an upgrade of services it is the row of the
+// current pass, or the first one outside of a pass.
 func (u *Upgrade) Member(id string) *Progress {
 	for i := range u.Members {
-		if u.Members[i].ID == id {
+		if u.Members[i].ID == id && (u.Pass == "" || u.Members[i].Service == u.Pass) {
 			return &u.Members[i]
 		}
 	}

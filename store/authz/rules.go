@@ -26,7 +26,7 @@ func (r rule) unless(why func(claim) error) rule { r.also = why; return r }
 // rules is the table: who may propose what. Each command of the log has a row here.
 func rules() map[fsm.Op]rule {
 	all := map[fsm.Op]rule{}
-	for _, part := range []map[fsm.Op]rule{ofMembers(), ofUsers(), ofData(), ofStaging(), ofUpgrade(), ofControl(), ofTurn(), ofJobs(), ofNext()} {
+	for _, part := range []map[fsm.Op]rule{ofMembers(), ofUsers(), ofData(), ofStaging(), ofUpgrade(), ofControl(), ofTurn(), ofServices(), ofJobs(), ofNext()} {
 		maps.Copy(all, part)
 	}
 	return all
@@ -108,6 +108,7 @@ func ofUpgrade() map[fsm.Op]rule {
 		fsm.OpUpgradeElapsed:  onlyBy(leader()),
 		fsm.OpUpgradeWait:     by(holder()),
 		fsm.OpUpgradeNote:     by(speaker()), // of its post hook
+		fsm.OpUpgradeEvent:    by(itself(func(c fsm.UpgradeEvent) string { return c.Member })),
 		fsm.OpUpgradeBackup:   onlyBy(leader()),
 		fsm.OpUpgradeProof:    onlyBy(leader()),
 		fsm.OpUpgradeUnfit:    onlyBy(leader()),
@@ -162,6 +163,18 @@ func ofTurn() map[fsm.Op]rule {
 		fsm.OpUpgradeLate:     by(everyMember()), // for one whose store has stopped
 		fsm.OpUpgradeSkip:     onlyBy(leader()),
 		fsm.OpUpgradeCorrect:  onlyBy(leader()),
+	}
+}
+
+func ofServices() map[fsm.Op]rule {
+	return map[fsm.Op]rule{
+		fsm.OpUpgradePass:    onlyBy(leader()),
+		fsm.OpUpgradeSick:    onlyBy(leader()),
+		fsm.OpUpgradePoint:   by(everyMember()), // any host may be the first to see the new version lead
+		fsm.OpUpgradeApprove: by(user()),
+		fsm.OpServiceRestart: by(user()).upTo(likely),
+		fsm.OpUpgradeRecall:  by(itself(func(c fsm.UpgradeMember) string { return c.Member })),
+		fsm.OpServiceBackup:  by(itself(func(c fsm.ServiceBackup) string { return c.Member })),
 	}
 }
 

@@ -24,10 +24,16 @@ const newerFields = "fields of a later release: "
 func atLevel3(u model.Upgrade) model.Upgrade {
 	u.Moved, u.Impact = nil, nil
 	u.Soaked, u.SoakedAt, u.Asked, u.Wait.At = 0, "", "", ""
-	u.Options.Soak, u.Options.Stall = 0, 0
+	u.Options.Soak, u.Options.Stall, u.Options.More = 0, 0, nil
+	u.Events, u.Pass, u.NoReturn, u.Approved, u.ServiceBackups = nil, "", nil, "", nil
+	u.Archive.Service, u.Archive.Services, u.Archive.Restart = "", nil, false
+	u.Members = slices.Clone(u.Members)
+	for i := range u.Members {
+		u.Members[i].Service = ""
+	}
 	if u.Schedule != nil {
 		s := *u.Schedule
-		s.Options.Soak, s.Options.Stall = 0, 0
+		s.Options.Soak, s.Options.Stall, s.Options.More = 0, 0, nil
 		u.Schedule = &s
 	}
 	u.Archive.Migrations = slices.Clone(u.Archive.Migrations)

@@ -249,6 +249,8 @@ var audited = sync.OnceValue(func() map[Op]auditedOp {
 		OpUpgradeAbort:    in(model.AuditUpgrade, func(c UpgradeAbort) string { return c.Note }),
 		OpUpgradeComplete: in(model.AuditUpgrade, func(c UpgradeComplete) string { return c.Note }),
 		OpUpgradeClear:    in(model.AuditUpgrade, func(c UpgradeRef) string { return c.Note }),
+		OpUpgradeApprove:  in(model.AuditUpgrade, func(c UpgradeApprove) string { return c.Note }),
+		OpServiceRestart:  in(model.AuditUpgrade, func(c ServiceRestart) string { return c.Note }),
 		OpJobMake:         in(model.AuditWork, func(c JobMake) string { return fmt.Sprintf("made job %s (%s)", c.Action, c.ID) }),
 		OpJobTrigger:      in(model.AuditWork, wordsOfJob),
 		OpJobCancel:       in(model.AuditWork, wordsOfJob),
@@ -299,7 +301,7 @@ func wordsOfInvite(c InviteMake) string {
 }
 
 func wordsOfArchive(a model.Archive) string {
-	return fmt.Sprintf("%s (sha256:%s)", a.Version, a.Digest)
+	return fmt.Sprintf("%s (sha256:%s)", a.Title(), a.Digest)
 }
 
 func wordsOfJob(c JobAsk) string { return fmt.Sprintf("job %s: %s", c.ID, c.Note) }

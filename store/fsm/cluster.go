@@ -135,6 +135,15 @@ func removeMember(e entry, c MemberRemove) error {
 			return err
 		}
 	}
+	err := changeParked(e, func(all []model.Upgrade) []model.Upgrade {
+		for i := range all {
+			all[i] = without(all[i], c.ID)
+		}
+		return all
+	})
+	if err != nil {
+		return err
+	}
 	return e.drop(bucketMembers, []byte(c.ID))
 }
 

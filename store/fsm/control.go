@@ -57,7 +57,7 @@ func controlOps() map[Op]op {
 }
 
 func pauseUpgrade(e entry, c UpgradePause) error {
-	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
+	return changeUpgrade(e.about(model.LinePause), c.ID, c.Note, func(u *model.Upgrade) error {
 		if u.Phase.Status() != "working" || u.Paused != nil || c.Run != 0 && u.Runs != c.Run {
 			return ErrConflict
 		}

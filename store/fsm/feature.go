@@ -29,5 +29,6 @@ func Features() []Feature {
 		{Name: "key-lists", What: "signed lists of trusted keys", Needs: OpKeysPut},
 		{Name: "notifications", What: "messages about upgrades by webhook, mail and chat", Needs: OpNoticePut},
 		{Name: "receipts", What: "signed receipts of upgrades", Needs: OpReceiptPut},
+		{Name: "services", What: "upgrading and restarting adopted services", Needs: OpUpgradePass},
 	}, nextFeatures()...)
 }

@@ -55,17 +55,23 @@ func (e entry) updateHistory() error {
 	if err != nil || !some {
 		return err
 	}
+	_, err = replaceInHistory(e, old)
+	return err
+}
+
+// replaceInHistory overwrites the entry of the same run, if the history still has one.
+func replaceInHistory(e entry, latest model.Upgrade) (replaced bool, err error) {
 	c := e.tx.Bucket(bucketHistory).Cursor()
 	for k, raw := c.First(); k != nil; k, raw = c.Next() {
 		var u model.Upgrade
 		if err := decodeRecord(bucketHistory, k, raw, &u); err != nil {
-			return err
+			return false, err
 		}
-		if u.SameRun(old) {
-			return put(e.tx, bucketHistory, bytes.Clone(k), old)
+		if u.SameRun(latest) {
+			return true, put(e.tx, bucketHistory, bytes.Clone(k), latest)
 		}
 	}
-	return nil
+	return false, nil
 }
 
 // History are the upgrades that have ended, the newest first, with what has come since of

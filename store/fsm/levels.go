@@ -45,6 +45,9 @@ type behaviour struct {
 	chainsAudit    bool // audit lines form hash chains
 	splitsProfiles bool // the params of a large profile are separate records
 	restoresAnyKey bool // a restore takes keys of the full length, and renumbers the history
+
+	// From level 7.
+	typedLines bool // each line of a transcript has an event
 }
 
 func behaviourAt(level int) behaviour {
@@ -53,6 +56,7 @@ func behaviourAt(level int) behaviour {
 		stageNeedsCompletion: four, checksCompletion: four, failedByImage: four, recordsRequester: four, updatesHistory: four,
 		historyPerRun: five, stampsWaits: five, keepsRate: five, transcribesJob: five,
 		chainsAudit: six, splitsProfiles: six, restoresAnyKey: six,
+		typedLines: level >= 7,
 	}
 }
 
@@ -82,7 +86,24 @@ func (c UpgradeSchedule) gate(cluster model.Cluster) error {
 	return nil
 }
 
+// optionLevels holds the protocol level of each option in Options.More.
+func optionLevels() map[string]int { return map[string]int{model.OptionHealthWait: 7} }
+
+// GateOption reports whether a cluster may record an option of Options.More.
+func GateOption(name string, cluster model.Cluster) error {
+	level, known := optionLevels()[name]
+	if !known {
+		return fmt.Errorf("run option %q: not known to this version", name)
+	}
+	return op{level: level}.gate("run option "+name, cluster)
+}
+
 func gateOptions(o model.Options, cluster model.Cluster) error {
+	for name := range o.More {
+		if err := GateOption(name, cluster); err != nil {
+			return err
+		}
+	}
 	switch {
 	case o.Stall != 0:
 		return op{level: 5}.gate("run option stall", cluster)
@@ -92,7 +113,21 @@ func gateOptions(o model.Options, cluster model.Cluster) error {
 	return nil
 }
 
+func (c ServiceRestart) gate(cluster model.Cluster) error {
+	return gateOptions(c.Upgrade.Options, cluster)
+}
+
+func (c MemberReport) gate(cluster model.Cluster) error {
+	if len(c.Member.Services) == 0 {
+		return nil
+	}
+	return op{level: serviceLevel}.gate("the services of a member", cluster)
+}
+
 func (c StageAnnounce) gate(cluster model.Cluster) error {
+	if a := c.Staging.Archive; a.OfServices() || a.Service != "" || a.Restart {
+		return op{level: serviceLevel}.gate("a package of services", cluster)
+	}
 	for _, m := range c.Staging.Archive.Migrations {
 		if m.Stall != 0 || m.Undo {
 			return op{level: 5}.gate(fmt.Sprintf("the field stall or undo of migration %s", m.Name), cluster)

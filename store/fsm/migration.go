@@ -73,7 +73,7 @@ func migrationOps() map[Op]op {
 }
 
 func migrateJob(e entry, c JobMigrate) error {
-	return changeUpgrade(e, c.Upgrade, c.Note, func(u *model.Upgrade) error {
+	return changeUpgrade(e.about(model.LineMigration), c.Upgrade, c.Note, func(u *model.Upgrade) error {
 		m, done := u.Archive.Migration(c.Action), slices.Contains(u.Migrated, c.Action)
 		switch {
 		case m == nil, done && !c.Again, u.Job != "", u.Stop, u.Rollback != "":
@@ -130,7 +130,7 @@ func tellUpgrade(e entry, j model.Job, note string) error {
 	if err != nil || !b.transcribesJob || note == "" {
 		return err
 	}
-	err = changeUpgrade(e, j.Migration.Upgrade, j.Action+": "+note, func(*model.Upgrade) error { return nil })
+	err = changeUpgrade(e.about(model.LineMigration), j.Migration.Upgrade, j.Action+": "+note, func(*model.Upgrade) error { return nil })
 	if errors.Is(err, ErrConflict) {
 		return nil // it is gone
 	}
@@ -186,7 +186,7 @@ func migrationMoved(e entry, j *model.Job) error {
 		return err
 	}
 	note, know := migrationOver(j)
-	return changeUpgrade(e, m.Upgrade, note, func(u *model.Upgrade) error {
+	return changeUpgrade(e.about(model.LineMigration), m.Upgrade, note, func(u *model.Upgrade) error {
 		u.Job = ""
 		know(u)
 		return nil
@@ -267,7 +267,7 @@ type JobUndo struct {
 }
 
 func undoMigration(e entry, c JobUndo) error {
-	return changeUpgrade(e, c.Upgrade, c.Note, func(u *model.Upgrade) error {
+	return changeUpgrade(e.about(model.LineMigration), c.Upgrade, c.Note, func(u *model.Upgrade) error {
 		if u.Rollback == "" || u.Stop || u.Turn != nil || !slices.Contains(u.Moved, c.Action) {
 			return ErrConflict
 		}

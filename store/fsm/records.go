@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	bolt "go.etcd.io/bbolt"
 
@@ -164,10 +165,16 @@ func (v *View) Archives() ([]string, error) {
 	}
 	if u, ok, err := get[model.Upgrade](v.tx, bucketRecords, keyUpgrade); err != nil {
 		return nil, err
-	} else if ok {
+	} else if ok && !u.Archive.Restart {
 		known = append(known, u.Archive.Digest)
 	}
-	return known, nil
+	parked, err := v.Parked()
+	for _, u := range parked {
+		if !slices.Contains(known, u.Archive.Digest) {
+			known = append(known, u.Archive.Digest)
+		}
+	}
+	return known, err
 }
 
 // Check reads every record there is; the trial run's first question.

@@ -17,7 +17,7 @@ type UpgradeRollback struct {
 type UpgradeRevert struct {
 	ID    string      `json:"id"`
 	From  model.Phase `json:"from"`
-	Going []string    `json:"going"`
+	Going []string    `json:"going"` // by Progress.Key
 	Note  string      `json:"note"`
 }
 
@@ -51,11 +51,11 @@ func rollbackOps() map[Op]op {
 	}
 }
 
-// reversible reports whether an upgrade can still be rolled back: not once it is completed
-// or unstaged.
+// reversible reports whether an upgrade can still be rolled back: not once it is completed,
+// unstaged or past its point of no return.
 func reversible(e entry, u *model.Upgrade) bool {
 	current, ok, err := upgradeIn(e.tx, e.known, keyUpgrade)
-	return err == nil && ok && current.ID == u.ID && isNewest(e, u) && u.Runs > 0 && !u.Completed && !u.Stop && u.Phase != model.PhaseReverting && u.Phase != model.PhaseStaged
+	return err == nil && ok && current.ID == u.ID && isNewest(e, u) && u.Runs > 0 && !u.Completed && u.NoReturn == nil && !u.Stop && u.Phase != model.PhaseReverting && u.Phase != model.PhaseStaged
 }
 
 func askRollback(e entry, c UpgradeRollback) error {
@@ -107,7 +107,7 @@ func startRollback(e entry, c UpgradeRevert, stay func(*model.Progress)) error {
 			p := &u.Members[i]
 			p.Verified, p.Before = false, p.Attempt
 			switch {
-			case slices.Contains(c.Going, p.ID):
+			case slices.Contains(c.Going, p.Key()):
 				p.Step, p.Since, p.Reason = model.StepReverting, e.at, ""
 			case p.Step != model.StepExcluded:
 				stay(p)
@@ -129,15 +129,17 @@ func revertUnfit(e entry, c UpgradeUnfit) error {
 }
 
 func endRevert(e entry, c UpgradeReverted) error {
+	services := false
 	err := changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
 		if u.Phase != model.PhaseReverting || u.Turn != nil {
 			return ErrConflict
 		}
+		services = u.OfServices()
 		u.Phase, u.Since, u.Ended = model.PhaseFailed, e.at, e.at
 		u.Final, u.Back, u.Wait, u.Paused = c.Final, c.Back, model.Wait{}, nil
 		return nil
 	})
-	if err != nil || c.Back != model.BackDone {
+	if err != nil || c.Back != model.BackDone || services {
 		return err
 	}
 	return changeCluster(e, func(cluster *model.Cluster) error {

@@ -42,10 +42,17 @@ func stageOps() map[Op]op {
 	}
 }
 
-// announce takes the one place for a staging, if no upgrade stands in its way: one that
-// has finished does not, once nobody is out who lagged behind, and it is completed: what
-// is staged next would close its rollback unseen.
+// announce takes the one place for a staging.
 func announce(e entry, c StageAnnounce) error {
+	if err := mayStage(e); err != nil {
+		return err
+	}
+	return e.put(bucketRecords, keyStaging, c.Staging)
+}
+
+// mayStage refuses the next upgrade until the one before has finished, has no open turn and is
+// completed: otherwise staging would end its rollback unseen.
+func mayStage(e entry) error {
 	b, err := behaviourIn(e.tx)
 	if err != nil {
 		return err
@@ -62,7 +69,16 @@ func announce(e entry, c StageAnnounce) error {
 			return ErrConflict
 		}
 	}
-	return e.put(bucketRecords, keyStaging, c.Staging)
+	return nil
+}
+
+// vacate makes room for the next upgrade. The one on record, if any, has finished: see mayStage.
+func vacate(e entry) error {
+	before, ok, err := get[model.Upgrade](e.tx, bucketRecords, keyUpgrade)
+	if err != nil || !ok {
+		return err
+	}
+	return keepAsRelease(e, before)
 }
 
 // changeStaging changes the staging of that id, and no other.
@@ -130,14 +146,18 @@ func commitStage(e entry, c StageCommit) error {
 	if err := e.drop(bucketRecords, keyStaging); err != nil {
 		return err
 	}
-	before, ok, err := get[model.Upgrade](e.tx, bucketRecords, keyUpgrade)
-	if err == nil && ok { // it has finished: announce saw to that
-		err = keepAsRelease(e, before)
+	if err := vacate(e); err != nil {
+		return err
 	}
+	b, err := behaviourIn(e.tx)
 	if err != nil {
 		return err
 	}
+	event := model.LineEvent{Kind: model.LinePhase, Phase: model.PhaseStaged}
 	for _, line := range c.Upgrade.Transcript {
+		if b.typedLines {
+			c.Upgrade.Events, event = append(c.Upgrade.Events, event), model.LineEvent{Kind: model.LineNote}
+		}
 		_, text, _ := strings.Cut(line, " ") // without its time
 		if err := e.addLine(c.Upgrade, "", text); err != nil {
 			return err

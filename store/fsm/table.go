@@ -137,11 +137,12 @@ type entry struct {
 	tx    *bolt.Tx
 	index uint64
 	at    string
-	known known          // of a rehearsal; nil anywhere else
-	lines *[]Line        // that a transcript gets by it
-	users *bool          // see Answer
-	feed  *changes.Entry // what it changes, for who follows; nil: nobody will
-	trial bool           // all of it is taken back
+	known known           // of a rehearsal; nil anywhere else
+	lines *[]Line         // that a transcript gets by it
+	users *bool           // see Answer
+	feed  *changes.Entry  // what it changes, for who follows; nil: nobody will
+	trial bool            // all of it is taken back
+	event model.LineEvent // what the command knows of its line in the transcript
 }
 
 // with makes a row of a typed function: the body is decoded strictly first.
@@ -174,7 +175,7 @@ func (o op) from(level int) op {
 // ops is the table. Building it anew at each call keeps it out of package state.
 func ops() map[Op]op {
 	table := map[Op]op{}
-	for _, part := range []map[Op]op{clusterOps(), authorityOps(), userOps(), profileOps(), stageOps(), upgradeOps(), controlOps(), rollbackOps(), turnOps(), impactOps(), noticeOps(), jobOps(), migrationOps(), backupOps(), restoreOps(), convertOps(), eventOps(), nextOps()} {
+	for _, part := range []map[Op]op{clusterOps(), authorityOps(), userOps(), profileOps(), stageOps(), upgradeOps(), controlOps(), rollbackOps(), turnOps(), serviceOps(), impactOps(), noticeOps(), jobOps(), migrationOps(), backupOps(), restoreOps(), convertOps(), eventOps(), nextOps()} {
 		maps.Copy(table, part)
 	}
 	maps.Copy(table, actOps(table))

@@ -13,7 +13,8 @@ type Line struct {
 	To      string `json:"to"`                // version of the archive
 	Attempt int    `json:"attempt,omitempty"` // of the member, in this run
 	Reason  string `json:"reason,omitempty"`
-	Failed  bool   `json:"failed"` // the member or the upgrade
+	Failed  bool   `json:"failed"`            // the member or the upgrade
+	Service string `json:"service,omitempty"` // of the member's row, or the name of the package; "" is theseusd
 }
 
 // addLine adds a line of the transcript to what the command is answered with.
@@ -21,15 +22,103 @@ func (e entry) addLine(u model.Upgrade, member, text string) error {
 	if text == "" || e.lines == nil {
 		return nil
 	}
-	l := Line{Text: text, Upgrade: u.ID, Step: string(u.Phase), From: u.From, To: u.Archive.Version, Reason: u.Final, Failed: u.Phase == model.PhaseFailed}
+	l := Line{Text: text, Upgrade: u.ID, Step: string(u.Phase), From: u.From, To: u.Archive.Version, Reason: u.Final, Failed: u.Phase == model.PhaseFailed, Service: u.Archive.Service}
 	if p := u.Member(member); p != nil {
 		m, _, err := get[model.Member](e.tx, bucketMembers, []byte(member))
 		if err != nil {
 			return err
 		}
 		l.Member, l.Name, l.Step, l.From = member, m.Name, string(p.Step), p.From
+		l.Service = p.Service
 		l.Attempt, l.Reason, l.Failed = p.Attempt-p.Before, p.Reason, p.Step == model.StepFailed
 	}
 	*e.lines = append(*e.lines, l)
+	return nil
+}
+
+// OpUpgradeEvent adds a line about one member to the transcript, with its meaning.
+const OpUpgradeEvent Op = "upgrade.event"
+
+// UpgradeEvent is a note of a member, or with Leader set, its hand-over.
+type UpgradeEvent struct {
+	ID     string `json:"id"`
+	Member string `json:"member"`           // id
+	Leader string `json:"leader,omitempty"` // name of the new leader
+	Took   string `json:"took,omitempty"`
+	Note   string `json:"note"`
+}
+
+// Command returns the event as a command for a cluster. Below protocol level 7 that is a note
+// without a meaning.
+func (c UpgradeEvent) Command(cluster model.Cluster) (Op, any) {
+	if Gate(OpUpgradeEvent, cluster) != nil {
+		return OpUpgradeNote, UpgradeRef{ID: c.ID, Note: c.Note}
+	}
+	return OpUpgradeEvent, c
+}
+
+func noteEvent(e entry, c UpgradeEvent) error {
+	if c.Leader != "" {
+		e.event = model.LineEvent{Kind: model.LineHandOver, Leader: c.Leader, Took: c.Took}
+	}
+	return changeUpgradeOf(e, c.ID, c.Member, c.Note, func(*model.Upgrade) error { return nil })
+}
+
+// about returns e for a command whose line is of a kind that the change of the record does not show.
+func (e entry) about(kind model.LineKind) entry {
+	e.event.Kind = kind
+	return e
+}
+
+// position is where an upgrade and one of its members stand.
+type position struct {
+	phase model.Phase
+	step  model.Step
+}
+
+func positionOf(u *model.Upgrade, member string) position {
+	at := position{phase: u.Phase}
+	if p := u.Member(member); p != nil {
+		at.step = p.Step
+	}
+	return at
+}
+
+// transcriptKept bounds the transcript: its oldest lines go first.
+const transcriptKept = 1000
+
+// appendLine adds a line to the transcript of u, which a command has moved on from before.
+func (e entry) appendLine(u *model.Upgrade, before position, member, note string) error {
+	if note == "" {
+		return nil
+	}
+	u.Transcript = append(u.Transcript, e.at+" "+note)
+	u.Transcript = u.Transcript[max(0, len(u.Transcript)-transcriptKept):]
+	b, err := behaviourIn(e.tx)
+	if err != nil || !b.typedLines {
+		return err
+	}
+	event, now := e.event, positionOf(u, member)
+	switch {
+	case event.Kind != "":
+	case now.step != before.step:
+		event.Kind = model.LineStep
+	case now.phase != before.phase:
+		event.Kind, event.Phase = model.LinePhase, now.phase
+	default:
+		event.Kind = model.LineNote
+	}
+	if event.Kind == model.LineStep {
+		event.Step = now.step
+	}
+	if member != "" {
+		m, _, err := get[model.Member](e.tx, bucketMembers, []byte(member))
+		if err != nil {
+			return err
+		}
+		event.Member, event.Service = m.Name, u.Pass
+	}
+	u.Events = append(u.Events, event)
+	u.Events = u.Events[max(0, len(u.Events)-transcriptKept):]
 	return nil
 }

@@ -101,7 +101,7 @@ func grantTurn(e entry, c TurnRef) error {
 // grantRollback gives the one turn to a member that has to be reverted: in a rollback, or
 // because its own attempt failed and it runs the new image all the same (S5).
 func grantRollback(e entry, c TurnRef) error {
-	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
+	return changeMember(e.about(model.LineStep), c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
 		due := p.Step == model.StepReverting || u.Phase == model.PhaseFailed && p.Step == model.StepFailed
 		if !mayRollBack(e, u) || u.Turn != nil || !due || c.Attempt != p.Attempt+1 {
 			return ErrConflict
@@ -141,7 +141,7 @@ func mayTakeTurn(e entry, u *model.Upgrade) bool {
 
 // mayRollBack reports whether members may be reverted.
 func mayRollBack(e entry, u *model.Upgrade) bool {
-	return !u.Stop && u.Paused == nil && isNewest(e, u) && (u.Phase == model.PhaseReverting || u.Phase == model.PhaseFailed && u.Rollback == "")
+	return !u.Stop && u.Paused == nil && u.NoReturn == nil && isNewest(e, u) && (u.Phase == model.PhaseReverting || u.Phase == model.PhaseFailed && u.Rollback == "")
 }
 
 // isNewest reports whether nothing is staged or on its way that came after u.
@@ -161,7 +161,7 @@ func stepTurn(e entry, c TurnStep) error {
 	if err := rememberFailed(e, c); err != nil {
 		return err
 	}
-	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
+	return changeMember(e.about(model.LineStep), c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
 		if !hasTurn(u, c.Member, c.Attempt) || p.Step != c.From {
 			return ErrConflict
 		}
@@ -229,8 +229,24 @@ func changeMember(e entry, id, member, note string, change func(*model.Upgrade, 
 	})
 }
 
+// changeHost changes every row of a member: it has one for each of its services.
+func changeHost(e entry, id, member, note string, change func(*model.Upgrade, *model.Progress) error) error {
+	return changeUpgradeOf(e, id, member, note, func(u *model.Upgrade) error {
+		err := ErrNotFound
+		for i := range u.Members {
+			if u.Members[i].ID != member {
+				continue
+			}
+			if err = change(u, &u.Members[i]); err != nil {
+				break
+			}
+		}
+		return err
+	})
+}
+
 func checkedMember(e entry, c UpgradeChecked) error {
-	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
+	return changeHost(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
 		if u.Phase != model.PhaseChecking && u.Phase != model.PhaseFinished || u.Runs != c.Run {
 			return ErrConflict
 		}
@@ -252,6 +268,14 @@ func skipMember(e entry, c UpgradeMember) error {
 // memberReturned has a member that was left out, that joined since or that did not
 // come back, wait for a turn after all others.
 func memberReturned(e entry, c UpgradeMember) error {
+	if _, u, err := findUpgrade(e, c.ID); err == nil && u.OfServices() {
+		return changeUpgradeOf(e, c.ID, c.Member, c.Note, func(u *model.Upgrade) error {
+			if u.Phase != model.PhaseFinished || !isNewest(e, u) || u.Turn != nil && u.Turn.Member == c.Member {
+				return ErrConflict
+			}
+			return hostReturned(e, u, c.Member)
+		})
+	}
 	return changeLate(e, c.ID, c.Member, c.Note, func(_ *model.Upgrade, p *model.Progress) error {
 		if p.Step != model.StepExcluded && p.Step != model.StepFailed {
 			return ErrConflict
@@ -285,7 +309,7 @@ func lateMember(e entry, c UpgradeLate) error {
 // nothing newer follows. One that joined since gets its place in it.
 func changeLate(e entry, id, member, note string, change func(*model.Upgrade, *model.Progress) error) error {
 	return changeUpgradeOf(e, id, member, note, func(u *model.Upgrade) error {
-		if u.Phase != model.PhaseFinished || !isNewest(e, u) {
+		if u.Phase != model.PhaseFinished || !isNewest(e, u) || u.OfServices() {
 			return ErrConflict
 		}
 		m, err := must[model.Member](e.tx, bucketMembers, []byte(member))
@@ -300,7 +324,7 @@ func changeLate(e entry, id, member, note string, change func(*model.Upgrade, *m
 }
 
 func verifiedMember(e entry, c UpgradeMember) error {
-	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
+	return changeHost(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
 		if u.Phase != model.PhaseVerifying {
 			return ErrConflict
 		}

@@ -82,6 +82,7 @@ func upgradeOps() map[Op]op {
 		OpUpgradeProof:    with(noteProof, UpgradeProof{ID: "sample"}),
 		OpUpgradeSoak:     with(soakUpgrade, UpgradeSoak{ID: "sample"}).from(4),
 		OpUpgradeNote:     with(noteUpgrade, ref),
+		OpUpgradeEvent:    with(noteEvent, UpgradeEvent{ID: "sample"}).from(7),
 		OpUpgradeComplete: with(completeUpgrade, UpgradeComplete{ID: "sample"}),
 		OpUpgradeClear:    with(clearUpgrade, ref),
 	}
@@ -106,7 +107,7 @@ func startUpgrade(e entry, c UpgradeStart) error {
 		u.Stop, u.Turn, u.Wait = false, nil, model.Wait{}
 		u.Options, u.Members, u.Schedule = c.Options, c.Members, nil
 		u.Ended, u.Soaked, u.SoakedAt, u.Asked = "", 0, "", ""
-		u.Impact = nil
+		u.Impact, u.Pass, u.Approved = nil, "", ""
 		if err := endMigration(e, u, false, "the upgrade was started again"); err != nil {
 			return err
 		}
@@ -131,6 +132,9 @@ func moveUpgrade(e entry, c UpgradeMove) error {
 			return ErrConflict
 		}
 		u.Phase, u.Since, u.Final, u.Wait = c.To, e.at, c.Final, model.Wait{}
+		if c.To == model.PhaseVerifying {
+			u.Pass = ""
+		}
 		if c.To == model.PhaseFinished || c.To == model.PhaseFailed {
 			u.Ended = e.at
 		}
@@ -185,7 +189,8 @@ func noteProof(e entry, c UpgradeProof) error {
 // soakUpgrade never lets a soak get shorter again.
 func soakUpgrade(e entry, c UpgradeSoak) error {
 	return changeUpgrade(e, c.ID, "", func(u *model.Upgrade) error {
-		if u.Phase != model.PhaseFinished || u.Completed || u.Runs != c.Run || u.Soaked >= c.Passed {
+		beforePoint := u.OfServices() && u.Phase == model.PhaseRolling
+		if u.Phase != model.PhaseFinished && !beforePoint || u.Completed || u.Runs != c.Run || u.Soaked >= c.Passed {
 			return ErrConflict
 		}
 		u.Soaked, u.SoakedAt = c.Passed, e.at
@@ -197,6 +202,9 @@ func soakUpgrade(e entry, c UpgradeSoak) error {
 // target, but for those that an operator named. It never lowers the cluster version,
 // and forgets that the build failed before: it runs everywhere.
 func completeUpgrade(e entry, c UpgradeComplete) error {
+	if _, u, err := findUpgrade(e, c.ID); err == nil && u.OfServices() {
+		return completeServices(e, c)
+	}
 	members, err := list[model.Member](e.tx, bucketMembers)
 	if err != nil {
 		return err
@@ -206,7 +214,7 @@ func completeUpgrade(e entry, c UpgradeComplete) error {
 		return err
 	}
 	strict := behaviourAt(cluster.Level).checksCompletion
-	err = changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
+	err = changeUpgrade(e.about(model.LineComplete), c.ID, c.Note, func(u *model.Upgrade) error {
 		if u.Phase != model.PhaseFinished || u.Completed || u.Archive.Version != c.Version || u.Rollback != "" || unmigrated(u) {
 			return ErrConflict
 		}
@@ -244,6 +252,8 @@ func clearUpgrade(e entry, c UpgradeRef) error {
 		return ErrConflict // unstaged before
 	case u.Phase == model.PhaseFinished && u.Rollback != "":
 		return ErrConflict // it is to be rolled back
+	case u.OfServices() && u.Turn != nil:
+		return ErrConflict // a late host would lose its turn in the middle
 	case u.Phase != model.PhaseFinished && (u.Turn != nil || u.Phase.Status() == "working" && !u.Stop):
 		return ErrConflict
 	}
@@ -268,6 +278,9 @@ func clearUpgrade(e entry, c UpgradeRef) error {
 // keepAsRelease keeps a finished upgrade where late members still find it. It cannot be
 // rolled back any more, so that there is nothing to hold its completion for.
 func keepAsRelease(e entry, u model.Upgrade) error {
+	if u.OfServices() {
+		return park(e, u)
+	}
 	u.Options.Hold, u.Paused = false, nil
 	u.Options.Soak, u.Soaked, u.SoakedAt = 0, 0, ""
 	if err := e.drop(bucketRecords, keyUpgrade); err != nil {
@@ -281,9 +294,6 @@ func keepAsRelease(e entry, u model.Upgrade) error {
 	}
 	return e.put(bucketRecords, keyRelease, u)
 }
-
-// transcriptKept bounds the transcript: its oldest lines go first.
-const transcriptKept = 1000
 
 // findUpgrade is where the upgrade of that id is kept: the one people deal with, or
 // the release that runs since one was unstaged.
@@ -312,14 +322,12 @@ func changeUpgradeOf(e entry, id, member, note string, change func(*model.Upgrad
 	if err != nil {
 		return err
 	}
+	before := positionOf(&u, member)
 	if err := change(&u); err != nil {
 		return err
 	}
-	if note != "" {
-		u.Transcript = append(u.Transcript, e.at+" "+note)
-	}
-	if extra := len(u.Transcript) - transcriptKept; extra > 0 {
-		u.Transcript = u.Transcript[extra:]
+	if err := e.appendLine(&u, before, member, note); err != nil {
+		return err
 	}
 	return errors.Join(e.addLine(u, member, note), e.putUpgrade(key, u))
 }

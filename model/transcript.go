@@ -1,0 +1,34 @@
+package model
+
+// LineKind is what a line of a transcript is about.
+type LineKind string
+
+const (
+	LinePhase     LineKind = "phase"     // the upgrade entered another phase
+	LineStep      LineKind = "step"      // a member entered another step
+	LineHandOver  LineKind = "hand-over" // a member handed leadership over
+	LineMigration LineKind = "migration"
+	LinePause     LineKind = "pause"
+	LineComplete  LineKind = "complete"
+	LineNote      LineKind = "note"
+)
+
+// LineEvent is the meaning of one line of a transcript, so that no program has to parse its text.
+type LineEvent struct {
+	Kind    LineKind `json:"kind"`
+	Phase   Phase    `json:"phase,omitempty"`   // of LinePhase
+	Member  string   `json:"member,omitempty"`  // name
+	Service string   `json:"service,omitempty"` // of the member's row
+	Step    Step     `json:"step,omitempty"`    // of LineStep
+	Leader  string   `json:"leader,omitempty"`  // of LineHandOver: the name of the new leader
+	Took    string   `json:"took,omitempty"`    // of LineHandOver
+}
+
+// Event returns the event of line i of the transcript. Lines that were written below protocol
+// level 7 have none.
+func (u *Upgrade) Event(i int) (e LineEvent, typed bool) {
+	if i -= len(u.Transcript) - len(u.Events); i < 0 {
+		return e, false
+	}
+	return u.Events[i], true
+}

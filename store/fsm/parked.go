@@ -1,0 +1,101 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// A finished upgrade of services that a host has yet to follow is parked when it is unstaged
+// or the next one is staged, and its package stays. When that host is back and the cluster is
+// idle, its member recalls the upgrade, and takes its turn like any other.
+
+var keyParked = []byte("parked")
+
+// Parked returns the parked upgrades, the oldest first.
+func (v *View) Parked() ([]model.Upgrade, error) {
+	all, _, err := get[[]model.Upgrade](v.tx, bucketRecords, keyParked)
+	return all, err
+}
+
+// changeParked rewrites the parked upgrades, and forgets those that no host lags behind.
+func changeParked(e entry, change func([]model.Upgrade) []model.Upgrade) error {
+	all, err := NewView(e.tx).Parked()
+	if err != nil {
+		return err
+	}
+	all = slices.DeleteFunc(change(all), func(u model.Upgrade) bool { return !slices.ContainsFunc(u.Members, lags) })
+	if len(all) == 0 {
+		return e.drop(bucketRecords, keyParked)
+	}
+	return e.put(bucketRecords, keyParked, all)
+}
+
+// park takes a finished upgrade of services off the record. It replaces parked ones of the
+// same services.
+func park(e entry, u model.Upgrade) error {
+	u.Completed, u.Paused = true, nil
+	if err := e.drop(bucketRecords, keyUpgrade); err != nil {
+		return err
+	}
+	if replaced, err := replaceInHistory(e, u); err != nil {
+		return err
+	} else if !replaced {
+		if err := addToHistory(e, u); err != nil {
+			return err
+		}
+	}
+	if u.Archive.Restart {
+		return nil
+	}
+	return changeParked(e, func(all []model.Upgrade) []model.Upgrade {
+		return append(slices.DeleteFunc(all, func(old model.Upgrade) bool {
+			return slices.ContainsFunc(old.Archive.Services, func(b model.ServiceBuild) bool { return u.Archive.Build(b.Name) != nil })
+		}), u)
+	})
+}
+
+// recallUpgrade makes a parked upgrade the one on record, or clears the way for the release
+// of theseusd, for a member that lags behind it.
+func recallUpgrade(e entry, c UpgradeMember) error {
+	if err := mayStage(e); err != nil {
+		return err
+	}
+	v := &View{tx: e.tx, known: e.known}
+	release, err := v.Release()
+	if err != nil {
+		return err
+	}
+	if release != nil && release.ID == c.ID {
+		current, err := v.Upgrade()
+		if err != nil {
+			return err
+		}
+		if !current.OfServices() {
+			return ErrConflict
+		}
+		return park(e, *current)
+	}
+	parked, err := v.Parked()
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(parked, func(u model.Upgrade) bool { return u.ID == c.ID })
+	if i < 0 {
+		return ErrConflict
+	}
+	u := parked[i]
+	if err := hostReturned(e, &u, c.Member); err != nil {
+		return err
+	}
+	if err := changeParked(e, func(all []model.Upgrade) []model.Upgrade { return slices.Delete(all, i, i+1) }); err != nil {
+		return err
+	}
+	if err := vacate(e); err != nil {
+		return err
+	}
+	if err := e.putUpgrade(keyUpgrade, u); err != nil {
+		return err
+	}
+	return changeUpgradeOf(e.about(model.LineStep), u.ID, c.Member, c.Note, func(*model.Upgrade) error { return nil })
+}

@@ -1,0 +1,202 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// The commands that only upgrades of services need. All other commands of an upgrade serve
+// theseusd and services alike.
+const (
+	OpUpgradePass    Op = "upgrade.pass"
+	OpUpgradePoint   Op = "upgrade.point"
+	OpUpgradeApprove Op = "upgrade.approve"
+	OpUpgradeSick    Op = "upgrade.sick"
+	OpUpgradeRecall  Op = "upgrade.recall"
+	OpServiceBackup  Op = "service.backup"
+	OpServiceRestart Op = "service.restart"
+)
+
+// serviceLevel is the protocol level that has services.
+const serviceLevel = 7
+
+// UpgradePass makes another service the one whose hosts take turns.
+type UpgradePass struct {
+	ID   string `json:"id"`
+	From string `json:"from"` // the pass that it was decided in
+	To   string `json:"to"`
+	Note string `json:"note"`
+}
+
+// UpgradePoint records the point of no return.
+type UpgradePoint struct {
+	ID     string `json:"id"`
+	Reason string `json:"reason"`
+	// Member holds the turn that is about to pass the point, and must not if a stop or a
+	// rollback was requested. "" means that the service has passed it already.
+	Member string `json:"member,omitempty"`
+	Note   string `json:"note"`
+}
+
+// UpgradeApprove ends the soak or the hold before the point of no return.
+type UpgradeApprove struct {
+	ID   string `json:"id"`
+	Run  int    `json:"run"`
+	By   string `json:"by"`
+	Note string `json:"note"`
+}
+
+// UpgradeSick fails a host whose instance became unhealthy during the soak.
+type UpgradeSick struct {
+	ID      string `json:"id"`
+	Run     int    `json:"run"`
+	Service string `json:"service"`
+	Member  string `json:"member"`
+	Reason  string `json:"reason"`
+	Note    string `json:"note"`
+}
+
+// ServiceBackup records the backup that a host has made in this run.
+type ServiceBackup struct {
+	ID     string              `json:"id"`
+	Member string              `json:"member"`
+	Backup model.ServiceBackup `json:"backup"`
+	Note   string              `json:"note"`
+}
+
+// ServiceRestart stages and starts a rolling restart, which has no package.
+type ServiceRestart struct {
+	Upgrade model.Upgrade `json:"upgrade"`
+	Note    string        `json:"note"`
+}
+
+func serviceOps() map[Op]op {
+	return map[Op]op{
+		OpUpgradePass:    with(changePass, UpgradePass{ID: "sample"}).from(serviceLevel),
+		OpUpgradePoint:   with(passPoint, UpgradePoint{ID: "sample"}).from(serviceLevel),
+		OpUpgradeApprove: with(approvePoint, UpgradeApprove{ID: "sample"}).from(serviceLevel),
+		OpUpgradeSick:    with(failSick, UpgradeSick{ID: "sample"}).from(serviceLevel),
+		OpUpgradeRecall:  with(recallUpgrade, UpgradeMember{ID: "sample"}).from(serviceLevel),
+		OpServiceBackup:  with(noteServiceBackup, ServiceBackup{ID: "sample"}).from(serviceLevel),
+		OpServiceRestart: with(restartService, ServiceRestart{}).from(serviceLevel),
+	}
+}
+
+func changePass(e entry, c UpgradePass) error {
+	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
+		if u.Pass != c.From || u.Turn != nil || u.Archive.Build(c.To) == nil || u.Phase == model.PhaseChecking {
+			return ErrConflict
+		}
+		u.Pass = c.To
+		return nil
+	})
+}
+
+// passPoint and the request for a rollback exclude each other by the order of the log. A
+// point that the service has passed by itself cancels that request.
+func passPoint(e entry, c UpgradePoint) error {
+	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
+		if !u.OfServices() || u.NoReturn != nil {
+			return ErrConflict
+		}
+		if c.Member != "" && (u.Turn == nil || u.Turn.Member != c.Member || u.Stop || u.Rollback != "") {
+			return ErrConflict
+		}
+		u.NoReturn, u.Rollback = &model.NoReturn{At: e.at, Reason: c.Reason}, ""
+		return nil
+	})
+}
+
+func approvePoint(e entry, c UpgradeApprove) error {
+	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
+		if !u.OfServices() || u.Phase != model.PhaseRolling || u.Runs != c.Run || u.Approved != "" || u.Stop || u.Rollback != "" {
+			return ErrConflict
+		}
+		u.Approved = c.By
+		return nil
+	})
+}
+
+// failSick also takes a finished upgrade back to rolling, whose rows deal with a failed host.
+func failSick(e entry, c UpgradeSick) error {
+	return changeUpgradeOf(e, c.ID, c.Member, c.Note, func(u *model.Upgrade) error {
+		soaks := u.Phase == model.PhaseRolling || u.Phase == model.PhaseFinished && !u.Completed
+		if !u.OfServices() || !soaks || u.Runs != c.Run || u.Turn != nil {
+			return ErrConflict
+		}
+		u.Pass = c.Service
+		p := u.Member(c.Member)
+		if p == nil || p.Step == model.StepFailed {
+			return ErrConflict
+		}
+		upgraded := p.Step == model.StepDone
+		p.Step, p.Since, p.Reason = model.StepFailed, e.at, c.Reason
+		u.Phase, u.Final, u.Ended = model.PhaseRolling, "", ""
+		if upgraded {
+			return rememberBuild(e, u, c.Member, c.Reason)
+		}
+		return nil
+	})
+}
+
+func noteServiceBackup(e entry, c ServiceBackup) error {
+	return changeUpgradeOf(e, c.ID, c.Member, c.Note, func(u *model.Upgrade) error {
+		if u.Phase != model.PhaseChecking || u.Runs != c.Backup.Run || u.Archive.Build(c.Backup.Service) == nil {
+			return ErrConflict
+		}
+		others := slices.DeleteFunc(slices.Clone(u.ServiceBackups), func(b model.ServiceBackup) bool { return b.Service == c.Backup.Service })
+		u.ServiceBackups = append(others, c.Backup)
+		return nil
+	})
+}
+
+func restartService(e entry, c ServiceRestart) error {
+	u := c.Upgrade
+	if !u.OfServices() || !u.Archive.Restart || u.Phase != model.PhaseStaged {
+		return ErrInvalid
+	}
+	if err := mayStage(e); err != nil {
+		return err
+	}
+	if err := vacate(e); err != nil {
+		return err
+	}
+	if err := e.putUpgrade(keyUpgrade, u); err != nil {
+		return err
+	}
+	return startUpgrade(e, UpgradeStart{ID: u.ID, Options: u.Options, Members: u.Members, Note: c.Note})
+}
+
+// completeServices leaves the cluster version alone: that is the version of theseusd.
+func completeServices(e entry, c UpgradeComplete) error {
+	return changeUpgrade(e.about(model.LineComplete), c.ID, c.Note, func(u *model.Upgrade) error {
+		if u.Phase != model.PhaseFinished || u.Completed || u.Rollback != "" {
+			return ErrConflict
+		}
+		for _, p := range u.Members {
+			if lags(p) && !slices.Contains(c.Without, p.ID) {
+				return ErrConflict
+			}
+		}
+		u.Completed = true
+		return changeCluster(e, func(cluster *model.Cluster) error {
+			cluster.Forgive(u.Archive)
+			return nil
+		})
+	})
+}
+
+// lags reports whether a host has yet to follow a finished upgrade.
+func lags(p model.Progress) bool { return p.Step != model.StepDone && p.Step != model.StepSkipped }
+
+// hostReturned has every instance of a member that was left out, or has failed, wait for a turn.
+func hostReturned(e entry, u *model.Upgrade, member string) error {
+	err := ErrConflict
+	for i := range u.Members {
+		if p := &u.Members[i]; p.ID == member && lags(*p) {
+			p.Step, p.Since, p.Reason, err = model.StepWaiting, e.at, "back", nil
+		}
+	}
+	return err
+}
