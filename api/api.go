@@ -67,6 +67,7 @@ type Deps struct {
 	Jobs       Jobs
 	Keys       Keys
 	Notifier   Notifier
+	Services   Services
 	Process    Process
 	Self       model.Member // this member, as it reports itself
 
@@ -115,6 +116,7 @@ type API struct {
 	backups   backupRoutes
 	past      historyRoutes
 	notified  notificationRoutes
+	services  serviceRoutes
 }
 
 // New makes an API that is not ready yet.
@@ -156,6 +158,7 @@ func (a *API) SetReady(d Deps) {
 	a.rollout = rolloutRoutes{rollout: d.Control, steering: d.Control, swap: d.Status.Exec, page: a.tracked.page}
 	a.inspected = inspectionRoutes{checker: d.Checker, verifier: d.Verifier, status: d.Status}
 	a.backups = backupRoutes{backups: d.Backups, note: a.access.Note}
+	a.services = serviceRoutes{services: d.Services, page: a.tracked.page}
 	a.past = historyRoutes{records: d.Store}
 	a.notified = notificationRoutes{notifier: d.Notifier, records: d.Store, access: a.access}
 	// Before the gate: who is answered from then on must not see less time pass than the metrics say.

@@ -442,8 +442,20 @@ func (notifier) Test(context.Context, string) ([]model.NotifyTest, error) {
 
 func (m *member) deps() Deps {
 	return Deps{Store: m.cluster.store, Cluster: m.cluster, Status: m.upgrader, Control: m.upgrader, Checker: m.upgrader, Verifier: m.upgrader, Absence: m.upgrader, Uploads: m.upgrader, Backups: backupScript{m.upgrader}, Migrations: m.upgrader, Jobs: m.jobs, Keys: trust.New(trust.Config{Records: m.cluster.store}), Process: process{},
+		Services: oneService{},
 		Notifier: notifier{notify.New(notify.Config{Records: m.cluster.store})},
 		Self:     model.Member{ID: "m1", Name: "n1", API: "https://127.0.0.1:8092", Raft: "127.0.0.1:8093", Version: "1.0.0", Platform: "linux/amd64"}}
+}
+
+// oneService stands for a cluster whose hosts have adopted kv.
+type oneService struct{}
+
+func (oneService) List(context.Context) ([]model.Service, error) {
+	return []model.Service{{Name: "kv", Version: "1.0.0", Members: []model.ServiceMember{{Name: "n1", Version: "1.0.0", Image: "sha256:tree", Healthy: true}}}}, nil
+}
+
+func (oneService) Restart(_ context.Context, name string, _ []byte, _ string) error {
+	return model.Problemf(model.NotFound, "no host has adopted a service %q", name)
 }
 
 func must(t testing.TB, c *alone, op fsm.Op, body any) {

@@ -552,6 +552,25 @@ components:
         mode: {type: string, enum: [complete, background], default: complete, description: "how data is migrated: as part of the upgrade, with nobody else writing meanwhile, or while the cluster serves"}
         throttle: {type: integer, minimum: 0, description: "items that migrations move in a second at most; 0: no limit"}
         stall: {type: string, default: 2m, description: "how long a migration may block other writes without progress, before it is paused"}
+        healthWait: {type: string, example: 90s, description: "how long a new version of a service may take to become healthy; without it, the manifest's timeout"}
+    Service:
+      type: object
+      properties:
+        Name: {type: string}
+        Version: {type: string, description: the lowest that a host runs}
+        Members:
+          type: array
+          items:
+            type: object
+            properties:
+              Name: {type: string}
+              Version: {type: string}
+              Image: {type: string, description: the digest of its tree}
+              Healthy: {type: boolean, description: false too if the member does not answer}
+              Leader: {type: boolean}
+              Offline: {type: boolean, description: the member does not answer}
+              Reason: {type: string, description: why it is not healthy}
+              Issues: {type: array, items: {type: string}, description: "drift, and why the member cannot manage the service"}
     Plan:
       type: object
       required: [from, to, hops]
@@ -632,6 +651,7 @@ components:
       type: object
       properties:
         id: {type: string}
+        service: {type: string, description: the name of the package; left out for theseusd}
         from: {type: string, description: version of the cluster when it was staged}
         to: {type: string}
         archive: {type: string, description: "sha256:<hex>"}
@@ -661,6 +681,7 @@ components:
         step: {type: string, description: "of the member that the line is about. It holds until its next line with another, or until a run (phase `checking`) or a rollback (`reverting`) begins"}
         leader: {type: string, description: "name, by the hand-overs of the run; absent where they do not say: elections are not in the transcript"}
         took: {type: string, description: how long a hand-over took, example: 15ms}
+        service: {type: string, description: "of the member's step, in an upgrade of services"}
     PastUpgrade:
       allOf:
         - $ref: "#/components/schemas/Past"
@@ -677,6 +698,38 @@ components:
                 window: {type: string}
                 exclude: {type: array, items: {type: string}}
             transcript: {type: array, items: {type: string}}
+            service: {type: string, description: "the name of the package: theseus, or that of a service"}
+            rollback-possible: {type: boolean}
+            restart: {type: boolean, description: it is a rolling restart of the service}
+            passes:
+              type: array
+              description: the services of the package, in order
+              items:
+                type: object
+                properties:
+                  service: {type: string}
+                  from: {type: string}
+                  to: {type: string}
+                  rollback: {type: string, description: "always, until-last, until-leader or never"}
+                  current: {type: boolean, description: nodes shows this pass}
+                  hosts: {type: integer}
+                  finished: {type: integer}
+            point-of-no-return:
+              type: object
+              description: left out when the upgrade can be rolled back until its completion
+              properties:
+                when: {type: array, items: {type: string}}
+                passed: {type: string, format: date-time}
+                next: {type: boolean, description: the next turn passes it}
+            service-backups:
+              type: array
+              items:
+                type: object
+                properties:
+                  service: {type: string}
+                  member: {type: string}
+                  path: {type: string}
+                  run: {type: integer}
             hand-overs:
               type: array
               description: when leadership was handed over for the upgrade; left out when it was not
@@ -1913,6 +1966,51 @@ paths:
                 signatures: {type: string, description: "those of minisign over it, one after the other"}
       responses:
         "200": {$ref: "#/components/responses/keys"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/services:
+    get:
+      operationId: listServices
+      summary: The adopted services, with the last probe of each host.
+      parameters:
+        - {$ref: "#/components/parameters/consistent"}
+        - {$ref: "#/components/parameters/limit"}
+        - {$ref: "#/components/parameters/offset"}
+        - {$ref: "#/components/parameters/sort"}
+        - {$ref: "#/components/parameters/reverse"}
+        - {$ref: "#/components/parameters/slim"}
+        - {$ref: "#/components/parameters/params"}
+        - {$ref: "#/components/parameters/fields"}
+      responses:
+        "200":
+          description: The services by name.
+          content:
+            application/json:
+              schema: {type: array, items: {$ref: "#/components/schemas/Service"}}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/services/{name}:
+    parameters: [{name: name, in: path, required: true, schema: {type: string}}]
+    get:
+      operationId: getService
+      summary: One adopted service; 404 when no host has adopted it.
+      parameters: [{$ref: "#/components/parameters/consistent"}]
+      responses:
+        "200":
+          description: The service.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Service"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/services/{name}/restart:
+    parameters: [{name: name, in: path, required: true, schema: {type: string}}]
+    post:
+      operationId: restartService
+      summary: Restart a service on one host at a time, its leader last. The routes of an upgrade show and steer it.
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/RunOptions"}
+      responses:
+        "202": {$ref: "#/components/responses/profile"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/notifications:
     get:

@@ -21,6 +21,7 @@ func (a *API) route() {
 	a.routeUsers()
 	a.routeProfiles()
 	a.routeUpgrade()
+	a.routeServices()
 	a.routeKeys()
 	a.routeNotifications()
 	a.routeJobs()

@@ -59,6 +59,10 @@
 #drain-hook: /etc/theseus/drain
 #post-hook: /etc/theseus/post
 
+# A directory before every path of an adopted service, so that several members fit on one
+# machine. Adopt with the same --root. Default: none.
+#service-root: /srv/host1
+
 # Let everybody read /metrics. Default: whoever may read the API.
 #metrics-public: false
 

@@ -3,6 +3,7 @@ package upgrader
 import (
 	"context"
 	"errors"
+	"fmt"
 	"reflect"
 	"time"
 
@@ -78,6 +79,11 @@ func (u *Upgrader) goOn(ctx context.Context, duties []duty) {
 
 func (u *Upgrader) look() (ledger.Picture, error) { return ledger.Ledger{Records: u.Store}.Look() }
 
+func (u *Upgrader) lookAtDaemon() (ledger.Picture, error) {
+	p, err := u.look()
+	return p.Daemon(), err
+}
+
 // pass looks once, and does at most one of the duties. It reports whether it acted, and if
 // not, how long nothing needs to be looked at unless the record changes.
 func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, nap time.Duration) {
@@ -87,7 +93,7 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, nap tim
 		return false, breath // not in a cluster yet
 	}
 	if u.Store.Fault() != nil {
-		u.troubles.note(ctx, "continue after the store has stopped", u.follower.GoOn(ctx, p))
+		u.troubles.note(ctx, "continue after the store has stopped", u.follower.GoOn(ctx, p.Daemon()))
 		return false, lateEvery
 	}
 	if err != nil {
@@ -95,7 +101,8 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, nap tim
 		return false, breath
 	}
 	u.timeline.Heed(p, u.Cluster.Leading())
-	u.prober.Heed(p, p.Record() == nil || schedule.Open(p.Record().Options, time.Now()))
+	u.agent.Tend(p)
+	u.prober.Heed(p.Daemon(), p.Record() == nil || schedule.Open(p.Record().Options, time.Now()))
 	for _, d := range duties {
 		u.loop.Busy(actLimit)
 		acted, err := d.do(ctx, p)
@@ -139,6 +146,11 @@ func (u *Upgrader) self(ctx context.Context, p ledger.Picture) model.Member {
 	self.Issues = append(self.Issues, u.Keys.Issues()...)
 	if u.Troubles != nil {
 		self.Issues = append(self.Issues, u.Troubles()...)
+	}
+	if fsm.Gate(fsm.OpUpgradePass, p.Cluster) == nil {
+		self.Services = u.agent.Reported(p.Members[self.ID].Services)
+	} else if adopted, _ := u.agent.Instances(); len(adopted) > 0 {
+		self.Issues = append(self.Issues, fmt.Sprintf("its host has adopted %s, and the cluster is at protocol level %d, which has no services: complete an upgrade of every member to this release", adopted[0].Service, p.Cluster.Level))
 	}
 	if before, known := p.Members[self.ID]; known {
 		self.Verdict, self.Observer = before.Verdict, before.Observer

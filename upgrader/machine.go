@@ -73,7 +73,7 @@ func (u *Upgrader) needs(q readiness.Question) preflight.Needs {
 // readiness is how this member takes part in finding out whether the cluster is ready.
 func (u *Upgrader) readiness() readiness.Config {
 	return readiness.Config{Self: u.Self, Cluster: u.Cluster, Records: u.Store, Comparer: u.comparer, TrialLimit: u.trials.Limit,
-		Machine: u.machine, Prerequisites: u.candidate.Prerequisites, Try: u.candidate.Try, Estimate: u.Migrations.Estimate}
+		Machine: u.machine, Prerequisites: u.candidate.Prerequisites, Try: u.try, Estimate: u.Migrations.Estimate, Services: u.agent.Findings}
 }
 
 // unkept is that this member has lost what a rollback of the upgrade on record reverts it to.

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/agent"
 	"github.com/theseusd/theseus/internal/trace"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -113,6 +114,8 @@ type Config struct {
 	DataDir string
 	Pulse   Pulse // nil: nobody listens
 	Hooks   hook.Paths
+	// ServiceRoot stands before every path of an adopted service; "" is none.
+	ServiceRoot string
 	// Access is how migrations speak to this member's API.
 	Access migrate.Access
 	// Troubles are what people should know of the process beside its binary; nil: nothing.
@@ -156,6 +159,7 @@ type Upgrader struct {
 	follower *catchup.Follower
 	troubles *troubles
 
+	agent     *agent.Agent
 	trials    *trial.Runner
 	candidate *candidate.Examiner
 	holder    *turn.Holder
@@ -186,7 +190,7 @@ func New(c Config) *Upgrader {
 	u.hooks = hook.New(hook.Config{Paths: c.Hooks, Records: c.Store, Cluster: c.Cluster, Self: c.Self, DataDir: c.DataDir,
 		Rest: jobs.Backoff, Busy: u.loop.Busy, Log: c.Log})
 	u.health = health.New(health.Config{Self: c.Self, Store: c.Store, Cluster: c.Cluster, Loop: u.loop, Posted: u.hooks.Posted})
-	u.comparer = compare.New(compare.Config{Self: c.Self, Records: c.Store, Service: c.Store, Cluster: c.Cluster, Look: u.look, Log: c.Log})
+	u.comparer = compare.New(compare.Config{Self: c.Self, Records: c.Store, Service: c.Store, Cluster: c.Cluster, Look: u.lookAtDaemon, Log: c.Log})
 	u.prober = impact.New(impact.Config{Self: c.Self, Cluster: c.Cluster, Connect: c.Connect, Capabilities: u.capabilities, Log: c.Log})
 	u.receipts = receipt.New(receipt.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Log: c.Log})
 	u.Notifier = notify.New(notify.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Poster: post.New(), Log: c.Log})
@@ -197,6 +201,7 @@ func New(c Config) *Upgrader {
 	u.Conversion = convert.New(convert.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster})
 	u.Keys = trust.New(trust.Config{Own: c.Trust, Records: c.Store, Package: u.pkg})
 	u.openExecutables()
+	u.openServices()
 	u.Checker = readiness.New(u.readiness())
 	admitted := admission.New(admission.Config{Records: c.Store, Members: u.Checker, Trust: u.Keys.Now, Limits: c.Limits})
 	u.Uploads = upload.New(upload.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Peers: c.Cluster, Limit: c.Limits.Size,
@@ -205,7 +210,7 @@ func New(c Config) *Upgrader {
 	u.Control = control.New(control.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Checker: u.Checker, Data: u.Migrations, Uploads: u.Uploads,
 		Deleted: u.cleaner.Dropped})
 	u.Verifier = &verify.Verifier{Config: verify.Config{Cluster: c.Cluster, Records: c.Store, Canary: u.canary, Comparer: u.comparer}}
-	u.Absence = &absence.Judge{Records: c.Store, Cluster: c.Cluster}
+	u.Absence = &absence.Judge{Records: c.Store, Cluster: c.Cluster, Services: u.agent}
 	c.Cluster.Handle(verify.PathStanding, u.answerStanding)
 	c.Cluster.Handle(notify.PathTest, u.Notifier.AnswerTest)
 	return u
@@ -236,13 +241,13 @@ func (u *Upgrader) openDuties() {
 		Others: []cleanup.Chore{u.Uploads.Sweep, u.follower.Releases.KeepRunning, u.candidate.KeepCopy}, Receiving: u.Uploads.Holds,
 		Package: u.pkg, Busy: u.loop.Busy, Log: c.Log})
 	u.attester = attest.New(attest.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Trust: u.Keys.Now,
-		Room: u.room, Limits: c.Limits, Unpack: u.candidate.Unpack, Busy: u.loop.Busy, Log: c.Log})
+		Room: u.room, Limits: c.Limits, Unpack: u.unpack, Busy: u.loop.Busy, Log: c.Log})
 	u.starter = autostart.New(autostart.Config{Cluster: c.Cluster, Busy: u.loop.Busy, Now: time.Now,
 		Obstacles: func(ctx context.Context, p ledger.Picture, o start.Request) (model.Options, []model.Finding, error) {
 			return u.Checker.Obstacles(ctx, p, o, readiness.Quickly)
 		}})
-	u.driver = drive.New(drive.Config{Self: c.Self, Cluster: c.Cluster, Applied: c.Store.Applied, Armed: u.holder.Exchange.Armed, Apart: u.comparer.Apart,
-		Near: u.holder.Exchange.Near, Effects: u.effects, Busy: u.loop.Busy, Now: time.Now, Log: c.Log})
+	u.driver = drive.New(drive.Config{Self: c.Self, Cluster: c.Cluster, Applied: c.Store.Applied, Daemon: daemonSubject{u}, Services: u.agent, Apart: u.comparer.Apart,
+		Near: u.holder.Exchange.Near, Busy: u.loop.Busy, Now: time.Now, Log: c.Log})
 }
 
 // Stalled reports whether the main loop hangs. The member may serve all the same, but takes

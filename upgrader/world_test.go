@@ -1,6 +1,8 @@
 //go:build !race || sweep
 
 // The race detector makes it ten times as slow, and it is one goroutine.
+//lint:file-ignore SA1019 the simulation also keeps the deprecated effects of drive.Config working
+
 package upgrader
 
 import (

@@ -43,6 +43,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/filelock"
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 	"github.com/theseusd/theseus/upgrader/binary/watcher"
+	"github.com/theseusd/theseus/upgrader/control"
 	"github.com/theseusd/theseus/upgrader/hook"
 	"github.com/theseusd/theseus/upgrader/impact"
 	"github.com/theseusd/theseus/upgrader/jobs"
@@ -125,7 +126,7 @@ func (d *daemon) open(ctx context.Context) error {
 	u := d.upgrader
 	d.api.SetReady(api.Deps{
 		Store: d.store, Cluster: d.node, Status: u.Status, Control: u.Control, Checker: u.Checker, Verifier: u.Verifier, Absence: u.Absence, Uploads: u.Uploads,
-		Backups: u.Backups, Migrations: u.Migrations, Jobs: d.jobs, Keys: u.Keys, Notifier: u.Notifier, Self: d.self, Contained: os.Getpid() == 1,
+		Backups: u.Backups, Migrations: u.Migrations, Jobs: d.jobs, Keys: u.Keys, Notifier: u.Notifier, Services: services{u, u.Control}, Self: d.self, Contained: os.Getpid() == 1,
 		Process: vitals{d.server, d.stderr, d.keys, d.cert, d.conf.DataDir, d.tail, d.conf.Advertise}, MetricsPublic: d.conf.MetricsPublic,
 	})
 	d.rewatch()
@@ -307,11 +308,19 @@ func (d *daemon) openUpgrader(context.Context) error {
 	d.upgrader = upgrader.New(upgrader.Config{
 		Store: d.store, Cluster: d.node, Process: d, Own: d.own, Trust: d.trusted, Limits: archivefile.DefaultLimits(),
 		Self: d.self, Launch: start, DataDir: d.conf.DataDir, Pulse: mainLoop{d.manager, d.heartbeat}, Shapes: d.api.Shapes, Traces: d.traces, Log: d.log,
-		Hooks: hook.Paths{Drain: d.conf.DrainHook, Post: d.conf.PostHook}, Troubles: d.issues, Connect: impact.Connector(d.keys.Client),
+		ServiceRoot: d.conf.ServiceRoot, Hooks: hook.Paths{Drain: d.conf.DrainHook, Post: d.conf.PostHook}, Troubles: d.issues, Connect: impact.Connector(d.keys.Client),
 		Access: migrate.Access{Endpoint: "https://" + localAddress(d.apiListener.Addr().String()), CACert: d.keys.CAFile(), Hidden: d.cert.Secrets()},
 	})
 	return nil
 }
+
+// services gives the API the adopted services.
+type services struct {
+	upgrader *upgrader.Upgrader
+	*control.Service
+}
+
+func (s services) List(ctx context.Context) ([]model.Service, error) { return s.upgrader.Services(ctx) }
 
 // issues are what people should know of this process beside its executable.
 func (d *daemon) issues() []string {

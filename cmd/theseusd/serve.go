@@ -86,6 +86,7 @@ func (d *daemon) run(ctx context.Context) error {
 	g.Go(func() error { return d.upgrader.Run(ctx) })
 	g.Go(func() error { return d.upgrader.CompareRecords(ctx) })
 	g.Go(func() error { return d.upgrader.ProbeOthers(ctx) })
+	g.Go(func() error { return d.upgrader.WatchServices(ctx) })
 	g.Go(func() error { return d.upgrader.MakeReceipts(ctx) })
 	g.Go(func() error { return d.upgrader.SendNotifications(ctx) })
 	g.Go(func() error { return d.jobs.Run(ctx) })

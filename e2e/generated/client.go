@@ -197,6 +197,9 @@ type RunOptions struct {
 	// Force a build that failed before is tried again
 	Force *bool `json:"force,omitempty"`
 
+	// HealthWait how long a new version of a service may take to become healthy; without it, the manifest's timeout
+	HealthWait *string `json:"healthWait,omitempty"`
+
 	// Hold completion waits for an operator
 	Hold *bool `json:"hold,omitempty"`
 

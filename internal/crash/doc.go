@@ -33,6 +33,22 @@ func Points() []string {
 	}
 }
 
+// TurnPoints are the further names that Point may be called with in the turn of a service, in order.
+func TurnPoints() []string {
+	return []string{
+		"service-drain",     // the command drain runs
+		"service-point",     // the point of no return is recorded
+		"service-hand-over", // the command hand-over runs
+		"service-leaving",   // leaving is recorded
+		"service-switch",    // the host switches the service: see HostPoints
+		"service-probation", // probation is recorded
+		"service-undrain",   // the command undrain runs
+		"service-done",      // done is recorded
+		"service-fail",      // a failure is written to the journal
+		"service-reverted",  // reverted is recorded
+	}
+}
+
 // HostPoints are the further names that Point may be called with, by the code that changes the
 // files of a service. They are tested with that code.
 func HostPoints() []string {

@@ -18,7 +18,7 @@ const Enabled = true
 // and leaves a line in the file THESEUS_CRASH_LOG first, so that a test can tell
 // a point that was reached from one that was not.
 func Point(name string, effect func() error) error {
-	if !slices.Contains(Points(), name) && !slices.Contains(HostPoints(), name) {
+	if !slices.Contains(slices.Concat(Points(), TurnPoints(), HostPoints()), name) {
 		panic("crash point " + name + " is not in the table")
 	}
 	die(name, "before")

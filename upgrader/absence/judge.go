@@ -22,6 +22,14 @@ type Cluster interface {
 type Judge struct {
 	Records ledger.Records
 	Cluster Cluster
+	// Services is asked too; nil: no host has any.
+	Services Services
+}
+
+// Services are the adopted services of the members' hosts.
+type Services interface {
+	// Spared returns why they cannot spare the host of a member now; nothing means that they can.
+	Spared(ctx context.Context, p ledger.Picture, m model.Member) []string
 }
 
 // MayStop is what is left of the cluster without a member, by id or name. It is a Conflict
@@ -45,7 +53,21 @@ func (j *Judge) judge(ctx context.Context, p ledger.Picture, name string) (model
 		return model.Absence{}, model.Problemf(model.Conflict,
 			"%s is being upgraded and restarts automatically: wait until it is done (theseus system upgrade status)", m.Name).About("members", m.Name)
 	}
-	return j.without(ctx, p, m, away)
+	if up := p.Upgrade; up.OfServices() && away != "" {
+		if m.Instance(up.Pass) != nil {
+			return model.Absence{}, model.Problemf(model.Conflict, "%s is being restarted on %s: wait until that is done (theseus system upgrade status)",
+				up.Pass, p.Members[away].Name).About("members", m.Name)
+		}
+		away = "" // its member keeps running
+	}
+	left, err := j.without(ctx, p, m, away)
+	if err != nil || j.Services == nil {
+		return left, err
+	}
+	if reasons := j.Services.Spared(ctx, p, m); len(reasons) > 0 {
+		return left, (&model.Problem{Kind: model.Conflict, Messages: reasons}).About("members", m.Name)
+	}
+	return left, nil
 }
 
 func find(members map[string]model.Member, name string) (model.Member, bool) {

@@ -101,11 +101,15 @@ func readableByAll(p ledger.Picture, folder string) error {
 func stated(a model.Archive, facts staging.Facts) model.Archive {
 	a.Version, a.Images, a.CLIs = facts.Version, facts.Images, facts.CLIs
 	a.Rules, a.Migrations = facts.Rules, facts.Migrations
+	a.Service, a.Services = facts.Service, facts.Services
 	return a
 }
 
 // fits refuses an archive that members may not be upgraded to.
 func fits(p ledger.Picture, a model.Archive) error {
+	if a.OfServices() && fsm.Gate(fsm.OpUpgradePass, p.Cluster) != nil {
+		return model.Problemf(model.Refused, "%s is a package of services, which protocol level %d of this cluster does not have: first complete an upgrade of theseusd to this release", a.Title(), p.Cluster.Level)
+	}
 	if reasons := compat.Refusals(p, a); len(reasons) > 0 {
 		return &model.Problem{Kind: model.Refused, Messages: reasons}
 	}

@@ -3,6 +3,7 @@ package admission
 import (
 	"io"
 	"maps"
+	"reflect"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -60,7 +61,7 @@ func (c *Control) foresee(proof staging.Proof, exclude []string) error {
 
 // recorded reports whether a package may be the one that is on record: that is no error.
 func recorded(p ledger.Picture, facts staging.Facts) bool {
-	return p.Upgrade != nil && maps.Equal(p.Upgrade.Archive.Images, facts.Images)
+	return p.Upgrade != nil && maps.Equal(p.Upgrade.Archive.Images, facts.Images) && reflect.DeepEqual(p.Upgrade.Archive.Services, facts.Services)
 }
 
 // moving reports whether the cluster may come to another version automatically.

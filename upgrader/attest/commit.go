@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/store/fsm"
@@ -35,7 +36,7 @@ func (a *Attester) commit(ctx context.Context, p ledger.Picture) error {
 	s := p.Staging
 	now := ledger.Stamp()
 	note := fmt.Sprintf("%s staged %s (sha256:%s) by %s: %s",
-		now, s.Archive.Version, s.Archive.Digest, s.Uploader, attested(len(s.Attests)))
+		now, s.Archive.Title(), s.Archive.Digest, s.Uploader, attested(len(s.Attests)))
 	if len(s.Exclude) > 0 {
 		note += "; left out: " + strings.Join(report.Names(p, s.Exclude), ", ")
 	}
@@ -48,12 +49,19 @@ func (a *Attester) commit(ctx context.Context, p ledger.Picture) error {
 		Options: model.Options{Exclude: s.Exclude}, Members: rollout.Rows(p.Members, p.Origin, nil, s.Exclude, now), Since: now, Staged: now,
 		Transcript: transcript,
 	}
+	if s.Archive.OfServices() {
+		staged.Members = rollout.ServiceRows(s.Archive, p.Members, nil, s.Exclude, now)
+		staged.From = pass.Lowest(staged.Members)
+	}
 	return a.ledger.Propose(ctx, fsm.OpStageCommit, fsm.StageCommit{ID: s.ID, Upgrade: staged})
 }
 
 // dropped says which migrations of the package are not on record, since the version
 // rules say that they are not to run; or "".
 func (a *Attester) dropped(ctx context.Context, of model.Archive) string {
+	if of.OfServices() {
+		return ""
+	}
 	a.Busy(Limit)
 	all, err := a.packaged(ctx, of)
 	if err != nil {

@@ -138,7 +138,7 @@ func (r *Releases) answerRelease(context.Context, json.RawMessage) (any, error) 
 	if err != nil {
 		return nil, err
 	}
-	up := p.Record()
+	up := p.Daemon().Record()
 	if up == nil || up.Phase != model.PhaseFinished || up.Archive.Images[r.Self.Platform] != r.Self.Image || o.Image != r.Self.Image {
 		return nil, model.Problemf(model.NotFound, "%s runs no release that it can offer now", r.Self.Name)
 	}

@@ -65,6 +65,7 @@ func (c *Cleaner) dropArchives(ctx context.Context, p ledger.Picture) (bool, err
 
 func (c *Cleaner) wanted(p ledger.Picture, digest string) bool {
 	return c.Receiving(digest) ||
+		slices.ContainsFunc(p.Parked, func(up model.Upgrade) bool { return up.Archive.Digest == digest }) ||
 		p.Staging != nil && p.Staging.Archive.Digest == digest ||
 		p.Upgrade != nil && p.Upgrade.Archive.Digest == digest ||
 		p.Release != nil && p.Release.Archive.Digest == digest && rollout.Owes(p.Release)

@@ -76,7 +76,7 @@ func (c *Cleaner) Clean(ctx context.Context, p ledger.Picture) (acted bool, err 
 	c.Busy(diskLimit)
 	defer c.Busy(0)
 	for _, chore := range c.chores() {
-		if err := chore(ctx, p); err != nil {
+		if err := chore(ctx, p.Daemon()); err != nil {
 			return false, err
 		}
 	}

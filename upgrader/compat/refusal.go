@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/policy"
@@ -13,6 +14,9 @@ import (
 
 // Refusals are why members may not go to this archive, by name. p needs Past if a member is above the cluster.
 func Refusals(p ledger.Picture, a model.Archive) []string {
+	if a.OfServices() {
+		return pass.Refusals(a, p.Members)
+	}
 	var reasons []string
 	ahead := 0
 	for _, m := range p.Members {

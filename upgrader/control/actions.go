@@ -31,7 +31,7 @@ func actions(p ledger.Picture, voters []string) []report.Action {
 	offer(up.Schedule != nil || rollout.MovesBack(up), report.CancelAction(up))
 	offer(change(resumable), report.ResumeAction())
 	offer(change(pausable) && !up.Stop, report.PauseAction())
-	offer(change(completable) && onlyWaits(p), report.CompleteAction(up))
+	offer(rollout.HeldAtPoint(up) && !rollout.Resting(up) || change(completable) && onlyWaits(p), report.CompleteAction(up))
 	offer(change(reversible) && (up.Phase != model.PhaseFailed || up.Back != model.BackDone && report.RanTarget(p)), report.RollbackAction(up))
 	offer(removable(p) == nil && !up.Stop, report.UnstageAction(up))
 	return all
@@ -39,6 +39,5 @@ func actions(p ledger.Picture, voters []string) []report.Action {
 
 // onlyWaits reports whether an upgrade can be completed without leaving anybody behind, or data.
 func onlyWaits(p ledger.Picture) bool {
-	_, behind := leave(p, nil)
-	return behind == nil && len(rollout.Unfinished(p.Upgrade, model.Expand, model.Migrate)) == 0
+	return len(behind(p.Subject())) == 0 && len(rollout.Unfinished(p.Upgrade, model.Expand, model.Migrate)) == 0
 }

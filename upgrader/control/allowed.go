@@ -37,6 +37,8 @@ func reversible(p ledger.Picture) (changes bool, err error) {
 	switch {
 	case up.Phase == model.PhaseReverting || up.Rollback != "":
 		return false, nil
+	case up.NoReturn != nil:
+		return false, report.RefuseRollback(p)
 	case up.Runs == 0:
 		return false, model.Problemf(model.Conflict, "the upgrade to %s was not started: there is nothing to roll back; `theseus system upgrade unstage` deletes it", up.Archive.Version)
 	case up.Completed:
@@ -56,7 +58,7 @@ func completable(p ledger.Picture) (changes bool, err error) {
 		return false, nil
 	case up.Rollback != "":
 		return false, report.RefuseRollingBack(up)
-	case policy.Older(up.Archive.Version, p.Cluster.Version):
+	case !up.OfServices() && policy.Older(up.Archive.Version, p.Cluster.Version):
 		return false, model.Problemf(model.Conflict, "the cluster is at %s, and a completion cannot lower that: unstage %s, and stage %s or later",
 			p.Cluster.Version, up.Archive.Version, p.Cluster.Version)
 	}
@@ -66,6 +68,9 @@ func completable(p ledger.Picture) (changes bool, err error) {
 // removable is of an upgrade, at work or not. What has finished is completed first.
 func removable(p ledger.Picture) error {
 	up := p.Upgrade
+	if up.OfServices() && up.Turn != nil && up.Phase.Status() != "working" {
+		return model.Problemf(model.Conflict, "%s has the turn: wait until it has ended; %s", p.Members[up.Turn.Member].Name, report.StatusHint)
+	}
 	if up.Phase == model.PhaseFinished && up.Rollback != "" {
 		return report.RefuseRollingBack(up)
 	}

@@ -3,6 +3,7 @@ package control
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // completeRequest is the body of a completion.
@@ -39,6 +41,14 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 	if up == nil {
 		return report.RefuseAbsent(p)
 	}
+	if rollout.HeldAtPoint(up) && !rollout.Resting(up) {
+		if len(without) > 0 {
+			return model.Problemf(model.Refused, "without: the upgrade waits before its point of no return, and for no member: leave it out")
+		}
+		note := "the step past the point of no return was approved by " + by
+		return moved(s.propose(ctx, fsm.OpUpgradeApprove, fsm.UpgradeApprove{ID: up.ID, Run: up.Runs, By: by, Note: note}), "completed")
+	}
+	p = p.Subject()
 	if changes, err := completable(p); !changes || err != nil {
 		return err
 	}
@@ -50,6 +60,9 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 		return err
 	}
 	note := fmt.Sprintf("completed by %s: cluster version %s -> %s", by, p.Cluster.Version, up.Archive.Version)
+	if up.OfServices() {
+		note = fmt.Sprintf("completed by %s: %s", by, up.Archive.Title())
+	}
 	if len(ids) > 0 {
 		note += "; without " + strings.Join(report.Names(p, ids), ", ")
 	}
@@ -64,10 +77,17 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 // binaries go with it, and returns the version if it did. While members have not
 // followed its completion waits for them, unstaged or not.
 func (s *Service) completeFirst(ctx context.Context, p ledger.Picture, by string) (version string, err error) {
-	if late(p) {
+	var r completeRequest
+	if p.Upgrade.OfServices() { // its late hosts catch up with the parked upgrade
+		r.Without = behind(p.Subject())
+	} else if late(p) {
 		return "", nil
 	}
-	return p.Upgrade.Archive.Version, s.Complete(target.With(ctx, "sha256:"+p.Upgrade.Archive.Digest), nil, by)
+	body, err := json.Marshal(r)
+	if err != nil {
+		return "", err
+	}
+	return p.Upgrade.Archive.Version, s.Complete(target.With(ctx, "sha256:"+p.Upgrade.Archive.Digest), body, by)
 }
 
 func parseCompletion(body []byte) ([]string, error) {
@@ -81,12 +101,22 @@ func parseCompletion(body []byte) ([]string, error) {
 	return r.Without, nil
 }
 
+// behind returns the ids of the members that have not followed.
+func behind(p ledger.Picture) (ids []string) {
+	for id, m := range p.Members {
+		if report.Lags(p.Upgrade, m) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
 // leave are the ids of the members that are named and have not followed. Who has
 // not and is not named stands in the way.
 func leave(p ledger.Picture, named []string) (ids []string, err error) {
 	var reasons []string
 	for _, m := range p.Members {
-		if p.Upgrade.Archive.RunsOn(m) {
+		if !report.Lags(p.Upgrade, m) {
 			continue
 		}
 		if !slices.Contains(named, m.Name) && !slices.Contains(named, m.ID) {

@@ -37,7 +37,7 @@ func (s *Service) Unstage(ctx context.Context, by string) (came model.Unstaged, 
 			return came, err
 		}
 	}
-	err = s.propose(ctx, fsm.OpUpgradeClear, fsm.UpgradeRef{ID: up.ID, Note: up.Archive.Version + " deleted by " + by})
+	err = s.propose(ctx, fsm.OpUpgradeClear, fsm.UpgradeRef{ID: up.ID, Note: up.Archive.Title() + " deleted by " + by})
 	if errors.Is(err, fsm.ErrConflict) {
 		return came, model.Problemf(model.Conflict, "the upgrade changed while it was being deleted: %s and try again", report.StatusHint)
 	}

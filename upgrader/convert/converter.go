@@ -38,6 +38,7 @@ func New(c Config) *Converter { return &Converter{c} }
 
 // Convert does what is due, if anything is.
 func (c *Converter) Convert(ctx context.Context, p ledger.Picture) (acted bool, err error) {
+	p = p.Daemon()
 	if acted, err := c.mark(ctx, p); acted || err != nil {
 		return acted, err
 	}

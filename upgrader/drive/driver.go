@@ -3,7 +3,6 @@ package drive
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"time"
 
@@ -27,24 +26,23 @@ type Cluster interface {
 	Ping(ctx context.Context, member string) error
 }
 
-// Effect is one that the tables speak of. It may be done again.
-type Effect struct {
-	Limit time.Duration // for all of it
-	// Do does it for the upgrade of the picture, with or to a member if the row says so.
-	Do func(ctx context.Context, p ledger.Picture, member string) error
-}
-
 // Config is what a Driver is made of.
 type Config struct {
 	Self    model.Member
 	Cluster Cluster
 	// Applied returns the index of the log that this member's records are at.
 	Applied func() uint64
+	// Daemon and Services are the two things that upgrades replace.
+	Daemon, Services Subject
 	// Armed returns the attempt at an upgrade that this member is ready to swap for, or 0.
+	//
+	// Deprecated: set Daemon.
 	Armed func(upgrade string) int
 	// Apart names the members whose records differ.
 	Apart func(context.Context, ledger.Picture) ([]string, error)
 	// Effects are those that are no question to other members.
+	//
+	// Deprecated: set Daemon.
 	Effects func() map[rollout.Effect]Effect
 	// Near is told when the turn of this member is near, and when it is not any more; nil:
 	// nobody prepares for it.
@@ -84,13 +82,19 @@ func (d *Driver) Drive(ctx context.Context, p ledger.Picture) (acted bool, err e
 	d.begin(p)
 	d.foretell(p)
 	if p.Upgrade == nil {
-		a := rollout.Idle(d.See(p))
-		return a.Do != "", d.do(ctx, a, p)
-	}
-	if acted, err := d.drive(ctx, p); acted || err != nil || p.Release == nil {
+		if a := rollout.Idle(d.See(p)); a.Do != "" {
+			return true, d.do(ctx, a, p)
+		}
+	} else if acted, err := d.drive(ctx, p); acted || err != nil {
 		return acted, err
 	}
-	a := rollout.Leftover(p.Release, p.Upgrade.Phase, d.See(p))
+	var a rollout.Action
+	if p.Upgrade != nil && p.Release != nil {
+		a = rollout.Leftover(p.Release, p.Upgrade.Phase, d.See(p))
+	}
+	if a.Op == "" && p.Staging == nil && (len(p.Parked) > 0 || p.Upgrade.OfServices()) {
+		a = rollout.Recall(p.Upgrade, p.Release, p.Parked, d.See(p))
+	}
 	if a.Op == "" {
 		return false, nil
 	}
@@ -122,6 +126,9 @@ func (d *Driver) drive(ctx context.Context, p ledger.Picture) (acted bool, err e
 		if errors.Is(err, errNoHurry) {
 			return false, nil
 		}
+		if errors.Is(err, ErrPending) {
+			break
+		}
 		return true, errors.Join(err, d.explain(ctx, p, err))
 	}
 	if told, err := d.missed(ctx, p); told || err != nil { // then p is what was
@@ -137,28 +144,19 @@ func (d *Driver) propose(ctx context.Context, op fsm.Op, body any) error {
 // do does what the tables ask for beside proposing. Each effect may be done again; the
 // record, not this process, remembers whether it is still wanted.
 func (d *Driver) do(ctx context.Context, a rollout.Action, p ledger.Picture) error {
-	if a.Do == "" {
-		return nil
+	d.Busy(2 * actLimit)
+	switch a.Do {
+	case rollout.Survey:
+		d.Busy(peer.Limit + compare.Limit)
+		return d.survey(ctx, p, a.To)
+	case rollout.AskHealth:
+		return d.askHealth(ctx, p, a.To)
+	case rollout.HandOver:
+		return d.handOver(ctx, p, a.To)
+	case rollout.StepAside:
+		return d.stepAside(ctx, p, a.To)
 	}
-	effect, known := d.questions()[a.Do]
-	if !known {
-		effect, known = d.Effects()[a.Do]
-	}
-	if !known {
-		return fmt.Errorf("do %q: %w", a.Do, ErrNoEffect)
-	}
-	d.Busy(effect.Limit)
-	return effect.Do(ctx, p, a.To)
-}
-
-// questions are the effects that ask other members something.
-func (d *Driver) questions() map[rollout.Effect]Effect {
-	return map[rollout.Effect]Effect{
-		rollout.Survey:    {Limit: peer.Limit + compare.Limit, Do: d.survey},
-		rollout.AskHealth: {Limit: 2 * actLimit, Do: d.askHealth},
-		rollout.HandOver:  {Limit: 2 * actLimit, Do: d.handOver},
-		rollout.StepAside: {Limit: 2 * actLimit, Do: d.stepAside},
-	}
+	return d.subject(p.Upgrade).Do(ctx, p, a)
 }
 
 // point names the proposals that a crash test dies around.

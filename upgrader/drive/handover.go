@@ -28,8 +28,10 @@ func (d *Driver) handOver(ctx context.Context, p ledger.Picture, to string) erro
 	if err := crash.Point("transfer", func() error { return d.Cluster.HandOver(ctx, to) }); err != nil || p.Upgrade == nil {
 		return err
 	}
-	note := fmt.Sprintf("%s: %s%s in %s", d.Self.Name, rollout.HandedOver, p.Members[to].Name, rollout.Span(d.Now().Sub(began).Round(time.Millisecond)))
-	if err := d.propose(ctx, fsm.OpUpgradeNote, fsm.UpgradeRef{ID: p.Upgrade.ID, Note: note}); err != nil {
+	leader, took := p.Members[to].Name, rollout.Span(d.Now().Sub(began).Round(time.Millisecond))
+	op, body := fsm.UpgradeEvent{ID: p.Upgrade.ID, Member: d.Self.ID, Leader: leader, Took: took,
+		Note: fmt.Sprintf("%s: %s%s in %s", d.Self.Name, rollout.HandedOver, leader, took)}.Command(p.Cluster)
+	if err := d.propose(ctx, op, body); err != nil {
 		d.Log.Warn("note in the transcript that leadership was handed over", "error", err)
 	}
 	return nil

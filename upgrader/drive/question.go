@@ -57,8 +57,12 @@ func (d *Driver) survey(ctx context.Context, p ledger.Picture, _ string) error {
 	if !rollout.UnderWay(p.Upgrade) && d.Now().Before(d.rest) {
 		return errNoHurry
 	}
-	answered, silent := d.askAll(ctx, p)
-	d.answered, d.apart = answered, nil
+	found, err := d.subject(p.Upgrade).Survey(ctx, p)
+	if err != nil {
+		return err
+	}
+	answered, silent := found.Healthy, found.Problems
+	d.answered, d.leaders, d.reasons, d.apart = answered, found.Leaders, found.Reasons, nil
 	if len(silent) > 0 && p.Upgrade.Phase == model.PhaseFailed {
 		d.rest = d.Now().Add(surveyEvery)
 		return errNoHurry
@@ -66,7 +70,6 @@ func (d *Driver) survey(ctx context.Context, p ledger.Picture, _ string) error {
 	if len(silent) > 0 {
 		return errors.New(strings.Join(silent, "; "))
 	}
-	var err error
 	if d.apart, err = d.agreed(ctx, p.Only(answered)); err != nil {
 		d.answered = nil
 		return fmt.Errorf("compare the members' records before the next one restarts: %w", err)
@@ -76,17 +79,16 @@ func (d *Driver) survey(ctx context.Context, p ledger.Picture, _ string) error {
 		return errors.New(strings.Join(d.apart, "; "))
 	}
 	seen := d.See(p)
-	seen.Answered = answered // also if another wait has begun meanwhile
+	seen.Answered, seen.Leaders, seen.Reasons = answered, found.Leaders, found.Reasons // also if another wait has begun meanwhile
 	if short := rollout.TooFew(p.Upgrade, seen); short != "" {
 		return errors.New(short)
 	}
 	return nil
 }
 
-// askAll returns who is up and whether it is healthy, and what is to be done about those that are not and take
-// part in the upgrade.
-func (d *Driver) askAll(ctx context.Context, p ledger.Picture) (answered map[string]bool, silent []string) {
-	answered = map[string]bool{}
+// SurveyMembers is the survey of theseusd, made by the member self.
+func SurveyMembers(ctx context.Context, c peer.Caller, self string, p ledger.Picture) Survey {
+	answered := map[string]bool{}
 	var mu sync.Mutex // held for answered
 	answer := func(id string, healthy bool) []string {
 		mu.Lock()
@@ -94,11 +96,11 @@ func (d *Driver) askAll(ctx context.Context, p ledger.Picture) (answered map[str
 		answered[id] = healthy
 		return nil
 	}
-	silent = peer.Everyone(ctx, p.Members, func(ctx context.Context, m model.Member) []string {
-		if m.ID == d.Self.ID {
+	silent := peer.Everyone(ctx, p.Members, func(ctx context.Context, m model.Member) []string {
+		if m.ID == self {
 			return answer(m.ID, true) // who asks goes on
 		}
-		if _, err := peer.Ask(ctx, d.Cluster, m.ID); err != nil {
+		if _, err := peer.Ask(ctx, c, m.ID); err != nil {
 			if peer.IsAnswer(err) {
 				answer(m.ID, false)
 			}
@@ -109,12 +111,12 @@ func (d *Driver) askAll(ctx context.Context, p ledger.Picture) (answered map[str
 		}
 		return answer(m.ID, true)
 	})
-	return answered, silent
+	return Survey{Healthy: answered, Problems: silent}
 }
 
 // agreed compares the records of the members of p, if that is due.
 func (d *Driver) agreed(ctx context.Context, p ledger.Picture) (apart []string, err error) {
-	if !rollout.Compares(p.Upgrade, p.Mixed()) {
+	if p.Upgrade.OfServices() || !rollout.Compares(p.Upgrade, p.Mixed()) {
 		return nil, nil
 	}
 	return d.Apart(ctx, p)

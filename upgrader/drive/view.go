@@ -27,6 +27,8 @@ type learned struct {
 	tries    int // hand-overs
 	answered map[string]bool
 	apart    []string
+	leaders  []string
+	reasons  map[string]string
 }
 
 // begin comes before every decision: another wait may have begun. What was learned in the one
@@ -66,12 +68,12 @@ func (d *Driver) See(p ledger.Picture) rollout.Observed {
 		Me: d.Self.ID, Boot: d.Self.Boot, Leading: v.leading, Voters: d.Cluster.Voters(),
 		Members: p.Members, Version: d.Self.Version, Gate: p.Cluster.Version, Level: p.Cluster.Level, Floor: p.Cluster.Floor,
 		Verdict: p.Members[d.Self.ID].Verdict, Healthy: v.healthy, Tries: v.tries, Answered: v.answered, Apart: v.apart,
-		Job: p.Job,
+		Leaders: v.leaders, Reasons: v.reasons, Job: p.Job,
 	}
 	if p.Upgrade == nil {
 		return s
 	}
-	s.Armed, s.Open = d.Armed(p.Upgrade.ID), d.open(p.Upgrade)
+	s.Armed, s.Open = d.subject(p.Upgrade).Prepared(p.Upgrade), d.open(p.Upgrade)
 	if v.leading {
 		s.Waited, s.Soaked, s.Idled = v.measure(p, d.Now())
 	}
@@ -92,7 +94,7 @@ func (d *Driver) Nap(p ledger.Picture) time.Duration {
 		return idle
 	}
 	nap := idle
-	if t := rollout.TurnOf(p.Upgrade); t != nil && t.Step == model.StepProbation {
+	if t := rollout.TurnOf(p.Upgrade); t != nil && t.Step == model.StepProbation && !p.Upgrade.OfServices() {
 		left := p.Upgrade.Options.Probation - d.clock.Passed(p.Upgrade.Wait, rollout.WaitKey(p.Upgrade, true), d.Now())
 		nap = min(nap, max(left, soon))
 	}

@@ -53,6 +53,14 @@ func (l *Loop) Stalled() bool {
 // Woken is what the loop waits for beside its own events: somebody asks whether it goes on.
 func (l *Loop) Woken() <-chan struct{} { return l.wake }
 
+// Wake has the loop make another pass.
+func (l *Loop) Wake() {
+	select {
+	case l.wake <- struct{}{}:
+	default:
+	}
+}
+
 // askEvery is how often the loop is asked for another pass.
 const askEvery = 5 * time.Millisecond
 
@@ -62,10 +70,7 @@ func (l *Loop) goesOn(ctx context.Context) bool {
 	tick := time.NewTicker(askEvery)
 	defer tick.Stop()
 	for l.passes.Load() == seen {
-		select {
-		case l.wake <- struct{}{}:
-		default:
-		}
+		l.Wake()
 		select {
 		case <-ctx.Done():
 			return false

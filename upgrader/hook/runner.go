@@ -125,13 +125,13 @@ func (r *Runner) AfterTurn(ctx context.Context, p ledger.Picture) (acted bool, e
 		return false, nil // nothing waits for it
 	}
 	if table.Decide(rows(), situation{owed: owed, hasYet: t.isOf(p, r.Self.ID)}) == runPost {
-		return true, r.afterTurn(ctx, t)
+		return true, r.afterTurn(ctx, p.Cluster, t)
 	}
 	return false, nil
 }
 
 // afterTurn runs the post hook. That it fails changes nothing, and is noted.
-func (r *Runner) afterTurn(ctx context.Context, t turn) error {
+func (r *Runner) afterTurn(ctx context.Context, cluster model.Cluster, t turn) error {
 	failure := r.run(ctx, "post", r.Post, t)
 	if ctx.Err() != nil {
 		return ctx.Err() // the next life runs it again
@@ -145,7 +145,8 @@ func (r *Runner) afterTurn(ctx context.Context, t turn) error {
 	}
 	r.Log.Warn("after this member's turn", "error", failure)
 	note := r.Self.Name + ": " + (&FailedError{failure}).Error()
-	err := r.ledger.Propose(ctx, fsm.OpUpgradeNote, fsm.UpgradeRef{ID: t.Upgrade, Note: note})
+	op, body := fsm.UpgradeEvent{ID: t.Upgrade, Member: r.Self.ID, Note: note}.Command(cluster)
+	err := r.ledger.Propose(ctx, op, body)
 	if errors.Is(err, fsm.ErrNotFound) || errors.Is(err, fsm.ErrConflict) {
 		return nil // the upgrade was unstaged meanwhile
 	}

@@ -21,6 +21,9 @@ type Picture struct {
 	Unable   map[string]string // members that cannot do their part now, by id, with the reason; for people only
 	NoLeader string            // why this member knows no leader, or ""; for people only
 	Past     []model.Upgrade   // upgrades that have ended, when a member is off the plan; for people only
+
+	Parked []model.Upgrade // finished upgrades of services that a host has yet to follow
+	whole  *Picture        // what Subject made this one from
 }
 
 // Record is the upgrade that the loop acts on: the one people deal with, or the
@@ -141,6 +144,9 @@ func Read(v *fsm.View) (p Picture, err error) {
 		return p, err
 	}
 	if p.Release, err = v.Release(); err != nil {
+		return p, err
+	}
+	if p.Parked, err = v.Parked(); err != nil {
 		return p, err
 	}
 	p.Job, err = JobAtWork(v, p.Record())

@@ -42,7 +42,7 @@ func reverted(p ledger.Picture, u *model.Upgrade) (all []model.Notice) {
 		if row.Step != model.StepReverted || row.Attempt == row.Before {
 			continue
 		}
-		n := about(p, u, model.NoticeReverted, fmt.Sprint(row.ID, " ", row.Attempt))
+		n := about(p, u, model.NoticeReverted, fmt.Sprint(row.Key(), " ", row.Attempt))
 		n.About.Member, n.About.Reason = p.Members[row.ID].Name, row.Reason
 		if row.Reason == "" && (u.Phase == model.PhaseReverting || u.Back != "") {
 			n.About.Reason = whyBack(u)
@@ -50,7 +50,7 @@ func reverted(p ledger.Picture, u *model.Upgrade) (all []model.Notice) {
 		if n.About.Member == "" {
 			n.About.Member = row.ID
 		}
-		n.Text = fmt.Sprintf("%s was reverted from %s to %s", n.About.Member, u.Archive.Version, row.From) + because(n.About.Reason)
+		n.Text = fmt.Sprintf("%s was reverted from %s to %s", n.About.Member, u.Archive.Title(), row.From) + because(n.About.Reason)
 		all = append(all, n)
 	}
 	return all
@@ -64,11 +64,11 @@ func ended(p ledger.Picture, u *model.Upgrade) []model.Notice {
 	switch {
 	case u.Phase == model.PhaseFinished:
 		n = about(p, u, model.NoticeFinished, "")
-		n.Text = fmt.Sprintf("the upgrade from %s to %s has finished: %s", u.From, u.Archive.Version, s.Final)
+		n.Text = fmt.Sprintf("%s has finished: %s", subject(u), s.Final)
 	case s.Outcome == model.OutcomeFailed:
 		n = about(p, u, model.NoticeFailed, string(s.Outcome))
 		n.About.Reason = s.Final
-		n.Text = fmt.Sprintf("the upgrade from %s to %s has failed", u.From, u.Archive.Version) + because(s.Final)
+		n.Text = fmt.Sprintf("%s has failed", subject(u)) + because(s.Final)
 	case s.Outcome == model.OutcomeRolledBack:
 		// Released members call every rollback a failure. With their id, a change of leader
 		// between versions does not announce a rollback twice.
@@ -77,12 +77,23 @@ func ended(p ledger.Picture, u *model.Upgrade) []model.Notice {
 			n.Type = model.NoticeRolledBack
 		}
 		n.About.Reason = whyBack(u)
-		n.Text = fmt.Sprintf("the upgrade from %s to %s was rolled back", u.From, u.Archive.Version) + because(n.About.Reason)
+		n.Text = fmt.Sprintf("%s was rolled back", subject(u)) + because(n.About.Reason)
 	default:
 		return nil
 	}
 	n.About.Outcome = s.Outcome
 	return []model.Notice{n}
+}
+
+// subject names an upgrade in a message.
+func subject(u *model.Upgrade) string {
+	switch {
+	case u.Archive.Restart:
+		return "the restart of " + u.Archive.Service
+	case u.OfServices():
+		return fmt.Sprintf("the upgrade of %s from %s to %s", u.Archive.Service, u.From, u.Archive.Version)
+	}
+	return fmt.Sprintf("the upgrade from %s to %s", u.From, u.Archive.Version)
 }
 
 // whyBack is why an upgrade is rolled back, or was.
@@ -120,7 +131,7 @@ func waiting(p ledger.Picture) []model.Notice {
 	}
 	n := about(p, u, model.NoticeWaiting, key)
 	n.About.Reason, n.About.Choices = w.What, w.Choices
-	n.Text = fmt.Sprintf("the upgrade from %s to %s waits for %s", u.From, u.Archive.Version, w.What)
+	n.Text = fmt.Sprintf("%s waits for %s", subject(u), w.What)
 	for _, c := range w.Choices {
 		n.Text += "\n- " + c
 	}

@@ -33,8 +33,12 @@ func To(p ledger.Picture, past []model.Upgrade, version string, known []string) 
 		if p.Upgrade == nil {
 			return model.Plan{}, report.RefuseAbsent(p)
 		}
+		if p.Upgrade.OfServices() {
+			return ofServices(p), nil
+		}
 		version = p.Upgrade.Archive.Version
 	}
+	p = p.Daemon()
 	if !policy.Readable(version) {
 		return model.Plan{}, model.Problemf(model.Malformed, "to: %q is not a semantic version such as 1.2.3", version)
 	}

@@ -46,7 +46,7 @@ const (
 // Ignorable are the findings that an operator may accept, by name: the soft ones.
 // Those that refuse nothing may be named too.
 func Ignorable() []string {
-	names := []string{Quorum, ClockOffset, DiskErrors, Limits, Companion, Setting, Backup, Issues, Migrations, Rollback, ClockSync, Confinement, DiskLatency, Earlier, healing}
+	names := []string{Quorum, ClockOffset, DiskErrors, Limits, Companion, Setting, Backup, Issues, Migrations, Rollback, ClockSync, Confinement, DiskLatency, Earlier, healing, model.IgnoreUnhealthy}
 	slices.Sort(names)
 	return names
 }

@@ -44,6 +44,9 @@ type Config struct {
 	Prerequisites func(context.Context) []string // of a swap that do not hold
 	Try           func(context.Context, *model.Upgrade) trial.Result
 	Estimate      func(context.Context, *model.Upgrade, model.Migration) (program.Estimate, error)
+
+	// Services finds what the hosts say against the upgrade of services in a picture.
+	Services func(context.Context, ledger.Picture, model.Options) []model.Finding
 }
 
 // Checker finds out whether the cluster is ready for an upgrade, and answers for this member.

@@ -47,7 +47,13 @@ func (c *Checker) tryAll(ctx context.Context, p ledger.Picture, o model.Options,
 	if p.Upgrade != nil {
 		r.Version, r.Archive = p.Upgrade.Archive.Version, "sha256:"+p.Upgrade.Archive.Digest
 	}
-	ctx, cancel := context.WithTimeout(ctx, c.TrialLimit())
+	limit := c.TrialLimit()
+	if p.Upgrade.OfServices() {
+		for _, b := range p.Upgrade.Archive.Services {
+			limit += b.Timeout
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var wg sync.WaitGroup
 	var mu sync.Mutex // held for r
@@ -86,6 +92,9 @@ func (c *Checker) checkOne(ctx context.Context, p ledger.Picture, o model.Option
 		return
 	case p.Upgrade == nil:
 		row.Note = "no upgrade waits for its start: no trial run"
+		return
+	case p.Upgrade.OfServices() && !slices.ContainsFunc(m.Services, func(in model.Instance) bool { return p.Upgrade.Archive.Build(in.Service) != nil }):
+		row.Note = "its host has not adopted " + p.Upgrade.Archive.Service
 		return
 	case start.InProgress(p):
 		row.Note = "the upgrade is in progress, and has its own trial runs"

@@ -37,6 +37,11 @@ func (c *Checker) Members(ctx context.Context, p ledger.Picture, o model.Options
 		return nil, err
 	}
 	r := &round{checker: c, Picture: p, options: o}
+	if p.Upgrade.OfServices() {
+		r.found = c.Services(ctx, p, o)
+		r.weigh()
+		return r.found, nil
+	}
 	peer.Everyone(ctx, r.Without(o.Exclude...).Members, func(ctx context.Context, m model.Member) []string {
 		r.gather(ctx, m)
 		return nil

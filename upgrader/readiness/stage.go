@@ -3,22 +3,49 @@ package readiness
 import (
 	"context"
 	"slices"
+	"strings"
+	"sync"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/preflight"
 )
 
 // CanTake asks every member, before an archive is sent, what a start would ask it: not of what
 // may be put right until then, but of what keeps it from taking the archive.
 func (c *Checker) CanTake(ctx context.Context, p ledger.Picture, a model.Archive) error {
-	p.Release, p.Upgrade = p.Record(), &model.Upgrade{Archive: a, Phase: model.PhaseStaged}
+	if a.OfServices() { // each member answers for its room when the archive is announced
+		return refuse(c.silent(ctx, p))
+	}
+	p.Release, p.Upgrade = p.Daemon().Record(), &model.Upgrade{Archive: a, Phase: model.PhaseStaged}
 	found, err := c.Members(ctx, p, model.Options{})
 	if err != nil {
 		return err
 	}
 	keeps := []string{preflight.Unreachable, preflight.Prerequisites, preflight.ReadOnly, preflight.Disk, preflight.Inodes}
 	found = slices.DeleteFunc(found, func(f model.Finding) bool { return !slices.Contains(keeps, f.Name) })
+	return refuse(found)
+}
+
+// silent finds the members that could not take a copy of an archive now.
+func (c *Checker) silent(ctx context.Context, p ledger.Picture) (found []model.Finding) {
+	var mu sync.Mutex // guards found
+	peer.Everyone(ctx, p.Members, func(ctx context.Context, m model.Member) []string {
+		if _, err := peer.Ask(ctx, c.Cluster, m.ID); err != nil {
+			mu.Lock()
+			defer mu.Unlock()
+			f := silentMember(m, err)
+			f.Member = m.Name
+			found = append(found, f)
+		}
+		return nil
+	})
+	slices.SortFunc(found, func(a, b model.Finding) int { return strings.Compare(a.Member, b.Member) })
+	return found
+}
+
+func refuse(found []model.Finding) error {
 	if messages := preflight.Refusals(found); len(messages) > 0 {
 		return &model.Problem{Kind: model.Refused, Messages: messages}
 	}

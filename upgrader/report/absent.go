@@ -2,10 +2,10 @@ package report
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/transcript"
 )
 
 // chooseStage is what to do where nothing is staged.
@@ -25,7 +25,7 @@ func Absent(p ledger.Picture) (what, remedy string) {
 // stagingText is who brings which archive onto the members now.
 func stagingText(p ledger.Picture) string {
 	s := p.Staging
-	return fmt.Sprintf("%s is being staged by %s through %s since %s", s.Archive.Version, s.Uploader, p.Members[s.Receiver].Name, s.Started)
+	return fmt.Sprintf("%s is being staged by %s through %s since %s", s.Archive.Title(), s.Uploader, p.Members[s.Receiver].Name, s.Started)
 }
 
 // RefuseAbsent refuses what needs an upgrade on record. While an archive is being staged it
@@ -41,15 +41,18 @@ func RefuseAbsent(p ledger.Picture) error {
 
 // RefuseCompleted refuses to roll back what is completed.
 func RefuseCompleted(up *model.Upgrade) error {
+	if up.OfServices() {
+		return model.Problemf(model.Conflict, "the upgrade to %s, and cannot be rolled back any more: stage a package of the same or a later version", CompletedText(up))
+	}
 	return model.Problemf(model.Conflict, "the upgrade to %s, and cannot be rolled back any more: stage a newer release, or restore a backup into a new cluster", CompletedText(up))
 }
 
 // CompletedText is the version of an upgrade that is completed, and since when.
 func CompletedText(up *model.Upgrade) string {
-	text := up.Archive.Version + " was completed"
-	for _, line := range up.Transcript {
-		if at, note, _ := strings.Cut(line, " "); strings.HasPrefix(note, "completed") && strings.Contains(note, ": cluster version ") {
-			return text + " at " + at
+	text := up.Archive.Title() + " was completed"
+	for _, l := range transcript.Read(up, nil) {
+		if l.Completes() {
+			return text + " at " + l.At
 		}
 	}
 	return text // so long ago that the transcript has lost it

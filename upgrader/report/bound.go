@@ -15,6 +15,9 @@ import (
 // later one when they came into the upgrade, and nothing says that they keep an earlier; or
 // they have lost what they kept.
 func Bound(p ledger.Picture) (ids []string) {
+	if p.Upgrade.OfServices() {
+		return nil // see RollbackPossible
+	}
 	for id, m := range p.Members {
 		if cameLater(p.Upgrade, m) || rollout.Lost(p.Upgrade, m) {
 			ids = append(ids, id)

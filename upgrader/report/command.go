@@ -1,6 +1,8 @@
 package report
 
 import (
+	"strings"
+
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -60,6 +62,15 @@ func actionOf(id, method, path, effect, undo string) Action {
 // StartAction starts an upgrade, or continues one that has failed.
 func StartAction(up *model.Upgrade, forced bool) Action {
 	a := actionOf("start", "POST", "run", "every member tries "+up.Archive.Version+" first, then they are upgraded one at a time, the leader last", "rollback, until the upgrade is completed")
+	if up.OfServices() {
+		a.Effect = "every host checks " + up.Archive.Title() + " first, then the service restarts on one host at a time, its leader last"
+	}
+	if point := PointOf(up); point != nil {
+		a.Undo = "rollback, until the point of no return: " + strings.Join(point.When, ", ")
+	}
+	if up.NoReturn != nil || up.Archive.Restart {
+		a.Undo = ""
+	}
 	if forced {
 		a.Command, a.Body = a.Command+force, map[string]bool{"force": true}
 	}
@@ -86,14 +97,25 @@ func PauseAction() Action {
 
 // CompleteAction moves the cluster version.
 func CompleteAction(up *model.Upgrade) Action {
-	return actionOf("complete", "POST", "complete", "the cluster version moves to "+up.Archive.Version+", and the upgrade cannot be rolled back any more", "")
+	effect := "the cluster version moves to " + up.Archive.Version + ", and the upgrade cannot be rolled back any more"
+	if rollout.HeldAtPoint(up) {
+		effect = "the next host passes the point of no return: " + rollout.PointText(up, up.Pass)
+	} else if up.OfServices() {
+		effect = "the upgrade to " + up.Archive.Title() + " cannot be rolled back any more"
+	}
+	return actionOf("complete", "POST", "complete", effect, "")
 }
 
 // RollbackAction reverts every member.
 func RollbackAction(up *model.Upgrade) Action {
 	a := actionOf("rollback", "POST", "rollback", "every member is reverted to its previous binary, one at a time", "start")
+	if up.OfServices() {
+		a.Effect = "every host is reverted to its previous version, one at a time"
+	}
 	if rollout.Soaking(up) {
 		a.Until = SoaksUntil(up)
+	} else if rollout.SoaksAtPoint(up) {
+		a.Until = pointSoaksUntil(up)
 	}
 	return a
 }

@@ -13,8 +13,9 @@ import (
 
 // Past is an upgrade that has ended, in a list of them.
 type Past struct {
-	ID        string `json:"id"`   // of the upgrade, from its second run on with -2, -3 and so on behind it
-	From      string `json:"from"` // version of the cluster when it was staged
+	ID        string `json:"id"`                // of the upgrade, from its second run on with -2, -3 and so on behind it
+	Service   string `json:"service,omitempty"` // absent: theseusd
+	From      string `json:"from"`              // version of the cluster when it was staged
 	To        string `json:"to"`
 	Archive   string `json:"archive"` // sha256:<hex>
 	Status    string `json:"status"`  // finished or failed
@@ -126,7 +127,7 @@ func pastWith(v *fsm.View, id string) (u model.Upgrade, now []model.Member, err 
 
 // Summary is one line of the history; now are the members of today, by id.
 func Summary(u model.Upgrade, now map[string]model.Member) Past {
-	return Past{ID: u.RunID(), From: u.From, To: u.Archive.Version, Archive: "sha256:" + u.Archive.Digest,
+	return Past{ID: u.RunID(), Service: u.Archive.Service, From: u.From, To: u.Archive.Version, Archive: "sha256:" + u.Archive.Digest,
 		Status: pastStatus(u), Final: pastFinal(u, now), By: u.By,
 		Staged: u.Staged, Started: u.Started, Ended: u.Ended, Took: between(u.Started, u.Ended), Completed: u.Completed,
 		Outcome: pastOutcome(u), AskedBy: askedBy(&u)}
@@ -157,6 +158,15 @@ func pastOutcome(u model.Upgrade) model.Outcome {
 // ranAtEnd is the version that a member ran when the upgrade had ended. Of one that
 // failed only its image tells, as long as it has not changed since.
 func ranAtEnd(u model.Upgrade, row model.Progress, now model.Member) string {
+	if b := u.Archive.Build(row.Service); b != nil {
+		if rollout.Finished(row) && !u.Archive.Restart {
+			return b.Version
+		}
+		if row.Step == model.StepFailed {
+			return "" // the record does not say whether its link was switched
+		}
+		return row.From
+	}
 	switch {
 	case rollout.Finished(row), row.Step == model.StepReverting, row.Step == model.StepFailed && now.Image == u.Archive.Images[now.Platform]:
 		return u.Archive.Version

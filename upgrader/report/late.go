@@ -11,11 +11,23 @@ import (
 )
 
 // BehindTarget names the members that do not run the target.
-func BehindTarget(p ledger.Picture) string { return Behind(p, p.Upgrade) }
+func BehindTarget(p ledger.Picture) string {
+	p = p.Subject()
+	return Behind(p, p.Upgrade)
+}
+
+// Lags reports whether a member has yet to follow an upgrade. For services both are those of
+// ledger.Picture.Subject.
+func Lags(up *model.Upgrade, m model.Member) bool {
+	if row := up.Member(m.ID); up.OfServices() && row != nil {
+		return !rollout.Finished(*row)
+	}
+	return !up.Archive.RunsOn(m)
+}
 
 // Behind names the members that do not run what an upgrade brought.
 func Behind(p ledger.Picture, up *model.Upgrade) string {
-	return strings.Join(behind(p, func(m model.Member) bool { return !up.Archive.RunsOn(m) }), ", ")
+	return strings.Join(behind(p, func(m model.Member) bool { return Lags(up, m) }), ", ")
 }
 
 func behind(p ledger.Picture, is func(model.Member) bool) (names []string) {
@@ -31,8 +43,8 @@ func behind(p ledger.Picture, is func(model.Member) bool) (names []string) {
 // followChoices is how the members that an upgrade has finished without come to follow it.
 func followChoices(p ledger.Picture) (choices []string) {
 	up := p.Upgrade
-	out := behind(p, func(m model.Member) bool { return !up.Archive.RunsOn(m) && rollout.LeftOut(up, m) })
-	away := behind(p, func(m model.Member) bool { return !up.Archive.RunsOn(m) && !rollout.LeftOut(up, m) })
+	out := behind(p, func(m model.Member) bool { return Lags(up, m) && rollout.LeftOut(up, m) })
+	away := behind(p, func(m model.Member) bool { return Lags(up, m) && !rollout.LeftOut(up, m) })
 	if len(out) > 0 {
 		choices = append(choices, fmt.Sprintf("start or restart %s: who was left out is upgraded after its next start", strings.Join(out, ", ")))
 	}

@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -37,6 +38,9 @@ func finalOf(up *model.Upgrade, members map[string]model.Member) string {
 		if !rollout.Finished(row) {
 			behind = append(behind, cmp.Or(members[row.ID].Name, row.ID))
 		}
+	}
+	if up.OfServices() {
+		return rollout.EveryHost(slices.Compact(slices.Sorted(slices.Values(behind))), up.Archive)
 	}
 	return rollout.EveryMember(behind, up.Archive.Version)
 }

@@ -52,6 +52,9 @@ func RefuseInBetween(p ledger.Picture, up *model.Upgrade, what string) error {
 
 // RefuseRollback refuses a rollback that would leave members on a later version.
 func RefuseRollback(p ledger.Picture) error {
+	if p.Upgrade.OfServices() {
+		return refuseServiceRollback(p.Upgrade)
+	}
 	ids := Bound(p)
 	if len(ids) == 0 {
 		return nil

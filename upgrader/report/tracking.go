@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 	"github.com/theseusd/theseus/upgrader/transcript"
@@ -11,6 +12,7 @@ import (
 
 // Profile renders the record for people and for Digital Rebar's clients.
 func Profile(p ledger.Picture) model.Profile {
+	p = p.Subject()
 	up := p.Upgrade
 	params := map[string]any{
 		"status":       up.Status(),
@@ -65,6 +67,10 @@ func Profile(p ledger.Picture) model.Profile {
 	}
 	if up.Schedule != nil {
 		params["scheduled"] = scheduled{At: up.Schedule.At, By: up.Schedule.By, Options: optionsOf(up.Schedule.Options, p.Members)}
+	}
+	params["rollback-possible"] = RollbackPossible(p)
+	if params["service"] = staging.Product; up.OfServices() {
+		addServices(params, p)
 	}
 	prof := model.Profile{Name: model.TrackingProfile, ReadOnly: true, Description: "The state of the system upgrade", Params: params}
 	prof.Fill()
@@ -128,6 +134,9 @@ type StepTime struct {
 func stepsOf(up *model.Upgrade) map[string][]StepTime {
 	all := map[string][]StepTime{}
 	for _, l := range lastRun(up, transcript.KindStep) {
+		if row := slices.IndexFunc(up.Members, func(p model.Progress) bool { return p.Service == l.Service }); row < 0 && l.Service != "" {
+			continue // of another pass
+		}
 		its := all[l.Member]
 		if n := len(its); n > 0 {
 			its[n-1].Ended, its[n-1].Took = l.At, between(its[n-1].Began, l.At)

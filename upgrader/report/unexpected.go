@@ -12,6 +12,7 @@ import (
 // Unexpected reports that a member runs what the upgrade on record did not bring, with
 // what is known of where that came from.
 func Unexpected(p ledger.Picture, m model.Member) []string {
+	p = p.Daemon()
 	var row *model.Progress
 	if p.Upgrade != nil {
 		row = p.Upgrade.Member(m.ID)

@@ -28,6 +28,8 @@ func working(p ledger.Picture) (api, state string) {
 	switch {
 	case row == nil && why != "":
 		return "", whole + why
+	case rollout.HeldAtPoint(up):
+		return "", "before the point of no return"
 	case row == nil:
 		return "", whole + "between two members"
 	case why != "":
@@ -42,6 +44,9 @@ func working(p ledger.Picture) (api, state string) {
 		model.StepLeaving:   "swaps its binary, restarts and rejoins",
 		model.StepProbation: "runs " + m.Version + " on probation",
 	}[row.Step]
+	if up.OfServices() {
+		what = serviceStep(up, row, m)
+	}
 	return m.API, fmt.Sprintf("%s%s %s (attempt %d)", whole, m.Name, what, row.Attempt-row.Before)
 }
 
@@ -61,6 +66,7 @@ const (
 // Waiting says what an upgrade under way waits for and what may be done; nil
 // is nothing any more.
 func Waiting(p ledger.Picture) *WaitingFor {
+	p = p.Subject()
 	up := p.Upgrade
 	var w *WaitingFor
 	switch up.Phase {
@@ -101,8 +107,11 @@ func Waiting(p ledger.Picture) *WaitingFor {
 			w.Choices = w.Choices[:1]
 		}
 	}
-	if len(Bound(p)) > 0 {
+	if !RollbackPossible(p) {
 		w.Choices = slices.DeleteFunc(w.Choices, func(c string) bool { return c == ChooseBack })
+	}
+	if up.OfServices() {
+		w.Choices = forServices(up, w.Choices)
 	}
 	return w
 }
@@ -133,6 +142,9 @@ func workingFor(p ledger.Picture) *WaitingFor {
 		w.Choices = append([]string{ChooseResume}, rest...)
 		return w
 	}
+	if rollout.HeldAtPoint(up) {
+		return pointFor(p)
+	}
 	if up.Paused != nil {
 		w.What += "; then it pauses, asked by " + up.Paused.By
 		w.Choices = append([]string{"wait", ChooseResume}, rest...)
@@ -162,6 +174,13 @@ func checkingFor(p ledger.Picture) string {
 	up := p.Upgrade
 	names := pending(p, func(r model.Progress) bool { return rollout.Included(r) && r.Checked != up.Runs })
 	switch {
+	case names != "" && up.OfServices():
+		return "the checks on " + names + atMost(up)
+	case up.OfServices():
+		if service, member := rollout.BackupHost(p.Whole().Upgrade, p.Whole().Members); service != "" {
+			return "the backup of " + service + " on " + p.Members[member].Name + atMost(up)
+		}
+		return "the leader to continue: every check has ended"
 	case names != "":
 		return "the trial run on " + names + atMost(up)
 	case rollout.NeedsBackup(up):
@@ -172,6 +191,9 @@ func checkingFor(p ledger.Picture) string {
 
 func verifyingFor(p ledger.Picture) string {
 	names := pending(p, func(r model.Progress) bool { return rollout.Included(r) && !r.Verified })
+	if p.Upgrade.OfServices() {
+		return "a last health check on every host" + atMost(p.Upgrade)
+	}
 	if names == "" {
 		return "the leader to continue: every member wrote and read"
 	}
@@ -196,7 +218,7 @@ func until(p ledger.Picture, row *model.Progress, since string) (at, then string
 	switch {
 	case up.Phase == model.PhaseReverting:
 		then = "the rollback fails if it is still waiting"
-	case up.Options.OnFailure == model.OnFailureRollback && up.Phase == model.PhaseRolling && len(Bound(p)) == 0:
+	case up.Options.OnFailure == model.OnFailureRollback && up.Phase == model.PhaseRolling && RollbackPossible(p):
 		then = "every member is reverted if the upgrade is still waiting"
 	default:
 		then = "the upgrade fails if it is still waiting; it can be started again"
@@ -240,8 +262,13 @@ func failedFor(p ledger.Picture) *WaitingFor {
 // RanTarget reports whether a member runs what the archive brought, or one before it that was
 // not completed.
 func RanTarget(p ledger.Picture) bool {
+	p = p.Whole()
 	return slices.ContainsFunc(p.Upgrade.Members, func(r model.Progress) bool {
 		m := p.Members[r.ID]
+		if r.Service != "" {
+			in := m.Instance(r.Service)
+			return in != nil && in.Image != r.Image
+		}
 		return m.Image != r.Image && (m.Image == p.Upgrade.Archive.Images[m.Platform] || p.Above(m))
 	})
 }
@@ -302,6 +329,8 @@ func rollingFor(p ledger.Picture) string {
 		return schedule.WindowText(up.Options.Window, time.Now()) + ", then every other member to be up"
 	case row == nil && Obstructed(up) != "":
 		return "the next member to get the turn"
+	case up.OfServices():
+		return rollingServiceFor(p)
 	case row == nil:
 		return "every other member to be up before the next one restarts, or leadership to move to one that is " + string(through(up))
 	}
@@ -309,11 +338,7 @@ func rollingFor(p ledger.Picture) string {
 	if row.Step == model.StepProbation {
 		return fmt.Sprintf("%s to stay healthy for %s", name, rollout.Span(up.Options.Probation))
 	}
-	version := up.Archive.Version
-	if up.Turn.Back {
-		version = row.From
-	}
-	return fmt.Sprintf("%s to be back on %s, %s at most", name, version, rollout.Span(up.Options.Deadline))
+	return fmt.Sprintf("%s to be back on %s, %s at most", name, turnVersion(up, row), rollout.Span(up.Options.Deadline))
 }
 
 // through is the step that members end in.

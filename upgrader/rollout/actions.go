@@ -47,6 +47,9 @@ func end(v Situation) Action {
 	to, final := model.PhaseFailed, v.failure()
 	if v.U.Phase == model.PhaseMigrating || v.U.Phase == model.PhaseVerifying && allVerified(v) {
 		to, final = model.PhaseFinished, EveryMember(v.leftOut(), v.U.Archive.Version)
+		if v.U.OfServices() {
+			final = EveryHost(v.leftOut(), v.U.Archive)
+		}
 	}
 	return v.moveTo(to, final, string(to)+": "+final)
 }
@@ -76,7 +79,7 @@ func (v Situation) failure() string {
 	if v.U.Proof != nil {
 		why = append(why, v.U.Proof.Findings...)
 	}
-	for _, p := range v.U.Members {
+	for _, p := range v.whole.Members {
 		switch {
 		case p.Step == model.StepFailed, p.Step == model.StepReverted && v.U.Phase != model.PhaseReverting:
 			if text := v.name(p.ID) + ": " + p.Reason; !slices.Contains(why, text) { // which its proof may have found
@@ -89,6 +92,10 @@ func (v Situation) failure() string {
 		case v.U.Phase == model.PhaseVerifying && !p.Verified:
 			why = append(why, v.name(p.ID)+": not verified within "+Span(Limit(v.U)))
 		}
+	}
+	why = slices.Compact(why) // a host has a row for each of its services
+	if v.U.NoReturn != nil && v.U.Phase == model.PhaseReverting {
+		return strings.Join(append(why, NoReturnText(v.U)), "; ")
 	}
 	if expandFailed(v) {
 		why = append(why, v.Job.Action+": "+v.Job.Error)
@@ -111,6 +118,9 @@ func (v Situation) failure() string {
 	if lost := cannotFollow(v); len(lost) > 0 && v.U.Options.OnFailure == model.OnFailureRollback {
 		why = append(why, "not rolled back, because the previous binary is missing on "+strings.Join(lost, ", "))
 	}
+	if v.U.NoReturn != nil {
+		why = append(why, "nothing was reverted: "+NoReturnText(v.U))
+	}
 	changed := ""
 	if v.U.Phase == model.PhaseChecking && v.U.Runs == 1 {
 		changed = "; nothing was changed"
@@ -121,6 +131,9 @@ func (v Situation) failure() string {
 // missing is who did not answer the survey, on which the next member's turn
 // depends; with the numbers if those that are left could not write.
 func (v Situation) missing() (why []string) {
+	if v.U.OfServices() {
+		return []string{"no host could get the turn within " + Span(Limit(v.U)) + ": " + v.objection(v.waiting().ID)}
+	}
 	if short := v.short(); short != "" {
 		return []string{short}
 	}
@@ -141,7 +154,7 @@ func (v Situation) inTheWay() string {
 }
 
 func (v Situation) name(id string) string {
-	if m, known := v.Members[id]; known && m.Name != "" {
+	if m, known := v.hosts[id]; known && m.Name != "" {
 		return m.Name
 	}
 	return id
@@ -152,6 +165,9 @@ func clear(v Situation) Action {
 }
 
 func complete(v Situation) Action {
+	if v.U.OfServices() {
+		return Action{Op: fsm.OpUpgradeComplete, Body: fsm.UpgradeComplete{ID: v.U.ID, Version: v.whole.Archive.Version, Note: "completed: " + v.whole.Archive.Title()}}
+	}
 	return Action{Op: fsm.OpUpgradeComplete, Body: fsm.UpgradeComplete{
 		ID: v.U.ID, Version: v.U.Archive.Version,
 		Note: fmt.Sprintf("completed: cluster version %s -> %s", v.Gate, v.U.Archive.Version)}}
@@ -181,9 +197,16 @@ func TurnBack(v Situation) Action {
 // ahead are the members that do not run what they ran before the upgrade.
 func (v Situation) ahead() []string {
 	ids := []string{}
-	for _, p := range v.U.Members {
-		if Included(p) && v.Members[p.ID].Image != p.Image {
-			ids = append(ids, p.ID)
+	for _, p := range v.whole.Members {
+		image := v.hosts[p.ID].Image
+		if p.Service != "" {
+			image = p.Image // a host that has released the service has nothing to revert
+			if in := v.hosts[p.ID].Instance(p.Service); in != nil {
+				image = in.Image
+			}
+		}
+		if Included(p) && image != p.Image {
+			ids = append(ids, p.Key())
 		}
 	}
 	return ids
@@ -191,7 +214,7 @@ func (v Situation) ahead() []string {
 
 func endBack(v Situation) Action {
 	a := fsm.UpgradeReverted{ID: v.U.ID, Back: model.BackDone, Floor: v.U.From, Final: "rolled back to " + v.U.From}
-	if !allBack(v) {
+	if !allBack(v) || v.U.NoReturn != nil {
 		a.Back, a.Final = model.BackFailed, "the rollback to "+v.U.From+" failed: "+v.failure()
 	}
 	if a.Note = string(model.PhaseFailed) + ": " + a.Final; v.U.Asked != "" && a.Back == model.BackDone {
@@ -328,6 +351,8 @@ func giveUp(v Situation) Action {
 		reason = strings.Join(v.p.Findings, ", ")
 	case v.is(holder) && exhausted(v):
 		reason = fmt.Sprintf("restarted before the swap in %d attempts", Attempts)
+	case v.U.OfServices() && v.turn.Claimed:
+		reason = fmt.Sprintf("its step %s did not end within %s%s", v.step, Span(Limit(v.U)), v.inTheWay())
 	case v.step == model.StepWaiting, v.step == model.StepReverting:
 		reason = "did not take its turn within " + Span(Limit(v.U)) + v.inTheWay()
 	}

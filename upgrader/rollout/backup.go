@@ -7,7 +7,12 @@ import (
 
 // unbacked: this run goes to another release line, which cannot be rolled back
 // once it is completed, and no backup was made for it yet.
+// For services the manifest decides.
 func unbacked(v Situation) bool {
+	if v.U.OfServices() {
+		service, _ := BackupHost(v.whole, v.hosts)
+		return service != ""
+	}
 	if v.U.Options.Backup == model.BackupNone || v.U.BackupRun == v.U.Runs {
 		return false
 	}

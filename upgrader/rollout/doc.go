@@ -9,6 +9,7 @@
 //	rows.go       the members that an upgrade begins with
 //	order.go      who is next; leadfloor.go: who may lead
 //	wait.go       what is waited for and how long; soak.go, stall.go: two more clocks
+//	service.go    what only services have; service_order.go: which host is next; point.go: the point of no return
 //	data.go       the migrations that a package brings; undo.go, backup.go
 //
 // It must never do I/O, read a clock, or know the store, the network or the loop that

@@ -16,7 +16,7 @@ const unkept = "cannot be rolled back: "
 // RevertsTo is the image that a rollback asked for now reverts a member to; "" is that it has
 // nothing to revert, or is at it.
 func RevertsTo(u *model.Upgrade, m model.Member) string {
-	if u == nil || u.Runs == 0 || u.Completed || u.Turn != nil && u.Turn.Member == m.ID {
+	if u == nil || u.OfServices() || u.Runs == 0 || u.Completed || u.Turn != nil && u.Turn.Member == m.ID {
 		return ""
 	}
 	if p := u.Member(m.ID); p != nil && Included(*p) && p.Image != m.Image {
@@ -41,7 +41,7 @@ func cannotFollow(v Situation) (names []string) {
 
 // backByItself: the operator asked that a failure is rolled back, and every member can be.
 func backByItself(v Situation) bool {
-	return v.U.Options.OnFailure == model.OnFailureRollback && len(cannotFollow(v)) == 0
+	return v.U.Options.OnFailure == model.OnFailureRollback && v.U.NoReturn == nil && len(cannotFollow(v)) == 0
 }
 
 // Unkept is the issue of a member that has lost what a rollback reverts it to.

@@ -66,6 +66,7 @@ const (
 	Verify    Effect = "write and read through itself"
 	Complete  Effect = "check that all data is migrated, and complete"
 
+	Watch     Effect = "watch the instance for its probation, and undrain"
 	StepAside Effect = "hand leadership to a member of the version that has led"
 )
 

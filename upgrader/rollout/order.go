@@ -31,14 +31,18 @@ func (v Situation) YetToGo(p model.Progress) bool {
 // onNewStill: its attempt failed, and it runs the new image all the same, or its
 // rollback was interrupted (S5).
 func (v Situation) onNewStill(p model.Progress) bool {
-	if v.U.Back == model.BackFailed || p.Image == "" || p.Attempt-p.Before >= 2*Attempts {
+	if v.U.NoReturn != nil || v.U.Back == model.BackFailed || p.Image == "" || p.Attempt-p.Before >= 2*Attempts {
 		return false
 	}
 	return p.Step == model.StepReverting || p.Step == model.StepFailed && v.Members[p.ID].Image == v.image(p.ID) && p.Image != v.image(p.ID)
 }
 
-// waiting is the first member, other than the one who leads, that has yet to go.
+// waiting is the first member, other than the one who leads, that has yet to go. For a service
+// it is the next host, which may be this one.
 func (v Situation) waiting() *model.Progress {
+	if v.U.OfServices() {
+		return v.nextHost()
+	}
 	var voter *model.Progress
 	for i := range v.U.Members {
 		p := &v.U.Members[i]
@@ -55,13 +59,13 @@ func (v Situation) waiting() *model.Progress {
 
 func (v Situation) selfWaiting() bool {
 	p := v.U.Member(v.Me)
-	return p != nil && v.YetToGo(*p)
+	return p != nil && v.YetToGo(*p) && !v.U.OfServices()
 }
 
 // free: a member may go now. Going back does not wait for a window.
 func (v Situation) free() bool {
 	open := v.Open || v.U.Phase == model.PhaseReverting || v.U.Phase == model.PhaseFailed
-	return v.turn == nil && !Called(v) && open
+	return v.turn == nil && !Called(v) && open && !HeldAtPoint(v.whole)
 }
 
 // near is how long before its turn a member begins to ask its clients for new connections.
@@ -72,7 +76,7 @@ const near = 10 * time.Second
 func Near(u *model.Upgrade, s Observed) bool {
 	v := Look(u, s)
 	p := u.Member(v.Me)
-	if p == nil || !v.YetToGo(*p) || Called(v) || !v.Open || u.Phase != model.PhaseChecking && u.Phase != model.PhaseRolling && u.Phase != model.PhaseReverting {
+	if p == nil || u.OfServices() || !v.YetToGo(*p) || Called(v) || !v.Open || u.Phase != model.PhaseChecking && u.Phase != model.PhaseRolling && u.Phase != model.PhaseReverting {
 		return false
 	}
 	before := 0
@@ -97,6 +101,9 @@ func aloneWaits(v Situation) bool { return selfWaits(v) && len(v.Voters) == 1 }
 // others can write without it. One that is down is out already, and could not take
 // its turn.
 func otherMayGo(v Situation) bool {
+	if v.U.OfServices() {
+		return otherWaits(v) && v.objection(v.waiting().ID) == ""
+	}
 	return otherWaits(v) && len(v.silent()) == 0 && len(v.Apart) == 0 && v.short() == ""
 }
 

@@ -12,12 +12,14 @@ import (
 func ordinaryPhases() []phaseRow {
 	return []phaseRow{
 		{in(model.PhaseChecking), member, "it has not tried the new binary in this run", unchecked, do(Check), ""},
-		{in(model.PhaseChecking), leader, "every member passed, no backup was made for this run", backupDue, do(BackUp), ""},
+		{in(model.PhaseChecking), leader, "every member passed, no backup was made for this run", ofDaemon(backupDue), do(BackUp), ""},
+		{in(model.PhaseChecking), member, "service: every host passed, and this one is to make a backup", ofService(backsUp), do(BackUp), ""},
 		{in(model.PhaseChecking), leader, "every member passed, the data is to be expanded", expandDue, migration, ""},
 		{in(model.PhaseChecking), leader, "every member passed", mayRoll, move(model.PhaseRolling), model.PhaseRolling},
 
 		{in(model.PhaseRolling), leader, "the first member is done, and has not proved that the version works", unproven, do(Prove), ""},
 		{in(model.PhaseRolling), leader, "as many as asked are done", holdDue, hold, ""},
+		{in(model.PhaseRolling), leader, "service: it soaks before its point of no return, and another twentieth has passed", soakDue, recordSoak, ""},
 		{in(model.PhaseRolling), leader, "another member waits, all others are healthy and agree", otherMayGo, grant, ""},
 		{in(model.PhaseRolling), leader, "another member waits", otherWaits, do(Survey), ""},
 		{in(model.PhaseRolling), leader, "only itself waits, and it is the only voter", aloneWaits, grant, ""},
@@ -44,22 +46,26 @@ func ordinarySteps() []stepRow {
 	return []stepRow{
 		{granted, holder, "its own executable is not prepared for this attempt", unarmed, do(Arm), ""},
 		{granted, holder, "its own executable is prepared for this attempt", armed, claim, model.StepClaimed},
-		{on(model.StepClaimed), holder, "in the process that claimed", same, step(model.StepDraining), model.StepDraining},
-		{on(model.StepDraining), holder, "in the process that claimed", same, do(Drain), model.StepLeaving},
-		{on(model.StepLeaving), holder, "in the process that claimed", same, do(Swap), ""},
-		{slices.Concat(granted, beforeSwap()), leader, "the member reports that it runs its target", arrived, admit, model.StepProbation},
-		{on(model.StepProbation), leader, "it was healthy for the whole probation, and is now", settled, settle, model.StepDone},
-		{on(model.StepProbation), leader, "it was healthy for the whole probation", askable, do(AskHealth), ""},
+		{on(model.StepClaimed), holder, "in the process that claimed, or for a service in any", same, step(model.StepDraining), model.StepDraining},
+		{on(model.StepDraining), holder, "in the process that claimed, or for a service in any", same, do(Drain), model.StepLeaving},
+		{on(model.StepLeaving), holder, "in the process that claimed, or for a service in any", same, do(Swap), ""},
+		{slices.Concat(granted, beforeSwap()), leader, "theseusd: the member reports that it runs its target", ofDaemon(arrived), admit, model.StepProbation},
+		{on(model.StepProbation), leader, "theseusd: it was healthy for the whole probation, and is now", ofDaemon(settled), settle, model.StepDone},
+		{on(model.StepProbation), leader, "theseusd: it was healthy for the whole probation", ofDaemon(askable), do(AskHealth), ""},
+		{on(model.StepProbation), holder, "service: always", ofService(always), do(Watch), model.StepDone},
 	}
 }
 
 // same: this process is the one that claimed. The image must not be the
-// target's either: a boot id is random, but the image is the truth.
-func same(v Situation) bool { return v.turn.Claimed && v.turn.Boot == v.Boot && !v.atTarget(v.Me) }
+// target's either: a boot id is random, but the image is the truth. The turn of a
+// service is resumed by whichever process runs: its instance may be stopped.
+func same(v Situation) bool {
+	return v.turn.Claimed && (v.U.OfServices() || v.turn.Boot == v.Boot && !v.atTarget(v.Me))
+}
 
 // wanted: the member whose turn it is has something to swap for. It may run its target already: the
 // turn was granted before it could report that, after a swap that had taken too long.
-func wanted(v Situation) bool { return !Called(v) && !v.atTarget(v.Me) }
+func wanted(v Situation) bool { return !Called(v) && (v.U.OfServices() || !v.atTarget(v.Me)) }
 
 // armed: the copy of the new binary lies ready beside the one that runs.
 func armed(v Situation) bool { return wanted(v) && v.Armed == v.turn.Attempt }
@@ -96,7 +102,7 @@ func allChecked(v Situation) bool {
 // unproven: before the second member goes, the first one has to prove that the
 // new version works, and that the old one can read what it wrote.
 func unproven(v Situation) bool {
-	return v.turn == nil && !Called(v) && v.first() != "" && (v.U.Proof == nil || v.U.Proof.Run != v.U.Runs)
+	return !v.U.OfServices() && v.turn == nil && !Called(v) && v.first() != "" && (v.U.Proof == nil || v.U.Proof.Run != v.U.Runs)
 }
 
 // first is a member that is done.
@@ -134,7 +140,7 @@ func unverified(v Situation) bool {
 // allVerified: every member that takes part wrote and read through itself, and still runs
 // the target.
 func allVerified(v Situation) bool {
-	return v.all(func(p model.Progress) bool { return p.Verified && v.atTarget(p.ID) })
+	return v.all(func(p model.Progress) bool { return p.Verified && v.rowAtTarget(p) })
 }
 
 // completable: nothing is left that a rollback would still be wanted for. Whoever upgrades
@@ -142,7 +148,7 @@ func allVerified(v Situation) bool {
 func completable(v Situation) bool {
 	return !v.U.Completed && !v.U.Options.Hold && !Soaking(v.U) && v.U.Options.Mode != model.ModeBackground &&
 		v.everyoneThere() && len(Unfinished(v.U, model.Expand, model.Migrate)) == 0 &&
-		!policy.Older(v.U.Archive.Version, v.Gate)
+		(v.U.OfServices() || !policy.Older(v.U.Archive.Version, v.Gate))
 }
 
 // askable: all that is missing is that the member answers.

@@ -10,9 +10,12 @@ import (
 // What the loop asks beside Next, of the same tables.
 
 // TooFew reports, with the numbers and with what helps, that too few voters would be left to
-// write while the next member restarts; "" is enough.
+// write while the next member restarts; "" is enough. For a service it reports why its next host may not go.
 func TooFew(u *model.Upgrade, s Observed) string {
 	v := Look(u, s)
+	if next := v.waiting(); u.OfServices() && next != nil {
+		return v.objection(next.ID)
+	}
 	short := v.short()
 	if short == "" {
 		return ""
@@ -35,7 +38,9 @@ func Compares(u *model.Upgrade, mixed bool) bool {
 func Completion(u *model.Upgrade, s Observed) Action { return complete(Look(u, s)) }
 
 // Idle decides what this member does while no upgrade is on record.
-func Idle(s Observed) Action { return decide(idlePhases(), none, Situation{Observed: s}) }
+func Idle(s Observed) Action {
+	return decide(idlePhases(), none, Situation{Observed: s, hosts: s.Members})
+}
 
 // Leftover decides what this member does for the upgrade before, while the next one is in a
 // phase.

@@ -9,6 +9,7 @@ import (
 
 func rollbackPhases() []phaseRow {
 	return []phaseRow{
+		{in(model.PhaseReverting), leader, "service: it has passed its point of no return meanwhile", pastPoint, endBack, model.PhaseFailed},
 		{in(model.PhaseReverting), leader, "a member could not be reverted", stuck, endBack, model.PhaseFailed},
 		{backwards(), leader, "a member that was reverted runs the new image", contradicted, correct, ""},
 		{in(model.PhaseReverting), leader, "a member to revert runs the old image", already, correct, ""},
@@ -28,10 +29,10 @@ func backwards() []model.Phase { return []model.Phase{model.PhaseReverting, mode
 
 // stuck: a member could not be rolled back.
 func stuck(v Situation) bool {
-	return v.turn == nil && v.any(func(p model.Progress) bool { return p.Step == model.StepFailed })
+	return v.turn == nil && v.anyRow(func(p model.Progress) bool { return p.Step == model.StepFailed })
 }
 
 // allBack: every member that takes part runs what it ran before.
 func allBack(v Situation) bool {
-	return v.turn == nil && !v.any(func(p model.Progress) bool { return Included(p) && p.Step != model.StepReverted })
+	return v.turn == nil && !v.anyRow(func(p model.Progress) bool { return Included(p) && p.Step != model.StepReverted })
 }

@@ -19,24 +19,52 @@ func Rows(members map[string]model.Member, origin func(model.Member) (version, i
 			row.Step, row.Reason, row.Boot = model.StepExcluded, "left out by the operator", m.Boot
 		}
 		if before != nil {
-			goOn(&row, before, m)
+			goOn(&row, before.Member(id), before.Archive.RunsOn(m))
 		}
 		all = append(all, row)
 	}
-	slices.SortFunc(all, func(a, b model.Progress) int {
-		return strings.Compare(members[a.ID].Name+a.ID, members[b.ID].Name+b.ID)
-	})
+	return byName(all, members)
+}
+
+// ServiceRows is Rows for an archive of services: one row for each instance of each of them.
+func ServiceRows(a model.Archive, members map[string]model.Member, before *model.Upgrade, exclude []string, now string) (all []model.Progress) {
+	for _, b := range a.Services {
+		var rows []model.Progress
+		for id, m := range members {
+			in := m.Instance(b.Name)
+			if in == nil {
+				continue
+			}
+			row := model.Progress{ID: id, Service: b.Name, Step: model.StepWaiting, Since: now, From: in.Version, Image: in.Image}
+			if slices.Contains(exclude, id) {
+				row.Step, row.Reason, row.Boot = model.StepExcluded, "left out by the operator", m.Boot
+			}
+			if before != nil {
+				if i := slices.IndexFunc(before.Members, func(p model.Progress) bool { return p.Key() == row.Key() }); i >= 0 {
+					goOn(&row, &before.Members[i], a.Restart || in.Image == b.Image)
+				}
+			}
+			rows = append(rows, row)
+		}
+		all = append(all, byName(rows, members)...)
+	}
 	return all
 }
 
+func byName(rows []model.Progress, members map[string]model.Member) []model.Progress {
+	slices.SortFunc(rows, func(a, b model.Progress) int {
+		return strings.Compare(members[a.ID].Name+a.ID, members[b.ID].Name+b.ID)
+	})
+	return rows
+}
+
 // goOn keeps in row what came of the member in the run before.
-func goOn(row *model.Progress, before *model.Upgrade, m model.Member) {
-	old := before.Member(row.ID)
+func goOn(row, old *model.Progress, atTarget bool) {
 	if old == nil {
 		return
 	}
 	row.From, row.Image, row.Attempt, row.Before = old.From, old.Image, old.Attempt, old.Attempt
-	if Finished(*old) && before.Archive.RunsOn(m) {
+	if Finished(*old) && atTarget {
 		row.Step, row.Since, row.Boot, row.Reason = old.Step, old.Since, old.Boot, old.Reason
 		row.Claimed, row.Settled = old.Claimed, old.Settled
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -36,6 +37,10 @@ type Observed struct {
 	Apart    []string        // members whose records differed then, for people
 	Open     bool            // the window in which members may go
 	Job      *model.Job      // of the migration at work (Upgrade.Job)
+
+	// In an upgrade of services, Answered is about the instances of the current pass.
+	Leaders []string          // the members whose instances led the service in that survey
+	Reasons map[string]string // why instances were not healthy then
 }
 
 // Healthy is the process of a member that answered that it is healthy.
@@ -51,13 +56,20 @@ type Situation struct {
 	turn *model.Turn     // nil: nobody is out
 	p    *model.Progress // of the member whose turn it is
 	step model.Step      // of the same; "" without a turn
+
+	// In an upgrade of services, U and Members show the current pass, and these show all.
+	whole *model.Upgrade
+	hosts map[string]model.Member
 }
 
 // Look puts the record beside what the member sees.
 func Look(u *model.Upgrade, s Observed) Situation {
-	v := Situation{Observed: s, U: u, turn: u.Turn}
+	v := Situation{Observed: s, U: u, turn: u.Turn, whole: u, hosts: s.Members}
+	if u.OfServices() {
+		v.U, v.Members = pass.View(u, s.Members, u.Pass)
+	}
 	if v.turn != nil {
-		v.p = u.Member(v.turn.Member)
+		v.p = v.U.Member(v.turn.Member)
 	}
 	if v.p != nil {
 		v.step = v.p.Step
@@ -119,7 +131,7 @@ func Called(v Situation) bool { return v.U.Stop || v.U.Paused != nil || v.U.Roll
 // overdue: the present wait has lasted its time. What is paused waits for a person.
 // So does what a migration is at work for, which has a deadline of its own.
 func overdue(v Situation) bool {
-	return v.Waited >= Limit(v.U) && (v.turn != nil || v.U.Paused == nil) && v.U.Job == ""
+	return v.Waited >= Limit(v.U) && (v.turn != nil || v.U.Paused == nil) && v.U.Job == "" && !HeldAtPoint(v.whole)
 }
 
 // everyoneThere: every member of the cluster runs the target, and none is out (S13:
@@ -129,6 +141,9 @@ func (v Situation) everyoneThere() bool {
 }
 
 func (v Situation) everyoneAt() bool {
+	if v.U.OfServices() {
+		return !v.anyRow(func(p model.Progress) bool { return !Finished(p) })
+	}
 	for id := range v.Members {
 		if !v.atTarget(id) {
 			return false
@@ -141,10 +156,10 @@ func (v Situation) everyoneAt() bool {
 // leave out.
 func Included(p model.Progress) bool { return p.Step != model.StepExcluded }
 
-// all reports whether there is somebody who takes part, and it fits all who do.
+// all reports whether a member takes part, and the rows of all who do fit, in every pass.
 func (v Situation) all(fits func(model.Progress) bool) bool {
 	some := false
-	for _, p := range v.U.Members {
+	for _, p := range v.whole.Members {
 		if Included(p) && !fits(p) {
 			return false
 		}
@@ -155,4 +170,18 @@ func (v Situation) all(fits func(model.Progress) bool) bool {
 
 func (v Situation) any(fits func(model.Progress) bool) bool {
 	return slices.ContainsFunc(v.U.Members, fits)
+}
+
+// anyRow is any for the rows of every pass.
+func (v Situation) anyRow(fits func(model.Progress) bool) bool {
+	return slices.ContainsFunc(v.whole.Members, fits)
+}
+
+// rowAtTarget is atTarget on the way forward, for a row of any pass.
+func (v Situation) rowAtTarget(p model.Progress) bool {
+	if !v.U.OfServices() {
+		return v.atTarget(p.ID)
+	}
+	in := v.hosts[p.ID].Instance(p.Service)
+	return in != nil && in.Image == pass.Target(v.whole, p)
 }

@@ -10,14 +10,17 @@ import (
 
 // Soaking reports whether an upgrade has finished and its soak is not over.
 func Soaking(up *model.Upgrade) bool {
-	return up.Phase == model.PhaseFinished && !up.Completed && up.Soaked < up.Options.Soak
+	return up.Phase == model.PhaseFinished && !up.Completed && up.Soaked < up.Options.Soak && up.NoReturn == nil
 }
+
+// soaks reports whether the clock of the soak runs: at the end, or before a point of no return.
+func soaks(up *model.Upgrade) bool { return Soaking(up) || SoaksAtPoint(up) }
 
 // soakPart is how much of the soak is to go on record now; 0 is nothing new.
 func (v Situation) soakPart() time.Duration {
 	whole, before := v.U.Options.Soak, v.U.Soaked
 	part := min(v.Soaked, whole)
-	if !Soaking(v.U) || part <= before || part < whole && part-before < whole/20 {
+	if !soaks(v.whole) || part <= before || part < whole && part-before < whole/20 {
 		return 0
 	}
 	return part
@@ -32,7 +35,7 @@ func recordSoak(v Situation) Action {
 // Soaked is how much of its soak an upgrade has behind it, over all leaders: c is the
 // clock of this one.
 func Soaked(c *Clock, up *model.Upgrade, now time.Time) time.Duration {
-	if !Soaking(up) {
+	if !soaks(up) {
 		*c = Clock{}
 		return 0
 	}

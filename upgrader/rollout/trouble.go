@@ -11,9 +11,11 @@ import (
 func urgentPhases() []phaseRow {
 	all := []model.Phase{model.PhaseRolling, model.PhaseVerifying, model.PhaseMigrating, model.PhaseFinished, model.PhaseFailed, model.PhaseReverting}
 	forward := []model.Phase{model.PhaseChecking, model.PhaseRolling, model.PhaseVerifying, model.PhaseMigrating, model.PhaseFinished, model.PhaseFailed}
+	turning := []model.Phase{model.PhaseRolling, model.PhaseFinished, model.PhaseFailed, model.PhaseReverting}
 	return []phaseRow{
-		{all, leader, "a member of the version that has led is to lead", misplaced, do(StepAside), ""},
-		{all, leader, "no member of its version has led before", aboveFloor, moveFloor, ""},
+		{all, leader, "theseusd: a member of the version that has led is to lead", ofDaemon(misplaced), do(StepAside), ""},
+		{all, leader, "theseusd: no member of its version has led before", ofDaemon(aboveFloor), moveFloor, ""},
+		{all, leader, "service: the new version leads, and cannot be rolled back once it does", ofService(ledEarly), pointPassed, ""},
 		{all, leader, "stop is asked for, no turn is open", stoppedIdle, clear, cleared},
 		{forward, leader, "a rollback is asked for, no turn is open, data migrations are to be undone first", undoDue, undo, ""},
 		{forward, leader, "a rollback is asked for, no turn is open", backAsked, TurnBack, model.PhaseReverting},
@@ -25,6 +27,8 @@ func urgentPhases() []phaseRow {
 		{in(model.PhaseRolling), leader, "the first member is done, and its version does not work", unfitForWork, discredit, ""},
 		{in(model.PhaseRolling), leader, "a member failed, and a failure is to be rolled back, which every member can be", fellOutBack, TurnBack, model.PhaseReverting},
 		{in(model.PhaseRolling), leader, "a member failed or was reverted", fellOut, end, model.PhaseFailed},
+		{[]model.Phase{model.PhaseRolling, model.PhaseFinished}, leader, "service: an instance is unhealthy during the soak", ofService(sickInSoak), failSick, model.PhaseRolling},
+		{turning, leader, "service: another pass is due", ofService(passOver), changePass, ""},
 		{in(model.PhaseRolling), leader, "a member that was done runs the old image", contradicted, correct, ""},
 		{in(model.PhaseRolling), leader, "a member that waits runs the target", already, skip, ""},
 		{in(model.PhaseRolling), leader, "no member could get the turn in time, and a failure is to be rolled back, which every member can be", strandedBack, TurnBack, model.PhaseReverting},
@@ -51,15 +55,15 @@ func latePhases() []phaseRow {
 func urgentSteps() []stepRow {
 	granted := []model.Step{model.StepWaiting, model.StepReverting}
 	return []stepRow{
-		{append(beforeSwap(), model.StepWaiting), holder, "it runs the image, which is another version than the archive states", mislabelled, denounce, model.StepFailed},
+		{append(beforeSwap(), model.StepWaiting), holder, "theseusd: it runs the image, which is another version than the archive states", ofDaemon(mislabelled), denounce, model.StepFailed},
 		{on(model.StepWaiting), holder, "it has not tried the new binary in this run", untried, do(Check), ""},
 		{on(model.StepWaiting), holder, "its trial run found a problem", unfit, giveUp, model.StepFailed},
 		{granted, leader, "stop, a pause or a rollback is asked for", Called, withdraw, ""},
-		{beforeSwap(), holder, "it was elected leader since it claimed", elected, release, model.StepWaiting},
-		{append(beforeSwap(), model.StepProbation), holder, "its watcher restored the image before", putBack, revert, model.StepReverted},
-		{beforeSwap(), holder, "it restarted on the image before", unswapped, release, model.StepWaiting},
-		{beforeSwap(), holder, "it restarted so for the third time", exhausted, giveUp, model.StepFailed},
-		{on(model.StepProbation), leader, "the member restarted", restarted, admit, model.StepProbation},
+		{beforeSwap(), holder, "theseusd: it was elected leader since it claimed", ofDaemon(elected), release, model.StepWaiting},
+		{append(beforeSwap(), model.StepProbation), holder, "theseusd: its watcher restored the image before", ofDaemon(putBack), revert, model.StepReverted},
+		{beforeSwap(), holder, "theseusd: it restarted on the image before", ofDaemon(unswapped), release, model.StepWaiting},
+		{beforeSwap(), holder, "theseusd: it restarted so for the third time", ofDaemon(exhausted), giveUp, model.StepFailed},
+		{on(model.StepProbation), leader, "theseusd: the member restarted", ofDaemon(restarted), admit, model.StepProbation},
 	}
 }
 
@@ -128,7 +132,7 @@ func found(v Situation) bool {
 // fellOut: a member did not get there, the new version does not work as it
 // should, or members of two versions made different records of the same commands.
 func fellOut(v Situation) bool {
-	return v.turn == nil && (len(v.Apart) > 0 || v.U.Proof != nil && len(v.U.Proof.Findings) > 0 || v.any(func(p model.Progress) bool {
+	return v.turn == nil && (len(v.Apart) > 0 || v.U.Proof != nil && len(v.U.Proof.Findings) > 0 || v.anyRow(func(p model.Progress) bool {
 		return p.Step == model.StepFailed || p.Step == model.StepReverted
 	}))
 }
@@ -178,6 +182,9 @@ func Spent(p model.Progress) bool { return p.Attempt-p.Before >= Attempts }
 // time, and the others are through.
 // One of another build of the same version is not behind: somebody put it there.
 func behind(v Situation) bool {
+	if v.U.OfServices() {
+		return Lags(v.whole, v.hosts[v.Me]) && !v.is(holder)
+	}
 	p, me := v.U.Member(v.Me), v.Members[v.Me]
 	out := p == nil || p.Step == model.StepExcluded && !LeftOut(v.U, me) || p.Step == model.StepFailed && p.Boot != v.Boot && !Spent(*p)
 	return out && !v.atTarget(v.Me) && policy.Older(me.Version, v.U.Archive.Version)
@@ -191,7 +198,9 @@ func stranded(v Situation) bool { return v.free() && (v.any(v.YetToGo) || unprov
 func strandedBack(v Situation) bool { return stranded(v) && backByItself(v) }
 
 // already finds a member that has yet to go and runs what it is to run.
-func already(v Situation) bool { return v.turn == nil && !Called(v) && v.alreadyThere() != nil }
+func already(v Situation) bool {
+	return v.turn == nil && !Called(v) && !v.U.Archive.Restart && v.alreadyThere() != nil
+}
 
 // alreadyThere is the first such member.
 func (v Situation) alreadyThere() *model.Progress {

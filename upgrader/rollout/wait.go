@@ -22,14 +22,25 @@ const (
 func Limit(u *model.Upgrade) time.Duration {
 	switch u.Phase {
 	case model.PhaseChecking:
-		return checkingLimit + u.Options.Await
+		return checkingLimit + u.Options.Await + 3*timeouts(u) // unpack, check, backup
 	case model.PhaseVerifying:
-		return verifyingLimit
+		return verifyingLimit + timeouts(u)
+	}
+	if u.OfServices() && u.Turn != nil { // a revert within the turn has a probation of its own
+		return 2*u.Options.Probation + u.Options.Deadline
 	}
 	if p := TurnOf(u); p != nil && p.Step == model.StepProbation {
 		return u.Options.Probation + u.Options.Deadline
 	}
 	return u.Options.Deadline
+}
+
+// timeouts is the sum of the limits of one step of each service.
+func timeouts(u *model.Upgrade) (sum time.Duration) {
+	for _, b := range u.Archive.Services {
+		sum += b.Timeout
+	}
+	return sum
 }
 
 // TurnOf is the member whose turn it is, or nil.
@@ -47,6 +58,12 @@ func TurnOf(u *model.Upgrade) *model.Progress {
 func WaitKey(u *model.Upgrade, open bool) string {
 	p := TurnOf(u)
 	switch {
+	case p != nil && p.Service != "":
+		return fmt.Sprintf("turn of %s, attempt %d, %s", p.Key(), p.Attempt, p.Step)
+	case HeldAtPoint(u):
+		return "rolling, before the point of no return"
+	case p == nil && u.Pass != "" && u.Paused == nil && open && u.Phase.Status() == "working":
+		return fmt.Sprintf("%s, pass of %s, %d settled", u.Phase, u.Pass, settledIn(u))
 	case p != nil && p.Step == model.StepProbation:
 		return fmt.Sprintf("probation of %s, attempt %d, process %s", p.ID, p.Attempt, p.Boot)
 	case p != nil:
@@ -79,7 +96,7 @@ func provenIn(u *model.Upgrade) string {
 // settledIn counts the members that are through with the phase.
 func settledIn(u *model.Upgrade) (n int) {
 	for _, p := range u.Members {
-		if p.Step != model.StepWaiting && p.Step != model.StepReverting {
+		if p.Service == u.Pass && p.Step != model.StepWaiting && p.Step != model.StepReverting {
 			n++
 		}
 	}

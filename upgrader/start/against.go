@@ -15,7 +15,7 @@ import (
 // behind us.
 func Inspectable(p ledger.Picture) ledger.Picture {
 	if p.Upgrade != nil && p.Upgrade.Phase == model.PhaseFinished {
-		p.Release, p.Upgrade = p.Upgrade, nil
+		p.Release, p.Upgrade = p.Daemon().Record(), nil
 	}
 	return p
 }
@@ -43,6 +43,9 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 			"unstage it with `theseus system upgrade unstage`, then stage another archive")}
 	}
 	options, found := o.atLevel(p.Cluster)
+	if up.Archive.Restart && !o.gave("soak") {
+		options.Soak = 0
+	}
 	ids, unknown := excluded(p, o.Exclude)
 	options.Exclude, found = ids, append(found, unknown...)
 	if InProgress(p) {
@@ -53,7 +56,9 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 		found = append(found, preflight.Hard(preflight.FailedBuild, "this build failed before ("+failed+")",
 			"unstage it with `theseus system upgrade unstage` and stage another archive, or retry it with --force"))
 	}
-	found = append(found, quorate(p, voters, options.Exclude)...)
+	if !up.OfServices() { // whose turns restart no member
+		found = append(found, quorate(p, voters, options.Exclude)...)
+	}
 	return options, append(found, Ineffective(p, options)...)
 }
 

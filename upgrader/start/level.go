@@ -2,6 +2,8 @@ package start
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -30,6 +32,11 @@ func (o Request) atLevel(c model.Cluster) (options model.Options, found []model.
 	}
 	if options.Stall > 0 && fsm.Gate(fsm.OpRunStart, c) != nil {
 		refuse("stall", "leave it out; it is available once this upgrade is completed")
+	}
+	for _, name := range slices.Sorted(maps.Keys(options.More)) {
+		if fsm.GateOption(name, c) != nil {
+			refuse(name, "leave it out; it is available once this upgrade is completed")
+		}
 	}
 	return options, found
 }

@@ -17,8 +17,12 @@ func Note(p ledger.Picture, o model.Options, by string) string {
 	if p.Upgrade.Runs > 0 {
 		verb += " again"
 	}
+	from := p.Cluster.Version
+	if up := p.Upgrade; up.OfServices() {
+		from = up.Archive.Service + " " + up.From
+	}
 	note := fmt.Sprintf("%s by %s: %s -> %s, %s a member, probation %s",
-		verb, by, p.Cluster.Version, p.Upgrade.Archive.Version, rollout.Span(o.Deadline), rollout.Span(o.Probation))
+		verb, by, from, p.Upgrade.Archive.Version, rollout.Span(o.Deadline), rollout.Span(o.Probation))
 	if o.Force {
 		note += ", with --force"
 	}
@@ -43,6 +47,18 @@ func Note(p ledger.Picture, o model.Options, by string) string {
 // completionText says how a run with these options is completed, and until when it can
 // be rolled back.
 func completionText(p ledger.Picture, o model.Options) string {
+	if point := report.PointOf(p.Upgrade); point != nil {
+		before := "does not wait"
+		switch {
+		case point.Passed != "":
+			return "is past its point of no return"
+		case o.Hold:
+			before = "waits for `theseus system upgrade complete`"
+		case o.Soak > 0:
+			before = "soaks for " + rollout.Span(o.Soak)
+		}
+		return before + " before its point of no return: " + strings.Join(point.When, ", ")
+	}
 	back := "can be rolled back until then"
 	if why := report.BoundText(p); why != "" {
 		back = "cannot be rolled back (" + why + ")"

@@ -31,6 +31,11 @@ func differing(a, b model.Options) []string {
 		"soak":      a.Soak == b.Soak,
 		"stall":     a.Stall == b.Stall,
 	}
+	for _, more := range []map[string]string{a.More, b.More} {
+		for name := range more {
+			same[name] = a.More[name] == b.More[name]
+		}
+	}
 	maps.DeleteFunc(same, func(_ string, same bool) bool { return same })
 	return slices.Sorted(maps.Keys(same))
 }
@@ -41,6 +46,13 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 	add := func(option, why, remedy string) {
 		found = append(found, preflight.Hard(preflight.Options, "run option "+option+" has no effect: "+why, remedy))
 	}
+	if _, given := o.More[model.OptionHealthWait]; given && !p.Upgrade.OfServices() {
+		add(model.OptionHealthWait, "it is for services, and this is an upgrade of theseusd", "use --deadline")
+	}
+	if p.Upgrade.Archive.Restart && o.OnFailure == model.OnFailureRollback {
+		add("onFailure", "a restart changes no files", "leave it out")
+	}
+	p = p.Subject()
 	a := p.Upgrade.Archive
 	if o.Throttle > 0 && len(a.Migrations) == 0 {
 		add("throttle", "no migration comes with the upgrade to "+a.Version, "leave it out")
@@ -58,7 +70,7 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 	taking := p.Without(o.Exclude...).Members
 	toGo := 0
 	for _, m := range taking {
-		if m.Image != a.Images[m.Platform] {
+		if m.Image != a.Images[m.Platform] || a.Restart {
 			toGo++
 		}
 	}

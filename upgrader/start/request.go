@@ -34,6 +34,8 @@ type Body struct {
 	Ignore    []string `json:"ignore"`
 	Force     bool     `json:"force"`
 	Backup    string   `json:"backup"`
+
+	HealthWait *string `json:"healthWait"`
 }
 
 // Request is what an operator asked for, before it is held against the cluster.
@@ -66,7 +68,7 @@ func Parse(body []byte, now time.Time) (Request, error) {
 	if o.said, err = given(body); err != nil {
 		return o, err
 	}
-	for _, read := range []func(*model.Options) error{r.times, r.care, r.pace, r.soaks} {
+	for _, read := range []func(*model.Options) error{r.times, r.care, r.pace, r.soaks, r.more} {
 		if err := read(&o.Options); err != nil {
 			return o, err
 		}
@@ -141,6 +143,16 @@ func (r Body) soaks(o *model.Options) error {
 	if o.Soak = 0; r.Soak != nil {
 		return model.Problemf(model.Malformed, "run option soak: with %s the upgrade waits for `theseus system upgrade complete`, however long that takes: leave out one of the two", waits)
 	}
+	return nil
+}
+
+// more reads the options that are recorded by name.
+func (r Body) more(o *model.Options) error {
+	var wait time.Duration
+	if err := duration(model.OptionHealthWait, r.HealthWait, time.Second, &wait); err != nil || wait == 0 {
+		return err
+	}
+	o.More = map[string]string{model.OptionHealthWait: rollout.Span(wait)}
 	return nil
 }
 

@@ -24,6 +24,8 @@ func (r *Reader) Exec() (ExecAnswer, error) {
 	switch {
 	case up == nil:
 		return 0, report.RefuseAbsent(p)
+	case up.OfServices():
+		return 0, model.Problemf(model.Conflict, "the upgrade on record is that of %s, which restarts no member; %s", up.Archive.Service, report.StatusHint)
 	case up.Archive.RunsOn(r.Self):
 		return AlreadyThere, nil
 	case up.Turn == nil:

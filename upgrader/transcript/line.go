@@ -1,12 +1,9 @@
 package transcript
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/rollout"
-	"github.com/theseusd/theseus/upgrader/schedule"
 )
 
 // Kind is what a line is about.
@@ -31,7 +28,14 @@ type Line struct {
 	Step   model.Step  `json:"step,omitempty"`   // of the member; absent: it has taken none since the line that Begins
 	Leader string      `json:"leader,omitempty"` // name, by the hand-overs of the run; absent: they do not say
 	Took   string      `json:"took,omitempty"`   // of a hand-over, such as 15ms
+
+	Service string `json:"service,omitempty"` // of the member's step, in an upgrade of services
+
+	pauses, completes bool
 }
+
+// Completes reports whether the upgrade was completed with a line.
+func (l Line) Completes() bool { return l.completes }
 
 // Begins reports whether a run or a rollback begins with a line.
 func (l Line) Begins() bool {
@@ -42,67 +46,26 @@ func (l Line) Begins() bool {
 // and those that have left by their steps.
 func Read(up *model.Upgrade, names []string) []Line {
 	lines := make([]Line, 0, len(up.Transcript))
-	for _, text := range up.Transcript {
-		lines = append(lines, read(text, up.Archive.Migrations))
+	for i, text := range up.Transcript {
+		if event, typed := up.Event(i); typed {
+			lines = append(lines, lineOf(text, event))
+		} else {
+			lines = append(lines, read(text, up.Archive.Migrations))
+		}
 	}
-	attribute(lines, names)
+	attribute(lines[:max(0, len(lines)-len(up.Events))], names)
 	standing(lines)
 	lead(lines)
 	return lines
 }
 
-// read is what a line says by itself.
-func read(text string, migrations []model.Migration) Line {
-	l := Line{Kind: KindNote}
+// lineOf returns a line that has an event.
+func lineOf(text string, e model.LineEvent) Line {
+	l := Line{Kind: Kind(e.Kind), Member: e.Member, Service: e.Service, Phase: e.Phase, Step: e.Step, Leader: e.Leader, Took: e.Took,
+		pauses: e.Kind == model.LinePause, completes: e.Kind == model.LineComplete}
 	l.At, l.Text, _ = strings.Cut(text, " ")
-	subject, what, _ := strings.Cut(l.Text, ": ")
-	if slices.ContainsFunc(migrations, func(m model.Migration) bool { return m.Name == subject }) {
-		l.Kind = KindMigration
-		return l
-	}
-	if l.Phase = phaseIn(l.Text); l.Phase != "" {
-		l.Kind = KindPhase
-		return l
-	}
-	if l.Step = stepIn(what); l.Step != "" {
-		l.Kind, l.Member = KindStep, subject
-		return l
-	}
-	if rest, moved := strings.CutPrefix(what, rollout.HandedOver); moved {
-		l.Kind, l.Member = KindHandOver, subject
-		l.Leader, l.Took, _ = strings.Cut(rest, " in ")
+	if l.pauses || l.completes {
+		l.Kind = KindNote
 	}
 	return l
-}
-
-// phaseIn is the phase that an upgrade enters by a line, or "".
-func phaseIn(text string) model.Phase {
-	word, _, _ := strings.Cut(text, ": ")
-	switch phase := model.Phase(word); {
-	case slices.Contains([]model.Phase{model.PhaseRolling, model.PhaseVerifying, model.PhaseMigrating, model.PhaseFinished, model.PhaseFailed}, phase):
-		return phase
-	case strings.HasPrefix(text, schedule.NoteStarted+" "):
-		return model.PhaseChecking
-	case strings.HasPrefix(text, "rolling back to "):
-		return model.PhaseReverting
-	case strings.HasPrefix(text, "rolled back to "):
-		return model.PhaseFailed
-	case strings.HasPrefix(text, "staged "):
-		return model.PhaseStaged
-	}
-	return ""
-}
-
-// stepIn is the step that a member enters by what is said of it, or "".
-func stepIn(what string) model.Step {
-	switch word := model.Step(what[:max(0, strings.IndexAny(what+":", ":,"))]); {
-	case slices.Contains([]model.Step{model.StepWaiting, model.StepClaimed, model.StepDraining, model.StepLeaving, model.StepProbation, model.StepDone,
-		model.StepSkipped, model.StepFailed, model.StepReverting, model.StepReverted}, word):
-		return word
-	case strings.HasPrefix(what, rollout.BackOn):
-		return model.StepWaiting
-	case what == rollout.ItsTurn || strings.HasSuffix(what, rollout.Unfit):
-		return model.StepReverting
-	}
-	return ""
 }

@@ -1,30 +1,10 @@
 package transcript
 
 import (
-	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/rollout"
 )
-
-// attribute names the member that a line is about where the line alone does not tell.
-func attribute(lines []Line, names []string) {
-	known := map[string]bool{}
-	for _, name := range names {
-		known[name] = true
-	}
-	for _, l := range lines {
-		if l.Member != "" {
-			known[l.Member] = true
-		}
-	}
-	for i := range lines {
-		if name, _, _ := strings.Cut(lines[i].Text, ": "); lines[i].Kind == KindNote && known[name] {
-			lines[i].Member = name
-		}
-	}
-}
 
 // standing carries the phase of the upgrade and the steps of members on to the lines that
 // change neither. A run and a rollback begin anew: who of them has to go is in no line.
@@ -78,7 +58,7 @@ func Spent(lines []Line) map[model.Phase]time.Duration {
 	all, began, paused := map[model.Phase]time.Duration{}, Line{}, false
 	for _, l := range lines {
 		if l.Kind != KindPhase {
-			paused = paused || strings.HasPrefix(l.Text, rollout.PausedBy)
+			paused = paused || l.pauses
 			continue
 		}
 		from, errFrom := time.Parse(time.RFC3339, began.At)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"sync"
 
@@ -156,5 +157,5 @@ func states(a model.Archive, signed staging.Facts) bool {
 			return false
 		}
 	}
-	return a.Version == signed.Version && maps.Equal(a.Images, signed.Images) && maps.Equal(a.CLIs, signed.CLIs)
+	return a.Service == signed.Service && reflect.DeepEqual(a.Services, signed.Services) && a.Version == signed.Version && maps.Equal(a.Images, signed.Images) && maps.Equal(a.CLIs, signed.CLIs)
 }

@@ -51,6 +51,9 @@ func (k *Keys) recall(ctx context.Context, a model.Archive) (stated, error) {
 // Describe is what a package on record is, and who has signed it, for operators. One whose keys are
 // trusted no more is described, too.
 func (k *Keys) Describe(ctx context.Context, a model.Archive) (model.Package, error) {
+	if a.Restart {
+		return model.Package{}, model.Problemf(model.NotFound, "the restart of %s has no package", a.Service)
+	}
 	v, err := k.recall(ctx, a)
 	if errors.Is(err, fsm.ErrNotFound) {
 		return model.Package{}, model.Problemf(model.NotFound, "this member has no copy of the package of %s: ask another member", a.Version)

@@ -66,7 +66,7 @@ func (v *Verifier) Verify(ctx context.Context) (model.VerifyReport, error) {
 	if up := p.Record(); up != nil && up.Status() == "working" {
 		return model.VerifyReport{}, model.Problemf(model.Conflict, "the upgrade to %s is in progress, and verifies every member itself: %s", up.Archive.Version, report.StatusHint)
 	}
-	on := begin(v, p)
+	on := begin(v, p.Daemon())
 	on.askAll(ctx)
 	on.tryAll(ctx)
 	on.compareRecords(ctx)

@@ -39,6 +39,7 @@ type Config struct {
 	APIKey        string
 	Restart       string // exec or exit
 	Supervised    bool
+	ServiceRoot   string
 	DrainHook     string
 	PostHook      string
 	MetricsPublic bool
@@ -76,6 +77,7 @@ func DefineFlags(f *pflag.FlagSet) {
 	f.Bool("supervised", false, "a supervisor restarts this daemon whenever it ends (default: detected for systemd, runit, s6 and daemontools)")
 	f.String("drain-hook", "", "executable to run before this member is upgraded, while it still accepts new connections (default: none)")
 	f.String("post-hook", "", "executable to run after this member was upgraded, also if that failed (default: none)")
+	f.String("service-root", "", "directory before every path of an adopted service, so that several members fit on one machine (default: none)")
 	f.Bool("metrics-public", false, "let everybody read /metrics, without a login")
 	f.StringArray("cors-origin", nil, "origin whose pages may use the API in a browser, as in https://tools.example.com; * lets all read (repeatable, default: none)")
 	f.StringArray("trusted-proxy", nil, "address or network of a reverse proxy whose X-Forwarded-For header names the client (repeatable, default: none)")
@@ -110,7 +112,7 @@ func Load(f *pflag.FlagSet, env func(string) (string, bool)) (Config, error) {
 		DataDir: get("data-dir"), Listen: get("listen"), RaftListen: get("raft-listen"),
 		Advertise: get("advertise"), Name: get("name"), Join: get("join"), JoinToken: get("join-token"),
 		JoinTokenFile: get("join-token-file"), CLIPath: get("cli-path"), APICert: get("api-cert"), APIKey: get("api-key"), Restart: get("restart"), DrainHook: get("drain-hook"), PostHook: get("post-hook"),
-		LogLevel: get("log-level"), LogFormat: get("log-format"),
+		ServiceRoot: get("service-root"), LogLevel: get("log-level"), LogFormat: get("log-format"),
 	}
 	c.TrustedKeys, _ = f.GetStringArray("trusted-key")
 	c.AllowUnsigned, _ = f.GetBool("allow-unsigned")
@@ -166,7 +168,7 @@ func (c *Config) complete() (err error) {
 		return fmt.Errorf("find the data directory: %w", err)
 	}
 	for what, path := range map[string]*string{"the CLI": &c.CLIPath, "the drain hook": &c.DrainHook, "the post hook": &c.PostHook,
-		"the join token": &c.JoinTokenFile, "the certificate of the API": &c.APICert, "the key of the API": &c.APIKey} {
+		"the root of the services": &c.ServiceRoot, "the join token": &c.JoinTokenFile, "the certificate of the API": &c.APICert, "the key of the API": &c.APIKey} {
 		if err := whole(path); err != nil {
 			return fmt.Errorf("find %s: %w", what, err)
 		}

@@ -31,7 +31,7 @@ func set(f *pflag.FlagSet, flag *pflag.Flag, value string) error {
 
 // expandHomes applies expandHome to every setting that may be a path.
 func (c *Config) expandHomes() error {
-	paths := []*string{&c.DataDir, &c.CLIPath, &c.DrainHook, &c.PostHook, &c.JoinTokenFile, &c.APICert, &c.APIKey}
+	paths := []*string{&c.DataDir, &c.CLIPath, &c.ServiceRoot, &c.DrainHook, &c.PostHook, &c.JoinTokenFile, &c.APICert, &c.APIKey}
 	for i := range c.TrustedKeys {
 		paths = append(paths, &c.TrustedKeys[i])
 	}

@@ -1,0 +1,62 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"slices"
+
+	"github.com/theseusd/theseus/api/listing"
+	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/model"
+)
+
+// Services are the adopted services of the cluster.
+type Services interface {
+	// List returns them by name, with the state of each host.
+	List(ctx context.Context) ([]model.Service, error)
+	// Restart starts a rolling restart with the run options in body.
+	Restart(ctx context.Context, service string, body []byte, by string) error
+}
+
+type serviceRoutes struct {
+	services Services
+	page     func() (rest.Page, error) // the tracking profile
+}
+
+func (a *API) routeServices() {
+	const services = rest.Root + "/services"
+	r, s := a.router, &a.services
+	r.Get(services, a.list(viewer, listing.Of[model.Service]("services", "Name"), s.list).ThatIsCostly()) // it asks every host
+	r.Get(services+"/{name}", a.read(viewer, s.get).ThatIsCostly())
+	r.Post(services+"/{name}/restart", a.write(operator, s.restart).WithOptions())
+}
+
+func (a *serviceRoutes) list(_ http.Header, r *http.Request) (int, any, error) {
+	all, err := a.services.List(r.Context())
+	return http.StatusOK, all, err
+}
+
+func (a *serviceRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
+	all, err := a.services.List(r.Context())
+	if err != nil {
+		return 0, nil, err
+	}
+	name := r.PathValue("name")
+	i := slices.IndexFunc(all, func(s model.Service) bool { return s.Name == name })
+	if i < 0 {
+		return 0, nil, model.Problemf(model.NotFound, "no host has adopted a service %q: `theseus service list` names all", name).About("services", name)
+	}
+	return http.StatusOK, all[i], nil
+}
+
+func (a *serviceRoutes) restart(_ http.Header, r *http.Request) (int, any, error) {
+	options, err := rest.ReadBody(r)
+	if err != nil {
+		return 0, nil, err
+	}
+	if err := a.services.Restart(r.Context(), r.PathValue("name"), options, rest.User(r)); err != nil {
+		return 0, nil, err
+	}
+	p, err := a.page()
+	return http.StatusAccepted, p, err
+}

@@ -1,0 +1,146 @@
+// Package agent is a member's part in upgrades of services. It implements drive.Subject with the
+// commands of the services' manifests, and reports the instances on its host.
+//
+// Commands may take minutes, so each effect runs as a task beside the main loop. A task ends in
+// a command for the log, which the loop proposes. The record and a small journal on the host's
+// disk let the next process resume a turn at any step.
+package agent
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/drive"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// Cluster is the member's access to the cluster.
+type Cluster interface {
+	ledger.Proposer
+	peer.Caller
+	// ReadIndex returns when the local records are as new as the cluster was at the call.
+	ReadIndex(ctx context.Context) error
+	// Handle answers the calls of other members.
+	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
+}
+
+// Config configures an Agent.
+type Config struct {
+	Self    model.Member
+	Host    host.Host
+	Records ledger.Records
+	Cluster Cluster
+	DataDir string // holds the journals
+
+	// Package opens this member's copy of an archive, after checking it against the keys that
+	// the member trusts now.
+	Package func(context.Context, model.Archive) (io.ReaderAt, error)
+	// Wake has the main loop make another pass.
+	Wake func()
+	// Poll is the time between two probes during a turn or a soak; 0 is one second.
+	Poll time.Duration
+	Log  *slog.Logger
+}
+
+// Agent manages the services of one member's host.
+type Agent struct {
+	Config
+	ledger ledger.Ledger
+
+	// Used by the main loop only.
+	task  *task
+	clock rollout.Clock // of the wait that the task explains
+
+	mu        sync.Mutex // guards the fields below
+	listed    bool       // instances holds every adopted service
+	instances map[string]*instance
+	prepared  string    // the turnKey of the turn that this member is ready for
+	cleared   time.Time // when a survey last allowed this host to stop its instance
+}
+
+// New returns an Agent, and registers its answers to other members. Call Run too.
+func New(c Config) *Agent {
+	if c.Poll == 0 {
+		c.Poll = time.Second
+	}
+	a := &Agent{Config: c, ledger: ledger.Ledger{Records: c.Records, Proposer: c.Cluster}, instances: map[string]*instance{}}
+	c.Cluster.Handle(pathProbe, a.answerProbe)
+	c.Cluster.Handle(pathList, a.answerList)
+	return a
+}
+
+// turnKey names the open turn of an upgrade.
+func turnKey(up *model.Upgrade) string {
+	return fmt.Sprintf("%s/%s/%d", up.ID, up.Pass, up.Turn.Attempt)
+}
+
+// hasTurn reports whether this member holds the turn in an upgrade of services. up may be nil.
+func (a *Agent) hasTurn(up *model.Upgrade) bool {
+	return up.OfServices() && up.Turn != nil && up.Turn.Member == a.Self.ID
+}
+
+// Prepared implements drive.Subject.
+func (a *Agent) Prepared(up *model.Upgrade) int {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.hasTurn(up) && a.prepared == turnKey(up) {
+		return up.Turn.Attempt
+	}
+	return 0
+}
+
+// Do implements drive.Subject.
+func (a *Agent) Do(ctx context.Context, p ledger.Picture, action rollout.Action) error {
+	var work func(context.Context, *task) error
+	switch action.Do {
+	case rollout.Check:
+		work = a.check
+	case rollout.BackUp:
+		work = a.backUp
+	case rollout.Verify:
+		work = a.verify
+	case rollout.Arm:
+		work = a.inTurn((*turn).prepare)
+	case rollout.Drain:
+		work = a.inTurn((*turn).drain)
+	case rollout.Swap:
+		work = a.inTurn((*turn).swap)
+	case rollout.Watch:
+		work = a.inTurn((*turn).watch)
+	default:
+		return fmt.Errorf("do %q for a service: %w", action.Do, drive.ErrNoEffect)
+	}
+	t, err := a.run(ctx, p, action.Do, work)
+	if err != nil {
+		return err
+	}
+	return a.conclude(ctx, p, t)
+}
+
+// Survey implements drive.Subject.
+func (a *Agent) Survey(ctx context.Context, p ledger.Picture) (drive.Survey, error) {
+	t, err := a.run(ctx, p, rollout.Survey, func(ctx context.Context, t *task) error {
+		t.survey = a.survey(ctx, t.Members, t.Upgrade.Pass).Survey
+		return nil
+	})
+	if err != nil {
+		return drive.Survey{}, err
+	}
+	stale := t.used || time.Since(t.ended) > answerAge
+	if t.used = true; !stale {
+		return t.survey, nil
+	}
+	return drive.Survey{}, a.retry(t)
+}
+
+// answerAge is how old a survey may be when the tables decide by it.
+const answerAge = 2 * time.Second

@@ -1,0 +1,164 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// The effects outside of a turn: nothing is stopped in them.
+
+// Unpack installs the trees of an archive for the services of this host, and returns why it cannot.
+func (a *Agent) Unpack(ctx context.Context, archive model.Archive) []string {
+	if err := a.install(ctx, archive); err != nil {
+		return []string{ledger.Brief(err)}
+	}
+	return nil
+}
+
+func (a *Agent) install(ctx context.Context, archive model.Archive) error {
+	services, err := a.Host.Services(ctx)
+	if err != nil || archive.Restart {
+		return err
+	}
+	if !slices.ContainsFunc(services, func(s host.Service) bool { return archive.Build(s.Name) != nil }) {
+		return nil
+	}
+	pkg, err := a.Package(ctx, archive)
+	if err != nil {
+		return err
+	}
+	missing := func(s host.Service) bool {
+		b := archive.Build(s.Name)
+		return b != nil && !slices.Contains(s.Installed, b.Image)
+	}
+	if !slices.ContainsFunc(services, missing) {
+		return nil
+	}
+	var lists []model.KeyList
+	err = a.Records.View(func(v *fsm.View) (err error) {
+		lists, err = v.KeyLists()
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return a.Host.Install(ctx, pkg, archive.Size, lists)
+}
+
+// Try returns what stands in the way of an upgrade on this host: it unpacks the package, looks
+// for drift, and runs the command check of each service.
+func (a *Agent) Try(ctx context.Context, up *model.Upgrade) (findings []string) {
+	if findings = a.Unpack(ctx, up.Archive); len(findings) > 0 {
+		return findings
+	}
+	for _, b := range up.Archive.Services {
+		s, err := a.service(ctx, b.Name)
+		if model.KindOf(err) == model.NotFound && !slices.ContainsFunc(up.Members, func(p model.Progress) bool { return p.ID == a.Self.ID && p.Service == b.Name }) {
+			continue
+		}
+		if err == nil {
+			err = a.try(ctx, up, b, s)
+		}
+		if err != nil {
+			findings = append(findings, b.Name+": "+ledger.Brief(err))
+		}
+	}
+	return findings
+}
+
+func (a *Agent) try(ctx context.Context, up *model.Upgrade, b model.ServiceBuild, s host.Service) error {
+	drift, err := a.Host.Drift(ctx, b.Name)
+	if err != nil {
+		return err
+	}
+	if len(drift) > 0 {
+		return errors.New(strings.Join(drift, "; "))
+	}
+	image := s.Image
+	if !up.Archive.Restart {
+		if image = b.Image; image == s.Image {
+			return nil
+		}
+		if err := manifest.MayFollow(b.Version, b.From, s.Version); err != nil {
+			return err
+		}
+	}
+	return failed(a.Host.Run(ctx, b.Name, image, manifest.Check))
+}
+
+func (a *Agent) check(ctx context.Context, t *task) error {
+	findings := a.Try(ctx, t.Upgrade)
+	t.outcome = a.checked(t.Upgrade, findings)
+	return ctx.Err()
+}
+
+func (a *Agent) checked(up *model.Upgrade, findings []string) rollout.Action {
+	note := a.Self.Name + ": passed its checks"
+	if len(findings) > 0 {
+		note = fmt.Sprintf("%s: failed its checks, %s", a.Self.Name, model.Counted(len(findings), "finding"))
+	}
+	return rollout.Action{Op: fsm.OpUpgradeChecked, Body: fsm.UpgradeChecked{ID: up.ID, Run: up.Runs, Member: a.Self.ID, Findings: findings, Note: note}}
+}
+
+// backUp makes the next backup. One that fails is a finding, which ends the run.
+func (a *Agent) backUp(ctx context.Context, t *task) error {
+	up := t.Upgrade
+	service, _ := rollout.BackupHost(up, t.Members)
+	made, err := a.Host.Run(ctx, service, up.Archive.Build(service).Image, manifest.Backup)
+	if err != nil {
+		return err
+	}
+	if made.Failure != "" {
+		t.outcome = a.checked(up, []string{fmt.Sprintf("%s: %s; fix the cause, or start with --no-backup", service, made.Failure)})
+		return ctx.Err()
+	}
+	t.outcome = rollout.Action{Op: fsm.OpServiceBackup, Body: fsm.ServiceBackup{ID: up.ID, Member: a.Self.ID,
+		Backup: model.ServiceBackup{Service: service, Member: a.Self.Name, Path: made.Backup, Run: up.Runs},
+		Note:   fmt.Sprintf("%s: made a backup of %s in %s", a.Self.Name, service, made.Backup)}}
+	return nil
+}
+
+// verify probes this host's instances once more, after the last turn.
+func (a *Agent) verify(ctx context.Context, t *task) error {
+	up := t.Upgrade
+	for _, row := range up.Members {
+		if row.ID != a.Self.ID {
+			continue
+		}
+		r, err := a.probe(ctx, row.Service)
+		if err != nil {
+			return err
+		}
+		if why := r.fault(pass.Target(up, row)); why != "" {
+			return fmt.Errorf("%s on %s: %s", row.Service, a.Self.Name, why)
+		}
+	}
+	t.outcome = rollout.Action{Op: fsm.OpUpgradeVerified, Body: fsm.UpgradeMember{ID: up.ID, Member: a.Self.ID, Note: a.Self.Name + ": verified"}}
+	return nil
+}
+
+// fault says why an instance is not a healthy one of an image; "" is that it is.
+func (r reading) fault(image string) string {
+	switch {
+	case r.Image != image:
+		return "its link current leads to another tree"
+	case !r.Healthy:
+		return r.Reason
+	case r.Mismatch != "":
+		return r.Mismatch
+	case r.Running == "":
+		return "the command running-version fails or prints nothing"
+	}
+	return ""
+}

@@ -1,0 +1,51 @@
+package agent
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/theseusd/theseus/internal/durable"
+)
+
+// journal is what a host must remember of a turn without the cluster. Each service has one file
+// in the data directory, from the drain until nothing is owed any more.
+type journal struct {
+	Turn string `json:"turn"` // see turnKey
+	// Undrain is the image whose manifest has the command undrain that is owed; "" is none.
+	Undrain  string `json:"undrain,omitempty"`
+	Switched bool   `json:"switched,omitempty"` // the service was started from the turn's tree
+	// Failure is why the turn has failed. Once it is set, the turn never goes forward again.
+	Failure string `json:"failure,omitempty"`
+	Blame   bool   `json:"blame,omitempty"` // the failure is that of the new version
+}
+
+func (a *Agent) journalPath(service string) string {
+	return filepath.Join(a.DataDir, "service-"+service+".json")
+}
+
+// readJournal returns the zero journal if there is none.
+func (a *Agent) readJournal(service string) (j journal, err error) {
+	raw, err := os.ReadFile(a.journalPath(service))
+	if errors.Is(err, fs.ErrNotExist) {
+		return j, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(raw, &j)
+	}
+	if err != nil {
+		return j, fmt.Errorf("read %s: %w; if it is damaged, run the manifest's undrain by hand and delete the file", a.journalPath(service), err)
+	}
+	return j, nil
+}
+
+func (a *Agent) writeJournal(service string, j journal) error {
+	raw, err := json.Marshal(j)
+	if err != nil {
+		return err
+	}
+	return durable.WriteBytes(a.journalPath(service), 0o600, raw)
+}

@@ -1,0 +1,79 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/peer"
+)
+
+// pathList asks a member for the last probes of its instances.
+const pathList = "/service/list"
+
+func (a *Agent) answerList(context.Context, json.RawMessage) (any, error) {
+	all, _ := a.Instances()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for i := range all {
+		if in := a.instances[all[i].Service]; in != nil {
+			all[i].Reason = in.latest
+		}
+	}
+	return all, nil
+}
+
+func (a *Agent) askList(ctx context.Context, id string) (all []model.Instance, err error) {
+	ctx, cancel := context.WithTimeout(ctx, peer.Limit)
+	defer cancel()
+	err = a.Cluster.Call(ctx, id, pathList, struct{}{}, &all)
+	return all, err
+}
+
+// List returns every adopted service of the cluster, by name, with the last probe of each
+// host. Nothing is said to be healthy on a member that does not answer.
+func (a *Agent) List(ctx context.Context) ([]model.Service, error) {
+	p, err := a.ledger.Look()
+	if err != nil {
+		return nil, err
+	}
+	maps.DeleteFunc(p.Members, func(_ string, m model.Member) bool { return len(m.Services) == 0 })
+	hosts := map[string][]model.ServiceMember{}
+	var mu sync.Mutex // guards hosts
+	peer.Everyone(ctx, p.Members, func(ctx context.Context, m model.Member) []string {
+		now, err := a.askList(ctx, m.ID)
+		mu.Lock()
+		defer mu.Unlock()
+		for _, in := range m.Services {
+			one := model.ServiceMember{Name: m.Name, Version: in.Version, Image: in.Image, Issues: in.Issues}
+			switch fresh := (model.Member{Services: now}).Instance(in.Service); {
+			case err != nil:
+				one.Offline, one.Reason = true, "its member does not answer"
+			case fresh == nil:
+				one.Reason = "it has not been probed since its member started"
+			default:
+				one = model.ServiceMember{Name: m.Name, Version: fresh.Version, Image: fresh.Image,
+					Healthy: fresh.Healthy, Leader: fresh.Leader, Reason: fresh.Reason, Issues: fresh.Issues}
+			}
+			hosts[in.Service] = append(hosts[in.Service], one)
+		}
+		return nil
+	})
+	all := []model.Service{}
+	for _, name := range slices.Sorted(maps.Keys(hosts)) {
+		s := model.Service{Name: name, Members: hosts[name]}
+		slices.SortFunc(s.Members, func(x, y model.ServiceMember) int { return cmp.Compare(x.Name, y.Name) })
+		for _, m := range s.Members {
+			if s.Version == "" || manifest.Lower(m.Version, s.Version) {
+				s.Version = m.Version
+			}
+		}
+		all = append(all, s)
+	}
+	return all, nil
+}

@@ -1,0 +1,133 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// fail notes on disk that the turn has failed, and recovers from that. own is whether this
+// instance is at fault, and not another one.
+func (t *turn) fail(ctx context.Context, failure string, own bool) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	s, err := t.service(ctx, t.build.Name)
+	if err != nil {
+		return err
+	}
+	up := t.Upgrade
+	t.journal.Failure = failure
+	t.journal.Switched = s.Image == t.target
+	t.journal.Blame = own && t.journal.Switched && !up.Turn.Back && !up.Archive.Restart
+	t.Log.Warn("the turn of a service has failed", "service", t.build.Name, "reason", failure)
+	if err := crash.Point("service-fail", t.save); err != nil {
+		return err
+	}
+	return t.recover(ctx)
+}
+
+// recover ends a turn that has failed. It reverts the host if the new tree was started and a
+// rollback is still possible.
+func (t *turn) recover(ctx context.Context) error {
+	failure := t.journal.Failure
+	switch up := t.Upgrade; {
+	case up.Turn.Back:
+		return t.failRevert(ctx, failure)
+	case up.Archive.Restart, !t.journal.Switched:
+		return t.halt(ctx, failure)
+	}
+	if past, err := t.pastPoint(ctx); err != nil {
+		return err
+	} else if past {
+		return t.halt(ctx, failure)
+	}
+	again, err := t.switchTo(ctx, t.row.Image, false)
+	if again == "" && err == nil {
+		again, _, err = t.probation(ctx, t.row.Image, false)
+	}
+	if again == "" && err == nil {
+		again, err = t.undrainInTime(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if again != "" {
+		return t.end(model.StepFailed, fmt.Sprintf("%s; the revert to %s failed too: %s", failure, t.row.From, again))
+	}
+	return t.end(model.StepReverted, failure)
+}
+
+// halt ends the turn and leaves the instance as it is. The monitor undrains it once it is healthy.
+func (t *turn) halt(ctx context.Context, failure string) error {
+	if _, err := t.probe(ctx, t.build.Name); err != nil {
+		return err
+	}
+	return t.end(model.StepFailed, failure)
+}
+
+// failRevert ends a turn of a rollback whose instance is not healthy. A service that needs a
+// quorum cannot be healthy until enough of its hosts are reverted, so the rollback goes on while
+// another unhealthy host waits for its turn. The last one must become healthy.
+func (t *turn) failRevert(ctx context.Context, failure string) error {
+	now := t.Agent.survey(ctx, t.Members, t.build.Name)
+	waits := func(row model.Progress) bool {
+		healthy, answered := now.Healthy[row.ID]
+		return row.Service == t.build.Name && row.ID != t.Self.ID && row.Step == model.StepReverting && answered && !healthy
+	}
+	if t.journal.Switched && slices.ContainsFunc(t.Upgrade.Members, waits) {
+		return t.end(model.StepReverted, "runs the previous tree, and is not healthy while other hosts are not")
+	}
+	return t.end(model.StepFailed, "could not be reverted: "+failure)
+}
+
+// pastPoint reports whether the upgrade has passed its point of no return. It asks the other
+// hosts too: the new version may have taken the lead while the cluster had no quorum.
+func (t *turn) pastPoint(ctx context.Context) (bool, error) {
+	p, err := t.ledger.Look()
+	if err != nil {
+		return false, err
+	}
+	if up := p.ByID(t.Upgrade.ID); t.Upgrade.NoReturn != nil || up != nil && up.NoReturn != nil {
+		return true, nil
+	}
+	if pass.Rule(t.Upgrade, t.build.Name) != model.RollbackUntilLeader {
+		return false, nil
+	}
+	why := t.ledEarly(t.Agent.survey(ctx, t.Members, t.build.Name))
+	if why == "" {
+		return false, nil
+	}
+	return true, t.recordPoint(ctx, why)
+}
+
+// ledEarly is rollout.LedEarly by a survey instead of the members' reports.
+func (t *turn) ledEarly(now answers) string {
+	members := maps.Clone(t.Members)
+	for id, answer := range now.of {
+		m := members[id]
+		m.Services = []model.Instance{answer.Instance}
+		members[id] = m
+	}
+	return rollout.LedEarly(t.Upgrade, members)
+}
+
+func (t *turn) recordPoint(ctx context.Context, why string) error {
+	point := rollout.Point(t.Upgrade, "", why)
+	return ledger.IgnoreConflict(t.ledger.Propose(ctx, point.Op, point.Body))
+}
+
+// refuseRevert ends a turn of a rollback that has become impossible.
+func (t *turn) refuseRevert(ctx context.Context, why string) error {
+	if err := t.recordPoint(ctx, why); err != nil {
+		return err
+	}
+	return t.end(model.StepFailed, "was not reverted")
+}

@@ -1,0 +1,165 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/drive"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// task is one effect that runs beside the main loop. There is at most one.
+type task struct {
+	ledger.Picture // when it began
+	effect         rollout.Effect
+	stage          string // see stageOf
+	cancel         context.CancelFunc
+	done           chan struct{}
+
+	why atomic.Pointer[string] // what it waits for, for the status
+
+	// Valid once done is closed.
+	outcome rollout.Action // the command that ends the effect, if any
+	survey  drive.Survey
+	err     error
+	ended   time.Time
+	used    bool // the loop has seen the result
+}
+
+// stageOf names the state of the record that a task is for. The task is obsolete when it changes.
+func (a *Agent) stageOf(up *model.Upgrade) string {
+	switch {
+	case !up.OfServices():
+		return ""
+	case a.hasTurn(up):
+		row := rollout.TurnOf(up)
+		return fmt.Sprint(turnKey(up), row.Step, row.Checked)
+	case up.Phase == model.PhaseChecking:
+		return fmt.Sprint(up.RunID(), up.Phase, up.ServiceBackups)
+	}
+	return fmt.Sprint(up.RunID(), rollout.WaitKey(up, true), up.Turn != nil, up.Pass, up.Members)
+}
+
+func (t *task) running() bool {
+	select {
+	case <-t.done:
+		return false
+	default:
+		return true
+	}
+}
+
+// say sets what the task waits for; "" is nothing.
+func (t *task) say(why string) { t.why.Store(&why) }
+
+// Tend cancels a task that the record no longer asks for. The main loop calls it in each pass.
+func (a *Agent) Tend(p ledger.Picture) {
+	if t := a.task; t != nil && t.stage != a.stageOf(p.Upgrade) {
+		a.discard()
+	}
+}
+
+// discard cancels the task, and forgets it once it has ended.
+func (a *Agent) discard() {
+	a.task.cancel()
+	if a.task.stage = "obsolete"; !a.task.running() {
+		a.task = nil
+	}
+}
+
+// run starts the task for an effect unless it was started before, and returns it once it has
+// succeeded. Until then the error is drive.ErrPending.
+func (a *Agent) run(ctx context.Context, p ledger.Picture, effect rollout.Effect, work func(context.Context, *task) error) (*task, error) {
+	stage := a.stageOf(p.Upgrade)
+	if t := a.task; t != nil && (t.stage != stage || t.effect != effect) {
+		if a.discard(); a.task != nil {
+			return nil, drive.ErrPending
+		}
+	}
+	if a.task == nil {
+		ctx, cancel := context.WithCancel(ctx)
+		t := &task{Picture: p, effect: effect, stage: stage, cancel: cancel, done: make(chan struct{})}
+		a.task = t
+		go func() {
+			defer a.Wake()
+			defer close(t.done)
+			t.err, t.ended = work(ctx, t), time.Now()
+		}()
+	}
+	t := a.task
+	switch {
+	case t.running():
+		if why := t.why.Load(); why != nil {
+			a.explain(ctx, p.Upgrade, *why)
+		}
+		return nil, drive.ErrPending
+	case t.err == nil:
+		return t, nil
+	case t.used:
+		return nil, a.retry(t)
+	}
+	t.used = true
+	a.explain(ctx, p.Upgrade, ledger.Brief(t.err))
+	return nil, t.err
+}
+
+// retry lets the next pass start a task again, after a pause.
+func (a *Agent) retry(t *task) error {
+	if left := a.Poll/2 - time.Since(t.ended); left > 0 {
+		time.AfterFunc(left, a.Wake)
+		return drive.ErrPending
+	}
+	a.discard()
+	a.Wake()
+	return drive.ErrPending
+}
+
+// conclude proposes the outcome of a task. It waits until the record shows the instances as
+// they are now: the tables would take a finished host with its old image for one that went back.
+func (a *Agent) conclude(ctx context.Context, p ledger.Picture, t *task) error {
+	if t.outcome.Op == "" {
+		return nil
+	}
+	if recorded := p.Members[a.Self.ID].Services; !reflect.DeepEqual(recorded, a.Reported(recorded)) {
+		a.Wake()
+		return drive.ErrPending
+	}
+	propose := func() error { return a.ledger.Propose(ctx, t.outcome.Op, t.outcome.Body) }
+	if step, is := t.outcome.Body.(fsm.TurnStep); is && slices.Contains(crash.TurnPoints(), "service-"+string(step.To)) {
+		return crash.Point("service-"+string(step.To), propose)
+	}
+	return propose()
+}
+
+// explain records what the turn of this member waits for, so that every member can show it.
+func (a *Agent) explain(ctx context.Context, up *model.Upgrade, why string) {
+	key := rollout.WaitKey(up, true)
+	if !a.hasTurn(up) || up.Wait.For == key && up.Wait.Why == why || up.Wait.For != key && why == "" {
+		return
+	}
+	w := model.Wait{For: key, Why: why, Passed: a.clock.Passed(up.Wait, key, time.Now())}
+	if up.Wait.For == key {
+		w.Passed = max(w.Passed, up.Wait.Passed)
+	}
+	if err := ledger.IgnoreConflict(a.ledger.Propose(ctx, fsm.OpUpgradeWait, fsm.UpgradeWait{ID: up.ID, Wait: w})); err != nil && ctx.Err() == nil {
+		a.Log.Warn("record what the turn waits for", "waiting", why, "error", err)
+	}
+}
+
+// sleep waits for d, and returns early with the error of ctx.
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}

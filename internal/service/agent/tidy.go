@@ -1,0 +1,110 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// tidy finishes what no turn is working on: an interrupted switch, an undrain that is owed,
+// and the removal of trees that are no longer needed.
+func (a *Agent) tidy(ctx context.Context, in *instance, s host.Service) {
+	if !in.busy.TryLock() {
+		return
+	}
+	defer in.busy.Unlock()
+	err := errors.Join(a.resume(ctx, s), a.settle(ctx, in, s.Name), a.prune(ctx, s))
+	issue := ""
+	if err != nil && ctx.Err() == nil {
+		issue = ledger.Brief(err)
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if (issue == "") != (in.untidy == "") {
+		if in.untidy = issue; issue != "" {
+			a.Log.Warn("tidy a service", "service", s.Name, "error", err)
+		}
+		a.Wake()
+	}
+}
+
+func (a *Agent) resume(ctx context.Context, s host.Service) error {
+	if !s.Switching {
+		return nil
+	}
+	a.Log.Info("finish an interrupted switch", "service", s.Name)
+	return failed(a.Host.Resume(ctx, s.Name))
+}
+
+// failed turns the failure of a command into an error.
+func failed(r host.Result, err error) error {
+	if err == nil && r.Failure != "" {
+		return errors.New(r.Failure)
+	}
+	return err
+}
+
+// settle closes the journal of a turn that is over. An unhealthy instance stays drained.
+func (a *Agent) settle(ctx context.Context, in *instance, service string) error {
+	j, err := a.readJournal(service)
+	if err != nil || j.Turn == "" {
+		return err
+	}
+	over := func() bool {
+		p, err := a.ledger.Look()
+		return err == nil && !(a.hasTurn(p.Upgrade) && p.Upgrade.Pass == service)
+	}
+	current, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	if !over() || a.Cluster.ReadIndex(current) != nil || !over() { // the local records may be behind
+		return nil
+	}
+	if j.Undrain != "" {
+		a.mu.Lock()
+		healthy := in.state.Healthy
+		a.mu.Unlock()
+		if !healthy {
+			return fmt.Errorf("%s stays drained until it is healthy", service)
+		}
+		if err := failed(a.Host.Run(ctx, service, j.Undrain, manifest.Undrain)); err != nil {
+			return fmt.Errorf("%s is still drained, and undrain is retried: %w", service, err)
+		}
+	}
+	return durable.Remove(a.journalPath(service))
+}
+
+// prune deletes trees that neither the host nor a record needs.
+func (a *Agent) prune(ctx context.Context, s host.Service) error {
+	if !slices.ContainsFunc(s.Installed, func(image string) bool { return image != s.Image && image != s.Kept }) {
+		return nil
+	}
+	p, err := a.ledger.Look()
+	if err != nil {
+		return nil // without records nothing is known to be unneeded
+	}
+	j, err := a.readJournal(s.Name)
+	if err != nil || p.Staging != nil {
+		return err
+	}
+	keep := []string{s.Image, s.Kept, j.Undrain}
+	upgrades := slices.Clone(p.Parked)
+	if p.Upgrade != nil {
+		upgrades = append(upgrades, *p.Upgrade)
+	}
+	for _, up := range upgrades {
+		if b := up.Archive.Build(s.Name); b != nil {
+			keep = append(keep, b.Image)
+		}
+	}
+	if !slices.ContainsFunc(s.Installed, func(image string) bool { return !slices.Contains(keep, image) }) {
+		return nil
+	}
+	return a.Host.Prune(ctx, s.Name, keep)
+}

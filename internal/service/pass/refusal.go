@@ -1,0 +1,51 @@
+package pass
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+)
+
+// Refusal says why an instance on a platform may not be upgraded to an archive; "" is that it may.
+func Refusal(a model.Archive, service, platform string, in model.Instance) string {
+	b := a.Build(service)
+	if a.Restart || in.Image == b.Image {
+		return ""
+	}
+	if b.Platform != "" && b.Platform != platform {
+		return fmt.Sprintf("the files of %s are for %s, and the host is %s: build the package from files for that platform", service, b.Platform, platform)
+	}
+	if err := manifest.MayFollow(b.Version, b.From, in.Version); err != nil {
+		return fmt.Sprintf("%s: %v", service, err)
+	}
+	return ""
+}
+
+// Refusals says why an archive of services may not be staged for these members, sorted.
+func Refusals(a model.Archive, members map[string]model.Member) (reasons []string) {
+	hosts, behind := 0, 0
+	for _, m := range members {
+		for _, in := range m.Services {
+			b := a.Build(in.Service)
+			if b == nil {
+				continue
+			}
+			if hosts++; in.Image != b.Image {
+				behind++
+			}
+			if why := Refusal(a, in.Service, m.Platform, in); why != "" {
+				reasons = append(reasons, m.Name+": "+why)
+			}
+		}
+	}
+	switch {
+	case hosts == 0:
+		return []string{"no host has adopted " + a.Service + ": run `theseus service adopt` with this package on each host that runs it, and see `theseus service list`"}
+	case behind == 0:
+		return []string{"every host runs this package of " + a.Title() + " already: `theseus service restart` restarts it"}
+	}
+	slices.Sort(reasons)
+	return reasons
+}

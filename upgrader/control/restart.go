@@ -1,0 +1,102 @@
+package control
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/preflight"
+	"github.com/theseusd/theseus/upgrader/readiness"
+	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/rollout"
+	"github.com/theseusd/theseus/upgrader/start"
+)
+
+// Restart starts a rolling restart of an adopted service, with the run options in body. It is
+// an upgrade to the files that each host has, and has no soak unless body asks for one.
+func (s *Service) Restart(ctx context.Context, service string, body []byte, by string) error {
+	o, err := start.Parse(body, time.Now())
+	if err != nil {
+		return err
+	}
+	if !o.At.IsZero() {
+		return model.Problemf(model.Refused, "run option at: a restart cannot be scheduled: use --window, or start it at that time")
+	}
+	p, err := s.look()
+	if err != nil {
+		return err
+	}
+	up, err := restartOf(p, service, by)
+	if err != nil {
+		return err
+	}
+	if err := idle(p); err != nil {
+		return err
+	}
+	p.Upgrade = up
+	options, found, err := s.Checker.Obstacles(ctx, p, o, readiness.Quickly)
+	if err == nil {
+		err = preflight.Refuse(found)
+	}
+	if err != nil {
+		return err
+	}
+	up.Options, up.Members = options, start.Rows(p, up, options.Exclude)
+	note := fmt.Sprintf("restart of %s started by %s, probation %s", service, by, rollout.Span(options.Probation)) + start.Accepted(by, found)
+	err = s.propose(ctx, fsm.OpServiceRestart, fsm.ServiceRestart{Upgrade: *up, Note: note})
+	if errors.Is(err, fsm.ErrConflict) {
+		return model.Problemf(model.Conflict, "another upgrade was staged meanwhile, or a member is catching up: %s and try again", report.StatusHint)
+	}
+	return err
+}
+
+// idle refuses a restart while an upgrade is on record that is not completed.
+func idle(p ledger.Picture) error {
+	up := p.Record()
+	switch {
+	case p.Staging != nil:
+		return model.Problemf(model.Conflict, "%s is being staged: wait for that upgrade, or unstage it", p.Staging.Archive.Title())
+	case up == nil, up.Completed:
+		return nil
+	case up.Archive.Restart:
+		return model.Problemf(model.Conflict, "a restart of %s is on record (%s): wait for its end, or delete it with `theseus system upgrade unstage`", up.Archive.Service, up.Status())
+	}
+	return model.Problemf(model.Conflict, "the upgrade to %s is on record (%s) and not completed: complete it, or delete it with `theseus system upgrade unstage`", up.Archive.Title(), up.Status())
+}
+
+// restartOf returns the record of a restart. Its build names the commands that any host has.
+func restartOf(p ledger.Picture, service, by string) (*model.Upgrade, error) {
+	var build *model.ServiceBuild
+	for _, m := range p.Members {
+		in := m.Instance(service)
+		switch {
+		case in == nil:
+		case build == nil:
+			build = &model.ServiceBuild{Name: service, Version: in.Version, Timeout: in.Timeout, Commands: slices.Clone(in.Commands)}
+		default:
+			build.Timeout = max(build.Timeout, in.Timeout)
+			build.Commands = slices.Compact(slices.Sorted(slices.Values(append(build.Commands, in.Commands...))))
+			if manifest.Lower(in.Version, build.Version) {
+				build.Version = in.Version
+			}
+		}
+	}
+	if build == nil {
+		return nil, model.Problemf(model.NotFound, "no host has adopted a service %q: `theseus service list` names all", service).About("services", service)
+	}
+	id, now := fsm.New(fsm.OpServiceRestart, nil).ID, ledger.Stamp()
+	name := sha256.Sum256([]byte(id))
+	up := &model.Upgrade{ID: id, From: build.Version, Phase: model.PhaseStaged, By: by, Since: now, Staged: now,
+		Archive: model.Archive{Digest: hex.EncodeToString(name[:]), Version: build.Version, Images: map[string]string{},
+			Service: service, Services: []model.ServiceBuild{*build}, Restart: true}}
+	up.Members = rollout.ServiceRows(up.Archive, p.Members, nil, nil, now)
+	return up, nil
+}

@@ -1,0 +1,37 @@
+package plan
+
+import (
+	"fmt"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// ofServices is the plan of the upgrade of services on record: one hop for each pass.
+func ofServices(p ledger.Picture) model.Plan {
+	up := p.Upgrade
+	plan := model.Plan{From: up.From, To: up.Archive.Version, Hops: []model.Hop{},
+		Steps: []model.PlanStep{{Step: string(model.PhaseChecking), What: "every host unpacks and checks the package, with nothing stopped"}}}
+	for _, b := range up.Archive.Services {
+		view, hosts := pass.View(up, p.Members, b.Name)
+		if len(hosts) == 0 {
+			continue
+		}
+		what := fmt.Sprintf("%s restarts on %s, one at a time", b.Name, model.Counted(len(hosts), "host"))
+		if pass.Has(up, b.Name, manifest.Leader) {
+			what += ", the leader last"
+			if !pass.Has(up, b.Name, manifest.HandOver) {
+				plan.Warn = append(plan.Warn, "the leader of "+b.Name+" is restarted without a hand-over: its clients lose their connections")
+			}
+		}
+		if point := rollout.PointText(up, b.Name); point != "" {
+			plan.Warn = append(plan.Warn, point+"; the soak comes before that step")
+		}
+		plan.Hops = append(plan.Hops, model.Hop{From: view.From, To: b.Version, Rule: "manifest", Reason: what, Known: fromStaged, Backup: pass.Has(up, b.Name, manifest.Backup)})
+		plan.Steps = append(plan.Steps, model.PlanStep{Step: string(model.PhaseRolling), What: what})
+	}
+	return plan
+}

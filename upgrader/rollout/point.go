@@ -1,0 +1,124 @@
+package rollout
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// The point of no return. Some services cannot be rolled back once their last host runs the new
+// version, or once the new version leads. The soak or the hold comes before the turn that passes
+// that point, and after the point nothing is reverted.
+
+// waitingInPass counts the hosts of the current pass that wait for a turn, and those that are finished.
+func waitingInPass(u *model.Upgrade) (waiting, finished int) {
+	for _, p := range u.Members {
+		switch {
+		case p.Service != u.Pass:
+		case p.Step == model.StepWaiting:
+			waiting++
+		case Finished(p):
+			finished++
+		}
+	}
+	return waiting, finished
+}
+
+// BeforePoint reports whether the next turn passes the point of no return. Hosts that were left
+// out do not count: they may come back at any time.
+func BeforePoint(u *model.Upgrade) bool {
+	if u.Phase != model.PhaseRolling || u.Pass == "" || u.Turn != nil || u.NoReturn != nil {
+		return false
+	}
+	waiting, _ := waitingInPass(u)
+	rule := pass.Rule(u, u.Pass)
+	return rule == model.RollbackNever && waiting > 0 || rule != model.RollbackAlways && waiting == 1
+}
+
+// HeldAtPoint reports whether the upgrade soaks, or waits for an operator, before its point of no return.
+func HeldAtPoint(u *model.Upgrade) bool {
+	return SoaksAtPoint(u) || BeforePoint(u) && u.Approved == "" && u.Options.Hold
+}
+
+// SoaksAtPoint reports whether the upgrade soaks before its point of no return. It does not
+// while no host runs the new version.
+func SoaksAtPoint(u *model.Upgrade) bool {
+	if !BeforePoint(u) || u.Approved != "" || u.Soaked >= u.Options.Soak {
+		return false
+	}
+	_, finished := waitingInPass(u)
+	return finished > 0 || u.Pass != u.Archive.Services[0].Name
+}
+
+// Crossing says why the open turn passes the point of no return; "" is that it does not. leads
+// is whether the instance whose turn it is leads its service.
+func Crossing(u *model.Upgrade, leads bool) string {
+	if u.NoReturn != nil || u.Turn == nil || u.Turn.Back {
+		return ""
+	}
+	rule := pass.Rule(u, u.Pass)
+	waiting, _ := waitingInPass(u)
+	if rule == model.RollbackAlways || waiting > 0 && rule != model.RollbackNever && (rule != model.RollbackUntilLeader || !leads) {
+		return ""
+	}
+	return PointText(u, u.Pass)
+}
+
+// PointText says when the pass of a service can no longer be rolled back; "" is that it always can.
+func PointText(u *model.Upgrade, service string) string {
+	when := map[model.RollbackRule]string{
+		model.RollbackUntilLast:   "its last host starts it",
+		model.RollbackUntilLeader: "it leads",
+		model.RollbackNever:       "its first host starts it",
+	}[pass.Rule(u, service)]
+	if when == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s %s cannot be rolled back once %s", service, u.Archive.Build(service).Version, when)
+}
+
+// LedEarly says that the new version of a service leads already, as after an unplanned
+// failover, where that ends the rollback; "" is that it does not.
+func LedEarly(u *model.Upgrade, members map[string]model.Member) string {
+	if u.NoReturn != nil || u.Completed || u.Runs == 0 {
+		return ""
+	}
+	for _, p := range u.Members {
+		in := members[p.ID].Instance(p.Service)
+		if in != nil && in.Leader && in.Image == pass.Target(u, p) && pass.Rule(u, p.Service) == model.RollbackUntilLeader {
+			return PointText(u, p.Service) + ", and it leads on " + members[p.ID].Name
+		}
+	}
+	return ""
+}
+
+func ledEarly(v Situation) bool { return LedEarly(v.whole, v.hosts) != "" }
+
+func pointPassed(v Situation) Action { return Point(v.whole, "", LedEarly(v.whole, v.hosts)) }
+
+// Point records the point of no return: before member's turn passes it, or without a member
+// because the service has.
+func Point(u *model.Upgrade, member, reason string) Action {
+	return Action{Op: fsm.OpUpgradePoint, Body: fsm.UpgradePoint{ID: u.ID, Member: member, Reason: reason, Note: "point of no return: " + reason}}
+}
+
+func pastPoint(v Situation) bool { return v.turn == nil && v.U.NoReturn != nil }
+
+// NoReturnText says why an upgrade that has passed its point of no return is not rolled back,
+// and names its backups.
+func NoReturnText(u *model.Upgrade) string {
+	text := "the point of no return was passed at " + u.NoReturn.At + " (" + u.NoReturn.Reason + "); "
+	if len(u.ServiceBackups) == 0 {
+		return text + "no backup was made for this upgrade"
+	}
+	var all []string
+	for _, b := range u.ServiceBackups {
+		all = append(all, fmt.Sprintf("the backup of %s is %s on %s", b.Service, b.Path, b.Member))
+	}
+	slices.Sort(all)
+	return text + strings.Join(all, ", ")
+}

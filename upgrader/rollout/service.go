@@ -1,0 +1,182 @@
+package rollout
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// The conditions and actions of the rows that only upgrades of services have. In such an upgrade
+// a Situation shows one pass: see pass.View.
+
+// ofDaemon limits a condition to upgrades of theseusd.
+func ofDaemon(holds func(Situation) bool) func(Situation) bool {
+	return func(v Situation) bool { return !v.U.OfServices() && holds(v) }
+}
+
+// ofService limits a condition to upgrades of services.
+func ofService(holds func(Situation) bool) func(Situation) bool {
+	return func(v Situation) bool { return v.U.OfServices() && holds(v) }
+}
+
+func always(Situation) bool { return true }
+
+// inPass returns the situation of another pass.
+func (v Situation) inPass(service string) Situation {
+	whole, s := *v.whole, v.Observed
+	whole.Pass, s.Members = service, v.hosts
+	return Look(&whole, s)
+}
+
+// nextPass returns the service whose hosts take turns next, or "": the first that has work
+// left, and in a rollback the last.
+func (v Situation) nextPass() string {
+	builds := slices.Clone(v.whole.Archive.Services)
+	if slices.Contains(backwards(), v.U.Phase) {
+		slices.Reverse(builds)
+	}
+	for _, b := range builds {
+		if other := v.inPass(b.Name); other.any(other.YetToGo) || other.contradictory() != nil {
+			return b.Name
+		}
+	}
+	return ""
+}
+
+func passOver(v Situation) bool {
+	if v.turn != nil {
+		return false
+	}
+	next := v.nextPass()
+	return next != "" && next != v.U.Pass
+}
+
+func changePass(v Situation) Action {
+	next, note := v.nextPass(), ""
+	if len(v.U.Archive.Services) > 1 {
+		note = "pass of " + next
+	}
+	return Action{Op: fsm.OpUpgradePass, Body: fsm.UpgradePass{ID: v.U.ID, From: v.U.Pass, To: next, Note: note}}
+}
+
+// BackupHost returns the next service whose backup is due in this run, and the member that
+// makes it: the first whose instance is healthy. A run that continues another keeps its backup,
+// which is from before the first host.
+func BackupHost(u *model.Upgrade, members map[string]model.Member) (service, member string) {
+	if u.Options.Backup == model.BackupNone || u.Archive.Restart {
+		return "", ""
+	}
+	for _, b := range u.Archive.Services {
+		rows := slices.DeleteFunc(slices.Clone(u.Members), func(p model.Progress) bool { return p.Service != b.Name || !Included(p) })
+		made := func(made model.ServiceBackup) bool {
+			return made.Service == b.Name && (made.Run == u.Runs || slices.ContainsFunc(rows, Finished))
+		}
+		if len(rows) == 0 || !pass.Has(u, b.Name, manifest.Backup) || slices.ContainsFunc(u.ServiceBackups, made) {
+			continue
+		}
+		first := slices.IndexFunc(rows, func(p model.Progress) bool {
+			in := members[p.ID].Instance(b.Name)
+			return in != nil && in.Healthy
+		})
+		return b.Name, rows[max(first, 0)].ID
+	}
+	return "", ""
+}
+
+func backsUp(v Situation) bool {
+	_, member := BackupHost(v.whole, v.hosts)
+	return member == v.Me && allChecked(v)
+}
+
+// sick returns an instance that reports bad health while the upgrade soaks.
+func (v Situation) sick() (model.Progress, *model.Instance) {
+	if v.turn == nil && soaks(v.whole) {
+		for _, p := range v.whole.Members {
+			in := v.hosts[p.ID].Instance(p.Service)
+			yet := p.Step == model.StepWaiting && v.U.Phase == model.PhaseRolling && !slices.Contains(v.U.Options.Ignore, model.IgnoreUnhealthy)
+			if in != nil && !in.Healthy && (Finished(p) || yet) {
+				return p, in
+			}
+		}
+	}
+	return model.Progress{}, nil
+}
+
+func sickInSoak(v Situation) bool { _, in := v.sick(); return in != nil && !Called(v) }
+
+func failSick(v Situation) Action {
+	p, in := v.sick()
+	reason := p.Service + " became unhealthy during the soak"
+	if in != nil {
+		reason += ": " + in.Reason
+	}
+	return Action{Op: fsm.OpUpgradeSick, Body: fsm.UpgradeSick{ID: v.U.ID, Run: v.U.Runs, Service: p.Service, Member: p.ID, Reason: reason,
+		Note: fmt.Sprintf("%s: %s: %s", v.name(p.ID), model.StepFailed, reason)}}
+}
+
+// Lags reports whether a member is to catch up with a finished upgrade of services: one of its
+// instances was left out or has failed, and the member has started since.
+func Lags(u *model.Upgrade, m model.Member) bool {
+	return !u.Archive.Restart && slices.ContainsFunc(u.Members, func(p model.Progress) bool {
+		if p.ID != m.ID || m.Instance(p.Service) == nil {
+			return false
+		}
+		switch p.Step {
+		case model.StepExcluded:
+			return u.Completed || p.Boot != m.Boot
+		case model.StepFailed, model.StepReverted:
+			return p.Boot != m.Boot && !Spent(p)
+		}
+		return false
+	})
+}
+
+// Recall decides whether this member brings an earlier upgrade back on record, because it lags
+// behind it and the cluster is idle. current is the upgrade on record, or nil; release is the
+// last one of theseusd, or nil.
+func Recall(current, release *model.Upgrade, parked []model.Upgrade, s Observed) Action {
+	waits := func(u *model.Upgrade, id string) bool {
+		return slices.ContainsFunc(u.Members, func(p model.Progress) bool { return p.Step == model.StepWaiting && (id == "" || p.ID == id) })
+	}
+	shown := current
+	if shown == nil {
+		shown = release
+	}
+	if shown != nil && (!shown.Completed || shown.Turn != nil || Owes(shown) || waits(shown, "")) {
+		return Action{}
+	}
+	me := s.Members[s.Me]
+	recall := func(u *model.Upgrade) Action {
+		return Action{Op: fsm.OpUpgradeRecall, Body: fsm.UpgradeMember{ID: u.ID, Member: s.Me, Note: me.Name + ": back, waits for its turn"}}
+	}
+	if current.OfServices() && release != nil && (behind(Look(release, s)) || waits(release, s.Me)) {
+		return recall(release)
+	}
+	for i := range parked {
+		u := &parked[i]
+		superseded := current.OfServices() && slices.ContainsFunc(u.Archive.Services, func(b model.ServiceBuild) bool {
+			return !current.Archive.Restart && current.Archive.Build(b.Name) != nil
+		})
+		if !superseded && (Lags(u, me) || waits(u, s.Me)) {
+			return recall(u)
+		}
+	}
+	return Action{}
+}
+
+// EveryHost says which hosts run an upgrade of services: all but those named.
+func EveryHost(but []string, a model.Archive) string {
+	hosts := "every host"
+	if len(but) > 0 {
+		hosts += " but " + strings.Join(but, ", ")
+	}
+	if a.Restart {
+		return a.Service + " was restarted on " + hosts
+	}
+	return hosts + " runs " + a.Title()
+}

@@ -1,0 +1,87 @@
+package rollout
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/model"
+)
+
+// The order of a service's hosts, by the last survey: unhealthy instances first, then the others
+// by name, and the service's leader last. A rollback takes the others in the reverse order of
+// their turns.
+
+func (v Situation) nextHost() *model.Progress {
+	rank := func(p *model.Progress) int {
+		switch healthy, up := v.Answered[p.ID]; {
+		case up && !healthy:
+			return 0
+		case slices.Contains(v.Leaders, p.ID):
+			return 2
+		}
+		return 1
+	}
+	var rows []*model.Progress
+	for i, p := range v.U.Members {
+		if v.YetToGo(p) {
+			rows = append(rows, &v.U.Members[i])
+		}
+	}
+	if len(rows) == 0 || v.U.Pass == "" {
+		return nil
+	}
+	return slices.MinFunc(rows, func(a, b *model.Progress) int {
+		if slices.Contains(backwards(), v.U.Phase) {
+			return cmp.Or(rank(a)-rank(b), strings.Compare(b.Claimed, a.Claimed))
+		}
+		return rank(a) - rank(b)
+	})
+}
+
+// objection says why the instance of a host may not be stopped now; "" is that it may. Stopping
+// an instance that is unhealthy already costs nothing, so the others do not matter then.
+func (v Situation) objection(id string) string {
+	healthy, up := v.Answered[id]
+	mayCure := v.goesBack(id) || v.U.Phase == model.PhaseFinished || slices.Contains(v.U.Options.Ignore, model.IgnoreUnhealthy)
+	if up && !healthy && mayCure {
+		return ""
+	}
+	var why []string
+	for _, p := range v.U.Members {
+		spared := !Included(p) && (pass.Has(v.U, v.U.Pass, manifest.SafeToStop) || slices.Contains(v.U.Options.Ignore, model.IgnoreQuorum))
+		if !v.Answered[p.ID] && !spared {
+			why = append(why, v.unwell(p.ID))
+		}
+	}
+	if len(why) == 0 && len(v.Leaders) > 1 {
+		var names []string
+		for _, id := range v.Leaders {
+			names = append(names, v.name(id))
+		}
+		return fmt.Sprintf("%s has more than one leader (%s): repair the service, or the manifest's command leader", v.U.Pass, strings.Join(names, ", "))
+	}
+	return strings.Join(why, "; ")
+}
+
+// unwell says that an instance is unhealthy, or that its member does not answer.
+func (v Situation) unwell(id string) string {
+	if _, up := v.Answered[id]; up {
+		return fmt.Sprintf("%s is not healthy on %s: %s", v.U.Pass, v.name(id), v.Reasons[id])
+	}
+	return fmt.Sprintf("%s does not answer, so the health of its %s is unknown: start theseusd there, or remove it with `theseus system ha remove %[1]s`", v.name(id), v.U.Pass)
+}
+
+// Objection says why the member that holds the turn must give it back, by a survey that it made
+// after its claim; "" is that it may stop its instance.
+func Objection(u *model.Upgrade, s Observed) string {
+	v := Look(u, s)
+	othersWait := v.any(func(p model.Progress) bool { return p.ID != v.Me && v.YetToGo(p) })
+	if slices.Contains(v.Leaders, v.Me) && v.Answered[v.Me] && othersWait {
+		return "it leads " + v.U.Pass + " by now, and goes last"
+	}
+	return v.objection(v.Me)
+}

@@ -1,0 +1,51 @@
+package upgrader
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/agent"
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/trial"
+)
+
+// openServices makes this member's agent for the services of its host.
+func (u *Upgrader) openServices() {
+	u.agent = agent.New(agent.Config{Self: u.Self, Records: u.Store, Cluster: u.Cluster, DataDir: u.DataDir, Wake: u.loop.Wake, Log: u.Log,
+		Host: host.Open(host.Config{Root: u.ServiceRoot, Member: u.Self.Name, Trust: u.Keys.Now}), Package: u.vouchedArchive})
+}
+
+// WatchServices probes the services of this member's host for as long as ctx lasts.
+func (u *Upgrader) WatchServices(ctx context.Context) error { return u.agent.Run(ctx) }
+
+// Services returns the adopted services of the cluster, with the state of each host.
+func (u *Upgrader) Services(ctx context.Context) ([]model.Service, error) { return u.agent.List(ctx) }
+
+// vouchedArchive opens this member's copy of an archive, if keys that are trusted now have signed it.
+func (u *Upgrader) vouchedArchive(ctx context.Context, a model.Archive) (io.ReaderAt, error) {
+	archive, err := u.Store.Archive(a.Digest)
+	if err != nil {
+		return nil, fmt.Errorf("open its copy of the archive: %w", err)
+	}
+	return archive, u.Keys.Check(ctx, a)
+}
+
+// unpack lays out what an archive brings for this member, and returns why it cannot.
+func (u *Upgrader) unpack(ctx context.Context, a model.Archive) []string {
+	if a.OfServices() {
+		return u.agent.Unpack(ctx, a)
+	}
+	return u.candidate.Unpack(ctx, a)
+}
+
+// try tries what an upgrade brings for this member, and records nothing.
+func (u *Upgrader) try(ctx context.Context, up *model.Upgrade) trial.Result {
+	if !up.OfServices() {
+		return u.candidate.Try(ctx, up)
+	}
+	began := time.Now()
+	return trial.Result{Findings: u.agent.Try(ctx, up), Took: time.Since(began)}
+}
