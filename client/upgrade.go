@@ -80,6 +80,8 @@ type RunOptions struct {
 	Mode      string         // complete or background: how migrations run
 	Throttle  int64          // items that migrations move in a second at most; 0: no limit
 	Stall     *time.Duration // how long a migration may hold the writes of others without progress
+
+	HealthWait *time.Duration // how long a new version of a service may take to become healthy
 }
 
 // Names are those of the options that are said, as the server calls them.
@@ -98,7 +100,7 @@ func (o RunOptions) body() any {
 
 func (o RunOptions) said() map[string]any {
 	said := map[string]any{}
-	for name, d := range map[string]*time.Duration{"deadline": o.Deadline, "probation": o.Probation, "await": o.Await, "soak": o.Soak, "stall": o.Stall} {
+	for name, d := range map[string]*time.Duration{"deadline": o.Deadline, "probation": o.Probation, "await": o.Await, "soak": o.Soak, "stall": o.Stall, "healthWait": o.HealthWait} {
 		if d != nil {
 			said[name] = d.String()
 		}
@@ -204,6 +206,11 @@ type Upgrade struct {
 	Raw   json.RawMessage `json:"-"` // the profile as the server sent it
 	Index uint64          `json:"-"` // of the store it was read from; 0: not told
 	Ahead time.Duration   `json:"-"` // by how much the member's clock, which the times are by, is ahead of this one
+
+	// Service is the name of the package: theseus, or that of a service. An earlier server gives none.
+	Service string `json:"service"`
+	// Point is nil unless the upgrade of a service has a point of no return.
+	Point *PointOfNoReturn `json:"point-of-no-return"`
 
 	Status       string      `json:"status"` // staged, working, finished or failed
 	FinalState   string      `json:"final-state"`

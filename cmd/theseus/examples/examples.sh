@@ -356,6 +356,15 @@ theseus package build app.yaml --key packages.key -o app.zip
 # sudo theseus service adopt etcd.zip --trusted-key release.key.pub
 theseus service adopt app.zip --root host --yes
 
+#: theseus service list
+theseus service list
+
+#: theseus service show
+# theseus service show etcd
+
+#: theseus service restart
+# theseus service restart etcd --probation 30s
+
 #: theseus service release
 # sudo theseus service release etcd
 theseus service release app --root host

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"io"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -28,7 +29,7 @@ func (p past) came() string { return cmp.Or(outcome(p.Outcome, p.AskedBy), p.Sta
 
 // past is an upgrade that has ended, as the tables show it.
 type past struct {
-	ID, From, To, Status, By, Started, Ended, Took string
+	ID, Service, From, To, Status, By, Started, Ended, Took string
 
 	Final      string `json:"final-state"`
 	Completed  bool
@@ -49,7 +50,7 @@ func historyTable(w io.Writer, raw json.RawMessage) error {
 	}
 	table.Head(w, "ID", "FROM", "TO", "OUTCOME", "STARTED", "TOOK", "BY", "REASON")
 	for _, p := range all {
-		table.Row(w, p.ID, p.From, p.To, p.came(), table.Seconds(p.Started), p.Took, p.By, p.Final)
+		table.Row(w, p.ID, strings.TrimSpace(p.Service+" "+p.From), p.To, p.came(), table.Seconds(p.Started), p.Took, p.By, p.Final)
 	}
 	return nil
 }
@@ -60,6 +61,7 @@ func pastTable(w io.Writer, raw json.RawMessage) error {
 		return err
 	}
 	table.Row(w, "id", p.ID)
+	table.Optional(w, "service", p.Service)
 	table.Row(w, "version", p.From+" -> "+p.To)
 	table.Row(w, "status", client.Standing(p.Status, p.Outcome, p.AskedBy))
 	table.Row(w, "outcome", p.came())

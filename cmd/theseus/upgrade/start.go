@@ -22,6 +22,7 @@ func runFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error) 
 	exclude := f.StringSlice("exclude", nil, "leave this member out, by name or id (repeatable; empty: none)")
 	await := cli.Duration(f, "await", 0, "how long to wait for members that are down before the upgrade fails with nothing changed")
 	stall := cli.Duration(f, "stall", 2*time.Minute, "how long a migration may block other writes without progress, before it is paused")
+	healthWait := cli.Duration(f, "health-wait", 0, "how long a new version of a service may take to become healthy (default: the manifest's timeout)")
 	var o client.RunOptions
 	f.Var(cli.OneOf(&o.OnFailure, "halt", "rollback"), "on-failure", "what to do when a member fails: halt, or rollback of every member")
 	f.StringSliceVar(&o.Ignore, "ignore", nil, "accept this soft finding, by `NAME` (repeatable); system upgrade check shows them")
@@ -31,7 +32,7 @@ func runFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error) 
 	f.Var(cli.OneOf(&o.Mode, model.ModeComplete, model.ModeBackground), "mode", "how data is migrated: complete, as part of the upgrade, with other writes refused meanwhile; or background, while the cluster serves: that waits for an explicit complete at the end")
 	f.Int64Var(&o.Throttle, "throttle", 0, "maximum of items that migrations move per second (0: no limit)")
 	f.BoolVar(&o.Force, "force", false, "retry a build that failed before")
-	cli.FlagGroup(f, "for each member", "deadline", "probation", "exclude", "await", "hold-after", "on-failure")
+	cli.FlagGroup(f, "for each member", "deadline", "probation", "exclude", "await", "hold-after", "on-failure", "health-wait")
 	cli.FlagGroup(f, "for the data", "mode", "throttle", "stall", "no-backup")
 	cli.FlagGroup(f, "for the end", "soak", "hold")
 	cli.FlagGroup(f, "to start all the same", "ignore", "force")
@@ -53,6 +54,9 @@ func runFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error) 
 		}
 		if c.Flags().Changed("soak") {
 			o.Soak = soak
+		}
+		if c.Flags().Changed("health-wait") {
+			o.HealthWait = healthWait
 		}
 		if c.Flags().Changed("stall") {
 			o.Stall = stall

@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
 )
 
 func statusCommand(a *cli.App) *cobra.Command {
@@ -91,7 +92,14 @@ func upgradeTable(w io.Writer, raw json.RawMessage) error {
 	u := profile.Params
 	obstacle(w, u.WaitingFor)
 	table.Row(w, "status", client.Standing(u.Status, u.Outcome, u.AskedBy))
+	if u.Service != staging.Product {
+		table.Optional(w, "service", u.Service)
+	}
 	table.Row(w, "version", u.From+" -> "+u.To)
+	if u.Point != nil {
+		table.Said(w, "point of no return", u.Point.When...)
+		table.Optional(w, "passed", u.Point.Passed)
+	}
 	table.Row(w, "progress", strconv.Itoa(u.Progress)+" %")
 	table.Optional(w, "expected end", u.ExpectedEnd)
 	table.Row(w, "completed", table.Yes(u.Completed))

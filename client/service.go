@@ -1,0 +1,29 @@
+package client
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// RestartService starts a rolling restart of an adopted service. Follow it like an upgrade.
+func (c *Client) RestartService(ctx context.Context, name string, o RunOptions) (Upgrade, error) {
+	r, err := carrying(http.MethodPost, Path("services", name, "restart"), o.body())
+	if err != nil {
+		return Upgrade{}, err
+	}
+	return c.change(ctx, r)
+}
+
+// PointOfNoReturn says when an upgrade of a service can no longer be rolled back.
+type PointOfNoReturn struct {
+	When   []string `json:"when"`
+	Passed string   `json:"passed"` // RFC 3339; "" until it is passed
+}
+
+// Services returns the adopted services of the cluster, by name.
+func (c *Client) Services(ctx context.Context) (all []model.Service, err error) {
+	_, err = c.Read(ctx, "services", nil, &all)
+	return all, err
+}

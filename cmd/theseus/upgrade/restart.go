@@ -1,0 +1,35 @@
+package upgrade
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+)
+
+// RestartCommand is theseus service restart. It takes the options of an upgrade, and is followed like one.
+func RestartCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("restart NAME", "Restart a service on one host at a time, its leader last", 1, 1, nil)
+	c.Long = c.Short + `.
+
+Each host takes the turn of an upgrade with the files that it has: check, drain, hand-over,
+restart, probation. The first failure stops it. There is no soak unless --soak asks for one.
+theseus system upgrade status, pause, resume and unstage apply to a restart too.`
+	run, wait := runFlags(c.Flags()), cli.MaxWait(c.Flags())
+	c.RunE = func(c *cobra.Command, args []string) error {
+		o, err := run(c)
+		if err != nil {
+			return err
+		}
+		return wait(c, func() error {
+			return a.With(c, func(api *client.Client) error {
+				u, err := api.RestartService(c.Context(), args[0], o)
+				if err != nil {
+					return cli.Misread(c, err)
+				}
+				return carryOut(a, c, api.ForUpgrade(u.Archive), nil)
+			})
+		})
+	}
+	return c
+}
