@@ -1,4 +1,4 @@
-# make demo    three members go from 1.0.0 to 1.1.0 under load; KEEP=1 leaves them running
+# make demo    three members upgrade the example service, heal a bad version of it, and go from 1.0.0 to 1.1.0, all under load; KEEP=1 leaves them running
 # make test    lint, unit and end-to-end tests, with one summary of all failures; what CI runs
 # make quick   build, vet and the tests that take no time: for every change while at work
 # make race    the unit tests with the race detector, and the sweeps with it too: hours
@@ -72,7 +72,7 @@ name      = theseus-$(VERSION)-$(platform)
 time      = $(or $(SOURCE_DATE_EPOCH),$(shell git log -1 --format=%ct 2>/dev/null || echo 0))
 
 # What is read of a release lies in it as in the source, so that every link leads somewhere without a network.
-pages = $(sort $(wildcard *.md */DESIGN.md)) LICENSE docs api/openapi.yaml api/testdata/rules.txt $(addprefix deploy/,ansible container grafana prometheus)
+pages = $(sort $(wildcard *.md */DESIGN.md)) LICENSE docs examples/kv api/openapi.yaml api/testdata/rules.txt $(addprefix deploy/,ansible container grafana prometheus)
 
 publish:
 	rm -rf $(published)

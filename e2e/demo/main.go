@@ -1,5 +1,6 @@
-// Command demo shows Theseus's main job on real input: three members of version
-// 1.0.0 become 1.1.0, one at a time, under a load that must not notice. It ends
+// Command demo shows Theseus's main job on real input: three members heal a bad version of
+// the example service and install a good one. Then they go from 1.0.0 to 1.1.0 themselves, one
+// at a time, under a load that must not notice. It ends
 // with a table and exits 0 only if the cluster was upgraded and no request failed. How
 // fast that went is in the table: it is the machine's affair too.
 //
@@ -51,6 +52,9 @@ func run(ctx context.Context, w io.Writer, keep bool) (err error) {
 	if err := d.prepare(ctx); err != nil {
 		return err
 	}
+	if err := d.upgradeService(ctx); err != nil {
+		return err
+	}
 	return d.upgrade(ctx)
 }
 
@@ -62,6 +66,8 @@ type demo struct {
 	old     string // directory of the binaries of 1.0.0
 	next    string // and of 1.1.0
 	archive string
+	key     string // that signs every package
+	builder *lab.Builder
 	cluster *lab.Cluster
 	shown   bool // the table is out
 }
@@ -86,12 +92,13 @@ func (d *demo) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	d.builder, d.key = w, key
 	d.say("pack 1.1.0 and sign it")
 	if d.archive, err = w.Package(ctx, cli, "1.1.0", d.next, key); err != nil {
 		return err
 	}
 	d.say("start three members of 1.0.0 and join them")
-	d.cluster, err = lab.Start(ctx, lab.Plan{Dir: filepath.Join(d.dir, "cluster"), Bin: d.old, TrustedKey: key + ".pub"})
+	d.cluster, err = lab.Start(ctx, lab.Plan{Dir: filepath.Join(d.dir, "cluster"), Bin: d.old, TrustedKey: key + ".pub", Prepare: lab.WithServices})
 	return err
 }
 

@@ -10,6 +10,7 @@
 //	process.go    what the kernel knows of it
 //	cluster.go    several members, joined
 //	systemd.go    a systemd of its own to run them
+//	kv.go         the example service on the members' hosts
 //	conn.go       one TLS connection, HTTP/1.1 by hand
 //	upload.go     an upload that can be cut
 //	client.go     a paced client that notes every answer and every failure

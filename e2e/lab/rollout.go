@@ -27,6 +27,14 @@ type Status struct {
 
 	Outcome model.Outcome `json:"outcome"`
 
+	Service          string                `json:"service"`
+	RollbackPossible bool                  `json:"rollback-possible"`
+	ServiceBackups   []model.ServiceBackup `json:"service-backups"`
+	Point            struct {
+		When   []string
+		Passed string
+	} `json:"point-of-no-return"`
+
 	HandOvers []struct{ From, To, At, Took string } `json:"hand-overs"`
 	Actions   []struct{ ID string }                 `json:"actions"` // that can be asked for now
 
@@ -52,6 +60,7 @@ type Node struct {
 	Image   string `json:"image"`
 	Step    string `json:"step"`
 	Since   string `json:"since"`
+	Reason  string `json:"reason"`
 	Attempt int    `json:"attempt"`
 	Impact  Impact `json:"impact"`
 	Steps   []struct{ Step, Began, Ended, Took string }

@@ -20,7 +20,7 @@ const usage = `usage: kv COMMAND
   running-version, healthy, leader, hand-over, safe-to-stop, drain, undrain, check, backup FILE
 
 KV_ADDRESS is this instance's HOST:PORT, and KV_PEERS lists those of all instances, with commas.
-KV_DATA is the data directory (default: $THESEUS_ROOT/var/lib/kv).`
+KV_DATA is the data directory (default: $THESEUS_ROOT/var/lib/kv)`
 
 func main() {
 	if err := run(os.Args[1:]); err != nil {

@@ -1,0 +1,323 @@
+package e2e
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/model"
+)
+
+// noProbation is the body of a run whose hosts are done at their first good health.
+const noProbation = `{"probation":"0s"}`
+
+func kvPackage(t *testing.T, version, fault string, fields ...string) string {
+	t.Helper()
+	// No step may run into its limit because the machine is busy.
+	fields = append([]string{"timeout: 5m"}, fields...)
+	return must[string](t)(builder.KVPackage(t.Context(), cli(t), key(t, "release"), lab.KVBuild{Version: version, Fault: fault, Fields: fields}))
+}
+
+// newKV starts a cluster whose hosts have adopted version 1.0.0 of the example service.
+func newKV(t *testing.T, change func(*lab.Plan)) (*lab.Cluster, *lab.KV) {
+	t.Helper()
+	c := newCluster(t, func(p *lab.Plan) {
+		if p.Prepare = lab.WithServices; change != nil {
+			change(p)
+		}
+	})
+	kv, err := c.StartKV(within(t), must[string](t)(builder.KVProgram(t.Context())), "1.0.0")
+	t.Cleanup(func() {
+		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+		defer cancel()
+		check(t, c.Stop(ctx)) // first, or a member would start the service again
+		check(t, kv.Close(ctx))
+	})
+	check(t, err)
+	check(t, kv.Adopt(within(t), kvPackage(t, "1.0.0", ""), key(t, "release")+".pub"))
+	return c, kv
+}
+
+// underLoad writes to the service until the test ends, and then requires that no acknowledged
+// write is lost and that two instances were never down at once.
+func underLoad(t *testing.T, kv *lab.KV) {
+	load := kv.StartLoad(context.Background(), 20*time.Millisecond)
+	t.Cleanup(func() {
+		load.Stop()
+		if load.Acknowledged == 0 || len(load.TwoDown) > 0 {
+			t.Errorf("%d writes were acknowledged; two instances were down: %q", load.Acknowledged, load.TwoDown)
+		}
+		if !t.Failed() {
+			ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+			defer cancel()
+			check(t, load.Lost(ctx))
+		}
+	})
+}
+
+func runsKV(t *testing.T, kv *lab.KV, want ...string) {
+	t.Helper()
+	check(t, kv.AwaitHealthy(within(t)))
+	got := kv.Versions(within(t))
+	if slices.Sort(got); !slices.Equal(got, want) {
+		t.Fatalf("the instances run %q, want %q", got, want)
+	}
+}
+
+// statusWhen waits until the status, as new as the cluster, fits.
+func statusWhen(t *testing.T, c *lab.Cluster, m *lab.Member, what string, fits func(lab.Status) bool) (s lab.Status) {
+	t.Helper()
+	err := lab.Until(within(t), what, func() (_ bool, err error) {
+		s, err = c.UpToDate(within(t), m)
+		return err == nil && fits(s), err
+	})
+	if err != nil {
+		t.Fatalf("%v\n%s", err, strings.Join(s.Transcript, "\n"))
+	}
+	return s
+}
+
+func steer(t *testing.T, c *lab.Cluster, action, body string) lab.Answer {
+	t.Helper()
+	return must[lab.Answer](t)(c.Do(within(t), c.Members[0], lab.Text("POST", "/api/v3/system/upgrade/"+action, "", body)))
+}
+
+func unstageNow(t *testing.T, c *lab.Cluster) {
+	t.Helper()
+	a, err := c.Unstage(within(t), c.Members[0])
+	answered(t, a, err, http.StatusOK)
+}
+
+func endsAs(t *testing.T, s lab.Status, outcome model.Outcome, words ...string) {
+	t.Helper()
+	if s.Outcome != outcome {
+		t.Fatalf("the upgrade is %s (%s), want %s", s.Outcome, s.Final, outcome)
+	}
+	for _, w := range words {
+		if !strings.Contains(s.Final, w) {
+			t.Errorf("%q says nothing of %q", s.Final, w)
+		}
+	}
+}
+
+// claims are the names of the hosts in the order of their turns.
+func claims(s lab.Status) (names []string) {
+	for _, line := range s.Transcript {
+		if words := strings.Fields(line); len(words) == 3 && words[2] == "claimed" {
+			names = append(names, strings.TrimSuffix(words[1], ":"))
+		}
+	}
+	return names
+}
+
+func TestService_UpgradeRollbackRestart(t *testing.T) {
+	t.Parallel()
+	c, kv := newKV(t, nil)
+	ctx, m := within(t), c.Members[0]
+	underLoad(t, kv)
+	daemons := must[lab.Snapshot](t)(c.Look(ctx))
+
+	check(t, c.Staged(ctx, m, kvPackage(t, "1.1.0", "")))
+	check(t, c.Run(ctx, m, `{"probation":"0s","soak":"1h"}`))
+	s := statusWhen(t, c, m, "the soak", func(s lab.Status) bool { return s.Outcome != "" })
+	endsAs(t, s, model.OutcomeSoaking, "every host runs kv 1.1.0")
+	runsKV(t, kv, "1.1.0", "1.1.0", "1.1.0")
+	order := claims(s)
+	if len(s.HandOvers) != 1 || s.HandOvers[0].From != order[len(order)-1] {
+		t.Errorf("the hosts went in the order %q, with the hand-overs %+v: want one, by the last host", order, s.HandOvers)
+	}
+	if s.Service != "kv" || !s.RollbackPossible || s.From != "1.0.0" || len(s.ServiceBackups) != 1 {
+		t.Fatalf("status: %+v", s)
+	}
+	if _, err := os.Stat(s.ServiceBackups[0].Path + "/kv.json"); err != nil {
+		t.Errorf("the backup: %v", err)
+	}
+
+	answered(t, steer(t, c, "rollback", ""), nil, http.StatusAccepted)
+	endsAs(t, statusWhen(t, c, m, "the rollback", func(s lab.Status) bool { return s.Status == "failed" }), model.OutcomeRolledBack)
+	runsKV(t, kv, "1.0.0", "1.0.0", "1.0.0")
+
+	check(t, c.Run(ctx, m, noProbation))
+	endsAs(t, followed(t, c), model.OutcomeCompleted)
+	runsKV(t, kv, "1.1.0", "1.1.0", "1.1.0")
+	refused(t, must[lab.Answer](t)(c.Stage(ctx, m, kvPackage(t, "1.0.0", ""))), http.StatusUnprocessableEntity, "1.0.0 is lower than 1.1.0")
+
+	must[string](t)(c.CLI(ctx, m, "service", "restart", "kv", "--probation", "0s"))
+	if list := must[string](t)(c.CLI(ctx, m, "service", "list", "-o", "table")); !strings.Contains(list, "1.1.0") {
+		t.Errorf("service list:\n%s", list)
+	}
+	if shown := must[string](t)(c.CLI(ctx, m, "service", "show", "kv", "-o", "table")); strings.Count(shown, "1.1.0") < 3 {
+		t.Errorf("service show:\n%s", shown)
+	}
+	must[string](t)(c.CLI(ctx, m, "system", "upgrade", "verify"))
+	s = statusWhen(t, c, m, "the restart", func(s lab.Status) bool { return s.Completed || s.Status == "failed" })
+	endsAs(t, s, model.OutcomeCompleted, "kv was restarted on every host")
+	for _, h := range kv.Hosts { // its first start, the upgrade, the rollback, the upgrade, the restart
+		if starts := strings.Count(string(must[[]byte](t)(os.ReadFile(h.Dir+"/kv.log"))), "listens on"); starts != 5 {
+			t.Errorf("kv was started %d times on %s, want 5", starts, h.Name)
+		}
+	}
+
+	var info model.Info
+	check(t, c.Get(ctx, m, "/api/v3/info", &info))
+	for name, now := range must[lab.Snapshot](t)(c.Look(ctx)).Members {
+		if now != daemons.Members[name] || info.ClusterVersion != "1.0.0" {
+			t.Errorf("theseusd on %s was %+v, and is %+v in a cluster at %s", name, daemons.Members[name], now, info.ClusterVersion)
+		}
+	}
+	endsAs(t, upgraded(t, c, v110, noProbation), model.OutcomeCompleted)
+	check(t, c.AwaitService(ctx, "kv", 3))
+}
+
+func TestService_BadVersions(t *testing.T) {
+	t.Parallel()
+	c, kv := newKV(t, nil)
+	underLoad(t, kv)
+	for _, bad := range []struct{ fault, field, options, reason string }{
+		{"exits", "", noProbation, "start"},
+		{"never-healthy", "", `{"probation":"0s","healthWait":"1s"}`, "not healthy within 1s"},
+		{"sickens", "", `{"probation":"2s","healthWait":"20s"}`, "healthy failed"},
+		{"wrong-version", "", noProbation, "reports version 0.0.1, not 1.1.0"},
+		{"check-fails", "", noProbation, "nothing was changed"},
+		{"", "backup: exit 3", noProbation, "--no-backup"},
+		{"", "drain: echo no route; exit 1", noProbation, "no route; kv was not stopped"},
+	} {
+		s := upgradedWith(t, c, kvPackage(t, "1.1.0", bad.fault, slices.DeleteFunc([]string{bad.field}, func(f string) bool { return f == "" })...), bad.options)
+		endsAs(t, s, model.OutcomeFailed, bad.reason)
+		if hosts := slices.Compact(claims(s)); len(hosts) > 1 {
+			t.Errorf("%+v: %q had turns, want the first host only", bad, hosts)
+		}
+		runsKV(t, kv, "1.0.0", "1.0.0", "1.0.0")
+		unstageNow(t, c)
+	}
+}
+
+func TestService_PointOfNoReturn(t *testing.T) {
+	t.Parallel()
+	c, kv := newKV(t, nil)
+	ctx, m := within(t), c.Members[0]
+	atPoint := func(s lab.Status) bool {
+		return s.Outcome != "" || s.WaitingFor != nil && strings.Contains(s.WaitingFor.What, "before the point of no return")
+	}
+	// A host reports another version while its file sick exists.
+	oneWay := kvPackage(t, "1.1.0", "", "rollback: until-last", `running-version: cat "$THESEUS_ROOT/sick" || exec "$THESEUS_ROOT/opt/kv/kv" running-version`)
+	check(t, c.Staged(ctx, m, oneWay))
+	if s := statusWhen(t, c, m, "the staging", func(lab.Status) bool { return true }); len(s.Point.When) != 1 {
+		t.Errorf("before the start the point of no return is %+v", s.Point)
+	}
+
+	check(t, c.Run(ctx, m, `{"probation":"0s","soak":"1h"}`))
+	if s := statusWhen(t, c, m, "the soak", atPoint); s.Status != "working" || !s.RollbackPossible || s.WaitingFor.Until == "" {
+		t.Fatalf("in the soak: %+v", s)
+	}
+	runsKV(t, kv, "1.0.0", "1.1.0", "1.1.0")
+	answered(t, steer(t, c, "rollback", ""), nil, http.StatusAccepted)
+	endsAs(t, statusWhen(t, c, m, "the rollback", func(s lab.Status) bool { return s.Status == "failed" }), model.OutcomeRolledBack)
+	runsKV(t, kv, "1.0.0", "1.0.0", "1.0.0")
+
+	check(t, c.Run(ctx, m, `{"probation":"0s","hold":true,"onFailure":"rollback"}`))
+	statusWhen(t, c, m, "the hold", atPoint)
+	last := kv.Hosts[slices.Index(kv.Versions(ctx), "1.0.0")]
+	check(t, os.WriteFile(last.Root()+"/sick", []byte("0.0.1"), 0o644))
+	answered(t, steer(t, c, "complete", ""), nil, http.StatusOK)
+	s := followed(t, c)
+	endsAs(t, s, model.OutcomeFailed, "nothing was reverted", s.ServiceBackups[0].Path)
+	refused(t, steer(t, c, "rollback", ""), http.StatusConflict, "once its last host starts it", s.ServiceBackups[0].Path)
+	if got := kv.Versions(ctx); s.RollbackPossible || slices.Contains(got, "1.0.0") {
+		t.Errorf("after the point the instances run %q, and the status is %+v", got, s)
+	}
+
+	check(t, os.Remove(last.Root()+"/sick"))
+	runsKV(t, kv, "1.1.0", "1.1.0", "1.1.0") // and is undrained
+	check(t, c.Run(ctx, m, `{"probation":"0s","soak":"1h","force":true}`))
+	endsAs(t, followed(t, c), model.OutcomeCompleted) // without a second soak
+}
+
+func TestService_LateHost(t *testing.T) {
+	t.Parallel()
+	c, kv := newKV(t, nil)
+	ctx, m, late := within(t), c.Members[0], kv.Hosts[2]
+	check(t, late.Member.Stop(ctx)) // its instance runs on
+	file := kvPackage(t, "1.1.0", "")
+	check(t, lab.Until(ctx, "the staging without n3", func() (bool, error) {
+		_, err := c.CLI(ctx, m, "system", "upgrade", "stage", file, "--exclude", late.Name)
+		return err == nil, err
+	}))
+	check(t, c.Run(ctx, m, noProbation))
+	endsAs(t, statusWhen(t, c, m, "the end", func(s lab.Status) bool { return s.Outcome != "" }), model.OutcomeHeld, "every host but n3")
+	var s model.Service
+	if check(t, c.Get(ctx, m, "/api/v3/services/kv", &s)); s.Version != "1.0.0" || s.Members[2].Healthy || !s.Members[2].Offline {
+		t.Errorf("with n3 down the service is %+v", s)
+	}
+	unstageNow(t, c)
+
+	check(t, late.Start())
+	statusWhen(t, c, m, "n3 to catch up", func(s lab.Status) bool { return s.Final == "every host runs kv 1.1.0" })
+	runsKV(t, kv, "1.1.0", "1.1.0", "1.1.0")
+}
+
+// Each service is a file that its start copies. The second runs on one host only.
+func TestService_TwoPasses(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, func(p *lab.Plan) { p.Size, p.Prepare = 2, lab.WithServices })
+	ctx, m, dir := within(t), c.Members[0], t.TempDir()
+	build := func(version, secondReports string) string {
+		manifest := `name: pair
+version: ` + version + `
+start: cp "$THESEUS_ROOT/opt/$THESEUS_SERVICE" "$THESEUS_ROOT/$THESEUS_SERVICE.runs"
+stop: rm -f "$THESEUS_ROOT/$THESEUS_SERVICE.runs"
+healthy: test -e "$THESEUS_ROOT/$THESEUS_SERVICE.runs"
+running-version: cat "$THESEUS_ROOT/$THESEUS_SERVICE.runs"
+services:
+  - {name: first, files: {/opt/first: first}}
+  - {name: second, files: {/opt/second: second}}
+`
+		for name, text := range map[string]string{"pair.yaml": manifest, "first": version, "second": secondReports} {
+			check(t, os.WriteFile(dir+"/"+name, []byte(text), 0o644))
+		}
+		must[string](t)(c.CLI(ctx, m, "package", "build", dir+"/pair.yaml", "--key", key(t, "release"), "-o", dir+"/"+version+".zip"))
+		return dir + "/" + version + ".zip"
+	}
+	instances := []string{m.Root() + "/first", c.Members[1].Root() + "/first", c.Members[1].Root() + "/second"}
+	for _, path := range instances {
+		root, name := filepath.Split(path)
+		check(t, errors.Join(os.MkdirAll(root+"opt", 0o755), os.WriteFile(root+"opt/"+name, []byte("1.0.0"), 0o644), os.WriteFile(path+".runs", []byte("1.0.0"), 0o644)))
+	}
+	adopted := build("1.0.0", "1.0.0")
+	for _, host := range c.Members {
+		must[string](t)(c.CLI(ctx, host, "service", "adopt", adopted, "--trusted-key", key(t, "release")+".pub", "--root", host.Root(), "--yes"))
+	}
+	check(t, errors.Join(c.AwaitService(ctx, "first", 2), c.AwaitService(ctx, "second", 1)))
+	run := func(want string) {
+		t.Helper()
+		for _, path := range instances {
+			if got := string(must[[]byte](t)(os.ReadFile(path + ".runs"))); got != want {
+				t.Errorf("%s runs %s, want %s", path, got, want)
+			}
+		}
+	}
+
+	s := upgradedWith(t, c, build("1.0.1", "0.0.1"), `{"probation":"0s","onFailure":"rollback"}`)
+	endsAs(t, s, model.OutcomeRolledBack)
+	if got, want := claims(s), []string{"n1", "n2", "n2", "n2", "n1"}; !slices.Equal(got, want) {
+		t.Errorf("the turns were %q, want %q", got, want)
+	}
+	run("1.0.0")
+	unstageNow(t, c)
+
+	good := build("1.0.2", "1.0.2")
+	check(t, c.Staged(ctx, m, good))
+	check(t, c.Run(ctx, m, `{"probation":"0s","soak":"1h"}`))
+	endsAs(t, statusWhen(t, c, m, "the soak", func(s lab.Status) bool { return s.Outcome != "" }), model.OutcomeSoaking)
+	run("1.0.2")
+	check(t, os.Remove(instances[0]+".runs"))
+	s = statusWhen(t, c, m, "the sick host to be reverted", func(s lab.Status) bool { return s.Status == "failed" && s.InStep("reverted") == 1 })
+	endsAs(t, s, model.OutcomeFailed, "n1: first became unhealthy during the soak")
+}
