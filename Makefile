@@ -72,7 +72,7 @@ name      = theseus-$(VERSION)-$(platform)
 time      = $(or $(SOURCE_DATE_EPOCH),$(shell git log -1 --format=%ct 2>/dev/null || echo 0))
 
 # What is read of a release lies in it as in the source, so that every link leads somewhere without a network.
-pages = $(sort $(wildcard *.md */DESIGN.md)) LICENSE docs examples/kv api/openapi.yaml api/testdata/rules.txt $(addprefix deploy/,ansible container grafana prometheus)
+pages = $(sort $(wildcard *.md)) LICENSE docs examples/kv api/openapi.yaml api/testdata/rules.txt $(addprefix deploy/,ansible container grafana prometheus)
 
 publish:
 	rm -rf $(published)
@@ -139,7 +139,7 @@ quick:
 	$(GO) test $(limit) -short $$($(GO) list ./... | grep -v /e2e)
 
 # What the race detector is too slow for, and what needs a build that can be told to
-# die, is in files of its own: their tests run without it, see docs/testing.md.
+# die, is in files of its own: their tests run without it, see CONTRIBUTING.md.
 apart = grep -rlE --include='*_test.go' --exclude-dir=.build '^//go:build (!race|fault)' .
 names = $(apart) | xargs sed -n 's/^func \(Test[A-Za-z0-9_]*\)(t .*/\1/p' | paste -sd '|'
 homes = $(apart) | xargs -n 1 dirname | sort -u

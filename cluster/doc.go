@@ -5,7 +5,7 @@
 // Begin with Open. The work is done in the packages below: consensus runs Raft, and port
 // carries it and the calls that members make of each other; route finds the leader, commit
 // writes and reads through it, membership changes who the members are, and health knows
-// how they are. docs/architecture.md draws who knows whom.
+// how they are. docs/dev/architecture.md gives the reasons.
 //
 // What is true at any time: a member leads, for anyone above this package, only
 // after a barrier of its term has passed; a command carries a request id, so

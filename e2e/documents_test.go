@@ -27,8 +27,7 @@ var (
 	}
 	onClusters = []document{
 		{"cli.md", ""},
-		{"preflight.md", ""},
-		{"scheduling.md", "theseus system upgrade stage theseus-1.1.0.zip"},
+		{"upgrade.md", "theseus system upgrade stage theseus-1.1.0.zip"},
 		{"jobs.md", "theseus system upgrade unstage"},
 		{"catalog.md", "theseus package sign theseus-1.0.0.zip --key packages.key"},
 		{"users.md", ""},

@@ -12,8 +12,8 @@
 //
 // What is in these files is known by rooms of their own: package fsm has the records and
 // the commands, blob the archives, raftlog the log, and replay tries commands on a copy.
-// This package has them fit each other, at any moment and after any crash. DESIGN.md says
-// why it is so.
+// This package has them fit each other, at any moment and after any crash. The reasons are
+// in docs/dev/architecture.md.
 //
 // It must never know HTTP, who leads, which version may follow which, what a command does,
 // or what an archive holds.

@@ -1,54 +1,65 @@
-// Package upgrader is the upgrade: it decides from the record what a member
-// does next, does it, and writes down what came of it.
+// Package upgrader is the upgrade engine. It upgrades theseusd itself and, through
+// drive.Subject, the services on the members' hosts.
 //
-// The record (model.Upgrade, replicated) is the only memory. Every member runs
-// the same loop: read the record, ask rollout.Next, do the one thing that it
-// decides. Whoever leads also does the leader's part. After a crash at any point
-// the next process reads the record and goes on: it never runs in another way.
+// The replicated record, model.Upgrade, holds all state. Every member runs the loop in
+// loop.go: read the record, take one action, propose the result. After a crash the next
+// process continues from the record. Start reading at rollout/ordinary.go.
 //
-// What comes next in an upgrade is decided in one place:
+// # Stage
 //
-//	rollout/     the tables, pure. ordinary.go is the upgrade on one screen, order.go: who is next
+//	upload      receives a package and replicates it
+//	admission   decides whether it may be staged
+//	compat      checks each member's platform and version
+//	policy      holds the version rules
+//	trust       tracks the trusted signing keys
+//	attest      verifies this member's copy
+//	cleanup     deletes files that the record no longer needs
 //
-// The loop is in loop.go: duties, the order of the day. The first one is in that file, and each
-// of the others has a room:
+// # Decide
 //
-//	cleanup/     brings the disk in line with the record
-//	attest/      every member's part in a staging: answer, attest, commit
-//	autostart/   starts what is scheduled; schedule/: when that is due
-//	hook/        the operator's executables around a member's own turn
-//	drive/       asks the tables of rollout/ what comes next, and does it
-//	convert/     brings the cluster to the form of a new version after a completion
+//	rollout     chooses the next action; a pure function over tables
+//	table       picks the first matching row, for the smaller tables
+//	ledger      reads the record and proposes changes
+//	control     handles start, pause, rollback, complete and unstage
+//	start       parses run options and checks them against the records
+//	readiness   collects the findings of all members
+//	preflight   checks one host
+//	plan        finds the upgrades that lead to a version
+//	schedule    evaluates start times and windows
+//	autostart   starts a scheduled upgrade
 //
-// While the store of a member has stopped, the loop calls only catchup/, which finds a way on.
+// # Carry out
 //
-// They use these:
+//	drive       performs the actions that rollout chooses
+//	turn        prepares, drains and swaps this member
+//	candidate   unpacks the next binary
+//	binary      replaces, watches and reverts the binary
+//	hook        runs the drain and post hooks
+//	migrate     runs a package's migrations
+//	jobs        runs resumable work on the leader
+//	backup      makes and restores backups
+//	convert     raises the protocol level and converts records after completion
+//	catchup     recovers a member whose store has stopped
 //
-//	ledger/      reads the record and what stands around it, and proposes changes
-//	table/       decides by the first row that holds
-//	policy/      which version may follow which
-//	turn/        what a member does in its own turn: prepare, drain, swap
-//	binary/      a member's own executable: the swap, and what watches and reverts it
-//	candidate/   the executable that an upgrade brings; trial/: tries it on copies of the records
-//	canary/      proves upgraded members
-//	compare/     compares the members' records, all the time and when asked to
-//	peer/        asks other members whether they are healthy; health/: whether this one is
-//	migrate/     runs the migrations of a package; jobs/: as work that the cluster does once
-//	backup/      backups of the records, on two members, and restoring one
+// # Prove
 //
-// What people ask for:
+//	trial       runs another binary on copies of the records
+//	canary      tests the first upgraded member and its rollback
+//	compare     compares the members' records
+//	verify      checks a cluster at rest
+//	peer        asks other members for their health
+//	health      reports this member's health
+//	absence     decides whether a member is safe to stop
 //
-//	upload/      an archive's way from a client onto every member
-//	admission/   whether an archive may be staged
-//	compat/      which members may go to the version of an archive
-//	readiness/   whether the cluster is ready for an upgrade: for check, start, plan, stage
-//	start/       what a start is asked for, and what the records say against it
-//	control/     does what operators ask: start, pause, roll back, complete, unstage
-//	status/      reads what people ask of the upgrade; report/: words it
-//	plan/        the upgrades that lead to a later version
-//	verify/      whether a cluster at rest runs what it should
-//	preflight/   what blocks an upgrade on one machine; machine.go: what is asked of this one
+// # Report
 //
-// The package knows nothing of HTTP and nothing of Raft's insides: it proposes
-// commands and reads the store.
+//	status      answers queries about the upgrade
+//	report      renders the record for users
+//	transcript  presents the transcript as data
+//	timeline    records an upgrade as a trace
+//	impact      measures what clients notice
+//	receipt     signs the outcome
+//	notify      sends notifications
+//
+// docs/dev/architecture.md follows one package from upload to completion.
 package upgrader

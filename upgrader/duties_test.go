@@ -13,5 +13,5 @@ func TestTheOrderOfTheDayInTheDocsIsThatOfTheLoop(t *testing.T) {
 	for i, d := range new(Upgrader).duties() {
 		fmt.Fprintf(&b, "%d. %s\n", i+1, d.what)
 	}
-	docs.Check(t, "../docs/upgrade.md", "upgrader", b.String())
+	docs.Check(t, "../docs/dev/state-machine.md", "upgrader", b.String())
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // receiver passes the requests of other members to raft, one at a time. It corrects appends and
-// snapshots where raft's follower departs from the protocol: see DESIGN.md.
+// snapshots where raft's follower departs from the protocol: see docs/dev/architecture.md.
 type receiver struct{ *Raft }
 
 // Consumer delivers the requests of the receiver and of learn.

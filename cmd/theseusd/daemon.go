@@ -51,7 +51,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/verify"
 )
 
-// What one image passes on to the next, by name; see docs/protocol.md.
+// What one image passes on to the next, by name; see docs/dev/protocol.md.
 const (
 	inheritAPI  = "api"
 	inheritRaft = "raft"

@@ -11,7 +11,7 @@
 //	theseusd crash-points    list the points a test can kill it at
 //
 // self-check and watch are called by another theseusd, heal, seed and service-helper by a supervisor,
-// not by people; what passes between them is in docs/protocol.md.
+// not by people; what passes between them is in docs/dev/protocol.md.
 package main
 
 import (

@@ -35,6 +35,7 @@ contents:
   - {src: "${BIN}/packaged/zsh", dst: /usr/share/zsh/site-functions/_theseus, expand: true, packager: rpm, file_info: *text}
 
   - {src: docs/*.md, dst: /usr/share/doc/theseus/docs/, file_info: *text}
+  - {src: docs/dev/*.md, dst: /usr/share/doc/theseus/docs/dev/, file_info: *text}
   - {src: deploy/grafana/*, dst: /usr/share/doc/theseus/deploy/grafana/, file_info: *text}
   - {src: deploy/prometheus/*, dst: /usr/share/doc/theseus/deploy/prometheus/, file_info: *text}
   - {src: "${BIN}/packaged/changelog.gz", dst: /usr/share/doc/theseus/changelog.gz, expand: true, file_info: *text}
@@ -49,6 +50,7 @@ contents:
   - {dst: /usr/lib/systemd/system/theseusd.service.d, type: dir, packager: rpm}
   - {dst: /usr/share/doc/theseus, type: dir, packager: rpm}
   - {dst: /usr/share/doc/theseus/docs, type: dir, packager: rpm}
+  - {dst: /usr/share/doc/theseus/docs/dev, type: dir, packager: rpm}
   - {dst: /usr/share/doc/theseus/deploy, type: dir, packager: rpm}
   - {dst: /usr/share/doc/theseus/deploy/grafana, type: dir, packager: rpm}
   - {dst: /usr/share/doc/theseus/deploy/prometheus, type: dir, packager: rpm}

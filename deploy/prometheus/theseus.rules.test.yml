@@ -32,7 +32,7 @@ tests:
           - exp_labels: {job: "theseus", severity: "critical"}
             exp_annotations:
               summary: "The upgrade of theseus failed."
-              description: "`theseus system upgrade why` shows the reason. Start it again, roll it back or unstage it: docs/upgrade.md."
+              description: "`theseus system upgrade why` shows the reason. Start it again, roll it back or unstage it: docs/recovery.md."
       - {eval_time: 9m, alertname: TheseusMemberReverted}
       - eval_time: 12m
         alertname: TheseusMemberReverted

@@ -15,7 +15,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The upgrade of {{ $labels.job }} failed.
-          description: "`theseus system upgrade why` shows the reason. Start it again, roll it back or unstage it: docs/upgrade.md."
+          description: "`theseus system upgrade why` shows the reason. Start it again, roll it back or unstage it: docs/recovery.md."
 
       - alert: TheseusMemberReverted
         expr: max by (job, member) (theseus_upgrade_member_reverted) == 1 unless on (job) theseus_upgrade_rollback_requested == 1

@@ -1,6 +1,6 @@
 // Command chaos upgrades clusters while it harms them: every run draws a kind of
 // fault and its moment from the seed, upgrades a cluster of three under load,
-// heals what it harmed, and looks whether all is as promised. docs/chaos.md says
+// heals what it harmed, and looks whether all is as promised. CONTRIBUTING.md says
 // what is promised. It exits 0 only if every run kept it.
 //
 //	main.go      flags, and as many runs as there is time for

@@ -1,5 +1,5 @@
 // Package released lists the released commits. The compatibility tests and the API
-// check run once for each of them; docs/compatibility.md says how to add one.
+// check run once for each of them; CONTRIBUTING.md says how to add one.
 package released
 
 // Release is a commit whose programs and stored data every later build must support.

@@ -7,13 +7,13 @@ import (
 )
 
 func TestEveryCommandIsInTheProtocolDocument(t *testing.T) {
-	raw, err := os.ReadFile("../../docs/protocol.md")
+	raw, err := os.ReadFile("../../docs/dev/protocol.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, row := range ops() {
 		if row.since == "" && !strings.Contains(string(raw), "`"+string(name)+"`") {
-			t.Errorf("docs/protocol.md does not name %s", name)
+			t.Errorf("docs/dev/protocol.md does not name %s", name)
 		}
 	}
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm/changes"
 )
 
-// Every type of command. The list is the protocol between versions: it only grows,
-// and docs/protocol.md says when.
+// Every type of command. The list is the protocol between versions: it only grows.
+// docs/dev/protocol.md has the rules.
 const (
 	OpClusterInit   Op = "cluster.init"
 	OpProbe         Op = "cluster.probe"

@@ -14,7 +14,7 @@ import (
 
 // A file of commands is what one version has applied and another is to apply to
 // a copy of the records: JSON, a fileHead and then a fileEntry for each. See
-// docs/protocol.md.
+// docs/dev/protocol.md.
 const fileVersion = 1
 
 type fileHead struct {

@@ -11,7 +11,7 @@ import (
 )
 
 func TestTheTableInTheDocsIsTheOneOfAStaging(t *testing.T) {
-	drawn.Check(t, "../../docs/uploads.md", "upgrader/attest", table.Markdown(rows()))
+	drawn.Check(t, "../../docs/dev/state-machine.md", "upgrader/attest", table.Markdown(rows()))
 }
 
 func TestWhatIsDoneForAStaging(t *testing.T) {

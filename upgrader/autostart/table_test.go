@@ -10,7 +10,7 @@ import (
 )
 
 func TestTheTableInTheDocsIsTheOneOfSchedules(t *testing.T) {
-	drawn.Check(t, "../../docs/scheduling.md", "upgrader/autostart", table.Markdown(rows()))
+	drawn.Check(t, "../../docs/dev/state-machine.md", "upgrader/autostart", table.Markdown(rows()))
 }
 
 func TestWhatIsDoneForTheOperatorsClock(t *testing.T) {

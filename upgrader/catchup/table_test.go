@@ -8,7 +8,7 @@ import (
 )
 
 func TestTheTableInTheDocsIsTheOneOfAStoppedStore(t *testing.T) {
-	drawn.Check(t, "../../docs/recovery.md", "upgrader/catchup", table.Markdown(rows()))
+	drawn.Check(t, "../../docs/dev/state-machine.md", "upgrader/catchup", table.Markdown(rows()))
 }
 
 func TestWhatAMemberDoesWhoseStoreHasStopped(t *testing.T) {

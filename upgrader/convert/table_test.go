@@ -11,7 +11,7 @@ import (
 )
 
 func TestTheTableInTheDocsIsTheOneOfConversions(t *testing.T) {
-	drawn.Check(t, "../../docs/upgrade.md", "upgrader/convert", table.Markdown(rows()))
+	drawn.Check(t, "../../docs/dev/state-machine.md", "upgrader/convert", table.Markdown(rows()))
 }
 
 func TestWhatIsDoneAfterACompletion(t *testing.T) {

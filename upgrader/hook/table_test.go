@@ -8,7 +8,7 @@ import (
 )
 
 func TestTheTableInTheDocsIsTheOneOfHooks(t *testing.T) {
-	drawn.Check(t, "../../docs/upgrade.md", "upgrader/hook", table.Markdown(rows()))
+	drawn.Check(t, "../../docs/dev/state-machine.md", "upgrader/hook", table.Markdown(rows()))
 }
 
 func TestThePostHookRunsWhenTheTurnIsOver(t *testing.T) {

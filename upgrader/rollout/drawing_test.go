@@ -12,41 +12,57 @@ import (
 )
 
 func TestDrawingInTheDocsIsTheMachine(t *testing.T) {
-	drawn.Check(t, "../../docs/upgrade.md", "upgrader/rollout", drawing())
+	drawn.Check(t, "../../docs/dev/state-machine.md", "upgrader/rollout", drawing())
 }
 
 func drawing() string {
 	var b strings.Builder
-	b.WriteString("```mermaid\nstateDiagram-v2\n  [*] --> staged\n  staged --> checking: start\n  failed --> checking: start again\n")
+	drawEdges(&b, phaseEdges())
+	b.WriteString("\n")
+	drawEdges(&b, stepEdges())
+	drawPhases(&b, "The normal path", ordinaryPhases())
+	drawSteps(&b, ordinarySteps())
+	drawPhases(&b, "Tried first: requests and failures", urgentPhases())
+	drawSteps(&b, urgentSteps())
+	drawPhases(&b, "Tried last: timeouts and late members", latePhases())
+	drawSteps(&b, lateSteps())
+	drawPhases(&b, "Rollback", rollbackPhases())
+	drawPhases(&b, "Work left from the previous upgrade", leftoverPhases())
+	drawPhases(&b, "Without an upgrade on record", idlePhases())
+	return b.String()
+}
+
+// edge is a transition between two states. The tables give its conditions.
+type edge struct{ from, to string }
+
+func phaseEdges() []edge {
+	all := []edge{{"[*]", "staged"}, {"staged", "checking"}, {"failed", "checking"}}
 	for _, r := range phases() {
 		for _, in := range r.in {
-			if r.to != "" && in != r.to {
-				fmt.Fprintf(&b, "  %s --> %s: %s\n", in, end2(string(r.to)), r.when)
-			}
+			all = append(all, edge{string(in), end2(string(r.to))})
 		}
 	}
-	b.WriteString("```\n\n```mermaid\nstateDiagram-v2\n  [*] --> waiting\n  done --> reverting: the rollout is rolled back\n")
+	return all
+}
+
+func stepEdges() []edge {
+	all := []edge{{"[*]", "waiting"}, {"done", "reverting"}}
 	for _, r := range steps() {
 		for _, at := range r.at {
-			if r.to != "" && at != r.to {
-				fmt.Fprintf(&b, "  %s --> %s: %s\n", at, r.to, r.when)
-			}
-			if to := goingBack(r); to != "" && at != to {
-				fmt.Fprintf(&b, "  %s --> %s: %s, in a rollback\n", at, to, r.when)
-			}
+			all = append(all, edge{string(at), string(r.to)}, edge{string(at), string(goingBack(r))})
+		}
+	}
+	return all
+}
+
+func drawEdges(b *strings.Builder, all []edge) {
+	b.WriteString("```mermaid\nstateDiagram-v2\n")
+	for i, e := range all {
+		if e.to != "" && e.to != e.from && !slices.Contains(all[:i], e) {
+			fmt.Fprintf(b, "  %s --> %s\n", e.from, e.to)
 		}
 	}
 	b.WriteString("```\n")
-	drawPhases(&b, "The ordinary way", ordinaryPhases())
-	drawSteps(&b, ordinarySteps())
-	drawPhases(&b, "What is tried before it: what operators ask for, and what fails", urgentPhases())
-	drawSteps(&b, urgentSteps())
-	drawPhases(&b, "What is tried after it: the time limit has passed, or a member was away", latePhases())
-	drawSteps(&b, lateSteps())
-	drawPhases(&b, "Rolling back", rollbackPhases())
-	drawPhases(&b, "For the upgrade before, by the phase of the next one", leftoverPhases())
-	drawPhases(&b, "Without an upgrade on record", idlePhases())
-	return b.String()
 }
 
 func drawPhases(b *strings.Builder, title string, rows []phaseRow) {
