@@ -238,6 +238,10 @@ packages:
 	@test -x /lib/systemd/systemd || $(call install,systemd)
 	@command -v promtool >/dev/null || $(call extract,prometheus,usr/bin/promtool)
 	@command -v nginx >/dev/null || $(call extract,nginx,usr/sbin/nginx)
+	@command -v etcd >/dev/null || $(call extract,etcd-server,usr/bin/etcd)
+	@command -v etcdctl >/dev/null || $(call install,etcd-client)
+	@command -v redis-check-rdb >/dev/null || $(call install,redis-tools)
+	@test -d $(postgresql) || { $(call install,--no-upgrade postgresql-client-15 libxml2) && $(call unpack,postgresql-15,$(root) cp -R . $(postgresql)); }
 
 # What only make thorough calls.
 machines:
@@ -251,9 +255,11 @@ machines:
 
 root    := $(shell test "$$(id -u)" = 0 || echo sudo -n)
 install = { $(root) apt-get update -qq && $(root) apt-get install -y -qq --no-install-recommends $(1); }
-# One program of a package whose installation would start a server.
-extract = { $(root) apt-get update -qq && at=$$(mktemp -d) && (cd $$at && apt-get download -qq -o APT::Sandbox::User=root $(1) && dpkg-deb --fsys-tarfile $(1)_*.deb | tar -x ./$(2) && \
-	$(root) install $(2) /usr/local/bin/); bad=$$?; rm -rf "$$at"; exit $$bad; }
+# For packages whose installation would start a server: unpack runs a command among the files of one, and extract takes one program.
+unpack  = { $(root) apt-get update -qq && at=$$(mktemp -d) && (cd $$at && apt-get download -qq -o APT::Sandbox::User=root $(1) && dpkg-deb --extract $(1)_*.deb files && \
+	cd files && $(2)); bad=$$?; rm -rf "$$at"; exit $$bad; }
+extract = $(call unpack,$(1),$(root) install $(2) /usr/local/bin/)
+postgresql = /usr/local/lib/postgresql-15
 
 clean:
 	rm -rf .build

@@ -1,0 +1,308 @@
+package e2e
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/freeport"
+	"github.com/theseusd/theseus/internal/service/host/shell"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/recipes"
+)
+
+// These tests run the commands of the recipes against Debian's programs, as plain processes.
+// `make packages` provides the programs.
+
+const (
+	recipeHost     = "127.28.9.100"
+	postgresqlTree = "/usr/local/lib/postgresql-15"
+)
+
+// recipeInstance is one instance of a recipe's service. Its directory is $DIR and $THESEUS_BACKUP,
+// and also stands for the new tree. Under root, everything runs as nobody.
+type recipeInstance struct {
+	t       *testing.T
+	service manifest.Service
+	dir     string
+	user    shell.User
+	env     []string
+	stop    func()
+}
+
+func newRecipeInstance(t *testing.T, recipe, service string, env ...string) *recipeInstance {
+	services := must[manifest.Source](t)(manifest.ParseSource(must[[]byte](t)(recipes.Text(recipe)), "")).Services
+	in := &recipeInstance{t: t, dir: must[string](t)(os.MkdirTemp(after.Dir, service))}
+	in.service = services[slices.IndexFunc(services, func(s manifest.Service) bool { return s.Name == service })]
+	if os.Geteuid() == 0 {
+		in.user = must[shell.User](t)(shell.LookupUser("nobody"))
+	}
+	check(t, in.user.Own(in.dir))
+	in.env = append([]string{"DIR=" + in.dir, "HOME=" + in.dir, "THESEUS_NEW=" + in.dir, "THESEUS_BACKUP=" + in.dir, "THESEUS_VERSION=" + in.service.Version}, env...)
+	return in
+}
+
+func recipePort(t *testing.T) string {
+	reserved := must[*os.File](t)(freeport.Reserve(recipeHost))
+	t.Cleanup(func() { reserved.Close() })
+	_, port, _ := net.SplitHostPort(reserved.Name())
+	return port
+}
+
+func (in *recipeInstance) try(name, line string) (string, error) {
+	o := shell.Run(within(in.t), shell.Command{Name: name, Line: line, Env: in.env, User: in.user, Timeout: patience})
+	if o.Failure != "" {
+		return "", errors.New(o.Failure)
+	}
+	return strings.TrimSpace(o.Stdout), nil
+}
+
+// sh runs a script in the instance's directory.
+func (in *recipeInstance) sh(script string) string {
+	in.t.Helper()
+	return must[string](in.t)(in.try(script, `set -e; cd "$DIR"; `+script))
+}
+
+// link puts an installed program at a path of the new tree.
+func (in *recipeInstance) link(program, path string) {
+	in.t.Helper()
+	found, err := exec.LookPath(program)
+	if err != nil {
+		in.t.Fatalf("%v: run make packages", err)
+	}
+	in.sh("mkdir -p " + filepath.Dir(path) + "; ln -s " + found + " " + path)
+}
+
+// start runs a server in the instance's directory, until stop or the end of the test.
+func (in *recipeInstance) start(line string) (pid int) {
+	ctx, cancel := context.WithCancel(context.Background())
+	cmd := exec.CommandContext(ctx, "sh", "-c", "exec "+line+" >> log 2>&1")
+	cmd.Dir, cmd.Env = in.dir, append([]string{"PATH=" + os.Getenv("PATH")}, in.env...)
+	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, time.Minute
+	if os.Geteuid() == 0 {
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: nobody()}
+	}
+	in.stop = sync.OnceFunc(func() { cancel(); cmd.Wait() })
+	check(in.t, cmd.Start())
+	in.t.Cleanup(in.stop)
+	in.t.Cleanup(func() {
+		if log, _ := os.ReadFile(filepath.Join(in.dir, "log")); in.t.Failed() {
+			in.t.Logf("%s\n%s", line, log)
+		}
+	})
+	return cmd.Process.Pid
+}
+
+// logs waits until the server has written a text.
+func (in *recipeInstance) logs(text string) {
+	in.t.Helper()
+	check(in.t, lab.Until(within(in.t), text+" in the log", func() (bool, error) {
+		log, err := os.ReadFile(filepath.Join(in.dir, "log"))
+		return strings.Contains(string(log), text), err
+	}))
+}
+
+func (in *recipeInstance) run(c manifest.Command) (string, error) {
+	if in.service.Commands[c] == "" {
+		in.t.Errorf("%s has no command %s", in.service.Name, c)
+	}
+	return in.try(string(c), in.service.Commands[c])
+}
+
+// succeeds repeats each command until it succeeds, and returns the output of the last one.
+func (in *recipeInstance) succeeds(commands ...manifest.Command) (out string) {
+	in.t.Helper()
+	for _, c := range commands {
+		check(in.t, lab.Until(within(in.t), string(c), func() (_ bool, err error) {
+			out, err = in.run(c)
+			return err == nil, err
+		}))
+	}
+	return out
+}
+
+func (in *recipeInstance) fails(c manifest.Command, reason string) {
+	in.t.Helper()
+	if _, err := in.run(c); err == nil || !strings.Contains(err.Error(), reason) {
+		in.t.Fatalf("%s: got %v, want a failure with %q", c, err, reason)
+	}
+}
+
+// reports checks that running-version prints the version that a script prints.
+func (in *recipeInstance) reports(script string) {
+	in.t.Helper()
+	if got, want := in.succeeds(manifest.RunningVersion), in.sh(script); got != want || !manifest.SameVersion(got, want) {
+		in.t.Fatalf("running-version prints %q, want %q", got, want)
+	}
+}
+
+func (in *recipeInstance) unhealthyOnceStopped() {
+	in.t.Helper()
+	in.succeeds(manifest.Healthy)
+	in.stop()
+	in.fails(manifest.Healthy, "")
+}
+
+func TestRecipe_Etcd(t *testing.T) {
+	t.Parallel()
+	url := func() string { return "http://" + recipeHost + ":" + recipePort(t) }
+	peers := []string{url(), url()}
+	var members []*recipeInstance
+	for i, peer := range peers {
+		in := newRecipeInstance(t, "etcd", "etcd", "URL="+url())
+		in.link("etcd", "usr/bin/etcd")
+		in.start(fmt.Sprintf("$DIR/usr/bin/etcd --name n%d --listen-client-urls $URL --advertise-client-urls $URL --listen-peer-urls %s --initial-advertise-peer-urls %[2]s --initial-cluster n0=%s,n1=%s", i, peer, peers[0], peers[1]))
+		members = append(members, in)
+	}
+	in := members[0]
+	in.succeeds(manifest.Healthy, manifest.Check, manifest.Backup)
+	in.sh("ETCDCTL_API=3 etcdctl snapshot status etcd.db")
+	in.reports("usr/bin/etcd --version | sed -n 's/^etcd Version: //p'")
+	members[1].succeeds(manifest.Healthy)
+	check(t, lab.Until(within(t), "one member to lead", func() (bool, error) {
+		_, first := members[0].run(manifest.Leader)
+		_, second := members[1].run(manifest.Leader)
+		return (first == nil) != (second == nil), errors.Join(first, second)
+	}))
+	in.unhealthyOnceStopped()
+}
+
+// recipeRedis is a primary, a replica and two Sentinels, all with passwords. The instances use
+// the Sentinel that is named here.
+type recipeRedis struct {
+	primary, replica, sentinel *recipeInstance
+	sentinelPID                int
+}
+
+const redisCLI = "redis-cli -e -h $REDIS_HOST -p $REDIS_PORT "
+
+func startRecipeRedis(t *testing.T) (r recipeRedis) {
+	primaryPort, sentinelPort := recipePort(t), recipePort(t)
+	env := []string{"REDIS_HOST=" + recipeHost, "SENTINEL_HOST=" + recipeHost, "SENTINEL_PORT=" + sentinelPort, "SENTINEL_PASSWORD=watch", "REDISCLI_AUTH=data"}
+	const common = `printf '%s\n' "bind $REDIS_HOST" "bind-source-addr $REDIS_HOST" 'set-proc-title no' `
+	server := func(port, more string) *recipeInstance {
+		in := newRecipeInstance(t, "redis", "redis", slices.Concat(env, []string{"REDIS_PORT=" + port})...)
+		in.env = append(in.env, "REDIS_CONF="+in.dir+"/conf", "REDIS_DIR="+in.dir)
+		in.link("redis-check-rdb", "usr/bin/redis-server")
+		in.sh(common + `"port $REDIS_PORT" 'requirepass data' 'masterauth data' 'repl-diskless-sync-delay 0' 'dbfilename data.rdb' '` + more + `' > conf`)
+		in.start("$DIR/usr/bin/redis-server $DIR/conf")
+		return in
+	}
+	r.replica = server(recipePort(t), "replicaof "+recipeHost+" "+primaryPort)
+	r.replica.succeeds(manifest.RunningVersion)
+	r.replica.fails(manifest.Healthy, "not in sync")
+	r.primary = server(primaryPort, "")
+	r.replica.succeeds(manifest.Healthy)
+
+	// The second Sentinel takes a replica back whose promotion the first one has cancelled.
+	for _, port := range []string{recipePort(t), sentinelPort} {
+		r.sentinel = newRecipeInstance(t, "redis", "redis-sentinel", slices.Concat(env, []string{"SENTINEL_PORT=" + port})...)
+		r.sentinel.link("redis-check-rdb", "usr/bin/redis-sentinel")
+		r.sentinel.sh(common + `"port $SENTINEL_PORT" 'requirepass watch' "sentinel monitor mymaster $REDIS_HOST ` + primaryPort + ` 1" \
+			'sentinel auth-pass mymaster data' 'sentinel down-after-milliseconds mymaster 3600000' > conf`)
+		r.sentinelPID = r.sentinel.start("$DIR/usr/bin/redis-sentinel $DIR/conf")
+		r.sentinel.logs("+slave ")
+		r.sentinel.succeeds(manifest.Healthy)
+	}
+	return r
+}
+
+func TestRecipe_Redis(t *testing.T) {
+	t.Parallel()
+	const version = "redis-cli --version | cut -d ' ' -f 2"
+	r := startRecipeRedis(t)
+	r.sentinel.succeeds(manifest.Check)
+	r.sentinel.reports(version)
+	r.primary.reports(version)
+	r.primary.sh(redisCLI + "set key value")
+	r.primary.succeeds(manifest.Healthy, manifest.Leader, manifest.Check, manifest.Backup)
+	r.primary.sh("redis-check-rdb dump.rdb")
+	r.replica.fails(manifest.Leader, "")
+
+	r.primary.succeeds(manifest.HandOver, manifest.HandOver) // the second finds nothing to do
+	r.primary.fails(manifest.Leader, "")
+	r.replica.succeeds(manifest.Leader)
+	r.replica.sh(redisCLI + "get key | grep -x value")
+
+	r.sentinel.unhealthyOnceStopped()
+	r.primary.unhealthyOnceStopped()
+	r.primary.sh("echo REDIS9999 > data.rdb")
+	r.primary.succeeds(manifest.BeforeRollback)
+	r.primary.sh("test ! -e data.rdb; grep REDIS9999 data.rdb.*; test -e dump.rdb")
+}
+
+func TestRecipe_PostgreSQL(t *testing.T) {
+	t.Parallel()
+	const postgres = postgresqlTree + "/usr/lib/postgresql/15/bin/postgres"
+	instance := func() *recipeInstance {
+		in := newRecipeInstance(t, "postgresql", "postgresql", "PGUSER=postgres", "PGPORT=5432", "THESEUS_NEW="+postgresqlTree)
+		in.env = append(in.env, "PGHOST="+in.dir, "CONFIG_DIR="+in.dir+"/data")
+		return in
+	}
+	primary, standby := instance(), instance()
+	primary.link(postgres, "bin/postgres") // or says what is missing
+	primary.sh(filepath.Dir(postgres) + "/initdb --no-sync --no-locale --auth trust --username postgres data")
+	standby.sh("cp -a " + primary.dir + "/data .; touch data/standby.signal")
+	const serve = postgres + " -D $DIR/data -k $DIR -h '' -c fsync=off -c shared_buffers=1MB"
+
+	standby.start(serve + " -c wal_retrieve_retry_interval=200ms -c primary_conninfo=host=" + primary.dir)
+	standby.reports(postgres + " --version | cut -d ' ' -f 3")
+	standby.fails(manifest.Healthy, "receives no WAL")
+	primary.start(serve)
+	primary.succeeds(manifest.Healthy, manifest.Leader, manifest.Check, manifest.Drain)
+	standby.succeeds(manifest.Healthy, manifest.Drain)
+	standby.fails(manifest.Leader, "")
+
+	standby.unhealthyOnceStopped()
+	standby.succeeds(manifest.Drain)
+	standby.sh("echo no_such_setting = 1 >> data/postgresql.conf")
+	standby.fails(manifest.Check, "no_such_setting")
+	primary.unhealthyOnceStopped()
+}
+
+// startRecipeNginx starts nginx with some locations, and sets the keys of the nginx recipe.
+func startRecipeNginx(t *testing.T, recipe, service, locations string) *recipeInstance {
+	address := recipeHost + ":" + recipePort(t)
+	in := newRecipeInstance(t, recipe, service, "URL=http://"+address, "BALANCER_SECONDS=0")
+	in.env = append(in.env, "NGINX_CONF="+in.dir+"/conf", "PID_FILE="+in.dir+"/pid", "DRAIN_FILE="+in.dir+"/drained")
+	in.link("nginx", "usr/sbin/nginx")
+	in.sh(`echo "daemon off; pid $DIR/pid; error_log stderr; events {} http { access_log off; server_tokens off;
+		$(printf "%s_temp_path $DIR/temp; " client_body proxy fastcgi uwsgi scgi)
+		server { listen ` + address + `; ` + locations + ` } }" > conf`)
+	in.start("$DIR/usr/sbin/nginx -c $DIR/conf")
+	return in
+}
+
+func TestRecipe_Nginx(t *testing.T) {
+	t.Parallel()
+	const ready = `curl -s -o /dev/null -w '%{http_code}' $URL/ready | grep -x `
+	in := startRecipeNginx(t, "nginx", "nginx", "location / { return 200; } location = /ready { if (-f $DRAIN_FILE) { return 503; } return 200; }")
+	in.succeeds(manifest.Healthy, manifest.Check)
+	in.reports("usr/sbin/nginx -v 2>&1 | grep -o '[0-9][0-9.]*'")
+	in.succeeds(manifest.Drain, manifest.Healthy)
+	in.sh(ready + "503")
+	in.succeeds(manifest.Undrain)
+	in.sh(ready + "200")
+	in.sh("echo 'no_such_directive;' >> conf")
+	in.fails(manifest.Check, "no_such_directive")
+	in.unhealthyOnceStopped()
+}
+
+// nginx stands in for the user's own service.
+func TestRecipe_Generic(t *testing.T) {
+	t.Parallel()
+	in := startRecipeNginx(t, "generic", "myservice", "location = /version { return 200 1.2.3; } location = /health { return 200; }")
+	in.reports("echo 1.2.3")
+	in.unhealthyOnceStopped()
+}
