@@ -2060,7 +2060,7 @@ paths:
               additionalProperties: false
               required: [url]
               properties:
-                url: {type: string, description: "of a webhook (http or https), or of a service such as smtp or slack; see docs/notifications.md"}
+                url: {type: string, description: "of a webhook (http or https), or of a service such as smtp or slack; see docs/monitoring.md"}
                 secret: {type: string, description: "the key that signs what a webhook gets: whsec_ and base64. Without it the webhook keeps the one that it has, or gets a new one"}
                 events: {type: array, items: {type: string}, description: "types of messages; none is all"}
       responses:

@@ -25,7 +25,7 @@ type exchange struct {
 
 // command is one of drpcli, with all that it sends.
 type command struct {
-	row   string // of docs/digital-rebar.md
+	row   string // its group in testdata/drpcli.txt
 	words string
 	sends []exchange
 }
@@ -67,9 +67,11 @@ func TestDrpcliIsAnsweredAsItNeeds(t *testing.T) {
 	m.SetReady(m.deps())
 	m.upgrader.came = upload.NewlyStaged
 	var tag string
-	rows := map[string]bool{}
+	var tried []string
 	for _, c := range recorded(t) {
-		rows[c.row] = true
+		if group, _, _ := strings.Cut(c.words, " "); !strings.HasPrefix(group, "-") {
+			tried = append(tried, group)
+		}
 		if c.row == "W15" {
 			m.upgrader.profile = &model.Profile{Params: map[string]any{"status": "staged"}}
 		}
@@ -91,21 +93,14 @@ func TestDrpcliIsAnsweredAsItNeeds(t *testing.T) {
 			}
 		})
 	}
-	page, err := os.ReadFile("../docs/digital-rebar.md")
+	page, err := os.ReadFile("../docs/api.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var described []string
-	for _, found := range regexp.MustCompile(`(?m)^\| (W\d+) \|`).FindAllStringSubmatch(string(page), -1) {
-		described = append(described, found[1])
-	}
-	tried := make([]string, 0, len(rows))
-	for row := range rows {
-		tried = append(tried, row)
-	}
-	slices.Sort(described)
+	_, list, _ := strings.Cut(string(page), "command groups:")
+	list, _, _ = strings.Cut(list, ".")
 	slices.Sort(tried)
-	if diff := cmp.Diff(tried, described); diff != "" {
-		t.Errorf("rows in testdata -, in docs/digital-rebar.md +:\n%s", diff)
+	if diff := cmp.Diff(slices.Compact(tried), regexp.MustCompile(`\w+`).FindAllString(list, -1)); diff != "" {
+		t.Errorf("command groups in testdata -, in docs/api.md +:\n%s", diff)
 	}
 }

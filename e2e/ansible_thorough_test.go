@@ -44,7 +44,7 @@ func TestTheAnsibleRoleInstallsAndUpgradesThreeMembers(t *testing.T) {
 	env := append(os.Environ(), "HOME="+dir, "MACHINES="+dir, "ANSIBLE_SSH_EXECUTABLE="+filepath.Join(dir, "ssh"),
 		"ANSIBLE_SSH_TRANSFER_METHOD=piped", "ANSIBLE_HOST_KEY_CHECKING=false", "ANSIBLE_NOCOLOR=1")
 
-	paste(t, dir, env, "docs/ansible.md", "", "bash", "-euvo", "pipefail")
+	paste(t, dir, env, "docs/"+installAnsible, "", "bash", "-euvo", "pipefail")
 
 	again := must[string](t)(lab.Output(within(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/upgrade.yml", "-e", "theseus_version=1.5.0"))
 	if strings.Count(again, "changed=0 ") != 3 {

@@ -28,7 +28,7 @@ func TestTheContainersPageWorksWhenPasted(t *testing.T) {
 		check(t, os.Symlink(fullArchive(t, lab.Build{Version: v}), filepath.Join(dir, "theseus-"+v+".zip")))
 	}
 	env := append(podman(t, filepath.Join(dir, "podman")), "PATH="+binaries(t, v100)+":"+os.Getenv("PATH"), "HOME="+dir)
-	paste(t, dir, env, "docs/containers.md", "trap 'podman rm --all --force' EXIT",
+	paste(t, dir, env, "docs/"+inContainers, "trap 'podman rm --all --force' EXIT",
 		"unshare", "--mount", "--net", "--propagation", "private", "sh", "-ec", ownPodman)
 }
 

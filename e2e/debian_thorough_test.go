@@ -76,12 +76,9 @@ func (o operator) runs() string {
 func TestADebianPackageLeavesAMemberWhatItRuns(t *testing.T) {
 	t.Parallel()
 	o := onDebian(t, "1.4.0", "1.5.0")
-	page := filepath.Join(builder.Root(), "docs", onMachines[0].name)
-	text := string(must[[]byte](t)(os.ReadFile(page)))
-	end := 1 + strings.Count(text[:strings.Index(text, "\n## Remove\n")], "\n")
 	var session, removal string
-	for _, b := range blocksOf(t, page) {
-		if b.line < end {
+	for _, b := range blocksOf(t, filepath.Join(builder.Root(), "docs", installDeb)) {
+		if b.step != "Remove" {
 			session += b.code
 		} else {
 			removal += b.code

@@ -10,9 +10,11 @@ import (
 //
 //	<!-- not run: REASON -->
 type block struct {
-	line   int
-	code   string
-	notRun string // the reason; "" when it is run
+	line    int
+	section string // the last heading of level 2 above it
+	step    string // the last heading of level 3 in that section
+	code    string
+	notRun  string // the reason; "" when it is run
 }
 
 const notRunMark = "<!-- not run:"
@@ -20,12 +22,18 @@ const notRunMark = "<!-- not run:"
 // blocks finds the blocks of shell in a document, also those within a list.
 func blocks(document string) (all []block, err error) {
 	lines := strings.Split(document, "\n")
+	var section, step string
 	for i := 0; i < len(lines); i++ {
+		if title, is := strings.CutPrefix(lines[i], "## "); is {
+			section, step = title, ""
+		} else if title, is := strings.CutPrefix(lines[i], "### "); is {
+			step = title
+		}
 		indent, fence, found := strings.Cut(lines[i], "```")
 		if !found || strings.TrimSpace(indent) != "" || fence == "" {
 			continue
 		}
-		b := block{line: i + 1}
+		b := block{line: i + 1, section: section, step: step}
 		if i > 0 {
 			b.notRun = reason(lines[i-1])
 		}

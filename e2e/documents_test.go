@@ -13,49 +13,58 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// document is one whose blocks are pasted into one shell, one after the other.
+// document is a page, or one section of it, whose blocks are pasted into one shell in order.
 type document struct {
-	name   string // below docs
+	name   string // below docs: "page.md", or "page.md#Heading of level 2"
 	before string // what its reader has done already
 }
+
+// The quickstart starts its own cluster. The others need machines, which `make thorough` has.
+const (
+	quickstart     = "quickstart.md"
+	installTarball = "install.md#From the tar.gz"
+	installDeb     = "install.md#From a deb or rpm"
+	installAnsible = "install.md#With Ansible"
+	inContainers   = "manual-upgrade.md#Containers"
+)
 
 // Documents without a cluster come first: they make the key that its members trust.
 var (
 	onPackages = []document{
-		{"packages.md", "mkdir moves; cp /bin/true moves/item-form"},
-		{"rules.md", ""},
+		{"packages.md#Building", ""},
+		{"packages.md#Requirements", ""},
+		{"migrations.md#Declaring migrations", "mkdir moves; cp /bin/true moves/item-form"},
 	}
 	onClusters = []document{
 		{"cli.md", ""},
-		{"upgrade.md", "theseus system upgrade stage theseus-1.1.0.zip"},
-		{"jobs.md", "theseus system upgrade unstage"},
-		{"catalog.md", "theseus package sign theseus-1.0.0.zip --key packages.key"},
-		{"users.md", ""},
+		{"upgrade.md#Findings", ""},
+		{"upgrade.md#Scheduling", "theseus system upgrade stage theseus-1.1.0.zip"},
+		{"migrations.md#Jobs", "theseus system upgrade unstage"},
+		{"packages.md#Catalogs", "theseus package sign theseus-1.0.0.zip --key packages.key"},
+		{"access.md", ""},
 		{"monitoring.md", ""},
-		{"events.md", ""},
-		{"notifications.md", ""},
+		{"api.md", ""},
 		{"members.md", ""},
 		{"keys.md", ""},
 	}
-	onReleases = []document{{"install.md", ""}}                                                                // in a directory with what `make release` publishes
-	onMachines = []document{{"debian.md", ""}, {"containers.md", ""}, {"ansible.md", ""}, {"operator.md", ""}} // by `make thorough`
+	onReleases = []document{{"install.md#Verify a release", ""}} // in a directory with what `make release` publishes
 )
 
-func TestTheREADMEWorksWhenPasted(t *testing.T) {
+func TestQuickstart_Pasted(t *testing.T) {
 	t.Parallel()
 	dir := sourceCopy(t)
-	t.Cleanup(func() { check(t, lab.KillBelow(context.WithoutCancel(t.Context()), "the README's members", dir)) })
-	paste(t, dir, append(os.Environ(), readmeEnv...), "README.md", "", "sh", "-euv") // what anyone's shell takes
+	t.Cleanup(func() { check(t, lab.KillBelow(context.WithoutCancel(t.Context()), "the quickstart's members", dir)) })
+	paste(t, dir, append(os.Environ(), quickstartEnv...), "docs/"+quickstart, "", "sh", "-euv") // what anyone's shell takes
 }
 
 // A member that runs is not started when the same line is typed again, whoever has started it: after a bad
 // build that was its watcher.
-func TestAMemberOfTheREADMEIsStartedOnce(t *testing.T) {
+func TestQuickstart_MemberStartsOnce(t *testing.T) {
 	t.Parallel()
-	_, rest, found := strings.Cut(string(must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "README.md")))), "\nmember() {")
+	_, rest, found := strings.Cut(string(must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "docs", quickstart)))), "\nmember() {")
 	body, _, ends := strings.Cut(rest, "\n}\n")
 	if !found || !ends {
-		t.Fatal("the README defines no member()")
+		t.Fatal("the quickstart defines no member()")
 	}
 	dir := t.TempDir()
 	check(t, os.MkdirAll(filepath.Join(dir, "bin/1.0.0"), 0o755))
@@ -106,26 +115,49 @@ func goCaches(t *testing.T) (env []string) {
 
 // A block that is in no list would never be run.
 func TestEveryDocumentWithBlocksThatRunIsPasted(t *testing.T) {
-	listed := slices.Concat(onPackages, onClusters, onReleases, onMachines)
-	for _, path := range must[[]string](t)(filepath.Glob(filepath.Join(builder.Root(), "docs", "*.md"))) {
-		if slices.ContainsFunc(listed, func(d document) bool { return d.name == filepath.Base(path) }) {
-			continue
-		}
-		for _, b := range blocksOf(t, path) {
-			if b.notRun == "" {
-				t.Errorf("%s:%d: nothing runs this block: put the document into a list, or say why not: %s REASON -->", path, b.line, notRunMark)
+	listed := []string{quickstart, installTarball, installDeb, installAnsible, inContainers}
+	for _, d := range slices.Concat(onPackages, onClusters, onReleases) {
+		listed = append(listed, d.name)
+	}
+	docs := filepath.Join(builder.Root(), "docs")
+	for _, name := range listed {
+		blocksOf(t, filepath.Join(docs, name))
+	}
+	for _, pattern := range []string{"../*.md", "*.md", "*/*.md"} {
+		for _, path := range must[[]string](t)(filepath.Glob(filepath.Join(docs, pattern))) {
+			name := must[string](t)(filepath.Rel(docs, path))
+			for _, b := range blocksOf(t, path) {
+				if b.notRun == "" && !slices.Contains(listed, name) && !slices.Contains(listed, name+"#"+b.section) {
+					t.Errorf("%s:%d: nothing runs this block: put the document into a list, or say why not: %s REASON -->", path, b.line, notRunMark)
+				}
 			}
 		}
 	}
 }
 
+// blocksOf returns the blocks of a page. With "#Heading" after the path, it returns those of
+// that section, which must have some.
 func blocksOf(t *testing.T, path string) []block {
 	t.Helper()
-	all, err := blocks(string(must[[]byte](t)(os.ReadFile(path))))
+	file, section := splitSection(path)
+	all, err := blocks(string(must[[]byte](t)(os.ReadFile(file))))
 	if err != nil {
 		t.Fatalf("%s: %v", path, err)
 	}
+	if section == "" {
+		return all
+	}
+	all = slices.DeleteFunc(all, func(b block) bool { return b.section != section })
+	if len(all) == 0 {
+		t.Fatalf("%s: no such section with a block", path)
+	}
 	return all
+}
+
+func splitSection(path string) (file, section string) {
+	dir, name := filepath.Split(path)
+	name, section, _ = strings.Cut(name, "#")
+	return dir + name, section
 }
 
 // paste runs the blocks of a document of the source in dir, in one shell that ends at
@@ -133,7 +165,8 @@ func blocksOf(t *testing.T, path string) []block {
 func paste(t *testing.T, dir string, env []string, name, before string, shell ...string) {
 	t.Helper()
 	path := filepath.Join(dir, name)
-	showFiles(t, path, dir)
+	page, _ := splitSection(path)
+	showFiles(t, page, dir)
 	script := before + "\n"
 	for _, b := range blocksOf(t, path) {
 		if b.notRun == "" {

@@ -19,7 +19,7 @@ func TestAnOperatorInstallsThreeMembersAndUpgradesThem(t *testing.T) {
 		"theseus-1.4.0-linux-amd64.tar.gz": tarball(t, "1.4.0"),
 		"theseus-1.5.0.zip":                fullArchive(t, lab.Build{Version: "1.5.0"}),
 	})
-	step := sections(t, onMachines[3].name)
+	step := numberedSteps(t, installTarball)
 
 	for _, node := range nodes {
 		node.types(step[1])
@@ -87,18 +87,13 @@ func connected(t *testing.T, n int, files map[string]string) (all []operator) {
 	return all
 }
 
-// sections are the blocks of a document by the numbers that its headings have.
-func sections(t *testing.T, name string) map[int]string {
+// numberedSteps returns the blocks of a document by the numbers of their headings.
+func numberedSteps(t *testing.T, name string) map[int]string {
 	t.Helper()
-	path := filepath.Join(builder.Root(), "docs", name)
-	lines := strings.Split(string(must[[]byte](t)(os.ReadFile(path))), "\n")
 	all := map[int]string{}
-	for _, b := range blocksOf(t, path) {
-		number := 0
-		for _, line := range lines[:b.line] {
-			fmt.Sscanf(line, "## %d.", &number)
-		}
-		all[number] += b.code
+	for _, b := range blocksOf(t, filepath.Join(builder.Root(), "docs", name)) {
+		number, _, _ := strings.Cut(b.step, ".")
+		all[must[int](t)(strconv.Atoi(number))] += b.code
 	}
 	return all
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/theseusd/theseus/internal/freeport"
 )
 
-// nginxBefore runs nginx with the configuration of docs/proxy.md before the first member of c.
+// nginxBefore runs nginx with the configuration of docs/install.md before the first member of c.
 // It returns the proxy as a member, and the file of its certificate.
 func nginxBefore(t *testing.T, c *lab.Cluster) (proxy *lab.Member, cert string) {
 	t.Helper()
@@ -33,7 +33,7 @@ func nginxBefore(t *testing.T, c *lab.Cluster) (proxy *lab.Member, cert string) 
 
 	port := must[*os.File](t)(freeport.Reserve("127.0.0.1"))
 	t.Cleanup(func() { port.Close() })
-	_, block, _ := strings.Cut(string(must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "docs", "proxy.md")))), "```nginx\n")
+	_, block, _ := strings.Cut(string(must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "docs", "install.md")))), "```nginx\n")
 	block, _, _ = strings.Cut(block, "```")
 	block = strings.NewReplacer("listen 443", "listen "+port.Name(), "/etc/nginx/theseus-ca.pem", c.CAFile, "/etc/nginx", dir).Replace(block)
 	block = regexp.MustCompile(`n\d\.example\.com:8092`).ReplaceAllString(block, c.Members[0].API)

@@ -20,5 +20,5 @@ const (
 	loadPace = 300 * time.Millisecond
 )
 
-// readmeEnv shortens the probation of the README's upgrade with the CLI.
-var readmeEnv = []string{"THESEUS_PROBATION=1s"}
+// quickstartEnv shortens the probation of the quickstart's upgrades with the CLI.
+var quickstartEnv = []string{"THESEUS_PROBATION=1s"}

@@ -19,5 +19,5 @@ const (
 	loadPace = lab.LookEvery
 )
 
-// readmeEnv is empty: the README runs with its defaults.
-var readmeEnv []string
+// quickstartEnv is empty: the quickstart runs with its defaults.
+var quickstartEnv []string

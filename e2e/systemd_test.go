@@ -120,9 +120,9 @@ func TestTheUnitIsRatedAsTheDocsSay(t *testing.T) {
 	}
 	out = must[string](t)(lab.Output(within(t), "", nil, "systemd-analyze", "--version"))
 	with := " with systemd " + strings.Fields(out)[1]
-	docs := string(must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "docs/supervisors.md"))))
+	docs := string(must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "docs/install.md"))))
 	if said := "rates its exposure " + rating + with; strings.Contains(docs, with+" (10 is the worst") && !strings.Contains(docs, said) {
-		t.Errorf("docs/supervisors.md does not say that systemd-analyze %s", said)
+		t.Errorf("docs/install.md does not say that systemd-analyze %s", said)
 	}
 }
 

@@ -1,4 +1,4 @@
-# Brings the cluster of the group theseus to theseus_version: docs/ansible.md.
+# Brings the cluster of the group theseus to theseus_version: docs/install.md.
 - hosts: theseus
   roles: [theseus]
 

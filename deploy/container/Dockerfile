@@ -1,5 +1,5 @@
 # A member of a Theseus cluster. It is built of an unpacked package, so that it runs what the
-# cluster knows as that release: docs/containers.md.
+# cluster knows as that release: docs/manual-upgrade.md.
 FROM scratch
 ARG TARGETARCH
 COPY bin/linux/${TARGETARCH}/theseusd bin/linux/${TARGETARCH}/theseus /usr/bin/

@@ -1,4 +1,4 @@
-# What `make deb` and `make rpm` pack; docs/debian.md says how it is installed, and why
+# What `make deb` and `make rpm` pack; docs/install.md says how it is installed, and why
 # the daemon does not run from where the package puts it.
 name: theseus
 version: ${VERSION}

@@ -26,7 +26,7 @@ func (m Machine) supervision(supervised bool, root string, parent int) []model.F
 	advice := func(what, remedy string) []model.Finding {
 		return []model.Finding{{Name: healing, Severity: model.Advice, What: what, Remedy: remedy}}
 	}
-	const addHeal = "let it run `.theseusd.previous heal --binary PATH` before each start (docs/supervisors.md)"
+	const addHeal = "let it run `.theseusd.previous heal --binary PATH` before each start (docs/install.md)"
 	comm, _ := os.ReadFile(filepath.Join(m.Proc, strconv.Itoa(parent), "comm")) // /proc may hide it
 	parentName := strings.TrimSpace(string(comm))
 	if parent == 1 && slices.Contains([]string{"tini", "docker-init", "dumb-init", "catatonit", "podman-init"}, parentName) {
@@ -43,7 +43,7 @@ func (m Machine) supervision(supervised bool, root string, parent int) []model.F
 	case !callsHeal.MatchString(text):
 		return advice(name+" does not call heal: a new binary that dies may be started for ever", addHeal)
 	case isUnit && !restarts(text):
-		return advice(name+" does not restart the daemon: after a new binary died, this member stays down", "set Restart=always (docs/supervisors.md)")
+		return advice(name+" does not restart the daemon: after a new binary died, this member stays down", "set Restart=always (docs/install.md)")
 	}
 	return nil
 }

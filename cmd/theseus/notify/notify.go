@@ -39,7 +39,7 @@ func setCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("set NAME --url-file FILE", "Add a receiver, or change it", 1, 1, nil)
 	c.Long = c.Short + `.
 
-The URL says how: https://... is a webhook, smtp://... mail, slack://... Slack; docs/notifications.md has the others.
+The URL says how: https://... is a webhook, smtp://... mail, slack://... Slack; docs/monitoring.md has the others.
 It often has a secret in it, so it is read from a file and not shown again.
 
 What a webhook gets is signed. Its key is shown when it is made, and never again: --secret-out writes it to a file,

@@ -74,12 +74,12 @@ func picture(t *testing.T, file, at string) (drawn string) {
 	return drawn
 }
 
-func TestTheREADMEShowsTheRealPicture(t *testing.T) {
-	page, err := os.ReadFile("../../../README.md")
+func TestQuickstart_Screen(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/quickstart.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(string(page), "```\n"+picture(t, "testdata/rolling.json", "2026-12-22T00:58:16Z")+"```\n") {
-		t.Error("put testdata/rolling.txt into the README")
+		t.Error("put testdata/rolling.txt into docs/quickstart.md")
 	}
 }
