@@ -1,81 +1,77 @@
-# The settings of theseusd. It reads /etc/theseus/config.yaml if that is there, or the
-# file that --config names. Every setting is here once, with its default or an example.
-# A flag of the same name beats the environment (THESEUS_DATA_DIR for data-dir), that
-# beats this file. SIGHUP reloads log-level and reads the files of api-cert and api-key again;
-# everything else needs a restart. A switch is true or false, yes or no, on or off. A path may
-# begin with ~/ for the home directory. `theseusd check-config --config FILE` checks a file.
+# Settings of theseusd, read from /etc/theseus/config.yaml or the file given with --config.
+# Each setting is shown with its default or an example. A flag overrides the environment
+# (THESEUS_DATA_DIR for data-dir), which overrides this file. SIGHUP reloads log-level and the
+# files of api-cert and api-key; other changes need a restart. Booleans are true or false, yes
+# or no, on or off. Paths may begin with ~/. Check a file with `theseusd check-config --config FILE`.
 
-# Where this member keeps its state. Not as root: $XDG_STATE_HOME/theseus.
+# The data directory. For users other than root the default is $XDG_STATE_HOME/theseus.
 #data-dir: /var/lib/theseus
 
-# The address of the API, and the one for other members. Without raft-listen that is the
-# host of listen with port 8093. IPv6: "[2001:db8::1]:8092".
+# The listen addresses of the API and of traffic between members. raft-listen defaults to
+# the host of listen, with port 8093. IPv6: "[2001:db8::1]:8092".
 #listen: ":8092"
 #raft-listen: ":8093"
 
-# The host name or address that other members and clients reach this member by, without
-# a port. Default: the address of the default route.
+# The host name or address, without a port, at which members and clients reach this member.
+# Default: the address of the default route.
 #advertise: node1.example.com
 
-# The certificate that the API shows to clients, with those that lead to its CA, and its key.
-# It must name what advertise says. Default: one that the cluster's own CA signs.
+# The API's certificate, with its intermediates, and its key. The certificate must cover
+# advertise. Default: a certificate from the cluster's own CA.
 #api-cert: /etc/theseus/api.pem
 #api-key: /etc/theseus/api.key
 
-# The name of this member in its cluster, in printable ASCII. Default: the host name at its
-# first start. A member keeps its name if the one given here is invalid or another member's.
+# The member's name, in printable ASCII. Default: the host name at the first start.
+# An existing member keeps its name if this one is invalid or taken.
 #name: node1
 
-# For the first start of a member that joins a cluster, and of no account after it: the
-# API of any member, and the token that `theseus system ha join-token` printed there, or
-# the file with it.
+# To join a cluster: the API of any member, and a token from `theseus system ha join-token`,
+# in a file or inline. Read at the first start only.
 #join: https://node2.example.com:8092
 #join-token-file: /etc/theseus/join-token
 #join-token: 6f0c…
 
-# Join without a vote: replicate and serve, never lead. On the first start only.
+# Join without a vote: replicate and serve, but never lead. Read at the first start only.
 #observer: false
 
-# Who may sign packages: minisign public keys, or files with one.
+# The minisign public keys that may sign packages, inline or as files.
 #trusted-key:
 #  - /etc/theseus/release.pub
 
-# Accept packages without a signature. Whoever may upload one can then run anything here.
+# Accept unsigned packages. Any operator can then run any code on this host.
 #allow-unsigned: false
 
-# The theseus executable that is to be of the same release as this daemon.
+# A theseus binary to upgrade and revert along with the daemon.
 #cli-path: /usr/local/bin/theseus
 
-# How an upgrade restarts this daemon: exec in place, or exit for a supervisor that starts
-# it again whenever it ends.
+# How an upgrade restarts the daemon: exec (in place), or exit (the supervisor restarts it).
 #restart: exec
 
-# Something starts this daemon again whenever it ends. Detected for systemd, runit, s6
+# A supervisor restarts the daemon whenever it exits. Detected for systemd, runit, s6
 # and daemontools.
 #supervised: false
 
-# Executables to run around the turn of this member in an upgrade: before it stops taking
-# new connections, and when the turn is over, however it ended.
+# Programs to run before this member drains, and after its turn however that ended.
 #drain-hook: /etc/theseus/drain
 #post-hook: /etc/theseus/post
 
-# A directory before every path of an adopted service, so that several members fit on one
-# machine. Adopt with the same --root. Default: none.
+# A prefix for all paths of adopted services, to run several members on one machine.
+# Adopt with the same --root. Default: none.
 #service-root: /srv/host1
 
-# Let everybody read /metrics. Default: whoever may read the API.
+# Serve /metrics without a login.
 #metrics-public: false
 
-# Origins whose pages may use the API in a browser, with a token of their own: docs/api.md.
-# "*" lets the pages of all others read. Default: none.
+# Origins whose pages may call the API with a token of their own; see docs/api.md.
+# "*" lets any page read. Default: none.
 #cors-origin: [https://tools.example.com]
 
-# Reverse proxies whose X-Forwarded-For header names the client, by address or network: docs/proxy.md.
-# Default: none.
+# Addresses or networks of reverse proxies whose X-Forwarded-For header is trusted;
+# see docs/install.md. Default: none.
 #trusted-proxy: [192.0.2.7]
 
-# An OpenTelemetry collector to send traces to, by OTLP over HTTP, and the share of the requests that
-# is traced, from 0 to 1: docs/monitoring.md. Default: none.
+# An OpenTelemetry collector (OTLP over HTTP; default: none), and the share of requests
+# to trace, from 0 to 1; see docs/monitoring.md.
 #trace-endpoint: http://localhost:4318
 #trace-ratio: 1
 
