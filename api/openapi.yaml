@@ -577,6 +577,9 @@ components:
       properties:
         from: {type: string, description: "the version of the cluster, or the one that a completion that is due makes it"}
         to: {type: string}
+        service: {type: string, description: the name of the package; left out for theseusd}
+        from-label: {type: string, example: 3.4.23 (5d41402a), description: "only for a patch of a service, whose two versions are the same: the version with the start of its image"}
+        to-label: {type: string, description: "the same for the new version"}
         hops:
           type: array
           items:
@@ -585,7 +588,7 @@ components:
             properties:
               from: {type: string}
               to: {type: string, description: "a version, or a release line such as 3.2.x where no version is known"}
-              rule: {type: string, enum: [patch, minor, major, exception]}
+              rule: {type: string, enum: [patch, minor, major, exception, manifest]}
               reason: {type: string}
               known: {type: string, enum: [staged, named], description: where the version is known from; absent where it is not}
               backup: {type: boolean, description: a backup is made before it}
@@ -644,9 +647,30 @@ components:
               read: {type: boolean, description: "and was read through it, and through another"}
         findings:
           type: array
-          description: "empty: no problems found. Their names are answers, version, image, record, capabilities, write, read and issue."
+          description: "empty: no problems found. Their names are answers, version, image, record, capabilities, write, read and issue; for services also unhealthy, drift and leader."
           items: {$ref: "#/components/schemas/Finding"}
         notes: {type: array, items: {type: string}, description: "what is worth knowing, and no fault"}
+        services:
+          type: array
+          description: "the adopted services, by name; left out when there are none"
+          items:
+            type: object
+            properties:
+              name: {type: string}
+              version: {type: string, description: that every host should run}
+              image: {type: string, description: of the package that brought it; empty when no upgrade did}
+              hosts:
+                type: array
+                description: "those that answered, by name"
+                items:
+                  type: object
+                  properties:
+                    name: {type: string}
+                    ok: {type: boolean}
+                    version: {type: string}
+                    image: {type: string}
+                    healthy: {type: boolean}
+                    leader: {type: boolean}
     Past:
       type: object
       properties:
@@ -654,6 +678,9 @@ components:
         service: {type: string, description: the name of the package; left out for theseusd}
         from: {type: string, description: version of the cluster when it was staged}
         to: {type: string}
+        restart: {type: boolean, description: it is a rolling restart of the service}
+        from-label: {type: string, example: 3.4.23 (5d41402a), description: "only for a patch of a service, whose two versions are the same: the version with the start of its image"}
+        to-label: {type: string, description: "the same for the new version"}
         archive: {type: string, description: "sha256:<hex>"}
         status: {type: string, enum: [finished, failed]}
         outcome: {type: string, enum: [completed, soaking, held, rolled-back, stopped, failed]}
@@ -698,9 +725,6 @@ components:
                 window: {type: string}
                 exclude: {type: array, items: {type: string}}
             transcript: {type: array, items: {type: string}}
-            service: {type: string, description: "the name of the package: theseus, or that of a service"}
-            rollback-possible: {type: boolean}
-            restart: {type: boolean, description: it is a rolling restart of the service}
             passes:
               type: array
               description: the services of the package, in order
@@ -711,7 +735,7 @@ components:
                   from: {type: string}
                   to: {type: string}
                   rollback: {type: string, description: "always, until-last, until-leader or never"}
-                  current: {type: boolean, description: nodes shows this pass}
+                  current: {type: boolean, description: "in the tracking profile: nodes shows this pass"}
                   hosts: {type: integer}
                   finished: {type: integer}
             point-of-no-return:
@@ -748,6 +772,7 @@ components:
                 properties:
                   id: {type: string}
                   name: {type: string}
+                  service: {type: string, description: a member has one entry for each of its services; left out for theseusd}
                   from: {type: string, description: version that it ran before}
                   runs: {type: string, description: version that it ran at the end; empty when that is not known}
                   step: {type: string}

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 
@@ -26,4 +27,12 @@ type PointOfNoReturn struct {
 func (c *Client) Services(ctx context.Context) (all []model.Service, err error) {
 	_, err = c.Read(ctx, "services", nil, &all)
 	return all, err
+}
+
+// OfService reports whether the upgrade is one of services, and not of theseusd.
+func (u Upgrade) OfService() bool { return u.Service != "" && u.Service != "theseus" }
+
+// Versions returns From and To for people: those of a patch have the start of their image.
+func (u Upgrade) Versions() (from, to string) {
+	return cmp.Or(u.FromLabel, u.From), cmp.Or(u.ToLabel, u.To)
 }

@@ -211,6 +211,11 @@ type Upgrade struct {
 	Service string `json:"service"`
 	// Point is nil unless the upgrade of a service has a point of no return.
 	Point *PointOfNoReturn `json:"point-of-no-return"`
+	// Restart marks a rolling restart of the service.
+	Restart bool `json:"restart"`
+	// FromLabel and ToLabel tell the sides of a patch of a service apart, such as "3.4.23 (5d41402a)".
+	FromLabel string `json:"from-label"`
+	ToLabel   string `json:"to-label"`
 
 	Status       string      `json:"status"` // staged, working, finished or failed
 	FinalState   string      `json:"final-state"`

@@ -37,6 +37,7 @@ type Notice struct {
 type NoticeData struct {
 	Cluster string   `json:"cluster"`           // id
 	Upgrade string   `json:"upgrade,omitempty"` // id of the run, as in the history
+	Service string   `json:"service,omitempty"` // from protocol level 7 on; absent: theseusd
 	From    string   `json:"from,omitempty"`    // version
 	To      string   `json:"to,omitempty"`
 	Outcome Outcome  `json:"outcome,omitempty"`

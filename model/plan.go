@@ -9,6 +9,11 @@ type Plan struct {
 	First []string `json:"first,omitempty"` // what has to be done before the first hop
 
 	Steps []PlanStep `json:"steps,omitempty"` // of the first hop, in their order
+
+	Service string `json:"service,omitempty"` // the name of a package of services; absent: theseusd
+	// FromLabel and ToLabel tell the sides of a patch of a service apart, such as "3.4.23 (5d41402a)".
+	FromLabel string `json:"from-label,omitempty"`
+	ToLabel   string `json:"to-label,omitempty"`
 }
 
 // PlanStep is a part of an upgrade that is planned.

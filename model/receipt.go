@@ -26,6 +26,13 @@ type Receipt struct {
 	Completed bool     `json:"completed"`
 
 	Members []ReceiptMember `json:"members"`
+
+	// The remaining fields are only in receipts of services. Earlier releases do not know them, and
+	// refuse such a receipt: none takes From and To for versions of theseusd.
+
+	Service  string `json:"service,omitempty"`   // the name of the package
+	Restart  bool   `json:"restart,omitempty"`   // a rolling restart, which has no Archive
+	NoReturn string `json:"no-return,omitempty"` // when it passed its point of no return
 }
 
 // Approval is who has started an upgrade, or scheduled that, by the audit trail.
@@ -46,6 +53,10 @@ type ReceiptMember struct {
 	Stall  string `json:"longest-stall"`  // and for a write or a consistent read
 	Probes int    `json:"probes"`         // requests that other members sent; 0: nobody did, and nothing is known
 	Failed int    `json:"failed-probes"`
+
+	// Service is the service that this entry is for. Ran then has the trees of its instance before
+	// the upgrade and at its end, and nothing is probed.
+	Service string `json:"service,omitempty"`
 }
 
 // SignedReceipt is a receipt as a JSON Web Signature (RFC 7515).

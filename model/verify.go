@@ -11,6 +11,26 @@ type VerifyReport struct {
 	Members  []VerifyMember `json:"members"`  // by name
 	Findings []Finding      `json:"findings"` // none: all is well
 	Notes    []string       `json:"notes"`    // what is worth knowing, and no fault
+
+	Services []VerifyService `json:"services,omitempty"` // that hosts have adopted, by name
+}
+
+// VerifyService is one adopted service in a VerifyReport.
+type VerifyService struct {
+	Name    string       `json:"name"`
+	Version string       `json:"version"` // that every host should run
+	Image   string       `json:"image"`   // of the package that brought it; "" if no upgrade did
+	Hosts   []VerifyHost `json:"hosts"`   // that answered, by name
+}
+
+// VerifyHost is one instance of a VerifyService.
+type VerifyHost struct {
+	Name    string `json:"name"`
+	OK      bool   `json:"ok"`
+	Version string `json:"version"`
+	Image   string `json:"image"`
+	Healthy bool   `json:"healthy"`
+	Leader  bool   `json:"leader"`
 }
 
 // VerifyMember is one member's part in a VerifyReport.
@@ -37,4 +57,7 @@ const (
 	FindingRead         = "read"         // a read through a member fails or is stale
 	FindingDiffers      = "differs"      // members hold different records
 	FindingIssue        = "issue"        // of the cluster's own list
+	FindingUnhealthy    = "unhealthy"    // an instance of a service is not healthy
+	FindingDrift        = "drift"        // an instance differs from its package
+	FindingLeader       = "leader"       // a service has more than one leader
 )

@@ -195,7 +195,8 @@ func New(c Config) *Upgrader {
 	u.receipts = receipt.New(receipt.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Log: c.Log})
 	u.Notifier = notify.New(notify.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Poster: post.New(), Log: c.Log})
 	u.Status = status.New(status.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Comparer: u.comparer, Notifications: notify.Issues,
-		Actions: func(p ledger.Picture) []report.Action { return u.Control.Actions(p) }})
+		Actions:   func(p ledger.Picture) []report.Action { return u.Control.Actions(p) },
+		Instances: func() ([]model.Instance, bool) { return u.agent.Instances() }})
 	u.Migrations = migrate.New(migrate.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, DataDir: c.DataDir, Access: c.Access,
 		Package: u.pkg, Busy: u.loop.Busy, Log: c.Log})
 	u.Conversion = convert.New(convert.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster})
@@ -209,7 +210,7 @@ func New(c Config) *Upgrader {
 	u.openDuties()
 	u.Control = control.New(control.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Checker: u.Checker, Data: u.Migrations, Uploads: u.Uploads,
 		Deleted: u.cleaner.Dropped})
-	u.Verifier = &verify.Verifier{Config: verify.Config{Cluster: c.Cluster, Records: c.Store, Canary: u.canary, Comparer: u.comparer}}
+	u.Verifier = &verify.Verifier{Config: verify.Config{Cluster: c.Cluster, Records: c.Store, Canary: u.canary, Comparer: u.comparer, Services: u.agent}}
 	u.Absence = &absence.Judge{Records: c.Store, Cluster: c.Cluster, Services: u.agent}
 	c.Cluster.Handle(verify.PathStanding, u.answerStanding)
 	c.Cluster.Handle(notify.PathTest, u.Notifier.AnswerTest)

@@ -117,6 +117,13 @@ func (c ServiceRestart) gate(cluster model.Cluster) error {
 	return gateOptions(c.Upgrade.Options, cluster)
 }
 
+func (c NoticePut) gate(cluster model.Cluster) error {
+	if c.Notice.About.Service == "" {
+		return nil
+	}
+	return op{level: serviceLevel}.gate("a notification about a service", cluster)
+}
+
 func (c MemberReport) gate(cluster model.Cluster) error {
 	if len(c.Member.Services) == 0 {
 		return nil

@@ -24,7 +24,11 @@ func (s *Service) Rollback(ctx context.Context, by string) error {
 	if changes, err := reversible(p); !changes || err != nil {
 		return err
 	}
-	return moved(s.propose(ctx, fsm.OpUpgradeRollback, fsm.UpgradeRollback{ID: up.ID, By: by, Note: "rollback asked by " + by}), "rolled back")
+	note := "rollback asked by " + by
+	if up.OfServices() {
+		note = "rollback of " + up.Archive.Title() + " asked by " + by
+	}
+	return moved(s.propose(ctx, fsm.OpUpgradeRollback, fsm.UpgradeRollback{ID: up.ID, By: by, Note: note}), "rolled back")
 }
 
 // Before members are rolled back to a version that may not read what was migrated, the data is

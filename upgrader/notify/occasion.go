@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
@@ -34,7 +35,7 @@ func occasions(p ledger.Picture, past *model.Upgrade) (all []model.Notice) {
 func about(p ledger.Picture, u *model.Upgrade, kind, key string) model.Notice {
 	sum := sha256.Sum256([]byte(strings.Join([]string{p.Cluster.ID, u.RunID(), kind, key}, "\x00")))
 	return model.Notice{ID: "msg_" + hex.EncodeToString(sum[:12]), Type: kind,
-		About: model.NoticeData{Cluster: p.Cluster.ID, Upgrade: u.RunID(), From: u.From, To: u.Archive.Version}}
+		About: model.NoticeData{Cluster: p.Cluster.ID, Upgrade: u.RunID(), Service: u.Archive.Service, From: u.From, To: u.Archive.Version}}
 }
 
 func reverted(p ledger.Picture, u *model.Upgrade) (all []model.Notice) {
@@ -50,10 +51,21 @@ func reverted(p ledger.Picture, u *model.Upgrade) (all []model.Notice) {
 		if n.About.Member == "" {
 			n.About.Member = row.ID
 		}
-		n.Text = fmt.Sprintf("%s was reverted from %s to %s", n.About.Member, u.Archive.Title(), row.From) + because(n.About.Reason)
+		n.About.Service = row.Service
+		n.Text = revertedText(u, row, n.About.Member) + because(n.About.Reason)
 		all = append(all, n)
 	}
 	return all
+}
+
+func revertedText(u *model.Upgrade, row model.Progress, member string) string {
+	if !u.OfServices() {
+		return fmt.Sprintf("%s was reverted from %s to %s", member, u.Archive.Version, row.From)
+	}
+	view, _ := pass.View(u, nil, row.Service)
+	view.Members, view.From = []model.Progress{row}, row.From
+	from, to := pass.Versions(view)
+	return fmt.Sprintf("%s on %s was reverted from %s to %s", row.Service, member, to, from)
 }
 
 // ended is one message for each way in which the upgrade has ended: one that has finished can be
@@ -91,7 +103,8 @@ func subject(u *model.Upgrade) string {
 	case u.Archive.Restart:
 		return "the restart of " + u.Archive.Service
 	case u.OfServices():
-		return fmt.Sprintf("the upgrade of %s from %s to %s", u.Archive.Service, u.From, u.Archive.Version)
+		from, to := pass.Versions(u)
+		return fmt.Sprintf("the upgrade of %s from %s to %s", u.Archive.Service, from, to)
 	}
 	return fmt.Sprintf("the upgrade from %s to %s", u.From, u.Archive.Version)
 }

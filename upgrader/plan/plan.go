@@ -34,11 +34,11 @@ func To(p ledger.Picture, past []model.Upgrade, version string, known []string) 
 			return model.Plan{}, report.RefuseAbsent(p)
 		}
 		if p.Upgrade.OfServices() {
-			return ofServices(p), nil
+			return ofServices(p, past), nil
 		}
 		version = p.Upgrade.Archive.Version
 	}
-	p = p.Daemon()
+	p, past = p.Daemon(), slices.DeleteFunc(slices.Clone(past), func(u model.Upgrade) bool { return u.OfServices() })
 	if !policy.Readable(version) {
 		return model.Plan{}, model.Problemf(model.Malformed, "to: %q is not a semantic version such as 1.2.3", version)
 	}

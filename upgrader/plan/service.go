@@ -2,19 +2,24 @@ package plan
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/report"
 	"github.com/theseusd/theseus/upgrader/rollout"
+	"github.com/theseusd/theseus/upgrader/start"
 )
 
 // ofServices is the plan of the upgrade of services on record: one hop for each pass.
-func ofServices(p ledger.Picture) model.Plan {
+func ofServices(p ledger.Picture, past []model.Upgrade) model.Plan {
 	up := p.Upgrade
-	plan := model.Plan{From: up.From, To: up.Archive.Version, Hops: []model.Hop{},
+	plan := model.Plan{Service: up.Archive.Service, From: up.From, To: up.Archive.Version, Hops: []model.Hop{},
 		Steps: []model.PlanStep{{Step: string(model.PhaseChecking), What: "every host unpacks and checks the package, with nothing stopped"}}}
+	plan.FromLabel, plan.ToLabel = pass.PatchLabels(up)
 	for _, b := range up.Archive.Services {
 		view, hosts := pass.View(up, p.Members, b.Name)
 		if len(hosts) == 0 {
@@ -31,7 +36,8 @@ func ofServices(p ledger.Picture) model.Plan {
 			plan.Warn = append(plan.Warn, point+"; the soak comes before that step")
 		}
 		plan.Hops = append(plan.Hops, model.Hop{From: view.From, To: b.Version, Rule: "manifest", Reason: what, Known: fromStaged, Backup: pass.Has(up, b.Name, manifest.Backup)})
-		plan.Steps = append(plan.Steps, model.PlanStep{Step: string(model.PhaseRolling), What: what})
+		takes := report.PassTime(past, b.Name, slices.Collect(maps.Keys(hosts)), start.Defaults().Probation)
+		plan.Steps = append(plan.Steps, model.PlanStep{Step: string(model.PhaseRolling), What: what, Takes: text(takes)})
 	}
 	return plan
 }

@@ -7,21 +7,23 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/outage"
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/receiptfile"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
+	"github.com/theseusd/theseus/upgrader/rollout"
 	"github.com/theseusd/theseus/upgrader/schedule"
 )
 
 // outcomeOf is what an upgrade has come to.
 func outcomeOf(u model.Upgrade) model.Outcome { return report.Summary(u, nil).Outcome }
 
-// lacking reports whether an upgrade has come to something that it has no receipt for. One that
-// members did not probe has none: it began before every member could.
+// lacking reports whether an upgrade has come to something that it has no receipt for. One of
+// theseusd that members did not probe has none: it began before every member could.
 func lacking(v *fsm.View, u *model.Upgrade, past bool) (bool, error) {
-	if u == nil || len(u.Impact) == 0 || outcomeOf(*u) == "" || !past && !ended(u) {
+	if u == nil || len(u.Impact) == 0 && !(u.OfServices() && u.Runs > 0) || outcomeOf(*u) == "" || !past && !ended(u) {
 		return false, nil
 	}
 	r, err := fsm.Past{View: v}.Receipt(u.RunID())
@@ -50,9 +52,19 @@ func receiptOf(v *fsm.View, p ledger.Picture, u model.Upgrade) (r model.Receipt,
 	r.Number, r.Cluster, r.Upgrade = last.Number+1, p.Cluster.ID, of.ID
 	r.From, r.To, r.Archive, r.Outcome, r.Final, r.Completed = of.From, of.To, of.Archive, of.Outcome, of.Final, of.Completed
 	r.StagedBy, r.AskedBy, r.Staged, r.Started, r.Ended = of.By, of.AskedBy, of.Staged, of.Started, of.Ended
-	r.Forced = u.Options.Force
+	r.Forced, r.Service, r.Restart = u.Options.Force, u.Archive.Service, u.Archive.Restart
+	if u.Archive.Restart {
+		r.Archive = ""
+	}
+	if u.NoReturn != nil {
+		r.NoReturn = u.NoReturn.At
+	}
 	for _, row := range u.Members {
-		r.Members = append(r.Members, memberOf(u, row, cmp.Or(p.Members[row.ID].Name, row.ID)))
+		m := memberOf(u, row, cmp.Or(p.Members[row.ID].Name, row.ID))
+		if row.Service != "" {
+			m.Service, m.Ran = row.Service, treesOf(&u, row, p.Members[row.ID])
+		}
+		r.Members = append(r.Members, m)
 	}
 	r.Approved, err = approvalOf(v, u)
 	return r, err
@@ -69,6 +81,17 @@ func memberOf(u model.Upgrade, row model.Progress, name string) model.ReceiptMem
 		}
 	}
 	return m
+}
+
+// treesOf returns the tree that an instance ran before an upgrade and, if it ended on the new
+// one, that too. Of a host that has failed only its own report tells.
+func treesOf(u *model.Upgrade, row model.Progress, m model.Member) []model.Executable {
+	ran := []model.Executable{{Version: row.From, Image: row.Image}}
+	target, in := pass.Target(u, row), m.Instance(row.Service)
+	if target != row.Image && (rollout.Finished(row) || row.Step != model.StepReverted && in != nil && in.Image == target) {
+		ran = append(ran, model.Executable{Version: u.Archive.Build(row.Service).Version, Image: target})
+	}
+	return ran
 }
 
 // actsLooked is how many lines about upgrades are searched for the one that started one.

@@ -15,12 +15,16 @@ import (
 // those of the last upgrade on record. Without either nothing is said.
 
 // TurnTimes are how long turns took in an upgrade, by member, without their probation.
-func TurnTimes(up *model.Upgrade) map[string]time.Duration {
+// In an upgrade of services they are those of the current pass.
+func TurnTimes(up *model.Upgrade) map[string]time.Duration { return turnTimes(up, up.Pass) }
+
+// turnTimes returns the turn times of one service; "" is theseusd.
+func turnTimes(up *model.Upgrade, service string) turns {
 	times := map[string]time.Duration{}
 	for _, row := range up.Members {
 		began, errBegan := time.Parse(time.RFC3339Nano, row.Claimed)
 		ended, errEnded := time.Parse(time.RFC3339Nano, row.Settled)
-		if took := ended.Sub(began); errBegan == nil && errEnded == nil && took > 0 && row.Step != model.StepFailed {
+		if took := ended.Sub(began); errBegan == nil && errEnded == nil && took > 0 && row.Step != model.StepFailed && row.Service == service {
 			times[row.ID] = max(0, took-up.Options.Probation)
 		}
 	}
@@ -42,10 +46,10 @@ func (t turns) of(member string) time.Duration {
 	return mean
 }
 
-// lastTurns are those of the newest upgrade that had any.
-func lastTurns(past []model.Upgrade) turns {
+// lastTurns are those of the newest upgrade that had any for a service; "" is theseusd.
+func lastTurns(past []model.Upgrade, service string) turns {
 	for i := range past {
-		if times := TurnTimes(&past[i]); len(times) > 0 {
+		if times := turnTimes(&past[i], service); len(times) > 0 {
 			return times
 		}
 	}
@@ -54,8 +58,13 @@ func lastTurns(past []model.Upgrade) turns {
 
 // RolloutTime is how long it is expected to take until members have gone one after the other,
 // by the upgrades before; 0 is not known.
-func RolloutTime(past []model.Upgrade, members []string, probation time.Duration) (all time.Duration) {
-	times := lastTurns(past)
+func RolloutTime(past []model.Upgrade, members []string, probation time.Duration) time.Duration {
+	return PassTime(past, "", members, probation)
+}
+
+// PassTime is RolloutTime for the hosts of a service, by the upgrades of that service only.
+func PassTime(past []model.Upgrade, service string, members []string, probation time.Duration) (all time.Duration) {
+	times := lastTurns(past, service)
 	if len(times) == 0 {
 		return 0
 	}
@@ -109,22 +118,24 @@ func lastSettled(up *model.Upgrade, at func(string) time.Time) (last time.Time) 
 // EndOfRollout is when the last member is expected to be through, the present one
 // included; "" when nothing supports it, or that time has passed. past are the upgrades before, the newest first.
 func EndOfRollout(up *model.Upgrade, past []model.Upgrade, now time.Time) string {
-	times := turns(TurnTimes(up))
-	if len(times) == 0 {
-		times = lastTurns(slices.DeleteFunc(slices.Clone(past), func(u model.Upgrade) bool { return u.ID == up.ID }))
-	}
-	if len(times) == 0 || up.Paused != nil || up.Stop || up.Rollback != "" || up.Wait.Why != "" || !schedule.Open(up.Options, now) {
-		return ""
-	}
 	rows, probation := turnsLeft(up), up.Options.Probation
-	if len(rows) == 0 {
+	if len(rows) == 0 || up.Paused != nil || up.Stop || up.Rollback != "" || up.Wait.Why != "" || !schedule.Open(up.Options, now) || waitsAtPoint(up) {
 		return ""
 	}
-	var later time.Duration
-	for _, row := range rows[1:] {
-		later += times.of(row.ID) + probation
+	known := append([]model.Upgrade{*up}, slices.DeleteFunc(slices.Clone(past), func(u model.Upgrade) bool { return u.ID == up.ID })...)
+	var first, later time.Duration
+	for i, row := range rows {
+		times := lastTurns(known, row.Service)
+		switch {
+		case len(times) == 0:
+			return ""
+		case i == 0:
+			first = times.of(row.ID)
+		default:
+			later += times.of(row.ID) + probation
+		}
 	}
-	end := stepBegan(up).Add(times.of(rows[0].ID) + probation + later)
+	end := stepBegan(up).Add(first + probation + later)
 	earliest := now.Add(probation + later) // a turn that is late still has all of its probation to come
 	if rows[0].Step == model.StepProbation {
 		end = timeOf(waitBegan(up)).Add(probation + later)
@@ -139,11 +150,17 @@ func EndOfRollout(up *model.Upgrade, past []model.Upgrade, now time.Time) string
 	return stampOf(end)
 }
 
+// waitsAtPoint reports whether a soak or a hold before a point of no return is not over yet.
+func waitsAtPoint(up *model.Upgrade) bool {
+	ahead := up.Phase == model.PhaseRolling && up.NoReturn == nil && up.Approved == "" && PointOf(up) != nil
+	return ahead && (up.Options.Hold || up.Soaked < up.Options.Soak)
+}
+
 // turnsLeft returns the members whose turn is not over, beginning with the one that has it.
 func turnsLeft(up *model.Upgrade) (rows []model.Progress) {
 	for _, row := range up.Members {
 		switch {
-		case up.Turn != nil && up.Turn.Member == row.ID:
+		case up.Turn != nil && up.Turn.Member == row.ID && row.Service == up.Pass:
 			rows = slices.Insert(rows, 0, row)
 		case row.Step == model.StepWaiting, row.Step == model.StepReverting:
 			rows = append(rows, row)

@@ -5,8 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // Figures are the cluster and its upgrade in numbers, for monitoring. A time that is not
@@ -15,6 +17,16 @@ type Figures struct {
 	Version string // of the cluster
 	Members []MemberFigures
 	Upgrade *UpgradeFigures // nil: nothing is staged
+
+	Passes    []PassFigures    // the services of the upgrade; none if it is one of theseusd
+	Instances []model.Instance // on the host of the member that answers; FiguresOf leaves them out
+}
+
+// PassFigures are those of one service in an upgrade.
+type PassFigures struct {
+	Service, From, To string
+	Irreversible      bool            // the upgrade has passed its point of no return
+	Reverted          map[string]bool // by the name of each host's member
 }
 
 // MemberFigures are those of one member.
@@ -59,12 +71,28 @@ func FiguresOf(p ledger.Picture) Figures {
 		f.Upgrade = &UpgradeFigures{From: up.From, To: up.Archive.Version, Status: up.Status(), Phase: string(up.Phase), Outcome: string(outcomeOf(up)),
 			Progress: float64(Percent(up)) / 100, Stuck: w != nil && (w.Why != "" || w.ForOperator() && !settled), RollbackRequested: requested,
 			Began: timeOf(up.Started), Ended: timeOf(up.Ended), Turn: up.Options.Deadline + up.Options.Probation}
-		for _, row := range up.Members {
+		if up.OfServices() {
+			f.Passes, f.Upgrade.Turn = passFigures(p), rollout.Limit(up)
+		}
+		for _, row := range p.Subject().Upgrade.Members {
 			f.add(row, p.Members[row.ID], up)
 		}
 	}
 	slices.SortFunc(f.Members, func(a, b MemberFigures) int { return cmp.Compare(a.Name, b.Name) })
 	return f
+}
+
+func passFigures(p ledger.Picture) (all []PassFigures) {
+	up := p.Upgrade
+	for _, b := range up.Archive.Services {
+		view, _ := pass.View(up, p.Members, b.Name)
+		one := PassFigures{Service: b.Name, From: view.From, To: b.Version, Irreversible: up.NoReturn != nil, Reverted: map[string]bool{}}
+		for _, row := range view.Members {
+			one.Reverted[cmp.Or(nameAlone(p, p.Members[row.ID]), row.ID)] = row.Step == model.StepReverted && row.Attempt > 0
+		}
+		all = append(all, one)
+	}
+	return all
 }
 
 // add notes a member's way through an upgrade.
@@ -77,7 +105,7 @@ func (f *Figures) add(row model.Progress, m model.Member, up *model.Upgrade) {
 	one := &f.Members[i]
 	one.Step, one.Since = row.Step, timeOf(row.Since)
 	// In a rollback those have the step too that never had a turn.
-	one.Reverted = row.Step == model.StepReverted && row.Attempt > 0 || m.Verdict != nil && m.Verdict.Upgrade == up.ID
+	one.Reverted = row.Service == "" && row.Step == model.StepReverted && row.Attempt > 0 || m.Verdict != nil && m.Verdict.Upgrade == up.ID
 	began, ended := timeOf(row.Claimed), timeOf(row.Settled)
 	switch {
 	case up.Turn != nil && up.Turn.Claimed && up.Turn.Member == row.ID:
@@ -116,7 +144,7 @@ func (u UpgradeFigures) Took(now time.Time) time.Duration {
 // Left reports whether a member has left for another executable, as far as is on record, and when.
 func (f Figures) Left(id string) (at time.Time, has bool) {
 	for _, m := range f.Members {
-		if m.ID == id && m.Step == model.StepLeaving {
+		if m.ID == id && m.Step == model.StepLeaving && len(f.Passes) == 0 {
 			return m.Since, !m.Since.IsZero()
 		}
 	}

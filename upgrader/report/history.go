@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -29,6 +30,11 @@ type Past struct {
 
 	Outcome model.Outcome `json:"outcome,omitempty"`
 	AskedBy string        `json:"asked-by,omitempty"` // who asked for the rollback, or for the end
+
+	Restart bool `json:"restart,omitempty"` // a rolling restart of the service
+	// FromLabel and ToLabel tell the sides of a patch of a service apart, such as "3.4.23 (5d41402a)".
+	FromLabel string `json:"from-label,omitempty"`
+	ToLabel   string `json:"to-label,omitempty"`
 }
 
 // PastUpgrade is all that is known of one.
@@ -39,6 +45,11 @@ type PastUpgrade struct {
 	Transcript []string     `json:"transcript"`
 	Members    []PastMember `json:"members"`
 	HandOvers  []HandOver   `json:"hand-overs,omitempty"`
+
+	// Of an upgrade of services only.
+	Passes         []servicePass         `json:"passes,omitempty"`
+	Point          *PointOfNoReturn      `json:"point-of-no-return,omitempty"`
+	ServiceBackups []model.ServiceBackup `json:"service-backups,omitempty"`
 }
 
 // PastOptions are what an operator said of a run.
@@ -65,6 +76,8 @@ type PastMember struct {
 
 	Steps  []StepTime `json:"steps"`
 	Impact *Impact    `json:"impact,omitempty"` // absent: nobody has probed it
+
+	Service string `json:"service,omitempty"` // a member has one entry for each of its services
 }
 
 // History are the upgrades that have ended as v has them, the newest first.
@@ -127,10 +140,11 @@ func pastWith(v *fsm.View, id string) (u model.Upgrade, now []model.Member, err 
 
 // Summary is one line of the history; now are the members of today, by id.
 func Summary(u model.Upgrade, now map[string]model.Member) Past {
+	from, to := pass.PatchLabels(&u)
 	return Past{ID: u.RunID(), Service: u.Archive.Service, From: u.From, To: u.Archive.Version, Archive: "sha256:" + u.Archive.Digest,
 		Status: pastStatus(u), Final: pastFinal(u, now), By: u.By,
 		Staged: u.Staged, Started: u.Started, Ended: u.Ended, Took: between(u.Started, u.Ended), Completed: u.Completed,
-		Outcome: pastOutcome(u), AskedBy: askedBy(&u)}
+		Outcome: pastOutcome(u), AskedBy: askedBy(&u), Restart: u.Archive.Restart, FromLabel: from, ToLabel: to}
 }
 
 // pastFinal also says what had failed before a rollback: a line of the history has no members to tell it.
@@ -185,13 +199,18 @@ func pastStatus(u model.Upgrade) string {
 }
 
 func detailOf(u model.Upgrade, members []model.Member) PastUpgrade {
-	now, impacts, steps := ledger.ByID(members), impactsOf(&u), stepsOf(&u)
+	now, impacts := ledger.ByID(members), impactsOf(&u)
 	name := func(id string) string { return cmp.Or(now[id].Name, id) }
 	p := PastUpgrade{Past: Summary(u, now), Runs: u.Runs, Transcript: append([]string{}, u.Transcript...), Members: []PastMember{},
-		Options: optionsOf(u.Options, now), HandOvers: handOversOf(&u)}
+		Options: optionsOf(u.Options, now), HandOvers: handOversOf(&u), Passes: passesOf(&u, ""), Point: PointOf(&u), ServiceBackups: u.ServiceBackups}
+	steps := map[string]map[string][]StepTime{"": stepsOf(&u)} // by service
+	for _, b := range u.Archive.Services {
+		view, _ := pass.View(&u, now, b.Name)
+		steps[b.Name] = stepsOf(view)
+	}
 	for _, m := range u.Members {
-		p.Members = append(p.Members, PastMember{ID: m.ID, Name: name(m.ID), From: m.From, Runs: ranAtEnd(u, m, now[m.ID]), Step: string(m.Step), Reason: m.Reason,
-			Attempts: m.Attempt - m.Before, Claimed: m.Claimed, Settled: m.Settled, Out: between(m.Claimed, m.Settled), Steps: append([]StepTime{}, steps[name(m.ID)]...), Impact: impacts[m.ID]})
+		p.Members = append(p.Members, PastMember{ID: m.ID, Service: m.Service, Name: name(m.ID), From: m.From, Runs: ranAtEnd(u, m, now[m.ID]), Step: string(m.Step), Reason: m.Reason,
+			Attempts: m.Attempt - m.Before, Claimed: m.Claimed, Settled: m.Settled, Out: between(m.Claimed, m.Settled), Steps: append([]StepTime{}, steps[m.Service][name(m.ID)]...), Impact: impacts[m.ID]})
 	}
 	return p
 }

@@ -55,24 +55,35 @@ type servicePass struct {
 	Finished int                `json:"finished"`
 }
 
-// addServices adds the params of an upgrade of services to those of its Subject.
-func addServices(params map[string]any, p ledger.Picture) {
-	up := p.Whole().Upgrade
-	params["service"], params["progress"] = up.Archive.Service, Percent(up)
-	params["from-version"], params["to-version"] = up.From, up.Archive.Version
-	var passes []servicePass
+// passesOf returns the passes of an upgrade, of which one may be the current one.
+func passesOf(up *model.Upgrade, current string) (all []servicePass) {
 	for _, b := range up.Archive.Services {
-		view, _ := pass.View(up, p.Whole().Members, b.Name)
+		view, _ := pass.View(up, nil, b.Name)
 		one := servicePass{Service: b.Name, From: pass.Lowest(view.Members), To: b.Version, Rollback: pass.Rule(up, b.Name),
-			Current: b.Name == p.Upgrade.Pass, Hosts: len(view.Members)}
+			Current: b.Name == current, Hosts: len(view.Members)}
 		for _, row := range view.Members {
 			if rollout.Finished(row) {
 				one.Finished++
 			}
 		}
-		passes = append(passes, one)
+		all = append(all, one)
 	}
-	params["passes"] = passes
+	return all
+}
+
+// addServices adds the params of an upgrade of services to those of its Subject.
+func addServices(params map[string]any, p ledger.Picture) {
+	up := p.Whole().Upgrade
+	params["service"], params["progress"] = up.Archive.Service, Percent(up)
+	params["from-version"], params["to-version"] = up.From, up.Archive.Version
+	params["passes"] = passesOf(up, p.Upgrade.Pass)
+	from, to := pass.PatchLabels(up)
+	if from != "" {
+		params["from-label"] = from
+	}
+	if to != "" {
+		params["to-label"] = to
+	}
 	if up.Archive.Restart {
 		params["restart"] = true
 	}

@@ -25,6 +25,20 @@ func Profile(p ledger.Picture) model.Profile {
 		"nodes":        nodes(p),
 		"issues":       Issues(p),
 	}
+	addCourse(params, p)
+	addRequests(params, p)
+	params["rollback-possible"] = RollbackPossible(p)
+	if params["service"] = staging.Product; up.OfServices() {
+		addServices(params, p)
+	}
+	prof := model.Profile{Name: model.TrackingProfile, ReadOnly: true, Description: "The state of the system upgrade", Params: params}
+	prof.Fill()
+	return prof
+}
+
+// addCourse adds the params that say what the upgrade has done, does now, and waits for.
+func addCourse(params map[string]any, p ledger.Picture) {
+	up := p.Upgrade
 	if status := up.Status(); status == "finished" || status == "failed" {
 		params["final-state"] = finalOf(up, p.Members)
 	}
@@ -44,20 +58,25 @@ func Profile(p ledger.Picture) model.Profile {
 	if outcome := outcomeOf(up); outcome != "" {
 		params["outcome"] = outcome
 	}
-	if by := askedBy(up); by != "" {
-		params["asked-by"] = by
-	}
 	if w := Waiting(p); w != nil {
 		params["waiting-for"] = w
+	}
+	if up.Proof != nil {
+		params["proof"] = proofOf(p)
+	}
+}
+
+// addRequests adds the params that say what operators have requested.
+func addRequests(params map[string]any, p ledger.Picture) {
+	up := p.Upgrade
+	if by := askedBy(up); by != "" {
+		params["asked-by"] = by
 	}
 	if up.Paused != nil {
 		params["paused"] = up.Paused
 	}
 	if back := rollbackOf(up); back != "" {
 		params["roll-back"] = back
-	}
-	if up.Proof != nil {
-		params["proof"] = proofOf(p)
 	}
 	if up.Options.Window != "" {
 		params["window"] = up.Options.Window
@@ -68,13 +87,6 @@ func Profile(p ledger.Picture) model.Profile {
 	if up.Schedule != nil {
 		params["scheduled"] = scheduled{At: up.Schedule.At, By: up.Schedule.By, Options: optionsOf(up.Schedule.Options, p.Members)}
 	}
-	params["rollback-possible"] = RollbackPossible(p)
-	if params["service"] = staging.Product; up.OfServices() {
-		addServices(params, p)
-	}
-	prof := model.Profile{Name: model.TrackingProfile, ReadOnly: true, Description: "The state of the system upgrade", Params: params}
-	prof.Fill()
-	return prof
 }
 
 // rollbackOf is how the rollback of an upgrade stands, or ended; "" is that it has none.
@@ -110,6 +122,7 @@ type node struct {
 	Since   string `json:"since"`
 	Reason  string `json:"reason"`
 	Attempt int    `json:"attempt"`
+	Service string `json:"service,omitempty"` // whose instance Version and Image are of
 
 	Steps  []StepTime `json:"steps"`            // of this run
 	Impact *Impact    `json:"impact,omitempty"` // absent: nobody has probed it in this run
@@ -173,7 +186,7 @@ func nodes(p ledger.Picture) []node {
 	all, impacts, steps := []node{}, impactsOf(p.Upgrade), stepsOf(p.Upgrade)
 	for _, row := range p.Upgrade.Members {
 		m := p.Members[row.ID]
-		all = append(all, node{ID: row.ID, Name: m.Name, API: m.API, Version: m.Version, Image: m.Image,
+		all = append(all, node{ID: row.ID, Service: row.Service, Name: m.Name, API: m.API, Version: m.Version, Image: m.Image,
 			Step: string(row.Step), Since: row.Since, Reason: row.Reason, Attempt: row.Attempt - row.Before, Steps: append([]StepTime{}, steps[m.Name]...), Impact: impacts[row.ID]})
 	}
 	return all

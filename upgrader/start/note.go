@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
@@ -17,12 +18,13 @@ func Note(p ledger.Picture, o model.Options, by string) string {
 	if p.Upgrade.Runs > 0 {
 		verb += " again"
 	}
-	from := p.Cluster.Version
+	from, to := p.Cluster.Version, p.Upgrade.Archive.Version
 	if up := p.Upgrade; up.OfServices() {
-		from = up.Archive.Service + " " + up.From
+		from, to = pass.Versions(up)
+		from = up.Archive.Service + " " + from
 	}
 	note := fmt.Sprintf("%s by %s: %s -> %s, %s a member, probation %s",
-		verb, by, from, p.Upgrade.Archive.Version, rollout.Span(o.Deadline), rollout.Span(o.Probation))
+		verb, by, from, to, rollout.Span(o.Deadline), rollout.Span(o.Probation))
 	if o.Force {
 		note += ", with --force"
 	}

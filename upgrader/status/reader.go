@@ -45,6 +45,8 @@ type Config struct {
 	Actions func(ledger.Picture) []report.Action
 	// Notifications are the issues with messages to operators.
 	Notifications func(ledger.Records) ([]string, error)
+	// Instances returns the last probes of the services on this member's host. It may be nil.
+	Instances func() (all []model.Instance, known bool)
 }
 
 // Reader answers for this member. It may be called at any time.
@@ -139,7 +141,11 @@ func (r *Reader) Figures() (report.Figures, error) {
 		return report.Figures{}, err
 	}
 	p.Unable, p.NoLeader = r.unable(), r.Cluster.NoLeader()
-	return report.FiguresOf(p), nil
+	f := report.FiguresOf(p)
+	if r.Instances != nil {
+		f.Instances, _ = r.Instances()
+	}
+	return f, nil
 }
 
 // Progress is how far the data of the upgrade on record is, or of the one that
@@ -193,7 +199,7 @@ func (r *Reader) expected(p ledger.Picture) (end string, err error) {
 		return "", nil
 	}
 	var past []model.Upgrade
-	if len(report.TurnTimes(up)) == 0 {
+	if len(report.TurnTimes(up)) == 0 || len(up.Archive.Services) > 1 {
 		past, err = r.past()
 	}
 	return report.EndOfRollout(up, past, time.Now()), err

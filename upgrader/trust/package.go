@@ -72,11 +72,26 @@ func (k *Keys) Describe(ctx context.Context, a model.Archive) (model.Package, er
 	}
 	p := model.Package{Digest: "sha256:" + a.Digest, Size: a.Size, Version: facts.Version, Platforms: slices.Sorted(maps.Keys(facts.Images)),
 		Signer: facts.Signer, Trusted: facts.Trusted, Notes: v.notes, Migrations: []model.PackageMigration{}}
+	if a.OfServices() {
+		p.Platforms = platformsOf(a.Services)
+	}
 	for _, m := range a.Migrations {
 		p.Migrations = append(p.Migrations, model.PackageMigration{Name: m.Name, Phase: m.Phase, Undo: m.Undo})
 	}
 	p.Keys, err = k.named(facts.Keys)
 	return p, err
+}
+
+// platformsOf returns the platforms that services are built for; none if they fit every platform.
+func platformsOf(builds []model.ServiceBuild) []string {
+	all := []string{}
+	for _, b := range builds {
+		if b.Platform != "" {
+			all = append(all, b.Platform)
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 // named are trusted keys with the names that they have here.

@@ -22,6 +22,13 @@ func (v *Verifier) Job(ctx context.Context, a *jobs.Attempt) error {
 			a.Log("%s: wrote and read on %s", m.Name, m.Version)
 		}
 	}
+	for _, s := range r.Services {
+		for _, h := range s.Hosts {
+			if h.OK {
+				a.Log("%s: %s %s is healthy", h.Name, s.Name, h.Version)
+			}
+		}
+	}
 	for _, f := range r.Findings {
 		a.Log("%s", f)
 	}

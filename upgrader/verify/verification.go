@@ -139,7 +139,12 @@ func (v *verification) addIssues() error {
 	p.Unable = v.by.Cluster.Unable()
 	p, err := ledger.Ledger{Records: v.by.Records}.WithPast(p, func(m model.Member) bool { return len(report.Unexpected(p, m)) > 0 })
 	for _, issue := range report.PresentIssues(p) {
-		v.find(issue)
+		asDrift := func(f model.Finding) bool {
+			return f.Name == model.FindingDrift && f.Member == issue.Member && f.What == issue.What
+		}
+		if !slices.ContainsFunc(v.report.Findings, asDrift) {
+			v.find(issue)
+		}
 	}
 	return err
 }

@@ -37,6 +37,7 @@ type Config struct {
 	Records  ledger.Records
 	Canary   Canary
 	Comparer Comparer
+	Services Services // nil: services are not verified
 }
 
 // Verifier verifies clusters.
@@ -54,7 +55,7 @@ type Standing struct {
 }
 
 // Verify asks every member what it runs, observers too, and writes and reads
-// through each. Nothing is changed but the canary.
+// through each. It also probes every adopted service. Nothing is changed but the canary.
 func (v *Verifier) Verify(ctx context.Context) (model.VerifyReport, error) {
 	if err := v.Cluster.ReadIndex(ctx); err != nil {
 		return model.VerifyReport{}, err
@@ -64,12 +65,15 @@ func (v *Verifier) Verify(ctx context.Context) (model.VerifyReport, error) {
 		return model.VerifyReport{}, err
 	}
 	if up := p.Record(); up != nil && up.Status() == "working" {
-		return model.VerifyReport{}, model.Problemf(model.Conflict, "the upgrade to %s is in progress, and verifies every member itself: %s", up.Archive.Version, report.StatusHint)
+		return model.VerifyReport{}, model.Problemf(model.Conflict, "the upgrade to %s is in progress, and verifies every member itself: %s", up.Archive.Title(), report.StatusHint)
 	}
 	on := begin(v, p.Daemon())
 	on.askAll(ctx)
 	on.tryAll(ctx)
 	on.compareRecords(ctx)
+	if err := on.verifyServices(ctx, p.Upgrade); err != nil {
+		return model.VerifyReport{}, err
+	}
 	if err := on.addIssues(); err != nil {
 		return model.VerifyReport{}, err
 	}

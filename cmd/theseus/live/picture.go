@@ -78,11 +78,18 @@ func (s *scene) picture(now time.Time, columns, rows int) []string {
 func (s *scene) head(now time.Time, columns int) string {
 	u := s.upgrade
 	text, at := "upgrade", now.UTC().Format("15:04:05 UTC")
+	from, to := u.Versions()
+	of := ""
+	if u.OfService() {
+		of = " of " + u.Service
+	}
 	switch {
+	case u.Restart:
+		text = fmt.Sprintf("restart%s: %s, %d %%", of, client.Standing(u.Status, u.Outcome, u.AskedBy), u.Progress)
 	case u.RollBack == model.BackAsked:
-		text = fmt.Sprintf("rollback from %s to %s, %d %%", u.To, u.From, u.Progress)
+		text = fmt.Sprintf("rollback%s from %s to %s, %d %%", of, to, from, u.Progress)
 	case u.To != "":
-		text = fmt.Sprintf("upgrade from %s to %s: %s, %d %%", u.From, u.To, client.Standing(u.Status, u.Outcome, u.AskedBy), u.Progress)
+		text = fmt.Sprintf("upgrade%s from %s to %s: %s, %d %%", of, from, to, client.Standing(u.Status, u.Outcome, u.AskedBy), u.Progress)
 	}
 	if end := moment(u.ExpectedEnd); end.After(now) {
 		text += ", about " + span(end.Sub(now)) + " left"

@@ -133,7 +133,12 @@ func (g *guide) upgradeStaged(api *client.Client) error {
 		if g.o.Force { // without it that is refused
 			later += " --force"
 		}
-		if err := g.agree(fmt.Sprintf("Upgrade the cluster from %s to %s now?", u.From, u.To), "the archive stays staged: "+later+" starts the upgrade"); err != nil {
+		what := "the cluster"
+		if u.OfService() {
+			what = u.Service
+		}
+		from, to := u.Versions()
+		if err := g.agree(fmt.Sprintf("Upgrade %s from %s to %s now?", what, from, to), "the archive stays staged: "+later+" starts the upgrade"); err != nil {
 			return err
 		}
 		if _, err := api.Start(ctx, g.o); err != nil {

@@ -35,11 +35,14 @@ type past struct {
 	Completed  bool
 	Outcome    model.Outcome
 	AskedBy    string `json:"asked-by"`
+	Restart    bool
+	FromLabel  string `json:"from-label"`
+	ToLabel    string `json:"to-label"`
 	Runs       int
 	Transcript []string
 	Members    []struct {
-		Name, From, Runs, Step, Reason, Claimed, Out string
-		Attempts                                     int
+		Name, Service, From, Runs, Step, Reason, Claimed, Out string
+		Attempts                                              int
 	}
 }
 
@@ -50,7 +53,11 @@ func historyTable(w io.Writer, raw json.RawMessage) error {
 	}
 	table.Head(w, "ID", "FROM", "TO", "OUTCOME", "STARTED", "TOOK", "BY", "REASON")
 	for _, p := range all {
-		table.Row(w, p.ID, strings.TrimSpace(p.Service+" "+p.From), p.To, p.came(), table.Seconds(p.Started), p.Took, p.By, p.Final)
+		to := cmp.Or(p.ToLabel, p.To)
+		if p.Restart {
+			to = "restart"
+		}
+		table.Row(w, p.ID, strings.TrimSpace(p.Service+" "+cmp.Or(p.FromLabel, p.From)), to, p.came(), table.Seconds(p.Started), p.Took, p.By, p.Final)
 	}
 	return nil
 }
@@ -62,7 +69,7 @@ func pastTable(w io.Writer, raw json.RawMessage) error {
 	}
 	table.Row(w, "id", p.ID)
 	table.Optional(w, "service", p.Service)
-	table.Row(w, "version", p.From+" -> "+p.To)
+	table.Row(w, "version", versions(cmp.Or(p.FromLabel, p.From), cmp.Or(p.ToLabel, p.To), p.Restart))
 	table.Row(w, "status", client.Standing(p.Status, p.Outcome, p.AskedBy))
 	table.Row(w, "outcome", p.came())
 	table.Row(w, "reason", p.Final)
@@ -75,7 +82,7 @@ func pastTable(w io.Writer, raw json.RawMessage) error {
 	table.Row(w, "")
 	table.Head(w, "MEMBER", "STEP", "FROM", "RUNS", "ATTEMPTS", "CLAIMED", "TURN TOOK", "REASON")
 	for _, m := range p.Members {
-		table.Row(w, m.Name, m.Step, m.From, m.Runs, strconv.Itoa(m.Attempts), table.Seconds(m.Claimed), m.Out, m.Reason)
+		table.Row(w, m.Name, m.Step, strings.TrimSpace(m.Service+" "+m.From), m.Runs, strconv.Itoa(m.Attempts), table.Seconds(m.Claimed), m.Out, m.Reason)
 	}
 	table.Row(w, "")
 	for _, line := range p.Transcript {

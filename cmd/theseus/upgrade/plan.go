@@ -65,7 +65,8 @@ func planTable(w io.Writer, raw json.RawMessage) error {
 	if err != nil {
 		return err
 	}
-	table.Row(w, "version", p.From+" -> "+p.To)
+	table.Optional(w, "service", p.Service)
+	table.Row(w, "version", cmp.Or(p.FromLabel, p.From)+" -> "+cmp.Or(p.ToLabel, p.To))
 	for _, f := range p.First {
 		table.Row(w, "first", f)
 	}

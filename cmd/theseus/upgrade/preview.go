@@ -46,7 +46,7 @@ func (g *guide) showPlan(api *client.Client) error {
 	if err != nil {
 		return err
 	}
-	lines := []string{"the plan, from " + p.From + " to " + p.To}
+	lines := []string{"the plan, from " + strings.TrimSpace(p.Service+" "+cmp.Or(p.FromLabel, p.From)) + " to " + cmp.Or(p.ToLabel, p.To)}
 	for _, h := range p.Hops {
 		lines = append(lines, "  "+strings.Join(slices.DeleteFunc([]string{h.From + " -> " + h.To, h.Reason}, empty), ": "))
 	}

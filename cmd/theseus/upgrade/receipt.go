@@ -184,7 +184,8 @@ func verifyFiles(a *cli.App, c *cobra.Command, names []string) error {
 func receiptTable(w io.Writer, r model.Receipt) {
 	table.Row(w, "receipt", fmt.Sprintf("%d, signed by %s at %s", r.Number, r.By, table.Seconds(r.Signed)))
 	table.Row(w, "upgrade", r.Upgrade)
-	table.Row(w, "version", r.From+" -> "+r.To)
+	table.Optional(w, "service", r.Service)
+	table.Row(w, "version", receiptVersions(r))
 	table.Row(w, "outcome", outcome(r.Outcome, r.AskedBy))
 	table.Row(w, "reason", r.Final)
 	table.Row(w, "staged by", r.StagedBy)
@@ -194,8 +195,15 @@ func receiptTable(w io.Writer, r model.Receipt) {
 	}
 	table.Row(w, "started", table.Seconds(r.Started))
 	table.Row(w, "ended", table.Seconds(r.Ended))
-	table.Row(w, "archive", r.Archive)
+	if r.NoReturn != "" {
+		table.Row(w, "point of no return", table.Seconds(r.NoReturn))
+	}
+	table.Optional(w, "archive", r.Archive)
 	table.Row(w, "")
+	if r.Service != "" {
+		receiptHosts(w, r.Members)
+		return
+	}
 	table.Head(w, "MEMBER", "OUT OF SERVICE", "LONGEST STALL", "FAILED PROBES", "VERSION", "IMAGE", "CAPABILITIES")
 	for _, m := range r.Members {
 		failed := fmt.Sprintf("%d of %d", m.Failed, m.Probes)
@@ -205,6 +213,21 @@ func receiptTable(w io.Writer, r model.Receipt) {
 		table.Row(w, m.Name, m.Out, m.Stall, failed, change(m.Ran, func(e model.Executable) string { return e.Version }),
 			change(m.Ran, func(e model.Executable) string { return table.Short(e.Image) }),
 			change(m.Ran, func(e model.Executable) string { return e.Capabilities }))
+	}
+}
+
+func receiptVersions(r model.Receipt) string {
+	if r.Service != "" && !r.Restart && r.From == r.To {
+		return r.To + ", a patch: see the images"
+	}
+	return versions(r.From, r.To, r.Restart)
+}
+
+func receiptHosts(w io.Writer, hosts []model.ReceiptMember) {
+	table.Head(w, "SERVICE", "HOST", "STEP", "VERSION", "IMAGE")
+	for _, m := range hosts {
+		table.Row(w, m.Service, m.Name, string(m.Step), change(m.Ran, func(e model.Executable) string { return e.Version }),
+			change(m.Ran, func(e model.Executable) string { return table.Short(e.Image) }))
 	}
 }
 

@@ -15,7 +15,6 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/staging"
 )
 
 func statusCommand(a *cli.App) *cobra.Command {
@@ -92,10 +91,11 @@ func upgradeTable(w io.Writer, raw json.RawMessage) error {
 	u := profile.Params
 	obstacle(w, u.WaitingFor)
 	table.Row(w, "status", client.Standing(u.Status, u.Outcome, u.AskedBy))
-	if u.Service != staging.Product {
-		table.Optional(w, "service", u.Service)
+	if u.OfService() {
+		table.Row(w, "service", u.Service)
 	}
-	table.Row(w, "version", u.From+" -> "+u.To)
+	from, to := u.Versions()
+	table.Row(w, "version", versions(from, to, u.Restart))
 	if u.Point != nil {
 		table.Said(w, "point of no return", u.Point.When...)
 		table.Optional(w, "passed", u.Point.Passed)
@@ -125,6 +125,14 @@ func upgradeTable(w io.Writer, raw json.RawMessage) error {
 	table.Row(w, "")
 	nodeTable(w, u.Nodes)
 	return nil
+}
+
+// versions says from which version to which an upgrade goes.
+func versions(from, to string, restart bool) string {
+	if restart {
+		return to + ", a restart"
+	}
+	return from + " -> " + to
 }
 
 // workingOn is the name of the member that has the turn; the API gives its address.

@@ -20,7 +20,8 @@ func verifyUpgradeCommand(a *cli.App) *cobra.Command {
 Every member, observers too, reports what it runs and whether it is healthy. That is
 compared with the cluster version and the release on record. Then one write is sent
 through each member, and read through it and through another. Nothing else is
-written. The exit code is 6 if problems are found, 0 if not.`
+written. Every adopted service must be healthy on each host, run the files of its last
+package without drift, and have at most one leader. The exit code is 6 if problems are found, 0 if not.`
 	wait := cli.MaxWait(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return wait(c, func() error {
@@ -59,12 +60,26 @@ func verifyTable(w io.Writer, raw json.RawMessage) error {
 	for _, m := range r.Members {
 		table.Row(w, m.Name, table.Yes(m.OK), m.Version, table.Short(m.Image), strconv.FormatUint(m.Applied, 10), table.Yes(m.Wrote), table.Yes(m.Read), table.Yes(m.Observer))
 	}
+	serviceLines(w, r.Services)
 	for _, note := range r.Notes {
 		table.Row(w, "")
 		table.Row(w, "note: "+note)
 	}
 	findingLines(w, r.Findings)
 	return nil
+}
+
+func serviceLines(w io.Writer, services []model.VerifyService) {
+	if len(services) == 0 {
+		return
+	}
+	table.Row(w, "")
+	table.Head(w, "SERVICE", "HOST", "OK", "VERSION", "IMAGE", "HEALTHY", "LEADER")
+	for _, s := range services {
+		for _, h := range s.Hosts {
+			table.Row(w, s.Name, h.Name, table.Yes(h.OK), h.Version, table.Short(h.Image), table.Yes(h.Healthy), table.Yes(h.Leader))
+		}
+	}
 }
 
 // findingLines are findings, each on a line of its own.

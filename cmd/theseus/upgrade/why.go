@@ -33,6 +33,9 @@ func whyTable(w io.Writer, raw json.RawMessage) error {
 	u := profile.Params
 	obstacle(w, u.WaitingFor)
 	table.Row(w, "status", client.Standing(u.Status, u.Outcome, u.AskedBy))
+	if u.OfService() {
+		table.Row(w, "service", u.Service)
+	}
 	table.Optional(w, "outcome", outcome(u.Outcome, u.AskedBy))
 	table.Said(w, "doing", doing(u))
 	if u.WaitingFor == nil {

@@ -1,0 +1,30 @@
+package pass
+
+import (
+	"testing"
+
+	"github.com/theseusd/theseus/model"
+)
+
+func TestVersions(t *testing.T) {
+	for _, c := range []struct {
+		name, version string
+		images        []string
+		restart       bool
+		from, to      string
+	}{
+		{"another version", "1.1", []string{"sha256:aaaaaaaaaa"}, false, "1.0", "1.1"},
+		{"a patch", "1.0", []string{"sha256:ffffffffff", "sha256:aaaaaaaaaa"}, false, "1.0 (aaaaaaaa)", "1.0 (ffffffff)"},
+		{"a patch from two images", "1.0", []string{"sha256:aaaaaaaaaa", "sha256:bbbbbbbbbb"}, false, "1.0", "1.0 (ffffffff)"},
+		{"a restart", "1.0", []string{"sha256:aaaaaaaaaa"}, true, "1.0", "1.0"},
+	} {
+		up := &model.Upgrade{From: "1.0", Archive: model.Archive{Service: "kv", Version: c.version, Restart: c.restart,
+			Services: []model.ServiceBuild{{Name: "kv", Version: c.version, Image: "sha256:ffffffffff"}}}}
+		for _, image := range c.images {
+			up.Members = append(up.Members, model.Progress{Service: "kv", From: "1.0", Image: image})
+		}
+		if from, to := Versions(up); from != c.from || to != c.to {
+			t.Errorf("%s: %s -> %s, want %s -> %s", c.name, from, to, c.from, c.to)
+		}
+	}
+}

@@ -1,0 +1,45 @@
+package report
+
+import (
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// rollingKV is an upgrade of kv on n1, which is in a step.
+func rollingKV(step model.Step, since string) *model.Upgrade {
+	return &model.Upgrade{ID: "u", From: "1.0", Phase: model.PhaseRolling, Pass: "kv", Since: since,
+		Archive: model.Archive{Service: "kv", Version: "1.0", Services: []model.ServiceBuild{{Name: "kv", Version: "1.0", Image: "new"}}},
+		Members: []model.Progress{{ID: "n1", Service: "kv", Step: step, Since: since, From: "1.0", Image: "old"}}}
+}
+
+func TestEstimates_OwnHistoryOnly(t *testing.T) {
+	now := at("2026-11-21T10:00:00Z")
+	took := func(service string, d time.Duration) model.Upgrade {
+		return model.Upgrade{Members: []model.Progress{{ID: "n1", Service: service, Step: model.StepDone, Claimed: stampOf(now), Settled: stampOf(now.Add(d))}}}
+	}
+	past := []model.Upgrade{took("other", time.Hour), took("", time.Second), took("kv", time.Minute)}
+	if got := RolloutTime(past, []string{"n1"}, 0); got != time.Second {
+		t.Errorf("theseusd is expected to take %s", got)
+	}
+	up := rollingKV(model.StepWaiting, stampOf(now))
+	if got := EndOfRollout(up, past, now); got != "2026-11-21T10:01:00Z" {
+		t.Errorf("kv is expected to be through at %q", got)
+	}
+	if got := EndOfRollout(up, past[:2], now); got != "" {
+		t.Errorf("without a history of its own, kv is expected to be through at %s", got)
+	}
+	up.Archive.Services[0].Rollback, up.Options.Hold = model.RollbackUntilLast, true
+	if got := EndOfRollout(up, past, now); got != "" {
+		t.Errorf("with a hold before its point of no return, kv is expected to be through at %s", got)
+	}
+}
+
+func TestFigures_ServiceRestartIsNoOutage(t *testing.T) {
+	f := FiguresOf(ledger.Picture{Members: map[string]model.Member{"n1": {ID: "n1", Name: "n1"}}, Upgrade: rollingKV(model.StepLeaving, "2026-11-21T10:00:00Z")})
+	if since, left := f.Left("n1"); left {
+		t.Errorf("theseusd is said to be out of service since %s", since)
+	}
+}

@@ -1,0 +1,114 @@
+package verify
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/peer"
+)
+
+// Services probes the services that hosts have adopted.
+type Services interface {
+	// Inspect probes every instance of a service, and reads its tree for drift. Both results are by member id.
+	Inspect(ctx context.Context, members map[string]model.Member, service string) (instances map[string]model.Instance, silent map[string]error)
+}
+
+// verifyServices verifies every adopted service. current is the upgrade on record, or nil.
+func (v *verification) verifyServices(ctx context.Context, current *model.Upgrade) error {
+	adopted := map[string]bool{}
+	for _, m := range v.Members {
+		for _, in := range m.Services {
+			adopted[in.Service] = true
+		}
+	}
+	if len(adopted) == 0 || v.by.Services == nil {
+		return nil
+	}
+	var past []model.Upgrade
+	err := v.by.Records.View(func(view *fsm.View) (err error) {
+		past, err = view.History()
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(adopted)) {
+		instances, silent := v.by.Services.Inspect(ctx, v.Members, name)
+		for id, err := range silent {
+			v.find(model.Finding{Name: model.FindingAnswers, Member: v.Members[id].Name,
+				What: fmt.Sprintf("%s could not be probed: %v", name, peer.Silence(err)), Remedy: "check that theseusd runs there"})
+		}
+		v.verifyService(expectedOf(name, instances, current, past), instances)
+	}
+	return nil
+}
+
+// expectedOf returns what every host of a service should run: the package of its last finished
+// upgrade. If no host runs that, as after a new adoption, or there is none, it is the lowest
+// version that a host runs, of any image.
+func expectedOf(service string, instances map[string]model.Instance, current *model.Upgrade, past []model.Upgrade) model.VerifyService {
+	want, all := model.VerifyService{Name: service, Hosts: []model.VerifyHost{}}, slices.Collect(maps.Values(instances))
+	for _, u := range past {
+		b := u.Archive.Build(service)
+		if b == nil || u.Archive.Restart || u.Phase != model.PhaseFinished {
+			continue
+		}
+		if current != nil && current.ID == u.ID || slices.ContainsFunc(all, func(in model.Instance) bool { return in.Image == b.Image }) {
+			want.Version, want.Image = b.Version, b.Image
+			return want
+		}
+	}
+	for _, in := range all {
+		if want.Version == "" || manifest.Lower(in.Version, want.Version) {
+			want.Version = in.Version
+		}
+	}
+	return want
+}
+
+func (v *verification) verifyService(s model.VerifyService, instances map[string]model.Instance) {
+	var leaders []string
+	for id, in := range instances {
+		name, found := v.Members[id].Name, instanceFindings(s, in)
+		for _, f := range found {
+			f.Member = name
+			v.find(f)
+		}
+		s.Hosts = append(s.Hosts, model.VerifyHost{Name: name, OK: len(found) == 0, Version: in.Version, Image: in.Image, Healthy: in.Healthy, Leader: in.Leader})
+		if in.Leader {
+			leaders = append(leaders, name)
+		}
+	}
+	if slices.Sort(leaders); len(leaders) > 1 {
+		v.find(model.Finding{Name: model.FindingLeader, What: s.Name + " has more than one leader: " + strings.Join(leaders, ", "),
+			Remedy: "repair the service, or the manifest's command leader"})
+	}
+	slices.SortFunc(s.Hosts, func(a, b model.VerifyHost) int { return cmp.Compare(a.Name, b.Name) })
+	v.report.Services = append(v.report.Services, s)
+}
+
+func instanceFindings(want model.VerifyService, in model.Instance) (found []model.Finding) {
+	const remedy = "bring every host to one package with `theseus system upgrade FILE`"
+	switch {
+	case !manifest.SameVersion(in.Version, want.Version):
+		found = append(found, model.Finding{Name: model.FindingVersion, What: "runs another version of " + want.Name + " than expected",
+			Measured: in.Version, Limit: want.Version, Remedy: remedy})
+	case want.Image != "" && in.Image != want.Image:
+		found = append(found, model.Finding{Name: model.FindingImage, What: "runs other files of " + want.Name + " " + in.Version + " than the package on record",
+			Measured: in.Image, Limit: want.Image, Remedy: remedy})
+	}
+	if !in.Healthy {
+		found = append(found, model.Finding{Name: model.FindingUnhealthy, What: want.Name + " is not healthy: " + in.Reason, Remedy: "look at the log of the service on that host"})
+	}
+	for _, issue := range in.Issues {
+		found = append(found, model.Finding{Name: model.FindingDrift, What: want.Name + ": " + issue})
+	}
+	return found
+}

@@ -1,0 +1,41 @@
+package verify
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/theseusd/theseus/model"
+)
+
+func TestVerifyService(t *testing.T) {
+	upgrade := func(id, service string, phase model.Phase, image string) model.Upgrade {
+		return model.Upgrade{ID: id, Phase: phase, Archive: model.Archive{Services: []model.ServiceBuild{{Name: service, Version: "1.1", Image: image}}}}
+	}
+	past := []model.Upgrade{upgrade("3", "other", model.PhaseFinished, "x"), upgrade("2", "kv", model.PhaseFailed, "bad"), upgrade("1", "kv", model.PhaseFinished, "new")}
+	good, readopted := model.Instance{Version: "1.1", Image: "new", Healthy: true}, model.Instance{Version: "2.0", Image: "y", Healthy: true}
+	leader := model.Instance{Version: "1.1", Image: "new", Healthy: true, Leader: true}
+	for _, c := range []struct {
+		name    string
+		n1, n2  model.Instance
+		current *model.Upgrade
+		want    []string
+	}{
+		{"all is well", leader, good, nil, nil},
+		{"a late host", good, model.Instance{Version: "1.0", Image: "old", Healthy: true}, nil, []string{"name-of-n2 version"}},
+		{"other files", good, model.Instance{Version: "1.1", Image: "bad", Healthy: true}, nil, []string{"name-of-n2 image"}},
+		{"sick, with drift", good, model.Instance{Version: "1.1", Image: "new", Issues: []string{"a link"}}, nil, []string{"name-of-n2 drift", "name-of-n2 unhealthy"}},
+		{"two leaders", leader, leader, nil, []string{" leader"}},
+		{"adopted again", readopted, readopted, nil, nil},
+		{"no host runs the upgrade on record", readopted, readopted, &past[2], []string{"name-of-n1 version", "name-of-n2 version"}},
+	} {
+		v, instances := begin(&Verifier{}, rested("n1", "n2")), map[string]model.Instance{"n1": c.n1, "n2": c.n2}
+		v.verifyService(expectedOf("kv", instances, c.current, past), instances)
+		var got []string
+		for _, f := range v.done().Findings {
+			got = append(got, f.Member+" "+f.Name)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: found %q, want %q", c.name, got, c.want)
+		}
+	}
+}
