@@ -49,5 +49,5 @@ func TestAFailedUpgradeGoesOnWhereItStopped(t *testing.T) {
 		t.Errorf("%s, which was done, claimed %d times", first.Name, claims)
 	}
 	traced(t, spans, v110, c.Members...)
-	resolved(t, append(scrapes, monitored(t, c, end, c.Members...)...))
+	resolved(t, false, append(scrapes, monitored(t, c, end, c.Members...)...))
 }

@@ -145,9 +145,11 @@ func sawOutage(t *testing.T, s scraped, left time.Time, o outage) {
 }
 
 // resolved checks that all that rules, dashboard and document ask for is in some scrape of
-// an upgrade, and that the document has all that is ours.
-func resolved(t *testing.T, scrapes []scraped) {
+// an upgrade, and that the document has all that is ours. It requires either the metrics of
+// services, or all others.
+func resolved(t *testing.T, ofServices bool, scrapes []scraped) {
 	t.Helper()
+	required := func(name string) bool { return strings.HasPrefix(name, "theseus_service_") == ofServices }
 	there := map[string]bool{"up": true} // Prometheus's own
 	for _, s := range scrapes {
 		for series := range s {
@@ -161,7 +163,7 @@ func resolved(t *testing.T, scrapes []scraped) {
 			t.Errorf("%s asks for nothing", expr)
 		}
 		for _, name := range names {
-			if !there[name] {
+			if required(name) && !there[name] {
 				t.Errorf("no member has %s, which is asked for in %s", name, expr)
 			}
 		}
@@ -169,7 +171,7 @@ func resolved(t *testing.T, scrapes []scraped) {
 	page := string(must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "docs", "monitoring.md"))))
 	told := map[string]bool{}
 	for _, name := range regexp.MustCompile(`theseus_[a-z_]+`).FindAllString(page, -1) {
-		if told[name] = true; !there[name] && !there[name+"_count"] {
+		if told[name] = true; required(name) && !there[name] && !there[name+"_count"] {
 			t.Errorf("docs/monitoring.md has %s, and no member", name)
 		}
 	}

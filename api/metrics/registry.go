@@ -117,5 +117,7 @@ func (r *Registry) Collect(out chan<- prometheus.Metric) {
 	if f, err := o.Status.Figures(); err == nil { // without records there are none
 		s.cluster(f)
 		s.upgrade(f)
+		s.services(o.Self.Name, f)
+		s.passes(f)
 	}
 }

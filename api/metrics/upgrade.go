@@ -16,13 +16,17 @@ func (s scrape) cluster(f report.Figures) {
 	}
 }
 
-// upgrade adds the one on record.
+// upgrade adds the one on record. The series about versions and binaries of theseusd are left
+// out for an upgrade of services.
 func (s scrape) upgrade(f report.Figures) {
 	up := f.Upgrade
 	if up == nil {
 		return
 	}
-	s.is("upgrade_info", "The upgrade on record.", "from", up.From, "to", up.To)
+	ofDaemon := len(f.Passes) == 0
+	if ofDaemon {
+		s.is("upgrade_info", "The upgrade on record.", "from", up.From, "to", up.To)
+	}
 	s.is("upgrade_status", "How the upgrade on record is; there is no outcome while it is running.", "status", up.Status, "phase", up.Phase, "outcome", up.Outcome)
 	s.gauge("upgrade_progress_ratio", "How much of the upgrade is done, from 0 to 1.", up.Progress)
 	s.flag("upgrade_needs_operator", "Whether the upgrade continues only after an operator has done something.", up.Stuck)
@@ -31,6 +35,9 @@ func (s scrape) upgrade(f report.Figures) {
 	s.span("upgrade_duration_seconds", "From the start of the upgrade to its end, or until now.", up.Took(time.Now()))
 	for _, m := range f.Members {
 		s.progress(m, up.Turn)
+		if ofDaemon && m.Step != "" {
+			s.flag("upgrade_member_reverted", "Whether a member was reverted to its previous binary in this upgrade.", m.Reverted, "member", m.Name)
+		}
 	}
 }
 
@@ -40,7 +47,6 @@ func (s scrape) progress(m report.MemberFigures, limit time.Duration) {
 		return
 	}
 	s.is("upgrade_member_step", "Where a member is in the upgrade.", "member", m.Name, "step", string(m.Step))
-	s.flag("upgrade_member_reverted", "Whether a member was reverted to its previous binary in this upgrade.", m.Reverted, "member", m.Name)
 	s.span("upgrade_member_turn_seconds", "How long the last turn of a member took, with its probation.", m.Took, "member", m.Name)
 	if !m.Turn.IsZero() {
 		s.moment("upgrade_turn_start_time_seconds", "When the turn began that a member has now.", m.Turn, "member", m.Name)

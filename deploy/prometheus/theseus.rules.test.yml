@@ -155,3 +155,81 @@ tests:
             exp_annotations:
               summary: "The members of theseus run 2 versions, and no upgrade is running."
               description: "`theseus system ha peers` shows who runs what, and `theseus system upgrade status` whether an upgrade can be continued."
+  - name: a service that restarts on one host, and is sick and has drifted on another
+    interval: 1m
+    input_series:
+      - {series: 'theseus_service_healthy{job="theseus",instance="n1",service="etcd",member="n1"}', values: '1x9 0x2 1x30'}
+      - {series: 'theseus_service_healthy{job="theseus",instance="n2",service="etcd",member="n2"}', values: '1x9 0x30'}
+      - {series: 'theseus_service_drift{job="theseus",instance="n1",service="etcd",member="n1"}', values: '0x40'}
+      - {series: 'theseus_service_drift{job="theseus",instance="n2",service="etcd",member="n2"}', values: '0x9 1x30'}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: TheseusServiceUnhealthy}
+      - eval_time: 16m
+        alertname: TheseusServiceUnhealthy
+        exp_alerts:
+          - exp_labels: {job: "theseus", instance: "n2", service: "etcd", member: "n2", severity: "critical"}
+            exp_annotations:
+              summary: "etcd is not healthy on n2 of theseus."
+              description: "`theseus service show etcd` shows the reason."
+      - {eval_time: 16m, alertname: TheseusServiceDrift}
+      - eval_time: 21m
+        alertname: TheseusServiceDrift
+        exp_alerts:
+          - exp_labels: {job: "theseus", instance: "n2", service: "etcd", member: "n2", severity: "warning"}
+            exp_annotations:
+              summary: "etcd has drifted from its package on n2 of theseus."
+              description: "`theseus service show etcd` shows what differs, and the remedy."
+  - name: an upgrade of one service excuses the mixed versions of no other, nor of theseusd
+    interval: 1m
+    input_series:
+      - {series: 'theseus_service_info{job="theseus",instance="n1",service="etcd",member="n1",version="3.4.23"}', values: '1x60'}
+      - {series: 'theseus_service_info{job="theseus",instance="n2",service="etcd",member="n2",version="3.5.0"}', values: '1x60'}
+      - {series: 'theseus_service_info{job="theseus",instance="n1",service="redis",member="n1",version="7.0.15"}', values: '1x60'}
+      - {series: 'theseus_service_info{job="theseus",instance="n2",service="redis",member="n2",version="7.2.0"}', values: '1x60'}
+      - {series: 'theseus_build_info{job="theseus",instance="n1",version="1.0.0"}', values: '1x60'}
+      - {series: 'theseus_build_info{job="theseus",instance="n2",version="1.1.0"}', values: '1x60'}
+      - {series: 'theseus_upgrade_status{job="theseus",instance="n1",status="working",phase="rolling",outcome=""}', values: '1x60'}
+      - {series: 'theseus_service_upgrade_info{job="theseus",instance="n1",service="etcd",from="3.4.23",to="3.5.0"}', values: '1x60'}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: TheseusServiceVersionsDiffer}
+      - eval_time: 40m
+        alertname: TheseusServiceVersionsDiffer
+        exp_alerts:
+          - exp_labels: {job: "theseus", service: "redis", severity: "warning"}
+            exp_annotations:
+              summary: "The hosts of theseus run 2 versions of redis, and no upgrade of it is running."
+              description: "`theseus service show redis` shows which host runs which, and `theseus system upgrade status` whether an upgrade can be continued."
+      - eval_time: 40m
+        alertname: TheseusVersionsDiffer
+        exp_alerts:
+          - exp_labels: {job: "theseus", severity: "warning"}
+            exp_annotations:
+              summary: "The members of theseus run 2 versions, and no upgrade is running."
+              description: "`theseus system ha peers` shows who runs what, and `theseus system upgrade status` whether an upgrade can be continued."
+  - name: a failure after the point of no return, one before it, and a requested rollback
+    interval: 1m
+    input_series:
+      - {series: 'theseus_service_upgrade_irreversible{job="theseus",instance="n1",service="etcd"}', values: '0x4 1x30'}
+      - {series: 'theseus_upgrade_status{job="theseus",instance="n1",status="failed",phase="failed",outcome="failed"}', values: '_x10 1x20'}
+      - {series: 'theseus_service_upgrade_irreversible{job="theseus-b",instance="n1",service="etcd"}', values: '0x30'}
+      - {series: 'theseus_upgrade_status{job="theseus-b",instance="n1",status="failed",phase="failed",outcome="failed"}', values: '_x10 1x20'}
+      - {series: 'theseus_service_upgrade_reverted{job="theseus-b",instance="n1",service="etcd",member="n2"}', values: '0x9 1x20'}
+      - {series: 'theseus_service_upgrade_reverted{job="theseus-c",instance="n1",service="etcd",member="n2"}', values: '0x9 1x20'}
+      - {series: 'theseus_upgrade_rollback_requested{job="theseus-c",instance="n1"}', values: '1x30'}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: TheseusServiceFailedPastNoReturn}
+      - eval_time: 12m
+        alertname: TheseusServiceFailedPastNoReturn
+        exp_alerts:
+          - exp_labels: {job: "theseus", service: "etcd", severity: "critical"}
+            exp_annotations:
+              summary: "The upgrade of etcd in theseus failed after its point of no return."
+              description: "Nothing was reverted, and a rollback is refused. `theseus system upgrade why` shows the reason, and names the backup."
+      - {eval_time: 8m, alertname: TheseusServiceReverted}
+      - eval_time: 12m
+        alertname: TheseusServiceReverted
+        exp_alerts:
+          - exp_labels: {job: "theseus-b", service: "etcd", member: "n2", severity: "warning"}
+            exp_annotations:
+              summary: "etcd was reverted to its previous version on n2 of theseus-b."
+              description: "`theseus system upgrade why` shows the reason. The alert ends when the upgrade is unstaged."

@@ -71,9 +71,51 @@ groups:
           description: "Give clients the next CA, then retire this one: `theseus system ha ca`, docs/members.md."
 
       - alert: TheseusVersionsDiffer
-        expr: count by (job) (count by (job, version) (theseus_build_info)) > 1 unless on (job) theseus_upgrade_status{status="working"}
+        expr: >-
+          count by (job) (count by (job, version) (theseus_build_info)) > 1
+          unless on (job) (theseus_upgrade_status{status="working"} unless on (job) theseus_service_upgrade_info)
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: The members of {{ $labels.job }} run {{ $value }} versions, and no upgrade is running.
           description: "`theseus system ha peers` shows who runs what, and `theseus system upgrade status` whether an upgrade can be continued."
+
+      - alert: TheseusServiceUnhealthy
+        expr: theseus_service_healthy == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.service }} is not healthy on {{ $labels.member }} of {{ $labels.job }}."
+          description: "`theseus service show {{ $labels.service }}` shows the reason."
+
+      - alert: TheseusServiceDrift
+        expr: theseus_service_drift == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.service }} has drifted from its package on {{ $labels.member }} of {{ $labels.job }}."
+          description: "`theseus service show {{ $labels.service }}` shows what differs, and the remedy."
+
+      - alert: TheseusServiceVersionsDiffer
+        expr: >-
+          count by (job, service) (count by (job, service, version) (theseus_service_info)) > 1
+          unless on (job, service) (theseus_service_upgrade_info and on (job) theseus_upgrade_status{status="working"})
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The hosts of {{ $labels.job }} run {{ $value }} versions of {{ $labels.service }}, and no upgrade of it is running."
+          description: "`theseus service show {{ $labels.service }}` shows which host runs which, and `theseus system upgrade status` whether an upgrade can be continued."
+
+      - alert: TheseusServiceReverted
+        expr: max by (job, service, member) (theseus_service_upgrade_reverted) == 1 unless on (job) theseus_upgrade_rollback_requested == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.service }} was reverted to its previous version on {{ $labels.member }} of {{ $labels.job }}."
+          description: "`theseus system upgrade why` shows the reason. The alert ends when the upgrade is unstaged."
+
+      - alert: TheseusServiceFailedPastNoReturn
+        expr: max by (job, service) (theseus_service_upgrade_irreversible) == 1 and on (job) theseus_upgrade_status{outcome="failed"}
+        labels: {severity: critical}
+        annotations:
+          summary: "The upgrade of {{ $labels.service }} in {{ $labels.job }} failed after its point of no return."
+          description: "Nothing was reverted, and a rollback is refused. `theseus system upgrade why` shows the reason, and names the backup."
