@@ -1,5 +1,6 @@
 // Command screenshots takes pictures of the dashboard in its main states, of three real
-// members: one build fails and is reverted, and the next one is rolled out.
+// members: one build fails and is reverted, and the next one is rolled out. Then the example
+// service is patched, and upgraded across a point of no return.
 //
 //	screenshots DIR
 package main
@@ -11,6 +12,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -51,7 +53,7 @@ func run(ctx context.Context, args []string) (err error) {
 		return err
 	}
 	defer s.close(context.WithoutCancel(ctx))
-	for _, scene := range scenes {
+	for _, scene := range slices.Concat(scenes, serviceScenes) {
 		fmt.Println(scene.name)
 		if err := s.play(scene); err != nil {
 			return fmt.Errorf("%s: %w", scene.name, err)
@@ -62,7 +64,9 @@ func run(ctx context.Context, args []string) (err error) {
 
 // studio is a cluster, and the same dashboard on several screens.
 type studio struct {
+	service
 	out     string
+	cli     string
 	good    string // archives
 	bad     string
 	cluster *lab.Cluster
@@ -80,6 +84,7 @@ func (s *studio) open(ctx context.Context, dir string) error {
 		return err
 	}
 	cli := filepath.Join(old, "theseus")
+	s.cli = cli
 	key, err := w.Key(ctx, cli, "release")
 	if err != nil {
 		return err
@@ -93,7 +98,10 @@ func (s *studio) open(ctx context.Context, dir string) error {
 			return err
 		}
 	}
-	if s.cluster, err = lab.Start(ctx, lab.Plan{Dir: filepath.Join(dir, "cluster"), Bin: old, TrustedKey: key + ".pub"}); err != nil {
+	if s.cluster, err = lab.Start(ctx, lab.Plan{Dir: filepath.Join(dir, "cluster"), Bin: old, TrustedKey: key + ".pub", Prepare: lab.WithServices}); err != nil {
+		return err
+	}
+	if err := s.openService(ctx, w, key); err != nil {
 		return err
 	}
 	if s.browser, err = browser.Start(ctx); err != nil {
@@ -129,5 +137,8 @@ func (s *studio) close(ctx context.Context) {
 	}
 	if s.cluster != nil {
 		s.cluster.Close(ctx) // the reaper ends what does not end here
+	}
+	if s.kv != nil {
+		s.kv.Close(ctx)
 	}
 }

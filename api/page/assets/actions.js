@@ -1,18 +1,20 @@
 // What an operator can ask of the upgrade now, as the members say it.
+import { namesOf } from "./services.js";
 
 const titles = {
-  start: ({ to, outcome }) => (outcome ? `Start the upgrade to ${to} again` : `Start the upgrade to ${to}`),
+  start: ({ to, outcome, restart }) => `Start ${restart ?? `the upgrade to ${to}`}${outcome ? " again" : ""}`,
   cancel: ({ scheduled }) => (scheduled ? "Cancel the scheduled start" : "Cancel the rollback"),
   resume: () => "Resume",
   pause: () => "Pause",
-  complete: () => "Complete now",
+  complete: ({ status }) => (status === "working" ? "Pass the point of no return" : "Complete now"),
   rollback: ({ from }) => `Roll back to ${from}`,
-  unstage: ({ to, status, permanent }) => (status === "working" ? "Stop and unstage" : permanent ? `Make ${to} permanent and unstage it` : `Unstage ${to}`),
+  unstage: ({ to, status, permanent, restart }) => (status === "working" ? "Stop and unstage" : permanent ? `Make ${to} permanent and unstage it` : `Unstage ${restart ?? to}`),
 };
 
 // actionsOf are the buttons for an upgrade. One that is not known here has its command for a title.
 export function actionsOf(params) {
-  const about = { from: params["from-version"], to: params["to-version"], status: params.status, outcome: params.outcome, scheduled: params.scheduled,
+  const { of, from, to } = namesOf(params);
+  const about = { from: of + from, to: of + to, restart: params.restart && `the restart of ${params.service}`, status: params.status, outcome: params.outcome, scheduled: params.scheduled,
     permanent: params.status === "finished" && !params.completed };
   return (params.actions ?? []).map((action) => ({
     ...action,
@@ -20,7 +22,7 @@ export function actionsOf(params) {
     title: action.body?.force ? `Try ${about.to} again with force` : (titles[action.id]?.(about) ?? action.command),
     text: (action.body?.force ? "This build has failed before. " : "") + sentence(action.effect),
     main: ["start", "resume"].includes(action.id) && !action.body?.force,
-    danger: ["rollback", "unstage"].includes(action.id),
+    danger: ["rollback", "unstage"].includes(action.id) || (action.id === "complete" && params.status === "working"),
     options: action.id === "start",
   }));
 }

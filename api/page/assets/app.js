@@ -10,6 +10,7 @@ import { Jobs } from "./views/jobs.js";
 import { Login } from "./views/login.js";
 import { Members } from "./views/members.js";
 import { Now } from "./views/now.js";
+import { Services } from "./views/services.js";
 import { Story } from "./views/story.js";
 import { Upgrade } from "./views/upgrade.js";
 import { Users } from "./views/users.js";
@@ -18,6 +19,7 @@ import { Watch } from "./watch.js";
 const views = [
   { name: "now", title: "Now", View: Now },
   { name: "upgrade", title: "Upgrade", View: Upgrade },
+  { name: "services", title: "Services", View: Services },
   { name: "story", title: "Story", View: Story },
   { name: "jobs", title: "Jobs", View: Jobs },
   { name: "backups", title: "Backups", View: Backups },

@@ -36,8 +36,9 @@ export function plankOf(member, seen) {
   const { upgrade } = seen;
   const plank = (state, share, icon) => ({ state, share, icon });
   if (member.offline && !hasTurn(member)) return plank("failed", 0, "cross");
+  if (member.probed?.Healthy === false && !hasTurn(member)) return plank("failed", 0, "cross");
   if (!upgrade || upgrade.completed) return member.version === seen.info.cluster_version ? plank("new", 1, "check") : plank("old", 0, "dot");
-  if (upgrade.outcome === "rolled-back") return member.version === upgrade["from-version"] ? plank("new", 1, untouched(member) ? "check" : "undo") : plank("failed", 1, "cross");
+  if (upgrade.outcome === "rolled-back") return (member.service ? member.step !== "failed" : member.version === upgrade["from-version"]) ? plank("new", 1, untouched(member) ? "check" : "undo") : plank("failed", 1, "cross");
   if (member.step === "failed") return plank("failed", 0, "cross");
   if (member.step === "reverted") return directionOf(upgrade) === "back" ? plank("old", 0, "undo") : plank("failed", 0, "undo");
   const share = shares[member.step] ?? 0;

@@ -4,11 +4,12 @@ import { Icon } from "./icon.js";
 
 const shown = 5000; // milliseconds that the arc stays
 
-export function Flag({ members, past }) {
+// With optional, it is no fault that nobody leads.
+export function Flag({ members, optional }) {
   const leader = members.find((member) => member.role === "leader");
   const before = useBefore(leader?.name);
   const place = (name) => (100 * (members.findIndex((member) => member.name === name) + 0.5)) / members.length;
-  if (!leader && past) return html`<div class="mast" />`;
+  if (!leader && optional) return html`<div class="mast" />`;
   if (!leader) return html`<div class="mast"><span class="adrift"><${Icon} name="warning" />no leader</span></div>`;
   const to = place(leader.name);
   return html`<div class="mast">

@@ -3,6 +3,7 @@ import { quorumOf } from "../cluster.js";
 import { html } from "../html.js";
 import { impactOf } from "../impact.js";
 import { span, useClock } from "../moment.js";
+import { namesOf, ofService } from "../services.js";
 import { Icon } from "./icon.js";
 import { Prose } from "./prose.js";
 
@@ -17,25 +18,41 @@ export function Headline({ seen, members }) {
 function sentence(seen, members) {
   const { upgrade } = seen;
   if (!upgrade || (upgrade.completed && upgrade.status === "finished")) return atRest(members);
-  const [from, to] = [upgrade["from-version"], upgrade["to-version"]];
+  if (upgrade.restart) return restarting(upgrade, members);
+  const { of, from, to } = namesOf(upgrade);
   const doing = (upgrade["working-state"] ?? "").replace(/^rolling back[^:]*: /, "");
   switch (upgrade.status) {
     case "staged":
-      return { title: `${to} is staged on ${all(members)}`, more: "Every member has verified its own copy. Nothing has changed yet." };
+      return { title: `${of}${to} is staged on ${all(members)}`, more: "Every member has verified its own copy. Nothing has changed yet." };
     case "finished":
-      return { title: `${all(members, "All")} run ${to}`, more: upgrade.outcome === "soaking" ? "Soaking: the upgrade can still be rolled back, and completes automatically." : "The upgrade is not completed: it can still be rolled back." };
+      return { title: of && !members.every(isThrough) ? `${members.filter(isThrough).length} of ${members.length} hosts run ${of}${to}` : `${all(members, "All")} run ${of}${to}`, more: unfinished(upgrade) };
     case "failed":
-      if (upgrade.outcome === "rolled-back") return { title: `Rolled back to ${from}`, more: `${upgrade["asked-by"] ? `Asked by ${upgrade["asked-by"]}. ` : ""}${serving(members)}` };
-      return { title: upgrade["roll-back"] === "failed" ? `The rollback to ${from} has failed` : `The upgrade to ${to} has failed`, more: `${upgrade["final-state"]}. ${serving(members)}` };
+      if (upgrade.outcome === "rolled-back") return { title: `Rolled back to ${of}${from}`, more: `${upgrade["asked-by"] ? `Asked by ${upgrade["asked-by"]}. ` : ""}${serving(members)}` };
+      return { title: upgrade["roll-back"] === "failed" ? `The rollback to ${of}${from} has failed` : `The upgrade to ${of}${to} has failed`, more: `${upgrade["final-state"]}. ${serving(members)}` };
   }
-  if (upgrade.paused) return { title: `Paused between ${from} and ${to}`, more: `Asked by ${upgrade.paused.by}. ${serving(members)}` };
-  if (upgrade["roll-back"]) return { title: `Rolling back to ${from}`, more: doing || "The current step ends first." };
-  return { title: doing ? `Upgrading ${from} → ${to}` : `Checking ${to} on ${all(members)}`, more: doing || upgrade["waiting-for"]?.what };
+  if (upgrade.paused) return { title: `Paused between ${of}${from} and ${to}`, more: `Asked by ${upgrade.paused.by}. ${serving(members)}` };
+  if (upgrade["roll-back"]) return { title: `Rolling back to ${of}${from}`, more: doing || "The current step ends first." };
+  return { title: doing ? `Upgrading ${of}${from} → ${to}` : `Checking ${of}${to} on ${all(members)}`, more: doing || upgrade["waiting-for"]?.what };
+}
+
+const isThrough = (member) => ["done", "skipped"].includes(member.step);
+
+// unfinished says what is left of an upgrade that is not completed.
+function unfinished(upgrade) {
+  if (ofService(upgrade) && !upgrade["rollback-possible"]) return "The upgrade is not completed, and cannot be rolled back.";
+  return upgrade.outcome === "soaking" ? "Soaking: the upgrade can still be rolled back, and completes automatically." : "The upgrade is not completed: it can still be rolled back.";
+}
+
+function restarting(upgrade, hosts) {
+  if (upgrade.status === "failed") return { title: `The restart of ${upgrade.service} has failed`, more: `${upgrade["final-state"]}. ${serving(hosts)}` };
+  if (upgrade.status === "finished") return { title: upgrade["final-state"], more: serving(hosts) };
+  return { title: upgrade.paused ? `The restart of ${upgrade.service} is paused` : `Restarting ${upgrade.service}`, more: upgrade["working-state"] ?? upgrade["waiting-for"]?.what };
 }
 
 // serving says what the cluster runs after all.
 function serving(members) {
   const versions = [...new Set(members.map((member) => member.version))].join(" and ");
+  if (members[0]?.service) return `Hosts run ${versions}.`;
   return members.some((member) => member.offline) ? `Members run ${versions}.` : `${all(members, "All")} serve, on ${versions}.`;
 }
 
@@ -51,15 +68,17 @@ function atRest(members) {
   return { title: members.length === 1 ? `${members[0].name} runs ${versions[0]}` : `${all(members, "All")} run ${versions[0]}`, more };
 }
 
-const all = (members, word = "all") => (members.length === 1 ? "the only member" : `${word} ${members.length} members`);
+const unitOf = (members) => (members[0]?.service ? "host" : "member");
+
+const all = (members, word = "all") => (members.length === 1 ? `the only ${unitOf(members)}` : `${word} ${members.length} ${unitOf(members)}s`);
 
 function Numbers({ seen, members }) {
   const { upgrade } = seen;
   const impact = impactOf(members);
-  const problems = (upgrade?.issues ?? seen.info.errors).length + members.filter((member) => member.offline).length;
-  const through = members.filter((member) => ["done", "skipped"].includes(member.step)).length;
+  const problems = (upgrade?.issues ?? seen.info.errors).length + members.filter((member) => member.offline || member.probed?.Healthy === false).length;
+  const through = members.filter(isThrough).length;
   if (!upgrade || upgrade.completed || upgrade.status === "staged") return html`<${Number} value=${problems} of=${problems === 1 ? "problem" : "problems"} bad=${problems > 0} />`;
-  if (!impact) return html`<${Number} value=${through} unit="of ${members.length}" of="members upgraded" /><${Left} upgrade=${upgrade} />`;
+  if (!impact) return html`<${Number} value=${through} unit="of ${members.length}" of="${unitOf(members)}s ${upgrade.restart ? "restarted" : "upgraded"}" /><${Left} upgrade=${upgrade} />`;
   return html`
     <${Number} value=${impact.failed} unit="of ${impact.probes.toLocaleString()}" of="requests failed" good=${impact.failed === 0} bad=${impact.failed > 0} />
     <${Number} ...${split(span(impact.stall))} of="longest stall" />
@@ -68,7 +87,7 @@ function Numbers({ seen, members }) {
 
 // Left is the time to the end of what runs: of the rollout, or of the soak.
 function Left({ upgrade }) {
-  const soaks = upgrade.outcome === "soaking";
+  const soaks = upgrade.outcome === "soaking" || (upgrade["point-of-no-return"]?.next && upgrade["waiting-for"]?.timeout !== true);
   const end = soaks ? upgrade["waiting-for"]?.until : upgrade["expected-end"];
   const now = useClock(end ? 500 : 0);
   if (!end || new Date(end) < now) return null;

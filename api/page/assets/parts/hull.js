@@ -14,7 +14,7 @@ export function Hull({ seen, members, past }) {
   const planks = members.map((member) => ({ member, ...plankOf(member, seen) }));
   const progress = seen.upgrade ? seen.upgrade.progress : 100;
   return html`<figure class="hull" role="img" aria-label=${spoken(planks)}>
-    <${Flag} members=${members} past=${past} />
+    <${Flag} key=${members[0]?.service ?? ""} members=${members} optional=${past || members[0]?.service} />
     <svg viewBox="0 0 ${length} 98" preserveAspectRatio="none" aria-hidden="true">
       <defs>
         <clipPath id="outline"><path d=${outline} /></clipPath>
@@ -51,8 +51,8 @@ function Labels({ planks, upgrade }) {
 }
 
 function versions(member, state, upgrade) {
-  if (state !== "turn") return member.version;
-  const [from, to] = [upgrade["from-version"], upgrade["to-version"]];
+  if (state !== "turn" || upgrade.restart) return member.version;
+  const [from, to] = [member.from ?? upgrade["from-version"], member.to ?? upgrade["to-version"]];
   return directionOf(upgrade) === "back" ? `${to} → ${from}` : `${from} → ${to}`;
 }
 

@@ -2,28 +2,30 @@
 import { directionOf, hasTurn, plankOf, shortly } from "../cluster.js";
 import { html } from "../html.js";
 import { Moment, span } from "../moment.js";
+import { healthOf } from "../services.js";
 import { attemptOf, lasted } from "../steps.js";
 import { Icon } from "./icon.js";
 import { Prose } from "./prose.js";
 import { Rail } from "./rail.js";
 
-const roles = { leader: "flag", follower: "ring", observer: "eye" };
+const roles = { leader: "flag", follower: "ring", observer: "eye", host: "ring" };
 
 export function Member({ member, seen }) {
   const { state } = plankOf(member, seen);
   const running = seen.upgrade && !["staged", undefined].includes(seen.upgrade.status) && member.step;
   return html`<article class="member ${state}" aria-label=${member.name}>
-    <header><h3>${member.name}</h3><span class="role ${member.role}"><${Icon} name=${roles[member.role]} />${member.role}</span></header>
+    <header><h3>${member.name}</h3><span class="role ${member.role}"><${Icon} name=${roles[member.role]} />${member.service ? `${member.service}${member.role === "leader" ? " leader" : ""}` : member.role}</span></header>
     <${Version} member=${member} seen=${seen} />
     ${running && html`<${Rail} member=${member} runs=${seen.upgrade.status === "working"} back=${directionOf(seen.upgrade) === "back"} />`}
     ${member.reason && html`<p class="reason"><${Prose} text=${member.reason} /></p>`}
     ${member.trouble && html`<p class="reason"><${Prose} text=${member.trouble} /></p>`}
-    <${Facts} member=${member} restart=${lasted(attemptOf(member.steps).leaving)} />
+    ${member.probed?.Issues?.map((issue) => html`<p key=${issue} class="reason">drift: <${Prose} text=${issue} /></p>`)}
+    <${member.service ? HostFacts : Facts} member=${member} restart=${lasted(attemptOf(member.steps).leaving)} />
   </article>`;
 }
 
 function Version({ member, seen }) {
-  const target = targetOf(seen.upgrade);
+  const target = member.service ? hostTarget(member, seen.upgrade) : targetOf(seen.upgrade);
   return html`<p class="version"><b>${member.version}</b>
     ${target && target !== member.version && html`<span>→ ${target}</span>`}
     <code title=${member.image}>${shortly(member.image)}</code></p>`;
@@ -33,6 +35,22 @@ function Version({ member, seen }) {
 function targetOf(upgrade) {
   if (!upgrade || upgrade.completed || upgrade.outcome === "rolled-back") return "";
   return upgrade[directionOf(upgrade) === "back" ? "from-version" : "to-version"];
+}
+
+// hostTarget is targetOf for a host of a service. It goes by the step: a patch keeps the version.
+function hostTarget(host, upgrade) {
+  if (upgrade.restart || !targetOf(upgrade) || host.step === "probation") return "";
+  if (directionOf(upgrade) === "back") return host.step === "reverted" ? "" : host.from;
+  return ["done", "skipped"].includes(host.step) ? "" : host.to;
+}
+
+function HostFacts({ member, restart }) {
+  const { probed } = member;
+  return html`<ul class="facts">
+    ${probed && html`<li class=${probed.Healthy ? "good" : "bad"}><${Icon} name=${probed.Healthy ? "check" : "cross"} />${healthOf(probed)}</li>`}
+    ${isFinite(restart) && html`<li>restarted in <b>${span(restart)}</b></li>`}
+    ${member.attempt > 1 && html`<li>attempt <b>${member.attempt}</b></li>`}
+  </ul>`;
 }
 
 function Facts({ member, restart }) {

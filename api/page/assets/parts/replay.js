@@ -12,7 +12,7 @@ export function Replay({ past, lines }) {
   const back = lines.slice(0, chosen + 1).some(({ phase }) => phase === "reverting");
   const members = membersAt(past, line, back);
   const through = members.filter((member) => member.step === "done").length;
-  const upgrade = { "from-version": past.from, "to-version": past.to, progress: (100 * through) / members.length, "roll-back": back && "asked" };
+  const upgrade = { restart: past.restart, "from-version": past.from, "to-version": past.to, progress: (100 * through) / members.length, "roll-back": back && "asked" };
   return html`<div class="replay">
     <${Hull} seen=${{ upgrade }} members=${members} past />
     <input type="range" min="0" max=${last} value=${chosen} aria-label="Line of the transcript" aria-valuetext=${line.text} onInput=${(event) => choose(+event.target.value)} />
@@ -26,7 +26,8 @@ function membersAt(past, line, back) {
   const upgraded = back ? ["claimed", "draining", "leaving", "done"] : ["probation", "done"];
   return past.members.map((member) => {
     const step = member.steps.findLast((one) => new Date(one.began) <= new Date(line.at))?.step ?? "waiting";
+    const to = past.passes?.find((pass) => pass.service === member.service).to ?? past.to;
     const role = member.name === line.leader ? "leader" : "member";
-    return { id: member.id, name: member.name, role, step, version: upgraded.includes(step) ? past.to : member.from };
+    return { id: `${member.id} ${member.service}`, name: past.passes?.length > 1 ? `${member.name} ${member.service}` : member.name, role, step, version: upgraded.includes(step) ? to : member.from };
   });
 }

@@ -1,32 +1,44 @@
 // What may be said at the start of an upgrade.
 import { html } from "../html.js";
+import { ofService } from "../services.js";
 
 // StartOptions offers the soft findings of a check to be accepted, by name.
-export function StartOptions({ report }) {
+export function StartOptions({ report, upgrade }) {
+  const unit = ofService(upgrade) ? "host" : "member";
   const found = [...(report?.findings ?? []), ...(report?.members ?? []).flatMap((member) => member.findings)];
   const soft = [...new Map(found.filter((finding) => finding.severity === "soft").map((finding) => [finding.name, finding])).values()];
   return html`<fieldset>
     ${soft.map((finding) => html`<label class="accept" key=${finding.name}><input type="checkbox" name="ignore" value=${finding.name} />Accept <b>${finding.name}</b>: ${finding.what}</label>`)}
-    <label>When every member is done<select name="end">
-      <option value="">soak for 30 minutes, then complete</option>
-      <option value="hold">wait until somebody completes it</option>
-      <option value="0s">complete at once: no rollback after that</option>
+    <${End} upgrade=${upgrade} unit=${unit} />
+    <label>If a ${unit} fails<select name="onFailure">
+      <option value="halt">${reverts(upgrade) ? `revert that ${unit}, and stop` : "stop"}</option>
+      ${reverts(upgrade) && html`<option value="rollback">revert every ${unit}</option>`}
     </select></label>
-    <label>If a member fails<select name="onFailure">
-      <option value="halt">revert that member, and stop</option>
-      <option value="rollback">revert every member</option>
-    </select></label>
-    <label>Each member has to stay healthy on the new version for<input name="probation" placeholder="10s" pattern="([0-9]+(h|m|s|ms))+" /></label>
+    <label>Each ${unit} has to stay healthy on the new version for<input name="probation" placeholder="10s" pattern="([0-9]+(h|m|s|ms))+" /></label>
     <label>Start later, at<input type="datetime-local" name="at" /></label>
-    <label>Upgrade members only in this window<input name="window" placeholder="Mon-Fri 22:00-04:00 Europe/Berlin" /></label>
+    <label>Upgrade ${unit}s only in this window<input name="window" placeholder="Mon-Fri 22:00-04:00 Europe/Berlin" /></label>
   </fieldset>`;
+}
+
+// reverts reports whether a failure can be reverted at all.
+const reverts = (upgrade) => !ofService(upgrade) || (upgrade["rollback-possible"] && upgrade.passes[0].rollback !== "never");
+
+// End asks for the soak or the hold, which come before a point of no return if there is one.
+function End({ upgrade, unit }) {
+  if (!reverts(upgrade)) return upgrade.restart && html`<input type="hidden" name="end" value="0s" />`;
+  const point = upgrade["point-of-no-return"];
+  return html`<label>${point ? "Before the point of no return" : `When every ${unit} is done`}<select name="end">
+    <option value="">soak for 30 minutes, then ${point ? "pass it" : "complete"}</option>
+    <option value="hold">wait until somebody ${point ? "approves" : "completes it"}</option>
+    <option value="0s">${point ? "pass it" : "complete"} at once: no rollback after that</option>
+  </select></label>`;
 }
 
 // optionsIn are the options of a run that a form has.
 export function optionsIn(form) {
-  const options = { onFailure: form.get("onFailure") };
+  const options = {};
   const [at, end, ignore] = [form.get("at"), form.get("end"), form.getAll("ignore")];
-  for (const name of ["probation", "window"]) if (form.get(name)) options[name] = form.get(name);
+  for (const name of ["onFailure", "probation", "window"]) if (form.get(name)) options[name] = form.get(name);
   if (at) options.at = new Date(at).toISOString();
   if (end === "hold") options.hold = true;
   else if (end) options.soak = end;

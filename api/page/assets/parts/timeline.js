@@ -10,7 +10,7 @@ export function Timeline({ past, lines }) {
   const [from, to] = [+new Date(past.started), +new Date(past.ended)];
   const turn = (member) => +new Date(member.steps.find((one) => one.step === "claimed")?.began ?? to);
   return html`<div class="timeline">
-    ${past.members.toSorted((a, b) => turn(a) - turn(b)).map((member) => html`<div key=${member.id}><b>${member.name}</b><${Turns} steps=${member.steps} from=${from} to=${to} /></div>`)}
+    ${past.members.toSorted((a, b) => turn(a) - turn(b)).map((member) => html`<div key=${member.id + member.service}><b>${member.name}${past.passes?.length > 1 && ` ${member.service}`}</b><${Turns} steps=${member.steps} from=${from} to=${to} /></div>`)}
     <div><span></span><p><${Moment} at=${from} /><${Moment} at=${to} /></p></div>
     <ul class="legend">${Object.entries(legend).map(([kind, text]) => html`<li key=${kind}><i class=${kind} />${text}</li>`)}<${Soaked} past=${past} lines=${lines} /></ul>
   </div>`;

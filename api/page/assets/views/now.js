@@ -1,5 +1,5 @@
 // The cluster as it is now.
-import { columns, membersOf } from "../cluster.js";
+import { columns } from "../cluster.js";
 import { html } from "../html.js";
 import { Moment } from "../moment.js";
 import { Actions, openUpgradeView } from "../parts/actions.js";
@@ -10,16 +10,18 @@ import { Icon } from "../parts/icon.js";
 import { Impact } from "../parts/impact.js";
 import { Member } from "../parts/member.js";
 import { Panel } from "../parts/panel.js";
+import { Passes, Point } from "../parts/point.js";
 import { Remedy } from "../parts/remedy.js";
 import { Transcript } from "../parts/transcript.js";
 import { Waiting } from "../parts/waiting.js";
 import { useRead } from "../read.js";
+import { titleOf, useSubject } from "../services.js";
+import { ServiceSummary } from "./services.js";
 
 const shown = 12; // lines of the transcript
 
 export function Now({ seen, session, uploads }) {
-  const upgrade = seen.upgrade?.completed ? null : seen.upgrade; // what is completed is in the story
-  const members = membersOf({ ...seen, upgrade });
+  const { upgrade, members, services } = useSubject(seen, session); // what is completed is in the story
   const wait = upgrade?.["waiting-for"];
   const issues = seen.upgrade?.issues ?? seen.info.errors;
   return html`
@@ -28,12 +30,14 @@ export function Now({ seen, session, uploads }) {
     <div class="members" style=${{ "--members": columns(members) }}>
       ${members.map((member) => html`<${Member} key=${member.id} member=${member} seen=${seen} />`)}
     </div>
+    ${upgrade && html`<${Passes} upgrade=${upgrade} /><${Point} upgrade=${upgrade} />`}
     ${wait && html`<${Waiting} wait=${wait} failed=${upgrade.outcome === "failed"} />`}
     ${upgrade && html`<${Actions} upgrade=${upgrade} session=${session} start="elsewhere" />`}
     ${!upgrade && html`<${Rest} session=${session} uploads=${uploads} />`}
     <div class="panels">
       <div>
         ${issues.length > 0 && html`<${Panel} title="Problems"><${Issues} issues=${issues} session=${session} /><//>`}
+        ${!upgrade && services?.length > 0 && html`<${Panel} title="Services"><${ServiceSummary} services=${services} /><//>`}
         ${members.some((member) => member.impact) && html`<${Panel} title="Impact on clients" aside="by requests that members send through each other"><${Impact} members=${members} /><//>`}
       </div>
       ${upgrade && html`<${Panel} title="Transcript" aside="the last lines"><${Transcript} lines=${upgrade.transcript.slice(-shown)} /><//>`}
@@ -53,5 +57,5 @@ function Rest({ session, uploads }) {
     uploads.send(file);
   };
   return html`${session.may("operator") && html`<${Drop} sending=${uploads.sending} send=${send} />`}
-    ${last && html`<p class="note">The last upgrade was ${last.from} → ${last.to}, <${Moment} at=${last.ended} />: ${last.outcome}. <a href="#/story">What happened</a></p>`}`;
+    ${last && html`<p class="note">The last upgrade was ${last.restart && "a "}${titleOf(last)}, <${Moment} at=${last.ended} />: ${last.outcome}. <a href="#/story">What happened</a></p>`}`;
 }

@@ -4,6 +4,7 @@ import { millis, Moment, span } from "../moment.js";
 import { Icon } from "../parts/icon.js";
 import { Impact } from "../parts/impact.js";
 import { Panel } from "../parts/panel.js";
+import { Point } from "../parts/point.js";
 import { Prose } from "../parts/prose.js";
 import { Rail } from "../parts/rail.js";
 import { Replay } from "../parts/replay.js";
@@ -11,6 +12,7 @@ import { Timeline } from "../parts/timeline.js";
 import { Transcript } from "../parts/transcript.js";
 import { useRead } from "../read.js";
 import { save } from "../save.js";
+import { titleOf } from "../services.js";
 
 const signs = { completed: "check", soaking: "clock", held: "pause", "rolled-back": "undo", stopped: "final", failed: "cross" };
 
@@ -23,7 +25,7 @@ export function Story({ seen, session }) {
     ${all?.length > 0 && html`<section class="panel"><table>
       <thead><tr><th>Upgrade</th><th>Ended</th><th class="wide">By</th><th class="wide">Took</th><th>Outcome</th></tr></thead>
       <tbody>${all.map((past) => html`<tr key=${past.id} class=${past.id === id ? "chosen" : ""}>
-        <td><button class="quiet" aria-pressed=${past.id === id} onClick=${() => choose(past.id)}>${past.from} → ${past.to}</button></td>
+        <td><button class="quiet" aria-pressed=${past.id === id} onClick=${() => choose(past.id)}>${titleOf(past)}</button></td>
         <td><${Moment} at=${past.ended} /></td><td class="wide">${past.by}</td><td class="wide">${span(millis(past.took))}</td>
         <td><${Icon} name=${signs[past.outcome] ?? "dot"} /> ${past.outcome}</td></tr>`)}</tbody>
     </table></section>`}
@@ -37,11 +39,12 @@ function Past({ id, session, news }) {
   if (!past || !lines) return null;
   const impacted = past.members.some((member) => member.impact);
   return html`
-    <${Panel} title="${past.from} → ${past.to}" aside=${html`<${Prose} text=${past["final-state"]} />`}><${Replay} past=${past} lines=${lines} /><${Timeline} past=${past} lines=${lines} /><//>
+    <${Panel} title=${titleOf(past)} aside=${html`<${Prose} text=${past["final-state"]} />`}><${Replay} past=${past} lines=${lines} /><${Timeline} past=${past} lines=${lines} /><//>
+    ${past["point-of-no-return"]?.passed && html`<${Point} upgrade=${past} />`}
     <div class="panels">
       <div>
         ${impacted && html`<${Panel} title="Impact on clients" aside="by requests that members sent through each other"><${Impact} members=${past.members} /><//>`}
-        <${Panel} title="Members" aside=${`${past.runs === 1 ? "one run" : `${past.runs} runs`}, probation ${past.options.probation}`}><${Outcomes} members=${past.members} /><//>
+        <${Panel} title=${past.service ? "Hosts" : "Members"} aside=${`${past.runs === 1 ? "one run" : `${past.runs} runs`}, probation ${past.options.probation}`}><${Outcomes} members=${past.members} /><//>
       </div>
       <${Panel} title="Transcript" aside=${html`<${Export} past=${past} session=${session} />`}>
         <input type="search" placeholder="Filter, such as n2" aria-label="Filter the transcript" onInput=${(event) => setOnly(event.target.value)} />
@@ -51,15 +54,15 @@ function Past({ id, session, news }) {
 }
 
 // Outcomes are the steps of each member, how long they took, and how it ended.
-const Outcomes = ({ members }) => html`<ul class="outcomes">${members.map((member) => html`<li key=${member.id}>
-  <h3>${member.name} <small>${member.from === member.runs ? `${member.from}, as before` : `${member.from} → ${member.runs || "unknown"}`}</small></h3>
+const Outcomes = ({ members }) => html`<ul class="outcomes">${members.map((member) => html`<li key=${member.id + member.service}>
+  <h3>${member.name} <small>${member.service && `${member.service} `}${member.from === member.runs ? `${member.from}${member.service && member.step === "done" ? "" : ", as before"}` : `${member.from} → ${member.runs || "unknown"}`}</small></h3>
   <${Rail} member=${member} />
   ${member.reason && html`<p><small><${Prose} text=${member.reason} /></small></p>`}
 </li>`)}</ul>`;
 
 // Export saves all that is known of an upgrade, as the API has it.
 function Export({ past, session }) {
-  const name = `upgrade-${past.from}-to-${past.to}-${past.id}.json`;
+  const name = `upgrade-${past.service ? `${past.service}-` : ""}${past.from}-to-${past.to}-${past.id}.json`;
   return html`<${Receipt} id=${past.id} session=${session} /> <button onClick=${() => save(name, [JSON.stringify(past, null, 2)], "application/json")}>Export as JSON</button>`;
 }
 

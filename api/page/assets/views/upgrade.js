@@ -1,5 +1,4 @@
 // From an archive to the start of an upgrade: upload, plan and findings.
-import { membersOf } from "../cluster.js";
 import { html, useEffect, useState } from "../html.js";
 import { Actions } from "../parts/actions.js";
 import { Drop } from "../parts/drop.js";
@@ -10,20 +9,23 @@ import { Icon } from "../parts/icon.js";
 import { Package } from "../parts/package.js";
 import { Panel } from "../parts/panel.js";
 import { Plan } from "../parts/plan.js";
+import { Passes, Point } from "../parts/point.js";
 import { Waiting } from "../parts/waiting.js";
 import { useRead } from "../read.js";
+import { ofService, useSubject } from "../services.js";
 
 export function Upgrade({ seen, session, uploads }) {
   const { upgrade } = seen;
   const free = !upgrade || upgrade.completed;
-  const members = membersOf(seen);
+  const { members } = useSubject(seen, session);
   return html`
     <${Headline} seen=${seen} members=${members} />
     <${Hull} seen=${seen} members=${members} />
     ${upgrade?.staging && html`<p class="note" role="status">${upgrade.staging}</p>`}
     ${free && session.may("operator") && html`<${Drop} ...${uploads} />`}
     ${free && !session.may("operator") && html`<p class="note">No upgrade is staged. An operator can stage one.</p>`}
-    ${!free && html`<${Staged} upgrade=${upgrade} session=${session} />`}`;
+    ${!free && upgrade.restart && html`<${Waiting} wait=${upgrade["waiting-for"]} failed=${upgrade.outcome === "failed"} /><${Actions} upgrade=${upgrade} session=${session} start="here" />`}
+    ${!free && !upgrade.restart && html`<${Staged} upgrade=${upgrade} session=${session} />`}`;
 }
 
 // Staged offers the start once the package and the findings are shown, or the reason why they cannot be.
@@ -35,10 +37,11 @@ function Staged({ upgrade, session }) {
   const shown = (made || read.problem) && (!staged || prepared.report || prepared.problem);
   return html`
     <${Package} upgrade=${upgrade} made=${made} problem=${read.problem} />
-    ${staged && session.may("operator") && html`<${Check} ...${prepared} session=${session} />`}
+    <${Passes} upgrade=${upgrade} /><${Point} upgrade=${upgrade} />
+    ${staged && session.may("operator") && html`<${Check} ...${prepared} ofService=${ofService(upgrade)} session=${session} />`}
     ${(!staged || upgrade.scheduled) && html`<${Waiting} wait=${upgrade["waiting-for"]} failed=${upgrade.outcome === "failed"} />`}
     <${Actions} upgrade=${upgrade} session=${session} report=${prepared.report} start=${shown ? "here" : "pending"} />
-    ${prepared.plan && html`<${Panel} title="Plan"><${Plan} plan=${prepared.plan} /><//>`}`;
+    ${prepared.plan?.steps && html`<${Panel} title="Plan"><${Plan} plan=${prepared.plan} upgrade=${upgrade} /><//>`}`;
 }
 
 // usePrepared is what is asked once of each archive that is staged: the plan, and what a check
@@ -64,9 +67,9 @@ function usePrepared(session, upgrade) {
   return { ...found, check };
 }
 
-function Check({ report, problem, check, session }) {
+function Check({ report, problem, check, ofService, session }) {
   if (report) return html`<${Findings} report=${report} again=${check} session=${session} />`;
   return html`<section class="waiting" aria-label="Check"><${Icon} name=${problem ? "cross" : "clock"} />
-    <p role="status">${problem ?? "Every member checks itself, and tries the new version on a copy of its records."}</p>
+    <p role="status">${problem ?? (ofService ? "Every host checks the package, with nothing stopped." : "Every member checks itself, and tries the new version on a copy of its records.")}</p>
     ${problem && html`<button onClick=${check}>Check again</button>`}</section>`;
 }

@@ -1,0 +1,46 @@
+// Services on the page: their hosts in the place of the members, and the names of their upgrades.
+import { membersOf } from "./cluster.js";
+import { useRead } from "./read.js";
+
+// ofService reports whether an upgrade, present or past, is one of services.
+export const ofService = (upgrade) => Boolean(upgrade?.passes);
+
+// namesOf are the versions of an upgrade as people read them: a patch has the start of its images.
+// of is the name of the service and a space, or "" for theseusd.
+export function namesOf(upgrade) {
+  return {
+    of: ofService(upgrade) ? `${upgrade.service} ` : "",
+    from: upgrade["from-label"] ?? upgrade["from-version"],
+    to: upgrade["to-label"] ?? upgrade["to-version"],
+  };
+}
+
+// titleOf names an upgrade of the history.
+export function titleOf(past) {
+  if (past.restart) return `restart of ${past.service}`;
+  return `${past.service ? `${past.service} ` : ""}${past["from-label"] ?? past.from} → ${past["to-label"] ?? past.to}`;
+}
+
+// healthOf is the state of a host that the list of services has, in a word or two.
+export function healthOf(host) {
+  if (host.Offline) return "unknown";
+  return host.Healthy ? "healthy" : "not healthy";
+}
+
+// useSubject is what a view draws: the hosts of the service while its upgrade is not completed,
+// and otherwise the members. upgrade is null once it is completed.
+export function useSubject(seen, session) {
+  const upgrade = seen.upgrade?.completed ? null : seen.upgrade;
+  const { data: services } = useRead(session, "services", ofService(upgrade) ? 1000 : 10000, seen.news.members);
+  return { upgrade, services, members: ofService(upgrade) ? hostsOf(seen, services ?? []) : membersOf({ ...seen, upgrade }) };
+}
+
+// hostsOf joins each row of an upgrade of services with the last probe of its instance.
+function hostsOf({ upgrade, peers }, services) {
+  return upgrade.nodes.map((row) => {
+    const probed = services.find((service) => service.Name === row.service)?.Members.find((host) => host.Name === row.name);
+    const { from, to } = upgrade.passes.length > 1 ? upgrade.passes.find((pass) => pass.service === row.service) : namesOf(upgrade);
+    const offline = peers.find((peer) => peer.ConsensusID === row.id)?.Offline ?? true;
+    return { ...row, from, to, probed, offline, role: probed?.Leader ? "leader" : "host", trouble: probed?.Reason ?? "" };
+  });
+}

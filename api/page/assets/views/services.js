@@ -1,0 +1,65 @@
+// The adopted services, each with its hosts.
+import { shortly } from "../cluster.js";
+import { html } from "../html.js";
+import { Act } from "../parts/act.js";
+import { Icon } from "../parts/icon.js";
+import { Panel } from "../parts/panel.js";
+import { Prose } from "../parts/prose.js";
+import { optionsIn } from "../parts/start.js";
+import { useRead } from "../read.js";
+import { healthOf } from "../services.js";
+
+export function Services({ seen, session }) {
+  const { data: services, problem } = useRead(session, "services", 3000, seen.news.members);
+  const busy = seen.upgrade && !seen.upgrade.completed;
+  return html`<header class="headline"><div><h1>Services</h1><p>What the hosts have adopted. To upgrade one, drop its package in the view Upgrade.</p></div></header>
+    ${problem && html`<p class="problems" role="alert"><${Prose} text=${problem} /></p>`}
+    ${services?.length === 0 && html`<p class="note">No host has adopted a service. Begin with <code>theseus service init</code>, then run <code>theseus service adopt</code> on each host.</p>`}
+    ${busy && services?.length > 0 && html`<p class="note">No service can be restarted until <a href="#/now">the upgrade on record</a> is completed or unstaged.</p>`}
+    <div class="services">${services?.map((service) => html`
+      <${Panel} key=${service.Name} title="${service.Name} ${versionsOf(service)}" aside=${!busy && session.may("operator") && html`<${Restart} service=${service} session=${session} />`}>
+        <table>
+          <thead><tr><th>Host</th><th>Runs</th><th>State</th></tr></thead>
+          <tbody>${service.Members.map((host) => html`<${Host} key=${host.Name} host=${host} />`)}</tbody>
+        </table>
+      <//>`)}</div>`;
+}
+
+const versionsOf = (service) => [...new Set(service.Members.map((host) => host.Version))].join(" and ");
+
+function Host({ host }) {
+  return html`<tr>
+    <td><b>${host.Name}</b>${host.Leader && html` <span class="role leader"><${Icon} name="flag" />leader</span>`}</td>
+    <td>${host.Version} <small><code title=${host.Image}>${shortly(host.Image)}</code></small></td>
+    <td>
+      <p class=${host.Healthy ? "good" : "bad"}><${Icon} name=${host.Healthy ? "check" : "cross"} />${healthOf(host)}${host.Reason && html`: <${Prose} text=${host.Reason} />`}</p>
+      ${host.Issues?.map((issue) => html`<p key=${issue} class="drift"><${Icon} name="warning" />drift: <${Prose} text=${issue} /></p>`)}
+    </td>
+  </tr>`;
+}
+
+function Restart({ service, session }) {
+  const unhealthy = service.Members.filter((host) => !host.Healthy && !host.Offline).map((host) => host.Name);
+  const run = async (form) => {
+    await session.client.send("POST", `services/${encodeURIComponent(service.Name)}/restart`, optionsIn(form));
+    location.assign("#/now");
+  };
+  return html`<${Act} label="Restart ${service.Name}" title="Restart ${service.Name} on every host?" run=${run}>
+    <p>One host at a time, its leader last, with the files that each host has.</p>
+    <fieldset>
+      ${unhealthy.length > 0 && html`<label class="accept"><input type="checkbox" name="ignore" value="unhealthy" />Accept <b>unhealthy</b>, and begin with ${unhealthy.join(", ")}</label>`}
+      <label>Each host has to stay healthy for<input name="probation" placeholder="10s" pattern="([0-9]+(h|m|s|ms))+" /></label>
+    </fieldset>
+  <//>`;
+}
+
+// ServiceSummary is a line for each service, for the view of a cluster at rest.
+export function ServiceSummary({ services }) {
+  return html`<ul class="issues">${services.map((service) => {
+    const healthy = service.Members.filter((host) => host.Healthy).length;
+    const drifted = service.Members.filter((host) => host.Issues).map((host) => host.Name);
+    const well = healthy === service.Members.length && drifted.length === 0;
+    return html`<li key=${service.Name} class=${well ? "good" : ""}><${Icon} name=${well ? "check" : "warning"} />
+      <p><a href="#/services">${service.Name}</a> ${versionsOf(service)}: ${healthy} of ${service.Members.length} healthy${drifted.length > 0 && `, drift on ${drifted.join(", ")}`}</p></li>`;
+  })}</ul>`;
+}
