@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/theseusd/theseus/e2e/browser"
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/model"
 )
@@ -139,6 +140,7 @@ func TestService_UpgradeRollbackRestart(t *testing.T) {
 	if _, err := os.Stat(s.ServiceBackups[0].Path + "/kv.json"); err != nil {
 		t.Errorf("the backup: %v", err)
 	}
+	kvMeasured(t, c)
 
 	answered(t, steer(t, c, "rollback", ""), nil, http.StatusAccepted)
 	endsAs(t, statusWhen(t, c, m, "the rollback", func(s lab.Status) bool { return s.Status == "failed" }), model.OutcomeRolledBack)
@@ -147,6 +149,8 @@ func TestService_UpgradeRollbackRestart(t *testing.T) {
 	check(t, c.Run(ctx, m, noProbation))
 	endsAs(t, followed(t, c), model.OutcomeCompleted)
 	runsKV(t, kv, "1.1.0", "1.1.0", "1.1.0")
+	kvReceipted(t, c, model.OutcomeCompleted, "1.0.0", "1.1.0")
+	prints(t, c, "system upgrade receipt", "SERVICE", "1.0.0 -> 1.1.0")
 	refused(t, must[lab.Answer](t)(c.Stage(ctx, m, kvPackage(t, "1.0.0", ""))), http.StatusUnprocessableEntity, "1.0.0 is lower than 1.1.0")
 
 	must[string](t)(c.CLI(ctx, m, "service", "restart", "kv", "--probation", "0s"))
@@ -156,9 +160,13 @@ func TestService_UpgradeRollbackRestart(t *testing.T) {
 	if shown := must[string](t)(c.CLI(ctx, m, "service", "show", "kv", "-o", "table")); strings.Count(shown, "1.1.0") < 3 {
 		t.Errorf("service show:\n%s", shown)
 	}
-	must[string](t)(c.CLI(ctx, m, "system", "upgrade", "verify"))
+	kvVerified(t, c, kv.Hosts[1])
 	s = statusWhen(t, c, m, "the restart", func(s lab.Status) bool { return s.Completed || s.Status == "failed" })
 	endsAs(t, s, model.OutcomeCompleted, "kv was restarted on every host")
+	if r := kvReceipted(t, c, model.OutcomeCompleted, "1.1.0"); !r.Restart || r.Archive != "" {
+		t.Errorf("the receipt of the restart says %+v", r)
+	}
+	prints(t, c, "audit --limit 100", "handed in kv 1.1.0", "started by admin: kv 1.0.0 -> 1.1.0", "rollback of kv 1.1.0 asked by admin", "restart of kv started by admin")
 	for _, h := range kv.Hosts { // its first start, the upgrade, the rollback, the upgrade, the restart
 		if starts := strings.Count(string(must[[]byte](t)(os.ReadFile(h.Dir+"/kv.log"))), "listens on"); starts != 5 {
 			t.Errorf("kv was started %d times on %s, want 5", starts, h.Name)
@@ -172,6 +180,15 @@ func TestService_UpgradeRollbackRestart(t *testing.T) {
 			t.Errorf("theseusd on %s was %+v, and is %+v in a cluster at %s", name, daemons.Members[name], now, info.ClusterVersion)
 		}
 	}
+	unstageNow(t, c) // a backup leaves out the upgrade on record
+	historyRestored(t, c)
+
+	check(t, c.Staged(ctx, m, kvPackage(t, "1.1.0", "", "from: '>= 1'")))
+	for _, command := range []string{"status", "plan"} { // of a patch
+		prints(t, c, "system upgrade "+command, "1.1.0 (", ") -> 1.1.0 (")
+	}
+	unstageNow(t, c)
+
 	endsAs(t, upgraded(t, c, v110, noProbation), model.OutcomeCompleted)
 	check(t, c.AwaitService(ctx, "kv", 3))
 }
@@ -208,36 +225,61 @@ func TestService_PointOfNoReturn(t *testing.T) {
 	}
 	// A host reports another version while its file sick exists.
 	oneWay := kvPackage(t, "1.1.0", "", "rollback: until-last", `running-version: cat "$THESEUS_ROOT/sick" || exec "$THESEUS_ROOT/opt/kv/kv" running-version`)
-	check(t, c.Staged(ctx, m, oneWay))
+	const when = "kv 1.1.0 cannot be rolled back once its last host starts it"
+	p := dashboard(t, newBrowser(t), m, browser.Desk, "admin", adminPassword(t, c))
+	check(t, p.Await("1.0.0: 3 of 3 healthy"))
+	check(t, p.Drop(oneWay, "Drop an upgrade archive here"))
+	shows(t, p, "kv 1.1.0 is staged on all 3 hosts", "This upgrade has a point of no return: "+when, "Nothing blocks the start.", "until the point of no return")
 	if s := statusWhen(t, c, m, "the staging", func(lab.Status) bool { return true }); len(s.Point.When) != 1 {
 		t.Errorf("before the start the point of no return is %+v", s.Point)
 	}
 
-	check(t, c.Run(ctx, m, `{"probation":"0s","soak":"1h"}`))
+	confirm(t, p, "Start the upgrade to kv 1.1.0", "probation", "0s")
 	if s := statusWhen(t, c, m, "the soak", atPoint); s.Status != "working" || !s.RollbackPossible || s.WaitingFor.Until == "" {
 		t.Fatalf("in the soak: %+v", s)
 	}
 	runsKV(t, kv, "1.0.0", "1.1.0", "1.1.0")
-	answered(t, steer(t, c, "rollback", ""), nil, http.StatusAccepted)
+	prints(t, c, "system upgrade why", "the end of the soak of 30m, before the point of no return: "+when)
+	check(t, p.Visit("Now"))
+	shows(t, p, "Upgrading kv 1.0.0 → 1.1.0", "The next host passes the point of no return", "kv leader", "2 of 3")
+	hides(t, p, "log index") // as the card of theseusd's leader has
+	confirm(t, p, "Roll back to kv 1.0.0")
 	endsAs(t, statusWhen(t, c, m, "the rollback", func(s lab.Status) bool { return s.Status == "failed" }), model.OutcomeRolledBack)
 	runsKV(t, kv, "1.0.0", "1.0.0", "1.0.0")
 
-	check(t, c.Run(ctx, m, `{"probation":"0s","hold":true,"onFailure":"rollback"}`))
+	check(t, p.Await("Rolled back to kv 1.0.0"))
+	check(t, p.Visit("Upgrade"))
+	confirm(t, p, "Start the upgrade to kv 1.1.0 again", "probation", "0s", "end", "hold", "onFailure", "rollback")
 	statusWhen(t, c, m, "the hold", atPoint)
 	last := kv.Hosts[slices.Index(kv.Versions(ctx), "1.0.0")]
-	check(t, os.WriteFile(last.Root()+"/sick", []byte("0.0.1"), 0o644))
-	answered(t, steer(t, c, "complete", ""), nil, http.StatusOK)
+	check(t, os.WriteFile(last.Root()+"/sick", []byte("<b>0.0.1</b>"), 0o644))
+	confirm(t, p, "Pass the point of no return")
 	s := followed(t, c)
 	endsAs(t, s, model.OutcomeFailed, "nothing was reverted", s.ServiceBackups[0].Path)
 	refused(t, steer(t, c, "rollback", ""), http.StatusConflict, "once its last host starts it", s.ServiceBackups[0].Path)
 	if got := kv.Versions(ctx); s.RollbackPossible || slices.Contains(got, "1.0.0") {
 		t.Errorf("after the point the instances run %q, and the status is %+v", got, s)
 	}
+	shows(t, p, "The upgrade to kv 1.1.0 has failed", "The point of no return was passed", "The backup of kv is "+s.ServiceBackups[0].Path)
+	hides(t, p, "Roll back to")
+	check(t, p.Visit("Services"))
+	shows(t, p, "drift: it reports version <b>0.0.1</b>")
+	hides(t, p, "Restart kv")
+	awaitMetrics(t, c, last.Member, scraped{`theseus_service_upgrade_irreversible{service="kv"}`: 1, `theseus_service_drift{member="` + last.Name + `",service="kv"}`: 1})
+	if r := kvReceipted(t, c, model.OutcomeFailed, "1.0.0", "1.1.0"); r.NoReturn != s.Point.Passed {
+		t.Errorf("the receipt has the point of no return at %q, want %q", r.NoReturn, s.Point.Passed)
+	}
 
 	check(t, os.Remove(last.Root()+"/sick"))
 	runsKV(t, kv, "1.1.0", "1.1.0", "1.1.0") // and is undrained
 	check(t, c.Run(ctx, m, `{"probation":"0s","soak":"1h","force":true}`))
 	endsAs(t, followed(t, c), model.OutcomeCompleted) // without a second soak
+
+	confirm(t, p, "Restart kv", "probation", "0s")
+	check(t, p.Await("The last upgrade was a restart of kv"))
+	check(t, p.Visit("Story"))
+	shows(t, p, "kv 1.0.0 → 1.1.0", "kv was restarted on every host")
+	sound(t, p)
 }
 
 func TestService_LateHost(t *testing.T) {
