@@ -1,0 +1,343 @@
+//go:build thorough
+
+package e2e
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/model"
+)
+
+// fleet is three systemd machines, n1 to n3, with Debian's packages of a service and the deb of
+// Theseus. They share this machine's network, so each test has a subnet of the loopback device.
+type fleet struct {
+	t      *testing.T
+	subnet string // such as 127.28.3
+	hosts  []fleetHost
+}
+
+type fleetHost struct {
+	operator
+	name, ip string
+}
+
+// fleetFunctions are the shell functions of a fleet's scripts.
+//
+// without_start installs packages. units makes systemd know installed units; a reboot undoes that.
+// watch logs each stop and start of a unit, so that no outage is too short to be seen, and
+// whether its second argument finds that the instance leads at its stop.
+const fleetFunctions = `
+units() {
+	for unit; do cp -r /lib/systemd/system/$unit* /run/units; done
+	systemctl daemon-reload
+}
+watch() {
+	printf '#!/bin/sh\nled=0; [ $1 != stop ] || ! %s || led=1\necho "$(date +%%s%%N) %s $1 $led" >> %s\n' "$2" $NAME "$PWD/$1.events" > $1.event
+	chmod +x $1.event; mkdir -p /run/units/$1.service.d
+	{
+		printf '[Service]\nExecStartPost=+%s ready\nExecStopPost=+%s exited\nExecStop=\nExecStop=+%s stop\n' "$PWD/$1.event"{,,}
+		systemctl cat $1 | grep ^ExecStop= || true
+	} > events.conf
+	mv events.conf /run/units/$1.service.d; systemctl daemon-reload
+}
+without_start() {
+	printf '#!/bin/sh\nexit 101\n' > /usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
+	DEBIAN_FRONTEND=noninteractive sh -c "$1" > install.log 2>&1 || { cat install.log; exit 1; }
+	rm /usr/sbin/policy-rc.d
+}
+await() { until eval "$1" > /dev/null 2>&1; do sleep 0.1; done; }
+login() { export THESEUS_ENDPOINT=https://$IP:8092 THESEUS_CA_CERT=/var/lib/theseus/tls/ca.pem THESEUS_KEY="admin:$(cat /var/lib/theseus/admin-password)"; }
+`
+
+const fleetInstall = `
+rm -f /var/lib/man-db/auto-update; without_start 'dpkg --install installed/*.deb || apt-get install -y --no-install-recommends --fix-broken'
+mkdir -p /etc/theseus/services; install -m 644 release.key.pub /etc/theseus/release.pub
+printf '%s\n' "name: $NAME" "listen: $IP:8092" "advertise: $IP" 'trusted-key: [/etc/theseus/release.pub]' > /etc/theseus/config.yaml
+units theseus`
+
+// debianPackages holds the oldest and the newest build on offer of some packages.
+type debianPackages struct {
+	oldest, newest []string // files
+	from, to       string   // the upstream versions of the first package
+}
+
+func fromDebian(t *testing.T, names ...string) (p debianPackages) {
+	var offers [2][]string
+	for _, name := range names {
+		var versions []string // newest first
+		for line := range strings.Lines(must[string](t)(lab.Output(within(t), "/", os.Environ(), "apt-cache", "madison", name))) {
+			if fields := strings.Split(line, "|"); strings.HasSuffix(strings.TrimSpace(line), "Packages") {
+				versions = append(versions, strings.TrimSpace(fields[1]))
+			}
+		}
+		if len(versions) == 0 {
+			t.Fatalf("apt offers no package %s: run apt-get update", name)
+		}
+		offers[0], offers[1] = append(offers[0], name+"="+versions[len(versions)-1]), append(offers[1], name+"="+versions[0])
+	}
+	t.Logf("Debian offers %s to %s", offers[0], offers[1])
+	fetch := func(offer []string) (files []string, version string) {
+		dir := t.TempDir()
+		must[string](t)(lab.Output(within(t), dir, os.Environ(), "apt-get", append([]string{"download"}, offer...)...))
+		version = offer[0][strings.LastIndexAny(offer[0], "=:")+1 : strings.LastIndex(offer[0], "-")]
+		return must[[]string](t)(filepath.Glob(filepath.Join(dir, "*.deb"))), version
+	}
+	p.oldest, p.from = fetch(offers[0])
+	p.newest, p.to = fetch(offers[1])
+	return p
+}
+
+// fromCondaForge installs a package of conda-forge and returns the directory of its programs.
+func fromCondaForge(t *testing.T, spec string) string {
+	if _, err := exec.LookPath("micromamba"); err != nil {
+		t.Fatalf("this test takes %s from conda-forge: install micromamba, and put it on the PATH", spec)
+	}
+	dir := filepath.Join(t.TempDir(), "env")
+	must[string](t)(lab.Output(within(t), "/", os.Environ(), "micromamba", "create", "-y", "-p", dir, "-c", "conda-forge", spec))
+	return filepath.Join(dir, "bin")
+}
+
+// bootFleet boots the machines and installs debs and Theseus on each.
+func bootFleet(t *testing.T, subnet string, debs []string) *fleet {
+	const helper = "theseus-service-helper.service" // the deb's script needs systemd to know it
+	f := &fleet{t: t, subnet: subnet}
+	debs = append(slices.Clone(debs), filepath.Join(shipped(t, "1.4.0"), "theseus_1.4.0-1_amd64.deb"))
+	for i := 1; i <= 3; i++ {
+		dir := directoryOf(t, nil)
+		check(t, os.Chmod(dir, 0o755))
+		m, err := lab.BootSystemd(within(t), t.TempDir(), dir, map[string]string{helper: shippedFile(t, "deploy/package/"+helper)})
+		check(t, err)
+		t.Cleanup(func() { check(t, m.Halt(context.Background())) })
+		h := fleetHost{operator{t, m, dir}, fmt.Sprint("n", i), fmt.Sprint(subnet, ".", i)}
+		check(t, os.WriteFile(filepath.Join(dir, "functions"), fmt.Appendf(nil, "NAME=%s IP=%s NET=%s%s", h.name, h.ip, subnet, fleetFunctions), 0o644))
+		h.give("installed", debs...)
+		h.run(fleetInstall)
+		f.hosts = append(f.hosts, h)
+	}
+	return f
+}
+
+func (h fleetHost) run(script string) string {
+	h.t.Helper()
+	return h.types(". ./functions; " + script)
+}
+
+// give copies files into a directory below the one in which the host's scripts run.
+func (h fleetHost) give(dir string, files ...string) {
+	check(h.t, os.MkdirAll(filepath.Join(h.dir, dir), 0o755))
+	for _, file := range files {
+		check(h.t, lab.CopyFile(file, filepath.Join(h.dir, dir, filepath.Base(file))))
+	}
+}
+
+func (f *fleet) each(script string) (outputs []string) {
+	f.t.Helper()
+	for _, h := range f.hosts {
+		outputs = append(outputs, h.run(script))
+	}
+	return outputs
+}
+
+// want checks that a script prints the same text on every host.
+func (f *fleet) want(script, text string) {
+	f.t.Helper()
+	if got := f.each(script); !slices.Equal(got, []string{text, text, text}) {
+		f.t.Fatalf("%s prints %q, want %q on each host", script, got, text)
+	}
+}
+
+// admin runs a script on n1, logged in, and checks that its output has each text of want.
+func (f *fleet) admin(script string, want ...string) string {
+	f.t.Helper()
+	out := f.hosts[0].run("login; " + script)
+	for _, part := range want {
+		if !strings.Contains(out, part) {
+			f.t.Fatalf("%s: the output lacks %q", script, part)
+		}
+	}
+	return out
+}
+
+// timed runs a command of the CLI as admin does, and logs how long it took.
+func (f *fleet) timed(script string) {
+	f.t.Helper()
+	began := time.Now()
+	f.admin(script + " -o table")
+	f.t.Logf("measured: %s took %s", script, time.Since(began).Round(100*time.Millisecond))
+}
+
+func mainPID(unit string) string { return "systemctl show " + unit + " --property MainPID --value" }
+
+// runningSum is a script that prints the SHA-256 of the program that a unit runs.
+func runningSum(unit string) string { return "sha256sum < /proc/$(" + mainPID(unit) + ")/exe" }
+
+// packagedSum returns the SHA-256 of a file in one of the debs that adopt was given.
+func (f *fleet) packagedSum(deb, path string) string {
+	return f.hosts[0].run("dpkg --fsys-tarfile " + deb + "_*.deb | tar -xO ." + path + " | sha256sum")
+}
+
+// adopt forms a Theseus cluster, builds service.zip from a recipe that the sed script edit has
+// changed and from the files sources, and adopts it everywhere. The units must not restart.
+func (f *fleet) adopt(recipe, edit string, sources []string, units ...string) {
+	pid := mainPID(strings.Join(units, " "))
+	before, first := f.each(pid), f.hosts[0]
+	first.give(".", sources...)
+	check(f.t, lab.CopyFile(key(f.t, "release"), filepath.Join(first.dir, "release.key")))
+	check(f.t, os.WriteFile(filepath.Join(first.dir, "edit.sed"), []byte(edit), 0o644))
+	first.run("systemctl start theseusd; login; theseus system ha join-token > join-token")
+	first.run("theseus service init " + recipe + "; sed -i -f edit.sed " + recipe + ".yaml; theseus package build " + recipe + ".yaml --key release.key -o service.zip")
+	for _, h := range f.hosts[1:] {
+		h.give(".", filepath.Join(first.dir, "join-token"), filepath.Join(first.dir, "service.zip"))
+		h.run(`install -m 400 -o theseus join-token /etc/theseus
+			printf '%s\n' "join: https://$NET.1:8092" 'join-token-file: /etc/theseus/join-token' >> /etc/theseus/config.yaml
+			systemctl start theseusd`)
+	}
+	f.each("theseus service adopt service.zip --trusted-key release.key.pub --yes")
+	if now := f.each(pid); !slices.Equal(now, before) {
+		f.t.Fatalf("adoption restarted the service: processes %q, before %q", now, before)
+	}
+	f.admin(`await '[ "$(theseus service show ` + recipe + ` -o json | grep -ci "\"healthy\": true")" = 3 ]'; theseus service list -o table`)
+}
+
+// setVersion is the edit that every recipe's comment asks for.
+func setVersion(version string) string { return "s/^version: .*/version: " + version + "/\n" }
+
+// turns checks that no two instances of a watched unit were down at once, and clears its events.
+// It returns the hosts in the order of their stops, and for each stop 1 if the instance led, else 0.
+func (f *fleet) turns(unit string) (order []string, led string) {
+	f.t.Helper()
+	events := strings.Split(strings.Join(f.each("touch "+unit+".events; cat "+unit+".events; rm "+unit+".events"), "\n"), "\n")
+	slices.Sort(events)
+	down := map[string]bool{}
+	for _, event := range slices.DeleteFunc(events, func(s string) bool { return s == "" }) {
+		fields := strings.Fields(event)
+		name, kind := fields[1], fields[2]
+		if down[name] = true; kind == "ready" {
+			delete(down, name)
+		}
+		if len(down) > 1 {
+			f.t.Errorf("two instances of %s were down at %q", unit, event)
+		}
+		if kind == "stop" {
+			order, led = append(order, name), led+fields[3]
+		}
+	}
+	return order, led
+}
+
+// wantTurns checks that one host stopped, once, for each digit of led, which is as in turns.
+func (f *fleet) wantTurns(unit, led string) (order []string) {
+	f.t.Helper()
+	order, got := f.turns(unit)
+	if got != led || len(slices.Compact(slices.Sorted(slices.Values(order)))) != len(led) {
+		f.t.Fatalf("%s stopped on %q, which led as in %s; want each host once, as in %s", unit, order, got, led)
+	}
+	return order
+}
+
+// status waits until the upgrade has an outcome or waits for the text what.
+func (f *fleet) status(what string) lab.Status {
+	f.t.Helper()
+	var profile struct{ Params lab.Status }
+	s, h := &profile.Params, f.hosts[0]
+	check(f.t, lab.Until(within(f.t), "the upgrade", func() (bool, error) {
+		out, err := h.m.Output(within(f.t), "bash", "-c", ". "+h.dir+`/functions; login
+			curl -fsS --noproxy '*' --cacert $THESEUS_CA_CERT -u "$THESEUS_KEY" "$THESEUS_ENDPOINT`+lab.StatusPath+`?consistent=true"`)
+		if *s = (lab.Status{}); err == nil {
+			err = json.Unmarshal([]byte(out), &profile)
+		}
+		return s.Outcome != "" || what != "" && s.WaitingFor != nil && strings.Contains(s.WaitingFor.What, what), err
+	}))
+	f.admin("theseus system upgrade status -o table")
+	return *s
+}
+
+// atPoint starts the staged upgrade, and waits for its soak before the point of no return.
+func (f *fleet) atPoint() {
+	f.t.Helper()
+	f.admin("theseus system upgrade start --probation 1s --soak 1h -o table")
+	if s := f.status("before the point of no return"); s.Status != "working" || !s.RollbackPossible {
+		f.t.Fatalf("no soak before the point of no return: %+v", s)
+	}
+}
+
+// takeStep ends the soak before the point of no return, and waits for the end of the upgrade.
+func (f *fleet) takeStep() {
+	f.t.Helper()
+	began := time.Now()
+	f.admin("theseus system upgrade complete -o table")
+	endsAs(f.t, f.status(""), model.OutcomeCompleted)
+	f.t.Logf("measured: the one-way step took %s", time.Since(began).Round(100*time.Millisecond))
+}
+
+// wantRollbackRefused checks that a rollback is refused with a reason and the last backup's path.
+func (f *fleet) wantRollbackRefused(service, reason string) {
+	f.t.Helper()
+	backups := strings.Fields(strings.Join(f.each("ls -d /var/backups/theseus-services/"+service+"/* 2>/dev/null || true"), " "))
+	f.admin("if theseus system upgrade rollback; then exit 1; fi", reason, slices.Max(backups))
+}
+
+// traffic is a client that sends one request after another.
+type traffic struct {
+	stop         func()
+	acknowledged []string
+	failed       int
+	stall        time.Duration // the longest time without an acknowledgement
+}
+
+// startTraffic calls send with the keys 0, 1, 2 and so on until the traffic is stopped.
+func startTraffic(t *testing.T, send func(key int) error) *traffic {
+	ctx, cancel := context.WithCancel(within(t))
+	var sending sync.WaitGroup
+	c := &traffic{stop: func() { cancel(); sending.Wait() }}
+	t.Cleanup(c.stop)
+	sending.Go(func() {
+		last := time.Now()
+		for key := 0; ctx.Err() == nil; key++ {
+			err := send(key)
+			if c.stall = max(c.stall, time.Since(last)); err == nil {
+				c.acknowledged, last = append(c.acknowledged, fmt.Sprint(key)), time.Now()
+			} else {
+				c.failed++
+			}
+			time.Sleep(20 * time.Millisecond)
+		}
+	})
+	return c
+}
+
+func (c *traffic) end(t *testing.T) {
+	t.Helper()
+	c.stop()
+	t.Logf("measured: %d requests acknowledged, %d failed, longest stall %s", len(c.acknowledged), c.failed, c.stall.Round(time.Millisecond))
+	if len(c.acknowledged) == 0 {
+		t.Fatal("no request was acknowledged")
+	}
+}
+
+// wantWrites ends the traffic, and checks that the script list prints each acknowledged key on each host.
+func (f *fleet) wantWrites(c *traffic, list string) {
+	f.t.Helper()
+	c.end(f.t)
+	for _, h := range f.hosts {
+		h.run("{ " + list + "; } > keys")
+		keys := strings.Fields(string(must[[]byte](f.t)(os.ReadFile(filepath.Join(h.dir, "keys")))))
+		slices.Sort(keys)
+		for _, key := range c.acknowledged {
+			if _, found := slices.BinarySearch(keys, key); !found {
+				f.t.Fatalf("%s lost the acknowledged write %s", h.name, key)
+			}
+		}
+	}
+}
