@@ -359,6 +359,8 @@ services:
 	check(t, c.Run(ctx, m, `{"probation":"0s","soak":"1h"}`))
 	endsAs(t, statusWhen(t, c, m, "the soak", func(s lab.Status) bool { return s.Outcome != "" }), model.OutcomeSoaking)
 	run("1.0.2")
+	awaitMetrics(t, c, c.Members[1], scraped{`theseus_service_healthy{member="n2",service="second"}`: 1, `theseus_upgrade_member_step{member="n2",step="done"}`: 1,
+		`theseus_service_upgrade_info{from="1.0.0",service="first",to="1.0.2"}`: 1, `theseus_service_upgrade_info{from="1.0.0",service="second",to="1.0.2"}`: 1})
 	check(t, os.Remove(instances[0]+".runs"))
 	s = statusWhen(t, c, m, "the sick host to be reverted", func(s lab.Status) bool { return s.Status == "failed" && s.InStep("reverted") == 1 })
 	endsAs(t, s, model.OutcomeFailed, "n1: first became unhealthy during the soak")

@@ -131,10 +131,17 @@ func rollingServiceFor(p ledger.Picture) string {
 	switch row.Step {
 	case model.StepProbation:
 		return fmt.Sprintf("%s to stay healthy on %s for %s", row.Service, name, rollout.Span(up.Options.Probation))
+	case model.StepDraining:
+		return fmt.Sprintf("%s to be drained on %s, and to hand over if it leads%s", row.Service, name, stepLimit(up, row.Service))
 	case model.StepLeaving:
-		return fmt.Sprintf("%s %s to be healthy on %s", row.Service, turnVersion(up, row), name)
+		return fmt.Sprintf("%s to stop on %s, and %s to start and be healthy%s", row.Service, name, turnVersion(up, row), stepLimit(up, row.Service))
 	}
 	return fmt.Sprintf("%s to be ready to stop on %s", row.Service, name)
+}
+
+// stepLimit names the manifest's timeout, which ends a step long before the turn's deadline.
+func stepLimit(up *model.Upgrade, service string) string {
+	return ", " + rollout.Span(up.Archive.Build(service).Timeout) + " at most for each command"
 }
 
 const (

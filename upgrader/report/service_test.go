@@ -43,3 +43,16 @@ func TestFigures_ServiceRestartIsNoOutage(t *testing.T) {
 		t.Errorf("theseusd is said to be out of service since %s", since)
 	}
 }
+
+func TestWaiting_ServiceTurn(t *testing.T) {
+	for step, want := range map[model.Step]string{
+		model.StepDraining: "kv to be drained on n1, and to hand over if it leads, 5m at most for each command",
+		model.StepLeaving:  "kv to stop on n1, and 1.0 to start and be healthy, 5m at most for each command",
+	} {
+		up := rollingKV(step, "2026-11-21T10:00:00Z")
+		up.Turn, up.Archive.Services[0].Timeout = &model.Turn{Member: "n1", Claimed: true}, 5*time.Minute
+		if got := Waiting(ledger.Picture{Members: map[string]model.Member{"n1": {ID: "n1", Name: "n1"}}, Upgrade: up}).What; got != want {
+			t.Errorf("%s waits for %q, want %q", step, got, want)
+		}
+	}
+}
