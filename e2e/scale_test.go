@@ -7,7 +7,7 @@ import "time"
 // The sizes of the costliest tests in `make test`; scale_thorough_test.go has the full ones.
 const (
 	itemProfiles   = 100      // of itemsPerProfile items each
-	chaosRuns      = 1        // of 20 kinds, drawn by the seed
+	chaosRuns      = 1        // of 25 kinds, drawn by the seed
 	deaths         = 1        // at a crash point that is drawn by the seed
 	joinDeaths     = 1        // the same while a joiner installs its first snapshot
 	badBuilds      = 1        // of those that do not live, drawn by the seed

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -111,6 +112,8 @@ func (t *trial) tidied(s lab.Status, outcome string) error {
 // runsAllowed checks what the members run against the outcome.
 func (t *trial) runsAllowed(ctx context.Context, outcome string) error {
 	switch {
+	case t.service != nil:
+		return errors.Join(t.judgeService(ctx, outcome), t.run(ctx, outcome, t.old))
 	case strings.HasSuffix(outcome, "finished"):
 		return t.run(ctx, outcome, t.good())
 	case t.verdict == halts:

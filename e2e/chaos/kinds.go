@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -54,6 +55,8 @@ type scenario struct {
 	stageFor time.Duration // the limit of one attempt to stage
 
 	moves string // the migration that the package brings; "" is none
+
+	service *service // nil: theseusd is upgraded
 }
 
 // kind is a kind of run, drawn as often as its weight says.
@@ -88,7 +91,7 @@ func kinds() []kind {
 	if runtime.GOARCH == "amd64" { // see lab.Process.SetClock
 		all = append(all, kind{"clock", 2, drawClock})
 	}
-	return all
+	return append(all, serviceKinds()...)
 }
 
 // draw draws run n. The first runs are one of each kind, so that few runs show
@@ -106,13 +109,19 @@ func (o options) draw(a *artifacts, n int) (name string, s scenario) {
 	return k.name, s
 }
 
+// kinds returns the kinds that -only names; "service" names all that begin with it.
+func (o options) kinds() []kind {
+	return slices.DeleteFunc(kinds(), func(k kind) bool {
+		return o.only != "" && k.name != o.only && !strings.HasPrefix(k.name, o.only+"-")
+	})
+}
+
 func (o options) pick(r *rand.Rand, n int) kind {
-	all := kinds()
-	weights := 0
+	all, weights := o.kinds(), 0
+	if len(all) == 1 {
+		return all[0]
+	}
 	for _, k := range all {
-		if k.name == o.only {
-			return k
-		}
 		weights += k.weight
 	}
 	at := r.IntN(weights)

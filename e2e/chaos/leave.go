@@ -16,6 +16,12 @@ func (t *trial) leave(r *result, keep string) (err error) {
 	if t.c != nil {
 		t.resumeAll()
 		err = t.c.Close(ctx)
+		if s := t.service; s != nil && s.kv != nil {
+			if s.load != nil {
+				s.load.Stop()
+			}
+			err = errors.Join(err, s.kv.Close(ctx))
+		}
 		if len(r.wrong) > 0 || t.allLogs {
 			r.logs = keep
 			err = errors.Join(err, t.keepLogs(keep))
@@ -36,6 +42,10 @@ func (t *trial) keepLogs(dir string) error {
 	for _, m := range t.c.Members {
 		raw, err := os.ReadFile(m.Log())
 		errs = append(errs, err, os.WriteFile(filepath.Join(dir, m.Name+".log"), raw, 0o644))
+		if t.service != nil {
+			raw, err := os.ReadFile(filepath.Join(m.Dir, "kv.log"))
+			errs = append(errs, err, os.WriteFile(filepath.Join(dir, m.Name+"-kv.log"), raw, 0o644))
+		}
 	}
 	return errors.Join(append(errs, os.WriteFile(filepath.Join(dir, "run.txt"), []byte(t.story()), 0o644))...)
 }

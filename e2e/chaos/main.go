@@ -8,6 +8,7 @@
 //	artifacts.go builds and packages
 //	kinds.go     the kinds of run, and what is drawn for one
 //	strike.go    what they do to a cluster
+//	service.go   the kinds that upgrade the example service
 //	net.go       a network that can be cut
 //	slow.go      links that are slow
 //	tail.go      uncommitted tails, with compaction or a full disk
@@ -19,6 +20,7 @@
 //	history.go   whether a history is linearizable
 //	watch.go     who was out when
 //	judge.go     what must hold at the end
+//	service_judge.go  the same for the example service
 //	quorum.go    whether the cluster writes without each member
 //	report.go    what is printed
 package main
@@ -64,6 +66,10 @@ func main() {
 	flag.BoolVar(&o.all, "logs", false, "keep the logs of every run")
 	flag.StringVar(&o.forgets, "forget", "", "let syncs of files of this name do nothing before power cuts, to see that it is found")
 	flag.Parse()
+	if len(o.kinds()) == 0 {
+		fmt.Fprintf(os.Stderr, "chaos: there is no kind %q: kinds.go and service.go list them\n", o.only)
+		os.Exit(2)
+	}
 	for o.seed == 0 {
 		o.seed = rand.Uint64() >> 32
 	}

@@ -69,15 +69,26 @@ func (t *trial) make(ctx context.Context) (err error) {
 	if t.bin, err = t.artifacts.builder.Binaries(ctx, t.old); err != nil {
 		return err
 	}
-	if t.file, err = t.pack(ctx, t.good()); err != nil || !t.bad() {
+	if t.file, err = t.goodPackage(ctx); err != nil || !t.bad() {
 		return err
 	}
-	if t.archive != nil { // a bad one comes first
+	switch { // a bad one comes first
+	case t.service != nil:
+		t.file, err = t.servicePackage(ctx, kvNew, t.service.fault)
+	case t.archive != nil:
 		t.file, err = t.archive(ctx, t.artifacts)
-	} else {
+	default:
 		t.file, err = t.pack(ctx, t.next)
 	}
 	return err
+}
+
+// goodPackage is the package that must go everywhere in the end.
+func (t *trial) goodPackage(ctx context.Context) (string, error) {
+	if t.service != nil {
+		return t.servicePackage(ctx, kvNew, "")
+	}
+	return t.pack(ctx, t.good())
 }
 
 // pack is a package of b, with the migration of the scenario.
@@ -95,6 +106,11 @@ func (t *trial) play(ctx context.Context, seed uint64, r *result) (outcome strin
 	}
 	if err := t.seed(ctx); err != nil {
 		return "not begun", nil, err
+	}
+	if t.service != nil {
+		if err := t.startService(ctx); err != nil {
+			return "not begun", nil, fmt.Errorf("start the service: %w", err)
+		}
 	}
 	if t.before != nil {
 		if err := t.before(ctx, t); err != nil {
@@ -129,6 +145,11 @@ func (t *trial) found(ctx context.Context) error {
 	}
 	t.c, err = lab.Start(ctx, lab.Plan{Dir: t.dir, Bin: t.bin, TrustedKey: key + ".pub", Prepare: func(m *lab.Member) error {
 		t.net.settle(m)
+		if t.service != nil {
+			if err := lab.WithServices(m); err != nil {
+				return err
+			}
+		}
 		if t.power != nil {
 			return t.power.install(t.net.of(m), m)
 		}
@@ -211,7 +232,7 @@ func (t *trial) staged(ctx context.Context, file string) (refused bool, err erro
 			return true, nil
 		}
 		t.journal.note("stage: %d %.300s", a.Status, a.Body)
-		if strings.Contains(string(a.Body), "every member runs this build") {
+		if strings.Contains(string(a.Body), "every member runs this build") || strings.Contains(string(a.Body), "every host runs this package") {
 			there = true
 			return true, nil
 		}
@@ -267,6 +288,8 @@ func (t *trial) look(ctx context.Context, m *lab.Member) (outcome string, s lab.
 	case err != nil:
 		return "", s, err
 	case s.Status == "finished" && !s.Completed:
+		return "completing", s, nil
+	case s.Status == "working" && s.WaitingFor != nil && strings.Contains(s.WaitingFor.What, "before the point of no return"):
 		return "completing", s, nil
 	case s.Status == "working" && s.Paused != nil && s.Working == "":
 		return "paused", s, nil
@@ -365,6 +388,9 @@ func (t *trial) stillOld(ctx context.Context, outcome string) error {
 	if err := t.ready(ctx); err != nil {
 		return err
 	}
+	if t.service != nil {
+		return t.serviceRuns(ctx, outcome, kvOld)
+	}
 	return t.run(ctx, outcome, t.old)
 }
 
@@ -379,7 +405,7 @@ func (t *trial) anew(ctx context.Context, outcome string) error {
 			return err
 		}
 	}
-	file, err := t.pack(ctx, t.good())
+	file, err := t.goodPackage(ctx)
 	if err != nil {
 		return err
 	}
@@ -395,4 +421,6 @@ func (t *trial) good() lab.Build {
 	return t.next
 }
 
-func (t *trial) bad() bool { return t.next.Fault != "" || t.archive != nil }
+func (t *trial) bad() bool {
+	return t.next.Fault != "" || t.archive != nil || t.service != nil && t.service.fault != ""
+}

@@ -97,11 +97,15 @@ func (c *Cluster) StartKV(ctx context.Context, program, version string) (*KV, er
 	var peers []string
 	for _, m := range c.Members {
 		host, _, _ := strings.Cut(m.API, ":")
-		port, err := freeport.Reserve(host)
-		if err != nil {
-			return kv, err
+		h := &KVHost{Member: m, Address: host + ":7001"} // free in a network namespace of its own
+		if len(m.Under) == 0 {
+			port, err := freeport.Reserve(host)
+			if err != nil {
+				return kv, err
+			}
+			h.Address, h.port = port.Name(), port
 		}
-		kv.Hosts, peers = append(kv.Hosts, &KVHost{Member: m, Address: port.Name(), port: port}), append(peers, port.Name())
+		kv.Hosts, peers = append(kv.Hosts, h), append(peers, h.Address)
 	}
 	for _, h := range kv.Hosts {
 		h.env = []string{"KV_ADDRESS=" + h.Address, "KV_PEERS=" + strings.Join(peers, ",")}
@@ -132,7 +136,8 @@ func (h *KVHost) Supervise() error {
 		return err
 	}
 	defer log.Close()
-	cmd := exec.Command(h.Root()+"/opt/kv/kv", "supervise")
+	line := append(slices.Clone(h.Under), h.Root()+"/opt/kv/kv", "supervise")
+	cmd := exec.Command(line[0], line[1:]...)
 	cmd.Env, cmd.Stderr = append(slices.Clone(h.env), "THESEUS_ROOT="+h.Root()), log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
@@ -241,7 +246,9 @@ func (c *Cluster) AwaitService(ctx context.Context, name string, hosts int) erro
 // Close kills every instance and supervisor.
 func (kv *KV) Close(ctx context.Context) (err error) {
 	for _, h := range kv.Hosts {
-		err = errors.Join(err, KillBelow(ctx, "kv on "+h.Name, h.Root()), h.port.Close())
+		if err = errors.Join(err, KillBelow(ctx, "kv on "+h.Name, h.Root())); h.port != nil {
+			err = errors.Join(err, h.port.Close())
+		}
 	}
 	return err
 }

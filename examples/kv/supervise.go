@@ -40,6 +40,7 @@ type supervisor struct {
 func supervise(c config) error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
+	log.SetFlags(log.LstdFlags | log.Lmicroseconds)
 	program, err := exec.LookPath(os.Args[0])
 	if err == nil {
 		program, err = filepath.Abs(program)

@@ -1,0 +1,169 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/e2e/lab"
+	crashpoint "github.com/theseusd/theseus/internal/crash"
+)
+
+// The versions of the example service that a run goes between.
+const kvOld, kvNew = "1.0.0", "1.1.0"
+
+// service is the part of a run that upgrades the example service instead of theseusd. Each
+// instance shares the network namespace of its member, so a partition cuts both off.
+type service struct {
+	fault    string // of the new version
+	rollback string // the manifest's rule
+	outages  bool   // instances are killed, so two may be down without the upgrade's fault
+
+	kv   *lab.KV
+	load *lab.KVLoad
+}
+
+func serviceKinds() []kind {
+	return []kind{
+		{"service-fault", 8, drawServiceFault},
+		{"service-crash", 4, drawServiceCrash},
+		{"service-bad", 4, drawServiceBad},
+		{"service-one-way", 4, drawServiceOneWay},
+		{"service-reboot", 4, drawServiceReboot},
+	}
+}
+
+// ofService makes a scenario one of the example service.
+func (s *scenario) ofService() {
+	s.service = &service{rollback: "always"}
+	s.options = strings.Replace(s.options, "}", `,"healthWait":"15s"}`, 1)
+}
+
+// drawServiceFault does to an upgrade of the service what other kinds do to one of theseusd.
+func drawServiceFault(a *artifacts, r *rand.Rand, n int, s *scenario) {
+	s.ofService()
+	k := one(r, []kind{{name: "partition", draw: drawPartition}, {name: "freeze", draw: drawFreeze}, {name: "disk-full", draw: drawFull},
+		{name: "delete", draw: drawDelete}, {name: "control", draw: drawControl}, {name: "kill", draw: drawKill}, {name: "mixed", draw: drawMixed}})
+	k.draw(a, r, n, s)
+	s.what = k.name + ": " + s.what
+}
+
+// drawServiceCrash kills a member at a point of its turn, and in half of the runs a second
+// member with it, so that the cluster has no quorum when the first is back.
+func drawServiceCrash(a *artifacts, r *rand.Rand, n int, s *scenario) {
+	s.ofService()
+	points := slices.DeleteFunc(append(crashpoint.TurnPoints(), crashpoint.HostPoints()...), func(name string) bool {
+		return !strings.HasPrefix(name, "service-") && !strings.HasPrefix(name, "switch-")
+	})
+	point, side := one(r, points), one(r, []string{"before", "after"})
+	s.old, s.what = crash100, point+":"+side
+	switch point {
+	case "service-fail", "service-reverted":
+		s.service.fault, s.verdict = "exits", stays
+	case "service-point":
+		s.service.rollback = "until-last"
+	}
+	s.prepare = func(m *lab.Member) error {
+		m.Env = append(m.Env, "THESEUS_CRASH="+point+":"+side, "THESEUS_CRASH_LOG="+deathNote(m))
+		return nil
+	}
+	var withoutQuorum time.Duration
+	if r.IntN(2) == 0 {
+		withoutQuorum = between(r, time.Second, 8*time.Second)
+		s.what += fmt.Sprintf(", no quorum for %s", withoutQuorum)
+	}
+	s.between = arm
+	s.strike = []strike{crashInTurn(between(r, 0, 3*time.Second), withoutQuorum)}
+}
+
+func drawServiceBad(a *artifacts, r *rand.Rand, n int, s *scenario) {
+	one(r, []func(*artifacts, *rand.Rand, int, *scenario){drawKill, drawFreeze, drawPartition, drawReboot})(a, r, n, s)
+	fault := one(r, []string{"exits", "never-healthy", "sickens", "wrong-version", "start-fails", "start-hangs"})
+	s.service = &service{fault: fault, rollback: "always", outages: strings.HasPrefix(s.what, "reboot")}
+	s.options = fmt.Sprintf(`{"probation":"3s","deadline":"20s","healthWait":"5s","onFailure":%q}`, one(r, []string{"halt", "rollback"}))
+	s.what, s.verdict = fault+" + "+s.what, stays
+}
+
+func drawServiceOneWay(a *artifacts, r *rand.Rand, n int, s *scenario) {
+	s.ofService()
+	one(r, []func(*artifacts, *rand.Rand, int, *scenario){drawControl, drawControl, drawKill, drawPartition, drawMixed})(a, r, n, s)
+	s.service.rollback = one(r, []string{"until-last", "until-leader"})
+	s.what = s.service.rollback + ": " + s.what
+}
+
+func drawServiceReboot(a *artifacts, r *rand.Rand, n int, s *scenario) {
+	s.ofService()
+	s.service.outages = true
+	drawReboot(a, r, n, s)
+}
+
+func drawReboot(a *artifacts, r *rand.Rand, n int, s *scenario) {
+	at, rest, hosts := drawMoment(r, s), between(r, 0, 3*time.Second), r.Perm(size)[:1+r.IntN(size)]
+	s.what = fmt.Sprintf("reboot of %d hosts, %s, back after %s", len(hosts), at, rest)
+	s.strike = []strike{reboot(at, hosts, rest)}
+}
+
+// reboot kills every process of some hosts, and starts their members and supervisors again.
+func reboot(at moment, hosts []int, rest time.Duration) strike {
+	return func(ctx context.Context, t *trial) (err error) {
+		if !at.await(ctx, t) {
+			return nil
+		}
+		for _, i := range hosts {
+			t.journal.harm(t.c.Members[i], "powered off")
+			err = errors.Join(err, t.service.kv.Hosts[i].PowerOff(context.WithoutCancel(ctx)))
+		}
+		pass(ctx, rest)
+		for _, i := range hosts {
+			err = errors.Join(err, t.service.kv.Hosts[i].Supervise(), t.revive(t.c.Members[i]))
+		}
+		return err
+	}
+}
+
+// arm lets every member die at the scenario's crash point, once.
+func arm(_ context.Context, t *trial) (err error) {
+	for _, m := range t.c.Members {
+		t.journal.target(m)
+		err = errors.Join(err, os.Mkdir(filepath.Dir(deathNote(m)), 0o755))
+	}
+	return err
+}
+
+// crashInTurn restarts each member that dies at its crash point. With withoutQuorum the other two
+// members are down for that long when it is back.
+func crashInTurn(rest, withoutQuorum time.Duration) strike {
+	return func(ctx context.Context, t *trial) (err error) {
+		for died := map[*lab.Member]bool{}; err == nil && pass(ctx, lookEvery); {
+			i := slices.IndexFunc(t.c.Members, func(m *lab.Member) bool { return !died[m] && there(deathNote(m)) })
+			if i < 0 {
+				continue
+			}
+			m := t.c.Members[i]
+			died[m] = true
+			t.journal.harm(m, "died at its crash point")
+			var others []*lab.Member
+			if withoutQuorum > 0 && len(died) == 1 {
+				others = t.others(m)
+			}
+			for _, other := range others {
+				t.journal.harm(other, "killed")
+				err = errors.Join(err, other.Kill(context.WithoutCancel(ctx)))
+			}
+			pass(ctx, rest)
+			if err = errors.Join(err, m.Kill(context.WithoutCancel(ctx)), t.revive(m)); len(others) > 0 {
+				pass(ctx, withoutQuorum)
+			}
+			for _, other := range others {
+				err = errors.Join(err, t.revive(other))
+			}
+		}
+		return err
+	}
+}
