@@ -173,7 +173,7 @@ func ofServices() map[fsm.Op]rule {
 		fsm.OpUpgradePoint:   by(everyMember()), // any host may be the first to see the new version lead
 		fsm.OpUpgradeApprove: by(user()),
 		fsm.OpServiceRestart: by(user()).upTo(likely),
-		fsm.OpUpgradeRecall:  by(itself(func(c fsm.UpgradeMember) string { return c.Member })),
+		fsm.OpUpgradeRecall:  by(everyMember()), // also for one whose store has stopped
 		fsm.OpServiceBackup:  by(itself(func(c fsm.ServiceBackup) string { return c.Member })),
 	}
 }

@@ -186,13 +186,18 @@ func (r *Releases) answerLate(ctx context.Context, in json.RawMessage) (any, err
 		return nil, err
 	}
 	name := p.Members[c.Member].Name
-	if up := p.Record(); up != nil && up.ID == c.Upgrade && tooOften(up.Member(c.Member)) {
+	if up := p.Daemon().Record(); up != nil && up.ID == c.Upgrade && tooOften(up.Member(c.Member)) {
 		return nil, model.Problemf(model.Conflict, "%s has tried %d times: replace its binary by hand", name, rollout.Attempts)
+	}
+	if up := p.Upgrade; up.OfServices() && up.Completed && up.Turn == nil { // it hides the release; a conflict shows below
+		if err := ledger.IgnoreConflict(r.Ledger.Propose(ctx, fsm.OpUpgradeRecall, fsm.UpgradeMember{ID: c.Upgrade, Member: c.Member})); err != nil {
+			return nil, err
+		}
 	}
 	err = r.Ledger.Propose(ctx, fsm.OpUpgradeLate, fsm.UpgradeLate{ID: c.Upgrade, Member: c.Member, Boot: c.Boot,
 		Note: fmt.Sprintf("%s: stopped at what its version cannot read; its turn is claimed through %s", name, r.Self.Name)})
 	if errors.Is(err, fsm.ErrConflict) {
-		return nil, model.Problemf(model.Conflict, "%s cannot be upgraded now: another member is being upgraded, or a newer upgrade is in progress", name)
+		return nil, model.Problemf(model.Conflict, "%s cannot be upgraded now: another member is being upgraded, or a newer upgrade is in progress and must be completed or unstaged first", name)
 	}
 	if err != nil {
 		return nil, err
