@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,12 +13,20 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
+// loss is what goes down with a member that dies at a crash point.
+type loss int
+
+const (
+	memberOnly loss = iota
+	wholeHost       // its instance and supervisor
+	quorum          // the other members, until its own instance is healthy again
+)
+
 // killInTurns upgrades the example service once for each crash point, such as
-// switch-link:after. The first member to reach the point dies there, and is started again. With
-// reboot, its instance and supervisor die with it.
-func killInTurns(t *testing.T, reboot bool, points ...string) {
+// switch-link:after. The first member to reach the point dies there, and is started again.
+func killInTurns(t *testing.T, with loss, points ...string) {
 	c, kv := newKV(t, func(p *lab.Plan) { p.Bin = binaries(t, crash100) })
-	if !reboot { // a reboot takes an instance down whatever the others do
+	if with != wholeHost { // a reboot takes an instance down whatever the others do
 		underLoad(t, kv)
 	}
 	running := "1.0.0"
@@ -37,20 +46,20 @@ func killInTurns(t *testing.T, reboot bool, points ...string) {
 			running = version
 		}
 		check(t, c.Staged(ctx, c.Members[0], kvPackage(t, version, fault, "rollback: until-last")))
-		check(t, c.Run(ctx, c.Members[0], noProbation))
-		check(t, lab.Until(ctx, "a member to die at "+point, func() (bool, error) {
-			for _, h := range kv.Hosts {
-				if _, runs := h.Daemon(); runs {
-					continue
-				}
-				if !reboot {
-					return true, h.Start()
-				}
-				check(t, h.PowerOff(ctx))
-				return true, h.PowerOn()
-			}
-			return false, nil
-		}))
+		options := noProbation
+		if point == "service-fail:before" { // the next process waits for the health of a version that exits
+			options = `{"probation":"0s","healthWait":"3s"}`
+		}
+		check(t, c.Run(ctx, c.Members[0], options))
+		dead := kv.Hosts[awaitDeath(t, kv)]
+		switch with {
+		case memberOnly:
+			check(t, dead.Start())
+		case wholeHost:
+			check(t, errors.Join(dead.PowerOff(ctx), dead.PowerOn()))
+		case quorum:
+			restartAlone(t, kv, dead, fault == "")
+		}
 		if note := must[[]byte](t)(os.ReadFile(died)); !strings.Contains(string(note), point) {
 			t.Fatalf("a member died at %q, want %s", note, point)
 		}
@@ -63,9 +72,36 @@ func killInTurns(t *testing.T, reboot bool, points ...string) {
 	}
 }
 
+// awaitDeath returns the index of the first host whose member no longer runs.
+func awaitDeath(t *testing.T, kv *lab.KV) (dead int) {
+	t.Helper()
+	check(t, lab.Until(within(t), "a member to die", func() (bool, error) {
+		dead = slices.IndexFunc(kv.Hosts, func(h *lab.KVHost) bool { _, runs := h.Daemon(); return !runs })
+		return dead >= 0, nil
+	}))
+	return dead
+}
+
+// restartAlone starts a dead member while the others are down. If its version is good, it must
+// bring its instance up without them.
+func restartAlone(t *testing.T, kv *lab.KV, dead *lab.KVHost, good bool) {
+	ctx, others := within(t), slices.DeleteFunc(slices.Clone(kv.Hosts), func(h *lab.KVHost) bool { return h == dead })
+	for _, h := range others {
+		check(t, h.Kill(ctx))
+	}
+	check(t, dead.Start())
+	check(t, lab.Until(ctx, "the instance on "+dead.Name+" to be healthy", func() (bool, error) {
+		_, err := dead.Ask(ctx, "GET", "/health", "")
+		return err == nil || !good, err
+	}))
+	for _, h := range others {
+		check(t, h.Start())
+	}
+}
+
 func TestService_KilledInTurn(t *testing.T) {
 	t.Parallel()
-	killInTurns(t, false, "switch-stop:after", "service-fail:after")
+	killInTurns(t, memberOnly, "switch-stop:after", "service-fail:after")
 }
 
 // The survey that allowed a switch is old when its member comes back, and another instance is down by then.
@@ -78,11 +114,7 @@ func TestService_AsksAgainAfterCrash(t *testing.T) {
 	ctx := within(t)
 	check(t, c.Staged(ctx, c.Members[0], kvPackage(t, "1.1.0", "")))
 	check(t, c.Run(ctx, c.Members[0], noProbation))
-	dead := -1
-	check(t, lab.Until(ctx, "a member to die", func() (bool, error) {
-		dead = slices.IndexFunc(kv.Hosts, func(h *lab.KVHost) bool { _, runs := h.Daemon(); return !runs })
-		return dead >= 0, nil
-	}))
+	dead := awaitDeath(t, kv)
 	holder, other := kv.Hosts[dead], kv.Hosts[(dead+1)%3]
 	check(t, other.Command(ctx, "stop"))
 	check(t, holder.Start())

@@ -57,14 +57,8 @@ func (a *Agent) settle(ctx context.Context, in *instance, service string) error 
 	if err != nil || j.Turn == "" {
 		return err
 	}
-	over := func() bool {
-		p, err := a.ledger.Look()
-		return err == nil && !(a.hasTurn(p.Upgrade) && p.Upgrade.Pass == service)
-	}
-	current, cancel := context.WithTimeout(ctx, 5*time.Second)
-	defer cancel()
-	if !over() || a.Cluster.ReadIndex(current) != nil || !over() { // the local records may be behind
-		return nil
+	if over, err := a.turnOver(ctx, service); !over {
+		return err
 	}
 	if j.Undrain != "" {
 		a.mu.Lock()
@@ -80,6 +74,24 @@ func (a *Agent) settle(ctx context.Context, in *instance, service string) error 
 	return durable.Remove(a.journalPath(service))
 }
 
+// turnOver reports whether the cluster's current records show no turn of a service on this host.
+// Without a quorum that is unknown, and the answer is false.
+func (a *Agent) turnOver(ctx context.Context, service string) (bool, error) {
+	look := func() (bool, error) {
+		p, err := a.ledger.Look()
+		return err == nil && !(a.hasTurn(p.Upgrade) && p.Upgrade.Pass == service), err
+	}
+	if over, err := look(); !over {
+		return false, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	if a.Cluster.ReadIndex(ctx) != nil {
+		return false, nil
+	}
+	return look()
+}
+
 // prune deletes trees that neither the host nor a record needs.
 func (a *Agent) prune(ctx context.Context, s host.Service) error {
 	if !slices.ContainsFunc(s.Installed, func(image string) bool { return image != s.Image && image != s.Kept }) {
@@ -87,7 +99,7 @@ func (a *Agent) prune(ctx context.Context, s host.Service) error {
 	}
 	p, err := a.ledger.Look()
 	if err != nil {
-		return nil // without records nothing is known to be unneeded
+		return fmt.Errorf("old trees of %s are not removed: read the records: %w", s.Name, err)
 	}
 	j, err := a.readJournal(s.Name)
 	if err != nil || p.Staging != nil {
