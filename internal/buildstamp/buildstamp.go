@@ -1,12 +1,10 @@
-// Package buildstamp is the text by which an executable states its version to who
-// reads the file and does not run it:
+// Package buildstamp defines the text that gives a binary's version without running it:
 //
 //	theseus-version:theseusd=1.1.0;
 //
-// The linker sets it into a variable of main, and what --version prints is cut
-// from that variable: the file and the running program cannot state two versions.
-// For which platform it is, the header of its format states.
-// The package must never know what a version may follow upon.
+// The linker stores the stamp in a variable of package main. --version prints from the same
+// variable, so the file and the running program always agree. The platform comes from the
+// executable's header.
 package buildstamp
 
 import (

@@ -1,10 +1,5 @@
-// Package child runs executables of others that must not outlive this process. It
-// knows processes and what they say; what they are for it must never know.
-//
-//	child.go  one is started, bounded and ended
-//	files.go  what it may reach of the machine's files
-//	group.go  the control group that it is in with all that it starts
-//	said.go   what it wrote
+// Package child runs external programs that must not outlive this process. It limits their time and
+// file access, tracks their descendants in a cgroup, and captures their output.
 package child
 
 import (

@@ -1,8 +1,6 @@
-// Package crash names the points at which a member is killed in tests: around
-// every effect that another member, or a later life of this one, could see half
-// done. In a normal build a point is a plain call of its effect.
-//
-// It knows nothing of what the effects do.
+// Package crash defines the points at which tests kill a member. A point surrounds each effect that
+// another member, or this one after a restart, could see half done. In a normal build a point only
+// calls its effect.
 package crash
 
 // Points are all names that Point may be called with, in the order in which an

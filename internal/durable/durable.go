@@ -1,6 +1,5 @@
-// Package durable writes files so that a crash at any moment leaves the old one
-// or the new one, whole: temporary file, write, sync, close, rename, sync the
-// directory. It knows nothing of what is in them.
+// Package durable replaces files atomically: a crash leaves either the old or the new content. It
+// writes and syncs a temporary file, renames it, and syncs the directory.
 package durable
 
 import (

@@ -1,6 +1,4 @@
-// Package fault says which fault this build has. Tests make builds with one, by make build
-// FAULT=KIND, and use them as bad releases; any other build has none, and its compiler
-// leaves out what asks for one.
-//
-// It must never know what a fault does: that stands beside what it spoils.
+// Package fault reports which fault was compiled into this build. Tests create bad releases with
+// `make build FAULT=KIND`. A normal build has no fault, and the compiler drops the code that checks
+// for one. Each fault is implemented next to the code that it breaks.
 package fault

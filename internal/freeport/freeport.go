@@ -1,5 +1,5 @@
 // Package freeport finds ports for the members that tests and the demo start, and keeps them
-// free while a member is down. It knows nothing of what listens there.
+// reserved while a member is down.
 package freeport
 
 import (

@@ -1,5 +1,5 @@
-// Package logqueue is a log that nobody waits for: its reader may be slow, stand still or be
-// gone. What is logged it must never know.
+// Package logqueue buffers log output, so that a slow, stalled or closed reader never blocks the
+// program.
 package logqueue
 
 import (

@@ -1,5 +1,5 @@
-// Package logtail keeps the newest lines of a log in memory, for whoever cannot read the log
-// itself. Who reads them it must never know.
+// Package logtail keeps the newest log lines in memory, for callers without access to the log
+// itself.
 package logtail
 
 import (

@@ -1,10 +1,6 @@
-// Package lossyfs is a file system that loses at a power cut what was not synced: of each
-// page of a file, and of each name in a directory, either what was synced last or anything
-// that was written since. Real programs run on it, by FUSE, also those that no other
-// program can look into.
-//
-// It knows files and directories; what is in them it must never know. No program that is
-// installed imports it.
+// Package lossyfs is a FUSE file system for tests that simulates power cuts. After a cut, each file
+// page and directory entry holds either its last synced value or any value written since. It also
+// works for programs that cannot be traced.
 package lossyfs
 
 import (

@@ -1,6 +1,6 @@
-// Package otlp sends spans to a collector, by OpenTelemetry's protocol over HTTP. Nobody waits for
-// it: what a collector does not take is dropped. What the spans are of it must never know.
+// Package otlp exports spans to a collector with OTLP over HTTP. It never blocks the caller, and
+// drops spans that the collector does not accept.
 //
-// OpenTelemetry's SDK does this too, and brings gRPC along: the daemon, which every upgrade copies to
-// each member, would have 26 MB in the place of 20. This adds 0.1.
+// The OpenTelemetry SDK would pull in gRPC and grow the daemon, which every upgrade copies to each
+// member, from 20 MB to 26 MB. This package adds 0.1 MB.
 package otlp

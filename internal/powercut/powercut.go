@@ -1,9 +1,5 @@
-// Package powercut tells tests what a power cut leaves of a directory: names and
-// contents that were synced, and nothing else. It follows a real program by ptrace(2),
-// so that no part of the program has to be written for it.
-//
-// It knows files and system calls; what is in them it must never know. No program that
-// is installed imports it.
+// Package powercut shows tests what a power cut would leave of a directory: only the names and
+// contents that were synced. It traces an unmodified program with ptrace(2).
 package powercut
 
 import (

@@ -1,5 +1,4 @@
-// Package program writes executables that are to be started at once. What they are it must never
-// know.
+// Package program writes executables that can be started immediately.
 package program
 
 import (

@@ -1,11 +1,8 @@
-// Package reaper ends what a test harness started, however the harness itself
-// ends: with its last test, by a signal, by the go command's time limit, or with
-// the go command above it. The kernel's own means do not reach far enough: the
-// signal of a parent's death is cleared where an executable has capabilities or
-// runs as another user (prctl(2), PR_SET_PDEATHSIG), and members start others.
+// Package reaper kills the processes that a test harness or `theseus demo` started, however the
+// harness ends: normally, by a signal, by a test timeout, or with its parent go command.
 //
-// It knows processes and directories; what they are for it must never know. Of what is
-// installed, theseus demo uses it.
+// PR_SET_PDEATHSIG is not enough. The kernel clears it when a binary has capabilities or runs as
+// another user, and it does not cover the processes that members start.
 package reaper
 
 import (

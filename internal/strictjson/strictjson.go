@@ -1,6 +1,5 @@
-// Package strictjson reads JSON of which no part may be dropped: one value without unknown
-// fields and, of what others send, without a key that is there twice. It must never know what
-// the values are for.
+// Package strictjson decodes exactly one JSON value and rejects unknown fields. For external input
+// it also rejects duplicate keys.
 package strictjson
 
 import (

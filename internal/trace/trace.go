@@ -1,6 +1,5 @@
-// Package trace names a request wherever it goes, as W3C's header traceparent does, and has a
-// Recorder take what was done on its behalf, as spans. What is asked it must never know, nor
-// who collects the spans.
+// Package trace propagates a request's identity in the W3C traceparent format, and passes the
+// request's spans to a Recorder.
 package trace
 
 import (

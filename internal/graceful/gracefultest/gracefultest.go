@@ -1,6 +1,5 @@
-// Package gracefultest has what tests of a server need that leaves its listener to the
-// next: a listener with a certificate, clients that write the bytes themselves, and the
-// order of leaving.
+// Package gracefultest helps to test a listener handover. It provides a TLS listener, raw clients,
+// and the shutdown sequence.
 package gracefultest
 
 import (

@@ -1,6 +1,6 @@
-// Package helper is the root helper: it does for an unprivileged theseusd what only root may do
-// with the adopted services of a host. It trusts its callers with nothing but the choice of an
-// operation; see SECURITY.md. The protocol is in package host.
+// Package helper is the root helper: it performs privileged operations on a host's adopted services
+// for an unprivileged theseusd. Callers are trusted only to choose an operation; see SECURITY.md.
+// The protocol is in package host.
 package helper
 
 import (
