@@ -46,7 +46,7 @@ func (v Situation) nextHost() *model.Progress {
 // an instance that is unhealthy already costs nothing, so the others do not matter then.
 func (v Situation) objection(id string) string {
 	healthy, up := v.Answered[id]
-	mayCure := v.goesBack(id) || v.U.Phase == model.PhaseFinished || slices.Contains(v.U.Options.Ignore, model.IgnoreUnhealthy)
+	mayCure := v.goesBack(id) || v.U.Phase == model.PhaseFinished || pass.AcceptsUnhealthy(v.U)
 	if up && !healthy && mayCure {
 		return ""
 	}

@@ -57,6 +57,9 @@ func TestNext_Service(t *testing.T) {
 		{"an unplanned failover passes the point", model.RollbackUntilLeader, last, func(_ *model.Upgrade, s *Observed) {
 			s.Members["n2"].Services[0].Leader = true
 		}, string(fsm.OpUpgradePoint)},
+		{"an old instance that cannot follow the new leader", model.RollbackUntilLeader, last, func(u *model.Upgrade, s *Observed) {
+			u.NoReturn, s.Leaders, s.Answered["n3"] = &model.NoReturn{}, []string{"n2"}, false
+		}, "turn.grant n3"},
 		{"a rollback goes in reverse", model.RollbackAlways, back, func(u *model.Upgrade, _ *Observed) { u.Phase = model.PhaseReverting }, "turn.back n3"},
 		{"dead instances do not block their revert", model.RollbackAlways, back, func(u *model.Upgrade, s *Observed) {
 			u.Phase, s.Answered["n1"], s.Answered["n2"] = model.PhaseReverting, false, false

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -101,7 +101,7 @@ func (t *turn) probation(ctx context.Context, image string, others bool) (failur
 // unhealthyOther names an instance on another host that is unhealthy, unless the run has accepted
 // that. A member that does not answer says nothing about its instance; the next turn waits for it.
 func (t *turn) unhealthyOther(now answers) string {
-	accepted := slices.Contains(t.Upgrade.Options.Ignore, model.IgnoreUnhealthy) || t.Upgrade.Phase == model.PhaseFinished
+	accepted := pass.AcceptsUnhealthy(t.Upgrade) || t.Upgrade.Phase == model.PhaseFinished
 	for _, row := range t.Upgrade.Members {
 		healthy, answered := now.Healthy[row.ID]
 		exempt := !rollout.Included(row) || accepted && !rollout.Finished(row)

@@ -103,3 +103,9 @@ func Has(up *model.Upgrade, service string, c manifest.Command) bool {
 	b := up.Archive.Build(service)
 	return b != nil && slices.Contains(b.Commands, string(c))
 }
+
+// AcceptsUnhealthy reports whether instances that wait for their turn may be unhealthy. That holds
+// if the run says so, and once a new version leads that the old one may be unable to follow.
+func AcceptsUnhealthy(up *model.Upgrade) bool {
+	return slices.Contains(up.Options.Ignore, model.IgnoreUnhealthy) || up.NoReturn != nil && Rule(up, up.Pass) == model.RollbackUntilLeader
+}
