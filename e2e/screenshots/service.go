@@ -18,9 +18,9 @@ type service struct {
 func (s *studio) openService(ctx context.Context, w *lab.Builder, key string) (err error) {
 	var first string
 	for archive, build := range map[*string]lab.KVBuild{
-		&first:    {Version: "3.4.0"},
-		&s.patch:  {Version: "3.4.0", Fields: []string{"timeout: 4m"}},
-		&s.oneWay: {Version: "3.5.0", Fields: []string{"rollback: until-last"}},
+		&first:    {Version: "1.4.0"},
+		&s.patch:  {Version: "1.4.0", Fields: []string{"timeout: 4m"}},
+		&s.oneWay: {Version: "1.5.0", Fields: []string{"rollback: until-last"}},
 	} {
 		if *archive, err = w.KVPackage(ctx, s.cli, key, build); err != nil {
 			return err
@@ -31,7 +31,7 @@ func (s *studio) openService(ctx context.Context, w *lab.Builder, key string) (e
 		return err
 	}
 	s.adopt = func() error { return s.kv.Adopt(ctx, first, key+".pub") }
-	s.kv, err = s.cluster.StartKV(ctx, program, "3.4.0")
+	s.kv, err = s.cluster.StartKV(ctx, program, "1.4.0")
 	return err
 }
 
@@ -40,7 +40,7 @@ var serviceScenes = []scene{
 	{name: "service-patch", do: patches, shows: "on probation", screens: []string{"light"}},
 	{name: "service-idle", do: asks("Complete now"), shows: "The last upgrade was kv", screens: []string{"light"}},
 	{name: "service-staged", view: "Upgrade", do: func(s *studio, p *browser.Page) error { return p.Choose(s.oneWay) }, shows: "Nothing blocks the start.", screens: []string{"light"}},
-	{name: "service-point", view: "Now", do: starts("kv 3.5.0", "1s"), shows: "Pass the point of no return", screens: []string{"light", "dark", "phone"}},
+	{name: "service-point", view: "Now", do: starts("kv 1.5.0", "1s"), shows: "Pass the point of no return", screens: []string{"light", "dark", "phone"}},
 	{name: "service-story", do: passesPoint, shows: "The point of no return was passed", screens: []string{"light"}},
 }
 
@@ -49,14 +49,14 @@ func patches(s *studio, p *browser.Page) error {
 	return inTurn(
 		func() error { return p.Visit("Upgrade") },
 		func() error { return p.Choose(s.patch) },
-		func() error { return starts("kv 3.4.0", "3s")(s, p) },
+		func() error { return starts("kv 1.4.0", "3s")(s, p) },
 	)
 }
 
 func passesPoint(s *studio, p *browser.Page) error {
 	return inTurn(
 		func() error { return asks("Pass the point of no return")(s, p) },
-		func() error { return p.Await("The last upgrade was kv 3.4.0 → 3.5.0") },
+		func() error { return p.Await("The last upgrade was kv 1.4.0 → 1.5.0") },
 		func() error { return p.Visit("Story") },
 	)
 }

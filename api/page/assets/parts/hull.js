@@ -51,7 +51,7 @@ function Labels({ planks, upgrade }) {
 }
 
 function versions(member, state, upgrade) {
-  if (state !== "turn" || upgrade.restart) return member.version;
+  if (state !== "turn" || upgrade.restart || upgrade["to-label"]) return member.version; // a restart and a patch keep it
   const [from, to] = [member.from ?? upgrade["from-version"], member.to ?? upgrade["to-version"]];
   return directionOf(upgrade) === "back" ? `${to} → ${from}` : `${from} → ${to}`;
 }
