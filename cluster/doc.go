@@ -1,17 +1,12 @@
-// Package cluster is one member of the cluster: it opens what a member consists of, from
-// the bottom up, and lets the floors above propose commands, read consistently, join,
-// remove members and hand over leadership without knowing who leads.
+// Package cluster assembles one cluster member. Callers can propose commands, read consistently,
+// add and remove members, and transfer leadership without knowing which member leads. Start at
+// Open.
 //
-// Begin with Open. The work is done in the packages below: consensus runs Raft, and port
-// carries it and the calls that members make of each other; route finds the leader, commit
-// writes and reads through it, membership changes who the members are, and health knows
-// how they are. docs/dev/architecture.md gives the reasons.
+// The subpackages do the work: consensus runs Raft, port carries Raft and calls between members,
+// route finds the leader, commit writes and reads through it, membership changes the member set,
+// and health tracks the other members. docs/dev/architecture.md explains the design.
 //
-// What is true at any time: a member leads, for anyone above this package, only
-// after a barrier of its term has passed; a command carries a request id, so
-// that a retry is never applied twice; a consistent read is answered only after
-// a majority of the voters has denied knowing a later term.
-//
-// It must never know what an upgrade does or how the API looks. Of an upgrade
-// it asks one thing: whether membership is frozen.
+// A member counts as leader only after a barrier in its term. Every command carries a request ID,
+// so a retry is never applied twice. A consistent read is answered only after a majority of voters
+// has confirmed that it knows no later term.
 package cluster

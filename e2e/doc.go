@@ -1,9 +1,7 @@
-// Package e2e has the end-to-end tests: real members as processes, upgraded under load,
-// harmed, stopped and started. What drives them is in e2e/lab. The tests need root, and
-// TestMain makes what they share: builds, a signing key, packages.
+// Package e2e holds the end-to-end tests, which upgrade real member processes under load and under
+// faults. The harness is e2e/lab. The tests need root. TestMain creates the shared builds, signing
+// key and packages.
 //
-// Beside them are tests of the repository itself: the direction of imports (imports_test.go),
-// the shell blocks of the documentation (documents_test.go) and its links (links_test.go).
-//
-// It must never be imported.
+// It also tests the repository itself: import directions (imports_test.go), and the documentation's
+// shell blocks (documents_test.go) and links (links_test.go).
 package e2e

@@ -1,6 +1,6 @@
-// Package model holds the nouns of Theseus: what stands on the wire and in the
-// records. It knows their JSON and nothing else: no disk, no network, no policy.
+// Package model defines the types of the API and of the replicated records, and their JSON
+// encoding. It does no I/O.
 //
-// Names in profiles, info, errors and consensus answers follow Digital Rebar's
-// wire (PascalCase); the records of an upgrade are ours and use lower case.
+// Profiles, info, errors and consensus responses use Digital Rebar's PascalCase field names.
+// Upgrade records use lower-case names.
 package model

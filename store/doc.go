@@ -1,20 +1,16 @@
-// Package store is the disk of one member: it opens what is there, applies what Raft has
-// committed, sends and receives snapshots, and recovers from a crash. It is all bbolt
-// but for the log, below one data directory:
+// Package store manages one member's disk. It applies committed entries, sends and receives
+// snapshots, and recovers from crashes. Everything but the log is in bbolt files, below one data
+// directory:
 //
-//	raft.db                                  Raft's stable store, and retained commands; before protocol level 6 the log
+//	raft.db                                  Raft's stable store and retained commands; before protocol level 6 also the log
 //	raft-wal/<number>.wal                    Raft's log
 //	state/CURRENT                            the name of the live generation
-//	state/<generation>/records.db            the records, and how far they are applied
-//	state/<generation>/archives/<digest>.db  one file per archive
+//	state/<generation>/records.db            the records and the applied index
+//	state/<generation>/archives/<digest>.db  one file per package
 //	state/spool-<id>.db                      an upload that cannot be resumed
-//	state/partial-<digest>.db                an upload that can
+//	state/partial-<digest>.db                a resumable upload
 //
-// What is in these files is known by rooms of their own: package fsm has the records and
-// the commands, blob the archives, raftlog the log, and replay tries commands on a copy.
-// This package has them fit each other, at any moment and after any crash. The reasons are
-// in docs/dev/architecture.md.
-//
-// It must never know HTTP, who leads, which version may follow which, what a command does,
-// or what an archive holds.
+// Subpackages own the contents: fsm the records and commands, blob the packages, and raftlog the
+// log. Package replay applies commands to a copy. This package keeps the files consistent with each
+// other across crashes. docs/dev/architecture.md explains the design.
 package store

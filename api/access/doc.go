@@ -1,9 +1,6 @@
-// Package access is who sends a request, and whether they may: passwords, tokens, and the
-// passes of migrations.
+// Package access authenticates and authorizes requests, by password, token or a migration's pass.
 //
-// A Control logs in whoever asks, and commits commands in their name: what people change goes
-// into the audit trail, what a migration writes is refused once its attempt is over.
-//
-// It must never know what a request is for. What it remembers of logins can be found out
-// again, so it is in memory only.
+// A Control logs callers in and commits commands in their name. Users' changes go into the audit
+// trail, and a migration's writes are refused once its attempt is over. Login state can be rebuilt,
+// so it is kept only in memory.
 package access

@@ -1,3 +1,3 @@
-// Package apitest holds requests and answers to the description of the API. Only tests use it: what
-// reads the description would make the daemon larger by a fifth.
+// Package apitest validates requests and responses against the OpenAPI description. It is for tests
+// only: its parser would make the daemon a fifth larger.
 package apitest

@@ -1,9 +1,7 @@
-// Package events tells clients what becomes of the objects that they may read: as server-sent
-// events, and over a websocket as Digital Rebar's clients expect it.
+// Package events streams changes to the objects that a client may read, as server-sent events or
+// over Digital Rebar's websocket protocol.
 //
-// Its source is the change feed in the records. Each client has a follower, which reads there at
-// the client's own pace: nobody who writes waits for one who reads, and what a client has seen is
-// known by its place in the log alone, so that any member can go on from there.
-//
-// It must never know how an object changes, nor keep anything of it in memory.
+// Each client has a follower that reads the change feed in the records at the client's pace, so
+// writers never wait for readers. A client's position is just its place in the log, so it can
+// resume on any member.
 package events

@@ -1,7 +1,5 @@
-// Package metrics is what a member measures, as Prometheus reads it.
+// Package metrics exposes a member's Prometheus metrics, which docs/monitoring.md lists.
 //
-// A figure is what this member has seen itself, and one that is not known is left out: it is
-// never 0 instead. docs/monitoring.md has them all.
-//
-// It must never ask another member, nor wait for one: a scrape works when nothing else does.
+// An unknown value is omitted, not reported as 0. A scrape uses only local state, so it works even
+// when the rest of the cluster is down.
 package metrics

@@ -1,10 +1,7 @@
-// Package page is the dashboard: one page for people who start an upgrade, watch it, and
-// explain it afterwards. A member serves it at / with all that it needs, so that it works where
-// there is no other network.
+// Package page serves the dashboard at /. The dashboard starts, follows and explains upgrades
+// through the public API, with the viewer's login. It loads nothing from other hosts, so it works
+// on an isolated network.
 //
-// assets has what a browser reads, as it is written: there is no build. In assets/vendor are
-// preact and htm, unchanged, with their licences.
-//
-// It must never know what is shown: the page reads the public API, as any other client does,
-// with the login of whoever looks at it.
+// The files in assets are served as written, without a build step. assets/vendor holds preact and
+// htm, unchanged, with their licences.
 package page

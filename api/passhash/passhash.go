@@ -1,5 +1,4 @@
-// Package passhash makes hashes of passwords and checks passwords against them: argon2id,
-// in PHC form. It must never know whose password it is.
+// Package passhash hashes and verifies passwords with argon2id, in PHC format.
 package passhash
 
 import (

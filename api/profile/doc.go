@@ -1,6 +1,3 @@
-// Package profile answers for profiles and their params, which are Digital Rebar's records: it
-// lists, shows and changes them.
-//
-// It must never know who asks, or how an upgrade proceeds: it shows the tracking profile as it
-// is handed to it.
+// Package profile implements the routes for Digital Rebar's profiles and their params. The caller
+// supplies the tracking profile.
 package profile

@@ -1,11 +1,8 @@
-// Package rest is how requests are read and answered: routes, queries, bodies, answers
-// and errors, as Digital Rebar's clients expect them.
+// Package rest routes and parses requests and writes responses, in the form that Digital Rebar's
+// clients expect.
 //
-// A handler returns a status, a body and an error; one function writes, and one table
-// turns problems into statuses. Every answer of 400 and above has Digital Rebar's error
-// shape, every answer a content type. A request that asks for more than its endpoint
-// names is refused before the handler runs.
-//
-// It must never know what is asked for, or who asks: neither upgrades nor the cluster,
-// its records and its users.
+// A handler returns a status, a body and an error. One function writes every response, and one
+// table maps problems to statuses. Every response has a content type, and those of status 400 and
+// above use Digital Rebar's error format. A request with input that its endpoint does not declare
+// is refused before the handler runs.
 package rest

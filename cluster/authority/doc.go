@@ -1,13 +1,11 @@
-// Package authority looks after the CAs that clients of the API trust, and gets every member a
-// certificate for its API.
+// Package authority manages the CAs that API clients trust, and issues each member's API
+// certificate.
 //
-// The private key of a CA is on record as copies, one for each voter, which only that one can
-// read. Who has none, such as an observer, asks a voter. When somebody had a copy who is no
-// member any more, the leader makes a new CA. The one before signs until an operator retires it:
-// clients have to be given the new one first. So a next CA that was made is never replaced but by
-// an operator.
+// A CA's private key is stored as one encrypted copy per voter. A member without a copy, such as an
+// observer, asks a voter to sign. When a holder of a copy is removed, the leader creates a new CA.
+// Clients need the new CA first, so the old one keeps signing until an operator retires it. For the
+// same reason, only an operator can replace a pending CA.
 //
-// What has to be done follows from the records and from Raft's configuration alone, so that
-// whoever leads next goes on with it. The package must never know how members know each other:
-// that takes no CA.
+// All pending work is derived from the records and the Raft configuration, so a new leader can
+// continue it. Members do not use these CAs to authenticate each other.
 package authority

@@ -1,10 +1,8 @@
-// Package commit writes and reads for all floors above, on any member: a command is
-// committed through whoever leads and applied here before it is answered, in the name of
-// whom it is for; and a consistent read waits for all that was committed before it.
+// Package commit performs writes and consistent reads from any member. A command is committed
+// through the leader on behalf of its author, and applied locally before the call returns. A
+// consistent read waits for all earlier commits.
 //
-// What is true at any time: a command carries a request id, so that a retry is never
-// applied twice; the leader refuses what the cluster's version does not allow; a read is
-// answered only after a majority of the voters has denied knowing a later term.
-//
-// It must never know what the commands mean, nor who the members are.
+// Every command carries a request ID, so a retry is never applied twice. The leader refuses
+// commands that the cluster version does not allow. A read is answered only after a majority of
+// voters has confirmed that it knows no later term.
 package commit

@@ -1,12 +1,8 @@
-// Package consensus is Raft as one member runs it: on its store, over the port for members,
-// with the settings and the repairs that Theseus needs. Nobody above it speaks to
-// hashicorp/raft: its futures, its ways to say that somebody else leads, and its log in
-// the middle of a failure end here.
+// Package consensus runs Raft for one member, on its store and member port, with the settings and
+// corrections that Theseus needs. It hides hashicorp/raft's futures, leadership errors and logging
+// from the layers above.
 //
-// What is true at any time: a member is Leading only after a barrier of its term has
-// passed, so that all that was committed before is applied here (S1). A member whose log
-// takes nothing says so, and stands for no election (S31). One whose store stopped has left
-// Raft (S11).
-//
-// It must never know what members ask each other beside Raft, nor who may join.
+// A member is Leading only after a barrier in its term, so it has applied all earlier commits (S1).
+// A member that cannot write its log reports this and stands for no election (S31). A member whose
+// store has stopped leaves Raft (S11).
 package consensus

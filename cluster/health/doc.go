@@ -1,10 +1,6 @@
-// Package health is what a member knows of how the others are, and they of it: who answers,
-// who says that it cannot do its part, why nobody leads, and whether this member was
-// removed.
+// Package health tracks the other members: which ones answer, which report a failure, why there is
+// no leader, and whether this member was removed.
 //
-// Members ask each other when somebody wants to know (Ask, Peers, Confirm). One that cannot
-// write to its log tells the others by itself, and has another one lead.
-//
-// It must never know what is written or read through the cluster, and changes nothing but
-// who leads.
+// Members are queried on demand (Ask, Peers, Confirm). A member that cannot write its log tells the
+// others unprompted, and gives up leadership.
 package health

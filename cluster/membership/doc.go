@@ -1,9 +1,6 @@
-// Package membership changes who the members are, and who of them leads: newcomers get a
-// certificate for a token and are added without a vote until they have caught up; members
-// are removed, move to another address, and hand leadership over.
+// Package membership adds, removes and readdresses members, and transfers leadership. A joiner
+// receives a certificate for its token, and has no vote until it has caught up.
 //
-// Any member can be asked; the leader does it, one change at a time. What is true at any
-// time: while an upgrade works, nobody comes and only the dead go (S21).
-//
-// Of an upgrade it must know no more than that, and nothing of how people ask for a change.
+// Any member accepts a request, and the leader makes one change at a time. While an upgrade is
+// running, no member can join and only dead members can be removed (S21).
 package membership

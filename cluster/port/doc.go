@@ -1,10 +1,7 @@
-// Package port is how members reach each other: one TCP port that carries two protocols,
-// told apart by ALPN. Raft has its own (Port.Raft); the calls are HTTP (Calls).
+// Package port connects members over one TCP port. ALPN selects between Raft's protocol (Port.Raft)
+// and HTTP calls (Calls).
 //
-// A Port serves only who has shown a certificate of the cluster. Calls answer only members,
-// but for a few paths that a newcomer may ask, and bring back errors as they were: a
-// *model.Problem, a NotLeaderError that says who leads, or an UnreachableError.
-//
-// It must never know what is asked over it, nor Raft, nor the records: who is a member, and
-// where, it asks Members.
+// A Port serves only peers with a cluster certificate. Calls are restricted to members, except for
+// a few paths that joiners need. Errors keep their type across a call: *model.Problem,
+// NotLeaderError (which names the leader) or UnreachableError.
 package port

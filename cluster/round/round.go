@@ -1,11 +1,8 @@
-// Package round answers many who ask the same thing at one time with one call.
+// Package round answers concurrent identical requests with one call.
 //
-// What is true at any time: who asks is answered by a round that began after the question,
-// never by one that was under way. So the answer is as new as that of a call of one's own:
-// whatever was so before the question shows in it. (golang.org/x/sync/singleflight gives who
-// comes late the answer of the call under way.)
-//
-// It must never know what is asked.
+// A caller always gets the result of a call that began after its request, so the result is as fresh
+// as that of its own call would be. golang.org/x/sync/singleflight, in contrast, gives late callers
+// the result of the call in progress.
 package round
 
 import (

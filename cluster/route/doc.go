@@ -1,7 +1,6 @@
-// Package route brings what only the leader can do to whoever leads. It holds a request
-// while leadership moves, and gives up on a leader that has fallen silent, as a member does
-// that is stopped or whose cable is cut: it closes no connection.
+// Package route forwards requests to the leader. It holds a request while leadership moves, and
+// gives up on a leader that goes silent without closing its connections, as a suspended or
+// disconnected one does.
 //
-// It must never know what is asked of the leader. The same request may reach a leader
-// twice, so every request must be safe to repeat.
+// A request may reach a leader twice, so every request must be idempotent.
 package route

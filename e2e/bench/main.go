@@ -1,11 +1,10 @@
-// Command bench measures what Theseus claims of its speed, on real members, each
-// claim beside something bare that ran on the same machine in the same run. What
-// misses its aim is marked and no error: numbers move with the machine. It is an
-// error when something could not be measured.
+// Command bench measures Theseus's performance on real members, each figure beside a baseline from
+// the same machine and run. Results depend on the machine, so a missed target is marked but is not
+// an error. A failed measurement is.
 //
-//	bench          everything but what is below
+//	bench          everything except scale
 //	bench NAME     one of: stage, memory, rollout, hostile, reads, traffic, params, idle, loss, etcd, drain, trial
-//	bench scale    how costs grow with the members of a cluster, and with the records of a member
+//	bench scale    how costs grow with the number of members and records
 package main
 
 import (

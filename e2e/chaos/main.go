@@ -1,28 +1,10 @@
-// Command chaos upgrades clusters while it harms them: every run draws a kind of
-// fault and its moment from the seed, upgrades a cluster of three under load,
-// heals what it harmed, and looks whether all is as promised. CONTRIBUTING.md says
-// what is promised. It exits 0 only if every run kept it.
+// Command chaos upgrades clusters while injecting faults. Each run draws a fault and its timing
+// from the seed, upgrades three members under load, removes the fault, and checks the invariants in
+// CONTRIBUTING.md. It exits 0 only if all runs pass.
 //
-//	main.go      flags, and as many runs as there is time for
-//	world.go     namespaces of its own: whatever it leaves ends with it
-//	artifacts.go builds and packages
-//	kinds.go     the kinds of run, and what is drawn for one
-//	strike.go    what they do to a cluster
-//	service.go   the kinds that upgrade the example service
-//	net.go       a network that can be cut
-//	slow.go      links that are slow
-//	tail.go      uncommitted tails, with compaction or a full disk
-//	disk.go      disks that can be full
-//	power.go     disks that lose at a power cut what was not synced
-//	clock.go     clocks that jump
-//	trial.go     one run, from its first member to its verdict
-//	load.go      clients whose requests become a history
-//	history.go   whether a history is linearizable
-//	watch.go     who was out when
-//	judge.go     what must hold at the end
-//	service_judge.go  the same for the example service
-//	quorum.go    whether the cluster writes without each member
-//	report.go    what is printed
+// trial.go is one run from start to verdict. kinds.go lists the kinds of run, strike.go injects
+// their faults, and judge.go checks the result. Runs have their own namespaces (world.go), so they
+// leave nothing behind.
 package main
 
 import (

@@ -1,10 +1,9 @@
-// Command demo shows Theseus's main job on real input: three members heal a bad version of
-// the example service and install a good one. Then they go from 1.0.0 to 1.1.0 themselves, one
-// at a time, under a load that must not notice. It ends
-// with a table and exits 0 only if the cluster was upgraded and no request failed. How
-// fast that went is in the table: it is the machine's affair too.
+// Command demo runs three members that revert a bad version of the example service and install a
+// good one. They then upgrade themselves from 1.0.0 to 1.1.0 under load. The demo prints a table,
+// and exits 0 only if the cluster was upgraded and no request failed. Timings depend on the machine
+// and do not affect the exit status.
 //
-// With KEEP=1 in the environment the members stay up afterwards.
+// With KEEP=1 in the environment, the members stay up afterwards.
 package main
 
 import (

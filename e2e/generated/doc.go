@@ -1,6 +1,6 @@
-// Package generated is a client that oapi-codegen makes of api/openapi.yaml, as others do who
-// write programs for the API. A test upgrades a cluster with it. It has only what that takes;
-// without include-operation-ids in config.yaml it has every operation.
+// Package generated is an API client that oapi-codegen generates from api/openapi.yaml, as a third
+// party would. A test upgrades a cluster with it. include-operation-ids in config.yaml limits it to
+// the operations that the test needs.
 package generated
 
 //go:generate go run github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.8.2 -config config.yaml -o client.go ../../api/openapi.yaml

@@ -1,9 +1,9 @@
-// Command migration is what the packages of the end-to-end tests bring to move
-// items: parameters of profiles, from their old form to the new one. Its name says
-// at how many attempts it fails on purpose: item-form-2 fails at two, the first at
-// 30 % of the items and the second at 60 %, each after a write and before the
-// checkpoint of it. With "wait" in its name, the attempt that reaches 80 % stays there until
-// it is ended, so that a test can act during the migration however slow the machine is.
+// Command migration is the migration in the end-to-end tests' packages. It converts items, which
+// are profile params, to their new form.
+//
+// Its file name selects deliberate failures. item-form-2 fails twice, at 30% and at 60% of the
+// items, each time between a write and its checkpoint. With "wait" in the name, it blocks at 80%
+// until it is killed, so that a test can act during the migration on a machine of any speed.
 package main
 
 import (

@@ -1,7 +1,4 @@
-// Package archivefile is the file that a package is: a zip or a tar.gz, told by its
-// content, and the plain files in it. It lists them, unpacks and packs them, and refuses
-// what hides something, costs too much to read, or cannot lie side by side on every system.
-//
-// It must never know what the files mean to whom: who signed them, and what the manifest
-// asks for, is staging's.
+// Package archivefile lists, unpacks and packs the container of a package: a zip or tar.gz file,
+// detected by content. It refuses archives that conceal content, are too expensive to read, or have
+// names that collide on some file systems. Package staging checks the signature and manifest.
 package archivefile

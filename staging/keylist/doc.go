@@ -1,15 +1,13 @@
-// Package keylist is the lists of the keys that packages are trusted by. Members have them in
-// common, and no member and no admin can make one: each is signed offline by as many keys as
-// the list before it asks for, and the first of a chain by a key that the operator of a
-// machine has given to the member there. So a member needs to believe nobody: it follows the
-// chain from its own key, and passes over what does not continue it.
+// Package keylist implements the signed lists of keys that may sign packages.
+//
+// The cluster shares the lists, but no member or admin can create one. Each list is signed offline
+// by as many keys as the previous list requires. The first list of a chain is signed by a key that
+// the operator configured on the member's host. A member follows the chain from its own key and
+// ignores lists that do not continue it:
 //
 //	trusted key of a member -(signs)-> list 1 -(its keys sign)-> list 2 -> ...
 //
-// Of two chains that begin with keys of a member, the first on record counts. So whoever has
-// stolen such a key cannot begin another chain; and when all keys of a list are lost, root
-// takes the old keys from the machines, gives them new ones, and a chain that begins with
-// those counts.
-//
-// The package must never know where lists are kept, nor a clock: no key ends by itself.
+// If two chains start at a member's keys, the first on record wins, so a stolen host key cannot
+// start a new chain. If all keys of a list are lost, root replaces the keys on the hosts, and a
+// chain that starts at the new keys takes over. Keys do not expire.
 package keylist

@@ -1,9 +1,8 @@
-// Package auditfile is the form of the audit trail outside a store: lines of JSON, each with
-// the digest of the one before in its chain. It needs no store and no cluster, so that a
-// trail can be verified anywhere.
+// Package auditfile defines the exported form of the audit trail: JSON lines, each with the digest
+// of the previous line in its chain. A trail can be verified without a store or cluster.
 //
-// What is hashed are the bytes of a line as they stand there, so that a program which does
-// not know all that is in a line can verify it all the same.
+// The digest covers a line's exact bytes, so a program can verify lines with fields that it does
+// not know.
 package auditfile
 
 import (

@@ -1,7 +1,6 @@
-// Package backupfile is the format of a backup: lines of JSON, a header, one line for
-// each record in the order of their places, and a trailer with the number of
-// records and the SHA-256 of all bytes before it. It needs no store, so that a
-// backup can be verified anywhere.
+// Package backupfile defines the backup format. A backup consists of JSON lines: a header, one line
+// per record in storage order, and a trailer with the record count and the SHA-256 of all preceding
+// bytes. It can be verified without a store.
 package backupfile
 
 import (

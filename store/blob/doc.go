@@ -1,12 +1,8 @@
-// Package blob keeps the bytes of archives: in chunks, each archive in a bbolt file of its
-// own, and uploads on their way to be one.
+// Package blob stores packages and uploads in chunks, each in its own bbolt file:
 //
-//	archives/<digest>.db   an archive: whole, or as far as its chunks have come
-//	spool-<id>.db          an upload that cannot be resumed; a crash ends it
-//	partial-<digest>.db    an upload that can, by the digest that its client says
+//	archives/<digest>.db   a package, complete or partly replicated
+//	spool-<id>.db          an upload that cannot be resumed; dropped after a crash
+//	partial-<digest>.db    a resumable upload, named by the digest that its client gave
 //
-// An upload is spooled into the very file that becomes the archive's, so that the member
-// that receives it writes its bytes once.
-//
-// The package must never know what an archive holds, who speaks of it, or Raft's log.
+// An upload's file becomes the package's file, so the receiving member writes the bytes only once.
 package blob

@@ -1,6 +1,4 @@
-// Package boltfile opens bbolt files the way the store needs them: a new one gets its
-// name only when it is whole, a damaged one returns an error where bbolt panics, and one
-// that goes out of use closes after its last reader.
-//
-// It must never know what is in the files.
+// Package boltfile opens bbolt files for the store. A new file gets its name only when it is
+// complete, a damaged file returns an error where bbolt would panic, and a retired file is closed
+// after its last reader.
 package boltfile

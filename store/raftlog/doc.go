@@ -1,11 +1,9 @@
-// Package raftlog is Raft's log and stable store: the stable store in a bbolt file, raft.db, and
-// the entries in raft-wal (package wal), or in raft.db too until all members read them there. The bytes of
-// an archive are stored once: the payload of a chunk goes to its archive, where it is
-// synced before the log has the entry, and the log keeps a stub of it. GetLog puts both
-// together again.
+// Package raftlog implements Raft's log and stable store. The stable store is the bbolt file
+// raft.db. Entries are in raft-wal (package wal), or in raft.db until all members can read that
+// format.
 //
-// Beside the log are the commands that are retained for the trial run of an upgrade when
-// Raft cuts its log.
+// A package's bytes are stored once. A chunk's payload is synced to the package's file before the
+// entry is appended, and the log keeps only a stub. GetLog reassembles the entry.
 //
-// The package must never know what a command does, how records are kept, or who leads.
+// When Raft compacts the log, the commands that a trial run needs are retained beside it.
 package raftlog

@@ -1,7 +1,6 @@
-// Package receiptfile is the form of an upgrade's receipt outside a store: a JSON Web Signature
-// (RFC 7515), as one JSON object. It was made with a key that the cluster's CA has certified for
-// that one receipt, and each receipt has the digest of the one before. So it can be verified
-// anywhere, by whoever has the CA's certificate.
+// Package receiptfile defines the exported form of an upgrade receipt: a JSON Web Signature (RFC
+// 7515) in JSON serialization. The cluster's CA certifies a key for that one receipt, and each
+// receipt includes the digest of the previous one. The CA certificate is enough to verify it.
 package receiptfile
 
 import (

@@ -1,10 +1,6 @@
-// Package replay finds out what a version makes of the commands of a cluster, on a copy of
-// its records: whether it can apply them at all, and whether its records are the same
-// afterwards as those of another version.
+// Package replay applies commands to a copy of the records, to learn whether a version can apply
+// them and whether it reaches the same records as another version. It never touches a live store.
 //
-// The commands are those of the log since the copy was made (Since), one of every type
-// (fsm.Samples), or the whole life of a cluster from nothing (Scenario). A rehearsal shows
-// what a command would do, and leaves nothing behind.
-//
-// The package must never know a running store: nothing that it does can harm one.
+// The commands are those logged since the copy was made (Since), one of every type (fsm.Samples),
+// or a cluster's whole history (Scenario). A rehearsal shows a command's effect and discards it.
 package replay

@@ -1,8 +1,6 @@
-// Package wal is a write-ahead log: numbered entries in files of their own, which are made
-// durable by one write and one sync, however many come at once.
+// Package wal is a write-ahead log of numbered entries. A batch of any size costs one write and one
+// sync.
 //
-// What is true at any time: an entry whose Append has returned is there after a crash, whole;
-// what a crash has cut is recognized and was never acknowledged; other garbage is an error.
-//
-// The package must never know what an entry holds, nor Raft.
+// An entry survives a crash once Append has returned. A torn write is recognized, and was never
+// acknowledged. Any other corruption is an error.
 package wal

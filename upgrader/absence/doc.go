@@ -1,5 +1,4 @@
-// Package absence tells operators and other tools whether a member may be stopped for a while:
-// to patch its machine, say. It asks what an upgrade asks before it restarts a member.
-//
-// It holds nobody to its answer, and must never stop anything itself.
+// Package absence tells operators and tools whether a member is safe to stop, for example to patch
+// its host. It applies the checks that an upgrade makes before a restart. The answer is advice: it
+// reserves nothing and stops nothing.
 package absence

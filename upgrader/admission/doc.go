@@ -1,5 +1,3 @@
-// Package admission decides whether an archive may be staged: by the package itself, by the
-// members' versions and platforms, by what their machines have, and by the upgrade before it.
-//
-// It must never know how the bytes come here, nor start anything.
+// Package admission decides whether a package may be staged. It checks the package itself, the
+// members' versions, platforms and host resources, and the previous upgrade.
 package admission

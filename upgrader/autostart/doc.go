@@ -1,10 +1,4 @@
-// Package autostart starts an upgrade by itself when the time that an operator has set is
-// there, and notes why it could not. Whoever leads does so.
-//
-//	table.go    what is done, and when
-//	starter.go  does it
-//
-// Times and windows are the operator's, so they go by the wall clock, see upgrader/schedule.
-//
-// It must never know how a member is asked whether it is ready, nor what a rollout does.
+// Package autostart runs on the leader. It starts a scheduled upgrade when its time comes, or
+// records why it could not. Times and windows use the wall clock; see package schedule. The
+// decisions are in table.go.
 package autostart

@@ -1,9 +1,7 @@
-// Package canary finds out, on the first member that was upgraded, whether the new version
-// works and can still be rolled back. That its process lives does not mean that it works: so
-// a write through it is read through another member, its API has to answer what clients of
-// the version before know, and the kept executable has to read what it has written.
+// Package canary tests, on the first upgraded member, that the new version works and can still be
+// rolled back. A write through the member must be readable through another one, its API must still
+// serve clients of the previous version, and the previous binary must be able to read its records.
+// At the end of the upgrade, every member also writes and reads through itself.
 //
-// In the end every member writes and reads through itself.
-//
-// It must never know what becomes of the upgrade: it records a proof.
+// The package only records the proof; rollout acts on it.
 package canary

@@ -1,9 +1,4 @@
-// Package candidate is the executable that an upgrade brings for this member, before it takes
-// the place of the one that runs: it is unpacked beside that, what must hold for a swap is
-// looked at, and it is tried on copies of this member's records.
-//
-//	examiner.go  the trial run, and what it comes to on the record
-//	extract.go   from the archive, or from another member, onto the disk
-//
-// It must never know whose turn it is, nor how executables are exchanged.
+// Package candidate prepares the next binary before the swap. It extracts the binary from the
+// package or fetches it from another member, checks the prerequisites of a swap, and runs the trial
+// run on copies of this member's records.
 package candidate

@@ -1,9 +1,6 @@
-// Package compare finds members whose records are not the same: the leader has every
-// member digest its records at one index of the log, and compares the digests. A Comparer
-// does so all the time, and when it is asked to: before a start, in an upgrade, to verify
-// a cluster.
+// Package compare detects members whose records have diverged. The leader has every member compute
+// a digest of its records at the same log index, and compares the digests. A Comparer does so
+// periodically and on request: before a start, during an upgrade, and to verify a cluster.
 //
-// A member that a majority contradicts is told so and leaves service by itself. How it
-// comes by the records of the others, and what becomes of an upgrade, this package must
-// never know.
+// A member that disagrees with the majority is told so, and takes itself out of service.
 package compare

@@ -1,11 +1,8 @@
-// Package control does what operators ask of the upgrade: start it, or schedule that, pause and
-// resume it, roll it back, complete it, unstage it.
+// Package control handles operators' requests: start, schedule, pause, resume, rollback, complete
+// and unstage.
 //
-// Each call holds the wish against the records and proposes a command: what follows is done by
-// every member's loop, which reads it there. No call waits for the end of an upgrade. Two take
-// longer than a command: Unstage completes an upgrade that has finished before it deletes it,
-// and returns when its archive is deleted here, or after 10 seconds; Inline stages an archive
-// before it starts.
-//
-// This package must never upgrade a member itself.
+// Each call checks the request against the records and proposes a command. The members' loops do
+// the rest, and no call waits for the end of an upgrade. Two calls take longer than one command.
+// Unstage first completes a finished upgrade, then waits up to 10 seconds for the local package to
+// be deleted. Inline stages a package before it starts the upgrade.
 package control

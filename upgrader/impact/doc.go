@@ -1,6 +1,4 @@
-// Package impact measures what an upgrade does to who uses the cluster. While one is under way
-// the members send requests through each other, as clients do: a new connection to the API, a
-// write, a consistent read. What came of them goes into the record of the upgrade.
-//
-// It must never know what is decided from it: no upgrade waits for a probe, or fails by one.
+// Package impact measures an upgrade's effect on clients. During an upgrade the members probe each
+// other as a client would: a new API connection, a write and a consistent read. The results go into
+// the upgrade record. An upgrade never waits for a probe or fails because of one.
 package impact

@@ -1,8 +1,7 @@
-// Package jobs runs the cluster's jobs: work that is done once, whoever leads.
-// The record of a job is its only memory. The leader runs what is to be run and
-// writes down how far it came; when it dies or leaves, the next one takes the job
-// over from there, and what the earlier runner still says is refused (S29). What a
-// job does is handed in as an Action; this package must never know what that is.
+// Package jobs runs the cluster's jobs: resumable work that the leader does once. A job's record is
+// its only state. The leader runs the job's Action and records its progress. If the leader dies or
+// restarts, the next one continues from there, and further writes of the earlier runner are refused
+// (S29).
 package jobs
 
 import (

@@ -1,6 +1,4 @@
-// Package ledger is the one way in and out of the record of the upgrade: it reads the record
-// and what stands around it as of one moment, and proposes the commands that change it.
-// Whoever decides, acts or reports goes by such a Picture and not by the store.
-//
-// It must never know what is decided from it.
+// Package ledger is the only access path to the upgrade record. It reads the record and its context
+// as one consistent Picture, and proposes the commands that change it. Code that decides, acts or
+// reports uses a Picture instead of the store.
 package ledger

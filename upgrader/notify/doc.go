@@ -1,6 +1,5 @@
-// Package notify has operators receive a message when an upgrade needs them, or has ended. What
-// there is to say follows from the records. The leader puts a message on record before it is
-// sent, claims each attempt, and records how it ended, so that whoever leads next continues there.
-//
-// It must never change an upgrade, or have one wait.
+// Package notify sends operators a message when an upgrade needs attention or has ended. Messages
+// are derived from the records. The leader records a message before sending it, claims each attempt
+// and records the result, so that the next leader can continue. Notifications never change or delay
+// an upgrade.
 package notify

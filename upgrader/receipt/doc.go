@@ -1,5 +1,4 @@
-// Package receipt makes the receipt of an upgrade that has ended: who approved it, what it
-// brought to which member, and what clients noticed. The leader signs it for the cluster.
-//
-// It must never change an upgrade, or have one wait.
+// Package receipt builds the receipt of an ended upgrade: who approved it, what each member
+// received, and what clients noticed. The leader signs it for the cluster. Receipts never change or
+// delay an upgrade.
 package receipt

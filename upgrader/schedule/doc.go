@@ -1,6 +1,4 @@
-// Package schedule tells by the wall clock when a scheduled start is due, and whether
-// members may go now: the time and the window belong to the operator. Everything else that
-// an upgrade waits for is measured on a monotonic clock, see rollout.
-//
-// It must never start anything.
+// Package schedule decides whether a scheduled start is due and whether the maintenance window is
+// open. Operators set both, so they use the wall clock. All other waits in an upgrade use a
+// monotonic clock; see package rollout.
 package schedule

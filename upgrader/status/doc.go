@@ -1,7 +1,4 @@
-// Package status is what people and dashboards ask of the upgrade and of the cluster: the
-// tracking profile, issues, how far the data is, what of this version can be used, and the plan
-// to another one. Any member answers, from its own records: this package reads them, and
-// report/ words what they say.
-//
-// It must never know how to change anything, nor wait for another member.
+// Package status answers queries about the upgrade and the cluster: the tracking profile, issues,
+// migration progress, usable features, and the plan to another version. Any member answers from its
+// own records, without waiting for another. Package report does the formatting.
 package status

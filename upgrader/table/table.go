@@ -1,10 +1,7 @@
-// Package table is how everything that moves a record is decided: by rows that are tried in
-// order, of which the first that holds says what is done. What is in no row cannot happen,
-// and the rows are drawn into the docs as they are.
+// Package table implements decision tables: rows are tried in order, and the first match determines
+// the action. The rows are also printed in the documentation.
 //
-// The rollout has tables of its own, in upgrader/rollout: their rows lead from phase to phase.
-//
-// It must never know what a row is about.
+// Package rollout has its own table type, whose rows lead from phase to phase.
 package table
 
 import (

@@ -1,11 +1,7 @@
-// Package trial runs another executable on copies of this member's records, and compares
-// what it makes of them with what this version has made: of the records as they are, of
-// the commands since an upgrade was staged, of one command of every type, and of a
-// cluster's whole life.
+// Package trial runs another binary on copies of this member's records and compares its results
+// with this version's. It covers the current records, the commands since staging, one command of
+// every type, and a scenario of a cluster's whole history.
 //
-// A Runner makes such runs, one at a time, and keeps the copy of the records that they
-// begin with (copies.go).
-//
-// It must never know why an executable is tried and what follows from the result, nor
-// anything of other members: it changes no records and asks nobody.
+// A Runner performs one run at a time and keeps the copy that runs start from. It never touches the
+// live records.
 package trial

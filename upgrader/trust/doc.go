@@ -1,7 +1,5 @@
-// Package trust is whom this member trusts to sign packages, as of now: the keys of the last list
-// in the chain that begins with a key that its own machine has, or those keys while there is no
-// such list. It holds packages on record to that again before they are run, since a key may have
-// been withdrawn after they came.
-//
-// It must never know how a package comes here, nor how it is run.
+// Package trust tracks the keys that this member accepts package signatures from. These are the
+// keys of the last list in the chain that starts at a locally configured key, or the local keys if
+// there is no such list. A staged package is verified again before it runs, because a key may have
+// been revoked since staging.
 package trust

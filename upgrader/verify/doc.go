@@ -1,6 +1,4 @@
-// Package verify holds every member of a cluster at rest to what it should run: its version
-// and image, a write and a read through it, its records. It is what an operator asks for after
-// an upgrade, or at any time.
-//
-// It changes nothing but the canary, and must never know of an upgrade that is to come.
+// Package verify checks every member of a cluster at rest: its version and image, a write and a
+// read through it, and its records. Operators run it after an upgrade or at any other time. It
+// writes only the canary record.
 package verify

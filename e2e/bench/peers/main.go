@@ -1,10 +1,9 @@
-// Command peers is etcd as the benchmarks set it beside Theseus: the server itself, and
-// clients that make requests as fast as they can. It is a module of its own, so that
-// nothing of Theseus depends on etcd.
+// Command peers provides the etcd server and load clients that the benchmarks compare Theseus with.
+// It is a separate module, so that Theseus does not depend on etcd.
 //
-//	peers load [flags]          clients; what came of them goes to stdout as JSON
-//	peers leader-first URL,...  the same URLs, a line each, the leader's first
-//	peers [flags]               an etcd server, with etcd's own flags
+//	peers load [flags]          run clients at full speed and print the results as JSON
+//	peers leader-first URL,...  print the URLs, one per line, the leader's first
+//	peers [flags]               run an etcd server, with etcd's own flags
 package main
 
 import (

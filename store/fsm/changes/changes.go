@@ -1,11 +1,8 @@
-// Package changes is the change feed of the records: which objects each entry of the log
-// created, updated or deleted, for those who follow them.
+// Package changes is the change feed: the objects that each log entry created, updated or deleted.
 //
-// The last changes are kept beside the records and in the same transactions, so that every
-// member has the same, also after a restart or a snapshot. They are no part of the records'
-// digest: a version that does not keep them comes to the same records.
-//
-// The package must never know what an object holds, or who reads of it.
+// Recent changes are written in the same transaction as the records, so all members have the same
+// feed, also after a restart or snapshot. The feed is outside the records' digest, so a version
+// without it computes the same digest.
 package changes
 
 import (

@@ -1,9 +1,9 @@
-// Package fault has what builds with some of the faults do otherwise with records: tests
-// use them as bad releases. In any other build it does nothing.
+// Package fault implements the faults that test builds inject into record handling. In a normal
+// build it does nothing.
 //
-//   - badstate cannot read the records of members.
-//   - badreplay reads every record, and makes other ones of a command: only a comparison
-//     gives it away.
-//   - oneway writes a field when it serves, and not in a trial run: the version before
-//     cannot read the record any more.
+//   - badstate cannot read member records.
+//   - badreplay reads every record but applies a command differently, which only a comparison
+//     detects.
+//   - oneway writes an extra field when serving, but not in a trial run. The previous version then
+//     cannot read the record.
 package fault

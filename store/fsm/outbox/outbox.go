@@ -1,8 +1,6 @@
-// Package outbox is the record of the messages that the cluster sends to its receivers: which
-// there are, who sends one now, and which were received. It is one record, changed by commands
-// of the log, so that every leader knows what the one before has sent.
-//
-// It must never know what a message says, a clock, nor how one is sent.
+// Package outbox holds the replicated state of outgoing notifications: which exist, which member is
+// sending one, and which were delivered. It is a single record, changed by log commands, so each
+// leader knows what its predecessor sent.
 package outbox
 
 import (

@@ -1,8 +1,5 @@
-// Package skim tells of most records that they can be read, without reading them: whoever has
-// to know it of all records that a member has would else spend most of its time on values that
-// nobody wants.
-//
-// It must never be the one that says no: what it is not sure of is decoded.
+// Package skim confirms cheaply that a record is decodable, for callers that check all records but
+// do not need their values. It never rejects a record: if in doubt, the record is decoded in full.
 package skim
 
 import (

@@ -1,4 +1,4 @@
-// Package storetest has what the tests of several rooms of the store need.
+// Package storetest has test helpers that the store's packages share.
 package storetest
 
 import (

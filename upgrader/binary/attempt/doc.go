@@ -1,13 +1,6 @@
-// Package attempt is what is written down of one attempt at another executable, so that
-// whoever comes after a crash knows what was meant and what became of it: the attempt
-// itself, the daemon's heartbeats and last words, how its processes ended, and the
-// verdict. Daemon and watcher share nothing else, and may be of different versions.
+// Package attempt stores the state of one attempt to run another binary, so that it survives a
+// crash: the attempt record, the daemon's heartbeats, its notice of an intended stop, its process
+// exits, and the verdict.
 //
-//	attempt.go    the attempt, from before the swap until it is closed
-//	heartbeat.go  the heartbeats that a daemon gives meanwhile, start.go: how long its start may take
-//	stopping.go   its word that it ends on purpose
-//	ends.go       how its processes ended, each judged once
-//	verdict.go    what follows from that
-//
-// It must never know how an executable is swapped, nor start or end a process.
+// These files are all that the daemon and the watcher share, and the two may be different versions.
 package attempt

@@ -1,5 +1,4 @@
-// Package digest is which bytes an executable holds: its image, sha256:<hex>. It reads
-// files and must never know what an image is good for, nor what version it is.
+// Package digest computes a binary's image: its SHA-256, written as sha256:<hex>.
 package digest
 
 import (

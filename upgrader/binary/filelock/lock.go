@@ -1,6 +1,5 @@
-// Package filelock locks files, so that one daemon at most works on a data directory, and
-// one watcher at most follows an attempt. A lock ends with its process.
-// The package must never know what is done while a lock is held.
+// Package filelock provides the file locks that allow one daemon per data directory and one watcher
+// per attempt. A lock is released when its process exits.
 package filelock
 
 import (

@@ -1,6 +1,5 @@
-// Package selfcheck is the trial run of another executable: the command that runs it and
-// the report that passes between two versions. What is concluded from a report it must
-// never know.
+// Package selfcheck defines the command that starts another binary's trial run, and the report that
+// the two versions exchange.
 package selfcheck
 
 import (

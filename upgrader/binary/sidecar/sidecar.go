@@ -1,7 +1,6 @@
-// Package sidecar is the files beside an executable, which are named ".<base>.<what>":
-// the next one, the previous one, and records of what is being done to it. All are the
-// owner's, and lie in the directory of the executable, because only a rename within one
-// directory is certain to be atomic. What the records say it must never know.
+// Package sidecar manages the files beside a binary, named ".<base>.<kind>": the next binary, the
+// previous one, and the records of a swap. They belong to the binary's owner. They share its
+// directory because only a rename within one directory is sure to be atomic.
 package sidecar
 
 import (

@@ -1,19 +1,14 @@
-// Package program runs the migrations that packages carry: executables that move
-// data to the form of a new version, in steps, and say after each how far they
-// are. It knows a process, its limits and a line protocol; what the data is, who
-// leads and what is on record it must never know.
+// Package program runs a migration's process, enforces its limits, and speaks its line protocol. A
+// migration writes these lines to standard output:
 //
-// What a migration writes on its standard output, a line each:
+//	log TEXT                      a line for the job's log
+//	checkpoint DONE TOTAL TOKEN   progress; the next attempt may resume at TOKEN
+//	estimate ITEMS COMMITS        the items to migrate, and the writes that this takes
 //
-//	log TEXT                      for the log of the job
-//	checkpoint DONE TOTAL TOKEN   so much is done, and the next attempt may begin at TOKEN
-//	estimate ITEMS COMMITS        so much is to be done, in so many writes
-//
-// After a checkpoint it waits for the line "go" on its standard input: by then the
-// checkpoint is kept. That may take long, when the migration is paused or slowed
-// down. It exits with 0 when it is done; what it wrote on its standard error last
-// says why it failed otherwise. Its environment has THESEUS_CHECKPOINT, the TOKEN
-// to begin at; "" is the beginning.
+// After a checkpoint the migration waits for the line "go" on standard input, which confirms that
+// the checkpoint is stored. The wait can be long if the migration is paused or throttled. Exit
+// status 0 means success; otherwise the end of standard error gives the reason. The variable
+// THESEUS_CHECKPOINT holds the TOKEN to resume at, or "" for the beginning.
 package program
 
 import (

@@ -1,5 +1,4 @@
-// Package drawn holds, in tests, a part of a document to what it is drawn from. It must never
-// be used outside of tests.
+// Package drawn lets tests check that a generated section of a document matches its source.
 package drawn
 
 import (

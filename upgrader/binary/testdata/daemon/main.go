@@ -1,6 +1,5 @@
-// Command daemon is what the tests swap: a small server around package binary.
-// One build is every version of it: the bytes behind the last "#" of its own
-// file say how this one behaves.
+// Command daemon is a small server built on package binary, for the tests to swap. One build serves
+// as every version: the bytes after the last "#" in its own file select its behaviour.
 package main
 
 import (
