@@ -210,7 +210,8 @@ DIR ?= .build/screenshots
 screenshots: packages
 	$(GO) run ./e2e/screenshots $(DIR)
 
-bench:
+bench: packages
+	@command -v ansible-playbook >/dev/null || $(call install,ansible-core)
 	$(GO) run ./e2e/bench
 
 # Not a part of bench: it takes as long as many others.

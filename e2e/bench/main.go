@@ -3,7 +3,7 @@
 // an error. A failed measurement is.
 //
 //	bench          everything except scale
-//	bench NAME     one of: stage, memory, rollout, hostile, reads, traffic, params, idle, loss, etcd, drain, trial
+//	bench NAME     one of: service, turn, stage, memory, rollout, hostile, reads, traffic, params, idle, loss, etcd, drain, trial
 //	bench scale    how costs grow with the number of members and records
 package main
 
@@ -37,6 +37,8 @@ type measure struct {
 
 // measures are all there are, in the order in which they run.
 var measures = []measure{
+	{"service", service},
+	{"turn", turn},
 	{"stage", stage},
 	{"memory", memory},
 	{"rollout", rollout},
@@ -112,6 +114,7 @@ func named(names []string) (some []measure, err error) {
 // bench is what the measures share.
 type bench struct {
 	io.Writer
+	builder *lab.Builder
 	dir     string
 	old     string // directory of the binaries of 1.0.0
 	archive string // unsigned, of 1.1.0
@@ -122,7 +125,7 @@ func newBench(ctx context.Context, w io.Writer, dir string) (*bench, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &bench{Writer: w, dir: dir}
+	b := &bench{Writer: w, builder: builder, dir: dir}
 	if b.old, err = builder.Binaries(ctx, lab.Build{Version: "1.0.0"}); err != nil {
 		return nil, err
 	}
@@ -135,12 +138,18 @@ func newBench(ctx context.Context, w io.Writer, dir string) (*bench, error) {
 }
 
 // with runs do on a cluster of its own.
-func (b *bench) with(ctx context.Context, size int, do func(*lab.Cluster) error) (err error) {
+func (b *bench) with(ctx context.Context, size int, do func(*lab.Cluster) error) error {
+	return b.withPlan(ctx, lab.Plan{Size: size}, do)
+}
+
+// withPlan is with for a plan, whose directory and binaries it sets.
+func (b *bench) withPlan(ctx context.Context, plan lab.Plan, do func(*lab.Cluster) error) (err error) {
 	dir, err := os.MkdirTemp(b.dir, "cluster-")
 	if err != nil {
 		return err
 	}
-	c, err := lab.Start(ctx, lab.Plan{Dir: dir, Bin: b.old, Size: size})
+	plan.Dir, plan.Bin = dir, b.old
+	c, err := lab.Start(ctx, plan)
 	defer func() {
 		end, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 		defer cancel()
