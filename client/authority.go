@@ -13,11 +13,12 @@ import (
 	"time"
 )
 
-// shownLimit is how long a member may take to show its certificate.
+// shownLimit is the timeout for fetching a member's certificate.
 const shownLimit = 15 * time.Second
 
-// ShownCA is the CA that a member shows as its own. Whether it is that of the right cluster only a
-// person knows, or who has its fingerprint. nil is that the CAs of this machine know the member.
+// ShownCA returns the CA certificate that the member at endpoint presents, or nil if the system's
+// CAs already trust the member. The result is not authenticated: compare its [Fingerprint] with a
+// known value before trusting it.
 func ShownCA(ctx context.Context, endpoint string) (*x509.Certificate, error) {
 	base, err := parseEndpoint(endpoint)
 	if err != nil {
@@ -47,8 +48,8 @@ func ShownCA(ctx context.Context, endpoint string) (*x509.Certificate, error) {
 	return last, nil
 }
 
-// shown are the certificates of a member, which are not verified: nothing but a question whether it
-// is alive is sent.
+// shown returns a member's certificate chain without verifying it. It sends only a health check,
+// without credentials.
 func shown(ctx context.Context, base *url.URL) ([]*x509.Certificate, error) {
 	c := connections(&tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true})
 	defer c.CloseIdleConnections()
@@ -69,7 +70,7 @@ func shown(ctx context.Context, base *url.URL) ([]*x509.Certificate, error) {
 	return answer.TLS.PeerCertificates, nil
 }
 
-// Fingerprint is the SHA-256 by which people know a certificate.
+// Fingerprint returns the SHA-256 of a certificate, in hex.
 func Fingerprint(c *x509.Certificate) string {
 	sum := sha256.Sum256(c.Raw)
 	return hex.EncodeToString(sum[:])

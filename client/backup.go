@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Download writes what a path answers to w as it comes, however long that takes.
-// It reports an error when less came than was promised, or nothing for a minute.
+// Download streams the response for path (see [Path]) to w. It has no overall timeout, but fails if
+// the body is truncated or stalls for a minute.
 func (c *Client) Download(ctx context.Context, path string, w io.Writer) (size int64, err error) {
 	err = c.first(true, func(member *Client) (err error) {
 		size, err = member.download(ctx, path, w)
@@ -55,7 +55,7 @@ func (c *Client) download(ctx context.Context, path string, w io.Writer) (size i
 	return size, nil
 }
 
-// moving puts a stall off whenever something comes.
+// moving resets the stall timer on every write.
 type moving struct {
 	io.Writer
 	stall *time.Timer
@@ -66,12 +66,12 @@ func (m moving) Write(b []byte) (int, error) {
 	return m.Writer.Write(b)
 }
 
-// backupWithin is how long a backup may take: members give each other a second for each MiB, and the
-// largest that can be restored has 4096.
+// backupWithin is the timeout of a backup. Members allow each other one second per MiB, and the
+// largest restorable backup has 4096 MiB.
 const backupWithin = 2 * time.Hour
 
-// Backup has the member that is asked make a backup, and reads what it is into into. It takes as long
-// as to write all records, and until another member has a copy.
+// Backup creates a backup on the member and decodes its description, a [model.Backup], into into.
+// It returns once all records are written and a second member has a copy.
 func (c *Client) Backup(ctx context.Context, reason string, into any) error {
 	const path = "backups"
 	r, err := carrying(http.MethodPost, path, map[string]string{"reason": reason})
@@ -86,8 +86,7 @@ func (c *Client) Backup(ctx context.Context, reason string, into any) error {
 	return decode(path, a.body, into)
 }
 
-// Restore sends a backup to a new cluster, of which size bytes. Every login has
-// ended when it returns.
+// Restore loads a backup of size bytes into a new cluster. It ends all existing logins.
 func (c *Client) Restore(ctx context.Context, body io.Reader, size int64) (r model.Restored, err error) {
 	up := uploading(body, size)
 	up.path = "backups/restore"

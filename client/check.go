@@ -5,9 +5,9 @@ import (
 	"net/http"
 )
 
-// Check has every member try the staged version out, and reads the report of what
-// stands in the way of a start with these options into into. It takes as long as the
-// trial runs do.
+// Check runs the preflight checks for a start with these options, including a trial run of the
+// staged version on every member. It waits for the trial runs and decodes the [model.CheckReport]
+// into into.
 func (c *Client) Check(ctx context.Context, o RunOptions, into any) error {
 	const path = "system/upgrade/check"
 	r, err := carrying(http.MethodPost, path, o.body())

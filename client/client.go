@@ -13,32 +13,32 @@ import (
 	"time"
 )
 
-// Config says which member to ask, and as whom.
+// Config holds a client's endpoints and credentials. Only Endpoint is required.
 type Config struct {
 	Endpoint string   // https://host:port of any member
-	Others   []string // of further members, to go on through when that one is gone
-	Token    string   // bearer token; when set, User and Password are not used
+	Others   []string // further endpoints, tried when Endpoint does not answer
+	Token    string   // bearer token; takes precedence over User and Password
 	User     string
 	Password string
-	CA       []byte        // PEM certificates to trust; none: those of the system
-	Insecure bool          // take any certificate
-	Patience time.Duration // how long reads are tried again when nothing answers; 0: one try
+	CA       []byte        // PEM certificates to trust; default: the system's
+	Insecure bool          // skip certificate verification
+	Patience time.Duration // how long to retry unanswered reads; default: no retry
 }
 
-// Client asks one member. It may be used by many goroutines at once.
+// Client is a connection to a cluster. It is safe for concurrent use.
 type Client struct {
 	base      *url.URL
 	authorize func(*http.Request)
 	http      *http.Client
 	patience  time.Duration
 	others    []*Client
-	from      *atomic.Int32 // who is asked first: c, or one of others, that answered last
+	from      *atomic.Int32 // endpoint to try first: 0 is c, n is others[n-1]
 
 	upgrade    string                  // see ForUpgrade
 	lastStaged *atomic.Pointer[string] // the package that Start is for, until it is started or unstaged
 }
 
-// New makes a client; nothing is sent yet.
+// New returns a client. It validates the configuration but sends no request.
 func New(c Config) (*Client, error) {
 	base, err := parseEndpoint(c.Endpoint)
 	if err != nil {
@@ -59,13 +59,13 @@ func New(c Config) (*Client, error) {
 	return made, nil
 }
 
-// Close drops the connections that are idle. The client may still be used.
+// Close closes idle connections. The client remains usable.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// Endpoint is the URL of the member that is asked.
+// Endpoint returns the URL of the client's primary member.
 func (c *Client) Endpoint() string { return c.base.String() }
 
-// at is the same client, asking another member of the same cluster.
+// at returns a copy of the client for another member of the same cluster.
 func (c *Client) at(endpoint string) (*Client, error) {
 	base, err := parseEndpoint(endpoint)
 	if err != nil {
@@ -76,7 +76,7 @@ func (c *Client) at(endpoint string) (*Client, error) {
 	return &other, nil
 }
 
-// parseEndpoint takes https only: a login must not cross the network in clear.
+// parseEndpoint accepts only https, so that credentials are never sent in clear text.
 func parseEndpoint(s string) (*url.URL, error) {
 	u, err := url.Parse(strings.TrimRight(s, "/"))
 	if err != nil || u.Scheme != "https" || u.Host == "" || u.Path != "" || u.RawQuery != "" || u.User != nil {
@@ -85,7 +85,7 @@ func parseEndpoint(s string) (*url.URL, error) {
 	return u, nil
 }
 
-// withoutLogin is an address, or what should be one, without what may be a password.
+// withoutLogin strips credentials from a possibly malformed URL.
 func withoutLogin(s string) string {
 	begin := 0
 	if i := strings.Index(s, "://"); i >= 0 {
@@ -124,9 +124,9 @@ func authorization(c Config) func(*http.Request) {
 	}
 }
 
-// connections are HTTP/1.1 only, as the API port is: a Transport with its own
-// TLS configuration does not ask for HTTP/2 (net/http, Transport.onceSetNextProtoDefaults).
-// Redirects are not followed: no member sends one, and a login must not travel along.
+// connections returns an HTTP/1.1 client, to match the API port: a Transport with its own TLS
+// configuration does not negotiate HTTP/2. Redirects are not followed, since members send none and
+// credentials must not leak to another host.
 func connections(t *tls.Config) *http.Client {
 	return &http.Client{
 		Transport: &http.Transport{

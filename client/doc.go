@@ -5,9 +5,11 @@
 // sent once: if the connection breaks before the response, the outcome is unknown, and the error
 // says so.
 //
-// A response of status 400 or above is returned as a *[model.Error]. A missing response is an
-// *[Unreachable].
+// An upgrade takes three calls: [Client.Stage] or [Client.Upload], [Client.Start], and
+// [Follower.Run].
 //
-// The package reads no environment variables or configuration files; all settings come from
-// [Config].
+// A response of status 400 or above is returned as a *[Refusal], which wraps a *[model.Error]. A
+// missing response is an *[Unreachable].
+//
+// All settings come from [Config], except for the proxy, which follows HTTPS_PROXY and NO_PROXY.
 package client

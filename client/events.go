@@ -15,39 +15,40 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Event is one as the server sent it.
+// Event is an event from the server, with its object left undecoded.
 type Event struct {
 	model.Event
 	Object json.RawMessage
-	Raw    json.RawMessage `json:"-"` // all of it
+	Raw    json.RawMessage `json:"-"` // the whole event
 }
 
-// Watcher follows events through restarts of every member. It goes on with another member where
-// one has ended, and hands out each event once.
+// Watcher follows the event stream across member restarts. When a stream ends, it resumes on
+// another member, and delivers each event once. Client, See and Lost are required.
 type Watcher struct {
 	Client  *Client
-	Filter  string        // TYPE.ACTION.KEY; "": all
-	After   string        // the id of the last event that is known; "": from now on
-	Silence time.Duration // give up when nobody has answered for so long
+	Filter  string        // TYPE.ACTION.KEY; default: all events
+	After   string        // resume after this event ID; default: new events only
+	Silence time.Duration // give up after this long without an answer; must be set to survive a restart
 
-	// See is called with each event, until it returns that this is enough, or an error. Where another try may
-	// help, as when a member refuses something for now, it is called with that event again.
+	// See is called for each event. Run ends when it returns true or an error. If the error is
+	// transient, such as a 503 from a member, See is called again with the same event.
 	See  func(Event) (enough bool, err error)
-	Lost func(err error) // called for every try that nobody answered
+	Lost func(err error) // called after each failed attempt
 
-	next string // the id that was read last
+	next string // the ID read most recently
 }
 
-// quiet is for how long a stream may have nothing to say: it has a line every 15 seconds.
+// quiet is the idle timeout of a stream. The server sends a line every 15 seconds.
 const quiet = 45 * time.Second
 
-// errQuiet ends a stream whose member has nothing to say any more.
+// errQuiet ends a stream that has been idle for too long.
 var errQuiet = fmt.Errorf("nothing came for %s", quiet)
 
-// errEnough ends a stream from which nothing more is wanted.
+// errEnough ends a stream once See has returned true.
 var errEnough = errors.New("this was enough")
 
-// Run returns when See has enough, and else why it cannot go on.
+// Run delivers events until See returns true, and then returns nil. Otherwise it returns the error
+// that stopped it.
 func (w Watcher) Run(ctx context.Context) error {
 	ask := append([]*Client{w.Client}, w.Client.others...)
 	met, heard := false, time.Now()
@@ -80,7 +81,7 @@ func (w Watcher) Run(ctx context.Context) error {
 	}
 }
 
-// passing reports whether another try may help.
+// passing reports whether err is transient.
 func (w Watcher) passing(err error, met bool) bool {
 	var refused *model.Error
 	if errors.As(err, &refused) {
@@ -90,11 +91,11 @@ func (w Watcher) passing(err error, met bool) bool {
 	return errors.As(err, &gone) && (met || again(err))
 }
 
-// others are the members that c knows of; their certificates are verified as its own is.
+// others returns clients for the other members that c knows, with the same TLS settings.
 func (w Watcher) others(ctx context.Context, c *Client) (all []*Client) {
 	var peers []model.Peer
 	if _, err := impatient([]*Client{c})[0].Read(ctx, "system/consensus/peers", nil, &peers); err != nil {
-		return nil // it will be asked again itself
+		return nil // c itself is retried
 	}
 	for _, p := range peers {
 		if other, err := c.at(p.ApiUrl); err == nil && other.Endpoint() != c.Endpoint() {
@@ -104,7 +105,7 @@ func (w Watcher) others(ctx context.Context, c *Client) (all []*Client) {
 	return all
 }
 
-// stream reads the events of one member until it ends them; then the error is nil.
+// stream reads one member's events. It returns nil if the member ends the stream.
 func (w *Watcher) stream(ctx context.Context, c *Client) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -144,7 +145,8 @@ func (w *Watcher) stream(ctx context.Context, c *Client) error {
 	return nil
 }
 
-// broken is a stream that broke off. One that was quiet for too long was not called off by anybody.
+// broken wraps the error of a broken stream. It reports an idle timeout as such, not as a
+// cancellation.
 func (c *Client) broken(ctx context.Context, err error) error {
 	if errors.Is(context.Cause(ctx), errQuiet) {
 		err = errQuiet
@@ -152,7 +154,7 @@ func (c *Client) broken(ctx context.Context, err error) error {
 	return &Unreachable{Endpoint: c.Endpoint(), Err: bare(err)}
 }
 
-// take reads one line. The id of an event comes before its data.
+// take parses one line of the stream. An event's ID precedes its data.
 func (w *Watcher) take(line string) error {
 	name, value, _ := strings.Cut(line, ": ")
 	switch name {
@@ -169,7 +171,7 @@ func (w *Watcher) take(line string) error {
 		if err != nil {
 			return err // it is sent again, if that may help
 		}
-		w.After = w.next // the stream may break off before the end of the event
+		w.After = w.next // the stream may break before the event's closing blank line
 		if enough {
 			return errEnough
 		}

@@ -15,10 +15,10 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Unreachable is returned when a member gave no answer, or not a whole one.
+// Unreachable is the error for a missing or incomplete response.
 type Unreachable struct {
 	Endpoint string
-	// Sent says that the request may have arrived: a write may have been done.
+	// Sent is true if the request was a write that may have been applied.
 	Sent bool
 	Err  error
 }
@@ -32,12 +32,12 @@ func (e *Unreachable) Error() string {
 
 func (e *Unreachable) Unwrap() error { return e.Err }
 
-// unreachable puts a transport error in words; whoever called it off is told so.
+// unreachable wraps a transport error. If ctx has ended, it returns ctx's error instead.
 func (c *Client) unreachable(ctx context.Context, r request, connected bool, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	var network *net.OpError // which has limits of its own
+	var network *net.OpError // dialing has its own timeouts
 	if errors.Is(err, context.DeadlineExceeded) && !errors.As(err, &network) {
 		err = fmt.Errorf("no answer within %s", r.within)
 	}
@@ -49,7 +49,7 @@ func untrusted(err error) bool {
 	return errors.As(err, &bad)
 }
 
-// bare takes off the method and URL that net/http puts before the cause.
+// bare strips the method and URL that net/http adds to an error.
 func bare(err error) error {
 	var u *url.Error
 	if errors.As(err, &u) {
@@ -58,7 +58,7 @@ func bare(err error) error {
 	return err
 }
 
-// Refusal is a *model.Error, with who has answered it.
+// Refusal is an error response. Err is a *[model.Error], and Endpoint is the member that sent it.
 type Refusal struct {
 	Endpoint string
 	Err      error
@@ -67,8 +67,8 @@ type Refusal struct {
 func (e *Refusal) Error() string { return e.Err.Error() }
 func (e *Refusal) Unwrap() error { return e.Err }
 
-// refusal is the error in an answer of 400 and above; an answer that is not in
-// the API's shape comes from something else, such as a proxy, and is shown as it is.
+// refusal decodes a response of status 400 or above. A body in another format, such as a proxy's,
+// is quoted.
 func refusal(status int, body []byte) error {
 	var e model.Error
 	if err := json.Unmarshal(body, &e); err != nil || e.Type == "" && len(e.Messages) == 0 {
@@ -78,7 +78,7 @@ func refusal(status int, body []byte) error {
 	return &e
 }
 
-// notTheseus is the type of a refusal that a proxy or another server has written.
+// notTheseus is the error type for responses from a proxy or another server.
 const notTheseus = "CLIENT_ERROR"
 
 func strange(status int, body []byte) error {
@@ -95,8 +95,9 @@ func strange(status int, body []byte) error {
 		fmt.Sprintf("the answer is not from a Theseus server: %d %s: %q", status, http.StatusText(status), text)}}
 }
 
-// Standing is the status for a person: the API says failed of every upgrade that did not
-// finish, and who asked for that end sees no failure.
+// Standing returns an upgrade's status for display. The API reports every upgrade that did not
+// finish as failed. If a user (by) requested the rollback or stop, Standing returns "rolled back"
+// or "stopped" instead.
 func Standing(status string, o model.Outcome, by string) string {
 	if by != "" && (o == model.OutcomeRolledBack || o == model.OutcomeStopped) {
 		return strings.ReplaceAll(string(o), "-", " ")

@@ -11,42 +11,43 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// ErrCleared is returned by a Follower when the upgrade it saw is gone.
+// ErrCleared is returned by a Follower when its upgrade is unstaged or replaced.
 var ErrCleared = errors.New("the upgrade was unstaged while it was followed: every member stays on the version that it runs")
 
-// Follower follows an upgrade to its end, through restarts of every member: when
-// the member it asks is silent it asks the others that the upgrade names.
+// Follower polls an upgrade until it ends. When a member stops answering, it switches to the other
+// members of the upgrade. Only Until and Staging are optional.
 type Follower struct {
 	Client  *Client
-	Every   time.Duration   // between two looks
-	Silence time.Duration   // give up when nobody has answered for so long
-	See     func(Upgrade)   // called with every state that is newer than the last
-	Lost    func(err error) // called for every look that nobody answered
+	Every   time.Duration   // polling interval
+	Silence time.Duration   // give up after this long without an answer
+	See     func(Upgrade)   // called with each polled state, unless it is older than the last
+	Lost    func(err error) // called after each failed poll
 
-	// Until, if it is there, says of a state that is not the end that it is one
-	// for this caller.
+	// Until, if set, ends Run early when it returns true.
 	Until func(Upgrade) bool
 
-	// Staging, if it is there, is called while an archive is being staged and nothing else
-	// is there to be followed: that is waited for.
+	// Staging, if set, makes Run wait while a package is being staged and there is no upgrade to
+	// follow yet. It is called with a description on each poll.
 	Staging func(what string)
 }
 
-// follow is what a Follower remembers between two looks.
+// follow is a Follower's state between polls.
 type follow struct {
 	Follower
-	ask  []*Client // the member asked is the first
+	ask  []*Client // the first is polled next
 	last Upgrade
 	seen bool
 }
 
-// Run returns the last state when the upgrade has finished or failed, or an
-// error: ErrCleared, a refusal, or the last cause of the silence. The end is
-// believed only from a consistent read: a member that was just restarted may
-// still show the one of an earlier run.
+// Run returns the final state once the upgrade has finished or failed. A failed upgrade is not an
+// error: check [Upgrade.Outcome]. The error is [ErrCleared], a [Refusal], the context's error, or
+// the last failure before Silence ran out.
+//
+// Run confirms the end with a consistent read, because a member that has just restarted may still
+// show the end of an earlier run.
 func (f Follower) Run(ctx context.Context) (Upgrade, error) {
 	patient := *f.Client
-	patient.patience = 0 // the looks themselves are the tries
+	patient.patience = 0 // polling already retries
 	w := &follow{Follower: f, ask: append([]*Client{&patient}, impatient(f.Client.others)...)}
 	heard := time.Now()
 	for {
@@ -65,7 +66,7 @@ func (f Follower) Run(ctx context.Context) (Upgrade, error) {
 	}
 }
 
-// impatient are the same clients, which ask once.
+// impatient returns copies of the clients that do not retry.
 func impatient(all []*Client) (once []*Client) {
 	for _, c := range all {
 		one := *c
@@ -75,8 +76,8 @@ func impatient(all []*Client) (once []*Client) {
 	return once
 }
 
-// look reads the state once. over: that was all, with err if it ended badly;
-// an err without over is a silence that may pass.
+// look polls once. If over is true, following has ended, and err is its result. Otherwise err is
+// transient.
 func (w *follow) look(ctx context.Context) (over bool, err error) {
 	u, err := w.ask[0].Upgrade(ctx, false)
 	if err == nil && (u.Over() || w.Client.replaced(u)) || missing(err) {
@@ -102,7 +103,7 @@ func (w *follow) look(ctx context.Context) (over bool, err error) {
 	return false, err
 }
 
-// take keeps u unless it is older than what was seen, which a member that lags may show.
+// take accepts u, unless it is a stale state from a lagging member.
 func (w *follow) take(u Upgrade) (over bool) {
 	if u.Index < w.last.Index {
 		return false
@@ -116,8 +117,7 @@ func (w *follow) take(u Upgrade) (over bool) {
 	return u.Over() || w.Until != nil && w.Until(u)
 }
 
-// meet adds the other members as ones to ask. Their certificates are verified
-// as the first one's is.
+// meet adds the other members as fallback endpoints, with the same TLS settings.
 func (w *follow) meet(nodes []Node) {
 	for _, n := range nodes {
 		if other, err := w.ask[0].at(n.API); err == nil && other.Endpoint() != w.ask[0].Endpoint() {
@@ -126,8 +126,8 @@ func (w *follow) meet(nodes []Node) {
 	}
 }
 
-// beingStaged is the archive that is being staged when there is no upgrade, or only the one
-// before it; "" is none.
+// beingStaged describes the package being staged, if there is no upgrade or only an ended one.
+// Otherwise it returns "".
 func beingStaged(u Upgrade, err error) string {
 	var e *model.Error
 	switch {
@@ -144,9 +144,9 @@ func missing(err error) bool {
 	return errors.As(err, &e) && e.Code == http.StatusNotFound
 }
 
-// passing says that err may go away by itself: silence, or a server that is
-// starting or without a leader. A certificate that can't be verified is final
-// only before the first answer: after that it is one of the other members'.
+// passing reports whether err is transient: no answer, or a server that is starting or has no
+// leader. A certificate error is final only before the first answer; later it may concern just one
+// of the other members.
 func (w *follow) passing(err error) bool {
 	var e *model.Error
 	if errors.As(err, &e) {

@@ -7,15 +7,14 @@ import (
 	"net/http"
 )
 
-// Progress reads how far the data of the upgrade is into into.
+// Progress decodes the upgrade's migration progress, a [model.MigrationReport], into into.
 func (c *Client) Progress(ctx context.Context, into any) error {
 	_, err := c.Read(ctx, "system/upgrade/progress", nil, into)
 	return err
 }
 
-// Complete completes an upgrade that does not do so by itself, without waiting for
-// the members named, and reads its state into into. It takes as long as the final
-// check of what was migrated does.
+// Complete makes a finished upgrade permanent, without waiting for the members named in without. It
+// waits for the final check of migrated data, and decodes the tracking profile into into.
 func (c *Client) Complete(ctx context.Context, without []string, into any) error {
 	const path = "system/upgrade/complete"
 	raw, err := json.Marshal(map[string][]string{"without": without})

@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// outgoing is an archive on its way out. net/http may read on for a moment after
-// the answer has come.
+// outgoing is the request body of an upload. net/http may still read it briefly after the response
+// has arrived.
 type outgoing struct {
 	from io.Reader
-	at   int64 // of the archive
+	at   int64 // offset in the package
 	tell func(int64)
 
-	stall   *time.Timer // ends the request unless it is read from
+	stall   *time.Timer // cancels the request unless a read resets it
 	stalled atomic.Bool
 	sent    atomic.Int64
 }
@@ -23,7 +23,7 @@ func (o *outgoing) Read(b []byte) (int, error) {
 	sent := o.sent.Add(int64(n))
 	o.tell(o.at + sent)
 	if err != nil {
-		o.stall.Stop() // what is waited for now is the answer
+		o.stall.Stop() // only the response is outstanding now
 		return n, err
 	}
 	o.stall.Reset(stallLimit)

@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// Plan reads the way to a version into into, over the versions that the caller
-// knows of. An empty to is the version that is staged.
+// Plan decodes the [model.Plan] for reaching version to into into. An empty to means the staged
+// version. known lists the releases that are available as intermediate steps, in the format of
+// [model.Release.String].
 func (c *Client) Plan(ctx context.Context, to string, known []string, into any) error {
 	query := url.Values{}
 	if to != "" {

@@ -19,32 +19,33 @@ import (
 )
 
 const (
-	readWithin  = 15 * time.Second // a consistent read may be held for 10
-	writeWithin = 30 * time.Second // a write may be held for 10, twice over
+	readWithin  = 15 * time.Second // the server may hold a consistent read for 10 s
+	writeWithin = 30 * time.Second // the server may hold a write for 10 s, twice
 	firstPause  = 50 * time.Millisecond
 	longPause   = time.Second
 	answerLimit = 64 << 20 // bytes
 )
 
-// request is one call of the API. A within of 0 sets no limit.
+// request is one API call. within is its timeout; 0 means none.
 type request struct {
 	method, path string
 	query        url.Values
 	header       http.Header
 	body         io.Reader
-	size         int64 // of body; -1: not known
+	size         int64 // of body; -1 if unknown
 	within       time.Duration
 }
 
-// answer is a whole answer below 400.
+// answer is a fully read response.
 type answer struct {
 	status int
-	index  uint64 // X-Theseus-Index; 0 when it is not there
+	index  uint64 // X-Theseus-Index; 0 if absent
 	ahead  time.Duration
 	body   []byte
 }
 
-// Path joins segments to a path below /api/v3; each is escaped, slashes too.
+// Path joins segments into a path relative to /api/v3. It escapes each segment, including its
+// slashes.
 func Path(segments ...string) string {
 	escaped := make([]string, len(segments))
 	for i, s := range segments {
@@ -53,15 +54,15 @@ func Path(segments ...string) string {
 	return strings.Join(escaped, "/")
 }
 
-// ParamPath is the path of one param. The slashes of its key stay as they are,
-// as Digital Rebar's clients send them.
+// ParamPath returns the path of a profile's param. Slashes in the key stay unescaped, as Digital
+// Rebar's clients send them.
 func ParamPath(profile, key string) string {
 	return Path(append([]string{"profiles", profile, "params"}, strings.Split(key, "/")...)...)
 }
 
-// Read gets path (see Path) into into, and answers the index of the store that
-// it was read at. It may be called again at will, and does so itself while
-// nothing answers. Numbers without a type of their own arrive as json.Number.
+// Read gets path (see [Path]), decodes the response into into, and returns the log index that the
+// member had applied. It retries for up to [Config.Patience]. Untyped numbers are decoded as
+// json.Number.
 func (c *Client) Read(ctx context.Context, path string, query url.Values, into any) (index uint64, err error) {
 	a, err := c.read(ctx, path, query)
 	if err != nil {
@@ -74,7 +75,7 @@ func (c *Client) read(ctx context.Context, path string, query url.Values) (answe
 	return c.get(ctx, request{path: path, query: query})
 }
 
-// get sends r as a GET, and repeats it while nothing answers.
+// get sends r as a GET, and retries while no member answers.
 func (c *Client) get(ctx context.Context, r request) (a answer, err error) {
 	r.method, r.within = http.MethodGet, readWithin
 	until := time.Now().Add(c.patience)
@@ -86,7 +87,7 @@ func (c *Client) get(ctx context.Context, r request) (a answer, err error) {
 	}
 }
 
-// again says that nothing answered and that this may change by itself.
+// again reports whether err is a missing response that a retry may fix.
 func again(err error) bool {
 	u, silent := err.(*Unreachable)
 	return silent && !untrusted(u.Err)
@@ -103,8 +104,8 @@ func rest(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// Write sends body (nil for none) as JSON, once, and reads the answer into into
-// (nil to drop it). It answers the status, which is below 400.
+// Write sends body as JSON, without retrying, and decodes the response into into. Either may be
+// nil. It returns the HTTP status.
 func (c *Client) Write(ctx context.Context, method, path string, body, into any) (status int, err error) {
 	r, err := carrying(method, path, body)
 	if err != nil {
@@ -118,7 +119,7 @@ func (c *Client) Write(ctx context.Context, method, path string, body, into any)
 	return a.status, decode(path, a.body, into)
 }
 
-// carrying is a request with body (nil for none) as JSON.
+// carrying returns a request with a JSON body, or without a body if body is nil.
 func carrying(method, path string, body any) (request, error) {
 	r := request{method: method, path: path}
 	if body == nil {
@@ -146,7 +147,7 @@ func decode(path string, body []byte, into any) error {
 	return nil
 }
 
-// do sends r once and reads the whole answer, from the first of the members that answers.
+// do sends r to the first member that answers, and reads the whole response.
 func (c *Client) do(ctx context.Context, r request) (a answer, err error) {
 	err = c.first(r.method == http.MethodGet, func(member *Client) (err error) {
 		a, err = member.once(ctx, r)
@@ -155,11 +156,13 @@ func (c *Client) do(ctx context.Context, r request) (a answer, err error) {
 	return a, err
 }
 
-// quickly is how fast a member refuses a read that another one may answer: its store has stopped, for
-// example. One that has waited for a leader takes longer, and so would the others.
+// quickly bounds the time within which a 503 makes a read try the next member. A fast 503 is a
+// local problem, such as a stopped store. A slow one has waited for a leader, as the others would
+// too.
 const quickly = time.Second
 
-// first has ask try the members until one answers. A write that may have arrived goes to no other one.
+// first calls ask for each member until one answers. A write that may have arrived is not sent to
+// another member.
 func (c *Client) first(reads bool, ask func(member *Client) error) (err error) {
 	all := append([]*Client{c}, c.others...)
 	from := int(c.from.Load())
@@ -173,7 +176,7 @@ func (c *Client) first(reads bool, ask func(member *Client) error) (err error) {
 				refused = err
 				continue
 			}
-			c.from.Store(int32(at)) // each try of one that hangs takes seconds
+			c.from.Store(int32(at)) // start here next time: trying a hung member costs seconds
 			return err
 		}
 		if gone.Sent || untrusted(gone.Err) {
@@ -181,7 +184,7 @@ func (c *Client) first(reads bool, ask func(member *Client) error) (err error) {
 		}
 	}
 	if refused != nil {
-		return refused // somebody is there, and says why
+		return refused // more informative than a connection error
 	}
 	return err
 }
@@ -198,9 +201,9 @@ func (c *Client) once(ctx context.Context, r request) (answer, error) {
 		limited, cancel = context.WithTimeout(ctx, r.within)
 		defer cancel()
 	}
-	var connected atomic.Bool // and shaken hands: no byte of r goes out before
+	var connected atomic.Bool // set after the handshake; no byte of r is sent earlier
 	req, err := c.prepare(httptrace.WithClientTrace(limited, &httptrace.ClientTrace{
-		GetConn: func(string) { connected.Store(false) }, // again, if the one before was closed and nothing was sent
+		GetConn: func(string) { connected.Store(false) }, // called again if a reused connection was closed before sending
 		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
 	}), r)
 	if err != nil {
@@ -226,8 +229,8 @@ func (c *Client) once(ctx context.Context, r request) (answer, error) {
 	return a, nil
 }
 
-// ahead is by how much the clock of who answers is ahead of this machine's; 0: by less than can
-// be told, as the header has whole seconds, or it does not say.
+// ahead returns how far the server's clock is ahead of the local one. It returns 0 if the Date
+// header is missing or the offset is within its one-second precision.
 func ahead(h http.Header) time.Duration {
 	at, err := http.ParseTime(h.Get("Date"))
 	if err != nil {
@@ -240,7 +243,7 @@ func ahead(h http.Header) time.Duration {
 }
 
 func (c *Client) prepare(ctx context.Context, r request) (*http.Request, error) {
-	if whole, is := r.body.(*bytes.Reader); is { // it may have been read for a member that died before it got any
+	if whole, is := r.body.(*bytes.Reader); is { // an attempt on another member may have consumed it
 		if _, err := whole.Seek(0, io.SeekStart); err != nil {
 			return nil, err
 		}

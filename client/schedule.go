@@ -5,8 +5,8 @@ import (
 	"net/http"
 )
 
-// Cancel takes back a start that was scheduled; what is staged stays so. A second
-// call is refused with 404.
+// Cancel cancels a scheduled start and leaves the package staged. It fails with 404 if no start is
+// scheduled.
 func (c *Client) Cancel(ctx context.Context) error {
 	_, err := c.act(ctx, request{method: http.MethodDelete, path: "system/upgrade/run", within: writeWithin}, nil)
 	return err

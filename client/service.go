@@ -19,20 +19,21 @@ func (c *Client) RestartService(ctx context.Context, name string, o RunOptions) 
 
 // PointOfNoReturn says when an upgrade of a service can no longer be rolled back.
 type PointOfNoReturn struct {
+	// When lists the events that end the possibility of a rollback.
 	When   []string `json:"when"`
 	Passed string   `json:"passed"` // RFC 3339; "" until it is passed
 }
 
-// Services returns the adopted services of the cluster, by name.
+// Services returns the cluster's adopted services, sorted by name.
 func (c *Client) Services(ctx context.Context) (all []model.Service, err error) {
 	_, err = c.Read(ctx, "services", nil, &all)
 	return all, err
 }
 
-// OfService reports whether the upgrade is one of services, and not of theseusd.
+// OfService reports whether the upgrade is for services rather than theseusd.
 func (u Upgrade) OfService() bool { return u.Service != "" && u.Service != "theseus" }
 
-// Versions returns From and To for people: those of a patch have the start of their image.
+// Versions returns From and To for display. For a patch, they include a prefix of the image.
 func (u Upgrade) Versions() (from, to string) {
 	return cmp.Or(u.FromLabel, u.From), cmp.Or(u.ToLabel, u.To)
 }

@@ -10,13 +10,13 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// ForUpgrade returns a client that acts on one upgrade only. archive is the digest of its
-// package as sha256:<hex>, from Upgrade.Archive or BlobInfo.Path. While another upgrade is on
-// record, Start, Pause, Resume, Rollback, Complete, Cancel and Unstage change nothing and
-// return a refusal with code 409, and a Follower returns ErrCleared.
+// ForUpgrade returns a client that acts on one upgrade only. archive is the digest of its package
+// as sha256:<hex>, from Upgrade.Archive or BlobInfo.Path. While another upgrade is on record,
+// Start, Pause, Resume, Rollback, Complete, Cancel and Unstage change nothing and return a refusal
+// with code 409, and a Follower returns ErrCleared.
 //
-// Without ForUpgrade, Start is for the package that the client has just staged, if there is
-// one, and every other call is for the upgrade that is on record when it is made.
+// Without ForUpgrade, Start applies to the package that the client has just staged, if any. Every
+// other call applies to the upgrade on record at that moment.
 func (c *Client) ForUpgrade(archive string) *Client {
 	bound := *c
 	bound.upgrade = archive
@@ -43,8 +43,8 @@ func (c *Client) act(ctx context.Context, r request, into any) (answer, error) {
 	return a, decode(r.path, a.body, into)
 }
 
-// recheck returns the name of the upgrade to act on, or "" if there is none to name: the
-// member then says what is missing, or drops the upload that is under way.
+// recheck returns the name of the upgrade to act on, or "" if there is none. The member then
+// reports what is missing, or drops the upload in progress.
 func (c *Client) recheck(ctx context.Context) (name string, err error) {
 	a, err := c.get(ctx, request{path: "system/upgrade/status", query: url.Values{"consistent": {"true"}}, header: http.Header{"Cache-Control": {"no-cache"}}})
 	var u Upgrade
@@ -65,12 +65,12 @@ func (c *Client) recheck(ctx context.Context) (name string, err error) {
 	return cmp.Or(c.upgrade, u.Archive), nil
 }
 
-// replaced reports whether u is another upgrade than the one that c is for.
+// replaced reports whether c is bound to an upgrade other than u.
 func (c *Client) replaced(u Upgrade) bool {
 	return c.upgrade != "" && u.Archive != "" && u.Archive != c.upgrade
 }
 
-// conflict is the refusal that a member gives for err.
+// conflict wraps err as the 409 that a member would return.
 func (c *Client) conflict(err error) error {
 	return &Refusal{c.Endpoint(), &model.Error{Model: "system", Key: "upgrade", Type: string(model.Conflict), Messages: []string{err.Error()}, Code: http.StatusConflict}}
 }

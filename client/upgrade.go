@@ -14,13 +14,11 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Stage uploads an archive that can be read only once, leaving out the members
-// named, and returns when every other has attested its own copy; created is
-// false when this very archive was there already. size in bytes; -1 when it is
-// not known.
+// Stage uploads a package and returns once every member not in exclude has attested its copy. size
+// is in bytes, or -1 if unknown. created is false if this package was already staged.
 //
-// The archive is only sent when the member has asked for it (Expect:
-// 100-continue), so that a refusal comes before the first byte.
+// The request uses Expect: 100-continue, so an early refusal costs no upload. Stage reads body only
+// once and cannot resume; [Client.Upload] can.
 func (c *Client) Stage(ctx context.Context, body io.Reader, size int64, exclude ...string) (blob model.BlobInfo, created bool, err error) {
 	r := uploading(body, size)
 	r.query = exclusion(exclude)
@@ -29,8 +27,7 @@ func (c *Client) Stage(ctx context.Context, body io.Reader, size int64, exclude 
 	return blob, created, err
 }
 
-// Inline uploads an archive to a server that upgrades itself alone: it is staged
-// and started in one step.
+// Inline stages a package and starts the upgrade in one request. It is for a single server.
 func (c *Client) Inline(ctx context.Context, body io.Reader, size int64) (blob model.BlobInfo, err error) {
 	r := uploading(body, size)
 	r.path = "system/upgrade"
@@ -38,7 +35,7 @@ func (c *Client) Inline(ctx context.Context, body io.Reader, size int64) (blob m
 	return blob, err
 }
 
-// noteStaged has the next Start be for a package that was staged without an error.
+// noteStaged binds the next Start to a successfully staged package.
 func (c *Client) noteStaged(blob model.BlobInfo, err error) {
 	if err == nil {
 		c.lastStaged.Store(&blob.Path)
@@ -53,7 +50,8 @@ func (c *Client) staged(ctx context.Context, r request) (blob model.BlobInfo, cr
 	return blob, a.status == http.StatusCreated, decode(r.path, a.body, &blob)
 }
 
-// Unstage deletes the upgrade, and returns what came of it. It may be called again.
+// Unstage deletes the upgrade. A finished upgrade is completed first, and can then no longer be
+// rolled back. Unstage is idempotent.
 func (c *Client) Unstage(ctx context.Context) (came model.Unstaged, err error) {
 	c.lastStaged.Store(nil)
 	a, err := c.act(ctx, request{method: http.MethodDelete, path: "system/upgrade/stage", within: writeWithin}, &came)
@@ -61,36 +59,36 @@ func (c *Client) Unstage(ctx context.Context) (came model.Unstaged, err error) {
 	return came, err
 }
 
-// RunOptions are what may be said when an upgrade is started; nil leaves it to
-// the server.
+// RunOptions are the options of a run. A nil or zero field selects the server's default. The server
+// refuses an option that could have no effect.
 type RunOptions struct {
-	Deadline  *time.Duration // for a member's whole turn
-	Probation *time.Duration // how long a new member must stay well
-	Soak      *time.Duration // between the end of the rollout and its completion; 0: it completes at once
-	At        *time.Time     // when to start
-	Window    *string        // when members may go
-	Exclude   []string       // names or ids of members to leave out; empty and not nil: none
-	Await     *time.Duration // how long members that are down may take to come
-	OnFailure string         // halt or rollback
-	Ignore    []string       // findings to accept, by name
-	HoldAfter int            // pause when so many members are done; 0: never
-	Hold      bool           // completion waits for the operator
-	Force     bool           // try a build again that failed before
-	NoBackup  bool           // begin without a backup
-	Mode      string         // complete or background: how migrations run
-	Throttle  int64          // items that migrations move in a second at most; 0: no limit
-	Stall     *time.Duration // how long a migration may hold the writes of others without progress
+	Deadline  *time.Duration // time limit for each member's turn; default 1h
+	Probation *time.Duration // how long an upgraded member must stay healthy; default 10s
+	Soak      *time.Duration // time from finished to completed; default 30m; 0 completes at once
+	At        *time.Time     // scheduled start; default: now
+	Window    *string        // maintenance window for restarts; default: any time
+	Exclude   []string       // names or IDs of members to leave out; nil keeps earlier exclusions, empty clears them
+	Await     *time.Duration // how long to wait for members that are down; default: no wait
+	OnFailure string         // "halt" (default) or "rollback"
+	Ignore    []string       // names of soft findings to accept
+	HoldAfter int            // pause after this many members; default: never
+	Hold      bool           // wait for Complete instead of soaking
+	Force     bool           // retry a build that failed before
+	NoBackup  bool           // skip the automatic backup
+	Mode      string         // migration mode: "complete" (default) or "background"
+	Throttle  int64          // most items per second for migrations; default: no limit
+	Stall     *time.Duration // how long a migration may block writes without progress; default: the package's, or 2m
 
-	HealthWait *time.Duration // how long a new version of a service may take to become healthy
+	HealthWait *time.Duration // how long a service may take to become healthy; default: its manifest's timeout
 }
 
-// Names are those of the options that are said, as the server calls them.
+// Names returns the sorted API names of the options that are set.
 func (o RunOptions) Names() []string { return slices.Sorted(maps.Keys(o.said())) }
 
-// Said reports whether any option is.
+// Said reports whether any option is set.
 func (o RunOptions) Said() bool { return len(o.said()) > 0 }
 
-// body is nil when nothing is said.
+// body returns the request body, or nil if no option is set.
 func (o RunOptions) body() any {
 	if !o.Said() {
 		return nil
@@ -118,7 +116,7 @@ func (o RunOptions) said() map[string]any {
 	return said
 }
 
-// care says how carefully the run is to go.
+// care adds the safety and migration options to said.
 func (o RunOptions) care(said map[string]any) {
 	if o.OnFailure != "" {
 		said["onFailure"] = o.OnFailure
@@ -145,7 +143,8 @@ func (o RunOptions) care(said map[string]any) {
 	}
 }
 
-// Start runs what is staged. While it is under way already, nothing new begins.
+// Start starts or schedules the staged upgrade, and returns without waiting for it; see [Follower].
+// If the upgrade is already running, Start changes nothing.
 func (c *Client) Start(ctx context.Context, o RunOptions) (Upgrade, error) {
 	r, err := carrying(http.MethodPost, "system/upgrade/run", o.body())
 	if err != nil {
@@ -162,13 +161,14 @@ func (c *Client) Start(ctx context.Context, o RunOptions) (Upgrade, error) {
 	return u, err
 }
 
-// Pause has nothing new begin. It may be called again, as may the next two.
+// Pause lets the current turn end and starts no new one. Pause, Resume and Rollback are idempotent.
 func (c *Client) Pause(ctx context.Context) (Upgrade, error) { return c.steer(ctx, "pause") }
 
-// Resume goes on with what was paused or held.
+// Resume continues a paused or held upgrade.
 func (c *Client) Resume(ctx context.Context) (Upgrade, error) { return c.steer(ctx, "resume") }
 
-// Rollback takes the whole rollout back, as long as it is not completed.
+// Rollback returns all members to the previous version. It is refused once the upgrade is
+// completed.
 func (c *Client) Rollback(ctx context.Context) (Upgrade, error) { return c.steer(ctx, "rollback") }
 
 func (c *Client) steer(ctx context.Context, how string) (Upgrade, error) {
@@ -185,8 +185,9 @@ func (c *Client) change(ctx context.Context, r request) (Upgrade, error) {
 	return upgradeOf(a.body, 0)
 }
 
-// Upgrade reads the state of the upgrade. With consistent it is at least as new
-// as everything that the cluster had answered before the call. The index is known of a refusal, too.
+// Upgrade returns the state of the upgrade, or a 404 refusal if there is none. With consistent, the
+// state includes every write that the cluster acknowledged before the call. Index is set even with
+// a refusal.
 func (c *Client) Upgrade(ctx context.Context, consistent bool) (Upgrade, error) {
 	var query url.Values
 	if consistent {
@@ -201,49 +202,53 @@ func (c *Client) Upgrade(ctx context.Context, consistent bool) (Upgrade, error) 
 	return u, err
 }
 
-// Upgrade is the state of an upgrade, from the params of its tracking profile.
+// Upgrade is the state of an upgrade, decoded from the params of its tracking profile.
 type Upgrade struct {
-	Raw   json.RawMessage `json:"-"` // the profile as the server sent it
-	Index uint64          `json:"-"` // of the store it was read from; 0: not told
-	Ahead time.Duration   `json:"-"` // by how much the member's clock, which the times are by, is ahead of this one
+	Raw   json.RawMessage `json:"-"` // the undecoded profile
+	Index uint64          `json:"-"` // log index of the read; 0 if unknown
+	Ahead time.Duration   `json:"-"` // offset of the member's clock, which all times use, from the local one
 
-	// Service is the name of the package: theseus, or that of a service. An earlier server gives none.
+	// Service is the package's name: "theseus" or that of a service. Older servers leave it empty.
 	Service string `json:"service"`
 	// Point is nil unless the upgrade of a service has a point of no return.
 	Point *PointOfNoReturn `json:"point-of-no-return"`
 	// Restart marks a rolling restart of the service.
 	Restart bool `json:"restart"`
-	// FromLabel and ToLabel tell the sides of a patch of a service apart, such as "3.4.23 (5d41402a)".
+	// FromLabel and ToLabel distinguish the two sides of a service's patch, such as "3.4.23
+	// (5d41402a)".
 	FromLabel string `json:"from-label"`
 	ToLabel   string `json:"to-label"`
 
-	Status       string      `json:"status"` // staged, working, finished or failed
-	FinalState   string      `json:"final-state"`
-	Archive      string      `json:"archive"` // sha256:<hex>
-	Transcript   []string    `json:"transcript"`
-	Started      string      `json:"started"` // RFC 3339: when its present run started; "": it has not, or the server does not say
-	Runs         int         `json:"runs"`    // how often it was started
+	Status string `json:"status"` // staged, working, finished or failed
+	// FinalState is the result in one line, once the upgrade has ended.
+	FinalState string   `json:"final-state"`
+	Archive    string   `json:"archive"` // sha256:<hex>
+	Transcript []string `json:"transcript"`
+	Started    string   `json:"started"` // start of the current run, RFC 3339; "" if not started or unknown
+	Runs       int      `json:"runs"`    // number of starts
+	// WorkingNode is the member that has the turn, if any, and WorkingState describes the current
+	// activity.
 	WorkingNode  string      `json:"working-node"`
 	WorkingState string      `json:"working-state"`
-	Progress     int         `json:"progress"`     // per cent
-	ExpectedEnd  string      `json:"expected-end"` // RFC 3339: when every member is expected to be through; "" is not known
+	Progress     int         `json:"progress"`     // percent
+	ExpectedEnd  string      `json:"expected-end"` // estimated end of the last turn, RFC 3339; "" if unknown
 	From         string      `json:"from-version"`
 	To           string      `json:"to-version"`
 	Completed    bool        `json:"completed"`
 	Nodes        []Node      `json:"nodes"`
 	WaitingFor   *WaitingFor `json:"waiting-for"`
 	Paused       *Pause      `json:"paused"`
-	RollBack     string      `json:"roll-back"` // asked, or how it ended: done or failed
-	AskedBy      string      `json:"asked-by"`  // who asked for the rollback, or for the end; "": nobody did, or the server does not say
+	RollBack     string      `json:"roll-back"` // "asked", then "done" or "failed"; "" without a rollback
+	AskedBy      string      `json:"asked-by"`  // the user who requested the rollback or stop; "" if none or unknown
 	Issues       []string    `json:"issues"`
-	Staging      string      `json:"staging"` // who stages the next archive now; "": nobody does
+	Staging      string      `json:"staging"` // describes the next package while it is being staged
 
-	Outcome model.Outcome `json:"outcome"` // "" while it is on its way
+	Outcome model.Outcome `json:"outcome"` // "" until the upgrade has ended
 
-	Migration *model.MigrationReport `json:"migration"` // nil: nothing is to be migrated
+	Migration *model.MigrationReport `json:"migration"` // nil without migrations
 }
 
-// Node is one member in an upgrade.
+// Node is one member's state in an upgrade.
 type Node struct {
 	ID      string `json:"id"`
 	Name    string `json:"name"`
@@ -254,40 +259,40 @@ type Node struct {
 	Reason  string `json:"reason"`
 	Attempt int    `json:"attempt"`
 
-	Steps  []StepTime `json:"steps"`  // of the present run, the first one first
-	Impact *Impact    `json:"impact"` // nil: nobody has measured it
+	Steps  []StepTime `json:"steps"`  // of the current run, oldest first
+	Impact *Impact    `json:"impact"` // nil if not measured
 }
 
-// StepTime is when a member was in a step.
+// StepTime records when a member entered a step.
 type StepTime struct {
 	Step  string `json:"step"`
 	Began string `json:"began"` // RFC 3339
 }
 
-// Impact is what the upgrade of a member has done to clients.
+// Impact is the effect of a member's upgrade on clients.
 type Impact struct {
 	OutOfService string `json:"out-of-service"` // such as 185ms
 	Failed       int    `json:"failed-probes"`
 }
 
-// WaitingFor says why an upgrade does not go on, and what may be done.
+// WaitingFor explains why an upgrade is waiting. Choices lists what an operator can do.
 type WaitingFor struct {
 	What    string   `json:"what"`
 	Since   string   `json:"since"`
 	Until   string   `json:"until"`
 	Then    string   `json:"then"` // what happens at Until
-	Why     string   `json:"why"`  // what stands in the way, which What ends with; "": nothing
+	Why     string   `json:"why"`  // the obstacle, which is also the end of What; may be empty
 	Choices []string `json:"choices"`
 }
 
-// Pause is who asked that nothing new begins.
+// Pause records who paused the upgrade, and when.
 type Pause struct {
 	By    string `json:"by"`
 	Since string `json:"since"`
 }
 
-// Earlier are the lines of the transcript that tell of earlier runs. The line that a run
-// begins with has the time at which it started.
+// Earlier returns the transcript lines of previous runs. It finds the current run's first line by
+// its start time.
 func (u Upgrade) Earlier() []string {
 	if u.Runs < 2 {
 		return nil
@@ -296,27 +301,24 @@ func (u Upgrade) Earlier() []string {
 	return u.Transcript[:max(0, begin)]
 }
 
-// Held says that nobody is out and nothing happens before somebody resumes it.
+// Held reports whether the upgrade is paused with no turn open, and so is idle until it is resumed.
 func (u Upgrade) Held() bool { return u.Paused != nil && u.WorkingNode == "" }
 
-// HeldAfter says that as many members are through as the run was to pause after: that
-// is what was asked for.
+// HeldAfter reports whether the upgrade is held because it reached [RunOptions.HoldAfter].
 func (u Upgrade) HeldAfter() bool {
 	return u.Held() && u.RollBack == "" && strings.HasPrefix(u.Paused.By, "hold-after ")
 }
 
-// RolledBack reports whether a person had the upgrade rolled back, and every member is
-// back: that is what was asked for, and no failure.
+// RolledBack reports whether a rollback that a user requested has succeeded.
 func (u Upgrade) RolledBack() bool { return u.Outcome == model.OutcomeRolledBack && u.AskedBy != "" }
 
-// Over says that nothing more happens by itself. What has finished or failed goes
-// on when somebody has asked for a rollback, and while the member that failed is reverted.
+// Over reports whether the upgrade has finished or failed, with no rollback or revert pending.
 func (u Upgrade) Over() bool {
 	return (u.Status == "finished" || u.Status == "failed") && u.RollBack != model.BackAsked && u.BeingReverted() == ""
 }
 
-// BeingReverted names the member of an upgrade that has failed which is being reverted by
-// itself, or is about to be; "" is none.
+// BeingReverted returns the name of the member that a failed upgrade is automatically reverting, or
+// is about to revert. It returns "" if there is none.
 func (u Upgrade) BeingReverted() string {
 	if u.Status != "failed" || u.RollBack != "" {
 		return ""
@@ -330,7 +332,7 @@ func (u Upgrade) BeingReverted() string {
 	return ""
 }
 
-// Upgrade is the state of the upgrade in an event of the tracking profile.
+// Upgrade decodes the upgrade's state from an event about the tracking profile.
 func (e Event) Upgrade() (Upgrade, error) { return upgradeOf(e.Object, 0) }
 
 func upgradeOf(raw json.RawMessage, index uint64) (Upgrade, error) {

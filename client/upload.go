@@ -14,40 +14,40 @@ import (
 )
 
 const (
-	// stallLimit is how long a member may take no byte before it is asked anew.
+	// stallLimit is how long a transfer may go without progress.
 	stallLimit = time.Minute
 
-	// An archive is sent in one request. If a proxy refuses that as too large, it is sent in
-	// parts: first as large as nginx takes by default, then half as large each time.
+	// A package is sent in one request. If a proxy refuses that as too large, it is sent in parts.
+	// The first part size is nginx's default limit, and each refusal halves it.
 	firstPart    = 1 << 20
 	smallestPart = 64 << 10
 )
 
-// Upload is an archive to be put on every member, continued where it was cut.
+// Upload describes a resumable upload for [Client.Upload]. Only Exclude and Patience are optional.
 type Upload struct {
 	Archive  io.ReaderAt
-	Size     int64         // in bytes, not 0
+	Size     int64         // in bytes; must be positive
 	Digest   string        // SHA-256 in lower-case hex
-	Exclude  []string      // members not to wait for
-	Patience time.Duration // give up when so long no byte more has come
-	At       func(int64)   // called as bytes go out, with how many of the archive are out; it may shrink
-	Lost     func(error)   // called each time it is cut
+	Exclude  []string      // members to leave out
+	Patience time.Duration // give up after this long without progress; default: no retry
+	At       func(int64)   // called with the current offset, which may move back on a retry
+	Lost     func(error)   // called before each retry
 }
 
-// Sent is what an upload took.
+// Sent holds the statistics of an upload.
 type Sent struct {
-	Begin   int64 // bytes that had come before it began
-	Resumed int64 // where it was last resumed; 0: nowhere
-	Bytes   int64 // that were sent
+	Begin   int64 // bytes that the cluster already had at the start
+	Resumed int64 // offset of the last resumption; 0 if none
+	Bytes   int64 // bytes sent, including repeats
 }
 
-// Twice is how many bytes were sent more often than once, to an archive of size.
+// Twice returns the number of bytes that were sent repeatedly, for a package of the given size.
 func (s Sent) Twice(size int64) int64 { return max(0, s.Bytes-(size-s.Begin)) }
 
-// Cut is returned for an upload that was given up.
+// Cut is the error for an upload that ran out of patience after At of Size bytes.
 type Cut struct {
 	At, Size int64
-	Err      error // why it did not go on
+	Err      error // the last failure
 }
 
 func (e *Cut) Error() string {
@@ -56,22 +56,21 @@ func (e *Cut) Error() string {
 
 func (e *Cut) Unwrap() error { return e.Err }
 
-// upload is one Upload under way.
+// upload is the state of a running Upload.
 type upload struct {
 	Upload
-	ask   []*Client // the one asked is the first
+	ask   []*Client // the first is tried next
 	tries int
-	heard bool // somebody has answered
+	heard bool // a member has answered
 	best  int64
-	moved time.Time // when more had come last
+	moved time.Time // time of the last progress
 	sent  Sent
-	part  int64 // the most bytes in one request
+	part  int64 // size limit of one request
 }
 
-// Upload stages an archive through the member that c asks, or through the
-// others of Config.Others in turn when it is gone. It sends what the cluster
-// does not have, and returns when every member has attested its own copy;
-// created is false when this archive was there already.
+// Upload stages a package, and returns once every member has attested its copy. It sends only the
+// bytes that the cluster lacks, and resumes after an interruption, if necessary through
+// [Config.Others]. created is false if this package was already staged.
 func (c *Client) Upload(ctx context.Context, u Upload) (blob model.BlobInfo, created bool, sent Sent, err error) {
 	w := &upload{Upload: u, ask: append([]*Client{c}, c.others...), moved: time.Now(), part: u.Size}
 	for pause := firstPause; ; pause = min(2*pause, longPause) {
@@ -95,7 +94,7 @@ func (c *Client) Upload(ctx context.Context, u Upload) (blob model.BlobInfo, cre
 	}
 }
 
-// try asks how much has come and sends the rest.
+// try asks for the cluster's offset and sends the rest.
 func (w *upload) try(ctx context.Context) (blob model.BlobInfo, created bool, err error) {
 	w.tries++
 	at, err := w.received(ctx)
@@ -115,7 +114,7 @@ func (w *upload) try(ctx context.Context) (blob model.BlobInfo, created bool, er
 	return w.sendParts(ctx, at)
 }
 
-// sendParts sends the archive from byte at on.
+// sendParts sends the package from offset at.
 func (w *upload) sendParts(ctx context.Context, at int64) (blob model.BlobInfo, created bool, err error) {
 	for {
 		end := min(at+w.part, w.Size)
@@ -127,7 +126,7 @@ func (w *upload) sendParts(ctx context.Context, at int64) (blob model.BlobInfo, 
 			return blob, false, err
 		case a.status != http.StatusAccepted:
 			return blob, a.status == http.StatusCreated, decode("system/upgrade/stage", a.body, &blob)
-		case end == w.Size: // another member has more of it, or had
+		case end == w.Size: // another member has, or had, the earlier part
 			return blob, false, &Unreachable{Endpoint: w.ask[0].Endpoint(), Sent: true, Err: errors.New("it has received a part of the archive, and not the rest")}
 		default:
 			at, w.best, w.moved = end, max(w.best, end), time.Now()
@@ -135,18 +134,18 @@ func (w *upload) sendParts(ctx context.Context, at int64) (blob model.BlobInfo, 
 	}
 }
 
-// tooLargeForProxy reports whether err is a 413 that no member has written.
+// tooLargeForProxy reports whether err is a 413 from a proxy rather than a member.
 func tooLargeForProxy(err error) bool {
 	var e *model.Error
 	return errors.As(err, &e) && e.Code == http.StatusRequestEntityTooLarge && e.Type == notTheseus
 }
 
-// received is how much of the archive the cluster has. A server that can't tell
-// takes it from the beginning.
+// received returns how many bytes of the package the cluster has. It returns 0 for a server that
+// cannot resume.
 func (w *upload) received(ctx context.Context) (int64, error) {
 	asked := *w.ask[0]
 	if w.heard || len(w.ask) > 1 {
-		asked.patience = 0 // the tries are the patience
+		asked.patience = 0 // Upload already retries
 	}
 	var got struct{ Size int64 }
 	_, err := asked.Read(ctx, "system/upgrade/stage", url.Values{"sha256": {w.Digest}}, &got)
@@ -160,7 +159,7 @@ func (w *upload) received(ctx context.Context) (int64, error) {
 	return got.Size, err
 }
 
-// send sends the bytes from at up to end in one request.
+// send sends the byte range [at, end) in one request.
 func (w *upload) send(ctx context.Context, at, end int64) (answer, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -187,8 +186,8 @@ func (w *upload) send(ctx context.Context, at, end int64) (answer, error) {
 	return a, err
 }
 
-// uploading is the request that carries an archive. It is only sent when the
-// member has asked for it, so that a refusal comes before the first byte.
+// uploading returns the request that carries a package. Expect: 100-continue lets the member refuse
+// it before the first byte.
 func uploading(body io.Reader, size int64) request {
 	return request{
 		method: http.MethodPost, path: "system/upgrade/stage", query: url.Values{}, body: io.NopCloser(body), size: size,
@@ -203,7 +202,7 @@ func exclusion(members []string) url.Values {
 	return url.Values{"exclude": {strings.Join(members, ",")}}
 }
 
-// passing says that err may go away by itself.
+// passing reports whether err is transient.
 func (w *upload) passing(err error) bool {
 	var e *model.Error
 	if errors.As(err, &e) {

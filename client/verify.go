@@ -5,8 +5,8 @@ import (
 	"net/http"
 )
 
-// Verify has every member asked what it runs, and written and read through, and
-// reads the report into into. A member that is silent holds it up for seconds.
+// Verify checks every member's version and image, and writes and reads through each. It decodes the
+// [model.VerifyReport] into into. An unresponsive member delays it by several seconds.
 func (c *Client) Verify(ctx context.Context, into any) error {
 	const path = "system/upgrade/verify"
 	a, err := c.do(ctx, request{method: http.MethodPost, path: path})

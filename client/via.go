@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Via is the same client, asking a member by its name or id, which the member
-// asked now is asked for. The certificate is verified as that one's is.
+// Via returns a client for the member with the given name or ID, with the same credentials and TLS
+// settings. It looks the member up through c.
 func (c *Client) Via(ctx context.Context, member string) (*Client, error) {
 	var peers []model.Peer
 	if _, err := c.Read(ctx, "system/consensus/peers", nil, &peers); err != nil {

@@ -1,55 +1,55 @@
 package model
 
-// Actor is who has something done, and how it came.
+// Actor identifies the origin of a request.
 type Actor struct {
-	By      string `json:"by"`      // the user
-	From    string `json:"from"`    // the address that the request came from
-	Through string `json:"through"` // the member that was asked, by name
+	By      string `json:"by"`      // user name
+	From    string `json:"from"`    // client address
+	Through string `json:"through"` // name of the member that received the request
 }
 
-// Act is one line of the audit trail: something that somebody changed, or was refused.
+// Act is one line of the audit trail: a change or a refused request.
 type Act struct {
-	Index uint64 `json:"index"` // of its entry in the log: acts are in this order
-	At    string `json:"at"`    // RFC 3339, by the clock of the member that was asked
+	Index uint64 `json:"index"` // log index, which orders the acts
+	At    string `json:"at"`    // RFC 3339, by the receiving member's clock
 	Actor
-	What string `json:"what"` // in words, without the values of parameters
+	What string `json:"what"` // description, without param values
 
-	// From protocol level 6 on:
-	Sum      *Sum       `json:"sum,omitempty"`      // of many that were one line each otherwise
-	Class    AuditClass `json:"class,omitempty"`    // the chain that it is in
-	Seq      uint64     `json:"seq,omitempty"`      // in its chain, from 1, without gaps
-	Previous string     `json:"previous,omitempty"` // the SHA-256, in hex, of the line before in its chain; "" for the first
-	Taken    uint64     `json:"taken,omitempty"`    // the index at which it was taken into its chain, if it is older
+	// The remaining fields exist from protocol level 6 on.
+	Sum      *Sum       `json:"sum,omitempty"`      // set if the line summarizes several requests
+	Class    AuditClass `json:"class,omitempty"`    // the line's chain
+	Seq      uint64     `json:"seq,omitempty"`      // position in the chain, from 1, without gaps
+	Previous string     `json:"previous,omitempty"` // hex SHA-256 of the previous line in the chain; "" for the first
+	Taken    uint64     `json:"taken,omitempty"`    // for a line older than the chains, the index at which it was chained
 }
 
-// Sum stands for requests of one kind from one address.
+// Sum summarizes requests of one kind from one address.
 type Sum struct {
 	Count int    `json:"count"`
 	First string `json:"first"` // RFC 3339
 	Last  string `json:"last"`
 }
 
-// AuditClass is a part of the audit trail with a chain and a limit of its own, so that acts of
-// one class never drive out those of another. What somebody may do with a lesser role, or
-// without a login, is in another class than what needs a higher one.
+// AuditClass is a part of the audit trail with its own chain and size limit, so that one class
+// cannot evict another's lines. Acts that need different roles are in different classes.
 type AuditClass string
 
 const (
-	AuditAdmin    AuditClass = "admin"    // members, users, backups sent, deleted and restored
-	AuditUpgrade  AuditClass = "upgrade"  // archives and upgrades
-	AuditWork     AuditClass = "work"     // jobs, backups made, who leads
+	AuditAdmin    AuditClass = "admin"    // members, users; download, deletion and restore of backups
+	AuditUpgrade  AuditClass = "upgrade"  // packages and upgrades
+	AuditWork     AuditClass = "work"     // jobs, new backups, leadership
 	AuditData     AuditClass = "data"     // profiles and their params
-	AuditLogin    AuditClass = "login"    // what users do with their own tokens
+	AuditLogin    AuditClass = "login"    // users' own tokens
 	AuditPassword AuditClass = "password" // users' own passwords; an admin's is in AuditAdmin
-	AuditJoin     AuditClass = "join"     // who came with a join token
-	AuditRefused  AuditClass = "refused"  // what was tried without a login
+	AuditJoin     AuditClass = "join"     // uses of join tokens
+	AuditRefused  AuditClass = "refused"  // attempts without a login
 
-	// From before there were chains, of which nobody knows whether they were changed until then.
+	// Lines that predate the chains. Changes made to them before they were chained are
+	// undetectable.
 	AuditEarlier     AuditClass = "earlier"
 	AuditEarlierData AuditClass = "earlier-data"
 )
 
-// AuditClasses are those that the audit trail has now.
+// AuditClasses returns the classes that new lines are written to.
 func AuditClasses() []AuditClass {
 	return []AuditClass{AuditAdmin, AuditUpgrade, AuditWork, AuditData, AuditLogin, AuditPassword, AuditJoin, AuditRefused}
 }

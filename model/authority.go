@@ -1,29 +1,31 @@
 package model
 
-// Authorities are the CAs that clients of the API trust. Members need none to know each other.
+// Authorities are the CAs that API clients trust. Members do not use them to authenticate each
+// other.
 type Authorities struct {
-	Number  int        `json:"number"`         // of changes so far
-	Current Authority  `json:"current"`        // signs the certificates of the API
-	Next    *Authority `json:"next,omitempty"` // does so once Current is retired
-	// Retired are the fingerprints of those before: join tokens with them are on command lines.
+	Number  int        `json:"number"`         // count of changes
+	Current Authority  `json:"current"`        // signs the API certificates
+	Next    *Authority `json:"next,omitempty"` // takes over when Current is retired
+	// Retired holds the fingerprints of former CAs, which join tokens on command lines may still
+	// contain.
 	Retired []string `json:"retired,omitempty"`
 }
 
-// Authority is a CA.
+// Authority is a CA with the encrypted copies of its key.
 type Authority struct {
 	Cert   []byte    `json:"cert"`  // PEM
 	Since  string    `json:"since"` // RFC 3339
 	Copies []KeyCopy `json:"copies"`
 }
 
-// KeyCopy is the private key of a CA as one voter can read it, and nobody else.
+// KeyCopy is a CA's private key, encrypted for one voter.
 type KeyCopy struct {
-	Member string `json:"member"` // id
-	Key    string `json:"key"`    // its public key, for which the copy is sealed
+	Member string `json:"member"` // ID
+	Key    string `json:"key"`    // the voter's public key
 	Sealed []byte `json:"sealed"`
 }
 
-// SigningCA is the CA (PEM) that signs the certificates of the API, at any protocol level.
+// SigningCA returns the CA (PEM) that signs the API certificates, at any protocol level.
 func (c Cluster) SigningCA(all Authorities) []byte {
 	if all.Number == 0 {
 		return c.CACert
@@ -31,7 +33,7 @@ func (c Cluster) SigningCA(all Authorities) []byte {
 	return all.Current.Cert
 }
 
-// Trusted are the certificates that clients need, the one that signs first (PEM).
+// Trusted returns the PEM certificates that clients need, the current CA first.
 func (a Authorities) Trusted() []byte {
 	all := append([]byte(nil), a.Current.Cert...)
 	if a.Next != nil {
@@ -40,7 +42,7 @@ func (a Authorities) Trusted() []byte {
 	return all
 }
 
-// Newest is the one that signs from the next change on.
+// Newest returns Next if there is one, and otherwise Current.
 func (a Authorities) Newest() Authority {
 	if a.Next != nil {
 		return *a.Next
@@ -48,13 +50,13 @@ func (a Authorities) Newest() Authority {
 	return a.Current
 }
 
-// CA is one that clients of the API trust, as people see it.
+// CA is an Authority as the API shows it.
 type CA struct {
 	Fingerprint string
-	State       string // current: it signs the certificates of the API; next: it does once the current one is retired
+	State       string // "current" or "next"
 	Since       string `json:",omitempty"`
 	Until       string
-	Pending     []string // members that are yet to take it, by name
-	Exposed     bool     `json:",omitempty"` // of the next one: a voter was removed that has its key, so it has to be replaced
+	Pending     []string // names of members that have yet to adopt it
+	Exposed     bool     `json:",omitempty"` // next CA only: a removed voter has its key, so it must be replaced
 	Certificate string   // PEM
 }

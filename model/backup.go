@@ -1,27 +1,27 @@
 package model
 
-// Backup is one backup, as the member that made it has it.
+// Backup describes one backup.
 type Backup struct {
 	Name    string `json:"name"`
-	Member  string `json:"member"`  // whose directory it lies in, by id
+	Member  string `json:"member"`  // ID of the member that stores it
 	Made    string `json:"made"`    // RFC 3339
-	By      string `json:"by"`      // who asked for it
+	By      string `json:"by"`      // the user who requested it
 	Version string `json:"version"` // cluster version
-	Index   uint64 `json:"index"`   // of the last entry that is in it
+	Index   uint64 `json:"index"`   // last log entry included
 	Size    int64  `json:"size"`
-	SHA256  string `json:"sha256"` // of the file but for its last line, in hex
+	SHA256  string `json:"sha256"` // hex, of the file without its last line
 	Reason  string `json:"reason"`
 
-	// Copies are the names of all members that it lies on, and Alone says why it lies on
-	// one where there are more. Neither is on record.
+	// Copies names all members that store it. Alone explains why a cluster of several members has
+	// only one copy. Neither is stored in the records.
 	Copies []string `json:"copies,omitempty"`
 	Alone  string   `json:"alone,omitempty"`
 }
 
-// BackupList are the backups of all members, the newest first.
+// BackupList holds the backups of all members, newest first.
 type BackupList struct {
 	Backups []Backup `json:"backups"`
-	// Silent are the names of members that did not answer: theirs are not in it.
+	// Silent names the members that did not answer. Their backups are missing from the list.
 	Silent []string `json:"silent"`
 }
 
@@ -31,14 +31,14 @@ type BackupHeader struct {
 	Product string `json:"product"` // version of the program that wrote it
 	Version string `json:"version"` // cluster version
 	Level   int    `json:"level"`   // protocol level
-	Cluster string `json:"cluster"` // id
+	Cluster string `json:"cluster"` // ID
 	Made    string `json:"made"`
 	By      string `json:"by"`
 	Reason  string `json:"reason"`
 	Index   uint64 `json:"index"`
 }
 
-// BackupContents is what reading a backup to its end has found.
+// BackupContents summarizes a backup that was read to its end.
 type BackupContents struct {
 	Header   BackupHeader `json:"header"`
 	Records  int          `json:"records"`
@@ -48,8 +48,8 @@ type BackupContents struct {
 	Digest   string       `json:"digest"` // of the records alone
 }
 
-// Restored is what a restore has brought.
+// Restored is the result of a restore.
 type Restored struct {
 	BackupContents
-	Cluster string `json:"cluster"` // the new id of the cluster
+	Cluster string `json:"cluster"` // the cluster's new ID
 }

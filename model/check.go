@@ -1,25 +1,25 @@
 package model
 
-// CheckReport is what stands in the way of an upgrade now, of all members.
+// CheckReport is the result of the preflight checks on all members.
 type CheckReport struct {
-	Version  string        `json:"version,omitempty"` // that was tried; none: nothing is staged
+	Version  string        `json:"version,omitempty"` // the staged version; "" if nothing is staged
 	Archive  string        `json:"archive,omitempty"` // sha256:<hex>
-	OK       bool          `json:"ok"`                // nothing is found that refuses a start
-	Findings []Finding     `json:"findings"`          // of the cluster as a whole
-	Members  []CheckMember `json:"members"`           // by name
+	OK       bool          `json:"ok"`                // no finding refuses a start
+	Findings []Finding     `json:"findings"`          // cluster-wide findings
+	Members  []CheckMember `json:"members"`           // sorted by name
 }
 
-// CheckMember is one member's part in a CheckReport.
+// CheckMember is one member's part of a CheckReport.
 type CheckMember struct {
 	ID       string    `json:"id"`
 	Name     string    `json:"name"`
-	Findings []Finding `json:"findings"` // none: the new version can take over there
-	Replayed int       `json:"replayed"` // commands since the staging that both versions made the same of
-	Note     string    `json:"note"`     // why not more was tried, or ""
-	Took     string    `json:"took"`     // 1.2s; "" without a trial run
+	Findings []Finding `json:"findings"` // empty if the new version can run there
+	Replayed int       `json:"replayed"` // commands since staging on which both versions agree
+	Note     string    `json:"note"`     // why the trial run was limited, or ""
+	Took     string    `json:"took"`     // such as 1.2s; "" without a trial run
 }
 
-// Refusals are the findings that refuse a start, of the cluster and of members.
+// Refusals returns the cluster's and the members' findings that refuse a start.
 func (r CheckReport) Refusals() (found []Finding) {
 	found = refusing(r.Findings)
 	for _, m := range r.Members {
@@ -28,7 +28,7 @@ func (r CheckReport) Refusals() (found []Finding) {
 	return found
 }
 
-// Refusals are the findings on one member that refuse a start.
+// Refusals returns the member's findings that refuse a start.
 func (m CheckMember) Refusals() []Finding { return refusing(m.Findings) }
 
 func refusing(findings []Finding) (found []Finding) {

@@ -3,27 +3,26 @@ package model
 // Cluster is the record of the cluster as a whole.
 type Cluster struct {
 	ID      string `json:"id"`
-	Version string `json:"version"` // the gate: moved only by completion
+	Version string `json:"version"` // the cluster version; only completion raises it
 
-	// The cluster's CA and its key (PEM), of protocol level 5. Authorities take their place.
+	// The cluster's CA and its key (PEM) at protocol level 5. Authorities replaces them later.
 	CACert []byte `json:"ca-cert"`
 	CAKey  []byte `json:"ca-key"`
 
-	// Failed maps the image of a build (sha256:<hex>) to why a member was reverted
-	// from it.
+	// Failed maps a build's image (sha256:<hex>) to the reason why a member was reverted from it.
 	Failed map[string]string `json:"failed,omitempty"`
 
-	// Level is the protocol level that every member can read: that of the release
-	// which began the cluster, until an upgrade of it is completed.
+	// Level is the protocol level that every member can read. It starts at that of the founding
+	// release, and rises after an upgrade is completed.
 	Level int `json:"level,omitempty"`
-	// Floor is the highest version that has led, once that is above Version.
+	// Floor is the minimum leader version: the highest version that has led, if above Version.
 	Floor string `json:"floor,omitempty"`
 
 	ClusterNext
 }
 
-// FailedBefore returns why a member was reverted from a build that the archive
-// brings, in whatever archive that came, or "".
+// FailedBefore returns why a member was reverted from one of a's builds, even if that build came in
+// another package. It returns "" if none has failed.
 func (c Cluster) FailedBefore(a Archive) string {
 	for _, key := range a.builds() {
 		if why := c.Failed[key]; why != "" {
@@ -33,53 +32,53 @@ func (c Cluster) FailedBefore(a Archive) string {
 	return ""
 }
 
-// Forgive forgets that the builds of an archive failed.
+// Forgive clears the recorded failures of a's builds.
 func (c *Cluster) Forgive(a Archive) {
 	for _, key := range a.builds() {
 		delete(c.Failed, key)
 	}
 }
 
-// Member is what a member last reported of itself.
+// Member is a member's latest report about itself.
 type Member struct {
 	ID          string `json:"id"`
 	Name        string `json:"name"`
 	API         string `json:"api"`  // https://host:8092
 	Raft        string `json:"raft"` // host:8093
 	Version     string `json:"version"`
-	Image       string `json:"image"`       // sha256:<hex> of the running executable
+	Image       string `json:"image"`       // sha256:<hex> of the running binary
 	Platform    string `json:"platform"`    // linux/amd64
-	Incarnation string `json:"incarnation"` // of the data directory; new after a restore
-	Boot        string `json:"boot"`        // of this process image; new after every exec
+	Incarnation string `json:"incarnation"` // identifies the data directory; changes after a restore
+	Boot        string `json:"boot"`        // identifies the process; changes with every exec
 	PID         int    `json:"pid"`
 	Observer    bool   `json:"observer,omitempty"` // replicates and never votes
 
-	// Issues are what is out of the ordinary with its binary and its process, for people.
+	// Issues describes problems with the member's binary and process.
 	Issues []string `json:"issues,omitempty"`
 
-	// Verdict is set by a member that was reverted to its kept binary.
+	// Verdict is set by a member that was reverted to its previous binary.
 	Verdict *Verdict `json:"verdict,omitempty"`
 
-	// Services are the services that its host has adopted, by name, from protocol level 7 on.
+	// Services are the host's adopted services, sorted by name, from protocol level 7 on.
 	Services []Instance `json:"services,omitempty"`
 }
 
-// Verdict says why an attempt at the new binary ended in the old one.
+// Verdict explains why an attempt ended with the previous binary restored.
 type Verdict struct {
 	Upgrade string `json:"upgrade"`
 	Attempt int    `json:"attempt"`
 	Reason  string `json:"reason"`
 }
 
-// Removal is that an operator has removed a member. Its id never becomes a member again.
+// Removal records that an operator removed a member. Its ID can never join again.
 type Removal struct {
 	ID   string `json:"id"`
 	Name string `json:"name,omitempty"`
 	At   string `json:"at"`            // RFC 3339
-	Key  string `json:"key,omitempty"` // by which it is told why it is refused
+	Key  string `json:"key,omitempty"` // its public key, kept to tell it why it is refused
 }
 
-// Peer is one member as consensus/peers shows it.
+// Peer is one member as the consensus/peers route lists it.
 type Peer struct {
 	ConsensusID   string
 	ConsensusAddr string
@@ -87,18 +86,18 @@ type Peer struct {
 	Name          string
 	Passive       bool
 	Observer      bool
-	Offline       bool   // does not answer, or answers that it cannot do its part
-	Reason        string `json:",omitempty"` // why it cannot
+	Offline       bool   // does not answer, or reports that it cannot work
+	Reason        string `json:",omitempty"` // why it cannot work
 	Voter         bool
 	Leader        bool
 	Applied       uint64
 	Version       string
 	Image         string
 	Platform      string
-	Since         string `json:",omitempty"` // when it last started, RFC 3339; absent: it does not answer
+	Since         string `json:",omitempty"` // last start, RFC 3339; "" if it does not answer
 }
 
-// Info describes the server that answers, in Digital Rebar's names.
+// Info describes the answering server, with Digital Rebar's field names.
 type Info struct {
 	Arch           string   `json:"arch"`
 	OS             string   `json:"os"`
@@ -119,12 +118,12 @@ type Info struct {
 	Image          string   `json:"image"`
 }
 
-// Absence is what is left of the cluster while a member is stopped for a moment that fits.
+// Absence describes the cluster as it would be while one member is briefly stopped.
 type Absence struct {
-	Member string `json:"member"` // by name
-	Voters int    `json:"voters"` // of the cluster, this member too if it is one
-	Left   int    `json:"left"`   // voters that are healthy without it
-	Quorum int    `json:"quorum"` // voters that it takes to write
+	Member string `json:"member"` // name
+	Voters int    `json:"voters"` // all voters, including this member if it is one
+	Left   int    `json:"left"`   // healthy voters without it
+	Quorum int    `json:"quorum"` // voters needed to write
 
-	Notes []string `json:"notes"` // what is worth knowing, and no obstacle
+	Notes []string `json:"notes"` // remarks that do not prevent the stop
 }

@@ -1,26 +1,27 @@
 package model
 
-// Event says what became of an object, in Digital Rebar's shape.
+// Event reports a change to an object, in Digital Rebar's format.
 type Event struct {
-	// ID is where the event stands in the log: its index, and for all but the last event of an
-	// entry a number behind it. Who has it can go on from there, on any member.
+	// ID is the event's position: its log index, with a sequence number for all but the last event
+	// of an entry. A client can resume from it on any member.
 	ID string `json:",omitempty"`
 
 	Time      string
 	Type      string // profiles, members, jobs, users, transcript; or websocket, reset
 	Action    string // create, update or delete
-	Key       string // the name or the id of the object
-	Principal string // who did it; "": a member by itself
+	Key       string // the object's name or ID
+	Principal string // the user; "" for a member's own action
 
-	// Object is how it is by now, which may be newer than the event; nil: it is gone.
+	// Object is the object's current state, which may be newer than the event. It is nil if the
+	// object no longer exists.
 	Object any
 }
 
-// EventReset is the type of the event that stands for those that are not kept any more.
+// EventReset is the type of the event that replaces events that are no longer retained.
 const EventReset = "reset"
 
-// Reset is the object of such an event.
+// Reset is the object of an EventReset.
 type Reset struct {
 	Reason string
-	Read   []string // the paths of what may have changed
+	Read   []string // API paths to read again
 }

@@ -2,24 +2,24 @@ package model
 
 import "strings"
 
-// Severity reports whether an operator may accept a finding.
+// Severity determines whether a finding refuses a start.
 type Severity string
 
 const (
-	Hard Severity = "hard" // never accepted
-	Soft Severity = "soft" // may be accepted by name
-	// Advice is told, and refuses nothing.
+	Hard Severity = "hard" // refuses a start and cannot be ignored
+	Soft Severity = "soft" // refuses a start unless it is ignored by name
+	// Advice is only reported.
 	Advice Severity = "advice"
 )
 
-// NothingStaged is the name of the finding that there is nothing to start.
+// NothingStaged is the name of the finding that no package is staged.
 const NothingStaged = "staged"
 
-// Finding is one thing that stands in the way of an upgrade.
+// Finding is one result of a check.
 type Finding struct {
-	Name     string   `json:"name"` // stable; what --ignore takes of soft ones
+	Name     string   `json:"name"` // stable; the argument of --ignore
 	Severity Severity `json:"severity"`
-	Member   string   `json:"member,omitempty"` // by name; "" is the cluster as a whole
+	Member   string   `json:"member,omitempty"` // name; "" for the whole cluster
 	What     string   `json:"what"`
 	Measured string   `json:"measured,omitempty"`
 	Limit    string   `json:"limit,omitempty"`
@@ -30,7 +30,7 @@ type Finding struct {
 // Refuses reports whether f refuses a start.
 func (f Finding) Refuses() bool { return f.Severity != Advice && !f.Ignored }
 
-// String is the finding in one line.
+// String formats the finding as one line.
 func (f Finding) String() string {
 	var text strings.Builder
 	if f.Member != "" {

@@ -1,50 +1,50 @@
 package model
 
-// JobTries is how often a job is tried before it waits for a person, as in Docker
-// Trusted Registry: once, and twice again.
+// JobTries is the number of attempts before a job waits for an operator, as in Docker Trusted
+// Registry.
 const JobTries = 3
 
-// JobState is where a job stands.
+// JobState is the state of a job.
 type JobState string
 
 const (
-	JobWaiting  JobState = "waiting" // for a runner, or for its next attempt
+	JobWaiting  JobState = "waiting" // for a runner or the next attempt
 	JobRunning  JobState = "running"
 	JobDone     JobState = "done"
-	JobFailed   JobState = "failed"   // its attempts are used up: it waits for a person
-	JobCanceled JobState = "canceled" // by a person
+	JobFailed   JobState = "failed"   // out of attempts; waits for an operator
+	JobCanceled JobState = "canceled" // by an operator
 )
 
-// Over reports whether a job in this state will not go on, whatever anybody does.
+// Over reports whether the state is final. JobFailed is not: an operator can retry the job.
 func (s JobState) Over() bool { return s == JobDone || s == JobCanceled }
 
-// Job is a piece of work that the cluster does once, whoever leads.
+// Job is resumable work that the leader performs once.
 type Job struct {
 	ID     string   `json:"id"`
-	Number uint64   `json:"number"` // of the entry that made it: jobs are in this order
-	Action string   `json:"action"` // what it does, by name
+	Number uint64   `json:"number"` // index of the creating log entry, which orders the jobs
+	Action string   `json:"action"` // name of the work to do
 	State  JobState `json:"state"`
-	By     string   `json:"by"`     // who made it
-	Reason string   `json:"reason"` // why
+	By     string   `json:"by"` // its creator
+	Reason string   `json:"reason"`
 
-	Made    string `json:"made"`    // RFC 3339, as are the next two; for people
-	Started string `json:"started"` // its first attempt
-	Ended   string `json:"ended"`   // its last one
+	Made    string `json:"made"`    // RFC 3339, like Started and Ended; for display only
+	Started string `json:"started"` // of the first attempt
+	Ended   string `json:"ended"`   // of the last attempt
 
-	// Epoch goes up with every runner: what an earlier one still says is refused.
+	// Epoch increases with each new runner. Writes from an earlier epoch are refused.
 	Epoch  int    `json:"epoch"`
-	Runner string `json:"runner"` // the member that has it, by id
-	Boot   string `json:"boot"`   // the process there
+	Runner string `json:"runner"` // ID of the member that runs it
+	Boot   string `json:"boot"`   // the runner's process; see Member.Boot
 
-	Failures int    `json:"failures"` // attempts that failed since it was last triggered
-	Attempts int    `json:"attempts"` // attempts that failed in all
-	Error    string `json:"error"`    // of the last attempt that failed
+	Failures int    `json:"failures"` // failed attempts since it was last triggered
+	Attempts int    `json:"attempts"` // failed attempts in total
+	Error    string `json:"error"`    // of the last failed attempt
 
-	Done       int64  `json:"done"`       // of Total, in units of the action's own; 0 of 0 is not known
-	Total      int64  `json:"total"`      //
-	Checkpoint string `json:"checkpoint"` // where the next attempt goes on
+	Done       int64  `json:"done"`       // progress, in the action's own units
+	Total      int64  `json:"total"`      // 0 if unknown
+	Checkpoint string `json:"checkpoint"` // where the next attempt resumes
 
-	Log []string `json:"log,omitempty"` // its last lines, each with its time
+	Log []string `json:"log,omitempty"` // the latest lines, with timestamps
 
-	Migration *JobMigration `json:"migration,omitempty"` // nil: it does something else
+	Migration *JobMigration `json:"migration,omitempty"` // nil unless the job runs a migration
 }

@@ -1,24 +1,23 @@
 package model
 
-// TrustedKey is a public key of minisign that signs packages.
+// TrustedKey is a minisign public key that may sign packages.
 type TrustedKey struct {
 	Name string `json:"name"`
 	Key  string `json:"key"`
 }
 
-// KeyList is a list of trusted keys as it was signed, and the signatures over it, one after
-// the other.
+// KeyList is the exact signed text of a list of trusted keys, with its concatenated signatures.
 type KeyList struct {
 	List       string `json:"list"`
 	Signatures string `json:"signatures"`
 }
 
-// TrustedKeys are the keys that a member accepts packages by.
+// TrustedKeys are the keys whose package signatures a member accepts.
 type TrustedKeys struct {
-	Number    int          `json:"number"`    // of the list; 0: there is none, and the keys are the member's own
-	Threshold int          `json:"threshold"` // how many of them have to sign
+	Number    int          `json:"number"`    // the list's number; 0 without a list, when the member's own keys apply
+	Threshold int          `json:"threshold"` // signatures required
 	Keys      []TrustedKey `json:"keys"`
 	Revoked   []TrustedKey `json:"revoked"`
-	Issue     string       `json:"issue"` // why the member does not follow the lists on record, or ""
-	KeyList                // the current one; empty: there is none
+	Issue     string       `json:"issue"` // why the member does not follow the recorded lists, or ""
+	KeyList                // the current list; empty if there is none
 }

@@ -5,46 +5,45 @@ import (
 	"time"
 )
 
-// MigrationPhase is when a migration runs.
+// MigrationPhase determines when a migration runs.
 type MigrationPhase string
 
 const (
-	// Expand makes room for the new form of the data, before the first member goes:
-	// the version before has to work with what it leaves.
+	// Expand prepares for the new data format before the first member restarts. The previous
+	// version must work with its result.
 	Expand MigrationPhase = "expand"
-	// Migrate moves the data, when every member runs the new version. Until the
-	// completion members may be rolled back, so the version before has to read it still.
+	// Migrate converts the data once every member runs the new version. A rollback is possible
+	// until completion, so the previous version must still be able to read the result.
 	Migrate MigrationPhase = "migrate"
-	// Contract removes what only the version before needed, after the completion.
+	// Contract runs after completion, and removes data that only the previous version needed.
 	Contract MigrationPhase = "contract"
-	// Task is no migration but what else is to be done once, after the completion.
+	// Task is any other one-time work after completion.
 	Task MigrationPhase = "task"
 )
 
-// MigrationPhases are all, in the order in which they run.
+// MigrationPhases returns all phases in the order in which they run.
 func MigrationPhases() []MigrationPhase { return []MigrationPhase{Expand, Migrate, Contract, Task} }
 
-// Migration is work on the data that a package brings: an executable, run by one
-// member, once in effect.
+// Migration is a program in a package that converts data. One member runs it, and it takes effect
+// once.
 type Migration struct {
 	Name     string            `json:"name"`
 	Phase    MigrationPhase    `json:"phase"`
-	Memory   int64             `json:"memory,omitempty"`   // bytes that it may use; 0: no limit
-	Deadline time.Duration     `json:"deadline,omitempty"` // for one attempt, pauses aside; 0: DefaultMigrationDeadline
-	Stall    time.Duration     `json:"stall,omitempty"`    // without progress while it holds the writes of others; 0: DefaultStall
-	Undo     bool              `json:"undo,omitempty"`     // it can move back what it has moved
-	Images   map[string]string `json:"images"`             // platform to sha256:<hex> of the executable
+	Memory   int64             `json:"memory,omitempty"`   // limit in bytes; 0: no limit
+	Deadline time.Duration     `json:"deadline,omitempty"` // per attempt, excluding pauses; 0: DefaultMigrationDeadline
+	Stall    time.Duration     `json:"stall,omitempty"`    // how long it may block writes without progress; 0: DefaultStall
+	Undo     bool              `json:"undo,omitempty"`     // it can reverse its changes
+	Images   map[string]string `json:"images"`             // platform to sha256:<hex> of the program
 }
 
-// DefaultMigrationDeadline is how long one attempt may take, pauses aside, when
-// the package does not say.
+// DefaultMigrationDeadline limits one attempt, excluding pauses, unless the package sets a limit.
 const DefaultMigrationDeadline = 24 * time.Hour
 
-// DefaultStall is how long a migration may be without progress while it holds the
-// writes of others, when neither the run nor the package says.
+// DefaultStall is how long a migration may block writes without progress, unless the run or the
+// package sets a limit.
 const DefaultStall = 2 * time.Minute
 
-// Migration is the one of that name which the archive brings, or nil.
+// Migration returns the package's migration of that name, or nil.
 func (a Archive) Migration(name string) *Migration {
 	i := slices.IndexFunc(a.Migrations, func(m Migration) bool { return m.Name == name })
 	if i < 0 {
@@ -53,57 +52,56 @@ func (a Archive) Migration(name string) *Migration {
 	return &a.Migrations[i]
 }
 
-// How the data is migrated (Options.Mode).
+// Values of Options.Mode.
 const (
-	// ModeComplete, which is also "", migrates as part of the upgrade: nobody else
-	// writes meanwhile.
+	// ModeComplete, the default, migrates as part of the upgrade and blocks other writes meanwhile.
 	ModeComplete = "complete"
-	// ModeBackground migrates while the cluster serves, and waits for a person to complete.
+	// ModeBackground migrates while the cluster serves writes, and leaves completion to an
+	// operator.
 	ModeBackground = "background"
 )
 
-// JobMigration is what a job has beside when it runs a migration.
+// JobMigration holds the additional state of a job that runs a migration.
 type JobMigration struct {
-	Upgrade string         `json:"upgrade"` // its id
+	Upgrade string         `json:"upgrade"` // ID
 	Phase   MigrationPhase `json:"phase"`
-	Holds   bool           `json:"holds"`  // other writes are refused while it is at work
-	Rate    int64          `json:"rate"`   // items a second at most; 0: no limit
-	Gentle  bool           `json:"gentle"` // it rests as long as it works
-	Paused  string         `json:"paused"` // who has it paused; "" it goes on
+	Holds   bool           `json:"holds"`  // other writes are refused while it runs
+	Rate    int64          `json:"rate"`   // most items per second; 0: no limit
+	Gentle  bool           `json:"gentle"` // it sleeps for as long as it works
+	Paused  string         `json:"paused"` // who paused it; "" if not paused
 
-	// Of the present attempt, to tell how fast it goes: when it began and how much
-	// was done then, and when that was last written down. RFC 3339, for people.
+	// Began and From are the current attempt's start time and initial progress, and Told is the
+	// time of its last checkpoint. They serve to display the rate. Times are RFC 3339.
 	Began string `json:"began"`
 	From  int64  `json:"from"`
 	Told  string `json:"told"`
 
-	Undo bool `json:"undo,omitempty"` // it moves back what the migration has moved
+	Undo bool `json:"undo,omitempty"` // the job reverses the migration
 
-	// Recent are checkpoints of the present attempt, from about a minute ago on, the
-	// oldest first.
+	// Recent holds the current attempt's checkpoints of about the last minute, oldest first.
 	Recent []Reached `json:"recent,omitempty"`
 }
 
-// Reached is how far a migration was at a time (RFC 3339).
+// Reached is a migration's progress at a time (RFC 3339).
 type Reached struct {
 	At   string `json:"at"`
 	Done int64  `json:"done"`
 }
 
 const (
-	recentSpan  = time.Minute     // that Recent covers
-	recentEvery = 5 * time.Second // between two of it
+	recentSpan  = time.Minute     // the period that Recent covers
+	recentEvery = 5 * time.Second // the least interval between its entries
 )
 
-// Reach adds a checkpoint to Recent. What is older than a minute goes, and what stood
-// there before a rest goes with it.
+// Reach adds a checkpoint to Recent, at most one every five seconds. Of the checkpoints older than
+// a minute it keeps only the newest.
 func (m *JobMigration) Reach(at string, done int64) {
 	now, err := time.Parse(time.RFC3339Nano, at)
 	if err != nil {
 		return
 	}
 	since := func(r Reached) time.Duration {
-		t, _ := time.Parse(time.RFC3339Nano, r.At) // it was read when it was added
+		t, _ := time.Parse(time.RFC3339Nano, r.At) // parsed successfully when it was added
 		return now.Sub(t)
 	}
 	for len(m.Recent) > 1 && since(m.Recent[1]) >= recentSpan {
@@ -114,41 +112,41 @@ func (m *JobMigration) Reach(at string, done int64) {
 	}
 }
 
-// MigrationReport is how far the data of an upgrade is.
+// MigrationReport is the progress of an upgrade's migrations.
 type MigrationReport struct {
-	Version string `json:"version"` // that the data is migrated for; "" there is no upgrade
+	Version string `json:"version"` // the target version; "" without an upgrade
 	Mode    string `json:"mode"`    // ModeComplete or ModeBackground
 	State   string `json:"state"`   // none, waiting, running, paused, failed, done or completed
-	What    string `json:"what"`    // the same in a sentence, with what to do
+	What    string `json:"what"`    // the state as a sentence, with any remedy
 	MigrationCount
 	Migrations []MigrationProgress `json:"migrations"`
 }
 
-// MigrationProgress is how far one migration is.
+// MigrationProgress is the progress of one migration.
 type MigrationProgress struct {
 	Name     string         `json:"name"`
 	Phase    MigrationPhase `json:"phase"`
 	State    string         `json:"state"` // waiting, running, paused, failed or done
-	Job      string         `json:"job"`   // the id of its last job; "" there was none
+	Job      string         `json:"job"`   // ID of its latest job; "" if none
 	Attempts int            `json:"attempts"`
 	Error    string         `json:"error"`
 	MigrationCount
 }
 
-// MigrationCount is how much is done, and how fast.
+// MigrationCount holds progress in items, and its rate.
 type MigrationCount struct {
 	Done    int64   `json:"done"`
-	Total   int64   `json:"total"` // 0: not known yet
+	Total   int64   `json:"total"` // 0 if unknown
 	Percent int     `json:"percent"`
-	Rate    float64 `json:"rate"` // items a second of late; 0: not known
-	ETA     int64   `json:"eta"`  // seconds; -1: not known
+	Rate    float64 `json:"rate"` // recent items per second; 0 if unknown
+	ETA     int64   `json:"eta"`  // seconds; -1 if unknown
 }
 
-// Pass is what a migration may do: only read and write profiles, and only as long
-// as its attempt is the one on record.
+// Pass is a migration's access to the API. It covers only profiles, and is valid only while its
+// attempt is the current one.
 type Pass struct {
 	Job    string
 	Epoch  int
 	Action string
-	Reads  bool // it may not write
+	Reads  bool // read-only
 }

@@ -2,18 +2,18 @@
 
 package model
 
-// ClusterNext are the fields of Cluster that only the next version knows. The
-// tag era makes builds that stand for a next version in tests.
+// ClusterNext holds the fields of Cluster that only the next version knows. Tests use the build tag
+// era to simulate that version.
 type ClusterNext struct {
 	Era *Era `json:"era,omitempty"`
 }
 
-// UserNext are the fields of User that only the next version knows.
+// UserNext holds the fields of User that only the next version knows.
 type UserNext struct {
 	Era int `json:"era,omitempty"` // 1 once the record was converted
 }
 
-// Era is when and to what the cluster version last moved.
+// Era records the last change of the cluster version.
 type Era struct {
 	Version string `json:"version"`
 	Since   string `json:"since"`

@@ -2,8 +2,8 @@
 
 package model
 
-// ClusterNext are the fields of Cluster that only the next version knows.
+// ClusterNext is empty, except in test builds that simulate a later version; see next_era.go.
 type ClusterNext struct{}
 
-// UserNext are the fields of User that only the next version knows.
+// UserNext is empty, except in test builds that simulate a later version.
 type UserNext struct{}

@@ -1,31 +1,31 @@
 package model
 
-// Receiver gets messages about what an operator should know of.
+// Receiver is a destination for notifications.
 type Receiver struct {
 	Name   string   `json:"name"`
-	URL    string   `json:"url"`              // with the secrets that are in it
-	Secret string   `json:"secret,omitempty"` // that signs what a webhook gets; "" is none
-	Events []string `json:"events,omitempty"` // types of messages; none is all
+	URL    string   `json:"url"`              // may contain secrets
+	Secret string   `json:"secret,omitempty"` // key for signing webhook requests; optional
+	Events []string `json:"events,omitempty"` // message types to send; empty for all
 }
 
 // Types of messages.
 const (
-	NoticeWaiting    = "upgrade.waiting"     // for an operator
-	NoticeReverted   = "member.reverted"     // to its previous executable
-	NoticeFailed     = "upgrade.failed"      // or was rolled back because of a failure
+	NoticeWaiting    = "upgrade.waiting"     // an operator's action is needed
+	NoticeReverted   = "member.reverted"     // a member returned to its previous binary
+	NoticeFailed     = "upgrade.failed"      // also sent after an automatic rollback
 	NoticeRolledBack = "upgrade.rolled-back" // at an operator's request
-	NoticeFinished   = "upgrade.finished"    // every member that takes part runs the new version
+	NoticeFinished   = "upgrade.finished"    // every participating member runs the new version
 	NoticeTest       = "test"
 )
 
-// NoticeTypes are those that a receiver can choose from.
+// NoticeTypes returns the message types that a receiver can subscribe to.
 func NoticeTypes() []string {
 	return []string{NoticeWaiting, NoticeReverted, NoticeFailed, NoticeRolledBack, NoticeFinished}
 }
 
-// Notice is a message, and what became of it with each receiver.
+// Notice is a message and its delivery state for each receiver.
 type Notice struct {
-	ID         string     `json:"id"` // the same whoever makes it, and in every attempt
+	ID         string     `json:"id"` // stable across leaders and attempts
 	Type       string     `json:"type"`
 	At         string     `json:"at"` // RFC 3339
 	Text       string     `json:"text"`
@@ -33,11 +33,11 @@ type Notice struct {
 	Deliveries []Delivery `json:"deliveries,omitempty"`
 }
 
-// NoticeData is what a message is about.
+// NoticeData is the subject of a message.
 type NoticeData struct {
-	Cluster string   `json:"cluster"`           // id
-	Upgrade string   `json:"upgrade,omitempty"` // id of the run, as in the history
-	Service string   `json:"service,omitempty"` // from protocol level 7 on; absent: theseusd
+	Cluster string   `json:"cluster"`           // ID
+	Upgrade string   `json:"upgrade,omitempty"` // ID of the run, as in the history
+	Service string   `json:"service,omitempty"` // from protocol level 7 on; "" for theseusd
 	From    string   `json:"from,omitempty"`    // version
 	To      string   `json:"to,omitempty"`
 	Outcome Outcome  `json:"outcome,omitempty"`
@@ -46,31 +46,31 @@ type NoticeData struct {
 	Choices []string `json:"choices,omitempty"` // what an operator can do
 }
 
-// Delivery is one message on its way to one receiver.
+// Delivery is the state of one message for one receiver.
 type Delivery struct {
 	To       string `json:"to"`
 	Attempts int    `json:"attempts,omitempty"`
-	Claimed  string `json:"claimed,omitempty"` // id of the member that sends it now
+	Claimed  string `json:"claimed,omitempty"` // ID of the member that is sending it
 	At       string `json:"at,omitempty"`      // of the last attempt, RFC 3339
 	Error    string `json:"error,omitempty"`   // of the last attempt
-	Over     bool   `json:"over,omitempty"`    // it was received or, with an error, given up
+	Over     bool   `json:"over,omitempty"`    // delivered or, if Error is set, abandoned
 }
 
-// ReceiverStatus is a receiver as people see it: without what is secret.
+// ReceiverStatus is a receiver as the API shows it, without secrets.
 type ReceiverStatus struct {
 	Name     string   `json:"name"`
-	Place    string   `json:"place"`  // the scheme of its URL and, where that is no secret, the host
-	Events   []string `json:"events"` // empty is all
+	Place    string   `json:"place"`  // the URL's scheme and, unless it is secret, its host
+	Events   []string `json:"events"` // empty for all
 	Signed   bool     `json:"signed"`
-	Waiting  int      `json:"waiting"`            // messages
-	Since    string   `json:"since,omitempty"`    // when the oldest of them was made, RFC 3339
-	Attempts int      `json:"attempts,omitempty"` // to send that
-	Error    string   `json:"error,omitempty"`    // of the last attempt, or why the last message was given up
-	GivenUp  int      `json:"given-up"`           // messages, of those that are on record
-	Received string   `json:"received,omitempty"` // when the last one was received, RFC 3339
+	Waiting  int      `json:"waiting"`            // pending messages
+	Since    string   `json:"since,omitempty"`    // creation of the oldest pending message, RFC 3339
+	Attempts int      `json:"attempts,omitempty"` // attempts to send that message
+	Error    string   `json:"error,omitempty"`    // of the last attempt, or why the last message was abandoned
+	GivenUp  int      `json:"given-up"`           // abandoned messages that are still on record
+	Received string   `json:"received,omitempty"` // last successful delivery, RFC 3339
 }
 
-// NotifyTest is how a member that may lead could reach a receiver.
+// NotifyTest is the result of a test message from one member that could become leader.
 type NotifyTest struct {
 	Member string `json:"member"`
 	Error  string `json:"error,omitempty"`

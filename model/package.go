@@ -2,53 +2,51 @@ package model
 
 import "time"
 
-// Rules are what a package asks for beside the version table.
+// Rules are a package's requirements beyond the standard version rules.
 type Rules struct {
-	// Lowest is the version that a member must run at least to go there; "" is any.
+	// Lowest is the oldest version that may upgrade to the package; "" allows any.
 	Lowest string `json:"lowest,omitempty"`
-	// Skips are the release lines, such as 3.3, from which it may be reached though
-	// the version table says no.
+	// Skips lists release lines, such as 3.3, that may upgrade to the package although the version
+	// rules forbid it.
 	Skips []string `json:"skips,omitempty"`
 
-	Memory int64         `json:"memory,omitempty"` // bytes that each member's machine must have
-	Disk   int64         `json:"disk,omitempty"`   // bytes that must be free beside the archive
-	Backup time.Duration `json:"backup,omitempty"` // how old the last backup may be
+	Memory int64         `json:"memory,omitempty"` // bytes that each host must have
+	Disk   int64         `json:"disk,omitempty"`   // bytes that must be free in addition to the package
+	Backup time.Duration `json:"backup,omitempty"` // maximum age of the latest backup
 
-	// Companions maps the name of another system to the versions of it that fit, as
-	// in ">= 3.4, < 3.6". Which one runs beside the cluster, operators keep in the
-	// profile CompanionsProfile.
+	// Companions maps the name of another system to its compatible versions, such as ">= 3.4, <
+	// 3.6". Operators record the installed versions in CompanionsProfile.
 	Companions map[string]string `json:"companions,omitempty"`
-	// Settings maps a parameter of the profile SettingsProfile to the value that it
-	// must have.
+	// Settings maps a param of SettingsProfile to its required value.
 	Settings map[string]string `json:"settings,omitempty"`
 }
 
-// The profiles in which operators keep what packages may ask for.
+// The profiles that Rules.Companions and Rules.Settings are checked against.
 const (
 	CompanionsProfile = "theseus-companions"
 	SettingsProfile   = "theseus-settings"
 )
 
-// Package is what the package of an upgrade says of itself, as a member has verified its own copy.
+// Package describes the staged package, as the API shows it.
 type Package struct {
-	Digest    string   `json:"digest"` // sha256:<hex>, of the archive
+	Digest    string   `json:"digest"` // sha256:<hex>
 	Size      int64    `json:"size"`
 	Version   string   `json:"version"`
 	Platforms []string `json:"platforms"` // sorted
 
-	// Signer is the ids of the keys that signed it; "" is nobody. Keys are those among them that the
-	// member trusts now, and Trusted says that these are enough.
+	// Signer lists the IDs of the signing keys, and is "" if the package is unsigned. Keys holds
+	// those that the member currently trusts, and Trusted reports whether they suffice.
 	Signer  string       `json:"signer"`
 	Trusted bool         `json:"trusted"`
 	Keys    []TrustedKey `json:"keys"`
 
-	Notes      string             `json:"notes"` // for operators, in plain text; "": none
+	Notes      string             `json:"notes"` // plain text for operators; may be empty
 	Migrations []PackageMigration `json:"migrations"`
 }
 
-// PackageMigration is a migration that a package brings for this upgrade.
+// PackageMigration is a migration that this upgrade will run.
 type PackageMigration struct {
 	Name  string         `json:"name"`
 	Phase MigrationPhase `json:"phase"`
-	Undo  bool           `json:"undo"` // it can move its data back for a rollback
+	Undo  bool           `json:"undo"` // it can reverse its changes for a rollback
 }

@@ -1,34 +1,35 @@
 package model
 
-// Plan is the way from the version that runs to another.
+// Plan is the sequence of upgrades from the running version to another.
 type Plan struct {
 	From  string   `json:"from"`
 	To    string   `json:"to"`
 	Hops  []Hop    `json:"hops"`
-	Warn  []string `json:"warn,omitempty"`  // what is recommended
-	First []string `json:"first,omitempty"` // what has to be done before the first hop
+	Warn  []string `json:"warn,omitempty"`  // recommendations
+	First []string `json:"first,omitempty"` // actions required before the first hop
 
-	Steps []PlanStep `json:"steps,omitempty"` // of the first hop, in their order
+	Steps []PlanStep `json:"steps,omitempty"` // the first hop's steps, in order
 
-	Service string `json:"service,omitempty"` // the name of a package of services; absent: theseusd
-	// FromLabel and ToLabel tell the sides of a patch of a service apart, such as "3.4.23 (5d41402a)".
+	Service string `json:"service,omitempty"` // name of a service package; "" for theseusd
+	// FromLabel and ToLabel distinguish the two sides of a service's patch, such as "3.4.23
+	// (5d41402a)".
 	FromLabel string `json:"from-label,omitempty"`
 	ToLabel   string `json:"to-label,omitempty"`
 }
 
-// PlanStep is a part of an upgrade that is planned.
+// PlanStep is one step of a planned upgrade.
 type PlanStep struct {
-	Step  string `json:"step"` // a Phase, or the Outcome that it soaks
+	Step  string `json:"step"` // a Phase, or OutcomeSoaking
 	What  string `json:"what"`
-	Takes string `json:"takes,omitempty"` // as in 1m30s, by the upgrades before; absent: not known
+	Takes string `json:"takes,omitempty"` // estimate from earlier upgrades, such as 1m30s; "" if unknown
 }
 
 // Hop is one upgrade of a Plan.
 type Hop struct {
 	From   string `json:"from"`
-	To     string `json:"to"`   // a version, or a release line such as 3.2.x where none is known
-	Rule   string `json:"rule"` // the name of the rule that decided
+	To     string `json:"to"`   // a version or, if none is known, a release line such as 3.2.x
+	Rule   string `json:"rule"` // name of the version rule that applied
 	Reason string `json:"reason"`
-	Known  string `json:"known,omitempty"` // where the version To is known from: staged or named; "" where it is not
-	Backup bool   `json:"backup"`          // a backup is made before
+	Known  string `json:"known,omitempty"` // source of To: "staged", "named", or "" if it is not known
+	Backup bool   `json:"backup"`          // a backup is made first
 }

@@ -6,38 +6,37 @@ import (
 	"strings"
 )
 
-// Kind says what went wrong in the terms a caller can act on. The api maps each
-// kind to one HTTP status, the CLI to one exit code.
+// Kind classifies an error. The API maps each kind to one HTTP status, and the CLI to one exit
+// code.
 type Kind string
 
 const (
-	Malformed    Kind = "malformed"    // 400: the request cannot be read
-	Unauthorized Kind = "unauthorized" // 401: no login, or a bad one
-	Forbidden    Kind = "forbidden"    // 403: logged in, not allowed
+	Malformed    Kind = "malformed"    // 400: the request cannot be parsed
+	Unauthorized Kind = "unauthorized" // 401: missing or invalid login
+	Forbidden    Kind = "forbidden"    // 403: logged in, but not allowed
 	NotFound     Kind = "not-found"    // 404
-	Conflict     Kind = "conflict"     // 409: not in this state
+	Conflict     Kind = "conflict"     // 409: not possible in the current state
 	TooLarge     Kind = "too-large"    // 413: over a limit
-	Refused      Kind = "refused"      // 422: read, and refused for what it says
-	Unavailable  Kind = "unavailable"  // 503: not now: no leader, draining, starting
+	Refused      Kind = "refused"      // 422: well-formed but unacceptable
+	Unavailable  Kind = "unavailable"  // 503: no leader, draining or starting
 )
 
-// Problem is an error for people: each message says what was being done, with
-// what, why it went wrong and, where there is something to do, what to do. It
-// is made where the rule lives and travels up unchanged.
+// Problem is an error meant for users. Each message names the operation, its object, the cause and
+// any remedy. The code that enforces a rule creates the Problem, and callers pass it up unchanged.
 type Problem struct {
 	Kind     Kind
 	Model    string   // the collection, such as "profiles"; may be empty
-	Key      string   // the object in it; may be empty
+	Key      string   // the object's key; may be empty
 	Messages []string // at least one
 }
 
-// Problemf makes a Problem of one message; %w in format works as in fmt.Errorf
-// as text, but the cause is not kept.
+// Problemf returns a Problem with one message. %w formats as in fmt.Errorf, but does not wrap the
+// cause.
 func Problemf(kind Kind, format string, args ...any) *Problem {
 	return &Problem{Kind: kind, Messages: []string{fmt.Errorf(format, args...).Error()}}
 }
 
-// About names the object that the problem is about, and returns p.
+// About sets the problem's Model and Key, and returns p.
 func (p *Problem) About(model, key string) *Problem {
 	p.Model, p.Key = model, key
 	return p
@@ -45,7 +44,7 @@ func (p *Problem) About(model, key string) *Problem {
 
 func (p *Problem) Error() string { return strings.Join(p.Messages, "; ") }
 
-// KindOf is the kind of the first Problem in err's chain, or "".
+// KindOf returns the kind of the first Problem in err's chain, or "".
 func KindOf(err error) Kind {
 	var p *Problem
 	if errors.As(err, &p) {
@@ -54,7 +53,8 @@ func KindOf(err error) Kind {
 	return ""
 }
 
-// Error is the body of every answer of 400 and above, in Digital Rebar's shape.
+// Error is the body of every response of status 400 or above, in Digital Rebar's format. Code is
+// the HTTP status.
 type Error struct {
 	Model    string
 	Key      string

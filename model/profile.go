@@ -3,11 +3,11 @@ package model
 // TrackingProfile is the name of the read-only profile that shows the upgrade.
 const TrackingProfile = "rackn-system-upgrade-tracking"
 
-// ProfileLimit bounds a profile, as JSON in bytes: who reads or replaces it has all of it in memory,
-// and all other writes wait while it is replaced.
+// ProfileLimit is the maximum size of a profile, in bytes of JSON. A read or replacement holds the
+// whole profile in memory, and a replacement delays all other writes.
 const ProfileLimit = 1 << 20
 
-// Profile is a named set of parameters, in Digital Rebar's shape.
+// Profile is a named set of params, in Digital Rebar's format.
 type Profile struct {
 	Validated     bool
 	Available     bool
@@ -24,8 +24,8 @@ type Profile struct {
 	Profiles      []string
 }
 
-// Fill gives p the fields the server owns, and empty collections for nil ones:
-// clients diff against what they are sent, and null is not {}.
+// Fill sets the fields that the server owns, and replaces nil collections with empty ones. Clients
+// compute patches against the response, where null differs from {}.
 func (p *Profile) Fill() {
 	p.Validated, p.Available, p.Partial = true, true, false
 	if p.Errors == nil {
@@ -42,7 +42,7 @@ func (p *Profile) Fill() {
 	}
 }
 
-// BlobInfo is the answer to an upload.
+// BlobInfo is the response to an upload. Path is the package's digest, as sha256:<hex>.
 type BlobInfo struct {
 	Path string
 	Size int64

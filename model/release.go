@@ -5,21 +5,20 @@ import (
 	"strings"
 )
 
-// Release is a version that there is a package of, and what the package asks for
-// beside the version table.
+// Release is an available version, with its package's exceptions to the version rules.
 type Release struct {
 	Version string
-	From    string   // the lowest version that it may be reached from; "" is any
-	Skips   []string // release lines, such as 3.3, from which it may be reached all the same
+	From    string   // as Rules.Lowest
+	Skips   []string // as Rules.Skips
 }
 
-// The words of a release in one line.
+// Keywords of a release's text form.
 const (
 	wordFrom  = "from"
 	wordSkips = "skips"
 )
 
-// String is the release in one line, such as 3.6.0 from 2.9.5 skips 3.3 3.4.
+// String formats the release as one line, such as "3.6.0 from 2.9.5 skips 3.3 3.4".
 func (r Release) String() string {
 	words := []string{r.Version}
 	if r.From != "" {
@@ -31,7 +30,7 @@ func (r Release) String() string {
 	return strings.Join(words, " ")
 }
 
-// ParseRelease reads what String writes. Whether its versions are any, it does not know.
+// ParseRelease parses the output of [Release.String]. It does not validate the versions.
 func ParseRelease(text string) (r Release, ok bool) {
 	words := strings.Fields(text)
 	if len(words) == 0 {
@@ -47,11 +46,11 @@ func ParseRelease(text string) (r Release, ok bool) {
 	return r, len(words) == 0
 }
 
-// Feature is something of this version that the cluster may not use before an
-// upgrade is completed: members of the version before could not read it.
+// Feature is a capability that stays off until an upgrade is completed, because members of the
+// previous version could not read its data.
 type Feature struct {
 	Name   string `json:"name"`
 	What   string `json:"what"`
 	Active bool   `json:"active"`
-	Reason string `json:"reason"` // why it is off, and when it opens
+	Reason string `json:"reason"` // why it is off, and when it becomes available
 }

@@ -16,23 +16,23 @@ const (
 type ServiceBuild struct {
 	Name    string `json:"name"`
 	Version string `json:"version"` // as the manifest writes it, such as 15.20
-	// Image names the tree together with the manifest that came with it: sha256:<hex>.
+	// Image identifies the tree and its manifest, as sha256:<hex>.
 	Image string `json:"image"`
 	// Platform is that of the tree's ELF files, such as linux/amd64; "" fits every platform.
 	Platform string `json:"platform,omitempty"`
 
-	From     string        `json:"from,omitempty"`     // versions that it may follow; "" is the same x.y line
-	Rollback RollbackRule  `json:"rollback,omitempty"` // "" is always within one x.y line, else until-last
-	Timeout  time.Duration `json:"timeout"`            // of each step
+	From     string        `json:"from,omitempty"`     // versions that may upgrade to it; default: the same x.y line
+	Rollback RollbackRule  `json:"rollback,omitempty"` // default: always within one x.y line, otherwise until-last
+	Timeout  time.Duration `json:"timeout"`            // per step
 
-	// Commands are the names of the optional commands that the manifest has, such as backup, sorted.
+	// Commands holds the sorted names of the manifest's optional commands, such as backup.
 	Commands []string `json:"commands,omitempty"`
 }
 
-// OfServices reports whether the archive holds services and not theseusd.
+// OfServices reports whether the package holds services rather than theseusd.
 func (a Archive) OfServices() bool { return len(a.Services) > 0 }
 
-// Build returns what the archive holds for a service, or nil.
+// Build returns the package's build of a service, or nil.
 func (a Archive) Build(service string) *ServiceBuild {
 	for i := range a.Services {
 		if a.Services[i].Name == service {
@@ -42,7 +42,7 @@ func (a Archive) Build(service string) *ServiceBuild {
 	return nil
 }
 
-// Title names the archive for people: its version, after the name of a service package.
+// Title returns the package's version for display, preceded by the name of a service package.
 func (a Archive) Title() string {
 	if a.Service == "" {
 		return a.Version
@@ -50,10 +50,10 @@ func (a Archive) Title() string {
 	return a.Service + " " + a.Version
 }
 
-// OfServices reports whether there is an upgrade, and it is one of services. u may be nil.
+// OfServices reports whether u is an upgrade of services. u may be nil.
 func (u *Upgrade) OfServices() bool { return u != nil && u.Archive.OfServices() }
 
-// Key tells the rows of an upgrade apart: a member has one for each of its services.
+// Key identifies a row within an upgrade. A member has one row per service.
 func (p Progress) Key() string {
 	if p.Service == "" {
 		return p.ID
@@ -61,7 +61,7 @@ func (p Progress) Key() string {
 	return p.Service + "/" + p.ID
 }
 
-// Instance is what a member last reported of one service on its host.
+// Instance is a member's latest report about one service on its host.
 type Instance struct {
 	Service string `json:"service"`
 	Version string `json:"version"` // of the current tree
@@ -72,7 +72,7 @@ type Instance struct {
 
 	Timeout  time.Duration `json:"timeout"`            // of the current tree's manifest
 	Commands []string      `json:"commands,omitempty"` // the names of that manifest's commands
-	// Issues are drift, and why the member cannot manage the service.
+	// Issues describes drift, and anything that keeps the member from managing the service.
 	Issues []string `json:"issues,omitempty"`
 }
 
@@ -103,8 +103,8 @@ type ServiceBackup struct {
 // Service is an adopted service, as GET /api/v3/services lists it.
 type Service struct {
 	Name    string
-	Version string          // the lowest that a host runs
-	Members []ServiceMember // by name
+	Version string          // the lowest version on any host
+	Members []ServiceMember // sorted by name
 }
 
 // ServiceMember is one host of a service.
@@ -112,7 +112,7 @@ type ServiceMember struct {
 	Name    string
 	Version string
 	Image   string
-	Healthy bool // false too if the member does not answer
+	Healthy bool // also false if the member does not answer
 	Leader  bool
 	Offline bool     `json:",omitempty"` // the member does not answer; Version and Image are its last report
 	Reason  string   `json:",omitempty"` // why it is not healthy

@@ -1,6 +1,6 @@
 package model
 
-// LineKind is what a line of a transcript is about.
+// LineKind classifies a transcript line.
 type LineKind string
 
 const (
@@ -13,7 +13,7 @@ const (
 	LineNote      LineKind = "note"
 )
 
-// LineEvent is the meaning of one line of a transcript, so that no program has to parse its text.
+// LineEvent is the structured form of a transcript line, so that programs need not parse its text.
 type LineEvent struct {
 	Kind    LineKind `json:"kind"`
 	Phase   Phase    `json:"phase,omitempty"`   // of LinePhase

@@ -7,70 +7,71 @@ import (
 	"time"
 )
 
-// Archive names one upgrade archive: its bytes by digest and what they hold.
+// Archive describes a package: its digest and its contents.
 type Archive struct {
-	Digest  string `json:"digest"` // lower-case hex of SHA-256, without "sha256:"
+	Digest  string `json:"digest"` // SHA-256 in lower-case hex, without "sha256:"
 	Size    int64  `json:"size"`
 	Version string `json:"version"`
-	// Images maps a platform (linux/amd64) to sha256:<hex> of its theseusd; CLIs
-	// the same for theseus, where the package brings it.
+	// Images maps a platform (linux/amd64) to the sha256:<hex> of its theseusd. CLIs does the same
+	// for theseus, if the package includes it.
 	Images map[string]string `json:"images"`
 	CLIs   map[string]string `json:"clis,omitempty"`
-	Rules  *Rules            `json:"rules,omitempty"` // nil: the version table alone
-	// Migrations are in the order of their phases, and in each as the package has them.
+	Rules  *Rules            `json:"rules,omitempty"` // nil if only the version rules apply
+	// Migrations is sorted by phase, and within a phase in the package's order.
 	Migrations []Migration `json:"migrations,omitempty"`
 
-	// Service is the name of a package of services, and Services are its contents in the order
-	// of their passes. Such an archive has no Images.
+	// Service is the name of a service package, and Services holds its contents in the order of
+	// their passes. Such a package has no Images.
 	Service  string         `json:"service,omitempty"`
 	Services []ServiceBuild `json:"services,omitempty"`
-	// Restart marks a rolling restart of a service: there is no package, and Digest only names it.
+	// Restart marks a rolling restart of a service. There is no package, and Digest is only an
+	// identifier.
 	Restart bool `json:"restart,omitempty"`
 }
 
-// RunsOn reports whether a member runs what the archive brings to its platform, by
-// what it reports: the image, and the version that the archive states.
+// RunsOn reports whether m reports both the package's image for its platform and the package's
+// version.
 func (a Archive) RunsOn(m Member) bool {
 	return m.Image != "" && m.Image == a.Images[m.Platform] && m.Version == a.Version
 }
 
-// builds are the names under which a failure of the archive's builds is remembered.
+// builds returns the keys under which Cluster.Failed records the package's failures.
 func (a Archive) builds() []string {
 	return append([]string{a.Digest}, slices.Sorted(maps.Values(a.Images))...)
 }
 
-// MislabelledOn reports whether a member runs the image of the archive as another
-// version than the archive states.
+// MislabelledOn reports whether m runs the package's image but reports a different version than the
+// package states.
 func (a Archive) MislabelledOn(m Member) bool {
 	return m.Image != "" && m.Image == a.Images[m.Platform] && m.Version != a.Version
 }
 
-// Staging is the record of an archive on its way to every member.
+// Staging is the record of a package that is being replicated to the members.
 type Staging struct {
 	Archive  Archive         `json:"archive"`
 	ID       string          `json:"id"`
-	Receiver string          `json:"receiver"` // the member it was uploaded to
-	Uploader string          `json:"uploader"` // who uploaded it
+	Receiver string          `json:"receiver"` // the member that received the upload
+	Uploader string          `json:"uploader"` // the user who uploaded it
 	Started  string          `json:"started"`  // RFC 3339
-	Renewed  int             `json:"renewed"`  // counts the receiver's renewals of the lease
+	Renewed  int             `json:"renewed"`  // number of times the receiver renewed its lease
 	Sealed   bool            `json:"sealed"`   // every chunk is in the log
-	Answers  map[string]Vote `json:"answers"`  // by member id: is there room?
-	Attests  map[string]Vote `json:"attests"`  // by member id: is my own copy good?
+	Answers  map[string]Vote `json:"answers"`  // by member ID: whether it has space
+	Attests  map[string]Vote `json:"attests"`  // by member ID: whether its copy is valid
 
-	// Exclude are the ids of the members that the operator said not to wait for.
+	// Exclude holds the IDs of the members that the operator left out.
 	Exclude []string `json:"exclude,omitempty"`
 }
 
 // Awaits reports whether the staging waits for a member's votes.
 func (s *Staging) Awaits(id string) bool { return !slices.Contains(s.Exclude, id) }
 
-// Vote is one member's answer; no reasons means yes.
+// Vote is one member's answer. It is positive if Reasons is empty.
 type Vote struct {
 	Incarnation string   `json:"incarnation"`
 	Reasons     []string `json:"reasons,omitempty"`
 }
 
-// Phase is where an upgrade as a whole stands.
+// Phase is the state of an upgrade as a whole.
 type Phase string
 
 const (
@@ -78,13 +79,13 @@ const (
 	PhaseChecking  Phase = "checking"
 	PhaseRolling   Phase = "rolling"
 	PhaseVerifying Phase = "verifying"
-	PhaseMigrating Phase = "migrating" // data, while nobody else writes
-	PhaseReverting Phase = "reverting" // the whole rollout is rolled back
+	PhaseMigrating Phase = "migrating" // migrations run, and other writes are blocked
+	PhaseReverting Phase = "reverting" // all members are being rolled back
 	PhaseFinished  Phase = "finished"
 	PhaseFailed    Phase = "failed"
 )
 
-// Status is the one public word for p: staged, working, finished or failed.
+// Status returns the public status for p: staged, working, finished or failed.
 func (p Phase) Status() string {
 	switch p {
 	case PhaseStaged, PhaseFinished, PhaseFailed:
@@ -93,8 +94,8 @@ func (p Phase) Status() string {
 	return "working"
 }
 
-// Status is the one public word for an upgrade. While it is to be rolled back it works,
-// whatever it has come to.
+// Status returns the upgrade's public status. It is "working" in any phase while a rollback is
+// pending.
 func (u *Upgrade) Status() string {
 	if u.Rollback != "" {
 		return "working"
@@ -102,60 +103,61 @@ func (u *Upgrade) Status() string {
 	return u.Phase.Status()
 }
 
-// Outcome is what an upgrade has come to.
+// Outcome is the result of an upgrade.
 type Outcome string
 
 const (
 	OutcomeCompleted  Outcome = "completed"
-	OutcomeSoaking    Outcome = "soaking" // finished, and completed by itself when its soak is over
-	OutcomeHeld       Outcome = "held"    // finished, and completed when a person asks, or a member has followed
+	OutcomeSoaking    Outcome = "soaking" // finished; completes when the soak ends
+	OutcomeHeld       Outcome = "held"    // finished; completion waits for an operator or a lagging member
 	OutcomeRolledBack Outcome = "rolled-back"
-	OutcomeStopped    Outcome = "stopped" // a person had it end in the middle
+	OutcomeStopped    Outcome = "stopped" // stopped midway by an operator
 	OutcomeFailed     Outcome = "failed"
 )
 
-// Step is where one member stands in the upgrade.
+// Step is one member's state in an upgrade.
 type Step string
 
 const (
 	StepWaiting   Step = "waiting"
 	StepClaimed   Step = "claimed"
 	StepDraining  Step = "draining"
-	StepLeaving   Step = "leaving" // the last word a member can write before raft closes
+	StepLeaving   Step = "leaving" // swapping and restarting; the member's last write before Raft closes
 	StepProbation Step = "probation"
 	StepDone      Step = "done"
 	StepSkipped   Step = "skipped"   // already ran the target
-	StepExcluded  Step = "excluded"  // left out by the operator; goes after its next start
+	StepExcluded  Step = "excluded"  // left out by the operator; upgrades after its next start
 	StepFailed    Step = "failed"    // did not come back, or gave up
 	StepReverting Step = "reverting" // waits for its turn to be rolled back
 	StepReverted  Step = "reverted"
 )
 
-// Options are what an operator may say when an upgrade is run.
+// Options are the recorded options of a run.
 type Options struct {
-	Deadline  time.Duration `json:"deadline"`  // for a member's whole turn
-	Probation time.Duration `json:"probation"` // how long a new member must stay well
+	Deadline  time.Duration `json:"deadline"`  // time limit for each member's turn
+	Probation time.Duration `json:"probation"` // how long an upgraded member must stay healthy
 
-	// Window is when members may go, as policy.ParseWindow reads it; "" is always.
+	// Window is the maintenance window for restarts, in the syntax of policy.ParseWindow; "" means
+	// any time.
 	Window string `json:"window,omitempty"`
-	// Exclude are the ids of the members left out of this run.
+	// Exclude holds the IDs of the members left out of this run.
 	Exclude []string `json:"exclude,omitempty"`
 
 	Hold      bool          `json:"hold,omitempty"`       // completion waits for the operator
-	HoldAfter int           `json:"hold-after,omitempty"` // members through, then pause; 0 is never
-	OnFailure string        `json:"on-failure,omitempty"` // OnFailureRollback, or "" for halt
-	Ignore    []string      `json:"ignore,omitempty"`     // findings that the operator accepts, by name
-	Await     time.Duration `json:"await,omitempty"`      // how much longer members that are down may take to come to the checking
-	Force     bool          `json:"force,omitempty"`      // a build that failed before is tried again
-	Backup    string        `json:"backup,omitempty"`     // BackupNone, or "" for one before a minor or major upgrade
+	HoldAfter int           `json:"hold-after,omitempty"` // pause after this many members; 0: never
+	OnFailure string        `json:"on-failure,omitempty"` // OnFailureRollback, or "" to halt
+	Ignore    []string      `json:"ignore,omitempty"`     // names of the findings that the operator accepts
+	Await     time.Duration `json:"await,omitempty"`      // extra time for members that are down to pass the checks
+	Force     bool          `json:"force,omitempty"`      // retry a build that failed before
+	Backup    string        `json:"backup,omitempty"`     // BackupNone, or "" to back up before a minor or major upgrade
 
 	Mode     string `json:"mode,omitempty"`     // ModeBackground, or "" for ModeComplete
-	Throttle int64  `json:"throttle,omitempty"` // items that migrations move in a second at most; 0: no limit
+	Throttle int64  `json:"throttle,omitempty"` // most items per second for migrations; 0: no limit
 
-	Soak time.Duration `json:"soak,omitempty"` // between the end of the rollout and its completion; 0: it completes at once
+	Soak time.Duration `json:"soak,omitempty"` // time from finished to completed; 0 completes at once
 
-	// Stall is how long a migration that holds the writes of others may be without
-	// progress; 0: what the package says, or DefaultStall.
+	// Stall is how long a migration may block writes without progress. If 0, the package's limit or
+	// DefaultStall applies.
 	Stall time.Duration `json:"stall,omitempty"`
 
 	// More holds the options of protocol level 7 and later by name. A new option needs a
@@ -167,71 +169,73 @@ type Options struct {
 // become healthy, such as 90s. Without it the manifest's timeout applies.
 const OptionHealthWait = "healthWait"
 
-// OnFailureRollback has a rollout that fails rolled back automatically.
+// OnFailureRollback in Options.OnFailure rolls a failed upgrade back automatically.
 const OnFailureRollback = "rollback"
 
-// BackupNone has a run begin without a backup of its own.
+// BackupNone in Options.Backup skips the automatic backup.
 const BackupNone = "none"
 
-// IgnoreUnhealthy accepts instances of a service that are unhealthy before the start: they go first.
+// IgnoreUnhealthy in Options.Ignore accepts service instances that are unhealthy before the start.
+// They are upgraded first.
 const IgnoreUnhealthy = "unhealthy"
 
-// IgnoreQuorum accepts restarts that leave too few voters to write for a moment.
+// IgnoreQuorum in Options.Ignore accepts restarts that briefly leave too few voters to write.
 const IgnoreQuorum = "quorum"
 
-// Schedule is a start that was ordered and has not come yet.
+// Schedule is a pending scheduled start.
 type Schedule struct {
-	At      string  `json:"at,omitempty"` // RFC 3339; "" is as soon as the window is open
+	At      string  `json:"at,omitempty"` // RFC 3339; "" means as soon as the window opens
 	Options Options `json:"options"`
 	By      string  `json:"by"`
 }
 
-// Upgrade is the record that is the upgrade: there is no other memory of it.
+// Upgrade is the replicated record that holds the whole state of an upgrade.
 type Upgrade struct {
 	ID      string  `json:"id"`
 	Archive Archive `json:"archive"`
-	From    string  `json:"from"` // cluster version when staged
+	From    string  `json:"from"` // cluster version at staging
 	Phase   Phase   `json:"phase"`
-	Stop    bool    `json:"stop"` // asked to end after the step under way
+	Stop    bool    `json:"stop"` // a stop was requested; the current step ends first
 	By      string  `json:"by"`   // who staged it
-	Runs    int     `json:"runs"` // times it was started
+	Runs    int     `json:"runs"` // number of starts
 	Options Options `json:"options"`
 
-	Members []Progress `json:"members"`        // every member of the plan
-	Turn    *Turn      `json:"turn,omitempty"` // the one lease on being out of service
+	Members []Progress `json:"members"`        // one row per member and service
+	Turn    *Turn      `json:"turn,omitempty"` // nil if no member has the turn
 	Wait    Wait       `json:"wait"`
 
 	Transcript []string `json:"transcript"`
 	Final      string   `json:"final"`
 	Completed  bool     `json:"completed"`
-	Since      string   `json:"since"` // RFC 3339: of the phase
+	Since      string   `json:"since"` // start of the phase, RFC 3339
 
-	Staged   string    `json:"staged"`             // RFC 3339, as are the next two
-	Started  string    `json:"started,omitempty"`  // its first run
-	Ended    string    `json:"ended,omitempty"`    // its last run
-	Schedule *Schedule `json:"schedule,omitempty"` // only while it is staged
+	Staged   string    `json:"staged"`             // RFC 3339, like Started and Ended
+	Started  string    `json:"started,omitempty"`  // start of the current run; at older protocol levels, of the first
+	Ended    string    `json:"ended,omitempty"`    // end of the last run
+	Schedule *Schedule `json:"schedule,omitempty"` // only in PhaseStaged
 
-	Paused   *Pause `json:"paused,omitempty"`   // nothing new begins
-	Held     int    `json:"held,omitempty"`     // the run whose hold-after was used
-	Rollback string `json:"rollback,omitempty"` // who asked for a rollback; "" once it begins
-	Proof    *Proof `json:"proof,omitempty"`    // of the first member that was through
+	Paused   *Pause `json:"paused,omitempty"`   // if set, no new turn begins
+	Held     int    `json:"held,omitempty"`     // the run in which HoldAfter has already paused
+	Rollback string `json:"rollback,omitempty"` // who requested a rollback; cleared when it begins
+	Proof    *Proof `json:"proof,omitempty"`    // the canary's result
 	Back     string `json:"back,omitempty"`     // how a rollback ended: BackDone or BackFailed
 
-	Backup    string `json:"backup,omitempty"`     // name of the one that was made before anything changed
-	BackupRun int    `json:"backup-run,omitempty"` // and in which run
+	Backup    string `json:"backup,omitempty"`     // name of the backup made before the first change
+	BackupRun int    `json:"backup-run,omitempty"` // the run that made the backup
 
-	Job      string   `json:"job,omitempty"`      // id of the job whose migration is at work or waits for a person
-	Migrated []string `json:"migrated,omitempty"` // names of the migrations that are done
-	Again    int      `json:"again,omitempty"`    // times that the final check found data left over
-	Moved    []string `json:"moved,omitempty"`    // names of the migrations that have begun and can undo their work
+	Job      string   `json:"job,omitempty"`      // ID of the migration job that is running or awaits an operator
+	Migrated []string `json:"migrated,omitempty"` // names of the finished migrations
+	Again    int      `json:"again,omitempty"`    // times that the final check found unmigrated data
+	Moved    []string `json:"moved,omitempty"`    // names of the started migrations that can be undone
 
-	Soaked   time.Duration `json:"soaked,omitempty"`    // how much of Options.Soak has passed, over all leaders
-	SoakedAt string        `json:"soaked-at,omitempty"` // RFC 3339: when that was recorded, for people
-	Asked    string        `json:"asked,omitempty"`     // who asked for the rollback that runs or ran, or for the end
+	Soaked   time.Duration `json:"soaked,omitempty"`    // elapsed part of Options.Soak, summed over all leaders
+	SoakedAt string        `json:"soaked-at,omitempty"` // when Soaked was recorded, RFC 3339; for display only
+	Asked    string        `json:"asked,omitempty"`     // who requested the current or last rollback, or the stop
 
-	Impact []Impact `json:"impact,omitempty"` // of its last run, from protocol level 6 on
+	Impact []Impact `json:"impact,omitempty"` // of the last run, from protocol level 6 on
 
-	// Events are the meanings of the last lines of Transcript, from protocol level 7 on; see Event.
+	// Events holds the structured form of the last lines of Transcript, from protocol level 7 on;
+	// see [Upgrade.Event].
 	Events []LineEvent `json:"events,omitempty"`
 
 	// The remaining fields are for upgrades of services.
@@ -242,51 +246,51 @@ type Upgrade struct {
 	ServiceBackups []ServiceBackup `json:"service-backups,omitempty"`
 }
 
-// Unstaged is what came of an upgrade that was unstaged.
+// Unstaged is the result of unstaging an upgrade.
 type Unstaged struct {
-	Completed string `json:"completed,omitempty"` // its version, if it was completed by that
-	Pending   bool   `json:"-"`                   // the step under way ends first; status 202 says so
+	Completed string `json:"completed,omitempty"` // the upgrade's version, if unstaging completed it
+	Pending   bool   `json:"-"`                   // the current step must end first (status 202)
 }
 
-// How a rollback ended.
+// States of a rollback.
 const (
-	BackAsked  = "asked" // on no record: somebody has asked, and it begins
+	BackAsked  = "asked" // requested; only reported, never stored
 	BackDone   = "done"
 	BackFailed = "failed"
 )
 
-// Pause is an operator's word, or a hold's, that nothing new is to begin.
+// Pause records that an operator or a hold has paused the upgrade.
 type Pause struct {
 	By    string `json:"by"`
 	Since string `json:"since"` // RFC 3339
 }
 
-// Proof is what was found out about the new version at work on the first member
-// that was through, before the next one went.
+// Proof is the result of testing the canary, before the second member restarts.
 type Proof struct {
 	Run      int      `json:"run"`
 	Member   string   `json:"member"`
 	At       string   `json:"at"`                 // RFC 3339
-	Findings []string `json:"findings,omitempty"` // none: it works, and it can be rolled back
-	Unfit    bool     `json:"unfit,omitempty"`    // it does not work there, and it can be rolled back: the member is reverted
+	Findings []string `json:"findings,omitempty"` // empty if the version works and can be rolled back
+	Unfit    bool     `json:"unfit,omitempty"`    // the version does not work but can be rolled back, so the canary is reverted
 }
 
-// Progress is one member's way through the upgrade.
+// Progress is one member's row in an upgrade.
 type Progress struct {
 	ID       string `json:"id"`
 	Step     Step   `json:"step"`
-	Attempt  int    `json:"attempt"`  // counts on over all runs
+	Attempt  int    `json:"attempt"`  // counted across all runs
 	Before   int    `json:"before"`   // attempts made before this run
-	Boot     string `json:"boot"`     // the process that took the step
-	Reason   string `json:"reason"`   // why it stands where it stands
-	Since    string `json:"since"`    // RFC 3339, for people
-	From     string `json:"from"`     // version and
-	Image    string `json:"image"`    // image it ran when the upgrade was staged
+	Boot     string `json:"boot"`     // the process that took the step; see Member.Boot
+	Reason   string `json:"reason"`   // why it is in this step
+	Since    string `json:"since"`    // RFC 3339; for display only
+	From     string `json:"from"`     // its version at staging
+	Image    string `json:"image"`    // its image at staging
 	Verified bool   `json:"verified"` // wrote and read through itself on the new image
-	Claimed  string `json:"claimed"`  // RFC 3339: when it last took its turn,
-	Settled  string `json:"settled"`  // and when that turn ended
+	Claimed  string `json:"claimed"`  // start of its last turn, RFC 3339
+	Settled  string `json:"settled"`  // end of that turn
 
-	// Checked is the run (Upgrade.Runs) whose trial run this member passed or failed.
+	// Checked is the run (Upgrade.Runs) in which this member last finished a trial run. Findings
+	// holds the problems found.
 	Checked  int      `json:"checked"`
 	Findings []string `json:"findings,omitempty"`
 
@@ -294,32 +298,32 @@ type Progress struct {
 	Service string `json:"service,omitempty"`
 }
 
-// Canary is a write through a member that has a new version to prove.
+// Canary is a test write through an upgraded member.
 type Canary struct {
 	Member string `json:"member"`
 	Nonce  string `json:"nonce"`
 }
 
-// Turn is the lease on being out of service. There is one, so that two members
-// out at once cannot be written down.
+// Turn is the lease on being out of service. An upgrade has only one, so the record cannot have two
+// members out at once.
 type Turn struct {
 	Member  string `json:"member"`
 	Attempt int    `json:"attempt"`
 	Claimed bool   `json:"claimed"`
 	Boot    string `json:"boot"`           // the process that claimed it
-	Back    bool   `json:"back,omitempty"` // to the image that it ran before
+	Back    bool   `json:"back,omitempty"` // the turn reverts to the previous image
 }
 
-// Wait is the part of a wait that has been lived through under any leader: a
-// successor goes on from here on its own monotonic clock.
+// Wait records the elapsed part of a wait, so that a new leader can continue it on its own
+// monotonic clock.
 type Wait struct {
-	For    string        `json:"for"` // what is waited for, as the machine names it
+	For    string        `json:"for"` // identifies the wait; set by package rollout
 	Passed time.Duration `json:"passed"`
-	Why    string        `json:"why,omitempty"` // what stands in the way, for people
-	At     string        `json:"at,omitempty"`  // RFC 3339: when this was recorded, for people
+	Why    string        `json:"why,omitempty"` // the obstacle; for display only
+	At     string        `json:"at,omitempty"`  // when this was recorded, RFC 3339; for display only
 }
 
-// RunID names one run of an upgrade: the first one has the id of the upgrade.
+// RunID returns the ID of the current run. The first run has the upgrade's ID.
 func (u *Upgrade) RunID() string {
 	if u.Runs <= 1 {
 		return u.ID
@@ -327,7 +331,7 @@ func (u *Upgrade) RunID() string {
 	return fmt.Sprintf("%s-%d", u.ID, u.Runs)
 }
 
-// SameRun reports whether both are of one run.
+// SameRun reports whether u and v are the same run of the same upgrade.
 func (u *Upgrade) SameRun(v Upgrade) bool { return u.ID == v.ID && u.Runs == v.Runs }
 
 // Member returns the row of a member, or nil. In an upgrade of services it is the row of the

@@ -8,7 +8,7 @@ import (
 // AdminRole is the role of a user who may do everything.
 const AdminRole = "admin"
 
-// User may log in. Password is an argon2id hash in PHC form.
+// User is the record of a user. Password is an argon2id hash in PHC format.
 type User struct {
 	Name     string `json:"name"`
 	Password string `json:"password"`
@@ -17,21 +17,21 @@ type User struct {
 	UserNext
 }
 
-// HasPassword reports whether any password can fit: the hash itself, the last part, is all zeros
-// for a user without one.
+// HasPassword reports whether the user has a password. Without one, the last part of the hash is
+// all zeros.
 func (u User) HasPassword() bool {
 	hash := u.Password[strings.LastIndex(u.Password, "$")+1:]
-	return strings.Trim(hash, "A") != "" // a zero in base64
+	return strings.Trim(hash, "A") != "" // "A" is zero in base64
 }
 
-// Account is a user in Digital Rebar's shape, as the API shows one. Its password is never in it.
+// Account is a user as the API shows it, in Digital Rebar's format and without the password.
 type Account struct {
 	Validated bool
 	Available bool
 	ReadOnly  bool
 	Errors    []string
 	Name      string
-	Roles     []string // one
+	Roles     []string // exactly one
 }
 
 // TokenInfo is a login token as the API shows it.
@@ -39,26 +39,26 @@ type TokenInfo struct {
 	ID      string
 	User    string
 	Role    string
-	Made    string `json:",omitempty"` // not known of tokens of the build before
+	Made    string `json:",omitempty"` // unknown for tokens from before protocol level 6
 	Expires string
-	Parent  string `json:",omitempty"` // the token that it was got with
+	Parent  string `json:",omitempty"` // ID of the token that created it
 }
 
-// LongestToken is how long a login or join token may last at most.
+// LongestToken is the maximum lifetime of a login or join token.
 const LongestToken = 30 * 24 * time.Hour
 
 // Token is a login or join token; the record is keyed by the SHA-256 of its secret.
 type Token struct {
 	Hash    string `json:"hash"`
 	User    string `json:"user"`
-	Join    bool   `json:"join,omitempty"` // lets a member join, and nothing else
+	Join    bool   `json:"join,omitempty"` // valid only for joining
 	Expires string `json:"expires"`        // RFC 3339
 
-	// Of login tokens since protocol level 6.
-	Role   string `json:"role,omitempty"`   // it may do no more than this; "": all that its user may
-	Parent string `json:"parent,omitempty"` // the ID of the token that it was got with; "": a password
+	// The remaining fields are for login tokens, from protocol level 6 on.
+	Role   string `json:"role,omitempty"`   // the highest role it grants; default: its user's
+	Parent string `json:"parent,omitempty"` // ID of the token that created it; "" for a password login
 	Made   string `json:"made,omitempty"`   // RFC 3339
 }
 
-// ID names a token to people. Nobody can log in with it.
+// ID returns the token's public ID, which cannot be used to log in.
 func (t Token) ID() string { return t.Hash[:min(len(t.Hash), 16)] }
