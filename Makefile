@@ -2,7 +2,7 @@
 # make test    lint, unit and end-to-end tests, with one summary of all failures; what CI runs
 # make quick   build, vet and the tests that take no time: for every change while at work
 # make race    the unit tests with the race detector, and the sweeps with it too: hours
-# make thorough   the end-to-end tests at full size: more than half an hour, and a download of Debian
+# make thorough   the end-to-end tests at full size: more than half an hour, and downloads of Debian and, with micromamba, from conda-forge
 # make release    VERSION=x.y.z [KEY=file] [BIN=dir]: both programs, what `theseus demo` needs, and in BIN/release what is published
 # make deb     VERSION=x.y.z [BIN=dir], and make rpm: a package for Debian, or for Red Hat and its kin, in BIN/release
 # make build   VERSION=x.y.z BIN=dir [FAULT=kind] [TAGS=a,b]: theseusd and theseus

@@ -246,20 +246,21 @@ func (f *fleet) wantTurns(unit, led string) (order []string) {
 	return order
 }
 
-// status waits until the upgrade has an outcome or waits for the text what.
-func (f *fleet) status(what string) lab.Status {
+// status waits until the status of the upgrade fits, or the upgrade has failed.
+func (f *fleet) status(fits func(lab.Status) bool) lab.Status {
 	f.t.Helper()
 	var profile struct{ Params lab.Status }
 	s, h := &profile.Params, f.hosts[0]
-	check(f.t, lab.Until(within(f.t), "the upgrade", func() (bool, error) {
+	err := lab.Until(within(f.t), "the upgrade", func() (bool, error) {
 		out, err := h.m.Output(within(f.t), "bash", "-c", ". "+h.dir+`/functions; login
 			curl -fsS --noproxy '*' --cacert $THESEUS_CA_CERT -u "$THESEUS_KEY" "$THESEUS_ENDPOINT`+lab.StatusPath+`?consistent=true"`)
 		if *s = (lab.Status{}); err == nil {
 			err = json.Unmarshal([]byte(out), &profile)
 		}
-		return s.Outcome != "" || what != "" && s.WaitingFor != nil && strings.Contains(s.WaitingFor.What, what), err
-	}))
+		return s.Status == "failed" || fits(*s), err
+	})
 	f.admin("theseus system upgrade status -o table")
+	check(f.t, err)
 	return *s
 }
 
@@ -267,7 +268,10 @@ func (f *fleet) status(what string) lab.Status {
 func (f *fleet) atPoint() {
 	f.t.Helper()
 	f.admin("theseus system upgrade start --probation 1s --soak 1h -o table")
-	if s := f.status("before the point of no return"); s.Status != "working" || !s.RollbackPossible {
+	s := f.status(func(s lab.Status) bool {
+		return s.Outcome != "" || s.WaitingFor != nil && strings.Contains(s.WaitingFor.What, "before the point of no return")
+	})
+	if s.Status != "working" || !s.RollbackPossible {
 		f.t.Fatalf("no soak before the point of no return: %+v", s)
 	}
 }
@@ -277,7 +281,7 @@ func (f *fleet) takeStep() {
 	f.t.Helper()
 	began := time.Now()
 	f.admin("theseus system upgrade complete -o table")
-	endsAs(f.t, f.status(""), model.OutcomeCompleted)
+	endsAs(f.t, f.status(func(s lab.Status) bool { return s.Completed }), model.OutcomeCompleted)
 	f.t.Logf("measured: the one-way step took %s", time.Since(began).Round(100*time.Millisecond))
 }
 

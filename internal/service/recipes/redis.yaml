@@ -14,6 +14,7 @@ version: 7.0.15
 # For a step to another x.y line, such as 7.0 to 7.2, enable from here and rollback below.
 # from: ">= 7.0"
 # For a build that is not Debian's, name its redis-server and redis-cli as the sources in files.
+# Debian's units need a build with systemd support, or a drop-in with Type=exec.
 
 services:
   - name: redis-sentinel
