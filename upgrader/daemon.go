@@ -25,7 +25,7 @@ func (d daemonSubject) Survey(ctx context.Context, p ledger.Picture) (drive.Surv
 
 func (d daemonSubject) Prepared(up *model.Upgrade) int { return d.holder.Exchange.Armed(up.ID) }
 
-// Do runs in the loop, and tells it first how long the effect may take.
+// Do performs an effect synchronously, after telling the loop's watchdog how long it may take.
 func (d daemonSubject) Do(ctx context.Context, p ledger.Picture, a rollout.Action) error {
 	trial := d.trials.Limit() + actLimit
 	d.loop.Busy(2 * actLimit)
@@ -55,7 +55,7 @@ func (d daemonSubject) Do(ctx context.Context, p ledger.Picture, a rollout.Actio
 	return fmt.Errorf("do %q: %w", a.Do, drive.ErrNoEffect)
 }
 
-// drain also records what this member has measured of the others: its next process would not know.
+// drain also records this member's probe results, which the restart would lose.
 func (d daemonSubject) drain(ctx context.Context, p ledger.Picture) error {
 	var reported sync.WaitGroup
 	defer reported.Wait()

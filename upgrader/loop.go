@@ -16,35 +16,34 @@ import (
 )
 
 const (
-	breath    = 100 * time.Millisecond // before looking again after something went wrong
-	lateEvery = 5 * time.Second        // between looks for a way on while the store has stopped
-	restEvery = 5 * time.Second        // between looks at the disk while no upgrade is to be done
-	restPause = 50 * time.Millisecond  // between two looks at least, then: most changes are none of an upgrade; or when troubles last
+	retryDelay = 100 * time.Millisecond // after an error
+	lateEvery  = 5 * time.Second        // between recovery attempts while the store is stopped
+	restEvery  = 5 * time.Second        // between passes while no upgrade is active
+	restPause  = 50 * time.Millisecond  // least time between passes while idle or failing; most changes concern no upgrade
 )
 
-// duty is one thing that every member sees to. After a crash it may be done again.
+// duty is one task of the loop. It must be safe to repeat after a crash.
 type duty struct {
 	what string
-	// do brings it one step on if that is due.
+	// do takes the task's next step, if one is due.
 	do func(context.Context, ledger.Picture) (acted bool, err error)
 }
 
-// duties are the order of the day: the first one that acts ends the pass, and the next pass
-// begins with the first again.
+// duties returns the loop's tasks in priority order. The first one that acts ends the pass.
 func (u *Upgrader) duties() []duty {
 	return []duty{
-		{"report what this member is", u.report},
-		{"bring its disk in line with the record", u.cleaner.Clean},
-		{"do its part in a staging", u.attester.Attend},
-		{"start what is scheduled", u.starter.StartDue},
+		{"update this member's report", u.report},
+		{"reconcile its disk with the record", u.cleaner.Clean},
+		{"vote on a package that is being staged", u.attester.Attend},
+		{"start a scheduled upgrade", u.starter.StartDue},
 		{"run the post hook after its turn", u.hooks.AfterTurn},
-		{"move the upgrade", u.driver.Drive},
-		{"bring the cluster to the form of a version that is completed", u.Conversion.Convert},
+		{"advance the upgrade", u.driver.Drive},
+		{"raise the protocol level and convert records after completion", u.Conversion.Convert},
 	}
 }
 
-// Run is the loop: read the record, do the one thing it asks, write what came
-// of it. It returns when ctx is over.
+// Run is the main loop: read the record, take one action, write the result. It returns when ctx is
+// done.
 func (u *Upgrader) Run(ctx context.Context) error {
 	if err := u.trials.Clean(); err != nil {
 		return err
@@ -55,7 +54,7 @@ func (u *Upgrader) Run(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// goOn is one pass, and the rest until the next.
+// goOn makes one pass and, unless it acted, waits until the next is due.
 func (u *Upgrader) goOn(ctx context.Context, duties []duty) {
 	u.loop.Busy(0)
 	began, changed, led := time.Now(), u.Store.Steered(), u.Cluster.Leadership()
@@ -84,13 +83,13 @@ func (u *Upgrader) lookAtDaemon() (ledger.Picture, error) {
 	return p.Daemon(), err
 }
 
-// pass looks once, and does at most one of the duties. It reports whether it acted, and if
-// not, how long nothing needs to be looked at unless the record changes.
+// pass reads the record once and performs at most one duty. If none acted, nap is how long the loop
+// may sleep unless the record changes.
 func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, nap time.Duration) {
 	u.troubles.begin()
 	p, err := u.look()
 	if errors.Is(err, fsm.ErrNotFound) {
-		return false, breath // not in a cluster yet
+		return false, retryDelay // not in a cluster yet
 	}
 	if u.Store.Fault() != nil {
 		u.troubles.note(ctx, "continue after the store has stopped", u.follower.GoOn(ctx, p.Daemon()))
@@ -98,7 +97,7 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, nap tim
 	}
 	if err != nil {
 		u.troubles.note(ctx, "read the record", err)
-		return false, breath
+		return false, retryDelay
 	}
 	u.timeline.Heed(p, u.Cluster.Leading())
 	u.agent.Tend(p)
@@ -108,7 +107,7 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, nap tim
 		acted, err := d.do(ctx, p)
 		if err != nil {
 			u.troubles.note(ctx, d.what, err)
-			return false, breath
+			return false, retryDelay
 		}
 		if acted {
 			return true, 0
@@ -120,14 +119,14 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, nap tim
 	return false, u.driver.Nap(p)
 }
 
-// atRest reports whether nothing of an upgrade comes by time alone: whatever begins one changes
-// the record.
+// atRest reports whether no upgrade depends on the passing of time. Anything that starts one
+// changes the record.
 func atRest(p ledger.Picture) bool {
 	over := func(up *model.Upgrade) bool { return up == nil || up.Completed && up.Turn == nil }
 	return p.Staging == nil && over(p.Upgrade) && over(p.Release)
 }
 
-// report has this member be on record as what it is.
+// report updates this member's record if it is out of date.
 func (u *Upgrader) report(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	self := u.self(ctx, p)
 	if reflect.DeepEqual(p.Members[self.ID], self) {
@@ -138,8 +137,8 @@ func (u *Upgrader) report(ctx context.Context, p ledger.Picture) (acted bool, er
 	})
 }
 
-// self is what this member has to report: who and what it is, and the verdict
-// on its last attempt if it was reverted.
+// self returns this member's current report, including the verdict on its last attempt if that was
+// reverted.
 func (u *Upgrader) self(ctx context.Context, p ledger.Picture) model.Member {
 	self := u.Self
 	self.Issues = append(u.Own.Issues(), u.unkept(p)...)

@@ -18,13 +18,13 @@ import (
 	"github.com/theseusd/theseus/upgrader/verify"
 )
 
-// machine finds what stands in the way of an upgrade on this machine.
+// machine runs the preflight checks on this host.
 func (u *Upgrader) machine(ctx context.Context, q readiness.Question) ([]model.Finding, error) {
 	if err := u.health.Able(); err != nil {
 		return nil, err
 	}
 	if q.Image != "" && q.Image == u.Self.Image {
-		return nil, nil // it was brought there by hand: nothing of it will change
+		return nil, nil // already upgraded by hand, so nothing will change here
 	}
 	found := findings(u.Own.Prerequisites(ctx, u.DataDir, 0))
 	needs := u.needs(q)
@@ -34,7 +34,7 @@ func (u *Upgrader) machine(ctx context.Context, q readiness.Question) ([]model.F
 	return append(found, u.Hooks.Check()...), nil
 }
 
-// withdrawn finds that what is staged is signed by keys that were trusted when it came.
+// withdrawn returns a finding if the staged package's signing keys are no longer trusted.
 func (u *Upgrader) withdrawn(ctx context.Context, q readiness.Question) []model.Finding {
 	p, err := u.look()
 	if err != nil || p.Upgrade == nil || p.Upgrade.Archive.Digest != q.Archive {
@@ -46,7 +46,7 @@ func (u *Upgrader) withdrawn(ctx context.Context, q readiness.Question) []model.
 	return nil
 }
 
-// findings are the prerequisites of an executable that do not hold.
+// findings converts a binary's unmet prerequisites to hard findings.
 func findings(prerequisites []binary.Finding) (found []model.Finding) {
 	for _, f := range prerequisites {
 		found = append(found, model.Finding{Name: preflight.Prerequisites, Severity: model.Hard,
@@ -55,8 +55,8 @@ func findings(prerequisites []binary.Finding) (found []model.Finding) {
 	return found
 }
 
-// needs is what this machine must have: room for the copies of a trial run, for the
-// archive if it is not here, and what the package asks for beside.
+// needs returns the requirements on this host: space for the trial run's copies and for the package
+// if it is not here yet, plus the package's own requirements.
 func (u *Upgrader) needs(q readiness.Question) preflight.Needs {
 	room := u.trials.Room() + uint64(max(q.Disk, 0))
 	if have, err := u.Store.Archives(); err == nil && q.Archive != "" && !slices.Contains(have, q.Archive) {
@@ -70,13 +70,13 @@ func (u *Upgrader) needs(q readiness.Question) preflight.Needs {
 	}
 }
 
-// readiness is how this member takes part in finding out whether the cluster is ready.
+// readiness returns the configuration of this member's readiness checker.
 func (u *Upgrader) readiness() readiness.Config {
 	return readiness.Config{Self: u.Self, Cluster: u.Cluster, Records: u.Store, Comparer: u.comparer, TrialLimit: u.trials.Limit,
 		Machine: u.machine, Prerequisites: u.candidate.Prerequisites, Try: u.try, Estimate: u.Migrations.Estimate, Services: u.agent.Findings}
 }
 
-// unkept is that this member has lost what a rollback of the upgrade on record reverts it to.
+// unkept returns an issue if this member has lost the binary that a rollback would restore.
 func (u *Upgrader) unkept(p ledger.Picture) []string {
 	image := rollout.RevertsTo(p.Upgrade, u.Self)
 	if image == "" {
@@ -100,13 +100,13 @@ func (u *Upgrader) answerStanding(ctx context.Context, _ json.RawMessage) (any, 
 	return verify.Standing{Health: well, Version: u.Self.Version, Lost: lost}, nil
 }
 
-// room is why this member cannot take an archive, by the rule of the look before a
-// start; nothing means it can.
+// room returns the reasons why this member lacks space for a package, by the same rule as the
+// preflight check.
 func (u *Upgrader) room(a model.Archive) []string {
 	return preflight.Refusals(preflight.Here(u.DataDir).Room(u.needs(readiness.AsksFor(a)).Room))
 }
 
-// pkg opens this member's own copy as a package.
+// pkg opens this member's copy of a package.
 func (u *Upgrader) pkg(ctx context.Context, a model.Archive) (*staging.Package, error) {
 	archive, err := u.Store.Archive(a.Digest)
 	if err != nil {
@@ -115,7 +115,7 @@ func (u *Upgrader) pkg(ctx context.Context, a model.Archive) (*staging.Package, 
 	return staging.OpenContext(ctx, archive, a.Size, u.Limits)
 }
 
-// capabilities are those of the executable that runs, for people.
+// capabilities describes the running binary's file capabilities.
 func (u *Upgrader) capabilities() string {
 	all, err := u.Own.Capabilities()
 	if err != nil {

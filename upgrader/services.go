@@ -12,19 +12,20 @@ import (
 	"github.com/theseusd/theseus/upgrader/trial"
 )
 
-// openServices makes this member's agent for the services of its host.
+// openServices creates the agent for this host's services.
 func (u *Upgrader) openServices() {
 	u.agent = agent.New(agent.Config{Self: u.Self, Records: u.Store, Cluster: u.Cluster, DataDir: u.DataDir, Wake: u.loop.Wake, Log: u.Log,
 		Host: host.Open(host.Config{Root: u.ServiceRoot, Member: u.Self.Name, Trust: u.Keys.Now}), Package: u.vouchedArchive})
 }
 
-// WatchServices probes the services of this member's host for as long as ctx lasts.
+// WatchServices probes this host's services until ctx is done.
 func (u *Upgrader) WatchServices(ctx context.Context) error { return u.agent.Run(ctx) }
 
 // Services returns the adopted services of the cluster, with the state of each host.
 func (u *Upgrader) Services(ctx context.Context) ([]model.Service, error) { return u.agent.List(ctx) }
 
-// vouchedArchive opens this member's copy of an archive, if keys that are trusted now have signed it.
+// vouchedArchive opens this member's copy of a package, and checks it against the currently trusted
+// keys.
 func (u *Upgrader) vouchedArchive(ctx context.Context, a model.Archive) (io.ReaderAt, error) {
 	archive, err := u.Store.Archive(a.Digest)
 	if err != nil {
@@ -33,7 +34,7 @@ func (u *Upgrader) vouchedArchive(ctx context.Context, a model.Archive) (io.Read
 	return archive, u.Keys.Check(ctx, a)
 }
 
-// unpack lays out what an archive brings for this member, and returns why it cannot.
+// unpack extracts this member's part of a package, and returns the reasons for a failure.
 func (u *Upgrader) unpack(ctx context.Context, a model.Archive) []string {
 	if a.OfServices() {
 		return u.agent.Unpack(ctx, a)
@@ -41,7 +42,7 @@ func (u *Upgrader) unpack(ctx context.Context, a model.Archive) []string {
 	return u.candidate.Unpack(ctx, a)
 }
 
-// try tries what an upgrade brings for this member, and records nothing.
+// try runs the upgrade's trial run on this member, without recording the result.
 func (u *Upgrader) try(ctx context.Context, up *model.Upgrade) trial.Result {
 	if !up.OfServices() {
 		return u.candidate.Try(ctx, up)

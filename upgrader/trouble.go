@@ -8,20 +8,20 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// troubles logs what goes wrong in the loop: once as long as it lasts, and again when it is
-// back after a pass in which nothing went wrong. One goroutine uses it.
+// troubles logs the loop's errors without repeating them. An error is logged again only after a
+// pass without errors. It is not safe for concurrent use.
 type troubles struct {
 	log    *slog.Logger
-	some   bool              // something went wrong in this pass
-	before bool              // and in the one before
-	logged map[string]string // the last error of each thing that is done
+	some   bool              // this pass had an error
+	before bool              // the previous pass had an error
+	logged map[string]string // the last error by task
 }
 
 func newTroubles(log *slog.Logger) *troubles {
 	return &troubles{log: log, logged: map[string]string{}}
 }
 
-// begin is called when a pass begins.
+// begin marks the start of a pass.
 func (t *troubles) begin() {
 	if !t.some {
 		clear(t.logged)
@@ -29,12 +29,12 @@ func (t *troubles) begin() {
 	t.before, t.some = t.some, false
 }
 
-// lasting reports whether something went wrong twice in a row. A command that is refused is an entry
-// in the log too, and wakes who has proposed it: the loop would never rest.
+// lasting reports whether two passes in a row had errors. The loop must then slow down: a refused
+// command is a log entry too, and would wake its proposer immediately.
 func (t *troubles) lasting() bool { return t.some && t.before }
 
-// note receives the error of doing something, or nil. What ctx has ended did not go wrong. A conflict
-// is logged only when it lasts: somebody else has done it already, or it is not wanted any more.
+// note logs a task's error, unless it is nil or ctx is done. A conflict is logged only if it
+// persists, since it usually means that the work is already done or no longer needed.
 func (t *troubles) note(ctx context.Context, what string, err error) {
 	if err == nil || ctx.Err() != nil {
 		return

@@ -53,79 +53,78 @@ import (
 	"github.com/theseusd/theseus/upgrader/verify"
 )
 
-// Cluster is what the upgrader asks of the member's place in the cluster. Every
-// call may be made again.
+// Cluster is the upgrader's interface to the cluster. Every call may be repeated.
 type Cluster interface {
-	// Propose commits a command and returns when it is applied here. The same
-	// command, proposed again, is answered again and not applied again.
+	// Propose commits a command and returns once it is applied locally. A repeated command gets the
+	// same answer and is not applied twice.
 	Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error)
-	// Note puts a line into the audit trail for what a person has done without a command.
+	// Note adds an audit line for a user's action that has no command.
 	Note(ctx context.Context, class model.AuditClass, what string) error
-	// ProposeChunk commits a piece of an archive.
+	// ProposeChunk commits a chunk of a package.
 	ProposeChunk(ctx context.Context, c fsm.Chunk) error
-	// ReadIndex returns when the local store is as new as the cluster was at the call.
+	// ReadIndex waits until the local store has every commit from before the call.
 	ReadIndex(ctx context.Context) error
 
 	Leading() bool
 	Leadership() <-chan struct{}
 	HandOver(ctx context.Context, to string) error
 	Voters() []string
-	// Unable are the members that cannot do their part in the cluster, by id, with
-	// the reason and what to do.
+	// Unable returns, by ID, the members that cannot work, each with reason and remedy.
 	Unable() map[string]string
-	// NoLeader is why this member knows no leader, with what to do; "" is that it knows one.
+	// NoLeader returns why this member knows no leader, with a remedy, or "" if it knows one.
 	NoLeader() string
-	// SkipWithOthers has the next start of this member skip the entry at which its store has
-	// stopped, if a majority of the others has.
+	// SkipWithOthers makes this member's next start skip the entry at which its store stopped, if a
+	// majority of the others has skipped it.
 	SkipWithOthers(ctx context.Context) (bool, error)
-	// Ping asks a member whether it is there.
+	// Ping checks that a member answers.
 	Ping(ctx context.Context, member string) error
 
-	// Purposed makes a key that the cluster's CA certifies for one purpose, a URI.
+	// Purposed creates a key that the cluster's CA certifies for one purpose, given as a URI.
 	Purposed(purpose string) (crypto.Signer, []*x509.Certificate, error)
-	// Compact drops the log but for its last entries, and with it the stubs of archives.
+	// Compact drops all but the last trailing entries of the log, including the stubs of package
+	// chunks.
 	Compact(ctx context.Context, trailing uint64) error
-	// Call asks another member, or this one, over the member-to-member port.
+	// Call calls a member, possibly this one, over the member port.
 	Call(ctx context.Context, member, path string, in, out any) error
-	// Handle answers such calls.
+	// Handle registers the handler for a Call path.
 	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
-	// Fetch asks another member for size bytes; the caller closes the body.
+	// Fetch requests a byte stream from another member. The caller closes the body.
 	Fetch(ctx context.Context, member, path string, in any) (body io.ReadCloser, size int64, err error)
-	// HandleStream answers such fetches.
+	// HandleStream registers the handler for a Fetch path.
 	HandleStream(path string, answer func(context.Context, json.RawMessage) (io.ReadCloser, int64, error))
 }
 
-// Pulse is who listens to the loop.
+// Pulse receives the loop's heartbeats and its notice of a swap.
 type Pulse interface {
 	health.Listener
 	turn.Watcher
 }
 
-// Config is what an Upgrader is made of.
+// Config holds an Upgrader's dependencies.
 type Config struct {
 	Store   *store.Store
 	Cluster Cluster
 	Process turn.Process
-	Own     *binary.Own   // this member's executable on disk
-	Trust   staging.Trust // who may sign packages, as the machine says
+	Own     *binary.Own   // this member's binary on disk
+	Trust   staging.Trust // the signing keys configured on this host
 	Limits  archivefile.Limits
-	Self    model.Member // what this member reports of itself
-	Launch  launch.Start // how to start the daemon again, for the watcher
+	Self    model.Member // this member's identity and version
+	Launch  launch.Start // how the watcher restarts the daemon
 	DataDir string
-	Pulse   Pulse // nil: nobody listens
+	Pulse   Pulse // optional
 	Hooks   hook.Paths
-	// ServiceRoot stands before every path of an adopted service; "" is none.
+	// ServiceRoot is an optional prefix for every path of an adopted service.
 	ServiceRoot string
-	// Access is how migrations speak to this member's API.
+	// Access gives migrations access to this member's API.
 	Access migrate.Access
-	// Troubles are what people should know of the process beside its binary; nil: nothing.
+	// Troubles, if set, returns process issues to add to the member's report.
 	Troubles func() []string
 
-	// Connect has the API of a member answer a request on a new connection.
+	// Connect sends a request to a member's API on a new connection.
 	Connect func(ctx context.Context, m model.Member) error
-	// Shapes are the types of what this version's API answers; nil: not told.
+	// Shapes, if set, returns the types of this version's API responses, for the canary test.
 	Shapes func(context.Context) (map[string]string, error)
-	// Traces takes the spans of upgrades; nil: nothing is recorded.
+	// Traces, if set, records the spans of upgrades.
 	Traces *trace.Recorder
 	Log    *slog.Logger
 }
@@ -134,7 +133,7 @@ type Config struct {
 type Upgrader struct {
 	Config
 
-	// What the daemon asks for its API and its jobs.
+	// Used by the daemon's API and jobs.
 	Keys       *trust.Keys
 	Backups    *backup.Keeper
 	Uploads    *upload.Receiver
@@ -150,7 +149,7 @@ type Upgrader struct {
 	loop   *health.Loop
 	health *health.Member
 
-	// What the loop calls, see duties.
+	// Used by the loop; see duties.
 	cleaner  *cleanup.Cleaner
 	attester *attest.Attester
 	starter  *autostart.Starter
@@ -170,19 +169,20 @@ type Upgrader struct {
 	timeline  timeline.Timeline
 }
 
-// CompareRecords compares the members' records for as long as ctx lasts.
+// CompareRecords periodically compares the members' records until ctx is done.
 func (u *Upgrader) CompareRecords(ctx context.Context) error { return u.comparer.Run(ctx) }
 
-// MakeReceipts has each upgrade get a receipt when it has ended, for as long as ctx lasts.
+// MakeReceipts issues a receipt for each upgrade that ends, until ctx is done.
 func (u *Upgrader) MakeReceipts(ctx context.Context) error { return u.receipts.Run(ctx) }
 
-// SendNotifications has operators receive messages about upgrades, for as long as ctx lasts.
+// SendNotifications notifies operators about upgrades until ctx is done.
 func (u *Upgrader) SendNotifications(ctx context.Context) error { return u.Notifier.Run(ctx) }
 
-// ProbeOthers measures what upgrades do to clients for as long as ctx lasts.
+// ProbeOthers measures the impact of upgrades on clients until ctx is done.
 func (u *Upgrader) ProbeOthers(ctx context.Context) error { return u.prober.Run(ctx) }
 
-// New makes an Upgrader and registers what it answers to other members. Run it.
+// New returns an Upgrader and registers its handlers for calls from other members. Call Run to
+// start it.
 func New(c Config) *Upgrader {
 	backups := backup.New(backup.Config{Records: c.Store, Cluster: c.Cluster, Peers: c.Cluster, Self: c.Self, DataDir: c.DataDir, Log: c.Log})
 	u := &Upgrader{Config: c, Backups: backups, loop: health.NewLoop(c.Pulse), troubles: newTroubles(c.Log),
@@ -217,13 +217,13 @@ func New(c Config) *Upgrader {
 	return u
 }
 
-// openExecutables makes what deals with other executables than the one that runs.
+// openExecutables creates the components that fetch, test and swap binaries.
 func (u *Upgrader) openExecutables() {
 	c := u.Config
 	releases := catchup.New(catchup.Config{Ledger: ledger.Ledger{Records: c.Store, Proposer: c.Cluster}, Peers: c.Cluster, Self: c.Self, Trust: u.Keys.Now,
 		DataDir: c.DataDir, Package: u.pkg, Extract: c.Own.Extract})
 	u.trials = trial.New(trial.Config{Records: c.Store, DataDir: c.DataDir, Self: c.Self, Argv: c.Launch.Argv,
-		Tried: func(r selfcheck.Report) error { return c.Own.Records().Tried(r) }, // the watcher of its start goes by that
+		Tried: func(r selfcheck.Report) error { return c.Own.Records().Tried(r) }, // the watcher uses the report to judge the new binary's start
 		Busy:  u.loop.Busy, Log: c.Log})
 	u.candidate = candidate.New(candidate.Config{Self: c.Self, DataDir: c.DataDir, Own: c.Own, Trials: u.trials, Cluster: c.Cluster,
 		Package: u.pkg, Vouch: u.Keys.Vouch, Fetch: releases.Fetch})
@@ -235,7 +235,7 @@ func (u *Upgrader) openExecutables() {
 		Busy: func() { u.loop.Busy(u.trials.Limit() + attest.Limit) }, Log: c.Log}
 }
 
-// openDuties makes what the loop calls.
+// openDuties creates the components behind the loop's duties.
 func (u *Upgrader) openDuties() {
 	c := u.Config
 	u.cleaner = cleanup.New(cleanup.Config{Self: c.Self, Own: c.Own, Store: c.Store, Cluster: c.Cluster, Process: c.Process,
@@ -251,6 +251,6 @@ func (u *Upgrader) openDuties() {
 		Near: u.holder.Exchange.Near, Busy: u.loop.Busy, Now: time.Now, Log: c.Log})
 }
 
-// Stalled reports whether the main loop hangs. The member may serve all the same, but takes
-// no part in an upgrade. It may be called at any time.
+// Stalled reports whether the main loop hangs. The member may still serve requests, but cannot take
+// part in an upgrade. It is safe for concurrent use.
 func (u *Upgrader) Stalled() bool { return u.loop.Stalled() }

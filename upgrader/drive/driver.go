@@ -15,68 +15,67 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Cluster is what a Driver asks of the member's place in the cluster.
+// Cluster is the Driver's interface to the cluster.
 type Cluster interface {
 	ledger.Proposer
 	peer.Caller
 	Leading() bool
 	Voters() []string
 	HandOver(ctx context.Context, to string) error
-	// Ping asks a member whether it is there.
+	// Ping checks that a member answers.
 	Ping(ctx context.Context, member string) error
 }
 
-// Config is what a Driver is made of.
+// Config holds a Driver's dependencies.
 type Config struct {
 	Self    model.Member
 	Cluster Cluster
-	// Applied returns the index of the log that this member's records are at.
+	// Applied returns the log index that this member has applied.
 	Applied func() uint64
-	// Daemon and Services are the two things that upgrades replace.
+	// Daemon and Services are the two possible subjects of an upgrade.
 	Daemon, Services Subject
-	// Armed returns the attempt at an upgrade that this member is ready to swap for, or 0.
+	// Armed returns the attempt that this member has prepared a swap for, or 0.
 	//
 	// Deprecated: set Daemon.
 	Armed func(upgrade string) int
-	// Apart names the members whose records differ.
+	// Apart describes the members whose records differ.
 	Apart func(context.Context, ledger.Picture) ([]string, error)
-	// Effects are those that are no question to other members.
+	// Effects returns the effects that the Driver does not perform itself.
 	//
 	// Deprecated: set Daemon.
 	Effects func() map[rollout.Effect]Effect
-	// Near is told when the turn of this member is near, and when it is not any more; nil:
-	// nobody prepares for it.
+	// Near, if set, is called when this member's turn becomes imminent, or stops being so.
 	Near func(bool)
-	// Busy receives how long what follows may take.
+	// Busy tells the loop's watchdog how long the next operation may take.
 	Busy func(time.Duration)
 	Now  func() time.Time
 	Log  *slog.Logger
 }
 
-// ErrNoEffect is of a row whose effect nobody does.
+// ErrNoEffect is returned for an effect that the subject does not implement.
 var ErrNoEffect = errors.New("there is no such effect")
 
-// errNoHurry is of an effect that is tried again when the loop has rested.
+// errNoHurry makes the loop sleep before it retries an effect.
 var errNoHurry = errors.New("there is no hurry")
 
-// actLimit is how long one proposal, or one short question, may take.
+// actLimit is the timeout for one proposal or short call.
 const actLimit = 10 * time.Second
 
-// Driver drives the upgrade on record. One goroutine calls it.
+// Driver advances the upgrade on record. It is not safe for concurrent use.
 type Driver struct {
 	Config
 	view
-	pinged time.Time // when the members that are waited for were pinged last,
-	misses int       // and how often in a row some have not answered
+	pinged time.Time // last ping of the awaited members
+	misses int       // consecutive pings with a member missing
 
-	near bool      // what Near was told last
-	rest time.Time // until when there is no survey after the end
+	near bool      // the last value passed to Near
+	rest time.Time // earliest next survey after the upgrade has ended
 }
 
-// New makes a Driver.
+// New returns a Driver.
 func New(c Config) *Driver { return &Driver{Config: c} }
 
-// Drive asks the tables what comes next, and does that.
+// Drive performs the next action that the tables choose, and reports whether there was one.
 func (d *Driver) Drive(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	p.Upgrade = p.Record()
 	d.begin(p)
@@ -101,7 +100,7 @@ func (d *Driver) Drive(ctx context.Context, p ledger.Picture) (acted bool, err e
 	return true, d.propose(ctx, a.Op, a.Body)
 }
 
-// foretell has this member prepare for its turn while others have theirs.
+// foretell lets this member prepare for its turn during the turns before it.
 func (d *Driver) foretell(p ledger.Picture) {
 	near := p.Upgrade != nil && rollout.Near(p.Upgrade, d.See(p))
 	if near != d.near && d.Near != nil {
@@ -110,7 +109,7 @@ func (d *Driver) foretell(p ledger.Picture) {
 	}
 }
 
-// drive does what comes next in the upgrade on record.
+// drive performs the next action for the upgrade on record.
 func (d *Driver) drive(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	a := rollout.Next(p.Upgrade, d.See(p))
 	switch {
@@ -131,7 +130,7 @@ func (d *Driver) drive(ctx context.Context, p ledger.Picture) (acted bool, err e
 		}
 		return true, errors.Join(err, d.explain(ctx, p, err))
 	}
-	if told, err := d.missed(ctx, p); told || err != nil { // then p is what was
+	if told, err := d.missed(ctx, p); told || err != nil { // p is stale after a write
 		return told, err
 	}
 	return d.tell(ctx, p)
@@ -141,8 +140,8 @@ func (d *Driver) propose(ctx context.Context, op fsm.Op, body any) error {
 	return ledger.Ledger{Proposer: d.Cluster}.Propose(ctx, op, body)
 }
 
-// do does what the tables ask for beside proposing. Each effect may be done again; the
-// record, not this process, remembers whether it is still wanted.
+// do performs an effect. Effects can be repeated: the record, not this process, remembers whether
+// one is still needed.
 func (d *Driver) do(ctx context.Context, a rollout.Action, p ledger.Picture) error {
 	d.Busy(2 * actLimit)
 	switch a.Do {
@@ -159,7 +158,7 @@ func (d *Driver) do(ctx context.Context, a rollout.Action, p ledger.Picture) err
 	return d.subject(p.Upgrade).Do(ctx, p, a)
 }
 
-// point names the proposals that a crash test dies around.
+// point wraps selected proposals in crash points for tests.
 func point(a rollout.Action, propose func() error) error {
 	switch body := a.Body.(type) {
 	case fsm.TurnClaim:

@@ -13,7 +13,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// handOver hands leadership to a member that is healthy.
+// handOver transfers leadership to a member, after checking its health.
 func (d *Driver) handOver(ctx context.Context, p ledger.Picture, to string) error {
 	if to == "" {
 		return errors.New("hand over: no other voter is done")
@@ -37,8 +37,8 @@ func (d *Driver) handOver(ctx context.Context, p ledger.Picture, to string) erro
 	return nil
 }
 
-// stepAside is handing over from the wrong side of the floor. When that has been
-// tried often enough, this member leads on, and says so.
+// stepAside hands over from a leader on the wrong side of the floor. After the last failed try, it
+// notes in the transcript that this member keeps leading.
 func (d *Driver) stepAside(ctx context.Context, p ledger.Picture, to string) error {
 	err := d.handOver(ctx, p, to)
 	if err == nil || d.tries < rollout.Attempts {

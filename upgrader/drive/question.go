@@ -14,13 +14,13 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// askAgain is how long a member that has yet to apply something is left alone.
+// askAgain is the polling interval for a member that is still applying the log.
 const askAgain = 5 * time.Millisecond
 
-// askHealth asks a member on probation whether it is healthy: the process that reported,
-// caught up with what this leader has applied.
+// askHealth checks that a member on probation is healthy and has applied as much as this leader. It
+// remembers which process answered.
 func (d *Driver) askHealth(ctx context.Context, _ ledger.Picture, member string) error {
-	if member == d.Self.ID { // who asks goes on, and could not answer itself
+	if member == d.Self.ID { // the loop is running here, and could not answer its own call
 		d.healthy = &rollout.Healthy{Member: member, Boot: d.Self.Boot}
 		return nil
 	}
@@ -44,15 +44,15 @@ func (d *Driver) askHealth(ctx context.Context, _ ledger.Picture, member string)
 	}
 }
 
-// surveyEvery is how often members are asked after the end as long as one is silent, however
-// often the records change.
+// surveyEvery limits surveys after a failed upgrade while a member is silent, however often the
+// records change.
 const surveyEvery = time.Second
 
-// compareEvery is how often records are compared after the end that differ.
+// compareEvery limits comparisons of diverged records after a finished upgrade.
 const compareEvery = time.Minute
 
-// survey asks every member whether it is well, all at once. While two versions are
-// at work it also compares what they have made of the same commands.
+// survey checks all members' health in parallel. While two versions run, it also compares their
+// records.
 func (d *Driver) survey(ctx context.Context, p ledger.Picture, _ string) error {
 	if !rollout.UnderWay(p.Upgrade) && d.Now().Before(d.rest) {
 		return errNoHurry
@@ -74,22 +74,22 @@ func (d *Driver) survey(ctx context.Context, p ledger.Picture, _ string) error {
 		d.answered = nil
 		return fmt.Errorf("compare the members' records before the next one restarts: %w", err)
 	}
-	if len(d.apart) > 0 && p.Upgrade.Phase == model.PhaseFinished { // which does not end by that
+	if len(d.apart) > 0 && p.Upgrade.Phase == model.PhaseFinished { // divergence cannot fail a finished upgrade
 		d.rest = d.Now().Add(compareEvery)
 		return errors.New(strings.Join(d.apart, "; "))
 	}
 	seen := d.See(p)
-	seen.Answered, seen.Leaders, seen.Reasons = answered, found.Leaders, found.Reasons // also if another wait has begun meanwhile
+	seen.Answered, seen.Leaders, seen.Reasons = answered, found.Leaders, found.Reasons // even if another wait has begun meanwhile
 	if short := rollout.TooFew(p.Upgrade, seen); short != "" {
 		return errors.New(short)
 	}
 	return nil
 }
 
-// SurveyMembers is the survey of theseusd, made by the member self.
+// SurveyMembers surveys the health of theseusd on all members. self is the caller's ID.
 func SurveyMembers(ctx context.Context, c peer.Caller, self string, p ledger.Picture) Survey {
 	answered := map[string]bool{}
-	var mu sync.Mutex // held for answered
+	var mu sync.Mutex // guards answered
 	answer := func(id string, healthy bool) []string {
 		mu.Lock()
 		defer mu.Unlock()
@@ -98,7 +98,7 @@ func SurveyMembers(ctx context.Context, c peer.Caller, self string, p ledger.Pic
 	}
 	silent := peer.Everyone(ctx, p.Members, func(ctx context.Context, m model.Member) []string {
 		if m.ID == self {
-			return answer(m.ID, true) // who asks goes on
+			return answer(m.ID, true) // the caller's loop is running
 		}
 		if _, err := peer.Ask(ctx, c, m.ID); err != nil {
 			if peer.IsAnswer(err) {
@@ -114,7 +114,8 @@ func SurveyMembers(ctx context.Context, c peer.Caller, self string, p ledger.Pic
 	return Survey{Healthy: answered, Problems: silent}
 }
 
-// agreed compares the records of the members of p, if that is due.
+// agreed compares the records of p's members if a comparison is due, and describes those that
+// differ.
 func (d *Driver) agreed(ctx context.Context, p ledger.Picture) (apart []string, err error) {
 	if p.Upgrade.OfServices() || !rollout.Compares(p.Upgrade, p.Mixed()) {
 		return nil, nil
@@ -122,11 +123,11 @@ func (d *Driver) agreed(ctx context.Context, p ledger.Picture) (apart []string, 
 	return d.Apart(ctx, p)
 }
 
-// pingEvery is how often the members that are waited for are asked whether they are there.
+// pingEvery is the interval between pings of the awaited members.
 const pingEvery = 3 * time.Second
 
-// missed records that members which are waited for do not answer, and that they do again; it
-// reports whether it has. Nothing is decided by that: every wait has its deadline.
+// missed records that awaited members have stopped or resumed answering, and reports whether it
+// wrote. This is only for display: every wait has its own deadline.
 func (d *Driver) missed(ctx context.Context, p ledger.Picture) (told bool, err error) {
 	waited := p.Only(rollout.Awaited(p.Upgrade)).Without(d.Self.ID).Members
 	if len(waited) == 0 || !d.Cluster.Leading() {
@@ -137,7 +138,7 @@ func (d *Driver) missed(ctx context.Context, p ledger.Picture) (told bool, err e
 		return false, nil
 	}
 	within := time.Second
-	if p.Upgrade.Turn == nil { // a trial run keeps a machine busy, and nobody is out meanwhile
+	if p.Upgrade.Turn == nil { // a trial run loads the host, and no member is out of service
 		within = pingEvery
 	}
 	gone := peer.Everyone(ctx, waited, func(ctx context.Context, m model.Member) []string {
@@ -153,10 +154,10 @@ func (d *Driver) missed(ctx context.Context, p ledger.Picture) (told bool, err e
 	case len(gone) == 0:
 		d.misses = 0
 		if !saysUnhealthy(p.Members, p.Upgrade.Wait.Why) {
-			return false, nil // a member says itself what it stumbles over
+			return false, nil // keep an obstacle that the member reported itself
 		}
 		return d.record(ctx, p, "")
-	case d.misses == 0: // it restarts, say
+	case d.misses == 0: // one miss may be just a restart
 		d.misses++
 		return false, nil
 	}
@@ -165,7 +166,7 @@ func (d *Driver) missed(ctx context.Context, p ledger.Picture) (told bool, err e
 
 const notHealthy, noAnswer = " is not healthy: ", " does not answer: "
 
-// saysUnhealthy reports whether why is what unhealthy says of one of the members.
+// saysUnhealthy reports whether why was produced by unhealthy for one of the members.
 func saysUnhealthy(members map[string]model.Member, why string) bool {
 	for _, m := range members {
 		if strings.HasPrefix(why, m.Name+notHealthy) || strings.HasPrefix(why, m.Name+noAnswer) {
@@ -175,8 +176,8 @@ func saysUnhealthy(members map[string]model.Member, why string) bool {
 	return false
 }
 
-// unhealthy says of a member that the upgrade waits for what is wrong with it. Who does not
-// answer can only be started or removed: it is too late to leave it out.
+// unhealthy describes the problem of an awaited member. A silent one must be started or removed,
+// since it is too late to exclude it.
 func unhealthy(m model.Member, err error) string {
 	if peer.IsAnswer(err) {
 		return fmt.Sprintf("%s%s%v", m.Name, notHealthy, err)

@@ -11,33 +11,33 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Subject is what an upgrade replaces on each host: theseusd itself, or services. The tables
-// decide the same way for both. One goroutine calls it.
+// Subject is the software that an upgrade replaces on each host: theseusd or services. The same
+// tables drive both. It is called from one goroutine.
 type Subject interface {
 	// Survey asks every host whether its instance is healthy, and which one leads. The tables
 	// pick the next host by the answers.
 	Survey(ctx context.Context, p ledger.Picture) (Survey, error)
 	// Prepared returns the attempt that this member is ready to claim a turn for, or 0.
 	Prepared(up *model.Upgrade) int
-	// Do carries out an effect on this member. It may be asked to do the same again.
+	// Do performs an effect on this member. The same effect may be requested again.
 	Do(ctx context.Context, p ledger.Picture, a rollout.Action) error
 }
 
-// Survey is what the hosts have answered.
+// Survey holds the hosts' answers.
 type Survey struct {
-	Healthy map[string]bool // by member id; a member that did not answer is missing
-	// Of theseusd: the members that stand in the way, with what to do about them.
+	Healthy map[string]bool // by member ID; missing if the member did not answer
+	// For theseusd: the members that block the next turn, with remedies.
 	Problems []string
-	// Of a service: the members whose instances lead, and why instances are not healthy.
+	// For a service: the members whose instances lead, and why instances are unhealthy.
 	Leaders []string
 	Reasons map[string]string
 }
 
-// ErrPending is returned by a Subject whose work continues in the background. It wakes the loop
-// when that has ended, and is asked again.
+// ErrPending is returned by a Subject whose work continues in the background. The Subject wakes the
+// loop when the work ends, and Do is called again.
 var ErrPending = errors.New("it continues in the background")
 
-// effectsSubject is the Subject of a Config that has the deprecated fields instead.
+// effectsSubject adapts Config's deprecated fields to Subject.
 type effectsSubject struct{ *Driver }
 
 func (s effectsSubject) Survey(ctx context.Context, p ledger.Picture) (Survey, error) {
@@ -59,12 +59,12 @@ func (s effectsSubject) Do(ctx context.Context, p ledger.Picture, a rollout.Acti
 //
 // Deprecated: implement Subject.
 type Effect struct {
-	Limit time.Duration // for all of it
-	// Do does it for the upgrade of the picture, with or to a member if the row says so.
+	Limit time.Duration // timeout
+	// Do performs the effect for p's upgrade. member is the action's target, if any.
 	Do func(ctx context.Context, p ledger.Picture, member string) error
 }
 
-// subject returns what an upgrade replaces.
+// subject returns the Subject of an upgrade.
 func (d *Driver) subject(up *model.Upgrade) Subject {
 	switch {
 	case up.OfServices():

@@ -9,30 +9,28 @@ import (
 	"github.com/theseusd/theseus/upgrader/schedule"
 )
 
-// view is what this member knows beside the record while it leads. Who does not lead knows
-// nothing, and waits for nothing.
+// view is the leader's in-memory state beside the record. It is empty on a follower.
 type view struct {
 	leading bool
-	wait    string // the name of the present one; "" while no upgrade is on record
-	learned        // in that wait
+	wait    string // key of the current wait; "" without an upgrade
+	learned        // during that wait
 	clock   rollout.Clock
 	soak    rollout.Clock
 	stall   rollout.Clock
 }
 
-// learned is what others said, and how often leadership was handed over. It is good for one
-// wait only.
+// learned holds the answers and the handover count of one wait.
 type learned struct {
 	healthy  *rollout.Healthy
-	tries    int // hand-overs
+	tries    int // handovers
 	answered map[string]bool
 	apart    []string
 	leaders  []string
 	reasons  map[string]string
 }
 
-// begin comes before every decision: another wait may have begun. What was learned in the one
-// before is forgotten, and the clocks of what is new start.
+// begin runs before every decision. If a new wait has begun, it discards the previous wait's
+// answers and starts the clocks.
 func (d *Driver) begin(p ledger.Picture) {
 	d.view = d.present(p.Upgrade)
 	if d.leading && p.Upgrade != nil {
@@ -40,7 +38,7 @@ func (d *Driver) begin(p ledger.Picture) {
 	}
 }
 
-// present is what this member knows in the present wait.
+// present returns the view for the current wait.
 func (d *Driver) present(up *model.Upgrade) view {
 	if !d.Cluster.Leading() {
 		return view{}
@@ -56,12 +54,12 @@ func (d *Driver) present(up *model.Upgrade) view {
 	return v
 }
 
-// measure reads the clocks. Each goes on from what the leaders before have recorded.
+// measure reads the clocks. Each continues from the time that earlier leaders recorded.
 func (v *view) measure(p ledger.Picture, now time.Time) (waited, soaked, idled time.Duration) {
 	return v.clock.Passed(p.Upgrade.Wait, v.wait, now), rollout.Soaked(&v.soak, p.Upgrade, now), rollout.Idled(&v.stall, p.Upgrade, p.Job, now)
 }
 
-// See is what this member sees beside the record of p. It changes nothing.
+// See returns this member's observations for p, without side effects.
 func (d *Driver) See(p ledger.Picture) rollout.Observed {
 	v := d.present(p.Upgrade)
 	s := rollout.Observed{
@@ -80,15 +78,15 @@ func (d *Driver) See(p ledger.Picture) rollout.Observed {
 	return s
 }
 
-// open reports whether members may go now: always, unless the run has a window.
+// open reports whether the run's maintenance window, if any, is open.
 func (d *Driver) open(up *model.Upgrade) bool { return schedule.Open(up.Options, d.Now()) }
 
 const (
-	idle = time.Second           // between looks when nothing changes
-	soon = 10 * time.Millisecond // before a look at what is about to end
+	idle = time.Second           // between passes when nothing changes
+	soon = 10 * time.Millisecond // shortest sleep before the end of a probation
 )
 
-// Nap is how long this member may sleep if the record does not change.
+// Nap returns how long this member may sleep if the record does not change.
 func (d *Driver) Nap(p ledger.Picture) time.Duration {
 	if p.Upgrade = p.Record(); p.Upgrade == nil || !d.Cluster.Leading() || !rollout.UnderWay(p.Upgrade) {
 		return idle

@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// tell records that a wait has begun, and its elapsed part every twentieth of it.
+// tell records the start of a wait, and then its elapsed time at every 5% of the limit.
 func (d *Driver) tell(ctx context.Context, p ledger.Picture) (bool, error) {
 	if !d.Cluster.Leading() {
 		return false, nil
@@ -30,7 +30,7 @@ func (d *Driver) tell(ctx context.Context, p ledger.Picture) (bool, error) {
 	return true, d.elapsed(ctx, p, key, passed)
 }
 
-// elapsed keeps what stands in the way beside how long it has.
+// elapsed records a wait's elapsed time and keeps its obstacle.
 func (d *Driver) elapsed(ctx context.Context, p ledger.Picture, key string, passed time.Duration) error {
 	if w := p.Upgrade.Wait; w.For == key && w.Why != "" {
 		return d.propose(ctx, fsm.OpUpgradeWait, fsm.UpgradeWait{ID: p.Upgrade.ID, Wait: model.Wait{For: key, Passed: passed, Why: w.Why}})
@@ -38,7 +38,7 @@ func (d *Driver) elapsed(ctx context.Context, p ledger.Picture, key string, pass
 	return d.propose(ctx, fsm.OpUpgradeElapsed, fsm.UpgradeElapsed{ID: p.Upgrade.ID, For: key, Passed: passed})
 }
 
-// explain records what stands in the way, so that every member can say it.
+// explain records cause as the wait's obstacle, so that every member can report it.
 func (d *Driver) explain(ctx context.Context, p ledger.Picture, cause error) error {
 	if cause == nil || !d.Cluster.Leading() || !rollout.UnderWay(p.Upgrade) {
 		return nil
@@ -47,8 +47,8 @@ func (d *Driver) explain(ctx context.Context, p ledger.Picture, cause error) err
 	return err
 }
 
-// record has why stand beside the present wait, and reports whether that is new; "" is
-// nothing any more.
+// record sets the current wait's obstacle, or clears it if why is "". It reports whether that was a
+// change.
 func (d *Driver) record(ctx context.Context, p ledger.Picture, why string) (told bool, err error) {
 	key := rollout.WaitKey(p.Upgrade, d.open(p.Upgrade))
 	if w := p.Upgrade.Wait; w.For == key && w.Why == why || w.For != key && why == "" {

@@ -21,9 +21,9 @@ import (
 )
 
 const (
-	idle     = 10 * time.Second       // between looks when nothing changes
-	breath   = 100 * time.Millisecond // before looking again after something went wrong
-	actLimit = 10 * time.Second       // for one proposal
+	idle       = 10 * time.Second       // between looks when nothing changes
+	errorDelay = 100 * time.Millisecond // before the next pass after an error
+	actLimit   = 10 * time.Second       // for one proposal
 )
 
 // Cluster is what the runner asks of the member's place in the cluster.
@@ -108,7 +108,7 @@ func (r *Runner) Run(ctx context.Context) error {
 			break
 		}
 		if r.note(err); err != nil {
-			nap = breath
+			nap = errorDelay
 		}
 		if len(r.attempts) == 0 && !r.Cluster.Leading() {
 			changed = nil // it has nothing to do before it leads: a write need not wake it
@@ -314,7 +314,7 @@ func (r *Runner) do(ctx context.Context, j model.Job, action Action) {
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(breath):
+		case <-time.After(errorDelay):
 		}
 	}
 }

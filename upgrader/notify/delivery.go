@@ -65,7 +65,7 @@ func (s *Sender) next(box outbox.Box, to string) (next *model.Notice, of model.D
 func (s *Sender) attempt(ctx context.Context, r model.Receiver, n model.Notice, a outbox.Attempt, l *line) {
 	defer func() { s.ended <- r.Name }()
 	if err := s.ledger().Propose(ctx, fsm.OpNoticeClaim, a); err != nil {
-		l.until = time.Now().Add(breath)
+		l.until = time.Now().Add(errorDelay)
 		return // another has claimed it, or nobody leads
 	}
 	end := fsm.NoticeEnd{Attempt: a}

@@ -52,7 +52,7 @@ const (
 	stands     = 3 * time.Second        // that an upgrade waits, before it is a message
 	farewell   = 2 * time.Second        // for what is being sent when this member stops
 	restPause  = 200 * time.Millisecond // between two looks at least: most changes are none of an upgrade
-	breath     = time.Second            // before looking again after something went wrong
+	errorDelay = time.Second            // before the next pass after an error
 	restLeast  = time.Second            // after the first failure; twice as long after each that follows
 	restMost   = 5 * time.Minute
 	askedMost  = time.Hour // the longest Retry-After that is honoured
@@ -114,7 +114,7 @@ func (s *Sender) Run(ctx context.Context) error {
 				told = err.Error()
 				s.Log.Warn("send notifications; trying again", "error", err)
 			}
-			nap = breath
+			nap = errorDelay
 		}
 		if !s.Cluster.Leading() {
 			changed = nil // it has nothing to do before it leads: a write need not wake it

@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// What the rows of the tables do: each makes one Action of what is in sight.
-// The notes are the lines of the transcript.
+// This file builds the actions of the tables' rows. A command's Note becomes a line of the
+// transcript.
 
 func do(e Effect) func(Situation) Action {
 	return func(v Situation) Action {
@@ -42,7 +42,7 @@ func (v Situation) moveTo(to model.Phase, final, note string) Action {
 		ID: v.U.ID, From: v.U.Phase, To: to, Final: final, Note: note}}
 }
 
-// end closes the upgrade, well after verifying and badly anywhere else.
+// end finishes the upgrade after verification or migration, and fails it in any other case.
 func end(v Situation) Action {
 	to, final := model.PhaseFailed, v.failure()
 	if v.U.Phase == model.PhaseMigrating || v.U.Phase == model.PhaseVerifying && allVerified(v) {
@@ -54,7 +54,7 @@ func end(v Situation) Action {
 	return v.moveTo(to, final, string(to)+": "+final)
 }
 
-// leftOut says who does not run the target, left out or not.
+// leftOut returns the names of the members that are excluded or do not run the target.
 func (v Situation) leftOut() (names []string) {
 	for _, p := range v.U.Members {
 		if !Included(p) || !v.atTarget(p.ID) {
@@ -64,7 +64,7 @@ func (v Situation) leftOut() (names []string) {
 	return names
 }
 
-// EveryMember says who runs a version: all but those named.
+// EveryMember formats the statement that all members, except those in but, run a version.
 func EveryMember(but []string, version string) string {
 	if len(but) == 0 {
 		return "every member runs " + version
@@ -72,7 +72,7 @@ func EveryMember(but []string, version string) string {
 	return "every member but " + strings.Join(but, ", ") + " runs " + version
 }
 
-// failure is the one line that says why it failed, members and reasons included.
+// failure returns one line with the members and reasons that failed the upgrade.
 func (v Situation) failure() string {
 	var why []string
 	why = append(why, v.Apart...)
@@ -82,7 +82,7 @@ func (v Situation) failure() string {
 	for _, p := range v.whole.Members {
 		switch {
 		case p.Step == model.StepFailed, p.Step == model.StepReverted && v.U.Phase != model.PhaseReverting:
-			if text := v.name(p.ID) + ": " + p.Reason; !slices.Contains(why, text) { // which its proof may have found
+			if text := v.name(p.ID) + ": " + p.Reason; !slices.Contains(why, text) { // the canary test may have reported the same
 				why = append(why, text)
 			}
 		case v.U.Phase == model.PhaseChecking && len(p.Findings) > 0:
@@ -128,8 +128,8 @@ func (v Situation) failure() string {
 	return strings.Join(why, "; ") + changed
 }
 
-// missing is who did not answer the survey, on which the next member's turn
-// depends; with the numbers if those that are left could not write.
+// missing describes the members whose silence blocked the next turn, or the lack of a quorum that
+// would result.
 func (v Situation) missing() (why []string) {
 	if v.U.OfServices() {
 		return []string{"no host could get the turn within " + Span(Limit(v.U)) + ": " + v.objection(v.waiting().ID)}
@@ -143,8 +143,7 @@ func (v Situation) missing() (why []string) {
 	return why
 }
 
-// inTheWay is what is on record of what the present wait stumbles over, to stand
-// behind a sentence.
+// inTheWay returns the recorded obstacle of the current wait as a suffix for a sentence, or "".
 func (v Situation) inTheWay() string {
 	w := v.U.Wait
 	if w.Why == "" || w.For != WaitKey(v.U, v.Open) {
@@ -179,7 +178,7 @@ func skip(v Situation) Action {
 		ID: v.U.ID, Member: id, Note: v.name(id) + ": skipped, it runs " + v.U.Archive.Version + " already"}}
 }
 
-// TurnBack begins a rollback: every member that does not run what it ran before.
+// TurnBack begins a rollback of every member that no longer runs its original image.
 func TurnBack(v Situation) Action {
 	note := "rolling back to " + v.U.From
 	if v.U.Rollback != "" {
@@ -194,7 +193,7 @@ func TurnBack(v Situation) Action {
 	return Action{Op: op, Body: fsm.UpgradeRevert{ID: v.U.ID, From: v.U.Phase, Going: v.ahead(), Note: note}}
 }
 
-// ahead are the members that do not run what they ran before the upgrade.
+// ahead returns the keys of the rows that no longer run their original image.
 func (v Situation) ahead() []string {
 	ids := []string{}
 	for _, p := range v.whole.Members {
@@ -218,7 +217,7 @@ func endBack(v Situation) Action {
 		a.Back, a.Final = model.BackFailed, "the rollback to "+v.U.From+" failed: "+v.failure()
 	}
 	if a.Note = string(model.PhaseFailed) + ": " + a.Final; v.U.Asked != "" && a.Back == model.BackDone {
-		a.Note = a.Final + ", as " + v.U.Asked + " requested" // which is no failure
+		a.Note = a.Final + ", as " + v.U.Asked + " requested" // not a failure
 	}
 	return Action{Op: fsm.OpUpgradeReverted, Body: a}
 }
@@ -228,8 +227,8 @@ func hold(v Situation) Action {
 	return Action{Op: fsm.OpUpgradePause, Body: fsm.UpgradePause{ID: v.U.ID, By: by, Run: v.U.Runs, Note: PausedBy + by}}
 }
 
-// correct brings a step on record in line with the image that runs. A member
-// that lost its image again and again does not try for ever.
+// correct updates a member's recorded step to match the image that it runs. A member that keeps
+// losing its image fails once its attempts are used up.
 func correct(v Situation) Action {
 	p, to, reason := v.contradictory(), model.StepWaiting, "runs the previous binary again"
 	if slices.Contains(backwards(), v.U.Phase) {
@@ -242,13 +241,13 @@ func correct(v Situation) Action {
 	}
 	note := fmt.Sprintf("%s: %s: %s", v.name(p.ID), to, reason)
 	if to == model.StepReverted {
-		reason = "" // nothing failed there
+		reason = "" // not a failure
 	}
 	return Action{Op: fsm.OpUpgradeCorrect, Body: fsm.UpgradeCorrect{ID: v.U.ID, Member: p.ID, From: p.Step, To: to, Reason: reason, Note: note}}
 }
 
-// discredit has the first member reverted, and its build remembered as bad. Members of a
-// build that cannot read that command yet only see it fail.
+// discredit reverts the canary and records its build as bad. If some members cannot read that
+// command, it only marks the canary as failed.
 func discredit(v Situation) Action {
 	const reason = "does not work"
 	id := v.U.Proof.Member
@@ -287,7 +286,7 @@ func claim(v Situation) Action {
 		ID: v.U.ID, Member: v.Me, Attempt: v.turn.Attempt, Boot: v.Boot, Note: v.name(v.Me) + ": claimed"}}
 }
 
-// step moves the member whose turn it is and keeps the process on record.
+// step moves the holder to another step, and keeps its recorded process.
 func step(to model.Step) func(Situation) Action {
 	return func(v Situation) Action { return v.stepTo(to, v.p.Boot, "", false) }
 }
@@ -302,7 +301,7 @@ func (v Situation) stepTo(to model.Step, boot, reason string, failed bool) Actio
 		Boot: boot, Reason: reason, Note: note, Failed: failed}}
 }
 
-// release gives the turn back before the swap; the next grant is a new attempt.
+// release gives up the turn before the swap. The next grant is a new attempt.
 func release(v Situation) Action {
 	reason := "restarted before the swap"
 	if elected(v) {
@@ -311,7 +310,7 @@ func release(v Situation) Action {
 	return v.stepTo(Yet(v.turn), v.Boot, reason, false)
 }
 
-// settle ends a turn well, in its direction.
+// settle ends a successful turn.
 func settle(v Situation) Action {
 	to := model.StepDone
 	if v.turn.Back {
@@ -325,8 +324,8 @@ func admit(v Situation) Action {
 	return v.stepTo(model.StepProbation, m.Boot, "runs "+m.Version, false)
 }
 
-// revert is the end of a member that was reverted to the image it left. In a
-// rollback that is a failure; in an upgrade it is a verdict on the build.
+// revert ends a turn in which the watcher restored the binary. In a rollback the member has failed;
+// in an upgrade the build is recorded as bad.
 func revert(v Situation) Action {
 	if v.turn.Back {
 		return v.stepTo(model.StepFailed, v.Boot, "could not be reverted: "+v.Verdict.Reason, false)
@@ -334,12 +333,12 @@ func revert(v Situation) Action {
 	return v.stepTo(model.StepReverted, v.Boot, v.Verdict.Reason, true)
 }
 
-// denounce ends the turn of a member that cannot come to the version, whatever it runs.
+// denounce fails the turn of a member whose package is mislabelled.
 func denounce(v Situation) Action {
 	return v.stepTo(model.StepFailed, v.Boot, Mislabel(v.Members[v.Me], v.U.Archive), false)
 }
 
-// Mislabel says what is wrong with an archive whose image a member runs.
+// Mislabel describes a package whose binary reports a different version than the package states.
 func Mislabel(m model.Member, a model.Archive) string {
 	return fmt.Sprintf("runs the build of this archive, which is version %s, not %s: unstage it, and build the package with the version of its programs", m.Version, a.Version)
 }
@@ -359,7 +358,7 @@ func giveUp(v Situation) Action {
 	return v.stepTo(model.StepFailed, v.p.Boot, reason, false)
 }
 
-// Yet is the step of a member that waits for its turn, in the turn's direction.
+// Yet returns the step in which a member waits for a turn in t's direction.
 func Yet(t *model.Turn) model.Step {
 	if t.Back {
 		return model.StepReverting
@@ -367,8 +366,8 @@ func Yet(t *model.Turn) model.Step {
 	return model.StepWaiting
 }
 
-// GivenBack is the step of a member that gives its turn back because it could not begin:
-// it waits for another one, or has failed when that was its last.
+// GivenBack returns the step for a member that gives up its turn before starting: waiting, or
+// failed if that was its last attempt.
 func GivenBack(up *model.Upgrade, member string) model.Step {
 	if row := up.Member(member); row != nil && row.Attempt-row.Before >= Attempts {
 		return model.StepFailed

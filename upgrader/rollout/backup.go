@@ -5,9 +5,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/policy"
 )
 
-// unbacked: this run goes to another release line, which cannot be rolled back
-// once it is completed, and no backup was made for it yet.
-// For services the manifest decides.
+// unbacked reports whether this run still needs a backup. A minor or major upgrade does, because it
+// cannot be rolled back after completion. For services, the manifest decides.
 func unbacked(v Situation) bool {
 	if v.U.OfServices() {
 		service, _ := BackupHost(v.whole, v.hosts)
@@ -23,10 +22,10 @@ func unbacked(v Situation) bool {
 	return true
 }
 
-// backupDue: all that is missing before members go is the backup.
+// backupDue reports whether the checks have passed and the backup is missing.
 func backupDue(v Situation) bool { return allChecked(v) && unbacked(v) && !overdue(v) }
 
-// mayRoll: nothing is missing before members go.
+// mayRoll reports whether checks, backup and expand migrations are all done.
 func mayRoll(v Situation) bool {
 	return allChecked(v) && !unbacked(v) && len(Unfinished(v.U, model.Expand)) == 0
 }

@@ -8,18 +8,17 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// When the migrations that a package brings are due: what the rows of the machine
-// ask about the data, and the one thing that they do about it. One runs at a time.
+// This file decides when a package's migrations run. Only one runs at a time.
 
-// leftoverPhases are the rows of the upgrade before, by the phase of the next one: once that
-// has begun, nothing is done any more for the one before.
+// leftoverPhases returns the rows for the previous upgrade, selected by the phase of the next one.
+// Once the next one has started, no more work is done for the previous one.
 func leftoverPhases() []phaseRow {
 	return []phaseRow{
-		{in(model.PhaseStaged), leader, "the one before is completed, and a migration of it is due that waits for that", contractDue, migration, ""},
+		{in(model.PhaseStaged), leader, "the previous upgrade is completed, and its contract migration or task is due", contractDue, migration, ""},
 	}
 }
 
-// nextMigration is the first migration of these phases that has yet to run.
+// nextMigration returns the first pending migration of these phases, or "" if none may start now.
 func (v Situation) nextMigration(phases ...model.MigrationPhase) string {
 	if Called(v) || v.turn != nil || v.U.Job != "" || GivenUp(v.U) {
 		return ""
@@ -30,11 +29,11 @@ func (v Situation) nextMigration(phases ...model.MigrationPhase) string {
 	return ""
 }
 
-// GivenUp reports whether the final check has found data left over so often that migrations wait
-// for an operator. Those behind the completion do not: it found nothing any more then.
+// GivenUp reports whether the final check has found unmigrated data so often that migrations wait
+// for an operator. This ends with completion, which implies a clean check.
 func GivenUp(u *model.Upgrade) bool { return u.Again >= Attempts && !u.Completed }
 
-// due is the migration that is to run now, or "".
+// due returns the migration to run now, or "".
 func (v Situation) due() string {
 	switch {
 	case v.U.Phase == model.PhaseChecking:
@@ -49,14 +48,14 @@ func expandDue(v Situation) bool   { return allChecked(v) && !unbacked(v) && v.d
 func migrateDue(v Situation) bool  { return !v.U.Completed && v.everyoneThere() && v.due() != "" }
 func contractDue(v Situation) bool { return v.U.Completed && v.due() != "" }
 
-// expandFailed: nothing has changed yet but the data, which the version before
-// can use as it is.
+// expandFailed reports whether an expand migration failed. Only data has changed so far, and the
+// previous version can use it.
 func expandFailed(v Situation) bool {
 	return v.U.Phase == model.PhaseChecking && v.Job != nil && v.Job.State == model.JobFailed
 }
 
-// dataFirst: the upgrade is not finished before its data is migrated. With a member
-// left out that waits until it is back.
+// dataFirst reports whether data must be migrated before the upgrade finishes. If a member is
+// excluded, migration waits until it has caught up.
 func dataFirst(v Situation) bool {
 	return allVerified(v) && v.everyoneAt() && v.U.Options.Mode != model.ModeBackground && len(Unfinished(v.U, model.Migrate)) > 0
 }
@@ -65,12 +64,13 @@ func allMigrated(v Situation) bool {
 	return v.turn == nil && v.U.Job == "" && len(Unfinished(v.U, model.Expand, model.Migrate)) == 0
 }
 
-// completableData: what was migrated is looked at before the upgrade is completed.
+// completableData reports whether the upgrade may complete after a final check of its migrated
+// data.
 func completableData(v Situation) bool {
 	return completable(v) && slices.ContainsFunc(v.U.Archive.Migrations, func(m model.Migration) bool { return m.Phase == model.Migrate })
 }
 
-// ripe reports whether a migration may run now, again even.
+// ripe reports whether a migration may run now, even if it has run before.
 func (v Situation) ripe(m model.Migration) bool {
 	if Called(v) || v.turn != nil {
 		return false
@@ -84,12 +84,12 @@ func (v Situation) ripe(m model.Migration) bool {
 	return false
 }
 
-// migration has the job made that runs the migration that is due.
+// migration creates the job for the migration that is due.
 func migration(v Situation) Action {
 	return Action{Op: fsm.OpJobMigrate, Body: v.job(v.due())}
 }
 
-// job is what makes the job of a migration.
+// job returns the command body that creates a migration's job.
 func (v Situation) job(name string) fsm.JobMigrate {
 	m := v.U.Archive.Migration(name)
 	background := v.U.Options.Mode == model.ModeBackground
@@ -99,15 +99,15 @@ func (v Situation) job(name string) fsm.JobMigrate {
 		Note: fmt.Sprintf("%s: begins, phase %s", name, m.Phase)}
 }
 
-// Unsettled reports whether the data of an upgrade is between two versions: it was
-// migrated or is to be, and the upgrade is not completed.
+// Unsettled reports whether a finished, uncompleted upgrade has migrations that leave its data
+// between two versions.
 func Unsettled(u *model.Upgrade) bool {
 	return u.Phase == model.PhaseFinished && !u.Completed && slices.ContainsFunc(u.Archive.Migrations, func(m model.Migration) bool {
 		return m.Phase == model.Expand || m.Phase == model.Migrate
 	})
 }
 
-// Owes reports whether a migration of an upgrade may have to run yet.
+// Owes reports whether one of the upgrade's migrations may still have to run.
 func Owes(u *model.Upgrade) bool {
 	return Unsettled(u) || u.Completed && len(Unfinished(u, model.Contract, model.Task)) > 0
 }
@@ -119,8 +119,7 @@ func hasPhase(m model.Migration, phases []model.MigrationPhase) bool {
 	return slices.Contains(phases, m.Phase)
 }
 
-// Unfinished are the names of the migrations of these phases that an upgrade has
-// yet to run.
+// Unfinished returns the names of the upgrade's pending migrations in these phases.
 func Unfinished(up *model.Upgrade, phases ...model.MigrationPhase) (names []string) {
 	for _, m := range up.Archive.Migrations {
 		if hasPhase(m, phases) && !IsMigrated(up, m.Name) {

@@ -7,14 +7,14 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// What members keep to be rolled back to. Each looks for it all the time, and reports that it
-// is gone as an issue: members of every build can read those.
+// Each member keeps its previous binary for a rollback, and checks continually that it is still
+// there. It reports a loss as an issue, because every release can read issues.
 
-// unkept is what such an issue begins with.
+// unkept is the prefix of that issue.
 const unkept = "cannot be rolled back: "
 
-// RevertsTo is the image that a rollback asked for now reverts a member to; "" is that it has
-// nothing to revert, or is at it.
+// RevertsTo returns the image that a rollback would restore on m. It returns "" if there is nothing
+// to revert, or if m has the turn.
 func RevertsTo(u *model.Upgrade, m model.Member) string {
 	if u == nil || u.OfServices() || u.Runs == 0 || u.Completed || u.Turn != nil && u.Turn.Member == m.ID {
 		return ""
@@ -25,11 +25,11 @@ func RevertsTo(u *model.Upgrade, m model.Member) string {
 	return ""
 }
 
-// Lost reports whether a member that is to be reverted has lost its previous binary.
+// Lost reports whether a rollback would need m's previous binary, and m has lost it.
 func Lost(u *model.Upgrade, m model.Member) bool { return KeepsNone(m) && RevertsTo(u, m) != "" }
 
-// cannotFollow are the members that a rollback could not revert, by name: it would leave a cluster
-// of two versions.
+// cannotFollow returns the names of the members that a rollback could not revert, which would leave
+// the cluster on two versions.
 func cannotFollow(v Situation) (names []string) {
 	for _, p := range v.U.Members {
 		if Lost(v.U, v.Members[p.ID]) {
@@ -39,18 +39,19 @@ func cannotFollow(v Situation) (names []string) {
 	return names
 }
 
-// backByItself: the operator asked that a failure is rolled back, and every member can be.
+// backByItself reports whether a failure is to be rolled back automatically, and every member can
+// be reverted.
 func backByItself(v Situation) bool {
 	return v.U.Options.OnFailure == model.OnFailureRollback && v.U.NoReturn == nil && len(cannotFollow(v)) == 0
 }
 
-// Unkept is the issue of a member that has lost what a rollback reverts it to.
+// Unkept returns the issue that a member reports when it has lost its previous binary.
 func Unkept(why error) string {
 	return unkept + why.Error() + ": restore that file, which other members of its platform have too"
 }
 
-// IsUnkept reports whether an issue of a member is that.
+// IsUnkept reports whether an issue was made by Unkept.
 func IsUnkept(issue string) bool { return strings.HasPrefix(issue, unkept) }
 
-// KeepsNone reports whether a member has said so.
+// KeepsNone reports whether m has reported the loss of its previous binary.
 func KeepsNone(m model.Member) bool { return slices.ContainsFunc(m.Issues, IsUnkept) }

@@ -8,18 +8,17 @@ import (
 	"github.com/theseusd/theseus/upgrader/policy"
 )
 
-// The floor is the version that has led (S8). Once the new version has led, an
-// older leader's only act is to hand over to a member that is through; while all
-// are rolled back it is the other way round. If nobody takes over in a few tries, it
-// leads all the same: under the old gate it writes what everybody reads.
+// The floor is the minimum leader version (S8). Once the new version has led, an older leader's
+// only action is to hand over to an upgraded member. During a rollback the direction is reversed.
+// If no member takes over within a few tries, the leader carries on. That is safe, because the
+// cluster version limits it to commands that every member can read.
 
-// misplaced: this member leads on the wrong side of the floor, and one on the
-// right side may take over.
+// misplaced reports whether this leader is on the wrong side of the floor and can hand over.
 func misplaced(v Situation) bool {
 	return v.wrongSide(v.Version) && v.Tries < Attempts && v.better() != ""
 }
 
-// wrongSide reports whether a member of a version should not lead.
+// wrongSide reports whether a member of this version should not lead.
 func (v Situation) wrongSide(version string) bool {
 	if v.Floor == "" {
 		return false
@@ -30,10 +29,10 @@ func (v Situation) wrongSide(version string) bool {
 	return policy.Older(version, v.Floor)
 }
 
-// turned: in a rollback the older version is the one that is to lead.
+// turned reports whether the older version should lead, as in a rollback.
 func (v Situation) turned() bool { return v.U != nil && v.U.Phase == model.PhaseReverting }
 
-// better is a voter on the right side of the floor that is through.
+// better returns a voter that has had its turn and is on the right side of the floor, or "".
 func (v Situation) better() string {
 	return v.oneOf(func(p model.Progress) bool {
 		through := Finished(p)
@@ -44,7 +43,7 @@ func (v Situation) better() string {
 	})
 }
 
-// aboveFloor: this member leads, and with it a version that has not led before.
+// aboveFloor reports whether this leader's version should become the floor.
 func aboveFloor(v Situation) bool {
 	if v.Version == v.Floor {
 		return false
@@ -62,20 +61,20 @@ func moveFloor(v Situation) Action {
 	return Action{Op: fsm.OpClusterFloor, Body: fsm.ClusterFloor{Before: v.Floor, Version: v.Version}}
 }
 
-// idlePhases are the rows of a cluster without an upgrade on record. One that was unstaged
-// in the middle leaves records that the version before might not read.
+// idlePhases returns the rows that apply without an upgrade on record. An upgrade that was unstaged
+// midway can leave records that the previous version cannot read.
 func idlePhases() []phaseRow {
 	return []phaseRow{
-		{in(none), leader, "a member of the version that has led is to lead", sheltered, shelter, ""},
+		{in(none), leader, "it is below the minimum leader version, and another voter is not", sheltered, shelter, ""},
 	}
 }
 
-// sheltered: this member leads below the floor, and another voter would not.
+// sheltered reports whether this leader is below the floor and another voter is not.
 func sheltered(v Situation) bool { return v.shelter() != "" }
 
 func shelter(v Situation) Action { return Action{Do: HandOver, To: v.shelter()} }
 
-// shelter is any voter that is not below the floor.
+// shelter returns a voter at or above the floor if this member is below it, or "".
 func (s Observed) shelter() string {
 	if s.Floor == "" || !policy.Older(s.Version, s.Floor) || s.Tries >= Attempts {
 		return ""

@@ -7,10 +7,9 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Next decides what this member does now: propose a command, do an effect, or wait.
-// It is a pure function of the record and of what the member sees; what is not in the
-// tables cannot happen. The first row that fits is the one, and a turn goes before the
-// phase.
+// Next returns this member's next action: propose a command, perform an effect, or wait. It is a
+// pure function of the record and the member's observations. The first matching row wins, and the
+// rows for an open turn are tried before those for the phase.
 func Next(u *model.Upgrade, s Observed) Action {
 	v := Look(u, s)
 	for _, r := range steps() {
@@ -21,7 +20,7 @@ func Next(u *model.Upgrade, s Observed) Action {
 	return decide(phases(), u.Phase, v)
 }
 
-// decide is what the first row of a phase that fits does.
+// decide returns the action of the first matching row for a phase.
 func decide(rows []phaseRow, phase model.Phase, v Situation) Action {
 	for _, r := range rows {
 		if slices.Contains(r.in, phase) && v.is(r.who) && r.holds(v) {
@@ -31,26 +30,25 @@ func decide(rows []phaseRow, phase model.Phase, v Situation) Action {
 	return Action{}
 }
 
-// phases are the rows of the upgrade as a whole, in the order in which they are tried.
-// Begin to read at ordinaryPhases.
+// phases returns the rows for the upgrade as a whole, in priority order. Start reading at
+// ordinaryPhases.
 func phases() []phaseRow {
 	return slices.Concat(urgentPhases(), ordinaryPhases(), latePhases(), rollbackPhases())
 }
 
-// steps are the rows of the one member whose turn it is, in the order in which they are
-// tried. Begin to read at ordinarySteps.
+// steps returns the rows for the open turn, in priority order. Start reading at ordinarySteps.
 func steps() []stepRow { return slices.Concat(urgentSteps(), ordinarySteps(), lateSteps()) }
 
-// Action is what Next decides: at most one of Op and Do is set; with neither the member waits.
+// Action is the result of Next. At most one of Op and Do is set; with neither, the member waits.
 type Action struct {
-	Op   fsm.Op // propose this command
-	Body any    // with this body
-	Do   Effect // do this
-	To   string // to or with this member
+	Op   fsm.Op // command to propose
+	Body any    // the command's body
+	Do   Effect // effect to perform
+	To   string // ID of the effect's target member, if any
 }
 
-// Effect is what a member does beside proposing. Each may be done again: the
-// record reports whether it is still wanted.
+// Effect is an action other than a proposal. Every effect can be repeated, and the record shows
+// whether it is still needed.
 type Effect string
 
 const (
@@ -71,11 +69,11 @@ const (
 )
 
 const (
-	cleared model.Phase = "(deleted)" // stands in the tables for the record being gone
-	none    model.Phase = "(none)"    // and this for no upgrade on record
+	cleared model.Phase = "(deleted)" // pseudo-phase: the row deletes the record
+	none    model.Phase = "(none)"    // pseudo-phase: no upgrade is on record
 )
 
-// role is whom a row is for.
+// role selects the members that a row applies to.
 type role string
 
 const (
@@ -84,6 +82,8 @@ const (
 	holder role = "the member whose turn it is"
 )
 
+// phaseRow applies in the listed phases, to members with the role who, if holds is true. The fields
+// when and to are only for the generated documentation.
 type phaseRow struct {
 	in    []model.Phase
 	who   role
@@ -93,6 +93,7 @@ type phaseRow struct {
 	to    model.Phase
 }
 
+// stepRow is a phaseRow that is selected by the step of the member that has the turn.
 type stepRow struct {
 	at    []model.Step
 	who   role
@@ -105,7 +106,7 @@ type stepRow struct {
 func on(s model.Step) []model.Step   { return []model.Step{s} }
 func in(p model.Phase) []model.Phase { return []model.Phase{p} }
 
-// beforeSwap are the steps of a turn from its claim to the swap of the executable.
+// beforeSwap returns the steps of a turn from its claim to the swap.
 func beforeSwap() []model.Step {
 	return []model.Step{model.StepClaimed, model.StepDraining, model.StepLeaving}
 }

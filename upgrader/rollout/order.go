@@ -9,15 +9,14 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Who is next: observers, then voters, each in the order of their names (Rows), and whoever
-// leads last. When only the leader waits it hands over to a member that is through, and goes
-// then; only a leader that is the only voter goes while it leads. A rollback has the same order
-// and the same care.
+// Members take their turns in this order: observers, then voters, each by name (see Rows), and the
+// leader last. When only the leader is left, it hands over to an upgraded member first. Only a sole
+// voter restarts while it leads. A rollback uses the same order and checks.
 
-// Finished reports whether a member is through with the way forward.
+// Finished reports whether a member was upgraded or skipped.
 func Finished(p model.Progress) bool { return p.Step == model.StepDone || p.Step == model.StepSkipped }
 
-// YetToGo: it waits for a turn, in the direction that the phase has.
+// YetToGo reports whether a member waits for a turn in the current phase's direction.
 func (v Situation) YetToGo(p model.Progress) bool {
 	switch v.U.Phase {
 	case model.PhaseReverting:
@@ -28,8 +27,8 @@ func (v Situation) YetToGo(p model.Progress) bool {
 	return p.Step == model.StepWaiting
 }
 
-// onNewStill: its attempt failed, and it runs the new image all the same, or its
-// rollback was interrupted (S5).
+// onNewStill reports whether a member must be reverted after a failure: it failed but runs the new
+// image, or its revert was interrupted (S5).
 func (v Situation) onNewStill(p model.Progress) bool {
 	if v.U.NoReturn != nil || v.U.Back == model.BackFailed || p.Image == "" || p.Attempt-p.Before >= 2*Attempts {
 		return false
@@ -37,8 +36,8 @@ func (v Situation) onNewStill(p model.Progress) bool {
 	return p.Step == model.StepReverting || p.Step == model.StepFailed && v.Members[p.ID].Image == v.image(p.ID) && p.Image != v.image(p.ID)
 }
 
-// waiting is the first member, other than the one who leads, that has yet to go. For a service
-// it is the next host, which may be this one.
+// waiting returns the next member to get a turn, other than this one, or nil. For a service it
+// returns the next host, which may be this one.
 func (v Situation) waiting() *model.Progress {
 	if v.U.OfServices() {
 		return v.nextHost()
@@ -62,17 +61,17 @@ func (v Situation) selfWaiting() bool {
 	return p != nil && v.YetToGo(*p) && !v.U.OfServices()
 }
 
-// free: a member may go now. Going back does not wait for a window.
+// free reports whether a turn may be granted now. Reverts ignore the maintenance window.
 func (v Situation) free() bool {
 	open := v.Open || v.U.Phase == model.PhaseReverting || v.U.Phase == model.PhaseFailed
 	return v.turn == nil && !Called(v) && open && !HeldAtPoint(v.whole)
 }
 
-// near is how long before its turn a member begins to ask its clients for new connections.
+// near is how long before its turn a member starts closing keep-alive connections.
 const near = 10 * time.Second
 
-// Near reports whether the turn of this member may come within moments, by what the members
-// before it take at least.
+// Near reports whether this member's turn may be imminent, judging by the probations of the members
+// ahead of it.
 func Near(u *model.Upgrade, s Observed) bool {
 	v := Look(u, s)
 	p := u.Member(v.Me)
@@ -84,7 +83,7 @@ func Near(u *model.Upgrade, s Observed) bool {
 		if v.YetToGo(other) && other.ID != v.Me {
 			before++
 		} else if other.ID == v.Me && !v.Leading {
-			before = max(0, before-1) // one of them may lead, and goes last
+			before = max(0, before-1) // one of them may be the leader, which goes last
 			break
 		}
 	}
@@ -97,9 +96,9 @@ func selfWaits(v Situation) bool { return v.free() && v.waiting() == nil && v.se
 
 func aloneWaits(v Situation) bool { return selfWaits(v) && len(v.Voters) == 1 }
 
-// otherMayGo: a member goes only when all are well, hold the same records and the
-// others can write without it. One that is down is out already, and could not take
-// its turn.
+// otherMayGo reports whether the next member may restart: all participants are healthy, their
+// records agree, and the rest form a quorum. A member that is down blocks every turn, since it is
+// already out of service and could not take its own.
 func otherMayGo(v Situation) bool {
 	if v.U.OfServices() {
 		return otherWaits(v) && v.objection(v.waiting().ID) == ""
@@ -107,7 +106,7 @@ func otherMayGo(v Situation) bool {
 	return otherWaits(v) && len(v.silent()) == 0 && len(v.Apart) == 0 && v.short() == ""
 }
 
-// silent are the members, beside this one, that have not answered in this wait.
+// silent returns the other participants that have not answered as healthy in this wait.
 func (v Situation) silent() (ids []string) {
 	for _, p := range v.U.Members {
 		if Included(p) && p.ID != v.Me && !v.Answered[p.ID] {
@@ -117,9 +116,8 @@ func (v Situation) silent() (ids []string) {
 	return ids
 }
 
-// short says, with the numbers, that too few voters would be left to write while
-// the next member restarts; "" is enough. One voter or two can never do without
-// one (S16), and an operator may accept it.
+// short describes the lack of a quorum while the next member restarts. It returns "" if there is a
+// quorum, if the operator accepts the loss, or with only one or two voters (S16).
 func (v Situation) short() string {
 	next := v.waiting()
 	if next == nil || slices.Contains(v.U.Options.Ignore, model.IgnoreQuorum) || !slices.Contains(v.Voters, next.ID) {
@@ -128,7 +126,7 @@ func (v Situation) short() string {
 	return v.lacking(next.ID).Short(len(v.Voters), v.name(next.ID))
 }
 
-// lacking are the voters, beside this one and the next, that take no part now.
+// lacking returns the unavailable voters, other than this one and next.
 func (v Situation) lacking(next string) (l Lacking) {
 	for _, id := range v.Voters {
 		if id != v.Me && id != next && !v.Answered[id] {
@@ -139,13 +137,13 @@ func (v Situation) lacking(next string) (l Lacking) {
 	return l
 }
 
-// Lacking are voters that take no part now, by name.
+// Lacking lists unavailable voters by name.
 type Lacking struct {
-	Down    []string // they do not answer
-	Unready []string // they do, and are not ready, as after a start
+	Down    []string // not answering
+	Unready []string // answering but not ready, as after a start
 }
 
-// Add adds one; up is that it answers.
+// Add adds a voter. up is true if it answers.
 func (l *Lacking) Add(name string, up bool) {
 	if up {
 		l.Unready = append(l.Unready, name)
@@ -154,8 +152,8 @@ func (l *Lacking) Add(name string, up bool) {
 	}
 }
 
-// Short is Missing for an upgrade: it has to go on in a cluster of one or two voters, which
-// can never do without one (S16).
+// Short is like Missing, but returns "" for one or two voters. Such a cluster can never spare a
+// voter, and must still be upgradable (S16).
 func (l Lacking) Short(voters int, next string) string {
 	if voters <= 2 {
 		return ""
@@ -163,8 +161,8 @@ func (l Lacking) Short(voters int, next string) string {
 	return l.Missing(voters, next)
 }
 
-// Missing says, with the numbers, that too few of the voters would be left to write while next
-// restarts; "" is enough.
+// Missing describes the lack of a quorum while next restarts, or returns "" if enough voters
+// remain.
 func (l Lacking) Missing(voters int, next string) string {
 	left, quorum := voters-1-len(l.Down)-len(l.Unready), voters/2+1
 	if left >= quorum {
@@ -186,7 +184,7 @@ func (l Lacking) Missing(voters int, next string) string {
 	return text + ": " + strings.Join(why, "; ")
 }
 
-// Help is what has them take part again.
+// Help returns the remedy for the unavailable voters.
 func (l Lacking) Help() string {
 	var all []string
 	if len(l.Down) > 0 {
@@ -198,7 +196,7 @@ func (l Lacking) Help() string {
 	return strings.Join(all, ", and ")
 }
 
-// next is whom grant gives the turn.
+// next returns the member that gets the next turn.
 func (v Situation) next() *model.Progress {
 	if p := v.waiting(); p != nil {
 		return p
@@ -206,8 +204,7 @@ func (v Situation) next() *model.Progress {
 	return v.U.Member(v.Me)
 }
 
-// successor is the member to hand leadership to: a voter that is through, another one
-// at each further try.
+// successor returns the voter to hand leadership to, among those that need no further turn.
 func (v Situation) successor() string {
 	return v.oneOf(func(p model.Progress) bool {
 		switch v.U.Phase {
@@ -220,7 +217,7 @@ func (v Situation) successor() string {
 	})
 }
 
-// oneOf is a voter other than this member that fits, another one at each try.
+// oneOf returns another voter that fits, or "". It rotates through them with each try.
 func (v Situation) oneOf(fits func(model.Progress) bool) string {
 	var heirs []string
 	for _, p := range v.U.Members {

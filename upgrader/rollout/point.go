@@ -28,8 +28,8 @@ func waitingInPass(u *model.Upgrade) (waiting, finished int) {
 	return waiting, finished
 }
 
-// BeforePoint reports whether the next turn passes the point of no return. Hosts that were left
-// out do not count: they may come back at any time.
+// BeforePoint reports whether the next turn passes the point of no return. Excluded hosts do not
+// count, since they may come back at any time.
 func BeforePoint(u *model.Upgrade) bool {
 	if u.Phase != model.PhaseRolling || u.Pass == "" || u.Turn != nil || u.NoReturn != nil {
 		return false
@@ -54,8 +54,8 @@ func SoaksAtPoint(u *model.Upgrade) bool {
 	return finished > 0 || u.Pass != u.Archive.Services[0].Name
 }
 
-// Crossing says why the open turn passes the point of no return; "" is that it does not. leads
-// is whether the instance whose turn it is leads its service.
+// Crossing returns why the open turn passes the point of no return, or "" if it does not. leads is
+// whether the holder's instance leads its service.
 func Crossing(u *model.Upgrade, leads bool) string {
 	if u.NoReturn != nil || u.Turn == nil || u.Turn.Back {
 		return ""
@@ -68,7 +68,7 @@ func Crossing(u *model.Upgrade, leads bool) string {
 	return PointText(u, u.Pass)
 }
 
-// PointText says when the pass of a service can no longer be rolled back; "" is that it always can.
+// PointText describes a service's point of no return, or returns "" if it has none.
 func PointText(u *model.Upgrade, service string) string {
 	when := map[model.RollbackRule]string{
 		model.RollbackUntilLast:   "its last host starts it",
@@ -81,8 +81,8 @@ func PointText(u *model.Upgrade, service string) string {
 	return fmt.Sprintf("%s %s cannot be rolled back once %s", service, u.Archive.Build(service).Version, when)
 }
 
-// LedEarly says that the new version of a service leads already, as after an unplanned
-// failover, where that ends the rollback; "" is that it does not.
+// LedEarly describes a point of no return that was passed because the new version already leads, as
+// after an unplanned failover. Otherwise it returns "".
 func LedEarly(u *model.Upgrade, members map[string]model.Member) string {
 	if u.NoReturn != nil || u.Completed || u.Runs == 0 {
 		return ""
@@ -100,8 +100,8 @@ func ledEarly(v Situation) bool { return LedEarly(v.whole, v.hosts) != "" }
 
 func pointPassed(v Situation) Action { return Point(v.whole, "", LedEarly(v.whole, v.hosts)) }
 
-// Point records the point of no return: before member's turn passes it, or without a member
-// because the service has.
+// Point records the point of no return. member is the holder whose turn is about to pass it, or ""
+// if the service passed it by itself.
 func Point(u *model.Upgrade, member, reason string) Action {
 	return Action{Op: fsm.OpUpgradePoint, Body: fsm.UpgradePoint{ID: u.ID, Member: member, Reason: reason, Note: "point of no return: " + reason}}
 }

@@ -7,10 +7,10 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// What the loop asks beside Next, of the same tables.
+// This file has the queries, other than Next, that share the tables' conditions.
 
-// TooFew reports, with the numbers and with what helps, that too few voters would be left to
-// write while the next member restarts; "" is enough. For a service it reports why its next host may not go.
+// TooFew describes the lack of a quorum while the next member restarts, with remedies, or returns
+// "". For a service it returns the objection to stopping the next host.
 func TooFew(u *model.Upgrade, s Observed) string {
 	v := Look(u, s)
 	if next := v.waiting(); u.OfServices() && next != nil {
@@ -21,35 +21,36 @@ func TooFew(u *model.Upgrade, s Observed) string {
 		return ""
 	}
 	text := short + ": " + v.lacking(v.waiting().ID).Help() + ", or remove it"
-	if slices.Contains(backwards(), u.Phase) { // which takes no options
+	if slices.Contains(backwards(), u.Phase) { // a rollback takes no options
 		return text
 	}
 	return text + ", or unstage the upgrade and start again with --ignore quorum"
 }
 
-// Compares reports whether the members' records are compared before the next one goes: mixed
-// is whether they run different images. When members are reverted, that is the cure and not
-// the time to ask.
+// Compares reports whether the members' records must be compared before the next turn. mixed is
+// whether they run different images. A revert skips the comparison, since it is the remedy for
+// diverged records.
 func Compares(u *model.Upgrade, mixed bool) bool {
 	return mixed && !slices.Contains(backwards(), u.Phase)
 }
 
-// Completion completes an upgrade whose data was looked at.
+// Completion returns the action that completes an upgrade, for use after the final check of its
+// data.
 func Completion(u *model.Upgrade, s Observed) Action { return complete(Look(u, s)) }
 
-// Idle decides what this member does while no upgrade is on record.
+// Idle returns this member's next action while no upgrade is on record.
 func Idle(s Observed) Action {
 	return decide(idlePhases(), none, Situation{Observed: s, hosts: s.Members})
 }
 
-// Leftover decides what this member does for the upgrade before, while the next one is in a
-// phase.
+// Leftover returns this member's next action for the previous upgrade, while the next upgrade is in
+// the given phase.
 func Leftover(before *model.Upgrade, next model.Phase, s Observed) Action {
 	return decide(leftoverPhases(), next, Look(before, s))
 }
 
-// MigrationNow is the job that runs a migration of the package, if that may run now,
-// again even.
+// MigrationNow returns the job for the named migration if it may run now, even if it has run
+// before.
 func MigrationNow(u *model.Upgrade, s Observed, name string) (job fsm.JobMigrate, ripe bool) {
 	v := Look(u, s)
 	if !v.ripe(*u.Archive.Migration(name)) {
@@ -58,14 +59,13 @@ func MigrationNow(u *model.Upgrade, s Observed, name string) (job fsm.JobMigrate
 	return v.job(name), true
 }
 
-// NeedsBackup reports whether the backup of this run is yet to be made.
+// NeedsBackup reports whether this run's backup is still missing.
 func NeedsBackup(u *model.Upgrade) bool { return unbacked(Look(u, Observed{})) }
 
-// Resting reports whether somebody asked that nothing new begins.
+// Resting reports whether a stop, pause or rollback was requested.
 func Resting(u *model.Upgrade) bool { return Called(Situation{U: u}) }
 
-// Proving is the member that has yet to prove that the new version works, before the next
-// one goes; or "".
+// Proving returns the ID of the canary while its test is pending, or "".
 func Proving(u *model.Upgrade) string {
 	if v := Look(u, Observed{}); u.Phase == model.PhaseRolling && unproven(v) {
 		return v.first()
@@ -73,8 +73,8 @@ func Proving(u *model.Upgrade) string {
 	return ""
 }
 
-// Awaited are the members that an upgrade waits for now, by id: the one whose turn it is, or
-// those that have yet to try the new version, or to verify that it works.
+// Awaited returns the IDs of the members that the upgrade waits for: the turn's holder, or those
+// with a pending trial run or verification.
 func Awaited(u *model.Upgrade) map[string]bool {
 	ids := map[string]bool{}
 	for _, p := range u.Members {

@@ -4,35 +4,35 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Rolling back: one member at a time too, whoever leads last. The steps of a turn are
-// those of the way forward.
+// rollbackPhases reverts one member at a time, the leader last. Its turns use the same steps as the
+// upgrade.
 
 func rollbackPhases() []phaseRow {
 	return []phaseRow{
-		{in(model.PhaseReverting), leader, "service: it has passed its point of no return meanwhile", pastPoint, endBack, model.PhaseFailed},
+		{in(model.PhaseReverting), leader, "service: the point of no return has been passed", pastPoint, endBack, model.PhaseFailed},
 		{in(model.PhaseReverting), leader, "a member could not be reverted", stuck, endBack, model.PhaseFailed},
-		{backwards(), leader, "a member that was reverted runs the new image", contradicted, correct, ""},
-		{in(model.PhaseReverting), leader, "a member to revert runs the old image", already, correct, ""},
-		{in(model.PhaseReverting), leader, "no member could get the turn in time", stranded, endBack, model.PhaseFailed},
-		{in(model.PhaseReverting), leader, "all are reverted", allBack, endBack, model.PhaseFailed},
+		{backwards(), leader, "a member marked reverted runs the new binary", contradicted, correct, ""},
+		{in(model.PhaseReverting), leader, "a waiting member already runs the old binary", already, correct, ""},
+		{in(model.PhaseReverting), leader, "no turn was granted in time", stranded, endBack, model.PhaseFailed},
+		{in(model.PhaseReverting), leader, "all members are reverted", allBack, endBack, model.PhaseFailed},
 
-		{backwards(), leader, "another member is to be reverted, all others are healthy", otherMayGo, grantBack, ""},
-		{backwards(), leader, "another member is to be reverted", otherWaits, do(Survey), ""},
-		{backwards(), leader, "only itself is to be reverted, and it is the only voter", aloneWaits, grantBack, ""},
-		{backwards(), leader, "only itself is to be reverted", selfWaits, do(HandOver), ""},
+		{backwards(), leader, "another member waits to revert, and all are healthy", otherMayGo, grantBack, ""},
+		{backwards(), leader, "another member waits to revert", otherWaits, do(Survey), ""},
+		{backwards(), leader, "only the leader waits to revert, and it is the only voter", aloneWaits, grantBack, ""},
+		{backwards(), leader, "only the leader waits to revert", selfWaits, do(HandOver), ""},
 	}
 }
 
-// backwards are the phases in which members are reverted: all of them, or one that failed
-// and runs the new image all the same (S5).
+// backwards returns the phases in which members are reverted. In PhaseFailed, that applies only to
+// a failed member that still runs the new image (S5).
 func backwards() []model.Phase { return []model.Phase{model.PhaseReverting, model.PhaseFailed} }
 
-// stuck: a member could not be rolled back.
+// stuck reports whether a member could not be reverted.
 func stuck(v Situation) bool {
 	return v.turn == nil && v.anyRow(func(p model.Progress) bool { return p.Step == model.StepFailed })
 }
 
-// allBack: every member that takes part runs what it ran before.
+// allBack reports whether every participant is reverted.
 func allBack(v Situation) bool {
 	return v.turn == nil && !v.anyRow(func(p model.Progress) bool { return Included(p) && p.Step != model.StepReverted })
 }

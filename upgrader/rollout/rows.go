@@ -7,9 +7,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Rows lists the members for an upgrade, in the order of their names: what each is to run
-// after a rollback is its origin. What went before in the same upgrade stays: who is done
-// is not started again, attempts count on.
+// Rows returns the member rows for a run, sorted by name. origin gives the version and image that a
+// rollback restores. If before is an earlier run of the same upgrade, finished members stay
+// finished and attempts keep counting.
 func Rows(members map[string]model.Member, origin func(model.Member) (version, image string), before *model.Upgrade, exclude []string, now string) []model.Progress {
 	var all []model.Progress
 	for id, m := range members {
@@ -26,7 +26,7 @@ func Rows(members map[string]model.Member, origin func(model.Member) (version, i
 	return byName(all, members)
 }
 
-// ServiceRows is Rows for an archive of services: one row for each instance of each of them.
+// ServiceRows is like Rows for a service package. It returns one row per instance of each service.
 func ServiceRows(a model.Archive, members map[string]model.Member, before *model.Upgrade, exclude []string, now string) (all []model.Progress) {
 	for _, b := range a.Services {
 		var rows []model.Progress
@@ -58,7 +58,7 @@ func byName(rows []model.Progress, members map[string]model.Member) []model.Prog
 	return rows
 }
 
-// goOn keeps in row what came of the member in the run before.
+// goOn carries a member's results from the previous run into row.
 func goOn(row, old *model.Progress, atTarget bool) {
 	if old == nil {
 		return

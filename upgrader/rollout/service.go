@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// The conditions and actions of the rows that only upgrades of services have. In such an upgrade
-// a Situation shows one pass: see pass.View.
+// This file has the conditions and actions that apply only to services. In such an upgrade a
+// Situation shows one pass; see pass.View.
 
 // ofDaemon limits a condition to upgrades of theseusd.
 func ofDaemon(holds func(Situation) bool) func(Situation) bool {
@@ -64,9 +64,9 @@ func changePass(v Situation) Action {
 	return Action{Op: fsm.OpUpgradePass, Body: fsm.UpgradePass{ID: v.U.ID, From: v.U.Pass, To: next, Note: note}}
 }
 
-// BackupHost returns the next service whose backup is due in this run, and the member that
-// makes it: the first whose instance is healthy. A run that continues another keeps its backup,
-// which is from before the first host.
+// BackupHost returns the next service that needs a backup in this run, and the member that makes
+// it: the first with a healthy instance. A run that continues an earlier one keeps that run's
+// backup, which predates the first upgraded host.
 func BackupHost(u *model.Upgrade, members map[string]model.Member) (service, member string) {
 	if u.Options.Backup == model.BackupNone || u.Archive.Restart {
 		return "", ""
@@ -136,9 +136,9 @@ func Lags(u *model.Upgrade, m model.Member) bool {
 	})
 }
 
-// Recall decides whether this member brings an earlier upgrade back on record, because it lags
-// behind it and the cluster is idle. current is the upgrade on record, or nil; release is the
-// last one of theseusd, or nil.
+// Recall returns the action that puts an earlier upgrade back on record, if this member lags behind
+// it and the cluster is idle. current is the upgrade on record and release is the last upgrade of
+// theseusd; either may be nil.
 func Recall(current, release *model.Upgrade, parked []model.Upgrade, s Observed) Action {
 	waits := func(u *model.Upgrade, id string) bool {
 		return slices.ContainsFunc(u.Members, func(p model.Progress) bool { return p.Step == model.StepWaiting && (id == "" || p.ID == id) })
@@ -169,7 +169,7 @@ func Recall(current, release *model.Upgrade, parked []model.Upgrade, s Observed)
 	return Action{}
 }
 
-// EveryHost says which hosts run an upgrade of services: all but those named.
+// EveryHost is like EveryMember for an upgrade of services.
 func EveryHost(but []string, a model.Archive) string {
 	hosts := "every host"
 	if len(but) > 0 {

@@ -11,9 +11,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// The order of a service's hosts, by the last survey: unhealthy instances first, then the others
-// by name, and the service's leader last. A rollback takes the others in the reverse order of
-// their turns.
+// nextHost returns the next host of the current pass, based on the last survey: unhealthy instances
+// first, then the others by name, and the service's leader last. A rollback takes the others in the
+// reverse order of their turns.
 
 func (v Situation) nextHost() *model.Progress {
 	rank := func(p *model.Progress) int {
@@ -42,8 +42,8 @@ func (v Situation) nextHost() *model.Progress {
 	})
 }
 
-// objection says why the instance of a host may not be stopped now; "" is that it may. Stopping
-// an instance that is unhealthy already costs nothing, so the others do not matter then.
+// objection returns why a host's instance may not be stopped now, or "". Stopping an already
+// unhealthy instance costs nothing, so the other hosts do not matter if the turn may cure it.
 func (v Situation) objection(id string) string {
 	healthy, up := v.Answered[id]
 	mayCure := v.goesBack(id) || v.U.Phase == model.PhaseFinished || pass.AcceptsUnhealthy(v.U)
@@ -67,7 +67,7 @@ func (v Situation) objection(id string) string {
 	return strings.Join(why, "; ")
 }
 
-// unwell says that an instance is unhealthy, or that its member does not answer.
+// unwell describes an unhealthy instance, or a member that does not answer.
 func (v Situation) unwell(id string) string {
 	if _, up := v.Answered[id]; up {
 		return fmt.Sprintf("%s is not healthy on %s: %s", v.U.Pass, v.name(id), v.Reasons[id])
@@ -75,8 +75,8 @@ func (v Situation) unwell(id string) string {
 	return fmt.Sprintf("%s does not answer, so the health of its %s is unknown: start theseusd there, or remove it with `theseus system ha remove %[1]s`", v.name(id), v.U.Pass)
 }
 
-// Objection says why the member that holds the turn must give it back, by a survey that it made
-// after its claim; "" is that it may stop its instance.
+// Objection returns why the holder must give up its turn, based on a survey made after its claim.
+// It returns "" if the holder may stop its instance.
 func Objection(u *model.Upgrade, s Observed) string {
 	v := Look(u, s)
 	othersWait := v.any(func(p model.Progress) bool { return p.ID != v.Me && v.YetToGo(p) })

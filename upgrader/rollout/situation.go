@@ -9,60 +9,61 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Attempts is how often a member tries to swap in one run: a good build that is
-// killed in between must not be given up, and nothing may go on for ever.
+// Attempts limits a member's swaps in one run. More than one is allowed so that an unrelated crash
+// does not condemn a good build.
 const Attempts = 3
 
-// Observed is what a member knows beside the record when it decides.
+// Observed is a member's input to a decision, in addition to the upgrade record.
 type Observed struct {
 	Me      string
-	Boot    string // of this process image
-	Leading bool   // and the barrier of this term has passed
+	Boot    string // identifies this process; see model.Member.Boot
+	Leading bool   // leader, and past its term's barrier
 	Voters  []string
-	Members map[string]model.Member // what members last reported
+	Members map[string]model.Member // the members' latest reports
 
-	Version string        // of this image
-	Gate    string        // the recorded cluster version
-	Level   int           // the protocol level of the cluster
-	Floor   string        // the highest version that has led, above the gate
-	Waited  time.Duration // how long the present wait has lasted, over all leaders
-	Soaked  time.Duration // how much of its soak the upgrade has behind it, over all leaders
-	Idled   time.Duration // how long the migration that holds writes has made no progress, over all leaders
-	Armed   int           // the attempt that this member is armed for; 0: none
+	Version string        // of the running binary
+	Gate    string        // the cluster version
+	Level   int           // the cluster's protocol level
+	Floor   string        // the minimum leader version
+	Waited  time.Duration // duration of the current wait, summed over all leaders
+	Soaked  time.Duration // elapsed soak time, summed likewise
+	Idled   time.Duration // time without progress of a write-blocking migration, summed likewise
+	Armed   int           // the attempt that this member has prepared; 0 if none
 	Verdict *model.Verdict
-	Healthy *Healthy // who answered last in this wait that it is healthy
-	Tries   int      // hand-overs tried in this wait
+	Healthy *Healthy // the last successful health check in this wait
+	Tries   int      // handovers tried in this wait
 
-	Answered map[string]bool // who answered the last survey of this wait; false: it is up, and not healthy
-	Apart    []string        // members whose records differed then, for people
-	Open     bool            // the window in which members may go
-	Job      *model.Job      // of the migration at work (Upgrade.Job)
+	Answered map[string]bool // health by member in this wait's last survey; missing if it did not answer
+	Apart    []string        // describes the members whose records differed in that survey
+	Open     bool            // the maintenance window is open
+	Job      *model.Job      // the job named by Upgrade.Job
 
 	// In an upgrade of services, Answered is about the instances of the current pass.
-	Leaders []string          // the members whose instances led the service in that survey
-	Reasons map[string]string // why instances were not healthy then
+	Leaders []string          // members whose instances led the service in that survey
+	Reasons map[string]string // by member, why its instance was unhealthy
 }
 
-// Healthy is the process of a member that answered that it is healthy.
+// Healthy identifies the process that passed a health check.
 type Healthy struct {
 	Member string
 	Boot   string
 }
 
-// Situation is the record as this member sees it: what the rows' conditions speak of.
+// Situation combines the upgrade record with a member's observations. It is the input of the rows'
+// conditions and actions.
 type Situation struct {
 	Observed
 	U    *model.Upgrade
-	turn *model.Turn     // nil: nobody is out
-	p    *model.Progress // of the member whose turn it is
-	step model.Step      // of the same; "" without a turn
+	turn *model.Turn     // nil if no turn is open
+	p    *model.Progress // the holder's row
+	step model.Step      // the holder's step; "" without a turn
 
-	// In an upgrade of services, U and Members show the current pass, and these show all.
+	// In an upgrade of services, U and Members show only the current pass. These show all passes.
 	whole *model.Upgrade
 	hosts map[string]model.Member
 }
 
-// Look puts the record beside what the member sees.
+// Look returns the Situation for a record and a member's observations.
 func Look(u *model.Upgrade, s Observed) Situation {
 	v := Situation{Observed: s, U: u, turn: u.Turn, whole: u, hosts: s.Members}
 	if u.OfServices() {
@@ -92,11 +93,11 @@ func (v Situation) mayWrite(op fsm.Op) bool {
 	return fsm.Gate(op, model.Cluster{Version: v.Gate, Level: v.Level}) == nil
 }
 
-// image is what the archive holds for a member's platform.
+// image returns the package's image for a member's platform.
 func (v Situation) image(id string) string { return v.U.Archive.Images[v.Members[id].Platform] }
 
-// goesBack reports whether a member is to run what it ran before, by the direction
-// of its turn or else of the phase.
+// goesBack reports whether a member's target is its original image, by the direction of its turn or
+// else by the phase.
 func (v Situation) goesBack(id string) bool {
 	if v.turn != nil && v.turn.Member == id {
 		return v.turn.Back
@@ -104,7 +105,7 @@ func (v Situation) goesBack(id string) bool {
 	return slices.Contains(backwards(), v.U.Phase)
 }
 
-// Aim is the image that a member is to run.
+// Aim returns a member's target image.
 func (v Situation) Aim(id string) string {
 	if !v.goesBack(id) {
 		return v.image(id)
@@ -115,8 +116,8 @@ func (v Situation) Aim(id string) string {
 	return ""
 }
 
-// atTarget reports whether a member runs what it is to run, by its own report: the
-// image, and the version that the archive states.
+// atTarget reports whether a member reports its target image and, on the way forward, the package's
+// version.
 func (v Situation) atTarget(id string) bool {
 	m := v.Members[id]
 	if !v.goesBack(id) {
@@ -125,17 +126,17 @@ func (v Situation) atTarget(id string) bool {
 	return m.Image != "" && m.Image == v.Aim(id)
 }
 
-// Called: somebody asked that nothing new begins.
+// Called reports whether a stop, pause or rollback was requested.
 func Called(v Situation) bool { return v.U.Stop || v.U.Paused != nil || v.U.Rollback != "" }
 
-// overdue: the present wait has lasted its time. What is paused waits for a person.
-// So does what a migration is at work for, which has a deadline of its own.
+// overdue reports whether the current wait has exceeded its limit. Waiting for an operator never
+// times out, and a migration has its own deadline.
 func overdue(v Situation) bool {
 	return v.Waited >= Limit(v.U) && (v.turn != nil || v.U.Paused == nil) && v.U.Job == "" && !HeldAtPoint(v.whole)
 }
 
-// everyoneThere: every member of the cluster runs the target, and none is out (S13:
-// every attempt is closed).
+// everyoneThere reports whether every member runs the target, no turn is open (S13), and no stop,
+// pause or rollback was requested.
 func (v Situation) everyoneThere() bool {
 	return !Called(v) && v.turn == nil && v.everyoneAt()
 }
@@ -152,11 +153,10 @@ func (v Situation) everyoneAt() bool {
 	return true
 }
 
-// Included reports whether a member takes part: all do whom the operator did not
-// leave out.
+// Included reports whether a member takes part, that is, was not excluded.
 func Included(p model.Progress) bool { return p.Step != model.StepExcluded }
 
-// all reports whether a member takes part, and the rows of all who do fit, in every pass.
+// all reports whether there are participating rows and all of them fit, in every pass.
 func (v Situation) all(fits func(model.Progress) bool) bool {
 	some := false
 	for _, p := range v.whole.Members {

@@ -13,10 +13,10 @@ func Soaking(up *model.Upgrade) bool {
 	return up.Phase == model.PhaseFinished && !up.Completed && up.Soaked < up.Options.Soak && up.NoReturn == nil
 }
 
-// soaks reports whether the clock of the soak runs: at the end, or before a point of no return.
+// soaks reports whether the soak's clock is running, at the end or before a point of no return.
 func soaks(up *model.Upgrade) bool { return Soaking(up) || SoaksAtPoint(up) }
 
-// soakPart is how much of the soak is to go on record now; 0 is nothing new.
+// soakPart returns the elapsed soak time to record now, or 0. It is recorded in steps of 5%.
 func (v Situation) soakPart() time.Duration {
 	whole, before := v.U.Options.Soak, v.U.Soaked
 	part := min(v.Soaked, whole)
@@ -32,8 +32,7 @@ func recordSoak(v Situation) Action {
 	return Action{Op: fsm.OpUpgradeSoak, Body: fsm.UpgradeSoak{ID: v.U.ID, Run: v.U.Runs, Passed: v.soakPart()}}
 }
 
-// Soaked is how much of its soak an upgrade has behind it, over all leaders: c is the
-// clock of this one.
+// Soaked returns the elapsed soak time, summed over all leaders. c is this leader's clock.
 func Soaked(c *Clock, up *model.Upgrade, now time.Time) time.Duration {
 	if !soaks(up) {
 		*c = Clock{}

@@ -10,17 +10,17 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// A migration that holds the writes of others has a limit without progress (S37): the
-// leader pauses it then, and the others write again. Progress is a new checkpoint. How
-// much of the limit has passed is on record, so that whoever leads next goes on from there.
+// A migration that blocks other writes must make progress, that is, reach new checkpoints (S37). If
+// it stalls, the leader pauses it and writes are accepted again. The time without progress is
+// recorded, so a new leader continues the count.
 
-// StalledBy is who has a migration paused that made no progress. No user has such a name.
+// StalledBy prefixes JobMigration.Paused for a stalled migration. It cannot be a user's name.
 const StalledBy = ByItself + ": "
 
-// StallWait begins the name of the wait for a next checkpoint.
+// StallWait prefixes the key of the wait for a migration's next checkpoint.
 const StallWait = "progress of "
 
-// StallOf is how long a migration may be without progress.
+// StallOf returns how long the named migration may go without progress.
 func StallOf(up *model.Upgrade, name string) time.Duration {
 	if up.Options.Stall > 0 {
 		return up.Options.Stall
@@ -31,7 +31,7 @@ func StallOf(up *model.Upgrade, name string) time.Duration {
 	return model.DefaultStall
 }
 
-// HoldsWrites reports whether the writes of others wait for a job now.
+// HoldsWrites reports whether j currently blocks other writes.
 func HoldsWrites(up *model.Upgrade, j *model.Job) bool {
 	return j != nil && j.Migration != nil && j.Migration.Holds && j.Migration.Paused == "" && up.Paused == nil &&
 		(j.State == model.JobWaiting || j.State == model.JobRunning)
@@ -42,17 +42,17 @@ func Stalled(j *model.Job) bool {
 	return j != nil && j.Migration != nil && strings.HasPrefix(j.Migration.Paused, StalledBy)
 }
 
-// stallKey names the wait for the next checkpoint of a job that holds writes; "" is none.
+// stallKey returns the key of the wait for j's next checkpoint, or "" if j does not block writes.
 func stallKey(up *model.Upgrade, j *model.Job) string {
 	if !HoldsWrites(up, j) {
 		return ""
 	}
-	at := sha256.Sum256([]byte(j.Checkpoint)) // which may be long
+	at := sha256.Sum256([]byte(j.Checkpoint)) // a checkpoint may be long
 	return fmt.Sprintf("%s%s, %d done, at %x", StallWait, j.ID, j.Done, at[:4])
 }
 
-// Idled is how long the job that holds writes has made no progress, over all leaders: c
-// is the clock of this one.
+// Idled returns how long a write-blocking job has made no progress, summed over all leaders. c is
+// this leader's clock.
 func Idled(c *Clock, up *model.Upgrade, j *model.Job, now time.Time) time.Duration {
 	key := stallKey(up, j)
 	if key == "" {
@@ -62,13 +62,13 @@ func Idled(c *Clock, up *model.Upgrade, j *model.Job, now time.Time) time.Durati
 	return c.Passed(up.Wait, key, now)
 }
 
-// IdledPart is what is to go on record of that; nil is nothing new. Once the job is paused
-// or over, what was recorded is replaced: a job that is resumed has all of its time again.
+// IdledPart returns the idle time to record now, or nil. Once the job is paused or over, it resets
+// the recorded time, so that a resumed job gets the full limit again.
 func IdledPart(c *Clock, up *model.Upgrade, j *model.Job, now time.Time) *fsm.UpgradeElapsed {
 	passed, key := Idled(c, up, j, now), stallKey(up, j)
 	switch {
 	case up.Turn != nil:
-		return nil // whose own wait is on record
+		return nil // the record holds the turn's wait
 	case key == "" && strings.HasPrefix(up.Wait.For, StallWait):
 		return &fsm.UpgradeElapsed{ID: up.ID, For: WaitKey(up, true)}
 	case key == "" || !c.Due(passed, StallOf(up, j.Action)):

@@ -7,15 +7,15 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// MovesBack reports whether a rollback waits for data to be moved back.
+// MovesBack reports whether a rollback waits for migrations to be undone.
 func MovesBack(up *model.Upgrade) bool { return up.Rollback != "" && len(up.Moved) > 0 }
 
-// undoDue: no job moves data back yet, or the one before is done.
+// undoDue reports whether the next undo job may start.
 func undoDue(v Situation) bool {
 	return MovesBack(v.U) && v.turn == nil && !v.U.Stop && v.U.Paused == nil && !Undoing(v.Job)
 }
 
-// Undoing reports whether a job moves data back, and is not over.
+// Undoing reports whether j is an unfinished undo job.
 func Undoing(j *model.Job) bool {
 	return j != nil && j.Migration != nil && j.Migration.Undo && !j.State.Over()
 }

@@ -12,13 +12,13 @@ const (
 	checkingLimit  = 2 * time.Minute
 	verifyingLimit = 2 * time.Minute
 
-	// DefaultDeadline is a member's time for its whole turn, as in Digital Rebar.
+	// DefaultDeadline is the time limit for a member's turn, as in Digital Rebar.
 	DefaultDeadline = time.Hour
-	// DefaultProbation is how long a member must be well before the next goes.
+	// DefaultProbation is how long a member must stay healthy before the next one restarts.
 	DefaultProbation = 10 * time.Second
 )
 
-// Limit is the end of the present wait.
+// Limit returns the time limit of the current wait.
 func Limit(u *model.Upgrade) time.Duration {
 	switch u.Phase {
 	case model.PhaseChecking:
@@ -35,7 +35,7 @@ func Limit(u *model.Upgrade) time.Duration {
 	return u.Options.Deadline
 }
 
-// timeouts is the sum of the limits of one step of each service.
+// timeouts returns the sum of the services' step timeouts.
 func timeouts(u *model.Upgrade) (sum time.Duration) {
 	for _, b := range u.Archive.Services {
 		sum += b.Timeout
@@ -43,7 +43,7 @@ func timeouts(u *model.Upgrade) (sum time.Duration) {
 	return sum
 }
 
-// TurnOf is the member whose turn it is, or nil.
+// TurnOf returns the row of the member that has the turn, or nil.
 func TurnOf(u *model.Upgrade) *model.Progress {
 	if u.Turn == nil {
 		return nil
@@ -51,10 +51,9 @@ func TurnOf(u *model.Upgrade) *model.Progress {
 	return u.Member(u.Turn.Member)
 }
 
-// WaitKey names the present wait. Its clock starts anew when the name changes:
-// a turn is one wait from its grant until the member is back, probation another,
-// and so is finding out whether the first member's new version works.
-// Waiting for a window to open is none that runs out.
+// WaitKey identifies the current wait, whose clock restarts whenever the key changes. A turn from
+// its grant to the member's return is one wait; probation and the canary test are others. Time
+// outside the maintenance window is a separate wait that does not time out.
 func WaitKey(u *model.Upgrade, open bool) string {
 	p := TurnOf(u)
 	switch {
@@ -78,7 +77,7 @@ func WaitKey(u *model.Upgrade, open bool) string {
 	return fmt.Sprintf("%s, run %d%s", u.Phase, u.Runs, jobIn(u))
 }
 
-// jobIn names the migration that is waited for.
+// jobIn returns the part of a wait key that names the migration job.
 func jobIn(u *model.Upgrade) string {
 	if u.Job == "" {
 		return ""
@@ -93,7 +92,7 @@ func provenIn(u *model.Upgrade) string {
 	return ", proven"
 }
 
-// settledIn counts the members that are through with the phase.
+// settledIn counts the rows of the current pass that no longer wait for a turn.
 func settledIn(u *model.Upgrade) (n int) {
 	for _, p := range u.Members {
 		if p.Service == u.Pass && p.Step != model.StepWaiting && p.Step != model.StepReverting {
@@ -103,8 +102,8 @@ func settledIn(u *model.Upgrade) (n int) {
 	return n
 }
 
-// Clock measures one wait on this member's monotonic clock, on top of what
-// earlier leaders wrote down of it.
+// Clock measures one wait on this member's monotonic clock, and adds the time that earlier leaders
+// recorded. Told is the elapsed time that was last recorded.
 type Clock struct {
 	Key   string
 	since time.Time
@@ -112,7 +111,7 @@ type Clock struct {
 	Told  time.Duration
 }
 
-// Passed is how long the wait named key has lasted.
+// Passed returns the duration of the wait with the given key. A new key restarts the clock.
 func (c *Clock) Passed(w model.Wait, key string, now time.Time) time.Duration {
 	if c.Key != key {
 		*c = Clock{Key: key, since: now}
@@ -123,10 +122,10 @@ func (c *Clock) Passed(w model.Wait, key string, now time.Time) time.Duration {
 	return c.base + now.Sub(c.since)
 }
 
-// Due reports whether another twentieth of the wait has gone by unrecorded.
+// Due reports whether another 5% of the limit has passed since the wait was last recorded.
 func (c *Clock) Due(passed, limit time.Duration) bool { return passed-c.Told >= limit/20 }
 
-// Span is a duration without its noughts: 1h and not 1h0m0s.
+// Span formats a duration without trailing zero units: 1h instead of 1h0m0s.
 func Span(d time.Duration) string {
 	text := d.String()
 	if strings.HasSuffix(text, "m0s") {
@@ -138,17 +137,17 @@ func Span(d time.Duration) string {
 	return text
 }
 
-// What the transcript says in other words than phases and steps, for who reads it as data.
+// Fragments of transcript lines that package transcript parses.
 const (
 	PausedBy   = "paused by "
-	HandedOver = "handed leadership to "     // begins what is said of a leader that another member has taken over from
-	BackOn     = "back on "                  // of one that runs the version before again, and waits
-	ItsTurn    = "its turn to be reverted"   // of one that is to run the version before again
-	Unfit      = "there, and it is reverted" // ends what is said of one on which the new version does not work
+	HandedOver = "handed leadership to "     // starts the line of a handover
+	BackOn     = "back on "                  // starts the line of a member that is back on the previous version, and waits
+	ItsTurn    = "its turn to be reverted"   // the line of a turn that reverts
+	Unfit      = "there, and it is reverted" // ends the line of a canary that does not work
 )
 
-// ByItself is who makes what nobody asked for.
+// ByItself is the author recorded for automatic actions.
 const ByItself = "theseus"
 
-// UnderWay reports whether there is a wait that may run out.
+// UnderWay reports whether the upgrade has a wait that can time out.
 func UnderWay(up *model.Upgrade) bool { return up.Phase.Status() == "working" || up.Turn != nil }

@@ -11,17 +11,17 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// blocked has all members know what the one whose turn it is stumbles over, and returns that.
+// blocked records why as the obstacle to this member's turn, and returns it.
 func (h *Holder) blocked(ctx context.Context, up *model.Upgrade, why error) error {
 	return errors.Join(why, h.explain(ctx, up, ledger.Brief(why)))
 }
 
-// unblocked has them know that nothing stands in its way any more.
+// unblocked clears the recorded obstacle.
 func (h *Holder) unblocked(ctx context.Context, up *model.Upgrade) error {
 	return h.explain(ctx, up, "")
 }
 
-// explain has why stand beside the wait for this member.
+// explain sets the obstacle of the current wait, unless it is unchanged.
 func (h *Holder) explain(ctx context.Context, up *model.Upgrade, why string) error {
 	key := rollout.WaitKey(up, true)
 	w := model.Wait{For: key, Why: why, Passed: h.clock.Passed(up.Wait, key, time.Now())}

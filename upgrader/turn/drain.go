@@ -14,16 +14,16 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// drainLimit is how long a member waits for its clients to come to rest.
+// drainLimit is how long a member waits for open requests to finish.
 const drainLimit = 10 * time.Second
 
-// Drain asks clients to come back on new connections, waits until none would
-// lose anything, and writes the last word this member can write. It serves on as
-// long as the others could not do without it.
+// Drain runs the drain hook, asks clients to reconnect, waits for open requests, and records the
+// step leaving, which is this process's last write. While the other voters lack a quorum, it
+// returns an error and the member keeps serving.
 func (h *Holder) Drain(ctx context.Context, p ledger.Picture) error {
 	up := p.Upgrade
 	if err := h.spared(ctx, p); err != nil {
-		h.Exchange.Process.Recover() // it may have been a lame duck already
+		h.Exchange.Process.Recover() // an earlier call may have entered lame-duck mode
 		return h.blocked(ctx, up, err)
 	}
 	if err := h.unblocked(ctx, up); err != nil {
@@ -40,7 +40,7 @@ func (h *Holder) Drain(ctx context.Context, p ledger.Picture) error {
 	quiet, cancel := context.WithTimeout(ctx, drainLimit)
 	defer cancel()
 	if err := h.Exchange.Process.Quiet(quiet); err != nil {
-		h.Exchange.Log.Warn("drain", "error", err) // the limit is the rule: it goes all the same
+		h.Exchange.Log.Warn("drain", "error", err) // restart anyway once the limit has passed
 	}
 	err = crash.Point("leave", func() error {
 		return h.step(ctx, up, model.StepDraining, model.StepLeaving, "",
@@ -49,14 +49,14 @@ func (h *Holder) Drain(ctx context.Context, p ledger.Picture) error {
 	if err == nil {
 		return nil
 	}
-	// It may have been recorded, and only the answer lost: then giving the turn
-	// back is refused, this member stays a lame duck, and swaps next.
+	// The step may have been recorded and only the answer lost. Giving up the turn is then refused,
+	// and this member stays a lame duck and swaps next.
 	return errors.Join(err, h.endEarly(up, model.StepDraining, rollout.Yet(up.Turn), "could not record leaving"))
 }
 
-// spared fails, with the numbers, when too few of the other voters answer to write
-// while this member is out. They did when the turn was granted; that may be a while
-// ago if the leader was lost since. One voter or two never can (S16).
+// spared returns an error if the other voters would lack a quorum without this member. They had one
+// when the turn was granted, but that may be long ago if the leader was lost since. Clusters of one
+// or two voters are exempt (S16).
 func (h *Holder) spared(ctx context.Context, p ledger.Picture) error {
 	voters := h.Cluster.Voters()
 	if len(voters) <= 2 || slices.Contains(p.Upgrade.Options.Ignore, model.IgnoreQuorum) || !slices.Contains(voters, h.Self.ID) {

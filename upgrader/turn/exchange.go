@@ -10,51 +10,52 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
 
-// Process is the daemon around the upgrader: what it takes to leave the port
-// and become another image.
+// Process is the interface to the daemon, for draining and re-executing it.
 type Process interface {
-	// LeavingSoon says that LameDuck is near, or not any more.
+	// LeavingSoon announces or withdraws an imminent LameDuck.
 	LeavingSoon(soon bool)
 	// LameDuck keeps serving but asks clients to come back on new connections.
 	LameDuck()
 	// Recover undoes LameDuck.
 	Recover()
-	// Quiet returns when nothing is in flight that would be lost.
+	// Quiet waits until a restart would lose no request.
 	Quiet(ctx context.Context) error
-	// Reexec parks accepting, closes everything, runs swap and becomes the image
-	// at the path of the binary. It returns only if nothing was closed yet;
-	// later failures put the process back into the current image.
+	// Reexec stops accepting, closes everything, calls swap, and executes the file at the binary's
+	// path. It returns only if it fails before closing anything. After a later failure it
+	// re-executes the current image.
 	Reexec(ctx context.Context, swap func() error) error
 }
 
-// Watcher follows this process through an attempt at another executable.
+// Watcher monitors this process during an attempt to run another binary.
 type Watcher interface {
-	// Leaving is said before the swap; the rest of this image takes at most quiet.
+	// Leaving is called before the swap. quiet is how long this process may then go without a
+	// heartbeat.
 	Leaving(quiet time.Duration) error
 }
 
-// Exchange is how this process becomes that of another executable.
+// Exchange replaces the running process with another binary.
 type Exchange struct {
 	Process Process
-	Own     *binary.Own  // this member's executable on disk
-	Watcher Watcher      // nil: nobody watches
-	Launch  launch.Start // how to start the daemon again, for the watcher
-	Member  string       // id of this one
+	Own     *binary.Own  // this member's binary on disk
+	Watcher Watcher      // optional
+	Launch  launch.Start // how the watcher restarts the daemon
+	Member  string       // this member's ID
 	DataDir string
 	Log     *slog.Logger
 }
 
-// leavingLimit is how long an image may take from there to its end: long, since the next
-// one is replaced for it.
+// leavingLimit bounds the time from Watcher.Leaving to the exec. It is generous, because exceeding
+// it counts against the new binary.
 const leavingLimit = 15 * time.Second
 
-// Near has what takes time done before the turn of this member, or undone when that is not near any more.
+// Near does the slow preparations for this member's turn in advance, or undoes them if near is
+// false.
 func (x Exchange) Near(near bool) {
 	x.Process.LeavingSoon(near)
 	x.Own.Near(near, x.Launch)
 }
 
-// Arm makes the executable with an image ready for Swap, which lies beside the one that runs.
+// Arm prepares Swap for the given image, whose file must already be beside the running binary.
 func (x Exchange) Arm(upgrade string, attempt int, image string, deadline time.Duration) error {
 	return x.Own.Arm(binary.Plan{
 		Upgrade: upgrade, Member: x.Member, Attempt: attempt, DataDir: x.DataDir,
@@ -62,8 +63,8 @@ func (x Exchange) Arm(upgrade string, attempt int, image string, deadline time.D
 	})
 }
 
-// Armed returns the attempt at an upgrade that this member is ready to swap for, or 0. After a
-// reboot it is 0: the swap is prepared again, with a watcher that holds the sockets.
+// Armed returns the attempt that this member has prepared a swap for, or 0. After a reboot it
+// returns 0, so that the swap is prepared again with a watcher that holds the sockets.
 func (x Exchange) Armed(upgrade string) int {
 	a, open, err := x.Own.Records().Attempt()
 	if err != nil || !open || a.Upgrade != upgrade {
@@ -75,7 +76,7 @@ func (x Exchange) Armed(upgrade string) int {
 	return a.Number
 }
 
-// PutBack returns why the watcher put this member back from an upgrade, if it did.
+// PutBack reports whether the watcher reverted this member in an upgrade, and why.
 func (x Exchange) PutBack(upgrade string) (reason string, was bool) {
 	v, found, err := x.Own.Records().Verdict()
 	if err != nil || !found || !v.PutBack || v.Upgrade != upgrade {
@@ -84,20 +85,20 @@ func (x Exchange) PutBack(upgrade string) (reason string, was bool) {
 	return v.Reason, true
 }
 
-// Swap becomes the executable that was prepared. It does not return when it succeeds.
+// Swap executes the prepared binary. It does not return on success.
 func (x Exchange) Swap(ctx context.Context) error { return x.leave(ctx, x.Own.Swap) }
 
-// Restart begins a new life of the same image. It does not return when it succeeds.
+// Restart re-executes the current binary. It does not return on success.
 func (x Exchange) Restart(ctx context.Context) error {
 	return x.leave(ctx, func() error { return nil })
 }
 
 func (x Exchange) leave(ctx context.Context, swap func() error) error {
-	x.Process.LameDuck() // a life that begins here has not done it yet
+	x.Process.LameDuck() // this process may not have drained
 	if x.Watcher != nil {
-		// From here on it is the next image that counts.
+		// From here on, the watcher judges the next binary.
 		if err := x.Watcher.Leaving(leavingLimit); err != nil {
-			x.Log.Warn("notify the watcher that this process exits", "error", err) // it watches for deaths all the same
+			x.Log.Warn("notify the watcher that this process exits", "error", err) // it still detects exits
 		}
 	}
 	return x.Process.Reexec(ctx, swap)

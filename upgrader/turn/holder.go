@@ -21,43 +21,43 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Cluster is what a Holder asks of the member's place in the cluster.
+// Cluster is the Holder's interface to the cluster.
 type Cluster interface {
 	ledger.Proposer
 	peer.Caller
 	Voters() []string
 }
 
-// Config is what a Holder is made of.
+// Config holds a Holder's dependencies.
 type Config struct {
 	Exchange Exchange
 	Self     model.Member
 	Cluster  Cluster
 	Hooks    *hook.Runner
-	// Extract unpacks what an archive has for this member beside the executable that runs.
+	// Extract unpacks this member's binary from a package, next to the running one.
 	Extract func(context.Context, model.Archive) (path string, err error)
-	// Vouched holds an archive to the keys that are trusted now.
+	// Vouched checks a package against the currently trusted keys.
 	Vouched func(context.Context, model.Archive) error
-	// KeptReads tries whether the executable from before the upgrade reads the records of
-	// now; what it finds is why not.
+	// KeptReads tests whether the previous binary can read the current records. No findings means
+	// that it can.
 	KeptReads func(context.Context, *model.Upgrade) (findings []string, err error)
 }
 
-// Holder does what this member's turn asks for. One goroutine calls it.
+// Holder performs the steps of this member's turn. It is not safe for concurrent use.
 type Holder struct {
 	Config
-	clock rollout.Clock // of the turn
+	clock rollout.Clock // measures the turn
 }
 
-// New makes a Holder.
+// New returns a Holder.
 func New(c Config) *Holder { return &Holder{Config: c} }
 
-// roomEvery is how long a member without room on its disk rests before it tries again.
+// roomEvery is the retry delay while the disk is full.
 const roomEvery = time.Second
 
-// Arm prepares the swap while this member serves. If that cannot be, the attempt is over
-// before it began. For room on its disk it waits, until the time of its turn is over; what
-// passes by itself is an error, and it is called again.
+// Arm prepares the swap while this member keeps serving. A permanent error fails the member. A
+// transient error or a full disk is returned, and the loop calls Arm again until the turn's
+// deadline.
 func (h *Holder) Arm(ctx context.Context, up *model.Upgrade) error {
 	final, err := h.prepare(ctx, up)
 	switch {
@@ -72,7 +72,7 @@ func (h *Holder) Arm(ctx context.Context, up *model.Upgrade) error {
 		case <-time.After(roomEvery):
 		}
 		return err
-	case launch.Passing(err), errors.Is(err, os.ErrDeadlineExceeded): // the machine is busy, and its watcher took too long to start
+	case launch.Passing(err), errors.Is(err, os.ErrDeadlineExceeded): // the host is busy, and the watcher was slow to start
 		return err
 	case final && ctx.Err() == nil:
 		return h.endEarly(up, up.Member(h.Self.ID).Step, model.StepFailed, err.Error())
@@ -80,8 +80,8 @@ func (h *Holder) Arm(ctx context.Context, up *model.Upgrade) error {
 	return err
 }
 
-// placeOf is the directory in which something could not be written, in brackets; or "". The
-// names of temporary files would make another reason, and another line in the log, of each try.
+// placeOf returns the directory of a path error in parentheses, or "". It omits the file name,
+// because temporary names would make each retry a new obstacle and a new log line.
 func placeOf(err error) string {
 	var at *fs.PathError
 	if !errors.As(err, &at) {
@@ -90,7 +90,7 @@ func placeOf(err error) string {
 	return " (" + filepath.Dir(at.Path) + ")"
 }
 
-// prepare has all ready for the swap. An error that is not final may pass.
+// prepare does the work of Arm. final reports whether err is permanent.
 func (h *Holder) prepare(ctx context.Context, up *model.Upgrade) (final bool, err error) {
 	row := up.Member(h.Self.ID)
 	image := up.Archive.Images[h.Self.Platform]
@@ -108,8 +108,8 @@ func (h *Holder) prepare(ctx context.Context, up *model.Upgrade) (final bool, er
 	return false, nil
 }
 
-// keepOrigin lays aside what this member is to run after a rollback, where that is not
-// what it runs: the next swap keeps the latter in its place.
+// keepOrigin sets aside the binary that a rollback would restore, if this member runs a different
+// one. Otherwise the next swap would overwrite it with the running binary.
 func (h *Holder) keepOrigin(row *model.Progress) error {
 	if row.Image == h.Self.Image {
 		return nil
@@ -123,9 +123,9 @@ func (h *Holder) keepOrigin(row *model.Progress) error {
 	return err
 }
 
-// layOut has the executable of a turn lie where it is expected. In a rollback, the
-// kept one has to read what this version wrote: that is tried as in an
-// upgrade. In an upgrade after a swap that was undone it is unpacked again.
+// layOut puts the turn's binary in place for the swap. For a rollback, it first tests that the
+// previous binary can read this version's records. For an upgrade, it unpacks the binary again if
+// an earlier swap was undone.
 func (h *Holder) layOut(ctx context.Context, up *model.Upgrade, image string) (final bool, err error) {
 	switch {
 	case up.Turn.Back:
@@ -134,7 +134,7 @@ func (h *Holder) layOut(ctx context.Context, up *model.Upgrade, image string) (f
 		}
 		found, err := h.KeptReads(ctx, up)
 		if err == nil && len(found) > 0 {
-			return true, errors.New(strings.TrimPrefix(strings.Join(found, ", "), h.Self.Name+": ")) // whose reason it is
+			return true, errors.New(strings.TrimPrefix(strings.Join(found, ", "), h.Self.Name+": ")) // the member's row already names it
 		}
 		return false, err
 	case h.Exchange.Own.Has(image):
@@ -146,15 +146,16 @@ func (h *Holder) layOut(ctx context.Context, up *model.Upgrade, image string) (f
 	return false, nil
 }
 
-// Swap does not come back when it succeeds: the process is another image then.
+// Swap executes the prepared binary, and does not return on success. On failure it resumes serving
+// and gives up the turn.
 func (h *Holder) Swap(ctx context.Context, up *model.Upgrade) error {
 	err := h.Exchange.Swap(ctx)
 	h.Exchange.Process.Recover()
 	return errors.Join(err, h.endEarly(up, model.StepLeaving, rollout.Yet(up.Turn), fmt.Sprintf("swap: %v", err)))
 }
 
-// endEarly writes that this member's attempt ended early, in one of its steps. Several errors have a line
-// each, and a transcript has one.
+// endEarly records that this member's attempt ended in step from. It flattens reason, since joined
+// errors span several lines and a transcript entry has one.
 func (h *Holder) endEarly(up *model.Upgrade, from, to model.Step, reason string) error {
 	reason = strings.Join(strings.Fields(reason), " ")
 	return h.step(context.Background(), up, from, to, reason, fmt.Sprintf("%s: %s: %s", h.Self.Name, to, reason))
