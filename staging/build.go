@@ -16,29 +16,29 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// Recipe is what a package is built from.
+// Recipe holds the inputs of a package build.
 type Recipe struct {
-	// Version with or without v; it may stand in Extra instead.
+	// Version is the package's version, with or without a leading v. It may be given in Extra
+	// instead.
 	Version string
-	// Bins maps a platform (linux/amd64) to the directory that holds its theseusd,
-	// and its theseus if the package is to bring it.
+	// Bins maps a platform (linux/amd64) to the directory with its theseusd and, optionally, its
+	// theseus.
 	Bins map[string]string
-	// Migrations maps a platform to the directory that holds an executable for each
-	// migration that Extra declares.
+	// Migrations maps a platform to the directory with a program for each migration that Extra
+	// declares.
 	Migrations map[string]string
-	// Extra is a manifest whose fields come besides. None may say otherwise than
-	// Version and Bins.
+	// Extra is a manifest with additional fields. It must not contradict Version and Bins.
 	Extra []byte
-	// Notes are for operators, in plain text; none if it is nil.
+	// Notes is optional plain text for operators.
 	Notes []byte
-	// Format is what the package is written as; empty is a zip.
+	// Format is the container format. The default is zip.
 	Format archivefile.Format
-	// Key signs the package; without one it is not signed.
+	// Key signs the package. If it is nil, the package is unsigned.
 	Key *Key
 }
 
-// Build writes a package. Equal input makes equal bytes. Who signed the package, and what it
-// is, stands first: whoever receives it can refuse it before the programs come.
+// Build writes a package to w. The output is reproducible. The proof comes first, so that a
+// receiver can refuse the package before its binaries arrive.
 func Build(w io.Writer, r Recipe) error {
 	m, err := r.manifest()
 	if err != nil {
@@ -66,7 +66,7 @@ func Build(w io.Writer, r Recipe) error {
 	return to.Close()
 }
 
-// BuildFile builds a package into the file path, whole or not at all.
+// BuildFile builds a package and writes it to path atomically.
 func BuildFile(path string, r Recipe) error {
 	err := durable.Write(path, 0o644, func(w io.Writer) error { return Build(w, r) })
 	if err != nil && model.KindOf(err) == "" {
@@ -75,7 +75,7 @@ func BuildFile(path string, r Recipe) error {
 	return err
 }
 
-// manifest puts the recipe and its extra fields together.
+// manifest merges the recipe with its extra fields.
 func (r Recipe) manifest() (Manifest, error) {
 	m := Manifest{Name: Product, Version: strings.TrimPrefix(r.Version, "v")}
 	for platform := range r.Bins {
@@ -97,7 +97,7 @@ func (r Recipe) manifest() (Manifest, error) {
 	return m, r.checkMigrations(m)
 }
 
-// join takes from extra what m lacks.
+// join fills the fields that m lacks from extra.
 func (m *Manifest) join(extra Manifest) error {
 	if m.Version == "" {
 		m.Version = extra.Version
@@ -115,17 +115,17 @@ func (m *Manifest) join(extra Manifest) error {
 	return nil
 }
 
-// program is an executable that goes into a package.
+// program is a binary to be packed.
 type program struct {
 	name, path string
 	size       int64
 	sum        archivefile.Digest
 }
 
-// programs are in the order in which they are packed.
+// programs lists binaries in packing order.
 type programs []program
 
-// programs finds all that m names.
+// programs finds all binaries that m calls for.
 func (r Recipe) programs(m Manifest) (all programs, err error) {
 	for _, platform := range m.Platforms {
 		if err := all.release(platform, r.Bins[platform], m.Version); err != nil {
@@ -135,7 +135,7 @@ func (r Recipe) programs(m Manifest) (all programs, err error) {
 	return all, all.migrations(m, r.Migrations)
 }
 
-// release adds the daemon and, if dir has it, the command line, both of version.
+// release adds the daemon and, if dir has it, the CLI. Both must be of the given version.
 func (all *programs) release(platform, dir, version string) error {
 	if err := all.labelled(daemonName(platform), filepath.Join(dir, "theseusd"), version); err != nil {
 		return err
@@ -158,7 +158,7 @@ func (all *programs) labelled(name, path, version string) error {
 	return nil
 }
 
-// add looks at the file path, which must be for the platform that name has.
+// add inspects the file at path, which must be built for the platform in name.
 func (all *programs) add(name, path string) (says archivefile.Statement, err error) {
 	f, size, err := openRegular(path)
 	if err == nil {
@@ -181,7 +181,7 @@ func (all *programs) add(name, path string) (says archivefile.Statement, err err
 	return says, nil
 }
 
-// proof covers the programs and the notes of r, and is signed if there is a key.
+// proof returns the proof for the binaries and r's notes, signed if r has a key.
 func (all programs) proof(m Manifest, r Recipe) Proof {
 	manifest := m.format()
 	covered := sums{archivefile.ManifestName: sha256.Sum256(manifest)}
@@ -198,7 +198,7 @@ func (all programs) proof(m Manifest, r Recipe) Proof {
 	return p
 }
 
-// pack writes the program, which must be what it was when it was found.
+// pack writes the binary, and fails if it has changed since it was inspected.
 func (p program) pack(to archivefile.Packer) error {
 	f, err := os.Open(p.path)
 	if err != nil {
@@ -227,5 +227,5 @@ func packFile(to archivefile.Packer, name string, mode fs.FileMode, size int64, 
 	return nil
 }
 
-// comment is what a signature says of a package, signed with it.
+// comment returns the trusted comment of a package's signature.
 func comment(version string) string { return Product + " " + version }

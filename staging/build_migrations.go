@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// checkMigrations holds that there is a directory of executables for every
-// platform if migrations are declared, and for none else.
+// checkMigrations checks that every platform has a migrations directory if m declares migrations,
+// and that there are no others.
 func (r Recipe) checkMigrations(m Manifest) error {
 	for _, platform := range slices.Sorted(maps.Keys(r.Migrations)) {
 		switch {
@@ -29,7 +29,7 @@ func (r Recipe) checkMigrations(m Manifest) error {
 	return nil
 }
 
-// migrations adds the executables of the migrations that m declares.
+// migrations adds the programs of the migrations that m declares.
 func (all *programs) migrations(m Manifest, dirs map[string]string) error {
 	for _, platform := range m.Platforms {
 		for _, one := range m.Migrations {

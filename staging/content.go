@@ -12,17 +12,16 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// file reads one file of the archive and checks it on the way. That it is
-// neither longer nor shorter than the directory of a zip states, archive/zip
-// checks (zip/reader.go, checksumReader.Read): it stops at the first byte too many.
+// file reads one file of the package and verifies its digest. archive/zip checks the length against
+// the zip's directory, and stops at the first excess byte (checksumReader.Read).
 type file struct {
 	name     string
 	unpacked io.ReadCloser
-	want     *archivefile.Digest // nil: the digest is not checked
+	want     *archivefile.Digest // nil to skip the check
 	hash     hash.Hash
 }
 
-// open opens e; its bytes must have the digest want, if any.
+// open opens e. If want is not nil, the content must have that digest.
 func open(e archivefile.Entry, want *archivefile.Digest) (*file, error) {
 	r, err := e.Open()
 	if err != nil {
@@ -55,7 +54,7 @@ func damaged(name string, err error) error {
 	return archivefile.Refused("%s cannot be unpacked (%v): the archive is damaged; send it again, and compare its checksum with the one that was published with it", name, err)
 }
 
-// patient reads until its context is over.
+// patient is a reader that fails once its context is done.
 type patient struct {
 	ctx context.Context
 	r   io.Reader

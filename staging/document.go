@@ -8,17 +8,16 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// SignDocument is a signature over a text that is no package, such as the index
-// of a catalog, in minisign's format. The comment is signed too.
+// SignDocument returns a minisign signature of a text other than a package, such as a catalog's
+// index. The comment is signed too.
 func (k Key) SignDocument(text []byte, comment string) []byte { return k.sign(text, comment) }
 
-// AddSignature is SignDocument beside the signatures that others have made of the text.
+// AddSignature is like SignDocument, but adds the signature to the existing ones in there.
 func (k Key) AddSignature(there, text []byte, comment string) ([]byte, error) {
 	return k.beside(there, k.sign(text, comment))
 }
 
-// Vouched returns why signatures over a text are not those of as many trusted keys as are
-// needed. It allows nothing that is unsigned.
+// Vouched returns an error unless enough trusted keys have signed text. It ignores AllowUnsigned.
 func (t Trust) Vouched(text, signatures []byte) error {
 	by, err := t.verify(text, signatures)
 	switch {
@@ -32,9 +31,8 @@ func (t Trust) Vouched(text, signatures []byte) error {
 	return nil
 }
 
-// JudgeDocument holds the document called name, such a text, to its signature; a
-// nil one means that it has none. It answers the ids of the keys that signed, "" if
-// none did.
+// JudgeDocument checks the signature of the named document; sig is nil if it has none. It returns
+// the IDs of the signing keys, or "" for an unsigned document.
 func (t Trust) JudgeDocument(name string, text, sig []byte) (signer string, err error) {
 	if sig == nil {
 		if t.AllowUnsigned {

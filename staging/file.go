@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// VerifyFile opens and verifies the package in the file path.
+// VerifyFile opens and verifies the package at path.
 func VerifyFile(ctx context.Context, path string, l archivefile.Limits, t Trust) (Facts, error) {
 	f, size, err := openFile(path)
 	if err != nil {
@@ -34,7 +34,7 @@ func openFile(path string) (*os.File, int64, error) {
 	return f, size, nil
 }
 
-// openRegular opens a file. One that is none is refused: a pipe would be waited for.
+// openRegular opens a regular file. It refuses other kinds, because a pipe could block.
 func openRegular(path string) (*os.File, int64, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -50,7 +50,7 @@ func openRegular(path string) (*os.File, int64, error) {
 	return f, info.Size(), nil
 }
 
-// exactly fills a file with text.
+// exactly returns a function that writes text.
 func exactly(text []byte) func(io.Writer) error {
 	return func(w io.Writer) error {
 		_, err := w.Write(text)

@@ -18,25 +18,25 @@ import (
 // Key is a private key that signs packages.
 type Key struct{ private minisign.PrivateKey }
 
-// Public is the public key as one word, as --trusted-key takes it.
+// Public returns the public key in base64, as --trusted-key takes it.
 func (k Key) Public() string { return k.private.Public().(minisign.PublicKey).String() }
 
-// ID is the key's id as the minisign tool prints it.
+// ID returns the key's ID as the minisign tool prints it.
 func (k Key) ID() string { return keyID(k.private.ID()) }
 
-// sign signs message by its hash, as the minisign tool does unless told otherwise.
-// The comment is signed too. Equal input makes equal output.
+// sign signs the hash of message, which is the minisign tool's default, and the comment. The result
+// is deterministic.
 func (k Key) sign(message []byte, comment string) []byte {
 	r := minisign.NewReader(bytes.NewReader(message))
 	if _, err := io.Copy(io.Discard, r); err != nil {
-		panic("reading from memory: " + err.Error()) // it cannot fail
+		panic("reading from memory: " + err.Error()) // unreachable
 	}
 	return r.SignWithComments(k.private, comment, "signature from theseus key "+k.ID())
 }
 
-// Keygen makes a key pair in minisign's format: the private key in path, for its
-// owner only, and the public one in path.pub. Without a passphrase the private
-// key is not encrypted. Files that are there are not overwritten.
+// Keygen creates a minisign key pair: the private key in path, readable only by its owner, and the
+// public key in path.pub. An empty passphrase leaves the private key unencrypted. Existing files
+// are not overwritten.
 func Keygen(path, passphrase string) error {
 	for _, p := range []string{path, path + ".pub"} {
 		if _, err := os.Lstat(p); !errors.Is(err, fs.ErrNotExist) {
@@ -71,7 +71,7 @@ func marshalKey(private minisign.PrivateKey, passphrase string) ([]byte, error) 
 	return minisign.EncryptKey(passphrase, private)
 }
 
-// LoadKey reads a private key; the passphrase is not used if it is not encrypted.
+// LoadKey reads a private key. The passphrase is ignored if the key is not encrypted.
 func LoadKey(path, passphrase string) (Key, error) {
 	text, err := textfile.ReadArmored(path)
 	if err != nil {

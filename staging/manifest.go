@@ -15,22 +15,22 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// Product is the name that every manifest states.
+// Product is the name in the manifest of every theseusd package.
 const Product = "theseus"
 
-// Manifest says what a package is.
+// Manifest is the content of manifest.yaml.
 type Manifest struct {
 	Name      string   // Product
 	Version   string   // semantic version, without v
 	Platforms []string // "linux/amd64", sorted; each has a daemon in the package
 
-	Rules *model.Rules // nil: none
-	// Migrations are in the order in which they run, without their images.
+	Rules *model.Rules // nil if there are none
+	// Migrations is in execution order. Their Images are not set.
 	Migrations []model.Migration
 }
 
-// parseManifest reads manifest.yaml. A field that this version does not know is
-// refused, not passed over: it may hold a condition.
+// parseManifest parses and validates manifest.yaml. It refuses unknown fields, because one might
+// state a requirement.
 func parseManifest(text []byte) (Manifest, error) {
 	m, err := decodeManifest(text)
 	if err != nil {
@@ -39,7 +39,7 @@ func parseManifest(text []byte) (Manifest, error) {
 	return m, m.check()
 }
 
-// decodeManifest reads the fields that are there, in the right shape.
+// decodeManifest parses the fields that are present, and checks their types.
 func decodeManifest(text []byte) (Manifest, error) {
 	var m Manifest
 	var doc, more yaml.Node
@@ -56,8 +56,7 @@ func decodeManifest(text []byte) (Manifest, error) {
 	return m, m.read("", doc.Content[0])
 }
 
-// read reads the fields of the manifest, or of one of its groups, such as
-// requires.
+// read parses the fields of the manifest, or of one of its groups, such as requires.
 func (m *Manifest) read(group string, fields *yaml.Node) error {
 	seen := map[string]bool{}
 	for i := 0; i+1 < len(fields.Content); i += 2 {
@@ -99,7 +98,7 @@ func misfield(group string, key *yaml.Node, why string) error {
 	return archivefile.Refused("%s, line %d, field %q: %s", archivefile.ManifestName, key.Line, dotted(group, key.Value), why)
 }
 
-// set reads one field; it says what is wrong with it, or "".
+// set parses one field, and returns its problem or "".
 func (m *Manifest) set(group, field string, value *yaml.Node) string {
 	if group != "" {
 		return m.setRule(group, field, value)
@@ -142,7 +141,7 @@ func texts(value *yaml.Node, example string, into *[]string) string {
 	return ""
 }
 
-// check holds the rules of each field.
+// check validates the fields' values.
 func (m Manifest) check() error {
 	switch {
 	case m.Name == "":
@@ -167,8 +166,8 @@ func (m Manifest) check() error {
 	return m.checkRules()
 }
 
-// isVersion is the expression of semver.org, with an end to its numbers. Which
-// versions may follow each other is decided elsewhere.
+// isVersion matches text against the expression from semver.org, with a limit on the length of
+// numbers.
 func isVersion(text string) bool {
 	const (
 		number = `(0|[1-9]\d{0,17})`
@@ -185,7 +184,7 @@ func isPlatform(text string) bool {
 	return ok && err == nil
 }
 
-// format is the text that parseManifest reads.
+// format returns the text that parseManifest reads.
 func (m Manifest) format() []byte {
 	var text bytes.Buffer
 	fmt.Fprintf(&text, "name: %s\nversion: %s\nplatforms:\n", m.Name, m.Version)

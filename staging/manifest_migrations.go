@@ -13,13 +13,13 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// migrations is the field that lists what a package brings to move the data.
+// migrations is the manifest field that lists the migrations.
 const migrations = "migrations"
 
-// migrationsLimit is how many a package may bring: each may hold up an upgrade.
+// migrationsLimit caps the migrations of a package, since each can delay an upgrade.
 const migrationsLimit = 32
 
-// readMigrations reads the list, and puts it in the order in which it runs.
+// readMigrations parses the list and sorts it into execution order.
 func (m *Manifest) readMigrations(key, value *yaml.Node) error {
 	switch {
 	case value.Kind != yaml.SequenceNode:
@@ -46,7 +46,7 @@ func (m *Manifest) readMigrations(key, value *yaml.Node) error {
 	return nil
 }
 
-// readMigration reads the item of that number.
+// readMigration parses one item. number is its position, for errors.
 func readMigration(item *yaml.Node, number int) (one model.Migration, err error) {
 	if item.Kind != yaml.MappingNode {
 		return one, misitem(item, "", number, "it must hold fields, such as {name: item-form, phase: migrate}")
@@ -76,7 +76,7 @@ func readMigration(item *yaml.Node, number int) (one model.Migration, err error)
 	return one, nil
 }
 
-// misitem refuses what stands at a place: a field of a migration, or all of it.
+// misitem returns the error for a migration's field, or for the whole item if field is "".
 func misitem(at *yaml.Node, field string, number int, why string) error {
 	name := migrations
 	if field != "" {
@@ -85,7 +85,7 @@ func misitem(at *yaml.Node, field string, number int, why string) error {
 	return archivefile.Refused("%s, line %d, field %q: item %d: %s", archivefile.ManifestName, at.Line, name, number, why)
 }
 
-// setMigration reads one field, as set does.
+// setMigration parses one field, like set.
 func setMigration(one *model.Migration, field string, value *yaml.Node) string {
 	switch field {
 	case "name":
@@ -107,8 +107,7 @@ func setMigration(one *model.Migration, field string, value *yaml.Node) string {
 	return unknownField
 }
 
-// migrationNamed reads the name of a migration, which becomes that of a file and
-// of the action of a job.
+// migrationNamed parses a migration's name, which is also used as a file name and a job's action.
 func migrationNamed(value *yaml.Node, into *string) string {
 	if why := text(value, into); why != "" {
 		return why
@@ -135,8 +134,8 @@ func migrationPhase(value *yaml.Node, into *model.MigrationPhase) string {
 	return ""
 }
 
-// formatMigrations is the text that readMigrations reads. A name is quoted: 1e3
-// and null are names, too.
+// formatMigrations returns the text that readMigrations reads. Names are quoted, because 1e3 and
+// null are valid names.
 func formatMigrations(all []model.Migration) []byte {
 	var text bytes.Buffer
 	if len(all) > 0 {

@@ -20,7 +20,7 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// The groups of fields that hold the rules of a package.
+// The manifest's groups of rule fields.
 const (
 	reachable  = "reachable"
 	requires   = "requires"
@@ -28,7 +28,7 @@ const (
 	settings   = "settings"   // in requires
 )
 
-// isGroup reports whether a field holds fields itself.
+// isGroup reports whether a field has nested fields.
 func isGroup(group, field string) bool {
 	switch group {
 	case "":
@@ -39,7 +39,7 @@ func isGroup(group, field string) bool {
 	return false
 }
 
-// setRule reads one field of a group, as set does.
+// setRule parses one field of a group, like set.
 func (m *Manifest) setRule(group, field string, value *yaml.Node) string {
 	if m.Rules == nil {
 		m.Rules = &model.Rules{}
@@ -75,7 +75,7 @@ func lowest(value *yaml.Node, into *string) string {
 	return why
 }
 
-// releaseLines reads release lines such as 3.3.
+// releaseLines parses release lines such as 3.3.
 func releaseLines(value *yaml.Node, into *[]string) string {
 	if why := texts(value, "[3.3, 3.4]", into); why != "" {
 		return why
@@ -94,18 +94,18 @@ func releaseLines(value *yaml.Node, into *[]string) string {
 	return ""
 }
 
-// unit is one in which sizes are written.
+// unit is a unit of size.
 type unit struct {
 	name  string
 	bytes int64
 }
 
-// units are all, the largest first.
+// units returns all units, largest first.
 func units() []unit {
 	return []unit{{"TiB", 1 << 40}, {"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}}
 }
 
-// bytesOf reads a size such as 16GiB.
+// bytesOf parses a size such as 16GiB.
 func bytesOf(value *yaml.Node, into *int64) string {
 	for _, u := range units() {
 		number, is := strings.CutSuffix(value.Value, u.name)
@@ -119,7 +119,7 @@ func bytesOf(value *yaml.Node, into *int64) string {
 	return "it must be a size such as 16GiB, 512MiB or 64KiB"
 }
 
-// FormatSize writes a size as a manifest does; "" is none.
+// FormatSize formats a size for a manifest. It returns "" unless bytes is a positive number of KiB.
 func FormatSize(bytes int64) string {
 	for _, u := range units() {
 		if bytes > 0 && bytes%u.bytes == 0 {
@@ -129,7 +129,7 @@ func FormatSize(bytes int64) string {
 	return ""
 }
 
-// FormatAge writes a duration of whole seconds as a manifest does; "" is none.
+// FormatAge formats a duration of whole seconds for a manifest, or returns "" for 0.
 func FormatAge(d time.Duration) string {
 	switch {
 	case d <= 0:
@@ -142,7 +142,7 @@ func FormatAge(d time.Duration) string {
 	return strconv.FormatInt(int64(d/time.Second), 10) + "s"
 }
 
-// age reads how old something may be, in whole seconds.
+// age parses a positive duration of whole seconds.
 func age(value *yaml.Node, into *time.Duration) string {
 	d, err := time.ParseDuration(value.Value)
 	if value.Kind != yaml.ScalarNode || err != nil || d <= 0 || d%time.Second != 0 {
@@ -152,7 +152,7 @@ func age(value *yaml.Node, into *time.Duration) string {
 	return ""
 }
 
-// named reads what is asked of one companion or setting.
+// named parses the requirement on one companion or setting.
 func named(name string, value *yaml.Node, into *map[string]string, wrong func(string) string) string {
 	if ok, err := regexp.MatchString(`^[A-Za-z0-9][A-Za-z0-9._/-]{0,63}$`, name); !ok || err != nil {
 		return "a name is made of at most 64 letters, digits and . _ / -, and begins with a letter or a digit"
@@ -186,7 +186,7 @@ func unprintable(asked string) string {
 	return ""
 }
 
-// checkRules holds the rules of a package against its version.
+// checkRules checks the package's rules against its version.
 func (m Manifest) checkRules() error {
 	if m.Rules == nil {
 		return nil
@@ -207,7 +207,7 @@ func (m Manifest) checkRules() error {
 	return nil
 }
 
-// formatRules is the text that setRule reads.
+// formatRules returns the text that setRule reads.
 func formatRules(r *model.Rules) []byte {
 	var text bytes.Buffer
 	if r == nil {
@@ -237,7 +237,7 @@ func optional(text *bytes.Buffer, field, value string) {
 	}
 }
 
-// formatNamed quotes the values: what was asked for is printable.
+// formatNamed writes a group's entries. %q yields valid YAML, because the values are printable.
 func formatNamed(text *bytes.Buffer, field string, asked map[string]string) {
 	if len(asked) > 0 {
 		fmt.Fprintf(text, "  %s:\n", field)

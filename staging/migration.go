@@ -13,14 +13,13 @@ func migrationName(name, platform string) string {
 	return archivefile.MigrationsDir + platform + "/" + name
 }
 
-// Migration opens the executable of a migration for a platform, as Binary does
-// the daemon.
+// Migration opens a migration's program for a platform, with the same checks as Binary.
 func (p *Package) Migration(name, platform string) (io.ReadCloser, int64, error) {
 	return p.program(migrationName(name, platform), "--migrations", platform)
 }
 
-// migrations holds that there is an executable for every platform of each
-// migration that the manifest declares, and where they lie nothing else.
+// migrations checks that each declared migration has a program for every platform, and that the
+// migrations directory holds nothing else.
 func (s sums) migrations(m Manifest) error {
 	declared := map[string]bool{}
 	for _, platform := range m.Platforms {
@@ -44,7 +43,7 @@ func (s sums) migrations(m Manifest) error {
 	return nil
 }
 
-// migrated are the migrations of a manifest with the digests of what they run.
+// migrated returns the manifest's migrations with their Images set.
 func (s sums) migrated(m Manifest) []model.Migration {
 	var all []model.Migration
 	for _, one := range m.Migrations {

@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// Notes is what the package says to operators, or "". It is a file beside the manifest: releases
-// that know no notes refuse a field that they do not know, and pass over a file that the sums cover.
+// Notes returns the package's notes for operators, or "". They are a separate file because older
+// releases refuse unknown manifest fields, but accept any file that the sums cover.
 func (p *Package) Notes() (string, error) {
 	if _, there := p.entries[archivefile.NotesName]; !there {
 		return "", nil

@@ -8,21 +8,20 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// Package is an open archive whose list of files has been read and judged; who
-// signed it and what the files are has not. Its methods may be called from many goroutines.
+// Package is an opened package. Its content is untrusted until Verify succeeds.
 type Package struct {
 	source  *archivefile.Source
 	limits  archivefile.Limits
 	format  archivefile.Format
-	list    []archivefile.Entry // in the order of the archive
+	list    []archivefile.Entry // in archive order
 	entries map[string]archivefile.Entry
 }
 
-// Facts are what a verified package holds.
+// Facts describes a verified package.
 type Facts struct {
 	Version string
-	// Images maps a platform (linux/amd64) to sha256:<hex> of its theseusd; CLIs
-	// the same for theseus, where the package brings it.
+	// Images maps a platform (linux/amd64) to the sha256:<hex> of its theseusd. CLIs does the same
+	// for theseus, if the package includes it.
 	Images, CLIs map[string]string
 
 	// Service is the name in the manifest of a service package, and "" in a package of theseusd.
@@ -30,30 +29,29 @@ type Facts struct {
 	// Services are in the order of their passes. A package that has any has no Images or CLIs.
 	Services []model.ServiceBuild
 
-	Rules *model.Rules // what it asks for beside the version table; nil: nothing
-	// Migrations are in the order in which they run.
+	Rules *model.Rules // requirements beyond the version rules; may be nil
+	// Migrations is in execution order.
 	Migrations []model.Migration
 
-	Signer  string   // id of the key that signed it, "" if it is not signed
-	Trusted bool     // that key is trusted; never false unless unsigned packages are allowed
-	Keys    []string // the trusted keys that signed it, each as one word
-	Comment string   // what a trusted signer said of it
+	Signer  string   // IDs of the signing keys; "" if unsigned
+	Trusted bool     // enough trusted keys signed; false only with AllowUnsigned
+	Keys    []string // the trusted keys that signed, in base64
+	Comment string   // the signed comment of a trusted signer
 
-	// Notes are for operators. Only a Package has them, a Proof does not.
+	// Notes is for operators. Package.Verify sets it, and Proof.Verify does not.
 	Notes string
-	// Unstamped are the programs without a version stamp: see Trust.AllowUnstamped.
+	// Unstamped lists the binaries without a version stamp; see Trust.AllowUnstamped.
 	Unstamped []string
 }
 
-// Open is OpenContext without an end to its time.
+// Open is OpenContext with a background context.
 func Open(r io.ReaderAt, size int64, l archivefile.Limits) (*Package, error) {
 	return OpenContext(context.Background(), r, size, l)
 }
 
-// OpenContext reads the list of files of an archive of size bytes and holds the
-// rules on names, kinds, numbers and sizes. Of a zip that takes its directory, of
-// a tar.gz all of its bytes. It keeps r and never closes it; once it returned,
-// ctx does not matter any more.
+// OpenContext reads the file list of a package of size bytes, and checks the names, types, count
+// and sizes. For a zip it reads only the directory, and for a tar.gz every byte. The Package keeps
+// r and never closes it. ctx applies only to this call.
 func OpenContext(ctx context.Context, r io.ReaderAt, size int64, l archivefile.Limits) (*Package, error) {
 	if size > l.Size {
 		return nil, archivefile.TooLarge("it is %d bytes long, more than %d, the limit", size, l.Size)
@@ -78,9 +76,9 @@ func OpenContext(ctx context.Context, r io.ReaderAt, size int64, l archivefile.L
 // Earlier releases cannot read a package that has one.
 func (p *Package) Folder() string { return p.entries[archivefile.SumsName].Folder }
 
-// Verify holds that the package is whole, signed by someone trusted, and for this
-// product, and says what it holds. It reads every byte once, or not at all if
-// Open had to read it, and holds none of the binaries in memory.
+// Verify checks that the package is intact, signed by trusted keys and meant for this product, and
+// returns its facts. It reads each byte once, or not at all if Open already had to, and keeps no
+// binary in memory.
 func (p *Package) Verify(ctx context.Context, t Trust) (Facts, error) {
 	proof, err := p.Proof()
 	if err != nil {
@@ -104,8 +102,8 @@ func (p *Package) Verify(ctx context.Context, t Trust) (Facts, error) {
 	return f, err
 }
 
-// hash reads every file that the sums cover to its end, unless that was done, and
-// holds the programs to the version. It returns the programs that were allowed to have no stamp.
+// hash checks the digest of every file that the sums cover, reading it unless Open did, and checks
+// the binaries' version stamps. It returns the binaries that were accepted without a stamp.
 func (p *Package) hash(ctx context.Context, all sums, version string, allowUnstamped bool) (unstamped []string, err error) {
 	buf := make([]byte, 256<<10)
 	for _, e := range p.list {
@@ -134,7 +132,7 @@ func (p *Package) hash(ctx context.Context, all sums, version string, allowUnsta
 	return unstamped, nil
 }
 
-// consume returns what a program states of itself.
+// consume reads a file, checks its digest, and returns its stated version and platform.
 func consume(ctx context.Context, e archivefile.Entry, want archivefile.Digest, buf []byte) (says archivefile.Statement, err error) {
 	if e.Seen != nil {
 		if *e.Seen != want {
@@ -155,19 +153,19 @@ func consume(ctx context.Context, e archivefile.Entry, want archivefile.Digest, 
 func daemonName(platform string) string { return "bin/" + platform + "/theseusd" }
 func cliName(platform string) string    { return "bin/" + platform + "/theseus" }
 
-// Binary opens the daemon for a platform. What it gives out is checked against
-// sha256sums: a reader that comes to io.EOF has read the right bytes, any other
-// end means that they must not be used. Who signed is Verify's to say.
+// Binary opens the daemon for a platform and returns its size. The bytes are checked against
+// sha256sums, and must not be used unless the reader reaches io.EOF. Binary does not check the
+// signature; Verify does.
 func (p *Package) Binary(platform string) (io.ReadCloser, int64, error) {
 	return p.program(daemonName(platform), "--bin", platform)
 }
 
-// CLI opens the command line for a platform, as Binary does the daemon.
+// CLI opens the CLI for a platform, with the same checks as Binary.
 func (p *Package) CLI(platform string) (io.ReadCloser, int64, error) {
 	return p.program(cliName(platform), "--bin", platform)
 }
 
-// program opens a program; flag is the one of package build that brings it.
+// program opens a binary. flag is the `package build` flag that supplies it, for the error message.
 func (p *Package) program(name, flag, platform string) (io.ReadCloser, int64, error) {
 	text, err := p.small(archivefile.SumsName)
 	if err != nil {
@@ -186,7 +184,7 @@ func (p *Package) program(name, flag, platform string) (io.ReadCloser, int64, er
 	return r, e.Size, err
 }
 
-// small reads a file that must be there and is one of the few with a limit.
+// small reads a required, size-limited file into memory.
 func (p *Package) small(name string) ([]byte, error) {
 	e, there := p.entries[name]
 	if !there {

@@ -8,15 +8,15 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// Proof is the small part of a package that vouches for its programs. It can be
-// kept, and sent, without them. A nil signature means that there is none.
+// Proof is the small part of a package that authenticates its binaries. It can be stored and sent
+// without them. Signature is nil for an unsigned package.
 type Proof struct {
 	Sums      []byte `json:"sums"`
 	Signature []byte `json:"signature"`
 	Manifest  []byte `json:"manifest"`
 }
 
-// Proof reads the proof of a package; it does not judge it.
+// Proof reads the package's proof without verifying it.
 func (p *Package) Proof() (Proof, error) {
 	var proof Proof
 	for _, part := range []struct {
@@ -35,7 +35,7 @@ func (p *Package) Proof() (Proof, error) {
 	return proof, nil
 }
 
-// pack writes the files of the proof, which are the first of a package.
+// pack writes the proof's files, which come first in a package.
 func (p Proof) pack(to archivefile.Packer) error {
 	for _, one := range []struct {
 		name string
@@ -51,8 +51,8 @@ func (p Proof) pack(to archivefile.Packer) error {
 	return nil
 }
 
-// Verify judges as Package.Verify does, but for the files themselves: that their
-// bytes have the digests of the facts is for whoever has them to hold.
+// Verify is like Package.Verify without the files' contents. The caller must check any binary
+// against the digests in the result.
 func (p Proof) Verify(t Trust) (Facts, error) {
 	all, by, err := p.signed(t)
 	if err != nil {
@@ -61,7 +61,7 @@ func (p Proof) Verify(t Trust) (Facts, error) {
 	return p.facts(all, by)
 }
 
-// signed reads the sums once it is known who vouches for them.
+// signed checks the signature and then parses the sums.
 func (p Proof) signed(t Trust) (sums, signature, error) {
 	if err := p.short(); err != nil {
 		return nil, signature{}, err
@@ -74,7 +74,7 @@ func (p Proof) signed(t Trust) (sums, signature, error) {
 	return all, by, err
 }
 
-// short holds the limits of files that are read into memory.
+// short enforces the size limits of the proof's files.
 func (p Proof) short() error {
 	for name, text := range map[string][]byte{archivefile.SumsName: p.Sums, archivefile.SignatureName: p.Signature, archivefile.ManifestName: p.Manifest} {
 		if err := archivefile.Fits(name, int64(len(text))); err != nil {
@@ -91,7 +91,7 @@ func (p Proof) judge(t Trust) (signature, error) {
 	return t.judge(p.Sums, p.Signature)
 }
 
-// facts reads what the manifest says and the sums vouch for.
+// facts combines the manifest with the verified sums.
 func (p Proof) facts(all sums, by signature) (Facts, error) {
 	if sha256.Sum256(p.Manifest) != all[archivefile.ManifestName] {
 		return Facts{}, changed(archivefile.ManifestName)
@@ -112,8 +112,8 @@ func (p Proof) facts(all sums, by signature) (Facts, error) {
 	return facts(m, all, by), nil
 }
 
-// programs holds that there is a daemon for every platform of the manifest, and
-// under bin nothing for another.
+// programs checks that every platform in the manifest has a daemon, and that bin holds nothing for
+// other platforms.
 func (s sums) programs(m Manifest) error {
 	named := map[string]bool{}
 	for _, platform := range m.Platforms {
@@ -147,16 +147,16 @@ func facts(m Manifest, all sums, by signature) Facts {
 	return f
 }
 
-// Opening finds the proof of a package while the package arrives. It does where the proof stands
-// first, as Build and Sign have it.
+// Opening extracts a package's proof while the package is still arriving. This works if the proof
+// comes first, as Build and Sign arrange.
 type Opening struct {
 	first []byte
-	next  int  // how many bytes are worth another look
-	ended bool // the proof was found, or is elsewhere
+	next  int  // size at which to try parsing again
+	ended bool // the proof was found, or is not at the start
 }
 
-// Add takes the next bytes of the archive. It returns the proof, once, when it is there; the signature may
-// be missing where it stands behind other files.
+// Add consumes the next bytes of the package. It returns the proof once, as soon as it is complete.
+// The signature may be missing if it comes after other files.
 func (o *Opening) Add(b []byte) (p Proof, found bool) {
 	if o.ended {
 		return p, false

@@ -14,15 +14,14 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// Released are the files of a release, by the list of checksums that was published with them.
+// Released is the result of checking a release's files against its published checksum list.
 type Released struct {
-	Signer  string   // ids of the keys that signed the list, "" if none did
+	Signer  string   // IDs of the keys that signed the list; "" if unsigned
 	Files   []string // as listed
-	Missing []string // whoever needs one file of a release downloads no others
+	Missing []string // listed but absent, which is normal when only one file was downloaded
 }
 
-// SignRelease signs the list of checksums in path, once all files that it names are there
-// beside it and match.
+// SignRelease signs the checksum list at path. All listed files must be next to it and match.
 func SignRelease(path string, key Key) error {
 	text, err := readList(path)
 	if err != nil {
@@ -38,7 +37,7 @@ func SignRelease(path string, key Key) error {
 	return durable.WriteBytes(path+".minisig", 0o644, key.sign(text, Product+" release"))
 }
 
-// VerifyRelease checks the signature of the list in path, and then the files beside it.
+// VerifyRelease checks the signature of the checksum list at path, and then the files next to it.
 func VerifyRelease(path string, t Trust) (Released, error) {
 	text, err := readList(path)
 	if err != nil {
@@ -72,7 +71,7 @@ func readList(path string) ([]byte, error) {
 	return textfile.ReadVerbatim(path, archivefile.SumsLimit)
 }
 
-// compare compares the files beside the list in path with text, what it says.
+// compare checks the files next to path against text, the list's content.
 func compare(path string, text []byte) (r Released, err error) {
 	all, why := readSums(textfile.Normalize(text))
 	if why != "" {

@@ -8,9 +8,8 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// Tree opens the inner tar of a service and returns its size. Like Binary, it checks the bytes
-// against sha256sums: they are right only if the reader comes to io.EOF. A tar reader stops
-// before that, so read the rest.
+// Tree opens the inner tar of a service and returns its size. As with Binary, the bytes are
+// verified only once the reader reaches io.EOF. A tar reader stops earlier, so read the rest.
 func (p *Package) Tree(service string) (io.ReadCloser, int64, error) {
 	proof, err := p.Proof()
 	if err != nil {

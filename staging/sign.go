@@ -11,9 +11,9 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// Sign writes p again, in its format, with a signature by key in place of those
-// it has, if any, or with add behind them. It verifies all but the old signatures
-// first: what is signed is whole.
+// Sign writes a copy of p in the same format, signed by key. The new signature replaces the
+// existing ones, or is appended to them if add is true. Sign first verifies everything but the old
+// signatures, so it never signs a damaged package.
 func Sign(ctx context.Context, w io.Writer, p *Package, key Key, add bool) error {
 	bare := p.without(archivefile.SignatureName)
 	facts, err := bare.Verify(ctx, Trust{AllowUnsigned: true, AllowUnstamped: true})
@@ -41,7 +41,7 @@ func Sign(ctx context.Context, w io.Writer, p *Package, key Key, add bool) error
 	return to.Close()
 }
 
-// again writes the files of p, in its format.
+// again copies p's files to a packer of the same format.
 func (p *Package) again(ctx context.Context, to archivefile.Packer) error {
 	if p.format == archivefile.TarGz {
 		return p.untarInto(ctx, to)
@@ -56,7 +56,7 @@ func (p *Package) again(ctx context.Context, to archivefile.Packer) error {
 	return nil
 }
 
-// untarInto unpacks a tar.gz archive once, however many files it holds.
+// untarInto copies the files of a tar.gz in a single pass.
 func (p *Package) untarInto(ctx context.Context, to archivefile.Packer) error {
 	in, err := archivefile.Inflate(ctx, p.source, p.limits)
 	if err != nil {
@@ -71,7 +71,7 @@ func (p *Package) untarInto(ctx context.Context, to archivefile.Packer) error {
 	return nil
 }
 
-// SignFile is Sign for the package in the file path, whole or not at all.
+// SignFile signs the package at path like Sign, and replaces the file atomically.
 func SignFile(ctx context.Context, path string, l archivefile.Limits, key Key, add bool) error {
 	f, size, err := openFile(path)
 	if err != nil {
@@ -85,7 +85,7 @@ func SignFile(ctx context.Context, path string, l archivefile.Limits, key Key, a
 	return durable.Write(path, 0o644, func(w io.Writer) error { return Sign(ctx, w, p, key, add) })
 }
 
-// without is p as if it did not hold name.
+// without returns a view of p without the named file.
 func (p *Package) without(name string) *Package {
 	rest := &Package{source: p.source, limits: p.limits, format: p.format, entries: map[string]archivefile.Entry{}}
 	for _, e := range p.list {

@@ -10,12 +10,12 @@ import (
 	"aead.dev/minisign"
 )
 
-// signature is what is known of who signed.
+// signature is the result of checking a text's signatures.
 type signature struct {
-	signer  string   // ids of the keys, "" if there is no signature
-	valid   []string // the different trusted keys among them, each as one word
-	trusted bool     // these are enough
-	comment string   // the signed comment of the first of them, if they are
+	signer  string   // IDs of the signing keys; "" if unsigned
+	valid   []string // the distinct trusted keys among them, in base64
+	trusted bool     // valid has enough keys
+	comment string   // the first valid key's signed comment, if trusted
 }
 
 var (
@@ -23,11 +23,11 @@ var (
 	errMisfit     = errors.New("does not match")
 )
 
-// signatureLines is how many lines a signature has. Where there are more signatures than
-// one, they stand one after the other; the minisign tool reads the first.
+// signatureLines is the length of one signature. Several signatures are concatenated; the minisign
+// tool reads only the first.
 const signatureLines = 4
 
-// each calls do with every signature in text, of which there is one at least.
+// each calls do for every signature in text, which must have at least one.
 func each(text []byte, do func(one []byte, s minisign.Signature) error) error {
 	for more := true; more; more = len(text) > 0 {
 		var one []byte
@@ -43,7 +43,7 @@ func each(text []byte, do func(one []byte, s minisign.Signature) error) error {
 	return nil
 }
 
-// cut separates the first signature from those after it.
+// cut splits off the first signature.
 func cut(text []byte) (first, rest []byte) {
 	end := 0
 	for range signatureLines {
@@ -56,15 +56,15 @@ func cut(text []byte) (first, rest []byte) {
 	return text[:end], bytes.TrimLeft(text[end:], "\r\n")
 }
 
-// verify says who signed message, and whether enough trusted keys did. A key that is
-// trusted and whose signature does not fit is errMisfit.
+// verify reports who signed message, and whether enough trusted keys did. A bad signature from a
+// trusted key yields errMisfit.
 func (t Trust) verify(message, text []byte) (by signature, err error) {
 	var ids []string
 	err = each(text, func(one []byte, s minisign.Signature) error {
 		ids = append(ids, keyID(s.KeyID))
 		key, err := t.signed(message, one, s.KeyID)
 		if err != nil {
-			ids = ids[len(ids)-1:] // whose it is
+			ids = ids[len(ids)-1:] // name only the offending key
 			return err
 		}
 		if key == nil || slices.ContainsFunc(by.valid, func(other string) bool { return KeyBytes(other) == KeyBytes(key.String()) }) {
@@ -82,7 +82,7 @@ func (t Trust) verify(message, text []byte) (by signature, err error) {
 	return by, err
 }
 
-// signed is the trusted key with that id which made a signature over message, or nil.
+// signed returns the trusted key with the given ID that signed message, or nil.
 func (t Trust) signed(message, one []byte, id uint64) (*minisign.PublicKey, error) {
 	var err error
 	for _, key := range t.keys {
@@ -97,7 +97,7 @@ func (t Trust) signed(message, one []byte, id uint64) (*minisign.PublicKey, erro
 	return nil, err
 }
 
-// beside is the signatures that are there, without one by the same key, and then own.
+// beside appends own to the signatures in there, dropping any earlier one by k.
 func (k Key) beside(there, own []byte) ([]byte, error) {
 	if len(there) == 0 {
 		return own, nil
@@ -112,5 +112,5 @@ func (k Key) beside(there, own []byte) ([]byte, error) {
 	return append(all, own...), err
 }
 
-// keyID is a key's id as the minisign tool prints it.
+// keyID formats a key's ID as the minisign tool does.
 func keyID(id uint64) string { return fmt.Sprintf("%X", id) }

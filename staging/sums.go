@@ -10,11 +10,11 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// sums are the digests of the files of a package, by name.
+// sums maps a package's file names to their digests.
 type sums map[string]archivefile.Digest
 
-// parseSums reads the format of sha256sum: on each line 64 hex digits, a space,
-// another or an asterisk, and the name.
+// parseSums parses sha256sum's format. Each line has 64 hex digits, a space, a second space or an
+// asterisk, and the name.
 func parseSums(text []byte) (sums, error) {
 	all, why := readSums(text)
 	if why != "" {
@@ -23,7 +23,7 @@ func parseSums(text []byte) (sums, error) {
 	return all, nil
 }
 
-// readSums reads such a text, or says what is wrong with it, and where.
+// readSums is like parseSums, but returns a problem and its location as text.
 func readSums(text []byte) (all sums, why string) {
 	all = sums{}
 	for i, line := range strings.Split(strings.TrimSuffix(string(text), "\n"), "\n") {
@@ -57,7 +57,7 @@ func parseSum(line string) (name string, d archivefile.Digest, why string) {
 	return name, d, ""
 }
 
-// format is the text that parseSums reads, sorted by name.
+// format returns the text that parseSums reads, sorted by name.
 func (s sums) format() []byte {
 	var text bytes.Buffer
 	for _, name := range s.names() {
@@ -76,8 +76,7 @@ func (s sums) names() []string {
 	return names
 }
 
-// cover holds that s names every file of the package but itself and its
-// signature, and no other.
+// cover checks that s lists exactly the package's files, other than sha256sums and its signature.
 func (s sums) cover(entries map[string]archivefile.Entry) error {
 	for name := range entries {
 		if _, covered := s[name]; !covered && name != archivefile.SumsName && name != archivefile.SignatureName {

@@ -15,23 +15,23 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// Trust says whose packages are taken. Zero takes none.
+// Trust determines whose packages are accepted. The zero value accepts none.
 type Trust struct {
 	keys []minisign.PublicKey
-	list int // the list of trusted keys that they are from; 0: they were given here
+	list int // number of the key list that they come from; 0 for local keys
 
-	// Needs is how many of the keys must have signed; 0 is one.
+	// Needs is the number of keys that must have signed. 0 means one.
 	Needs int
-	// AllowUnsigned takes packages without a signature and packages signed by a
-	// key that is not known. A signature that is wrong is refused all the same.
+	// AllowUnsigned accepts packages that are unsigned or signed by an unknown key. A bad signature
+	// is still refused.
 	AllowUnsigned bool
-	// AllowUnstamped takes programs without a version stamp, and lists them in
-	// Facts.Unstamped. Members never set it. A wrong stamp is refused all the same.
+	// AllowUnstamped accepts binaries without a version stamp, and lists them in Facts.Unstamped.
+	// Members never set it. A wrong stamp is still refused.
 	AllowUnstamped bool
 }
 
-// LoadTrust reads public keys in minisign's format, each given as the key itself
-// or as a file of one or more keys with their comments.
+// LoadTrust loads minisign public keys. Each element of keys is a key, or the path of a file with
+// one or more keys and their comments.
 func LoadTrust(keys []string, allowUnsigned bool) (Trust, error) {
 	t := Trust{AllowUnsigned: allowUnsigned}
 	for _, given := range keys {
@@ -71,8 +71,7 @@ func keysOf(path string) ([]minisign.PublicKey, error) {
 	return keys, nil
 }
 
-// TrustIn trusts the keys of a list that all members have, by its number. Each is a
-// public key as one word.
+// TrustIn returns a Trust for the keys, in base64, of the cluster's key list with the given number.
 func TrustIn(list int, keys []string, needs int) (Trust, error) {
 	t := Trust{list: list, Needs: needs}
 	for _, text := range keys {
@@ -85,7 +84,7 @@ func TrustIn(list int, keys []string, needs int) (Trust, error) {
 	return t, nil
 }
 
-// Keys are the trusted keys, each as one word.
+// Keys returns the trusted keys in base64.
 func (t Trust) Keys() []string {
 	all := []string{}
 	for _, key := range t.keys {
@@ -94,8 +93,8 @@ func (t Trust) Keys() []string {
 	return all
 }
 
-// KeyBytes are what makes a public key, given as one word, another one than others: not its
-// id, which whoever writes the .pub file chooses. Of what is no key they are all of it.
+// KeyBytes returns the Ed25519 bytes of a base64 public key, for comparing keys. It omits the key
+// ID, which the author of a .pub file can choose. Input that is not a key is returned unchanged.
 func KeyBytes(key string) string {
 	raw, err := base64.StdEncoding.DecodeString(key)
 	if err != nil || len(raw) < ed25519.PublicKeySize {
@@ -104,7 +103,7 @@ func KeyBytes(key string) string {
 	return string(raw[len(raw)-ed25519.PublicKeySize:])
 }
 
-// unsigned judges a package without a signature.
+// unsigned accepts or refuses a package without a signature.
 func (t Trust) unsigned() (signature, error) {
 	if t.AllowUnsigned {
 		return signature{}, nil
@@ -112,7 +111,7 @@ func (t Trust) unsigned() (signature, error) {
 	return signature{}, archivefile.Refused("it is not signed (no %s): get the signed one from its publisher, or sign it with `theseus package sign`; only for tests there is theseusd --allow-unsigned", archivefile.SignatureName)
 }
 
-// judge checks text, the signatures over message.
+// judge checks the signatures in text against message.
 func (t Trust) judge(message, text []byte) (signature, error) {
 	by, err := t.verify(message, text)
 	switch {
@@ -130,7 +129,7 @@ func (t Trust) judge(message, text []byte) (signature, error) {
 	return signature{}, archivefile.Refused("%s: get it from its publisher; or, if that key should be trusted, start theseusd with --trusted-key and its public key", t.short(by))
 }
 
-// short says what is missing where too few trusted keys have signed.
+// short describes the shortfall when too few trusted keys have signed.
 func (t Trust) short(by signature) string {
 	switch {
 	case t.Needs > 1:

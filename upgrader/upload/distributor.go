@@ -21,14 +21,15 @@ const (
 	renewEvery  = attest.Lease / 6
 )
 
-// distributor brings an archive that was admitted onto every member.
+// distributor replicates an admitted package to every member.
 type distributor struct {
 	Config
 	ledger ledger.Ledger
 }
 
-// distribute announces, sends, seals and waits; a staging that comes to nothing
-// is dropped on every member. Each step has a deadline; the whole takes as long as the links need.
+// distribute announces a package, sends its chunks, seals it and waits for the attestations. A
+// failed staging is dropped on every member. Each step has a deadline, but the total time depends
+// on the links.
 func (d *distributor) distribute(ctx context.Context, a model.Archive, by string, exclude []string) error {
 	cmd := fsm.New(fsm.OpStageAnnounce, nil)
 	s := model.Staging{ID: cmd.ID, Archive: a, Receiver: d.Self.ID, Uploader: by, Started: ledger.Stamp(), Exclude: exclude}
@@ -67,11 +68,11 @@ func (d *distributor) bring(ctx context.Context, s model.Staging) error {
 	return d.await(ctx, s.ID)
 }
 
-// seal records that all chunks are sent, and returns the index of that entry. It need not be applied
-// here yet: this member may be the one behind a slow link.
+// seal records that all chunks are sent, and returns that entry's index. The entry may not be
+// applied here yet, because this member may be the one behind a slow link.
 func (d *distributor) seal(ctx context.Context, id string) (index uint64, err error) {
 	a, err := d.Cluster.Propose(ctx, fsm.New(fsm.OpStageSeal, fsm.StageRef{ID: id}))
-	if err != nil && a.Index != 0 { // it is committed, and this member is either behind or out of service
+	if err != nil && a.Index != 0 { // committed, but this member is lagging or out of service
 		_, err = peer.Ask(ctx, d.Peers, d.Self.ID)
 	}
 	if err != nil {
@@ -80,8 +81,8 @@ func (d *distributor) seal(ctx context.Context, id string) (index uint64, err er
 	return a.Index, a.Err()
 }
 
-// orDropped is why the archive could not be sent: nobody takes chunks of one that is not being
-// staged any more.
+// orDropped returns err, or the staging's outcome if it has ended, since members then refuse its
+// chunks.
 func (d *distributor) orDropped(id string, err error) error {
 	p, unread := d.ledger.Look()
 	if unread != nil || p.Staging != nil && p.Staging.ID == id {
@@ -90,7 +91,7 @@ func (d *distributor) orDropped(id string, err error) error {
 	return outcome(p, id)
 }
 
-// send proposes the chunks, some at a time; who leads may change underneath.
+// send proposes the chunks, several at a time. The leader may change meanwhile.
 func (d *distributor) send(ctx context.Context, a model.Archive) error {
 	archive, err := d.Records.Archive(a.Digest)
 	if err != nil {
@@ -116,7 +117,7 @@ func (d *distributor) send(ctx context.Context, a model.Archive) error {
 	return g.Wait()
 }
 
-// renew keeps the lease of a staging until stop is called.
+// renew renews a staging's lease until stop is called.
 func (d *distributor) renew(ctx context.Context, id string) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})

@@ -9,21 +9,22 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// What one user may take of a member, and all of them. Whoever is over it is refused: no
-// user's upload gives way to that of another.
+// Limits per user and per member. An upload over a limit is refused; it never evicts another user's
+// upload.
 const (
-	takenAtOnce = 4 // uploads that are being received
+	takenAtOnce = 4 // uploads in progress
 	takenInAll  = 8
-	keptOfOne   = 2 // uploads that were cut, and can be resumed
+	keptOfOne   = 2 // interrupted uploads kept for resuming
 	keptInAll   = 8
 )
 
-// ownerDigits of an upload's name say whose it is, the others of which archive.
+// ownerDigits is the length of the prefix of an upload's name that identifies its user. The rest
+// comes from the package's digest.
 const ownerDigits = 16
 
-// nameOf is what members call somebody's upload of a digest. Nobody else can add to it, nor
-// drop it: another user's of the same archive has another name. It has the form of a digest,
-// which is what an earlier build calls an upload.
+// nameOf returns the name of a user's upload of a digest. Each user gets a different name, so no
+// one can extend or drop another's upload. The name looks like a digest, because earlier releases
+// name uploads by digest.
 func nameOf(by, digest string) string {
 	owner := sha256.Sum256([]byte(by))
 	return hex.EncodeToString(owner[:])[:ownerDigits] + fmt.Sprintf("%.48s", digest)
@@ -31,10 +32,10 @@ func nameOf(by, digest string) string {
 
 func (in Request) name() string { return nameOf(in.By, in.Digest) }
 
-// isOf reports whether an upload of that name is of a digest, whoever sends it.
+// isOf reports whether the named upload is of the given digest, for any user.
 func isOf(name, digest string) bool { return strings.HasPrefix(digest, name[ownerDigits:]) }
 
-// inTurn has an upload received, unless there are too many.
+// inTurn calls receive, unless too many uploads are in progress.
 func (r *Receiver) inTurn(by string, receive func() error) error {
 	if err := r.begin(by); err != nil {
 		return err
@@ -68,8 +69,8 @@ func (r *Receiver) end(by string) {
 	}
 }
 
-// makeRoomFor drops the oldest uploads of the same user, so that no more than keptOfOne are
-// here with this one. It fails when others have taken all the room.
+// makeRoomFor drops the user's oldest uploads so that at most keptOfOne remain, including this one.
+// It fails if other users fill all the slots.
 func (r *Receiver) makeRoomFor(name string) error {
 	all, err := r.Records.Uploads().Partials()
 	if err != nil {

@@ -16,23 +16,23 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// What members tell each other of uploads that were cut.
+// Calls between members about interrupted uploads.
 const (
 	pathPartial = "/upgrade/partial"
 	pathPart    = "/upgrade/part"
 )
 
-const partialLife = 24 * time.Hour // since bytes came last
+const partialLife = 24 * time.Hour // since the last byte
 
-// Received says how much has come of an upload, at the member that has most.
+// Received is an upload's progress on the member that has the most of it.
 type Received struct {
 	Path  string
-	Size  int64 // bytes, from the beginning
-	Total int64 // 0: not known
+	Size  int64 // bytes received, from the start
+	Total int64 // 0 if unknown
 }
 
-// Received finds out how far somebody's upload of a digest has come anywhere in the
-// cluster; NotFound when nobody has any of it. One that is staged has come whole.
+// Received returns the progress of a user's upload anywhere in the cluster, or a NotFound problem.
+// A staged package counts as fully received.
 func (r *Receiver) Received(ctx context.Context, by, digest string) (Received, error) {
 	got := Received{Path: "sha256:" + digest}
 	p, err := r.ledger.Look()
@@ -53,7 +53,7 @@ func (r *Receiver) Received(ctx context.Context, by, digest string) (Received, e
 	return got, err
 }
 
-// archivesOf are those that the record speaks of.
+// archivesOf returns the packages that are staged or being staged.
 func archivesOf(p ledger.Picture) (all []model.Archive) {
 	if p.Staging != nil {
 		all = append(all, p.Staging.Archive)
@@ -64,7 +64,7 @@ func archivesOf(p ledger.Picture) (all []model.Archive) {
 	return all
 }
 
-// partialQuestion asks a member how much it has of an upload, or has it dropped.
+// partialQuestion asks a member for the size of its part of an upload, or to drop it.
 type partialQuestion struct {
 	Digest string `json:"digest"` // the name of the upload, see nameOf
 	Drop   bool   `json:"drop,omitempty"`
@@ -93,7 +93,7 @@ func (r *Receiver) answerPartial(_ context.Context, in json.RawMessage) (any, er
 	return partialAnswer{Size: p.Size, Total: p.Total}, err
 }
 
-// partQuestion asks for bytes of an upload, From up to and without Until.
+// partQuestion requests the byte range [From, Until) of an upload.
 type partQuestion struct {
 	Digest string `json:"digest"` // the name of the upload, see nameOf
 	From   int64  `json:"from"`
@@ -117,7 +117,7 @@ func (r *Receiver) answerPart(_ context.Context, in json.RawMessage) (io.ReadClo
 	return io.NopCloser(part), size, nil
 }
 
-// partialReader reads what has come of an upload.
+// partialReader reads the received part of an upload.
 type partialReader struct {
 	uploads *blob.Uploads
 	digest  string
@@ -127,20 +127,20 @@ func (p partialReader) ReadAt(b []byte, off int64) (int, error) {
 	return p.uploads.ReadPartial(p.digest, b, off)
 }
 
-// holding is a member and how much it has of an upload.
+// holding is one member's part of an upload.
 type holding struct {
 	partialAnswer
 	member, name string
 }
 
-// mostOf asks all members how much they have, and answers who has most. One
-// that does not answer has nothing.
+// mostOf returns the member with the largest part of an upload. Members that do not answer are
+// ignored.
 func (r *Receiver) mostOf(ctx context.Context, digest string) (most holding, err error) {
 	p, err := r.ledger.Look()
 	if err != nil {
 		return most, err
 	}
-	var mu sync.Mutex // held for most
+	var mu sync.Mutex // guards most
 	peer.Everyone(ctx, p.Members, func(ctx context.Context, m model.Member) []string {
 		var a partialAnswer
 		if err := r.Peers.Call(ctx, m.ID, pathPartial, partialQuestion{Digest: digest}, &a); err != nil {
@@ -157,8 +157,7 @@ func (r *Receiver) mostOf(ctx context.Context, digest string) (most holding, err
 	return most, nil
 }
 
-// forget has every member that answers drop what it has of an upload whose bytes
-// turned out not to be what they were said to be.
+// forget asks all members to drop an upload whose content did not match its digest.
 func (r *Receiver) forget(ctx context.Context, digest string) {
 	p, err := r.ledger.Look()
 	if err != nil {
@@ -173,8 +172,7 @@ func (r *Receiver) forget(ctx context.Context, digest string) {
 	})
 }
 
-// Sweep drops the uploads that nobody goes on with: staged by now, or
-// without a byte for a day.
+// Sweep drops partial uploads that have since been staged, or have been idle for a day.
 func (r *Receiver) Sweep(_ context.Context, p ledger.Picture) error {
 	all, err := r.Records.Uploads().Partials()
 	if err != nil {

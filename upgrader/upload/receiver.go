@@ -17,67 +17,66 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// Records are this member's, and its archives.
+// Records gives access to this member's records and packages.
 type Records interface {
 	ledger.Records
-	// Changed is closed when the records change.
+	// Changed returns a channel that is closed when the records change.
 	Changed() <-chan struct{}
 	Archive(digest string) (*blob.Archive, error)
 	Uploads() *blob.Uploads
 }
 
-// Cluster is what a Receiver asks of the member's place in the cluster.
+// Cluster is the Receiver's interface to the cluster.
 type Cluster interface {
 	ledger.Proposer
-	// ProposeChunk commits a piece of an archive.
+	// ProposeChunk commits a chunk of a package.
 	ProposeChunk(ctx context.Context, c fsm.Chunk) error
-	// Unable are the members that cannot do their part in the cluster, by id, with
-	// the reason and what to do.
+	// Unable returns, by ID, the members that cannot work, each with reason and remedy.
 	Unable() map[string]string
 }
 
-// Peers are the members, over the member-to-member port.
+// Peers makes and serves calls over the member port.
 type Peers interface {
 	Call(ctx context.Context, member, path string, in, out any) error
-	// Fetch asks for what is too large for an answer. The caller closes the body.
+	// Fetch is like Call for a response that is streamed. The caller closes the body.
 	Fetch(ctx context.Context, member, path string, in any) (body io.ReadCloser, size int64, err error)
 	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
 	HandleStream(path string, answer func(context.Context, json.RawMessage) (io.ReadCloser, int64, error))
 }
 
-// Config is what a Receiver is made of.
+// Config holds a Receiver's dependencies.
 type Config struct {
 	Self    model.Member
 	Records Records
 	Cluster Cluster
 	Peers   Peers
-	Limit   int64 // bytes of an archive
+	Limit   int64 // maximum package size in bytes
 
-	// Admit decides whether an archive may go to the cluster, but for the members in
-	// exclude, and completes what is known of it.
+	// Admit decides whether a package may be staged on all members but those in exclude, and
+	// returns a with the package's details filled in.
 	Admit func(ctx context.Context, spool *blob.Spool, a model.Archive, exclude []string) (model.Archive, error)
-	// Arriving takes an upload from its first byte on, and fails when the archive can only be
-	// refused, whatever comes behind.
+	// Arriving returns a writer for an upload's bytes from the start. It fails as soon as the
+	// package is certain to be refused.
 	Arriving func(exclude []string) io.Writer
-	// Room returns why this member has no room for an archive.
+	// Room returns the reasons why this member lacks space for a package.
 	Room func(model.Archive) []string
-	// Completed refuses the next archive until the upgrade before it is completed.
+	// Completed returns an error while the previous upgrade is not completed.
 	Completed func(context.Context) error
 	Log       *slog.Logger
 }
 
-// Receiver takes uploads in on its member. It may be called at any time.
+// Receiver accepts uploads on this member. It is safe for concurrent use.
 type Receiver struct {
 	Config
 	ledger      ledger.Ledger
 	distributor distributor
 
-	mu     sync.Mutex      // held for what follows
-	held   map[string]bool // archives that are about to be announced
-	taking map[string]int  // uploads that are being received, by uploader
+	mu     sync.Mutex      // guards the fields below
+	held   map[string]bool // digests of packages about to be announced
+	taking map[string]int  // uploads in progress, by user
 }
 
-// New makes a Receiver and registers what it answers to other members.
+// New returns a Receiver and registers its handlers for calls from other members.
 func New(c Config) *Receiver {
 	l := ledger.Ledger{Records: c.Records, Proposer: c.Cluster}
 	r := &Receiver{Config: c, ledger: l, distributor: distributor{Config: c, ledger: l}, held: map[string]bool{}, taking: map[string]int{}}
@@ -86,11 +85,11 @@ func New(c Config) *Receiver {
 	return r
 }
 
-// Stage takes an upload that came in on this member: it spools it, verifies it
-// before the cluster sees a byte, and brings it onto every member. It returns
-// when every member has attested its own copy, or, of a part that is not the
-// last, when it is on disk. Once the whole is read it goes on without the
-// client: the same archive, sent again, attaches to it.
+// Stage spools an upload, verifies it, and only then replicates it. It returns once every member
+// has attested its copy or, for a part other than the last, once that part is on disk.
+//
+// After the last byte is read, staging continues even if the client disconnects. A repeated upload
+// of the same package attaches to it.
 func (r *Receiver) Stage(ctx context.Context, in Request) (model.BlobInfo, Outcome, error) {
 	exclude, err := r.leaveOut(in.Exclude)
 	if err != nil {
@@ -117,7 +116,7 @@ func (r *Receiver) Stage(ctx context.Context, in Request) (model.BlobInfo, Outco
 	return r.spread(ctx, spool, model.Archive{Digest: digest, Size: size}, in.By, exclude)
 }
 
-// spread verifies what is in a spool and brings it onto every member.
+// spread verifies a spooled package and replicates it.
 func (r *Receiver) spread(ctx context.Context, spool *blob.Spool, a model.Archive, by string, exclude []string) (model.BlobInfo, Outcome, error) {
 	ctx = context.WithoutCancel(ctx)
 	info := model.BlobInfo{Path: "sha256:" + a.Digest, Size: a.Size}
@@ -137,7 +136,7 @@ func (r *Receiver) spread(ctx context.Context, spool *blob.Spool, a model.Archiv
 	return info, NewlyStaged, r.distributor.distribute(ctx, a, by, exclude)
 }
 
-// leaveOut finds the ids of the members that the operator does not wait for.
+// leaveOut resolves the excluded members to IDs.
 func (r *Receiver) leaveOut(named []string) (ids []string, err error) {
 	if len(named) == 0 {
 		return nil, nil
@@ -161,8 +160,7 @@ func (r *Receiver) leaveOut(named []string) (ids []string, err error) {
 	return ids, nil
 }
 
-// Holds reports whether an archive is about to be announced here: the record does not speak
-// of it yet.
+// Holds reports whether this member is about to announce a package that is not on record yet.
 func (r *Receiver) Holds(digest string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -179,8 +177,7 @@ func (r *Receiver) hold(digest string, on bool) {
 	}
 }
 
-// receive spools a body that holds a whole archive; one byte over the limit and
-// it is refused.
+// receive spools a whole package, and refuses one over the size limit.
 func (r *Receiver) receive(spool *blob.Spool, body io.Reader, exclude []string) error {
 	n, err := io.Copy(io.MultiWriter(spool, r.Arriving(exclude)), io.LimitReader(body, r.Limit+1))
 	if err != nil {
@@ -196,7 +193,7 @@ func tooLarge(limit int64) error {
 	return model.Problemf(model.TooLarge, "the archive is larger than %d bytes, the limit", limit)
 }
 
-// cut puts in words that a body ended too soon, unless whoever cut it did.
+// cut wraps the error of a truncated body, unless it is already a Problem.
 func cut(n int64, err error) error {
 	var p *model.Problem
 	if errors.As(err, &p) {
@@ -208,8 +205,8 @@ func cut(n int64, err error) error {
 // deletionLimit is how long an upload waits for an upgrade that is being deleted.
 const deletionLimit = 10 * time.Second
 
-// afterDeletion is the picture without an upgrade that is being deleted. Its archive goes
-// with it, so that a stage of the same archive must begin anew.
+// afterDeletion waits for a pending deletion of the upgrade, and returns the picture after it. The
+// package is deleted too, so staging it again must start over.
 func (r *Receiver) afterDeletion(ctx context.Context) (ledger.Picture, error) {
 	ctx, cancel := context.WithTimeout(ctx, deletionLimit)
 	defer cancel()
@@ -228,9 +225,8 @@ func (r *Receiver) afterDeletion(ctx context.Context) (ledger.Picture, error) {
 	}
 }
 
-// attach finds out whether this archive is staged or on its way already, and in
-// the latter case waits for what becomes of it. Another archive in the way is
-// a conflict.
+// attach reports whether this package is already staged. If it is being staged, attach waits for
+// the result. A different package in the way is a conflict.
 func (r *Receiver) attach(ctx context.Context, digest string) (there bool, err error) {
 	p, err := r.afterDeletion(ctx)
 	if err != nil {
@@ -253,7 +249,7 @@ func (r *Receiver) attach(ctx context.Context, digest string) (there bool, err e
 	return false, r.Completed(ctx)
 }
 
-// taken refuses another archive than that of an upgrade that has not finished.
+// taken refuses a new package while another upgrade is unfinished.
 func taken(up *model.Upgrade) error {
 	const unstage = "unstage it first with `theseus system upgrade unstage` (DELETE /api/v3/system/upgrade/stage)"
 	switch up.Status() {

@@ -5,36 +5,36 @@ import (
 	"io"
 )
 
-// Request is an archive, or a part of one, that came in on this member.
+// Request is an upload of a package, or of part of one.
 type Request struct {
 	Body    io.Reader
 	By      string
-	Digest  string   // SHA-256 of the whole archive in lower-case hex, as the client says; "": it can't be resumed
-	Total   int64    // bytes of the whole archive; 0: not known
-	Part    *Part    // nil: the body is the whole archive
-	Exclude []string // members not to wait for, by name or id
+	Digest  string   // the client's SHA-256 of the whole package, lower-case hex; required for resuming
+	Total   int64    // size of the whole package; 0 if unknown
+	Part    *Part    // nil if Body is the whole package
+	Exclude []string // members to leave out, by name or ID
 }
 
-// Part is which bytes of an archive a body holds: from From to before Until. A
-// From of NoBytes is a body of none, for an upload whose bytes are all here.
+// Part is the byte range [From, Until) that a body holds. From is NoBytes for an empty body, which
+// finishes an upload whose bytes have all arrived.
 type Part struct{ From, Until int64 }
 
 // NoBytes is the From of a part without bytes.
 const NoBytes = -1
 
-// Outcome says what an upload came to.
+// Outcome is the result of an upload.
 type Outcome int
 
 const (
-	AlreadyStaged Outcome = iota // the same archive was there
+	AlreadyStaged Outcome = iota // the same package was already staged
 	NewlyStaged                  // every member has attested its own copy
 	PartTaken                    // more parts are to come
 )
 
-// Gap refuses a part that does not begin where the upload ends.
+// Gap is the error for a part that does not start where the received bytes end.
 type Gap struct {
-	From int64 // where the part begins, or NoBytes
-	Size int64 // how much has come
+	From int64 // start of the part, or NoBytes
+	Size int64 // bytes received
 }
 
 func (g *Gap) Error() string {

@@ -13,12 +13,11 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// An upload that says its digest can be cut anywhere and continued through
-// any member: what has come stays, and a member that has less fetches the rest
-// from the one that has most. No byte is trusted for where it came from: the
-// whole is hashed before the cluster learns of it.
+// An upload that states its digest can be interrupted anywhere and resumed through any member.
+// Received bytes are kept, and a member that lacks some fetches them from the member that has the
+// most. No source is trusted: the whole package is hashed before it is announced.
 
-// stageNamed is Stage for an upload that says its digest.
+// stageNamed is Stage for an upload that states its digest.
 func (r *Receiver) stageNamed(ctx context.Context, in Request, exclude []string) (info model.BlobInfo, came Outcome, err error) {
 	info.Path = "sha256:" + in.Digest
 	if size, there, err := r.already(ctx, in.Digest); there || err != nil {
@@ -31,7 +30,7 @@ func (r *Receiver) stageNamed(ctx context.Context, in Request, exclude []string)
 	}
 	defer spool.Drop()
 	if err := r.inTurn(in.By, func() error { return r.takeIn(spool, in, exclude) }); err != nil {
-		if kind := model.KindOf(err); kind == model.Refused || kind == model.TooLarge { // nobody is to continue it
+		if kind := model.KindOf(err); kind == model.Refused || kind == model.TooLarge { // must not be resumed
 			return info, 0, errors.Join(err, spool.Drop())
 		}
 		return info, 0, errors.Join(err, putAside(spool))
@@ -51,9 +50,8 @@ func (r *Receiver) stageNamed(ctx context.Context, in Request, exclude []string)
 	return r.spread(ctx, spool, model.Archive{Digest: digest, Size: size}, in.By, exclude)
 }
 
-// already reports whether the archive is staged, before a byte of it is read; while
-// it is on its way that is waited for. One whose staging comes to nothing is
-// taken in again.
+// already reports whether the package is staged, without reading the body. It waits for a staging
+// in progress; if that fails, the upload is accepted again.
 func (r *Receiver) already(ctx context.Context, digest string) (size int64, there bool, err error) {
 	p, err := r.ledger.Look()
 	if err != nil {
@@ -73,12 +71,12 @@ func (r *Receiver) already(ctx context.Context, digest string) (size int64, ther
 	return size, true, err
 }
 
-// reach opens the spool of an upload at the byte where its body begins.
+// reach opens an upload's spool at the offset where the body starts.
 func (r *Receiver) reach(ctx context.Context, in Request) (*blob.Spool, error) {
 	if err := r.fits(in); err != nil {
 		return nil, err
 	}
-	if in.Part == nil { // from the beginning, whatever had come
+	if in.Part == nil { // start over
 		if err := r.Records.Uploads().DropPartial(in.name()); err != nil {
 			return nil, busy(in.Digest, err)
 		}
@@ -98,8 +96,8 @@ func (r *Receiver) reach(ctx context.Context, in Request) (*blob.Spool, error) {
 	return spool, nil
 }
 
-// fits refuses what is too large for the limit, for this disk, or other than
-// what was said when the upload began.
+// fits refuses an upload that exceeds the size limit or the free space, or whose total size has
+// changed.
 func (r *Receiver) fits(in Request) error {
 	if in.Total > r.Limit {
 		return tooLarge(r.Limit)
@@ -121,8 +119,7 @@ func (r *Receiver) fits(in Request) error {
 	return nil
 }
 
-// sameTotal refuses a part of an upload of another size than was said when it began, here or
-// on another member.
+// sameTotal refuses a part whose total size differs from that of the first request, on any member.
 func sameTotal(total, first int64) error {
 	if first > 0 && first != total {
 		return model.Problemf(model.Malformed, "Content-Range: this request gives a total of %d bytes; the first one gave %d", total, first)
@@ -130,7 +127,7 @@ func sameTotal(total, first int64) error {
 	return nil
 }
 
-// busy says that the same user adds to the upload here already.
+// busy explains that the same user is already writing to this upload here.
 func busy(digest string, err error) error {
 	if errors.Is(err, blob.ErrBusy) {
 		return model.Problemf(model.Conflict, "this archive is being uploaded through this member now: wait until that ends, and ask for its progress").About("uploads", digest)
@@ -138,7 +135,7 @@ func busy(digest string, err error) error {
 	return err
 }
 
-// putAside keeps what has come, if anything has.
+// putAside keeps a spool for resuming, unless it is empty.
 func putAside(spool *blob.Spool) error {
 	if spool.Size() == 0 {
 		return spool.Drop()
@@ -146,7 +143,7 @@ func putAside(spool *blob.Spool) error {
 	return spool.Suspend()
 }
 
-// catch brings a spool to where the body begins, with bytes that another member has.
+// catch fills a spool up to the start of the body, with bytes from another member.
 func (r *Receiver) catch(ctx context.Context, spool *blob.Spool, in Request) error {
 	size, from := spool.Size(), in.Part.From
 	if from > size || from == NoBytes && size < in.Total {
@@ -161,10 +158,10 @@ func (r *Receiver) catch(ctx context.Context, spool *blob.Spool, in Request) err
 	return nil
 }
 
-// fetchPause is how long a member that sends its part of an upload may send nothing.
+// fetchPause is the idle timeout for fetching part of an upload from another member.
 const fetchPause = 2 * peer.Limit
 
-// fetchMissing adds to a spool what the member that has most of the upload has beyond it.
+// fetchMissing appends the bytes that the spool lacks, from the member that has the most.
 func (r *Receiver) fetchMissing(ctx context.Context, spool *blob.Spool, in Request) error {
 	most, err := r.mostOf(ctx, in.name())
 	if err != nil {
@@ -210,7 +207,7 @@ func (r *Receiver) takeIn(spool *blob.Spool, in Request, exclude []string) error
 	if more > 0 {
 		return model.Problemf(model.Malformed, "Content-Range: the body is longer than it says")
 	}
-	if !errors.Is(err, io.EOF) { // the login may have ended meanwhile
+	if !errors.Is(err, io.EOF) { // the login may have expired meanwhile
 		return cut(n, err)
 	}
 	return nil

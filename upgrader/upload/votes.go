@@ -14,19 +14,19 @@ import (
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
-// lookEvery is how often is looked who is unable to vote: that is not on record.
+// lookEvery is the polling interval for members that cannot vote, which is not in the records.
 const lookEvery = 100 * time.Millisecond
 
-// awaitVotes waits until every member that can has voted. If one voted no, or
-// cannot vote, the error has the reasons of all.
+// awaitVotes waits until every member that can vote has done so. If any refuses or cannot vote, the
+// error lists all their reasons.
 func (d *distributor) awaitVotes(ctx context.Context, id string, limit time.Duration, what string, of func(*model.Staging) map[string]model.Vote) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	return d.collectVotes(ctx, id, limit, what, of)
 }
 
-// awaitAttests is awaitVotes for the members' checks of their copies. Their time does not run while
-// a member is still receiving the log up to the entry that sealed the archive.
+// awaitAttests is awaitVotes for attestations. The timeout does not run while a member is still
+// receiving the log up to the sealing entry.
 func (d *distributor) awaitAttests(ctx context.Context, id string, sealed uint64) error {
 	ctx, deadline := progress.Within(ctx, attest.Limit)
 	defer deadline.Stop()
@@ -52,7 +52,7 @@ func (d *distributor) awaitAttests(ctx context.Context, id string, sealed uint64
 	return d.collectVotes(ctx, id, attest.Limit, "verify its own copy", func(s *model.Staging) map[string]model.Vote { return s.Attests })
 }
 
-// collectVotes waits until ctx ends; limit and what are for the error.
+// collectVotes waits for the votes until ctx is done. limit and what are for the error message.
 func (d *distributor) collectVotes(ctx context.Context, id string, limit time.Duration, what string, of func(*model.Staging) map[string]model.Vote) error {
 	for {
 		changed := d.Records.Changed()
@@ -81,8 +81,8 @@ func (d *distributor) collectVotes(ctx context.Context, id string, limit time.Du
 	}
 }
 
-// unableAmong parts the named members into those that may vote yet, and the reasons
-// of those that report that they are unable: they are not waited for.
+// unableAmong splits the named members into those that may still vote, and the reasons of those
+// that report that they cannot.
 func (d *distributor) unableAmong(p ledger.Picture, names []string) (late, reasons []string) {
 	for id, why := range d.Cluster.Unable() {
 		if name := p.Members[id].Name; slices.Contains(names, name) {
@@ -101,7 +101,7 @@ func verdict(reasons []string) error {
 	return &model.Problem{Kind: model.Refused, Messages: reasons}
 }
 
-// await waits until the staging is over and answers what became of it.
+// await waits for the staging to end, and returns its outcome.
 func (d *distributor) await(ctx context.Context, id string) error {
 	for {
 		changed := d.Records.Changed()
@@ -121,7 +121,7 @@ func (d *distributor) await(ctx context.Context, id string) error {
 	}
 }
 
-// outcome is what became of a staging that is over.
+// outcome returns nil if an ended staging became the staged upgrade, and an error otherwise.
 func outcome(p ledger.Picture, id string) error {
 	if p.Upgrade != nil && p.Upgrade.ID == id {
 		return nil
@@ -129,7 +129,7 @@ func outcome(p ledger.Picture, id string) error {
 	return model.Problemf(model.Conflict, "the staging was dropped: the upload was refused, or it was unstaged")
 }
 
-// refusals are the reasons of all who said no, by the name of the member.
+// refusals returns the reasons of all negative votes, each prefixed with the member's name.
 func refusals(votes map[string]model.Vote, members map[string]model.Member) []string {
 	var all []string
 	for id, v := range votes {
@@ -141,7 +141,7 @@ func refusals(votes map[string]model.Vote, members map[string]model.Member) []st
 	return all
 }
 
-// silent names the members that are waited for and have not voted.
+// silent returns the names of the awaited members that have not voted.
 func silent(s *model.Staging, votes map[string]model.Vote, members map[string]model.Member) []string {
 	var names []string
 	for id, m := range members {

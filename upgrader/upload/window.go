@@ -6,13 +6,13 @@ import (
 )
 
 const (
-	chunksInFlight = 8 // of 512 KiB: 4 MiB; more is no faster, and everybody else's writes queue behind it
-	// slowChunk is the time for one chunk beyond which fewer are sent at once. On a slow link they
-	// would share it until each misses its deadline, and other writes would miss theirs.
+	chunksInFlight = 8 // of 512 KiB each; more is no faster, and delays other writes
+	// slowChunk is the time per chunk above which the window shrinks. On a slow link, parallel
+	// chunks would all miss their deadlines, and so would other writes.
 	slowChunk = 2 * time.Second
 )
 
-// window limits the chunks in flight to what the links carry. It begins with one.
+// window adapts the number of chunks in flight to the links' speed. It starts at one.
 type window struct {
 	mu          sync.Mutex
 	freed       sync.Cond
@@ -25,7 +25,7 @@ func newWindow() *window {
 	return w
 }
 
-// take waits for a place, which the chunks in flight free by their deadline.
+// take waits for a free slot. The wait is bounded by the deadlines of the chunks in flight.
 func (w *window) take() (free func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
