@@ -18,19 +18,19 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// errLost is of a data directory that was a member's and has neither log nor records.
+// errLost is returned for a member's data directory that has lost its log and records.
 var errLost = errors.New("open the cluster member: this data directory belongs to a member of a cluster, and its log and its records are missing: " +
 	"to copy them from the other members, start it with --join and a join token; to create a new cluster, give it an empty data directory")
 
-// beginning is how a member comes to be one.
+// beginning describes a member's state at startup.
 type beginning struct {
-	first   bool        // of a cluster that has no record yet
-	joining bool        // it is yet to be added
-	peers   []join.Peer // whom it asks for that
-	removed bool        // it was told in an earlier life that it is no member any more
+	first   bool        // it founds a cluster that has no record yet
+	joining bool        // it has yet to be added
+	peers   []join.Peer // the members to ask for that
+	removed bool        // an earlier process learned that it was removed
 }
 
-// prepare sees to what Raft needs before it starts.
+// prepare sets up the state that Raft needs before it starts.
 func (c Config) prepare(ctx context.Context) (b beginning, err error) {
 	fresh, err := consensus.Fresh(c.Store)
 	if err != nil {
@@ -65,7 +65,7 @@ func (c Config) issuer() authority.Issuer {
 	return authority.Issuer{Store: c.Store, Keys: c.Keys, Self: c.Self, Hosts: c.Hosts}
 }
 
-// bootstrap makes a cluster of this member alone, and the CA of its API.
+// bootstrap creates a cluster of this member alone, and its API CA.
 func (c Config) bootstrap(init fsm.ClusterInit) (err error) {
 	if fsm.Gate(fsm.OpAuthorityPut, init.Cluster) == nil {
 		begin, err := c.issuer().Found(init.Cluster.ID)
@@ -80,7 +80,7 @@ func (c Config) bootstrap(init fsm.ClusterInit) (err error) {
 	return consensus.Bootstrap(c.Store, c.Self, []fsm.Command{fsm.New(fsm.OpClusterInit, init)})
 }
 
-// enrol gets this member its certificate and writes down whom to ask next.
+// enrol obtains this member's certificate, and stores the peers to ask next.
 func (c Config) enrol(ctx context.Context) ([]join.Peer, error) {
 	csr, err := c.Keys.Request(c.Self.ID)
 	if err != nil {
@@ -90,7 +90,7 @@ func (c Config) enrol(ctx context.Context) ([]join.Peer, error) {
 	if err != nil {
 		return nil, err
 	}
-	if answer.Level != 0 { // before anybody adds this member
+	if answer.Level != 0 { // check compatibility before this member is added
 		if err := fsm.Released(answer.Level); err != nil {
 			return nil, fmt.Errorf("join %s: %w", c.Join.URL, err)
 		}
@@ -106,7 +106,7 @@ func (c Config) enrol(ctx context.Context) ([]join.Peer, error) {
 	return answer.Peers, datadir.BeginJoining(c.Dir, answer.Peers)
 }
 
-// begin does what is left once raft runs.
+// begin finishes the startup once Raft runs.
 func (n *Node) begin(ctx context.Context, b beginning) error {
 	switch {
 	case b.first:
@@ -117,8 +117,9 @@ func (n *Node) begin(ctx context.Context, b beginning) error {
 	return nil
 }
 
-// enter has the members add this one, and returns when it votes, if it is to, and
-// has the cluster's record. Refused, a member with something to come back to asks no more.
+// enter asks the members to add this one. It returns once the member has the cluster's record and,
+// unless it is an observer, a vote. After a refusal, a member with earlier data to return to stops
+// asking.
 func (n *Node) enter(ctx context.Context, peers []join.Peer) error {
 	ctx, cancel := context.WithTimeout(ctx, membership.JoinLimit)
 	defer cancel()
@@ -135,7 +136,7 @@ func (n *Node) enter(ctx context.Context, peers []join.Peer) error {
 	return err
 }
 
-// awaitRecord waits until the cluster's record is here, and the API has a certificate.
+// awaitRecord waits for the cluster's record and the API certificate.
 func (n *Node) awaitRecord(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -160,9 +161,9 @@ func (n *Node) awaitRecord(ctx context.Context) error {
 	}
 }
 
-// known is by what this member knows another one. Below protocol level 6, and until all keys
-// are on record there, that is a certificate of the cluster's CA. A joiner has no records: it was
-// given the keys of the others, or a certificate.
+// known returns the lookup by which this member authenticates others. Until protocol level 6 has
+// recorded all keys, a certificate from the cluster's CA suffices. A joiner has no records, and
+// relies on the keys or the certificate that it was given.
 func (c Config) known(peers []join.Peer) pki.Known {
 	joinsByKeys := slices.ContainsFunc(peers, func(p join.Peer) bool { return p.Key != "" })
 	return func(id string) (key string, ca bool) {
@@ -172,7 +173,7 @@ func (c Config) known(peers []join.Peer) pki.Known {
 			}
 			record, err := v.Cluster()
 			ca = record.CAKey != nil || errors.Is(err, fsm.ErrNotFound) && !joinsByKeys
-			return nil // of records that it cannot read this member knows the keys at least
+			return nil // keys stay usable even if the cluster record is unreadable
 		})
 		if err != nil {
 			c.Log.Error("look for the key of a member", "id", id, "error", err)

@@ -15,40 +15,38 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Config is what a Node is made of.
+// Config holds a Node's dependencies and settings.
 type Config struct {
 	Store *store.Store
 	Keys  *pki.Keys
 	Dir   string // the data directory
 
-	// Self is this member as it reports itself: id, name, API, raft address,
-	// version, image, platform, incarnation, boot, PID.
+	// Self is this member's report about itself: ID, name, API and Raft addresses, version, image,
+	// platform, incarnation, boot and PID.
 	Self model.Member
-	// Hosts are the names and addresses in the certificate of this member's API.
+	// Hosts are the names and addresses for the API certificate.
 	Hosts []string
-	// Listener is the member-to-member port, TCP; it may be inherited.
+	// Listener is the TCP member port. It may be inherited.
 	Listener net.Listener
 
-	// LeaderHint is the id of the member that led when the previous image of
-	// this process ended; it is asked first. It may be empty.
+	// LeaderHint, if set, is the ID of the leader before this process re-executed. That member is
+	// asked first.
 	LeaderHint string
 
-	// Init makes a cluster of one of an empty data directory. Its CA is made
-	// here. It is ignored once there is state.
+	// Init founds a cluster of one, with a new CA. It is ignored unless the data directory is
+	// empty.
 	Init *fsm.ClusterInit
-	// MayJoin is why a joiner of one version may not come to a cluster at another
-	// that is not newer, or nil; without it every one may.
+	// MayJoin, if set, can refuse a joiner whose version is not older than the cluster's.
 	MayJoin func(cluster, joiner string) error
-	// Join makes an empty data directory a member of a cluster. It is ignored
-	// once there is state.
+	// Join joins an existing cluster. It is ignored unless the data directory is empty.
 	Join *join.Invitation
 
-	// Traces takes the spans of what is done on behalf of clients; nil: nothing is recorded.
+	// Traces, if set, records the spans of clients' requests.
 	Traces *trace.Recorder
 	Log    *slog.Logger
 
-	before func(consensus.Log) consensus.Log // a log that fails when a test wants it to; nil
-	hold   time.Duration                     // replaces route.HoldLimit in tests; 0
+	before func(consensus.Log) consensus.Log // wraps the log to inject faults in tests
+	hold   time.Duration                     // overrides route.HoldLimit in tests
 }
 
 func (c Config) check() error {

@@ -16,10 +16,10 @@ import (
 	"github.com/theseusd/theseus/cluster/route"
 )
 
-// Unjoined is what a member waits for that is yet to be added, with what to do.
+// Unjoined describes the wait of a member that has yet to be added, with a remedy.
 const Unjoined = "it waits for the leader to add it and to send it the records. If there is no leader, start the members that are down; " + consensus.RecoverHint
 
-// Node is one member of the cluster. Its parts, each in a package of its own, do the work.
+// Node is one member of the cluster. It delegates the work to its parts.
 type Node struct {
 	Config
 	port    *port.Port
@@ -31,16 +31,14 @@ type Node struct {
 	cas     *authority.Authority
 	clock   *clock.Watch
 
-	life    context.Context // ends with Close
+	life    context.Context // cancelled by Close
 	end     context.CancelFunc
 	once    sync.Once
 	running sync.WaitGroup
 }
 
-// Open opens this member on an open store, and returns when it is one: in a
-// cluster of its own (Init), in the one it joined (Join), or, restarted, in the
-// one it is in; it does not wait for a leader then. The caller closes the Node
-// before the store.
+// Open starts a member on an open store. It founds a cluster (Init), joins one (Join), or resumes
+// its membership. A restarted member does not wait for a leader. Close the Node before the store.
 func Open(ctx context.Context, c Config) (*Node, error) {
 	if err := c.check(); err != nil {
 		return nil, err
@@ -59,7 +57,7 @@ func Open(ctx context.Context, c Config) (*Node, error) {
 	return n, nil
 }
 
-// start starts raft and then accepts connections; until then the kernel queues.
+// start starts Raft and then accepts connections, which the kernel queues until then.
 func start(c Config, b beginning) (*Node, error) {
 	c.Keys.Known = c.known(b.peers)
 	n := &Node{Config: c, port: port.New(c.Listener, c.Keys, c.Log)}
@@ -86,7 +84,7 @@ func start(c Config, b beginning) (*Node, error) {
 	return n, nil
 }
 
-// connect puts the parts together, from the bottom up.
+// connect wires up the parts, lowest layer first.
 func (n *Node) connect(b beginning) {
 	c, self := n.Config, n.Self
 	n.calls = port.NewCalls(n.port, self, n.raft, c.Traces, c.Log)
@@ -99,12 +97,11 @@ func (n *Node) connect(b beginning) {
 	n.clock = &clock.Watch{Config: clock.Config{Keys: c.Keys, Raft: n.raft, Store: c.Store, Self: self.ID, Log: c.Log}}
 }
 
-// Park stops accepting members' connections and leaves the listener open, so
-// that the kernel queues them for the next image of this process. Close, called
-// next, leaves the listener open too.
+// Park stops accepting members' connections but leaves the listener open, so that the kernel queues
+// them across an exec. A following Close also leaves it open.
 func (n *Node) Park() error { return n.port.Park() }
 
-// Close stops raft and ends every connection. It may be called again.
+// Close stops Raft and closes every connection. It is idempotent.
 func (n *Node) Close() error {
 	n.once.Do(func() {
 		n.end()
@@ -117,7 +114,7 @@ func (n *Node) Close() error {
 	return nil
 }
 
-// Run keeps this member's certificates fresh, and its address known, until ctx is over.
+// Run renews this member's certificates and keeps its recorded address current, until ctx is done.
 func (n *Node) Run(ctx context.Context) error {
 	var telling sync.WaitGroup
 	telling.Go(func() { n.members.TellAddress(ctx) })
@@ -141,5 +138,5 @@ func (n *Node) Run(ctx context.Context) error {
 
 const (
 	clockEvery = 10 * time.Minute
-	clockSoon  = time.Minute // while it is wrong: somebody sets it
+	clockSoon  = time.Minute // while the clock is wrong, to notice a fix quickly
 )

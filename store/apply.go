@@ -8,22 +8,22 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Entry is one committed entry of Raft's log: a command or chunk in Data, or a
-// configuration of Raft as it encodes it, in Config.
+// Entry is a committed log entry: a command or chunk in Data, or an encoded Raft configuration in
+// Config.
 type Entry struct {
 	Index, Term uint64
 	Data        []byte
 	Config      []byte
 }
 
-// codeStopped is the answer to what comes after an entry that could not be applied.
+// codeStopped is the answer code from the first entry that cannot be applied onwards.
 const codeStopped = "stopped"
 
-// Apply applies entries in order, all in one transaction unless one of them is a
-// mark (OpStateDigest) or has the index of WantDigest, and returns the answer of each.
-// What was applied before is skipped: its answer is its index alone. At an entry that
-// cannot be applied the store stops for good, see Fault. Called by Raft's FSM only, from
-// one goroutine.
+// Apply applies entries in order and returns their answers. It uses one transaction, split only at
+// a mark (OpStateDigest) or at WantDigest's index. An entry that was already applied is skipped,
+// and its answer holds only its index. An entry that cannot be applied stops the store; see Fault.
+//
+// Only Raft's FSM goroutine may call it.
 func (s *Store) Apply(entries []Entry) []fsm.Answer {
 	answers := make([]fsm.Answer, len(entries))
 	for i, e := range entries {
@@ -68,7 +68,7 @@ func refuse(answers []fsm.Answer) {
 	}
 }
 
-// applyAll applies all entries or none; done says how many could be.
+// applyAll applies all entries or none. done is the number that could be applied.
 func (s *Store) applyAll(entries []Entry, out []fsm.Answer) (done int, err error) {
 	if len(entries) == 0 {
 		return 0, nil
@@ -80,12 +80,12 @@ func (s *Store) applyAll(entries []Entry, out []fsm.Answer) (done int, err error
 			if err := applyIn(tx, s.table, entries, out, &done); err != nil {
 				return false, err
 			}
-			done = 0 // of a commit that fails nothing is left
+			done = 0 // a failed commit keeps nothing
 			return s.forms.mayBeOwn(tx) && onlyOfUsers(out), fsm.PutPosition(tx, end)
 		})
 	} else {
-		// Chunks change no record, so that their index can wait for the next
-		// command or snapshot: applied again they change nothing again.
+		// Chunks change no record and are harmless to apply again, so storing their index can wait
+		// for the next command or snapshot.
 		done, err = checkChunks(entries)
 	}
 	if err == nil {
@@ -97,8 +97,9 @@ func (s *Store) applyAll(entries []Entry, out []fsm.Answer) (done int, err error
 	return done, err
 }
 
-// onlyOfUsers reports whether members go by nothing of what was applied. Then it need not be synced now:
-// the log has it. What they go by has to last before it shows, or they might forget what they have acted upon.
+// onlyOfUsers reports whether the entries changed only user data. Such changes need no immediate
+// sync, since the log has them. State that members act on must be durable before it is visible, or
+// a crash could lose the reason for an action.
 func onlyOfUsers(answers []fsm.Answer) bool {
 	for _, a := range answers {
 		if !a.Users {
@@ -126,7 +127,7 @@ func checkChunks(entries []Entry) (done int, err error) {
 	return len(entries), nil
 }
 
-// applyIn counts in done what it has applied.
+// applyIn applies entries in tx. On an error, done is the number that succeeded.
 func applyIn(tx *bolt.Tx, table fsm.Table, entries []Entry, out []fsm.Answer, done *int) (err error) {
 	for i, e := range entries {
 		*done = i
@@ -149,8 +150,7 @@ func applyOne(tx *bolt.Tx, table fsm.Table, e Entry) (fsm.Answer, error) {
 	return table.Apply(tx, e.Index, e.Data)
 }
 
-// stopAt applies what came before the entry that could not be applied, and
-// refuses the rest.
+// stopAt applies the entries before the failing one, and refuses the rest.
 func (s *Store) stopAt(entries []Entry, out []fsm.Answer, done int, cause error) {
 	if _, err := s.applyAll(entries[:done], out[:done]); err != nil {
 		cause, done = errors.Join(cause, err), 0

@@ -7,25 +7,24 @@ import (
 	"github.com/theseusd/theseus/store/blob"
 )
 
-// Archive gives access to an archive by its digest in hex; ErrNotFound when this
-// member holds nothing of it.
+// Archive opens a package by its hex digest. It returns ErrNotFound if this member has no part of
+// it.
 func (s *Store) Archive(digest string) (*blob.Archive, error) { return blob.Open(s.current, digest) }
 
-// Uploads takes in what becomes an archive of this member.
+// Uploads returns the spool area for incoming packages.
 func (s *Store) Uploads() *blob.Uploads { return s.uploads }
 
-// ErrStubbed is returned for an archive that the log still refers to: whoever
-// replays the log, or is sent it, would miss the bytes. Compact the log first.
+// ErrStubbed is returned for a package that the log still refers to. Replaying or sending the log
+// would need its bytes, so compact the log first.
 var ErrStubbed = errors.New("the log still refers to it")
 
-// DropArchive removes an archive's file and returns its disk. That the records
-// do not speak of the archive any more is the caller's to see to. One that is
-// not here is dropped already.
+// DropArchive deletes a package's file, if it exists. The caller must ensure that the records no
+// longer refer to it.
 func (s *Store) DropArchive(digest string) error {
 	if !blob.ValidDigest(digest) {
 		return fmt.Errorf("drop archive %q: not a digest", digest)
 	}
-	err := s.log.Hold(func() error { // no chunk of it may come in between
+	err := s.log.Hold(func() error { // keep new chunks out meanwhile
 		stubbed, err := s.log.HasStub(digest)
 		if err != nil {
 			return err
@@ -41,8 +40,7 @@ func (s *Store) DropArchive(digest string) error {
 	return nil
 }
 
-// Archives are the digests of all archives that have a file here, known to the
-// records or not.
+// Archives returns the digests of all packages on disk, whether or not the records refer to them.
 func (s *Store) Archives() (digests []string, err error) {
 	err = s.current.use(func(g *generation) error {
 		digests, err = g.archives.Digests()

@@ -13,11 +13,9 @@ import (
 	"github.com/theseusd/theseus/internal/durable"
 )
 
-// Copy writes the records as of one moment to path, durably. Archives and log
-// stay out of it. For the trial run of another version, see package replay.
-//
-// A copy that is brief is removed soon and needs to outlive nothing: what the kernel has not
-// written to the disk by then it never writes.
+// Copy writes a consistent, durable copy of the records to path, without packages or log, for a
+// trial run; see package replay. With brief, the copy is short-lived and need not be durable, so it
+// may never reach the disk.
 func (s *Store) Copy(path string, brief bool) error {
 	err := s.view(func(tx *bolt.Tx) error {
 		if brief {
@@ -31,8 +29,8 @@ func (s *Store) Copy(path string, brief bool) error {
 	return nil
 }
 
-// unsyncedLimit is how many bytes a copy may leave to the kernel: much more, written at once,
-// would have the log wait for the disk.
+// unsyncedLimit is the largest copy that is left unsynced. Flushing a much larger one at once would
+// delay the log's writes.
 const unsyncedLimit = 256 << 20
 
 func copyBriefly(tx *bolt.Tx, path string) error {
@@ -48,13 +46,13 @@ func copyRecords(tx *bolt.Tx, to io.Writer, sync bool) error {
 	return err
 }
 
-// pieces writes a copy piece by piece. With sync it syncs every piece and then leaves the disk
-// to others for as long as it has used it itself: a member that copies its records also serves.
+// pieces writes a copy in pieces. With sync, it syncs each piece and then sleeps for as long as
+// that took, to leave the disk to the serving member.
 type pieces struct {
 	to    io.Writer
 	sync  bool
-	piece int64     // bytes since
-	began time.Time // the last pause
+	piece int64     // bytes since the last pause
+	began time.Time // end of the last pause
 }
 
 const pieceSize = 4 << 20
@@ -76,8 +74,8 @@ func (p *pieces) pause(written int64) (err error) {
 	return err
 }
 
-// ReadFrom has the kernel copy from one file to the other, which shares the blocks where the
-// file system can.
+// ReadFrom copies between files in the kernel, which shares blocks if the file system supports
+// that.
 func (p *pieces) ReadFrom(r io.Reader) (n int64, err error) {
 	to, is := p.to.(*os.File)
 	from, at, left := fileBehind(r)
@@ -87,7 +85,7 @@ func (p *pieces) ReadFrom(r io.Reader) (n int64, err error) {
 			continue
 		}
 		if err != nil || done == 0 {
-			break // it cannot between these files, or the error comes again below
+			break // unsupported for these files, or the fallback reports the error
 		}
 		n, left = n+int64(done), left-int64(done)
 		if err := p.pause(int64(done)); err != nil {
@@ -101,7 +99,7 @@ func (p *pieces) ReadFrom(r io.Reader) (n int64, err error) {
 	return n + rest, err
 }
 
-// fileBehind is the part of a file that r reads, if it does: this is how bbolt hands it out.
+// fileBehind returns the file section that r reads, if r has the form that bbolt passes.
 func fileBehind(r io.Reader) (f *os.File, at, size int64) {
 	limited, is := r.(*io.LimitedReader)
 	if !is {
@@ -116,7 +114,7 @@ func fileBehind(r io.Reader) (f *os.File, at, size int64) {
 	return f, at, min(size, limited.N)
 }
 
-// RecordsSize is the size of the records' file, in bytes.
+// RecordsSize returns the size of the records file in bytes.
 func (s *Store) RecordsSize() (size int64, err error) {
 	err = s.view(func(tx *bolt.Tx) error {
 		size = tx.Size()

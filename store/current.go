@@ -15,17 +15,16 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// current is the live generation, and lets another take its place while files are being
-// read: readers finish on the old ones, which close after them.
+// current holds the live generation. It can be swapped during reads: readers finish on the old
+// files, which are closed afterwards.
 type current struct {
 	log *slog.Logger
 
-	// mu is held for reading while a transaction begins or a write lasts, for
-	// writing while files change places.
+	// mu is read-locked to begin a transaction and during a write, and write-locked to swap files.
 	mu  sync.RWMutex
 	gen *generation // nil once closed
 
-	closing sync.WaitGroup // what is out of use
+	closing sync.WaitGroup // retired files
 }
 
 func (c *current) use(f func(*generation) error) error {
@@ -37,7 +36,7 @@ func (c *current) use(f func(*generation) error) error {
 	return f(c.gen)
 }
 
-// Generation is the name of the live one.
+// Generation returns the live generation's name.
 func (c *current) Generation() (name string, err error) {
 	err = c.use(func(g *generation) error {
 		name = g.name
@@ -46,7 +45,7 @@ func (c *current) Generation() (name string, err error) {
 	return name, err
 }
 
-// records begins to read the records; the caller ends it.
+// records begins a read of the records. The caller ends it.
 func (c *current) records() (r *boltfile.Reader, err error) {
 	err = c.use(func(g *generation) error {
 		r, err = g.records.Read()
@@ -55,14 +54,13 @@ func (c *current) records() (r *boltfile.Reader, err error) {
 	return r, err
 }
 
-// update changes the records.
 func (c *current) update(f func(*bolt.Tx) error) error {
 	return c.use(func(g *generation) error { return g.records.Update(f) })
 }
 
-// change changes the records by entries of the log, of which some can wait for the disk. What
-// this version panics with on the way is an error, and nothing of the change is left: a member
-// that ended there would do so at each start, and nobody would learn at which entry.
+// change applies log entries to the records. If f returns canWait, the sync may be deferred. A
+// panic in f is rolled back and returned as an error. Otherwise the member would crash at every
+// start without naming the entry.
 func (c *current) change(f func(*bolt.Tx) (canWait bool, err error)) (err error) {
 	defer func() {
 		if what := recover(); what != nil {
@@ -73,8 +71,7 @@ func (c *current) change(f func(*bolt.Tx) (canWait bool, err error)) (err error)
 	return c.use(func(g *generation) error { return g.records.UpdateLater(f) })
 }
 
-// ReadArchive begins to read an archive; the caller ends it. ErrNotFound when there
-// is none.
+// ReadArchive begins a read of a package, or returns ErrNotFound. The caller ends it.
 func (c *current) ReadArchive(digest string) (r *boltfile.Reader, err error) {
 	err = c.use(func(g *generation) error {
 		r, err = g.archives.Read(digest)
@@ -83,8 +80,8 @@ func (c *current) ReadArchive(digest string) (r *boltfile.Reader, err error) {
 	return r, err
 }
 
-// ReadChunk hands out the payload of a chunk, nil when it is not there. ErrNotFound
-// when there is no such archive.
+// ReadChunk passes a chunk's payload to read, or nil if the chunk is missing. It returns
+// ErrNotFound if there is no such package.
 func (c *current) ReadChunk(digest string, number uint32, read func(payload []byte) error) error {
 	tx, err := c.ReadArchive(digest)
 	if err != nil {
@@ -94,12 +91,12 @@ func (c *current) ReadChunk(digest string, number uint32, read func(payload []by
 	return tx.Look(func(tx *bolt.Tx) error { return read(blob.Payload(tx, number)) })
 }
 
-// PutChunks adds chunks to an archive, which is made if need be.
+// PutChunks adds chunks to a package, creating it if necessary.
 func (c *current) PutChunks(digest string, chunks []fsm.Chunk) error {
 	return c.use(func(g *generation) error { return g.archives.Put(digest, chunks) })
 }
 
-// PlaceArchive gives a file its name among the archives, unless there is one already.
+// PlaceArchive moves a file into place as a package, unless that package exists.
 func (c *current) PlaceArchive(path, digest string) (placed bool, err error) {
 	err = c.use(func(g *generation) error {
 		placed, err = g.archives.Place(path, digest)
@@ -108,7 +105,7 @@ func (c *current) PlaceArchive(path, digest string) (placed bool, err error) {
 	return placed, err
 }
 
-// dropArchive removes an archive; those who read it now finish undisturbed.
+// dropArchive deletes a package without disturbing current readers.
 func (c *current) dropArchive(digest string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -122,7 +119,7 @@ func (c *current) dropArchive(digest string) error {
 	return err
 }
 
-// swap makes next the live generation and hands back the one before.
+// swap makes next the live generation and returns the previous one.
 func (c *current) swap(next *generation) *generation {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -131,7 +128,7 @@ func (c *current) swap(next *generation) *generation {
 	return old
 }
 
-// retire closes in the background: readers may be out.
+// retire closes a file in the background, since it may still have readers.
 func (c *current) retire(closeFile func() error) {
 	c.closing.Go(func() {
 		if err := closeFile(); err != nil {
@@ -140,8 +137,8 @@ func (c *current) retire(closeFile func() error) {
 	})
 }
 
-// discard closes a generation that is out of use and removes its directory. That may
-// fail: what is left is removed at the next start.
+// discard closes a retired generation and deletes its directory. If that fails, the next start
+// cleans up.
 func (c *current) discard(old *generation) {
 	c.retire(old.close)
 	err := crash.Point("install-remove", func() error { return os.RemoveAll(old.dir) })

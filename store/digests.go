@@ -13,18 +13,18 @@ import (
 
 const (
 	digestsKept   = 8
-	digestsAtOnce = 2 // one more is not taken: whoever wants it marks again
+	digestsAtOnce = 2 // further marks are ignored; the requester marks again
 )
 
-// digests are the records' digests at the last marks.
+// digests holds the records' digests at the latest marks.
 type digests struct {
 	current *current
 	quit    chan struct{} // closed when the store closes
 
-	mu      sync.Mutex // held for what follows
+	mu      sync.Mutex // guards the fields below
 	ended   bool
 	running int
-	wanted  uint64 // an index to take a digest at, without a mark
+	wanted  uint64 // an index to digest at, without a mark
 	known   map[uint64]string
 	order   []uint64
 }
@@ -33,9 +33,8 @@ func newDigests(c *current) *digests {
 	return &digests{current: c, quit: make(chan struct{}), known: map[uint64]string{}}
 }
 
-// upToMark is how many entries go into one transaction: all of them, or those up
-// to a mark or the wanted index, which ends it so that the records can be read as of
-// its index.
+// upToMark returns how many entries go into one transaction. A mark or the wanted index ends the
+// transaction, so that the records can be read as of that index.
 func upToMark(entries []Entry, wanted uint64) (n int, mark bool) {
 	for i, e := range entries {
 		if e.Index == wanted || e.Config == nil && fsm.IsMark(e.Data) {
@@ -45,12 +44,12 @@ func upToMark(entries []Entry, wanted uint64) (n int, mark bool) {
 	return len(entries), false
 }
 
-// ErrPassed is returned when the records are wanted as of an index that they have passed.
+// ErrPassed is returned when the records are already past the requested index.
 var ErrPassed = errors.New("the records are at a later index")
 
-// WantDigest has the digest taken of the records as they are at an index, without a
-// mark in the log: at once if they are there, else when Apply comes by. DigestAt has
-// it then. One index is wanted at a time.
+// WantDigest requests a digest of the records at an index, without a mark in the log. It starts at
+// once if the records are at that index, or else when Apply reaches it. DigestAt returns the
+// result. Only one index can be pending.
 func (s *Store) WantDigest(index uint64) error {
 	s.digests.want(index)
 	switch at := s.Applied(); {
@@ -63,7 +62,7 @@ func (s *Store) WantDigest(index uint64) error {
 	if err != nil {
 		return err
 	}
-	// What is applied is committed first and counted afterwards.
+	// Apply commits before it advances Applied, so check again in the transaction.
 	if err := tx.Look(func(tx *bolt.Tx) error { return notPast(tx, index) }); err != nil {
 		tx.End()
 		return err
@@ -83,7 +82,7 @@ func notPast(tx *bolt.Tx, index uint64) error {
 	return nil
 }
 
-// want forgets what was taken before at that index: the file may have changed since.
+// want also discards an earlier digest at that index, since the file may have changed.
 func (d *digests) want(index uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -97,8 +96,8 @@ func (d *digests) isWanted() uint64 {
 	return d.wanted
 }
 
-// takeNow begins to digest the records as they are at index, beside whatever
-// is applied after it. Called from Apply, the only one to change them.
+// takeNow starts to digest the records at index, concurrently with later entries. It is called from
+// Apply, the only writer.
 func (d *digests) takeNow(index uint64) {
 	if !d.begin() {
 		return
@@ -111,7 +110,7 @@ func (d *digests) takeNow(index uint64) {
 	d.take(tx, index)
 }
 
-// take digests what tx reads, in a goroutine, and ends tx.
+// take digests tx in a goroutine, and ends tx.
 func (d *digests) take(tx *boltfile.Reader, index uint64) {
 	go func() {
 		defer tx.End()
@@ -156,7 +155,7 @@ func (d *digests) end(index uint64, sum string) {
 	}
 }
 
-// close has nothing new begin, and what is being read end at once.
+// close cancels running digests and prevents new ones.
 func (d *digests) close() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -166,8 +165,7 @@ func (d *digests) close() {
 	}
 }
 
-// DigestAt is the digest of the records as they were at a mark, if it was taken
-// here, is taken by now and is one of the last.
+// DigestAt returns the records' digest at a recent mark, if this member has finished computing it.
 func (s *Store) DigestAt(index uint64) (digest string, known bool) {
 	s.digests.mu.Lock()
 	defer s.digests.mu.Unlock()
@@ -175,7 +173,7 @@ func (s *Store) DigestAt(index uint64) (digest string, known bool) {
 	return digest, known
 }
 
-// Digest is View.Digest of the records as they are now.
+// Digest returns View.Digest of the current records.
 func (s *Store) Digest() (digest string, err error) {
 	err = s.View(func(v *fsm.View) error {
 		digest, err = v.Digest()

@@ -10,27 +10,28 @@ import (
 	"github.com/theseusd/theseus/store/raftlog"
 )
 
-// walLevel is the protocol level from which every member reads a Raft log in files of its own.
+// walLevel is the protocol level from which every member can read the log in package wal's format.
 const walLevel = 6
 
-// forms are those that files may have here. The release before can be rolled back to until the level is
-// raised, and does not know them all.
+// forms tracks which file formats may be used. Until the protocol level is raised, a rollback to a
+// release without the new formats is possible.
 type forms struct {
 	log  *raftlog.Log
 	slog *slog.Logger
 
-	own   bool // those of this release too; only who applies entries looks at it
+	own   bool // this release's formats are allowed; used only by the applying goroutine
 	moved sync.Once
 }
 
-// mayBeOwn reads the level. Records that cannot be read are found out elsewhere.
+// mayBeOwn updates own from the protocol level. Unreadable records are reported elsewhere.
 func (f *forms) mayBeOwn(tx *bolt.Tx) bool {
 	cluster, err := fsm.NewView(tx).Cluster()
 	f.own = err == nil && cluster.Level >= walLevel
 	return f.own
 }
 
-// use has the log in files of its own as soon as it may be. Where that fails it is as good where it is.
+// use moves the log to its own files once that is allowed. On failure the log keeps working where
+// it is.
 func (f *forms) use() {
 	if !f.own {
 		return

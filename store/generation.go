@@ -18,14 +18,13 @@ import (
 const (
 	currentFile = "CURRENT"
 	recordsFile = "records.db"
-	stateDir    = "state" // of the generations
+	stateDir    = "state" // holds the generations
 	archivesDir = "archives"
 	tmpSuffix   = ".tmp"
 )
 
-// generation is one directory of state: records and archives that belong
-// together. A snapshot from another member arrives as a new one, and CURRENT
-// says which one lives.
+// generation is one directory of records and their packages. A snapshot from another member arrives
+// as a new generation, and CURRENT names the live one.
 type generation struct {
 	name     string
 	dir      string
@@ -33,8 +32,8 @@ type generation struct {
 	archives *blob.Dir
 }
 
-// liveGeneration opens the generation that CURRENT names. If fresh, there may
-// be none yet, and the first one is made.
+// liveGeneration opens the generation that CURRENT names. If fresh is true and there is none, it
+// creates the first.
 func liveGeneration(state string, fresh bool) (*generation, error) {
 	name, err := liveName(state)
 	if fresh && errors.Is(err, os.ErrNotExist) {
@@ -49,7 +48,7 @@ func liveGeneration(state string, fresh bool) (*generation, error) {
 	return openGeneration(state, name)
 }
 
-// liveName is what CURRENT says.
+// liveName returns the content of CURRENT.
 func liveName(state string) (string, error) {
 	raw, err := os.ReadFile(filepath.Join(state, currentFile))
 	if err != nil {
@@ -88,11 +87,11 @@ func firstGeneration(state string) (string, error) {
 	return name, pointTo(state, name)
 }
 
-// generationName is new each time: a snapshot may come twice at the same index.
+// generationName returns a unique name, since a snapshot may arrive twice for one index.
 func generationName(index uint64) string { return fmt.Sprintf("g%d-%s", index, rand.Text()) }
 
-// removeLeftovers removes what a crash left: generations that are not the live
-// one, half written files, uploads that nobody can resume.
+// removeLeftovers cleans up after a crash: other generations, half-written files, and uploads that
+// cannot be resumed.
 func removeLeftovers(state, live string) error {
 	entries, err := os.ReadDir(state)
 	if err != nil {
@@ -123,7 +122,7 @@ func openGeneration(state, name string) (*generation, error) {
 
 func (g *generation) close() error { return errors.Join(g.records.Close(), g.archives.Close()) }
 
-// makeDir makes a directory that survives a crash.
+// makeDir creates a directory durably.
 func makeDir(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err

@@ -12,14 +12,14 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// Beside the position in Meta: the configuration of Raft, and where the store stopped.
+// Keys in fsm.Meta for Raft's configuration and for the entry at which the store stopped.
 var (
 	keyConfiguration = []byte("configuration")
 	keyStop          = []byte("stop")
 )
 
-// putConfiguration keeps the configuration that the entry at index sets, as
-// Raft encodes it, unless a later one is there.
+// putConfiguration stores the encoded configuration of the entry at index, unless a later one is
+// stored.
 func putConfiguration(tx *bolt.Tx, index uint64, encoded []byte) error {
 	if _, there := configurationIn(tx); there > index {
 		return nil

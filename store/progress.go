@@ -9,16 +9,16 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// progress is how far the store has come, for those who wait for it.
+// progress tracks the applied position and wakes its waiters.
 type progress struct {
 	mu      sync.Mutex
 	at      fsm.Position
 	stop    *StoppedError
 	closed  bool
-	moved   chan struct{} // closed and replaced whenever something above changes
-	changed chan struct{} // the same for the records
-	steered chan struct{} // the same for what members go by in them
-	halted  chan struct{} // closed with the stop
+	moved   chan struct{} // closed and replaced when a field above changes
+	changed chan struct{} // likewise when the records change
+	steered chan struct{} // likewise when records other than user data change
+	halted  chan struct{} // closed when the store stops
 }
 
 func newProgress(at fsm.Position) *progress {
@@ -31,7 +31,8 @@ func (p *progress) position() fsm.Position {
 	return p.at
 }
 
-// move notes a new position, whether records changed on the way, and whether members go by them.
+// move sets the position. records is whether any record changed, and steer whether one other than
+// user data did.
 func (p *progress) move(to fsm.Position, records, steer bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -47,7 +48,7 @@ func (p *progress) move(to fsm.Position, records, steer bool) {
 	}
 }
 
-// advance is move, but never back.
+// advance sets the position, but only forwards.
 func (p *progress) advance(to fsm.Position) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -101,7 +102,8 @@ func (p *progress) steer() <-chan struct{} {
 	return p.steered
 }
 
-// look reports whether index is reached, or what to wait for, or why never.
+// look reports whether index is applied. If not, it returns a channel to wait on, or an error if it
+// never will be.
 func (p *progress) look(index uint64) (reached bool, next <-chan struct{}, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

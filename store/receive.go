@@ -17,8 +17,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// incoming is a snapshot on its way in, unpacked as it comes into a generation
-// that has no name yet.
+// incoming is a snapshot being received. It is unpacked as it arrives, into a temporary directory.
 type incoming struct {
 	state string
 	name  string
@@ -49,7 +48,7 @@ func (r *incoming) dir() string { return filepath.Join(r.state, r.name+tmpSuffix
 
 func (r *incoming) Write(p []byte) (int, error) { return r.pipe.Write(p) }
 
-// finish makes the generation whole and gives it its name.
+// finish completes the generation and gives it its final name.
 func (r *incoming) finish() (*arrival, error) {
 	r.pipe.Close()
 	err := <-r.done
@@ -80,8 +79,8 @@ func (r *incoming) adopt() error {
 	})
 }
 
-// adoptRecords makes the records this member's own: they know what Raft knows
-// of them, and this version can read every one.
+// adoptRecords stores Raft's metadata in the received records, and checks that this version can
+// read them all.
 func adoptRecords(dir string, meta raft.SnapshotMeta) error {
 	db, err := boltfile.Open(filepath.Join(dir, recordsFile))
 	if err != nil {
@@ -109,25 +108,25 @@ func (r *incoming) cancel() error {
 	return os.RemoveAll(r.dir())
 }
 
-// arrival is a snapshot that was received whole and waits for Restore. Raft
-// carries it there as if it were its content.
+// arrival is a fully received snapshot that waits for Restore. Raft passes it to Restore in place
+// of the content.
 type arrival struct {
 	name string
 	meta raft.SnapshotMeta
 }
 
-// Read refuses: the content is in its place already.
+// Read always fails: the content is already in place.
 func (a *arrival) Read([]byte) (int, error) {
 	return 0, errors.New("a received snapshot is restored, not read")
 }
 
-// Close has nothing to close.
+// Close does nothing.
 func (a *arrival) Close() error { return nil }
 
-// arrivals are the snapshots that were received and are not restored yet.
+// arrivals holds the snapshots that were received but not yet restored.
 type arrivals struct {
 	mu  sync.Mutex
-	all map[string]*arrival // by id
+	all map[string]*arrival // by ID
 }
 
 func (a *arrivals) keep(one *arrival) {
@@ -148,8 +147,8 @@ func (a *arrivals) forget(id string) {
 	delete(a.all, id)
 }
 
-// drop removes a snapshot that could not be restored: the leader sends another one, and both may not fit
-// on the disk. One that is the live state by now stays for the next start.
+// drop deletes a snapshot that could not be restored, to make space for the leader's next one. If
+// it has already become the live generation, it is kept for the next start.
 func (a *arrivals) drop(one *arrival, state string) error {
 	live, err := liveName(state)
 	if err != nil || live == one.name {
@@ -159,8 +158,8 @@ func (a *arrivals) drop(one *arrival, state string) error {
 	return os.RemoveAll(filepath.Join(state, one.name))
 }
 
-// Restore is raft.FSM's Restore: it makes the snapshot that has arrived the
-// live state. Readers of the old state finish on it.
+// Restore implements raft.FSM. It makes a received snapshot the live state. Readers of the old
+// state finish on it.
 func (s *Store) Restore(content io.ReadCloser) error {
 	for {
 		wrapper, wrapped := content.(raft.ReadCloserWrapper)

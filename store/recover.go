@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// recover makes log, records and archives fit each other again after a crash, and
-// removes archives that nobody speaks of. Raft is not running yet.
+// recover reconciles log, records and packages after a crash, and deletes unreferenced packages. It
+// runs before Raft starts.
 func (s *Store) recover(g *generation) error {
 	at := s.progress.position()
 	if err := s.log.Fit(g.name, at); err != nil {
@@ -34,14 +34,14 @@ func (s *Store) recover(g *generation) error {
 	return g.archives.KeepOnly(known)
 }
 
-// others are those of stubs that are not known.
+// others returns the digests in stubs that are not in known.
 func others(stubs, known map[string]bool) map[string]bool {
 	some := maps.Clone(stubs)
 	maps.DeleteFunc(some, func(digest string, _ bool) bool { return known[digest] })
 	return some
 }
 
-// knownArchives are the archives that the records speak of.
+// knownArchives returns the packages that the records refer to.
 func knownArchives(view func(func(*bolt.Tx) error) error) (map[string]bool, error) {
 	known := map[string]bool{}
 	err := view(func(tx *bolt.Tx) error {
@@ -54,8 +54,7 @@ func knownArchives(view func(func(*bolt.Tx) error) error) (map[string]bool, erro
 	return known, err
 }
 
-// compact cuts applied entries from the log when they are all that still holds
-// an archive which the records have dropped.
+// compact drops applied log entries if they are the last reference to a package.
 func (s *Store) compact(at fsm.Position, known map[string]bool) error {
 	stubs, err := s.log.Stubs(at.Index)
 	if err != nil {
@@ -68,8 +67,8 @@ func (s *Store) compact(at fsm.Position, known map[string]bool) error {
 	return s.log.DeleteRange(0, at.Index)
 }
 
-// configured returns nil if the records can stand in for the log: Raft needs its
-// configuration from one of them.
+// configured returns nil if the records hold a Raft configuration, so that the log is not needed
+// for it.
 func configured(tx *bolt.Tx) error {
 	if _, index := configurationIn(tx); index == 0 {
 		return fsm.ErrNotFound

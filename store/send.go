@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// outgoing is a snapshot being sent: read transactions on records and archives,
-// which hold everything as it was while members go on writing.
+// outgoing is a snapshot being sent. Its read transactions keep records and packages consistent
+// while writes continue.
 type outgoing struct {
 	header streamHeader
 	txs    []*boltfile.Reader // in the order of the header's files
@@ -23,7 +23,7 @@ type outgoing struct {
 	done chan struct{}
 }
 
-// send begins to stream the records and the archives that belong to them.
+// send starts to stream the records and their packages.
 func (n Snapshots) send() (*raft.SnapshotMeta, io.ReadCloser, error) {
 	o := &outgoing{done: make(chan struct{})}
 	meta, err := n.load(o)
@@ -41,8 +41,8 @@ func (n Snapshots) send() (*raft.SnapshotMeta, io.ReadCloser, error) {
 	return meta, o, nil
 }
 
-// load begins the transactions. The records come first: whatever they speak of
-// was in the archives by then.
+// load begins the transactions. The records come first, so every chunk that they refer to is
+// already in its package.
 func (n Snapshots) load(o *outgoing) (*raft.SnapshotMeta, error) {
 	tx, err := n.store.current.records()
 	if err != nil {
@@ -63,7 +63,7 @@ func (n Snapshots) load(o *outgoing) (*raft.SnapshotMeta, error) {
 	for _, digest := range digests {
 		tx, err := n.store.current.ReadArchive(digest)
 		if errors.Is(err, fsm.ErrNotFound) {
-			continue // announced, and nothing of it has come yet
+			continue // announced, but no chunk has arrived
 		}
 		if err != nil {
 			return nil, err
@@ -74,8 +74,7 @@ func (n Snapshots) load(o *outgoing) (*raft.SnapshotMeta, error) {
 	return meta, nil
 }
 
-// belonging are the archives that go with the records: those that they speak
-// of, and those that the log up to there refers to.
+// belonging returns the packages that the records, or the log up to their index, refer to.
 func (n Snapshots) belonging(tx *bolt.Tx) ([]string, error) {
 	digests, err := n.store.log.Stubs(fsm.PositionIn(tx).Index)
 	if err != nil {
@@ -111,10 +110,10 @@ func (o *outgoing) end() {
 	}
 }
 
-// Read is the next of the stream.
+// Read reads from the stream.
 func (o *outgoing) Read(p []byte) (int, error) { return o.pipe.Read(p) }
 
-// Close ends the stream wherever it is, and its hold on the files.
+// Close aborts the stream and releases the files.
 func (o *outgoing) Close() error {
 	err := o.pipe.Close()
 	<-o.done

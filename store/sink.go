@@ -9,22 +9,22 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// errNoContent is returned for a sink that is closed before anything came.
+// errNoContent is returned when a sink is closed without any data.
 var errNoContent = errors.New("a snapshot arrived without content")
 
-// sink takes a snapshot in: nothing at all from this member, everything from another.
+// sink receives a snapshot: no data for a local one, and the whole stream for another member's.
 type sink struct {
 	store    *Store
 	meta     raft.SnapshotMeta
 	local    bool
-	incoming *incoming // from the first byte on
+	incoming *incoming // set at the first byte
 	closed   bool
 }
 
-// ID is what Open will know the snapshot by.
+// ID returns the snapshot's ID for Open.
 func (k *sink) ID() string { return k.meta.ID }
 
-// Write takes the next bytes of a snapshot from another member.
+// Write receives the next bytes of another member's snapshot.
 func (k *sink) Write(p []byte) (int, error) {
 	if k.incoming == nil {
 		r, err := receive(k.store.state, k.meta)
@@ -36,7 +36,7 @@ func (k *sink) Write(p []byte) (int, error) {
 	return k.incoming.Write(p)
 }
 
-// Close makes the snapshot last. May be called again.
+// Close makes the snapshot durable. It is idempotent.
 func (k *sink) Close() error {
 	if k.closed {
 		return nil
@@ -59,7 +59,7 @@ func (k *sink) Close() error {
 	return nil
 }
 
-// Cancel forgets what came.
+// Cancel discards the received data.
 func (k *sink) Cancel() error {
 	if k.closed || k.incoming == nil {
 		return nil

@@ -11,16 +11,16 @@ import (
 	"github.com/theseusd/theseus/store/raftlog"
 )
 
-// Size is how many bytes a member's data takes, and how many there is room for.
+// Size is a member's disk usage and capacity, in bytes.
 type Size struct {
 	Records  int64
 	Log      int64
-	Archives int64 // with the uploads that are on their way to be one
-	Free     int64 // on the file system, for a process without the right to the reserve
+	Archives int64 // including uploads in progress
+	Free     int64 // available to an unprivileged process
 	Disk     int64
 }
 
-// SizeOf looks at the files of the store in a directory, and reads none.
+// SizeOf measures the store in a directory without opening its files.
 func SizeOf(home string) (size Size, err error) {
 	var at unix.Statfs_t
 	if err := unix.Statfs(home, &at); err != nil {
@@ -51,7 +51,7 @@ func SizeOf(home string) (size Size, err error) {
 	return size, nil
 }
 
-// gone is err unless a file has been removed while its directory was read.
+// gone ignores the error for a file that was deleted while its directory was read.
 func gone(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

@@ -10,19 +10,18 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Snapshots is Raft's snapshot store. The records know up to where the log is
-// applied, so they are the one snapshot there is: taking it copies nothing,
-// sending it streams the files, and one that arrives becomes a generation of
-// its own that Restore makes the live one.
+// Snapshots is Raft's snapshot store. The records hold their applied index, so they are themselves
+// the only snapshot. Taking it copies nothing, and sending it streams the files. A received
+// snapshot becomes a new generation, which Restore activates.
 type Snapshots struct{ store *Store }
 
 var _ raft.SnapshotStore = Snapshots{}
 
-// Snapshots is this member's snapshot store. Raft must be told not to restore
-// at start (NoSnapshotRestoreOnStart): what it would restore is already here.
+// Snapshots returns this member's snapshot store. Set Raft's NoSnapshotRestoreOnStart, since the
+// state is already in place.
 func (s *Store) Snapshots() raft.SnapshotStore { return Snapshots{store: s} }
 
-// List returns the records as they are, once something was applied.
+// List returns the current records as the only snapshot, once anything has been applied.
 func (n Snapshots) List() (all []*raft.SnapshotMeta, err error) {
 	err = n.store.view(func(tx *bolt.Tx) error {
 		if meta := metaIn(tx); meta.Index > 0 {
@@ -47,8 +46,8 @@ func metaIn(tx *bolt.Tx) *raft.SnapshotMeta {
 
 func snapshotID(at fsm.Position) string { return fmt.Sprintf("%d-%d", at.Term, at.Index) }
 
-// Create begins to take a snapshot, or to receive one: Raft calls the same
-// method for both, and only what comes into the sink tells.
+// Create begins a local or a received snapshot. Raft calls it for both, and only the use of the
+// sink tells them apart.
 func (n Snapshots) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
 	configurationIndex uint64, _ raft.Transport) (raft.SnapshotSink, error) {
 	if err := n.store.Fault(); err != nil {
@@ -63,8 +62,8 @@ func (n Snapshots) Create(version raft.SnapshotVersion, index, term uint64, conf
 	}}, nil
 }
 
-// Open streams the records and archives as they are now, whatever the id; or
-// hands Restore the snapshot of that id that has just arrived.
+// Open returns the just received snapshot with that ID, for Restore. For any other ID it streams
+// the current records and packages.
 func (n Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if a := n.store.arrived.get(id); a != nil {
 		return &a.meta, a, nil
@@ -75,7 +74,7 @@ func (n Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	return n.send()
 }
 
-// Snapshot is raft.FSM's Snapshot. It copies nothing.
+// Snapshot implements raft.FSM. It copies nothing.
 func (s *Store) Snapshot() (raft.FSMSnapshot, error) {
 	if err := s.Fault(); err != nil {
 		return nil, err
@@ -83,11 +82,10 @@ func (s *Store) Snapshot() (raft.FSMSnapshot, error) {
 	return inPlace{}, nil
 }
 
-// inPlace is the snapshot that is already where it should be.
+// inPlace is a local snapshot, which needs no copy.
 type inPlace struct{}
 
-// Persist tells the sink that nothing will come. Raft closes it next (raft,
-// takeSnapshot).
+// Persist marks the sink as local. Raft closes it next, in takeSnapshot.
 func (inPlace) Persist(to raft.SnapshotSink) error {
 	own, ok := to.(*sink)
 	if !ok {
@@ -97,12 +95,11 @@ func (inPlace) Persist(to raft.SnapshotSink) error {
 	return nil
 }
 
-// Release has nothing to release.
+// Release does nothing.
 func (inPlace) Release() {}
 
-// witness raises what the records know of themselves to what Raft says of them:
-// entries that are none of the store's business, such as no-ops, count too, and
-// may be gone from the log next.
+// witness advances the records' position and configuration to Raft's. Entries that the store never
+// sees, such as no-ops, count too, and may be compacted next.
 func (n Snapshots) witness(meta raft.SnapshotMeta) error {
 	to := fsm.Position{Index: meta.Index, Term: meta.Term}
 	err := n.store.current.update(func(tx *bolt.Tx) error { return witnessIn(tx, meta) })

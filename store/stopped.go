@@ -14,28 +14,28 @@ import (
 	"github.com/theseusd/theseus/store/raftlog"
 )
 
-// StoppedError says that the store stopped: an entry of the log, or the records
-// in a snapshot, could not be read or written here. Guessing or skipping would make this
-// member's records differ from the others'. A version that can read the entry goes on from there.
+// StoppedError reports that the store has stopped, because a log entry or a snapshot's records
+// could not be read or written. Guessing or skipping would make the records diverge. A version that
+// can read the entry continues from there.
 type StoppedError struct {
 	Index  uint64 `json:"index"`
 	Reason string `json:"reason"`
 
-	// Digest is fsm.EntryDigest of the entry, "" if it was none that stopped the store. It
-	// is not written down: the entry is in the log.
+	// Digest is the entry's fsm.EntryDigest, or "" if no entry caused the stop. It is not stored,
+	// since the entry is in the log.
 	Digest string `json:"-"`
 
-	disk     bool // the entry can be applied: it was its disk that could not keep it
-	damaged  bool // Reason is a DamagedError's, which says what to do
+	disk     bool // the entry is valid, but the disk failed
+	damaged  bool // Reason is from a DamagedError, and includes the remedy
 	replaced bool // see raftlog.ErrReplaced and ErrOutvoted
-	again    bool // ErrOutvoted, though it has taken the records of the others lately
+	again    bool // ErrOutvoted despite a recent resync
 }
 
 func (e *StoppedError) Error() string {
 	return fmt.Sprintf("stopped at log entry %d: %s", e.Index, e.Reason)
 }
 
-// Remedy is what to do, or what the member does by itself.
+// Remedy describes what the operator should do, or what the member does automatically.
 func (e *StoppedError) Remedy() string {
 	switch {
 	case e.replaced:
@@ -57,24 +57,24 @@ func (e *StoppedError) Remedy() string {
 
 func ofDamage(err error) bool { return errors.As(err, new(*boltfile.DamagedError)) }
 
-// Fault is a *StoppedError once the store has stopped, nil normally.
+// Fault returns a *StoppedError once the store has stopped, and nil before.
 func (s *Store) Fault() error { return s.progress.fault() }
 
-// Stopped is closed when Fault begins to be one.
+// Stopped returns a channel that is closed when the store stops.
 func (s *Store) Stopped() <-chan struct{} { return s.progress.halted }
 
 func (s *Store) stop(stop *StoppedError) {
 	s.slog.Error("store stopped", "index", stop.Index, "reason", stop.Reason, "remedy", stop.Remedy())
 	s.progress.halt(stop)
-	// If it is the disk that fails, this will fail too; the next start finds out again.
+	// If the disk is failing, this fails too, and the next start finds the problem again.
 	err := s.current.update(func(tx *bolt.Tx) error { return putStop(tx, stop) })
 	if err != nil {
 		s.slog.Error("record that the store stopped", "error", err)
 	}
 }
 
-// DiskRecovered returns nil if it was the disk that stopped the store, and the disk takes
-// writes again: a restart of this version goes on where it stopped. It may be called again.
+// DiskRecovered returns nil if the disk stopped the store and now accepts writes again, so that a
+// restart will continue. It can be polled.
 func (s *Store) DiskRecovered() error {
 	var stop *StoppedError
 	if !errors.As(s.Fault(), &stop) || !stop.disk {
@@ -84,11 +84,11 @@ func (s *Store) DiskRecovered() error {
 	if !errors.Is(err, boltfile.ErrLost) {
 		return err
 	}
-	other := filepath.Join(s.state, "written"+tmpSuffix) // the records take nothing more in this life
+	other := filepath.Join(s.state, "written"+tmpSuffix) // records.db accepts no writes until a restart
 	return errors.Join(durable.WriteBytes(other, 0o600, make([]byte, os.Getpagesize())), durable.Remove(other))
 }
 
-// applies returns nil if entries can be applied here; none of it is kept.
+// applies returns nil if entries can be applied, and discards their effect.
 func (s *Store) applies(entries []Entry) error {
 	err := s.current.change(func(tx *bolt.Tx) (bool, error) {
 		if err := applyIn(tx, s.table, entries, make([]fsm.Answer, len(entries)), new(int)); err != nil {
@@ -102,11 +102,11 @@ func (s *Store) applies(entries []Entry) error {
 	return err
 }
 
-// errJustTrying ends a transaction that must not last.
+// errJustTrying rolls a transaction back.
 var errJustTrying = errors.New("just trying")
 
-// tryAgain looks, when the store stopped in an earlier life, whether it can go
-// on now: a newer version may read what an older one could not.
+// tryAgain checks whether a store that stopped in an earlier process can continue. A newer version
+// may be able to read the entry.
 func (s *Store) tryAgain() error {
 	var stop *StoppedError
 	err := s.view(func(tx *bolt.Tx) (err error) {
@@ -130,7 +130,7 @@ func (s *Store) tryAgain() error {
 	return s.current.update(func(tx *bolt.Tx) error { return fsm.Meta(tx).Delete(keyStop) })
 }
 
-// digestAt is fsm.EntryDigest of the entry with an index, "" for a configuration.
+// digestAt returns fsm.EntryDigest of the entry at index, or "" for a configuration.
 func digestAt(index uint64, entries []Entry) string {
 	for _, e := range entries {
 		if e.Index == index && e.Config == nil {
@@ -140,7 +140,7 @@ func digestAt(index uint64, entries []Entry) string {
 	return ""
 }
 
-// pendingIn are the commands in a log after an index, up to another.
+// pendingIn returns the log's commands in the range (after, through].
 func pendingIn(log *raftlog.Log, after, through uint64) ([]Entry, error) {
 	logs, err := log.Pending(after, through)
 	var entries []Entry
@@ -150,45 +150,44 @@ func pendingIn(log *raftlog.Log, after, through uint64) ([]Entry, error) {
 	return entries, err
 }
 
-// ErrOutvoted is why the store stopped when a majority of the voters has other records
-// at the same index.
+// ErrOutvoted is the reason for a stop when a majority of voters has different records at the same
+// index.
 var ErrOutvoted = errors.New("its records differ from those of a majority of the members")
 
-// ResyncHint is how a member gets the records of the others, which are the leader's.
+// ResyncHint tells an operator how to resync a member from the leader.
 const ResyncHint = "make an empty file named resync in its data directory and restart it: it sets its records aside and copies those of the leader"
 
-// Outvoted stops the store, since its records at index differ from those of a majority.
-// again: it has taken those of the others lately, which has not helped, and is not
-// to be done once more without a person.
+// Outvoted stops the store because its records at index differ from the majority's. again means
+// that a recent resync did not help, so the next one is left to an operator.
 func (s *Store) Outvoted(index uint64, again bool) {
 	stop := &StoppedError{Index: index, Reason: ErrOutvoted.Error(), replaced: !again, again: again}
 	s.slog.Error("store stopped", "index", index, "reason", stop.Reason, "remedy", stop.Remedy())
 	s.progress.halt(stop)
 }
 
-// AwaitsPerson reports whether nothing that this member can do by itself has the store go on.
+// AwaitsPerson reports whether only an operator can recover the stopped store.
 func (s *Store) AwaitsPerson() bool {
 	var stop *StoppedError
 	return errors.As(s.Fault(), &stop) && (stop.again || stop.damaged)
 }
 
-// Replaced reports whether the store stopped since the records of the others count and
-// its own do not: for ErrReplaced, or for ErrOutvoted.
+// Replaced reports whether the store stopped because the others' records override its own
+// (raftlog.ErrReplaced or ErrOutvoted).
 func (s *Store) Replaced() bool {
 	var stop *StoppedError
 	return errors.As(s.Fault(), &stop) && stop.replaced
 }
 
-// haltReplaced is not written down: the next life meets the same entry again.
+// haltReplaced stops the store without recording it: after a restart the same entry arrives again.
 func (s *Store) haltReplaced(index uint64) {
 	stop := &StoppedError{Index: index, Reason: raftlog.ErrReplaced.Error(), replaced: true}
 	s.slog.Error("store stopped", "index", stop.Index, "reason", stop.Reason)
 	s.progress.halt(stop)
 }
 
-// haltDamaged stops the store at the first read of damaged records: a member that leads
-// reads them before each write, and would refuse all and lead on. One that is not open yet does not
-// open.
+// haltDamaged stops the store at the first read of damaged records. Otherwise a leader, which reads
+// them before each write, would refuse every write and keep leading. During Open, the damage fails
+// Open instead.
 func (s *Store) haltDamaged(err error) {
 	if !ofDamage(err) || s.progress == nil || s.Fault() != nil {
 		return

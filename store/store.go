@@ -16,13 +16,12 @@ import (
 	"github.com/theseusd/theseus/store/raftlog"
 )
 
-// Options are what Open needs besides a directory. The zero value works.
+// Options are optional settings for Open.
 type Options struct {
 	Log *slog.Logger // nil discards
 }
 
-// Store is one member's memory. Its methods may be called from any goroutine,
-// where they do not say otherwise.
+// Store is one member's persistent state. Its methods are safe for concurrent use unless noted.
 type Store struct {
 	slog     *slog.Logger
 	state    string // the directory of generations
@@ -37,8 +36,8 @@ type Store struct {
 	trials   *trials
 }
 
-// Open opens the store below dir, makes it in an empty directory, and recovers
-// from what a crash left. One process may hold it at a time.
+// Open opens or creates the store in dir, and recovers from any crash. Only one process can have it
+// open.
 func Open(dir string, o Options) (*Store, error) {
 	s := &Store{slog: o.Log, state: filepath.Join(dir, stateDir), table: fsm.NewTable(), arrived: arrivals{all: map[string]*arrival{}}}
 	if s.slog == nil {
@@ -54,12 +53,12 @@ func Open(dir string, o Options) (*Store, error) {
 }
 
 func (s *Store) open(dir string) (err error) {
-	if _, err := liveName(s.state); err != nil { // what it names came after the directory was synced
+	if _, err := liveName(s.state); err != nil { // if CURRENT exists, the directory was already synced
 		if err := makeDir(s.state); err != nil {
 			return err
 		}
 	}
-	// The log first: bbolt's lock on it keeps a second process from tidying up here.
+	// Open the log first: its bbolt lock keeps a second process from cleaning up here.
 	if s.log, err = raftlog.Open(dir, s.current); err != nil {
 		return err
 	}
@@ -92,8 +91,8 @@ func (s *Store) open(dir string) (err error) {
 	return s.tryAgain()
 }
 
-// Close waits for readers and for snapshots that are being sent. Raft must be
-// shut down before. May be called again.
+// Close waits for readers and outgoing snapshots, and closes the store. Shut Raft down first. Close
+// is idempotent.
 func (s *Store) Close() error {
 	if s.progress != nil {
 		s.progress.end()
@@ -106,25 +105,23 @@ func (s *Store) Close() error {
 	return err
 }
 
-// Applied is the index in Raft's log of the last entry applied here.
+// Applied returns the index of the last applied entry.
 func (s *Store) Applied() uint64 { return s.progress.position().Index }
 
-// WaitApplied returns nil once the entry at index is applied here. It fails when
-// ctx ends, the store has stopped (StoppedError) or is closed.
+// WaitApplied waits until the entry at index is applied. It fails if ctx is done, or the store is
+// stopped (StoppedError) or closed.
 func (s *Store) WaitApplied(ctx context.Context, index uint64) error {
 	return s.progress.wait(ctx, index)
 }
 
-// Changed is closed at the next change of the records; ask again after that,
-// and before reading, so that no change is missed.
+// Changed returns a channel that is closed at the next change of the records. Get it before
+// reading, so that no change is missed.
 func (s *Store) Changed() <-chan struct{} { return s.progress.change() }
 
-// Steered is Changed for who needs nothing of what is only kept for users: their writes do not
-// wake it.
+// Steered is like Changed, but ignores changes to user data.
 func (s *Store) Steered() <-chan struct{} { return s.progress.steer() }
 
-// View reads the records as of one moment. f may be called again only by
-// calling View again, and must not keep what it was handed.
+// View calls f once with a consistent view of the records. f must not retain the view.
 func (s *Store) View(f func(*fsm.View) error) error {
 	return s.view(func(tx *bolt.Tx) error { return f(fsm.NewView(tx)) })
 }
@@ -139,9 +136,9 @@ func (s *Store) view(f func(*bolt.Tx) error) (err error) {
 	return tx.Look(f)
 }
 
-// Gate reports whether an entry of the log may be proposed in a cluster: every member can
-// read it. See Try for whether they can apply it.
+// Gate returns an error unless every member of the cluster can read the entry. Try checks whether
+// it can be applied.
 func (s *Store) Gate(data []byte, cluster model.Cluster) error { return s.table.Gate(data, cluster) }
 
-// Log is this member's part in Raft's log. One Raft may use it at a time.
+// Log returns this member's Raft log. Only one Raft instance may use it at a time.
 func (s *Store) Log() *raftlog.Log { return s.log }

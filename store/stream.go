@@ -16,14 +16,13 @@ import (
 	"github.com/theseusd/theseus/internal/durable"
 )
 
-// A snapshot on the wire is a header in JSON after its length in 4 bytes, the
-// files it lists one after the other, and the CRC-32C of all that in 4 bytes.
-// Numbers are big-endian. Members of two versions exchange it, so a change
-// needs a new format number, and the cluster version that allows it.
+// A snapshot stream consists of a 4-byte length, a JSON header of that length, the files that the
+// header lists, and a 4-byte CRC-32C of all that. Numbers are big-endian. Different versions
+// exchange snapshots, so any change needs a new format number, gated by the cluster version.
 const (
 	streamFormat    = 1
 	streamMaxHeader = 1 << 20
-	streamEnds      = 4 + 4 // length and sum
+	streamEnds      = 4 + 4 // length and checksum
 )
 
 type streamHeader struct {
@@ -34,13 +33,13 @@ type streamHeader struct {
 }
 
 type streamFile struct {
-	Name string `json:"name"` // records.db, or the digest of an archive
+	Name string `json:"name"` // records.db, or a package's digest
 	Size int64  `json:"size"`
 }
 
 func castagnoli() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) }
 
-// size of the whole stream.
+// size returns the length of the whole stream.
 func (h streamHeader) size() int64 {
 	n := int64(streamEnds + len(h.encode()))
 	for _, f := range h.Files {
@@ -52,7 +51,7 @@ func (h streamHeader) size() int64 {
 func (h streamHeader) encode() []byte {
 	raw, err := json.Marshal(h)
 	if err != nil {
-		panic(fmt.Sprintf("snapshot header: %v", err)) // numbers and hex
+		panic(fmt.Sprintf("snapshot header: %v", err)) // holds only numbers and plain names
 	}
 	return raw
 }
@@ -75,8 +74,7 @@ func pack(w io.Writer, h streamHeader, body func(io.Writer) error) error {
 	return err
 }
 
-// unpack reads a stream into the files of a generation in dir, which is there
-// and empty, and syncs each.
+// unpack writes a stream's files into the existing, empty dir, and syncs each.
 func unpack(r io.Reader, dir string) (streamHeader, error) {
 	sum := crc32.New(castagnoli())
 	both := io.TeeReader(r, sum)
@@ -108,8 +106,7 @@ func readHeader(r io.Reader) (h streamHeader, err error) {
 	return decodeStreamHeader(raw)
 }
 
-// decodeStreamHeader looks at the format first: what else a later one holds
-// cannot be known.
+// decodeStreamHeader checks the format number first, since a later format may have other fields.
 func decodeStreamHeader(raw []byte) (h streamHeader, err error) {
 	var format struct {
 		Format int `json:"format"`
@@ -126,8 +123,8 @@ func decodeStreamHeader(raw []byte) (h streamHeader, err error) {
 	return h, h.check()
 }
 
-// check allows the records first, then archives, each once: nothing else may
-// become a file.
+// check allows only the records followed by distinct packages, so that a stream cannot create other
+// files.
 func (h streamHeader) check() error {
 	if len(h.Files) == 0 || h.Files[0].Name != recordsFile {
 		return errors.New("its header does not begin with the records")
@@ -169,7 +166,7 @@ func checkEnd(r io.Reader, sum uint32) error {
 	return nil
 }
 
-// early is io.ErrUnexpectedEOF for a stream that ends where more should come.
+// early turns io.EOF into io.ErrUnexpectedEOF.
 func early(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF

@@ -10,33 +10,31 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// trials are entries that a leader applies before it puts them into the log, and
-// rolls back: one that cannot be applied would stop every member.
-//
-// A trial changes the records for a moment, as Apply does, and waits for it. So all that
-// wait at one time are tried together, one after the other.
+// trials tests entries on the leader before they enter the log, by applying them and rolling back.
+// An entry that cannot be applied would stop every member. A trial needs the same write lock as
+// Apply, so all waiting entries are tried in one batch.
 type trials struct {
 	current *current
 	table   fsm.Table
 
-	mu      sync.Mutex // held for what follows
+	mu      sync.Mutex // guards waiting
 	waiting []*trial
 }
 
 type trial struct {
 	data  []byte
-	ended chan error // gets one
+	ended chan error // receives one result
 }
 
-// ErrUnfit is of an entry at which every member would stop.
+// ErrUnfit is returned for an entry that would stop every member.
 var ErrUnfit = errors.New("it cannot be applied")
 
-// Try reports whether an entry that is not in the log yet can be applied to the records as
-// they are now; if not, the error is ErrUnfit, or says why the records take nothing. What it
-// is answered, a conflict too, is no error.
+// Try checks that a proposed entry can be applied to the current records. It returns ErrUnfit, or
+// the error that keeps the records from being written. A negative answer, such as a conflict, is
+// not an error.
 func (s *Store) Try(data []byte) error {
 	if fsm.IsChunk(data) {
-		return nil // it changes no record
+		return nil // a chunk changes no record
 	}
 	one := &trial{data: data, ended: make(chan error, 1)}
 	if s.trials.join(one) {
@@ -45,7 +43,7 @@ func (s *Store) Try(data []byte) error {
 	return <-one.ended
 }
 
-// run tries all that wait by the time that the records are free.
+// run tries all entries that are waiting once it has the write lock.
 func (t *trials) run() {
 	var all []*trial
 	try := func(tx *bolt.Tx) (bool, error) {
@@ -68,13 +66,13 @@ func (t *trials) run() {
 		if errors.Is(err, errJustTrying) {
 			return
 		}
-		if all == nil { // the records take no change at all
+		if all == nil { // the records cannot be written at all
 			for _, one := range t.take() {
 				one.ended <- err
 			}
 			return
 		}
-		// What it has left behind is gone with the transaction: the others are tried in a new one.
+		// The rollback discarded its effects. The remaining entries get a new transaction.
 		if !ofDamage(err) {
 			err = fmt.Errorf("%w: %w", ErrUnfit, err)
 		}
@@ -83,7 +81,7 @@ func (t *trials) run() {
 	}
 }
 
-// join reports whether t is the first to wait, who tries all others with its own.
+// join queues a trial, and reports whether it is the first, whose caller runs the batch.
 func (t *trials) join(one *trial) (first bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
