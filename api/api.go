@@ -18,7 +18,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Cluster is what the API asks of the member's place in the cluster.
+// Cluster is the API's interface to the cluster.
 type Cluster interface {
 	access.Cluster
 	Standing
@@ -28,31 +28,31 @@ type Cluster interface {
 	metrics.Cluster
 }
 
-// Standing is how the member stands in the cluster.
+// Standing reports this member's view of the cluster.
 type Standing interface {
 	Leader() (id string, ok bool)
-	// Removed reports whether this member was taken out of the cluster.
+	// Removed reports whether this member was removed from the cluster.
 	Removed() bool
-	// Unable are the members that cannot do their part in the cluster, by id, with the reason.
+	// Unable returns, by ID, the members that cannot work, each with its reason.
 	Unable() map[string]string
-	// NoLeader is why this member knows no leader; "" is that it knows one.
+	// NoLeader returns why this member knows no leader, or "" if it knows one.
 	NoLeader() string
 }
 
-// Control does what operators ask of the upgrade.
+// Control handles operators' requests about the upgrade.
 type Control interface {
 	Staging
 	Rollout
 	Steering
 }
 
-// Migrations are those at work on this member.
+// Migrations gives access to the migrations that run on this member.
 type Migrations interface {
-	// Pass is what the migration may do that was handed the secret.
+	// Pass returns the permissions of the migration that holds secret.
 	Pass(secret string) (model.Pass, bool)
 }
 
-// Deps are the floors below.
+// Deps holds the API's dependencies.
 type Deps struct {
 	Store      *store.Store
 	Cluster    Cluster
@@ -69,34 +69,34 @@ type Deps struct {
 	Notifier   Notifier
 	Services   Services
 	Process    Process
-	Self       model.Member // this member, as it reports itself
+	Self       model.Member // this member's identity and version
 
-	// Contained is for the first process of a container, which cannot be exchanged.
+	// Contained is true for a container's first process, which cannot upgrade itself.
 	Contained bool
-	// MetricsPublic has everybody read the metrics.
+	// MetricsPublic serves the metrics without a login.
 	MetricsPublic bool
 }
 
-// Process is this member as a process.
+// Process gives access to the daemon's process state.
 type Process interface {
 	metrics.Process
 	rebar.Process
 }
 
-// records are what the cluster has agreed on, as this member has it.
+// records reads this member's copy of the replicated records.
 type records interface {
 	View(read func(*fsm.View) error) error
 }
 
-// API answers HTTP requests. It may serve before the floors below are open:
-// requests that need them wait for SetReady.
+// API is the HTTP handler. It can serve before its dependencies are open: requests that need them
+// wait for SetReady.
 type API struct {
 	log     *slog.Logger
 	router  *rest.Router
 	gate    gate
 	metrics *metrics.Registry
 
-	// SetReady fills in what follows: no request gets there before.
+	// SetReady sets the fields below. No request reaches them earlier.
 	access    *access.Control
 	member    memberRoutes
 	users     userRoutes
@@ -119,7 +119,7 @@ type API struct {
 	services  serviceRoutes
 }
 
-// New makes an API that is not ready yet.
+// New returns an API that waits for SetReady.
 func New(log *slog.Logger) *API {
 	a := &API{log: log, router: rest.New(log, translated), gate: gate{started: make(chan struct{})}, metrics: metrics.New()}
 	a.router.Count(a.metrics)
@@ -127,18 +127,17 @@ func New(log *slog.Logger) *API {
 	return a
 }
 
-// AllowOrigins lets pages of other origins use the API in a browser; "*" lets all read. Call it
-// before there are any requests.
+// AllowOrigins lets browser pages from other origins use the API; "*" gives all origins read
+// access. Call it before serving.
 func (a *API) AllowOrigins(origins []string) error { return a.router.AllowOrigins(origins) }
 
-// Trace has r record the requests. Call it before there are any.
+// Trace records requests in r. Call it before serving.
 func (a *API) Trace(r *trace.Recorder) { a.router.Trace(r) }
 
-// Awaits says what this member waits for before SetReady, and what to do.
+// Awaits sets the reason and remedy that requests are given until SetReady.
 func (a *API) Awaits(what string) { a.gate.awaited.Store(&what) }
 
-// SetReady hands over the floors below and lets waiting requests go on. It is
-// called once.
+// SetReady installs the dependencies and releases waiting requests. Call it once.
 func (a *API) SetReady(d Deps) {
 	a.access = access.New(access.Config{Records: d.Store, Cluster: d.Cluster, Pass: d.Migrations.Pass, Through: d.Self.Name, Log: a.log})
 	a.member = memberRoutes{self: d.Self, contained: d.Contained, store: d.Store, leader: d.Cluster.Leader, issues: d.Status.Issues, issue: a.access.Issue}
@@ -161,16 +160,17 @@ func (a *API) SetReady(d Deps) {
 	a.services = serviceRoutes{services: d.Services, page: a.tracked.page}
 	a.past = historyRoutes{records: d.Store}
 	a.notified = notificationRoutes{notifier: d.Notifier, records: d.Store, access: a.access}
-	// Before the gate: who is answered from then on must not see less time pass than the metrics say.
+	// Open the metrics before the gate, so that their durations never start earlier than a client's
+	// first response.
 	a.metrics.Open(metrics.Sources{Self: d.Self, Process: d.Process, Cluster: d.Cluster, Status: d.Status, Checks: a.gate.holding})
 	a.gate.open(d)
 }
 
-// Run does what is due while no request waits for it, from SetReady until ctx is over.
+// Run does the API's background work. Call it after SetReady; it returns when ctx is done.
 func (a *API) Run(ctx context.Context) error { return a.access.Run(ctx) }
 
-// SetDraining is for a server that is about to leave: while it does, every answer ends
-// its connection, and /readyz fails.
+// SetDraining marks a server that is about to restart. While it is set, every response closes its
+// connection and /readyz fails.
 func (a *API) SetDraining(draining bool) {
 	a.gate.draining.Store(draining)
 	a.router.SetDraining(draining)
@@ -178,6 +178,6 @@ func (a *API) SetDraining(draining bool) {
 
 func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) { a.router.ServeHTTP(w, r) }
 
-// Shapes are the types of what this API answers to reading, by route and place. It may
-// be called again.
+// Shapes returns the JSON types in the responses to reads, by route and position. It is safe to
+// repeat.
 func (a *API) Shapes(ctx context.Context) (map[string]string, error) { return a.router.Shapes(ctx) }

@@ -8,10 +8,10 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Authorities are the CAs that clients of the API trust.
+// Authorities manages the CAs that API clients trust.
 type Authorities interface {
 	CAs(ctx context.Context) ([]model.CA, error)
-	// RotateCA makes a new one, which takes the place of the current one once that is retired.
+	// RotateCA creates a new CA, which takes over when the current one is retired.
 	RotateCA(ctx context.Context) error
 	RetireCA(ctx context.Context) error
 }

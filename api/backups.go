@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Backups are files with the cluster's records, each on a member.
+// Backups manages the backup files that the members store.
 type Backups interface {
 	Make(ctx context.Context, reason, by string) (model.Backup, error)
 	List(ctx context.Context) (model.BackupList, error)
@@ -18,13 +18,12 @@ type Backups interface {
 	Restore(ctx context.Context, body io.Reader, by string) (model.Restored, error)
 }
 
-// backupRoutes make, list, send, drop and restore backups.
 type backupRoutes struct {
 	backups Backups
-	note    func(r *http.Request, class model.AuditClass, what string) error // in the audit trail
+	note    func(r *http.Request, class model.AuditClass, what string) error // adds an audit line
 }
 
-// backupRequest asks for a backup; the body may be empty.
+// backupRequest is the optional body of a request for a backup.
 type backupRequest struct {
 	Reason string `json:"reason"`
 }
@@ -34,7 +33,7 @@ func (a *backupRoutes) list(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, list, err
 }
 
-// create makes one on the member that is asked.
+// create makes a backup on this member.
 func (a *backupRoutes) create(_ http.Header, r *http.Request) (int, any, error) {
 	var q backupRequest
 	if r.ContentLength != 0 {
@@ -64,7 +63,7 @@ func (a *backupRoutes) drop(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, rest.Empty{}, a.backups.Drop(r.Context(), r.PathValue("name"))
 }
 
-// restore takes a backup in the body, of any content type, or in a form.
+// restore accepts a backup as a body of any content type, or in a form.
 func (a *backupRoutes) restore(_ http.Header, r *http.Request) (int, any, error) {
 	body, err := openUpload(r)
 	if err != nil {

@@ -10,22 +10,23 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Members are those of the cluster.
+// Members lists and changes the cluster's members.
 type Members interface {
 	Peers(ctx context.Context) ([]model.Peer, error)
-	// Remove takes a member, by id or name, out of the cluster.
+	// Remove removes a member, by ID or name.
 	Remove(ctx context.Context, member string) error
-	// HandOver moves leadership to a member, by id or name; "" leaves the choice.
+	// HandOver transfers leadership to a member, by ID or name, or to any voter if to is "".
 	HandOver(ctx context.Context, to string) error
 }
 
-// Absence tells whether the cluster can do without a member for a while.
+// Absence decides whether the cluster can spare a member for a while.
 type Absence interface {
-	// MayStop is what is left without a member, by id or name, or a problem that says why not.
+	// MayStop describes the cluster without a member, given by ID or name. It returns a problem if
+	// stopping the member is unsafe.
 	MayStop(ctx context.Context, member string) (model.Absence, error)
 }
 
-// consensusRoutes are for the members of the cluster, and for who leads.
+// consensusRoutes serves membership and leadership.
 type consensusRoutes struct {
 	self    model.Member
 	records records
@@ -39,7 +40,7 @@ func (a *consensusRoutes) peers(_ http.Header, r *http.Request) (int, any, error
 	return http.StatusOK, peers, err
 }
 
-// getLeader answers the id of the member that leads, as a JSON string.
+// getLeader returns the leader's ID as a JSON string.
 func (a *consensusRoutes) getLeader(http.Header, *http.Request) (int, any, error) {
 	id, ok := a.leader()
 	if !ok {
@@ -52,8 +53,8 @@ func (a *consensusRoutes) ownID(http.Header, *http.Request) (int, any, error) {
 	return http.StatusOK, a.self.ID, nil
 }
 
-// haState is the state of the cluster and of the member that answers, in
-// Digital Rebar's names; its clients refuse any other field.
+// haState describes the cluster and this member with Digital Rebar's field names. Its clients
+// reject any other field.
 type haState struct {
 	LoadBalanced     bool
 	Enabled          bool
@@ -105,7 +106,7 @@ func (a *consensusRoutes) ownState() (haState, error) {
 	return s, err
 }
 
-// transferRequest asks for another leader: an id, a name, or any.
+// transferRequest names the next leader by ID or name. If empty, any voter is chosen.
 type transferRequest struct {
 	To string `json:"to"`
 }
@@ -118,12 +119,12 @@ func (a *consensusRoutes) transfer(_ http.Header, r *http.Request) (int, any, er
 	return http.StatusAccepted, rest.Empty{}, a.cluster.HandOver(r.Context(), ask.To)
 }
 
-// lead makes this member the leader, which is what Digital Rebar calls active.
+// lead makes this member the leader, which Digital Rebar calls active.
 func (a *consensusRoutes) lead(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, rest.Empty{}, a.cluster.HandOver(r.Context(), a.self.ID)
 }
 
-// follow has another member lead, if this one does.
+// follow gives up leadership, if this member has it.
 func (a *consensusRoutes) follow(_ http.Header, r *http.Request) (int, any, error) {
 	switch leader, known := a.leader(); {
 	case !known:

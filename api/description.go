@@ -15,13 +15,12 @@ import (
 //go:embed openapi.yaml
 var openAPI []byte
 
-// description is the API, described for machines.
+// description serves the OpenAPI description.
 func description(http.Header, *http.Request) (int, any, error) {
 	return http.StatusOK, rest.Page{Kind: "application/yaml", Data: openAPI}, nil
 }
 
-// descriptionInJSON answers the same for programs that read no YAML. It is converted when the
-// first of them asks.
+// descriptionInJSON serves the description as JSON, converted at the first request.
 func descriptionInJSON() rest.Handler {
 	page := sync.OnceValues(func() (rest.Page, error) {
 		var all any

@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/upload"
 )
 
-// translated makes a problem of what the floors below answer in single words. What it
-// leaves as it is, is none of the client's business.
+// translated turns the lower layers' sentinel errors into problems. Errors that it leaves unchanged
+// are internal.
 func translated(err error) error {
 	var p *model.Problem
 	if errors.As(err, &p) {
@@ -50,13 +50,13 @@ func translated(err error) error {
 	return err
 }
 
-// stoppedProblem is what a member answers whose store has stopped (S11).
+// stoppedProblem is the response of a member whose store has stopped (S11).
 func stoppedProblem(stopped *store.StoppedError) error {
 	return model.Problemf(model.Unavailable, "this member has %v; ask another member; %s", stopped, stopped.Remedy())
 }
 
-// heldRefused is the answer to a write while a migration holds the data, which takes
-// longer than the elections that other clients wait for.
+// heldRefused is the response to a write that a migration blocks. That lasts longer than the
+// elections that clients otherwise wait out.
 func heldRefused() error {
 	return &rest.Refusal{Status: http.StatusServiceUnavailable, Header: map[string]string{"Retry-After": "10"},
 		Message: "the upgrade is migrating the data, and other writes are refused until that is done: reads are served, and `theseus system upgrade progress` shows how far it is"}

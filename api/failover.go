@@ -20,7 +20,7 @@ type haNode struct {
 	LastArtifactCommitHandled uint64
 }
 
-// fullState is the member's own state, and every member's.
+// fullState is this member's state and that of every member.
 type fullState struct {
 	haState
 	Nodes []haNode
@@ -43,14 +43,14 @@ func (a *consensusRoutes) fullState(_ http.Header, r *http.Request) (int, any, e
 	return http.StatusOK, all, nil
 }
 
-// How long failOverSafe may be asked to wait, as in Digital Rebar.
+// Bounds of failOverSafe's wait, as in Digital Rebar.
 const (
 	shortestFailOverWait = 50 * time.Millisecond
 	longestFailOverWait  = 5 * time.Second
 )
 
-// failOverSafe reports whether another voter has all that the leader had when this
-// was asked, so that the cluster would go on at once without the leader.
+// failOverSafe reports whether another voter has all that the leader had at the time of the
+// request, and so could take over at once.
 func (a *consensusRoutes) failOverSafe(_ http.Header, r *http.Request) (int, any, error) {
 	wait, err := failOverWait(r)
 	if err != nil {
@@ -79,7 +79,8 @@ func (a *consensusRoutes) failOverSafe(_ http.Header, r *http.Request) (int, any
 	}
 }
 
-// safeToStop is 200 only for a member that may be stopped now: scripts go by the status.
+// safeToStop returns 200 only if the member may be stopped now, so that scripts can test the
+// status.
 func (a *consensusRoutes) safeToStop(_ http.Header, r *http.Request) (int, any, error) {
 	left, err := a.absence.MayStop(r.Context(), r.PathValue("name"))
 	return http.StatusOK, left, err
@@ -97,7 +98,7 @@ func failOverWait(r *http.Request) (time.Duration, error) {
 	return wait, nil
 }
 
-// introduction would hand out the keys of the cluster.
+// introduction is refused: in Digital Rebar it hands out the cluster's keys.
 func (a *consensusRoutes) introduction(http.Header, *http.Request) (int, any, error) {
 	return 0, nil, model.Problemf(model.Forbidden,
 		"an introduction would hold the private keys of the cluster, which never leave the members: make a join token instead (`theseus system ha join-token`, POST /api/v3/system/consensus/tokens)")

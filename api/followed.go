@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// followed are the objects that clients can follow, each as its own route shows it and for those
-// who may use that.
+// followed returns the kinds of object that have events. Each has the format and role of its own
+// route.
 func (a *API) followed(d Deps) []events.Kind {
 	return []events.Kind{
 		{List: profile.Kind(), Path: rest.Root + "/profiles", Needs: viewer, Object: a.profileOf},
@@ -31,7 +31,7 @@ func (a *API) profileOf(name string) (any, error) {
 	return a.profiles.Profile(name)
 }
 
-// followedMember is the part of model.Peer that is on record; the rest is known by asking.
+// followedMember is the recorded part of model.Peer. The other fields need a live query.
 type followedMember struct {
 	ConsensusID   string
 	ConsensusAddr string
@@ -56,6 +56,6 @@ func memberOf(r records, id string) (any, error) {
 
 func jobOf(jobs Jobs, id string) (any, error) {
 	j, err := jobs.Job(id)
-	j.Log = nil // it may be long, and has a route of its own
+	j.Log = nil // may be long, and has its own route
 	return j, err
 }

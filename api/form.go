@@ -32,7 +32,7 @@ func openUpload(r *http.Request) (*uploadBody, error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, badForm(err)
 	}
-	if string(head) != "--" && string(head) != "\r\n" { // some clients give the bare file this type
+	if string(head) != "--" && string(head) != "\r\n" { // some clients send a bare file with this type
 		return &uploadBody{Reader: body}, nil
 	}
 	if r.Header.Get("Content-Range") != "" {
@@ -88,7 +88,7 @@ func (f *formFile) finish() error {
 	if err == nil {
 		return model.Problemf(model.Malformed, "read the form: it has the fields %.64q and %.64q: send the file alone, and options in the query", f.part.FormName(), next.FormName())
 	}
-	if err != io.EOF { // a form that is cut short wraps io.EOF
+	if err != io.EOF { // a truncated form wraps io.EOF
 		return badForm(err)
 	}
 	const epilogueLimit = 4 << 10

@@ -14,31 +14,31 @@ import (
 )
 
 const (
-	startLimit = 10 * time.Second // a request waits so long for the store to open
-	readLimit  = 10 * time.Second // and a consistent read for the cluster
+	startLimit = 10 * time.Second // for the store to open
+	readLimit  = 10 * time.Second // for a consistent read
 )
 
-// gate lets a request through when this member can answer it: its floors are open, its
-// store goes on, and the records are as new as they have to be.
+// gate admits a request once this member can answer it: its dependencies are open, its store has
+// not stopped, and its records are fresh enough.
 type gate struct {
 	started  chan struct{}
-	awaited  atomic.Pointer[string] // what the start waits for, if that may take long
-	draining atomic.Bool            // the server is about to leave
+	awaited  atomic.Pointer[string] // reason for a slow start
+	draining atomic.Bool            // the server is about to restart
 
 	// Read only after started is closed.
-	self    string // the id of this member
+	self    string // this member's ID
 	store   *store.Store
 	cluster Cluster
-	public  bool // everybody may read the metrics
+	public  bool // the metrics need no login
 }
 
-// open lets waiting requests go on. It is called once.
+// open releases waiting requests. Call it once.
 func (g *gate) open(d Deps) {
 	g.self, g.store, g.cluster, g.public = d.Self.ID, d.Store, d.Cluster, d.MetricsPublic
 	close(g.started)
 }
 
-// starting is why a member does not serve yet.
+// starting returns why this member does not serve yet.
 func (g *gate) starting() *model.Problem {
 	why := "its store is not open yet"
 	if said := g.awaited.Load(); said != nil {
@@ -47,8 +47,8 @@ func (g *gate) starting() *model.Problem {
 	return model.Problemf(model.Unavailable, "this member is starting: %s", why)
 }
 
-// whenStarted holds a request until the floors below are open. After a member
-// has exchanged its binary that is some milliseconds.
+// whenStarted holds a request until the dependencies are open, which takes milliseconds after a
+// swap.
 func (g *gate) whenStarted(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		select {
@@ -69,7 +69,7 @@ func (g *gate) whenStarted(next rest.Handler) rest.Handler {
 	}
 }
 
-// atOnce refuses what whenStarted and whenSound hold or refuse, and never waits.
+// atOnce is like whenStarted and whenSound, but refuses instead of waiting.
 func (g *gate) atOnce(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		select {
@@ -81,7 +81,7 @@ func (g *gate) atOnce(next rest.Handler) rest.Handler {
 	}
 }
 
-// whenSound refuses everything on a member whose store has stopped (S11).
+// whenSound refuses every request if the store has stopped (S11).
 func (g *gate) whenSound(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		if err := g.store.Fault(); err != nil {
@@ -91,7 +91,7 @@ func (g *gate) whenSound(next rest.Handler) rest.Handler {
 	}
 }
 
-// indexed says how new the answer to a write is.
+// indexed adds the applied index to the response of a write.
 func (g *gate) indexed(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		status, body, err := next(h, r)
@@ -100,20 +100,20 @@ func (g *gate) indexed(next rest.Handler) rest.Handler {
 	}
 }
 
-// current says how new the answer to a read is, and brings the store up to date
-// before a consistent one.
+// current adds the applied index to the response of a read. For a consistent read it first brings
+// the store up to date.
 func (g *gate) current(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		if err := g.catchUp(r); err != nil {
 			return 0, nil, err
 		}
-		g.setIndex(h) // before reading: the answer is at least as new
+		g.setIndex(h) // before reading, so the response is at least this new
 		return next(h, r)
 	}
 }
 
-// reread brings the store up to date before a write that begins with reading: its client may
-// have read what it goes by from another member.
+// reread brings the store up to date before a read-modify-write. The client may have read newer
+// data from another member.
 func (g *gate) reread(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		if err := g.readIndex(r); err != nil {
@@ -123,8 +123,8 @@ func (g *gate) reread(next rest.Handler) rest.Handler {
 	}
 }
 
-// named passes on which upgrade a request is for, if it names one. The store is brought up
-// to date first: the client may have seen that upgrade on another member.
+// named puts the upgrade that a request names, if any, into its context. It first brings the store
+// up to date, since the client may have seen that upgrade on another member.
 func (g *gate) named(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		names := r.Header.Values(target.Header)

@@ -10,24 +10,24 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// health is the answer of the health routes.
+// health is the response of the health routes.
 type health struct {
 	Status string   `json:"status"`
 	Checks []string `json:"checks,omitempty"`
 }
 
-// healthz says that the process answers, and nothing else.
+// healthz shows only that the process responds.
 func healthz(http.Header, *http.Request) (int, any, error) {
 	return http.StatusOK, health{Status: "ok"}, nil
 }
 
-// scrape answers Prometheus.
+// scrape serves the Prometheus metrics.
 func (a *API) scrape(http.Header, *http.Request) (int, any, error) {
 	text, err := a.metrics.Text()
 	return http.StatusOK, rest.Page{Kind: metrics.Kind, Data: text}, err
 }
 
-// check is one condition of being ready; reason is empty when it holds.
+// check is one readiness condition. reason is empty if it holds.
 type check struct{ name, reason string }
 
 func (c check) String() string {
@@ -37,8 +37,8 @@ func (c check) String() string {
 	return c.name + ": " + c.reason
 }
 
-// readyz reports whether this member should be sent requests. With ?verbose it
-// names the conditions that hold, too.
+// readyz reports whether this member should receive requests. With ?verbose it also lists the
+// conditions that hold.
 func (g *gate) readyz(_ http.Header, r *http.Request) (int, any, error) {
 	verbose, err := rest.QuerySwitch(r, "verbose")
 	if err != nil {
@@ -62,7 +62,7 @@ func (g *gate) readyz(_ http.Header, r *http.Request) (int, any, error) {
 	return 0, nil, &model.Problem{Kind: model.Unavailable, Messages: bad}
 }
 
-// holding are the conditions by name, and whether they hold.
+// holding returns whether each readiness condition holds, by name.
 func (g *gate) holding() map[string]bool {
 	all := map[string]bool{}
 	for _, c := range g.checks() {

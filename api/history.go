@@ -18,14 +18,14 @@ import (
 )
 
 const (
-	actsUnasked = 100  // acts in an answer, unless the query says how many
-	actsLimit   = 1000 // and at most
+	actsUnasked = 100  // default page size of the audit trail
+	actsLimit   = 1000 // maximum page size
 )
 
-// historyRoutes show what was done, and by whom.
+// historyRoutes serves the audit trail and past upgrades.
 type historyRoutes struct{ records records }
 
-// listActs answers the newest acts, or those before one; of all classes, unless the query names one.
+// listActs returns the newest audit lines, optionally before an index or of one class.
 func (a *historyRoutes) listActs(_ http.Header, r *http.Request) (int, any, error) {
 	limit, err := rest.QueryNumber(r, "limit", actsUnasked, 1, actsLimit)
 	if err != nil {
@@ -72,7 +72,7 @@ func (a *historyRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, one, err
 }
 
-// lines answers the transcript of an upgrade that has ended, as data.
+// lines returns the parsed transcript of a past upgrade.
 func (a *historyRoutes) lines(_ http.Header, r *http.Request) (int, any, error) {
 	var all []transcript.Line
 	err := a.records.View(func(v *fsm.View) (err error) {
@@ -82,7 +82,7 @@ func (a *historyRoutes) lines(_ http.Header, r *http.Request) (int, any, error) 
 	return http.StatusOK, all, err
 }
 
-// linesNow answers that of the upgrade on record.
+// linesNow returns the parsed transcript of the upgrade on record.
 func (a *historyRoutes) linesNow(http.Header, *http.Request) (int, any, error) {
 	p, err := ledger.Ledger{Records: a.records}.Look()
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// memberRoutes are for this member: what it is, and logging in to it.
+// memberRoutes serves this member's info and login tokens.
 type memberRoutes struct {
 	self      model.Member
 	contained bool
@@ -26,8 +26,8 @@ type memberRoutes struct {
 	issue     func(r *http.Request, life time.Duration, role access.Role) (token string, err error)
 }
 
-// features are what clients look for before they use it. A process that cannot be
-// exchanged has no way to upgrade itself, and the single step is for a cluster of one.
+// features returns the feature flags that clients test for. A container's first process cannot
+// upgrade itself, and only a cluster of one has the inline upgrade.
 func (a *memberRoutes) features(members int) []string {
 	switch {
 	case a.contained:
@@ -38,8 +38,7 @@ func (a *memberRoutes) features(members int) []string {
 	return []string{"two-phase-rolling-upgrades"}
 }
 
-// described is how this build describes itself. One that is bad on purpose does it
-// otherwise (schema_fault.go).
+// described is the info response. A faulty test build changes its encoding; see schema_fault.go.
 type described struct{ model.Info }
 
 func (a *memberRoutes) info(http.Header, *http.Request) (int, any, error) {
@@ -47,7 +46,7 @@ func (a *memberRoutes) info(http.Header, *http.Request) (int, any, error) {
 	return http.StatusOK, described{info}, err
 }
 
-// ownInfo describes this member in Digital Rebar's names.
+// ownInfo describes this member with Digital Rebar's field names.
 func (a *memberRoutes) ownInfo() (model.Info, error) {
 	leader, led := a.leader()
 	platform, arch, _ := strings.Cut(a.self.Platform, "/")
@@ -92,7 +91,7 @@ func haStatus(leader, self string) string {
 	return "In-Sync"
 }
 
-// hostPort takes https://host:port apart.
+// hostPort splits https://host:port.
 func hostPort(api string) (host string, port int) {
 	u, err := url.Parse(api)
 	if err != nil {
@@ -102,23 +101,23 @@ func hostPort(api string) (host string, port int) {
 	if err != nil {
 		return u.Host, 0
 	}
-	port, _ = strconv.Atoi(text) // 0 is as good as none
+	port, _ = strconv.Atoi(text) // 0 means unknown
 	return host, port
 }
 
-// How long a token is good that a login gives out.
+// Default and maximum lifetime of a login token.
 const (
 	tokenLife    = 8 * time.Hour
 	tokenLongest = model.LongestToken
 )
 
-// tokenAnswer is the answer to a login.
+// tokenAnswer is the response to a login.
 type tokenAnswer struct {
 	Token string
 	Info  model.Info
 }
 
-// newToken gives out a token to the user who is logged in.
+// newToken issues a token to the logged-in user.
 func (a *memberRoutes) newToken(_ http.Header, r *http.Request) (int, any, error) {
 	seconds, err := rest.QueryNumber(r, "ttl", int(tokenLife/time.Second), 1, int(tokenLongest/time.Second))
 	if err != nil {

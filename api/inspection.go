@@ -8,13 +8,13 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Checker finds out whether the cluster is ready for an upgrade.
+// Checker runs the preflight checks.
 type Checker interface {
-	// Report is all that stands in the way of a start with these run options.
+	// Report returns all findings for a start with these run options.
 	Report(ctx context.Context, options []byte) (model.CheckReport, error)
 }
 
-// Verifier finds out whether the cluster runs what it should.
+// Verifier checks that the cluster runs the expected version and works.
 type Verifier interface {
 	Verify(ctx context.Context) (model.VerifyReport, error)
 }
@@ -26,8 +26,7 @@ type inspectionRoutes struct {
 	status   Status
 }
 
-// check reports what stands in the way of a run with the options in the body, and
-// tries the staged version out on every member; nothing changes.
+// check runs the preflight checks and trial runs for the options in the body. It changes nothing.
 func (a *inspectionRoutes) check(_ http.Header, r *http.Request) (int, any, error) {
 	options, err := rest.ReadBody(r)
 	if err != nil {
@@ -37,8 +36,8 @@ func (a *inspectionRoutes) check(_ http.Header, r *http.Request) (int, any, erro
 	return http.StatusOK, report, err
 }
 
-// plan tells the way from the version of the cluster to the one asked for, or to
-// the one that is staged, over the versions that the caller knows of.
+// plan returns the upgrades that lead to the requested or staged version, through the versions that
+// the caller lists.
 func (a *inspectionRoutes) plan(_ http.Header, r *http.Request) (int, any, error) {
 	to, came, err := rest.QueryValue(r, "to")
 	if err != nil {
@@ -51,13 +50,13 @@ func (a *inspectionRoutes) plan(_ http.Header, r *http.Request) (int, any, error
 	return http.StatusOK, plan, err
 }
 
-// verify looks at what every member runs, and writes and reads through each.
+// verify checks every member's binary, and writes and reads through each.
 func (a *inspectionRoutes) verify(_ http.Header, r *http.Request) (int, any, error) {
 	report, err := a.verifier.Verify(r.Context())
 	return http.StatusOK, report, err
 }
 
-// features says what of this version may be used, and what is off and why.
+// features lists this version's features, and why any is off.
 func (a *inspectionRoutes) features(http.Header, *http.Request) (int, any, error) {
 	all, err := a.status.Features()
 	return http.StatusOK, all, err

@@ -13,21 +13,21 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Inviter decides who may join the cluster.
+// Inviter manages join tokens and enrols joiners.
 type Inviter interface {
-	// NewJoinToken makes a token that lets so many members join for ttl; 0 leaves the choice.
+	// NewJoinToken creates a token that allows uses joins within ttl. Zero selects the default.
 	NewJoinToken(ctx context.Context, ttl time.Duration, uses int) (token string, expires time.Time, err error)
-	// RevokeJoinToken ends a token, by name, before it expires.
+	// RevokeJoinToken revokes a token by name.
 	RevokeJoinToken(ctx context.Context, name string) error
-	// Enrol gives a joiner with a valid token a certificate.
+	// Enrol issues a certificate to a joiner with a valid token.
 	Enrol(ctx context.Context, r join.Request) (join.Answer, error)
 }
 
-// inviteRoutes are for join tokens, and for who has one.
+// inviteRoutes serves join tokens and enrolment.
 type inviteRoutes struct {
 	records records
 	cluster Inviter
-	acting  func(r *http.Request, by string) *http.Request // r, for the audit trail
+	acting  func(r *http.Request, by string) *http.Request // sets r's actor for the audit trail
 	refused func(r *http.Request, kind, by string, why error)
 }
 
@@ -37,7 +37,7 @@ type tokenRequest struct {
 	Uses int    `json:"uses"`
 }
 
-// madeToken is the answer: the secret is in no record and no log.
+// madeToken is the response with a new token. Its secret is never stored or logged.
 type madeToken struct {
 	Token   string
 	Expires string
@@ -48,7 +48,7 @@ func (a *inviteRoutes) create(_ http.Header, r *http.Request) (int, any, error) 
 	if err := rest.ReadStrict(r, &ask); err != nil {
 		return 0, nil, err
 	}
-	var life time.Duration // the cluster chooses
+	var life time.Duration // 0 selects the default
 	if ask.TTL != "" {
 		var err error
 		if life, err = timetext.Duration(ask.TTL); err != nil || life <= 0 {
@@ -64,7 +64,7 @@ type shownToken struct {
 	Name    string
 	By      string
 	Expires string
-	Uses    int // 0: any number
+	Uses    int // 0 is unlimited
 	Used    int
 }
 
@@ -87,7 +87,7 @@ func (a *inviteRoutes) revoke(_ http.Header, r *http.Request) (int, any, error) 
 	return http.StatusOK, rest.Empty{}, a.cluster.RevokeJoinToken(r.Context(), r.PathValue("name"))
 }
 
-// enroll lets a joiner in: the join token in its body is its login.
+// enroll admits a joiner. The join token in the body authenticates it.
 func (a *inviteRoutes) enroll(_ http.Header, r *http.Request) (int, any, error) {
 	var ask join.Request
 	if err := rest.ReadStrict(r, &ask); err != nil {

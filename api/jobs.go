@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Jobs is what the API asks of the cluster's jobs.
+// Jobs is the API's interface to the cluster's jobs.
 type Jobs interface {
 	Jobs() ([]model.Job, error)
 	Job(id string) (model.Job, error)
@@ -19,17 +19,17 @@ type Jobs interface {
 	Cancel(ctx context.Context, id, by string) (model.Job, error)
 	Pause(ctx context.Context, id, by string) (model.Job, error)
 	Resume(ctx context.Context, id, by string) (model.Job, error)
-	// Pace says how many items a second a job may do at most; 0: no limit.
+	// Pace limits a job to rate items per second; 0 removes the limit.
 	Pace(ctx context.Context, id, by string, rate int64) (model.Job, error)
 }
 
-// jobRoutes show the cluster's jobs, and steer them.
+// jobRoutes lists and controls jobs.
 type jobRoutes struct {
 	jobs    Jobs
-	changed func() <-chan struct{} // closed when the records change, and jobs with them
+	changed func() <-chan struct{} // closed when the records change
 }
 
-// jobRequest asks for an action to be done.
+// jobRequest names the action to run.
 type jobRequest struct {
 	Action string `json:"action"`
 }
@@ -40,7 +40,7 @@ func (a *jobRoutes) list(http.Header, *http.Request) (int, any, error) {
 		return 0, nil, err
 	}
 	for i := range all {
-		all[i].Log = nil // of one at a time: it may be long
+		all[i].Log = nil // may be long, so only a single job includes it
 	}
 	return http.StatusOK, all, nil
 }
@@ -50,7 +50,7 @@ func (a *jobRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, j, err
 }
 
-// create has an action done: 201 is a new job, 202 one that goes on.
+// create triggers an action. It returns 201 for a new job, and 202 for an existing one.
 func (a *jobRoutes) create(_ http.Header, r *http.Request) (int, any, error) {
 	j, made, err := a.trigger(r)
 	if made {
@@ -76,7 +76,7 @@ func (a *jobRoutes) cancel(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, j, err
 }
 
-// pause has the migration of a job rest after the step under way.
+// pause pauses a migration job after its current step.
 func (a *jobRoutes) pause(_ http.Header, r *http.Request) (int, any, error) {
 	j, err := a.jobs.Pause(r.Context(), r.PathValue("id"), rest.User(r))
 	return http.StatusOK, j, err
@@ -87,7 +87,7 @@ func (a *jobRoutes) resume(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, j, err
 }
 
-// paceRequest says how fast a job may go.
+// paceRequest sets a job's rate limit.
 type paceRequest struct {
 	Rate *int64 `json:"rate"`
 }
@@ -104,8 +104,8 @@ func (a *jobRoutes) pace(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, j, err
 }
 
-// log answers with the lines of a job's log as text; with follow=true it goes
-// on with those that come until the job ends or waits for a person.
+// log returns a job's log as text. With follow=true it streams new lines until the job ends or
+// waits for an operator.
 func (a *jobRoutes) log(_ http.Header, r *http.Request) (int, any, error) {
 	follow, err := rest.QuerySwitch(r, "follow")
 	if err != nil {
@@ -126,7 +126,7 @@ func (a *jobRoutes) log(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, rest.Page{Kind: rest.TextKind, Data: text.Bytes()}, nil
 }
 
-// lines are the lines of a job's log as they come.
+// lines returns a function that yields a job's new log lines.
 func (a *jobRoutes) lines(id string) func(context.Context) ([]byte, bool, error) {
 	last := ""
 	return func(ctx context.Context) ([]byte, bool, error) {
@@ -155,8 +155,8 @@ func (a *jobRoutes) lines(id string) func(context.Context) ([]byte, bool, error)
 	}
 }
 
-// after are the lines behind the one that was seen last; all if it is gone, as
-// the oldest go. Each begins with the time of its entry.
+// after returns the lines that follow last, or all of them if last has been dropped. Each line
+// starts with its timestamp.
 func after(lines []string, last string) []string {
 	for i := len(lines) - 1; i >= 0 && last != ""; i-- {
 		if lines[i] == last {

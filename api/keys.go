@@ -13,23 +13,23 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// Keys are those that this member accepts packages by.
+// Keys gives access to the signing keys that this member trusts.
 type Keys interface {
 	Trusted() (model.TrustedKeys, error)
-	// Next returns how many lists of keys are on record, if one more would count.
+	// Next checks that l continues the chain, and returns the number of lists on record.
 	Next(l model.KeyList) (have int, err error)
-	// Describe is what a package on record is, and who has signed it.
+	// Describe returns the details and signers of a package on record.
 	Describe(ctx context.Context, a model.Archive) (model.Package, error)
 }
 
-// keyRoutes are for the keys that packages are trusted by, and for the package that they signed.
+// keyRoutes serves the trusted keys and the staged package.
 type keyRoutes struct {
 	keys    Keys
 	access  *access.Control
 	records records
 }
 
-// staged answers what the package of the upgrade on record is.
+// staged describes the package of the upgrade on record.
 func (a *keyRoutes) staged(_ http.Header, r *http.Request) (int, any, error) {
 	p, err := ledger.Ledger{Records: a.records}.Look()
 	if err != nil {
@@ -47,7 +47,7 @@ func (a *keyRoutes) get(http.Header, *http.Request) (int, any, error) {
 	return http.StatusOK, t, err
 }
 
-// put installs a list that was made and signed elsewhere: an admin can hand one in, and make none.
+// put installs a key list that was signed offline. An admin can submit a list, but not create one.
 func (a *keyRoutes) put(_ http.Header, r *http.Request) (int, any, error) {
 	var l model.KeyList
 	if err := rest.ReadStrict(r, &l); err != nil {

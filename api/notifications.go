@@ -16,15 +16,14 @@ import (
 	"github.com/theseusd/theseus/upgrader/notify/post"
 )
 
-// Notifier knows how messages reach their receivers.
+// Notifier lists and tests the receivers of notifications.
 type Notifier interface {
 	Receivers() ([]model.ReceiverStatus, error)
-	// Test has every member that may lead send a message to a receiver.
+	// Test sends a receiver a test message from every member that could become leader.
 	Test(ctx context.Context, name string) ([]model.NotifyTest, error)
 }
 
-// notificationRoutes are for who receives messages about upgrades. What is secret of a receiver
-// comes in and is not shown again.
+// notificationRoutes manages receivers. A secret is never returned once it is stored.
 type notificationRoutes struct {
 	notifier Notifier
 	records  records
@@ -33,14 +32,14 @@ type notificationRoutes struct {
 
 var receiverName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9._-]{0,63}$`) })
 
-// receiverAsked is a receiver as clients send one.
+// receiverAsked is a receiver in a request.
 type receiverAsked struct {
 	URL    string   `json:"url"`
 	Secret string   `json:"secret"`
 	Events []string `json:"events"`
 }
 
-// receiverMade shows a secret that was made here, once.
+// receiverMade is the response to put. It shows a generated secret, only this once.
 type receiverMade struct {
 	Name   string   `json:"name"`
 	Place  string   `json:"place"`
@@ -53,7 +52,7 @@ func (a *notificationRoutes) list(http.Header, *http.Request) (int, any, error) 
 	return http.StatusOK, all, err
 }
 
-// put sets a receiver. A webhook without a secret keeps the one that it had, or gets a new one.
+// put sets a receiver. A webhook without a secret keeps its old one, or gets a new one.
 func (a *notificationRoutes) put(_ http.Header, r *http.Request) (int, any, error) {
 	var ask receiverAsked
 	if err := rest.ReadStrict(r, &ask); err != nil {
@@ -95,7 +94,7 @@ func (a *notificationRoutes) put(_ http.Header, r *http.Request) (int, any, erro
 	return http.StatusOK, receiverMade{Name: is.Name, Place: post.Place(is), Events: append([]string{}, is.Events...), Secret: made}, err
 }
 
-// secretOf is the one that a receiver has, or "".
+// secretOf returns a receiver's secret, or "".
 func (a *notificationRoutes) secretOf(name string) (secret string, err error) {
 	err = a.records.View(func(v *fsm.View) error {
 		box, err := fsm.Past{View: v}.Outbox()

@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/transcript"
 )
 
-// route is all there is, and says of each route what a request may bring.
+// route registers every route, with its role and allowed inputs.
 func (a *API) route() {
 	a.routeMember()
 	a.routeUsers()
@@ -30,17 +30,17 @@ func (a *API) route() {
 	a.routeConsensus()
 }
 
-// open is for whoever comes: it asks for no login.
+// open makes an endpoint that needs no login.
 func (a *API) open(h rest.Handler) rest.Endpoint { return a.router.Endpoint(h) }
 
-// What a route needs at least.
+// The minimum roles of routes.
 const (
 	viewer   = access.Viewer
 	operator = access.Operator
 	admin    = access.Admin
 )
 
-// known is for who is logged in and has a role. It waits until this member has started.
+// known makes an endpoint that needs a role. It waits until this member has started.
 func (a *API) known(needed access.Role, h rest.Handler) rest.Endpoint {
 	return a.router.Endpoint(h, a.gate.whenStarted, a.withLogin(needed))
 }
@@ -49,12 +49,12 @@ func (a *API) read(needed access.Role, h rest.Handler) rest.Endpoint {
 	return a.known(needed, a.gate.whenSound(a.gate.current(h))).Asks("consistent")
 }
 
-// waiting has a client wait for another answer than it has, if it wants to.
+// waiting lets a client long-poll for a response that differs from the one it has.
 func (a *API) waiting(h rest.Handler) rest.Handler {
 	return rest.WhenChanged(func() <-chan struct{} { return a.changed() }, h)
 }
 
-// list is a read of all objects of a kind, which may be filtered, sorted and cut.
+// list makes a read of all objects of a kind, with filtering, sorting and paging.
 func (a *API) list(needed access.Role, k listing.Kind, h rest.Handler) rest.Endpoint {
 	return k.Endpoint(a.read(needed, k.Of(h)))
 }
@@ -63,7 +63,7 @@ func kindOfUsers() listing.Kind { return listing.Of[model.Account]("users", "Nam
 
 func kindOfJobs() listing.Kind { return listing.Of[model.Job]("jobs", "id") }
 
-// vital is a read that is answered even on a member whose store has stopped.
+// vital makes a read that works even if the store has stopped.
 func (a *API) vital(needed access.Role, h rest.Handler) rest.Endpoint {
 	return a.known(needed, a.gate.current(h)).Asks("consistent")
 }
@@ -72,12 +72,12 @@ func (a *API) write(needed access.Role, h rest.Handler) rest.Endpoint {
 	return a.known(needed, a.gate.whenSound(a.gate.indexed(h)))
 }
 
-// patch is a write that goes by what is on record.
+// patch makes a write that depends on the current records.
 func (a *API) patch(needed access.Role, h rest.Handler) rest.Endpoint {
 	return a.write(needed, a.gate.reread(h)).WithBody()
 }
 
-// withLogin asks who it is, and whether they may.
+// withLogin authenticates the caller and checks the role.
 func (a *API) withLogin(needed access.Role) func(rest.Handler) rest.Handler {
 	return func(next rest.Handler) rest.Handler {
 		return func(h http.Header, r *http.Request) (int, any, error) {
@@ -90,7 +90,7 @@ func (a *API) withLogin(needed access.Role) func(rest.Handler) rest.Handler {
 	}
 }
 
-// unlessPublic is withLogin, unless the operator has opened the route for everybody.
+// unlessPublic is withLogin, unless the operator has made the route public.
 func (a *API) unlessPublic(needed access.Role) func(rest.Handler) rest.Handler {
 	return func(next rest.Handler) rest.Handler {
 		login := a.withLogin(needed)(next)
@@ -120,7 +120,7 @@ func (a *API) routeMember() {
 	r.Get(rest.Root+"/backups", a.read(viewer, a.backups.list).ThatIsCostly())
 	r.Post(rest.Root+"/backups", a.write(operator, a.backups.create).WithBody())
 	r.Post(rest.Root+"/backups/restore", a.write(admin, a.backups.restore).WithBody())
-	r.Handle(http.MethodGet, rest.Root+"/backups/{name}", a.read(admin, a.backups.get).ThatIsCostly()) // it is in the audit trail
+	r.Handle(http.MethodGet, rest.Root+"/backups/{name}", a.read(admin, a.backups.get).ThatIsCostly()) // writes an audit line
 	r.Delete(rest.Root+"/backups/{name}", a.write(admin, a.backups.drop))
 }
 
@@ -133,7 +133,7 @@ func (a *API) routeUsers() {
 	r.Patch(users+"/{name}", a.patch(admin, u.patch))
 	r.Delete(users+"/{name}", a.write(admin, a.gate.reread(u.delete)))
 
-	// Everybody's own; of others only for admins.
+	// Users reach their own account here, and admins any.
 	r.Get(users+"/{name}", a.read(viewer, a.waiting(u.get)))
 	r.Put(users+"/{name}/password", a.write(viewer, u.changePassword).WithBody())
 	r.Handle(http.MethodGet, users+"/{name}/token", a.write(viewer, a.member.newToken).Asks("ttl", "role").ThatIsCostly())
@@ -159,7 +159,7 @@ func (a *API) routeProfiles() {
 	r.Delete(profiles+"/{name}/params/*", a.write(operator, a.gate.reread(p.RemoveParam)))
 }
 
-// routeRebar is what only Digital Rebar's clients ask for.
+// routeRebar registers the routes that only Digital Rebar's clients use.
 func (a *API) routeRebar() {
 	r, b := a.router, &a.rebar
 	r.Get(rest.Root+"/objects", a.read(viewer, b.Objects))
@@ -176,7 +176,7 @@ func (a *API) routeRebar() {
 	r.Post(system+"/actions/{name}", a.write(operator, b.Run).WithBody())
 	r.Get(system+"/cert", a.read(viewer, b.Certificate))
 	r.Post(system+"/active", a.write(operator, a.consensus.lead))
-	r.Post(system+"/passive", a.write(operator, a.gate.reread(a.consensus.follow))) // it waits for an election to end
+	r.Post(system+"/passive", a.write(operator, a.gate.reread(a.consensus.follow))) // waits for an election to end
 	r.Get(rest.Root+"/logs", a.known(operator, b.Logs).WithoutShape())
 }
 
@@ -196,7 +196,7 @@ func (a *API) routeJobs() {
 	r.Post("/api/v0/jobs", a.write(operator, j.createForRegistry).WithBody())
 }
 
-// routeEvents is for streams: no other site may begin one, and they have no end.
+// routeEvents registers the event streams. They never end, and other sites may not open them.
 func (a *API) routeEvents() {
 	follow := func(h rest.Handler) rest.Endpoint {
 		return a.router.Endpoint(a.gate.whenSound(h), access.ByQuery, a.gate.whenStarted, a.withLogin(viewer)).ThatIsCostly()

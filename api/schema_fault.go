@@ -8,8 +8,8 @@ import (
 	"github.com/theseusd/theseus/internal/fault"
 )
 
-// MarshalJSON makes a build with FAULT=schema a bad release: it works in all, and
-// answers info without a field that clients know, and with another type in one.
+// MarshalJSON makes a build with FAULT=schema break API compatibility: its info response lacks one
+// field and changes the type of another.
 func (d described) MarshalJSON() ([]byte, error) {
 	if !fault.Is("schema") {
 		type plain described

@@ -10,9 +10,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Services are the adopted services of the cluster.
+// Services lists and restarts the cluster's adopted services.
 type Services interface {
-	// List returns them by name, with the state of each host.
+	// List returns the services sorted by name, with the state of each host.
 	List(ctx context.Context) ([]model.Service, error)
 	// Restart starts a rolling restart with the run options in body.
 	Restart(ctx context.Context, service string, body []byte, by string) error

@@ -14,51 +14,50 @@ import (
 	"github.com/theseusd/theseus/upgrader/status"
 )
 
-// Status is how the cluster and its upgrade are.
+// Status answers queries about the cluster and its upgrade.
 type Status interface {
-	// Profile is the tracking profile. The caller does not change it.
+	// Profile returns the tracking profile, which the caller must not modify.
 	Profile() (model.Profile, error)
-	// Progress is how far the data of the upgrade is.
+	// Progress returns the progress of the upgrade's migrations.
 	Progress() (model.MigrationReport, error)
 	Issues() ([]string, error)
-	// Figures are the cluster and its upgrade in numbers.
+	// Figures returns the values for the metrics.
 	Figures() (report.Figures, error)
 	Features() ([]model.Feature, error)
-	// Plan is the way to a version; "" is the one that is staged.
+	// Plan returns the upgrades that lead to a version; "" means the staged one.
 	Plan(to string, known []string) (model.Plan, error)
-	// Exec is how this member stands to its own swap.
+	// Exec returns the state of this member's own swap.
 	Exec() (status.ExecAnswer, error)
 }
 
-// trackingRoutes show how far the upgrade is.
+// trackingRoutes serves the upgrade's status.
 type trackingRoutes struct {
 	status   Status
 	store    *store.Store
 	standing Standing
 
-	profile atomic.Pointer[snapshot] // as it was rendered last
-	open    atomic.Pointer[snapshot] // what anybody may see
+	profile atomic.Pointer[snapshot] // cached tracking profile
+	open    atomic.Pointer[snapshot] // cached public progress
 }
 
-// snapshot is a body as rendered at one index of the store, and with what members
-// said of themselves then.
+// snapshot is a cached response body, with the store index and the members' state that it was
+// rendered from.
 type snapshot struct {
 	index  uint64
 	unable map[string]string
 	unled  string
-	until  time.Time // it is good; zero: until the store changes
+	until  time.Time // expiry; if zero, only a change invalidates it
 	page   rest.Page
 }
 
-// page is the tracking profile on the wire. Everyone who follows an
-// upgrade asks for it, so it is rendered once per change of the store. The
-// index is read first: a page can be newer than the index that it is kept
-// under, and the store has moved on from that index then.
+// page returns the encoded tracking profile. Every follower polls it, so it is rendered once per
+// change of the store. The index is read before rendering: a page may be newer than its index, but
+// then the store has already passed that index.
 func (a *trackingRoutes) page() (rest.Page, error) {
 	return a.rendered(&a.profile, func() (any, error) { return a.status.Profile() })
 }
 
-// rendered is a body as it was rendered last, or anew when the store has changed.
+// rendered returns the cached body, or renders it again if it is stale.
 func (a *trackingRoutes) rendered(kept *atomic.Pointer[snapshot], body func() (any, error)) (rest.Page, error) {
 	index, unable, unled := a.store.Applied(), a.standing.Unable(), a.standing.NoLeader()
 	if s := kept.Load(); s != nil && s.index == index && s.unled == unled && maps.Equal(s.unable, unable) && (s.until.IsZero() || s.until.After(time.Now())) {
@@ -70,7 +69,7 @@ func (a *trackingRoutes) rendered(kept *atomic.Pointer[snapshot], body func() (a
 	}
 	p, err := rest.Tagged(v)
 	if err == nil {
-		profile, _ := v.(model.Profile) // or something that no time ends
+		profile, _ := v.(model.Profile) // other bodies do not expire
 		kept.Store(&snapshot{index: index, unable: unable, unled: unled, until: report.ExpectedEnd(profile), page: p})
 	}
 	return p, err
@@ -86,7 +85,7 @@ func (a *trackingRoutes) getProgress(http.Header, *http.Request) (int, any, erro
 	return http.StatusOK, m, err
 }
 
-// openProgress is the part of it that anybody may see, as /readyz.
+// openProgress is the part of the status that needs no login.
 type openProgress struct {
 	Status string `json:"status"` // none, staged, working, finished or failed
 	Mode   string `json:"mode"`
@@ -94,8 +93,7 @@ type openProgress struct {
 	model.MigrationCount
 }
 
-// getOpen answers who is not logged in: it may be asked often, so it is
-// rendered once per change of the store.
+// getOpen serves anonymous callers from a cache, since they may poll often.
 func (a *trackingRoutes) getOpen(http.Header, *http.Request) (int, any, error) {
 	p, err := a.rendered(&a.open, func() (any, error) { return a.openNumbers() })
 	return http.StatusOK, p, err

@@ -9,29 +9,29 @@ import (
 	"github.com/theseusd/theseus/upgrader/status"
 )
 
-// Rollout begins and ends the upgrade that is staged.
+// Rollout starts, cancels and completes the staged upgrade.
 type Rollout interface {
 	Start(ctx context.Context, body []byte, by string) error
 	Cancel(ctx context.Context, by string) error
 	Complete(ctx context.Context, body []byte, by string) error
 }
 
-// Steering is for an upgrade under way.
+// Steering controls a running upgrade.
 type Steering interface {
 	Pause(ctx context.Context, by string) error
 	Resume(ctx context.Context, by string) error
 	Rollback(ctx context.Context, by string) error
 }
 
-// rolloutRoutes are for the upgrade that is staged: they start, steer and complete it.
+// rolloutRoutes starts, controls and completes the staged upgrade.
 type rolloutRoutes struct {
 	rollout  Rollout
 	steering Steering
-	swap     func() (status.ExecAnswer, error) // how this member stands to its own
+	swap     func() (status.ExecAnswer, error) // the state of this member's own swap
 	page     func() (rest.Page, error)         // the tracking profile
 }
 
-// run begins what is staged and answers its state.
+// run starts the staged upgrade and returns its state.
 func (a *rolloutRoutes) run(_ http.Header, r *http.Request) (int, any, error) {
 	options, err := rest.ReadBody(r)
 	if err != nil {
@@ -44,7 +44,7 @@ func (a *rolloutRoutes) run(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusAccepted, p, err
 }
 
-// exec is Digital Rebar's call to one member to upgrade itself.
+// exec is Digital Rebar's request for one member to upgrade itself.
 func (a *rolloutRoutes) exec(http.Header, *http.Request) (int, any, error) {
 	answer, err := a.swap()
 	if answer == status.AlreadyThere {
@@ -53,7 +53,7 @@ func (a *rolloutRoutes) exec(http.Header, *http.Request) (int, any, error) {
 	return http.StatusAccepted, rest.Empty{}, err
 }
 
-// complete moves the cluster version although members have not followed yet.
+// complete makes the upgrade permanent, optionally without members that lag behind.
 func (a *rolloutRoutes) complete(_ http.Header, r *http.Request) (int, any, error) {
 	decision, err := rest.ReadBody(r)
 	if err != nil {
@@ -63,28 +63,26 @@ func (a *rolloutRoutes) complete(_ http.Header, r *http.Request) (int, any, erro
 		return 0, nil, err
 	}
 	p, err := a.page()
-	if model.KindOf(err) == model.NotFound { // it was unstaged before, while a member had not followed
+	if model.KindOf(err) == model.NotFound { // unstaged earlier, while a member lagged behind
 		return http.StatusOK, rest.Empty{}, nil
 	}
 	return http.StatusOK, p, err
 }
 
-// pause has nothing new begin; the step under way ends.
+// pause lets the current turn end and starts no new one.
 func (a *rolloutRoutes) pause(_ http.Header, r *http.Request) (int, any, error) {
 	return a.steer(r, a.steering.Pause)
 }
 
-// resume goes on with what was paused or held.
 func (a *rolloutRoutes) resume(_ http.Header, r *http.Request) (int, any, error) {
 	return a.steer(r, a.steering.Resume)
 }
 
-// rollback takes the whole rollout back.
 func (a *rolloutRoutes) rollback(_ http.Header, r *http.Request) (int, any, error) {
 	return a.steer(r, a.steering.Rollback)
 }
 
-// steer asks for something of the upgrade and answers with the profile.
+// steer calls ask and returns the tracking profile.
 func (a *rolloutRoutes) steer(r *http.Request, ask func(ctx context.Context, by string) error) (int, any, error) {
 	if err := ask(r.Context(), rest.User(r)); err != nil {
 		return 0, nil, err
@@ -93,7 +91,7 @@ func (a *rolloutRoutes) steer(r *http.Request, ask func(ctx context.Context, by 
 	return http.StatusAccepted, p, err
 }
 
-// cancel takes back a start that was scheduled.
+// cancel cancels a scheduled start.
 func (a *rolloutRoutes) cancel(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, rest.Empty{}, a.rollout.Cancel(r.Context(), rest.User(r))
 }

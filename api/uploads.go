@@ -13,27 +13,26 @@ import (
 	"github.com/theseusd/theseus/upgrader/upload"
 )
 
-// Uploads takes archives in. What a client sends in parts is put together.
+// Uploads receives packages, whole or in parts.
 type Uploads interface {
 	Stage(ctx context.Context, in upload.Request) (model.BlobInfo, upload.Outcome, error)
 	Received(ctx context.Context, by, digest string) (upload.Received, error)
 }
 
-// Staging is what else is done with an archive.
+// Staging has the operations on a package other than the plain upload.
 type Staging interface {
-	// Inline stages an archive and starts.
+	// Inline stages a package and starts the upgrade.
 	Inline(ctx context.Context, in upload.Request) (model.BlobInfo, upload.Outcome, error)
 	Unstage(ctx context.Context, by string) (model.Unstaged, error)
 }
 
-// uploadRoutes stage an archive, and take it back.
+// uploadRoutes stages and unstages packages.
 type uploadRoutes struct {
 	uploads Uploads
 	staging Staging
 }
 
-// stage takes an archive, or a part of one, of any length and content type, as
-// it comes in.
+// stage streams in a package, or part of one, of any length and content type.
 func (a *uploadRoutes) stage(_ http.Header, r *http.Request) (int, any, error) {
 	up, err := readUpload(r)
 	if err != nil {
@@ -49,7 +48,7 @@ func receiveArchive(r *http.Request, up upload.Request, stage func(context.Conte
 		return 0, nil, err
 	}
 	if up.Body = body; body.form {
-		up.Total = 0 // Content-Length is that of the form
+		up.Total = 0 // Content-Length covers the whole form
 	}
 	blob, came, err := stage(r.Context(), up)
 	return stagedStatus(came), blob, body.explain(err)
@@ -65,7 +64,7 @@ func stagedStatus(came upload.Outcome) int {
 	return http.StatusOK
 }
 
-// received tells how much of an upload has come.
+// received returns an upload's progress.
 func (a *uploadRoutes) received(_ http.Header, r *http.Request) (int, any, error) {
 	digest, err := digestAsked(r)
 	if err != nil {
@@ -78,7 +77,7 @@ func (a *uploadRoutes) received(_ http.Header, r *http.Request) (int, any, error
 	return http.StatusOK, got, err
 }
 
-// unstage takes back what is staged, or says that a step ends first.
+// unstage deletes the upgrade, or returns 202 if a step must end first.
 func (a *uploadRoutes) unstage(_ http.Header, r *http.Request) (int, any, error) {
 	came, err := a.staging.Unstage(r.Context(), rest.User(r))
 	if came.Pending {
@@ -87,13 +86,13 @@ func (a *uploadRoutes) unstage(_ http.Header, r *http.Request) (int, any, error)
 	return http.StatusOK, came, err
 }
 
-// inline is Digital Rebar's single step. Its answer is out in full before
-// anything restarts: a swap waits for requests in flight.
+// inline is Digital Rebar's one-step upgrade. The response is sent before any restart, because a
+// swap waits for open requests.
 func (a *uploadRoutes) inline(_ http.Header, r *http.Request) (int, any, error) {
 	return receiveArchive(r, upload.Request{By: rest.User(r), Total: max(0, r.ContentLength)}, a.staging.Inline)
 }
 
-// readUpload reads what a request says of its body.
+// readUpload parses the query and headers that describe an upload.
 func readUpload(r *http.Request) (up upload.Request, err error) {
 	up = upload.Request{By: rest.User(r), Total: max(0, r.ContentLength), Exclude: rest.QueryList(r, "exclude")}
 	if up.Digest, err = digestAsked(r); err != nil {
@@ -116,7 +115,7 @@ func readUpload(r *http.Request) (up upload.Request, err error) {
 	return up, err
 }
 
-// digestAsked is the SHA-256 that names an upload, in hex; "" without one.
+// digestAsked returns the hex SHA-256 that names an upload, or "".
 func digestAsked(r *http.Request) (string, error) {
 	said, came, err := rest.QueryValue(r, "sha256")
 	if !came || err != nil {
@@ -129,8 +128,8 @@ func digestAsked(r *http.Request) (string, error) {
 	return hex.EncodeToString(raw), nil
 }
 
-// parseRange reads "bytes A-B/TOTAL", both ends included (RFC 9110, 14.4), or
-// "bytes */TOTAL" for a body without bytes.
+// parseRange parses "bytes A-B/TOTAL", with both ends included (RFC 9110, 14.4), or "bytes */TOTAL"
+// for an empty body.
 func parseRange(said string) (*upload.Part, int64, error) {
 	bad := func(why string) (*upload.Part, int64, error) {
 		return nil, 0, model.Problemf(model.Malformed, "Content-Range: %q %s: expected bytes FIRST-LAST/TOTAL", said, why)
@@ -158,7 +157,7 @@ func parseRange(said string) (*upload.Part, int64, error) {
 	return &upload.Part{From: int64(from), Until: int64(to) + 1}, int64(total), nil
 }
 
-// gapRefused is the answer to a part that does not begin where the upload ends.
+// gapRefused is the response to a part that does not start where the received bytes end.
 func gapRefused(gap *upload.Gap) error {
 	refused := &rest.Refusal{Status: http.StatusRequestedRangeNotSatisfiable, Message: gap.Error()}
 	if gap.Size > 0 {

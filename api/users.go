@@ -16,16 +16,17 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// userRoutes are for users, their passwords and their tokens.
+// userRoutes manages users, passwords and tokens.
 type userRoutes struct {
 	records records
 	access  *access.Control
 }
 
-// userName has no colon, which ends a name in a login; "theseusd" is what a member does by itself.
+// userName excludes the colon, which ends the name in a login. The name "theseusd" is reserved
+// for the members' own actions.
 var userName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-zA-Z][a-zA-Z0-9._@-]{0,63}$`) })
 
-// empty is a field that Digital Rebar's clients send, and that has to be empty here.
+// empty is a field that Digital Rebar's clients send, and that must be empty here.
 type empty struct{}
 
 func (*empty) UnmarshalJSON(raw []byte) error {
@@ -35,17 +36,17 @@ func (*empty) UnmarshalJSON(raw []byte) error {
 	return errors.New("a user has a Name, Roles and a Password, and the other fields have to be empty")
 }
 
-// userAsked is a user as clients send one.
+// userAsked is a user in a request.
 type userAsked struct {
 	Name     string
 	Roles    []string
 	Password string
 
-	Validated, Available                                                                              bool // as they were answered
+	Validated, Available                                                                              bool // echoed from a response
 	ReadOnly, Errors, Meta, Endpoint, Bundle, Description, Documentation, Secret, PasswordHash, Token empty
 }
 
-// role is the one that a user is to have.
+// role returns the requested role.
 func (u userAsked) role() (string, error) {
 	if len(u.Roles) == 1 && access.Role(u.Roles[0]).Covers(access.Viewer) {
 		return u.Roles[0], nil
@@ -53,7 +54,7 @@ func (u userAsked) role() (string, error) {
 	return "", model.Problemf(model.Malformed, "Roles %q: expected one of %q", u.Roles, access.Roles())
 }
 
-// aboutUser says what the answer to a command means.
+// aboutUser translates a command's error into a problem about the user.
 func aboutUser(name string, err error) error {
 	switch {
 	case errors.Is(err, fsm.ErrNotFound):
@@ -70,7 +71,7 @@ func accountOf(u model.User) model.Account {
 	return model.Account{Validated: true, Available: true, Errors: []string{}, Name: u.Name, Roles: []string{u.Role}}
 }
 
-// account is a user by name, as the records are now.
+// account returns the named user from the current records.
 func (a *userRoutes) account(name string) (model.Account, error) {
 	var u model.User
 	err := a.records.View(func(v *fsm.View) (err error) {
@@ -92,7 +93,8 @@ func (a *userRoutes) list(http.Header, *http.Request) (int, any, error) {
 	return http.StatusOK, all, err
 }
 
-// get shows who asks that one's own user, and admins any: it says nothing of whether there are others.
+// get returns the caller's own user, or any user to an admin. It does not reveal whether other
+// users exist.
 func (a *userRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
 	name, who := rest.Name(r), access.LoginOf(r)
 	if who.Role != access.Admin && who.User != name {
@@ -102,8 +104,8 @@ func (a *userRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, u, err
 }
 
-// create takes in a user. Without a password nobody can log in as that user, and without
-// a role the user is a viewer.
+// create adds a user. The default role is viewer, and a user without a password cannot log in with
+// one.
 func (a *userRoutes) create(_ http.Header, r *http.Request) (int, any, error) {
 	var ask userAsked
 	if err := rest.ReadStrict(r, &ask); err != nil {
@@ -132,7 +134,7 @@ func (a *userRoutes) create(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusCreated, accountOf(u), aboutUser(u.Name, err)
 }
 
-// changeRole is all that can be replaced of a user here.
+// changeRole replaces a user's role, the only field that can be replaced.
 func (a *userRoutes) changeRole(_ http.Header, r *http.Request) (int, any, error) {
 	var ask userAsked
 	if err := rest.ReadStrict(r, &ask); err != nil {
@@ -141,7 +143,7 @@ func (a *userRoutes) changeRole(_ http.Header, r *http.Request) (int, any, error
 	return a.become(r, ask)
 }
 
-// patch is changeRole for clients that send what differs.
+// patch is changeRole for a request with a patch.
 func (a *userRoutes) patch(_ http.Header, r *http.Request) (int, any, error) {
 	patch, err := rest.ReadPatch(r)
 	if err != nil {
@@ -161,7 +163,7 @@ func (a *userRoutes) patch(_ http.Header, r *http.Request) (int, any, error) {
 	return a.become(r, ask)
 }
 
-// become replaces what can be replaced of a user.
+// become applies the replaceable fields of ask to a user.
 func (a *userRoutes) become(r *http.Request, ask userAsked) (int, any, error) {
 	name := r.PathValue("name")
 	if ask.Name != "" && ask.Name != name {
@@ -177,7 +179,7 @@ func (a *userRoutes) become(r *http.Request, ask userAsked) (int, any, error) {
 	return a.change(r, fsm.OpUserRole, fsm.UserRole{Name: name, Role: role})
 }
 
-// change commits a command about a user, and answers the user.
+// change commits a command about a user, and returns the user.
 func (a *userRoutes) change(r *http.Request, op fsm.Op, body any) (int, any, error) {
 	name := r.PathValue("name")
 	err := a.access.Opened(op)
@@ -191,7 +193,7 @@ func (a *userRoutes) change(r *http.Request, op fsm.Op, body any) (int, any, err
 	return http.StatusOK, u, err
 }
 
-// delete answers the user as it was.
+// delete removes a user and returns its last state.
 func (a *userRoutes) delete(_ http.Header, r *http.Request) (int, any, error) {
 	name := r.PathValue("name")
 	if err := a.access.Opened(fsm.OpUserDelete); err != nil {
@@ -205,7 +207,7 @@ func (a *userRoutes) delete(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, u, aboutUser(name, err)
 }
 
-// managed refuses who may not change the login of a user.
+// managed returns the user that the request names, if the caller may manage that user's login.
 func managed(r *http.Request) (name string, err error) {
 	name = r.PathValue("name")
 	if !access.LoginOf(r).Manages(name) {
@@ -233,7 +235,7 @@ func (a *userRoutes) changePassword(_ http.Header, r *http.Request) (int, any, e
 	return a.change(r, fsm.OpUserPassword, fsm.UserPassword{Name: name, Password: hash})
 }
 
-// listTokens are those that are still good, the first to end first.
+// listTokens returns the unexpired tokens, soonest expiry first.
 func (a *userRoutes) listTokens(_ http.Header, r *http.Request) (int, any, error) {
 	name, err := managed(r)
 	if err != nil {
@@ -259,10 +261,11 @@ func (a *userRoutes) listTokens(_ http.Header, r *http.Request) (int, any, error
 	return http.StatusOK, all, aboutUser(name, err)
 }
 
-// currentToken stands for the token that a request comes with.
+// currentToken is the alias for the request's own token.
 const currentToken = "current"
 
-// revoked is whose token is to end, and its ID. Whoever has a token may end it: that is to log out.
+// revoked returns the user and ID of the token to revoke. Any token may revoke itself, which is a
+// logout.
 func revoked(r *http.Request) (name, id string, err error) {
 	name, id = r.PathValue("name"), r.PathValue("id")
 	who := access.LoginOf(r)
@@ -278,7 +281,7 @@ func revoked(r *http.Request) (name, id string, err error) {
 	return name, id, err
 }
 
-// revokeToken ends a token, and those that were got with it.
+// revokeToken revokes a token and all tokens created with it.
 func (a *userRoutes) revokeToken(_ http.Header, r *http.Request) (int, any, error) {
 	name, id, err := revoked(r)
 	if err != nil {
