@@ -1,17 +1,17 @@
-# make demo    three members upgrade the example service, heal a bad version of it, and go from 1.0.0 to 1.1.0, all under load; KEEP=1 leaves them running
-# make test    lint, unit and end-to-end tests, with one summary of all failures; what CI runs
-# make quick   build, vet and the tests that take no time: for every change while at work
-# make race    the unit tests with the race detector, and the sweeps with it too: hours
-# make thorough   the end-to-end tests at full size: more than half an hour, and downloads of Debian and, with micromamba, from conda-forge
-# make release    VERSION=x.y.z [KEY=file] [BIN=dir]: both programs, what `theseus demo` needs, and in BIN/release what is published
-# make deb     VERSION=x.y.z [BIN=dir], and make rpm: a package for Debian, or for Red Hat and its kin, in BIN/release
-# make build   VERSION=x.y.z BIN=dir [FAULT=kind] [TAGS=a,b]: theseusd and theseus
-# make screenshots   pictures of the dashboard in its main states, of real members: [DIR=.build/screenshots]
-# make chaos   upgrades while clusters are harmed: [SEED=n [RUN=n]] [RUNS=n] [DURATION=5m] [ONLY=kind]
-# make fuzz    every fuzzer for a while, one after the other: [TIME=10m] [ONLY=FuzzTar]
-# make bench   what the speed is, beside something bare in the same run
-# make bench-scale   how costs grow with the members of a cluster, and with the records of a member
-# make lint    gofmt, vet, staticcheck, and apidiff against each release
+# make demo         under load, three members revert a bad version of the example service, upgrade it, and upgrade themselves; KEEP=1 leaves them running
+# make test         lint, unit and end-to-end tests, with one summary of all failures; CI runs this
+# make quick        build, vet and the fast tests; run it after every change
+# make race         unit tests and sweeps with the race detector; takes hours
+# make thorough     end-to-end tests at full size; takes over half an hour, and downloads from Debian and, with micromamba, conda-forge
+# make release      VERSION=x.y.z [KEY=file] [BIN=dir]: both binaries, the files for `theseus demo`, and the published files in BIN/release
+# make deb, rpm     VERSION=x.y.z [BIN=dir]: a Debian or RPM package in BIN/release
+# make build        VERSION=x.y.z BIN=dir [FAULT=kind] [TAGS=a,b]: theseusd and theseus
+# make screenshots  [DIR=.build/screenshots]: pictures of the dashboard's main states, from real members
+# make chaos        [SEED=n [RUN=n]] [RUNS=n] [DURATION=5m] [ONLY=kind]: upgrades under injected faults
+# make fuzz         [TIME=1m] [ONLY=FuzzTar]: each fuzzer in turn
+# make bench        benchmarks, each beside a baseline from the same run
+# make bench-scale  how costs grow with the number of members and records
+# make lint         gofmt, vet, staticcheck, and apidiff against each release
 
 VERSION ?= 0.0.0-dev
 BIN     ?= .build/bin
@@ -19,21 +19,21 @@ FAULT   ?=
 TAGS    ?=
 
 GO          ?= go
-# One way to compile for all: the tests share what the programs under test are made of. The
-# race detector alone needs cgo.
+# All builds use the same flags, so tests and binaries share the build cache. Only the race
+# detector needs cgo.
 export GOFLAGS := $(GOFLAGS) -trimpath
 export CGO_ENABLED := 0
 STATICCHECK ?= $(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2
 faults      := exit exit-early segv panic hang-early hang-late badstate badreplay oneway shadow schema
-seams       := clock-ahead poison # an upgrade to them ends well: for tests of what else members stand
+seams       := clock-ahead poison # builds that upgrade successfully, for tests of other failures
 
 comma   := ,
 empty   :=
 space   := $(empty) $(empty)
 tags    := $(subst $(space),$(comma),$(strip $(subst $(comma), ,$(TAGS)) $(if $(FAULT),fault)))
 
-# Each program carries its version as a text that can be read from the file (internal/buildstamp).
-# Builds with a fault are compiled once: the linker says which fault it is. e2e/lab links a placeholder, and overwrites it.
+# Each binary carries a version stamp that can be read without running it (internal/buildstamp).
+# Faulty builds are compiled once, and the linker selects the fault. e2e/lab links a placeholder and overwrites it.
 ldflags  = -ldflags './cmd/$(1)=-s -w -X main.versionStamp=theseus-version:$(1)=$(VERSION);$(FAULT:%= -X github.com/theseusd/theseus/internal/fault.kind=%)'
 
 .PHONY: build release publish deb rpm demo screenshots test quick unit race e2e thorough chaos fuzz bench bench-scale lint clean packages machines
@@ -48,8 +48,8 @@ endif
 	@mkdir -p $(BIN)
 	$(GO) build -tags '$(tags)' $(call ldflags,theseusd) $(call ldflags,theseus) -o $(BIN)/ ./cmd/theseusd ./cmd/theseus
 
-# The demo's two packages are later versions of the same source: one ends at its start, one works.
-# Their key is no secret: nobody but the demo trusts it.
+# The demo's two packages are later versions of the same source: one crashes at startup, one works.
+# Their key is not secret, since only the demo trusts it.
 later = $(shell echo '$(VERSION)' | awk -F. '{ print $$1 "." $$2 "." $$3 + $(1) }')
 pack  = $(MAKE) --no-print-directory build VERSION=$(call later,$(1)) BIN=$(BIN)/demo/$(2) FAULT=$(3) && \
 	$(BIN)/theseus package build --version $(call later,$(1)) --bin $$($(GO) env GOOS)/$$($(GO) env GOARCH)=$(BIN)/demo/$(2) \
@@ -63,15 +63,15 @@ release: build
 	$(call pack,2,good,)
 	@$(MAKE) --no-print-directory publish
 
-# What is published of programs that are in BIN, signed by KEY. The same source makes the same
-# bytes, whenever and wherever: all files are as old as the commit.
+# The published files, made from the binaries in BIN and signed with KEY. They are reproducible:
+# every file has the commit's timestamp.
 KEY      ?=
 published = $(BIN)/release
 platform  = $(shell $(GO) env GOOS)-$(shell $(GO) env GOARCH)
 name      = theseus-$(VERSION)-$(platform)
 time      = $(or $(SOURCE_DATE_EPOCH),$(shell git log -1 --format=%ct 2>/dev/null || echo 0))
 
-# What is read of a release lies in it as in the source, so that every link leads somewhere without a network.
+# The documentation keeps its source layout in a release, so that its links work offline.
 pages = $(sort $(wildcard *.md)) LICENSE docs examples/kv api/openapi.yaml api/testdata/rules.txt $(addprefix deploy/,ansible container grafana prometheus)
 
 publish:
@@ -94,7 +94,7 @@ deb rpm: build
 	mkdir -p $(published)
 	$(call package,$@)
 
-# nfpm is no part of go.mod: it is a program with a hundred modules of its own.
+# nfpm is not in go.mod, because it would add a hundred modules.
 NFPM ?= $(GO) run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.45.2
 made  = $(BIN)/packaged
 units = $(if $(filter deb,$(1)),/lib,/usr/lib)/systemd/system
@@ -128,29 +128,28 @@ unit:
 e2e:
 	@$(run-groups) e2e-tests
 
-# The go command ends a package's tests after ten minutes unless it is told otherwise:
-# too few on a machine that has other work. It need not vet again what lint or quick has.
+# The default timeout of ten minutes is too short on a busy machine. lint and quick already run vet.
 limit := -timeout=60m -vet=off
 
-# Plain test results are cached: what did not change is not run again.
+# Test results are cached, so unchanged packages are not tested again.
 quick:
 	$(GO) build ./...
 	$(GO) vet ./...
 	$(GO) test $(limit) -short $$($(GO) list ./... | grep -v /e2e)
 
-# What the race detector is too slow for, and what needs a build that can be told to
-# die, is in files of its own: their tests run without it, see CONTRIBUTING.md.
+# Tests that are too slow for the race detector, or need a build with crash points, are in their
+# own files and run without it; see CONTRIBUTING.md.
 apart = grep -rlE --include='*_test.go' --exclude-dir=.build '^//go:build (!race|fault)' .
 names = $(apart) | xargs sed -n 's/^func \(Test[A-Za-z0-9_]*\)(t .*/\1/p' | paste -sd '|'
 homes = $(apart) | xargs -n 1 dirname | sort -u
 
-# What runs in the daemon, where much happens at once, is tested with the race detector. It takes five
-# times as long: `make race` has it for all.
+# Only the daemon's packages are tested with the race detector, which is five times slower.
+# `make race` covers all packages.
 single = /(e2e|cmd/theseus|examples|model|service/pack|service/recipes)(/|$$)
 daemon = $(GO) list ./... | grep -vE '$(single)'
 
-# GORACE: a child that ends does not wait a second for races. The packages that wait the most
-# begin first: others use the processors meanwhile.
+# GORACE keeps each child process from sleeping a second at exit. The packages that wait the most
+# start first, so that the others can use the CPUs meanwhile.
 unit-race:
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=20 $(GO) test $(limit) -p 4 -race -json ./upgrader/binary ./cluster $$($(daemon))
 
@@ -160,7 +159,7 @@ unit-plain:
 unit-era:
 	$(GO) test $(limit) -tags era -run Conversion -json ./store/fsm
 
-# Each property is tried with so many random cases.
+# The number of random cases per property.
 unit-sweeps:     cases = 25
 thorough-sweeps: cases = 500
 unit-sweeps thorough-sweeps:
@@ -170,12 +169,12 @@ unit-sweeps thorough-sweeps:
 e2e-tests: packages
 	$(GO) test $(limit) -count=1 -parallel=6 -json ./e2e/...
 
-# Not a part of test: the sweeps too.
+# Not part of test. It includes the sweeps.
 race:
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=20 $(GO) test -timeout=6h -race -tags fault,sweep $$($(GO) list ./... | grep -v /e2e)
 
-# Not a part of test: all end-to-end tests at full size, simulated rollouts of up to a thousand
-# members, and power cuts, for which the machine needs /dev/fuse.
+# Not part of test: all end-to-end tests at full size, simulated rollouts of up to a thousand
+# members, and power cuts, which need /dev/fuse.
 thorough:
 	@$(run-groups) thorough-sweeps,thorough-simulations,thorough-trees,thorough-power,thorough-e2e
 
@@ -191,14 +190,14 @@ thorough-power:
 thorough-e2e: packages machines
 	$(GO) test $(limit) -tags thorough -count=1 -parallel=4 -json ./e2e/...
 
-# Inside its namespaces there is no network to fetch modules by.
+# Download the modules first: chaos has no network inside its namespaces.
 chaos: packages
 	$(GO) mod download
 	$(GO) run ./e2e/chaos $(SEED:%=-seed %) $(RUN:%=-run %) $(RUNS:%=-runs %) $(DURATION:%=-duration %) $(ONLY:%=-only %)
 
-# Not a part of test, which runs their seeds and what was found before. What is found is in
-# testdata/fuzz of the package then: commit it with what mends it. Without a limit Go spends a
-# minute on making each new input smaller, and with large ones nearly all of the time.
+# Not part of test, which runs only the seeds and earlier findings. A new finding is written to the
+# package's testdata/fuzz; commit it with the fix. Without -fuzzminimizetime, Go spends a minute
+# minimizing each new input, which for large inputs is nearly all of the time.
 TIME ?= 1m
 fuzz:
 	@bad=0; for at in $$(grep -rhoE --include='*_test.go' --exclude-dir=.build -H '^func Fuzz[A-Za-z0-9_]*' . | sed 's/func //' | grep '$(ONLY)'); do \
@@ -214,7 +213,7 @@ bench: packages
 	@command -v ansible-playbook >/dev/null || $(call install,ansible-core)
 	$(GO) run ./e2e/bench
 
-# Not a part of bench: it takes as long as many others.
+# Not part of bench, because it is slow.
 bench-scale:
 	$(GO) run ./e2e/bench scale
 
@@ -229,7 +228,7 @@ lint:
 	$(STATICCHECK) ./...
 	$(GO) run ./e2e/released/apicheck $(APIDIFF)
 
-# What the end-to-end tests call; installed only where it is missing.
+# Programs that the end-to-end tests need, installed if missing.
 packages:
 	@command -v getcap >/dev/null && command -v setcap >/dev/null || $(call install,libcap2-bin)
 	@command -v curl >/dev/null || $(call install,curl)
@@ -244,7 +243,7 @@ packages:
 	@command -v redis-check-rdb >/dev/null || $(call install,redis-tools)
 	@test -d $(postgresql) || { $(call install,--no-upgrade postgresql-client-15 libxml2) && $(call unpack,postgresql-15,$(root) cp -R . $(postgresql)); }
 
-# What only make thorough calls.
+# Programs that only make thorough needs.
 machines:
 	@command -v runsv >/dev/null || $(call install,runit)
 	@command -v mmdebstrap >/dev/null || $(call install,mmdebstrap)

@@ -1,3 +1,3 @@
-# Makes a cluster of the hosts in the group theseus, or adds new ones to it: docs/install.md.
+# Creates a cluster from the hosts in the group theseus, or adds new hosts to it. See docs/install.md.
 - hosts: theseus
   roles: [theseus]

@@ -1,4 +1,4 @@
-# Brings the cluster of the group theseus to theseus_version: docs/install.md.
+# Upgrades the cluster of the group theseus to theseus_version. See docs/install.md.
 - hosts: theseus
   roles: [theseus]
 

@@ -1,5 +1,5 @@
-# What `make deb` and `make rpm` pack; docs/install.md says how it is installed, and why
-# the daemon does not run from where the package puts it.
+# The contents of `make deb` and `make rpm`. docs/install.md explains the layout, and why the
+# daemon does not run from the packaged path.
 name: theseus
 version: ${VERSION}
 release: "1"
@@ -44,7 +44,7 @@ contents:
   - {src: deploy/package/deb/lintian-overrides, dst: /usr/share/lintian/overrides/theseus, packager: deb, file_info: *text}
   - {src: LICENSE, dst: /usr/share/licenses/theseus/LICENSE, packager: rpm, file_info: *text}
 
-  # rpm removes what a package owns, and nothing else that is empty.
+  # rpm removes an empty directory only if the package owns it.
   - {dst: /etc/theseus, type: dir, packager: rpm}
   - {dst: /usr/lib/theseus, type: dir, packager: rpm}
   - {dst: /usr/lib/systemd/system/theseusd.service.d, type: dir, packager: rpm}

@@ -1,5 +1,5 @@
-# Scrapes the members of a Theseus cluster: docs/monitoring.md. For each cluster a job whose name
-# begins with theseus: the alert rules and the dashboard tell clusters apart by it.
+# Scrapes the members of a Theseus cluster; see docs/monitoring.md. Use one job per cluster, with a
+# name that starts with theseus. The alert rules and the dashboard identify clusters by job.
 rule_files:
   - theseus.rules.yml
 

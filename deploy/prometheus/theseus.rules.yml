@@ -1,4 +1,4 @@
-# Alerts for Theseus clusters. Each is of one cluster, which is a job: docs/monitoring.md.
+# Alerts for Theseus clusters, evaluated per job. See docs/monitoring.md.
 groups:
   - name: theseus
     rules:

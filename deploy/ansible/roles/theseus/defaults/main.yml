@@ -5,14 +5,14 @@ theseus_files: "{{ playbook_dir }}"
 # The public key that packages must be signed with, on the controller.
 theseus_trusted_key: "{{ theseus_files }}/release.key.pub"
 
-# How others reach this host: a name or an address.
+# The name or address at which other hosts reach this one.
 theseus_address: "{{ ansible_host | default(inventory_hostname) }}"
 
 # More settings of theseusd, by their names in docs/config.yaml.
 theseus_settings: {}
 
-# Who upgrades and adds members, as user:password. Without it the user admin, with the password
-# that the first start of the first host wrote.
+# The login for upgrading and adding members, as user:password. The default is admin, with the
+# password that the first host generated at its first start.
 theseus_login: ""
 
 # Flags of `theseus system upgrade`.

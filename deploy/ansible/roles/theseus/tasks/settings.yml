@@ -1,4 +1,4 @@
-# The turn of one host. A failure ends the play for all, so the other members keep their settings and serve.
+# Configures one host. A failure ends the whole play, so the other members keep their settings and keep serving.
 - when: inventory_hostname == theseus_turn
   any_errors_fatal: true
   block:
@@ -13,13 +13,13 @@
           name: "{{ inventory_hostname }}"
           advertise: "{{ theseus_address }}"
           trusted-key: [/etc/theseus/release.pub]
-        joining: # read by the first start alone
+        joining: # used only at the first start
           join: "{{ theseus_api }}"
           join-token-file: /etc/theseus/join-token
       register: theseus_written
 
-    # It returns when the member serves. One that is down must be up before the next is restarted.
-    # The systemd module would take a member that fails again and again for started.
+    # Returns once the member serves, so that only one is down at a time.
+    # The systemd module would report a crash-looping member as started.
     - name: Restart the member if its settings have changed, or start it
       ansible.builtin.shell: systemctl {{ 'restart' if theseus_written is changed else 'start' }} theseusd && systemctl is-active theseusd
       changed_when: theseus_written is changed

@@ -1,10 +1,10 @@
 theseus_first: "{{ groups['theseus'][0] }}"
 theseus_api: "https://{{ hostvars[theseus_first].theseus_address | default(hostvars[theseus_first].ansible_host) | default(theseus_first) }}:8092"
 
-# The command line on the first host.
+# The CLI invocation on the first host.
 theseus_cli: >-
   THESEUS_KEY="${THESEUS_KEY:-admin:$(cat /var/lib/theseus/admin-password)}"
   THESEUS_ENDPOINT={{ theseus_api }} THESEUS_CA_CERT=/var/lib/theseus/tls/ca.pem theseus
 
-# The members that do not run theseus_version, of what `theseus status` shows.
+# The members that do not run theseus_version, according to `theseus status`.
 theseus_behind: "{{ (theseus_cluster.stdout | from_json).members | rejectattr('version', 'equalto', theseus_version) | list }}"
