@@ -15,21 +15,21 @@ type Entry struct {
 	Size   int64  // in a zip, as the directory states it
 	Open   func() (io.ReadCloser, error)
 
-	// In a zip only: what the directory states.
+	// Zip only, from the directory.
 	packed int64
 	Zipped *zip.File
 
-	// In a tar.gz only, which has to be read to be listed: what was seen of the
-	// bytes. The text is kept of the few files that are read into memory.
-	Mode fs.FileMode // its permissions
-	At   int64       // where it begins when all is unpacked
+	// Tar.gz only. Listing one reads all of its bytes, so their digest is kept, and so is the text
+	// of the few files that are read into memory.
+	Mode fs.FileMode // permissions
+	At   int64       // offset in the uncompressed tar
 	Seen *Digest
 	Text []byte
 
-	Says Statement // of a program
+	Says Statement // for a binary
 }
 
-// unfit is the refusal of a file that may not be in a package.
+// unfit returns the error for a file that a package may not contain.
 func unfit(name, why string) error {
 	if len(name) > NameLimit {
 		name = name[:NameLimit] + "..."
@@ -37,7 +37,7 @@ func unfit(name, why string) error {
 	return Refused("%q: %s; a package holds only plain files and directories with clean relative names: build it with `theseus package build`", name, why)
 }
 
-// disjoint holds that files of these names can be unpacked side by side.
+// disjoint checks that the named files can be unpacked together.
 func disjoint(names []string) error {
 	if first, second := collision(names); second != "" {
 		return Refused("%q and %q cannot exist side by side on every system: leave one of them out", first, second)
@@ -45,7 +45,7 @@ func disjoint(names []string) error {
 	return nil
 }
 
-// Unreadable is the error for a list of files that could not be read.
+// Unreadable returns the error for a file list that could not be read.
 func Unreadable(f Format, err error) error {
 	var medium *Fault
 	switch {

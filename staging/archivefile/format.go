@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Format is how the files of a package lie in one file.
+// Format is a package's container format.
 type Format string
 
 const (
@@ -19,7 +19,7 @@ const (
 	TarGz Format = "tar.gz"
 )
 
-// ParseFormat is the format called name.
+// ParseFormat returns the format with the given name.
 func ParseFormat(name string) (Format, error) {
 	if f := Format(name); slices.Contains([]Format{Zip, TarGz}, f) {
 		return f, nil
@@ -27,8 +27,8 @@ func ParseFormat(name string) (Format, error) {
 	return "", model.Problemf(model.Malformed, "there is no format %q: a package is a %s or a %s", name, Zip, TarGz)
 }
 
-// FormatFor is the format that a new package called path should have. What a
-// package that is there already has only its content says.
+// FormatFor returns the format for a new package, by its file name. For an existing one, use
+// Detect.
 func FormatFor(path string) Format {
 	if strings.HasSuffix(path, ".tar.gz") || strings.HasSuffix(path, ".tgz") {
 		return TarGz
@@ -41,13 +41,14 @@ const (
 	gzipMark = "\x1f\x8b"
 )
 
-// handIn is what to do with what is no package.
+// handIn is the remedy for a file that is not a package.
 const handIn = "hand in the package of a release, such as theseus-1.4.0.zip, or build one with `theseus package build`"
 
-// Missing refuses an archive without a file that each package has: it may be another file of a release.
+// Missing returns the error for an archive without a required file. It may be a different file of
+// the release.
 func Missing(name string) error { return Refused("there is no %s: "+handIn, name) }
 
-// Detect tells by content which format an archive has.
+// Detect determines an archive's format from its content.
 func Detect(s *Source) (Format, error) {
 	head := make([]byte, min(s.Size, 4))
 	if _, err := s.ReadAt(head, 0); err != nil && !errors.Is(err, io.EOF) {
@@ -66,8 +67,8 @@ func Detect(s *Source) (Format, error) {
 	return "", malformed("it is neither a zip nor a tar.gz archive, it begins with %q: "+handIn, head)
 }
 
-// List reads what files an archive of this format holds. If the package lies in one top folder,
-// their names are relative to it.
+// List returns an archive's files. If they are all in one top folder, their names are relative to
+// it.
 func (f Format) List(ctx context.Context, s *Source, l Limits) (entries []Entry, err error) {
 	if f == TarGz {
 		entries, err = untar(ctx, s, l, "")
@@ -81,7 +82,7 @@ func (f Format) List(ctx context.Context, s *Source, l Limits) (entries []Entry,
 	switch {
 	case err != nil || folder == "":
 		return entries, err
-	case f == TarGz: // what is kept of a file depends on its name
+	case f == TarGz: // read again: which texts are kept depends on the names
 		return untar(ctx, s, l, folder)
 	}
 	for i, e := range entries {
@@ -90,8 +91,8 @@ func (f Format) List(ctx context.Context, s *Source, l Limits) (entries []Entry,
 	return entries, nil
 }
 
-// topFolder returns the folder, with its slash, that has the checksums of an archive without any
-// at its root; or "". Every file must be in it.
+// topFolder returns the folder, with its slash, that holds sha256sums if the root does not, or "".
+// Every file must be in that folder.
 func topFolder(entries []Entry) (folder string, err error) {
 	for _, e := range entries {
 		if e.Name == SumsName {

@@ -8,27 +8,27 @@ import (
 	"io"
 )
 
-// inflating is how many packed bytes may have been read for what is not given
-// out yet: compress/flate unpacks a window of 32 KiB at a time.
+// inflating is how far input may be ahead of output: compress/flate decodes a window of 32 KiB at a
+// time.
 const inflating = 40 << 10
 
-// stream is a gzip file as it unpacks, from its beginning. It stops where its
-// context ends and where the ratio gets too high.
+// stream decompresses a gzip file from its start. It fails when its context is done or the
+// compression ratio gets too high.
 type stream struct {
 	ctx   context.Context
 	in    *io.SectionReader
-	ahead *bufio.Reader // over in; being an io.ByteReader, it is not read beyond need
+	ahead *bufio.Reader // wraps in; as an io.ByteReader, it keeps gzip from reading ahead
 	gz    *gzip.Reader
 	ratio int64
 
-	out     int64  // bytes unpacked so far
-	name    string // of the file that began at
-	fromOut int64  // so many bytes unpacked
-	fromIn  int64  // and so many read
+	out     int64  // bytes of output so far
+	name    string // the current file
+	fromOut int64  // output offset of its start
+	fromIn  int64  // input offset of its start
 }
 
-// Inflate begins to unpack s. The members of a gzip file are read as one, as
-// RFC 1952, 2.2 has it: pigz and others write many.
+// Inflate starts to decompress s. Multiple gzip members, as pigz writes them, are read as one
+// stream (RFC 1952, 2.2).
 func Inflate(ctx context.Context, s *Source, l Limits) (*stream, error) {
 	in := io.NewSectionReader(s, 0, s.Size)
 	ahead := bufio.NewReaderSize(in, 64<<10)
@@ -39,14 +39,14 @@ func Inflate(ctx context.Context, s *Source, l Limits) (*stream, error) {
 	return &stream{ctx: ctx, in: in, ahead: ahead, gz: gz, ratio: max(l.Ratio, 1)}, nil
 }
 
-// begin says that the file called name begins here.
+// begin marks the start of the named file.
 func (s *stream) begin(name string) { s.name, s.fromOut, s.fromIn = name, s.out, s.read() }
 
-// read is how many packed bytes were used so far.
+// read returns the number of input bytes consumed.
 func (s *stream) read() int64 {
 	at, err := s.in.Seek(0, io.SeekCurrent)
 	if err != nil {
-		panic("seek in a section: " + err.Error()) // it cannot fail
+		panic("seek in a section: " + err.Error()) // unreachable
 	}
 	return at - int64(s.ahead.Buffered())
 }
@@ -66,7 +66,7 @@ func (s *stream) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// check holds the ratio of the file that is being read, and of all until here.
+// check enforces the ratio limit on the current file and on the stream so far.
 func (s *stream) check() error {
 	read := s.read()
 	name, out, in := s.name, s.out-s.fromOut, read-s.fromIn+inflating

@@ -4,7 +4,7 @@ import (
 	"strings"
 )
 
-// PlatformOf is the platform that name is a program for.
+// PlatformOf returns the platform of a theseusd or theseus binary, from its name in the package.
 func PlatformOf(name string) (platform string, is bool) {
 	parts := strings.Split(name, "/")
 	if len(parts) != 4 || parts[0] != "bin" || parts[3] != "theseusd" && parts[3] != "theseus" {
@@ -13,8 +13,7 @@ func PlatformOf(name string) (platform string, is bool) {
 	return parts[1] + "/" + parts[2], true
 }
 
-// executableFor is the platform that name is an executable for: a program, or that
-// of a migration.
+// executableFor is like PlatformOf, but also accepts migrations.
 func executableFor(name string) (platform string, is bool) {
 	if parts := strings.Split(name, "/"); len(parts) == 4 && parts[0]+"/" == MigrationsDir {
 		return parts[1] + "/" + parts[2], true
@@ -22,15 +21,15 @@ func executableFor(name string) (platform string, is bool) {
 	return PlatformOf(name)
 }
 
-// The files that say what a package is.
+// The metadata files of a package.
 const (
 	ManifestName  = "manifest.yaml"
 	SumsName      = "sha256sums"
 	SignatureName = "sha256sums.minisig"
-	NotesName     = "notes.txt" // for operators; a package may have none
+	NotesName     = "notes.txt" // optional, for operators
 )
 
-// How many bytes of them are read into memory, at most.
+// Size limits of the metadata files, in bytes.
 const (
 	ManifestLimit  = 1 << 20
 	SumsLimit      = 4 << 20
@@ -38,7 +37,7 @@ const (
 	NotesLimit     = 16 << 10
 )
 
-// limitOf is the size up to which a file is read into memory, 0 if it never is.
+// limitOf returns the size limit of a metadata file, or 0 for any other file.
 func limitOf(name string) int64 {
 	switch name {
 	case ManifestName:
@@ -53,7 +52,7 @@ func limitOf(name string) int64 {
 	return 0
 }
 
-// Fits holds a file that is read into memory to its limit.
+// Fits checks a metadata file against its size limit.
 func Fits(name string, size int64) error {
 	if limit := limitOf(name); size > limit {
 		return TooLarge("%s is %d bytes long, more than %d, the limit", name, size, limit)
@@ -61,7 +60,7 @@ func Fits(name string, size int64) error {
 	return nil
 }
 
-// MigrationsDir is where the executables of migrations lie in a package.
+// MigrationsDir is the directory of a package's migrations.
 const MigrationsDir = "migrations/"
 
 const servicesDir = "services/"

@@ -1,32 +1,31 @@
 package archivefile
 
-// Limits bound what reading a package may cost, before anything in it is
-// believed. Zero allows nothing.
+// Limits bounds the cost of reading an untrusted package. The zero value allows nothing.
 type Limits struct {
 	Size    int64 // bytes of the archive
 	Entries int   // files and directories in it
-	Ratio   int64 // unpacked bytes for each packed one
+	Ratio   int64 // uncompressed bytes per compressed byte
 }
 
-// DefaultLimits are the limits unless configured: 2 GiB, 10,000 entries, ratio 100.
+// DefaultLimits returns 2 GiB, 10,000 entries and a ratio of 100.
 func DefaultLimits() Limits {
 	return Limits{Size: 2 << 30, Entries: 10_000, Ratio: 100}
 }
 
 const (
-	// ratioFloor is the unpacked size from which the ratio of a single file is
-	// judged: a short file of zeros is no bomb.
+	// ratioFloor is the uncompressed size below which a file's ratio is not checked: a short file
+	// of zeros is harmless.
 	ratioFloor = 1 << 20
 
-	// DirectoryShare bounds the bytes of the zip directory for each entry allowed:
-	// 46 and the name, with room for times and owners. DirectoryRoom is what
-	// finding the directory takes besides. What is over is not parsed.
+	// DirectoryShare is the zip directory's byte budget per allowed entry: a 46-byte header, the
+	// name, times and owners. DirectoryRoom is the extra budget for finding the directory. Anything
+	// beyond is not parsed.
 	DirectoryShare = 256
 	DirectoryRoom  = 512 << 10
 )
 
-// check judges sizes as the zip directory states them. They are not believed:
-// reading stops with a refusal where a file turns out to be larger.
+// check applies the limits to the sizes in the zip directory. Those are not trusted: a read fails
+// if a file turns out larger.
 func (l Limits) check(entries []Entry, archive int64) error {
 	var packed, unpacked int64
 	ratio := max(l.Ratio, 1)
@@ -45,7 +44,7 @@ func (l Limits) check(entries []Entry, archive int64) error {
 	return nil
 }
 
-// add is a sum of two sizes that stops at the largest.
+// add adds two sizes, saturating on overflow.
 func add(a, b int64) int64 {
 	if sum := a + b; sum >= 0 {
 		return sum

@@ -6,12 +6,11 @@ import (
 	"strings"
 )
 
-// NameLimit is how many bytes the name of a file may have.
+// NameLimit is the maximum length of a file name, in bytes.
 const NameLimit = 240
 
-// Misnamed says what is wrong with the name of a file in a package, or "". Only
-// printable ASCII is taken: what one system shows alike another may store as two
-// files, and sha256sum has an escape of its own for the rest.
+// Misnamed returns the problem with a file name in a package, or "". Only printable ASCII is
+// allowed: systems disagree on which other names are equal, and sha256sum escapes them.
 func Misnamed(name string) string {
 	switch {
 	case name == "":
@@ -34,9 +33,8 @@ func Misnamed(name string) string {
 	return ""
 }
 
-// collision says which of the names, in any order, cannot lie in one directory
-// on every system: twice the same, alike but for case, or a file where another
-// has its directory. Directories end in a slash.
+// collision returns two names that cannot coexist on every system: duplicates, names that differ
+// only in case, or a file and a directory of the same name. Directory names end in a slash.
 func collision(names []string) (first, second string) {
 	seen := map[string]string{} // by folded name, without the slash
 	for _, name := range names {

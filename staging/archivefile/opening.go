@@ -10,12 +10,12 @@ import (
 	"io"
 )
 
-// openingLimit is how much the files that say what a package is may take together.
+// openingLimit is the combined size limit of the leading metadata files.
 const openingLimit = ManifestLimit + SumsLimit + SignatureLimit + 64<<10
 
-// Opening reads what a package begins with from its first bytes: those of the files that say what a
-// package is which stand before all others. It reports whether these are all, or more bytes may bring
-// another one. Nothing is judged here: List and layout do that, once the archive is whole.
+// Opening extracts the metadata files that precede all others from the first bytes of a package.
+// all is false if more bytes may yield another one. It validates nothing; List does that once the
+// archive is complete.
 func Opening(first []byte) (files map[string][]byte, all bool) {
 	switch {
 	case len(first) < len(ZipMark):
@@ -51,8 +51,8 @@ func zipOpening(first []byte) (files map[string][]byte, all bool) {
 	}
 }
 
-// localName is the name in the header that b begins with, and that header. What is none has no
-// name; not known are those that are not there to their end.
+// localName returns the local header at the start of b, and its file name. The name is "" if b does
+// not start with a header, and known is false if the header is incomplete.
 func localName(b []byte) (name string, header []byte, known bool) {
 	if len(b) < LocalLength {
 		return "", nil, false
@@ -68,8 +68,8 @@ func localName(b []byte) (name string, header []byte, known bool) {
 	return string(b[LocalLength:end]), b[:whole], true
 }
 
-// described is the size of the file that b begins with, of which only what follows it states the
-// size; -1: it has not come to its end.
+// described returns the size of the file at the start of b, which only its trailing descriptor
+// states. It returns -1 if b ends first.
 func described(b []byte) int64 {
 	for at := 0; ; at++ {
 		next := bytes.Index(b[at:], []byte(descriptorMark))

@@ -11,15 +11,14 @@ import (
 	"time"
 )
 
-// Packer writes the files of an archive one after the other.
+// Packer writes an archive's files in sequence.
 type Packer interface {
-	// Create begins a file of size bytes. What it returns is good until the next
-	// file begins.
+	// Create starts a file of size bytes. The writer is valid until the next call.
 	Create(name string, mode fs.FileMode, size int64) (io.Writer, error)
 	Close() error
 }
 
-// NewPacker writes an archive of a format to w.
+// NewPacker returns a Packer that writes format f to w.
 func NewPacker(w io.Writer, f Format) Packer {
 	if f == TarGz {
 		out := &counter{w: w}
@@ -29,23 +28,22 @@ func NewPacker(w io.Writer, f Format) Packer {
 	return ZipPacker{zip.NewWriter(w)}
 }
 
-// epoch is the time of every file, so that equal input makes equal bytes. It is
-// the earliest that zip knows.
+// epoch is every file's timestamp, for reproducible output. It is the earliest that zip supports.
 func epoch() time.Time { return time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC) }
 
-// ZipPacker writes a zip; SignFile adds to one that exists.
+// ZipPacker writes a zip. Signing uses its Copy method for existing files.
 type ZipPacker struct{ *zip.Writer }
 
-// Create stores the file, not deflated: every member reads the whole package to
-// verify it and again to extract, which is eight to ten times faster so
-// (BenchmarkVerify), and that costs more than sending twice the bytes.
+// Create stores the file uncompressed. Every member reads the package twice, to verify and to
+// extract it. That is eight to ten times faster without compression (BenchmarkVerify), which
+// outweighs sending twice the bytes.
 func (z ZipPacker) Create(name string, mode fs.FileMode, _ int64) (io.Writer, error) {
 	h := zip.FileHeader{Name: name, Method: zip.Store, Modified: epoch()}
 	h.SetMode(mode)
 	return z.CreateHeader(&h)
 }
 
-// tarPacker deflates: who wants the bytes stored takes a zip.
+// tarPacker writes a compressed tar. For an uncompressed package, use zip.
 type tarPacker struct {
 	*tar.Writer
 	gz  *gzip.Writer

@@ -6,12 +6,12 @@ func malformed(format string, args ...any) *model.Problem {
 	return model.Problemf(model.Malformed, "read the package: "+format, args...)
 }
 
-// TooLarge is the refusal of a package that would cost too much to read.
+// TooLarge returns the error for a package that exceeds a limit.
 func TooLarge(format string, args ...any) *model.Problem {
 	return model.Problemf(model.TooLarge, "read the package: "+format, args...)
 }
 
-// Refused is the refusal of a package that is not as one has to be.
+// Refused returns the error for an invalid package.
 func Refused(format string, args ...any) *model.Problem {
 	return model.Problemf(model.Refused, "read the package: "+format, args...)
 }

@@ -7,29 +7,28 @@ import (
 	"io"
 )
 
-// Fault is an error of the medium that an archive is read from. It tells "this
-// disk is broken" from "this archive is": only the latter is the sender's.
+// Fault is an I/O error of the underlying medium. It distinguishes a broken disk from a broken
+// archive, which is the sender's fault.
 type Fault struct{ Err error }
 
 func (f *Fault) Error() string { return f.Err.Error() }
 func (f *Fault) Unwrap() error { return f.Err }
 
-// errLongDirectory is returned by reads beyond the share of the zip directory.
+// errLongDirectory is returned by reads beyond the zip directory's budget.
 var errLongDirectory = errors.New("the list of its files is too long")
 
-// errOutside is returned by reads that a lying directory sends past the archive:
-// what the medium would make of them is not for it to decide.
+// errOutside is returned when a forged directory points outside the archive. Such reads never reach
+// the medium.
 var errOutside = errors.New("its list of files points outside of it")
 
-// Source is the archive as archive/zip reads it. While the directory is being
-// read it gives out no more than left bytes: archive/zip of Go 1.26 parses every
-// header that it finds before it compares their number with the one stated
-// (zip/reader.go, Reader.init), which would cost memory without end.
+// Source is the archive as archive/zip reads it. While the directory is read, it yields at most
+// Left bytes. Go 1.26's archive/zip parses every header before comparing their count with the
+// stated one (Reader.init), which could use unbounded memory.
 type Source struct {
 	R    io.ReaderAt
 	Size int64
-	Left int64 // until free is set, by one goroutine
-	free bool  // the directory has been read: no bound any more
+	Left int64 // remaining budget; used by one goroutine until free is set
+	free bool  // the directory has been read, and the budget no longer applies
 }
 
 func (s *Source) ReadAt(p []byte, off int64) (int, error) {
@@ -49,7 +48,7 @@ func (s *Source) ReadAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-// What marks the end of a zip file, by its specification (APPNOTE 4.3.14 to 16).
+// The records at the end of a zip file (APPNOTE 4.3.14 to 4.3.16).
 const (
 	endMark       = "PK\x05\x06" // 22 bytes and a comment; the count at 10
 	LocatorMark   = "PK\x06\x07" // 20 bytes before the end, if it is zip64
@@ -59,8 +58,8 @@ const (
 	tailLength    = 65 << 10 // as far back as archive/zip looks for the end
 )
 
-// stated is the number of entries that the end of a zip file states, 0 if it has
-// no end. archive/zip makes room for that many before it reads the first.
+// stated returns the entry count in a zip's end record, or 0 if there is none. archive/zip
+// allocates that many entries before it reads the first.
 func (s *Source) stated() (uint64, error) {
 	tail := make([]byte, min(s.Size, tailLength))
 	if _, err := s.ReadAt(tail, s.Size-int64(len(tail))); err != nil && !errors.Is(err, io.EOF) {

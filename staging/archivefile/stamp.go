@@ -8,18 +8,17 @@ import (
 	"github.com/theseusd/theseus/internal/buildstamp"
 )
 
-// What a package is called means nothing to a cluster: the programs run. So each
-// of them must state the version that the manifest states, and be for the platform
-// that it lies under.
+// A package's label means nothing if its binaries differ from it. Each binary must state the
+// manifest's version, and be built for the platform in its path.
 
-// Statement is what a program states of itself to who does not run it.
+// Statement is a binary's version stamps and platform, read without running it.
 type Statement struct {
 	Stamps   []buildstamp.Stamp
-	platform string // "" if it states none
+	platform string // "" if unknown
 }
 
-// Foreign reports why the program name may not be in a package, if it is for another
-// platform than it lies under, or "".
+// Foreign returns a problem if the named binary is built for a different platform than its path
+// says, or "".
 func Foreign(name string, says Statement) string {
 	platform, _ := executableFor(name)
 	if says.platform == "" || says.platform == platform {
@@ -30,8 +29,8 @@ func Foreign(name string, says Statement) string {
 		says.platform, platform, goos, arch)
 }
 
-// Mislabelled says why the program name, in which these stamps were found, may
-// not be in a package of version, or "".
+// Mislabelled returns a problem if the stamps found in the named binary do not match the package's
+// version, or "".
 func Mislabelled(name, version string, found []buildstamp.Stamp) string {
 	program := path.Base(name)
 	switch {
@@ -49,10 +48,10 @@ func Mislabelled(name, version string, found []buildstamp.Stamp) string {
 	return ""
 }
 
-// Finder takes the bytes of a file and finds what it states if it is executable.
+// Finder is a writer that extracts a binary's Statement. It ignores other files.
 type Finder struct{ *buildstamp.Finder }
 
-// FinderFor takes the bytes of the file called name.
+// FinderFor returns a Finder for the named file.
 func FinderFor(name string) Finder {
 	if _, is := executableFor(name); !is {
 		return Finder{}
@@ -67,7 +66,7 @@ func (s Finder) Write(p []byte) (int, error) {
 	return s.Finder.Write(p)
 }
 
-// Statement is of all that was written.
+// Statement returns the result for the bytes written so far.
 func (s Finder) Statement() Statement {
 	if s.Finder == nil {
 		return Statement{}

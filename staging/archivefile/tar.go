@@ -16,11 +16,11 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// TarBlock is what all in a tar file is padded to; two of zeros end it.
+// TarBlock is the block size of a tar file. Two zero blocks end the file.
 const TarBlock = 512
 
-// tarball reads a tar.gz archive once from beginning to end. There is no other
-// way to know what it holds, so it takes the digests on the way.
+// tarball reads a tar.gz in one pass. Listing it requires reading every byte, so it computes the
+// digests on the way.
 type tarball struct {
 	source  *Source
 	limits  Limits
@@ -34,8 +34,8 @@ type tarball struct {
 	folder  string // the top folder, after dot
 }
 
-// untar lists the files of a tar.gz archive and holds every rule on them that
-// does not need to know what they are for. Their names are relative to folder.
+// untar lists a tar.gz's files, and applies every rule that does not depend on their purpose. Names
+// are relative to folder.
 func untar(ctx context.Context, s *Source, l Limits, folder string) ([]Entry, error) {
 	s.free = true
 	in, err := Inflate(ctx, s, l)
@@ -58,14 +58,14 @@ func untar(ctx context.Context, s *Source, l Limits, folder string) ([]Entry, er
 // files reads all files and what may follow them.
 func (t *tarball) files() error {
 	for {
-		end := (t.in.out + TarBlock - 1) / TarBlock * TarBlock // of what was read until here
+		end := (t.in.out + TarBlock - 1) / TarBlock * TarBlock // of the data read so far
 		h, err := t.tar.Next()
 		switch {
 		case errors.Is(err, io.EOF):
 			return t.end(end)
 		case errors.Is(err, tar.ErrHeader) && len(t.names) == 0:
 			return malformed("it is neither a zip nor a tar.gz archive, what it unpacks to is not a tar file (%v): "+handIn, err)
-		case err != nil && !errors.Is(err, tar.ErrInsecurePath): // names are judged below
+		case err != nil && !errors.Is(err, tar.ErrInsecurePath): // names are checked below
 			return err
 		}
 		if err := t.file(h); err != nil {
@@ -74,7 +74,7 @@ func (t *tarball) files() error {
 	}
 }
 
-// file judges and reads one file or directory.
+// file checks and reads one file or directory.
 func (t *tarball) file(h *tar.Header) error {
 	if t.headers++; t.headers == 1 && strings.HasPrefix(h.Name, "./") {
 		t.dot = "./"
@@ -90,9 +90,9 @@ func (t *tarball) file(h *tar.Header) error {
 		return nil
 	}
 	h.Name = strings.TrimPrefix(h.Name, t.folder)
-	h.Name = strings.Clone(h.Name) // it may be a piece of a header of a MiB, which would stay in memory
+	h.Name = strings.Clone(h.Name) // do not keep a header of up to a MiB in memory
 	if limitOf(h.Name) > 0 && slices.Contains(t.names, h.Name) {
-		return disjoint([]string{h.Name, h.Name}) // at once: the text of each is kept
+		return disjoint([]string{h.Name, h.Name}) // fail early, since each copy's text would be kept
 	}
 	t.names = append(t.names, h.Name)
 	if len(t.names) > t.limits.Entries {
@@ -109,7 +109,7 @@ func (t *tarball) file(h *tar.Header) error {
 
 func (t *tarball) entry(h *tar.Header) (Entry, error) {
 	at, size := t.in.out, h.Size
-	text := bytes.NewBuffer([]byte{}) // a file without bytes is not the same as none
+	text := bytes.NewBuffer([]byte{}) // not nil: an empty file differs from a missing one
 	kept := io.Discard
 	if h.Size <= limitOf(h.Name) {
 		kept = text
@@ -124,8 +124,8 @@ func (t *tarball) entry(h *tar.Header) (Entry, error) {
 		Open: func() (io.ReadCloser, error) { return t.slice(at, size) }}, nil
 }
 
-// end reads what follows the files: the mark of the end, at the least, and
-// nothing but zeros. One tool ignores what another would unpack from there.
+// end checks that the files are followed by the end marker and only zeros. Tools disagree on
+// whether to unpack anything after it.
 func (t *tarball) end(last int64) error {
 	t.in.begin("what follows the last file")
 	_, err := io.CopyBuffer(zeros{}, t.in, t.buf)
@@ -140,7 +140,7 @@ func (t *tarball) end(last int64) error {
 	return nil
 }
 
-// stopped is the error for an archive that could not be read to its end.
+// stopped returns the error for an archive that could not be read to its end.
 func (t *tarball) stopped(err error) error {
 	var p *model.Problem
 	switch {
@@ -155,7 +155,7 @@ func (t *tarball) stopped(err error) error {
 // errMore is returned for bytes other than zero.
 var errMore = errors.New("there is more")
 
-// zeros takes zeros only.
+// zeros is a writer that accepts only zero bytes.
 type zeros struct{}
 
 func (zeros) Write(p []byte) (int, error) {
@@ -165,14 +165,13 @@ func (zeros) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Slice is a file in a stream that has not come further than its beginning. What
-// is before it is passed over at the first read.
+// Slice reads one file from a stream that has not yet passed its start. The first read skips to it.
 type Slice struct {
 	In       *stream
-	At, Left int64 // where it begins, and what is left of it
+	At, Left int64 // start offset and remaining bytes
 }
 
-// slice opens a file of its own stream.
+// slice opens a file on a new stream.
 func (t *tarball) slice(at, size int64) (io.ReadCloser, error) {
 	in, err := Inflate(context.Background(), t.source, t.limits)
 	if err != nil {
@@ -193,14 +192,14 @@ func (s *Slice) Read(p []byte) (int, error) {
 	if s.Left > 0 {
 		err = short(err)
 	} else if errors.Is(err, io.EOF) {
-		err = nil // the next read says so
+		err = nil // the next read returns it
 	}
 	return n, err
 }
 
 func (s *Slice) Close() error { return nil }
 
-// short is err where an end is too early.
+// short turns io.EOF into io.ErrUnexpectedEOF.
 func short(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
@@ -208,7 +207,7 @@ func short(err error) error {
 	return err
 }
 
-// untarred says why h may not be in a package, or "".
+// untarred returns why a package may not contain h, or "".
 func untarred(h *tar.Header) string {
 	dir := strings.HasSuffix(h.Name, "/")
 	switch {

@@ -8,8 +8,7 @@ import (
 	"strings"
 )
 
-// unzip reads the directory of a zip file and holds every rule that needs no
-// more than it.
+// unzip reads a zip's directory and checks its entries and layout.
 func unzip(s *Source, l Limits) ([]Entry, error) {
 	stated, err := s.stated()
 	if err != nil {
@@ -19,7 +18,7 @@ func unzip(s *Source, l Limits) ([]Entry, error) {
 		return nil, TooLarge("it holds %d files, more than %d, the limit: pack what belongs together into one file", stated, l.Entries)
 	}
 	z, err := zip.NewReader(s, s.Size)
-	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // names are judged below
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // names are checked below
 		return nil, Unreadable(Zip, err)
 	}
 	s.free = true
@@ -30,7 +29,7 @@ func unzip(s *Source, l Limits) ([]Entry, error) {
 	return entries, s.layout(z.File)
 }
 
-// files are the regular files among all, which must be files and directories only.
+// files returns the regular files, and refuses entries other than files and directories.
 func files(all []*zip.File, size int64, l Limits) ([]Entry, error) {
 	if len(all) > l.Entries {
 		return nil, TooLarge("it holds %d files, more than %d, the limit: pack what belongs together into one file", len(all), l.Entries)
@@ -53,7 +52,7 @@ func files(all []*zip.File, size int64, l Limits) ([]Entry, error) {
 	return entries, l.check(entries, size)
 }
 
-// unzipped says why f may not be in a package, or "".
+// unzipped returns why a package may not contain f, or "".
 func unzipped(f *zip.File) string {
 	dir := strings.HasSuffix(f.Name, "/")
 	switch kind := f.Mode().Type(); {

@@ -9,31 +9,30 @@ import (
 	"io"
 )
 
-// A zip file states its files twice: in a header before each, and in the directory
-// at its end. One reader goes by these, another by those, and most pass over what
-// lies between. So that all of them unpack what the sums vouch for, a package has
-// nothing but its files, one after the other from the first byte on, then the
-// directory and its end; and what is stated twice agrees.
+// A zip describes each file twice: in a local header and in the central directory. Readers differ
+// in which one they use, and most skip any data in between. To make all readers unpack exactly what
+// the sums cover, a package must consist of its files, contiguous from the first byte, followed by
+// the directory and the end record. Both descriptions must agree.
 
 const (
-	LocalLength      = 30 // bytes of a header before its name (APPNOTE 4.3.7)
-	CentralLength    = 46 // and of one in the directory (4.3.12)
+	LocalLength      = 30 // size of a local header without its name (APPNOTE 4.3.7)
+	CentralLength    = 46 // size of a directory header without its name (4.3.12)
 	descriptorMark   = "PK\x07\x08"
-	descriptorLength = 16 // behind a file whose size was not known before (4.3.9)
+	descriptorLength = 16 // follows a file whose size was not known in advance (4.3.9)
 
 	flagDescriptor = 1 << 3
-	// flagsKnown are those that say nothing of what is unpacked: how well it was
-	// deflated, a descriptor, and that the name is UTF-8.
+	// flagsKnown are the flags that do not affect the unpacked content: compression level,
+	// descriptor, and UTF-8 name.
 	flagsKnown = 1<<1 | 1<<2 | flagDescriptor | 1<<11
 )
 
-// extrasKnown are the extra fields that tools add, with the most bytes that each
-// has: times and owners. Others state a size or a name a third time.
+// extrasKnown returns the allowed extra fields, for times and owners, with their maximum sizes.
+// Other fields could state a size or name a third time.
 func extrasKnown() map[uint16]int {
 	return map[uint16]int{0x5455: 13, 0x7875: 15, 0x7855: 4, 0x000a: 32}
 }
 
-// layout holds all that to the files of the directory.
+// layout checks these rules against the directory's files.
 func (s *Source) layout(files []*zip.File) error {
 	end, err := s.piece(s.Size-EndLength, EndLength)
 	if err != nil {
@@ -93,8 +92,8 @@ func stowaway(where string) error {
 	return malformed("the zip archive has data %s that belongs to none of its files, and no checksum covers that: build it with `theseus package build`", where)
 }
 
-// pass compares the header at a place with what the directory states of f, and
-// returns where the next one begins.
+// pass compares the local header at offset at with f's directory entry, and returns the next
+// header's offset.
 func (s *Source) pass(f *zip.File, at int64) (next int64, err error) {
 	local, err := s.piece(at, LocalLength)
 	if err != nil {
@@ -125,15 +124,15 @@ func (s *Source) pass(f *zip.File, at int64) (next int64, err error) {
 	return next + descriptorLength, err
 }
 
-// stated are checksum and sizes as the directory has them, in the form of a header.
+// stated returns the directory's checksum and sizes in the encoding of a local header.
 func stated(f *zip.File) []byte {
 	said := binary.LittleEndian.AppendUint32(nil, f.CRC32)
 	said = binary.LittleEndian.AppendUint32(said, uint32(f.CompressedSize64))
 	return binary.LittleEndian.AppendUint32(said, uint32(f.UncompressedSize64))
 }
 
-// disagrees says what a header states otherwise than the directory does, or what
-// neither may state; or "".
+// disagrees describes a conflict between a local header and the directory, or a forbidden value in
+// either. Otherwise it returns "".
 func disagrees(f *zip.File, local []byte, name string, extra []byte) string {
 	flags, method, said := binary.LittleEndian.Uint16(local[6:]), binary.LittleEndian.Uint16(local[8:]), local[14:26]
 	switch {
@@ -156,8 +155,7 @@ func disagrees(f *zip.File, local []byte, name string, extra []byte) string {
 	return ""
 }
 
-// agrees compares checksum and sizes, of which each may be left open where a
-// descriptor follows.
+// agrees compares checksum and sizes. If a descriptor follows (open), each may be zero.
 func agrees(said, stated []byte, open bool) bool {
 	for i := 0; i < len(said); i += 4 {
 		one := said[i : i+4]
@@ -168,7 +166,7 @@ func agrees(said, stated []byte, open bool) bool {
 	return true
 }
 
-// surprise says which extra field is not one that tools add for times and owners.
+// surprise describes the first extra field that extrasKnown does not allow.
 func surprise(fields []byte) string {
 	known := extrasKnown()
 	for len(fields) > 0 {
@@ -186,7 +184,7 @@ func surprise(fields []byte) string {
 	return ""
 }
 
-// piece reads n bytes from a place.
+// piece reads n bytes at an offset.
 func (s *Source) piece(at, n int64) ([]byte, error) {
 	b := make([]byte, n)
 	if _, err := io.ReadFull(io.NewSectionReader(s, at, n), b); err != nil {

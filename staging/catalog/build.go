@@ -24,10 +24,9 @@ const Testing = "testing"
 // unstampedWarning is the default description of a package whose programs have no version stamp.
 const unstampedWarning = "warning: no version stamp; releases after 87bf390 refuse to stage it"
 
-// Build makes dir a catalog of the packages that lie in it: it verifies each and
-// writes the index, signed if there is a key. Channel and description of a package
-// that an index there has already are kept: they may be changed by hand, and
-// Build called again. It answers the items.
+// Build verifies the packages in dir, writes their index, and returns its items. The index is
+// signed if key is not nil. A package's channel and description are kept from an existing index, so
+// they can be edited by hand before another Build.
 func Build(ctx context.Context, dir string, trust staging.Trust, key *staging.Key) ([]Item, error) {
 	items, err := describeAll(ctx, directory(dir), trust)
 	if err != nil {
@@ -79,8 +78,8 @@ func isPackage(name string) bool {
 		func(end string) bool { return strings.HasSuffix(name, end) })
 }
 
-// knownItems are those of an index that is there already, by digest. Whether its
-// signature fits does not matter: it is about to be replaced.
+// knownItems returns the existing index's items by digest. It ignores the signature, which is about
+// to be replaced.
 func knownItems(ctx context.Context, d directory) (map[string]Item, error) {
 	text, err := small(ctx, d, indexName, indexLimit)
 	if model.KindOf(err) == model.NotFound {
@@ -100,7 +99,7 @@ func knownItems(ctx context.Context, d directory) (map[string]Item, error) {
 	return known, nil
 }
 
-// describe verifies a package and says what the index is to state of it.
+// describe verifies a package and returns its item.
 func describe(ctx context.Context, d directory, name string, trust staging.Trust) (Item, error) {
 	f, size, err := d.file(name)
 	if err != nil {
@@ -136,8 +135,8 @@ func channel(version string) string {
 	return Stable
 }
 
-// writeIndex writes the index and then its signature. Between the two, and after a
-// crash there, readers refuse: the one does not fit the other.
+// writeIndex writes the index and then its signature. In between, or after a crash there, the two
+// do not match and readers refuse the index.
 func writeIndex(dir string, items []Item, key *staging.Key) error {
 	text, err := formatIndex(items)
 	if err != nil {

@@ -12,20 +12,19 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-// Catalog is a catalog whose index has been read and judged. Its methods may be
-// called from many goroutines.
+// Catalog is a catalog with a verified index. It is safe for concurrent use.
 type Catalog struct {
 	source source
 	trust  staging.Trust
 	items  []Item
-	pause  time.Duration // between two tries
+	pause  time.Duration // retry delay
 
-	// Signer is the id of the key that signed the index, "" if it is not signed.
+	// Signer is the ID of the key that signed the index, or "" if it is unsigned.
 	Signer string
 }
 
-// Open reads the index of the catalog at where, a directory or an HTTP(S) address.
-// Trust holds for the index and for every package that is downloaded.
+// Open reads the index of the catalog at where, a directory or an HTTP(S) URL. trust applies to the
+// index and to every download.
 func Open(ctx context.Context, where string, trust staging.Trust) (*Catalog, error) {
 	s, err := locate(where)
 	if err != nil {
@@ -57,12 +56,11 @@ func (c *Catalog) readIndex(ctx context.Context) error {
 	return err
 }
 
-// Items are all items, by name and then the newest version first.
+// Items returns all items, sorted by name and then newest version first.
 func (c *Catalog) Items() []Item { return slices.Clone(c.items) }
 
-// Find is the item that reference means: NAME the newest stable one, NAME-CHANNEL
-// the newest of a channel, NAME-VERSION just that. A version is taken with or
-// without v.
+// Find resolves a reference. NAME is the newest stable version, NAME-CHANNEL the newest of a
+// channel, and NAME-VERSION that version, with or without a leading v.
 func (c *Catalog) Find(reference string) (Item, error) {
 	name, which, _ := strings.Cut(reference, "-")
 	if name == reference {
@@ -76,7 +74,7 @@ func (c *Catalog) Find(reference string) (Item, error) {
 	return Item{}, model.Problemf(model.NotFound, "catalog %s has no %s: %s", c.source, reference, c.has(name, which))
 }
 
-// has says what could have been asked for instead of name and which.
+// has describes the available alternatives, for a failed Find.
 func (c *Catalog) has(name, which string) string {
 	if strings.ContainsAny(name, "@:=/") {
 		return "a name is written theseus, theseus-1.1.0 or theseus-stable"
@@ -112,7 +110,7 @@ func small(ctx context.Context, s source, file string, limit int64) ([]byte, err
 	return text, nil
 }
 
-// while says what was being done when err came; its kind stays.
+// while adds context to err and keeps its kind.
 func while(err error, format string, args ...any) error {
 	doing := fmt.Sprintf(format, args...)
 	if kind := model.KindOf(err); kind != "" {

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// directory is a catalog on a disk. Links that lead out of it are not followed.
+// directory is a catalog on disk. Symlinks that leave it are not followed.
 type directory string
 
 func (d directory) String() string { return string(d) }
@@ -59,7 +59,7 @@ func (d directory) file(name string) (*os.File, int64, error) {
 	return f, info.Size(), nil
 }
 
-// local reads until its context is over.
+// local is a file whose reads fail once its context is done.
 type local struct {
 	ctx context.Context
 	*os.File

@@ -13,14 +13,13 @@ import (
 )
 
 const (
-	tries = 4               // in a row without a byte more than ever before
-	pause = 2 * time.Second // between two of them
+	tries = 4               // consecutive tries without progress
+	pause = 2 * time.Second // between tries
 )
 
-// Download puts the package of item at path, whole and verified, or leaves what is
-// there as it is. What has come when it breaks off stays beside path, and
-// the next Download of the same item goes on from there. Watch receives how many
-// bytes are there whenever some have come; it may be nil.
+// Download fetches and verifies an item's package, and then moves it to path. On failure, path is
+// untouched. A partial download stays next to path, and the next Download of the same item resumes
+// it. watch, if not nil, is called with the number of bytes received so far.
 func (c *Catalog) Download(ctx context.Context, item Item, path string, watch func(have int64)) (staging.Facts, error) {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return staging.Facts{}, model.Problemf(model.Malformed, "download %s: %s is there and is no file: name a file", item.Reference(), path)
@@ -41,8 +40,8 @@ func (c *Catalog) Download(ctx context.Context, item Item, path string, watch fu
 	return facts, nil
 }
 
-// complete fetches what p lacks and verifies the whole. What an earlier run left
-// may have been damaged since: it gets one chance.
+// complete fetches the rest of p and verifies it. If resumed data turns out damaged, it starts over
+// once.
 func (c *Catalog) complete(ctx context.Context, item Item, p *partial) (staging.Facts, error) {
 	old := p.have > 0
 	err := c.fetch(ctx, item, p)
@@ -64,7 +63,7 @@ func (c *Catalog) complete(ctx context.Context, item Item, p *partial) (staging.
 	return facts, err
 }
 
-// fetch reads until all bytes are there, again when the medium breaks off.
+// fetch reads the remaining bytes, and retries after an interruption.
 func (c *Catalog) fetch(ctx context.Context, item Item, p *partial) error {
 	most := p.have
 	for failed := 0; p.have < item.Size; {
@@ -121,7 +120,7 @@ func (c *Catalog) part(ctx context.Context, item Item, p *partial) error {
 	return nil
 }
 
-// judge verifies the package in f and holds it to what the index says of it.
+// judge verifies the package in f and compares it with its item.
 func (c *Catalog) judge(ctx context.Context, item Item, f *os.File) (staging.Facts, error) {
 	facts, err := verify(ctx, f, item.Size, c.trust)
 	if err != nil {

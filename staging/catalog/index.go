@@ -23,14 +23,13 @@ const (
 	itemsLimit     = 10_000
 )
 
-// index is the text of catalog.yaml.
+// index is the content of catalog.yaml.
 type index struct {
 	Items []Item `yaml:"items"`
 }
 
-// parseIndex reads the items, sorted by name and then the newest version first. A
-// field that this version does not know is refused, not passed over: it may hold
-// a condition.
+// parseIndex returns the items, sorted by name and then newest version first. It refuses unknown
+// fields, because one might state a requirement.
 func parseIndex(text []byte) ([]Item, error) {
 	var i index
 	d := yaml.NewDecoder(bytes.NewReader(text))
@@ -52,8 +51,7 @@ func parseIndex(text []byte) ([]Item, error) {
 	return sorted(i.Items)
 }
 
-// sorted puts the items in their order; two of the same name and version, build
-// metadata aside, have none.
+// sorted sorts the items. It refuses two with the same name and version, ignoring build metadata.
 func sorted(items []Item) ([]Item, error) {
 	type ranked struct {
 		Item
@@ -78,7 +76,7 @@ func sorted(items []Item) ([]Item, error) {
 	return items, nil
 }
 
-// formatIndex is the text that parseIndex reads.
+// formatIndex returns the text that parseIndex reads.
 func formatIndex(items []Item) ([]byte, error) {
 	var b bytes.Buffer
 	e := yaml.NewEncoder(&b)

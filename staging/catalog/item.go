@@ -13,22 +13,22 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// Stable is the channel that a name alone means.
+// Stable is the default channel.
 const Stable = "stable"
 
-// Item is one package of a catalog, as the index states it.
+// Item is a package's entry in a catalog's index.
 type Item struct {
 	Name        string   `yaml:"name" json:"name"`       // staging.Product
 	Version     string   `yaml:"version" json:"version"` // semantic version, without v
 	Channel     string   `yaml:"channel" json:"channel"` // Stable or another word
-	File        string   `yaml:"file" json:"file"`       // below the catalog, with slashes
+	File        string   `yaml:"file" json:"file"`       // relative to the catalog, with slashes
 	Size        int64    `yaml:"size" json:"size"`       // bytes
 	SHA256      string   `yaml:"sha256" json:"sha256"`   // 64 hex digits
 	Platforms   []string `yaml:"platforms,flow" json:"platforms"`
 	Description string   `yaml:"description,omitempty" json:"description"`
 
-	// Reachable is what the package says of the versions that may go to it; nil: the
-	// version table alone. Who plans an upgrade has only the index.
+	// Reachable repeats the package's exceptions to the version rules, because planning sees only
+	// the index. It is nil if there are none.
 	Reachable *Reachable `yaml:"reachable,omitempty" json:"reachable,omitempty"`
 
 	// Unstamped reports that a program of the package has no version stamp. Only Build
@@ -36,13 +36,13 @@ type Item struct {
 	Unstamped bool `yaml:"-" json:"-"`
 }
 
-// Reachable is the group of that name in the manifest of a package.
+// Reachable mirrors the manifest's group of that name.
 type Reachable struct {
 	From  string   `yaml:"from,omitempty" json:"from,omitempty"`
 	Skips []string `yaml:"skips,flow,omitempty" json:"skips,omitempty"`
 }
 
-// Release is the item for who plans an upgrade.
+// Release returns the item in the form that planning uses.
 func (it Item) Release() model.Release {
 	r := model.Release{Version: it.Version}
 	if it.Reachable != nil {
@@ -51,7 +51,7 @@ func (it Item) Release() model.Release {
 	return r
 }
 
-// Reference is the name that finds just this item.
+// Reference returns the reference that Find resolves to exactly this item.
 func (it Item) Reference() string { return it.Name + "-" + it.Version }
 
 const (
@@ -60,13 +60,13 @@ const (
 	digits = "0123456789"
 )
 
-// spelled reports whether text is of at least one and at most limit characters, the
-// first one of first and the others of first or rest.
+// spelled reports whether text has 1 to limit characters, starts with one from first, and continues
+// with ones from first or rest.
 func spelled(text string, limit int, first, rest string) bool {
 	return text != "" && len(text) <= limit && strings.Contains(first, text[:1]) && strings.Trim(text, first+rest) == ""
 }
 
-// wrong says what is wrong with the item, or "".
+// wrong returns the item's problem, or "".
 func (it Item) wrong() string {
 	switch {
 	case !spelled(it.Name, 64, lower, digits):
@@ -125,8 +125,7 @@ func isVersion(text string) bool {
 	return err == nil && len(text) <= 128
 }
 
-// isFile takes only names that mean the same file on every system and in every
-// address.
+// isFile accepts only names that are portable across file systems and URLs.
 func isFile(text string) bool {
 	for part := range strings.SplitSeq(text, "/") {
 		if !spelled(part, 128, lower+upper+digits, "-_+.") {

@@ -16,10 +16,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// partial is a download under way: the file .<base>.part beside where it goes, and
-// a note .<base>.part.of that says of what it is a part. The note is removed first
-// and written last, so that bytes never stand under another item's note. A lock
-// on the file keeps a second download to the same place out.
+// partial is a download in progress: the file .<base>.part next to its destination, and a note
+// .<base>.part.of that names its item. The note is removed first and written last, so the data
+// never carries another item's note. A file lock excludes concurrent downloads to the same path.
 type partial struct {
 	path  string
 	item  Item
@@ -27,12 +26,12 @@ type partial struct {
 	watch func(have int64)
 
 	have int64     // bytes in file
-	sum  hash.Hash // of them
-	tag  string    // of the source's file that they are of
+	sum  hash.Hash // hash of those bytes
+	tag  string    // identifies the version of the source file
 	bad  bool
 }
 
-// openPartial takes over what is there of item for path, or begins anew.
+// openPartial resumes or starts the download of item to path.
 func openPartial(path string, item Item) (*partial, error) {
 	p := &partial{path: filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".part"), item: item, sum: sha256.New()}
 	f, err := os.OpenFile(p.path, os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
@@ -51,8 +50,7 @@ func openPartial(path string, item Item) (*partial, error) {
 	return p, nil
 }
 
-// lock holds that nobody else writes the file, and that it still has its name:
-// who had the lock before may have renamed it.
+// lock locks the file, and checks that the previous lock holder has not renamed it.
 func (p *partial) lock() error {
 	err := syscall.Flock(int(p.file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	if err != nil && !errors.Is(err, syscall.EWOULDBLOCK) {
@@ -66,7 +64,7 @@ func (p *partial) lock() error {
 	return nil
 }
 
-// takeOver hashes what an earlier run left, if it is of the same item.
+// takeOver hashes the data of an earlier download, if that was of the same item.
 func (p *partial) takeOver() error {
 	note, err := os.ReadFile(p.note())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -83,7 +81,7 @@ func (p *partial) takeOver() error {
 	return nil
 }
 
-// restart forgets what came; what comes is of the source's file with tag.
+// restart discards the data, and records the source file's new tag.
 func (p *partial) restart(tag string) error {
 	if err := durable.Remove(p.note()); err != nil {
 		return err
@@ -113,7 +111,7 @@ func (p *partial) digest() string { return hex.EncodeToString(p.sum.Sum(nil)) }
 
 func (p *partial) note() string { return p.path + ".of" }
 
-// become gives what is whole its name.
+// become moves the finished download to path.
 func (p *partial) become(path string) error {
 	if err := errors.Join(p.file.Chmod(0o644), p.file.Sync()); err != nil {
 		return err
@@ -124,14 +122,14 @@ func (p *partial) become(path string) error {
 	return durable.Remove(p.note())
 }
 
-// condemn is a refusal of what came: it is not kept.
+// condemn refuses the data and marks it for deletion.
 func (p *partial) condemn(format string, args ...any) error {
 	p.bad = true
 	return model.Problemf(model.Refused, format, args...)
 }
 
-// close keeps what came for another time, unless it is bad or nothing. What
-// cannot be removed does no harm: it will be found bad again.
+// close keeps the data for resuming, unless it is bad or empty. A failed deletion is harmless: the
+// data will fail verification again.
 func (p *partial) close() {
 	if p.bad || p.have == 0 {
 		_ = errors.Join(durable.Remove(p.note()), durable.Remove(p.path))

@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// patient reads a body that may take as long as it likes but must not stand still.
+// patient reads a response body with an idle timeout but no overall one.
 type patient struct {
 	io.ReadCloser
 	outer  context.Context // the caller's
-	call   context.Context // that of the request, which cancel ends
+	call   context.Context // the request's, ended by cancel
 	cancel context.CancelCauseFunc
 	timer  *time.Timer
 	idle   time.Duration
@@ -27,7 +27,7 @@ func newPatient(outer, call context.Context, cancel context.CancelCauseFunc, bod
 }
 
 func (p *patient) Read(b []byte) (int, error) {
-	p.timer.Reset(p.idle) // what the reader does with the bytes is not counted
+	p.timer.Reset(p.idle) // time between reads does not count
 	n, err := p.ReadCloser.Read(b)
 	p.timer.Stop()
 	if err == nil || errors.Is(err, io.EOF) {

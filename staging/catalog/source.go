@@ -9,34 +9,32 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// source is where the files of a catalog lie.
+// source is the location of a catalog's files.
 type source interface {
-	// open opens file to be read from the byte from on, if it still has the tag
-	// that it had when the bytes before came; "" is not known. A NotFound means that
-	// it is not there, Unavailable that it may be worth another try.
+	// open opens file at offset from, provided that it still has the given tag; "" means unknown.
+	// It returns NotFound for a missing file, and Unavailable if a retry may help.
 	open(ctx context.Context, file string, from int64, tag string) (*stream, error)
 
-	// String is what people know it by, without a password.
+	// String returns the location for display, without a password.
 	fmt.Stringer
 }
 
-// stream is a file being read. An error of Read is Unavailable where the medium
-// broke off and another try may go on.
+// stream is a file being read. Read returns Unavailable for an interruption that a retry may
+// overcome.
 type stream struct {
 	io.ReadCloser
-	from int64  // the first byte to come: as asked, or 0
-	size int64  // of the whole file, -1 if it is not known
-	tag  string // changes when the file does, "" if it is not known
+	from int64  // offset of the first byte: as requested, or 0
+	size int64  // of the whole file; -1 if unknown
+	tag  string // changes when the file does; "" if unknown
 }
 
-// CheckLocation refuses what is neither a directory nor an address, whether or not anything
-// is there.
+// CheckLocation checks the syntax of a catalog's location, without accessing it.
 func CheckLocation(where string) error {
 	_, err := locate(where)
 	return err
 }
 
-// locate tells a directory from an address.
+// locate returns the source for a directory or a URL.
 func locate(where string) (source, error) {
 	scheme, _, address := strings.Cut(where, "://")
 	switch {

@@ -15,11 +15,11 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// web is a catalog below an HTTP(S) address.
+// web is a catalog at an HTTP(S) URL.
 type web struct {
 	base   *url.URL
 	client *http.Client
-	idle   time.Duration // how long no byte may come
+	idle   time.Duration // idle timeout of a body
 }
 
 func newWeb(address string) (*web, error) {
@@ -31,14 +31,14 @@ func newWeb(address string) (*web, error) {
 	return &web{base: base, client: newClient(base.Scheme), idle: 30 * time.Second}, nil
 }
 
-// redact is an address that may not even be one, without what may be a password.
+// redact strips credentials from a possibly malformed URL.
 func redact(address string) string {
 	scheme, rest, _ := strings.Cut(address, "://")
 	return scheme + "://" + rest[strings.LastIndex(rest, "@")+1:]
 }
 
-// newClient bounds every wait but the one for the body, which web.idle bounds.
-// Compression is off: it would change sizes and offsets.
+// newClient returns a client with timeouts for everything but the body; see web.idle. Compression
+// is off, because it would change sizes and offsets.
 func newClient(scheme string) *http.Client {
 	const patience = 30 * time.Second
 	t := &http.Transport{
@@ -95,7 +95,7 @@ func (w *web) get(ctx context.Context, file string, from int64, tag string) (*ht
 	return w.client.Do(r)
 }
 
-// answered reads what kind of answer a is to a request for file from there on.
+// answered interprets the response to a request for file at offset from.
 func answered(file string, from int64, a *http.Response) (*stream, error) {
 	switch a.StatusCode {
 	case http.StatusOK:
@@ -121,8 +121,8 @@ func problem(kind model.Kind, file string, a *http.Response, format string, args
 	return model.Problemf(kind, "%s: %s (answer %d of %s)", file, fmt.Sprintf(format, args...), a.StatusCode, a.Request.URL.Host)
 }
 
-// parseRange reads "bytes 5-9/10" and reports whether it begins at from and goes to
-// the end; the size is that of the whole.
+// parseRange parses "bytes 5-9/10" and returns the total size. fits reports whether the range runs
+// from from to the end.
 func parseRange(text string, from int64) (size int64, fits bool) {
 	part, whole, split := strings.Cut(strings.TrimPrefix(text, "bytes "), "/")
 	first, last, dash := strings.Cut(part, "-")
@@ -132,8 +132,7 @@ func parseRange(text string, from int64) (size int64, fits bool) {
 	return size, split && dash && errors.Join(errA, errB, errSize) == nil && a == from && b == size-1
 }
 
-// tagOf is what If-Range takes (RFC 9110, 13.1.5): a strong entity tag, else the
-// time of the last change.
+// tagOf returns the value for If-Range (RFC 9110, 13.1.5): a strong ETag, or else Last-Modified.
 func tagOf(a *http.Response) string {
 	if tag := a.Header.Get("ETag"); tag != "" && !strings.HasPrefix(tag, "W/") {
 		return tag
@@ -141,7 +140,7 @@ func tagOf(a *http.Response) string {
 	return a.Header.Get("Last-Modified")
 }
 
-// broken is err of a connection, unless the caller gave up or a rule of ours refused.
+// broken reports a connection error as Unavailable, unless ctx is done or err is already a Problem.
 func broken(ctx context.Context, file string, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()

@@ -8,16 +8,16 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-// Chain is the lists that a member follows, one after the other. The zero value has none.
+// Chain is the sequence of key lists that a member follows. The zero value is empty.
 type Chain struct {
 	Last   List
-	Signed model.KeyList // the last one, as it was signed
+	Signed model.KeyList // Last in its signed form
 
-	Passed int // lists on record behind it that were passed over
+	Passed int // lists after Last that were ignored
 }
 
-// Follow is the chain that begins with one of a member's own keys, in the lists as they
-// came on record. What does not continue it is passed over.
+// Follow returns the chain that starts at one of own's keys. lists is in recorded order, and those
+// that do not continue the chain are ignored.
 func Follow(own staging.Trust, lists []model.KeyList) Chain {
 	var c Chain
 	for _, l := range lists {
@@ -31,8 +31,8 @@ func Follow(own staging.Trust, lists []model.KeyList) Chain {
 	return c
 }
 
-// Next is the chain with one more list, or why that does not continue it. Own are the
-// member's own keys, one of which has to sign the first.
+// Next returns the chain extended by one list, or why the list does not continue it. One of own's
+// keys must sign the first list.
 func (c Chain) Next(own staging.Trust, signed model.KeyList) (Chain, error) {
 	l, err := Parse(signed.List)
 	if err != nil {
@@ -69,7 +69,7 @@ func (c Chain) digest() string {
 	return digest(c.Signed.List)
 }
 
-// After is a list like the one with this text, to come after it.
+// After parses a list and returns a copy that is set up as its successor.
 func After(text string) (List, error) {
 	l, err := Parse(text)
 	l.Number, l.After = l.Number+1, digest(text)

@@ -13,24 +13,24 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-// List is the keys that packages are trusted by until the next list.
+// List holds the keys that may sign packages until the next list replaces it.
 type List struct {
 	Number    int                `json:"number"`
-	After     string             `json:"after,omitempty"` // SHA-256 of the list before it, in hex; the first of a chain has none
-	Threshold int                `json:"threshold"`       // how many of the keys sign a package, and the next list
+	After     string             `json:"after,omitempty"` // hex SHA-256 of the previous list; "" for the first
+	Threshold int                `json:"threshold"`       // signatures required for a package, and for the next list
 	Keys      []model.TrustedKey `json:"keys"`
-	Revoked   []model.TrustedKey `json:"revoked,omitempty"` // no later list may have them
+	Revoked   []model.TrustedKey `json:"revoked,omitempty"` // no later list may contain them
 }
 
 const (
 	textLimit = 64 << 10 // bytes of a list
 	keysLimit = 32       // keys; as many signatures fit into a package
-	goneLimit = 256      // keys that are revoked
+	goneLimit = 256      // revoked keys
 )
 
 var keyName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9._@-]{0,63}$`) })
 
-// Parse reads the text of a list.
+// Parse parses and validates a list.
 func Parse(text string) (l List, err error) {
 	if len(text) > textLimit {
 		return l, model.Problemf(model.TooLarge, "the list of trusted keys has %d bytes, more than %d, the limit", len(text), textLimit)
@@ -41,7 +41,7 @@ func Parse(text string) (l List, err error) {
 	return l, l.check()
 }
 
-// Text is the list as it is signed.
+// Text returns the list's text for signing.
 func (l List) Text() (string, error) {
 	if err := l.check(); err != nil {
 		return "", err
@@ -50,7 +50,7 @@ func (l List) Text() (string, error) {
 	return string(text) + "\n", err
 }
 
-// Trust is that in the keys of the list.
+// Trust returns a staging.Trust for the list's keys.
 func (l List) Trust() (staging.Trust, error) {
 	var keys []string
 	for _, k := range l.Keys {
@@ -59,7 +59,7 @@ func (l List) Trust() (staging.Trust, error) {
 	return staging.TrustIn(l.Number, keys, l.Threshold)
 }
 
-// check holds what must be true of any list.
+// check validates a list on its own.
 func (l List) check() error {
 	refuse := func(format string, args ...any) error {
 		return model.Problemf(model.Malformed, "the list of trusted keys: "+format, args...)
@@ -78,7 +78,7 @@ func (l List) check() error {
 		if !keyName().MatchString(k.Name) {
 			return refuse("name %q: expected letters, digits, - _ . or @, 64 at most", k.Name)
 		}
-		key := staging.KeyBytes(k.Key) // a revoked one must not come back under another id
+		key := staging.KeyBytes(k.Key) // a revoked key must not return under another ID
 		if names[k.Name] || keys[key] {
 			return refuse("%s: the name or the key is there twice", k.Name)
 		}

@@ -15,31 +15,31 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// Records are this member's.
+// Records reads this member's records.
 type Records interface {
 	ledger.Records
-	// Changed is closed when the records change.
+	// Changed returns a channel that is closed when the records change.
 	Changed() <-chan struct{}
 }
 
-// Members are those of the cluster.
+// Members asks the members whether they can take a package.
 type Members interface {
-	// CanTake refuses an archive that a member has no room for, say.
+	// CanTake refuses a package that a member cannot take, for example for lack of space.
 	CanTake(ctx context.Context, p ledger.Picture, a model.Archive) error
 }
 
-// Config is what a Control is made of.
+// Config holds a Control's dependencies.
 type Config struct {
 	Records Records
 	Members Members
-	Trust   func() (staging.Trust, error) // who may sign packages now
+	Trust   func() (staging.Trust, error) // the currently trusted keys
 	Limits  archivefile.Limits
 }
 
-// Control admits archives. It may be called at any time.
+// Control admits packages. It is safe for concurrent use.
 type Control struct{ Config }
 
-// New makes a Control.
+// New returns a Control.
 func New(c Config) *Control { return &Control{c} }
 
 func (c *Control) look() (ledger.Picture, error) {
@@ -51,9 +51,8 @@ func (c *Control) look() (ledger.Picture, error) {
 	return records.WithPast(p, p.Above)
 }
 
-// Admit decides whether an upload may go to the cluster: the package itself,
-// then each member by its own version and platform, then who is there at all.
-// Members in exclude, by id, are not asked.
+// Admit decides whether an upload may be staged. It checks the package, then each member's version
+// and platform, then the members' availability. The IDs in exclude are skipped.
 func (c *Control) Admit(ctx context.Context, spool *blob.Spool, a model.Archive, exclude []string) (model.Archive, error) {
 	pkg, err := staging.OpenContext(ctx, spool, a.Size, c.Limits)
 	if err != nil {
@@ -97,7 +96,7 @@ func readableByAll(p ledger.Picture, folder string) error {
 		folder, strings.Join(slices.Sorted(maps.Keys(versions)), ", "))
 }
 
-// stated is an archive with what its package states.
+// stated returns a with the details from its verified package.
 func stated(a model.Archive, facts staging.Facts) model.Archive {
 	a.Version, a.Images, a.CLIs = facts.Version, facts.Images, facts.CLIs
 	a.Rules, a.Migrations = facts.Rules, facts.Migrations
@@ -105,7 +104,7 @@ func stated(a model.Archive, facts staging.Facts) model.Archive {
 	return a
 }
 
-// fits refuses an archive that members may not be upgraded to.
+// fits refuses a package that the members may not be upgraded to.
 func fits(p ledger.Picture, a model.Archive) error {
 	if a.OfServices() && fsm.Gate(fsm.OpUpgradePass, p.Cluster) != nil {
 		return model.Problemf(model.Refused, "%s is a package of services, which protocol level %d of this cluster does not have: first complete an upgrade of theseusd to this release", a.Title(), p.Cluster.Level)

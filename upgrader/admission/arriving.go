@@ -10,16 +10,16 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// arriving is an upload of which only the beginning is there.
+// arriving inspects the start of an upload.
 type arriving struct {
 	control *Control
 	exclude []string
 	opening staging.Opening
 }
 
-// Arriving takes an upload from its first byte on. A write fails when Admit would refuse the archive
-// whatever comes behind: over a slow line that is known minutes before the last byte. What it lets pass
-// is not admitted.
+// Arriving returns a writer for an upload's bytes from the start. A write fails as soon as Admit is
+// certain to refuse the package, which on a slow link saves minutes. The upload still needs Admit
+// at the end.
 func (c *Control) Arriving(exclude []string) io.Writer {
 	return &arriving{control: c, exclude: exclude}
 }
@@ -33,8 +33,8 @@ func (a *arriving) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// foresee judges a package by its proof, but for what may change until all of it is here: members
-// come back, disks get room, and an upgrade in progress ends.
+// foresee checks a package by its proof. It skips conditions that may change during the upload:
+// members' availability, disk space, and an upgrade in progress.
 func (c *Control) foresee(proof staging.Proof, exclude []string) error {
 	facts, err := proof.Verify(staging.Trust{AllowUnsigned: true})
 	if err != nil {
@@ -44,7 +44,7 @@ func (c *Control) foresee(proof staging.Proof, exclude []string) error {
 	if err != nil || recorded(p, facts) {
 		return err
 	}
-	if proof.Signature != nil { // otherwise it may stand behind the programs
+	if proof.Signature != nil { // otherwise it may follow the binaries
 		trust, err := c.Trust()
 		if err != nil {
 			return err
@@ -59,12 +59,12 @@ func (c *Control) foresee(proof staging.Proof, exclude []string) error {
 	return fits(p.Without(exclude...), stated(model.Archive{}, facts))
 }
 
-// recorded reports whether a package may be the one that is on record: that is no error.
+// recorded reports whether the package may be the one on record, which is not an error.
 func recorded(p ledger.Picture, facts staging.Facts) bool {
 	return p.Upgrade != nil && maps.Equal(p.Upgrade.Archive.Images, facts.Images) && reflect.DeepEqual(p.Upgrade.Archive.Services, facts.Services)
 }
 
-// moving reports whether the cluster may come to another version automatically.
+// moving reports whether an uncompleted upgrade may still change the cluster version.
 func moving(p ledger.Picture) bool {
 	unfinished := func(up *model.Upgrade) bool { return up != nil && !up.Completed }
 	return unfinished(p.Upgrade) || unfinished(p.Release)

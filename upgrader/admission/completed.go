@@ -8,11 +8,11 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// completionLimit is how long a completion may take that nothing stands in the way of.
+// completionLimit is how long to wait for an imminent completion.
 const completionLimit = 10 * time.Second
 
-// Completed refuses the next archive as long as the upgrade before it can be
-// rolled back, or waits for members: staging the next would complete it silently.
+// Completed refuses the next package while the previous upgrade can be rolled back or waits for
+// members. Staging would otherwise complete it silently.
 func (c *Control) Completed(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, completionLimit)
 	defer cancel()

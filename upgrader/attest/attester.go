@@ -23,48 +23,48 @@ const (
 	Lease = time.Minute
 )
 
-// Records are this member's, and its archives.
+// Records gives access to this member's records and packages.
 type Records interface {
 	ledger.Records
 	Archive(digest string) (*blob.Archive, error)
 }
 
-// Cluster is what an Attester asks of the member's place in the cluster.
+// Cluster is the Attester's interface to the cluster.
 type Cluster interface {
 	ledger.Proposer
 	Leading() bool
 }
 
-// Config is what an Attester is made of.
+// Config holds an Attester's dependencies.
 type Config struct {
 	Self    model.Member
 	Records Records
 	Cluster Cluster
-	Trust   func() (staging.Trust, error) // who may sign packages now
+	Trust   func() (staging.Trust, error) // the currently trusted keys
 	Limits  archivefile.Limits
 
-	// Room returns why this member has no room for an archive.
+	// Room returns the reasons why this member lacks space for a package.
 	Room func(model.Archive) []string
-	// Unpack lays out the executable for this member, and returns why it cannot run it.
+	// Unpack extracts this member's binary, and returns the reasons why it cannot run here.
 	Unpack func(context.Context, model.Archive) []string
-	// Busy receives how long what follows may take.
+	// Busy tells the loop's watchdog how long the next operation may take.
 	Busy func(time.Duration)
 	Log  *slog.Logger
 }
 
-// Attester does one member's part in stagings. One goroutine calls it.
+// Attester does one member's part in staging. It is not safe for concurrent use.
 type Attester struct {
 	Config
 	ledger ledger.Ledger
-	lease  rollout.Clock // of the staging under way
+	lease  rollout.Clock // measures the receiver's silence
 }
 
-// New makes an Attester.
+// New returns an Attester.
 func New(c Config) *Attester {
 	return &Attester{Config: c, ledger: ledger.Ledger{Records: c.Records, Proposer: c.Cluster}}
 }
 
-// Attend does what this member has to do now for the staging under way, if there is one.
+// Attend takes this member's next step in the current staging, if there is one.
 func (a *Attester) Attend(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	if p.Staging == nil {
 		return false, nil
@@ -83,10 +83,10 @@ func (a *Attester) Attend(ctx context.Context, p ledger.Picture) (acted bool, er
 	return false, nil
 }
 
-// look is the staging under way as this member sees it.
+// look returns this member's view of the current staging.
 func (a *Attester) look(p ledger.Picture) situation {
 	s := situation{Staging: p.Staging, self: a.Self.ID, leading: a.Cluster.Leading(), members: p.Members}
-	if s.leading && !unreported(s) && !unattested(s) { // while it verifies its own copy it sees no renewal
+	if s.leading && !unreported(s) && !unattested(s) { // the leader sees no renewals while it verifies its own copy
 		renewal := fmt.Sprintf("lease of %s, renewal %d", s.ID, s.Renewed)
 		s.silent = a.lease.Passed(model.Wait{}, renewal, time.Now())
 	}

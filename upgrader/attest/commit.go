@@ -27,7 +27,7 @@ func attested(members int) string {
 	return fmt.Sprintf("%d members attested their own copies", members)
 }
 
-// commit makes the staged upgrade of a staging that every member attested.
+// commit turns a fully attested staging into the staged upgrade.
 func (a *Attester) commit(ctx context.Context, p ledger.Picture) error {
 	p, err := a.ledger.WithPast(p, p.Above)
 	if err != nil {
@@ -56,8 +56,7 @@ func (a *Attester) commit(ctx context.Context, p ledger.Picture) error {
 	return a.ledger.Propose(ctx, fsm.OpStageCommit, fsm.StageCommit{ID: s.ID, Upgrade: staged})
 }
 
-// dropped says which migrations of the package are not on record, since the version
-// rules say that they are not to run; or "".
+// dropped describes the package's migrations that the version rules skip, or returns "".
 func (a *Attester) dropped(ctx context.Context, of model.Archive) string {
 	if of.OfServices() {
 		return ""
@@ -79,7 +78,7 @@ func (a *Attester) dropped(ctx context.Context, of model.Archive) string {
 	return "migrations of the package that are skipped: " + strings.Join(names, ", ") + ": within a release line the format of the data does not change"
 }
 
-// packaged are the migrations that the package brings, by its own manifest.
+// packaged returns the migrations in the package's own manifest.
 func (a *Attester) packaged(ctx context.Context, of model.Archive) ([]model.Migration, error) {
 	archive, err := a.Records.Archive(of.Digest)
 	if err != nil {
@@ -93,6 +92,6 @@ func (a *Attester) packaged(ctx context.Context, of model.Archive) ([]model.Migr
 	if err != nil {
 		return nil, err
 	}
-	facts, err := proof.Verify(staging.Trust{AllowUnsigned: true}) // this member's copy is attested
+	facts, err := proof.Verify(staging.Trust{AllowUnsigned: true}) // this copy is already attested
 	return facts.Migrations, err
 }

@@ -10,11 +10,10 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-// attest verifies this member's own copy, checks its own prerequisites and
-// unpacks what it will run.
+// attest verifies this member's copy, checks its prerequisites, and unpacks its binary.
 func (a *Attester) attest(ctx context.Context, of model.Archive) []string {
 	a.Busy(Limit)
-	if err := a.verify(ctx, of); err != nil { // also where it runs the image: it passes on what it has verified
+	if err := a.verify(ctx, of); err != nil { // even if it already runs the image, since it may pass the package on
 		return []string{err.Error()}
 	}
 	if of.RunsOn(a.Self) {
@@ -23,9 +22,8 @@ func (a *Attester) attest(ctx context.Context, of model.Archive) []string {
 	return a.Unpack(ctx, of)
 }
 
-// verify reads this member's own copy from its disk, all of it and once. It must have the digest of the
-// archive, which other members and clients know it by, and be a package that this member's own keys
-// have signed: the member that received it may be anybody's by now.
+// verify reads this member's copy from disk, once. The copy must match the announced digest and be
+// signed by keys that this member trusts, since the receiver may be compromised.
 func (a *Attester) verify(ctx context.Context, of model.Archive) error {
 	archive, err := a.Records.Archive(of.Digest)
 	if err != nil {
@@ -44,13 +42,13 @@ func (a *Attester) verify(ctx context.Context, of model.Archive) error {
 	if err != nil {
 		return fmt.Errorf("read its copy of the archive: %w", err)
 	}
-	if digest := hex.EncodeToString(sum); size != of.Size || digest != of.Digest { // says more than what is wrong with the package then
+	if digest := hex.EncodeToString(sum); size != of.Size || digest != of.Digest { // more useful than the package's own error
 		return fmt.Errorf("its copy of the archive is %d bytes of sha256:%s, not %d of sha256:%s", size, digest, of.Size, of.Digest)
 	}
 	return unfit
 }
 
-// signed checks package and signature with this member's own keys.
+// signed verifies the package against this member's trusted keys.
 func (a *Attester) signed(ctx context.Context, archive io.ReaderAt, size int64) error {
 	pkg, err := staging.OpenContext(ctx, archive, size, a.Limits)
 	if err != nil {

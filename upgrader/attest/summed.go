@@ -8,8 +8,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// summed is an archive that is hashed while a package is read from it, so that its bytes come from
-// the disk once. It is for one goroutine.
+// summed hashes a package while it is being verified, so that it is read from disk only once. It is
+// not safe for concurrent use.
 type summed struct {
 	io.ReaderAt
 	size   int64
@@ -17,8 +17,8 @@ type summed struct {
 	hashed int64 // bytes, from the beginning
 }
 
-// headersLimit is how much is read for the hash alone before the rest of the archive is: what is
-// between the files of a package, and those that were read before the others.
+// headersLimit is the largest gap that a read fills just for the hash. Gaps are the headers between
+// files, and files that were read earlier.
 const headersLimit = 1 << 20
 
 func newSummed(archive io.ReaderAt, size int64) *summed {
@@ -39,7 +39,7 @@ func (s *summed) ReadAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-// pass hashes what is before a place.
+// pass hashes the bytes up to an offset.
 func (s *summed) pass(until int64) error {
 	rest := io.NewSectionReader(s.ReaderAt, s.hashed, until-s.hashed)
 	n, err := io.CopyBuffer(s.hash, struct{ io.Reader }{rest}, make([]byte, min(until-s.hashed, fsm.ChunkSize))) // without its other methods, so that the copy uses the buffer
@@ -47,7 +47,7 @@ func (s *summed) pass(until int64) error {
 	return err
 }
 
-// sum is the SHA-256 of the whole.
+// sum returns the SHA-256 of the whole package.
 func (s *summed) sum() ([]byte, error) {
 	if s.hashed < s.size {
 		if err := s.pass(s.size); err != nil {

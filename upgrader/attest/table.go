@@ -7,16 +7,16 @@ import (
 	"github.com/theseusd/theseus/upgrader/table"
 )
 
-// situation is the staging under way as this member sees it.
+// situation is this member's view of the current staging.
 type situation struct {
 	*model.Staging
-	self    string // id of this member
+	self    string // this member's ID
 	leading bool
 	members map[string]model.Member
-	silent  time.Duration // how long nothing was heard of the receiver, if this member leads
+	silent  time.Duration // time since the receiver's last renewal; leader only
 }
 
-// action is what a member does for a staging. It may always be done again.
+// action is a member's step in a staging. Every action can be repeated.
 type action string
 
 const (
@@ -26,7 +26,7 @@ const (
 	drop       action = "drop the staging"
 )
 
-// rows are tried in this order: who leads does its own part first.
+// rows returns the table. The leader does its own part first.
 func rows() []table.Row[situation, action] {
 	return []table.Row[situation, action]{
 		table.When("every member", "it has not reported whether it has room", unreported, reportRoom),
@@ -36,20 +36,21 @@ func rows() []table.Row[situation, action] {
 	}
 }
 
-// unreported: nothing is sent to the members before each of them has room.
+// unreported reports whether this member has yet to vote on disk space. No chunk is sent before all
+// have.
 func unreported(s situation) bool {
 	_, reported := s.Answers[s.self]
 	return s.Awaits(s.self) && !reported
 }
 
-// unattested: a member vouches for what lies on its own disk, and for nothing else.
+// unattested reports whether this member has yet to attest its complete copy.
 func unattested(s situation) bool {
 	_, attested := s.Attests[s.self]
 	return s.Awaits(s.self) && s.Sealed && !attested
 }
 
-// attestedByAll: each member that is waited for found its copy good, and still has the data
-// directory with it.
+// attestedByAll reports whether every awaited member attested its copy and still has the same data
+// directory.
 func attestedByAll(s situation) bool {
 	some := false
 	for id, m := range s.members {
@@ -65,6 +66,6 @@ func attestedByAll(s situation) bool {
 	return s.leading && some
 }
 
-// abandoned: the receiver renews its lease for as long as it lives, and without it nobody
-// sends the rest. Another staging could not begin.
+// abandoned reports whether the receiver's lease has expired. No one else would send the rest, and
+// the staging would block the next one.
 func abandoned(s situation) bool { return s.leading && s.silent >= Lease }

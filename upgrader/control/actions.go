@@ -7,13 +7,12 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Actions are what an operator can ask of the upgrade now, in the order in which a person should
-// see them.
+// Actions returns the operations that are currently possible, in display order.
 func (s *Service) Actions(p ledger.Picture) []report.Action { return actions(p, s.Cluster.Voters()) }
 
 func actions(p ledger.Picture, voters []string) []report.Action {
 	all := []report.Action{}
-	if p.NoLeader != "" || p.Upgrade == nil { // then nothing can be asked for
+	if p.NoLeader != "" || p.Upgrade == nil { // no operation is possible
 		return all
 	}
 	up := p.Upgrade
@@ -37,7 +36,7 @@ func actions(p ledger.Picture, voters []string) []report.Action {
 	return all
 }
 
-// onlyWaits reports whether an upgrade can be completed without leaving anybody behind, or data.
+// onlyWaits reports whether completion would leave no member or migration behind.
 func onlyWaits(p ledger.Picture) bool {
 	return len(behind(p.Subject())) == 0 && len(rollout.Unfinished(p.Upgrade, model.Expand, model.Migrate)) == 0
 }

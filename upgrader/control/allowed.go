@@ -10,12 +10,12 @@ import (
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
-// What the records say against each thing that operators ask of an upgrade. Who does it asks the
-// same as who offers it. No change and no error: it is so already.
+// This file checks each operation against the records, both for offering and for performing it. A
+// result of no change and no error means that the operation is already in effect.
 
 func pausable(p ledger.Picture) (changes bool, err error) {
 	up := p.Upgrade
-	if up.Phase.Status() != "working" || up.Rollback != "" && !rollout.MovesBack(up) { // which begins when the turn ends, paused or not
+	if up.Phase.Status() != "working" || up.Rollback != "" && !rollout.MovesBack(up) { // that rollback begins when the turn ends, even if paused
 		return false, unpausable(up, p.Job)
 	}
 	return up.Paused == nil, nil
@@ -65,7 +65,7 @@ func completable(p ledger.Picture) (changes bool, err error) {
 	return true, nil
 }
 
-// removable is of an upgrade, at work or not. What has finished is completed first.
+// removable returns why the upgrade cannot be unstaged, or nil. A finished one is completed first.
 func removable(p ledger.Picture) error {
 	up := p.Upgrade
 	if up.OfServices() && up.Turn != nil && up.Phase.Status() != "working" {
@@ -80,11 +80,11 @@ func removable(p ledger.Picture) error {
 	return nil
 }
 
-// late reports whether members have yet to follow an upgrade that has finished.
+// late reports whether members have yet to catch up with a finished upgrade.
 func late(p ledger.Picture) bool { return report.BehindTarget(p) != "" || p.Upgrade.Turn != nil }
 
-// startable is by the records alone; members may find more when they are asked. force is that
-// it takes that: the build has failed before.
+// startable checks a start against the records alone; members may find more. force is true if the
+// build failed before, so that the start needs that option.
 func startable(p ledger.Picture, voters []string) (changes, force bool) {
 	if start.InProgress(p) {
 		return false, false

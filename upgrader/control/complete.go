@@ -20,13 +20,12 @@ import (
 
 // completeRequest is the body of a completion.
 type completeRequest struct {
-	Without []string `json:"without"` // names or ids of members not to wait for
+	Without []string `json:"without"` // names or IDs of members not to wait for
 }
 
-// Complete moves the cluster version of an upgrade that has finished while some
-// members have not followed. By itself that waits for every member; an operator
-// may decide otherwise by name: who is named follows when it is back, and the
-// upgrade cannot be rolled back any more. Completed already is no error.
+// Complete makes a finished upgrade permanent, which ends the possibility of a rollback. Members
+// that lag behind must be named in the body, and catch up when they return. Before a service's
+// point of no return, Complete approves that step instead. It is idempotent.
 func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 	without, err := parseCompletion(body)
 	if err != nil {
@@ -36,7 +35,7 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 	if err != nil {
 		return err
 	}
-	p.Upgrade = p.Record() // also one that was unstaged while a member had not followed
+	p.Upgrade = p.Record() // including one that was unstaged while a member lagged
 	up := p.Upgrade
 	if up == nil {
 		return report.RefuseAbsent(p)
@@ -73,9 +72,9 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 	return err
 }
 
-// completeFirst completes an upgrade that is about to be unstaged, since its kept
-// binaries go with it, and returns the version if it did. While members have not
-// followed its completion waits for them, unstaged or not.
+// completeFirst completes an upgrade before it is unstaged, since its previous binaries are deleted
+// with it. It returns the version if it did so. While members lag, completion keeps waiting for
+// them, even after unstaging.
 func (s *Service) completeFirst(ctx context.Context, p ledger.Picture, by string) (version string, err error) {
 	var r completeRequest
 	if p.Upgrade.OfServices() { // its late hosts catch up with the parked upgrade
@@ -101,7 +100,7 @@ func parseCompletion(body []byte) ([]string, error) {
 	return r.Without, nil
 }
 
-// behind returns the ids of the members that have not followed.
+// behind returns the IDs of the members that lag behind.
 func behind(p ledger.Picture) (ids []string) {
 	for id, m := range p.Members {
 		if report.Lags(p.Upgrade, m) {
@@ -111,8 +110,8 @@ func behind(p ledger.Picture) (ids []string) {
 	return ids
 }
 
-// leave are the ids of the members that are named and have not followed. Who has
-// not and is not named stands in the way.
+// leave returns the IDs of the named members that lag behind. A lagging member that is not named is
+// an error.
 func leave(p ledger.Picture, named []string) (ids []string, err error) {
 	var reasons []string
 	for _, m := range p.Members {

@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Pause has nothing new begin: the step under way ends, and members that are
-// through stay so. Paused already is no error.
+// Pause lets the current step end and starts no new turn. Upgraded members stay upgraded. It is
+// idempotent.
 func (s *Service) Pause(ctx context.Context, by string) error {
 	p, err := s.current(ctx)
 	if err != nil {
@@ -22,7 +22,7 @@ func (s *Service) Pause(ctx context.Context, by string) error {
 	return moved(s.propose(ctx, fsm.OpUpgradePause, fsm.UpgradePause{ID: p.Upgrade.ID, By: by, Note: rollout.PausedBy + by}), "paused")
 }
 
-// unpausable is why an upgrade whose members are through cannot be paused, and what can.
+// unpausable explains why an upgrade cannot be paused, and what can be paused instead.
 func unpausable(up *model.Upgrade, j *model.Job) error {
 	switch {
 	case j != nil && (j.State == model.JobWaiting || j.State == model.JobRunning):
@@ -33,8 +33,7 @@ func unpausable(up *model.Upgrade, j *model.Job) error {
 	return model.Problemf(model.Conflict, "the upgrade is %s, and only one in progress can be paused: %s", up.Phase, report.StatusHint)
 }
 
-// Resume goes on with what was paused or held, and with a migration that was paused
-// because it made no progress.
+// Resume continues a paused or held upgrade, or a migration that was paused for lack of progress.
 func (s *Service) Resume(ctx context.Context, by string) error {
 	p, err := s.current(ctx)
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// Rollback takes the whole rollout back to the version before, as long as it is
-// not completed. Asked already is no error, and resumes a rollback that is paused.
+// Rollback returns all members to the previous version, unless the upgrade is completed. A repeated
+// call is not an error, and resumes a paused rollback.
 func (s *Service) Rollback(ctx context.Context, by string) error {
 	p, err := s.current(ctx)
 	up := p.Upgrade
@@ -31,12 +31,11 @@ func (s *Service) Rollback(ctx context.Context, by string) error {
 	return moved(s.propose(ctx, fsm.OpUpgradeRollback, fsm.UpgradeRollback{ID: up.ID, By: by, Note: note}), "rolled back")
 }
 
-// Before members are rolled back to a version that may not read what was migrated, the data is
-// moved back: by the migrations of the package that can undo their work, the last one
-// first, while every member still runs the new version. The jobs are as those of
-// migrations. One that fails too often waits for a person, and no member is rolled back.
+// The previous version may not read migrated data, so a rollback first undoes the migrations that
+// support it, in reverse order, while every member still runs the new version. They run as ordinary
+// migration jobs. If one fails too often, it waits for an operator and no member is reverted.
 
-// cancelRollback takes back a rollback that has moved nothing but data yet.
+// cancelRollback cancels a rollback that has only undone migrations so far.
 func (s *Service) cancelRollback(ctx context.Context, up *model.Upgrade, by string) error {
 	return moved(s.propose(ctx, fsm.OpRollbackCancel, fsm.UpgradeRef{ID: up.ID,
 		Note: "rollback cancelled by " + by + ": the upgrade continues, and migrations that were undone run again"}), "cancelled")

@@ -13,7 +13,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/schedule"
 )
 
-// schedule orders the start for later, in the place of one ordered before.
+// schedule schedules the start, replacing any earlier schedule.
 func (s *Service) schedule(ctx context.Context, p ledger.Picture, o model.Options, at time.Time, by string) error {
 	later := &model.Schedule{Options: o, By: by}
 	if !at.IsZero() {
@@ -24,8 +24,8 @@ func (s *Service) schedule(ctx context.Context, p ledger.Picture, o model.Option
 	return moved(err, "scheduled")
 }
 
-// Cancel takes back a start that was scheduled, and what is staged stays so; or a
-// rollback while data is moved back for it.
+// Cancel cancels a scheduled start and leaves the package staged. It also cancels a rollback that
+// is still undoing migrations.
 func (s *Service) Cancel(ctx context.Context, by string) error {
 	p, err := s.lookFor(ctx)
 	if err != nil {
@@ -47,7 +47,7 @@ func (s *Service) Cancel(ctx context.Context, by string) error {
 	return uncancellable(p)
 }
 
-// uncancellable is why there is nothing that can be cancelled.
+// uncancellable explains why there is nothing to cancel.
 func uncancellable(p ledger.Picture) error {
 	up := p.Upgrade
 	switch {

@@ -14,29 +14,29 @@ import (
 	"github.com/theseusd/theseus/upgrader/upload"
 )
 
-// Cluster is what a Service asks of the member's place in the cluster.
+// Cluster is the Service's interface to the cluster.
 type Cluster interface {
 	ledger.Proposer
 	Voters() []string
 }
 
-// Checker finds what stands in the way of a start.
+// Checker runs the preflight checks.
 type Checker interface {
 	Obstacles(ctx context.Context, p ledger.Picture, o start.Request, e readiness.Extent) (model.Options, []model.Finding, error)
 }
 
-// Data is that of others, which a package migrates.
+// Data checks the user data that a package migrates.
 type Data interface {
-	// Ready returns why an upgrade cannot be completed for its data.
+	// Ready returns an error if the state of the data prevents completion.
 	Ready(ctx context.Context, p ledger.Picture) error
 }
 
-// Uploads takes archives in.
+// Uploads receives packages.
 type Uploads interface {
 	Stage(ctx context.Context, in upload.Request) (model.BlobInfo, upload.Outcome, error)
 }
 
-// Config is what a Service is made of.
+// Config holds a Service's dependencies.
 type Config struct {
 	Self    model.Member
 	Records ledger.Records
@@ -44,14 +44,14 @@ type Config struct {
 	Checker Checker
 	Data    Data
 	Uploads Uploads
-	// Deleted returns when the archive of what was unstaged is deleted here.
+	// Deleted waits until the unstaged package is deleted on this member.
 	Deleted func(context.Context) error
 }
 
-// Service does what operators ask for. It may be called at any time.
+// Service handles operators' requests. It is safe for concurrent use.
 type Service struct{ Config }
 
-// New makes a Service.
+// New returns a Service.
 func New(c Config) *Service { return &Service{c} }
 
 func (s *Service) look() (ledger.Picture, error) { return ledger.Ledger{Records: s.Records}.Look() }
@@ -83,7 +83,7 @@ func (s *Service) current(ctx context.Context) (ledger.Picture, error) {
 	return p, err
 }
 
-// moved makes a sentence of a conflict.
+// moved turns a conflict into a message for the user.
 func moved(err error, verb string) error {
 	if errors.Is(err, fsm.ErrConflict) {
 		return model.Problemf(model.Conflict, "the upgrade changed while it was being %s: %s and try again", verb, report.StatusHint)

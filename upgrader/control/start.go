@@ -16,9 +16,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/upload"
 )
 
-// Start begins the staged upgrade, or goes on with a failed one, as the order in
-// body says; or it schedules that. While one is under way it changes nothing, and is
-// an error only if it asks for something else than what is being done.
+// Start starts or schedules the staged upgrade, or retries a failed one, with the options in body.
+// During a running upgrade it changes nothing, and fails only if the options differ.
 func (s *Service) Start(ctx context.Context, body []byte, by string) error {
 	o, err := start.Parse(body, time.Now())
 	if err != nil {
@@ -30,7 +29,7 @@ func (s *Service) Start(ctx context.Context, body []byte, by string) error {
 	}
 	later, far := !o.At.IsZero() || !schedule.Open(o.Options, time.Now()), readiness.Quickly
 	if later {
-		far = readiness.Records // the rest is looked at when its time has come
+		far = readiness.Records // the other checks run at the scheduled time
 	}
 	options, found, err := s.Checker.Obstacles(ctx, p, o, far)
 	if err == nil {
@@ -49,13 +48,13 @@ func (s *Service) Start(ctx context.Context, body []byte, by string) error {
 	return err
 }
 
-// start starts now.
+// start proposes the start.
 func (s *Service) start(ctx context.Context, p ledger.Picture, o model.Options, note string) error {
 	return s.propose(ctx, fsm.OpUpgradeStart, fsm.UpgradeStart{ID: p.Upgrade.ID, Options: o, Members: start.Rows(p, p.Upgrade, o.Exclude), Note: note})
 }
 
-// overtaken is what a start comes to when the upgrade moved before it: nothing is
-// wrong if another start of the same was faster.
+// overtaken handles a start that lost a race. It is not an error if the winner was an equivalent
+// start.
 func (s *Service) overtaken(before ledger.Picture, o start.Request) error {
 	p, err := s.look()
 	if err != nil {
@@ -68,10 +67,9 @@ func (s *Service) overtaken(before ledger.Picture, o start.Request) error {
 	return preflight.Refuse(found)
 }
 
-// Inline is Digital Rebar's single step: stage the upload and start it, with the
-// options that a run has by default. It is for a cluster of one, and refuses
-// anything larger before it reads the body. When it returns nothing has
-// restarted, and nothing will while its request is in flight.
+// Inline is Digital Rebar's one-step upgrade: it stages the upload and starts with the default
+// options. It refuses a cluster of more than one member before reading the body. No restart happens
+// while its request is open.
 func (s *Service) Inline(ctx context.Context, in upload.Request) (info model.BlobInfo, came upload.Outcome, err error) {
 	p, err := s.look()
 	if err != nil {

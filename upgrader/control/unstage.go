@@ -10,9 +10,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// Unstage deletes the upgrade, or, while it works, asks it to end after the step
-// under way. One that has finished is completed first. A staging under way is
-// dropped.
+// Unstage deletes the upgrade or, while it runs, asks it to end after the current step. A finished
+// upgrade is completed first. A staging in progress is dropped.
 func (s *Service) Unstage(ctx context.Context, by string) (came model.Unstaged, err error) {
 	p, err := s.lookFor(ctx)
 	if err != nil {

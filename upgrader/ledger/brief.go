@@ -6,7 +6,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// named is an error that calls members by their names.
+// named is an error whose text has member names instead of IDs.
 type named struct {
 	error
 	text string
@@ -15,7 +15,7 @@ type named struct {
 func (e *named) Error() string { return e.text }
 func (e *named) Unwrap() error { return e.error }
 
-// ByName is err with the names of members in the place of their ids, which calls go by.
+// ByName replaces the member IDs in err's text with names.
 func ByName(err error, members map[string]model.Member) error {
 	if err == nil {
 		return nil
@@ -32,10 +32,10 @@ func ByName(err error, members map[string]model.Member) error {
 	return &named{err, text}
 }
 
-// whyLimit bounds what is recorded of an error.
+// whyLimit caps the length of a recorded error.
 const whyLimit = 500
 
-// Brief is an error in one line, as it is recorded.
+// Brief formats an error as one short line for the record.
 func Brief(err error) string {
 	text := strings.Join(strings.Fields(err.Error()), " ")
 	if len(text) > whyLimit {

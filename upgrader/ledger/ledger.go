@@ -10,27 +10,27 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// proposeLimit is how long one proposal may take.
+// proposeLimit is the timeout of one proposal.
 const proposeLimit = 10 * time.Second
 
-// Records are the cluster's records, as this member has them.
+// Records reads this member's copy of the replicated records.
 type Records interface {
 	View(read func(*fsm.View) error) error
 }
 
-// Proposer commits a command and returns when it is applied here. The same command,
-// proposed again, is answered again and not applied again.
+// Proposer commits a command and returns once it is applied locally. A repeated command gets the
+// same answer and is not applied twice.
 type Proposer interface {
 	Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error)
 }
 
-// Ledger is the way in and out of the record.
+// Ledger reads the upgrade record and proposes changes to it.
 type Ledger struct {
 	Records
 	Proposer Proposer
 }
 
-// Look is the picture as of now, as this member has it.
+// Look returns the current Picture from the local records.
 func (l Ledger) Look() (p Picture, err error) {
 	err = l.View(func(v *fsm.View) (err error) {
 		p, err = Read(v)
@@ -39,8 +39,7 @@ func (l Ledger) Look() (p Picture, err error) {
 	return p, err
 }
 
-// WithPast is p with the upgrades that have ended, if a member fits: that is rare, and the
-// history is long.
+// WithPast adds the history to p if any member fits. The history is long and rarely needed.
 func (l Ledger) WithPast(p Picture, fits func(model.Member) bool) (Picture, error) {
 	for _, m := range p.Members {
 		if fits(m) {
@@ -54,13 +53,13 @@ func (l Ledger) WithPast(p Picture, fits func(model.Member) bool) (Picture, erro
 	return p, nil
 }
 
-// Stamp is the time as the record has it.
+// Stamp returns the current time in the records' format.
 func Stamp() string { return model.Stamp(time.Now()) }
 
-// Propose commits a command, and returns why it was refused.
+// Propose commits a command. A refusal is returned as an error.
 func (l Ledger) Propose(ctx context.Context, op fsm.Op, body any) error {
 	if err := ctx.Err(); err != nil {
-		return fmt.Errorf("propose %s: %w", op, err) // what was interrupted has found nothing out
+		return fmt.Errorf("propose %s: %w", op, err) // the result of interrupted work is not reliable
 	}
 	ctx, cancel := context.WithTimeout(ctx, proposeLimit)
 	defer cancel()
@@ -71,8 +70,8 @@ func (l Ledger) Propose(ctx context.Context, op fsm.Op, body any) error {
 	return a.Err()
 }
 
-// IgnoreConflict is for what may have been done already, or is not wanted any more: the next
-// look at the record tells.
+// IgnoreConflict drops a conflict error. Use it for a command that may be done already or no longer
+// needed; the next read of the record shows which.
 func IgnoreConflict(err error) error {
 	if errors.Is(err, fsm.ErrConflict) {
 		return nil

@@ -10,24 +10,24 @@ import (
 	"github.com/theseusd/theseus/upgrader/policy"
 )
 
-// Picture is the record and what stands around it, as of one moment.
+// Picture is a consistent snapshot of the upgrade record and its context.
 type Picture struct {
 	Cluster  model.Cluster
 	Members  map[string]model.Member
 	Staging  *model.Staging
 	Upgrade  *model.Upgrade
-	Release  *model.Upgrade    // the last one that finished, unstaged since
-	Job      *model.Job        // of the migration at work for the record
-	Unable   map[string]string // members that cannot do their part now, by id, with the reason; for people only
-	NoLeader string            // why this member knows no leader, or ""; for people only
-	Past     []model.Upgrade   // upgrades that have ended, when a member is off the plan; for people only
+	Release  *model.Upgrade    // the last finished upgrade, if it has been unstaged
+	Job      *model.Job        // the record's current migration job
+	Unable   map[string]string // by ID, why a member cannot work; for display only
+	NoLeader string            // why this member knows no leader, or ""; for display only
+	Past     []model.Upgrade   // ended upgrades; loaded only by WithPast
 
-	Parked []model.Upgrade // finished upgrades of services that a host has yet to follow
-	whole  *Picture        // what Subject made this one from
+	Parked []model.Upgrade // finished upgrades of services that a host has yet to catch up with
+	whole  *Picture        // the picture that Subject derived this one from
 }
 
-// Record is the upgrade that the loop acts on: the one people deal with, or the
-// release that runs, for members that lag behind.
+// Record returns the upgrade that the loop acts on. If nothing is staged or being staged, that is
+// the running release, so that lagging members can catch up.
 func (p Picture) Record() *model.Upgrade {
 	if p.Upgrade == nil && p.Staging == nil {
 		return p.Release
@@ -35,7 +35,7 @@ func (p Picture) Record() *model.Upgrade {
 	return p.Upgrade
 }
 
-// ByID is the upgrade on record with that id, or nil.
+// ByID returns the upgrade or release with that ID, or nil.
 func (p Picture) ByID(id string) *model.Upgrade {
 	for _, up := range []*model.Upgrade{p.Upgrade, p.Release} {
 		if up != nil && up.ID == id {
@@ -45,8 +45,7 @@ func (p Picture) ByID(id string) *model.Upgrade {
 	return nil
 }
 
-// JobAtWork is the job of the migration that is at work for an upgrade, or waits
-// for a person.
+// JobAtWork returns an upgrade's migration job that is running or awaits an operator, or nil.
 func JobAtWork(v *fsm.View, up *model.Upgrade) (*model.Job, error) {
 	if up == nil || up.Job == "" {
 		return nil, nil
@@ -58,14 +57,14 @@ func JobAtWork(v *fsm.View, up *model.Upgrade) (*model.Job, error) {
 	return &j, err
 }
 
-// Only is p with the members that answered; this one always does.
+// Only returns p with only the members for which answered is true.
 func (p Picture) Only(answered map[string]bool) Picture {
 	p.Members = maps.Clone(p.Members)
 	maps.DeleteFunc(p.Members, func(id string, _ model.Member) bool { return !answered[id] })
 	return p
 }
 
-// Without is p but for the members with these ids.
+// Without returns p without the members with these IDs.
 func (p Picture) Without(ids ...string) Picture {
 	p.Members = maps.Clone(p.Members)
 	for _, id := range ids {
@@ -74,7 +73,7 @@ func (p Picture) Without(ids ...string) Picture {
 	return p
 }
 
-// ByID are members by their id.
+// ByID indexes members by ID.
 func ByID(members []model.Member) map[string]model.Member {
 	all := map[string]model.Member{}
 	for _, m := range members {
@@ -92,11 +91,11 @@ func (p Picture) Mixed() bool {
 	return len(images) > 1
 }
 
-// Above reports whether a member runs a later version than the cluster is at.
+// Above reports whether a member's version is newer than the cluster version.
 func (p Picture) Above(m model.Member) bool { return policy.Older(p.Cluster.Version, m.Version) }
 
-// Origin is what a member is to run after a rollback of the next upgrade: what it runs now,
-// or what it ran before upgrades that were not completed brought it above the cluster.
+// Origin returns the binary that a rollback of the next upgrade would restore on m. That is its
+// current one, unless an uncompleted upgrade left it above the cluster version.
 func (p Picture) Origin(m model.Member) (version, image string) {
 	if p.Above(m) {
 		if up := BroughtBy(p.Past, m); up != nil && up.Member(m.ID).Image != "" {
@@ -114,8 +113,8 @@ func (p Picture) RolledBack(m model.Member) bool {
 	return p.Above(m) && up != nil && (up.Back == model.BackDone || up.Member(m.ID).Step == model.StepReverted)
 }
 
-// BroughtBy is the last upgrade that ended before its completion and left a member on an
-// image which it did not run at first, or nil.
+// BroughtBy returns the last uncompleted upgrade that left m on a different image than it started
+// with, or nil.
 func BroughtBy(past []model.Upgrade, m model.Member) *model.Upgrade {
 	i := slices.IndexFunc(past, func(u model.Upgrade) bool {
 		row := u.Member(m.ID)
@@ -127,7 +126,7 @@ func BroughtBy(past []model.Upgrade, m model.Member) *model.Upgrade {
 	return &past[i]
 }
 
-// Read is the picture that v has.
+// Read builds a Picture from a view.
 func Read(v *fsm.View) (p Picture, err error) {
 	if p.Cluster, err = v.Cluster(); err != nil {
 		return p, err
@@ -153,7 +152,7 @@ func Read(v *fsm.View) (p Picture, err error) {
 	return p, err
 }
 
-// Named is the member of that id or name.
+// Named returns the member with that ID or name.
 func (p Picture) Named(text string) (model.Member, bool) {
 	if m, known := p.Members[text]; known {
 		return m, true

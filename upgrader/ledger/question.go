@@ -8,29 +8,27 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Log is a member's records, and how far they are.
+// Log gives access to a member's records and applied index.
 type Log interface {
 	Records
-	// Applied returns the index of the log that the records are at.
+	// Applied returns the index of the last applied entry.
 	Applied() uint64
 	WaitApplied(ctx context.Context, index uint64) error
 }
 
-// Question asks another member about one upgrade and no other. Who asks has applied the log
-// up to an index.
+// Question identifies an upgrade in a call to another member. Index is the caller's applied index.
 type Question struct {
 	ID    string `json:"id"`
 	Index uint64 `json:"index"`
 }
 
-// Ask is a question about an upgrade, by a member with this log.
+// Ask returns a Question about up.
 func Ask(l Log, up *model.Upgrade) Question { return Question{ID: up.ID, Index: l.Applied()} }
 
-// catchUpLimit is how long a member that is asked may take to come to where the asker is.
+// catchUpLimit is how long the called member may take to reach the caller's index.
 const catchUpLimit = 10 * time.Second
 
-// Asked is the upgrade that a question is about, once the member with this log knows as
-// much as the asker.
+// Asked waits until l has reached the question's index, and returns the upgrade that it names.
 func Asked(ctx context.Context, l Log, question json.RawMessage) (*model.Upgrade, error) {
 	var q Question
 	if err := json.Unmarshal(question, &q); err != nil {

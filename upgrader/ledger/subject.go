@@ -5,9 +5,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Subject returns p as seen by what the upgrade on record replaces. For theseusd that is p. For
-// services, Members are their hosts with the versions of their instances (see pass.View), and
-// the cluster version is that of the service. It may be applied twice.
+// Subject returns p in terms of the upgrade's subject. For theseusd that is p itself. For services,
+// Members are the hosts with their instances' versions (see pass.View), and the cluster version is
+// the service's. It is idempotent.
 func (p Picture) Subject() Picture {
 	up := p.Upgrade
 	if !up.OfServices() || p.whole != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// Inspectable is the picture as it is before an upgrade. One that has finished is
-// behind us.
+// Inspectable returns the picture for checking the next upgrade, in which a finished upgrade counts
+// as the running release.
 func Inspectable(p ledger.Picture) ledger.Picture {
 	if p.Upgrade != nil && p.Upgrade.Phase == model.PhaseFinished {
 		p.Release, p.Upgrade = p.Daemon().Record(), nil
@@ -20,13 +20,13 @@ func Inspectable(p ledger.Picture) ledger.Picture {
 	return p
 }
 
-// InProgress reports whether an upgrade is under way.
+// InProgress reports whether an upgrade is running.
 func InProgress(p ledger.Picture) bool {
 	return p.Upgrade != nil && p.Upgrade.Phase.Status() == "working"
 }
 
-// Against is what the records say against a start, whoever asks and when. Without voters nothing is said
-// of a quorum.
+// Against checks a start against the records alone, and returns the effective options and the
+// findings. Without voters it skips the quorum check.
 func Against(p ledger.Picture, voters []string, o Request) (model.Options, []model.Finding) {
 	up := p.Upgrade
 	switch {
@@ -56,14 +56,14 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 		found = append(found, preflight.Hard(preflight.FailedBuild, "this build failed before ("+failed+")",
 			"unstage it with `theseus system upgrade unstage` and stage another archive, or retry it with --force"))
 	}
-	if !up.OfServices() { // whose turns restart no member
+	if !up.OfServices() { // a service's turns restart no member
 		found = append(found, quorate(p, voters, options.Exclude)...)
 	}
 	return options, append(found, Ineffective(p, options)...)
 }
 
-// besides is what a start finds while the upgrade is at work: it changes nothing, so that
-// it may not ask for anything else than what is being done.
+// besides checks a start during a running upgrade. Such a start changes nothing, so its options
+// must match the running ones.
 func besides(up *model.Upgrade, o Request, options model.Options) []model.Finding {
 	version := up.Archive.Version
 	if up.Stop {
@@ -84,7 +84,7 @@ func besides(up *model.Upgrade, o Request, options model.Options) []model.Findin
 	return []model.Finding{{Name: preflight.UnderWay, Severity: model.Advice, What: "the upgrade to " + version + " is in progress: another start changes nothing", Remedy: report.StatusHint}}
 }
 
-// rolledBack finds an upgrade that is being rolled back, all of it or one member.
+// rolledBack returns a finding while a rollback or a member's revert is in progress.
 func rolledBack(up *model.Upgrade) []model.Finding {
 	if up.Phase != model.PhaseReverting && up.Rollback == "" && (up.Turn == nil || InProgress(ledger.Picture{Upgrade: up})) {
 		return nil
@@ -117,7 +117,7 @@ func Undoable(up *model.Upgrade) []model.Finding {
 	return found
 }
 
-// Binding finds that an upgrade cannot be rolled back.
+// Binding returns a finding if the upgrade cannot be rolled back.
 func Binding(p ledger.Picture) []model.Finding {
 	why := report.BoundText(p)
 	if why == "" {
@@ -127,8 +127,8 @@ func Binding(p ledger.Picture) []model.Finding {
 		Remedy: "take a backup, or remove the members named there with `theseus system ha remove NAME`, and let them join again with " + p.Upgrade.From}}
 }
 
-// excluded are the ids of the members that a run leaves out, and what is wrong with
-// the names. Nothing said means those that the run before left out, or the staging.
+// excluded resolves a run's exclusions to IDs, with findings for bad names. If said is nil, those
+// of the previous run or the staging apply.
 func excluded(p ledger.Picture, said []string) (ids []string, found []model.Finding) {
 	if said == nil {
 		ids = slices.DeleteFunc(slices.Clone(p.Upgrade.Options.Exclude), func(id string) bool { return p.Members[id].ID == "" })
@@ -144,7 +144,7 @@ func excluded(p ledger.Picture, said []string) (ids []string, found []model.Find
 	return ids, found
 }
 
-// quorate finds that too few voters take part in a run without the excluded ones.
+// quorate returns a finding if the exclusions leave too few voters.
 func quorate(p ledger.Picture, voters, exclude []string) []model.Finding {
 	left, quorum := 0, len(voters)/2+1
 	for _, id := range voters {

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/schedule"
 )
 
-// Note is the line that a run begins with.
+// Note returns the first transcript line of a run.
 func Note(p ledger.Picture, o model.Options, by string) string {
 	verb := schedule.NoteStarted
 	if p.Upgrade.Runs > 0 {
@@ -76,7 +76,7 @@ func completionText(p ledger.Picture, o model.Options) string {
 	return "completes at once at the end, and cannot be rolled back any more then"
 }
 
-// Accepted is what a run began in spite of, for the transcript.
+// Accepted describes the findings that the operator ignored, for the transcript.
 func Accepted(by string, found []model.Finding) string {
 	var said []string
 	for _, f := range found {

@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// differing are the names of the run options that are not the same in a and b, but for
-// at, which is not on record.
+// differing returns the names of the options that differ between a and b. The start time is not
+// recorded, so it is not compared.
 func differing(a, b model.Options) []string {
 	same := map[string]bool{
 		"deadline":  a.Deadline == b.Deadline,
@@ -40,8 +40,8 @@ func differing(a, b model.Options) []string {
 	return slices.Sorted(maps.Keys(same))
 }
 
-// Ineffective finds the options that could have no effect on this upgrade: who gives one
-// expects something that would not happen.
+// Ineffective returns findings for options that could have no effect on this upgrade, since the
+// operator would expect one.
 func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 	add := func(option, why, remedy string) {
 		found = append(found, preflight.Hard(preflight.Options, "run option "+option+" has no effect: "+why, remedy))

@@ -16,7 +16,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Body is the body of a run.
+// Body is the JSON body of a start request.
 type Body struct {
 	Deadline  *string  `json:"deadline"`
 	Probation *string  `json:"probation"`
@@ -38,23 +38,23 @@ type Body struct {
 	HealthWait *string `json:"healthWait"`
 }
 
-// Request is what an operator asked for, before it is held against the cluster.
+// Request is a parsed start request, not yet checked against the cluster.
 type Request struct {
-	Options model.Options // but for Exclude
-	At      time.Time     // when to start; zero: at once
-	Exclude []string      // names or ids; nil: nothing was said of it
+	Options model.Options // without Exclude
+	At      time.Time     // zero to start at once
+	Exclude []string      // names or IDs; nil if not given
 	said    []string      // the names of the options that were given
 }
 
 const (
 	// farthest is how far ahead a start may be scheduled.
 	farthest = 30 * 24 * time.Hour
-	// justPassed is how long ago the time of a start may be that begins at once: a
-	// request takes its time, and clocks differ.
+	// justPassed is how far in the past a start time may be and still mean now. It allows for
+	// latency and clock skew.
 	justPassed = time.Minute
 )
 
-// Parse reads the body of a run; an empty one asks for the defaults.
+// Parse parses a start request. An empty body selects the defaults.
 func Parse(body []byte, now time.Time) (Request, error) {
 	o := Request{Options: Defaults()}
 	if len(bytes.TrimSpace(body)) == 0 {
@@ -77,19 +77,18 @@ func Parse(body []byte, now time.Time) (Request, error) {
 	return o, o.when(r, now)
 }
 
-// Defaults are the options of a run that nothing is said of.
+// Defaults returns the default run options.
 func Defaults() model.Options {
 	return model.Options{Deadline: rollout.DefaultDeadline, Probation: rollout.DefaultProbation, Soak: DefaultSoak}
 }
 
-// gave reports whether an option was given. Fields are read in any case.
+// gave reports whether an option was given, ignoring case as encoding/json does.
 func (o Request) gave(name string) bool {
 	return slices.ContainsFunc(o.said, func(said string) bool { return strings.EqualFold(said, name) })
 }
 
-// given are the names of the options in the body of a run. null gives nothing, and an
-// empty text is no way to leave an option out: a script whose variable is not set
-// would start at once what it wanted to schedule.
+// given returns the names of the options in a body, except null ones. It refuses an empty string:
+// otherwise a script with an unset variable would start at once instead of scheduling.
 func given(body []byte) (names []string, err error) {
 	var all map[string]json.RawMessage
 	if err := json.Unmarshal(body, &all); err != nil {
@@ -108,7 +107,7 @@ func given(body []byte) (names []string, err error) {
 	return names, nil
 }
 
-// times reads how long what may take.
+// times parses the time limits.
 func (r Body) times(o *model.Options) error {
 	for _, one := range []struct {
 		name  string
@@ -128,8 +127,7 @@ func (r Body) times(o *model.Options) error {
 	return nil
 }
 
-// soaks reads how long the upgrade soaks. One that waits for a person to complete it
-// does not.
+// soaks parses the soak time. An upgrade that an operator completes has no soak.
 func (r Body) soaks(o *model.Options) error {
 	waits := ""
 	switch {
@@ -146,7 +144,7 @@ func (r Body) soaks(o *model.Options) error {
 	return nil
 }
 
-// more reads the options that are recorded by name.
+// more parses the options that are stored in Options.More.
 func (r Body) more(o *model.Options) error {
 	var wait time.Duration
 	if err := duration(model.OptionHealthWait, r.HealthWait, time.Second, &wait); err != nil || wait == 0 {
@@ -156,7 +154,7 @@ func (r Body) more(o *model.Options) error {
 	return nil
 }
 
-// Care reads how carefully the run is to go.
+// care parses the options for failures, findings, holds and the backup.
 func (r Body) care(o *model.Options) error {
 	switch r.OnFailure {
 	case "", "halt":
@@ -183,7 +181,7 @@ func (r Body) care(o *model.Options) error {
 	return nil
 }
 
-// pace reads how data is migrated.
+// pace parses the migration options.
 func (r Body) pace(o *model.Options) error {
 	switch r.Mode {
 	case "", model.ModeComplete:
@@ -199,8 +197,7 @@ func (r Body) pace(o *model.Options) error {
 	return nil
 }
 
-// when reads from when on and in which window the run may go. A time that has just
-// passed is now.
+// when parses the start time and window. A time that has just passed means now.
 func (o *Request) when(r Body, now time.Time) error {
 	if r.Window != "" {
 		window, err := timetext.Window(r.Window)
@@ -229,7 +226,7 @@ func (o *Request) when(r Body, now time.Time) error {
 	return nil
 }
 
-// ago is a time that has passed, as precisely as it helps.
+// ago formats an age in minutes or, from two days on, in days.
 func ago(d time.Duration) string {
 	if d < 48*time.Hour {
 		return rollout.Span(d.Truncate(time.Minute))
@@ -252,5 +249,5 @@ func duration(field string, text *string, least time.Duration, into *time.Durati
 	return nil
 }
 
-// DefaultSoak is how long an upgrade soaks unless the run says otherwise.
+// DefaultSoak is the default time from finished to completed.
 const DefaultSoak = 30 * time.Minute

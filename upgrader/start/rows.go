@@ -6,8 +6,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Rows are the members as a run begins with them, also those that it leaves out, by id in
-// exclude. What came of them in the run before stays.
+// Rows returns the member rows for a new run, keeping the previous run's results. The IDs in
+// exclude get excluded rows.
 func Rows(p ledger.Picture, before *model.Upgrade, exclude []string) []model.Progress {
 	if before.OfServices() {
 		return rollout.ServiceRows(before.Archive, p.Members, before, exclude, ledger.Stamp())

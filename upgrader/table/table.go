@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// Row is one row: when it holds, Then is done. Who and When are for people.
+// Row is a row of a table: if Holds is true, Then is the action. Who and When are for the
+// documentation.
 type Row[Situation any, Action ~string] struct {
 	Who   string // "every member", "the leader"
 	When  string
@@ -17,12 +18,12 @@ type Row[Situation any, Action ~string] struct {
 	Then  Action
 }
 
-// When makes a row. A table reads best with one of them on a line.
+// When returns a Row, so that each fits on one line.
 func When[Situation any, Action ~string](who, when string, holds func(Situation) bool, then Action) Row[Situation, Action] {
 	return Row[Situation, Action]{Who: who, When: when, Holds: holds, Then: then}
 }
 
-// Decide returns what the first row that holds says, and "" when there is nothing to do.
+// Decide returns the action of the first matching row, or "".
 func Decide[Situation any, Action ~string](rows []Row[Situation, Action], s Situation) Action {
 	for _, r := range rows {
 		if r.Holds(s) {
@@ -32,7 +33,7 @@ func Decide[Situation any, Action ~string](rows []Row[Situation, Action], s Situ
 	return ""
 }
 
-// Markdown draws the rows as people read them.
+// Markdown renders the rows as a table.
 func Markdown[Situation any, Action ~string](rows []Row[Situation, Action]) string {
 	var b strings.Builder
 	b.WriteString("| who | when | then |\n|---|---|---|\n")
