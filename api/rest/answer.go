@@ -10,30 +10,29 @@ import (
 	"time"
 )
 
-// Handler answers one request. It may set headers; the body is written as JSON,
-// unless it is a page or a stream. With an error the status and the body do not count.
+// Handler handles one request. It may set headers. The body is written as JSON, unless it is one of
+// this package's body types, such as Page or Stream. With an error, status and body are ignored.
 type Handler func(h http.Header, r *http.Request) (status int, body any, err error)
 
-// Page is a body that is rendered already.
+// Page is a body that is already rendered.
 type Page struct {
 	Kind string // content type
 	Data []byte
-	etag string // "": none
+	etag string // optional
 }
 
-// JSON is a page of JSON.
+// JSON returns a Page of JSON data.
 func JSON(data []byte) Page { return Page{Kind: jsonKind, Data: data} }
 
 const (
 	jsonKind   = "application/json"
-	writeLimit = 30 * time.Second // for a client to take an answer
+	writeLimit = 30 * time.Second // for a client to read a response
 )
 
 // Empty is the body {}.
 type Empty struct{}
 
-// answer makes an http.HandlerFunc of h: it alone calls it, explains its errors
-// and writes.
+// answer adapts h to an http.HandlerFunc that writes its result or error.
 func (s *Router) answer(h Handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		v := requestOf(r)
@@ -45,7 +44,7 @@ func (s *Router) answer(h Handler) http.HandlerFunc {
 	}
 }
 
-// call runs h; a panic becomes an error of which the client sees nothing.
+// call runs h, and turns a panic into an internal error.
 func (s *Router) call(h Handler, header http.Header, r *http.Request) (status int, body any, err error) {
 	defer func() {
 		if what := recover(); what != nil {
@@ -55,9 +54,9 @@ func (s *Router) call(h Handler, header http.Header, r *http.Request) (status in
 	return h(header, r)
 }
 
-// write is the one place where an answer goes out.
+// write sends every response.
 func (s *Router) write(w http.ResponseWriter, r *http.Request, v *request, status int, body any) {
-	v.status = status // of a body that breaks off
+	v.status = status // set early, in case the body is aborted
 	if f, ok := body.(Download); ok {
 		s.logAccess(r, v, status, s.send(w, f))
 		return
@@ -78,7 +77,7 @@ func (s *Router) write(w http.ResponseWriter, r *http.Request, v *request, statu
 	p, err := render(status, body)
 	if err != nil {
 		status, body = s.explain(w.Header(), r, err)
-		p, _ = render(status, body) // a model.Error always has JSON
+		p, _ = render(status, body) // a model.Error always encodes
 	}
 	if unchanged(r, p.etag) {
 		status, p.Data = http.StatusNotModified, nil
@@ -98,7 +97,7 @@ func (s *Router) write(w http.ResponseWriter, r *http.Request, v *request, statu
 	hangUp := s.interrupt(h, v, control)
 	w.WriteHeader(status)
 	if r.Method != http.MethodHead && len(p.Data) > 0 {
-		w.Write(p.Data) // a client that is gone is no business of ours
+		w.Write(p.Data) // ignore a client that has disconnected
 	}
 	hangUp()
 	s.logAccess(r, v, status, len(p.Data))
@@ -118,7 +117,7 @@ func render(status int, body any) (Page, error) {
 	return Page{Kind: jsonKind, Data: append(raw, '\n')}, nil
 }
 
-// Rendered is the JSON of a body that a handler returned.
+// Rendered returns the JSON of a handler's body.
 func Rendered(body any) ([]byte, error) {
 	p, err := render(http.StatusOK, body)
 	return p.Data, err
@@ -130,16 +129,16 @@ func Tagged(v any) (Page, error) {
 	return TaggedJSON(raw), err
 }
 
-// TaggedJSON is JSON with an ETag of it.
+// TaggedJSON returns a Page of JSON data with an ETag.
 func TaggedJSON(raw []byte) Page { return TaggedPage(jsonKind, raw) }
 
-// TaggedPage is a page of any content type with an ETag of its data.
+// TaggedPage returns a Page of any content type with an ETag.
 func TaggedPage(kind string, data []byte) Page {
 	sum := sha256.Sum256(data)
 	return Page{Kind: kind, Data: data, etag: `"` + hex.EncodeToString(sum[:16]) + `"`}
 }
 
-// unchanged says that the client has what it asks for.
+// unchanged reports whether the client already has the response with this ETag.
 func unchanged(r *http.Request, etag string) bool {
 	known := r.Header.Get("If-None-Match")
 	if etag == "" || known == "" || r.Method != http.MethodGet && r.Method != http.MethodHead {

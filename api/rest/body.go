@@ -12,45 +12,44 @@ import (
 )
 
 const (
-	// uploadIdle is how long the next leastBytes of a body may take. There is no limit on the
-	// whole: an archive may be large and the line slow.
+	// uploadIdle is the timeout for each leastBytes of a body. There is no overall limit, since a
+	// package may be large and the link slow.
 	uploadIdle = 60 * time.Second
 	leastBytes = 64 << 10
 
-	// strangerTime is how long the whole body of a request without a login may take.
+	// strangerTime is the timeout for the whole body of a request without a login.
 	strangerTime = 10 * time.Second
 
-	// senderTime is how long a request with a login may go on arriving that had begun when this
-	// member is about to stop. It serves meanwhile.
+	// senderTime is how long an authenticated request may keep sending once the drain has begun.
+	// The member keeps serving meanwhile.
 	senderTime = 2 * time.Second
 
-	// lastLimit is for what begins after that, and for what can be resumed: less than this
-	// member waits for connections (stopDrain in cmd/theseusd).
+	// lastLimit applies instead to resumable requests, and those that start during the drain. It is
+	// shorter than the member's wait for connections (stopDrain in cmd/theseusd).
 	lastLimit = time.Second
 
-	dropLimit = time.Second      // for what is left of a body that nobody reads
-	heedLimit = 10 * time.Second // for somebody who has logged in to stop sending after the answer
+	dropLimit = time.Second      // for discarding an unread body
+	heedLimit = 10 * time.Second // for an authenticated client to stop sending after the response
 )
 
-// body is a request's body under a deadline for each read, and knows whether it
-// was read to its end.
+// body wraps a request's body with read deadlines, and tracks whether it was read to its end.
 type body struct {
 	io.ReadCloser
 	control *http.ResponseController
 	idle    time.Duration
 	began   time.Time
-	within  time.Duration // for all of it, from began; 0: it takes as long as it takes
-	leaving time.Duration // and from when this member is about to stop
-	recheck func() error  // nil: nobody asked
-	refused error         // what recheck returned
+	within  time.Duration // overall timeout from began; 0 for none
+	leaving time.Duration // timeout from the start of the drain
+	recheck func() error  // optional; see Recheck
+	refused error         // recheck's result
 
-	mu        sync.Mutex // held for what follows, and for setting the deadline
+	mu        sync.Mutex // guards the fields below and the read deadline
 	ended     bool
-	resumable bool      // its client can go on later
-	limit     time.Time // this member stops, and it is not read after; zero: there is none
+	resumable bool      // the client can resume later
+	limit     time.Time // deadline set by the drain; zero for none
 
-	came   int           // of the next leastBytes
-	waited time.Duration // for them; what the member itself takes between two reads is not in it
+	came   int           // bytes received of the current leastBytes
+	waited time.Duration // time spent waiting for them, excluding the handler's own time
 }
 
 func (b *body) Read(p []byte) (int, error) {
@@ -78,7 +77,7 @@ func (b *body) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// count has the time begin anew for who was fast enough.
+// count restarts the idle timeout after every leastBytes.
 func (b *body) count(n int, waited time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -87,8 +86,8 @@ func (b *body) count(n int, waited time.Duration) {
 	}
 }
 
-// extend gives the next bytes their time. It is false for a body that has ended:
-// a deadline would end the request itself.
+// extend sets the deadline for the next read. It returns false for a body that has ended, where a
+// deadline would cancel the request itself.
 func (b *body) extend() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -106,8 +105,7 @@ func (b *body) extend() bool {
 	return true
 }
 
-// finish notes the end of b: from now on the request takes as long as it takes.
-// end may have set a deadline a moment ago.
+// finish marks the end of the body and clears the deadline, which end may just have set.
 func (b *body) finish() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -115,15 +113,15 @@ func (b *body) finish() {
 	b.control.SetReadDeadline(time.Time{})
 }
 
-// unread reports whether more of b may come.
+// unread reports whether the body has not ended yet.
 func (b *body) unread() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return !b.ended
 }
 
-// interrupt is for an answer to whoever still sends, who is hung up on after it: the rest of the body
-// must not be taken for a request, nor read for ever.
+// interrupt closes the connection after a response to a client that is still sending. The rest of
+// the body must neither be parsed as a request nor be read without limit.
 func (s *Router) interrupt(h http.Header, v *request, control *http.ResponseController) (hangUp func()) {
 	if v.body == nil || !v.body.unread() {
 		return func() {}
@@ -133,13 +131,13 @@ func (s *Router) interrupt(h http.Header, v *request, control *http.ResponseCont
 	if v.user == "" || s.drain.isOn() || control.EnableFullDuplex() != nil {
 		return func() {}
 	}
-	return func() { // curl reads no answer when the connection ends while it sends
+	return func() { // curl ignores the response if the connection closes while it sends
 		control.Flush()
 		v.body.discard()
 	}
 }
 
-// discard reads what still comes, for heedLimit in all, or until the server leaves.
+// discard drains the body for at most heedLimit, or until the server drains.
 func (b *body) discard() {
 	b.mu.Lock()
 	b.idle, b.waited = heedLimit, 0
@@ -148,7 +146,7 @@ func (b *body) discard() {
 	io.Copy(io.Discard, b.ReadCloser)
 }
 
-// late says why no more is read.
+// late returns the error for a body that timed out.
 func (b *body) late() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -164,8 +162,7 @@ func (b *body) late() error {
 	return model.Problemf(model.Malformed, "receive the request: %d bytes came in %s: send at least %d KiB in that time", b.came, b.idle, leastBytes>>10)
 }
 
-// Resumable says that the client can go on later with the body of r: it is told to as soon as
-// the server is about to leave.
+// Resumable marks r's body as one that the client can resume, so that a drain ends it early.
 func Resumable(r *http.Request) {
 	if v := requestOf(r); v.body != nil {
 		v.body.setResumable()
@@ -179,9 +176,8 @@ func (b *body) setResumable() {
 	b.resumable = true
 }
 
-// endBody has the body of v end within a time from when the server is about to leave, and
-// within lastLimit if it is already. What has been sent by then is taken in first: it is with
-// the kernel, and would have to be sent twice.
+// endBody limits the body to within after the drain begins, or to lastLimit if it has begun. The
+// grace period lets data that the kernel already holds be read, so it need not be sent again.
 func (v *request) endBody(within time.Duration) {
 	if v.drain.isOn() {
 		within = lastLimit

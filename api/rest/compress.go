@@ -9,14 +9,13 @@ import (
 	"sync"
 )
 
-// packet is how many bytes an answer may have before it takes more than one packet: below that
-// it is not worth the work.
+// packet is the size of a response that fits one packet, and is not worth compressing.
 const packet = 1400
 
-// compressors are those that are in no use. Each has some hundred KiB.
+// compressors pools gzip writers, which take several hundred KiB each.
 type compressors struct{ idle sync.Pool }
 
-// over returns a compressor that writes to w. It goes back with done.
+// over returns a compressor that writes to w. Release it with done.
 func (c *compressors) over(w io.Writer) *gzip.Writer {
 	g, some := c.idle.Get().(*gzip.Writer)
 	if !some {
@@ -28,8 +27,8 @@ func (c *compressors) over(w io.Writer) *gzip.Writer {
 
 func (c *compressors) done(g *gzip.Writer) { c.idle.Put(g) }
 
-// compress makes p smaller if the client of r takes that. Both forms are the same to whoever
-// compares tags, and differ in bytes: the tag is a weak one then.
+// compress gzips p if the client accepts that. The ETag then becomes weak, since the bytes differ
+// but the content does not.
 func (c *compressors) compress(h http.Header, r *http.Request, p *Page) {
 	if len(p.Data) <= packet {
 		return
@@ -41,7 +40,7 @@ func (c *compressors) compress(h http.Header, r *http.Request, p *Page) {
 	var small bytes.Buffer
 	g := c.over(&small)
 	defer c.done(g)
-	g.Write(p.Data) // into memory, as is what Close writes
+	g.Write(p.Data) // writing to memory cannot fail
 	g.Close()
 	p.Data = small.Bytes()
 	if p.etag != "" {

@@ -7,13 +7,12 @@ import (
 	"github.com/go-chi/cors"
 )
 
-// AllowOrigins lets pages of other origins ask this member from a browser, with a token that they
-// have. Those that are named may do all that the token is good for, and "*" lets all others read.
-// Credentials are never allowed: a browser adds no login that the page does not have. Call it
-// before there are any requests.
+// AllowOrigins lets browser pages from other origins call the API with their own token. Listed
+// origins get all of the token's rights, and "*" gives all others read access. Credentials are
+// never allowed, so a browser adds no login that the page lacks. Call it before serving.
 func (s *Router) AllowOrigins(origins []string) error {
 	if len(origins) == 0 {
-		return nil // all, to cors
+		return nil // to package cors, an empty list means all origins
 	}
 	for _, origin := range origins {
 		if origin == "*" {

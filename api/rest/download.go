@@ -7,15 +7,15 @@ import (
 	"time"
 )
 
-// Download is a body of known size that is read as it goes out, and closed.
+// Download is a streamed body of known size. Body is closed afterwards.
 type Download struct {
 	Kind string
 	Size int64
 	Body io.ReadCloser
 }
 
-// send writes a download. A client that takes nothing for a while is hung up on;
-// one that gets less than it was promised knows that it is cut short.
+// send writes a download, and disconnects a client that stalls. Content-Length lets the client
+// detect truncation.
 func (s *Router) send(w http.ResponseWriter, d Download) int {
 	defer d.Body.Close()
 	w.Header().Set("Content-Type", d.Kind)
@@ -30,7 +30,7 @@ func (s *Router) send(w http.ResponseWriter, d Download) int {
 	return int(n)
 }
 
-// paced gives each piece that is written the time of an answer.
+// paced renews the write deadline for each write.
 type paced struct {
 	io.Writer
 	control *http.ResponseController

@@ -2,14 +2,14 @@ package rest
 
 import "sync"
 
-// drain ends what would take longer than the server stays.
+// drain ends long-running requests when the server is about to restart.
 type drain struct {
-	mu   sync.Mutex // held for what follows, and while something is ended
+	mu   sync.Mutex // guards the fields below, and is held while ends run
 	on   bool
 	ends map[*request]func()
 }
 
-// set starts or stops the drain. When it returns everything has been ended that was to be.
+// set starts or stops the drain. Starting it calls every registered function before returning.
 func (d *drain) set(on bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -29,7 +29,7 @@ func (d *drain) isOn() bool {
 	return d.on
 }
 
-// add has end called once when the drain starts, or now if it has.
+// add registers end to be called once when the drain starts, or calls it now if it has.
 func (d *drain) add(v *request, end func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -40,7 +40,7 @@ func (d *drain) add(v *request, end func()) {
 	d.ends[v] = end
 }
 
-// forget is for a request that is over: nothing of it is ended after that.
+// forget unregisters a finished request.
 func (d *drain) forget(v *request) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -12,19 +12,18 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Endpoint is a handler with all that a request may bring besides its path and its
-// login. Whatever else comes is refused before the handler runs, and the handler
-// cannot read it.
+// Endpoint is a handler with a declaration of its allowed inputs. Any other input is refused before
+// the handler runs.
 type Endpoint struct {
 	serve   http.HandlerFunc
-	Params  []string // of the query
-	Fields  *Fields  // that the query may name too; nil: none
-	Body    bool     // one is read
-	parts   bool     // it may be a part of an upload (Content-Range)
+	Params  []string // allowed query parameters
+	Fields  *Fields  // fields that the query may filter by; may be nil
+	Body    bool     // it reads a body
+	parts   bool     // the body may be part of an upload (Content-Range)
 	options bool     // POST takes run options in the body
-	costly  bool     // reading does something, and is not for looking at the answer's shape
+	costly  bool     // a read has side effects, so Shapes skips it
 
-	shapeless bool // its answer is left out of Shapes
+	shapeless bool // Shapes skips it
 }
 
 func (e Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -32,19 +31,19 @@ func (e Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	e.serve(w, r)
 }
 
-// Asks is e with further query parameters.
+// Asks returns e with additional query parameters.
 func (e Endpoint) Asks(params ...string) Endpoint {
 	e.Params = append(slices.Clip(e.Params), params...)
 	return e
 }
 
-// Fields are those of objects that a list can be filtered by.
+// Fields lists the fields that a list can be filtered by.
 type Fields struct {
 	Names []string
-	Other func(values []string) bool // whether another name may have these values
+	Other func(values []string) bool // whether to accept another name with these values
 }
 
-// AsksFields is e where the query may name fields.
+// AsksFields returns e with field filters allowed in the query.
 func (e Endpoint) AsksFields(f Fields) Endpoint {
 	e.Fields = &f
 	return e
@@ -55,40 +54,39 @@ func (e Endpoint) WithBody() Endpoint {
 	return e
 }
 
-// WithOptions is e with run options in its body.
+// WithOptions returns e with run options in its body.
 func (e Endpoint) WithOptions() Endpoint {
 	e.options = true
 	return e.WithBody()
 }
 
-// WithoutOptions is e where only POST takes run options.
+// WithoutOptions returns e for a path where only POST takes run options.
 func (e Endpoint) WithoutOptions() Endpoint {
 	e.options = true
 	return e
 }
 
-// ThatIsCostly is e where reading does something: it changes records, or has every member
-// work. No page of another site may have a browser send it.
+// ThatIsCostly marks a read that changes records or loads every member. Cross-site browser requests
+// to it are refused.
 func (e Endpoint) ThatIsCostly() Endpoint {
 	e.costly = true
 	return e
 }
 
-// WithoutShape is e where the shape of the answer is left out of Shapes: it differs each time, or
-// with each version.
+// WithoutShape excludes e from Shapes, because its response differs between calls or versions.
 func (e Endpoint) WithoutShape() Endpoint {
 	e.shapeless = true
 	return e
 }
 
-// WithParts is e with a body that may come in parts.
+// WithParts returns e with a body that may come in parts.
 func (e Endpoint) WithParts() Endpoint {
 	e.parts = true
 	return e.WithBody()
 }
 
-// sameSite refuses what a page of another site has a browser read, where that does something.
-// http.CrossOriginProtection lets all reading through, so it is asked as if this were a POST.
+// sameSite refuses cross-site reads of costly endpoints. http.CrossOriginProtection allows all
+// reads, so the request is checked as if it were a POST.
 func (s *Router) sameSite(next Handler) Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		if requestOf(r).at.costly {
@@ -102,8 +100,8 @@ func (s *Router) sameSite(next Handler) Handler {
 	}
 }
 
-// fitting refuses a request that asks for something that next does not do: it would
-// be answered as if it had been done.
+// fitting refuses inputs that the endpoint does not declare. Ignoring them would suggest that they
+// had been honoured.
 func fitting(next Handler) Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		v := requestOf(r)
@@ -120,8 +118,8 @@ func fitting(next Handler) Handler {
 	}
 }
 
-// takeBody leaves next the body that it reads, and none else. Of one who has not logged in
-// all has to be here before anything is done with it, or waits for something.
+// takeBody refuses a body that the endpoint does not read. Without a login, it reads the whole body
+// before the handler can act or wait.
 func (e Endpoint) takeBody(r *http.Request) error {
 	if !e.Body {
 		err := noBody(r)
@@ -136,9 +134,9 @@ func (e Endpoint) takeBody(r *http.Request) error {
 	return err
 }
 
-// headersFit refuses a header that asks for what is not done, where doing the rest
-// could harm: conditions on a write, another method, an encoded or partial body.
-// Range and Prefer may be ignored by any server, and the answer tells.
+// headersFit refuses unsupported headers that are unsafe to ignore: conditions on a write, a method
+// override, and an encoded or partial body. Any server may ignore Range and Prefer, and the
+// response shows it.
 func (e Endpoint) headersFit(r *http.Request) error {
 	refuse := func(name, why string) error {
 		return model.Problemf(model.Malformed, "the header %s is not supported here: %s; nothing was changed", name, why)
@@ -149,7 +147,7 @@ func (e Endpoint) headersFit(r *http.Request) error {
 			return refuse(name, "the only conditional write is PATCH /api/v3/profiles, with the expected value in Was")
 		}
 	}
-	// As net/http has them: it would make them so for each request.
+	// In canonical form, so that net/http need not convert them for each request.
 	for _, name := range []string{"X-Http-Method-Override", "X-Http-Method", "X-Method-Override"} {
 		if other := r.Header.Get(name); other != "" && !strings.EqualFold(other, r.Method) {
 			return refuse(strings.Replace(name, "Http", "HTTP", 1), "send the request with that method itself")
@@ -167,8 +165,7 @@ func (e Endpoint) headersFit(r *http.Request) error {
 // emptyLimit is how much of a body is read to see that it is empty.
 const emptyLimit = 1024 // bytes
 
-// noBody refuses a body that says something, and one whose end was not seen. Some clients
-// send {} always.
+// noBody refuses a body unless it is empty or {}, which some clients always send.
 func noBody(r *http.Request) error {
 	if r.Body == nil || r.Body == http.NoBody {
 		return nil

@@ -6,19 +6,18 @@ import (
 	"time"
 )
 
-// Long is a body of JSON that is not to be held in memory as a whole: its first piece, and
-// then what Next returns, until there is none. Unlike a Stream it has an end, and a server
-// that leaves waits for it.
+// Long is a JSON body that is too large to hold in memory: First, followed by the pieces from Next.
+// Unlike a Stream it is finite, and a drain waits for it.
 type Long struct {
 	First []byte
 	Next  func() (piece []byte, err error)
 }
 
-// sendLong writes a long body to its end. What fails on the way breaks the connection, or a
-// part would be taken for the whole.
+// sendLong writes a Long. An error aborts the connection, so that a part is not mistaken for the
+// whole.
 func (s *Router) sendLong(w http.ResponseWriter, r *http.Request, body Long) (size int) {
 	w.Header().Set("Content-Type", jsonKind)
-	w.Header().Set("Connection", "close") // its beginning may be older than the drain
+	w.Header().Set("Connection", "close") // a drain may begin after the headers are sent
 	w.Header().Add("Vary", "Accept-Encoding")
 	if r.Method == http.MethodHead || !takesGzip(r) {
 		w.WriteHeader(http.StatusOK)
@@ -29,11 +28,11 @@ func (s *Router) sendLong(w http.ResponseWriter, r *http.Request, body Long) (si
 	g := s.gzip.over(w)
 	defer s.gzip.done(g)
 	size = s.writeLong(g, w, r, body)
-	g.Close() // a client that is gone is no business of ours
+	g.Close() // ignore a client that has disconnected
 	return size
 }
 
-// writeLong writes the pieces to out, which ends at w.
+// writeLong writes the pieces to out, which is or wraps w.
 func (s *Router) writeLong(out io.Writer, w http.ResponseWriter, r *http.Request, body Long) (size int) {
 	if r.Method == http.MethodHead {
 		return 0

@@ -8,21 +8,21 @@ import (
 	"github.com/theseusd/theseus/internal/trace"
 )
 
-// Meter counts requests. Its methods are called at once.
+// Meter counts requests. Its methods are called concurrently.
 type Meter interface {
 	Began()
-	// Ended is called with one of the routes that there are, and its method, or with "other" for both.
-	// A stream took as long as until it began.
+	// Ended gets a registered route and its method, or "other" for both. For a stream, took is the
+	// time until it began.
 	Ended(method, route string, status int, took time.Duration)
 }
 
-// other is in the place of what a client may make up: there are too many of these to count each.
+// other replaces unknown methods and paths, to bound the number of labels.
 const other = "other"
 
-// Count has m count the requests from the network. Call it before there are any.
+// Count makes m count requests from the network. Call it before serving.
 func (s *Router) Count(m Meter) { s.meter = m }
 
-// count is called when r has come, and returns what to do when it was answered.
+// count notes the start of a request, and returns the function to call at its end.
 func (s *Router) count(r *http.Request, v *request) (answered func()) {
 	if s.meter == nil || Inside(r) {
 		return func() {}
@@ -41,11 +41,11 @@ func (s *Router) count(r *http.Request, v *request) (answered func()) {
 	}
 }
 
-// Trace has r record what is asked of the API. Call it before there are any requests.
+// Trace records API requests in r. Call it before serving.
 func (s *Router) Trace(r *trace.Recorder) { s.recorder = r }
 
-// begin is the place of a request in its trace. Pages, checks of health, and what this process asks itself
-// are not recorded.
+// begin returns a request's place in its trace. Pages, health checks and in-process requests are
+// not recorded.
 func (s *Router) begin(r *http.Request) trace.Place {
 	header := r.Header.Get(trace.Header)
 	if Inside(r) || !strings.HasPrefix(strings.TrimLeft(r.URL.Path, "/"), Root[1:]+"/") {
@@ -54,8 +54,8 @@ func (s *Router) begin(r *http.Request) trace.Place {
 	return s.recorder.Begin(header)
 }
 
-// record hands over the span of a request that was answered. Its route says what was asked: the path
-// and the query may hold anything.
+// record emits a finished request's span. It names the route, since path and query may hold
+// anything.
 func record(method string, v *request) {
 	route := v.route.RoutePattern()
 	if !v.trace.Recorded() || route == "" {

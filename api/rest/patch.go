@@ -13,17 +13,18 @@ import (
 )
 
 const (
-	// patchedLimit is how large a patch may make a value, in bytes: its copies may double it.
+	// patchedLimit caps the size of a patched value in bytes, since each copy operation can double
+	// it.
 	patchedLimit = 1 << 20
 	// patchedNestLimit is how deep a patch may nest a value: each operation may add nestLimit levels.
 	patchedNestLimit = 2 * nestLimit
 )
 
-// Patch is a JSON patch (RFC 6902), which is a list, or a merge patch (RFC 7396), an object.
-// Digital Rebar's clients send both as application/json.
+// Patch is a JSON patch (RFC 6902) if it is an array, or a merge patch (RFC 7396) if it is an
+// object. Digital Rebar's clients send both as application/json.
 type Patch []byte
 
-// ReadPatch reads the body of r as one.
+// ReadPatch reads r's body as a Patch.
 func ReadPatch(r *http.Request) (Patch, error) {
 	patch, err := ReadBody(r)
 	if err != nil {
@@ -35,7 +36,7 @@ func ReadPatch(r *http.Request) (Patch, error) {
 	return patch, nil
 }
 
-// Apply reads into into what the patch makes of v.
+// Apply applies the patch to v and decodes the result into into.
 func (patch Patch) Apply(v, into any) error {
 	value, err := json.Marshal(v)
 	if err != nil {

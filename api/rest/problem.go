@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// statusOf is the table from kinds of problems to statuses.
+// statusOf maps a problem's kind to an HTTP status.
 func statusOf(k model.Kind) int {
 	switch k {
 	case model.Malformed:
@@ -33,7 +33,7 @@ func statusOf(k model.Kind) int {
 	return http.StatusInternalServerError
 }
 
-// Refusal is an error whose answer has a status, or a header, that no kind of problem has.
+// Refusal is an error with a status or headers that no model.Kind provides.
 type Refusal struct {
 	Status  int
 	Header  map[string]string
@@ -52,8 +52,8 @@ func panicked(what any) error { return &panicError{what: what, stack: debug.Stac
 
 func (p *panicError) Error() string { return fmt.Sprintf("panic: %v", p.what) }
 
-// explain makes the status and the body of an error, and sets the headers that
-// go with it. What is not meant for clients goes to the log.
+// explain returns the status and body for an error, and sets its headers. Internal errors go to the
+// log instead of the client.
 func (s *Router) explain(h http.Header, r *http.Request, err error) (int, any) {
 	var problem *model.Problem
 	var refused *Refusal
@@ -85,7 +85,7 @@ func (s *Router) explain(h http.Header, r *http.Request, err error) (int, any) {
 	return e.Code, e
 }
 
-// typeOf is Digital Rebar's word for an error: mostly the method that failed.
+// typeOf returns Digital Rebar's error type, which is usually the HTTP method.
 func typeOf(code int, method, model string) string {
 	switch {
 	case code == http.StatusUnauthorized || code == http.StatusTooManyRequests:
@@ -98,7 +98,7 @@ func typeOf(code int, method, model string) string {
 	return method
 }
 
-// subject is the collection and the key in a path, for errors that name none.
+// subject derives the collection and key from a path, for errors that lack them.
 func subject(path string) (collection, key string) {
 	path = strings.TrimPrefix(strings.Trim(path, "/"), "api/v3/")
 	collection, key, _ = strings.Cut(path, "/")

@@ -12,15 +12,15 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// harmless are parameters that Digital Rebar's clients send, and that change nothing
-// here: nothing is to be forced, is encrypted, or is put together from others.
+// harmless returns the parameters of Digital Rebar's clients that have no meaning here, since
+// nothing is forced, encrypted or aggregated.
 func harmless() []string { return []string{"force", "decode", "aggregate", "compose"} }
 
 // cacheBuster is the parameter that polling clients add to a read to get past caches.
 const cacheBuster = "_"
 
-// takeQuery moves the query of r to v, where a handler finds what its route takes.
-// Anything else is refused: a list that was to be filtered would be answered whole.
+// takeQuery moves r's query to v, and refuses undeclared parameters. An ignored filter would return
+// the whole list.
 func (v *request) takeQuery(r *http.Request) error {
 	if r.URL.RawQuery == "" {
 		return nil
@@ -50,7 +50,7 @@ func (f *Fields) take(name string, values []string) bool {
 	return f != nil && name != "" && (slices.Contains(f.Names, name) || f.Other(values))
 }
 
-// AskedFields are the fields that the query names, with what is said of them.
+// AskedFields returns the query's field filters.
 func AskedFields(r *http.Request) url.Values {
 	v, fields := requestOf(r), url.Values{}
 	for name, said := range v.query {
@@ -61,8 +61,8 @@ func AskedFields(r *http.Request) url.Values {
 	return fields
 }
 
-// ignores reports whether a parameter is accepted without effect. Where run options
-// are taken force is one of them, and belongs into the body.
+// ignores reports whether a parameter is accepted without effect. On routes with run options, force
+// is not: it belongs in the body.
 func (e Endpoint) ignores(r *http.Request, name string) bool {
 	if name == cacheBuster {
 		return r.Method == http.MethodGet || r.Method == http.MethodHead
@@ -70,7 +70,7 @@ func (e Endpoint) ignores(r *http.Request, name string) bool {
 	return strings.HasPrefix(r.URL.Path, Root+"/") && slices.Contains(harmless(), name) && !(e.options && name == "force")
 }
 
-// known says what the route takes.
+// known describes the parameters that the route accepts.
 func (e Endpoint) known() string {
 	said := "takes no query parameter"
 	if len(e.Params) > 0 {
@@ -88,8 +88,7 @@ func (e Endpoint) known() string {
 	return said
 }
 
-// asked are the values of a query parameter, none if it did not come. That the route
-// names it is a condition: a handler that reads another one is a mistake in the code.
+// asked returns a query parameter's values. It panics if the route does not declare the parameter.
 func asked(r *http.Request, name string) []string {
 	v := requestOf(r)
 	if !slices.Contains(v.at.Params, name) {
@@ -98,7 +97,7 @@ func asked(r *http.Request, name string) []string {
 	return v.query[name]
 }
 
-// QueryValue is the value of a parameter that may come once; came is false without it.
+// QueryValue returns a parameter that may appear once. came is false if it is absent.
 func QueryValue(r *http.Request, name string) (value string, came bool, err error) {
 	switch all := asked(r, name); len(all) {
 	case 0:
@@ -109,7 +108,8 @@ func QueryValue(r *http.Request, name string) (value string, came bool, err erro
 	return "", true, model.Problemf(model.Malformed, "query parameter %s: it is given more than once", name)
 }
 
-// QueryNumber is a number from least to most, or unasked; math.MaxInt is no limit.
+// QueryNumber returns a number from least to most, or the default unasked. math.MaxInt means no
+// limit.
 func QueryNumber(r *http.Request, name string, unasked, least, most int) (int, error) {
 	text, came, err := QueryValue(r, name)
 	if !came || err != nil {
@@ -125,7 +125,7 @@ func QueryNumber(r *http.Request, name string, unasked, least, most int) (int, e
 	return 0, model.Problemf(model.Malformed, "%s=%q: expected a number from %d to %d", name, text, least, most)
 }
 
-// QuerySwitch reports whether a switch is on; its name alone switches it on.
+// QuerySwitch returns a boolean parameter. Its name alone means true.
 func QuerySwitch(r *http.Request, name string) (bool, error) {
 	text, came, err := QueryValue(r, name)
 	if !came || text == "" || err != nil {
@@ -138,7 +138,7 @@ func QuerySwitch(r *http.Request, name string) (bool, error) {
 	return on, nil
 }
 
-// QueryList is a list, whose members come by themselves or several between commas.
+// QueryList returns the values of a parameter that may be repeated or comma-separated.
 func QueryList(r *http.Request, name string) (all []string) {
 	for _, said := range asked(r, name) {
 		for _, one := range strings.Split(said, ",") {

@@ -14,16 +14,14 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// bodyLimit bounds every body but an upload: what it holds goes into the log
-// as one entry.
+// bodyLimit bounds every body except uploads, since its content becomes one log entry.
 const bodyLimit = 1 << 20
 
-// strangerLimit bounds a body that comes without a login: what a joiner sends is a tenth of it.
+// strangerLimit bounds a body without a login. A joiner's request is a tenth of it.
 const strangerLimit = 64 << 10
 
-// nestLimit bounds how deep the values of a body lie in each other. encoding/json
-// reads 10,000 levels and no more, and an entry of the log adds some: one that no
-// member can read would stop them all.
+// nestLimit bounds a body's nesting depth. encoding/json reads at most 10,000 levels, and a log
+// entry adds some. An entry that no member can read would stop them all.
 const nestLimit = 1000
 
 // ReadBody reads a whole body of text, and returns it in UTF-8 without a byte-order mark.
@@ -58,7 +56,7 @@ func readLimited(r *http.Request) ([]byte, error) {
 	return raw, err
 }
 
-// receive reads a body, and one byte more than limit of one that is longer.
+// receive reads at most limit+1 bytes of a body.
 func receive(r *http.Request, limit int64) ([]byte, error) {
 	raw, err := io.ReadAll(io.LimitReader(r.Body, limit+1))
 	var p *model.Problem
@@ -68,12 +66,11 @@ func receive(r *http.Request, limit int64) ([]byte, error) {
 	return raw, err
 }
 
-// ReadStrict reads a body of ours: a field that we do not know is an error, and
-// named. An empty body leaves into as it is.
+// ReadStrict decodes a JSON body and refuses unknown fields. An empty body leaves into unchanged.
 func ReadStrict(r *http.Request, into any) error { return readJSON(r, into, true) }
 
-// ReadLoose reads a body that Digital Rebar's clients send, with fields that we
-// do not know. A null is refused where into is an object: it would stand for an empty one.
+// ReadLoose decodes a body from Digital Rebar's clients, and ignores unknown fields. It refuses
+// null for an object, which would be taken as an empty one.
 func ReadLoose(r *http.Request, into any) error { return readJSON(r, into, false) }
 
 func readJSON(r *http.Request, into any, strict bool) error {
@@ -107,8 +104,8 @@ func checkJSON(text []byte) error {
 	return strictjson.Check(text)
 }
 
-// deeperThan reports whether values lie in more than limit others. What is no JSON
-// may be called either.
+// deeperThan reports whether JSON is nested deeper than limit. The result for invalid JSON is
+// undefined.
 func deeperThan(limit int, raw []byte) bool {
 	depth, text := 0, false
 	for i := 0; i < len(raw); i++ {

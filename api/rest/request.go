@@ -16,28 +16,28 @@ import (
 	"github.com/theseusd/theseus/internal/trace"
 )
 
-// request is what is known of one on its way through. It belongs to the request's goroutine.
+// request holds a request's state. Only the request's goroutine uses it.
 type request struct {
 	id     string
 	trace  trace.Place
 	start  time.Time
-	user   string     // "": not logged in
-	body   *body      // nil: there is none
-	at     Endpoint   // that it came to
-	query  url.Values // of what the endpoint takes
-	drain  *drain     // of the router
-	login  any        // of the user, as whoever logs in has it
+	user   string     // "" if not logged in
+	body   *body      // nil without a body
+	at     Endpoint   // the matched endpoint
+	query  url.Values // the accepted parameters
+	drain  *drain     // the router's
+	login  any        // see SetLogin
 	route  chi.Context
-	status int       // of the answer
-	begun  time.Time // an answer that has no end of its own; zero: it is another one
+	status int       // of the response
+	begun  time.Time // start of a streamed response; otherwise zero
 
-	recheck func() error // nil: nobody asked
+	recheck func() error // optional; see Recheck
 }
 
 type requestKey struct{}
 
-// scope is the context of a request with what is known of it, also by chi: each context more is
-// a copy of the request.
+// scope is a single context for the request's state, trace and chi route. Each additional context
+// would copy the request.
 type scope struct {
 	context.Context
 	of *request
@@ -57,13 +57,14 @@ func (s scope) Value(key any) any {
 
 func requestOf(r *http.Request) *request { return r.Context().Value(requestKey{}).(*request) }
 
-// Name is the name in the path of r. Digital Rebar's clients may say of what field it is.
+// Name returns the name in r's path, without the "Name:" prefix that Digital Rebar's clients may
+// add.
 func Name(r *http.Request) string { return strings.TrimPrefix(r.PathValue("name"), "Name:") }
 
-// User is who is logged in; "" is nobody.
+// User returns the logged-in user, or "".
 func User(r *http.Request) string { return requestOf(r).user }
 
-// SetUser notes who is logged in; "" is nobody.
+// SetUser sets the logged-in user; "" means none.
 func SetUser(r *http.Request, name string) {
 	v := requestOf(r)
 	if v.user = name; name == "" {
@@ -76,15 +77,15 @@ func SetUser(r *http.Request, name string) {
 	}
 }
 
-// SetLogin keeps what is known of who has logged in, for Login.
+// SetLogin stores the details of the login, for Login.
 func SetLogin(r *http.Request, login any) { requestOf(r).login = login }
 
-// Login is what SetLogin was given, or nil.
+// Login returns the value given to SetLogin, or nil.
 func Login(r *http.Request) any { return requestOf(r).login }
 
-// Recheck has check called whenever a client may have taken its time: when the body of r has
-// come in full, and before each piece of a stream. The reader of the body gets what it returns
-// in the place of the end, so nothing is done with the body; a stream ends.
+// Recheck registers a check to repeat after a client may have stalled: at the end of r's body, and
+// before each piece of a stream. If it fails, the body's reader gets its error instead of io.EOF,
+// and a stream ends.
 func Recheck(r *http.Request, check func() error) {
 	v := requestOf(r)
 	v.recheck = check
@@ -93,7 +94,7 @@ func Recheck(r *http.Request, check func() error) {
 	}
 }
 
-// requestID is the client's own id for the request if it is fit for a log, or else that of its span.
+// requestID returns the client's request ID if it is safe to log, or else the span's ID.
 func requestID(r *http.Request, at trace.Place) string {
 	id := r.Header.Get("X-Request-Id")
 	if id != "" && len(id) <= 64 && strings.Trim(id, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.") == "" {
@@ -102,7 +103,7 @@ func requestID(r *http.Request, at trace.Place) string {
 	return at.Span()
 }
 
-// logAccess notes a request. The query is left out: it may hold anything.
+// logAccess logs a request, without its query, which may hold anything.
 func (s *Router) logAccess(r *http.Request, v *request, status, size int) {
 	v.status = status
 	if !s.log.Enabled(r.Context(), slog.LevelDebug) {
@@ -122,7 +123,7 @@ func (s *Router) logInternal(r *http.Request, err error) {
 	s.log.Error("answer a request", attrs...)
 }
 
-// RemoteHost is the address that a request came from.
+// RemoteHost returns the client's address without the port.
 func RemoteHost(r *http.Request) string {
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
 	if err != nil {

@@ -14,29 +14,28 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Root is what Digital Rebar's routes lie below.
+// Root is the prefix of Digital Rebar's routes.
 const Root = "/api/v3"
 
-// Router finds the endpoint of a request and writes its answer.
+// Router dispatches requests to endpoints and writes their responses.
 type Router struct {
 	log       *slog.Logger
 	translate func(error) error
 	routes    *chi.Mux
 	drain     *drain
-	meter     Meter // nil: nobody counts
+	meter     Meter // optional
 	recorder  *trace.Recorder
-	idle      time.Duration // how long a body may stand still
-	whole     time.Duration // how long one without a login may take in all
-	leaving   time.Duration // how long one with a login may take when the server is about to leave
+	idle      time.Duration // idle timeout of a body
+	whole     time.Duration // overall timeout of a body without a login
+	leaving   time.Duration // timeout of an authenticated body once the drain begins
 	origins   *http.CrossOriginProtection
-	secure    http.Header // what every answer carries; shared, so never appended to
+	secure    http.Header // headers of every response; shared, so never append to them
 	gzip      compressors
-	front     http.Handler // what a request comes to first
+	front     http.Handler // the outermost handler
 }
 
-// New makes a router without routes. translate makes a problem or a refusal of an
-// error that a handler returns; what it leaves as it is goes to the log, and no client
-// sees it.
+// New returns a router without routes. translate converts a handler's error to a problem or
+// Refusal. Errors that it leaves unchanged are logged and hidden from the client.
 func New(log *slog.Logger, translate func(error) error) *Router {
 	s := &Router{log: log, translate: translate, routes: chi.NewRouter(), drain: &drain{ends: map[*request]func(){}},
 		idle: uploadIdle, whole: strangerTime, leaving: senderTime, origins: http.NewCrossOriginProtection(), secure: secure()}
@@ -46,21 +45,20 @@ func New(log *slog.Logger, translate func(error) error) *Router {
 	return s
 }
 
-// SetDraining is for a server that is about to leave: while it does, every answer ends
-// its connection. Streams are ended, and bodies whose client can go on later.
+// SetDraining marks a server that is about to restart. While it is set, every response closes its
+// connection, and streams and resumable bodies are ended.
 func (s *Router) SetDraining(draining bool) { s.drain.set(draining) }
 
-// Handle routes a method and a path, which may have variables: {name}, and * for all
-// that is left.
+// Handle registers a route. The path may contain {name} variables, and * for the remainder.
 func (s *Router) Handle(method, path string, e Endpoint) { s.routes.Method(method, path, e) }
 
-// Get routes GET, and HEAD, which is GET without the body.
+// Get registers a route for GET and HEAD.
 func (s *Router) Get(path string, e Endpoint) {
 	s.Handle(http.MethodGet, path, e)
 	s.Handle(http.MethodHead, path, e)
 }
 
-// Post routes POST; Put, Patch and Delete do the same for their methods.
+// Post registers a route for POST. Put, Patch and Delete do the same for their methods.
 func (s *Router) Post(path string, e Endpoint) { s.Handle(http.MethodPost, path, e) }
 
 func (s *Router) Put(path string, e Endpoint) { s.Handle(http.MethodPut, path, e) }
@@ -69,17 +67,17 @@ func (s *Router) Patch(path string, e Endpoint) { s.Handle(http.MethodPatch, pat
 
 func (s *Router) Delete(path string, e Endpoint) { s.Handle(http.MethodDelete, path, e) }
 
-// Pattern is the path that r was routed by, as Handle was told.
+// Pattern returns the registered path that r matched.
 func Pattern(r *http.Request) string { return chi.RouteContext(r.Context()).RoutePattern() }
 
-// Route is what Handle was called with.
+// Route is a registered route.
 type Route struct {
 	Method   string
 	Path     string
 	Endpoint Endpoint
 }
 
-// Routes are the routes that there are.
+// Routes returns all registered routes.
 func (s *Router) Routes() (all []Route) {
 	// The function returns no error, so Walk does not either.
 	_ = chi.Walk(s.routes, func(method, path string, h http.Handler, _ ...func(http.Handler) http.Handler) error {
@@ -89,8 +87,7 @@ func (s *Router) Routes() (all []Route) {
 	return all
 }
 
-// Endpoint is h behind middleware, which sees a request before its query and its body are
-// looked at.
+// Endpoint wraps h in middleware, which runs before the query and body are checked.
 func (s *Router) Endpoint(h Handler, middleware ...func(Handler) Handler) Endpoint {
 	h = fitting(h)
 	for _, before := range slices.Backward(middleware) {
@@ -101,7 +98,7 @@ func (s *Router) Endpoint(h Handler, middleware ...func(Handler) Handler) Endpoi
 
 func (s *Router) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.front.ServeHTTP(w, r) }
 
-// accept sees a request in, whoever answers it.
+// accept sets up a request's state and routes it.
 func (s *Router) accept(w http.ResponseWriter, r *http.Request) {
 	v := &request{trace: s.begin(r), start: time.Now(), drain: s.drain}
 	v.id = requestID(r, v.trace)
@@ -114,8 +111,7 @@ func (s *Router) accept(w http.ResponseWriter, r *http.Request) {
 		v.body = &body{ReadCloser: r.Body, control: http.NewResponseController(w), idle: s.idle, began: v.start, within: s.whole, leaving: s.leaving}
 		r.Body = v.body
 	}
-	// Routes are found by the decoded path. A client with a slash after its
-	// endpoint sends two.
+	// Route by the decoded path. A client whose endpoint ends in a slash sends two.
 	r.URL.RawPath = ""
 	if strings.HasPrefix(r.URL.Path, "//") {
 		r.URL.Path = "/" + strings.TrimLeft(r.URL.Path, "/")
@@ -129,8 +125,7 @@ func (s *Router) accept(w http.ResponseWriter, r *http.Request) {
 	s.routes.ServeHTTP(w, r)
 }
 
-// secure is what browsers should know; nothing here is meant to be framed,
-// cached or run.
+// secure returns the headers that keep browsers from framing, caching or executing a response.
 func secure() http.Header {
 	h := http.Header{}
 	h.Set("Cache-Control", "no-store")
@@ -140,7 +135,7 @@ func secure() http.Header {
 	return h
 }
 
-// crossOrigin refuses what another site makes a browser send.
+// crossOrigin refuses a cross-site request.
 func crossOrigin(http.Header, *http.Request) (int, any, error) {
 	return 0, nil, model.Problemf(model.Forbidden, "a page of another site sent this request (cross-site requests are refused)")
 }
@@ -149,14 +144,14 @@ func unknownRoute(http.Header, *http.Request) (int, any, error) {
 	return 0, nil, model.Problemf(model.NotFound, "Not Found")
 }
 
-// otherMethod answers for a path that is there, asked with a method that is not.
+// otherMethod handles a known path with an unsupported method.
 func (s *Router) otherMethod(_ http.Header, r *http.Request) (int, any, error) {
 	allowed := strings.Join(s.methods(r.URL.Path), ", ")
 	return 0, nil, &Refusal{Status: http.StatusMethodNotAllowed, Message: r.Method + " is not allowed here; allowed: " + allowed,
 		Header: map[string]string{"Allow": allowed}}
 }
 
-// methods are those that a path has.
+// methods returns the methods that a path supports.
 func (s *Router) methods(path string) []string {
 	var has []string
 	for _, m := range []string{http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete} {

@@ -10,21 +10,20 @@ import (
 	"strings"
 )
 
-// insideKey marks a request that this process asks itself.
+// insideKey marks an in-process request.
 type insideKey struct{}
 
-// WithinProcess is ctx for a request that this process asks itself.
+// WithinProcess marks ctx as that of an in-process request.
 func WithinProcess(ctx context.Context) context.Context {
 	return context.WithValue(ctx, insideKey{}, true)
 }
 
-// Inside reports whether this process asks itself. Nothing that comes over the network
-// does.
+// Inside reports whether r is an in-process request. One from the network never is.
 func Inside(r *http.Request) bool { return r.Context().Value(insideKey{}) != nil }
 
-// Shapes are the types of what is answered to reading, by route and place:
-// "/api/v3/info.version" is "string". Values are left out, and so is what users
-// name themselves. It asks itself, in this process. It may be called again.
+// Shapes returns the JSON types in the responses to reads, by route and position:
+// "/api/v3/info.version" is "string". It omits values and user-defined keys. It makes in-process
+// requests, and is safe to repeat.
 func (s *Router) Shapes(ctx context.Context) (map[string]string, error) {
 	shapes := map[string]string{}
 	for _, one := range s.Routes() {
@@ -38,7 +37,7 @@ func (s *Router) Shapes(ctx context.Context) (map[string]string, error) {
 	return shapes, nil
 }
 
-// shapeOf adds the shape of one route, if it answers well and with JSON.
+// shapeOf adds one route's shape, if the route responds successfully with JSON.
 func (s *Router) shapeOf(ctx context.Context, path string, shapes map[string]string) error {
 	r, err := http.NewRequestWithContext(WithinProcess(ctx), http.MethodGet, path, http.NoBody)
 	if err != nil {
@@ -57,8 +56,8 @@ func (s *Router) shapeOf(ctx context.Context, path string, shapes map[string]str
 	return nil
 }
 
-// addShape adds the types of v and of what is in it. What is a number in one
-// element of a list and a string in another is both.
+// addShape adds the types of v and its children. A field whose type differs between a list's
+// elements gets all of them.
 func addShape(shapes map[string]string, at string, v any) {
 	kind := "null"
 	switch v := v.(type) {
@@ -88,10 +87,10 @@ func addShape(shapes map[string]string, at string, v any) {
 	}
 }
 
-// free reports whether what is below a name is for users, or for the moment, to say.
+// free reports whether a field's keys are user-defined or transient.
 func free(name string) bool { return slices.Contains([]string{"Params", "Meta"}, name) }
 
-// echo keeps an answer.
+// echo records a response in memory.
 type echo struct {
 	header http.Header
 	status int

@@ -6,22 +6,20 @@ import (
 	"time"
 )
 
-// TextKind is the content type of text for people.
+// TextKind is the content type of plain text.
 const TextKind = "text/plain; charset=utf-8"
 
-// Stream is a body that comes in pieces. Next waits for a piece and reports whether
-// there is more.
+// Stream is an open-ended body. Next waits for a piece, and reports whether more follow.
 type Stream struct {
 	Kind string
 	Next func(context.Context) (piece []byte, more bool, err error)
 }
 
-// pour writes a stream to its end. It ends too when this member leaves for its
-// own upgrade: then the client comes back, to this one or another. So it does when the login
-// has ended, and is told.
+// pour writes a stream until it ends, the login expires, or the member drains. After a drain the
+// client reconnects to any member.
 func (s *Router) pour(w http.ResponseWriter, r *http.Request, body Stream) (size int) {
 	w.Header().Set("Content-Type", body.Kind)
-	w.Header().Set("Connection", "close") // nobody waits for its end
+	w.Header().Set("Connection", "close") // a drain does not wait for streams
 	control := http.NewResponseController(w)
 	w.WriteHeader(http.StatusOK)
 	ctx, cancel := context.WithCancel(r.Context())

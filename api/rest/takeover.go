@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// Takeover is an answer that continues in another protocol. It has the connection until it returns, and
-// should do so when ctx is over: this member leaves for its own upgrade. allowed is why the login has
-// ended, and has to be asked before anything is sent.
+// Takeover is a response that switches to another protocol. It owns the connection until it
+// returns, and should return when ctx is done, as in a drain. It must call allowed before each
+// send; an error means that the login has ended.
 type Takeover func(ctx context.Context, w http.ResponseWriter, r *http.Request, allowed func() error)
 
 func (s *Router) handOver(w http.ResponseWriter, r *http.Request, t Takeover) {

@@ -8,12 +8,12 @@ import (
 	"time"
 )
 
-// waitLimit bounds how long a client may have a read wait.
+// waitLimit caps a long poll.
 const waitLimit = 10 * time.Minute
 
-// WhenChanged has a client wait that sends "Prefer: wait=SECONDS" with the ETag of what it has:
-// it is answered as soon as there is something else, or 304 when the time is over. changed is
-// closed when the answer of next may have changed. A member that is about to stop ends the wait.
+// WhenChanged adds long polling to next. A client that sends "Prefer: wait=SECONDS" and its ETag
+// gets a response once the content differs, or 304 at the timeout. changed returns a channel that
+// is closed when the content may have changed. A drain ends the wait.
 func WhenChanged(changed func() <-chan struct{}, next Handler) Handler {
 	next = tagged(next)
 	return func(h http.Header, r *http.Request) (int, any, error) {
@@ -47,7 +47,7 @@ func WhenChanged(changed func() <-chan struct{}, next Handler) Handler {
 	}
 }
 
-// tagged gives what next answers an ETag, unless it has one.
+// tagged adds an ETag to next's response, unless it has one.
 func tagged(next Handler) Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		status, body, err := next(h, r)
@@ -59,8 +59,7 @@ func tagged(next Handler) Handler {
 	}
 }
 
-// preferredWait is how long the client of r would wait (RFC 7240); 0: not at all. What cannot be
-// read is no preference.
+// preferredWait returns the client's preferred wait (RFC 7240), or 0 if it is absent or malformed.
 func preferredWait(r *http.Request) time.Duration {
 	for _, said := range r.Header.Values("Prefer") {
 		for _, one := range strings.Split(said, ",") {

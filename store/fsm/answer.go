@@ -8,8 +8,8 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// What a command can be answered with. An answer is the same on every member;
-// the sentences for people are made by whoever proposed.
+// The errors that a command can be answered with. Every member computes the same answer, and the
+// proposer turns it into a message.
 var (
 	ErrConflict = errors.New("conflict: the record is not in the state the command asks for")
 	ErrNotFound = errors.New("not found")
@@ -20,15 +20,15 @@ var (
 	ErrStopped  = errors.New("this member has stopped at an entry that it cannot read")
 )
 
-// Answer is what became of a command.
+// Answer is the result of a command.
 type Answer struct {
 	Index uint64 `json:"index"`
-	Code  string `json:"code,omitempty"` // "" is yes
-	Lines []Line `json:"-"`              // that a transcript got by it; only where it is applied
-	Users bool   `json:"-"`              // it changed what is kept for users, and nothing that members go by
+	Code  string `json:"code,omitempty"` // "" for success
+	Lines []Line `json:"-"`              // transcript lines that it added; set only on the applying member
+	Users bool   `json:"-"`              // it changed only user data
 }
 
-// Err is the sentinel for a's code, or nil.
+// Err returns the sentinel error for a's code, or nil.
 func (a Answer) Err() error {
 	if a.Code == "" {
 		return nil
@@ -45,7 +45,7 @@ func codes() map[string]error {
 	return map[string]error{"conflict": ErrConflict, "not-found": ErrNotFound, "exists": ErrExists, "invalid": ErrInvalid, "held": ErrHeld, "stale": ErrStale, "stopped": ErrStopped}
 }
 
-// code is the word for an answer; ok is false for anything else: a fault.
+// code returns the answer code for err. ok is false if err is a fault.
 func code(err error) (word string, ok bool) {
 	if err == nil {
 		return "", true
@@ -58,8 +58,8 @@ func code(err error) (word string, ok bool) {
 	return "", false
 }
 
-// AnswersKept is how many request ids are remembered. Others may write more than that while
-// a proposer has no answer: the leader must not take its command again then.
+// AnswersKept is the number of request IDs that are remembered. If more commands than that are
+// applied while a proposer waits, the leader must refuse its retry.
 const AnswersKept = 4096
 
 // answered looks up a request that was applied before.
@@ -71,7 +71,7 @@ func answered(tx *bolt.Tx, id string) (Answer, bool) {
 	return Answer{Index: binary.BigEndian.Uint64(raw), Code: string(raw[8:])}, true
 }
 
-// remember keeps an answer, and forgets the oldest when there are enough.
+// remember stores an answer, and evicts the oldest beyond AnswersKept.
 func remember(tx *bolt.Tx, id string, a Answer) error {
 	answers, order := tx.Bucket(bucketAnswers), tx.Bucket(bucketOrder)
 	n, err := order.NextSequence()

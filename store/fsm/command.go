@@ -13,20 +13,20 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Op names a type of command. The names are on disk: they are only ever added.
+// Op names a type of command. The names are stored, so they can be added but never changed.
 type Op string
 
-// Command is one fact for the log. Its shape is frozen: a new field is a new
-// Op, because a member that does not know the field would drop it unseen.
+// Command is a log entry other than a chunk. Its fields are frozen: a new field needs a new Op,
+// because older members could not honour it.
 type Command struct {
 	Op   Op              `json:"op"`
-	ID   string          `json:"id"` // request id: a command that was applied once is answered, not applied again
-	At   string          `json:"at"` // the proposer's wall clock, RFC 3339, as text for people
+	ID   string          `json:"id"` // request ID; a repeated command is answered but not applied again
+	At   string          `json:"at"` // the proposer's wall clock, RFC 3339
 	Body json.RawMessage `json:"body"`
 }
 
-// New makes a command with a request id of its own. The caller keeps the value
-// and proposes the same one again when it does not know what became of it.
+// New returns a command with a new request ID. If the outcome of a proposal is unknown, propose the
+// same value again.
 func New(op Op, body any) Command {
 	raw, err := json.Marshal(body)
 	if err != nil {
@@ -36,11 +36,11 @@ func New(op Op, body any) Command {
 	return Command{Op: op, ID: requestID(now), At: model.Stamp(now), Body: raw}
 }
 
-// requestID begins with the time, so that answers that are kept at one time come on the same page: among
-// random ones each write would change two pages, one for its own and one for the answer that it drives out.
+// requestID starts with the time, so that answers stored together share a page. With random IDs
+// each write would touch two pages: one for its answer and one for the evicted answer.
 func requestID(now time.Time) string { return fmt.Sprintf("%012x-%s", now.UnixMilli(), rand.Text()) }
 
-// Encode is the entry in the log.
+// Encode returns the command's log entry.
 func (c Command) Encode() []byte {
 	raw, err := json.Marshal(c)
 	if err != nil {
@@ -49,13 +49,13 @@ func (c Command) Encode() []byte {
 	return raw
 }
 
-// EntryDigest is the SHA-256 of an entry in the log, by which people and members name it.
+// EntryDigest returns the hex SHA-256 that identifies a log entry.
 func EntryDigest(data []byte) string {
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:])
 }
 
-// decodeCommand reads an entry strictly: what it does not know it does not guess.
+// decodeCommand decodes an entry and refuses unknown fields.
 func decodeCommand(data []byte) (Command, error) {
 	var c Command
 	if err := strictjson.Known(data, &c); err != nil {
@@ -64,22 +64,22 @@ func decodeCommand(data []byte) (Command, error) {
 	return c, nil
 }
 
-// ChunkSize is the size of every chunk of an archive but the last, in bytes.
+// ChunkSize is the size in bytes of every chunk of a package but the last.
 const ChunkSize = 512 << 10
 
-// Chunk is a piece of an archive on its way through the log.
+// Chunk is a piece of a package in the log.
 type Chunk struct {
-	Digest  [32]byte // of the whole archive
+	Digest  [32]byte // of the whole package
 	Number  uint32
 	Payload []byte
 }
 
 const (
-	chunkMark   = 0x01 // the first byte of a chunk; that of a command is '{'
+	chunkMark   = 0x01 // a chunk's first byte; a command starts with '{'
 	chunkHeader = 1 + 32 + 4
 )
 
-// EncodeChunk is the entry in the log: mark, digest, number, payload.
+// EncodeChunk returns a chunk's log entry: mark, digest, number, payload.
 func EncodeChunk(c Chunk) []byte {
 	b := make([]byte, chunkHeader, chunkHeader+len(c.Payload))
 	b[0] = chunkMark

@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm/changes"
 )
 
-// Every type of command. The list is the protocol between versions: it only grows.
+// The types of command. This list is the protocol between versions, and only grows.
 // docs/dev/protocol.md has the rules.
 const (
 	OpClusterInit   Op = "cluster.init"
@@ -121,9 +121,8 @@ const (
 	OpRollbackBegin Op = "rollback.begin"
 )
 
-// op is one row of the table: since which cluster version and protocol level a
-// command may be proposed (the first release has neither), how its body is read, how it
-// is applied, and a body to try it with.
+// op is one row of the table. It holds the cluster version and protocol level that allow the
+// command (zero for the first release), its decoder, its handler, and a sample body.
 type op struct {
 	since  string
 	level  int
@@ -132,20 +131,20 @@ type op struct {
 	sample any
 }
 
-// entry is what a command acts on: the records, and where in the log it stands.
+// entry is a command's context: the transaction and the log position.
 type entry struct {
 	tx    *bolt.Tx
 	index uint64
 	at    string
-	known known           // of a rehearsal; nil anywhere else
-	lines *[]Line         // that a transcript gets by it
+	known known           // set only in a rehearsal
+	lines *[]Line         // transcript lines that the command adds
 	users *bool           // see Answer
-	feed  *changes.Entry  // what it changes, for who follows; nil: nobody will
-	trial bool            // all of it is taken back
-	event model.LineEvent // what the command knows of its line in the transcript
+	feed  *changes.Entry  // collects the change feed; may be nil
+	trial bool            // the transaction will be rolled back
+	event model.LineEvent // the event for the command's transcript line
 }
 
-// with makes a row of a typed function: the body is decoded strictly first.
+// with makes a row from a typed handler. The body is decoded strictly.
 func with[B any](apply func(entry, B) error, sample B) op {
 	read := func(raw json.RawMessage) (body B, err error) {
 		if err := strictjson.Known(raw, &body); err != nil {
@@ -166,13 +165,13 @@ func with[B any](apply func(entry, B) error, sample B) op {
 	}
 }
 
-// from is o for clusters from a protocol level on.
+// from returns o restricted to a protocol level and later.
 func (o op) from(level int) op {
 	o.level = level
 	return o
 }
 
-// ops is the table. Building it anew at each call keeps it out of package state.
+// ops builds the table, so that it need not be package state.
 func ops() map[Op]op {
 	table := map[Op]op{}
 	for _, part := range []map[Op]op{clusterOps(), authorityOps(), userOps(), profileOps(), stageOps(), upgradeOps(), controlOps(), rollbackOps(), turnOps(), serviceOps(), impactOps(), noticeOps(), jobOps(), migrationOps(), backupOps(), restoreOps(), convertOps(), eventOps(), nextOps()} {
@@ -182,28 +181,26 @@ func ops() map[Op]op {
 	return table
 }
 
-// Table is every type of command that this build knows, and how each is applied.
-// It is made once, by NewTable, and does not change.
+// Table holds the handlers of every command that this build knows. It is immutable.
 type Table struct{ rows map[Op]op }
 
-// NewTable makes the table of this build.
+// NewTable returns this build's table.
 func NewTable() Table { return Table{rows: ops()} }
 
-// Apply applies one entry of the log in tx. The error is a fault: the entry cannot be
-// read here, or the disk failed; what the command is answered with is in the Answer.
-// A chunk changes no record: its payload went to its archive with the log.
+// Apply applies one log entry in tx. A refused command is reported in the Answer. An error is a
+// fault: the entry is unreadable, or the disk failed. A chunk changes no record, since the log has
+// already stored its payload.
 func (t Table) Apply(tx *bolt.Tx, index uint64, data []byte) (Answer, error) {
 	return t.apply(entry{tx: tx, index: index}, data)
 }
 
-// Try applies an entry as Apply does, in a transaction that is rolled back: nobody will ask for its
-// answer, which is not kept. The error is a fault.
+// Try is like Apply for a transaction that will be rolled back, and stores no answer.
 func (t Table) Try(tx *bolt.Tx, index uint64, data []byte) error {
 	_, err := t.apply(entry{tx: tx, index: index, trial: true}, data)
 	return err
 }
 
-// apply is Apply for an entry whose time is not read yet.
+// apply is Apply for an entry whose time is not set yet.
 func (t Table) apply(e entry, data []byte) (Answer, error) {
 	if IsChunk(data) {
 		return Answer{Index: e.index}, nil
@@ -244,8 +241,8 @@ func (t Table) apply(e entry, data []byte) (Answer, error) {
 	return a, remember(e.tx, c.ID, a)
 }
 
-// Samples is one command of every type, in the order of their names, for the question
-// of a trial run: can a version apply what the log may hold?
+// Samples returns one command of every type, sorted by name. A trial run uses them to test that a
+// version can apply anything in the log.
 func (t Table) Samples() []Command {
 	var all []Command
 	for name, row := range t.rows {
@@ -255,8 +252,7 @@ func (t Table) Samples() []Command {
 	return all
 }
 
-// Samples is one command of every type that the log of a cluster may hold, by the
-// names of the types.
+// Samples returns one command of every type that the cluster allows, sorted by name.
 func Samples(cluster model.Cluster) []Command {
 	return slices.DeleteFunc(NewTable().Samples(), func(c Command) bool { return Gate(c.Op, cluster) != nil })
 }

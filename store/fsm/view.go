@@ -15,36 +15,34 @@ import (
 	"github.com/theseusd/theseus/store/fsm/skim"
 )
 
-// View reads the records as of one moment. It is good only inside the function
-// that it was handed to.
+// View is a consistent read of the records. It is valid only during the function that receives it.
 type View struct {
 	tx    *bolt.Tx
-	known known // of a rehearsal; nil anywhere else
+	known known // set only in a rehearsal
 }
 
-// NewView reads in tx.
+// NewView returns a View of tx.
 func NewView(tx *bolt.Tx) *View { return &View{tx: tx} }
 
-// Cluster is the record of the cluster; ErrNotFound before a member has joined one.
+// Cluster returns the cluster's record, or ErrNotFound before the member has joined.
 func (v *View) Cluster() (model.Cluster, error) {
 	return must[model.Cluster](v.tx, bucketRecords, keyCluster)
 }
 
-// Members are all members by id.
+// Members returns all members, sorted by ID.
 func (v *View) Members() ([]model.Member, error) { return list[model.Member](v.tx, bucketMembers) }
 
-// Member is one member by id, or ErrNotFound.
+// Member returns a member by ID, or ErrNotFound.
 func (v *View) Member(id string) (model.Member, error) {
 	return must[model.Member](v.tx, bucketMembers, []byte(id))
 }
 
-// Enrolment is that of somebody who may be added, by id, or ErrNotFound.
+// Enrolment returns a joiner's enrolment by ID, or ErrNotFound.
 func (v *View) Enrolment(id string) (model.Enrolment, error) {
 	return must[model.Enrolment](v.tx, bucketEnrolled, []byte(id))
 }
 
-// JoinTokens are all of them, those of the protocol level before too. Whether one has
-// expired is the caller's question.
+// JoinTokens returns all join tokens, including expired ones and those of earlier protocol levels.
 func (v *View) JoinTokens() ([]model.JoinToken, error) {
 	all, err := list[model.JoinToken](v.tx, bucketInvites)
 	if err != nil {
@@ -59,9 +57,8 @@ func (v *View) JoinTokens() ([]model.JoinToken, error) {
 	return all, err
 }
 
-// Key is the public key of a member, of one that was removed, or of somebody who may be added; ""
-// is that none is on record. It passes over what it does not know: a member whose version is
-// too old must still be able to ask the others.
+// Key returns the public key of a current, removed or enrolled member, or "". It ignores unknown
+// fields, since a member that is too old must still be able to call the others.
 func Key(v *View, id string) (string, error) {
 	for _, bucket := range [][]byte{bucketEnrolled, bucketRemoved} {
 		var whose struct {
@@ -74,12 +71,12 @@ func Key(v *View, id string) (string, error) {
 	return "", nil
 }
 
-// Removal is that of a member, by id, or ErrNotFound.
+// Removal returns a member's removal by ID, or ErrNotFound.
 func (v *View) Removal(id string) (model.Removal, error) {
 	return must[model.Removal](v.tx, bucketRemoved, []byte(id))
 }
 
-// Staging is the archive on its way, or nil.
+// Staging returns the staging in progress, or nil.
 func (v *View) Staging() (*model.Staging, error) {
 	s, ok, err := get[model.Staging](v.tx, bucketRecords, keyStaging)
 	if err != nil || !ok {
@@ -88,7 +85,7 @@ func (v *View) Staging() (*model.Staging, error) {
 	return &s, nil
 }
 
-// Upgrade is the upgrade staged, under way or last ended, or nil.
+// Upgrade returns the staged, running or ended upgrade, or nil.
 func (v *View) Upgrade() (*model.Upgrade, error) {
 	u, ok, err := upgradeIn(v.tx, v.known, keyUpgrade)
 	if err != nil || !ok {
@@ -97,8 +94,8 @@ func (v *View) Upgrade() (*model.Upgrade, error) {
 	return &u, nil
 }
 
-// Release is the upgrade that finished last and was unstaged since, or nil: late members
-// still follow it.
+// Release returns the last finished upgrade if it has been unstaged, or nil. Lagging members still
+// catch up with it.
 func (v *View) Release() (*model.Upgrade, error) {
 	u, ok, err := upgradeIn(v.tx, v.known, keyRelease)
 	if err != nil || !ok {
@@ -107,28 +104,28 @@ func (v *View) Release() (*model.Upgrade, error) {
 	return &u, nil
 }
 
-// Profile is one profile by name, or ErrNotFound.
+// Profile returns a profile by name, or ErrNotFound.
 func (v *View) Profile(name string) (model.Profile, error) {
 	return must[model.Profile](v.tx, bucketProfiles, []byte(name))
 }
 
-// Profiles are all profiles by name.
+// Profiles returns all profiles, sorted by name.
 func (v *View) Profiles() ([]model.Profile, error) { return list[model.Profile](v.tx, bucketProfiles) }
 
-// User is one user by name, or ErrNotFound.
+// User returns a user by name, or ErrNotFound.
 func (v *View) User(name string) (model.User, error) {
 	return must[model.User](v.tx, bucketUsers, []byte(name))
 }
 
-// Token is a login or join token by the hash of its secret, or ErrNotFound.
-// Whether it has expired is the caller's question.
+// Token returns a login or join token by the hash of its secret, or ErrNotFound. It does not check
+// expiry.
 func (v *View) Token(hash string) (model.Token, error) {
 	return must[model.Token](v.tx, bucketTokens, []byte(hash))
 }
 
-// ProfilesAfter are the profiles whose names come behind after in the order of their bytes,
-// limit of them at most. No others are read. Once they take size bytes there are no more of
-// them, and more reports whether some are left.
+// ProfilesAfter returns a page of the profiles whose names sort after after, bytewise, and reads no
+// others. The page ends at limit profiles or once it reaches size bytes. more reports whether any
+// are left.
 func (v *View) ProfilesAfter(after string, limit, size int) (page []ProfileJSON, more bool, err error) {
 	page = []ProfileJSON{}
 	r := profileReader{form: skim.Of[model.Profile](), written: skim.WrittenAs[model.Profile](map[string]string{
@@ -145,14 +142,14 @@ func (v *View) ProfilesAfter(after string, limit, size int) (page []ProfileJSON,
 	return page, more, err
 }
 
-// ProfileJSON is a profile as people get it.
+// ProfileJSON is a profile in its API encoding.
 type ProfileJSON struct {
 	Name string
 	JSON []byte
 }
 
-// profileReader reads profiles for people. Most are on disk as they get them: to read those
-// and to write them again would take nearly all the time of a long list.
+// profileReader produces the API encoding of profiles. Most are stored in that form, and
+// re-encoding them would dominate the time of a long list.
 type profileReader struct {
 	form    skim.Form
 	written skim.Written
@@ -170,25 +167,25 @@ func (r profileReader) read(name, raw []byte) (ProfileJSON, error) {
 	return ProfileForPeople(p)
 }
 
-// ProfileForPeople is a profile as people get it.
+// ProfileForPeople returns p in its API encoding.
 func ProfileForPeople(p model.Profile) (ProfileJSON, error) {
 	p.Fill()
 	raw, err := json.Marshal(p)
 	return ProfileJSON{Name: p.Name, JSON: raw}, err
 }
 
-// Stored is a profile as it is kept: what can be known of it without reading all of it. It is good
-// as long as the View that it is of.
+// Stored gives access to parts of a profile without decoding all of it. It is valid as long as its
+// View.
 type Stored struct {
 	tx   *bolt.Tx
 	name []byte
 }
 
-// Stored is the profile of that name, whether there is one or not.
+// Stored returns a handle for the named profile, which need not exist.
 func (v *View) Stored(name string) Stored { return Stored{tx: v.tx, name: []byte(name)} }
 
-// Params are the values of params as JSON, by key: at least those asked for that it has.
-// ErrNotFound is that there is no such profile.
+// Params returns params as JSON by key, including at least the requested ones that exist. It
+// returns ErrNotFound if there is no such profile.
 func (s Stored) Params(keys ...string) (map[string]json.RawMessage, error) {
 	if !profiles.In(s.tx).Has(s.name) {
 		return nil, ErrNotFound
@@ -208,38 +205,38 @@ func (s Stored) Params(keys ...string) (map[string]json.RawMessage, error) {
 	return some, nil
 }
 
-// Size is how many bytes it takes, 0 if there is none.
+// Size returns the stored size in bytes, or 0 if there is no such profile.
 func (s Stored) Size() int { return profiles.In(s.tx).Size(s.name) }
 
-// Digest is by which a ProfileChange names what it replaces; of none it is that of nothing.
+// Digest returns the digest by which a ProfileChange names the state that it replaces. For a
+// missing profile it is the digest of no bytes.
 func (s Stored) Digest() string { return EntryDigest(recordIn(s.tx, bucketProfiles, s.name)) }
 
-// ProfileSizes are the names of the profiles behind after, and how many bytes each takes.
+// ProfileSizes yields the name and stored size of each profile that sorts after after.
 func (v *View) ProfileSizes(after string) iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
-		_ = profiles.In(v.tx).Each([]byte(after), func(p profiles.Entry) (bool, error) { // no error comes of it
+		_ = profiles.In(v.tx).Each([]byte(after), func(p profiles.Entry) (bool, error) { // the callback never fails
 			return yield(string(p.Name), p.Size()), nil
 		})
 	}
 }
 
-// Misfit is the first of the changes that would be refused as the records are,
-// and with what; no error says that none would.
+// Misfit returns the index and error of the first change that the current records would refuse. The
+// error is nil if there is none.
 func (v *View) Misfit(c ParamsChange) (first int, err error) {
 	_, first, err = c.apply(v.tx)
 	return first, err
 }
 
-// Recorded is what the records say of versions, as of the last applied entry.
+// Recorded is the version information in the records.
 type Recorded struct {
-	Cluster string // the cluster version; "" before a cluster's record is here
+	Cluster string // the cluster version; "" without a cluster record
 	Level   int    // the protocol level
-	Image   string // what the member last reported to run; "" if it never did
+	Image   string // the member's last reported image, or ""
 }
 
-// Recorded reads the little that decides whether a binary may serve these
-// records. Unlike everything else here it passes over fields that it does not
-// know: a binary that is too old is to say so, and not that it cannot read.
+// Recorded reads the few fields that decide whether a binary may serve these records. It ignores
+// unknown fields, so that an old binary can report that it is too old instead of failing to decode.
 func (v *View) Recorded(member string) (r Recorded, err error) {
 	var cluster struct {
 		Version string `json:"version"`
@@ -266,9 +263,8 @@ func glimpse(tx *bolt.Tx, bucket, key []byte, into any) error {
 	return nil
 }
 
-// checkLevel reads the record of the cluster, and refuses records of a protocol
-// level above this build's, even if it happens to know every field in them: the
-// leader may write what it does not know.
+// checkLevel refuses records above this build's protocol level, even if it knows all of their
+// fields, since the leader may write unknown ones later.
 func checkLevel(tx *bolt.Tx) error {
 	v := NewView(tx)
 	r, err := v.Recorded("")
