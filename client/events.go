@@ -23,7 +23,7 @@ type Event struct {
 }
 
 // Watcher follows the event stream across member restarts. When a stream ends, it resumes on
-// another member, and delivers each event once. Client, See and Lost are required.
+// another member, and delivers each event once. Client and See are required.
 type Watcher struct {
 	Client  *Client
 	Filter  string        // TYPE.ACTION.KEY; default: all events
@@ -69,7 +69,9 @@ func (w Watcher) Run(ctx context.Context) error {
 				ask, met = append(ask, w.others(ctx, ask[0])...), true
 			}
 		} else {
-			w.Lost(err)
+			if w.Lost != nil {
+				w.Lost(err)
+			}
 		}
 		if time.Since(heard) > w.Silence {
 			return err

@@ -37,7 +37,7 @@ func TestAnEventThatCouldNotBeSeenComesAgain(t *testing.T) {
 		}
 	})
 	var seen []string
-	err := Watcher{Client: c, After: "3", Silence: time.Minute, Lost: func(error) {}, See: func(e Event) (enough bool, err error) {
+	err := Watcher{Client: c, After: "3", Silence: time.Minute, See: func(e Event) (enough bool, err error) {
 		seen = append(seen, e.ID)
 		if len(seen) == 1 {
 			return false, &model.Error{Code: http.StatusServiceUnavailable}

@@ -15,7 +15,7 @@ import (
 var ErrCleared = errors.New("the upgrade was unstaged while it was followed: every member stays on the version that it runs")
 
 // Follower polls an upgrade until it ends. When a member stops answering, it switches to the other
-// members of the upgrade. Only Until and Staging are optional.
+// members of the upgrade. Until and the callbacks are optional.
 type Follower struct {
 	Client  *Client
 	Every   time.Duration   // polling interval
@@ -98,7 +98,9 @@ func (w *follow) look(ctx context.Context) (over bool, err error) {
 	case !w.passing(err):
 		return true, err
 	}
-	w.Lost(err)
+	if w.Lost != nil {
+		w.Lost(err)
+	}
 	w.ask = append(w.ask[1:], w.ask[0])
 	return false, err
 }
@@ -113,7 +115,9 @@ func (w *follow) take(u Upgrade) (over bool) {
 		w.Client = w.Client.ForUpgrade(cmp.Or(w.Client.upgrade, u.Archive))
 	}
 	w.last, w.seen = u, true
-	w.See(u)
+	if w.See != nil {
+		w.See(u)
+	}
 	return u.Over() || w.Until != nil && w.Until(u)
 }
 

@@ -119,7 +119,7 @@ func TestTheOthersAreAskedWhenAMemberIsGone(t *testing.T) {
 func TestSilenceEndsTheFollowingInTheEnd(t *testing.T) {
 	c := serve(t, (&member{local: []string{"drop"}}).ServeHTTP)
 	_, err := Follower{Client: c, Every: time.Millisecond, Silence: 20 * time.Millisecond,
-		See: func(Upgrade) { t.Error("seen") }, Lost: func(error) {}}.Run(t.Context())
+		See: func(Upgrade) { t.Error("seen") }}.Run(t.Context())
 	var silent *Unreachable
 	if !errors.As(err, &silent) {
 		t.Errorf("%v", err)

@@ -21,7 +21,9 @@ type outgoing struct {
 func (o *outgoing) Read(b []byte) (int, error) {
 	n, err := o.from.Read(b)
 	sent := o.sent.Add(int64(n))
-	o.tell(o.at + sent)
+	if o.tell != nil {
+		o.tell(o.at + sent)
+	}
 	if err != nil {
 		o.stall.Stop() // only the response is outstanding now
 		return n, err

@@ -23,7 +23,7 @@ const (
 	smallestPart = 64 << 10
 )
 
-// Upload describes a resumable upload for [Client.Upload]. Only Exclude and Patience are optional.
+// Upload describes a resumable upload for [Client.Upload]. Exclude, Patience and the callbacks are optional.
 type Upload struct {
 	Archive  io.ReaderAt
 	Size     int64         // in bytes; must be positive
@@ -83,7 +83,9 @@ func (c *Client) Upload(ctx context.Context, u Upload) (blob model.BlobInfo, cre
 		if time.Since(w.moved) > w.Patience {
 			return blob, false, w.sent, &Cut{At: w.best, Size: w.Size, Err: err}
 		}
-		w.Lost(err)
+		if w.Lost != nil {
+			w.Lost(err)
+		}
 		if w.best > best {
 			pause = firstPause
 		}

@@ -72,8 +72,7 @@ func refuse(w http.ResponseWriter, code int, subject string) {
 const hundred = 100
 
 func hundredBytes() Upload {
-	return Upload{Archive: strings.NewReader(strings.Repeat("x", hundred)), Size: hundred, Digest: "ab", Patience: time.Minute,
-		At: func(int64) {}, Lost: func(error) {}}
+	return Upload{Archive: strings.NewReader(strings.Repeat("x", hundred)), Size: hundred, Digest: "ab", Patience: time.Minute}
 }
 
 func TestAnUploadGoesOnWhereItWasCut(t *testing.T) {
