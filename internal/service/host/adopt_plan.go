@@ -1,0 +1,165 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host/tree"
+	"github.com/theseusd/theseus/internal/service/host/unit"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
+)
+
+// AdoptOptions are the inputs of an adoption besides its package.
+type AdoptOptions struct {
+	Root   string
+	Member string // THESEUS_MEMBER for running-version
+	// Keys are the public keys to pin, each as one word. Without any, those of an earlier adoption
+	// stay; DefaultKeys are pinned if there are none.
+	Keys, DefaultKeys []string
+}
+
+// Plan is the adoption of one service, checked but not begun.
+type Plan struct {
+	Manifest manifest.Service
+	RunAs    string   // who runs the commands
+	Keys     []string // to pin
+	Signer   string   // of the package, if it was verified with Keys
+	Absent   []string // paths that do not exist yet
+
+	service service
+	member  string
+}
+
+// Adopted is the outcome of an adoption.
+type Adopted struct {
+	Version, Image string   // of the current tree
+	Notes          []string // for the operator
+}
+
+// PlanAdoption verifies a package, and plans the adoption of each of its services that has files
+// on this host. It changes nothing, and runs no command of the package.
+func PlanAdoption(ctx context.Context, pkg io.ReaderAt, size int64, o AdoptOptions) (plans []Plan, skipped []string, err error) {
+	p, proof, err := OpenPackage(ctx, pkg, size)
+	if err != nil {
+		return nil, nil, err
+	}
+	facts, err := p.Verify(ctx, staging.Trust{AllowUnsigned: true})
+	if err != nil {
+		return nil, nil, err
+	}
+	m, err := parseManifest(proof)
+	if err != nil {
+		return nil, nil, err
+	}
+	root := absoluteRoot(o.Root)
+	for _, block := range m.Services {
+		plan := Plan{Manifest: block, service: service{root, block.Name}, member: o.Member}
+		for _, path := range block.Paths {
+			if _, err := os.Stat(root + path); errors.Is(err, os.ErrNotExist) {
+				plan.Absent = append(plan.Absent, path)
+			}
+		}
+		if len(plan.Absent) == len(block.Paths) {
+			skipped = append(skipped, block.Name)
+			continue
+		}
+		if _, err := recordOf(proof, facts, block.Name); err != nil {
+			return nil, nil, err
+		}
+		if err := plan.complete(ctx, proof, o); err != nil {
+			return nil, nil, err
+		}
+		plans = append(plans, plan)
+	}
+	if len(plans) == 0 {
+		return nil, nil, refused("%s is not installed on this host: %s does not exist. Install and start the service first, or correct the manifest's field files", m.Name, root+m.Services[0].Paths[0])
+	}
+	return plans, skipped, nil
+}
+
+// complete finds the keys and the user of a plan, and checks it against the host.
+func (p *Plan) complete(ctx context.Context, proof staging.Proof, o AdoptOptions) error {
+	s, m := p.service, p.Manifest
+	earlier, err := p.earlier()
+	if err != nil {
+		return err
+	}
+	if p.Keys = o.Keys; len(p.Keys) == 0 {
+		p.Keys = earlier.Keys
+	}
+	if len(p.Keys) == 0 {
+		p.Keys = o.DefaultKeys
+	}
+	if len(p.Keys) == 0 && m.Unit != "" {
+		return refused("%s runs as the unit %s, so the root helper upgrades it and needs to know whose packages to accept: add --trusted-key K.pub", s.name, m.Unit)
+	}
+	if len(p.Keys) > 0 {
+		trust, err := s.trust(adoption{Keys: p.Keys}, nil, nil)
+		if err != nil {
+			return err
+		}
+		facts, err := proof.Verify(trust)
+		if err != nil {
+			return err
+		}
+		p.Signer = facts.Signer
+	}
+	p.RunAs = strconv.Itoa(os.Geteuid())
+	if m.Unit != "" {
+		if p.RunAs, err = (unit.Unit{Name: m.Unit, Timeout: time.Minute}).User(ctx); err != nil {
+			return refused("%s: %v", s.name, err)
+		}
+	}
+	if m.User != "" {
+		p.RunAs = m.User
+	}
+	_, err = s.runner(p.RunAs, p.member)
+	return err
+}
+
+// earlier returns the record of an earlier adoption, if any, and checks the plan's paths.
+func (p Plan) earlier() (adoption, error) {
+	s := p.service
+	a, err := s.readAdoption()
+	switch {
+	case model.KindOf(err) == model.NotFound:
+	case err != nil:
+		return a, err
+	case a.Unfinished == "release":
+		return a, refused("%s", s.unfinished(a))
+	}
+	if err := s.covers(a, p.Manifest); err != nil {
+		return a, err
+	}
+	others, err := servicesBelow(s.root)
+	if err != nil {
+		return a, err
+	}
+	for _, path := range p.Manifest.Paths {
+		for _, other := range others {
+			theirs, _ := other.readAdoption() // the loop below catches a path that leads into a tree
+			if other != s && slices.ContainsFunc(theirs.Paths, func(their string) bool { return s.overlap(path, their) }) {
+				return a, refused("%s belongs to the service %s, and a path can belong to only one: leave it out of the manifest's field files, or release %[2]s", s.root+path, other.name)
+			}
+		}
+		for _, own := range []string{treesDir, envDir, backupsDir} {
+			if s.overlap(path, own) {
+				return a, refused("%s overlaps %s, where Theseus keeps its own files: name only the service's programs in the manifest's field files", s.root+path, s.root+own)
+			}
+		}
+	}
+	return a, nil
+}
+
+// overlap reports whether one of two host paths lies in the other, by name or through links.
+func (s service) overlap(a, b string) bool {
+	realA, realB := realPlace(s.root+a), realPlace(s.root+b)
+	return tree.Within(a, b) || tree.Within(b, a) || tree.Within(realA, realB) || tree.Within(realB, realA)
+}

@@ -1,0 +1,151 @@
+package host
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/internal/service/host/tree"
+)
+
+// The first tree of a service: a copy of the files that are installed at its adoption.
+
+// intactTree returns the current tree, if any, and whether it still is what is installed.
+func (a adopter) intactTree() (current treeRecord, intact bool) {
+	current, err := a.readCurrent()
+	if err != nil || a.earlier.Format == 0 {
+		return treeRecord{}, false
+	}
+	changes, err := tree.Changes(a.treeDir(current.Image), a.index(current.Image))
+	// An interrupted adoption may have moved a new path into the tree, which its index then lacks.
+	lacking := a.lacking(current)
+	changes = slices.DeleteFunc(changes, func(change string) bool {
+		file, added := strings.CutSuffix(change, tree.Added)
+		return added && slices.ContainsFunc(a.earlier.Adding, func(path string) bool {
+			return slices.Contains(lacking, path) && (tree.Within(file, path) || tree.Within(path, file))
+		})
+	})
+	replaced := func(path string) bool { return !slices.Contains(lacking, path) && !a.linked(path) }
+	return current, err == nil && len(changes) == 0 && !slices.ContainsFunc(current.Manifest.Paths, replaced)
+}
+
+// lacking returns the paths to copy into an existing tree: new ones, and those that an
+// interrupted adoption was adding and had not linked yet.
+func (a adopter) lacking(t treeRecord) (paths []string) {
+	for _, path := range a.Manifest.Paths {
+		if !slices.Contains(t.Manifest.Paths, path) || slices.Contains(a.earlier.Adding, path) && !a.linked(path) {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
+// capture copies those of the host paths that exist to the scratch tree.
+func (a adopter) capture(layout tree.Layout, paths []string) error {
+	if err := errors.Join(a.newScratch(), tree.MakeDirs(a.scratchTree())); err != nil {
+		return err
+	}
+	for _, path := range paths {
+		if _, err := os.Stat(a.root + path); errors.Is(err, os.ErrNotExist) {
+			continue
+		}
+		if err := layout.Capture(path, a.scratchTree()+path); err != nil {
+			return fmt.Errorf("copy the files of %s: %w", a.name, err)
+		}
+	}
+	return nil
+}
+
+// newBaseline makes the scratch tree the current one. Its files are those that the host paths lead
+// to, so the service sees no change. before is the current tree, if there is one.
+func (a adopter) newBaseline(before treeRecord, st state) (treeRecord, error) {
+	t := treeRecord{Baseline: true, Manifest: a.Manifest}
+	t.Manifest.Version, t.Manifest.From = a.version, ""
+	if a.version == "" {
+		t.Manifest.Version = before.Manifest.Version
+	}
+	files, err := tree.WriteIndex(a.scratchTree(), a.scratchIndex())
+	if err != nil {
+		return t, err
+	}
+	described, err := json.Marshal(t)
+	if err != nil {
+		return t, err
+	}
+	t.Image = fmt.Sprintf("sha256:%x", sha256.Sum256(append(described, files...)))
+	if t.Image == before.Image {
+		if changes, err := tree.Changes(a.treeDir(t.Image), a.index(t.Image)); err == nil && len(changes) == 0 {
+			return before, nil
+		}
+		// Links lead through that tree, so it cannot be replaced under its name.
+		t.Image = fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(t.Image)))
+	}
+	if err := crash.Point("adopt-tree", func() error { return a.commit(t.Image) }); err != nil {
+		return t, err
+	}
+	if err := crash.Point("adopt-index", func() error { return a.writeTree(t) }); err != nil {
+		return t, err
+	}
+	if err := writeJSON(a.file(stateFile), st.keeping("")); err != nil {
+		return t, err
+	}
+	return t, crash.Point("adopt-current", func() error { return a.setCurrent(t.Image) })
+}
+
+// amend gives the current and the kept tree the new paths and the manifest of this adoption. They
+// keep their images, because the service goes on running from the current one.
+func (a adopter) amend(layout tree.Layout, current treeRecord, st state) (treeRecord, error) {
+	if current.Baseline && a.version != "" {
+		current.Manifest.Version = a.version
+	}
+	current, err := a.amendTree(current)
+	if err != nil || st.Kept == "" {
+		return current, err
+	}
+	kept, err := a.tree(st.Kept)
+	if err != nil {
+		return current, err
+	}
+	if err := a.capture(layout, a.lacking(kept)); err != nil {
+		return current, err
+	}
+	_, err = a.amendTree(kept)
+	return current, err
+}
+
+// amendTree moves the paths that a tree lacks from the scratch tree into it, and rewrites its record.
+func (a adopter) amendTree(t treeRecord) (treeRecord, error) {
+	dir, added := a.treeDir(t.Image), false
+	for _, path := range a.lacking(t) {
+		if !exists(a.scratchTree() + path) {
+			continue
+		}
+		added = true
+		err := crash.Point("adopt-tree", func() error {
+			return errors.Join(os.RemoveAll(dir+path), tree.MakeDirs(filepath.Dir(dir+path)), os.Rename(a.scratchTree()+path, dir+path))
+		})
+		if err != nil {
+			return t, err
+		}
+	}
+	version, from := t.Manifest.Version, t.Manifest.From
+	t.Manifest = a.Manifest
+	t.Manifest.Version, t.Manifest.From = version, from
+	return t, crash.Point("adopt-index", func() error {
+		if added {
+			if _, err := tree.WriteIndex(dir, a.index(t.Image)); err != nil {
+				return err
+			}
+			if err := tree.Sync(dir); err != nil {
+				return err
+			}
+		}
+		return a.writeTree(t)
+	})
+}
