@@ -102,6 +102,7 @@ define package
 rm -rf $(made)
 mkdir $(made)
 $(BIN)/theseus man $(made)/man
+$(BIN)/theseusd man $(made)/man
 $(foreach shell,bash fish zsh,$(BIN)/theseus completion $(shell) >$(made)/$(shell) &&) cp CHANGELOG.md $(made)/changelog
 printf 'theseus (%s-1) stable; urgency=medium\n\n  * changelog.gz has what is new.\n\n -- %s  %s\n' '$(subst -,~,$(VERSION))' \
 	"$$(sed -n 's/^maintainer: //p' deploy/package/nfpm.yaml)" "$$(LC_ALL=C date -Rud @$(time))" >$(made)/changelog.Debian

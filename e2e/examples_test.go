@@ -19,7 +19,7 @@ func TestTheExamplesOfTheHelpWork(t *testing.T) {
 	check(t, os.Symlink(binaries(t, v110), filepath.Join(dir, "bin")))
 	c := newCluster(t, nil)
 	env := append(c.Environment(c.Members[0]), "PATH="+binaries(t, v100)+":"+os.Getenv("PATH"), "THESEUS_PROBATION=1s")
-	said, err := lab.Output(ctx, dir, env, "bash", "-euxo", "pipefail", filepath.Join(builder.Root(), "cmd/theseus/examples/examples.sh"))
+	said, err := lab.Output(ctx, dir, env, "bash", "-euxo", "pipefail", filepath.Join(builder.Root(), "cmd/theseus/examples.sh"))
 	if err != nil {
 		t.Errorf("%v\n%s", err, said)
 	}

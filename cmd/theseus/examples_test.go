@@ -4,14 +4,13 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/cmd/theseus/examples"
 )
 
 func TestEveryCommandHasAnExampleAndEveryExampleACommand(t *testing.T) {
-	all := examples.All()
+	all := allExamples()
 	for _, c := range everyCommand(rootCommand(&cli.App{})) {
 		if _, has := all[c.CommandPath()]; !has && !c.HasSubCommands() {
-			t.Errorf("%s has no example: add it to examples/examples.sh, where it is run", c.CommandPath())
+			t.Errorf("%s has no example: add it to examples.sh, where it is run", c.CommandPath())
 		}
 		delete(all, c.CommandPath())
 	}

@@ -1,12 +1,10 @@
 // Command theseus operates a Theseus cluster from a terminal or a script.
 //
-// Data goes to stdout and to nothing else; messages, progress and errors go to
-// stderr. On a terminal data is a table, elsewhere JSON, or as -o says. Only an
-// upgrade without a FILE, on a terminal, asks questions (upgrade/guide.go). What an
-// exit code means is in cli/exit.go.
+// Data goes to stdout; messages, progress and errors go to stderr. Data is a table on a terminal
+// and JSON elsewhere, unless -o selects a format. The exit codes are in cli/exit.go.
 //
-// Each group of commands is a package of its own, on top of cli, which has how the program
-// speaks. This one puts them together.
+// root.go builds the command tree. Each small command group is a file here, named after the group.
+// The large ones are the packages upgrade, archive and demo. All of them use package cli.
 package main
 
 import (

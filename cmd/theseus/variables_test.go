@@ -27,8 +27,8 @@ func allFlags(c *cobra.Command) (all []*pflag.Flag) {
 	return all
 }
 
-// another is a value that a flag of a type can have, and not its default.
-func another(t *testing.T, f *pflag.Flag) (text, value string) {
+// otherValue is a value that a flag of a type can have, and not its default.
+func otherValue(t *testing.T, f *pflag.Flag) (text, value string) {
 	if v, is := f.Value.(*cli.Choice); is {
 		return v.Of[1], v.Of[1]
 	}
@@ -60,7 +60,7 @@ func TestEveryFlagOfEveryCommandIsReadFromTheEnvironment(t *testing.T) {
 			count++
 			fresh := everyCommand(rootCommand(&cli.App{}))[i] // flags keep what they are set to
 			g := allFlags(fresh)[j]
-			text, want := another(t, g)
+			text, want := otherValue(t, g)
 			if err := cli.FromEnvironment(fresh, func(asked string) string {
 				if asked == name {
 					return text

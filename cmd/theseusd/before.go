@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/datadir"
-	"github.com/theseusd/theseus/cmd/theseusd/apicert"
 	"github.com/theseusd/theseus/cmd/theseusd/config"
 )
 
@@ -36,15 +35,15 @@ func (d *daemon) checkBefore() (err error) {
 // openCertificate reads the operator's certificate for the API. That it has expired keeps no
 // member out that the others count on, and nothing keeps one that ran a moment ago from going on.
 func (d *daemon) openCertificate() error {
-	d.cert = &apicert.Certificate{Files: certificateFiles(d.conf)}
+	d.cert = &apiCertificate{certFiles: certificateFiles(d.conf)}
 	err := d.cert.Load(time.Now())
-	if err != nil && (d.inherited.Again || apicert.OnlyLate(err) && datadir.Known(d.conf.DataDir)) {
+	if err != nil && (d.inherited.Again || onlyOutOfDate(err) && datadir.Known(d.conf.DataDir)) {
 		d.log.Error("the certificate of the API is not good", "error", err)
 		return nil
 	}
 	return err
 }
 
-func certificateFiles(c config.Config) apicert.Files {
-	return apicert.Files{Cert: c.APICert, Key: c.APIKey, Host: c.Advertise}
+func certificateFiles(c config.Config) certFiles {
+	return certFiles{Cert: c.APICert, Key: c.APIKey, Host: c.Advertise}
 }

@@ -23,11 +23,8 @@ import (
 	"github.com/theseusd/theseus/cluster/join"
 	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/cluster/recovery"
-	"github.com/theseusd/theseus/cmd/theseusd/apicert"
 	"github.com/theseusd/theseus/cmd/theseusd/config"
-	"github.com/theseusd/theseus/cmd/theseusd/sdnotify"
 	"github.com/theseusd/theseus/internal/graceful"
-	"github.com/theseusd/theseus/internal/logqueue"
 	"github.com/theseusd/theseus/internal/logtail"
 	"github.com/theseusd/theseus/internal/otlp"
 	"github.com/theseusd/theseus/internal/trace"
@@ -63,12 +60,12 @@ const (
 type daemon struct {
 	conf      config.Config
 	inherited *launch.Inheritance
-	manager   *sdnotify.Manager
+	manager   *serviceManager
 	heartbeat *attempt.Heartbeat
 	log       *slog.Logger
-	level     *slog.LevelVar  // of log
-	stderr    *logqueue.Queue // what log writes to
-	tail      *logtail.Tail   // the newest lines of log
+	level     *slog.LevelVar // of log
+	stderr    *logQueue      // what log writes to
+	tail      *logtail.Tail  // the newest lines of log
 	hangups   <-chan os.Signal
 	ending    <-chan struct{} // closed when this process is asked to end
 	unnotify  func() bool     // has the watcher not be notified of that any more
@@ -78,7 +75,7 @@ type daemon struct {
 	raftListener net.Listener
 	left         []net.Conn // by the server, for the next image
 	keys         *pki.Keys
-	cert         *apicert.Certificate
+	cert         *apiCertificate
 	api          *api.API
 	server       *graceful.Server
 	spans        *otlp.Exporter  // nil: nobody collects them

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/theseusd/theseus/cmd/theseusd/fault"
-	"github.com/theseusd/theseus/cmd/theseusd/sdnotify"
 	"github.com/theseusd/theseus/upgrader/binary/attempt"
 )
 
@@ -16,7 +14,7 @@ const startLimit = 10 * time.Minute
 // mainLoop passes the heartbeats of the upgrader's loop on to everybody who
 // would end a daemon without any.
 type mainLoop struct {
-	manager   *sdnotify.Manager
+	manager   *serviceManager
 	heartbeat *attempt.Heartbeat
 }
 
@@ -24,7 +22,7 @@ func (l mainLoop) Beat(busy time.Duration) {
 	l.manager.Beat()
 	l.heartbeat.Beat(attempt.StageServing, busy)
 	if busy == 0 { // a hang in what may take minutes would be noticed minutes later
-		fault.Looping()
+		faultInLoop()
 	}
 }
 

@@ -30,7 +30,6 @@ import (
 	"github.com/theseusd/theseus/cmd/theseusd/config"
 	"github.com/theseusd/theseus/internal/buildstamp"
 	"github.com/theseusd/theseus/internal/crash"
-	"github.com/theseusd/theseus/internal/logqueue"
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
@@ -46,7 +45,7 @@ func main() {
 	launch.RaiseTraceback() // file capabilities make Go hide panics otherwise
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	stderr := logqueue.New(os.Stderr)
+	stderr := newLogQueue(os.Stderr)
 	err := run(ctx, os.Args[1:], os.Stdout, stderr)
 	if err != nil {
 		fmt.Fprintln(stderr, "theseusd:", err)
@@ -57,18 +56,18 @@ func main() {
 	}
 }
 
-func run(ctx context.Context, args []string, stdout io.Writer, stderr *logqueue.Queue) error {
+func run(ctx context.Context, args []string, stdout io.Writer, stderr *logQueue) error {
 	root := serveCommand(stderr)
-	root.AddCommand(checkConfigCommand(), selfCheckCommand(), watchCommand(stderr), healCommand(stderr), seedCommand(), serviceHelperCommand(stderr), repairCommand(), crashPointsCommand())
+	root.AddCommand(checkConfigCommand(), selfCheckCommand(), watchCommand(stderr), healCommand(stderr), seedCommand(), serviceHelperCommand(stderr), repairCommand(), manCommand(), crashPointsCommand())
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	return root.ExecuteContext(ctx)
 }
 
-func serveCommand(stderr *logqueue.Queue) *cobra.Command {
+func serveCommand(stderr *logQueue) *cobra.Command {
 	c := &cobra.Command{
-		Use: "theseusd", Short: "One member of a Theseus cluster",
+		Use: "theseusd", Short: "Run a member of a Theseus cluster", Long: daemonHelp,
 		Args: cobra.NoArgs, SilenceUsage: true, SilenceErrors: true,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
 	}

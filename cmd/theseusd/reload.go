@@ -9,17 +9,15 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/pki"
-	"github.com/theseusd/theseus/cmd/theseusd/apicert"
 	"github.com/theseusd/theseus/cmd/theseusd/config"
-	"github.com/theseusd/theseus/cmd/theseusd/sdnotify"
 )
 
 // reloader takes up what may change while the member serves.
 type reloader struct {
 	hangups <-chan os.Signal
-	manager *sdnotify.Manager
+	manager *serviceManager
 	keys    *pki.Keys
-	cert    *apicert.Certificate
+	cert    *apiCertificate
 	level   *slog.LevelVar // of log
 	log     *slog.Logger
 }

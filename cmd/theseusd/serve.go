@@ -12,10 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/theseusd/theseus/cmd/theseusd/config"
-	"github.com/theseusd/theseus/cmd/theseusd/fault"
-	"github.com/theseusd/theseus/cmd/theseusd/sdnotify"
 	"github.com/theseusd/theseus/internal/crash"
-	"github.com/theseusd/theseus/internal/logqueue"
 	"github.com/theseusd/theseus/internal/logtail"
 	"github.com/theseusd/theseus/upgrader/binary/attempt"
 	"github.com/theseusd/theseus/upgrader/binary/launch"
@@ -26,7 +23,7 @@ import (
 // It opens from the bottom floor up and closes in reverse: the API first, so
 // that no request finds a closed store, then the upgrader, raft, the store, and
 // the lock on the data directory last.
-func serve(ctx context.Context, c config.Config, stderr *logqueue.Queue, hangups <-chan os.Signal) error {
+func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-chan os.Signal) error {
 	spare := make([]byte, spareHeap) // clients may wait already
 	defer runtime.KeepAlive(spare)
 	level := new(slog.LevelVar)
@@ -43,8 +40,8 @@ func serve(ctx context.Context, c config.Config, stderr *logqueue.Queue, hangups
 	if inherited.Again {
 		crash.Arrived("exec")
 	}
-	fault.Starting()
-	d := &daemon{conf: c, inherited: inherited, log: log, manager: sdnotify.New(log),
+	faultAtStart()
+	d := &daemon{conf: c, inherited: inherited, log: log, manager: newServiceManager(log),
 		level: level, stderr: stderr, tail: tail, hangups: hangups, ending: ctx.Done()}
 	go d.manager.KeepAlive(ctx)
 	if d.heartbeat, err = attempt.NewHeartbeat(log); err != nil {
@@ -71,7 +68,7 @@ func serve(ctx context.Context, c config.Config, stderr *logqueue.Queue, hangups
 	}
 	log.Info("serving", "version", version, "image", d.self.Image, "name", d.self.Name, "api", d.self.API, "raft", d.self.Raft, "pid", os.Getpid(), "data-dir", c.DataDir)
 	d.manager.Ready("serving, version " + version)
-	fault.Serving()
+	faultWhenServing()
 	return d.run(ctx)
 }
 

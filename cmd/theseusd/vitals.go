@@ -5,9 +5,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cluster/pki"
-	"github.com/theseusd/theseus/cmd/theseusd/apicert"
 	"github.com/theseusd/theseus/internal/graceful"
-	"github.com/theseusd/theseus/internal/logqueue"
 	"github.com/theseusd/theseus/internal/logtail"
 	"github.com/theseusd/theseus/store"
 )
@@ -15,9 +13,9 @@ import (
 // vitals are what this process knows of itself, for its metrics.
 type vitals struct {
 	server *graceful.Server
-	stderr *logqueue.Queue
+	stderr *logQueue
 	keys   *pki.Keys
-	cert   *apicert.Certificate
+	cert   *apiCertificate
 	dir    string // of the data
 	log    *logtail.Tail
 	host   string // by which clients know this member

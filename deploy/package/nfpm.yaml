@@ -28,7 +28,8 @@ contents:
   - {src: deploy/package/sysusers.conf, dst: /usr/lib/sysusers.d/theseus.conf, file_info: *text}
   - {src: deploy/package/tmpfiles.conf, dst: /usr/lib/tmpfiles.d/theseus.conf, file_info: *text}
 
-  - {src: "${BIN}/packaged/man/*.gz", dst: /usr/share/man/man1/, expand: true, file_info: *text}
+  - {src: "${BIN}/packaged/man/*.1.gz", dst: /usr/share/man/man1/, expand: true, file_info: *text}
+  - {src: "${BIN}/packaged/man/theseusd.8.gz", dst: /usr/share/man/man8/theseusd.8.gz, expand: true, file_info: *text}
   - {src: "${BIN}/packaged/bash", dst: /usr/share/bash-completion/completions/theseus, expand: true, file_info: *text}
   - {src: "${BIN}/packaged/fish", dst: /usr/share/fish/vendor_completions.d/theseus.fish, expand: true, file_info: *text}
   - {src: "${BIN}/packaged/zsh", dst: /usr/share/zsh/vendor-completions/_theseus, expand: true, packager: deb, file_info: *text}

@@ -1,4 +1,3 @@
-// Package archive is upgrade archives at the command line: making, signing and checking
-// them, the catalogs that have them by name, and what a FILE names that a command is
-// given. It asks no member, and must never know what an upgrade is.
+// Package archive implements `theseus package` and `theseus catalog`, and opens the FILE argument
+// of other commands: a path, stdin, a URL or a catalog item. It does not contact the cluster.
 package archive

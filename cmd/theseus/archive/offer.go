@@ -1,7 +1,6 @@
 package archive
 
 import (
-	"cmp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,7 +13,7 @@ import (
 // Offer is what the catalog has for a plan, if there is one: its newest stable
 // version, and the versions that a way may lead over.
 func (f *CatalogFlags) Offer(c *cobra.Command, a *cli.App, to string) (newest string, versions []string, err error) {
-	if cmp.Or(f.where, a.Env("THESEUS_CATALOG"), a.Env("RS_CATALOG")) == "" {
+	if f.where == "" {
 		return "", nil, nil
 	}
 	in, err := f.open(c.Context(), a)

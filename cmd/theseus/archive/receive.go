@@ -1,13 +1,11 @@
 package archive
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -29,8 +27,7 @@ func (t *trustFlags) define(f *pflag.FlagSet) {
 	f.BoolVar(&t.unsigned, "allow-unsigned", false, "accept what no trusted key has signed")
 }
 
-// CatalogFlags are where a catalog is and whom to trust. What is not given is
-// taken from the environment.
+// CatalogFlags locate a catalog and name the keys that may sign it.
 type CatalogFlags struct {
 	where string
 	trustFlags
@@ -55,11 +52,11 @@ func (f *CatalogFlags) with(c *cobra.Command, a *cli.App, do func(*catalog.Catal
 }
 
 func (f *CatalogFlags) open(ctx context.Context, a *cli.App) (*catalog.Catalog, error) {
-	where := cmp.Or(f.where, a.Env("THESEUS_CATALOG"), a.Env("RS_CATALOG"))
+	where := f.where
 	if where == "" {
 		return nil, catalogUsage(errors.New("no catalog: give --catalog DIR or URL, or set THESEUS_CATALOG"))
 	}
-	named := func(err error) error { return a.From(err, where, "THESEUS_CATALOG", "RS_CATALOG") }
+	named := func(err error) error { return a.From(err, where, cli.WithAliases("THESEUS_CATALOG")...) }
 	if err := catalog.CheckLocation(where); err != nil {
 		return nil, catalogUsage(named(err))
 	}
@@ -76,20 +73,10 @@ func (f *CatalogFlags) open(ctx context.Context, a *cli.App) (*catalog.Catalog, 
 }
 
 func (f *CatalogFlags) trust(a *cli.App) (staging.Trust, error) {
-	keys, unsigned := f.keys, f.unsigned
-	if text := a.Env("THESEUS_TRUSTED_KEY"); len(keys) == 0 && text != "" {
-		keys = strings.Split(text, ",")
-	}
-	if text := a.Env("THESEUS_ALLOW_UNSIGNED"); !unsigned && text != "" {
-		var err error
-		if unsigned, err = strconv.ParseBool(text); err != nil {
-			return staging.Trust{}, catalogUsage(fmt.Errorf("THESEUS_ALLOW_UNSIGNED %q: expected true or false", text))
-		}
-	}
-	if len(keys) == 0 && !unsigned {
+	if len(f.keys) == 0 && !f.unsigned {
 		return staging.Trust{}, catalogUsage(errors.New("no trusted key: give --trusted-key KEY or set THESEUS_TRUSTED_KEY, or give --allow-unsigned"))
 	}
-	return loadTrust(a, keys, unsigned)
+	return loadTrust(a, f.keys, f.unsigned)
 }
 
 func catalogUsage(err error) error { return cli.UsageOf("theseus catalog item", err) }
@@ -102,7 +89,13 @@ const catalogPrefix = "catalog:"
 // is never nil and may be called after an error too.
 func catalogFile(ctx context.Context, a *cli.App, reference string) (path string, cleanup func(), err error) {
 	nothing := func() {}
-	in, err := new(CatalogFlags).open(ctx, a)
+	var flags CatalogFlags
+	holder := &cobra.Command{Use: "theseus"} // the calling command has no catalog flags
+	flags.Define(holder.Flags())
+	if err := cli.FromEnvironment(holder, a.Env); err != nil {
+		return "", nothing, err
+	}
+	in, err := flags.open(ctx, a)
 	if err != nil {
 		return "", nothing, err
 	}

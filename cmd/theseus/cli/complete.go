@@ -19,6 +19,9 @@ func (a *App) Names(path string) cobra.CompletionFunc {
 	return func(c *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		ctx, cancel := context.WithTimeout(c.Context(), completeWithin)
 		defer cancel()
+		if FromEnvironment(c, a.Env) != nil { // cobra runs no hook of the command that it completes
+			return nil, cobra.ShellCompDirectiveError
+		}
 		a.Patience = 0
 		api, err := a.connect()
 		if err != nil {

@@ -14,7 +14,7 @@ import (
 // the current one, unless an endpoint is. It is empty where there is none. A login goes to no other
 // endpoint than those that it is from.
 func (a *App) Context() (c contexts.Context, err error) {
-	if a.flags.context == "" && a.named() != "" {
+	if a.flags.context == "" && a.flags.endpoint != "" {
 		return c, nil
 	}
 	book, err := contexts.Read(contexts.Path(a.Env))
@@ -54,7 +54,7 @@ func (a *App) Target(typed ...string) (endpoints []string, context string, err e
 	if len(typed) > 0 { // which need not be of the current context
 		return typed[:1], a.flags.context, nil
 	}
-	if named := members(a.named()); len(named) > 0 {
+	if named := members(a.flags.endpoint); len(named) > 0 {
 		return named, a.flags.context, nil
 	}
 	book, err := contexts.Read(contexts.Path(a.Env))
@@ -79,7 +79,7 @@ func (a *App) Current(b contexts.Book) (name, variable string) {
 	return b.Current, ""
 }
 
-func endpointVariables() []string { return []string{"THESEUS_ENDPOINT", "RS_ENDPOINT", "RS_ENDPOINTS"} }
+func endpointVariables() []string { return WithAliases("THESEUS_ENDPOINT") }
 
 func loginVariables() []string { return []string{"THESEUS_TOKEN", "THESEUS_KEY", "RS_TOKEN", "RS_KEY"} }
 
@@ -96,7 +96,7 @@ func (a *App) Unused(c contexts.Context) string {
 		logins = nil // the same user
 	}
 	wrong := set(a.Env, endpointVariables()...)
-	to := strings.Join(members(a.named()), ", ")
+	to := strings.Join(members(a.flags.endpoint), ", ")
 	switch name := a.Env("THESEUS_CONTEXT"); name {
 	case "":
 	case c.Name:

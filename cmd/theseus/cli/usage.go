@@ -4,45 +4,13 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/theseusd/theseus/internal/helptext"
 )
-
-// group is the annotation of a flag that the help shows below a title.
-const group = "group"
-
-// FlagGroup has the help show these flags below a title of their own.
-func FlagGroup(f *pflag.FlagSet, title string, names ...string) {
-	for _, name := range names {
-		if err := f.SetAnnotation(name, group, []string{title}); err != nil {
-			panic(err) // there is no such flag: no command begins with that
-		}
-	}
-}
-
-// Titled are some flags below their title.
-type Titled struct {
-	Title string
-	Flags *pflag.FlagSet
-}
-
-// FlagGroups are the flags of a command alone: the groups in the order of their titles, and
-// before them those without one.
-func FlagGroups(c *cobra.Command) (all []Titled) {
-	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		title := strings.Join(f.Annotations[group], "")
-		i := slices.IndexFunc(all, func(t Titled) bool { return t.Title == title })
-		if i < 0 {
-			i, all = len(all), append(all, Titled{title, pflag.NewFlagSet("", pflag.ContinueOnError)})
-		}
-		all[i].Flags.AddFlag(f)
-	})
-	slices.SortStableFunc(all, func(a, b Titled) int { return strings.Compare(a.Title, b.Title) })
-	return all
-}
 
 // CommandGroup has the help of c show these commands below a title of their own.
 func CommandGroup(c *cobra.Command, title string, commands ...*cobra.Command) {
@@ -70,7 +38,7 @@ func (a *App) usage(c *cobra.Command) error {
 	for _, g := range append(c.Groups(), &cobra.Group{Title: "Commands"}) {
 		commandsOf(w, c, g)
 	}
-	for _, t := range FlagGroups(c) {
+	for _, t := range helptext.FlagGroups(c) {
 		flagsOf(w, strings.TrimSpace("Flags "+t.Title), t.Flags, columns)
 	}
 	flagsOf(w, "Flags of every command", c.InheritedFlags(), columns)

@@ -60,6 +60,17 @@ func Variable(c *cobra.Command, f *pflag.Flag) string {
 	return name
 }
 
+// WithAliases returns a variable, followed by the Digital Rebar variables that are read if it is unset.
+func WithAliases(name string) []string {
+	switch name {
+	case "THESEUS_ENDPOINT":
+		return []string{name, "RS_ENDPOINT", "RS_ENDPOINTS"}
+	case "THESEUS_CATALOG":
+		return []string{name, "RS_CATALOG"}
+	}
+	return []string{name}
+}
+
 func spelled(words ...string) string {
 	return strings.ToUpper(strings.ReplaceAll(strings.Join(words, "_"), "-", "_"))
 }
@@ -72,11 +83,13 @@ func FromEnvironment(c *cobra.Command, env func(string) string) error {
 	var errs []error
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		name := Variable(c, f)
-		if name == "" || env(name) == "" || slices.Contains(given, f.Value) {
+		if name == "" || slices.Contains(given, f.Value) {
 			return
 		}
-		given = append(given, f.Value)
-		errs = append(errs, setFrom(c, f, name, env(name)))
+		if found := set(env, WithAliases(name)...); len(found) > 0 {
+			given = append(given, f.Value)
+			errs = append(errs, setFrom(c, f, found[0], env(found[0])))
+		}
 	})
 	if err := errors.Join(errs...); err != nil {
 		return Usage(c, err)

@@ -1,7 +1,5 @@
-// Package contexts is the file in which the command line remembers clusters: by which members
-// each is reached, its CA, and a login.
-//
-// It must never know what the flags and the environment say instead, nor how a login is got.
+// Package contexts reads and writes the file in which the CLI stores its logins: for each cluster,
+// the members' endpoints, the CA certificate and a token.
 package contexts
 
 import (

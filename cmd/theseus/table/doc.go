@@ -1,4 +1,3 @@
-// Package table is how data reads: as JSON, as YAML, or as rows for a person, from which
-// nothing that a server sent steers the terminal. It must never know where data comes
-// from, nor who asked for it.
+// Package table formats API responses as JSON, YAML or tables. It escapes control characters in
+// tables, so that text from a server cannot control the terminal.
 package table

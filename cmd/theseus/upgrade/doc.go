@@ -1,10 +1,8 @@
-// Package upgrade is the commands of theseus system upgrade.
+// Package upgrade implements `theseus system upgrade` and its subcommands, most of them in a file of
+// their name. The members make all decisions; this package sends requests and shows the results.
 //
-//	upgrade.go  all of it in one go, guide.go: with questions, preview.go: what is shown before the last one
-//	stage.go    the archive's way to the cluster
-//	start.go    options of a run, schedule.go and zone.go: when it starts
-//	follow.go   what is written while it goes on, data.go: of the data that migrates
-//	status.go   how an upgrade reads, why.go and history.go too
-//
-// It knows what the API says, and must never decide in a member's place.
+//	upgrade.go  stage, start and follow in one command
+//	guide.go    the interactive form; preview.go shows the plan and findings before it confirms
+//	start.go    run options; schedule.go and zone.go parse start times and windows
+//	follow.go   progress of the upgrade; data.go, of its data migrations
 package upgrade

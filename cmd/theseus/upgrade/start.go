@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/internal/helptext"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -32,10 +33,10 @@ func runFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error) 
 	f.Var(cli.OneOf(&o.Mode, model.ModeComplete, model.ModeBackground), "mode", "how data is migrated: complete, as part of the upgrade, with other writes refused meanwhile; or background, while the cluster serves: that waits for an explicit complete at the end")
 	f.Int64Var(&o.Throttle, "throttle", 0, "maximum of items that migrations move per second (0: no limit)")
 	f.BoolVar(&o.Force, "force", false, "retry a build that failed before")
-	cli.FlagGroup(f, "for each member", "deadline", "probation", "exclude", "await", "hold-after", "on-failure", "health-wait")
-	cli.FlagGroup(f, "for the data", "mode", "throttle", "stall", "no-backup")
-	cli.FlagGroup(f, "for the end", "soak", "hold")
-	cli.FlagGroup(f, "to start all the same", "ignore", "force")
+	helptext.FlagGroup(f, "for each member", "deadline", "probation", "exclude", "await", "hold-after", "on-failure", "health-wait")
+	helptext.FlagGroup(f, "for the data", "mode", "throttle", "stall", "no-backup")
+	helptext.FlagGroup(f, "for the end", "soak", "hold")
+	helptext.FlagGroup(f, "to start all the same", "ignore", "force")
 	return func(c *cobra.Command) (client.RunOptions, error) {
 		if !c.Flags().Changed("on-failure") {
 			o.OnFailure = ""
@@ -97,7 +98,7 @@ func startFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error
 	run := runFlags(f)
 	at := f.String("at", "", `when to start: 22:00 (the next), "2026-11-21 22:00" or RFC 3339`)
 	window := f.String("window", "", `when members may be upgraded: "22:00-04:00", "Mon-Fri 22:00-04:00 Europe/Berlin"; several with ;`)
-	cli.FlagGroup(f, "for later", "at", "window")
+	helptext.FlagGroup(f, "for later", "at", "window")
 	return func(c *cobra.Command) (client.RunOptions, error) {
 		o, err := run(c)
 		if err != nil {

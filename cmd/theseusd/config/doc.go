@@ -1,4 +1,3 @@
-// Package config is all that an operator can set of a theseusd: its flags, the environment
-// and the file that may say the same, and what follows from them where they are silent. It
-// must never know what a setting is good for.
+// Package config loads and validates the settings of theseusd. In order of precedence they come
+// from flags, environment variables, the configuration file and defaults.
 package config

@@ -1,0 +1,189 @@
+package main
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"slices"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/auditfile"
+)
+
+const pageLimit = 1000 // acts in one answer
+
+// wholeTrail is the audit trail in lines, the oldest first. Old lines may be forgotten while it
+// is read, one for each that comes: with those that came, each class has as many as it should.
+func wholeTrail(ctx context.Context, read readPage) ([][]byte, error) {
+	lines, newest, err := linesAfter(ctx, read, 0)
+	if err != nil || len(lines) == 0 {
+		return lines, err
+	}
+	later, _, err := linesAfter(ctx, read, newest)
+	return append(lines, later...), err
+}
+
+// readPage reads the newest lines before an index, or of all if that is 0, the newest first.
+type readPage func(ctx context.Context, before uint64) ([]json.RawMessage, error)
+
+func pagesOf(api *client.Client, consistent bool) readPage {
+	return func(ctx context.Context, before uint64) (page []json.RawMessage, err error) {
+		q := url.Values{"limit": {strconv.Itoa(pageLimit)}}
+		if consistent {
+			q.Set("consistent", "true")
+		}
+		if before > 0 {
+			q.Set("before", strconv.FormatUint(before, 10))
+		}
+		_, err = api.Read(ctx, "audit", q, &page)
+		return page, err
+	}
+}
+
+// linesAfter are the lines behind an index, the oldest first, and the index of the newest. They
+// are read from that one on, so that none is missing between two others.
+func linesAfter(ctx context.Context, read readPage, index uint64) (lines [][]byte, newest uint64, err error) {
+	for before, more := uint64(0), true; more; {
+		page, err := read(ctx, before)
+		if err != nil {
+			return nil, 0, err
+		}
+		more = len(page) == pageLimit
+		for _, line := range page {
+			var a model.Act
+			var as bytes.Buffer
+			if err := errors.Join(json.Unmarshal(line, &a), json.Compact(&as, line)); err != nil {
+				return nil, 0, fmt.Errorf("read the audit trail: %w", err)
+			}
+			if a.Index <= index {
+				more = false
+				break
+			}
+			lines, newest, before = append(lines, as.Bytes()), max(newest, a.Index), a.Index
+		}
+	}
+	slices.Reverse(lines)
+	return lines, newest, nil
+}
+
+func exportCommand(a *cli.App) *cobra.Command {
+	return cli.Leaf("export", "Write the whole audit trail to stdout, the oldest first: one JSON value a line", 0, 0, func(c *cobra.Command, _ []string) error {
+		if err := cli.Without(c, "here: each line is a JSON value", "output", "format"); err != nil {
+			return err
+		}
+		return a.With(c, func(api *client.Client) error {
+			lines, err := wholeTrail(c.Context(), pagesOf(api, false))
+			if err != nil {
+				return err
+			}
+			to := bufio.NewWriter(a.Stdout)
+			for _, line := range lines {
+				to.Write(append(line, '\n')) // Flush returns its error
+			}
+			return to.Flush()
+		})
+	})
+}
+
+func verifyCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("verify [FILE]", "Check that the audit trail was not changed; with the FILE of an earlier export, also that the cluster still has the same", 0, 1, nil)
+	offline := c.Flags().Bool("offline", false, "check FILE alone, and ask no member")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		var earlier *auditfile.Trail
+		if len(args) == 1 {
+			var err error
+			if earlier, err = exported(args[0]); err != nil {
+				return err
+			}
+		}
+		if *offline {
+			if earlier == nil {
+				return cli.Usage(c, fmt.Errorf("--offline needs the FILE of an export"))
+			}
+			if err := cli.Without(c, "with --offline, which asks no member", "endpoint", "via", "insecure", "ca-cert"); err != nil {
+				return err
+			}
+			return verified(a, c, earlier, nil)
+		}
+		return a.With(c, func(api *client.Client) error {
+			lines, err := wholeTrail(c.Context(), pagesOf(api, true))
+			if err != nil {
+				return err
+			}
+			now, err := auditfile.Read(lines)
+			if err == nil && earlier != nil {
+				err = now.Continues(earlier)
+			}
+			if err != nil {
+				return fmt.Errorf("the audit trail of the cluster is not what it was:\n%w", err)
+			}
+			return verified(a, c, now, earlier)
+		})
+	}
+	return c
+}
+
+// exportLimit is the size limit of an exported trail, in bytes.
+const exportLimit = 256 << 20
+
+// exported is the trail in a file, if it fits together.
+func exported(name string) (*auditfile.Trail, error) {
+	raw, err := textfile.ReadFile(name, exportLimit)
+	if err != nil {
+		return nil, fmt.Errorf("read the export: %w", err)
+	}
+	trail, err := auditfile.Read(bytes.FieldsFunc(raw, func(r rune) bool { return r == '\n' }))
+	if err != nil {
+		return nil, fmt.Errorf("%s is not as it was exported:\n%w", name, err)
+	}
+	return trail, nil
+}
+
+// verified shows a trail in which nothing was found.
+func verified(a *cli.App, c *cobra.Command, trail, earlier *auditfile.Trail) error {
+	all := trail.Summaries(earlier)
+	raw, err := json.Marshal(all)
+	if err != nil {
+		return err
+	}
+	if err := a.Show(c, raw, classesTable); err != nil {
+		return err
+	}
+	if trail.Unchained > 0 {
+		fmt.Fprintf(a.Stderr, "%s in no chain yet, as they are from before there was one: changes of them do not show\n", model.Counted(trail.Unchained, "line"))
+	}
+	for _, s := range all {
+		if s.Taken > 0 {
+			fmt.Fprintf(a.Stderr, "class %s is from before there were chains: changes of it show since index %d of the log\n", s.Class, s.Taken)
+		}
+	}
+	return a.Tell(nil, "no change was found")
+}
+
+func classesTable(w io.Writer, raw json.RawMessage) error {
+	all, err := table.Decode[[]auditfile.Summary](raw)
+	if err != nil {
+		return err
+	}
+	table.Head(w, "CLASS", "LINES", "FIRST", "LAST", "IN FILE TOO")
+	for _, s := range all {
+		same := ""
+		if s.Same > 0 {
+			same = strconv.Itoa(s.Same)
+		}
+		table.Row(w, string(s.Class), strconv.Itoa(s.Lines), table.Seconds(s.First), table.Seconds(s.Last), same)
+	}
+	return nil
+}

@@ -1,0 +1,270 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/backupfile"
+)
+
+// backupCommand is theseus backup.
+func backupCommand(a *cli.App) *cobra.Command {
+	return cli.Group("backup", "Back up the cluster's records, and restore them into a new cluster",
+		backupCreateCommand(a),
+		a.Reader("list", "Show the backups on all members, the newest first", backupsTable, "backups"),
+		backupGetCommand(a),
+		cli.Leaf("remove NAME", "Remove a backup from all members that have it", 1, 1, func(c *cobra.Command, args []string) error {
+			return a.With(c, func(api *client.Client) error {
+				_, err := api.Write(c.Context(), "DELETE", client.Path("backups", args[0]), nil, nil)
+				return a.Tell(err, "removed %s", args[0])
+			})
+		}),
+		backupVerifyCommand(a), restoreCommand(a))
+}
+
+func backupCreateCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("create", "Make a backup on the member that is asked", 0, 0, nil)
+	c.Long = c.Short + `.
+
+It holds profiles, users with the hashes of their passwords, and the history of
+upgrades. It holds no key of the cluster's CA and no tokens. It is stored in
+the data directory, below backups, and only its owner may read it. One more
+member keeps a copy.`
+	reason := c.Flags().String("reason", "", "reason, shown in the list of backups")
+	to := c.Flags().String("to", "", "download it into this file too (needs the role admin)")
+	over := overwriteFlag(c)
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if *to == "" {
+			if err := cli.Without(c, "without --to", "force"); err != nil {
+				return err
+			}
+		}
+		return a.With(c, func(api *client.Client) error {
+			if err := over.allows(*to); err != nil { // before a backup is made for it
+				return err
+			}
+			var raw json.RawMessage
+			if err := api.Backup(c.Context(), *reason, &raw); err != nil {
+				return err
+			}
+			b, err := table.Decode[model.Backup](raw)
+			if err == nil && *to != "" {
+				if err := fetchBackup(c.Context(), api, b.Name, *to); err != nil {
+					return &unfetchedError{err, b}
+				}
+			}
+			if err != nil {
+				return err
+			}
+			return a.Show(c, raw, backupTable)
+		})
+	}
+	return c
+}
+
+// unfetchedError is why a backup that was made did not come into a file.
+type unfetchedError struct {
+	error
+	made model.Backup
+}
+
+func (e *unfetchedError) Unwrap() error { return e.error }
+
+// Advice says where the backup is.
+func (e *unfetchedError) Advice() string {
+	return fmt.Sprintf("backup %s was made and is stored on %s; no file was written: `theseus backup get %s FILE` fetches it", e.made.Name, whereBackup(e.made), e.made.Name)
+}
+
+func backupGetCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("get NAME FILE", "Fetch a backup into a file, through any member", 2, 2, nil)
+	over := overwriteFlag(c)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		return a.With(c, func(api *client.Client) error {
+			if err := over.allows(args[1]); err != nil {
+				return err
+			}
+			return a.Tell(fetchBackup(c.Context(), api, args[0], args[1]), "wrote %s", args[1])
+		})
+	}
+	return c
+}
+
+// overwrite reports whether a backup may take the place of a file: that may be the only
+// copy of another one.
+type overwrite struct{ force bool }
+
+func overwriteFlag(c *cobra.Command) *overwrite {
+	var o overwrite
+	c.Flags().BoolVar(&o.force, "force", false, "overwrite the file if it exists")
+	return &o
+}
+
+func (o *overwrite) allows(file string) error {
+	if file == "" || o.force {
+		return nil
+	}
+	_, err := os.Lstat(file)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return err
+	}
+	return model.Problemf(model.Conflict, "%s exists: choose another name, or overwrite it with --force", file)
+}
+
+// fetchBackup gives a file its name when all of it has come and it reads.
+func fetchBackup(ctx context.Context, api *client.Client, name, file string) error {
+	tmp := filepath.Join(filepath.Dir(file), "."+filepath.Base(file)+".tmp")
+	err := durable.Create(tmp, 0o600, func(w io.Writer) error {
+		_, err := api.Download(ctx, client.Path("backups", name), w)
+		return err
+	})
+	if err == nil {
+		_, err = readBackup(tmp)
+	}
+	if err != nil {
+		return errors.Join(err, os.RemoveAll(tmp))
+	}
+	return durable.Rename(tmp, file)
+}
+
+func readBackup(path string) (model.BackupContents, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return model.BackupContents{}, err
+	}
+	defer f.Close()
+	return backupfile.Read(f, nil)
+}
+
+func backupVerifyCommand(a *cli.App) *cobra.Command {
+	return cli.Offline(cli.Leaf("verify FILE", "Read a backup to its end and check it, without a server", 1, 1, func(c *cobra.Command, args []string) error {
+		found, err := readBackup(args[0])
+		if err != nil {
+			return fmt.Errorf("%s: %w", args[0], err)
+		}
+		raw, err := json.Marshal(found)
+		if err != nil {
+			return err
+		}
+		return a.Show(c, raw, backedUpTable)
+	}))
+}
+
+func restoreCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("restore FILE", "Restore a backup into a new cluster", 1, 1, nil)
+	c.Long = c.Short + `.
+
+The cluster must be new: no profiles, no users but its first, no upgrades. Its
+records are replaced on all members at once, the users and their passwords too,
+and every login ends. It keeps its members and its CA, and gets a new id.`
+	yes := c.Flags().Bool("yes", false, "do not ask for confirmation")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		found, err := readBackup(args[0])
+		if err != nil {
+			return fmt.Errorf("%s: %w", args[0], err)
+		}
+		if !*yes {
+			if err := confirmed(a, c, found); err != nil {
+				return err
+			}
+		}
+		return a.With(c, func(api *client.Client) error { return restore(a, c, api, args[0]) })
+	}
+	return c
+}
+
+// confirmed asks the person at the keyboard, and is an error unless the answer is yes.
+func confirmed(a *cli.App, c *cobra.Command, found model.BackupContents) error {
+	yes, err := a.AskYes(c.Context(), fmt.Sprintf("Replace the records of this cluster by %s and %s of %s, version %s?",
+		model.Counted(found.Profiles, "profile"), model.Counted(found.Users, "user"), found.Header.Made, found.Header.Version))
+	if !yes && c.Context().Err() == nil {
+		return cli.Usage(c, errors.New("not restored: answer yes, or say --yes"))
+	}
+	return err
+}
+
+func restore(a *cli.App, c *cobra.Command, api *client.Client, path string) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	r, err := api.Restore(c.Context(), f, info.Size())
+	return a.Tell(err, "restored %s and %s; log in with the passwords of the backup", model.Counted(r.Profiles, "profile"), model.Counted(r.Users, "user"))
+}
+
+func backupsTable(w io.Writer, raw json.RawMessage) error {
+	list, err := table.Decode[model.BackupList](raw)
+	if err != nil {
+		return err
+	}
+	table.Head(w, "NAME", "MADE", "VERSION", "SIZE", "STORED ON", "BY", "REASON")
+	for _, b := range list.Backups {
+		table.Row(w, b.Name, table.Seconds(b.Made), b.Version, table.Size(b.Size), whereBackup(b), b.By, b.Reason)
+	}
+	for _, name := range list.Silent {
+		table.Row(w, name+" did not answer: its backups are not in this list")
+	}
+	return nil
+}
+
+func backupTable(w io.Writer, raw json.RawMessage) error {
+	b, err := table.Decode[model.Backup](raw)
+	if err != nil {
+		return err
+	}
+	table.Row(w, "name", b.Name)
+	table.Row(w, "made", table.Seconds(b.Made))
+	table.Row(w, "version", b.Version)
+	table.Row(w, "size", table.Size(b.Size))
+	table.Row(w, "sha256", b.SHA256+" (without the last line)")
+	table.Row(w, "stored on", whereBackup(b))
+	table.Optional(w, "no copy", b.Alone)
+	return nil
+}
+
+// whereBackup names the members that a backup lies on. An earlier build says one, by id.
+func whereBackup(b model.Backup) string {
+	if len(b.Copies) == 0 {
+		return b.Member
+	}
+	return strings.Join(b.Copies, ", ")
+}
+
+func backedUpTable(w io.Writer, raw json.RawMessage) error {
+	c, err := table.Decode[model.BackupContents](raw)
+	if err != nil {
+		return err
+	}
+	table.Row(w, "made", table.Seconds(c.Header.Made))
+	table.Row(w, "by", c.Header.By)
+	table.Row(w, "reason", c.Header.Reason)
+	table.Row(w, "cluster", c.Header.Cluster)
+	table.Row(w, "version", c.Header.Version)
+	table.Row(w, "profiles", strconv.Itoa(c.Profiles))
+	table.Row(w, "users", strconv.Itoa(c.Users))
+	table.Row(w, "records", strconv.Itoa(c.Records))
+	table.Row(w, "sha256", c.SHA256+" (without the last line)")
+	return nil
+}

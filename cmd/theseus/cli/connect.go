@@ -1,0 +1,161 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/model"
+)
+
+const environmentHelp = `Environment (the names of Digital Rebar, RS_..., are read after these):
+  THESEUS_ENDPOINT  URL of any member (default ` + defaultEndpoint + `); of several,
+                    with blanks or commas between, the next is used when one does not answer
+  THESEUS_KEY       user:password
+  THESEUS_TOKEN     a token, instead of the key
+  THESEUS_CA_CERT   file with the CA certificate of the cluster
+  THESEUS_CONTEXT   the cluster of a 'theseus login', instead of the current one;
+                    an endpoint that is given here goes before the current one
+  THESEUS_CATALOG   directory or address of the catalog that catalog: and item ask
+  THESEUS_TRUSTED_KEY, THESEUS_ALLOW_UNSIGNED
+                    whose signature is accepted, as --trusted-key (with commas
+                    between several) and --allow-unsigned say
+Every other flag has a variable too, which its help names: THESEUS_ON_FAILURE is
+--on-failure. A flag that is given goes before it; a list has commas.
+`
+
+const defaultEndpoint = "https://127.0.0.1:8092"
+
+// dial is the client to ask with, at the member that was named if one was.
+func (a *App) dial(ctx context.Context) (*client.Client, error) {
+	api, err := a.connect()
+	if err != nil || a.flags.via == "" {
+		return api, err
+	}
+	return api.Via(ctx, a.flags.via)
+}
+
+// connect makes the client that flags and environment ask for.
+func (a *App) connect() (*client.Client, error) {
+	conf := client.Config{Insecure: a.flags.insecure, Patience: a.Patience}
+	in, err := a.Context()
+	if err != nil {
+		return nil, err
+	}
+	all := in.Endpoints
+	if len(all) == 0 {
+		all = members(a.endpoint())
+	}
+	if len(all) > 0 {
+		conf.Endpoint, conf.Others = all[0], all[1:]
+	}
+	if err := a.login(&conf); err != nil {
+		return nil, err
+	}
+	if conf.Token == "" && conf.User == "" {
+		conf.Token = in.Token
+	}
+	if conf.CA, err = a.CACert(); err != nil {
+		return nil, err
+	}
+	if conf.CA == nil {
+		conf.CA = []byte(in.CA)
+	}
+	api, err := client.New(conf)
+	if err != nil {
+		return nil, a.badSetting(endpointSetting, err, a.endpoint(), endpointVariables()...)
+	}
+	return api, nil
+}
+
+// CACert is the CA certificate (PEM) that flags and environment name, or nil.
+func (a *App) CACert() ([]byte, error) {
+	file := a.flags.ca
+	if file == "" {
+		return nil, nil
+	}
+	pem, err := textfile.ReadArmored(file)
+	if err == nil && !x509.NewCertPool().AppendCertsFromPEM(pem) {
+		err = fmt.Errorf("no PEM certificate in %s", file)
+	}
+	if err != nil {
+		return nil, a.badSetting(caSetting, fmt.Errorf("read the CA certificate: %w", err), file, "THESEUS_CA_CERT")
+	}
+	return pem, nil
+}
+
+// setting is what an endpoint is reached with, and a person can be asked for again.
+type setting int
+
+const (
+	endpointSetting setting = iota
+	caSetting
+)
+
+// settingError says which one cannot be used.
+type settingError struct {
+	which setting
+	error
+}
+
+func (e *settingError) Unwrap() error { return e.error }
+
+// badSetting is a wrong usage.
+func (a *App) badSetting(which setting, err error, value string, variables ...string) error {
+	return &usageError{"theseus", &settingError{which, a.From(err, value, variables...)}}
+}
+
+// From adds to err which of the variables the value is from that it is about.
+func (a *App) From(err error, value string, variables ...string) error {
+	i := slices.IndexFunc(variables, func(name string) bool { return a.Env(name) == value })
+	if i < 0 {
+		return err
+	}
+	from := "; it is from " + variables[i]
+	var problem *model.Problem
+	if errors.As(err, &problem) && len(problem.Messages) > 0 { // people are shown its messages alone
+		named := *problem
+		named.Messages = slices.Clone(problem.Messages)
+		named.Messages[len(named.Messages)-1] += from
+		return &named
+	}
+	return fmt.Errorf("%w%s", err, from)
+}
+
+// members are the addresses in an endpoint that names several.
+func members(endpoint string) []string {
+	return strings.FieldsFunc(endpoint, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
+}
+
+func (a *App) endpoint() string { return cmp.Or(a.flags.endpoint, defaultEndpoint) }
+
+// login prefers what was typed, our own names to Digital Rebar's, and a token to a key.
+func (a *App) login(conf *client.Config) error {
+	if a.typed != "" {
+		conf.User, conf.Password, _ = strings.Cut(a.typed, ":")
+		return nil
+	}
+	for _, prefix := range []string{"THESEUS_", "RS_"} {
+		if conf.Token = strings.TrimSpace(string(textfile.Normalize([]byte(a.Env(prefix + "TOKEN"))))); conf.Token != "" {
+			return nil
+		}
+		key := a.Env(prefix + "KEY")
+		if key == "" {
+			continue
+		}
+		user, password, split := strings.Cut(key, ":")
+		if !split || user == "" {
+			return &usageError{"theseus", fmt.Errorf("%sKEY: expected user:password", prefix)}
+		}
+		conf.User, conf.Password = user, password
+		return nil
+	}
+	return nil
+}

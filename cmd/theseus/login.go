@@ -1,0 +1,267 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/contexts"
+	"github.com/theseusd/theseus/model"
+)
+
+// loginFlow is one run of the command.
+type loginFlow struct {
+	*cli.App
+	endpoint string
+	name     string // that the context is to have; "": not said
+	print    string // the fingerprint that its CA has to have; "": not said
+	user     string
+	ttl      time.Duration
+	book     contexts.Book // as it was before the first question
+	replace  bool          // the name may be taken from another cluster
+}
+
+// loginCommand is theseus login.
+func loginCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("login [URL]", "Log in to a cluster, and remember it", 0, 1, nil)
+	c.Long = c.Short + `.
+
+URL is that of any member. The command line remembers all members, so that it works when one is
+down, the CA of the cluster, and a token: not the password. --context names the cluster.
+
+At the first login you are asked whether the CA is the right one. Compare its fingerprint with
+that of tls/ca.pem in the data directory of a member. Without a terminal give --ca-fingerprint, or
+--ca-cert. The password is asked for, is that of THESEUS_KEY, or is the first line of stdin.`
+	l := loginFlow{App: a}
+	c.Flags().StringVar(&l.print, "ca-fingerprint", "", "SHA-256 of the cluster's CA certificate, in hexadecimal")
+	c.Flags().StringVar(&l.user, "user", "", "who logs in (default: that of THESEUS_KEY, who did so last, or admin)")
+	cli.DurationVar(c.Flags(), &l.ttl, "ttl", 8*time.Hour, "how long the login lasts, 30 days at most")
+	c.RunE = func(c *cobra.Command, args []string) (err error) {
+		if err := cli.Without(c, "with theseus login, which remembers whom to trust", "insecure", "via"); err != nil {
+			return err
+		}
+		if l.print != "" {
+			if err := cli.Without(c, "with --ca-fingerprint, which says whom to trust", "ca-cert"); err != nil {
+				return err
+			}
+			if l.print, err = fingerprint(l.print); err != nil {
+				return cli.Usage(c, err)
+			}
+		}
+		if l.ttl < time.Second {
+			return cli.Usage(c, fmt.Errorf("ttl %s: expected a second at least", l.ttl))
+		}
+		endpoints, name, err := a.Target(args...)
+		if err != nil {
+			return err
+		}
+		l.endpoint, l.name = strings.TrimRight(reachable(c.Context(), endpoints), "/"), name
+		if l.book, err = contexts.Read(contexts.Path(a.Env)); err != nil {
+			return err
+		}
+		return l.run(c)
+	}
+	return c
+}
+
+// reachable is the first member that responds, or the first of all: it is what is asked then, and says why not.
+func reachable(ctx context.Context, endpoints []string) string {
+	for _, e := range endpoints {
+		down := new(client.Unreachable)
+		if len(endpoints) == 1 {
+			break
+		}
+		if _, err := client.ShownCA(ctx, e); !errors.As(err, &down) {
+			return e
+		}
+	}
+	return endpoints[0]
+}
+
+func (l *loginFlow) run(c *cobra.Command) error {
+	ca, err := l.authority(c)
+	if err != nil {
+		return err
+	}
+	user, passwords, err := l.credentials(c.Context())
+	if err != nil {
+		return err
+	}
+	for _, password := range passwords {
+		err = l.runWith(c, ca, user, password)
+		if refused, is := errors.AsType[*model.Error](err); !is || refused.Code != http.StatusUnauthorized {
+			break
+		}
+	}
+	return err
+}
+
+func (l *loginFlow) runWith(c *cobra.Command, ca []byte, user, password string) error {
+	api, err := client.New(client.Config{Endpoint: l.endpoint, User: user, Password: password, CA: ca})
+	if err != nil {
+		return cli.Usage(c, err)
+	}
+	defer api.Close()
+	made, err := l.meet(c.Context(), api, contexts.Context{Name: l.called(), Endpoints: []string{l.endpoint}, CA: string(ca), User: user})
+	if err != nil {
+		return err
+	}
+	if err := l.mayName(c, made); err != nil {
+		return err
+	}
+	return l.remember(c.Context(), api, made)
+}
+
+// credentials are those of the environment, or what an operator types.
+func (l *loginFlow) credentials(ctx context.Context) (user string, passwords []string, err error) {
+	if key := cmp.Or(l.Env("THESEUS_KEY"), l.Env("RS_KEY")); key != "" {
+		name, password, _ := strings.Cut(key, ":")
+		if l.user == "" || l.user == name {
+			return name, []string{password}, nil
+		}
+	}
+	if user = l.user; user == "" {
+		user = "admin"
+		if known, err := l.book.Named(l.called()); err == nil && known.User != "" {
+			user = known.User
+		}
+		if l.InTerminal {
+			if user, err = l.Ask(ctx, "User", user); err != nil {
+				return "", nil, err
+			}
+		}
+	}
+	passwords, err = l.ExistingSecret(ctx, "Password of "+user)
+	return user, passwords, err
+}
+
+// meet adds what is to be known of the cluster.
+func (l *loginFlow) meet(ctx context.Context, api *client.Client, made contexts.Context) (contexts.Context, error) {
+	var info model.Info
+	if _, err := api.Read(ctx, "info", nil, &info); err != nil {
+		return made, err
+	}
+	made.Cluster = info.HaID
+	var peers []model.Peer
+	if _, err := api.Read(ctx, "system/consensus/peers", nil, &peers); err != nil {
+		return made, err
+	}
+	made.Meet(peers)
+	if made.CA == "" {
+		return made, nil
+	}
+	var all []model.CA // two while one is being replaced
+	if _, err := api.Read(ctx, "system/consensus/ca", nil, &all); err != nil {
+		return made, err
+	}
+	for _, one := range all {
+		if !strings.Contains(made.CA, strings.TrimSpace(one.Certificate)) {
+			made.CA = strings.TrimSpace(made.CA) + "\n" + one.Certificate
+		}
+	}
+	return made, nil
+}
+
+// mayName has an operator say whether the name of another cluster may be taken from it.
+func (l *loginFlow) mayName(c *cobra.Command, made contexts.Context) error {
+	taken := confirmReplace(&l.book, made)
+	if taken == nil || !l.InTerminal {
+		return taken
+	}
+	l.Tell(nil, "%v", taken)
+	yes, err := l.AskYes(c.Context(), fmt.Sprintf("Replace it, so that %s is %s from now on?", made.Name, l.endpoint))
+	l.replace = yes
+	if err != nil || !yes {
+		return errorOr(err, errKept)
+	}
+	return nil
+}
+
+// confirmReplace refuses a name by which another cluster is known.
+func confirmReplace(b *contexts.Book, made contexts.Context) error {
+	known, err := b.Named(made.Name)
+	if err != nil || known.Same(made) {
+		return nil
+	}
+	return model.Problemf(model.Refused, "context %s is another cluster, %s: name this one by --context, or run `theseus context delete %s` first",
+		made.Name, strings.Join(known.Endpoints, " "), made.Name)
+}
+
+// remember gets a token, once the file for it can be written.
+func (l *loginFlow) remember(ctx context.Context, api *client.Client, made contexts.Context) error {
+	path := contexts.Path(l.Env)
+	if err := contexts.Change(path, func(*contexts.Book) error { return nil }); err != nil {
+		return err
+	}
+	made.Expires = time.Now().Add(l.ttl).UTC().Format(time.RFC3339)
+	var token struct{ Token string }
+	if _, err := api.Read(ctx, client.Path("users", made.User, "token"), url.Values{"ttl": {strconv.Itoa(int(l.ttl / time.Second))}}, &token); err != nil {
+		return unrecorded(err)
+	}
+	made.Token = token.Token
+	err := contexts.Change(path, func(b *contexts.Book) error {
+		if taken := confirmReplace(b, made); taken != nil && !l.replace {
+			return taken
+		}
+		b.Put(made)
+		return nil
+	})
+	if err != nil {
+		return errors.Join(err, revoke(context.WithoutCancel(ctx), made))
+	}
+	members := "1 member"
+	if n := len(made.Endpoints); n != 1 {
+		members = fmt.Sprintf("%d members", n)
+	}
+	l.Tell(nil, "logged in to %s as %s until %s; it has %s", made.Name, made.User, made.Expires, members)
+	if unused := l.Unused(made); unused != "" {
+		l.Tell(nil, "%s is the current context, but %s", made.Name, unused)
+	}
+	return nil
+}
+
+// unrecorded says how to do without a token that could not be put on record.
+func unrecorded(err error) error {
+	if cli.Answered(model.Unavailable, http.StatusServiceUnavailable)(err) {
+		return &leaderlessError{err}
+	}
+	return err
+}
+
+// leaderlessError is why there is no token: only a leader can put it on record.
+type leaderlessError struct{ error }
+
+func (e *leaderlessError) Unwrap() error { return e.error }
+
+// Advice is a login that needs no leader.
+func (e *leaderlessError) Advice() string {
+	return "a login needs a leader; until there is one, give each command the password: `THESEUS_KEY=user:password theseus ...`"
+}
+
+// called is the name of the context: what was said, what it was called before, or the host.
+func (l *loginFlow) called() string {
+	if known := l.book.Of(l.endpoint); l.name == "" && known != nil {
+		return known.Name
+	}
+	host := l.endpoint
+	if u, err := url.Parse(l.endpoint); err == nil {
+		host = u.Hostname()
+	}
+	return cmp.Or(l.name, host)
+}
+
+// errUntrusted is returned when an operator does not trust the CA.
+var errUntrusted = errors.New("the CA of the cluster is not trusted: nothing was sent")
+
+// errKept is returned when an operator keeps a context.
+var errKept = errors.New("not logged in: give this cluster another name by --context")

@@ -1,0 +1,149 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/table"
+	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/model"
+)
+
+// profilesCommand takes arguments in the shapes of Digital Rebar's client.
+// Command is theseus profiles.
+func profilesCommand(a *cli.App) *cobra.Command {
+	does := func(do func(*cli.App, *cobra.Command, []string) error) func(*cobra.Command, []string) error {
+		return func(c *cobra.Command, args []string) error { return do(a, c, args) }
+	}
+	return cli.Group("profiles", "Named sets of parameters",
+		a.Reader("list", "Show every profile", profileList, "profiles"),
+		cli.Leaf("show NAME", "Show a profile", 1, 1, func(c *cobra.Command, args []string) error {
+			return a.Read(c, table.Record, client.Path("profiles", args[0]))
+		}),
+		cli.Leaf("create JSON|NAME|-", "Create a profile of JSON (- reads it from stdin), or an empty one", 1, 1, does(createProfile)),
+		cli.Leaf("set NAME param KEY to VALUE", "Set a param; VALUE is JSON, or else text", 5, 5, does(setParam)),
+		cli.Leaf("get NAME param KEY", "Show a param; null when it is not set", 3, 3, func(c *cobra.Command, args []string) error {
+			if err := word(c, args, 1, "param"); err != nil {
+				return err
+			}
+			return a.Read(c, table.Value, client.ParamPath(args[0], args[2]))
+		}),
+		cli.Leaf("params NAME [JSON]", "Show all params, or replace them (- reads JSON from stdin)", 1, 2, does(params)),
+		cli.Leaf("destroy NAME", "Delete a profile", 1, 1, func(c *cobra.Command, args []string) error {
+			return a.With(c, func(api *client.Client) error {
+				_, err := api.Write(c.Context(), "DELETE", client.Path("profiles", args[0]), nil, nil)
+				return a.Tell(err, "deleted profile %s", args[0])
+			})
+		}))
+}
+
+// word checks the fixed word at place i.
+func word(c *cobra.Command, args []string, i int, want string) error {
+	if args[i] != want {
+		return cli.Usage(c, fmt.Errorf("%q: expected the word %s; %s", args[i], want, c.UseLine()))
+	}
+	return nil
+}
+
+func createProfile(a *cli.App, c *cobra.Command, args []string) error {
+	body, err := textfile.Decode([]byte(args[0]))
+	if err != nil {
+		return cli.Usage(c, fmt.Errorf("read the argument: %w", err))
+	}
+	if args[0] != "-" && !bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
+		if isFileName(args[0]) {
+			return cli.Usage(c, fmt.Errorf(`%.200q looks like a file: give its JSON on stdin, as in theseus profiles create - < FILE; for a profile of that name give {"Name":"NAME"}`, args[0]))
+		}
+		body, _ = json.Marshal(map[string]string{"Name": args[0]}) // strings always marshal
+	}
+	return writeProfile(a, c, client.Path("profiles"), body)
+}
+
+func isFileName(arg string) bool {
+	return slices.Contains([]string{".json", ".yaml", ".yml"}, strings.ToLower(filepath.Ext(arg)))
+}
+
+func setParam(a *cli.App, c *cobra.Command, args []string) error {
+	if err := word(c, args, 1, "param"); err != nil {
+		return err
+	}
+	if err := word(c, args, 3, "to"); err != nil {
+		return err
+	}
+	body, err := textfile.Decode([]byte(args[4]))
+	if err != nil {
+		return cli.Usage(c, fmt.Errorf("read the value: %w", err))
+	}
+	if args[4] != "-" && !json.Valid(body) {
+		body, _ = json.Marshal(args[4]) // strings always marshal
+	}
+	return send(a, c, client.ParamPath(args[0], args[2]), body, table.Value)
+}
+
+func params(a *cli.App, c *cobra.Command, args []string) error {
+	path := client.Path("profiles", args[0], "params")
+	if len(args) == 1 {
+		return a.Read(c, table.Fields, path)
+	}
+	if isFileName(args[1]) {
+		return cli.Usage(c, fmt.Errorf("%.200q looks like a file: give its JSON on stdin, as in theseus profiles params NAME - < FILE", args[1]))
+	}
+	return writeProfile(a, c, path, json.RawMessage(args[1]))
+}
+
+func writeProfile(a *cli.App, c *cobra.Command, path string, body json.RawMessage) error {
+	return send(a, c, path, body, table.Fields)
+}
+
+// stdinLimit is well over the API's limit for a body: JSON is sent without its indentation.
+const stdinLimit = 16 << 20
+
+// send posts body, which "-" takes from stdin, and shows the answer.
+func send(a *cli.App, c *cobra.Command, path string, body json.RawMessage, t table.Rows) error {
+	source, in := "the argument", io.Reader(bytes.NewReader(body))
+	if string(body) == "-" {
+		source, in = "stdin", a.Stdin
+	}
+	body, err := textfile.Read(in, stdinLimit)
+	if err == nil {
+		err = strictjson.Check(body)
+	}
+	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
+		return fmt.Errorf("read stdin: %w", err)
+	}
+	if err != nil {
+		return cli.Usage(c, fmt.Errorf("read %s as JSON: %w", source, err))
+	}
+	return a.With(c, func(api *client.Client) error {
+		var raw json.RawMessage
+		if _, err := api.Write(c.Context(), "POST", path, body, &raw); err != nil {
+			return err
+		}
+		return a.Show(c, raw, t)
+	})
+}
+
+func profileList(w io.Writer, raw json.RawMessage) error {
+	all, err := table.Decode[[]model.Profile](raw)
+	if err != nil {
+		return err
+	}
+	table.Head(w, "NAME", "PARAMS", "READ-ONLY", "DESCRIPTION")
+	for _, p := range all {
+		table.Row(w, p.Name, strconv.Itoa(len(p.Params)), table.Yes(p.ReadOnly), p.Description)
+	}
+	return nil
+}

@@ -1,0 +1,14 @@
+package main
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/upgrade"
+)
+
+// serviceCommand is theseus service.
+func serviceCommand(a *cli.App) *cobra.Command {
+	return cli.Group("service", "Adopt and inspect the services that Theseus upgrades", serviceInitCommand(a), serviceAdoptCommand(a),
+		serviceListCommand(a), serviceShowCommand(a), upgrade.RestartCommand(a), serviceReleaseCommand(a))
+}

@@ -1,0 +1,167 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/host/shell"
+	"github.com/theseusd/theseus/staging"
+)
+
+const rootUsage = "directory to put before every host path, as theseusd --service-root does"
+
+func serviceAdoptCommand(a *cli.App) *cobra.Command {
+	var keys []string
+	var root string
+	var yes bool
+	c := cli.Leaf("adopt PACKAGE", "Put a service that runs on this host under Theseus's control", 1, 1, func(c *cobra.Command, args []string) error {
+		options, err := adoptOptions(root, keys)
+		if err != nil {
+			return err
+		}
+		plans, skipped, err := planAdoption(c.Context(), args[0], options)
+		if err != nil {
+			return err
+		}
+		for _, name := range skipped {
+			a.Tell(nil, "%s is left out: none of its paths exists on this host", name)
+		}
+		if !yes {
+			if err := confirmAdoption(c, a, plans, root); err != nil {
+				return err
+			}
+		}
+		for _, plan := range plans {
+			done, err := plan.Adopt(c.Context())
+			if err != nil {
+				return err
+			}
+			a.Tell(nil, "adopted %s %s; nothing was restarted", plan.Manifest.Name, done.Version)
+			for _, note := range done.Notes {
+				a.Tell(nil, "%s", note)
+			}
+		}
+		return nil
+	})
+	c.Long = `Put a service that runs on this host under Theseus's control. Run it once on each host, as root
+if the service is a systemd unit. It needs no login.
+
+The paths that the package's manifest names become links to a copy of the installed files,
+which is the first version to roll back to. Nothing is restarted. Repeat the command to finish an
+interrupted adoption, or to allow other paths, another unit, user, commands or keys.`
+	c.Flags().StringArrayVar(&keys, "trusted-key", nil, "public key, or file with one, that may sign this service's packages (repeatable; default: the keys of the last adoption, else those of /etc/theseus/config.yaml)")
+	c.Flags().StringVar(&root, "root", "", rootUsage)
+	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
+	return cli.Offline(c)
+}
+
+func adoptOptions(root string, keys []string) (o host.AdoptOptions, err error) {
+	o.Root = root
+	if info, err := os.Stat(root); root != "" && (err != nil || !info.IsDir()) {
+		return o, fmt.Errorf("--root %s is not a directory", root)
+	}
+	trust, err := staging.LoadTrust(keys, false)
+	if err != nil {
+		return o, err
+	}
+	o.Keys = trust.Keys()
+	config, err := readMemberConfig(root)
+	if len(keys) == 0 && err == nil {
+		o.DefaultKeys, err = config.keys()
+	}
+	if len(keys) == 0 && err != nil {
+		return o, fmt.Errorf("read the trusted keys of theseusd: %w; or name them with --trusted-key", err)
+	}
+	if o.Member = config.Name; o.Member == "" {
+		o.Member, _ = os.Hostname()
+	}
+	return o, nil
+}
+
+func planAdoption(ctx context.Context, path string, o host.AdoptOptions) (plans []host.Plan, skipped []string, err error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, nil, fmt.Errorf("open the package: %w", err)
+	}
+	if !info.Mode().IsRegular() {
+		return nil, nil, fmt.Errorf("%s is not a file: name the package that `theseus package build` wrote", path)
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, nil, fmt.Errorf("open the package: %w", err)
+	}
+	defer f.Close()
+	return host.PlanAdoption(ctx, f, info.Size(), o)
+}
+
+func confirmAdoption(c *cobra.Command, a *cli.App, plans []host.Plan, root string) error {
+	for _, plan := range plans {
+		for _, line := range describeAdoption(plan, strings.TrimSuffix(root, "/")) {
+			a.Tell(nil, "%s", line)
+		}
+	}
+	yes, err := a.AskYes(c.Context(), "Adopt? Nothing is restarted.")
+	if !yes && c.Context().Err() == nil {
+		return cli.Usage(c, errors.New("nothing was adopted: answer yes, or add --yes"))
+	}
+	return err
+}
+
+// describeAdoption lists what an operator allows by an adoption.
+func describeAdoption(p host.Plan, root string) []string {
+	m := p.Manifest
+	lines := []string{"service " + m.Name}
+	add := func(label, text string) { lines = append(lines, labelled(label, text)) }
+	for _, path := range m.Paths {
+		if slices.Contains(p.Absent, path) {
+			path += " (does not exist yet)"
+		}
+		add("becomes a link", root+path)
+	}
+	if m.Unit != "" {
+		add("unit", m.Unit)
+	}
+	if len(p.Keys) == 0 {
+		add("trusted keys", "those of theseusd; the signature of this package was not checked")
+	} else {
+		add("trusted keys", strings.Join(p.Keys, ", ")+"; this package is signed by "+p.Signer)
+	}
+	user, _ := shell.LookupUser(p.RunAs) // the plan has checked it
+	add("commands run as", user.Name)
+	for _, name := range slices.Sorted(maps.Keys(m.Commands)) {
+		lines = append(lines, commandLines(string(name), m.Commands[name])...)
+	}
+	return lines
+}
+
+func labelled(label, text string) string { return fmt.Sprintf("  %-17s%s", label+":", text) }
+
+// commandLines returns the lines of a command, aligned after its name. Characters that could hide
+// a part of the command are shown as escape sequences.
+func commandLines(name, command string) (lines []string) {
+	prefix := labelled(name, "")
+	for line := range strings.SplitSeq(strings.Trim(command, " \t\n"), "\n") {
+		var b strings.Builder
+		for _, r := range line {
+			if r == '\t' || unicode.IsPrint(r) {
+				b.WriteRune(r)
+			} else {
+				b.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
+			}
+		}
+		lines = append(lines, prefix+b.String())
+		prefix = strings.Repeat(" ", len(prefix))
+	}
+	return lines
+}

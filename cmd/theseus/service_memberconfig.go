@@ -1,0 +1,64 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/staging"
+)
+
+// memberConfig is what an adoption takes from the configuration file of theseusd.
+type memberConfig struct {
+	Name        string    `yaml:"name"`
+	TrustedKeys yaml.Node `yaml:"trusted-key"` // one or a list
+
+	root, path string
+}
+
+// readMemberConfig reads the default configuration file. It is empty if this user has none to read.
+func readMemberConfig(root string) (c memberConfig, err error) {
+	if root != "" {
+		if c.root, err = filepath.Abs(root); err != nil {
+			return c, err
+		}
+	}
+	c.path = c.root + "/etc/theseus/config.yaml"
+	raw, err := textfile.ReadFile(c.path, textfile.Limit)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+		return c, nil
+	}
+	if err == nil && yaml.Unmarshal(raw, &c) != nil { // its error may quote a secret
+		err = fmt.Errorf("%s cannot be read: see `theseusd check-config`", c.path)
+	}
+	return c, err
+}
+
+// keys returns the trusted keys. It fails if the member's user could have chosen them.
+func (c memberConfig) keys() ([]string, error) {
+	var given []string
+	for _, node := range append([]*yaml.Node{&c.TrustedKeys}, c.TrustedKeys.Content...) {
+		if node.Kind != yaml.ScalarNode || node.ShortTag() == "!!null" {
+			continue
+		}
+		given = append(given, node.Value)
+		files := []string{c.path}
+		if _, err := os.Stat(node.Value); err == nil {
+			whole, _ := filepath.Abs(node.Value)
+			files = append(files, whole)
+		}
+		for _, file := range files {
+			if err := host.CheckProtected(c.root, file); err != nil {
+				return nil, err
+			}
+		}
+	}
+	trust, err := staging.LoadTrust(given, false)
+	return trust.Keys(), err
+}

@@ -1,0 +1,168 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/table"
+	upgradecmd "github.com/theseusd/theseus/cmd/theseus/upgrade"
+	"github.com/theseusd/theseus/model"
+)
+
+// overview is what the command prints as JSON.
+type overview struct {
+	Version   string          `json:"version"` // of the cluster
+	Leader    string          `json:"leader"`  // "": nobody leads, as far as the member that answers knows
+	Voters    int             `json:"voters"`
+	Answering int             `json:"answering"` // of the voters
+	Quorum    int             `json:"quorum"`
+	Members   []member        `json:"members"`
+	Upgrade   *upgradeSummary `json:"upgrade"` // null: there is none
+	Issues    []string        `json:"issues"`
+
+	missing []string // voters that do not answer, or cannot do their part
+}
+
+type member struct {
+	Name    string `json:"name"`
+	Version string `json:"version"`
+	Role    string `json:"role"`
+	Ready   bool   `json:"ready"`            // as its /readyz: it answers, and there is a leader
+	Reason  string `json:"reason,omitempty"` // why it is not
+	Step    string `json:"step,omitempty"`   // of the upgrade
+}
+
+type upgradeSummary struct {
+	To       string   `json:"to"`
+	Status   string   `json:"status"`
+	Progress int      `json:"progress"` // per cent
+	Doing    string   `json:"doing,omitempty"`
+	Waits    string   `json:"waiting-for,omitempty"`
+	Choices  []string `json:"choices,omitempty"`
+
+	standing string // the status for a person
+}
+
+// statusCommand is theseus status.
+func statusCommand(a *cli.App) *cobra.Command {
+	c := cli.Leaf("status", "Show the cluster, its members and its upgrade on one screen", 0, 0, nil)
+	follow := upgradecmd.FollowFlags(a, c)
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if followed, err := follow(c); followed || err != nil {
+			return err
+		}
+		return a.With(c, func(api *client.Client) error {
+			o, err := look(c, a, api)
+			if err != nil {
+				return err
+			}
+			raw, err := json.Marshal(o)
+			if err != nil {
+				return err
+			}
+			err = a.Show(c, raw, func(w io.Writer, _ json.RawMessage) error { o.print(w); return nil })
+			return errors.Join(err, o.lost())
+		})
+	}
+	return c
+}
+
+func look(c *cobra.Command, a *cli.App, api *client.Client) (o overview, err error) {
+	var info model.Info
+	if _, err := api.Read(c.Context(), "info", nil, &info); err != nil {
+		return o, err
+	}
+	var peers []model.Peer
+	if _, err := api.Read(c.Context(), "system/consensus/peers", nil, &peers); err != nil {
+		return o, err
+	}
+	a.Remember(peers)
+	o.Version, o.Issues = info.ClusterVersion, append([]string{}, info.Errors...)
+	up, err := api.Upgrade(c.Context(), false)
+	var refused *model.Error
+	if errors.As(err, &refused) && refused.Code == http.StatusNotFound {
+		o.count(peers, nil)
+		return o, nil
+	}
+	if err != nil {
+		return o, err
+	}
+	o.count(peers, up.Nodes)
+	o.Upgrade = &upgradeSummary{To: up.To, Status: up.Status, Progress: up.Progress, Doing: cmp.Or(up.FinalState, up.WorkingState),
+		standing: client.Standing(up.Status, up.Outcome, up.AskedBy)}
+	if up.WaitingFor != nil {
+		o.Upgrade.Waits, o.Upgrade.Choices = up.WaitingFor.What, up.WaitingFor.Choices
+	}
+	return o, nil
+}
+
+// count adds the members, each with its step in the upgrade.
+func (o *overview) count(peers []model.Peer, nodes []client.Node) {
+	o.Members = []member{}
+	led := slices.ContainsFunc(peers, func(p model.Peer) bool { return p.Leader })
+	for _, p := range peers {
+		m := member{Name: cmp.Or(p.Name, p.ConsensusID), Version: p.Version, Role: "observer", Ready: led && !p.Offline, Reason: p.Reason}
+		if p.Voter {
+			m.Role = "voter"
+			o.Voters++
+		}
+		if p.Voter && !p.Offline {
+			o.Answering++
+		} else if p.Voter {
+			o.missing = append(o.missing, m.Name)
+		}
+		if p.Leader {
+			m.Role, o.Leader = "leader", m.Name
+		}
+		if i := slices.IndexFunc(nodes, func(n client.Node) bool { return n.ID == p.ConsensusID }); i >= 0 {
+			m.Step = nodes[i].Step
+		}
+		o.Members = append(o.Members, m)
+	}
+	slices.SortFunc(o.Members, func(a, b member) int { return cmp.Compare(a.Name, b.Name) })
+	o.Quorum = o.Voters/2 + 1
+}
+
+// lost is the error of a cluster in which nobody can be elected. An election in progress is none.
+func (o *overview) lost() error {
+	if o.Leader != "" || o.Answering >= o.Quorum {
+		return nil
+	}
+	return model.Problemf(model.Unavailable, "the quorum is lost, and nothing can be written: %d of %d voters answer, and it takes %d. "+
+		"Start the members that are down: %s. If they are lost for good, recover the quorum (docs/recovery.md)",
+		o.Answering, o.Voters, o.Quorum, strings.Join(o.missing, ", "))
+}
+
+func (o *overview) print(w io.Writer) {
+	table.Row(w, "cluster", fmt.Sprintf("%s, %d of %d voters answer, a quorum is %d", o.Version, o.Answering, o.Voters, o.Quorum))
+	table.Row(w, "leader", cmp.Or(o.Leader, "none"))
+	if u := o.Upgrade; u == nil {
+		table.Row(w, "upgrade", "none")
+	} else {
+		table.Row(w, "upgrade", fmt.Sprintf("to %s: %s, %d %%", u.To, u.standing, u.Progress))
+		table.Said(w, "now", u.Doing)
+		table.Said(w, "waits for", u.Waits)
+		table.Said(w, "you can", u.Choices...)
+	}
+	table.Said(w, "issue", o.Issues...)
+	table.Row(w, "")
+	columns := []string{"MEMBER", "VERSION", "ROLE", "READY", "STEP"}
+	if o.Upgrade == nil {
+		columns = columns[:4]
+	}
+	table.Row(w, columns...)
+	for _, m := range o.Members {
+		cells := []string{m.Name, m.Version, m.Role, cmp.Or(m.Reason, table.Yes(m.Ready)), m.Step}
+		table.Row(w, cells[:len(columns)]...)
+	}
+}

@@ -1,0 +1,113 @@
+package main
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/textfile"
+)
+
+// certFiles are a certificate, with those that lead from it to its CA, and its private key (PEM).
+type certFiles struct {
+	Cert, Key string
+	Host      string // by which clients reach this member: the certificate has to name it
+}
+
+// timeError is of a certificate that is good but for the time.
+type timeError struct{ error }
+
+// Check is what speaks against the files, whatever the time.
+func (f certFiles) Check() error {
+	if f.Cert == "" {
+		return nil
+	}
+	_, err := f.read()
+	return err
+}
+
+func (f certFiles) read() (*tls.Certificate, error) {
+	if err := f.closed(); err != nil {
+		return nil, fmt.Errorf("read --api-key %s: %w", f.Key, err)
+	}
+	pair, err := f.load()
+	if err != nil {
+		return nil, fmt.Errorf("read --api-cert %s with --api-key %s: %w", f.Cert, f.Key, err)
+	}
+	if err := serves(pair.Leaf, f.Host); err != nil {
+		return nil, fmt.Errorf("read --api-cert %s: %w", f.Cert, err)
+	}
+	return &pair, nil
+}
+
+func (f certFiles) load() (tls.Certificate, error) {
+	cert, err := textfile.ReadArmored(f.Cert)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	key, err := textfile.ReadArmored(f.Key)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(cert, key)
+}
+
+// closed fails if others than the owner and the group may reach the key.
+func (f certFiles) closed() error {
+	info, err := os.Stat(f.Key)
+	if err == nil && info.Mode().Perm()&0o007 != 0 {
+		return fmt.Errorf("every user of this machine may reach it: run `chmod o= %s`, and replace the key if somebody may have read it", f.Key)
+	}
+	return err
+}
+
+// serves fails if clients would refuse c of a server that they reach by host.
+func serves(c *x509.Certificate, host string) error {
+	if uses := c.ExtKeyUsage; len(uses) > 0 && !slices.Contains(uses, x509.ExtKeyUsageServerAuth) && !slices.Contains(uses, x509.ExtKeyUsageAny) {
+		return errors.New("it is not for servers: its extended key usage lacks serverAuth")
+	}
+	if c.VerifyHostname(host) == nil {
+		return nil
+	}
+	named := slices.Clone(c.DNSNames)
+	for _, ip := range c.IPAddresses {
+		named = append(named, ip.String())
+	}
+	return fmt.Errorf("it does not name %s, by which clients reach this member: it names %s. Get one that does, or set --advertise to a name that it has",
+		host, strings.Join(named, ", "))
+}
+
+// inTime fails if clients would refuse c now.
+func (f certFiles) inTime(c *x509.Certificate, now time.Time) error {
+	switch {
+	case now.After(c.NotAfter):
+		return timeError{fmt.Errorf("read --api-cert %s: it expired at %s: clients refuse it", f.Cert, stamp(c.NotAfter))}
+	case now.Before(c.NotBefore):
+		return timeError{fmt.Errorf("read --api-cert %s: it begins at %s, and the clock of this machine says %s", f.Cert, stamp(c.NotBefore), stamp(now))}
+	}
+	return nil
+}
+
+func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// Secrets are the paths that no program of a package may read. Behind a link there are often
+// earlier keys beside the current one.
+func (f certFiles) Secrets() []string {
+	if f.Key == "" {
+		return nil
+	}
+	all := []string{f.Key}
+	if to, err := os.Readlink(f.Key); err == nil {
+		if !filepath.IsAbs(to) {
+			to = filepath.Join(filepath.Dir(f.Key), to)
+		}
+		all = append(all, filepath.Dir(to))
+	}
+	return all
+}

@@ -1,0 +1,50 @@
+package main
+
+import (
+	"os"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/theseusd/theseus/internal/fault"
+)
+
+// faultAtStart ends the process with FAULT=exit-early and hangs with FAULT=hang-early, before
+// anything is opened: the clients that have come meanwhile lose nothing.
+func faultAtStart() {
+	switch {
+	case fault.Is("exit-early"):
+		os.Exit(4)
+	case fault.Is("hang-early"):
+		select {}
+	}
+}
+
+// faultWhenServing ends the process with FAULT=exit, panic or segv.
+func faultWhenServing() {
+	switch {
+	case fault.Is("exit"):
+		os.Exit(3)
+	case fault.Is("panic"):
+		go func() { panic("this build was made with FAULT=panic") }()
+	case fault.Is("segv"):
+		syscall.Kill(os.Getpid(), syscall.SIGSEGV)
+		select {}
+	}
+}
+
+// hangsAt is when a build with FAULT=hang-late hangs.
+var hangsAt atomic.Pointer[time.Time]
+
+// faultInLoop hangs with FAULT=hang-late, some seconds after the member has joined: its
+// main loop does, while its process lives and its sockets stay open.
+func faultInLoop() {
+	if !fault.Is("hang-late") {
+		return
+	}
+	at := time.Now().Add(2 * time.Second)
+	hangsAt.CompareAndSwap(nil, &at)
+	if time.Now().After(*hangsAt.Load()) {
+		select {}
+	}
+}

@@ -1,0 +1,143 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"log/slog"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	queueLines = 8192
+	queueBytes = 4 << 20
+	// flushLimit is how long the end of a process waits for whoever reads its log.
+	flushLimit = 200 * time.Millisecond
+)
+
+// logQueue is a log whose reader may be slow, stand still or be gone: whoever writes
+// a line never waits for it. Lines without room, and lines that could not be written,
+// are dropped and counted, and the log says how many once it can.
+type logQueue struct {
+	out     io.Writer
+	lines   chan entry
+	bytes   atomic.Int64 // in lines
+	dropped atomic.Int64 // since the last line that found room
+	lost    atomic.Int64 // in all: dropped, or not written
+	notice  atomic.Pointer[slog.Handler]
+	trouble atomic.Pointer[string] // what keeps lines from being read; nil: nothing
+}
+
+const unread = "its log is not read fast enough, and lines are dropped: check the program that reads it"
+
+type entry struct {
+	text    []byte
+	dropped int64         // lines before this one
+	flushed chan struct{} // closed when everything before was written; such a line has no text
+}
+
+// newLogQueue is a log to out.
+func newLogQueue(out io.Writer) *logQueue {
+	q := &logQueue{out: out, lines: make(chan entry, queueLines)}
+	q.Notice(slog.NewTextHandler(out, nil))
+	go q.run()
+	return q
+}
+
+// Notice sets the format in which q says that lines are missing. h must write to
+// where q does, and not to q.
+func (q *logQueue) Notice(h slog.Handler) { q.notice.Store(&h) }
+
+// Write takes one line, or drops it. It never waits and never fails.
+func (q *logQueue) Write(line []byte) (int, error) {
+	n := int64(len(line))
+	if q.bytes.Add(n) <= queueBytes {
+		l := entry{text: bytes.Clone(line), dropped: q.dropped.Swap(0)}
+		select {
+		case q.lines <- l:
+			return len(line), nil
+		default:
+			q.dropped.Add(l.dropped)
+		}
+	}
+	q.bytes.Add(-n)
+	q.dropped.Add(1)
+	q.lost.Add(1)
+	q.blame(unread)
+	return len(line), nil
+}
+
+func (q *logQueue) blame(trouble string) { q.trouble.Store(&trouble) }
+
+// Issues are what people should know of the log, which cannot say it. It may be called
+// at any time.
+func (q *logQueue) Issues() []string {
+	if trouble := q.trouble.Load(); trouble != nil {
+		return []string{*trouble}
+	}
+	return nil
+}
+
+// Lost is how many lines were dropped or could not be written so far.
+func (q *logQueue) Lost() int64 { return q.lost.Load() }
+
+// Flush returns when everything that was written to q has been read, or after
+// flushLimit.
+func (q *logQueue) Flush() {
+	limit := time.After(flushLimit)
+	l := entry{flushed: make(chan struct{})}
+	select {
+	case q.lines <- l:
+	case <-limit:
+		return
+	}
+	select {
+	case <-l.flushed:
+	case <-limit:
+	}
+}
+
+// run writes line after line until the process ends.
+func (q *logQueue) run() {
+	missing := int64(0) // lines that the log does not say yet are missing
+	for l := range q.lines {
+		missing = q.tell(missing + l.dropped)
+		if l.flushed == nil {
+			missing += q.write(l.text)
+		}
+		if len(q.lines) == 0 && missing == 0 {
+			missing = q.tell(q.dropped.Swap(0)) // there may be no next line for long
+		}
+		if l.flushed != nil {
+			close(l.flushed)
+		}
+	}
+}
+
+// write returns how many lines are missing by it.
+func (q *logQueue) write(line []byte) (missing int64) {
+	if _, err := q.out.Write(line); err != nil {
+		missing = 1
+		q.lost.Add(1)
+		q.blame("its log cannot be written, and lines are lost: " + err.Error() + "; restart this member with a log that is read")
+	} else {
+		q.trouble.Store(nil)
+	}
+	q.bytes.Add(-int64(len(line)))
+	return missing
+}
+
+// tell logs that lines are missing, and returns how many are still to be told.
+func (q *logQueue) tell(missing int64) int64 {
+	h := *q.notice.Load()
+	if missing == 0 || !h.Enabled(context.Background(), slog.LevelWarn) {
+		return 0
+	}
+	r := slog.NewRecord(time.Now(), slog.LevelWarn, "log lines were dropped: the log was not read fast enough", 0)
+	r.Add("lines", missing)
+	if h.Handle(context.Background(), r) != nil {
+		return missing
+	}
+	return 0
+}

@@ -1,0 +1,104 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	systemd "github.com/coreos/go-systemd/v22/daemon"
+)
+
+// serviceManager is what started this process and wants to hear from it, as
+// systemd does of a unit with Type=notify. Without one nothing is said.
+//
+// The environment that names it outlives a re-execution, as the process does; no
+// child gets it.
+type serviceManager struct {
+	listens  bool          // there is one
+	every    time.Duration // between heartbeats
+	watchdog bool          // it ends a daemon without heartbeats
+	patience time.Duration // how long the main loop may be silent
+	log      *slog.Logger
+
+	serving atomic.Bool
+	beats   atomic.Uint64 // of the main loop
+}
+
+const (
+	aliveEvery = 10 * time.Second // unless a watchdog wants more
+	// silenceLimit is more than the longest act of the main loop, a trial run of
+	// the next binary, may take. Within an attempt the watcher is stricter.
+	silenceLimit = 10 * time.Minute
+)
+
+// newServiceManager is the one that the environment names; where it names none, nothing is said.
+func newServiceManager(log *slog.Logger) *serviceManager {
+	m := &serviceManager{listens: os.Getenv("NOTIFY_SOCKET") != "", every: aliveEvery, patience: silenceLimit, log: log}
+	limit, err := systemd.SdWatchdogEnabled(false)
+	if err != nil {
+		log.Warn("read how often the service manager's watchdog expects a message from this process", "error", err)
+	}
+	if limit > 0 {
+		m.watchdog, m.every = true, limit/2
+	}
+	return m
+}
+
+// Say sends one datagram. A service manager that cannot be told is no reason to
+// stop serving.
+func (m *serviceManager) Say(words ...string) {
+	if _, err := systemd.SdNotify(false, strings.Join(words, "\n")); err != nil {
+		m.log.Warn("tell the service manager", "error", err)
+	}
+}
+
+// Beat is a heartbeat of the main loop.
+func (m *serviceManager) Beat() { m.beats.Add(1) }
+
+// KeepAlive sends heartbeats until ctx is over, as long as the main loop, or
+// the start before it, is not silent for longer than patience. It counts in its
+// own ticks: a machine that was suspended was not silent.
+func (m *serviceManager) KeepAlive(ctx context.Context) {
+	if !m.listens {
+		return
+	}
+	tick := time.NewTicker(m.every)
+	defer tick.Stop()
+	var heard uint64
+	for silent := time.Duration(0); ; silent += m.every {
+		if beats := m.beats.Load(); beats != heard {
+			heard, silent = beats, 0
+		}
+		if silent <= m.patience {
+			m.alive()
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+	}
+}
+
+// alive is one heartbeat. A start that makes progress asks for more time.
+func (m *serviceManager) alive() {
+	if m.watchdog {
+		m.Say("WATCHDOG=1")
+	}
+	if !m.serving.Load() {
+		m.Say(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (3 * m.every).Microseconds()))
+	}
+}
+
+// Reloading says that the member reads its configuration; it is over with READY=1.
+func (m *serviceManager) Reloading() { m.Say("RELOADING=1", systemd.SdNotifyMonotonicUsec()) }
+
+// Ready says that the member serves.
+func (m *serviceManager) Ready(status string) {
+	m.serving.Store(true)
+	m.Say("READY=1", "STATUS="+status)
+}
