@@ -79,7 +79,7 @@ func TestAGapSaysWhereToGoOnFrom(t *testing.T) {
 		t.Errorf("Range %q, %s", w.Header().Get("Range"), w.Body)
 	}
 	m.upgrader.err = &upload.Gap{From: upload.NoBytes, Size: 7}
-	if w := m.do("POST", stagePath+"?sha256="+someDigest, ""); !strings.Contains(w.Body.String(), "the request has no bytes, as if all had come, and 7 bytes were received") {
+	if w := m.do("POST", stagePath+"?sha256="+someDigest, ""); !strings.Contains(w.Body.String(), "the request is empty, which marks the end of the upload, but only 7 bytes were received") {
 		t.Errorf("%s", w.Body)
 	}
 	m.upgrader.err = &upload.Gap{From: 9}

@@ -38,7 +38,7 @@ func TestAMemberThatIsTakenOverSpeaksOnlyForItself(t *testing.T) {
 	if after := leader.node.raft.CommitIndex(); after != before {
 		t.Errorf("%d entries were committed", after-before)
 	}
-	if n := h.log.count("refused what a member proposed", "proposed-by="+bad.self.Name, "command=turn.claim"); n != 1 {
+	if n := h.log.count("refused a member's proposal", "proposed-by="+bad.self.Name, "command=turn.claim"); n != 1 {
 		t.Errorf("the log has %d lines on three refusals", n)
 	}
 

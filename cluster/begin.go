@@ -176,7 +176,7 @@ func (c Config) known(peers []join.Peer) pki.Known {
 			return nil // keys stay usable even if the cluster record is unreadable
 		})
 		if err != nil {
-			c.Log.Error("look for the key of a member", "id", id, "error", err)
+			c.Log.Error("could not look for the key of a member", "id", id, "error", err)
 		}
 		return key, ca
 	}

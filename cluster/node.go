@@ -126,7 +126,7 @@ func (n *Node) Run(ctx context.Context) error {
 			next = clockSoon
 		}
 		if err := n.cas.Renew(ctx); err != nil {
-			n.Log.Error("renew the certificates of this member", "error", err)
+			n.Log.Error("could not renew the certificates of this member", "error", err)
 		}
 		select {
 		case <-ctx.Done():

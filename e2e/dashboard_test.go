@@ -77,7 +77,7 @@ func TestAnUpgradeIsMadeAndWatchedInABrowser(t *testing.T) {
 	check(t, p.Await("All 3 members run 1.0.0"))
 	usable(t, p)
 
-	check(t, p.Drop(archive(t, v110), "Drop an upgrade archive here"))
+	check(t, p.Drop(archive(t, v110), "Drop a package here"))
 	check(t, p.Await("Start the upgrade to 1.1.0"))
 	if text := must[string](t)(p.Text()); !strings.Contains(text, "trusted as --trusted-key") || !strings.Contains(text, "Nothing blocks the start.") {
 		t.Errorf("the start is offered without the signer or the findings:\n%s", text)

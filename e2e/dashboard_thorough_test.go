@@ -38,7 +38,7 @@ func TestEveryViewCanBeUsedByEverybody(t *testing.T) {
 	upgraded(t, c, v110, quick)
 	for _, on := range []browser.Screen{browser.Desk, {Width: browser.Phone.Width, Height: browser.Phone.Height, Dark: true}} {
 		p := dashboard(t, b, c.Members[0], on, "admin", adminPassword(t, c))
-		for view, shows := range map[string]string{"Now": "The last upgrade was", "Upgrade": "Drop an upgrade archive here", "Services": "No host has adopted", "Story": "Signed receipt", "Jobs": "Run a job",
+		for view, shows := range map[string]string{"Now": "The last upgrade was", "Upgrade": "Drop a package here", "Services": "No host has adopted", "Story": "Signed receipt", "Jobs": "Run a job",
 			"Backups": "auto-", "Audit": "admin", "Members": "Make leader", "Users": "Set password", "API": "/api/v3/info"} {
 			check(t, p.Click(view))
 			check(t, p.Await(shows))

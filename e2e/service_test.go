@@ -228,7 +228,7 @@ func TestService_PointOfNoReturn(t *testing.T) {
 	const when = "kv 1.1.0 cannot be rolled back once its last host starts it"
 	p := dashboard(t, newBrowser(t), m, browser.Desk, "admin", adminPassword(t, c))
 	check(t, p.Await("1.0.0: 3 of 3 healthy"))
-	check(t, p.Drop(oneWay, "Drop an upgrade archive here"))
+	check(t, p.Drop(oneWay, "Drop a package here"))
 	shows(t, p, "kv 1.1.0 is staged on all 3 hosts", "This upgrade has a point of no return: "+when, "Nothing blocks the start.", "until the point of no return")
 	if s := statusWhen(t, c, m, "the staging", func(lab.Status) bool { return true }); len(s.Point.When) != 1 {
 		t.Errorf("before the start the point of no return is %+v", s.Point)

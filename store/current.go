@@ -64,7 +64,7 @@ func (c *current) update(f func(*bolt.Tx) error) error {
 func (c *current) change(f func(*bolt.Tx) (canWait bool, err error)) (err error) {
 	defer func() {
 		if what := recover(); what != nil {
-			c.log.Error("a mistake of this version", "panic", what, "stack", string(debug.Stack()))
+			c.log.Error("internal error in this version", "panic", what, "stack", string(debug.Stack()))
 			err = fmt.Errorf("a mistake of this version: %v", what)
 		}
 	}()
@@ -132,7 +132,7 @@ func (c *current) swap(next *generation) *generation {
 func (c *current) retire(closeFile func() error) {
 	c.closing.Go(func() {
 		if err := closeFile(); err != nil {
-			c.log.Warn("close an unused file", "error", err)
+			c.log.Warn("could not close an unused file", "error", err)
 		}
 	})
 }
@@ -143,7 +143,7 @@ func (c *current) discard(old *generation) {
 	c.retire(old.close)
 	err := crash.Point("install-remove", func() error { return os.RemoveAll(old.dir) })
 	if err != nil {
-		c.log.Warn("remove the state before the snapshot", "error", err)
+		c.log.Warn("could not remove the state before the snapshot", "error", err)
 	}
 }
 

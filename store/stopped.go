@@ -69,7 +69,7 @@ func (s *Store) stop(stop *StoppedError) {
 	// If the disk is failing, this fails too, and the next start finds the problem again.
 	err := s.current.update(func(tx *bolt.Tx) error { return putStop(tx, stop) })
 	if err != nil {
-		s.slog.Error("record that the store stopped", "error", err)
+		s.slog.Error("could not record that the store stopped", "error", err)
 	}
 }
 

@@ -63,7 +63,7 @@ func (d daemonSubject) drain(ctx context.Context, p ledger.Picture) error {
 		short, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
 		if err := d.prober.Report(short); err != nil {
-			d.Log.Warn("put on record what was seen of other members", "error", err)
+			d.Log.Warn("could not record the probes of other members", "error", err)
 		}
 	})
 	return d.holder.Drain(ctx, p)

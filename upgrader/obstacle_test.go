@@ -157,7 +157,7 @@ func anyMember(roll draw, id string) (model.Member, panelist) {
 	case 7:
 		answers.behind = time.Hour
 	case 8:
-		answers.found = []model.Finding{{Name: preflight.Disk, Severity: model.Hard, What: "too little disk is free"}}
+		answers.found = []model.Finding{{Name: preflight.Disk, Severity: model.Hard, What: "not enough free disk space"}}
 	case 9:
 		answers.found = []model.Finding{{Name: preflight.DiskErrors, Severity: model.Soft, What: "errors", Remedy: "check it"}}
 	case 10:

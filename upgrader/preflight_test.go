@@ -219,7 +219,7 @@ func TestAStageMeasuresAMemberAsAStartDoes(t *testing.T) {
 	measured := regexp.MustCompile(`\([0-9]+ MiB, `) // others use this disk
 	same := func(text string) string { return measured.ReplaceAllString(text, "(N MiB, ") }
 	said, started := u.room(p.Upgrade.Archive), same(strings.Join(preflight.Refusals(found), "\n"))
-	if len(said) != 1 || !strings.Contains(started, "name-of-n1: "+same(said[0])) || !strings.HasPrefix(said[0], "too little disk is free") {
+	if len(said) != 1 || !strings.Contains(started, "name-of-n1: "+same(said[0])) || !strings.HasPrefix(said[0], "not enough free disk space") {
 		t.Errorf("a stage says %q, a start %q", said, started)
 	}
 	refusal := u.Checker.CanTake(t.Context(), p, p.Upgrade.Archive)

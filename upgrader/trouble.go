@@ -45,6 +45,6 @@ func (t *troubles) note(ctx context.Context, what string, err error) {
 	}
 	if t.logged[what] != err.Error() {
 		t.logged[what] = err.Error()
-		t.log.Warn("act on the record", "error", err)
+		t.log.Warn("an upgrade task failed", "error", err)
 	}
 }

@@ -188,18 +188,18 @@ func TestVerifyNamesWhatIsWrong(t *testing.T) {
 		}, []string{"answers name-of-n2: is not healthy: no disk"}},
 		"it says another image than it reported": {func(c *fleet) {
 			c.says("n2", verify.Standing{Health: peer.Health{Image: "sha256:other"}, Version: "1.0.0"})
-		}, []string{"record name-of-n2: what it runs is not on record (1.0.0 sha256:other, the limit is 1.0.0 sha256:new)"}},
+		}, []string{"record name-of-n2: its version is not recorded (1.0.0 sha256:other, the limit is 1.0.0 sha256:new)"}},
 		"it runs an older version": {func(c *fleet) {
 			c.says("n2", verify.Standing{Health: peer.Health{Image: "sha256:new"}, Version: "0.9.0"})
 			c.runs("n2", "0.9.0", "sha256:new")
-		}, []string{"version name-of-n2: runs another version than the cluster (0.9.0, the limit is 1.0.0)"}},
+		}, []string{"version name-of-n2: runs a different version than the cluster (0.9.0, the limit is 1.0.0)"}},
 		"it runs a newer version that no upgrade brought": {func(c *fleet) {
 			c.says("n2", verify.Standing{Health: peer.Health{Image: "sha256:new"}, Version: "1.2.0"})
 			c.runs("n2", "1.2.0", "sha256:new")
 		}, []string{"issue name-of-n2: runs 1.2.0"}},
 		"it has lost capabilities": {func(c *fleet) {
 			c.says("n2", verify.Standing{Health: peer.Health{Image: "sha256:new"}, Version: "1.0.0", Lost: "cap_chown=p"})
-		}, []string{"capabilities name-of-n2: its executable lacks capabilities that the previous one has (without cap_chown=p"}},
+		}, []string{"capabilities name-of-n2: its binary lacks capabilities that the previous one has (without cap_chown=p"}},
 		"it takes no write": {func(c *fleet) { c.instead("n2", "/upgrade/canary/write", broken(errors.New("no leader"))) },
 			[]string{"write name-of-n2: a write through it fails: no leader"}},
 		"its writes are lost": {func(c *fleet) { c.instead("n2", "/upgrade/canary/write", broken(nil)) },

@@ -25,7 +25,7 @@ func (s *Router) send(w http.ResponseWriter, d Download) int {
 	}
 	n, err := io.Copy(paced{w, http.NewResponseController(w)}, d.Body)
 	if err != nil || n != d.Size {
-		s.log.Warn("send a file", "bytes", n, "of", d.Size, "error", err)
+		s.log.Warn("could not send a file", "bytes", n, "of", d.Size, "error", err)
 	}
 	return int(n)
 }

@@ -120,7 +120,7 @@ func (s *Router) logInternal(r *http.Request, err error) {
 	if errors.As(err, &p) {
 		attrs = append(attrs, "stack", string(p.stack))
 	}
-	s.log.Error("answer a request", attrs...)
+	s.log.Error("could not answer a request", attrs...)
 }
 
 // RemoteHost returns the client's address without the port.

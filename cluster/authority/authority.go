@@ -61,7 +61,7 @@ func (a *Authority) Run(ctx context.Context) {
 			next = lookAgain
 		}
 		if text != "" && text == last && text != told { // once is nothing: a newcomer is not on record yet, say
-			a.Log.Warn("look after the certificates of the API; trying again", "error", text)
+			a.Log.Warn("could not maintain the API certificates; retrying", "error", text)
 			told = text
 		}
 		last = text

@@ -60,7 +60,7 @@ func (w *Watch) Check(ctx context.Context) {
 		issue = fmt.Sprintf("its clock is %s: set it, and run a time service (chrony, systemd-timesyncd); until then its certificates use the time of the other members", against(-ahead, group))
 	}
 	if before := w.issue.Swap(&issue); issue != "" && (before == nil || *before != issue) {
-		w.Log.Warn("compare the clocks of the members", "found", issue)
+		w.Log.Warn("clock skew between members", "found", issue)
 	}
 }
 

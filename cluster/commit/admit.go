@@ -50,7 +50,7 @@ func (c *Client) poisonous(from string, why error) error {
 // warn logs what is refused to a member.
 func (c *Client) warn(name, command string, why error) {
 	if times, due := c.refused.Due(name + " " + command); due {
-		c.Log.Warn("refused what a member proposed", "proposed-by", name, "command", command, "times", times, "reason", why)
+		c.Log.Warn("refused a member's proposal", "proposed-by", name, "command", command, "times", times, "reason", why)
 	}
 }
 

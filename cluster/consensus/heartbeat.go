@@ -57,7 +57,7 @@ func (r beat) whileElected() {
 
 func (r beat) expect(within time.Duration) {
 	if err := r.Engine.ExpectHeartbeats(within); err != nil {
-		r.log.Error("change the heartbeat timeout", "to", within, "error", err)
+		r.log.Error("could not change the heartbeat timeout", "to", within, "error", err)
 	}
 }
 

@@ -139,12 +139,12 @@ func (r *Raft) standDown() {
 	r.log.Error("the store stopped; this member leaves raft", "error", r.store.Fault())
 	if r.store.Replaced() {
 		if err := datadir.AskForResync(r.dir); err != nil {
-			r.log.Error("record that the next start copies the records of the other members", "error", err)
+			r.log.Error("could not record that the next start copies the records of the other members", "error", err)
 		}
 	}
 	if r.Elected() {
 		if err := r.await(context.Background(), r.raft.LeadershipTransfer()); err != nil {
-			r.log.Warn("hand leadership over before leaving", "error", err)
+			r.log.Warn("could not transfer leadership before the restart", "error", err)
 		}
 	}
 	r.raft.Shutdown().Error() // waits; it is always nil, says raft's future.go

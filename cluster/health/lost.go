@@ -88,7 +88,7 @@ func (h *Health) replaceLeader(ctx context.Context) (again bool) {
 	}
 	h.Log.Warn("the leader does not respond to a majority; this member stands for election", "leader", leader)
 	if err := h.Raft.HaveElected(self); err != nil {
-		h.Log.Warn("stand for election", "error", err)
+		h.Log.Warn("could not stand for election", "error", err)
 	}
 	return true
 }

@@ -56,7 +56,7 @@ func Enrol(ctx context.Context, j Invitation, r Request, log *slog.Logger) (Answ
 		if !worthWaiting(err) {
 			return Answer{}, fmt.Errorf("join %s: %w", j.URL, err)
 		}
-		log.Warn("wait for the member to join through", "url", j.URL, "error", err)
+		log.Warn("waiting for the member at the join URL", "url", j.URL, "error", err)
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():

@@ -40,7 +40,7 @@ func (ms *Members) add(ctx context.Context, m model.Member) error {
 	}
 	if !m.Observer {
 		if err := ms.Entrust(ctx, m.ID); err != nil {
-			ms.Log.Warn("a newcomer gets the key of the API's CA after its vote", "member", m.Name, "error", err)
+			ms.Log.Warn("a new member gets the API's CA key once it is a voter", "member", m.Name, "error", err)
 		}
 		if err := ms.Raft.Add(ctx, fmt.Sprintf("give %s a vote", m.Name), consensus.Server{ID: m.ID, Address: m.Raft, Voter: true}); err != nil {
 			return err

@@ -37,7 +37,7 @@ func (ms *Members) forgetGone(ctx context.Context) {
 		return err
 	})
 	if err != nil {
-		ms.Log.Warn("look for members that were removed", "error", err)
+		ms.Log.Warn("could not look for members that were removed", "error", err)
 		return
 	}
 	servers := ms.Raft.Servers() // after the records: a newcomer is in the configuration first
@@ -45,9 +45,9 @@ func (ms *Members) forgetGone(ctx context.Context) {
 		if slices.ContainsFunc(servers, func(s consensus.Server) bool { return s.ID == m.ID }) {
 			continue
 		}
-		ms.Log.Info("delete the record of a removed member", "member", m.Name, "id", m.ID)
+		ms.Log.Info("could not delete the record of a removed member", "member", m.Name, "id", m.ID)
 		if err := ms.forget(ctx, m); err != nil {
-			ms.Log.Warn("delete the record of a removed member", "member", m.Name, "error", err)
+			ms.Log.Warn("could not delete the record of a removed member", "member", m.Name, "error", err)
 		}
 	}
 }

@@ -53,7 +53,7 @@ func (n Newcomer) ask(ctx context.Context, peers []join.Peer, question func(ctx 
 			if err == nil || join.Refused(err) {
 				return err
 			}
-			n.Log.Warn("ask a member to be added", "member", p.ID, "error", err)
+			n.Log.Warn("could not ask a member to be added", "member", p.ID, "error", err)
 			if last == none || ctx.Err() == nil { // what the end of ctx cut off says nothing new
 				last = err
 			}

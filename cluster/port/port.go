@@ -63,7 +63,7 @@ func (p *Port) Run(admit func(member string) error) {
 			return
 		default: // out of descriptors, say
 			if times, due := p.refusals.tally.Due("accept"); due {
-				p.log.Warn("accept a member's connection", "times", times, "error", err)
+				p.log.Warn("could not accept a member's connection", "times", times, "error", err)
 			}
 			time.Sleep(50 * time.Millisecond)
 		}

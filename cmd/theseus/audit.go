@@ -17,10 +17,10 @@ import (
 
 // auditCommand is theseus audit.
 func auditCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("audit", "Show who changed what, and from where, the newest first", 0, 0, nil)
-	limit := c.Flags().Int("limit", 100, "how many acts at most, up to 1000")
-	before := c.Flags().Uint64("before", 0, "only acts before the one with this index")
-	class := c.Flags().String("class", "", "only acts of this class, such as upgrade or admin")
+	c := cli.Leaf("audit", "Show the audit trail: who changed what and from where, newest first", 0, 0, nil)
+	limit := c.Flags().Int("limit", 100, "maximum number of entries, up to 1000")
+	before := c.Flags().Uint64("before", 0, "only entries before this index")
+	class := c.Flags().String("class", "", "only entries of this class, such as upgrade or admin")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if *limit < 1 {
 			return cli.Usage(c, fmt.Errorf("limit %d: expected 1 or more", *limit))

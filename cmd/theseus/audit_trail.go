@@ -79,7 +79,7 @@ func linesAfter(ctx context.Context, read readPage, index uint64) (lines [][]byt
 }
 
 func exportCommand(a *cli.App) *cobra.Command {
-	return cli.Leaf("export", "Write the whole audit trail to stdout, the oldest first: one JSON value a line", 0, 0, func(c *cobra.Command, _ []string) error {
+	return cli.Leaf("export", "Write the whole audit trail to stdout as JSON lines, oldest first", 0, 0, func(c *cobra.Command, _ []string) error {
 		if err := cli.Without(c, "here: each line is a JSON value", "output", "format"); err != nil {
 			return err
 		}
@@ -98,8 +98,8 @@ func exportCommand(a *cli.App) *cobra.Command {
 }
 
 func verifyCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("verify [FILE]", "Check that the audit trail was not changed; with the FILE of an earlier export, also that the cluster still has the same", 0, 1, nil)
-	offline := c.Flags().Bool("offline", false, "check FILE alone, and ask no member")
+	c := cli.Leaf("verify [FILE]", "Verify that the audit trail is unaltered, and that it matches an earlier export in FILE", 0, 1, nil)
+	offline := c.Flags().Bool("offline", false, "verify only FILE, without contacting the cluster")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		var earlier *auditfile.Trail
 		if len(args) == 1 {
@@ -112,7 +112,7 @@ func verifyCommand(a *cli.App) *cobra.Command {
 			if earlier == nil {
 				return cli.Usage(c, fmt.Errorf("--offline needs the FILE of an export"))
 			}
-			if err := cli.Without(c, "with --offline, which asks no member", "endpoint", "via", "insecure", "ca-cert"); err != nil {
+			if err := cli.Without(c, "with --offline, which works offline", "endpoint", "via", "insecure", "ca-cert"); err != nil {
 				return err
 			}
 			return verified(a, c, earlier, nil)
@@ -127,7 +127,7 @@ func verifyCommand(a *cli.App) *cobra.Command {
 				err = now.Continues(earlier)
 			}
 			if err != nil {
-				return fmt.Errorf("the audit trail of the cluster is not what it was:\n%w", err)
+				return fmt.Errorf("the audit trail of the cluster was altered:\n%w", err)
 			}
 			return verified(a, c, now, earlier)
 		})
@@ -146,7 +146,7 @@ func exported(name string) (*auditfile.Trail, error) {
 	}
 	trail, err := auditfile.Read(bytes.FieldsFunc(raw, func(r rune) bool { return r == '\n' }))
 	if err != nil {
-		return nil, fmt.Errorf("%s is not as it was exported:\n%w", name, err)
+		return nil, fmt.Errorf("%s was altered after the export:\n%w", name, err)
 	}
 	return trail, nil
 }

@@ -26,7 +26,7 @@ import (
 func backupCommand(a *cli.App) *cobra.Command {
 	return cli.Group("backup", "Back up the cluster's records, and restore them into a new cluster",
 		backupCreateCommand(a),
-		a.Reader("list", "Show the backups on all members, the newest first", backupsTable, "backups"),
+		a.Reader("list", "List the backups on all members, newest first", backupsTable, "backups"),
 		backupGetCommand(a),
 		cli.Leaf("remove NAME", "Remove a backup from all members that have it", 1, 1, func(c *cobra.Command, args []string) error {
 			return a.With(c, func(api *client.Client) error {
@@ -38,7 +38,7 @@ func backupCommand(a *cli.App) *cobra.Command {
 }
 
 func backupCreateCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("create", "Make a backup on the member that is asked", 0, 0, nil)
+	c := cli.Leaf("create", "Create a backup on the member that receives the request", 0, 0, nil)
 	c.Long = c.Short + `.
 
 It holds profiles, users with the hashes of their passwords, and the history of
@@ -91,7 +91,7 @@ func (e *unfetchedError) Advice() string {
 }
 
 func backupGetCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("get NAME FILE", "Fetch a backup into a file, through any member", 2, 2, nil)
+	c := cli.Leaf("get NAME FILE", "Download a backup through any member", 2, 2, nil)
 	over := overwriteFlag(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return a.With(c, func(api *client.Client) error {
@@ -154,7 +154,7 @@ func readBackup(path string) (model.BackupContents, error) {
 }
 
 func backupVerifyCommand(a *cli.App) *cobra.Command {
-	return cli.Offline(cli.Leaf("verify FILE", "Read a backup to its end and check it, without a server", 1, 1, func(c *cobra.Command, args []string) error {
+	return cli.Offline(cli.Leaf("verify FILE", "Verify a backup file offline", 1, 1, func(c *cobra.Command, args []string) error {
 		found, err := readBackup(args[0])
 		if err != nil {
 			return fmt.Errorf("%s: %w", args[0], err)
@@ -195,7 +195,7 @@ func confirmed(a *cli.App, c *cobra.Command, found model.BackupContents) error {
 	yes, err := a.AskYes(c.Context(), fmt.Sprintf("Replace the records of this cluster by %s and %s of %s, version %s?",
 		model.Counted(found.Profiles, "profile"), model.Counted(found.Users, "user"), found.Header.Made, found.Header.Version))
 	if !yes && c.Context().Err() == nil {
-		return cli.Usage(c, errors.New("not restored: answer yes, or say --yes"))
+		return cli.Usage(c, errors.New("not restored: answer yes, or add --yes"))
 	}
 	return err
 }

@@ -14,7 +14,7 @@ import (
 
 // contextCommand is theseus context.
 func contextCommand(a *cli.App) *cobra.Command {
-	list := cli.Leaf("list", "Show the clusters that you have logged in to", 0, 0, func(c *cobra.Command, _ []string) error {
+	list := cli.Leaf("list", "List the saved contexts", 0, 0, func(c *cobra.Command, _ []string) error {
 		book, err := contexts.Read(contexts.Path(a.Env))
 		if err != nil {
 			return err
@@ -25,23 +25,23 @@ func contextCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		if current == "" && variable != "" {
-			a.Tell(nil, "%s is set: commands ask %s, and none of these", variable, a.Env(variable))
+			a.Tell(nil, "%s is set: commands use %s instead of these contexts", variable, a.Env(variable))
 		}
 		return a.Show(c, raw, contextList)
 	})
-	use := cli.Leaf("use NAME", "Ask this cluster from now on", 1, 1, func(_ *cobra.Command, args []string) error {
+	use := cli.Leaf("use NAME", "Set the current context", 1, 1, func(_ *cobra.Command, args []string) error {
 		chosen, err := change(a, args[0], func(b *contexts.Book) { b.Current = args[0] })
 		if unused := a.Unused(chosen); err == nil && unused != "" {
 			return a.Tell(nil, "%s is the current context, but %s", chosen.Name, unused)
 		}
 		return a.Tell(err, "using %s", chosen.Name)
 	})
-	forget := cli.Leaf("delete NAME", "Forget a cluster, with the login; its token is valid until it expires", 1, 1, func(_ *cobra.Command, args []string) error {
+	forget := cli.Leaf("delete NAME", "Delete a context; its token stays valid until it expires", 1, 1, func(_ *cobra.Command, args []string) error {
 		_, err := change(a, args[0], func(b *contexts.Book) { b.Delete(args[0]) })
 		return a.Tell(err, "deleted context %s", args[0])
 	})
 	list.Example, use.Example, forget.Example = "  theseus context list", "  theseus context use prod", "  theseus context delete prod"
-	return cli.Offline(cli.Group("context", "Clusters that you have logged in to", list, use, forget))
+	return cli.Offline(cli.Group("context", "Manage contexts: saved logins to clusters", list, use, forget))
 }
 
 // change does something with a context that is there, and writes that down. It returns what it was.

@@ -17,7 +17,7 @@ import (
 
 // eventsCommand is theseus events.
 func eventsCommand(a *cli.App) *cobra.Command {
-	return cli.Group("events", "What happens to profiles, members, jobs, users and the upgrade", watchCommand(a))
+	return cli.Group("events", "Watch changes to profiles, members, jobs, users and the upgrade", watchCommand(a))
 }
 
 // silence is for how long nobody may answer.
@@ -28,9 +28,9 @@ func watchCommand(a *cli.App) *cobra.Command {
 	c.Long = c.Short + `.
 
 A FILTER is TYPE.ACTION.KEY, each of them * or a list with commas, such as profiles.update.*
-or *.*.rackn-system-upgrade-tracking. As JSON each event is one line. When the member that is
-asked restarts, the next one continues behind the last event.`
-	after := c.Flags().String("after", "", "begin behind the event with this ID, or behind an index of the log (default: with what happens now)")
+or *.*.rackn-system-upgrade-tracking. As JSON each event is one line. If the member restarts,
+the stream resumes on another member after the last event.`
+	after := c.Flags().String("after", "", "start after this event ID or log index (default: now)")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		format, err := a.Format(c)
 		if err != nil {

@@ -21,27 +21,27 @@ import (
 
 // infoCommand is theseus info.
 func infoCommand(a *cli.App) *cobra.Command {
-	return cli.Group("info", "The member that answers", a.Reader("get", "Show version, id and features of the member", table.Record, "info"))
+	return cli.Group("info", "Inspect the member at the endpoint", a.Reader("get", "Show version, id and features of the member", table.Record, "info"))
 }
 
 // haCommand is theseus system ha.
 func haCommand(a *cli.App) *cobra.Command {
-	return cli.Group("ha", "The members of the cluster and its leader",
+	return cli.Group("ha", "Manage the members, the leader and the CA",
 		a.Reader("state", "Show the member's own role in the cluster", table.Record, "system/consensus/state"),
 		peersCommand(a),
-		memberReader(a, "leader", "Show the member that leads: its name, or as JSON its id", "system/consensus/leader"),
-		memberReader(a, "active", "Show the member that is active: its name, or as JSON its id", "system/consensus/active"),
-		memberReader(a, "id", "Show the member that answers: its name, or as JSON its id", "system/consensus/id"),
+		memberReader(a, "leader", "Print the leader's name (its id with -o json)", "system/consensus/leader"),
+		memberReader(a, "active", "Print the active member's name (its id with -o json)", "system/consensus/active"),
+		memberReader(a, "id", "Print the name of the member at the endpoint (its id with -o json)", "system/consensus/id"),
 		a.Reader("dump", "Show the member's own role in the cluster, and every member", table.Record, "system/consensus/fullstate"),
 		failOverSafeCommand(a), safeToStopCommand(a), joinTokenCommand(a), joinTokensCommand(a), removeCommand(a), transferCommand(a),
-		caCommand(a), changeCommand(a, "rotate-ca", "Make a new CA for the API, to take the place of the current one", "rotate",
+		caCommand(a), changeCommand(a, "rotate-ca", "Create a new CA for the API, to replace the current one", "rotate",
 			"made a new CA for the API. Give it to every client (theseus system ha ca --pem), then run: theseus system ha retire-ca"),
 		changeCommand(a, "retire-ca", "Retire the current CA of the API: clients need the new one from now on", "retire",
 			"retired the CA of the API; the new one signs from now on. Join tokens from before are revoked: make others with theseus system ha join-token"))
 }
 
 func peersCommand(a *cli.App) *cobra.Command {
-	return cli.Leaf("peers", "Show every member", 0, 0, func(c *cobra.Command, _ []string) error {
+	return cli.Leaf("peers", "List the members", 0, 0, func(c *cobra.Command, _ []string) error {
 		return a.With(c, func(api *client.Client) error {
 			var raw json.RawMessage
 			if _, err := api.Read(c.Context(), "system/consensus/peers", nil, &raw); err != nil {
@@ -123,11 +123,11 @@ func failOverSafeCommand(a *cli.App) *cobra.Command {
 }
 
 func safeToStopCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("safe-to-stop NAME", "Report whether a member may be stopped for a while, and why not", 1, 1, nil)
+	c := cli.Leaf("safe-to-stop NAME", "Report whether a member can be stopped safely, and if not, why", 1, 1, nil)
 	c.Long = c.Short + `.
 
-Ask before you restart a machine, and stop one member at a time: the others are asked
-whether they are healthy now, as an upgrade asks them before it restarts a member. The
+Run this before you restart a host, and stop one member at a time. It checks the health
+of the other members, as an upgrade does before it restarts a member. The
 exit code is 0 if the cluster can write without NAME, and 6, with the reason, if not.`
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return a.With(c, func(api *client.Client) error {
@@ -154,8 +154,8 @@ func absence(w io.Writer, raw json.RawMessage) error {
 }
 
 func joinTokenCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("join-token", "Make a token that lets new members join, and print it", 0, 0, nil)
-	c.Long = c.Short + ".\n\nOnly the token is written to stdout; -o json or yaml also has when it expires."
+	c := cli.Leaf("join-token", "Create and print a join token for new members", 0, 0, nil)
+	c.Long = c.Short + ".\n\nOnly the token is written to stdout; -o json or yaml adds its expiry time."
 	ttl := cli.Duration(c.Flags(), "ttl", time.Hour, "how long the token is valid")
 	uses := c.Flags().Int("uses", 10, "how many members can join with it")
 	c.RunE = func(c *cobra.Command, _ []string) error {
@@ -181,7 +181,7 @@ func joinTokenCommand(a *cli.App) *cobra.Command {
 }
 
 func joinTokensCommand(a *cli.App) *cobra.Command {
-	c := a.Reader("join-tokens", "Show the join tokens that are valid, without their secrets", joinTokens, "system/consensus/tokens")
+	c := a.Reader("join-tokens", "List the valid join tokens, without their secrets", joinTokens, "system/consensus/tokens")
 	c.AddCommand(cli.Leaf("revoke NAME", "Revoke a join token", 1, 1, func(c *cobra.Command, args []string) error {
 		return a.With(c, func(api *client.Client) error {
 			_, err := api.Write(c.Context(), "DELETE", client.Path("system", "consensus", "tokens", args[0]), nil, nil)
@@ -236,7 +236,7 @@ func removeCommand(a *cli.App) *cobra.Command {
 }
 
 func transferCommand(a *cli.App) *cobra.Command {
-	return cli.Leaf("transfer [MEMBER]", "Hand leadership over, to any member or to the one named", 0, 1, func(c *cobra.Command, args []string) error {
+	return cli.Leaf("transfer [MEMBER]", "Transfer leadership to MEMBER, or to any voter", 0, 1, func(c *cobra.Command, args []string) error {
 		to := strings.Join(args, "")
 		return a.With(c, func(api *client.Client) error {
 			_, err := api.Write(c.Context(), "POST", "system/consensus/transfer", map[string]string{"to": to}, nil)

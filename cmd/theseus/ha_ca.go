@@ -16,9 +16,9 @@ import (
 const casPath = "system/consensus/ca"
 
 func caCommand(a *cli.App) *cobra.Command {
-	c := a.Reader("ca", "Show the CAs that clients of the API need", cas, casPath)
-	c.Long = c.Short + ".\n\nWhile one is being replaced there are two: current signs, and next does once the current one is retired. Clients need both until then."
-	onlyPEM := c.Flags().Bool("pem", false, "print nothing but the certificates, for --ca-cert")
+	c := a.Reader("ca", "Show the CA certificates that API clients need", cas, casPath)
+	c.Long = c.Short + ".\n\nDuring a rotation there are two: current signs now, and next signs after current is retired. Clients need both until then."
+	onlyPEM := c.Flags().Bool("pem", false, "print only the certificates, for --ca-cert")
 	show := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if !*onlyPEM {
@@ -51,7 +51,7 @@ func cas(w io.Writer, raw json.RawMessage) error {
 	}
 	switch {
 	case len(all) > 1 && all[1].Exposed:
-		table.Row(w, "A voter was removed that has the key of the next one, too. Make another: theseus system ha rotate-ca")
+		table.Row(w, "A removed voter also has the key of the next CA. Create another: theseus system ha rotate-ca")
 	case len(all) > 1:
 		table.Row(w, "Give both to every client (--pem prints them), then run: theseus system ha retire-ca")
 	}

@@ -166,16 +166,16 @@ func TestAnUpgradeWithoutAFileAsksForAllThatIsMissing(t *testing.T) {
 	k.typed("root\n")
 	k.expectSecret()
 	k.typed("se:cret\n")
-	k.expect("Archive: a file, a URL or catalog:NAME: ")
+	k.expect("Package: a file, a URL or catalog:NAME: ")
 	k.typed("nowhere.zip\n")
 	k.expect("no such file")
-	k.expect("Archive: a file, a URL or catalog:NAME: ")
+	k.expect("Package: a file, a URL or catalog:NAME: ")
 	if err := os.WriteFile(filepath.Join(r.dir, "README.md"), []byte("# Theseus\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	k.typed(filepath.Join(r.dir, "README.md") + "\n")
 	k.expect("this is not an archive")
-	k.expect("Archive: a file, a URL or catalog:NAME: ")
+	k.expect("Package: a file, a URL or catalog:NAME: ")
 	k.typed(filepath.Join(r.dir, "upgrade.zip") + "\n")
 	k.expect("the plan, from 1.0.0 to 1.1.0\r\n  1.0.0 -> 1.1.0: minor\r\n")
 	k.expect("  n1: ready\r\n")
@@ -216,7 +216,7 @@ func TestNothingStartsWithoutAYes(t *testing.T) {
 		code   int
 		says   string
 	}{
-		"no":             {"no\n", 1, "not started, as you answered: the archive stays staged"},
+		"no":             {"no\n", 1, "not started, as you answered: the package stays staged"},
 		"nothing":        {"\n", 1, "not started"},
 		"another word":   {"sure\n", 1, "not started"},
 		"an interrupt":   {"\x03", 130, "interrupted"},

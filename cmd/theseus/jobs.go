@@ -17,16 +17,16 @@ import (
 
 // jobsCommand is theseus jobs.
 func jobsCommand(a *cli.App) *cobra.Command {
-	return cli.Group("jobs", "Jobs: work that the cluster does once, on whichever member leads",
-		a.Reader("list", "Show the jobs on record, the newest first", jobsTable, "jobs"),
+	return cli.Group("jobs", "Manage jobs: tasks that the leader runs once for the cluster",
+		a.Reader("list", "List the jobs, newest first", jobsTable, "jobs"),
 		cli.Leaf("show ID", "Show one job", 1, 1, func(c *cobra.Command, args []string) error {
 			return a.Read(c, jobTable, client.Path("jobs", args[0]))
 		}),
 		jobLogCommand(a), jobRunCommand(a),
 		jobSteerCommand(a, "pause", "Pause a migration at its next checkpoint"),
-		jobSteerCommand(a, "resume", "Resume a migration that was paused"),
+		jobSteerCommand(a, "resume", "Resume a paused migration"),
 		jobPaceCommand(a),
-		cli.Leaf("cancel ID", "Cancel a job for good; what it did stays done", 1, 1, func(c *cobra.Command, args []string) error {
+		cli.Leaf("cancel ID", "Cancel a job permanently; its changes are not undone", 1, 1, func(c *cobra.Command, args []string) error {
 			return a.With(c, func(api *client.Client) error {
 				_, err := api.Write(c.Context(), "DELETE", client.Path("jobs", args[0]), nil, nil)
 				return a.Tell(err, "canceled %s", args[0])
@@ -75,7 +75,7 @@ func jobSteerCommand(a *cli.App, how, short string) *cobra.Command {
 
 func jobPaceCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("pace ID", "Limit the speed of a migration", 1, 1, nil)
-	rate := c.Flags().Int64("rate", 0, "maximum of items per second (0: no limit)")
+	rate := c.Flags().Int64("rate", 0, "maximum items per second (0: no limit)")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if *rate < 0 {
 			return cli.Usage(c, fmt.Errorf("rate %d: expected 0 or more", *rate))

@@ -18,8 +18,8 @@ import (
 
 // keysCommand is theseus system keys.
 func keysCommand(a *cli.App) *cobra.Command {
-	return cli.Group("keys", "The keys that packages are trusted by",
-		a.Reader("show", "Show the keys that the member accepts packages by", trustedKeys, "system/keys"),
+	return cli.Group("keys", "Manage the keys that may sign packages",
+		a.Reader("show", "Show the signing keys that the member trusts", trustedKeys, "system/keys"),
 		getKeysCommand(a), installKeysCommand(a))
 }
 
@@ -46,7 +46,7 @@ func trustedKeys(w io.Writer, raw json.RawMessage) error {
 }
 
 func getKeysCommand(a *cli.App) *cobra.Command {
-	return cli.Leaf("get", "Print the current list of trusted keys as it was signed, to make the next one", 0, 0, func(c *cobra.Command, _ []string) error {
+	return cli.Leaf("get", "Print the current list of trusted keys as signed, as input for the next one", 0, 0, func(c *cobra.Command, _ []string) error {
 		return a.With(c, func(api *client.Client) error {
 			var t model.TrustedKeys
 			if _, err := api.Read(c.Context(), "system/keys", nil, &t); err != nil {
@@ -56,7 +56,7 @@ func getKeysCommand(a *cli.App) *cobra.Command {
 				return errors.New("there is no list of trusted keys yet: make the first one with `theseus package keys make`")
 			}
 			if !json.Valid([]byte(t.List)) {
-				return errors.New("the member sent what is no list of trusted keys")
+				return errors.New("the member's response is not a list of trusted keys")
 			}
 			_, err := io.WriteString(a.Stdout, t.List)
 			return err

@@ -33,18 +33,18 @@ type loginFlow struct {
 
 // loginCommand is theseus login.
 func loginCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("login [URL]", "Log in to a cluster, and remember it", 0, 1, nil)
+	c := cli.Leaf("login [URL]", "Log in to a cluster and save the login as a context", 0, 1, nil)
 	c.Long = c.Short + `.
 
-URL is that of any member. The command line remembers all members, so that it works when one is
-down, the CA of the cluster, and a token: not the password. --context names the cluster.
+URL is the address of any member. The context stores the addresses of all members, so that it
+works when one is down, the cluster's CA and a token, but not the password. --context names it.
 
 At the first login you are asked whether the CA is the right one. Compare its fingerprint with
 that of tls/ca.pem in the data directory of a member. Without a terminal give --ca-fingerprint, or
---ca-cert. The password is asked for, is that of THESEUS_KEY, or is the first line of stdin.`
+--ca-cert. The password comes from THESEUS_KEY, a prompt, or the first line of stdin.`
 	l := loginFlow{App: a}
 	c.Flags().StringVar(&l.print, "ca-fingerprint", "", "SHA-256 of the cluster's CA certificate, in hexadecimal")
-	c.Flags().StringVar(&l.user, "user", "", "who logs in (default: that of THESEUS_KEY, who did so last, or admin)")
+	c.Flags().StringVar(&l.user, "user", "", "user name (default: the user in THESEUS_KEY, else the last user, else admin)")
 	cli.DurationVar(c.Flags(), &l.ttl, "ttl", 8*time.Hour, "how long the login lasts, 30 days at most")
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if err := cli.Without(c, "with theseus login, which remembers whom to trust", "insecure", "via"); err != nil {

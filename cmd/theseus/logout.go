@@ -16,7 +16,7 @@ import (
 
 // logoutCommand is theseus logout.
 func logoutCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("logout", "End the login to a cluster: its token is revoked", 0, 0, nil)
+	c := cli.Leaf("logout", "Log out of a cluster and revoke the token", 0, 0, nil)
 	c.Long = c.Short + `.
 
 The cluster is the current one, or that of --context. Its members and its CA are remembered for
@@ -30,7 +30,7 @@ the next login. ` + "`theseus context delete`" + ` forgets them.`
 			return err
 		}
 		if in.Name == "" {
-			return cli.Usage(c, errors.New("which login? There is no current context, or an endpoint in the environment goes before it: give --context"))
+			return cli.Usage(c, errors.New("there is no current context, or an endpoint in the environment overrides it: pass --context"))
 		}
 		if in.Token == "" {
 			return a.Tell(nil, "not logged in to %s", in.Name)

@@ -21,10 +21,10 @@ const route = "notifications"
 
 // notifyCommand is theseus notify.
 func notifyCommand(a *cli.App) *cobra.Command {
-	return cli.Group("notify", "Who receives messages about upgrades",
-		a.Reader("list", "Show the receivers, and whether messages reach them", receiverList, route),
+	return cli.Group("notify", "Manage the receivers of upgrade notifications",
+		a.Reader("list", "List the receivers and their delivery status", receiverList, route),
 		setCommand(a),
-		cli.Leaf("delete NAME", "Delete a receiver, with the messages that it has not received", 1, 1, func(c *cobra.Command, args []string) error {
+		cli.Leaf("delete NAME", "Delete a receiver and its pending messages", 1, 1, func(c *cobra.Command, args []string) error {
 			return a.With(c, func(api *client.Client) error {
 				_, err := api.Write(c.Context(), "DELETE", client.Path(route, args[0]), nil, nil)
 				return a.Tell(err, "deleted receiver %s", args[0])
@@ -37,11 +37,11 @@ func setCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("set NAME --url-file FILE", "Add a receiver, or change it", 1, 1, nil)
 	c.Long = c.Short + `.
 
-The URL says how: https://... is a webhook, smtp://... mail, slack://... Slack; docs/monitoring.md has the others.
-It often has a secret in it, so it is read from a file and not shown again.
+The URL selects the transport: https://... is a webhook, smtp://... mail, slack://... Slack; docs/monitoring.md has the others.
+It often contains a secret, so it is read from a file and never shown.
 
-What a webhook gets is signed. Its key is shown when it is made, and never again: --secret-out writes it to a file,
-which stays as it is when the webhook keeps its key.`
+Webhook requests are signed. A new key is shown only once; --secret-out writes it to a file instead.
+That file is left unchanged if the webhook keeps its key.`
 	from := c.Flags().String("url-file", "", "file whose first line is the URL; - is stdin")
 	secret := c.Flags().String("secret-file", "", "file whose first line is the key of a webhook, whsec_ and base64 (default: it keeps its key, or gets a new one)")
 	out := c.Flags().String("secret-out", "", "file that a new key is written to (default: stdout)")
@@ -108,7 +108,7 @@ func firstLine(a *cli.App, file string) (string, error) {
 }
 
 func testCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("test NAME", "Have every member that may lead send a test message", 1, 1, nil)
+	c := cli.Leaf("test NAME", "Send a test message from every member that can become leader", 1, 1, nil)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return a.With(c, func(api *client.Client) error {
 			var raw json.RawMessage

@@ -28,12 +28,12 @@ func profilesCommand(a *cli.App) *cobra.Command {
 	does := func(do func(*cli.App, *cobra.Command, []string) error) func(*cobra.Command, []string) error {
 		return func(c *cobra.Command, args []string) error { return do(a, c, args) }
 	}
-	return cli.Group("profiles", "Named sets of parameters",
-		a.Reader("list", "Show every profile", profileList, "profiles"),
+	return cli.Group("profiles", "Manage profiles: named sets of parameters",
+		a.Reader("list", "List the profiles", profileList, "profiles"),
 		cli.Leaf("show NAME", "Show a profile", 1, 1, func(c *cobra.Command, args []string) error {
 			return a.Read(c, table.Record, client.Path("profiles", args[0]))
 		}),
-		cli.Leaf("create JSON|NAME|-", "Create a profile of JSON (- reads it from stdin), or an empty one", 1, 1, does(createProfile)),
+		cli.Leaf("create JSON|NAME|-", "Create a profile from JSON (- reads it from stdin), or an empty one", 1, 1, does(createProfile)),
 		cli.Leaf("set NAME param KEY to VALUE", "Set a param; VALUE is JSON, or else text", 5, 5, does(setParam)),
 		cli.Leaf("get NAME param KEY", "Show a param; null when it is not set", 3, 3, func(c *cobra.Command, args []string) error {
 			if err := word(c, args, 1, "param"); err != nil {

@@ -11,9 +11,9 @@ import (
 
 func rootCommand(a *cli.App) *cobra.Command {
 	root := cli.Group("theseus", "Operate a Theseus cluster")
-	cli.CommandGroup(root, "To see how it stands", statusCommand(a), versionCommand(a), infoCommand(a), featuresCommand(a), eventsCommand(a), auditCommand(a))
-	cli.CommandGroup(root, "To upgrade and change it", systemCommand(a), serviceCommand(a), profilesCommand(a), usersCommand(a), jobsCommand(a), backupCommand(a), notifyCommand(a))
-	cli.CommandGroup(root, "To make and find upgrades", archive.PackageCommand(a), archive.CatalogCommand(a))
+	cli.CommandGroup(root, "Inspect", statusCommand(a), versionCommand(a), infoCommand(a), featuresCommand(a), eventsCommand(a), auditCommand(a))
+	cli.CommandGroup(root, "Upgrade and manage", systemCommand(a), serviceCommand(a), profilesCommand(a), usersCommand(a), jobsCommand(a), backupCommand(a), notifyCommand(a))
+	cli.CommandGroup(root, "Build and find packages", archive.PackageCommand(a), archive.CatalogCommand(a))
 	root.AddCommand(loginCommand(a), logoutCommand(a), contextCommand(a), demo.Command(a), manCommand(a))
 	a.Govern(root)
 	addExamples(root)
@@ -22,5 +22,5 @@ func rootCommand(a *cli.App) *cobra.Command {
 }
 
 func systemCommand(a *cli.App) *cobra.Command {
-	return cli.Group("system", "The cluster as a whole", upgrade.Command(a), haCommand(a), keysCommand(a))
+	return cli.Group("system", "Manage upgrades, members and trusted keys", upgrade.Command(a), haCommand(a), keysCommand(a))
 }

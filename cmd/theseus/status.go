@@ -138,7 +138,7 @@ func (o *overview) lost() error {
 	if o.Leader != "" || o.Answering >= o.Quorum {
 		return nil
 	}
-	return model.Problemf(model.Unavailable, "the quorum is lost, and nothing can be written: %d of %d voters answer, and it takes %d. "+
+	return model.Problemf(model.Unavailable, "the quorum is lost, so writes fail: %d of %d voters answer, and %d are needed. "+
 		"Start the members that are down: %s. If they are lost for good, recover the quorum (docs/recovery.md)",
 		o.Answering, o.Voters, o.Quorum, strings.Join(o.missing, ", "))
 }

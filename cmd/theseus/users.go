@@ -22,8 +22,8 @@ const roles = "viewer, operator or admin"
 
 // usersCommand is theseus users.
 func usersCommand(a *cli.App) *cobra.Command {
-	return cli.Group("users", "Users, their roles, passwords and tokens",
-		a.Reader("list", "Show every user", userList, "users"),
+	return cli.Group("users", "Manage users, roles, passwords and tokens",
+		a.Reader("list", "List the users", userList, "users"),
 		cli.Leaf("show NAME", "Show a user", 1, 1, func(c *cobra.Command, args []string) error {
 			return a.Read(c, table.Record, client.Path("users", args[0]))
 		}),
@@ -36,10 +36,10 @@ func usersCommand(a *cli.App) *cobra.Command {
 			return changeUser(a, c, "DELETE", client.Path("users", args[0]), nil, "deleted user %s", args[0])
 		}),
 		tokenCommand(a),
-		cli.Leaf("tokens NAME", "Show the tokens of a user that are valid", 1, 1, func(c *cobra.Command, args []string) error {
+		cli.Leaf("tokens NAME", "List a user's valid tokens", 1, 1, func(c *cobra.Command, args []string) error {
 			return a.Read(c, tokenList, client.Path("users", args[0], "tokens"))
 		}),
-		cli.Leaf("revoke NAME ID", "Revoke a token of a user, with those that were made with it", 2, 2, func(c *cobra.Command, args []string) error {
+		cli.Leaf("revoke NAME ID", "Revoke a user's token and all tokens created with it", 2, 2, func(c *cobra.Command, args []string) error {
 			return changeUser(a, c, "DELETE", client.Path("users", args[0], "tokens", args[1]), nil, "revoked token %s of %s", args[1], args[0])
 		}))
 }
@@ -52,12 +52,12 @@ func changeUser(a *cli.App, c *cobra.Command, method, path string, body any, don
 	})
 }
 
-const passwordHelp = "\n\nThe password is asked for on a terminal, and else it is the first line of stdin. It needs 8 characters at least."
+const passwordHelp = "\n\nThe password is read from a prompt, or from the first line of stdin. It needs at least 8 characters."
 
 func createCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("create NAME", "Create a user", 1, 1, nil)
 	c.Long = c.Short + "." + passwordHelp
-	role := c.Flags().String("role", "viewer", "what the user may do: "+roles)
+	role := c.Flags().String("role", "viewer", "role of the user: "+roles)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		password, err := a.Secret(c.Context(), "Password of "+args[0])
 		if err != nil {
@@ -70,23 +70,23 @@ func createCommand(a *cli.App) *cobra.Command {
 }
 
 func passwordCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("password NAME", "Change the password of a user, and end the user's tokens", 1, 1, func(c *cobra.Command, args []string) error {
+	c := cli.Leaf("password NAME", "Change a user's password and revoke the user's tokens", 1, 1, func(c *cobra.Command, args []string) error {
 		password, err := a.Secret(c.Context(), "New password of "+args[0])
 		if err != nil {
 			return err
 		}
 		body := map[string]string{"Password": password}
-		return changeUser(a, c, "PUT", client.Path("users", args[0], "password"), body, "changed the password of %s; the user's tokens have ended", args[0])
+		return changeUser(a, c, "PUT", client.Path("users", args[0], "password"), body, "changed the password of %s; the user's tokens were revoked", args[0])
 	})
 	c.Long = c.Short + "." + passwordHelp
 	return c
 }
 
 func tokenCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("token NAME", "Make a token for the user who is logged in, and print it", 1, 1, nil)
-	c.Long = c.Short + ".\n\nGive it to a program as THESEUS_TOKEN. A token that is made with another token ends with it at the latest."
+	c := cli.Leaf("token NAME", "Create and print a token for the logged-in user", 1, 1, nil)
+	c.Long = c.Short + ".\n\nGive it to a program as THESEUS_TOKEN. A token created with another token does not outlive it."
 	ttl := cli.Duration(c.Flags(), "ttl", 8*time.Hour, "how long the token is valid, 30 days at most")
-	role := c.Flags().String("role", "", "what the token may do, if that is less than the user may: "+roles)
+	role := c.Flags().String("role", "", "role of the token, if lower than the user's: "+roles)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if *ttl < time.Second {
 			return cli.Usage(c, fmt.Errorf("ttl %s: expected a second at least", *ttl))

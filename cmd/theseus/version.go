@@ -30,8 +30,8 @@ type memberVersion struct {
 
 // versionCommand is theseus version.
 func versionCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("version", "Show the version of this program, of the cluster and of each member", 0, 0, nil)
-	c.Long = c.Short + ".\n\nWhere no member answers the version of this program is shown all the same, and the exit code\nis 5. theseus --version asks no member."
+	c := cli.Leaf("version", "Show the versions of the CLI, the cluster and each member", 0, 0, nil)
+	c.Long = c.Short + ".\n\nIf no member responds, only the CLI's version is shown, and the exit code is 5.\ntheseus --version works offline."
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		v := versions{Client: a.Version, Members: []memberVersion{}}
 		err := a.With(c, func(api *client.Client) error { return v.ask(c, api) })

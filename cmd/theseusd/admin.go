@@ -51,7 +51,7 @@ func tellFirstAdmin(dataDir string, log *slog.Logger) {
 	if given, _ := givenPassword(); given != "" {
 		where = "THESEUS_ADMIN_PASSWORD"
 	}
-	log.Info("began a new cluster, of this member alone; the password of admin is in the place named here", "user", adminName, "password-in", where)
+	log.Info("created a new single-member cluster; the initial admin password is at this location", "user", adminName, "password-in", where)
 }
 
 // givenPassword is the one in the environment, "" if there is none. A line end after it
@@ -60,7 +60,7 @@ func givenPassword() (string, error) {
 	text, given := os.LookupEnv("THESEUS_ADMIN_PASSWORD")
 	password := strings.TrimRight(text, "\r\n")
 	if given && password == "" {
-		return "", errors.New("THESEUS_ADMIN_PASSWORD is empty: set it to a password, or unset it to have one made")
+		return "", errors.New("THESEUS_ADMIN_PASSWORD is empty: set it to a password, or unset it to generate one")
 	}
 	return password, nil
 }
@@ -103,7 +103,7 @@ func (f *firstPassword) run(ctx context.Context) error {
 			tried = hash
 		}
 		if err != nil {
-			f.log.Warn("remove the first password once it is changed; delete the file by hand", "file", f.path, "error", err)
+			f.log.Warn("could not remove the initial password file; delete it by hand", "file", f.path, "error", err)
 			return nil
 		}
 		select {
@@ -138,6 +138,6 @@ func (f *firstPassword) try(hash string, passwords []string) error {
 			return err
 		}
 	}
-	f.log.Info("the first password was changed; removing its file", "file", f.path)
+	f.log.Info("the initial password was changed; removing its file", "file", f.path)
 	return durable.Remove(f.path)
 }

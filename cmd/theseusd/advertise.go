@@ -27,10 +27,10 @@ func (d *daemon) keepAddress(id string) {
 	})
 	addresses, err := net.InterfaceAddrs()
 	if err != nil {
-		d.log.Warn("list the addresses of this machine", "error", err)
+		d.log.Warn("could not list the addresses of this host", "error", err)
 	}
 	if host := better(recorded, d.conf.Advertise, addresses); host != d.conf.Advertise {
-		d.log.Info("keeping the advertised host that is on record; --advertise sets another", "host", host, "default-route", d.conf.Advertise)
+		d.log.Info("keeping the recorded advertised host; --advertise changes it", "host", host, "default-route", d.conf.Advertise)
 		d.conf.Advertise = host
 	}
 }

@@ -62,7 +62,7 @@ func (f certFiles) load() (tls.Certificate, error) {
 func (f certFiles) closed() error {
 	info, err := os.Stat(f.Key)
 	if err == nil && info.Mode().Perm()&0o007 != 0 {
-		return fmt.Errorf("every user of this machine may reach it: run `chmod o= %s`, and replace the key if somebody may have read it", f.Key)
+		return fmt.Errorf("every user of this host can access it: run `chmod o= %s`, and replace the key if somebody may have read it", f.Key)
 	}
 	return err
 }
@@ -89,7 +89,7 @@ func (f certFiles) inTime(c *x509.Certificate, now time.Time) error {
 	case now.After(c.NotAfter):
 		return timeError{fmt.Errorf("read --api-cert %s: it expired at %s: clients refuse it", f.Cert, stamp(c.NotAfter))}
 	case now.Before(c.NotBefore):
-		return timeError{fmt.Errorf("read --api-cert %s: it begins at %s, and the clock of this machine says %s", f.Cert, stamp(c.NotBefore), stamp(now))}
+		return timeError{fmt.Errorf("read --api-cert %s: it is not valid before %s, and this host's clock reads %s", f.Cert, stamp(c.NotBefore), stamp(now))}
 	}
 	return nil
 }

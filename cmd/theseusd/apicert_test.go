@@ -87,7 +87,7 @@ func TestACertificateThatIsNotGoodIsRefusedWithWhatIsMissing(t *testing.T) {
 		"no certificate in it": {func(t *testing.T, _ issuer, f certFiles) { write(t, f.Cert, "hello") }, "--api-cert", false},
 		"for another host":     {func(t *testing.T, ca issuer, f certFiles) { ca.certify(t, f, now, "other.test", "192.0.2.7") }, "does not name " + certHost, false},
 		"it has expired":       {func(t *testing.T, ca issuer, f certFiles) { ca.certify(t, f, now.AddDate(-1, 0, 0), certHost) }, "expired at", true},
-		"it has yet to begin":  {func(t *testing.T, ca issuer, f certFiles) { ca.certify(t, f, now.AddDate(1, 0, 0), certHost) }, "begins at", true},
+		"it has yet to begin":  {func(t *testing.T, ca issuer, f certFiles) { ca.certify(t, f, now.AddDate(1, 0, 0), certHost) }, "not valid before", true},
 		"all may read the key": {func(t *testing.T, _ issuer, f certFiles) { os.Chmod(f.Key, 0o644) }, "chmod o= ", false},
 		"the key is of another": {func(t *testing.T, ca issuer, f certFiles) {
 			ca.certify(t, certFiles{Cert: f.Cert + "2", Key: f.Key}, now, certHost)

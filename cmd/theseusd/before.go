@@ -38,7 +38,7 @@ func (d *daemon) openCertificate() error {
 	d.cert = &apiCertificate{certFiles: certificateFiles(d.conf)}
 	err := d.cert.Load(time.Now())
 	if err != nil && (d.inherited.Again || onlyOutOfDate(err) && datadir.Known(d.conf.DataDir)) {
-		d.log.Error("the certificate of the API is not good", "error", err)
+		d.log.Error("the API certificate is invalid", "error", err)
 		return nil
 	}
 	return err

@@ -51,7 +51,7 @@ func staysAlone(c config.Config, records *store.Store, log *slog.Logger) error {
 		}
 		members, err := v.Members()
 		if err == nil && len(members) <= 1 { // none: it stopped before it had recorded itself
-			log.Warn("--join is ignored: this member has data, and is a cluster of its own; to join it to the other one, start it with a join token of that", "join", c.Join, "token", j.Check())
+			log.Warn("--join is ignored: this member has data, and is a cluster of its own; to join it to the other one, start it with that cluster's join token", "join", c.Join, "token", j.Check())
 		}
 		return err
 	})

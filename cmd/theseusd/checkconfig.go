@@ -15,8 +15,8 @@ func checkConfigCommand() *cobra.Command {
 		Use: "check-config", Short: "Check the settings without starting a member",
 		Long: `Check the settings without starting a member.
 
-Reads the flags, the environment and the configuration file as a start does, and the
-trusted keys and the certificate that they name. It changes nothing, opens no port and
+Reads the flags, the environment and the configuration file as at startup, along with
+the trusted keys and the certificate. It changes nothing, opens no port and
 does not look at the data directory, so it can run beside a member.`,
 		Args: cobra.NoArgs, SilenceUsage: true, SilenceErrors: true,
 	}

@@ -218,7 +218,7 @@ func (d *daemon) openAPI() (err error) {
 	}
 	left, err := d.inherited.Conns(inheritLeft)
 	if err != nil {
-		d.log.Warn("take over idle connections", "error", err)
+		d.log.Warn("could not take over idle connections", "error", err)
 	}
 	d.cert.Cluster = d.keys.ServerCertificate
 	conf := &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: d.cert.Choose}
@@ -350,7 +350,7 @@ func (d *daemon) close() error {
 		errs = append(errs, d.store.Close())
 	}
 	if err := datadir.EndAside(d.conf.DataDir, d.log); err != nil {
-		d.log.Error("restore the data from before the join", "error", err)
+		d.log.Error("could not restore the data from before the join", "error", err)
 	}
 	for _, l := range []net.Listener{d.apiListener, d.raftListener} {
 		if l != nil {
@@ -380,7 +380,7 @@ func (d *daemon) stop() error {
 		ctx, cancel := context.WithTimeout(context.Background(), stopTransfer)
 		defer cancel()
 		if err := d.node.HandOver(ctx, ""); err != nil {
-			d.log.Warn("hand leadership over", "error", err)
+			d.log.Warn("could not transfer leadership", "error", err)
 		}
 	}
 	d.sendSpans()

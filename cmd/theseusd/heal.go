@@ -26,13 +26,13 @@ func healCommand(stderr io.Writer) *cobra.Command {
 // executable that the package brought.
 func seedCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use: "seed --binary FILE", Hidden: true, Short: "Install this executable for a member that has not run yet", Args: cobra.NoArgs,
+		Use: "seed --binary FILE", Hidden: true, Short: "Install this binary for a member's first start", Args: cobra.NoArgs,
 		SilenceUsage: true, SilenceErrors: true,
 	}
-	path := c.Flags().String("binary", "", "the executable that is about to be started")
+	path := c.Flags().String("binary", "", "path of the binary that the supervisor starts")
 	c.RunE = func(*cobra.Command, []string) error {
 		if *path == "" {
-			return errors.New("seed: --binary FILE is missing: the executable that is about to be started")
+			return errors.New("seed: --binary FILE is missing: path of the binary that the supervisor starts")
 		}
 		return binary.Seed(*path)
 	}

@@ -32,7 +32,7 @@ func (l mainLoop) Leaving(quiet time.Duration) error { return l.heartbeat.Leavin
 // be long, and has no heartbeats.
 func (d *daemon) heedEnd(ctx context.Context) {
 	if err := d.heartbeat.Starting(); err != nil {
-		d.log.Warn("remove the last word of an earlier process", "error", err)
+		d.log.Warn("could not remove the exit note of an earlier process", "error", err)
 	}
 	d.unnotify = context.AfterFunc(ctx, d.sayStopping)
 }
@@ -40,6 +40,6 @@ func (d *daemon) heedEnd(ctx context.Context) {
 // sayStopping notifies the watcher that the end of this process is wanted. May be called again.
 func (d *daemon) sayStopping() {
 	if err := d.heartbeat.Stopping(); err != nil {
-		d.log.Warn("notify the watcher of a clean stop", "error", err)
+		d.log.Warn("could not notify the watcher of a clean stop", "error", err)
 	}
 }

@@ -74,7 +74,7 @@ func TestTheFirstStartSaysThatItBeganAClusterAndWhereThePasswordIs(t *testing.T)
 	var told string
 	s := bufio.NewScanner(r)
 	for s.Scan() && !strings.Contains(s.Text(), "msg=serving") {
-		if strings.Contains(s.Text(), `level=INFO msg="began a new cluster`) {
+		if strings.Contains(s.Text(), `level=INFO msg="created a new single-member cluster`) {
 			told = s.Text()
 		}
 	}

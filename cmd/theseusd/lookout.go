@@ -46,11 +46,11 @@ func (l *lookout) run(ctx context.Context) error {
 
 // handOn gives up the leadership of a member that could not use it.
 func (l *lookout) handOn(ctx context.Context) {
-	l.log.Error("the main loop hangs; leadership is handed over")
+	l.log.Error("the main loop is stuck; transferring leadership")
 	ctx, cancel := context.WithTimeout(ctx, stopTransfer)
 	defer cancel()
 	if err := l.node.HandOver(ctx, ""); err != nil {
-		l.log.Warn("hand leadership over", "error", err)
+		l.log.Warn("could not transfer leadership", "error", err)
 	}
 }
 

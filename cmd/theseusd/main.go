@@ -1,7 +1,7 @@
 // Command theseusd is one member of a Theseus cluster.
 //
 //	theseusd [flags]         run the member
-//	theseusd --version       print version, platform and image
+//	theseusd --version       print the version, platform and SHA-256 of this binary
 //	theseusd repair          have this member skip a log entry that no member can apply
 //	theseusd self-check      the trial run: can this binary run this member's state?
 //	theseusd watch           follow a daemon through one attempt at a new binary
@@ -71,7 +71,7 @@ func serveCommand(stderr *logQueue) *cobra.Command {
 		Args: cobra.NoArgs, SilenceUsage: true, SilenceErrors: true,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
 	}
-	show := c.Flags().Bool("version", false, "print version, platform and image")
+	show := c.Flags().Bool("version", false, "print the version, platform and SHA-256 of this binary")
 	config.DefineFlags(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if *show {

@@ -33,12 +33,12 @@ func (d *daemon) keepName(id string) {
 	case recorded == "" || recorded == d.conf.Name:
 		return
 	case d.conf.NameGuessed:
-		d.log.Info("keeping the name that is on record; --name sets another", "name", recorded, "host-name", d.conf.Name)
+		d.log.Info("keeping the recorded name; --name changes it", "name", recorded, "host-name", d.conf.Name)
 	case refusal != nil:
-		d.log.Warn("keeping the name that is on record", "name", recorded, "error", refusal)
+		d.log.Warn("keeping the recorded name", "name", recorded, "error", refusal)
 		d.nameIssues = []string{fmt.Sprintf("it keeps its name, since it cannot take --name %v", refusal)}
 	default:
-		d.log.Info("renaming this member, as --name says", "from", recorded, "to", d.conf.Name)
+		d.log.Info("renaming this member to --name", "from", recorded, "to", d.conf.Name)
 		return
 	}
 	d.conf.Name = recorded

@@ -49,7 +49,7 @@ func (d *daemon) Reexec(_ context.Context, swap func() error) error {
 		err = swap()
 	}
 	if err != nil {
-		d.log.Error("swap the binary; continuing with the running one", "error", err)
+		d.log.Error("could not swap the binary; continuing with the running one", "error", err)
 		return d.lastResort(d.exec(leader))
 	}
 	err = crash.Point("exec", func() error { return d.exec(leader) })
@@ -68,7 +68,7 @@ func (d *daemon) park() error {
 	ctx, cancel := context.WithTimeout(context.Background(), parkLimit)
 	defer cancel()
 	if err := d.leave(ctx); err != nil {
-		d.log.Warn("requests in flight were cut", "error", err)
+		d.log.Warn("in-flight requests were aborted", "error", err)
 	}
 	go d.sendSpans() // of the last requests, as long as it takes to close the rest
 	if err := d.node.Park(); err != nil {
@@ -125,7 +125,7 @@ func (d *daemon) stopLeaving() {
 // yield ends this process and does not come back.
 func (d *daemon) yield() {
 	if err := d.own.Records().Yielding(); err != nil {
-		d.log.Warn("notify the watcher that this is not a crash", "error", err)
+		d.log.Warn("could not notify the watcher that this exit is not a crash", "error", err)
 	}
 	d.log.Info("exiting, to be restarted by the supervisor", "binary", d.own.Path)
 	d.stderr.Flush()

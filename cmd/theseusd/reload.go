@@ -31,7 +31,7 @@ func (r *reloader) run(ctx context.Context) error {
 			return ctx.Err()
 		case <-r.hangups:
 			if err := r.reload(); err != nil {
-				r.log.Error("reload; settings that could not be read are unchanged", "error", err)
+				r.log.Error("reload failed; settings that could not be read are unchanged", "error", err)
 			}
 		}
 	}

@@ -14,13 +14,13 @@ import (
 // repairCommand is for an operator whose members stop one after the other at the same log entry.
 func repairCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use: "repair --skip INDEX --digest SHA256", Short: "Have this member skip a log entry that no member can apply", Args: cobra.NoArgs,
-		Long: `Have this member skip one log entry, at its next start.
+		Use: "repair --skip INDEX --digest SHA256", Short: "Skip a log entry that no member can apply", Args: cobra.NoArgs,
+		Long: `Make this member skip one log entry at its next start.
 
-Use it only if no version of theseusd can apply that entry, and there is no leader since
-members have stopped at it. They print the index and the digest. Run the command on a majority of the
-members, then restart them; the others follow automatically. What the entry was to change
-is lost, and nothing else. See docs/recovery.md.`,
+Use it only if no version of theseusd can apply that entry, and the cluster has no leader because
+members have stopped at it. They log its index and digest. Run the command on a majority of the
+members, then restart them; the others follow automatically. Only the change in that entry
+is lost. See docs/recovery.md.`,
 		SilenceUsage: true, SilenceErrors: true,
 	}
 	config.DefineFlags(c.Flags())

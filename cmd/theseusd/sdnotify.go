@@ -40,7 +40,7 @@ func newServiceManager(log *slog.Logger) *serviceManager {
 	m := &serviceManager{listens: os.Getenv("NOTIFY_SOCKET") != "", every: aliveEvery, patience: silenceLimit, log: log}
 	limit, err := systemd.SdWatchdogEnabled(false)
 	if err != nil {
-		log.Warn("read how often the service manager's watchdog expects a message from this process", "error", err)
+		log.Warn("could not read the service manager's watchdog interval", "error", err)
 	}
 	if limit > 0 {
 		m.watchdog, m.every = true, limit/2
@@ -52,7 +52,7 @@ func newServiceManager(log *slog.Logger) *serviceManager {
 // stop serving.
 func (m *serviceManager) Say(words ...string) {
 	if _, err := systemd.SdNotify(false, strings.Join(words, "\n")); err != nil {
-		m.log.Warn("tell the service manager", "error", err)
+		m.log.Warn("could not notify the service manager", "error", err)
 	}
 }
 

@@ -35,7 +35,7 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 	log := slog.New(tail)
 	inherited, err := launch.Inherited()
 	if err != nil {
-		return fmt.Errorf("take over from the previous image: %w", err)
+		return fmt.Errorf("take over from the previous binary: %w", err)
 	}
 	if inherited.Again {
 		crash.Arrived("exec")
@@ -60,7 +60,7 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 	d.heedEnd(ctx)
 	if err := d.open(ctx); err != nil {
 		if ctx.Err() != nil {
-			log.Info("stopped before it served", "interrupted", err)
+			log.Info("stopped during startup", "interrupted", err)
 			d.sayStopping()
 			return nil
 		}

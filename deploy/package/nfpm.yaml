@@ -12,7 +12,7 @@ vendor: Theseus
 maintainer: Theseus <theseusd@users.noreply.github.com>
 description: |-
   cluster that upgrades itself without anyone noticing
-  theseusd is a member of a cluster that takes one upgrade archive, stores it
+  theseusd is a member of a cluster that takes one signed package, stores it
   on every member, and replaces itself one member at a time, leader last,
   without refusing a connection. theseus is its command line.
 

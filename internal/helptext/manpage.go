@@ -86,7 +86,7 @@ func page(c *cobra.Command, version string) string {
 		section(&b, strings.TrimSpace("Options "+t.Title), options(t.Flags))
 	}
 	if c.HasParent() {
-		section(&b, "Options of every command", "They are in\n.BR theseus (1),\nwith the exit codes.\n")
+		section(&b, "Global options", "See\n.BR theseus (1),\nwhich also lists the exit codes.\n")
 	}
 	section(&b, "Examples", verbatim(strings.Split(strings.TrimRight(c.Example, "\n"), "\n")))
 	if c.HasParent() {

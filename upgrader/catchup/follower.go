@@ -145,7 +145,7 @@ func (f *Follower) swap(ctx context.Context, peer string, o Offer) error {
 	}
 	f.Log.Info("catching up with the cluster", "version", o.Version, "image", o.Image, "from", peer)
 	if err := f.Releases.Keep(o); err != nil {
-		f.Log.Warn("keep the signature of the release", "error", err)
+		f.Log.Warn("could not keep the signature of the release", "error", err)
 	}
 	return f.Exchange.Swap(ctx)
 }

@@ -58,7 +58,7 @@ func (c *Cleaner) dropArchives(ctx context.Context, p ledger.Picture) (bool, err
 		if err != nil {
 			return false, err
 		}
-		c.Log.Info("dropped an archive", "digest", digest)
+		c.Log.Info("deleted a package", "digest", digest)
 	}
 	return false, nil
 }

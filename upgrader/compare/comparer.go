@@ -85,7 +85,7 @@ func (c *Comparer) Run(ctx context.Context) error {
 		case <-tick:
 		}
 		if err := c.Attend(ctx, time.Now()); err != nil && ctx.Err() == nil {
-			c.Log.Warn("compare the members' records", "error", err)
+			c.Log.Warn("could not compare the members' records", "error", err)
 		}
 	}
 }

@@ -53,7 +53,7 @@ func completable(p ledger.Picture) (changes bool, err error) {
 	up := p.Upgrade
 	switch {
 	case up.Phase != model.PhaseFinished:
-		return false, model.Problemf(model.Conflict, "the upgrade to %s is %s, and only one that has finished is completed: %s", up.Archive.Version, up.Phase, report.StatusHint)
+		return false, model.Problemf(model.Conflict, "the upgrade to %s is %s, and only a finished upgrade can be completed: %s", up.Archive.Version, up.Phase, report.StatusHint)
 	case up.Completed:
 		return false, nil
 	case up.Rollback != "":

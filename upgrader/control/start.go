@@ -77,7 +77,7 @@ func (s *Service) Inline(ctx context.Context, in upload.Request) (info model.Blo
 	}
 	if n := len(p.Members); n != 1 {
 		return info, 0, model.Problemf(model.Conflict, "this cluster has %d members, and upgrades them one after the other: "+
-			"use `theseus system upgrade FILE`, or POST the archive to /api/v3/system/upgrade/stage and then POST /api/v3/system/upgrade/run", n)
+			"use `theseus system upgrade FILE`, or POST the package to /api/v3/system/upgrade/stage and then POST /api/v3/system/upgrade/run", n)
 	}
 	if info, came, err = s.Uploads.Stage(ctx, in); err != nil {
 		return info, came, err

@@ -76,7 +76,7 @@ func TestASecondRunIsRefusedForOptionsOfItsOwn(t *testing.T) {
 		`{"exclude":["n2"],"window":"00:00-24:00","Await":"1m","ignore":["quorum"]}`: ": await, exclude, ignore, window",
 	} {
 		err := s.Start(t.Context(), []byte(body), "admin")
-		if names == "" && err != nil || names != "" && (model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "than these"+names+": ")) {
+		if names == "" && err != nil || names != "" && (model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "different run options"+names+": ")) {
 			t.Errorf("%s: %v", body, err)
 		}
 	}

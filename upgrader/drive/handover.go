@@ -32,7 +32,7 @@ func (d *Driver) handOver(ctx context.Context, p ledger.Picture, to string) erro
 	op, body := fsm.UpgradeEvent{ID: p.Upgrade.ID, Member: d.Self.ID, Leader: leader, Took: took,
 		Note: fmt.Sprintf("%s: %s%s in %s", d.Self.Name, rollout.HandedOver, leader, took)}.Command(p.Cluster)
 	if err := d.propose(ctx, op, body); err != nil {
-		d.Log.Warn("note in the transcript that leadership was handed over", "error", err)
+		d.Log.Warn("could not add the leadership transfer to the transcript", "error", err)
 	}
 	return nil
 }

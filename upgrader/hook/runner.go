@@ -143,7 +143,7 @@ func (r *Runner) afterTurn(ctx context.Context, cluster model.Cluster, t turn) e
 		r.Log.Info("the post hook has run", "hook", r.Post, "upgrade", t.Upgrade, "attempt", t.Attempt)
 		return nil
 	}
-	r.Log.Warn("after this member's turn", "error", failure)
+	r.Log.Warn("the post hook failed", "error", failure)
 	note := r.Self.Name + ": " + (&FailedError{failure}).Error()
 	op, body := fsm.UpgradeEvent{ID: t.Upgrade, Member: r.Self.ID, Note: note}.Command(cluster)
 	err := r.ledger.Propose(ctx, op, body)
@@ -161,7 +161,7 @@ func (r *Runner) note(err error) {
 		text = err.Error()
 	}
 	if text != "" && text != r.trouble {
-		r.Log.Warn("act on the record", "error", err)
+		r.Log.Warn("an upgrade task failed", "error", err)
 	}
 	r.trouble = text
 }

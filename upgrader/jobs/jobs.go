@@ -132,7 +132,7 @@ func (r *Runner) note(err error) {
 		text = err.Error()
 	}
 	if text != "" && text != r.trouble {
-		r.Log.Warn("run the jobs on record", "error", err)
+		r.Log.Warn("could not run the jobs", "error", err)
 	}
 	r.trouble = text
 }

@@ -74,7 +74,7 @@ func (s *Sender) attempt(ctx context.Context, r model.Receiver, n model.Notice, 
 		l.until = time.Now().Add(retryDelay(l.failures, err))
 		l.failures++
 		end.Error, end.Last = err.Error(), expired(n, time.Now())
-		s.Log.Warn("send a notification", "receiver", r.Name, "message", n.ID, "attempt", a.Number, "given-up", end.Last, "error", err)
+		s.Log.Warn("could not send a notification", "receiver", r.Name, "message", n.ID, "attempt", a.Number, "given-up", end.Last, "error", err)
 	} else {
 		l.failures, l.until = 0, time.Time{}
 	}
@@ -83,7 +83,7 @@ func (s *Sender) attempt(ctx context.Context, r model.Receiver, n model.Notice, 
 			return
 		}
 	}
-	s.Log.Warn("record that a notification was sent; it will be sent again", "receiver", r.Name, "message", n.ID, "error", err)
+	s.Log.Warn("could not record that a notification was sent; it will be sent again", "receiver", r.Name, "message", n.ID, "error", err)
 }
 
 // retryDelay doubles with each failure, and is at least what the receiver has asked for.

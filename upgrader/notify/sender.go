@@ -112,7 +112,7 @@ func (s *Sender) Run(ctx context.Context) error {
 		if err != nil && ctx.Err() == nil {
 			if err.Error() != told {
 				told = err.Error()
-				s.Log.Warn("send notifications; trying again", "error", err)
+				s.Log.Warn("could not send notifications; trying again", "error", err)
 			}
 			nap = errorDelay
 		}

@@ -27,7 +27,7 @@ func steps(p ledger.Picture, past []model.Upgrade, hop model.Hop) []model.PlanSt
 	}
 	all := []model.PlanStep{checking(past, hop, rollout.Unfinished(&staged, model.Expand)),
 		{Step: string(model.PhaseRolling), What: members, Takes: text(report.RolloutTime(past, ids, o.Probation))},
-		{Step: string(model.PhaseVerifying), What: "every member writes and reads with the new version", Takes: text(report.PhaseTime(past, model.PhaseVerifying))}}
+		{Step: string(model.PhaseVerifying), What: "every member passes a write and read test on the new version", Takes: text(report.PhaseTime(past, model.PhaseVerifying))}}
 	if names := rollout.Unfinished(&staged, model.Migrate); len(names) > 0 {
 		all = append(all, model.PlanStep{Step: string(model.PhaseMigrating), What: "data is migrated: " + strings.Join(names, ", ") + "; `theseus system upgrade check` estimates how long that takes"})
 	}
@@ -40,7 +40,7 @@ func steps(p ledger.Picture, past []model.Upgrade, hop model.Hop) []model.PlanSt
 // checking is the step before any member goes. It takes as long as before only if it does the
 // same: with a backup or without, and without data to expand.
 func checking(past []model.Upgrade, hop model.Hop, expands []string) model.PlanStep {
-	one := model.PlanStep{Step: string(model.PhaseChecking), What: "every member tries the new version on a copy of its records"}
+	one := model.PlanStep{Step: string(model.PhaseChecking), What: "every member tests the new version on a copy of its records"}
 	if hop.Backup {
 		one.What += ", and a backup is made"
 	}

@@ -132,7 +132,7 @@ func parseClock(text string) (int, error) {
 func parseZone(name string) (*time.Location, error) {
 	zone, err := time.LoadLocation(name)
 	if err == nil && name == "Local" {
-		err = fmt.Errorf("it differs from machine to machine")
+		err = fmt.Errorf("it differs from host to host")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("time zone %q: %w: name one such as Europe/Berlin or UTC", name, err)

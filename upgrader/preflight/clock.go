@@ -90,7 +90,7 @@ func unsynchronised(state int, t unix.Timex) []model.Finding {
 	if state != unix.TIME_ERROR && t.Status&unix.STA_UNSYNC == 0 {
 		return nil
 	}
-	return []model.Finding{{Name: ClockSync, Severity: model.Advice, What: "its clock is not synchronized, the kernel reports",
+	return []model.Finding{{Name: ClockSync, Severity: model.Advice, What: "the kernel reports that its clock is not synchronized",
 		Measured: fmt.Sprintf("an error of up to %s", (time.Duration(t.Maxerror) * time.Microsecond).Round(time.Millisecond)),
 		Remedy:   "run a time service (chrony, systemd-timesyncd)"}}
 }

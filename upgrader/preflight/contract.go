@@ -36,7 +36,7 @@ func companion(rule string, value any) (what, has string) {
 	}
 	has = text(value)
 	if _, isText := value.(string); !isText {
-		return "has a version that is not a text: write all three parts of it", has // 3.10 as a number is 3.1
+		return "has a version that is not a string: write all three parts of it", has // 3.10 as a number is 3.1
 	}
 	v, err := semver.NewVersion(has)
 	if err != nil {

@@ -23,16 +23,16 @@ const inodes = 64
 func (m Machine) Room(bytes uint64) []model.Finding {
 	var st unix.Statfs_t
 	if err := unix.Statfs(m.Data, &st); err != nil {
-		return []model.Finding{{Name: Disk, Severity: model.Hard, What: "look at the file system of " + m.Data + ": " + err.Error(),
+		return []model.Finding{{Name: Disk, Severity: model.Hard, What: "cannot inspect the file system of " + m.Data + ": " + err.Error(),
 			Remedy: "mount it, and let this member's user read it"}}
 	}
 	var found []model.Finding
 	if free := st.Bavail * uint64(st.Bsize); free < bytes {
-		found = append(found, model.Finding{Name: Disk, Severity: model.Hard, What: "too little disk is free in " + m.Data,
+		found = append(found, model.Finding{Name: Disk, Severity: model.Hard, What: "not enough free disk space in " + m.Data,
 			Measured: mib(free), Limit: mib(bytes + 1<<20 - 1), Remedy: "free or add disk space there"})
 	}
 	if st.Files > 0 && st.Ffree < inodes {
-		found = append(found, model.Finding{Name: Inodes, Severity: model.Hard, What: "too few inodes are free in " + m.Data,
+		found = append(found, model.Finding{Name: Inodes, Severity: model.Hard, What: "not enough free inodes in " + m.Data,
 			Measured: strconv.FormatUint(st.Ffree, 10), Limit: strconv.Itoa(inodes), Remedy: "remove files there"})
 	}
 	return found
@@ -104,7 +104,7 @@ func slow(took []time.Duration) []model.Finding {
 	if median <= latencyMost {
 		return nil
 	}
-	return []model.Finding{{Name: DiskLatency, Severity: model.Advice, What: "the disk is slow: a synced write of 4 KiB takes long",
+	return []model.Finding{{Name: DiskLatency, Severity: model.Advice, What: "the disk is slow: high latency for a synced 4 KiB write",
 		Measured: median.Round(time.Millisecond).String(), Limit: latencyMost.String(),
 		Remedy: "check what else writes there, or choose a quieter time"}}
 }

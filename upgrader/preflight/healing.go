@@ -41,7 +41,7 @@ func (m Machine) supervision(supervised bool, root string, parent int) []model.F
 	case text == "":
 		return advice("the definition of its service was not found, so it is not known whether its supervisor reverts a new binary that dies", addHeal)
 	case !callsHeal.MatchString(text):
-		return advice(name+" does not call heal: a new binary that dies may be started for ever", addHeal)
+		return advice(name+" does not call heal: a new binary that dies may be restarted forever", addHeal)
 	case isUnit && !restarts(text):
 		return advice(name+" does not restart the daemon: after a new binary died, this member stays down", "set Restart=always (docs/install.md)")
 	}

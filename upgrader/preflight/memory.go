@@ -23,8 +23,8 @@ func (m Machine) memory(need uint64) []model.Finding {
 	if total >= need {
 		return nil
 	}
-	return []model.Finding{{Name: Memory, Severity: model.Hard, What: "the machine has too little memory", Measured: mib(total), Limit: mib(need),
-		Remedy: "give the machine more memory"}}
+	return []model.Finding{{Name: Memory, Severity: model.Hard, What: "the host has too little memory", Measured: mib(total), Limit: mib(need),
+		Remedy: "add memory to the host"}}
 }
 
 func (m Machine) total() (uint64, error) {

@@ -91,7 +91,7 @@ func (c *Checker) checkOne(ctx context.Context, p ledger.Picture, o model.Option
 		row.Note = "left out by the operator"
 		return
 	case p.Upgrade == nil:
-		row.Note = "no upgrade waits for its start: no trial run"
+		row.Note = "no upgrade is waiting to start: no trial run"
 		return
 	case p.Upgrade.OfServices() && !slices.ContainsFunc(m.Services, func(in model.Instance) bool { return p.Upgrade.Archive.Build(in.Service) != nil }):
 		row.Note = "its host has not adopted " + p.Upgrade.Archive.Service

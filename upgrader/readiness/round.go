@@ -121,7 +121,7 @@ func (r *round) askEarlier(ctx context.Context, m model.Member) (found []model.F
 	for _, what := range said {
 		found = append(found, model.Finding{Name: preflight.Prerequisites, Severity: model.Hard, What: strings.TrimPrefix(what, m.Name+": ")})
 	}
-	return append(found, model.Finding{Name: preflight.Earlier, Severity: model.Advice, What: "it runs an earlier build, which checks its executable only",
+	return append(found, model.Finding{Name: preflight.Earlier, Severity: model.Advice, What: "it runs an earlier build, which checks only its binary",
 		Measured: m.Version, Remedy: "check its disk, memory and clock by hand"}), nil
 }
 

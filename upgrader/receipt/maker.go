@@ -68,7 +68,7 @@ func (m *Maker) Run(ctx context.Context) error {
 		}
 		if err != nil && ctx.Err() == nil && err.Error() != told {
 			told = err.Error()
-			m.Log.Warn("make the receipt of an upgrade; trying again", "error", err)
+			m.Log.Warn("could not create the upgrade receipt; retrying", "error", err)
 		}
 		if !waits && err == nil {
 			select {

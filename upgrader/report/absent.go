@@ -9,7 +9,7 @@ import (
 )
 
 // chooseStage is what to do where nothing is staged.
-const chooseStage = "stage an archive with `theseus system upgrade stage FILE`"
+const chooseStage = "stage a package with `theseus system upgrade stage FILE`"
 
 // Absent is what there is in the place of an upgrade on record, and what helps.
 func Absent(p ledger.Picture) (what, remedy string) {

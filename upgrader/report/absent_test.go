@@ -19,7 +19,7 @@ func TestWhatThereIsInThePlaceOfAnUpgrade(t *testing.T) {
 		about  string
 		phrase string
 	}{
-		{"nothing ever", ledger.Picture{}, "profiles", "nothing is staged: stage an archive"},
+		{"nothing ever", ledger.Picture{}, "profiles", "nothing is staged: stage a package"},
 		{"a staging", ledger.Picture{Staging: staging, Release: completed, Members: members}, "uploads", "1.2.0 is being staged by eve through first since 2026-11-21T10:00:00Z"},
 		{"completed and unstaged", ledger.Picture{Release: completed}, "profiles", "nothing is staged; the upgrade to 1.1.0 was completed at 2026-11-21T09:00:00Z: stage"},
 	} {

@@ -61,7 +61,7 @@ func actionOf(id, method, path, effect, undo string) Action {
 
 // StartAction starts an upgrade, or continues one that has failed.
 func StartAction(up *model.Upgrade, forced bool) Action {
-	a := actionOf("start", "POST", "run", "every member tries "+up.Archive.Version+" first, then they are upgraded one at a time, the leader last", "rollback, until the upgrade is completed")
+	a := actionOf("start", "POST", "run", "every member tests "+up.Archive.Version+" first, then they are upgraded one at a time, the leader last", "rollback, until the upgrade is completed")
 	if up.OfServices() {
 		a.Effect = "every host checks " + up.Archive.Title() + " first, then the service restarts on one host at a time, its leader last"
 	}
@@ -80,7 +80,7 @@ func StartAction(up *model.Upgrade, forced bool) Action {
 // CancelAction takes back a start that is scheduled, or a rollback that has moved data only.
 func CancelAction(up *model.Upgrade) Action {
 	if up.Schedule != nil {
-		return actionOf("cancel", "DELETE", "run", "the scheduled start is cancelled, and the archive stays staged", "start")
+		return actionOf("cancel", "DELETE", "run", "the scheduled start is cancelled, and the package stays staged", "start")
 	}
 	return actionOf("cancel", "DELETE", "run", "the rollback is cancelled, and the upgrade continues", "rollback")
 }
@@ -92,7 +92,7 @@ func ResumeAction() Action {
 
 // PauseAction has nothing new begin.
 func PauseAction() Action {
-	return actionOf("pause", "POST", "pause", "the current step ends, and nothing new begins", "resume")
+	return actionOf("pause", "POST", "pause", "the current step ends, and no new step starts", "resume")
 }
 
 // CompleteAction moves the cluster version.
@@ -122,11 +122,11 @@ func RollbackAction(up *model.Upgrade) Action {
 
 // UnstageAction deletes the archive, and what is in progress ends.
 func UnstageAction(up *model.Upgrade) Action {
-	effect := "the archive is deleted, and every member stays on the version that it runs"
+	effect := "the package is deleted, and every member stays on the version that it runs"
 	if up.Status() == "working" {
 		effect = "the current step ends, then " + effect
 	} else if up.Phase == model.PhaseFinished && !up.Completed {
-		effect = "the upgrade is completed as by complete, and the archive deleted; to return to " + up.From + ", use rollback instead"
+		effect = "the upgrade is completed, and the package deleted; to return to " + up.From + ", use rollback instead"
 	} else {
 		effect += "; then another one can be staged"
 	}

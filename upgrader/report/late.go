@@ -46,7 +46,7 @@ func followChoices(p ledger.Picture) (choices []string) {
 	out := behind(p, func(m model.Member) bool { return Lags(up, m) && rollout.LeftOut(up, m) })
 	away := behind(p, func(m model.Member) bool { return Lags(up, m) && !rollout.LeftOut(up, m) })
 	if len(out) > 0 {
-		choices = append(choices, fmt.Sprintf("start or restart %s: who was left out is upgraded after its next start", strings.Join(out, ", ")))
+		choices = append(choices, fmt.Sprintf("start or restart %s: a member that was left out is upgraded after its next start", strings.Join(out, ", ")))
 	}
 	if len(away) > 0 || len(out) == 0 {
 		choices = append(choices, "start the members that are down: they are upgraded automatically")

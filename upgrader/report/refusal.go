@@ -47,7 +47,7 @@ func RefuseInBetween(p ledger.Picture, up *model.Upgrade, what string) error {
 	if names := rollout.Unfinished(up, model.Expand, model.Migrate); len(names) > 0 {
 		why = "waits for " + DataText(p, names)
 	}
-	return model.Problemf(model.Conflict, "the upgrade to %s %s; complete it before %s: `theseus system upgrade progress` shows how far it is", up.Archive.Version, why, what)
+	return model.Problemf(model.Conflict, "the upgrade to %s %s; complete it before %s: `theseus system upgrade progress` shows its progress", up.Archive.Version, why, what)
 }
 
 // RefuseRollback refuses a rollback that would leave members on a later version.

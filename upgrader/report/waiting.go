@@ -91,7 +91,7 @@ func Waiting(p ledger.Picture) *WaitingFor {
 	}
 	if up.Schedule != nil {
 		w.What = schedule.Text(up.Schedule, time.Now())
-		w.Choices = []string{"wait", "theseus system upgrade cancel: the archive stays staged", chooseUnstage}
+		w.Choices = []string{"wait", "theseus system upgrade cancel: the package stays staged", chooseUnstage}
 	}
 	if w.Why = Obstructed(up); w.Why != "" {
 		w.What += "; blocked by: " + w.Why
@@ -180,13 +180,13 @@ func checkingFor(p ledger.Picture) string {
 		if service, member := rollout.BackupHost(p.Whole().Upgrade, p.Whole().Members); service != "" {
 			return "the backup of " + service + " on " + p.Members[member].Name + atMost(up)
 		}
-		return "the leader to continue: every check has ended"
+		return "the leader to continue: all checks have finished"
 	case names != "":
 		return "the trial run on " + names + atMost(up)
 	case rollout.NeedsBackup(up):
 		return "the backup that is made before the first member is upgraded" + atMost(up)
 	}
-	return "the leader to continue: every trial run has ended"
+	return "the leader to continue: all trial runs have finished"
 }
 
 func verifyingFor(p ledger.Picture) string {
@@ -195,9 +195,9 @@ func verifyingFor(p ledger.Picture) string {
 		return "a last health check on every host" + atMost(p.Upgrade)
 	}
 	if names == "" {
-		return "the leader to continue: every member wrote and read"
+		return "the leader to continue: every member passed the write and read test"
 	}
-	return "a write and a read through " + names + atMost(p.Upgrade)
+	return "a write and read test through " + names + atMost(p.Upgrade)
 }
 
 func atMost(up *model.Upgrade) string {

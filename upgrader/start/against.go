@@ -37,10 +37,10 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 		return o.Options, rolledBack(up)
 	case up.Phase == model.PhaseFinished && !up.Completed:
 		return o.Options, []model.Finding{preflight.Hard(preflight.Finished, "the upgrade to "+up.Archive.Version+" is finished and not completed",
-			"complete it with `theseus system upgrade complete`, after which it cannot be rolled back any more, then stage another archive")}
+			"complete it with `theseus system upgrade complete`, after which it cannot be rolled back any more, then stage another package")}
 	case up.Phase == model.PhaseFinished:
 		return o.Options, []model.Finding{preflight.Hard(preflight.Finished, "the upgrade to "+up.Archive.Version+" is finished",
-			"unstage it with `theseus system upgrade unstage`, then stage another archive")}
+			"unstage it with `theseus system upgrade unstage`, then stage another package")}
 	}
 	options, found := o.atLevel(p.Cluster)
 	if up.Archive.Restart && !o.gave("soak") {
@@ -54,7 +54,7 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 	found = append(found, rolledBack(up)...)
 	if failed := p.Cluster.FailedBefore(up.Archive); failed != "" && !o.Options.Force {
 		found = append(found, preflight.Hard(preflight.FailedBuild, "this build failed before ("+failed+")",
-			"unstage it with `theseus system upgrade unstage` and stage another archive, or retry it with --force"))
+			"unstage it with `theseus system upgrade unstage` and stage another package, or retry it with --force"))
 	}
 	if !up.OfServices() { // a service's turns restart no member
 		found = append(found, quorate(p, voters, options.Exclude)...)
@@ -78,7 +78,7 @@ func besides(up *model.Upgrade, o Request, options model.Options) []model.Findin
 	}
 	other = slices.DeleteFunc(other, func(name string) bool { return !o.gave(name) })
 	if len(other) > 0 {
-		return []model.Finding{preflight.Hard(preflight.UnderWay, fmt.Sprintf("the upgrade to %s is in progress, with other run options than these: %s", version, strings.Join(other, ", ")),
+		return []model.Finding{preflight.Hard(preflight.UnderWay, fmt.Sprintf("the upgrade to %s is in progress with different run options: %s", version, strings.Join(other, ", ")),
 			"leave them out; or stop it with `theseus system upgrade unstage`, then stage and start again")}
 	}
 	return []model.Finding{{Name: preflight.UnderWay, Severity: model.Advice, What: "the upgrade to " + version + " is in progress: another start changes nothing", Remedy: report.StatusHint}}
@@ -136,7 +136,7 @@ func excluded(p ledger.Picture, said []string) (ids []string, found []model.Find
 	for _, text := range said {
 		m, known := p.Named(text)
 		if !known {
-			found = append(found, preflight.Hard(preflight.Options, fmt.Sprintf("run option exclude: there is no member %q", text), "`theseus system ha peers` names all"))
+			found = append(found, preflight.Hard(preflight.Options, fmt.Sprintf("run option exclude: there is no member %q", text), "`theseus system ha peers` lists the members"))
 		} else if !slices.Contains(ids, m.ID) {
 			ids = append(ids, m.ID)
 		}

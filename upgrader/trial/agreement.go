@@ -44,7 +44,7 @@ func (b *bench) agree(image string) {
 		}
 	}
 	if err != nil {
-		b.Log.Warn("keep what a trial run has shown", "error", err) // it is shown again
+		b.Log.Warn("could not save the result of a trial run", "error", err) // it is shown again
 	}
 }
 

@@ -63,7 +63,7 @@ func (r *Runner) KeepCopy(upgrade string, now bool) error {
 func (r *Runner) Copy(upgrade string) {
 	r.Busy(r.Limit())
 	if err := r.copy(upgrade); err != nil {
-		r.Log.Warn("keep a copy of the records for the trial run", "error", err)
+		r.Log.Warn("could not keep a copy of the records for the trial run", "error", err)
 	}
 }
 

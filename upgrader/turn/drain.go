@@ -40,7 +40,7 @@ func (h *Holder) Drain(ctx context.Context, p ledger.Picture) error {
 	quiet, cancel := context.WithTimeout(ctx, drainLimit)
 	defer cancel()
 	if err := h.Exchange.Process.Quiet(quiet); err != nil {
-		h.Exchange.Log.Warn("drain", "error", err) // restart anyway once the limit has passed
+		h.Exchange.Log.Warn("the drain did not finish; restarting anyway", "error", err)
 	}
 	err = crash.Point("leave", func() error {
 		return h.step(ctx, up, model.StepDraining, model.StepLeaving, "",

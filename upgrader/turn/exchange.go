@@ -98,7 +98,7 @@ func (x Exchange) leave(ctx context.Context, swap func() error) error {
 	if x.Watcher != nil {
 		// From here on, the watcher judges the next binary.
 		if err := x.Watcher.Leaving(leavingLimit); err != nil {
-			x.Log.Warn("notify the watcher that this process exits", "error", err) // it still detects exits
+			x.Log.Warn("could not notify the watcher that this process exits", "error", err) // it still detects exits
 		}
 	}
 	return x.Process.Reexec(ctx, swap)

@@ -35,7 +35,7 @@ func (d *distributor) distribute(ctx context.Context, a model.Archive, by string
 	s := model.Staging{ID: cmd.ID, Archive: a, Receiver: d.Self.ID, Uploader: by, Started: ledger.Stamp(), Exclude: exclude}
 	if err := d.ledger.Propose(ctx, fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: s}); err != nil {
 		if errors.Is(err, fsm.ErrConflict) {
-			return model.Problemf(model.Conflict, "another upload was faster, or a member that was down is catching up right now: see `theseus system upgrade status`, and try again")
+			return model.Problemf(model.Conflict, "another upload finished first, or a member that was down is catching up right now: see `theseus system upgrade status`, and try again")
 		}
 		return err
 	}
@@ -49,7 +49,7 @@ func (d *distributor) distribute(ctx context.Context, a model.Archive, by string
 }
 
 func (d *distributor) bring(ctx context.Context, s model.Staging) error {
-	if err := d.awaitVotes(ctx, s.ID, answerLimit, "report free space for the archive",
+	if err := d.awaitVotes(ctx, s.ID, answerLimit, "report free space for the package",
 		func(s *model.Staging) map[string]model.Vote { return s.Answers }); err != nil {
 		return err
 	}
@@ -95,11 +95,11 @@ func (d *distributor) orDropped(id string, err error) error {
 func (d *distributor) send(ctx context.Context, a model.Archive) error {
 	archive, err := d.Records.Archive(a.Digest)
 	if err != nil {
-		return fmt.Errorf("send the archive: %w", err)
+		return fmt.Errorf("send the package: %w", err)
 	}
 	var digest [32]byte
 	if _, err := hex.Decode(digest[:], []byte(a.Digest)); err != nil {
-		return fmt.Errorf("send the archive: %w", err)
+		return fmt.Errorf("send the package: %w", err)
 	}
 	g, ctx := errgroup.WithContext(ctx)
 	inFlight := newWindow()
@@ -109,7 +109,7 @@ func (d *distributor) send(ctx context.Context, a model.Archive) error {
 			defer free()
 			payload := make([]byte, min(fsm.ChunkSize, a.Size-off))
 			if _, err := archive.ReadAt(payload, off); err != nil && !errors.Is(err, io.EOF) {
-				return fmt.Errorf("send the archive: %w", err)
+				return fmt.Errorf("send the package: %w", err)
 			}
 			return d.Cluster.ProposeChunk(ctx, fsm.Chunk{Digest: digest, Number: uint32(off / fsm.ChunkSize), Payload: payload})
 		})
@@ -129,7 +129,7 @@ func (d *distributor) renew(ctx context.Context, id string) (stop func()) {
 				return
 			case <-tick:
 				if err := d.ledger.Propose(ctx, fsm.OpStageRenew, fsm.StageRef{ID: id}); err != nil && ctx.Err() == nil {
-					d.Log.Warn("renew the lease of a staging", "error", err)
+					d.Log.Warn("could not renew the lease of a staging", "error", err)
 				}
 			}
 		}
@@ -140,6 +140,6 @@ func (d *distributor) renew(ctx context.Context, id string) (stop func()) {
 func (d *distributor) drop(ctx context.Context, id string) {
 	err := d.ledger.Propose(ctx, fsm.OpStageDrop, fsm.StageRef{ID: id})
 	if err != nil && !errors.Is(err, fsm.ErrConflict) {
-		d.Log.Warn("drop a staging; it ends with its lease", "error", err)
+		d.Log.Warn("could not drop a staging; it ends with its lease", "error", err)
 	}
 }

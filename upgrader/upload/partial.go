@@ -161,12 +161,12 @@ func (r *Receiver) mostOf(ctx context.Context, digest string) (most holding, err
 func (r *Receiver) forget(ctx context.Context, digest string) {
 	p, err := r.ledger.Look()
 	if err != nil {
-		r.Log.Warn("drop an upload on another member", "error", err)
+		r.Log.Warn("could not drop an upload on another member", "error", err)
 		return
 	}
 	peer.Everyone(ctx, p.Members, func(ctx context.Context, m model.Member) []string {
 		if err := r.Peers.Call(ctx, m.ID, pathPartial, partialQuestion{Digest: digest, Drop: true}, &partialAnswer{}); err != nil {
-			r.Log.Warn("drop an upload on another member", "member", m.Name, "error", err)
+			r.Log.Warn("could not drop an upload on another member", "member", m.Name, "error", err)
 		}
 		return nil
 	})

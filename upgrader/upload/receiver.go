@@ -149,13 +149,13 @@ func (r *Receiver) leaveOut(named []string) (ids []string, err error) {
 	for _, name := range named {
 		m, known := p.Named(name)
 		if !known {
-			return nil, model.Problemf(model.Refused, "exclude: there is no member %q; `theseus system ha peers` names all", name)
+			return nil, model.Problemf(model.Refused, "exclude: there is no member %q; `theseus system ha peers` lists the members", name)
 		}
 		ids = append(ids, m.ID)
 		delete(left, m.ID)
 	}
 	if len(left) == 0 {
-		return nil, model.Problemf(model.Refused, "exclude: nobody would be left to upgrade")
+		return nil, model.Problemf(model.Refused, "exclude: no member would be left to upgrade")
 	}
 	return ids, nil
 }
@@ -190,7 +190,7 @@ func (r *Receiver) receive(spool *blob.Spool, body io.Reader, exclude []string) 
 }
 
 func tooLarge(limit int64) error {
-	return model.Problemf(model.TooLarge, "the archive is larger than %d bytes, the limit", limit)
+	return model.Problemf(model.TooLarge, "the package is larger than %d bytes, the limit", limit)
 }
 
 // cut wraps the error of a truncated body, unless it is already a Problem.
@@ -199,7 +199,7 @@ func cut(n int64, err error) error {
 	if errors.As(err, &p) {
 		return p
 	}
-	return model.Problemf(model.Malformed, "receive the archive: it ended after %d bytes: %v", n, err)
+	return model.Problemf(model.Malformed, "receive the package: it ended after %d bytes: %v", n, err)
 }
 
 // deletionLimit is how long an upload waits for an upgrade that is being deleted.
@@ -219,7 +219,7 @@ func (r *Receiver) afterDeletion(ctx context.Context) (ledger.Picture, error) {
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return p, model.Problemf(model.Conflict, "the upgrade to %s is being deleted, and its archive too, as soon as the current step has ended: "+
+			return p, model.Problemf(model.Conflict, "the upgrade to %s is being deleted, and its package too, as soon as the current step has ended: "+
 				"stage again when `theseus system upgrade status` shows no upgrade any more", p.Upgrade.Archive.Version)
 		}
 	}
@@ -237,7 +237,7 @@ func (r *Receiver) attach(ctx context.Context, digest string) (there bool, err e
 		return true, r.distributor.await(ctx, s.ID)
 	case s != nil:
 		return false, model.Problemf(model.Conflict,
-			"another archive (%s, sha256:%s) is being staged by %s through %s since %s: wait for it, or unstage it with `theseus system upgrade unstage`",
+			"another package (%s, sha256:%s) is being staged by %s through %s since %s: wait for it, or unstage it with `theseus system upgrade unstage`",
 			s.Archive.Version, s.Archive.Digest, s.Uploader, p.Members[s.Receiver].Name, s.Started)
 	case up == nil:
 		return false, r.Completed(ctx)

@@ -39,7 +39,7 @@ type Gap struct {
 
 func (g *Gap) Error() string {
 	if g.From == NoBytes {
-		return fmt.Sprintf("Content-Range: the request has no bytes, as if all had come, and %d bytes were received: continue from byte %d", g.Size, g.Size)
+		return fmt.Sprintf("Content-Range: the request is empty, which marks the end of the upload, but only %d bytes were received: continue from byte %d", g.Size, g.Size)
 	}
 	return fmt.Sprintf("Content-Range: the part begins at byte %d, and %d bytes were received: continue from byte %d", g.From, g.Size, g.Size)
 }

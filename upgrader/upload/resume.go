@@ -130,7 +130,7 @@ func sameTotal(total, first int64) error {
 // busy explains that the same user is already writing to this upload here.
 func busy(digest string, err error) error {
 	if errors.Is(err, blob.ErrBusy) {
-		return model.Problemf(model.Conflict, "this archive is being uploaded through this member now: wait until that ends, and ask for its progress").About("uploads", digest)
+		return model.Problemf(model.Conflict, "this package is being uploaded through this member now: wait until that ends, and ask for its progress").About("uploads", digest)
 	}
 	return err
 }
@@ -205,7 +205,7 @@ func (r *Receiver) takeIn(spool *blob.Spool, in Request, exclude []string) error
 	}
 	more, err := io.CopyN(io.Discard, in.Body, 1)
 	if more > 0 {
-		return model.Problemf(model.Malformed, "Content-Range: the body is longer than it says")
+		return model.Problemf(model.Malformed, "Content-Range: the body is longer than the range")
 	}
 	if !errors.Is(err, io.EOF) { // the login may have expired meanwhile
 		return cut(n, err)

@@ -115,7 +115,7 @@ func (d *distributor) await(ctx context.Context, id string) error {
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return model.Problemf(model.Unavailable, "the archive was not staged in time; still waiting for: %s",
+			return model.Problemf(model.Unavailable, "the package was not staged in time; still waiting for: %s",
 				strings.Join(silent(p.Staging, p.Staging.Attests, p.Members), ", "))
 		}
 	}

@@ -98,11 +98,11 @@ func (v *verification) hold(m model.Member, s Standing) {
 	row := v.rows[m.ID]
 	row.Version, row.Image, row.Applied, row.OK = s.Version, s.Image, s.Applied, true
 	if s.Image != m.Image || s.Version != m.Version {
-		v.find(model.Finding{Name: model.FindingRecord, Member: m.Name, What: "what it runs is not on record",
+		v.find(model.Finding{Name: model.FindingRecord, Member: m.Name, What: "its version is not recorded",
 			Measured: s.Version + " " + s.Image, Limit: m.Version + " " + m.Image, Remedy: "try again, it reports automatically; else restart it"})
 	}
 	if s.Lost != "" {
-		v.find(model.Finding{Name: model.FindingCapabilities, Member: m.Name, What: "its executable lacks capabilities that the previous one has",
+		v.find(model.Finding{Name: model.FindingCapabilities, Member: m.Name, What: "its binary lacks capabilities that the previous one has",
 			Measured: "without " + s.Lost, Limit: "as before", Remedy: "set them with setcap and restart it"})
 	}
 	if len(report.Unexpected(v.Picture, m)) == 0 {
@@ -128,7 +128,7 @@ func (v *verification) holdTo(m model.Member, s Standing) {
 		}
 	}
 	if s.Version != v.report.Version {
-		v.find(model.Finding{Name: model.FindingVersion, Member: m.Name, What: "runs another version than the cluster",
+		v.find(model.Finding{Name: model.FindingVersion, Member: m.Name, What: "runs a different version than the cluster",
 			Measured: s.Version, Limit: v.report.Version, Remedy: remedy})
 	}
 }

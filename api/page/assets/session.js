@@ -10,7 +10,7 @@ export class Session {
   constructor(kept, ended) {
     Object.assign(this, kept); // user, role and token
     this.#ended = ended;
-    this.client = new Client(`Bearer ${this.token}`, () => this.#end("Your login has ended: log in again."));
+    this.client = new Client(`Bearer ${this.token}`, () => this.#end("Your session has expired: log in again."));
   }
 
   #end(why) {

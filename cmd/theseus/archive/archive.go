@@ -137,7 +137,7 @@ func Named(c *cobra.Command, file string) error {
 	if !bareWord(file) {
 		return nil
 	}
-	err := fmt.Errorf("%q is not the name of an archive, which ends in .zip, .tar.gz or .tgz", file)
+	err := fmt.Errorf("%q is not the name of a package, which ends in .zip, .tar.gz or .tgz", file)
 	if c.HasSubCommands() {
 		err = cli.Unknown(c, file)
 	}

@@ -18,19 +18,19 @@ import (
 )
 
 const referenceHelp = `
-NAME is theseus for the newest stable version, theseus-1.1.0 for just that one,
+NAME is theseus for the newest stable version, theseus-1.1.0 for that exact version,
 or theseus-CHANNEL for the newest of a channel.`
 
 // CatalogCommand is theseus catalog.
 func CatalogCommand(a *cli.App) *cobra.Command {
-	return cli.Offline(cli.Group("catalog", "Find and download upgrade archives by name",
-		cli.Group("item", "The archives of a catalog", listItemsCommand(a), showItemCommand(a), downloadItemCommand(a)),
+	return cli.Offline(cli.Group("catalog", "Find and download packages by name",
+		cli.Group("item", "List, show and download the packages of a catalog", listItemsCommand(a), showItemCommand(a), downloadItemCommand(a)),
 		buildCatalogCommand(a)))
 }
 
 func listItemsCommand(a *cli.App) *cobra.Command {
 	var from CatalogFlags
-	c := cli.Leaf("list", "Show every archive of a catalog, the newest first", 0, 0, func(c *cobra.Command, _ []string) error {
+	c := cli.Leaf("list", "List the packages of a catalog, newest first", 0, 0, func(c *cobra.Command, _ []string) error {
 		return from.with(c, a, func(in *catalog.Catalog) error { return showItems(a, c, in.Items()) })
 	})
 	from.Define(c.Flags())
@@ -39,7 +39,7 @@ func listItemsCommand(a *cli.App) *cobra.Command {
 
 func showItemCommand(a *cli.App) *cobra.Command {
 	var from CatalogFlags
-	c := cli.Leaf("show NAME", "Show one archive of a catalog", 1, 1, func(c *cobra.Command, args []string) error {
+	c := cli.Leaf("show NAME", "Show one package of a catalog", 1, 1, func(c *cobra.Command, args []string) error {
 		return from.with(c, a, func(in *catalog.Catalog) error {
 			item, err := in.Find(args[0])
 			if err != nil {
@@ -55,7 +55,7 @@ func showItemCommand(a *cli.App) *cobra.Command {
 
 func downloadItemCommand(a *cli.App) *cobra.Command {
 	var from CatalogFlags
-	c := cli.Leaf("download NAME [to FILE]", "Download an archive of a catalog and verify it", 1, 3, func(c *cobra.Command, args []string) error {
+	c := cli.Leaf("download NAME [to FILE]", "Download a package of a catalog and verify it", 1, 3, func(c *cobra.Command, args []string) error {
 		if len(args) == 2 || len(args) == 3 && args[1] != "to" {
 			return cli.Usage(c, fmt.Errorf("usage: %s", c.UseLine()))
 		}
@@ -63,8 +63,8 @@ func downloadItemCommand(a *cli.App) *cobra.Command {
 	})
 	c.Long = c.Short + `.
 
-FILE appears once the archive is complete and verified; without "to FILE" it has the
-name that it has in the catalog. If the download is interrupted, the same command
+FILE appears once the package is complete and verified; without "to FILE" it keeps
+its name from the catalog. If the download is interrupted, the same command
 resumes it.
 ` + referenceHelp
 	from.Define(c.Flags())
@@ -95,7 +95,7 @@ func downloadItem(a *cli.App, c *cobra.Command, in *catalog.Catalog, args []stri
 func buildCatalogCommand(a *cli.App) *cobra.Command {
 	var key keyFlags
 	var trust trustFlags
-	c := cli.Leaf("build DIR", "Create a catalog of the upgrade archives in a directory", 1, 1, func(c *cobra.Command, args []string) error {
+	c := cli.Leaf("build DIR", "Create a catalog of the packages in a directory", 1, 1, func(c *cobra.Command, args []string) error {
 		if _, err := a.Format(c); err != nil {
 			return err
 		}
@@ -127,7 +127,7 @@ func buildCatalogCommand(a *cli.App) *cobra.Command {
 	c.Long = c.Short + `.
 
 Every file in DIR that ends in .zip, .tar.gz or .tgz is verified and listed in
-catalog.yaml. With --key that is signed, and archives must be signed by the same
+catalog.yaml. With --key the catalog is signed, and packages must be signed by the same
 key or by a --trusted-key. Channel and description may be edited in
 catalog.yaml: they are kept when it is built again.`
 	key.define(c.Flags(), "file with the private key to sign the catalog with")

@@ -22,7 +22,7 @@ import (
 func SignaturesOf(file string) string { return file + ".minisig" }
 
 func keysCommand(a *cli.App) *cobra.Command {
-	return cli.Group("keys", "Make and sign lists of the keys that packages are trusted by", makeKeysCommand(a), signKeysCommand(a))
+	return cli.Group("keys", "Create and sign lists of trusted signing keys", makeKeysCommand(a), signKeysCommand(a))
 }
 
 // listFlags are how a list of keys differs from the one before it.
@@ -35,7 +35,7 @@ type listFlags struct {
 
 func makeKeysCommand(a *cli.App) *cobra.Command {
 	var flags listFlags
-	c := cli.Leaf("make FILE", "Make the first list of trusted keys, or the next one", 1, 1, func(c *cobra.Command, args []string) error {
+	c := cli.Leaf("make FILE", "Create the first or the next list of trusted keys", 1, 1, func(c *cobra.Command, args []string) error {
 		l, err := flags.list(c)
 		if err != nil {
 			return err
@@ -49,15 +49,15 @@ func makeKeysCommand(a *cli.App) *cobra.Command {
 	})
 	c.Long = c.Short + `.
 
-With --after the list has the keys of that one, except for what the other flags say.
-It is signed by as many of those keys as that list asks for; the first list by a key
-that the members have as --trusted-key. Then install it: theseus system keys install.`
+With --after the new list starts from the current one, and the other flags change it.
+It needs as many signatures as the current list requires. The first list must be signed
+by one of the members' --trusted-key keys. Then install it: theseus system keys install.`
 	f := c.Flags()
 	f.StringVar(&flags.after, "after", "", "file with the current list")
 	f.StringArrayVar(&flags.trust, "trust", nil, "NAME=KEY: a public key, or a file with one, that may sign (repeatable)")
-	f.StringArrayVar(&flags.drop, "drop", nil, "name of a key that signs no more, and may come back (repeatable)")
-	f.StringArrayVar(&flags.revoked, "revoke", nil, "name of a key that signs no more and can never come back (repeatable)")
-	f.IntVar(&flags.threshold, "threshold", 0, "how many keys have to sign a package, and the next list (default: as before, or 1)")
+	f.StringArrayVar(&flags.drop, "drop", nil, "name of a key to remove; it may be added again (repeatable)")
+	f.StringArrayVar(&flags.revoked, "revoke", nil, "name of a key to revoke permanently (repeatable)")
+	f.IntVar(&flags.threshold, "threshold", 0, "signatures required for a package and for the next list (default: as before, or 1)")
 	return c
 }
 
@@ -127,7 +127,7 @@ func trusted(c *cobra.Command, given string) (k model.TrustedKey, err error) {
 
 func signKeysCommand(a *cli.App) *cobra.Command {
 	var key keyFlags
-	c := cli.Leaf("sign FILE --key KEY", "Sign a list of trusted keys, beside those who have signed it", 1, 1, func(c *cobra.Command, args []string) error {
+	c := cli.Leaf("sign FILE --key KEY", "Add a signature to a list of trusted keys", 1, 1, func(c *cobra.Command, args []string) error {
 		k, err := key.load()
 		if err != nil {
 			return err

@@ -24,7 +24,7 @@ import (
 
 // PackageCommand is theseus package.
 func PackageCommand(a *cli.App) *cobra.Command {
-	return cli.Offline(cli.Group("package", "Make, sign and check upgrade archives",
+	return cli.Offline(cli.Group("package", "Build, sign and verify packages",
 		keygenCommand(a), buildCommand(a), signCommand(a), verifyCommand(a), inspectCommand(a), keysCommand(a), releaseCommand(a)))
 }
 
@@ -71,7 +71,7 @@ func (k *keyFlags) load() (*staging.Key, error) {
 
 func keygenCommand(a *cli.App) *cobra.Command {
 	var key keyFlags
-	c := cli.Leaf("keygen --key FILE", "Make a key that signs archives: FILE, and FILE.pub for --trusted-key", 0, 0, func(c *cobra.Command, _ []string) error {
+	c := cli.Leaf("keygen --key FILE", "Generate a signing key: FILE, and FILE.pub for --trusted-key", 0, 0, func(c *cobra.Command, _ []string) error {
 		if key.file == "" {
 			return cli.Usage(c, errors.New("--key FILE is missing"))
 		}
@@ -93,12 +93,12 @@ func buildCommand(a *cli.App) *cobra.Command {
 	var key keyFlags
 	var version, out, manifest, notes, format string
 	var bins, migrations []string
-	c := cli.Leaf("build {SERVICE.yaml | --version X --bin OS/ARCH=DIR} -o FILE", "Build an upgrade archive of a service, or of Theseus", 0, 1, func(c *cobra.Command, args []string) (err error) {
+	c := cli.Leaf("build {SERVICE.yaml | --version X --bin OS/ARCH=DIR} -o FILE", "Build a package of a service, or of Theseus", 0, 1, func(c *cobra.Command, args []string) (err error) {
 		var r staging.Recipe
 		if len(args) == 0 {
 			r, err = recipe(c, version, bins, migrations, manifest)
 		} else if len(bins)+len(migrations) > 0 || manifest != "" {
-			err = cli.Usage(c, errors.New("an archive holds either services or Theseus: give SERVICE.yaml without --bin, --migrations and --manifest"))
+			err = cli.Usage(c, errors.New("a package holds either services or Theseus: give SERVICE.yaml without --bin, --migrations and --manifest"))
 		}
 		if err != nil {
 			return err
@@ -130,12 +130,12 @@ func buildCommand(a *cli.App) *cobra.Command {
 		}
 		return a.Tell(nil, "built %s, signed with key %s", out, r.Key.ID())
 	})
-	key.define(c.Flags(), "file with the private key to sign with; without one the archive is not signed")
-	c.Flags().StringVar(&version, "version", "", "version of the programs; for a service it replaces the version in SERVICE.yaml")
+	key.define(c.Flags(), "file with the private key to sign with; without one the package is not signed")
+	c.Flags().StringVar(&version, "version", "", "version of the binaries; for a service it overrides the version in SERVICE.yaml")
 	c.Flags().StringArrayVar(&bins, "bin", nil, "directory with theseusd and theseus for a platform, as linux/amd64=DIR (repeatable)")
 	c.Flags().StringArrayVar(&migrations, "migrations", nil, "directory with the programs of the migrations that the manifest declares for a platform, as linux/amd64=DIR (repeatable)")
-	c.Flags().StringVar(&manifest, "manifest", "", "file with further fields of the manifest")
-	c.Flags().StringVar(&notes, "notes", "", "file with what operators should know before they start the upgrade, in plain text")
+	c.Flags().StringVar(&manifest, "manifest", "", "file with additional manifest fields")
+	c.Flags().StringVar(&notes, "notes", "", "plain-text file with notes that operators see before the upgrade")
 	c.Flags().StringVar(&format, "format", "", "zip or tar.gz (default: tar.gz if FILE ends in .tar.gz or .tgz, else zip)")
 	c.Flags().StringVarP(&out, "output", "o", "", "file to write")
 	return c
@@ -191,7 +191,7 @@ func directories(c *cobra.Command, flag string, given []string) (map[string]stri
 func signCommand(a *cli.App) *cobra.Command {
 	var key keyFlags
 	var add bool
-	c := cli.Leaf("sign FILE --key KEY", "Sign an archive, in place of the signature that it has", 1, 1, func(c *cobra.Command, args []string) error {
+	c := cli.Leaf("sign FILE --key KEY", "Sign a package, replacing its signature", 1, 1, func(c *cobra.Command, args []string) error {
 		k, err := key.load()
 		if err != nil {
 			return err
@@ -206,7 +206,7 @@ func signCommand(a *cli.App) *cobra.Command {
 		return a.Tell(err, "signed %s with key %s", args[0], k.ID())
 	})
 	key.define(c.Flags(), "file with the private key")
-	c.Flags().BoolVar(&add, "add", false, "keep the signatures of other keys, where more than one is needed")
+	c.Flags().BoolVar(&add, "add", false, "keep the signatures of other keys, if several are required")
 	return c
 }
 
@@ -214,7 +214,7 @@ func verifyCommand(a *cli.App) *cobra.Command {
 	var keys []string
 	var needs int
 	var unsigned bool
-	c := cli.Leaf("verify FILE --trusted-key KEY", "Check an archive as a member would", 1, 1, func(c *cobra.Command, args []string) error {
+	c := cli.Leaf("verify FILE --trusted-key KEY", "Verify a package as a member would", 1, 1, func(c *cobra.Command, args []string) error {
 		if len(keys) == 0 && !unsigned {
 			return cli.Usage(c, errors.New("no trusted key: give --trusted-key KEY, or --allow-unsigned"))
 		}
@@ -226,13 +226,13 @@ func verifyCommand(a *cli.App) *cobra.Command {
 		return judge(a, c, args[0], trust)
 	})
 	c.Flags().IntVar(&needs, "signatures", 1, "how many of the trusted keys must have signed")
-	c.Flags().StringArrayVar(&keys, "trusted-key", nil, "public key, or a file of such, that may sign (repeatable)")
-	c.Flags().BoolVar(&unsigned, "allow-unsigned", false, "accept archives that no trusted key has signed")
+	c.Flags().StringArrayVar(&keys, "trusted-key", nil, "trusted public key, or a file of keys (repeatable)")
+	c.Flags().BoolVar(&unsigned, "allow-unsigned", false, "accept packages without a trusted signature")
 	return c
 }
 
 func inspectCommand(a *cli.App) *cobra.Command {
-	return cli.Leaf("inspect FILE", "Show what is in an archive, without checking its signature", 1, 1, func(c *cobra.Command, args []string) error {
+	return cli.Leaf("inspect FILE", "Show the contents of a package, without verifying its signature", 1, 1, func(c *cobra.Command, args []string) error {
 		return judge(a, c, args[0], staging.Trust{AllowUnsigned: true})
 	})
 }

@@ -23,8 +23,8 @@ type trustFlags struct {
 }
 
 func (t *trustFlags) define(f *pflag.FlagSet) {
-	f.StringArrayVar(&t.keys, "trusted-key", nil, "public key, or a file of such, that may sign (repeatable)")
-	f.BoolVar(&t.unsigned, "allow-unsigned", false, "accept what no trusted key has signed")
+	f.StringArrayVar(&t.keys, "trusted-key", nil, "trusted public key, or a file of keys (repeatable)")
+	f.BoolVar(&t.unsigned, "allow-unsigned", false, "accept catalogs and packages without a trusted signature")
 }
 
 // CatalogFlags locate a catalog and name the keys that may sign it.
@@ -35,7 +35,7 @@ type CatalogFlags struct {
 
 // Define adds the flags to those of a command.
 func (f *CatalogFlags) Define(set *pflag.FlagSet) {
-	set.StringVar(&f.where, "catalog", "", "directory or http(s) address of the catalog")
+	set.StringVar(&f.where, "catalog", "", "directory or http(s) URL of the catalog")
 	f.trustFlags.define(set)
 }
 
@@ -105,7 +105,7 @@ func catalogFile(ctx context.Context, a *cli.App, reference string) (path string
 	}
 	dir, err := os.MkdirTemp("", "theseus-catalog-")
 	if err != nil {
-		return "", nothing, fmt.Errorf("make room for %s: %w", reference, err)
+		return "", nothing, fmt.Errorf("create a temporary directory for %s: %w", reference, err)
 	}
 	path = filepath.Join(dir, filepath.Base(item.File))
 	if _, err := receive(ctx, a, in, item, path); err != nil {

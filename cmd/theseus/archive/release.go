@@ -14,12 +14,12 @@ import (
 )
 
 func releaseCommand(a *cli.App) *cobra.Command {
-	return cli.Group("release", "Sign and check the list of checksums of a release", signReleaseCommand(a), verifyReleaseCommand(a))
+	return cli.Group("release", "Sign and verify the checksum file of a release", signReleaseCommand(a), verifyReleaseCommand(a))
 }
 
 func signReleaseCommand(a *cli.App) *cobra.Command {
 	var key keyFlags
-	c := cli.Leaf("sign SHA256SUMS --key KEY", "Sign a list of checksums, once the files beside it match", 1, 1, func(c *cobra.Command, args []string) error {
+	c := cli.Leaf("sign SHA256SUMS --key KEY", "Sign a checksum file, if the files in its directory match", 1, 1, func(c *cobra.Command, args []string) error {
 		k, err := key.load()
 		if err != nil {
 			return err
@@ -36,7 +36,7 @@ func signReleaseCommand(a *cli.App) *cobra.Command {
 
 func verifyReleaseCommand(a *cli.App) *cobra.Command {
 	var keys []string
-	c := cli.Leaf("verify SHA256SUMS --trusted-key KEY", "Check the files of a release that are beside its list of checksums", 1, 1, func(c *cobra.Command, args []string) error {
+	c := cli.Leaf("verify SHA256SUMS --trusted-key KEY", "Verify a checksum file and the release files in its directory", 1, 1, func(c *cobra.Command, args []string) error {
 		if len(keys) == 0 {
 			return cli.Usage(c, errors.New("no trusted key: give --trusted-key KEY"))
 		}
@@ -57,7 +57,7 @@ func verifyReleaseCommand(a *cli.App) *cobra.Command {
 		}
 		return a.Show(c, raw, releasedTable)
 	})
-	c.Flags().StringArrayVar(&keys, "trusted-key", nil, "public key, or a file of such, that may sign (repeatable)")
+	c.Flags().StringArrayVar(&keys, "trusted-key", nil, "trusted public key, or a file of keys (repeatable)")
 	return c
 }
 

@@ -108,14 +108,14 @@ func (a *App) effective(c *cobra.Command) error {
 		}
 	}
 	if Typed(c, "context") {
-		if err := Without(c, "with --context, which has the endpoints", "endpoint"); err != nil {
+		if err := Without(c, "with --context, which sets the endpoints", "endpoint"); err != nil {
 			return err
 		}
 	} else if Typed(c, "endpoint") {
 		a.flags.context = "" // of the environment
 	}
 	if Typed(c, "output") && c.Flags().Lookup("output").Value == c.Flags().Lookup("format").Value {
-		if err := Without(c, "beside --output, which is the same", "format"); err != nil {
+		if err := Without(c, "with --output, of which it is an alias", "format"); err != nil {
 			return err
 		}
 	}

@@ -67,7 +67,7 @@ func (a *App) Secret(ctx context.Context, question string) (string, error) {
 		return "", fmt.Errorf("read the password: %w", err)
 	}
 	if password != strings.TrimSpace(password) { // as `echo PASSWORD > FILE` writes it in cmd.exe
-		fmt.Fprintln(a.Stderr, "warning: the password begins or ends with a blank, which is part of it")
+		fmt.Fprintln(a.Stderr, "warning: the password begins or ends with a space, which is part of it")
 	}
 	return password, nil
 }

@@ -59,7 +59,7 @@ func Usage(c *cobra.Command, err error) error {
 func UsageOf(path string, err error) error { return &usageError{path, err} }
 
 func (e *usageError) Error() string {
-	return fmt.Sprintf("%v (%s --help says more)", e.err, e.path)
+	return fmt.Sprintf("%v (%s --help shows the usage)", e.err, e.path)
 }
 
 func (e *usageError) Unwrap() error { return e.err }
@@ -75,12 +75,12 @@ func (a *App) Govern(root *cobra.Command) {
 	root.SetUsageFunc(a.usage)
 	f := root.PersistentFlags()
 	f.StringVarP(&a.flags.endpoint, "endpoint", "E", "", "URL of any member")
-	f.StringVar(&a.flags.context, "context", "", "cluster of a 'theseus login', by name (default: the current one, unless an endpoint is given)")
+	f.StringVar(&a.flags.context, "context", "", "name of a context saved by 'theseus login' (default: the current one, unless an endpoint is given)")
 	f.StringVar(&a.flags.ca, "ca-cert", "", "file with the CA certificate of the cluster")
 	f.BoolVarP(&a.flags.insecure, "insecure", "k", false, "accept any certificate")
-	f.StringVarP(&a.flags.output, "output", "o", "", "json, yaml, table, wide (more columns) or name (names alone); default: table on a terminal, else json")
-	f.StringVar(&a.flags.output, "format", "", "the same as --output")
-	f.StringVar(&a.flags.via, "via", "", "send the request to this member, by name or id; the endpoint gives its address")
+	f.StringVarP(&a.flags.output, "output", "o", "", "json, yaml, table, wide (more columns) or name (names only); default: table on a terminal, else json")
+	f.StringVar(&a.flags.output, "format", "", "alias for --output")
+	f.StringVar(&a.flags.via, "via", "", "send the request to this member, by name or id; its address is looked up through the endpoint")
 	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error {
 		if err := FromEnvironment(c, a.Env); err != nil {
 			return err

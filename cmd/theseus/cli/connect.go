@@ -15,20 +15,19 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-const environmentHelp = `Environment (the names of Digital Rebar, RS_..., are read after these):
-  THESEUS_ENDPOINT  URL of any member (default ` + defaultEndpoint + `); of several,
-                    with blanks or commas between, the next is used when one does not answer
+const environmentHelp = `Environment (Digital Rebar's RS_... variables are used as fallbacks):
+  THESEUS_ENDPOINT  URL of any member (default ` + defaultEndpoint + `); separate several
+                    with spaces or commas, and the next is used if one does not respond
   THESEUS_KEY       user:password
   THESEUS_TOKEN     a token, instead of the key
   THESEUS_CA_CERT   file with the CA certificate of the cluster
-  THESEUS_CONTEXT   the cluster of a 'theseus login', instead of the current one;
-                    an endpoint that is given here goes before the current one
-  THESEUS_CATALOG   directory or address of the catalog that catalog: and item ask
+  THESEUS_CONTEXT   the context ('theseus login') to use instead of the current one;
+                    THESEUS_ENDPOINT also overrides the current context
+  THESEUS_CATALOG   directory or URL of the catalog, for catalog:NAME and 'catalog item'
   THESEUS_TRUSTED_KEY, THESEUS_ALLOW_UNSIGNED
-                    whose signature is accepted, as --trusted-key (with commas
-                    between several) and --allow-unsigned say
-Every other flag has a variable too, which its help names: THESEUS_ON_FAILURE is
---on-failure. A flag that is given goes before it; a list has commas.
+                    which signatures to accept, like --trusted-key and --allow-unsigned
+Every other flag has a variable too, shown in its help: THESEUS_ON_FAILURE sets
+--on-failure. A flag overrides its variable. Separate list items with commas.
 `
 
 const defaultEndpoint = "https://127.0.0.1:8092"

@@ -44,7 +44,7 @@ func (a *App) Remember(peers []model.Peer) {
 		return err
 	})
 	if err != nil {
-		a.Tell(nil, "the members of %s are not remembered: %v", in.Name, err)
+		a.Tell(nil, "could not save the members of %s: %v", in.Name, err)
 	}
 }
 
@@ -106,10 +106,10 @@ func (a *App) Unused(c contexts.Context) string {
 	}
 	switch {
 	case len(wrong) > 0:
-		return fmt.Sprintf("%s is set and goes before it: commands ask %s. To ask %s, run `unset %s`",
+		return fmt.Sprintf("%s is set and overrides it: commands use %s. To use %s, run `unset %s`",
 			wrong[0], to, c.Name, strings.Join(slices.Concat(wrong, set(a.Env, "THESEUS_CA_CERT"), logins), " "))
 	case len(logins) > 0:
-		return fmt.Sprintf("%s is set and goes before its login. To ask as %s, run `unset %s`", logins[0], cmp.Or(c.User, "that user"), strings.Join(logins, " "))
+		return fmt.Sprintf("%s is set and overrides its login. To act as %s, run `unset %s`", logins[0], cmp.Or(c.User, "that user"), strings.Join(logins, " "))
 	}
 	return ""
 }

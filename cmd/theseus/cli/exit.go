@@ -34,7 +34,7 @@ func exits() []exit {
 		{0, "done", "done", func(err error) bool { return err == nil }},
 		{130, "interrupted", "interrupted", func(err error) bool { return errors.Is(err, context.Canceled) }},
 		{2, "usage", "wrong usage", as[*usageError]},
-		{3, "not-found", "not found: what was named is not there", either(
+		{3, "not-found", "not found", either(
 			Answered(model.NotFound, http.StatusNotFound),
 			func(err error) bool { return errors.Is(err, fs.ErrNotExist) })},
 		{4, "not-allowed", "not allowed", either(

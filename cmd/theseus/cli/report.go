@@ -76,9 +76,9 @@ func advice(err error) []string {
 	}
 	switch {
 	case errors.As(err, &e) && e.Code == http.StatusUnauthorized:
-		all = append(all, "log in with `theseus login`, or by THESEUS_KEY=user:password or THESEUS_TOKEN")
+		all = append(all, "log in with `theseus login`, or set THESEUS_KEY=user:password or THESEUS_TOKEN")
 	case errors.As(err, &authority):
-		all = append(all, "name the cluster's CA by THESEUS_CA_CERT or --ca-cert (every member has it as tls/ca.pem in its data directory), or accept any certificate with -k; after `theseus login` neither is needed, unless THESEUS_ENDPOINT is set")
+		all = append(all, "set the cluster's CA with THESEUS_CA_CERT or --ca-cert (every member has it as tls/ca.pem in its data directory), or accept any certificate with -k; after `theseus login` neither is needed, unless THESEUS_ENDPOINT is set")
 	}
 	return all
 }

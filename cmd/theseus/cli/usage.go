@@ -41,7 +41,7 @@ func (a *App) usage(c *cobra.Command) error {
 	for _, t := range helptext.FlagGroups(c) {
 		flagsOf(w, strings.TrimSpace("Flags "+t.Title), t.Flags, columns)
 	}
-	flagsOf(w, "Flags of every command", c.InheritedFlags(), columns)
+	flagsOf(w, "Global flags", c.InheritedFlags(), columns)
 	return nil
 }
 

@@ -28,7 +28,7 @@ func (e *waited) Unwrap() error { return context.DeadlineExceeded }
 
 // MaxWait adds the flag. What it answers does a command's work under the limit.
 func MaxWait(f *pflag.FlagSet) func(c *cobra.Command, do func() error) error {
-	limit := Duration(f, "max-wait", 0, "exit with code 124 when it takes longer; what was started continues (0: wait until it ends)")
+	limit := Duration(f, "max-wait", 0, "exit with code 124 after this time; the operation continues (0: no limit)")
 	return func(c *cobra.Command, do func() error) error {
 		if *limit < 0 {
 			return Usage(c, fmt.Errorf("max-wait %s: expected 0 or more", *limit))

@@ -18,13 +18,13 @@ import (
 
 // Command is theseus demo.
 func Command(a *cli.App) *cobra.Command {
-	c := cli.Leaf("demo", "Try an upgrade on a cluster of your own, on this machine alone", 0, 0, nil)
+	c := cli.Leaf("demo", "Try an upgrade on a temporary local cluster", 0, 0, nil)
 	c.Long = c.Short + `.
 
-It starts three members on loopback addresses from the theseusd beside this program, and
-clients that write to them all the time. Open the dashboard that it names, and drop one of
-the packages on it that it names: one does not work and is rolled back, one works. Neither
-root nor a network is needed. Ctrl-C ends it and removes everything.`
+The demo starts three members on loopback addresses, using the theseusd next to this program,
+and clients that write continuously. It prints the URL of the dashboard and two packages to
+drop on it: a broken one, which is rolled back, and a good one. It needs neither root nor a
+network. Ctrl-C stops it and removes everything.`
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		after, err := reaper.Start("theseus-demo-")
 		if err != nil {

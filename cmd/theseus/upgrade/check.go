@@ -15,17 +15,17 @@ import (
 )
 
 func checkCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("check", "Check on every member whether it can be upgraded, and change nothing", 0, 0, nil)
+	c := cli.Leaf("check", "Run the preflight checks on every member, without changing anything", 0, 0, nil)
 	c.Long = c.Short + `.
 
-Every member checks its machine. It then runs the new binary on a copy of its
-records, replays the commands since the archive was staged, and compares the result
+Every member checks its host. It then runs the new binary on a copy of its
+records, replays the commands since the package was staged, and compares the result
 with its own records. When nothing is staged there is no trial run. The findings of
-all members are shown at once, each with its remedy: a hard finding refuses an
-upgrade, a soft one too unless it is accepted with --ignore NAME, an advice does not.
+all members are shown together, each with its remedy. A hard finding blocks the upgrade,
+a soft one blocks it unless you accept it with --ignore NAME, and advice never does.
 
-It takes the flags of start. If it is ok, start with the same flags is accepted. The
-exit code is 6 if anything refuses it, and 3 if nothing is staged.`
+The flags are those of start. If the check passes, start accepts the same flags. The
+exit code is 6 if a finding blocks the upgrade, and 3 if nothing is staged.`
 	options, wait := startFlags(c.Flags()), cli.MaxWait(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		o, err := options(c)
@@ -55,7 +55,7 @@ func check(a *cli.App, c *cobra.Command, api *client.Client, o client.RunOptions
 	case slices.ContainsFunc(refusals, func(f model.Finding) bool { return f.Name == model.NothingStaged }):
 		return model.Problemf(model.NotFound, "nothing is staged")
 	}
-	return model.Problemf(model.Refused, "findings that refuse an upgrade: %d", len(refusals))
+	return model.Problemf(model.Refused, "findings that block the upgrade: %d", len(refusals))
 }
 
 func checkTable(w io.Writer, raw json.RawMessage) error {

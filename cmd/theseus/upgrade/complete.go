@@ -11,7 +11,7 @@ import (
 )
 
 func completeCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("complete", "Complete an upgrade that has finished", 0, 0, nil)
+	c := cli.Leaf("complete", "Make a finished upgrade permanent", 0, 0, nil)
 	c.Long = c.Short + `.
 
 An upgrade completes automatically at the end of its soak, once every member runs

@@ -28,11 +28,11 @@ func upgradeProgressCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("progress", "Show the progress of the upgrade's data migration", 0, 0, nil)
 	c.Long = c.Short + `.
 
-A package may bring migrations, which move data to the form of the new version.
-With --follow a line is written for each percent of progress, and what to do when a
+A package may contain migrations, which convert data to the format of the new version.
+With --follow the command prints each percent of progress, and the next steps when a
 migration is paused or waits for an operator. The command ends when the data is
 migrated, or with exit code 1 when a migration has failed too often to be retried.`
-	follow := c.Flags().Bool("follow", false, "write the progress until the data is migrated")
+	follow := c.Flags().Bool("follow", false, "print progress until the data is migrated")
 	wait := cli.MaxWait(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if !*follow {
@@ -60,7 +60,7 @@ func followData(a *cli.App, c *cobra.Command, api *client.Client) error {
 	for {
 		var raw json.RawMessage
 		if err := api.Progress(c.Context(), &raw); err != nil {
-			return cli.UnlessWaited(c.Context(), err, "the migration continues; see it with theseus system upgrade progress --follow")
+			return cli.UnlessWaited(c.Context(), err, "the migration continues; watch it with theseus system upgrade progress --follow")
 		}
 		r, err := table.Decode[model.MigrationReport](raw)
 		if err != nil {
@@ -77,7 +77,7 @@ func followData(a *cli.App, c *cobra.Command, api *client.Client) error {
 		}
 		select {
 		case <-c.Context().Done():
-			return cli.UnlessWaited(c.Context(), c.Context().Err(), "the migration continues; see it with theseus system upgrade progress --follow")
+			return cli.UnlessWaited(c.Context(), c.Context().Err(), "the migration continues; watch it with theseus system upgrade progress --follow")
 		case <-time.After(dataEvery):
 		}
 	}

@@ -67,7 +67,7 @@ func stopsBefore(u client.Upgrade) bool { return waitsForRetry(u) || u.HeldAfter
 // unfollowed is what becomes of an upgrade that is not followed any longer.
 func unfollowed(last client.Upgrade) string {
 	if last.Status == "" {
-		return "the upgrade could not be followed; see it with theseus system upgrade status --follow"
+		return "could not follow the upgrade; watch it with theseus system upgrade status --follow"
 	}
 	what := "the upgrade"
 	if last.RollBack == model.BackAsked {
@@ -76,7 +76,7 @@ func unfollowed(last client.Upgrade) string {
 	if last.Paused != nil {
 		return fmt.Sprintf("%s is paused by %s; resume it with theseus system upgrade resume", what, last.Paused.By)
 	}
-	return what + " continues; see it with theseus system upgrade status --follow"
+	return what + " continues; watch it with theseus system upgrade status --follow"
 }
 
 // toldBefore is what was told of an upgrade until it failed or finished: when it goes on, only what

@@ -24,9 +24,9 @@ type guideFlags struct {
 }
 
 func (g *guideFlags) define(f *pflag.FlagSet) {
-	f.StringVar(&g.file, "file", "", "the FILE; with it the plan and the trial run are shown first")
-	f.BoolVar(&g.staged, "staged", false, "upgrade to what is staged already, instead of a FILE")
-	f.BoolVar(&g.yes, "yes", false, "do not ask whether to start")
+	f.StringVar(&g.file, "file", "", "package to upgrade to; shows the plan and the trial run before it starts")
+	f.BoolVar(&g.staged, "staged", false, "upgrade to the staged package instead of a FILE")
+	f.BoolVar(&g.yes, "yes", false, "start without asking for confirmation")
 }
 
 // unused refuses other ways to name the archive where a FILE is given. The variables
@@ -48,9 +48,9 @@ func (g *guideFlags) settled(c *cobra.Command, a *cli.App) error {
 	case a.InTerminal:
 		return nil
 	case g.file == "" && !g.staged:
-		return cli.Usage(c, errors.New("expected one FILE or a command; without a terminal there is no question: name it by --file or THESEUS_FILE, or give --staged or THESEUS_STAGED=true"))
+		return cli.Usage(c, errors.New("expected one FILE or a command; cannot prompt without a terminal: name the package with --file or THESEUS_FILE, or pass --staged or THESEUS_STAGED=true"))
 	case !g.yes:
-		return cli.Usage(c, errors.New("without a terminal there is no question: confirm the start by --yes or THESEUS_YES=true"))
+		return cli.Usage(c, errors.New("cannot prompt without a terminal: confirm the start with --yes or THESEUS_YES=true"))
 	}
 	return nil
 }
@@ -138,7 +138,7 @@ func (g *guide) upgradeStaged(api *client.Client) error {
 			what = u.Service
 		}
 		from, to := u.Versions()
-		if err := g.agree(fmt.Sprintf("Upgrade %s from %s to %s now?", what, from, to), "the archive stays staged: "+later+" starts the upgrade"); err != nil {
+		if err := g.agree(fmt.Sprintf("Upgrade %s from %s to %s now?", what, from, to), "the package stays staged: "+later+" starts the upgrade"); err != nil {
 			return err
 		}
 		if _, err := api.Start(ctx, g.o); err != nil {
@@ -239,7 +239,7 @@ func (g *guide) put(api *client.Client, known *client.Upgrade) (name string, err
 func (g *guide) putArchive(api *client.Client, known *client.Upgrade, in *archive.File) (name string, err error) {
 	defer in.Close()
 	if known != nil && in.Digest != "" && known.Archive == "sha256:"+in.Digest {
-		return known.Archive, g.app.Tell(nil, "this archive is staged already")
+		return known.Archive, g.app.Tell(nil, "this package is staged already")
 	}
 	blob, _, err := stage(g.app, g.c, api, in, g.o.Exclude)
 	return blob.Path, err
@@ -255,7 +255,7 @@ func (g *guide) archive(staged string) (*archive.File, error) {
 	if g.file != "" {
 		return archive.Open(g.app, g.c, g.file)
 	}
-	question := "Archive: a file, a URL or catalog:NAME"
+	question := "Package: a file, a URL or catalog:NAME"
 	if staged != "" {
 		question += "; empty for " + staged + ", which is staged"
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 func historyCommand(a *cli.App) *cobra.Command {
-	return cli.Leaf("history [ID]", "Show the upgrades that have ended, or all of the one named", 0, 1, func(c *cobra.Command, args []string) error {
+	return cli.Leaf("history [ID]", "List past upgrades, or show one in full", 0, 1, func(c *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return a.Read(c, historyTable, "system/upgrade/history")
 		}

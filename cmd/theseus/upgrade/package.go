@@ -17,7 +17,7 @@ import (
 const packagePath = "system/upgrade/package"
 
 func packageCommand(a *cli.App) *cobra.Command {
-	return a.Reader("package", "Show what is staged: who has signed it, for which platforms it is, and its notes for operators", packageTable, packagePath)
+	return a.Reader("package", "Show the staged package: its signer, platforms and notes for operators", packageTable, packagePath)
 }
 
 func packageTable(w io.Writer, raw json.RawMessage) error {

@@ -13,13 +13,13 @@ func pauseCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("pause", "Pause the upgrade after the current step", 0, 0, nil)
 	c.Long = c.Short + `.
 
-The member that is being upgraded now is finished; no other member is started, and
-deadlines do not run. Members that are done are not restarted by resume.`
+The current member finishes its upgrade. No other member starts, and deadlines are
+suspended. Resuming does not restart members that are already upgraded.`
 	return steering(a, c, (*client.Client).Pause)
 }
 
 func resumeCommand(a *cli.App) *cobra.Command {
-	return steering(a, cli.Leaf("resume", "Resume an upgrade that was paused or held", 0, 0, nil), (*client.Client).Resume)
+	return steering(a, cli.Leaf("resume", "Resume a paused or held upgrade", 0, 0, nil), (*client.Client).Resume)
 }
 
 // steering is a command that asks for something of the upgrade and shows it.

@@ -23,12 +23,11 @@ func planCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("plan", "Show the upgrade path from the running version to another", 0, 0, nil)
 	c.Long = c.Short + `.
 
-The path ends at the version --to, or else at the one that is staged, or else at the
-newest stable one of the catalog. It has the latest known patch of each release line
-in between: known are the staged package, those of the catalog if --catalog or
-THESEUS_CATALOG names one, and those of --known. Where no patch is known the path
-names the line. Rules of packages about the versions that they can be installed over
-are respected where they are known: from the catalog, or from --known, as in
+The target is --to, else the staged version, else the newest stable version in the
+catalog. The path includes the latest known patch of each release line in between, or
+the line itself if no patch is known. Known versions come from the staged package, the
+catalog (--catalog or THESEUS_CATALOG) and --known. The path respects each package's
+rules about the versions it upgrades from, as given by the catalog or by --known, as in
 "3.6.0 from 2.9.5 skips 3.3". Nothing is changed; the exit code is 6 if there is no path.`
 	from.Define(c.Flags())
 	c.Flags().StringVar(&to, "to", "", "the target version")

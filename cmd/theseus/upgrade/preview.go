@@ -26,12 +26,12 @@ func (g *guide) preview(api *client.Client) error {
 	g.write("trial run on every member, nothing is changed yet")
 	var r preflight
 	if err := api.Check(g.c.Context(), g.o, &r); err != nil {
-		return cli.UnlessWaited(g.c.Context(), cli.Misread(g.c, err), "nothing was started; the archive stays staged")
+		return cli.UnlessWaited(g.c.Context(), cli.Misread(g.c, err), "nothing was started; the package stays staged")
 	}
 	lines, refusing := r.lines()
 	g.write(lines...)
 	if refusing > 0 {
-		return model.Problemf(model.Refused, "not started: %s; the archive stays staged", model.Counted(refusing, "finding"))
+		return model.Problemf(model.Refused, "not started: %s; the package stays staged", model.Counted(refusing, "finding"))
 	}
 	return nil
 }
@@ -115,7 +115,7 @@ func (r preflight) lines() (lines []string, refusing int) {
 		}
 	}
 	if !r.OK && len(lines) == 0 {
-		return []string{"  found something that this program cannot show: see theseus system upgrade check -o json"}, 1
+		return []string{"  a finding that this CLI cannot display: see theseus system upgrade check -o json"}, 1
 	}
 	return lines, refusing
 }

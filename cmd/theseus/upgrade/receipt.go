@@ -22,29 +22,29 @@ import (
 )
 
 func receiptCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("receipt [ID]", "Show the receipt of an upgrade that has ended, the last one unless ID names another, and verify it", 0, 1, nil)
+	c := cli.Leaf("receipt [ID]", "Show and verify the signed receipt of a past upgrade (default: the last one)", 0, 1, nil)
 	c.Long = c.Short + `.
 
-It says who approved the upgrade, what each member ran before and after, and what clients
-noticed. The cluster has signed it. As JSON it is the signed form, for a file:
+A receipt records who approved the upgrade, each member's version before and after, and
+the impact on clients. The JSON output includes the cluster's signature. Save it with the CA:
 
   theseus system upgrade receipt -o json > receipt.json
   theseus system ha ca --pem > ca.pem
 
-Both are enough to verify it anywhere, without a member:
+These two files are enough to verify it offline:
 
   theseus system upgrade receipt --file receipt.json --ca-cert ca.pem
 
 With several files it also verifies that each receipt follows the one before.`
-	files := c.Flags().StringArray("file", nil, "verify the receipt in this file, and ask no member; may be repeated")
+	files := c.Flags().StringArray("file", nil, "verify the receipt in this file offline (repeatable)")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if len(*files) == 0 {
 			return a.With(c, func(api *client.Client) error { return showReceipt(a, c, api, strings.Join(args, "")) })
 		}
 		if len(args) > 0 {
-			return cli.Usage(c, errors.New("ID has no effect with --file: the receipt in the file says which upgrade it is of"))
+			return cli.Usage(c, errors.New("ID has no effect with --file: the receipt identifies its upgrade"))
 		}
-		if err := cli.Without(c, "with --file, which asks no member", "endpoint", "via", "insecure"); err != nil {
+		if err := cli.Without(c, "with --file, which works offline", "endpoint", "via", "insecure"); err != nil {
 			return err
 		}
 		return verifyFiles(a, c, *files)

@@ -12,7 +12,7 @@ func RestartCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("restart NAME", "Restart a service on one host at a time, its leader last", 1, 1, nil)
 	c.Long = c.Short + `.
 
-Each host takes the turn of an upgrade with the files that it has: check, drain, hand-over,
+Each host goes through the steps of an upgrade with its current files: check, drain, hand-over,
 restart, probation. The first failure stops it. There is no soak unless --soak asks for one.
 theseus system upgrade status, pause, resume and unstage apply to a restart too.`
 	run, wait := runFlags(c.Flags()), cli.MaxWait(c.Flags())

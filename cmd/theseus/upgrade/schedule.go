@@ -78,7 +78,7 @@ func parseWallClock(text string, now time.Time) (t time.Time, ok bool) {
 }
 
 func cancelCommand(a *cli.App) *cobra.Command {
-	return cli.Leaf("cancel", "Cancel a start that was scheduled, or a rollback while it undoes data migrations", 0, 0, func(c *cobra.Command, _ []string) error {
+	return cli.Leaf("cancel", "Cancel a scheduled start, or a rollback that is still undoing data migrations", 0, 0, func(c *cobra.Command, _ []string) error {
 		return a.With(c, func(api *client.Client) error {
 			return a.Tell(api.Cancel(c.Context()), "canceled")
 		})

@@ -22,10 +22,10 @@ import (
 const uploadPatience = 5 * time.Minute
 
 func stageCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("stage FILE", "Put an upgrade archive on every member", 1, 1, nil)
+	c := cli.Leaf("stage FILE", "Upload a package to every member without installing it", 1, 1, nil)
 	c.Long = c.Short + `.
 
-Only what the cluster does not have yet is sent. If the connection breaks, the
+Only the bytes that the cluster lacks are sent. If the connection breaks, the
 upload is resumed, through the next endpoint if THESEUS_ENDPOINT names several. The
 same command resumes it too, within a day.
 ` + archive.Help
@@ -76,7 +76,7 @@ func stage(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, e
 		return blob, false, notStaged(c.Context(), err)
 	}
 	if !created {
-		return blob, false, a.Tell(nil, "this archive is staged already")
+		return blob, false, a.Tell(nil, "this package is staged already")
 	}
 	return blob, true, a.Tell(nil, "%s", stagedOn(exclude))
 }
@@ -87,7 +87,7 @@ func stagedOn(exclude []string) string {
 	if len(exclude) == 0 {
 		return "staged on every member"
 	}
-	return fmt.Sprintf("staged on every member except %s: a member that was left out receives the archive when it is up", strings.Join(exclude, ", "))
+	return fmt.Sprintf("staged on every member except %s: a member that was left out receives the package when it is up", strings.Join(exclude, ", "))
 }
 
 // upload sends what the cluster does not have, and goes on when it is cut.
@@ -103,7 +103,7 @@ func upload(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, 
 
 // notStaged adds what became of an upload that was not waited for.
 func notStaged(ctx context.Context, err error) error {
-	return cli.UnlessWaited(ctx, err, "what was received is kept for a day: the same command resumes the upload, and theseus system upgrade status shows whether the archive is staged")
+	return cli.UnlessWaited(ctx, err, "what was received is kept for a day: the same command resumes the upload, and theseus system upgrade status shows whether the package is staged")
 }
 
 // inlineLimit is how long a server that upgrades itself alone may take.

@@ -17,26 +17,26 @@ import (
 // runFlags are what may be said at the start of a run; a flag that was not given
 // leaves it to the server.
 func runFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error) {
-	deadline := cli.Duration(f, "deadline", time.Hour, "how long the upgrade of each member may take")
+	deadline := cli.Duration(f, "deadline", time.Hour, "time limit for the upgrade of each member")
 	probation := cli.Duration(f, "probation", 10*time.Second, "how long each member must stay healthy on the new version")
-	soak := cli.Duration(f, "soak", 30*time.Minute, "how long the upgrade can still be rolled back when every member is done, before it completes automatically (0: it completes at once)")
+	soak := cli.Duration(f, "soak", 30*time.Minute, "how long a rollback stays possible after the last member, before the upgrade completes automatically (0: complete at once)")
 	exclude := f.StringSlice("exclude", nil, "leave this member out, by name or id (repeatable; empty: none)")
 	await := cli.Duration(f, "await", 0, "how long to wait for members that are down before the upgrade fails with nothing changed")
 	stall := cli.Duration(f, "stall", 2*time.Minute, "how long a migration may block other writes without progress, before it is paused")
 	healthWait := cli.Duration(f, "health-wait", 0, "how long a new version of a service may take to become healthy (default: the manifest's timeout)")
 	var o client.RunOptions
-	f.Var(cli.OneOf(&o.OnFailure, "halt", "rollback"), "on-failure", "what to do when a member fails: halt, or rollback of every member")
+	f.Var(cli.OneOf(&o.OnFailure, "halt", "rollback"), "on-failure", "what to do when a member fails: halt, or rollback (all members)")
 	f.StringSliceVar(&o.Ignore, "ignore", nil, "accept this soft finding, by `NAME` (repeatable); system upgrade check shows them")
 	f.IntVar(&o.HoldAfter, "hold-after", 0, "pause after this number of members")
-	f.BoolVar(&o.Hold, "hold", false, "wait for an explicit complete at the end, however long that takes; it can be rolled back until then")
-	f.BoolVar(&o.NoBackup, "no-backup", false, "start without the backup that is made before a minor or major upgrade")
-	f.Var(cli.OneOf(&o.Mode, model.ModeComplete, model.ModeBackground), "mode", "how data is migrated: complete, as part of the upgrade, with other writes refused meanwhile; or background, while the cluster serves: that waits for an explicit complete at the end")
-	f.Int64Var(&o.Throttle, "throttle", 0, "maximum of items that migrations move per second (0: no limit)")
+	f.BoolVar(&o.Hold, "hold", false, "do not complete automatically; a rollback stays possible until you run complete")
+	f.BoolVar(&o.NoBackup, "no-backup", false, "skip the automatic backup before a minor or major upgrade")
+	f.Var(cli.OneOf(&o.Mode, model.ModeComplete, model.ModeBackground), "mode", "how to migrate data: complete (during the upgrade, refusing other writes) or background (while the cluster serves; you must run complete at the end)")
+	f.Int64Var(&o.Throttle, "throttle", 0, "maximum items per second for migrations (0: no limit)")
 	f.BoolVar(&o.Force, "force", false, "retry a build that failed before")
 	helptext.FlagGroup(f, "for each member", "deadline", "probation", "exclude", "await", "hold-after", "on-failure", "health-wait")
-	helptext.FlagGroup(f, "for the data", "mode", "throttle", "stall", "no-backup")
-	helptext.FlagGroup(f, "for the end", "soak", "hold")
-	helptext.FlagGroup(f, "to start all the same", "ignore", "force")
+	helptext.FlagGroup(f, "for data migrations", "mode", "throttle", "stall", "no-backup")
+	helptext.FlagGroup(f, "for completion", "soak", "hold")
+	helptext.FlagGroup(f, "to override checks", "ignore", "force")
 	return func(c *cobra.Command) (client.RunOptions, error) {
 		if !c.Flags().Changed("on-failure") {
 			o.OnFailure = ""
@@ -98,7 +98,7 @@ func startFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error
 	run := runFlags(f)
 	at := f.String("at", "", `when to start: 22:00 (the next), "2026-11-21 22:00" or RFC 3339`)
 	window := f.String("window", "", `when members may be upgraded: "22:00-04:00", "Mon-Fri 22:00-04:00 Europe/Berlin"; several with ;`)
-	helptext.FlagGroup(f, "for later", "at", "window")
+	helptext.FlagGroup(f, "for scheduling", "at", "window")
 	return func(c *cobra.Command) (client.RunOptions, error) {
 		o, err := run(c)
 		if err != nil {
@@ -112,13 +112,13 @@ func startFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error
 }
 
 func startCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("start", "Start the upgrade that is staged, or retry one that failed", 0, 0, nil)
+	c := cli.Leaf("start", "Start the staged upgrade, or retry a failed one", 0, 0, nil)
 	c.Long = c.Short + `.
 
 With --at the upgrade starts at that time, whichever member leads then. With --window
 members are upgraded only while the window is open. When it closes, the current member
-is finished, and the next one waits until it opens again. Status shows what is
-scheduled, and cancel cancels it.`
+is finished, and the next one waits until it opens again. Use status to see
+the schedule, and cancel to remove it.`
 	options, wait := startFlags(c.Flags()), cli.MaxWait(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		o, err := options(c)

@@ -18,8 +18,8 @@ import (
 )
 
 func statusCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("status", "Show the upgrade", 0, 0, nil)
-	c.Long = c.Short + ".\n\nWith --follow -o json every change is written to stdout as an event, a line of JSON each; the first line is the upgrade as it is."
+	c := cli.Leaf("status", "Show the status of the upgrade", 0, 0, nil)
+	c.Long = c.Short + ".\n\nWith --follow -o json every change is printed to stdout as one line of JSON. The first line is the current state."
 	follow := FollowFlags(a, c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if followed, err := follow(c); followed || err != nil {

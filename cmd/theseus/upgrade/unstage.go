@@ -11,7 +11,7 @@ import (
 )
 
 func unstageCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("unstage", "Unstage the archive; an upgrade in progress ends after the current step", 0, 0, func(c *cobra.Command, _ []string) error {
+	c := cli.Leaf("unstage", "Delete the staged package; a running upgrade stops after the current step", 0, 0, func(c *cobra.Command, _ []string) error {
 		return a.With(c, func(api *client.Client) error {
 			api, err := confirmUnstage(a, c, api)
 			if err != nil {
@@ -20,7 +20,7 @@ func unstageCommand(a *cli.App) *cobra.Command {
 			came, err := api.Unstage(c.Context())
 			switch {
 			case came.Pending:
-				return a.Tell(err, "stopping: the current step ends first, then the upgrade is deleted; every member stays on the version that it runs. Stage the archive again to upgrade the others")
+				return a.Tell(err, "stopping: the current step ends first, then the upgrade is deleted; every member stays on the version that it runs. Stage the package again to upgrade the others")
 			case came.Completed != "":
 				return a.Tell(err, "completed %s and unstaged it: it cannot be rolled back any more", came.Completed)
 			}
@@ -28,7 +28,7 @@ func unstageCommand(a *cli.App) *cobra.Command {
 		})
 	})
 	c.Aliases = []string{"remove"} // as Digital Rebar's clients say
-	c.Long = c.Short + ".\n\nAn upgrade that has finished and is not completed is completed first: it cannot be\nrolled back any more. On a terminal the command asks before it does that."
+	c.Long = c.Short + ".\n\nIf the upgrade has finished, unstaging completes it first, so it can no longer be\nrolled back. On a terminal the command asks for confirmation in that case."
 	return c
 }
 

@@ -18,19 +18,19 @@ import (
 
 // Command is theseus system upgrade.
 func Command(a *cli.App) *cobra.Command {
-	c := cli.Group("upgrade FILE", "Upgrade the cluster: stage the archive, start, follow to the end",
+	c := cli.Group("upgrade FILE", "Stage a package, start the upgrade and follow it to the end",
 		stageCommand(a), startCommand(a), statusCommand(a), upgradeProgressCommand(a), whyCommand(a), packageCommand(a), planCommand(a), checkCommand(a), verifyUpgradeCommand(a), pauseCommand(a), resumeCommand(a),
 		rollbackCommand(a), completeCommand(a),
 		cancelCommand(a), unstageCommand(a), historyCommand(a), receiptCommand(a))
 	c.Long = c.Short + `.
 
-If the archive is staged already, the upgrade starts with it, also after a failure, and
-is followed if it is in progress. The progress is written line by line; with -o json or
-yaml the lines go to stderr and the last state to stdout. A single server that upgrades
-itself in one step is sent the archive and followed until it runs another version.
+If the package is already staged, the command starts or retries its upgrade, or follows
+it if it is in progress. Progress is printed line by line; with -o json or yaml the
+lines go to stderr and the final state to stdout. A single server that upgrades
+itself in one step is sent the package and followed until it runs another version.
 
 Without a FILE, on a terminal, the command asks for what is missing: the address of a
-member, a login, the archive. It shows the plan and the findings of a trial run on every
+member, a login, the package. It shows the plan and the findings of a trial run on every
 member, and starts only after you confirm.
 ` + archive.Help
 	run, wait := runFlags(c.Flags()), cli.MaxWait(c.Flags())

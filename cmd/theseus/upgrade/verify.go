@@ -14,10 +14,10 @@ import (
 )
 
 func verifyUpgradeCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("verify", "Check what every member runs, and write and read through each", 0, 0, nil)
+	c := cli.Leaf("verify", "Verify every member's version and health, with a test write and read", 0, 0, nil)
 	c.Long = c.Short + `.
 
-Every member, observers too, reports what it runs and whether it is healthy. That is
+Every member, including observers, reports its version and health. These are
 compared with the cluster version and the release on record. Then one write is sent
 through each member, and read through it and through another. Nothing else is
 written. Every adopted service must be healthy on each host, run the files of its last

@@ -13,7 +13,7 @@ import (
 )
 
 func whyCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("why", "Show what the upgrade waits for, until when, and what you can do", 0, 0, nil)
+	c := cli.Leaf("why", "Explain what the upgrade is waiting for, and list your options", 0, 0, nil)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return idle(a, c, a.Read(c, whyTable, "system/upgrade/status"))
 	}

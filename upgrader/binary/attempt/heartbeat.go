@@ -162,7 +162,7 @@ func (h *Heartbeat) write() {
 	}
 	h.touch()
 	if err.Error() != h.trouble {
-		h.log.Warn("write a heartbeat", "error", err)
+		h.log.Warn("could not write a heartbeat", "error", err)
 	}
 	h.trouble = err.Error()
 }

@@ -60,7 +60,7 @@ func (w *watcher) afterDeath(ctx context.Context, other *process, how string) (*
 // unrecorded handles a death that cannot be written to disk: it is counted in memory.
 func (w *watcher) unrecorded(ctx context.Context, other *process, how string, err error) (*process, error) {
 	w.deaths++
-	w.log.Error("record a death of the daemon", "how", how, "deaths", w.deaths, "error", err)
+	w.log.Error("could not record a crash of the daemon", "how", how, "deaths", w.deaths, "error", err)
 	return w.afterDeath(ctx, other, how)
 }
 
@@ -74,7 +74,7 @@ func (w *watcher) restore(reason string) error {
 	if at, hashErr := digest.Of(w.path); hashErr != nil || at != w.attempt.OldImage {
 		return err
 	}
-	w.log.Error("record that the previous executable was restored", "error", err)
+	w.log.Error("could not record that the previous binary was restored", "error", err)
 	return nil
 }
 
@@ -140,7 +140,7 @@ func (w *watcher) giveUp(ctx context.Context, reason string) (*process, error) {
 	if at, err := digest.Of(w.path); err == nil && at == w.attempt.OldImage {
 		return nil, fmt.Errorf("the previous executable is installed, and it fails too: %s", reason)
 	}
-	w.log.Error("restoring the previous executable", "reason", reason)
+	w.log.Error("restoring the previous binary", "reason", reason)
 	if err := w.restore(reason); err != nil {
 		return nil, err
 	}
@@ -151,7 +151,7 @@ func (w *watcher) giveUp(ctx context.Context, reason string) (*process, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start the previous executable: %w", err)
 	}
-	w.log.Info("started the previous executable", "pid", p.pid)
+	w.log.Info("started the previous binary", "pid", p.pid)
 	return nil, nil
 }
 
@@ -163,7 +163,7 @@ func (w *watcher) evict() error {
 		return err
 	}
 	defer p.fd.Close()
-	w.log.Warn("ending the daemon that was started meanwhile, to start the previous executable", "pid", p.pid)
+	w.log.Warn("stopping the daemon that started meanwhile, to start the previous binary", "pid", p.pid)
 	err = unix.PidfdSendSignal(int(p.fd.Fd()), unix.SIGKILL, nil, 0)
 	if err != nil && !errors.Is(err, unix.ESRCH) {
 		return fmt.Errorf("end process %d: %w", p.pid, err)

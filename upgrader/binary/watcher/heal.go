@@ -83,13 +83,13 @@ func (h *healer) decide(a attempt.Attempt) error {
 	}
 	at, err := digest.Of(h.path)
 	if err == nil && at != a.OldImage && at != a.NewImage {
-		h.log.Warn("the installed executable does not belong to this attempt; it is not changed", "image", at)
+		h.log.Warn("the installed binary does not belong to this attempt; leaving it unchanged", "image", at)
 		return nil
 	}
 	v, err := h.records.Announce(a, at == a.NewImage)
 	if err != nil && at == a.NewImage { // without a count, a bad build would be started for ever
 		reason := fmt.Sprintf("its deaths cannot be counted: %v", err)
-		h.log.Error("restoring the previous executable", "reason", reason)
+		h.log.Error("restoring the previous binary", "reason", reason)
 		return h.putBack(h.path, reason)
 	}
 	if err != nil || v.PutBack || at == a.OldImage && !h.unsaid(a, v) {
@@ -104,7 +104,7 @@ func (h *healer) decide(a attempt.Attempt) error {
 	if reason == "" {
 		return nil
 	}
-	h.log.Error("restoring the previous executable", "reason", reason)
+	h.log.Error("restoring the previous binary", "reason", reason)
 	return h.putBack(h.path, reason)
 }
 

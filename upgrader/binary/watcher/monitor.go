@@ -124,14 +124,14 @@ func (s *monitor) restarted() {
 // the old one.
 func (w *watcher) replace(ctx context.Context, daemon *process, reason string) (*process, error) {
 	if at, err := digest.Of(w.path); err == nil && at == w.attempt.OldImage && !w.condemned {
-		w.log.Error("the daemon fails, and the cause is not a new executable", "pid", daemon.pid, "reason", reason)
+		w.log.Error("the daemon is failing, but not because of a new binary", "pid", daemon.pid, "reason", reason)
 		w.monitor = monitor{looked: time.Now()}
 		return daemon, nil
 	}
-	w.log.Error("restoring the previous executable, and ending the daemon", "pid", daemon.pid, "reason", reason)
+	w.log.Error("restoring the previous binary and stopping the daemon", "pid", daemon.pid, "reason", reason)
 	w.condemned = true
 	if err := w.restore(reason); err != nil {
-		w.log.Error("restore the previous executable; trying again", "error", err)
+		w.log.Error("could not restore the previous binary; retrying", "error", err)
 		launch.Pause(ctx, silenceLimit)
 		return daemon, nil
 	}
@@ -148,6 +148,6 @@ func (w *watcher) replace(ctx context.Context, daemon *process, reason string) (
 	if err != nil {
 		return nil, fmt.Errorf("start the previous executable: %w", err)
 	}
-	w.log.Info("started the previous executable", "pid", p.pid)
+	w.log.Info("started the previous binary", "pid", p.pid)
 	return nil, nil
 }

@@ -166,7 +166,7 @@ func (w *watcher) run(ctx context.Context, daemon *process) error {
 		}
 		next, err := w.next(ctx, daemon, reason)
 		if err != nil {
-			w.log.Error("watch", "error", err)
+			w.log.Error("the watcher hit an error", "error", err)
 			return fmt.Errorf("watch: %w", err)
 		}
 		if next != nil && next != daemon {

@@ -18,7 +18,7 @@ export function Drop({ sending, send }) {
     setOver(on);
   };
   return html`<section class="drop ${over ? "over" : ""}" aria-label="Upload" onDrop=${drop} onDragOver=${hover(true)} onDragLeave=${hover(false)}>
-    <h2>Drop an upgrade archive here</h2>
+    <h2>Drop a package here</h2>
     <p>Every member stores and verifies its own copy. Nothing is restarted.</p>
     <input type="file" ref=${file} hidden accept=".zip,.gz,.tgz" onChange=${() => take(file.current.files)} />
     <button class="main" onClick=${() => file.current.click()}>Choose a file…</button>

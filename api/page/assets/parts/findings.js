@@ -9,7 +9,7 @@ const says = { hard: "blocks the start", soft: "must be accepted", advice: "advi
 
 export function Findings({ report, again, session }) {
   const groups = report.findings.length ? [{ name: "Cluster", findings: report.findings }, ...report.members] : report.members;
-  const verdict = report.ok ? "Nothing blocks the start." : "The start is blocked, unless what is found is fixed or accepted.";
+  const verdict = report.ok ? "Nothing blocks the start." : "The start is blocked until these findings are fixed or accepted.";
   return html`<section aria-label="Check">
     <div class="members findings" style=${{ "--members": columns(groups) }}>
       ${groups.map((group) => html`<article class="member" key=${group.name}><h3>${group.name}</h3><ul>

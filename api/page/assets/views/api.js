@@ -12,7 +12,7 @@ export function Api({ session }) {
   const calls = Object.entries(doc?.paths ?? {}).flatMap(([path, methods]) =>
     Object.entries(methods).filter(([method]) => method !== "parameters").map(([method, call]) => ({ path, method: method.toUpperCase(), ...call, parameters: [...(methods.parameters ?? []), ...(call.parameters ?? [])] })));
   const found = calls.filter((call) => `${call.method} ${call.path} ${call.summary}`.toLowerCase().includes(only.toLowerCase()));
-  return html`<header class="headline"><div><h1>API</h1><p>All that this page does, programs can do too. The same as <a href="openapi.yaml" download>openapi.yaml</a>.</p></div>
+  return html`<header class="headline"><div><h1>API</h1><p>Everything on this page is also available through the API. The same as <a href="openapi.yaml" download>openapi.yaml</a>.</p></div>
       <input type="search" placeholder="Search, such as upgrade" aria-label="Search the API" onInput=${(event) => setOnly(event.target.value)} /></header>
     ${problem && html`<p class="problems" role="alert">${problem}</p>`}
     <section class="panel list calls">${found.map((call) => html`<${Call} key=${call.operationId} call=${call} doc=${doc} session=${session} />`)}</section>`;

@@ -22,7 +22,7 @@ export function Audit({ session }) {
     ["From", (act) => act.from, "wide"],
     ["Through", (act) => act.through, "wide"],
   ];
-  return html`<${List} title="Audit" note="Who changed what, the newest first." read=${acts} rows=${acts.data} columns=${columns} empty="There is nothing more.">
+  return html`<${List} title="Audit" note="Who changed what, newest first." read=${acts} rows=${acts.data} columns=${columns} empty="No more entries.">
     <select aria-label="Show" onChange=${show}><option value="">everything</option>${Object.entries(classes).map(([name, text]) => html`<option key=${name} value=${name}>${text}</option>`)}</select>
     <button disabled=${before.length === 0} onClick=${() => setBefore(before.slice(0, -1))}>Newer</button>
     <button disabled=${(acts.data?.length ?? 0) < size} onClick=${() => setBefore([...before, acts.data.at(-1).index])}>Older</button>

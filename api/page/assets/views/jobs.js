@@ -21,10 +21,10 @@ export function Jobs({ seen, session }) {
     ["State", (job) => html`<${Icon} name=${signs[job.state]} />${job.state}${job.total > 0 && ` ${Math.floor((100 * job.done) / job.total)} %`}${job.error && html`<br /><small>${job.error}</small>`}`],
     ["Made", (job) => html`<${Moment} at=${job.made} />`, "wide"],
     ["", (job) => may && html`
-      ${["waiting", "running", "failed"].includes(job.state) && html`<${Act} label="Cancel" title="Cancel ${job.action}?" danger run=${() => session.client.send("DELETE", `jobs/${job.id}`).then(jobs.again)}><p>What it has done stays done.</p><//>`}
-      ${["done", "failed", "canceled"].includes(job.state) && html`<${Act} label="Run again" title="Run ${job.action} again?" run=${run(job.action)}><p>One that has failed continues where it stopped.</p><//>`}`],
+      ${["waiting", "running", "failed"].includes(job.state) && html`<${Act} label="Cancel" title="Cancel ${job.action}?" danger run=${() => session.client.send("DELETE", `jobs/${job.id}`).then(jobs.again)}><p>Its changes are not undone.</p><//>`}
+      ${["done", "failed", "canceled"].includes(job.state) && html`<${Act} label="Run again" title="Run ${job.action} again?" run=${run(job.action)}><p>A failed job resumes where it stopped.</p><//>`}`],
   ];
-  return html`<${List} title="Jobs" note="What the cluster does once, on any member. Select one to see its log." read=${jobs} rows=${jobs.data} columns=${columns} empty="There is none on record.">
+  return html`<${List} title="Jobs" note="Tasks that run once for the whole cluster. Select one to see its log." read=${jobs} rows=${jobs.data} columns=${columns} empty="No jobs.">
       ${may && html`<${Act} label="Run a job" title="Run a job" run=${(form) => run(form.get("action"))()}><fieldset>
         <label>Job<select name="action">${(actions.data ?? []).map(({ Command }) => html`<option key=${Command}>${Command}</option>`)}</select></label></fieldset><//>`}
     <//>

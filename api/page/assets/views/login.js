@@ -12,7 +12,7 @@ export function Login({ notice, entered }) {
       await logIn(user.value, password.value);
       entered();
     } catch (error) {
-      setState({ problem: error.status === 401 ? "The name or the password is wrong." : error.message });
+      setState({ problem: error.status === 401 ? "Wrong user name or password." : error.message });
     }
   };
   return html`<main class="login"><form onSubmit=${submit}>

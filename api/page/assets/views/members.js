@@ -14,12 +14,12 @@ export function Members({ seen, session }) {
     ["Runs", (member) => html`${member.version}<br /><small>${member.platform}, <code title=${member.image}>${shortly(member.image)}</code></small>`, "wide"],
     ["Address", (member) => html`<a href=${member.api}>${member.api}</a>`, "wide"],
     ["", (member) => html`
-      ${session.may("operator") && member.voter && member.role !== "leader" && html`<${Act} label="Make leader" title="Hand leadership to ${member.name}?" run=${() => client.send("POST", "system/consensus/transfer", { to: member.id })}><p>Writes wait until it leads, less than a second as a rule.</p><//>`}
+      ${session.may("operator") && member.voter && member.role !== "leader" && html`<${Act} label="Make leader" title="Hand leadership to ${member.name}?" run=${() => client.send("POST", "system/consensus/transfer", { to: member.id })}><p>Writes wait until it leads, usually less than a second.</p><//>`}
       ${session.may("admin") && html`<${Act} label="Remove" title="Remove ${member.name} from the cluster?" danger run=${() => client.send("DELETE", `system/consensus/node/${member.id}`)}><p>To join again it needs an empty data directory and a join token.</p><//>`}`],
   ];
   const invite = async () => setToken(await client.send("POST", "system/consensus/tokens", {}));
-  return html`<${List} title="Members" note="Every machine of the cluster." read=${{}} rows=${membersOf(seen)} columns=${columns}>
-      ${session.may("admin") && html`<${Act} label="Invite a member" title="Make a join token?" run=${invite}><p>Whoever has it can join the cluster within an hour.</p><//>`}
+  return html`<${List} title="Members" note="All members of the cluster." read=${{}} rows=${membersOf(seen)} columns=${columns}>
+      ${session.may("admin") && html`<${Act} label="Invite a member" title="Make a join token?" run=${invite}><p>Anyone with the token can join the cluster within an hour.</p><//>`}
     <//>
     ${token && html`<p class="note" role="status">Start the new member with <code>--join ${seen.peers[0].ApiUrl} --join-token ${token.Token}</code> before <${Moment} at=${token.Expires} />. The token is shown only once.</p>`}`;
 }

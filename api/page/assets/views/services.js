@@ -12,7 +12,7 @@ import { healthOf } from "../services.js";
 export function Services({ seen, session }) {
   const { data: services, problem } = useRead(session, "services", 3000, seen.news.members);
   const busy = seen.upgrade && !seen.upgrade.completed;
-  return html`<header class="headline"><div><h1>Services</h1><p>What the hosts have adopted. To upgrade one, drop its package in the view Upgrade.</p></div></header>
+  return html`<header class="headline"><div><h1>Services</h1><p>The adopted services. To upgrade one, drop its package in the Upgrade view.</p></div></header>
     ${problem && html`<p class="problems" role="alert"><${Prose} text=${problem} /></p>`}
     ${services?.length === 0 && html`<p class="note">No host has adopted a service. Begin with <code>theseus service init</code>, then run <code>theseus service adopt</code> on each host.</p>`}
     ${busy && services?.length > 0 && html`<p class="note">No service can be restarted until <a href="#/now">the upgrade on record</a> is completed or unstaged.</p>`}

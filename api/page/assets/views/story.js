@@ -21,7 +21,7 @@ export function Story({ seen, session }) {
   const { data: all } = useRead(session, "system/upgrade/history", 30000, seen.news.transcript);
   const id = chosen ?? all?.[0]?.id;
   return html`<header class="headline"><div><h1>Story</h1><p>The last upgrades of this cluster, and what clients noticed.</p></div></header>
-    ${all?.length === 0 && html`<p class="note">There was none yet.</p>`}
+    ${all?.length === 0 && html`<p class="note">No upgrades yet.</p>`}
     ${all?.length > 0 && html`<section class="panel"><table>
       <thead><tr><th>Upgrade</th><th>Ended</th><th class="wide">By</th><th class="wide">Took</th><th>Outcome</th></tr></thead>
       <tbody>${all.map((past) => html`<tr key=${past.id} class=${past.id === id ? "chosen" : ""}>

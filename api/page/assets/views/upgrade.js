@@ -70,6 +70,6 @@ function usePrepared(session, upgrade) {
 function Check({ report, problem, check, ofService, session }) {
   if (report) return html`<${Findings} report=${report} again=${check} session=${session} />`;
   return html`<section class="waiting" aria-label="Check"><${Icon} name=${problem ? "cross" : "clock"} />
-    <p role="status">${problem ?? (ofService ? "Every host checks the package, with nothing stopped." : "Every member checks itself, and tries the new version on a copy of its records.")}</p>
+    <p role="status">${problem ?? (ofService ? "Every host checks the package, with nothing stopped." : "Every member checks its host, and tests the new version on a copy of its records.")}</p>
     ${problem && html`<button onClick=${check}>Check again</button>`}</section>`;
 }

@@ -15,10 +15,10 @@ export function Users({ seen, session }) {
     ["Role", (user) => user.Roles.join(", ")],
     ["", (user) => html`
       <${Act} label="Change role" title="Give ${user.Name} another role?" run=${(form) => client.send("PUT", path(user), { Name: user.Name, Roles: [form.get("role")] }).then(users.again)}><${Role} role=${user.Roles[0]} /><//>
-      <${Act} label="Set password" title="Set the password of ${user.Name}?" run=${(form) => client.send("PUT", `${path(user)}/password`, { Password: form.get("password") })}><p>All tokens of the user end, and so do logins to this page.</p><${Password} /><//>
-      <${Act} label="Delete" title="Delete ${user.Name}?" danger run=${() => client.send("DELETE", path(user)).then(users.again)}><p>The tokens of the user end, too.</p><//>`],
+      <${Act} label="Set password" title="Set the password of ${user.Name}?" run=${(form) => client.send("PUT", `${path(user)}/password`, { Password: form.get("password") })}><p>All of the user's tokens and dashboard sessions are revoked.</p><${Password} /><//>
+      <${Act} label="Delete" title="Delete ${user.Name}?" danger run=${() => client.send("DELETE", path(user)).then(users.again)}><p>The user's tokens are revoked too.</p><//>`],
   ];
-  return html`<${List} title="Users" note="Viewers see, operators upgrade, admins change users and members." read=${users} rows=${users.data} columns=${columns}>
+  return html`<${List} title="Users" note="Viewers can read, operators can upgrade, and admins can manage users and members." read=${users} rows=${users.data} columns=${columns}>
     <${Act} label="Add a user" title="Add a user" run=${create}><fieldset><label>Name<input name="name" required autocomplete="off" /></label><${Role} role="viewer" /><${Password} /></fieldset><//>
   <//>`;
 }
