@@ -15,7 +15,6 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// auditCommand is theseus audit.
 func auditCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("audit", "Show the audit trail: who changed what and from where, newest first", 0, 0, nil)
 	limit := c.Flags().Int("limit", 100, "maximum number of entries, up to 1000")

@@ -22,7 +22,6 @@ import (
 	"github.com/theseusd/theseus/store/backupfile"
 )
 
-// backupCommand is theseus backup.
 func backupCommand(a *cli.App) *cobra.Command {
 	return cli.Group("backup", "Back up the cluster's records, and restore them into a new cluster",
 		backupCreateCommand(a),

@@ -12,7 +12,6 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 )
 
-// contextCommand is theseus context.
 func contextCommand(a *cli.App) *cobra.Command {
 	list := cli.Leaf("list", "List the saved contexts", 0, 0, func(c *cobra.Command, _ []string) error {
 		book, err := contexts.Read(contexts.Path(a.Env))

@@ -15,7 +15,6 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// eventsCommand is theseus events.
 func eventsCommand(a *cli.App) *cobra.Command {
 	return cli.Group("events", "Watch changes to profiles, members, jobs, users and the upgrade", watchCommand(a))
 }

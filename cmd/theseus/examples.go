@@ -7,8 +7,9 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// examplesScript has a paragraph for each command, below a line that names it. What begins with "# " in
-// it is shown and not run. Other paragraphs prepare what comes next.
+// examplesScript holds the examples of the help; a test runs it against a real cluster. Each command
+// has a paragraph under a heading line. Lines that start with "# " are shown but not run.
+// Paragraphs without a heading are setup.
 //
 //go:embed examples.sh
 var examplesScript string

@@ -11,7 +11,6 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// featuresCommand is theseus features.
 func featuresCommand(a *cli.App) *cobra.Command {
 	return a.Reader("features", "Show which features are available, and which are off until an upgrade is completed", featuresTable, "features")
 }

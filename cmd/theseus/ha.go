@@ -19,12 +19,10 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// infoCommand is theseus info.
 func infoCommand(a *cli.App) *cobra.Command {
 	return cli.Group("info", "Inspect the member at the endpoint", a.Reader("get", "Show version, id and features of the member", table.Record, "info"))
 }
 
-// haCommand is theseus system ha.
 func haCommand(a *cli.App) *cobra.Command {
 	return cli.Group("ha", "Manage the members, the leader and the CA",
 		a.Reader("state", "Show the member's own role in the cluster", table.Record, "system/consensus/state"),

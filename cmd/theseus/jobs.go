@@ -15,7 +15,6 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// jobsCommand is theseus jobs.
 func jobsCommand(a *cli.App) *cobra.Command {
 	return cli.Group("jobs", "Manage jobs: tasks that the leader runs once for the cluster",
 		a.Reader("list", "List the jobs, newest first", jobsTable, "jobs"),

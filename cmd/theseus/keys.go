@@ -16,7 +16,6 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// keysCommand is theseus system keys.
 func keysCommand(a *cli.App) *cobra.Command {
 	return cli.Group("keys", "Manage the keys that may sign packages",
 		a.Reader("show", "Show the signing keys that the member trusts", trustedKeys, "system/keys"),

@@ -31,7 +31,6 @@ type loginFlow struct {
 	replace  bool          // the name may be taken from another cluster
 }
 
-// loginCommand is theseus login.
 func loginCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("login [URL]", "Log in to a cluster and save the login as a context", 0, 1, nil)
 	c.Long = c.Short + `.

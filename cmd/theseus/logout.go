@@ -14,7 +14,6 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// logoutCommand is theseus logout.
 func logoutCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("logout", "Log out of a cluster and revoke the token", 0, 0, nil)
 	c.Long = c.Short + `.

@@ -19,7 +19,6 @@ import (
 
 const route = "notifications"
 
-// notifyCommand is theseus notify.
 func notifyCommand(a *cli.App) *cobra.Command {
 	return cli.Group("notify", "Manage the receivers of upgrade notifications",
 		a.Reader("list", "List the receivers and their delivery status", receiverList, route),

@@ -23,7 +23,6 @@ import (
 )
 
 // profilesCommand takes arguments in the shapes of Digital Rebar's client.
-// Command is theseus profiles.
 func profilesCommand(a *cli.App) *cobra.Command {
 	does := func(do func(*cli.App, *cobra.Command, []string) error) func(*cobra.Command, []string) error {
 		return func(c *cobra.Command, args []string) error { return do(a, c, args) }

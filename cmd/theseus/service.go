@@ -7,7 +7,6 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/upgrade"
 )
 
-// serviceCommand is theseus service.
 func serviceCommand(a *cli.App) *cobra.Command {
 	return cli.Group("service", "Adopt and inspect the services that Theseus upgrades", serviceInitCommand(a), serviceAdoptCommand(a),
 		serviceListCommand(a), serviceShowCommand(a), upgrade.RestartCommand(a), serviceReleaseCommand(a))

@@ -53,7 +53,6 @@ type upgradeSummary struct {
 	standing string // the status for a person
 }
 
-// statusCommand is theseus status.
 func statusCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("status", "Show the cluster, its members and its upgrade on one screen", 0, 0, nil)
 	follow := upgradecmd.FollowFlags(a, c)

@@ -20,7 +20,6 @@ import (
 // roles is how the help names them.
 const roles = "viewer, operator or admin"
 
-// usersCommand is theseus users.
 func usersCommand(a *cli.App) *cobra.Command {
 	return cli.Group("users", "Manage users, roles, passwords and tokens",
 		a.Reader("list", "List the users", userList, "users"),

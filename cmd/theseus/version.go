@@ -28,7 +28,6 @@ type memberVersion struct {
 	Image   string `json:"image"`
 }
 
-// versionCommand is theseus version.
 func versionCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("version", "Show the versions of the CLI, the cluster and each member", 0, 0, nil)
 	c.Long = c.Short + ".\n\nIf no member responds, only the CLI's version is shown, and the exit code is 5.\ntheseus --version works offline."

@@ -17,7 +17,7 @@ import (
 // short time only, it is the last third.
 const earlyWarning = 14 * 24 * time.Hour
 
-// apiCertificate is what the API shows to its clients.
+// apiCertificate selects the TLS certificate for an API client: the operator's or the cluster's.
 type apiCertificate struct {
 	certFiles
 	// Cluster is the certificate that the cluster's CA has signed. It may wait for it.

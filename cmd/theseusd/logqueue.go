@@ -16,9 +16,8 @@ const (
 	flushLimit = 200 * time.Millisecond
 )
 
-// logQueue is a log whose reader may be slow, stand still or be gone: whoever writes
-// a line never waits for it. Lines without room, and lines that could not be written,
-// are dropped and counted, and the log says how many once it can.
+// logQueue buffers log output, so that a slow, stalled or closed reader never blocks the daemon.
+// Lines that do not fit or cannot be written are dropped; their count is logged later.
 type logQueue struct {
 	out     io.Writer
 	lines   chan entry

@@ -2,12 +2,14 @@
 //
 //	theseusd [flags]         run the member
 //	theseusd --version       print the version, platform and SHA-256 of this binary
-//	theseusd repair          have this member skip a log entry that no member can apply
+//	theseusd check-config    validate the settings without starting a member
+//	theseusd repair          skip a log entry that no member can apply
 //	theseusd self-check      the trial run: can this binary run this member's state?
 //	theseusd watch           follow a daemon through one attempt at a new binary
 //	theseusd heal            restore the previous binary if the new one does not start
-//	theseusd seed            install this executable for a member that has not run yet
+//	theseusd seed            install this binary for a member's first start
 //	theseusd service-helper  switch adopted services as root, for a member that is not root
+//	theseusd man             write the manual page
 //	theseusd crash-points    list the points a test can kill it at
 //
 // self-check and watch are called by another theseusd, heal, seed and service-helper by a supervisor,

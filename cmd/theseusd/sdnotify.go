@@ -12,8 +12,8 @@ import (
 	systemd "github.com/coreos/go-systemd/v22/daemon"
 )
 
-// serviceManager is what started this process and wants to hear from it, as
-// systemd does of a unit with Type=notify. Without one nothing is said.
+// serviceManager sends sd_notify(3) messages to the supervisor, such as systemd for a unit
+// with Type=notify. Without such a supervisor it does nothing.
 //
 // The environment that names it outlives a re-execution, as the process does; no
 // child gets it.

@@ -21,7 +21,7 @@ const referenceHelp = `
 NAME is theseus for the newest stable version, theseus-1.1.0 for that exact version,
 or theseus-CHANNEL for the newest of a channel.`
 
-// CatalogCommand is theseus catalog.
+// CatalogCommand returns `theseus catalog`.
 func CatalogCommand(a *cli.App) *cobra.Command {
 	return cli.Offline(cli.Group("catalog", "Find and download packages by name",
 		cli.Group("item", "List, show and download the packages of a catalog", listItemsCommand(a), showItemCommand(a), downloadItemCommand(a)),

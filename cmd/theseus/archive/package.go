@@ -22,7 +22,7 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// PackageCommand is theseus package.
+// PackageCommand returns `theseus package`.
 func PackageCommand(a *cli.App) *cobra.Command {
 	return cli.Offline(cli.Group("package", "Build, sign and verify packages",
 		keygenCommand(a), buildCommand(a), signCommand(a), verifyCommand(a), inspectCommand(a), keysCommand(a), releaseCommand(a)))

@@ -16,7 +16,7 @@ import (
 	"github.com/theseusd/theseus/internal/reaper"
 )
 
-// Command is theseus demo.
+// Command returns `theseus demo`.
 func Command(a *cli.App) *cobra.Command {
 	c := cli.Leaf("demo", "Try an upgrade on a temporary local cluster", 0, 0, nil)
 	c.Long = c.Short + `.

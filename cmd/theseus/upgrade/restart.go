@@ -7,7 +7,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 )
 
-// RestartCommand is theseus service restart. It takes the options of an upgrade, and is followed like one.
+// RestartCommand returns `theseus service restart`. It takes the options of an upgrade, and is followed like one.
 func RestartCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("restart NAME", "Restart a service on one host at a time, its leader last", 1, 1, nil)
 	c.Long = c.Short + `.

@@ -16,7 +16,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Command is theseus system upgrade.
+// Command returns `theseus system upgrade`.
 func Command(a *cli.App) *cobra.Command {
 	c := cli.Group("upgrade FILE", "Stage a package, start the upgrade and follow it to the end",
 		stageCommand(a), startCommand(a), statusCommand(a), upgradeProgressCommand(a), whyCommand(a), packageCommand(a), planCommand(a), checkCommand(a), verifyUpgradeCommand(a), pauseCommand(a), resumeCommand(a),
