@@ -137,7 +137,7 @@ func TestAStartThatStartsNothingIsNotAccepted(t *testing.T) {
 		says       string
 	}{
 		{"another start was faster", ``, another, ""},
-		{"another start, with other options", `{"hold":true}`, another, "than these: hold"},
+		{"another start, with other options", `{"hold":true}`, another, "different run options: hold"},
 		{"it was cleared away", ``, cleared, "the upgrade changed while it was being started"},
 	} {
 		s, l := stagedFor(t, 1)

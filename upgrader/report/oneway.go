@@ -20,6 +20,6 @@ func chooseRecords(p ledger.Picture) string {
 			return ""
 		}
 	}
-	return fmt.Sprintf("create an empty file named resync in the data directory of %s, and restart it: it copies the other members' records, which %s can read; then %s",
+	return fmt.Sprintf("make an empty file named resync in the data directory of %s, and restart it: it copies the other members' records, which %s can read; then %s",
 		p.Members[up.Proof.Member].Name, up.From, ChooseBack)
 }
