@@ -1,0 +1,136 @@
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/theseusd/theseus/e2e/lab"
+)
+
+// emptyService has every command, and each of them does next to nothing.
+const emptyService = `name: empty
+version: 1.0.0
+files: {/opt/empty: dist}
+start: "true"
+stop: "true"
+healthy: "true"
+leader: test "$THESEUS_MEMBER" = n1
+safe-to-stop: "true"
+drain: "true"
+undrain: "true"
+running-version: read -r version < "$THESEUS_ROOT/opt/empty/version"; echo $version
+`
+
+// buildEmpty packs a version of the empty service, with whatever else lies in dist on the first member.
+func buildEmpty(ctx context.Context, c *lab.Cluster, version string) (file string, err error) {
+	m := c.Members[0]
+	err = errors.Join(os.MkdirAll(m.Dir+"/dist", 0o755), os.WriteFile(m.Dir+"/empty.yaml", []byte(emptyService), 0o644),
+		os.WriteFile(m.Dir+"/dist/version", []byte(version+"\n"), 0o644))
+	if file = m.Dir + "/" + version + ".zip"; err == nil {
+		_, err = c.CLI(ctx, m, "package", "build", m.Dir+"/empty.yaml", "--version", version, "-o", file)
+	}
+	return file, err
+}
+
+// withEmpty runs do on a cluster whose hosts have adopted version 1.0.0 of the empty service.
+func (b *bench) withEmpty(ctx context.Context, size int, do func(*lab.Cluster) error) error {
+	return b.withPlan(ctx, lab.Plan{Size: size, Prepare: lab.WithServices}, func(c *lab.Cluster) error {
+		file, err := buildEmpty(ctx, c, "1.0.0")
+		for _, h := range c.Members {
+			dir := h.Root() + "/opt/empty"
+			if err = errors.Join(err, os.MkdirAll(dir, 0o755), os.WriteFile(dir+"/version", []byte("1.0.0\n"), 0o644)); err == nil {
+				_, err = c.CLI(ctx, h, "service", "adopt", file, "--root", h.Root(), "--yes")
+			}
+		}
+		if err == nil {
+			err = c.AwaitService(ctx, "empty", size)
+		}
+		if err != nil {
+			return err
+		}
+		return do(c)
+	})
+}
+
+// turn measures Theseus's own share of a host's turn, with a service whose commands do nothing.
+func turn(ctx context.Context, b *bench) error {
+	return b.withEmpty(ctx, members, func(c *lab.Cluster) error {
+		var turns []time.Duration
+		for round := range serviceRounds {
+			file, err := buildEmpty(ctx, c, fmt.Sprint("1.0.", round+1))
+			if err != nil {
+				return err
+			}
+			took, err := timeTurns(ctx, c, file)
+			if err != nil {
+				return err
+			}
+			turns = append(turns, took/members)
+		}
+		t := table{title: fmt.Sprintf("a service whose commands do nothing, median of %d upgrades", serviceRounds)}
+		t.aim("one host's turn, with the choice of that host", "%.0f ms", median(turns, millis), 300)
+		t.print(b)
+		return nil
+	})
+}
+
+// tree compares a member's memory in upgrades to a small and to a large tree.
+func tree(ctx context.Context, b *bench) error {
+	const fileSize = 21 << 10
+	t := table{title: "one member stages, unpacks and switches to a tree"}
+	for _, files := range []int{5000, 50000} {
+		err := b.withEmpty(ctx, 1, func(c *lab.Cluster) error {
+			for i := range files {
+				dir, content := fmt.Sprint(c.Members[0].Dir, "/dist/", i/500), make([]byte, fileSize)
+				rand.Read(content)
+				if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(fmt.Sprint(dir, "/", i), content, 0o644)); err != nil {
+					return err
+				}
+			}
+			file, err := buildEmpty(ctx, c, "1.0.1")
+			if err != nil {
+				return err
+			}
+			meters, err := startMeters(ctx, c)
+			if err != nil {
+				return err
+			}
+			began := time.Now()
+			_, err = timeTurns(ctx, c, file)
+			uses, err := stopMeters(meters, err)
+			if err == nil {
+				t.aim(fmt.Sprintf("peak memory, %d files, %d MiB (%.0f s)", files, files*fileSize/mib, time.Since(began).Seconds()), "%.0f MiB", float64(uses[0].peak)/mib, 160)
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	t.print(b)
+	return nil
+}
+
+// timeTurns upgrades, and returns the time from the end of the checks to the end of the last turn.
+func timeTurns(ctx context.Context, c *lab.Cluster, file string) (time.Duration, error) {
+	if _, err := c.CLI(ctx, c.Members[0], "system", "upgrade", file, "--probation", "0s", "--soak", "0"); err != nil {
+		return 0, err
+	}
+	s, err := c.UpToDate(ctx, c.Members[0])
+	if err != nil {
+		return 0, err
+	}
+	rolling, err := momentsOf(s.Transcript, "rolling")
+	if err != nil {
+		return 0, err
+	}
+	done, err := momentsOf(s.Transcript, ": done")
+	if err != nil {
+		return 0, err
+	}
+	return done[len(done)-1].Sub(rolling[0]), nil
+}
