@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/theseusd/theseus/cmd/theseusd/config"
+	"github.com/theseusd/theseus/internal/buildstamp"
 	"github.com/theseusd/theseus/internal/crash"
 	"github.com/theseusd/theseus/internal/logtail"
 	"github.com/theseusd/theseus/upgrader/binary/attempt"
@@ -65,6 +66,9 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 			return nil
 		}
 		return err
+	}
+	if version == buildstamp.None {
+		log.Warn("this build has no version, so it cannot be upgraded", "remedy", "install a release, use `go install` with a version, or build with `make build VERSION=X`")
 	}
 	log.Info("serving", "version", version, "image", d.self.Image, "name", d.self.Name, "api", d.self.API, "raft", d.self.Raft, "pid", os.Getpid(), "data-dir", c.DataDir)
 	d.manager.Ready("serving, version " + version)

@@ -21,20 +21,20 @@ const (
 
 	// letters are those that names of programs and versions have.
 	letters = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.+-"
-
-	// unstamped is the version of a program that `go build` made by itself.
-	unstamped = "0.0.0-dev"
 )
+
+// None is the version of a program that has none, such as one from a plain `go build`.
+const None = "0.0.0-dev"
 
 // Text is the stamp of a program.
 func Text(program, version string) string { return prefix + program + "=" + version + ";" }
 
-// Version is the version in a text that the linker has set, if it has.
+// Version returns the running program's version: that of its stamp, else that of its module, else None.
 func Version(text string) string {
 	if s, is := parse([]byte(text)); is {
 		return s.Version
 	}
-	return unstamped
+	return moduleVersion()
 }
 
 // parse reads the stamp at the beginning of text.
@@ -54,6 +54,8 @@ type Finder struct {
 	header []byte // the beginning of the file
 	rest   []byte // a stamp may begin here that has not come whole
 	found  []Stamp
+	window []byte  // the last bytes, for the build information
+	module []Stamp // from that: none or one
 }
 
 // portion is how many bytes are searched at once.
@@ -64,15 +66,30 @@ func (f *Finder) Write(p []byte) (int, error) {
 	for left := p; len(left) > 0; {
 		n := min(len(left), portion)
 		f.rest = append(f.rest, left[:n]...)
+		f.searchModule(left[:n])
 		left = left[n:]
 		f.search(limit)
 	}
 	return len(p), nil
 }
 
-// Stamps are the stamps in all that was written, two at most: a program has one.
+func (f *Finder) searchModule(p []byte) {
+	if f.module != nil {
+		return
+	}
+	f.window = append(f.window, p...)
+	if s, is := parseModule(f.window); is {
+		f.module = []Stamp{s}
+	}
+	f.window = append(f.window[:0], f.window[max(0, len(f.window)-limit):]...)
+}
+
+// Stamps returns the stamps in all that was written, two at most: a program has one. Without any,
+// the version of the program's module counts.
 func (f *Finder) Stamps() []Stamp {
-	f.search(len(prefix))
+	if f.search(len(prefix)); f.found == nil {
+		return f.module
+	}
 	return f.found
 }
 

@@ -28,6 +28,9 @@ func find(t *testing.T, bytes []byte, by int) []Stamp {
 func TestAStampIsFoundWhereverItLies(t *testing.T) {
 	one := Stamp{"theseusd", "1.1.0-rc.1+7"}
 	text := Text(one.Program, one.Version)
+	module := func(version string) string {
+		return "\x00path\tgithub.com/theseusd/theseus/cmd/theseusd\nmod\tgithub.com/theseusd/theseus\t" + version + "\th1:x\n"
+	}
 	rows := []struct {
 		what, file string
 		want       []Stamp
@@ -42,6 +45,12 @@ func TestAStampIsFoundWhereverItLies(t *testing.T) {
 		{"without its end", text[:len(text)-1], nil},
 		{"without a version", Text("theseusd", ""), nil},
 		{"with a space", Text("theseusd", "1.1.0 beta"), nil},
+		{"a module's version", module("v1.2.3"), []Stamp{{"theseusd", "1.2.3"}}},
+		{"twice, as Go writes it", strings.Repeat(module("v1.2.3-rc.1"), 2), []Stamp{{"theseusd", "1.2.3-rc.1"}}},
+		{"a stamp after a module's version", module("v1.2.3") + text, []Stamp{one}},
+		{"a checkout", module("(devel)"), nil},
+		{"a changed checkout", module("v1.2.3+dirty"), nil},
+		{"an untagged commit", module("v1.2.4-0.20260102030405-0123456789ab"), nil},
 		{"longer than any", Text("theseusd", strings.Repeat("1", limit)), nil},
 	}
 	for _, r := range rows {
@@ -66,7 +75,7 @@ func TestTheFinderHoldsLittleOfALongFile(t *testing.T) {
 
 func TestAProgramThatIsNotStampedHasNoReleasesVersion(t *testing.T) {
 	for text, want := range map[string]string{
-		"": unstamped, "1.1.0": unstamped, Text("theseusd", "1.1.0"): "1.1.0", Text("theseusd", "v1.1.0"): "1.1.0",
+		"": None, "1.1.0": None, Text("theseusd", "1.1.0"): "1.1.0", Text("theseusd", "v1.1.0"): "1.1.0",
 	} {
 		if got := Version(text); got != want {
 			t.Errorf("%q: %s, want %s", text, got, want)

@@ -6,11 +6,13 @@ import (
 	"strings"
 
 	"github.com/Masterminds/semver/v3"
+
+	"github.com/theseusd/theseus/internal/buildstamp"
 )
 
 // The rules by name. They are stable: plans and tests speak of them.
 const (
-	Unreadable      = "unreadable"        // one of the two is not a semantic version
+	Unreadable      = "unreadable"        // one of the two is not a semantic version, or a build has none
 	SameImage       = "same-image"        // runs the target already: skipped
 	Patch           = "patch"             // x.y.z to x.y.z', patches may be skipped
 	Minor           = "minor"             // x.y to x.(y+1), any patch to any patch
@@ -64,8 +66,21 @@ func Decide(from, to string, o Options) Verdict {
 	if err != nil {
 		return refuse(Unreadable, "", "the target version %q cannot be read: %v: build the package with a semantic version such as 1.2.3", to, err)
 	}
+	switch {
+	case o.SameImage || a.Equal(b):
+	case unversioned(b):
+		return refuse(Unreadable, "", "%s is a build without a version, which cannot be compared with %s: install a release, or build with `make build VERSION=X`", b, a)
+	case unversioned(a) && o.Force:
+		return allow(Rebuilt, "%s → %s replaces a build without a version, as forced", a, b)
+	case unversioned(a):
+		return refuse(Unreadable, "", "%s is a build without a version, and may be newer than %s: first restart each member with the same source built by `make build VERSION=X`", a, b)
+	}
 	return decide(point{Version: a}, point{Version: b}, o)
 }
+
+// unversioned reports whether v is what a build without a version calls itself. Such a build is
+// neither older nor newer than a release.
+func unversioned(v *semver.Version) bool { return v.String() == buildstamp.None }
 
 // point is a version, or the release line that it begins where none of it is known.
 type point struct {
@@ -134,7 +149,7 @@ func table(a, b point, o Options) Verdict {
 func Older(a, b string) bool {
 	x, errX := parse(a)
 	y, errY := parse(b)
-	return errX == nil && errY == nil && x.LessThan(y)
+	return errX == nil && errY == nil && !unversioned(x) && !unversioned(y) && x.LessThan(y)
 }
 
 // Same reports whether two versions are the same but for their build metadata.

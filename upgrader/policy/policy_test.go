@@ -85,7 +85,7 @@ func TestEveryRowOfTheVersionTables(t *testing.T) {
 		{"to a pre-release of the next minor", "1.1.3", "1.2.0-alpha", Options{}, true, Minor, ""},
 		{"from a pre-release two minors on", "1.1.0-rc.1", "1.3.0", Options{}, false, SkipsMinor, "1.2.x"},
 		{"to a pre-release of the next major", "1.9.3", "2.0.0-rc.1", Options{}, true, Major, ""},
-		{"a build without a version of its own", "0.0.0-dev", "1.0.0", Options{}, true, Major, ""},
+		{"a build without a version of its own", "0.0.0-dev", "1.0.0", Options{}, false, Unreadable, ""},
 
 		// Reading versions.
 		{"with v", "v1.0.0", "v1.1.0", Options{}, true, Minor, ""},
@@ -150,5 +150,20 @@ func TestAMajorUpgradeWarnsOfALaterReleaseOfTheOldMajor(t *testing.T) {
 	}
 	if v := Decide("1.4.2", "1.5.0", Options{Known: []string{"1.9.5"}}); v.Warn != "" {
 		t.Errorf("a minor upgrade warns: %q", v.Warn)
+	}
+}
+
+func TestDecide_Unversioned(t *testing.T) {
+	const none = "0.0.0-dev"
+	for _, c := range []struct {
+		from, to       string
+		force, allowed bool
+	}{{none, "0.1.0", false, false}, {none, "1.0.0", false, false}, {none, "3.4.0", true, true}, {"1.0.0", none, true, false}, {none, none, true, true}} {
+		if v := Decide(c.from, c.to, Options{Force: c.force}); v.Allowed != c.allowed || !v.Allowed && v.Rule != Unreadable {
+			t.Errorf("%+v: %+v", c, v)
+		}
+	}
+	if Older(none, "1.0.0") || Older("0.0.0-alpha", none) {
+		t.Error("a build without a version was ordered")
 	}
 }
