@@ -226,7 +226,7 @@ func (t *trial) staged(ctx context.Context, file string) (refused bool, err erro
 		if err != nil {
 			return false, err
 		}
-		refused = a.Status == http.StatusUnprocessableEntity && t.verdict == stays
+		refused = a.Status == http.StatusUnprocessableEntity && t.verdict == stays && t.service == nil
 		if a.Status == http.StatusOK || a.Status == http.StatusCreated || refused {
 			t.journal.note("stage: %d %.200s", a.Status, a.Body)
 			return true, nil
