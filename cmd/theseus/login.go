@@ -28,6 +28,7 @@ type loginFlow struct {
 	user     string
 	ttl      time.Duration
 	book     contexts.Book // as it was before the first question
+	members  int           // how many the cluster has
 	replace  bool          // the name may be taken from another cluster
 }
 
@@ -156,6 +157,7 @@ func (l *loginFlow) meet(ctx context.Context, api *client.Client, made contexts.
 		return made, err
 	}
 	made.Meet(peers)
+	l.members = len(peers)
 	if made.CA == "" {
 		return made, nil
 	}
@@ -218,11 +220,7 @@ func (l *loginFlow) remember(ctx context.Context, api *client.Client, made conte
 	if err != nil {
 		return errors.Join(err, revoke(context.WithoutCancel(ctx), made))
 	}
-	members := "1 member"
-	if n := len(made.Endpoints); n != 1 {
-		members = fmt.Sprintf("%d members", n)
-	}
-	l.Tell(nil, "logged in to %s as %s until %s; it has %s", made.Name, made.User, made.Expires, members)
+	l.Tell(nil, "logged in to %s as %s until %s; it has %s", made.Name, made.User, made.Expires, model.Counted(l.members, "member"))
 	if unused := l.Unused(made); unused != "" {
 		l.Tell(nil, "%s is the current context, but %s", made.Name, unused)
 	}

@@ -88,6 +88,9 @@ func findingsTable(w io.Writer, found []model.Finding) {
 	for _, f := range found {
 		table.Row(w, f.Name, string(f.Severity), f.Member, f.Measured, f.Limit, f.What)
 	}
+	if found = slices.DeleteFunc(slices.Clone(found), func(f model.Finding) bool { return f.Remedy == "" }); len(found) == 0 {
+		return
+	}
 	table.Row(w, "")
 	table.Head(w, "FINDING", "MEMBER", "REMEDY")
 	for _, f := range found {
