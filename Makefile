@@ -1,9 +1,10 @@
 # make demo         under load, three members revert a bad version of the example service, upgrade it, and upgrade themselves; KEEP=1 leaves them running
+# make try          `theseus demo`: three members with a bad and a good package, to try in the browser
 # make test         lint, unit and end-to-end tests, with one summary of all failures; CI runs this
 # make quick        build, vet and the fast tests; run it after every change
 # make race         unit tests and sweeps with the race detector; takes hours
-# make thorough     end-to-end tests at full size; takes over half an hour, and downloads from Debian and, with micromamba, conda-forge
-# make release      VERSION=x.y.z [KEY=file] [BIN=dir]: both binaries, the files for `theseus demo`, and the published files in BIN/release
+# make thorough     end-to-end tests at full size; takes about an hour, and downloads from Debian and, with micromamba, conda-forge
+# make release      VERSION=x.y.z [KEY=file] [BIN=dir]: both binaries, and the published files in BIN/release
 # make deb, rpm     VERSION=x.y.z [BIN=dir]: a Debian or RPM package in BIN/release
 # make build        VERSION=x.y.z BIN=dir [FAULT=kind] [TAGS=a,b]: theseusd and theseus
 # make screenshots  [DIR=.build/screenshots]: pictures of the dashboard's main states, from real members
@@ -36,7 +37,7 @@ tags    := $(subst $(space),$(comma),$(strip $(subst $(comma), ,$(TAGS)) $(if $(
 # Faulty builds are compiled once, and the linker selects the fault. e2e/lab links a placeholder and overwrites it.
 ldflags  = -ldflags './cmd/$(1)=-s -w -X main.versionStamp=theseus-version:$(1)=$(VERSION);$(FAULT:%= -X github.com/theseusd/theseus/internal/fault.kind=%)'
 
-.PHONY: build release publish deb rpm demo screenshots test quick unit race e2e thorough chaos fuzz bench bench-scale lint clean packages machines
+.PHONY: build release publish deb rpm demo try screenshots test quick unit race e2e thorough chaos fuzz bench bench-scale lint clean packages machines
 .PHONY: unit-race unit-plain unit-era unit-sweeps e2e-tests thorough-sweeps thorough-simulations thorough-trees thorough-power thorough-e2e
 
 build:
@@ -48,19 +49,7 @@ endif
 	@mkdir -p $(BIN)
 	$(GO) build -tags '$(tags)' $(call ldflags,theseusd) $(call ldflags,theseus) -o $(BIN)/ ./cmd/theseusd ./cmd/theseus
 
-# The demo's two packages are later versions of the same source: one crashes at startup, one works.
-# Their key is not secret, since only the demo trusts it.
-later = $(shell echo '$(VERSION)' | awk -F. '{ print $$1 "." $$2 "." $$3 + $(1) }')
-pack  = $(MAKE) --no-print-directory build VERSION=$(call later,$(1)) BIN=$(BIN)/demo/$(2) FAULT=$(3) && \
-	$(BIN)/theseus package build --version $(call later,$(1)) --bin $$($(GO) env GOOS)/$$($(GO) env GOARCH)=$(BIN)/demo/$(2) \
-		--notes deploy/demo/$(2).txt --key deploy/demo/demo.key -o $(BIN)/demo/$(1)-$(2)-$(call later,$(1)).zip && rm -r $(BIN)/demo/$(2)
-
 release: build
-	rm -rf $(BIN)/demo
-	mkdir $(BIN)/demo
-	cp deploy/demo/demo.pub $(BIN)/demo/
-	$(call pack,1,bad,exit-early)
-	$(call pack,2,good,)
 	@$(MAKE) --no-print-directory publish
 
 # The published files, made from the binaries in BIN and signed with KEY. They are reproducible:
@@ -80,7 +69,7 @@ publish:
 	$(BIN)/theseus package build --version $(VERSION) --bin $(subst -,/,$(platform))=$(BIN) $(KEY:%=--key '%') -o $(published)/theseus-$(VERSION).zip
 	tar --create --use-compress-program='gzip -n' --file=$(published)/$(name).tar.gz \
 		--format=gnu --sort=name --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX --mtime=@$(time) --transform='s,^,$(name)/,' \
-		-C $(BIN) theseus theseusd demo -C $(CURDIR) $(pages)
+		-C $(BIN) theseus theseusd -C $(CURDIR) $(pages)
 	$(call package,deb)
 	$(call package,rpm)
 	cd $(published) && LC_ALL=C && sha256sum * >SHA256SUMS
@@ -113,6 +102,10 @@ endef
 
 demo:
 	$(GO) run ./e2e/demo
+
+try:
+	@$(MAKE) --no-print-directory build VERSION=1.0.0 BIN=.build/try
+	.build/try/theseus demo
 
 # Runs every group to its end and prints one summary. A group is a target; groups joined by commas
 # run in turn, and the lists at the same time. A skipped test fails unless e2e/skips.txt gives a reason.
@@ -189,7 +182,7 @@ thorough-power:
 	$(GO) test $(limit) -tags thorough -run PowerCuts -json ./store
 
 thorough-e2e: packages machines
-	$(GO) test $(limit) -tags thorough -count=1 -parallel=4 -json ./e2e/...
+	$(GO) test $(limit) -timeout=3h -tags thorough -count=1 -parallel=4 -json ./e2e/...
 
 # Download the modules first: chaos has no network inside its namespaces.
 chaos: packages

@@ -41,7 +41,6 @@ func TestAReleaseIsPublishedInTheSameBytesAndVerifies(t *testing.T) {
 func published(t *testing.T, umask string, env ...string) (dir string) {
 	t.Helper()
 	bin := t.TempDir()
-	check(t, os.Mkdir(filepath.Join(bin, "demo"), 0o755))
 	check(t, lab.CopyFile(filepath.Join(binaries(t, v100), "theseus"), filepath.Join(bin, "theseus")))
 	// Of the daemon only what packing reads of it: 20 MB would be compressed six times.
 	check(t, os.WriteFile(filepath.Join(bin, "theseusd"), []byte(buildstamp.Text("theseusd", v100.Version)), 0o755))

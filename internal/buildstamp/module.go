@@ -51,3 +51,11 @@ func parseModule(data []byte) (s Stamp, is bool) {
 	s.Version, is = tagged(string(lines[2]))
 	return s, is
 }
+
+// Relabel returns a copy of a program that states another version. Both versions must be equally
+// long. The demo makes its packages this way.
+func Relabel(binary []byte, from Stamp, version string) []byte {
+	module := func(version string) []byte { return []byte("\nmod\tgithub.com/theseusd/theseus\tv" + version + "\t") }
+	binary = bytes.ReplaceAll(binary, []byte(Text(from.Program, from.Version)), []byte(Text(from.Program, version)))
+	return bytes.ReplaceAll(binary, module(from.Version), module(version))
+}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -40,11 +39,7 @@ network. Ctrl-C stops it and removes everything.`
 }
 
 func run(ctx context.Context, a *cli.App, dir string) error {
-	program, err := os.Executable()
-	if err != nil {
-		return err
-	}
-	r, err := find(program)
+	r, err := makeRelease(dir)
 	if err != nil {
 		return err
 	}
@@ -96,5 +91,5 @@ The same from another terminal:
 
 Ctrl-C ends it and removes everything.
 
-`, c.members[0].endpoint(), c.members[0].data("tls/ca.pem"), c.password, filepath.Join(filepath.Dir(r.daemon), "theseus"))
+`, c.members[0].endpoint(), c.members[0].data("tls/ca.pem"), c.password, os.Args[0])
 }

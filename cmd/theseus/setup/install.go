@@ -1,0 +1,129 @@
+// Package setup makes this host a member under systemd: it writes the configuration, installs what
+// the deb would if that is missing, and starts the unit. It never replaces a file or a setting.
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus"
+	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/service/host/tree"
+	"github.com/theseusd/theseus/model"
+)
+
+const (
+	unit       = "theseusd.service"
+	unitDir    = "/etc/systemd/system/"
+	rootDaemon = "/usr/lib/theseus/theseusd" // root's copy: it seeds the member's, and is the root helper
+)
+
+// Daemon returns the path of the theseusd that belongs to this program: the one beside it, or the
+// one of the deb or rpm.
+func Daemon() (string, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return "", err
+	}
+	beside := filepath.Join(filepath.Dir(self), "theseusd")
+	for _, path := range []string{beside, rootDaemon} {
+		if exists(path) {
+			return path, nil
+		}
+	}
+	return "", model.Problemf(model.NotFound, "there is no theseusd at %s or %s: install both programs", beside, rootDaemon)
+}
+
+// CheckHost returns an error unless this process can set up the host.
+func CheckHost() error {
+	if os.Geteuid() != 0 {
+		return model.Problemf(model.Forbidden, "setup installs a systemd unit: run it as root")
+	}
+	if !exists("/run/systemd/system") {
+		return model.Problemf(model.Refused, "this host does not run systemd: start theseusd under your supervisor, as docs/install.md describes")
+	}
+	return nil
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
+// run returns a program's output. Its error includes the output.
+func run(ctx context.Context, name string, args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	defer cancel()
+	raw, err := exec.CommandContext(ctx, name, args...).CombinedOutput()
+	out := strings.TrimSpace(string(raw))
+	if err != nil {
+		err = fmt.Errorf("%s %s: %w: %s", name, strings.Join(args, " "), err, out)
+	}
+	return out, err
+}
+
+// create writes a file with the content of another unless it exists.
+func create(path string, mode fs.FileMode, open func(string) (fs.File, error), from string) error {
+	if exists(path) {
+		return nil
+	}
+	source, err := open(from)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	if err := tree.MakeDirs(filepath.Dir(path)); err != nil {
+		return err
+	}
+	return durable.Write(path, mode, func(w io.Writer) error {
+		_, err := io.Copy(w, source)
+		return err
+	})
+}
+
+// Install installs the daemon, its user and the units that systemd does not know yet.
+func Install(ctx context.Context, daemon string) error {
+	known := func(unit string) bool {
+		_, err := run(ctx, "systemctl", "cat", unit)
+		return err == nil
+	}
+	embedded := func(path, from string) error { return create(path, 0o644, theseus.HostFiles.Open, from) }
+	if err := create(rootDaemon, 0o755, os.DirFS("/").Open, daemon[1:]); err != nil {
+		return err
+	}
+	if !known(unit) {
+		const users, dirs = "/etc/sysusers.d/theseus.conf", "/etc/tmpfiles.d/theseus.conf"
+		err := errors.Join(embedded(users, "deploy/package/sysusers.conf"), embedded(dirs, "deploy/package/tmpfiles.conf"),
+			embedded(unitDir+unit+".d/seed.conf", "deploy/package/seed.conf"))
+		if err == nil {
+			_, err = run(ctx, "systemd-sysusers", users)
+		}
+		if err == nil {
+			_, err = run(ctx, "systemd-tmpfiles", "--create", dirs)
+		}
+		if err == nil { // last, so that an interrupted run is repeated
+			err = embedded(unitDir+unit, "docs/systemd/"+unit)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	for _, helper := range []string{"theseus-service-helper.service", "theseus-service-helper.socket"} {
+		if known(helper) {
+			continue
+		}
+		if err := embedded(unitDir+helper, "deploy/package/"+helper); err != nil {
+			return err
+		}
+	}
+	_, err := run(ctx, "systemctl", "daemon-reload")
+	return err
+}

@@ -1,0 +1,133 @@
+package setup
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/service/host/tree"
+	"github.com/theseusd/theseus/model"
+)
+
+const (
+	// The address and token of a join are given to one start only, so that a failed join can be
+	// repeated with others.
+	joinDropIn = unitDir + unit + ".d/setup-join.conf"
+	joinSecret = "/etc/theseus/setup-join.env"
+
+	startLimit = 10 * time.Minute // a joiner first receives the cluster's data
+)
+
+// Join names a cluster to join. The zero value creates a cluster.
+type Join struct{ URL, Token string }
+
+// Running reports whether the unit runs.
+func Running(ctx context.Context) bool {
+	_, err := run(ctx, "systemctl", "is-active", unit)
+	return err == nil
+}
+
+// Start starts the member unless it runs, waits until it is ready, and enables the unit. A member
+// that it started and that does not become ready is stopped again.
+func Start(ctx context.Context, c *Config, join Join) (err error) {
+	cleanup := context.WithoutCancel(ctx)
+	if !Running(ctx) {
+		defer func() {
+			if err != nil {
+				_, stopErr := run(cleanup, "systemctl", "stop", unit)
+				err = errors.Join(err, stopErr)
+			}
+			err = errors.Join(err, setJoin(cleanup, Join{}))
+		}()
+		if err := setJoin(ctx, join); err != nil {
+			return err
+		}
+		run(ctx, "systemctl", "reset-failed", unit) // resets the count of restarts; fails if the unit never ran
+		if _, err := run(ctx, "systemctl", "start", "--no-block", unit); err != nil {
+			return err
+		}
+	}
+	if err := awaitReady(ctx, c); err != nil {
+		if log, failed := run(cleanup, "journalctl", "--identifier", "theseusd", "--grep", "^theseusd: ", "--since", "-1min", "--lines", "1", "--output", "cat", "--quiet"); failed == nil && log != "" {
+			err = fmt.Errorf("%w (%s)", err, log)
+		}
+		return model.Problemf(model.Refused, "the member did not become ready: %v. See `journalctl -u theseusd`, fix the cause, and run setup again", err)
+	}
+	_, err = run(ctx, "systemctl", "enable", unit)
+	return err
+}
+
+// setJoin gives the unit's next start a join, or takes it away.
+func setJoin(ctx context.Context, join Join) error {
+	var err error
+	switch {
+	case join.URL != "":
+		err = errors.Join(tree.MakeDirs(filepath.Dir(joinDropIn)),
+			durable.WriteBytes(joinSecret, 0o600, fmt.Appendf(nil, "THESEUS_JOIN=%q\nTHESEUS_JOIN_TOKEN=%q\n", join.URL, join.Token)),
+			durable.WriteBytes(joinDropIn, 0o644, []byte("[Service]\nEnvironmentFile=-"+joinSecret+"\n")))
+	case exists(joinDropIn) || exists(joinSecret):
+		err = errors.Join(os.RemoveAll(joinDropIn), os.RemoveAll(joinSecret))
+	default:
+		return nil
+	}
+	if err == nil {
+		_, err = run(ctx, "systemctl", "daemon-reload")
+	}
+	return err
+}
+
+// awaitReady waits for /readyz, and gives up as soon as the daemon has exited.
+func awaitReady(ctx context.Context, c *Config) error {
+	restarts := func() (string, error) {
+		return run(ctx, "systemctl", "show", unit, "--property", "NRestarts", "--value")
+	}
+	before, err := restarts()
+	for end := time.Now().Add(startLimit); err == nil; {
+		why := ready(ctx, c)
+		if why == nil {
+			return nil
+		}
+		var now string
+		if now, err = restarts(); err == nil && now != before {
+			return errors.New("theseusd has exited")
+		}
+		if time.Now().After(end) {
+			return fmt.Errorf("after %s: %w", startLimit, why)
+		}
+		time.Sleep(200 * time.Millisecond)
+	}
+	return err
+}
+
+func ready(ctx context.Context, c *Config) error {
+	ca, err := os.ReadFile(c.Data("tls/ca.pem"))
+	if err != nil {
+		return err
+	}
+	pool, err := x509.SystemCertPool() // for an api-cert
+	if err != nil {
+		return err
+	}
+	pool.AppendCertsFromPEM(ca)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.Endpoint()+"/readyz", nil)
+	if err != nil {
+		return err
+	}
+	client := http.Client{Timeout: 15 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}, DisableKeepAlives: true}}
+	answer, err := client.Do(request)
+	if err != nil {
+		return err
+	}
+	defer answer.Body.Close()
+	if answer.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s answers %s", request.URL, answer.Status)
+	}
+	return nil
+}
