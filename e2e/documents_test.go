@@ -22,7 +22,7 @@ type document struct {
 // The quickstart starts its own cluster. The others need machines, which `make thorough` has.
 const (
 	quickstart     = "quickstart.md"
-	installTarball = "install.md#From the tar.gz"
+	installCluster = "install.md#Set up a cluster"
 	installDeb     = "install.md#From a deb or rpm"
 	installAnsible = "install.md#With Ansible"
 	inContainers   = "manual-upgrade.md#Containers"
@@ -115,7 +115,7 @@ func goCaches(t *testing.T) (env []string) {
 
 // A block that is in no list would never be run.
 func TestEveryDocumentWithBlocksThatRunIsPasted(t *testing.T) {
-	listed := []string{quickstart, installTarball, installDeb, installAnsible, inContainers}
+	listed := []string{quickstart, installCluster, installDeb, installAnsible, inContainers}
 	for _, d := range slices.Concat(onPackages, onClusters, onReleases) {
 		listed = append(listed, d.name)
 	}

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,42 +12,97 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/model"
 )
 
-func TestAnOperatorInstallsThreeMembersAndUpgradesThem(t *testing.T) {
-	t.Parallel()
-	nodes := connected(t, 3, map[string]string{
-		"theseus-1.4.0-linux-amd64.tar.gz": tarball(t, "1.4.0"),
-		"theseus-1.5.0.zip":                fullArchive(t, lab.Build{Version: "1.5.0"}),
-	})
-	step := numberedSteps(t, installTarball)
+// etcdCluster starts etcd as one of three. One more byte makes its binary differ from Debian's.
+const etcdCluster = `echo >> /usr/bin/etcd; name=$(hostname); ip=192.0.2.${name#node}
+cat > /etc/default/etcd <<END
+ETCD_NAME=$name
+ETCD_LISTEN_PEER_URLS=http://$ip:2380
+ETCD_INITIAL_ADVERTISE_PEER_URLS=http://$ip:2380
+ETCD_INITIAL_CLUSTER=node1=http://192.0.2.1:2380,node2=http://192.0.2.2:2380,node3=http://192.0.2.3:2380
+END
+systemctl start --no-block etcd`
 
+// The steps of the install page. node3 has the tar.gz in place of the deb, and its first attempts fail.
+func TestInstall_Pasted(t *testing.T) {
+	t.Parallel()
+	const tar, home = "theseus-1.4.0-linux-amd64", "export HOME=/root THESEUS_PROBATION=1s\n"
+	etcd := fromDebian(t, "etcd-server", "etcd-client")
+	nodes := connected(t, 3, debian(t, "etcd-server", "etcd-client"), map[string]string{
+		"theseus_1.4.0-1_amd64.deb":   filepath.Join(shipped(t, "1.4.0"), "theseus_1.4.0-1_amd64.deb"),
+		tar + ".tar.gz":               tarball(t, "1.4.0"),
+		"theseus-1.5.0.zip":           fullArchive(t, lab.Build{Version: "1.5.0"}),
+		filepath.Base(etcd.newest[0]): etcd.newest[0],
+		filepath.Base(etcd.newest[1]): etcd.newest[1],
+	})
+	step, first, last := numberedSteps(t, installCluster), nodes[0], nodes[2]
 	for _, node := range nodes {
-		node.types(step[1])
+		node.types(etcdCluster)
 	}
-	nodes[0].types("export HOME=/root\n" + step[2])
+	first.types(step[1])
+	nodes[1].types(step[1])
+	last.types("tar -xf " + tar + ".tar.gz; install " + tar + "/theseus* /usr/local/bin")
+
+	join := first.types(home + "{\n" + step[2] + "} 2>/dev/null")
+	const pid = "systemctl show theseusd --property MainPID --value; cat /etc/theseus/config.yaml"
+	before := first.types(pid)
+	last.types(`refused() { want=$1; shift; if "$@" > out 2>&1; then exit 1; fi; grep "$want" out || { cat out; exit 1; }; }
+		refused 'nothing was changed' ` + join + ` --listen nonsense; [ ! -e /etc/theseus ]
+		refused 'did not become ready' ` + strings.Replace(join, " --trusted-key", "X --trusted-key", 1) + `
+		if systemctl is-active theseusd || systemctl is-enabled theseusd; then exit 1; fi`)
 	for _, node := range nodes[1:] {
-		check(t, lab.CopyFile(filepath.Join(nodes[0].dir, "join-token"), filepath.Join(node.dir, "join-token")))
-		node.types(step[3])
+		node.types(join + "; " + join + "; systemctl is-enabled theseusd; ! grep -r THESEUS_JOIN /etc/theseus /etc/systemd")
 	}
-	nodes[0].types("export HOME=/root THESEUS_PROBATION=1s\n" + step[4])
+	first.types(home + "theseus setup; ! theseus setup --name other")
+	if now := first.types(pid); now != before {
+		t.Errorf("a repeated setup changed\n%s\nto\n%s", before, now)
+	}
+
+	first.types(step[3])
+	for i, node := range nodes {
+		if i > 0 {
+			check(t, lab.CopyFile(filepath.Join(first.dir, "etcd.zip"), filepath.Join(node.dir, "etcd.zip")))
+		}
+		node.types("systemctl start etcd\n" + step[4])
+	}
+	first.types(home + `until [ "$(theseus service show etcd -o json | grep -c '"Healthy": true')" = 3 ]; do sleep 0.2; done` + "\n" + step[5] + step[6])
 
 	newest := must[string](t)(lab.FileImage(filepath.Join(binaries(t, lab.Build{Version: "1.5.0"}), "theseusd")))
 	for i, node := range nodes {
+		node.types(`dpkg --fsys-tarfile etcd-server_*.deb | tar -xO ./usr/bin/etcd | cmp - /proc/$(systemctl show etcd --property MainPID --value)/exe`)
 		if got := node.runs(); got != newest {
 			t.Errorf("node%d runs %s, not %s", i+1, got, newest)
 		}
 	}
-	if said := nodes[0].types("HOME=/root theseus status -o table"); !strings.Contains(said, "1.5.0, 3 of 3 voters answer") {
-		t.Errorf("the cluster is\n%s", said)
-	}
+}
+
+// Programs from go install have the version of their tag, run the demo, and upgrade a cluster.
+func TestGoInstall(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	env := append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath -modcacherw", "GOPRIVATE=github.com/theseusd", "GOSUMDB=off",
+		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://"+dir+"/source.insteadOf", "GIT_CONFIG_VALUE_0=https://github.com/theseusd/theseus", "GIT_ALLOW_PROTOCOL=file")
+	must[string](t)(lab.Output(t.Context(), dir, env, "sh", "-ec", `git clone -q "$0" source
+		(cd source && go mod download)
+		export GOPROXY=file://$(go env GOMODCACHE)/cache/download GOMODCACHE=$PWD/modules
+		for v in 1.4.0 1.5.0; do git -C source tag -f v$v; done
+		for v in 1.4.0 1.5.0; do
+			GOBIN=$PWD/$v go install github.com/theseusd/theseus/cmd/...@v$v
+			$v/theseusd --version | grep "^theseusd $v "
+		done
+		1.4.0/theseus package build --version 1.5.0 --bin "$1=1.5.0" --key "$2" -o next.zip`, builder.Root(), lab.Platform(), key(t, "release")))
+	tryDemo(t, dir+"/1.4.0")
+	c := newCluster(t, func(p *lab.Plan) { p.Bin = dir + "/1.4.0" })
+	endsAs(t, upgradedWith(t, c, dir+"/next.zip", noProbation), model.OutcomeCompleted, "1.5.0")
 }
 
 // tarball is the tar.gz that is published of a version.
 func tarball(t *testing.T, version string) (path string) {
 	t.Helper()
 	made := must[string](t)(builder.Once("tarball/"+version, func(bin string) error {
-		_, err := lab.Output(within(t), builder.Root(), os.Environ(), "sh", "-ec", `mkdir -p "$1/demo"; cp "$0"/theseus* "$1"; exec make --no-print-directory publish VERSION="$2" BIN="$1"`,
+		_, err := lab.Output(within(t), builder.Root(), os.Environ(), "sh", "-ec", `mkdir -p "$1"; cp "$0"/theseus* "$1"; exec make --no-print-directory publish VERSION="$2" BIN="$1"`,
 			binaries(t, lab.Build{Version: version}), bin, version)
 		return err
 	}))
@@ -55,7 +111,7 @@ func tarball(t *testing.T, version string) (path string) {
 
 // connected are operators at machines that have these files, with a network between them and names
 // in it: the first one has the switch.
-func connected(t *testing.T, n int, files map[string]string) (all []operator) {
+func connected(t *testing.T, n int, root string, files map[string]string) (all []operator) {
 	t.Helper()
 	hosts := "127.0.0.1 localhost\n"
 	for i := range n {
@@ -66,7 +122,10 @@ func connected(t *testing.T, n int, files map[string]string) (all []operator) {
 		for name, file := range files {
 			check(t, lab.CopyFile(file, filepath.Join(dir, name)))
 		}
-		all = append(all, operator{t, booted(t, dir, true), dir})
+		m, err := lab.BootRoot(within(t), t.TempDir(), dir, root, true)
+		t.Cleanup(func() { check(t, m.Halt(context.Background())) })
+		check(t, err)
+		all = append(all, operator{t, m, dir})
 		all[i].types(fmt.Sprintf("hostname node%d; printf %%b %q >/etc/hosts", i+1, hosts))
 	}
 	ip := func(m *lab.Machine, args string) {
@@ -83,6 +142,7 @@ func connected(t *testing.T, n int, files map[string]string) (all []operator) {
 		}
 		ip(node.m, fmt.Sprintf("addr add 192.0.2.%d/24 dev eth0", i+1))
 		ip(node.m, "link set eth0 up")
+		ip(node.m, "route add default dev eth0")
 	}
 	return all
 }

@@ -51,6 +51,11 @@ unset THESEUS_CATALOG THESEUS_TRUSTED_KEY
 #: theseus demo
 # theseus demo
 
+# It needs systemd, so the test of the install page runs it.
+
+#: theseus setup
+# theseus setup --advertise node1.example.com --trusted-key release.key.pub
+
 #: theseus completion bash
 theseus completion bash > theseus.bash
 

@@ -14,7 +14,7 @@ func rootCommand(a *cli.App) *cobra.Command {
 	cli.CommandGroup(root, "Inspect", statusCommand(a), versionCommand(a), infoCommand(a), featuresCommand(a), eventsCommand(a), auditCommand(a))
 	cli.CommandGroup(root, "Upgrade and manage", systemCommand(a), serviceCommand(a), profilesCommand(a), usersCommand(a), jobsCommand(a), backupCommand(a), notifyCommand(a))
 	cli.CommandGroup(root, "Build and find packages", archive.PackageCommand(a), archive.CatalogCommand(a))
-	root.AddCommand(loginCommand(a), logoutCommand(a), contextCommand(a), demo.Command(a), manCommand(a))
+	root.AddCommand(setupCommand(a), loginCommand(a), logoutCommand(a), contextCommand(a), demo.Command(a), manCommand(a))
 	a.Govern(root)
 	addExamples(root)
 	complete(a, root)

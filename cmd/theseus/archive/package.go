@@ -2,6 +2,7 @@ package archive
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/internal/service/pack"
+	"github.com/theseusd/theseus/internal/service/recipes"
 	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -93,7 +95,7 @@ func buildCommand(a *cli.App) *cobra.Command {
 	var key keyFlags
 	var version, out, manifest, notes, format string
 	var bins, migrations []string
-	c := cli.Leaf("build {SERVICE.yaml | --version X --bin OS/ARCH=DIR} -o FILE", "Build a package of a service, or of Theseus", 0, 1, func(c *cobra.Command, args []string) (err error) {
+	c := cli.Leaf("build {SERVICE.yaml | recipe:NAME | --version X --bin OS/ARCH=DIR} -o FILE", "Build a package of a service, or of Theseus", 0, 1, func(c *cobra.Command, args []string) (err error) {
 		var r staging.Recipe
 		if len(args) == 0 {
 			r, err = recipe(c, version, bins, migrations, manifest)
@@ -120,7 +122,7 @@ func buildCommand(a *cli.App) *cobra.Command {
 		if len(args) == 0 {
 			err = staging.BuildFile(out, r)
 		} else {
-			err = pack.BuildFile(c.Context(), out, args[0], pack.Options{Key: r.Key, Version: version, Notes: r.Notes, Format: r.Format})
+			err = buildService(c.Context(), out, args[0], pack.Options{Key: r.Key, Version: version, Notes: r.Notes, Format: r.Format})
 		}
 		if err != nil {
 			return err
@@ -139,6 +141,16 @@ func buildCommand(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&format, "format", "", "zip or tar.gz (default: tar.gz if FILE ends in .tar.gz or .tgz, else zip)")
 	c.Flags().StringVarP(&out, "output", "o", "", "file to write")
 	return c
+}
+
+// buildService builds from a manifest file, or with recipe:NAME from a recipe as it is.
+func buildService(ctx context.Context, out, manifest string, o pack.Options) (err error) {
+	if name, is := strings.CutPrefix(manifest, "recipe:"); is {
+		if o.Text, err = recipes.Text(name); err != nil {
+			return err
+		}
+	}
+	return pack.BuildFile(ctx, out, manifest, o)
 }
 
 // formatFor is the format that was asked for, or else the one that fits out.

@@ -61,7 +61,7 @@ func (p Plan) enableHelper(ctx context.Context) (notes []string) {
 		return []string{"unless theseusd runs as root, it cannot upgrade the service yet: " + err.Error()}
 	}
 	if failure := (unit.Unit{Name: HelperUnit, Timeout: time.Minute}).Enable(ctx).Failure; failure != "" {
-		return []string{"unless theseusd runs as root, it needs the root helper, which the deb and rpm of Theseus install: " + failure}
+		return []string{"unless theseusd runs as root, it needs the root helper, which `theseus setup` installs: " + failure}
 	}
 	return nil
 }

@@ -31,6 +31,7 @@ import (
 
 // Options are the optional inputs of a build.
 type Options struct {
+	Text    []byte             // stands for the manifest file's content; nil reads the file
 	Key     *staging.Key       // nil leaves the package unsigned
 	Version string             // replaces the manifest's top-level version; "" keeps it
 	Notes   []byte             // for operators; nil is none
@@ -49,11 +50,14 @@ func BuildFile(ctx context.Context, out, manifestFile string, o Options) error {
 }
 
 func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
-	text, err := textfile.ReadFile(manifestFile, archivefile.ManifestLimit)
-	if err != nil {
-		return fmt.Errorf("read the manifest: %w", err)
+	if o.Text == nil {
+		text, err := textfile.ReadFile(manifestFile, archivefile.ManifestLimit)
+		if err != nil {
+			return fmt.Errorf("read the manifest: %w", err)
+		}
+		o.Text = text
 	}
-	source, err := manifest.ParseSource(text, o.Version)
+	source, err := manifest.ParseSource(o.Text, o.Version)
 	if err != nil {
 		return fmt.Errorf("%s: %w", manifestFile, err)
 	}
