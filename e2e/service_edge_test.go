@@ -69,3 +69,15 @@ func TestService_LateForBoth(t *testing.T) {
 		return err == nil && now.Members[late.Name].Version == "1.1.0" && kv.Versions(ctx)[2] == "1.1.0", err
 	}))
 }
+
+func TestService_ReleasedDuringUpgrade(t *testing.T) {
+	t.Parallel()
+	c, kv := newKV(t, nil)
+	ctx, m := within(t), c.Members[0]
+	check(t, c.Staged(ctx, m, kvPackage(t, "1.1.0", "")))
+	check(t, c.Run(ctx, m, `{"probation":"1h"}`))
+	statusWhen(t, c, m, "a probation", func(s lab.Status) bool { return s.InStep("probation") == 1 })
+	first := slices.Index(kv.Versions(ctx), "1.1.0")
+	must[string](t)(c.CLI(ctx, m, "service", "release", "kv", "--root", kv.Hosts[first].Root()))
+	endsAs(t, followed(t, c), model.OutcomeFailed, "kv was released on its host")
+}

@@ -16,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/internal/service/host/shell"
+	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 )
 
@@ -43,6 +44,9 @@ func serviceAdoptCommand(a *cli.App) *cobra.Command {
 			}
 		}
 		for _, plan := range plans {
+			if yes && len(plan.Keys) == 0 {
+				a.Tell(nil, "warning: no key is trusted here, so the signature of this package was not checked; add --trusted-key K.pub")
+			}
 			done, err := plan.Adopt(c.Context())
 			if err != nil {
 				return err
@@ -69,7 +73,7 @@ interrupted adoption, or to allow other paths, another unit, user, commands or k
 func adoptOptions(root string, keys []string) (o host.AdoptOptions, err error) {
 	o.Root = root
 	if info, err := os.Stat(root); root != "" && (err != nil || !info.IsDir()) {
-		return o, fmt.Errorf("--root %s is not a directory", root)
+		return o, model.Problemf(model.NotFound, "--root %s is not a directory", root)
 	}
 	trust, err := staging.LoadTrust(keys, false)
 	if err != nil {

@@ -20,6 +20,10 @@ func serviceReleaseCommand(a *cli.App) *cobra.Command {
 		}
 		return nil
 	})
+	c.Long = c.Short + `.
+
+It deletes the previous version's files, so complete or unstage any upgrade of the service first.
+An upgrade that is under way fails at this host, and cannot revert it.`
 	c.Flags().StringVar(&root, "root", "", rootUsage)
 	return cli.Offline(c)
 }

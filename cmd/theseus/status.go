@@ -43,6 +43,7 @@ type member struct {
 }
 
 type upgradeSummary struct {
+	Service  string   `json:"service,omitempty"`
 	To       string   `json:"to"`
 	Status   string   `json:"status"`
 	Progress int      `json:"progress"` // per cent
@@ -99,6 +100,9 @@ func look(c *cobra.Command, a *cli.App, api *client.Client) (o overview, err err
 	o.count(peers, up.Nodes)
 	o.Upgrade = &upgradeSummary{To: up.To, Status: up.Status, Progress: up.Progress, Doing: cmp.Or(up.FinalState, up.WorkingState),
 		standing: client.Standing(up.Status, up.Outcome, up.AskedBy)}
+	if up.OfService() {
+		o.Upgrade.Service = up.Service
+	}
 	if up.WaitingFor != nil {
 		o.Upgrade.Waits, o.Upgrade.Choices = up.WaitingFor.What, up.WaitingFor.Choices
 	}
@@ -148,7 +152,7 @@ func (o *overview) print(w io.Writer) {
 	if u := o.Upgrade; u == nil {
 		table.Row(w, "upgrade", "none")
 	} else {
-		table.Row(w, "upgrade", fmt.Sprintf("to %s: %s, %d %%", u.To, u.standing, u.Progress))
+		table.Row(w, "upgrade", strings.TrimSpace(fmt.Sprintf("%s to %s: %s, %d %%", u.Service, u.To, u.standing, u.Progress)))
 		table.Said(w, "now", u.Doing)
 		table.Said(w, "waits for", u.Waits)
 		table.Said(w, "you can", u.Choices...)
@@ -158,6 +162,8 @@ func (o *overview) print(w io.Writer) {
 	columns := []string{"MEMBER", "VERSION", "ROLE", "READY", "STEP"}
 	if o.Upgrade == nil {
 		columns = columns[:4]
+	} else if o.Upgrade.Service != "" {
+		columns[1], columns[4] = "THESEUSD", "STEP OF "+o.Upgrade.Service
 	}
 	table.Row(w, columns...)
 	for _, m := range o.Members {

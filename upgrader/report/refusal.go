@@ -32,12 +32,12 @@ func RefuseUncompleted(p ledger.Picture, up *model.Upgrade) error {
 			why += ", and can be rolled back until then"
 		}
 	}
-	return model.Problemf(model.Conflict, "the upgrade to %s %s; to stage the next, complete it first: `%s`", up.Archive.Version, why, how)
+	return model.Problemf(model.Conflict, "the upgrade to %s %s; to stage the next, complete it first: `%s`", up.Archive.Title(), why, how)
 }
 
 // RefuseRollingBack refuses what cannot be while an upgrade is rolled back.
 func RefuseRollingBack(up *model.Upgrade) error {
-	return model.Problemf(model.Conflict, "the upgrade to %s is being rolled back, asked by %s: %s", up.Archive.Version, up.Rollback, StatusHint)
+	return model.Problemf(model.Conflict, "the upgrade to %s is being rolled back, asked by %s: %s", up.Archive.Title(), up.Rollback, StatusHint)
 }
 
 // RefuseInBetween refuses what cannot be while the data of an upgrade is between two
@@ -47,7 +47,7 @@ func RefuseInBetween(p ledger.Picture, up *model.Upgrade, what string) error {
 	if names := rollout.Unfinished(up, model.Expand, model.Migrate); len(names) > 0 {
 		why = "waits for " + DataText(p, names)
 	}
-	return model.Problemf(model.Conflict, "the upgrade to %s %s; complete it before %s: `theseus system upgrade progress` shows its progress", up.Archive.Version, why, what)
+	return model.Problemf(model.Conflict, "the upgrade to %s %s; complete it before %s: `theseus system upgrade progress` shows its progress", up.Archive.Title(), why, what)
 }
 
 // RefuseRollback refuses a rollback that would leave members on a later version.

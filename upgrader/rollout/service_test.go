@@ -95,3 +95,13 @@ func TestObjection_LeadsAfterClaim(t *testing.T) {
 		t.Errorf("as the last host: %q", why)
 	}
 }
+
+func TestObjection_Released(t *testing.T) {
+	u, s := kvUpgrade(model.RollbackAlways, model.StepClaimed, model.StepWaiting, model.StepWaiting)
+	released := s.Members["n3"]
+	released.Services = nil
+	s.Members["n3"], s.Leaders, s.Answered = released, nil, map[string]bool{"n1": true, "n2": true}
+	if why := Objection(u, s); !strings.HasPrefix(why, "kv was released on n3") {
+		t.Errorf("got %q", why)
+	}
+}

@@ -254,12 +254,12 @@ func taken(up *model.Upgrade) error {
 	const unstage = "unstage it first with `theseus system upgrade unstage` (DELETE /api/v3/system/upgrade/stage)"
 	switch up.Status() {
 	case "working":
-		return model.Problemf(model.Conflict, "the upgrade to %s is in progress: wait for its end, `theseus system upgrade status --follow` shows it; if you unstage it now, members may stay on two versions", up.Archive.Version)
+		return model.Problemf(model.Conflict, "the upgrade to %s is in progress: wait for its end, `theseus system upgrade status --follow` shows it; if you unstage it now, members may stay on two versions", up.Archive.Title())
 	case "failed":
 		if up.Back == model.BackDone {
-			return model.Problemf(model.Conflict, "the upgrade to %s was rolled back: "+unstage, up.Archive.Version)
+			return model.Problemf(model.Conflict, "the upgrade to %s was rolled back: "+unstage, up.Archive.Title())
 		}
-		return model.Problemf(model.Conflict, "the upgrade to %s has failed: "+unstage, up.Archive.Version)
+		return model.Problemf(model.Conflict, "the upgrade to %s has failed: "+unstage, up.Archive.Title())
 	}
-	return model.Problemf(model.Conflict, "%s is staged already: "+unstage, up.Archive.Version)
+	return model.Problemf(model.Conflict, "%s is staged already: "+unstage, up.Archive.Title())
 }

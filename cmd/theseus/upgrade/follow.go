@@ -163,6 +163,9 @@ func (e *upgradeFailed) Error() string {
 // Advice is what a person is told beside the error.
 func (e *upgradeFailed) Advice() string {
 	const choices = "`theseus system upgrade why` shows what you can do"
+	if e.WentBack() && e.last.OfService() { // its hosts may have come from several versions
+		return "every host runs what it ran before; " + choices
+	}
 	if e.WentBack() && e.last.From != "" {
 		return "every member runs " + e.last.From + " now; " + choices
 	}

@@ -16,6 +16,10 @@ Each host goes through the steps of an upgrade with its current files: check, dr
 restart, probation. The first failure stops it. There is no soak unless --soak asks for one.
 theseus system upgrade status, pause, resume and unstage apply to a restart too.`
 	run, wait := runFlags(c.Flags()), cli.MaxWait(c.Flags())
+	for _, ofMigrations := range []string{"mode", "stall", "throttle"} {
+		c.Flags().Lookup(ofMigrations).Hidden = true
+	}
+	c.Flags().Lookup("soak").Usage, c.Flags().Lookup("soak").DefValue = "how long to watch the service's health at the end", "0s"
 	c.RunE = func(c *cobra.Command, args []string) error {
 		o, err := run(c)
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -185,6 +186,9 @@ func (a *Agent) probe(ctx context.Context, name string) (reading, error) {
 		Healthy: got.Healthy, Reason: got.Reason, Leader: got.Leader, Timeout: s.Timeout, Commands: orNil(s.Commands), Issues: orNil(s.Issues)}}
 	if got.Version != "" && !manifest.SameVersion(got.Version, s.Version) {
 		r.Mismatch = fmt.Sprintf("it reports version %s, not %s", got.Version, s.Version)
+		if strings.HasPrefix(s.Version, got.Version+"-") {
+			r.Mismatch += " (the manifest's version must be what running-version prints, without a distribution's suffix)"
+		}
 	}
 	if r.Mismatch != "" && r.Healthy && !s.Switching {
 		r.Issues = append(slices.Clone(r.Issues), r.Mismatch+": restart it")

@@ -94,7 +94,7 @@ func serviceFindings(up *model.Upgrade, b model.ServiceBuild, members map[string
 			"repair the service, or the manifest's command leader"))
 	case len(leaders) == 1 && !pass.Has(up, b.Name, manifest.HandOver):
 		found = append(found, model.Finding{Name: findingLeader, Severity: model.Advice,
-			What: fmt.Sprintf("%s leads on %s, which goes last and is restarted without a hand-over: its clients lose their connections", b.Name, leaders[0])})
+			What: fmt.Sprintf("%s leads on %s, which goes last and has no command hand-over: its clients lose their connections, and any failover is up to the service", b.Name, leaders[0])})
 	}
 	if text := rollout.PointText(up, b.Name); text != "" && up.NoReturn == nil {
 		f := model.Finding{Name: preflight.Rollback, Severity: model.Advice, What: text + "; the soak comes before that step"}

@@ -45,7 +45,13 @@ func (a *Agent) inTurn(step func(*turn, context.Context) error) func(context.Con
 		if t.journal = old; old.Turn != turnKey(up) {
 			t.journal = journal{Turn: turnKey(up), Undrain: old.Undrain}
 		}
-		if err := step(t, ctx); err != nil {
+		if _, err = a.service(ctx, up.Pass); err == nil {
+			err = step(t, ctx)
+		}
+		if _, gone := a.service(ctx, up.Pass); model.KindOf(gone) == model.NotFound {
+			return t.end(model.StepFailed, up.Pass+" was released on its host during the upgrade, and is left as it is")
+		}
+		if err != nil {
 			return err
 		}
 		return ctx.Err() // a command that was cancelled has not failed

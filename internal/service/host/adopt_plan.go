@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/host/tree"
@@ -106,8 +107,8 @@ func (p *Plan) complete(ctx context.Context, proof staging.Proof, o AdoptOptions
 			return err
 		}
 		facts, err := proof.Verify(trust)
-		if err != nil {
-			return err
+		if err != nil { // its remedy is for theseusd
+			return refused("%s", strings.Replace(err.Error(), "start theseusd with --trusted-key", "adopt with --trusted-key", 1))
 		}
 		p.Signer = facts.Signer
 	}

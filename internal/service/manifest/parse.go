@@ -37,7 +37,12 @@ func ParseSource(text []byte, version string) (Source, error) {
 	if why := wrongVersion(version); version != "" && why != "" {
 		return Source{}, errors.New(why)
 	}
-	return (&parser{}).parse(text, version)
+	return ParseChecked(text, version, nil)
+}
+
+// ParseChecked is ParseSource with a check of each command, which returns what is wrong or "".
+func ParseChecked(text []byte, version string, check func(command string) string) (Source, error) {
+	return (&parser{check: check}).parse(text, version)
 }
 
 // IsService reports whether the manifest.yaml of a package describes services rather than theseusd.
@@ -49,6 +54,7 @@ func IsService(text []byte) bool {
 // parser reads either form of a manifest. The packed form has paths and platform in place of files.
 type parser struct {
 	packed bool
+	check  func(command string) string // may be nil
 	files  map[string][]Origin
 	claims []claim
 }
@@ -202,6 +208,14 @@ func (p *parser) service(b block, where string) (Service, error) {
 	}
 	if err := require(b, where, "name", "version", paths, "running-version", "healthy"); err != nil {
 		return s, err
+	}
+	for _, c := range allCommands {
+		if p.check == nil || s.Commands[c] == "" {
+			continue
+		}
+		if why := p.check(s.Commands[c]); why != "" {
+			return s, b[string(c)].errorf("%s", why)
+		}
 	}
 	slices.Sort(s.Paths)
 	return s, checkCommands(s, b, where)

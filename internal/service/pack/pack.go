@@ -10,6 +10,7 @@ package pack
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -17,8 +18,10 @@ import (
 	"io"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/durable"
 	"github.com/theseusd/theseus/internal/notes"
@@ -49,6 +52,16 @@ func BuildFile(ctx context.Context, out, manifestFile string, o Options) error {
 	return nil
 }
 
+// syntaxError has sh read a command without running it. A host would find the error only after
+// it has stopped the service.
+func syntaxError(command string) string {
+	out, err := exec.Command("/bin/sh", "-n", "-c", command).CombinedOutput()
+	if err == nil {
+		return ""
+	}
+	return fmt.Sprintf("sh cannot read it (%s): correct the command", cmp.Or(strings.Join(strings.Fields(string(out)), " "), err.Error()))
+}
+
 func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
 	if o.Text == nil {
 		text, err := textfile.ReadFile(manifestFile, archivefile.ManifestLimit)
@@ -57,7 +70,7 @@ func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
 		}
 		o.Text = text
 	}
-	source, err := manifest.ParseSource(o.Text, o.Version)
+	source, err := manifest.ParseChecked(o.Text, o.Version, syntaxError)
 	if err != nil {
 		return fmt.Errorf("%s: %w", manifestFile, err)
 	}

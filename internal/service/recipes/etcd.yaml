@@ -4,8 +4,9 @@
 #   theseus package build etcd.yaml --key KEY -o etcd.zip
 #
 # /etc/theseus/services/etcd.env on each host may set:
-#   URL=http://127.0.0.1:2379     this host's client URL, and no other member's
-#   ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY, ETCDCTL_USER, ETCDCTL_PASSWORD     for TLS and login
+#   URL=http://127.0.0.1:2379
+# That is this host's client URL, and no other member's. For TLS and a login it may also set
+# ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY, ETCDCTL_USER and ETCDCTL_PASSWORD.
 name: etcd
 version: 3.4.23
 # etcd moves one minor version at a time, so edit this with the version. Such a step can be

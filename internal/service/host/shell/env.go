@@ -16,9 +16,14 @@ import (
 type Env []string
 
 var (
-	validKey    = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
-	secretKey   = regexp.MustCompile(`(?i)PASS|SECRET|TOKEN|KEY|AUTH|CREDENTIAL|PRIVATE|PWD|(^|_)PW$`)
-	urlPassword = regexp.MustCompile(`://[^/:@\s]*:([^@\s]+)@`)
+	validKey  = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+	secretKey = regexp.MustCompile(`(?i)PASS|SECRET|TOKEN|KEY|AUTH|CREDENTIAL|PRIVATE|PWD|(^|_)PW$`)
+	// embedded finds passwords within a value: in a URL, in a connection string, and after a user's name.
+	embedded = []*regexp.Regexp{
+		regexp.MustCompile(`://[^/:@\s]*:([^@\s]+)@`),
+		regexp.MustCompile(`(?i)(?:password|passwd|pwd|secret|token)\s*=\s*(?:'([^']+)'|"([^"]+)"|([^\s;&]+))`),
+		regexp.MustCompile(`(?is)^\w*(?:USER|USERNAME|LOGIN)=[^:]*:(.+)`),
+	}
 )
 
 // ReadEnv reads a file as systemd reads an EnvironmentFile. A missing file is empty. Errors quote
@@ -41,7 +46,7 @@ func ReadEnv(path string) (Env, error) {
 		line := func() int { return 1 + strings.Count(strings.TrimSuffix(strings.TrimRight(text, " \t\n"), rest), "\n") }
 		key, after, found := strings.Cut(rest, "=")
 		if key = strings.TrimRight(key, " \t"); !found || !validKey.MatchString(key) {
-			return nil, fmt.Errorf("%s, line %d: write KEY=value, without export", path, line())
+			return nil, fmt.Errorf("%s, line %d: write KEY=value, with nothing (such as export) before the key", path, line())
 		}
 		value, after, closed := readValue(after)
 		if !closed {
@@ -86,15 +91,17 @@ func readValue(text string) (value, rest string, closed bool) {
 	return string(b[:end]), text[i:], true
 }
 
-// secrets returns the values of keys that look secret and the passwords in URLs, longest first.
+// secrets returns the values of keys that look secret and the passwords within values, longest first.
 func (e Env) secrets() (all []string) {
 	for _, pair := range e {
 		key, value, _ := strings.Cut(pair, "=")
 		if value != "" && secretKey.MatchString(key) {
 			all = append(all, value)
 		}
-		for _, match := range urlPassword.FindAllStringSubmatch(value, -1) {
-			all = append(all, match[1])
+		for _, form := range embedded {
+			for _, match := range form.FindAllStringSubmatch(pair, -1) {
+				all = append(all, strings.Join(match[1:], "")) // one group matches
+			}
 		}
 	}
 	slices.SortFunc(all, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
