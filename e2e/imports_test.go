@@ -12,7 +12,7 @@ import (
 // may also import its own folder and internal. Test files are not checked.
 var mayImport = map[string][]string{
 	"e2e":      {"client", "model"},
-	"cmd":      {"api", "upgrader", "cluster", "store", "staging", "client", "model"},
+	"cmd":      {".", "api", "upgrader", "cluster", "store", "staging", "client", "model"},
 	"internal": {"api", "upgrader", "cluster", "store", "staging", "client", "model"},
 	"api":      {"upgrader", "cluster", "store", "model"},
 	"upgrader": {"store", "staging", "model"},
@@ -22,6 +22,7 @@ var mayImport = map[string][]string{
 	"client":   {"model"},
 	"model":    {},
 	"examples": {},
+	".":        {},
 }
 
 func TestImportDirection(t *testing.T) {
@@ -63,7 +64,7 @@ func TestDaemonLinksNoBuilder(t *testing.T) {
 
 // topFolder returns the top-level folder of an import path, and whether the path is in this module.
 func topFolder(importPath string) (folder string, ours bool) {
-	rest, ours := strings.CutPrefix(importPath, "github.com/theseusd/theseus/")
+	rest, ours := strings.CutPrefix(importPath+"/.", "github.com/theseusd/theseus/")
 	folder, _, _ = strings.Cut(rest, "/")
 	return folder, ours
 }

@@ -4,7 +4,9 @@ package e2e
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -12,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/buildstamp"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -156,4 +159,22 @@ func numberedSteps(t *testing.T, name string) map[int]string {
 		all[must[int](t)(strconv.Atoi(number))] += b.code
 	}
 	return all
+}
+
+// A cluster without a version refuses upgrades until its members are restarted with one.
+func TestUnversionedCluster(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, func(p *lab.Plan) { p.Size, p.Bin = 1, binaries(t, lab.Build{Version: buildstamp.None}) })
+	ctx, m := within(t), c.Members[0]
+	if !strings.Contains(m.LogTail(100), "this build has no version") {
+		t.Error("the member does not say that it has no version")
+	}
+	refused(t, must[lab.Answer](t)(c.Stage(ctx, m, archive(t, v100))), http.StatusUnprocessableEntity, "may be newer than 1.0.0")
+	check(t, errors.Join(m.Stop(ctx), os.Remove(m.Binary()), lab.CopyFile(filepath.Join(binaries(t, v100), "theseusd"), m.Binary()), m.Start(), m.AwaitReady(ctx)))
+	check(t, lab.Until(ctx, "the staging", func() (bool, error) {
+		err := c.Staged(ctx, m, archive(t, v110))
+		return err == nil, err
+	}))
+	check(t, c.Run(ctx, m, noProbation))
+	endsAs(t, followed(t, c), model.OutcomeCompleted)
 }

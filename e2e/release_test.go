@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/internal/buildstamp"
+	"github.com/theseusd/theseus/internal/program"
 )
 
 // The same programs make the same files, wherever they are and however old. That the same source
@@ -42,8 +43,9 @@ func published(t *testing.T, umask string, env ...string) (dir string) {
 	t.Helper()
 	bin := t.TempDir()
 	check(t, lab.CopyFile(filepath.Join(binaries(t, v100), "theseus"), filepath.Join(bin, "theseus")))
-	// Of the daemon only what packing reads of it: 20 MB would be compressed six times.
-	check(t, os.WriteFile(filepath.Join(bin, "theseusd"), []byte(buildstamp.Text("theseusd", v100.Version)), 0o755))
+	// A script with the daemon's stamp stands in for it: 20 MB would be compressed six times.
+	script := "#!/bin/sh\n# " + buildstamp.Text("theseusd", v100.Version) + "\nexec " + binaries(t, v100) + "/theseusd \"$@\"\n"
+	check(t, program.Write(filepath.Join(bin, "theseusd"), strings.NewReader(script)))
 	_, err := lab.Output(within(t), builder.Root(), append(os.Environ(), env...), "sh", "-c", `umask "$0"; exec make --no-print-directory publish "$@"`,
 		umask, "VERSION="+v100.Version, "BIN="+bin, "KEY="+key(t, "release"))
 	check(t, err)

@@ -25,7 +25,7 @@ import (
 // A person is asked about the CA once. Until then, and after a no, no login is sent.
 func TestAPersonTrustsTheCAAtTheFirstLogin(t *testing.T) {
 	dir := t.TempDir()
-	answers := "GET /healthz 200 {}\nGET /info 200 {\"ha_id\":\"lab\"}\nGET /users/eve/token?ttl=28800 200 {\"Token\":\"abc\"}\nGET /system/consensus/peers 200 []\nGET /system/consensus/ca 200 []\n"
+	answers := "GET /healthz 200 {}\nGET /info 200 {\"ha_id\":\"lab\"}\nGET /users/eve/token?ttl=28800 200 {\"Token\":\"abc\"}\nGET /system/consensus/peers 200 [{\"Name\":\"n1\"}]\nGET /system/consensus/ca 200 []\n"
 	if err := os.WriteFile(filepath.Join(dir, "answers"), []byte(answers), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -27,7 +27,8 @@ func TestABinaryServesWhatItMayFollow(t *testing.T) {
 		{"1.0.0", "2.1.0", "upgrade to 2.0.x first"},
 		{"1.1.0", "1.0.9", "the state is newer than this binary"},
 		{"1.1.0", "1.1.0-rc.1", "the state is newer than this binary"},
-		{"1.0.0", "0.0.0-dev", "put theseusd 1.0.0 there"},
+		{"1.0.0", "0.0.0-dev", "restore theseusd 1.0.0 at"},
+		{"0.0.0-dev", "1.4.0", ""},
 	} {
 		err := entitled(one.recorded, one.version, "/bin/theseusd")
 		switch {
