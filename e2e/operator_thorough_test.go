@@ -48,6 +48,7 @@ func TestInstall_Pasted(t *testing.T) {
 	nodes[1].types(step[1])
 	last.types("tar -xf " + tar + ".tar.gz; install " + tar + "/theseus* /usr/local/bin")
 
+	first.types("cp release.key.pub packages.key.pub; if theseus setup; then exit 1; fi; rm packages.key.pub")
 	join := first.types(home + "{\n" + step[2] + "} 2>/dev/null")
 	const pid = "systemctl show theseusd --property MainPID --value; cat /etc/theseus/config.yaml"
 	before := first.types(pid)

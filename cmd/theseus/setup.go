@@ -142,17 +142,18 @@ func checkRunning(ctx context.Context, config *setup.Config, join setup.Join) er
 	return model.Problemf(model.Conflict, "this host is a member of another cluster than the token's: if that is a cluster of one, run `systemctl stop theseusd` and then this command again; its data is set aside")
 }
 
-// trustNewKey adds the signing key in the current directory, and creates it first if it is missing.
+// trustNewKey creates a signing key in the current directory, and adds it to the configuration.
 func trustNewKey(a *cli.App, config *setup.Config, join setup.Join) error {
 	if join.URL != "" {
 		return model.Problemf(model.Refused, "this member would trust no package: add --trusted-key with the key that the cluster's members trust")
 	}
-	if _, err := os.Stat(signingKey + ".pub"); err != nil {
-		if err := staging.Keygen(signingKey, ""); err != nil {
-			return err
-		}
-		a.Tell(nil, "created the signing key %s. It can run any program on every member, so move it to where you build packages", signingKey)
+	if _, err := os.Lstat(signingKey + ".pub"); err == nil { // anyone may have put it there
+		return model.Problemf(model.Conflict, "%s.pub exists: to trust it add --trusted-key %[1]s.pub, or run setup in another directory", signingKey)
 	}
+	if err := staging.Keygen(signingKey, ""); err != nil {
+		return err
+	}
+	a.Tell(nil, "created the signing key %s. It can run any program on every member, so move it to where you build packages", signingKey)
 	trust, err := staging.LoadTrust([]string{signingKey + ".pub"}, false)
 	if err != nil {
 		return err

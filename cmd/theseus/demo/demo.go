@@ -20,7 +20,7 @@ func Command(a *cli.App) *cobra.Command {
 	c := cli.Leaf("demo", "Try an upgrade on a temporary local cluster", 0, 0, nil)
 	c.Long = c.Short + `.
 
-The demo starts three members on loopback addresses, using the theseusd next to this program,
+The demo starts three members on loopback addresses, using copies of the installed theseusd,
 and clients that write continuously. It prints the URL of the dashboard and two packages to
 drop on it: a broken one, which is rolled back, and a good one. It needs neither root nor a
 network. Ctrl-C stops it and removes everything.`

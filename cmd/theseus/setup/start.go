@@ -54,7 +54,9 @@ func Start(ctx context.Context, c *Config, join Join) (err error) {
 			return err
 		}
 	}
-	if err := awaitReady(ctx, c); err != nil {
+	if err := awaitReady(ctx, c); ctx.Err() != nil {
+		return ctx.Err()
+	} else if err != nil {
 		if log, failed := run(cleanup, "journalctl", "--identifier", "theseusd", "--grep", "^theseusd: ", "--since", "-1min", "--lines", "1", "--output", "cat", "--quiet"); failed == nil && log != "" {
 			err = fmt.Errorf("%w (%s)", err, log)
 		}
