@@ -11,10 +11,10 @@ license: Apache-2.0
 vendor: Theseus
 maintainer: Theseus <theseusd@users.noreply.github.com>
 description: |-
-  cluster that upgrades itself without anyone noticing
-  theseusd is a member of a cluster that takes one signed package, stores it
-  on every member, and replaces itself one member at a time, leader last,
-  without refusing a connection. theseus is its command line.
+  rolling upgrades for clustered services
+  The daemon theseusd upgrades etcd, Redis, PostgreSQL, nginx or your own
+  service, and itself, from one signed package: one host at a time, leader
+  last. It reverts a version that fails. theseus is its command line.
 
 contents:
   - {src: "${BIN}/theseus", dst: /usr/bin/theseus, expand: true, file_info: &program {mode: 0755}}
@@ -72,5 +72,5 @@ overrides:
       postremove: deploy/package/rpm/postun
 
 rpm:
-  summary: Cluster that upgrades itself without anyone noticing
+  summary: Rolling upgrades for clustered services
   buildhost: localhost
