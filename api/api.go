@@ -114,6 +114,7 @@ type API struct {
 	inspected inspectionRoutes
 	tracked   trackingRoutes
 	backups   backupRoutes
+	schedule  backupScheduleRoutes
 	past      historyRoutes
 	notified  notificationRoutes
 	services  serviceRoutes
@@ -157,6 +158,7 @@ func (a *API) SetReady(d Deps) {
 	a.rollout = rolloutRoutes{rollout: d.Control, steering: d.Control, swap: d.Status.Exec, page: a.tracked.page}
 	a.inspected = inspectionRoutes{checker: d.Checker, verifier: d.Verifier, status: d.Status}
 	a.backups = backupRoutes{backups: d.Backups, note: a.access.Note}
+	a.schedule = backupScheduleRoutes{records: d.Store, access: a.access}
 	a.services = serviceRoutes{services: d.Services, page: a.tracked.page}
 	a.past = historyRoutes{records: d.Store}
 	a.notified = notificationRoutes{notifier: d.Notifier, records: d.Store, access: a.access}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/internal/autobackup"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
@@ -68,6 +69,11 @@ func (a *memberRoutes) ownInfo() (model.Info, error) {
 		members, err := v.Members()
 		i.HaID, i.ClusterVersion, i.HaEnabled = c.ID, c.Version, len(members) > 1
 		i.Features = a.features(len(members))
+		if err != nil {
+			return err
+		}
+		issues, err := autobackup.Issues(v)
+		i.Errors = append(i.Errors, issues...)
 		return err
 	})
 	if errors.Is(err, fsm.ErrNotFound) { // joined, and not caught up yet

@@ -379,6 +379,34 @@ components:
         size: {type: integer}
         sha256: {type: string, description: of the file but for its last line}
         reason: {type: string}
+    BackupSchedule:
+      type: object
+      description: Exactly one of every and at is needed.
+      properties:
+        every: {type: string, description: "an interval from 1s to 366d, such as 6h or 1d"}
+        at: {type: string, description: "[DAYS ]HH:MM[ ZONE], such as 02:30 or Mon-Fri 02:30 Europe/Berlin; the default zone is UTC"}
+        keep: {type: integer, minimum: 1, maximum: 1000, description: "how many scheduled backups are kept; default 7"}
+    BackupScheduleStatus:
+      type: object
+      required: [keep, by, since, next]
+      properties:
+        every: {type: string}
+        at: {type: string}
+        keep: {type: integer}
+        by: {type: string, description: the user who set it}
+        since: {type: string, description: when every or at was last changed}
+        next: {type: string, description: "the time of the next attempt; in the past while it is due"}
+        last: {$ref: "#/components/schemas/Backup"}
+        failure:
+          type: object
+          description: The failed attempts since the last good backup; absent if there are none.
+          required: [since, at, attempts, member, error]
+          properties:
+            since: {type: string, description: the first attempt}
+            at: {type: string, description: the last attempt}
+            attempts: {type: integer}
+            member: {type: string, description: the name of the member that made the last attempt}
+            error: {type: string}
     Restored:
       type: object
       properties:
@@ -793,7 +821,8 @@ components:
                         ended: {type: string, format: date-time}
                         took: {type: string, example: 1.5s}
                   impact: {$ref: "#/components/schemas/Impact"}
-    NotificationType: {type: string, enum: [upgrade.waiting, member.reverted, upgrade.failed, upgrade.rolled-back, upgrade.finished]}
+    NotificationType: {type: string, enum: [upgrade.waiting, member.reverted, upgrade.failed, upgrade.rolled-back, upgrade.finished,
+      member.down, member.up, service.unhealthy, service.healthy, service.drift, service.drift-over, backup.failed, backup.recovered]}
     SignedReceipt:
       type: object
       description: a JSON Web Signature (RFC 7515) in its flattened form, by ES256
@@ -1696,6 +1725,36 @@ paths:
           description: What was restored.
           content:
             application/json: {schema: {$ref: "#/components/schemas/Restored"}}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/backups/schedule:
+    get:
+      operationId: getBackupSchedule
+      summary: The backup schedule, its last good backup and its next attempt. 404 if there is none.
+      parameters: [{$ref: "#/components/parameters/consistent"}]
+      responses:
+        "200":
+          description: The schedule.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/BackupScheduleStatus"}}
+        default: {$ref: "#/components/responses/error"}
+    put:
+      operationId: setBackupSchedule
+      summary: Set or replace the backup schedule. The first backup is made at once. 422 for an invalid schedule, 409 below protocol level 7.
+      requestBody:
+        required: true
+        content:
+          application/json: {schema: {$ref: "#/components/schemas/BackupSchedule"}}
+      responses:
+        "200":
+          description: The schedule.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/BackupScheduleStatus"}}
+        default: {$ref: "#/components/responses/error"}
+    delete:
+      operationId: deleteBackupSchedule
+      summary: Remove the backup schedule. Its backups stay. 404 if there is none.
+      responses:
+        "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/backups/{name}:
     parameters: [{$ref: "#/components/parameters/name"}]

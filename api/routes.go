@@ -120,6 +120,9 @@ func (a *API) routeMember() {
 	r.Get(rest.Root+"/backups", a.read(viewer, a.backups.list).ThatIsCostly())
 	r.Post(rest.Root+"/backups", a.write(operator, a.backups.create).WithBody())
 	r.Post(rest.Root+"/backups/restore", a.write(admin, a.backups.restore).WithBody())
+	r.Get(rest.Root+"/backups/schedule", a.read(viewer, a.schedule.get))
+	r.Put(rest.Root+"/backups/schedule", a.write(admin, a.schedule.put).WithBody())
+	r.Delete(rest.Root+"/backups/schedule", a.write(admin, a.schedule.delete))
 	r.Handle(http.MethodGet, rest.Root+"/backups/{name}", a.read(admin, a.backups.get).ThatIsCostly()) // writes an audit line
 	r.Delete(rest.Root+"/backups/{name}", a.write(admin, a.backups.drop))
 }

@@ -13,7 +13,7 @@ type Backup struct {
 	Reason  string `json:"reason"`
 
 	// Copies names all members that store it. Alone explains why a cluster of several members has
-	// only one copy. Neither is stored in the records.
+	// only one copy. The records hold them only for the last scheduled backup.
 	Copies []string `json:"copies,omitempty"`
 	Alone  string   `json:"alone,omitempty"`
 }

@@ -20,7 +20,9 @@ const (
 
 // NoticeTypes returns the message types that a receiver can subscribe to.
 func NoticeTypes() []string {
-	return []string{NoticeWaiting, NoticeReverted, NoticeFailed, NoticeRolledBack, NoticeFinished}
+	return []string{NoticeWaiting, NoticeReverted, NoticeFailed, NoticeRolledBack, NoticeFinished,
+		NoticeMemberDown, NoticeMemberUp, NoticeServiceUnhealthy, NoticeServiceHealthy,
+		NoticeServiceDrift, NoticeServiceDriftOver, NoticeBackupFailed, NoticeBackupRecovered}
 }
 
 // Notice is a message and its delivery state for each receiver.
@@ -44,6 +46,11 @@ type NoticeData struct {
 	Member  string   `json:"member,omitempty"` // name
 	Reason  string   `json:"reason,omitempty"`
 	Choices []string `json:"choices,omitempty"` // what an operator can do
+
+	// From protocol level 7 on. Trouble is the ID of the message that announced a trouble, both in
+	// that message and in the one that ends it. Members names the hosts of a trouble that has several.
+	Trouble string   `json:"trouble,omitempty"`
+	Members []string `json:"members,omitempty"`
 }
 
 // Delivery is the state of one message for one receiver.

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/theseusd/theseus/cmd/theseusd/config"
+	"github.com/theseusd/theseus/internal/autobackup"
 	"github.com/theseusd/theseus/internal/buildstamp"
 	"github.com/theseusd/theseus/internal/crash"
 	"github.com/theseusd/theseus/internal/logtail"
@@ -90,6 +91,8 @@ func (d *daemon) run(ctx context.Context) error {
 	g.Go(func() error { return d.upgrader.WatchServices(ctx) })
 	g.Go(func() error { return d.upgrader.MakeReceipts(ctx) })
 	g.Go(func() error { return d.upgrader.SendNotifications(ctx) })
+	backups := &autobackup.Runner{Name: d.self.Name, Records: d.store, Cluster: d.node, Files: d.upgrader.Backups, Log: d.log}
+	g.Go(func() error { return backups.Run(ctx) })
 	g.Go(func() error { return d.jobs.Run(ctx) })
 	g.Go(func() error { return d.node.Run(ctx) })
 	g.Go(func() error { return d.api.Run(ctx) })

@@ -86,6 +86,11 @@ func ofData() map[fsm.Op]rule {
 		fsm.OpRestorePut:    by(everyMember()).upTo(likely),
 		fsm.OpRestoreDrop:   by(everyMember()),
 		fsm.OpRestoreCommit: by(user()),
+
+		fsm.OpBackupSchedule:   onlyBy(user()),
+		fsm.OpBackupUnschedule: onlyBy(user()),
+		fsm.OpBackupAttempt:    onlyBy(leader()),
+		fsm.OpProfilesRestore:  onlyBy(user()).upTo(likely),
 	}
 }
 
@@ -116,6 +121,7 @@ func ofUpgrade() map[fsm.Op]rule {
 		fsm.OpReceiptPut:      onlyBy(leader()),
 		fsm.OpNoticePut:       onlyBy(leader()),
 		fsm.OpNoticeClaim:     onlyBy(leader()),
+		fsm.OpTroublesPut:     onlyBy(leader()),
 		fsm.OpNoticeEnd:       by(itself(func(c fsm.NoticeEnd) string { return c.Member })), // it may lead no more
 		fsm.OpUpgradeRevert:   onlyBy(leader()),
 		fsm.OpRollbackBegin:   onlyBy(leader()),

@@ -257,6 +257,10 @@ var audited = sync.OnceValue(func() map[Op]auditedOp {
 		OpJobPace:         in(model.AuditWork, func(c JobPace) string { return fmt.Sprintf("job %s: %s", c.ID, c.Note) }),
 		OpBackupMade:      in(model.AuditWork, func(c BackupMade) string { return "made backup " + c.Backup.Name }),
 		OpRestoreCommit:   in(model.AuditAdmin, func(c RestoreCommit) string { return fmt.Sprintf("restored a backup of %d records", c.Records) }),
+
+		OpBackupSchedule:   in(model.AuditAdmin, wordsOfBackupSchedule),
+		OpBackupUnschedule: in(model.AuditAdmin, func(BackupUnschedule) string { return "removed the backup schedule" }),
+		OpProfilesRestore:  in(model.AuditAdmin, wordsOfProfilesRestore),
 	}
 })
 

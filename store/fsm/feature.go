@@ -30,5 +30,6 @@ func Features() []Feature {
 		{Name: "notifications", What: "messages about upgrades by webhook, mail and chat", Needs: OpNoticePut},
 		{Name: "receipts", What: "signed receipts of upgrades", Needs: OpReceiptPut},
 		{Name: "services", What: "upgrading and restarting adopted services", Needs: OpUpgradePass},
+		{Name: "backup-schedule", What: "scheduled backups with retention", Needs: OpBackupSchedule},
 	}, nextFeatures()...)
 }

@@ -29,6 +29,7 @@ func storedRecords() map[string]reflect.Type {
 		"outbox": reflect.TypeFor[outbox.Box](), "profile": reflect.TypeFor[model.Profile](), "receipt": reflect.TypeFor[ReceiptPut](),
 		"removal": reflect.TypeFor[model.Removal](), "restore": reflect.TypeFor[restoring](), "staging": reflect.TypeFor[model.Staging](),
 		"token": reflect.TypeFor[model.Token](), "upgrade": reflect.TypeFor[model.Upgrade](), "user": reflect.TypeFor[model.User](),
+		"scheduled-backups": reflect.TypeFor[ScheduledBackups](), "troubles": reflect.TypeFor[Troubles](),
 	}
 }
 

@@ -118,6 +118,9 @@ func (c ServiceRestart) gate(cluster model.Cluster) error {
 }
 
 func (c NoticePut) gate(cluster model.Cluster) error {
+	if c.Notice.About.Trouble != "" || len(c.Notice.About.Members) > 0 {
+		return op{level: 7}.gate("a notification about a trouble", cluster)
+	}
 	if c.Notice.About.Service == "" {
 		return nil
 	}

@@ -20,6 +20,7 @@ const (
 	suffix    = ".backup"
 	manual    = "manual-" // what the names of backups begin with, by who asked
 	automatic = "auto-"
+	scheduled = "scheduled-"
 	// automaticKept is how many backups that nobody asked for a member keeps.
 	automaticKept = 10
 )
@@ -27,7 +28,8 @@ const (
 // isBackup reports whether a name is one that a backup may have, which is no way out of the
 // directory either.
 func isBackup(name string) bool {
-	return (strings.HasPrefix(name, manual) || strings.HasPrefix(name, automatic)) && strings.HasSuffix(name, suffix) && filepath.Base(name) == name
+	known := strings.HasPrefix(name, manual) || strings.HasPrefix(name, automatic) || strings.HasPrefix(name, scheduled)
+	return known && strings.HasSuffix(name, suffix) && filepath.Base(name) == name
 }
 
 // files are the backups on this member.

@@ -1,0 +1,58 @@
+package api
+
+import (
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/theseusd/theseus/api/access"
+	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/internal/autobackup"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// backupScheduleRoutes manages the cluster's backup schedule.
+type backupScheduleRoutes struct {
+	records records
+	access  *access.Control
+}
+
+func (a *backupScheduleRoutes) get(http.Header, *http.Request) (int, any, error) {
+	var status model.BackupScheduleStatus
+	err := a.records.View(func(v *fsm.View) (err error) {
+		status, err = autobackup.Status(v, time.Now())
+		return err
+	})
+	return http.StatusOK, status, err
+}
+
+func (a *backupScheduleRoutes) put(h http.Header, r *http.Request) (int, any, error) {
+	asked := model.BackupSchedule{Keep: autobackup.DefaultKeep}
+	if err := rest.ReadStrict(r, &asked); err != nil {
+		return 0, nil, err
+	}
+	schedule, err := autobackup.Normalize(asked)
+	if err != nil {
+		return 0, nil, model.Problemf(model.Refused, "%v", err).About("backups", "schedule")
+	}
+	if err := a.write(r, fsm.OpBackupSchedule, fsm.BackupSchedule{Schedule: schedule, By: rest.User(r)}); err != nil {
+		return 0, nil, err
+	}
+	return a.get(h, r)
+}
+
+func (a *backupScheduleRoutes) delete(_ http.Header, r *http.Request) (int, any, error) {
+	err := a.write(r, fsm.OpBackupUnschedule, fsm.BackupUnschedule{})
+	if errors.Is(err, fsm.ErrNotFound) {
+		err = autobackup.ErrNoSchedule()
+	}
+	return http.StatusOK, rest.Empty{}, err
+}
+
+func (a *backupScheduleRoutes) write(r *http.Request, op fsm.Op, body any) error {
+	if err := requireCommand(a.records, op, "scheduling backups"); err != nil {
+		return err
+	}
+	return a.access.Write(r, op, body)
+}

@@ -1,0 +1,41 @@
+package model
+
+// Types of messages about troubles outside of upgrades, from protocol level 7 on. Each trouble has
+// one type for its start and one for its end.
+const (
+	NoticeMemberDown       = "member.down"
+	NoticeMemberUp         = "member.up"
+	NoticeServiceUnhealthy = "service.unhealthy"
+	NoticeServiceHealthy   = "service.healthy"
+	NoticeServiceDrift     = "service.drift"
+	NoticeServiceDriftOver = "service.drift-over"
+	NoticeBackupFailed     = "backup.failed"
+	NoticeBackupRecovered  = "backup.recovered"
+)
+
+// Trouble is a fault outside of an upgrade that was announced and is not over yet.
+type Trouble struct {
+	ID      string `json:"id"`   // of the message that announced it
+	Type    string `json:"type"` // of that message
+	Service string `json:"service,omitempty"`
+	Since   string `json:"since"` // when it was announced, RFC 3339
+	Text    string `json:"text"`  // of that message
+	// Hosts holds the members that it was announced for. It is empty for a failed backup.
+	Hosts []TroubledHost `json:"hosts,omitempty"`
+}
+
+// TroubledHost is one member's part in a trouble.
+type TroubledHost struct {
+	ID   string `json:"id"`
+	Name string `json:"name"`
+	// Ended is "" while the host is affected, and then "recovered", "removed" or "released".
+	Ended string `json:"ended,omitempty"`
+}
+
+// Resolves returns the ID of the message whose trouble n declares over, or "".
+func (n Notice) Resolves() string {
+	if n.About.Trouble == n.ID {
+		return ""
+	}
+	return n.About.Trouble
+}

@@ -1,0 +1,124 @@
+package fsm
+
+import (
+	"fmt"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// The commands of the backup schedule.
+const (
+	OpBackupSchedule   Op = "backup.schedule"
+	OpBackupUnschedule Op = "backup.unschedule"
+	OpBackupAttempt    Op = "backup.attempt"
+)
+
+// ScheduledBackups is the record of the backup schedule. Last and Kept outlast the schedule, so
+// that a later one continues the retention.
+type ScheduledBackups struct {
+	Schedule *model.BackupSchedule `json:"schedule,omitempty"`
+	By       string                `json:"by,omitempty"`
+	Since    string                `json:"since,omitempty"`
+	Last     *model.Backup         `json:"last,omitempty"`
+	Kept     []string              `json:"kept,omitempty"` // names of the retained backups, newest first
+	Failure  *model.BackupFailure  `json:"failure,omitempty"`
+	Attempts int                   `json:"attempts,omitempty"` // all that were ever recorded
+}
+
+// BackupSchedule sets the schedule.
+type BackupSchedule struct {
+	Schedule model.BackupSchedule `json:"schedule"`
+	By       string               `json:"by"`
+}
+
+// BackupUnschedule removes the schedule.
+type BackupUnschedule struct{}
+
+// BackupAttempt records a scheduled backup, or the failure to make one.
+type BackupAttempt struct {
+	After  int           `json:"after"`            // ScheduledBackups.Attempts when it began
+	Backup *model.Backup `json:"backup,omitempty"` // nil if it failed
+	Member string        `json:"member"`           // name
+	Error  string        `json:"error,omitempty"`
+}
+
+var keyScheduledBackups = []byte("scheduled-backups")
+
+func backupScheduleOps() map[Op]op {
+	return map[Op]op{
+		OpBackupSchedule:   with(scheduleBackups, BackupSchedule{Schedule: model.BackupSchedule{Every: "1d", Keep: 1}}).from(7),
+		OpBackupUnschedule: with(unscheduleBackups, BackupUnschedule{}).from(7),
+		OpBackupAttempt:    with(recordBackupAttempt, BackupAttempt{Error: "sample"}).from(7),
+	}
+}
+
+// ScheduledBackups returns the record of the backup schedule, which is empty if there never was one.
+func (v *View) ScheduledBackups() (ScheduledBackups, error) {
+	s, _, err := get[ScheduledBackups](v.tx, bucketRecords, keyScheduledBackups)
+	return s, err
+}
+
+func changeScheduledBackups(e entry, change func(*ScheduledBackups) error) error {
+	s, err := NewView(e.tx).ScheduledBackups()
+	if err != nil {
+		return err
+	}
+	if err := change(&s); err != nil {
+		return err
+	}
+	return e.put(bucketRecords, keyScheduledBackups, s)
+}
+
+// scheduleBackups keeps Since if the times are unchanged, so that setting the same schedule
+// again does not move an interval.
+func scheduleBackups(e entry, c BackupSchedule) error {
+	if c.Schedule.Keep < 1 {
+		return ErrInvalid
+	}
+	return changeScheduledBackups(e, func(s *ScheduledBackups) error {
+		if old := s.Schedule; old == nil || old.Every != c.Schedule.Every || old.At != c.Schedule.At {
+			s.Since = e.at
+		}
+		s.Schedule, s.By = &c.Schedule, c.By
+		return nil
+	})
+}
+
+func unscheduleBackups(e entry, _ BackupUnschedule) error {
+	return changeScheduledBackups(e, func(s *ScheduledBackups) error {
+		if s.Schedule == nil {
+			return ErrNotFound
+		}
+		s.Schedule, s.By, s.Since, s.Failure = nil, "", "", nil
+		return nil
+	})
+}
+
+// recordBackupAttempt shortens Kept only for a good backup, so retention never drops the last one.
+func recordBackupAttempt(e entry, c BackupAttempt) error {
+	return changeScheduledBackups(e, func(s *ScheduledBackups) error {
+		if s.Schedule == nil || s.Attempts != c.After {
+			return ErrConflict
+		}
+		s.Attempts++
+		if c.Backup != nil {
+			kept := append([]string{c.Backup.Name}, s.Kept...)
+			s.Last, s.Kept, s.Failure = c.Backup, kept[:min(len(kept), s.Schedule.Keep)], nil
+			return nil
+		}
+		if s.Failure == nil {
+			s.Failure = &model.BackupFailure{Since: e.at}
+		}
+		s.Failure.Attempts++
+		s.Failure.At, s.Failure.Member, s.Failure.Error = e.at, c.Member, c.Error
+		return nil
+	})
+}
+
+func wordsOfBackupSchedule(c BackupSchedule) string {
+	when := "every " + c.Schedule.Every
+	if c.Schedule.At != "" {
+		when = "at " + c.Schedule.At
+	}
+	return fmt.Sprintf("scheduled backups %s, keeping %d", when, c.Schedule.Keep)
+}
