@@ -581,6 +581,7 @@ components:
         throttle: {type: integer, minimum: 0, description: "items that migrations move in a second at most; 0: no limit"}
         stall: {type: string, default: 2m, description: "how long a migration may block other writes without progress, before it is paused"}
         healthWait: {type: string, example: 90s, description: "how long a new version of a service may take to become healthy; without it, the manifest's timeout"}
+        maxUnavailable: {type: string, example: "10%", description: "lowers how many instances of a service may be down at once: a number or a percentage; without it, the manifest's max-unavailable"}
     Service:
       type: object
       properties:

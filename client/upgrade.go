@@ -80,6 +80,8 @@ type RunOptions struct {
 	Stall     *time.Duration // how long a migration may block writes without progress; default: the package's, or 2m
 
 	HealthWait *time.Duration // how long a service may take to become healthy; default: its manifest's timeout
+	// MaxUnavailable lowers how many instances of a service may be down at once, such as "2" or "10%".
+	MaxUnavailable string
 }
 
 // Names returns the sorted API names of the options that are set.
@@ -126,6 +128,9 @@ func (o RunOptions) care(said map[string]any) {
 	}
 	if o.NoBackup {
 		said["backup"] = model.BackupNone
+	}
+	if o.MaxUnavailable != "" {
+		said["maxUnavailable"] = o.MaxUnavailable
 	}
 	if o.Mode != "" {
 		said["mode"] = o.Mode

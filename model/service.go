@@ -25,6 +25,9 @@ type ServiceBuild struct {
 	Rollback RollbackRule  `json:"rollback,omitempty"` // default: always within one x.y line, otherwise until-last
 	Timeout  time.Duration `json:"timeout"`            // per step
 
+	// MaxUnavailable is how many instances may be down at once, such as 3 or 25%; default: 1.
+	MaxUnavailable string `json:"max-unavailable,omitempty"`
+
 	// Commands holds the sorted names of the manifest's optional commands, such as backup.
 	Commands []string `json:"commands,omitempty"`
 }
@@ -72,6 +75,8 @@ type Instance struct {
 
 	Timeout  time.Duration `json:"timeout"`            // of the current tree's manifest
 	Commands []string      `json:"commands,omitempty"` // the names of that manifest's commands
+	// MaxUnavailable is that manifest's max-unavailable, for restarts.
+	MaxUnavailable string `json:"max-unavailable,omitempty"`
 	// Issues describes drift, and anything that keeps the member from managing the service.
 	Issues []string `json:"issues,omitempty"`
 }

@@ -169,6 +169,9 @@ type Options struct {
 // become healthy, such as 90s. Without it the manifest's timeout applies.
 const OptionHealthWait = "healthWait"
 
+// OptionMaxUnavailable in Options.More lowers a service's ServiceBuild.MaxUnavailable for one run.
+const OptionMaxUnavailable = "maxUnavailable"
+
 // OnFailureRollback in Options.OnFailure rolls a failed upgrade back automatically.
 const OnFailureRollback = "rollback"
 
@@ -244,6 +247,10 @@ type Upgrade struct {
 	NoReturn       *NoReturn       `json:"no-return,omitempty"` // nil while it can be rolled back
 	Approved       string          `json:"approved,omitempty"`  // who ended the soak or the hold before that point
 	ServiceBackups []ServiceBackup `json:"service-backups,omitempty"`
+
+	// MoreTurns holds the open turns of a wave other than Turn. It is empty while Turn is nil.
+	MoreTurns []Turn `json:"more-turns,omitempty"`
+	Waves     int    `json:"waves,omitempty"` // number of waves granted in this run
 }
 
 // Unstaged is the result of unstaging an upgrade.
@@ -304,14 +311,36 @@ type Canary struct {
 	Nonce  string `json:"nonce"`
 }
 
-// Turn is the lease on being out of service. An upgrade has only one, so the record cannot have two
-// members out at once.
+// Turn is the lease on being out of service. An upgrade has only one at a time, except in a wave of a
+// service that allows more.
 type Turn struct {
 	Member  string `json:"member"`
 	Attempt int    `json:"attempt"`
 	Claimed bool   `json:"claimed"`
 	Boot    string `json:"boot"`           // the process that claimed it
 	Back    bool   `json:"back,omitempty"` // the turn reverts to the previous image
+	Wave    int    `json:"wave,omitempty"` // number of its wave; 0 if hosts go one at a time
+}
+
+// Turns returns every open turn.
+func (u *Upgrade) Turns() []Turn {
+	if u.Turn == nil {
+		return nil
+	}
+	return append([]Turn{*u.Turn}, u.MoreTurns...)
+}
+
+// TurnOf returns a member's open turn, or nil.
+func (u *Upgrade) TurnOf(member string) *Turn {
+	if u.Turn == nil || u.Turn.Member == member {
+		return u.Turn
+	}
+	for i := range u.MoreTurns {
+		if u.MoreTurns[i].Member == member {
+			return &u.MoreTurns[i]
+		}
+	}
+	return nil
 }
 
 // Wait records the elapsed part of a wait, so that a new leader can continue it on its own

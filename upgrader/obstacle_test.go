@@ -210,7 +210,7 @@ func anyOrder(roll draw) []byte {
 		"force":     {true, false},
 		"backup":    {"none", "all"},
 		"soak":      {"1h", "0s", "-1s"},
-		"stall":     {"5m", "0s"}, "healthWait": {"90s"},
+		"stall":     {"5m", "0s"}, "healthWait": {"90s"}, "maxUnavailable": {1, "0%"},
 	}
 	said := map[string]any{}
 	for _, name := range optionNames() {

@@ -11,45 +11,20 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// emptyService has every command, and each of them does next to nothing.
-const emptyService = `name: empty
-version: 1.0.0
-files: {/opt/empty: dist}
-start: "true"
+// empty has every command, and each of them does next to nothing.
+var empty = lab.ShellService{Name: "empty", Fields: `start: "true"
 stop: "true"
 healthy: "true"
 leader: test "$THESEUS_MEMBER" = n1
 safe-to-stop: "true"
 drain: "true"
 undrain: "true"
-running-version: read -r version < "$THESEUS_ROOT/opt/empty/version"; echo $version
-`
+`}
 
-// buildEmpty packs a version of the empty service, with whatever else lies in dist on the first member.
-func buildEmpty(ctx context.Context, c *lab.Cluster, version string) (file string, err error) {
-	m := c.Members[0]
-	err = errors.Join(os.MkdirAll(m.Dir+"/dist", 0o755), os.WriteFile(m.Dir+"/empty.yaml", []byte(emptyService), 0o644),
-		os.WriteFile(m.Dir+"/dist/version", []byte(version+"\n"), 0o644))
-	if file = m.Dir + "/" + version + ".zip"; err == nil {
-		_, err = c.CLI(ctx, m, "package", "build", m.Dir+"/empty.yaml", "--version", version, "-o", file)
-	}
-	return file, err
-}
-
-// withEmpty runs do on a cluster whose hosts have adopted version 1.0.0 of the empty service.
-func (b *bench) withEmpty(ctx context.Context, size int, do func(*lab.Cluster) error) error {
-	return b.withPlan(ctx, lab.Plan{Size: size, Prepare: lab.WithServices}, func(c *lab.Cluster) error {
-		file, err := buildEmpty(ctx, c, "1.0.0")
-		for _, h := range c.Members {
-			dir := h.Root() + "/opt/empty"
-			if err = errors.Join(err, os.MkdirAll(dir, 0o755), os.WriteFile(dir+"/version", []byte("1.0.0\n"), 0o644)); err == nil {
-				_, err = c.CLI(ctx, h, "service", "adopt", file, "--root", h.Root(), "--yes")
-			}
-		}
-		if err == nil {
-			err = c.AwaitService(ctx, "empty", size)
-		}
-		if err != nil {
+// withService runs do on a cluster whose hosts have adopted version 1.0.0 of a service.
+func (b *bench) withService(ctx context.Context, s lab.ShellService, size int, do func(*lab.Cluster) error) error {
+	return b.withPlan(ctx, lab.Plan{Size: size, Voters: members, Prepare: lab.WithServices}, func(c *lab.Cluster) error {
+		if err := s.Adopt(ctx, c); err != nil {
 			return err
 		}
 		return do(c)
@@ -58,10 +33,10 @@ func (b *bench) withEmpty(ctx context.Context, size int, do func(*lab.Cluster) e
 
 // turn measures Theseus's own share of a host's turn, with a service whose commands do nothing.
 func turn(ctx context.Context, b *bench) error {
-	return b.withEmpty(ctx, members, func(c *lab.Cluster) error {
+	return b.withService(ctx, empty, members, func(c *lab.Cluster) error {
 		var turns []time.Duration
 		for round := range serviceRounds {
-			file, err := buildEmpty(ctx, c, fmt.Sprint("1.0.", round+1))
+			file, err := empty.Build(ctx, c, fmt.Sprint("1.0.", round+1))
 			if err != nil {
 				return err
 			}
@@ -83,7 +58,7 @@ func tree(ctx context.Context, b *bench) error {
 	const fileSize = 21 << 10
 	t := table{title: "one member stages, unpacks and switches to a tree"}
 	for _, files := range []int{5000, 50000} {
-		err := b.withEmpty(ctx, 1, func(c *lab.Cluster) error {
+		err := b.withService(ctx, empty, 1, func(c *lab.Cluster) error {
 			for i := range files {
 				dir, content := fmt.Sprint(c.Members[0].Dir, "/dist/", i/500), make([]byte, fileSize)
 				rand.Read(content)
@@ -91,7 +66,7 @@ func tree(ctx context.Context, b *bench) error {
 					return err
 				}
 			}
-			file, err := buildEmpty(ctx, c, "1.0.1")
+			file, err := empty.Build(ctx, c, "1.0.1")
 			if err != nil {
 				return err
 			}
@@ -116,8 +91,8 @@ func tree(ctx context.Context, b *bench) error {
 }
 
 // timeTurns upgrades, and returns the time from the end of the checks to the end of the last turn.
-func timeTurns(ctx context.Context, c *lab.Cluster, file string) (time.Duration, error) {
-	if _, err := c.CLI(ctx, c.Members[0], "system", "upgrade", file, "--probation", "0s", "--soak", "0"); err != nil {
+func timeTurns(ctx context.Context, c *lab.Cluster, file string, flags ...string) (time.Duration, error) {
+	if _, err := c.CLI(ctx, c.Members[0], append([]string{"system", "upgrade", file, "--probation", "0s", "--soak", "0"}, flags...)...); err != nil {
 		return 0, err
 	}
 	s, err := c.UpToDate(ctx, c.Members[0])

@@ -3,7 +3,7 @@
 // an error. A failed measurement is.
 //
 //	bench          everything except scale
-//	bench NAME     one of: service, turn, tree, stage, memory, rollout, hostile, reads, traffic, params, idle, loss, etcd, drain, trial
+//	bench NAME     one of: service, turn, waves, tree, stage, memory, rollout, hostile, reads, traffic, params, idle, loss, etcd, drain, trial
 //	bench scale    how costs grow with the number of members and records
 package main
 
@@ -39,6 +39,7 @@ type measure struct {
 var measures = []measure{
 	{"service", service},
 	{"turn", turn},
+	{"waves", waves},
 	{"tree", tree},
 	{"stage", stage},
 	{"memory", memory},

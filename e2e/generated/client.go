@@ -209,6 +209,9 @@ type RunOptions struct {
 	// Ignore soft findings that are accepted, by name
 	Ignore *[]string `json:"ignore,omitempty"`
 
+	// MaxUnavailable lowers how many instances of a service may be down at once: a number or a percentage; without it, the manifest's max-unavailable
+	MaxUnavailable *string `json:"maxUnavailable,omitempty"`
+
 	// Mode how data is migrated: as part of the upgrade, with nobody else writing meanwhile, or while the cluster serves
 	Mode      *RunOptionsMode      `json:"mode,omitempty"`
 	OnFailure *RunOptionsOnFailure `json:"onFailure,omitempty"`

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -23,6 +24,7 @@ type Plan struct {
 	Bin        string // with the theseusd and theseus that its members start with
 	TrustedKey string // file; empty: unsigned packages are allowed
 	Size       int    // 0: three
+	Voters     int    // the other members are observers; 0: all vote
 	APIPort    int    // of every member; 0: free ones
 	User       *syscall.Credential
 	Env        []string
@@ -73,6 +75,9 @@ func (p Plan) Install(i int) (*Member, error) {
 	if p.TrustedKey != "" {
 		m.Args = []string{"--trusted-key", p.TrustedKey}
 	}
+	if p.Voters > 0 && i >= p.Voters {
+		m.Args = append(m.Args, "--observer")
+	}
 	if err := m.settle(host, p.APIPort); err != nil {
 		return nil, err
 	}
@@ -119,7 +124,7 @@ func (m *Member) Password() (string, error) {
 	return strings.TrimSpace(string(raw)), err
 }
 
-// Join starts m with a join token, and waits until it is a voter and ready.
+// Join starts m with a join token, and waits until it is ready and, unless it is an observer, votes.
 func (c *Cluster) Join(ctx context.Context, m *Member) error {
 	if err := c.Invite(ctx, m); err != nil {
 		return err
@@ -127,7 +132,7 @@ func (c *Cluster) Join(ctx context.Context, m *Member) error {
 	if err := m.Start(); err != nil {
 		return err
 	}
-	if err := m.AwaitReady(ctx); err != nil {
+	if err := m.AwaitReady(ctx); err != nil || slices.Contains(m.Args, "--observer") {
 		return err
 	}
 	return c.AwaitVoter(ctx, m)

@@ -175,6 +175,7 @@ func ofTurn() map[fsm.Op]rule {
 func ofServices() map[fsm.Op]rule {
 	return map[fsm.Op]rule{
 		fsm.OpUpgradePass:    onlyBy(leader()),
+		fsm.OpTurnWave:       onlyBy(leader()).upTo(likely),
 		fsm.OpUpgradeSick:    onlyBy(leader()),
 		fsm.OpUpgradePoint:   by(everyMember()), // any host may be the first to see the new version lead
 		fsm.OpUpgradeApprove: by(user()),

@@ -155,9 +155,7 @@ func without(u model.Upgrade, id string) model.Upgrade {
 		}
 	}
 	u.Members = rest
-	if u.Turn != nil && u.Turn.Member == id {
-		u.Turn = nil
-	}
+	endTurn(&u, id)
 	return u
 }
 

@@ -87,7 +87,9 @@ func (c UpgradeSchedule) gate(cluster model.Cluster) error {
 }
 
 // optionLevels holds the protocol level of each option in Options.More.
-func optionLevels() map[string]int { return map[string]int{model.OptionHealthWait: 7} }
+func optionLevels() map[string]int {
+	return map[string]int{model.OptionHealthWait: 7, model.OptionMaxUnavailable: 7}
+}
 
 // GateOption reports whether a cluster may record an option of Options.More.
 func GateOption(name string, cluster model.Cluster) error {

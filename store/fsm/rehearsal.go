@@ -66,7 +66,7 @@ func (e entry) putUpgrade(key []byte, u model.Upgrade) error {
 // copyOf is u with its own copy of what commands change in place.
 func copyOf(u model.Upgrade) model.Upgrade {
 	u.Members, u.Transcript, u.Impact = slices.Clone(u.Members), slices.Clip(u.Transcript), slices.Clone(u.Impact)
-	u.Events = slices.Clip(u.Events)
+	u.Events, u.MoreTurns = slices.Clip(u.Events), slices.Clone(u.MoreTurns)
 	if u.Turn != nil {
 		turn := *u.Turn
 		u.Turn = &turn

@@ -74,6 +74,7 @@ type ServiceRestart struct {
 func serviceOps() map[Op]op {
 	return map[Op]op{
 		OpUpgradePass:    with(changePass, UpgradePass{ID: "sample"}).from(serviceLevel),
+		OpTurnWave:       with(grantWave, TurnWave{ID: "sample"}).from(serviceLevel),
 		OpUpgradePoint:   with(passPoint, UpgradePoint{ID: "sample"}).from(serviceLevel),
 		OpUpgradeApprove: with(approvePoint, UpgradeApprove{ID: "sample"}).from(serviceLevel),
 		OpUpgradeSick:    with(failSick, UpgradeSick{ID: "sample"}).from(serviceLevel),
@@ -100,7 +101,7 @@ func passPoint(e entry, c UpgradePoint) error {
 		if !u.OfServices() || u.NoReturn != nil {
 			return ErrConflict
 		}
-		if c.Member != "" && (u.Turn == nil || u.Turn.Member != c.Member || u.Stop || u.Rollback != "") {
+		if c.Member != "" && (u.TurnOf(c.Member) == nil || u.Stop || u.Rollback != "") {
 			return ErrConflict
 		}
 		u.NoReturn, u.Rollback = &model.NoReturn{At: e.at, Reason: c.Reason}, ""

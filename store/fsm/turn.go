@@ -102,8 +102,7 @@ func grantTurn(e entry, c TurnRef) error {
 // because its own attempt failed and it runs the new image all the same (S5).
 func grantRollback(e entry, c TurnRef) error {
 	return changeMember(e.about(model.LineStep), c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
-		due := p.Step == model.StepReverting || u.Phase == model.PhaseFailed && p.Step == model.StepFailed
-		if !mayRollBack(e, u) || u.Turn != nil || !due || c.Attempt != p.Attempt+1 {
+		if !mayRollBack(e, u) || u.Turn != nil || !revertDue(u, p) || c.Attempt != p.Attempt+1 {
 			return ErrConflict
 		}
 		p.Attempt, p.Step, p.Since = c.Attempt, model.StepReverting, e.at
@@ -112,13 +111,18 @@ func grantRollback(e entry, c TurnRef) error {
 	})
 }
 
+func revertDue(u *model.Upgrade, p *model.Progress) bool {
+	return p.Step == model.StepReverting || u.Phase == model.PhaseFailed && p.Step == model.StepFailed
+}
+
 // claimTurn is the lease: one member, one attempt, one process.
 func claimTurn(e entry, c TurnClaim) error {
 	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
-		if !hasTurn(u, c.Member, c.Attempt) || u.Turn.Claimed || !mayClaim(e, u) {
+		turn := u.TurnOf(c.Member)
+		if !hasTurn(u, c.Member, c.Attempt) || turn.Claimed || !mayClaim(e, u) {
 			return ErrConflict
 		}
-		u.Turn.Claimed, u.Turn.Boot = true, c.Boot
+		turn.Claimed, turn.Boot = true, c.Boot
 		p.Claimed, p.Settled = e.at, ""
 		p.Step, p.Since, p.Boot, p.Reason = model.StepClaimed, e.at, c.Boot, ""
 		return nil
@@ -154,7 +158,8 @@ func isNewest(e entry, u *model.Upgrade) bool {
 }
 
 func hasTurn(u *model.Upgrade, member string, attempt int) bool {
-	return u.Turn != nil && u.Turn.Member == member && u.Turn.Attempt == attempt
+	turn := u.TurnOf(member)
+	return turn != nil && turn.Attempt == attempt
 }
 
 func stepTurn(e entry, c TurnStep) error {
@@ -168,7 +173,8 @@ func stepTurn(e entry, c TurnStep) error {
 		p.Step, p.Since, p.Boot, p.Reason = c.To, e.at, c.Boot, c.Reason
 		switch c.To {
 		case model.StepWaiting, model.StepReverting, model.StepDone, model.StepFailed, model.StepReverted:
-			u.Turn, p.Settled = nil, e.at
+			endTurn(u, c.Member)
+			p.Settled = e.at
 		}
 		return nil
 	})
@@ -210,10 +216,10 @@ func rememberBuild(e entry, u *model.Upgrade, member, why string) error {
 // withdrawTurn takes back a turn that was not claimed.
 func withdrawTurn(e entry, c TurnRef) error {
 	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
-		if !hasTurn(u, c.Member, c.Attempt) || u.Turn.Claimed {
+		if !hasTurn(u, c.Member, c.Attempt) || u.TurnOf(c.Member).Claimed {
 			return ErrConflict
 		}
-		u.Turn = nil
+		endTurn(u, c.Member)
 		return nil
 	})
 }
@@ -270,7 +276,7 @@ func skipMember(e entry, c UpgradeMember) error {
 func memberReturned(e entry, c UpgradeMember) error {
 	if _, u, err := findUpgrade(e, c.ID); err == nil && u.OfServices() {
 		return changeUpgradeOf(e, c.ID, c.Member, c.Note, func(u *model.Upgrade) error {
-			if u.Phase != model.PhaseFinished || !isNewest(e, u) || u.Turn != nil && u.Turn.Member == c.Member {
+			if u.Phase != model.PhaseFinished || !isNewest(e, u) || u.TurnOf(c.Member) != nil {
 				return ErrConflict
 			}
 			return hostReturned(e, u, c.Member)

@@ -108,6 +108,7 @@ func startUpgrade(e entry, c UpgradeStart) error {
 		u.Options, u.Members, u.Schedule = c.Options, c.Members, nil
 		u.Ended, u.Soaked, u.SoakedAt, u.Asked = "", 0, "", ""
 		u.Impact, u.Pass, u.Approved = nil, "", ""
+		u.MoreTurns, u.Waves = nil, 0
 		if err := endMigration(e, u, false, "the upgrade was started again"); err != nil {
 			return err
 		}

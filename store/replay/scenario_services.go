@@ -34,6 +34,8 @@ func scenarioServices(int) []fsm.Command {
 		begin[0], begin[3], begin[4],
 		fsm.New(fsm.OpUpgradeApprove, fsm.UpgradeApprove{ID: id, Run: 2, By: "admin"}),
 		fsm.New(fsm.OpUpgradePoint, fsm.UpgradePoint{ID: id, Reason: "drill"}),
+		fsm.New(fsm.OpTurnWave, fsm.TurnWave{ID: id, Run: 2, Wave: 1, Pass: name, Members: []string{"n1"}, Note: "wave"}),
+		fsm.New(fsm.OpTurnWithdraw, fsm.TurnRef{ID: id, Member: "n1", Attempt: 1}),
 		fsm.New(fsm.OpUpgradeSkip, fsm.UpgradeMember{ID: id, Member: "n1"}),
 		scenarioMove(id, model.PhaseRolling, model.PhaseVerifying), scenarioMove(id, model.PhaseVerifying, model.PhaseFinished),
 		fsm.New(fsm.OpUpgradeComplete, fsm.UpgradeComplete{ID: id, Without: []string{"n2"}, Note: "completed"}),

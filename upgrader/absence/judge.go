@@ -49,7 +49,7 @@ func (j *Judge) judge(ctx context.Context, p ledger.Picture, name string) (model
 		return model.Absence{}, model.Problemf(model.NotFound, "there is no member %q", name).About("members", name)
 	}
 	away := awayFor(p)
-	if away == m.ID {
+	if up := p.Record(); up != nil && up.TurnOf(m.ID) != nil {
 		return model.Absence{}, model.Problemf(model.Conflict,
 			"%s is being upgraded and restarts automatically: wait until it is done (theseus system upgrade status)", m.Name).About("members", m.Name)
 	}

@@ -72,7 +72,8 @@ func idle(p ledger.Picture) error {
 	return model.Problemf(model.Conflict, "the upgrade to %s is on record (%s) and not completed: complete it, or delete it with `theseus system upgrade unstage`", up.Archive.Title(), up.Status())
 }
 
-// restartOf returns the record of a restart. Its build names the commands that any host has.
+// restartOf returns the record of a restart. Its build names the commands that any host has, and
+// allows waves only if all hosts agree on them.
 func restartOf(p ledger.Picture, service, by string) (*model.Upgrade, error) {
 	var build *model.ServiceBuild
 	for _, m := range p.Members {
@@ -80,8 +81,11 @@ func restartOf(p ledger.Picture, service, by string) (*model.Upgrade, error) {
 		switch {
 		case in == nil:
 		case build == nil:
-			build = &model.ServiceBuild{Name: service, Version: in.Version, Timeout: in.Timeout, Commands: slices.Clone(in.Commands)}
+			build = &model.ServiceBuild{Name: service, Version: in.Version, Timeout: in.Timeout, Commands: slices.Clone(in.Commands), MaxUnavailable: in.MaxUnavailable}
 		default:
+			if in.MaxUnavailable != build.MaxUnavailable {
+				build.MaxUnavailable = ""
+			}
 			build.Timeout = max(build.Timeout, in.Timeout)
 			build.Commands = slices.Compact(slices.Sorted(slices.Values(append(build.Commands, in.Commands...))))
 			if manifest.Lower(in.Version, build.Version) {

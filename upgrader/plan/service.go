@@ -26,6 +26,11 @@ func ofServices(p ledger.Picture, past []model.Upgrade) model.Plan {
 			continue
 		}
 		what := fmt.Sprintf("%s restarts on %s, one at a time", b.Name, model.Counted(len(hosts), "host"))
+		turns := slices.Collect(maps.Keys(hosts))
+		if limit := pass.MaxUnavailable(up, b.Name); limit > 1 {
+			what = fmt.Sprintf("%s restarts on %s: one first, then waves of up to %d", b.Name, model.Counted(len(hosts), "host"), limit)
+			turns = turns[:1+(len(hosts)-1+limit-1)/limit] // one host stands for each wave
+		}
 		if pass.Has(up, b.Name, manifest.Leader) {
 			what += ", the leader last"
 			if !pass.Has(up, b.Name, manifest.HandOver) {
@@ -36,7 +41,7 @@ func ofServices(p ledger.Picture, past []model.Upgrade) model.Plan {
 			plan.Warn = append(plan.Warn, point+"; the soak comes before that step")
 		}
 		plan.Hops = append(plan.Hops, model.Hop{From: view.From, To: b.Version, Rule: "manifest", Reason: what, Known: fromStaged, Backup: pass.Has(up, b.Name, manifest.Backup)})
-		takes := report.PassTime(past, b.Name, slices.Collect(maps.Keys(hosts)), start.Defaults().Probation)
+		takes := report.PassTime(past, b.Name, turns, start.Defaults().Probation)
 		plan.Steps = append(plan.Steps, model.PlanStep{Step: string(model.PhaseRolling), What: what, Takes: text(takes)})
 	}
 	return plan

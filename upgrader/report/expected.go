@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -138,7 +139,11 @@ func EndOfRollout(up *model.Upgrade, past []model.Upgrade, now time.Time) string
 	end := stepBegan(up).Add(first + probation + later)
 	earliest := now.Add(probation + later) // a turn that is late still has all of its probation to come
 	if rows[0].Step == model.StepProbation {
-		end = timeOf(waitBegan(up)).Add(probation + later)
+		began := waitBegan(up)
+		if up.Turn.Wave > 0 {
+			began = rows[0].Since
+		}
+		end = timeOf(began).Add(probation + later)
 		earliest = now.Add(later)
 	}
 	if !end.After(now) {
@@ -156,14 +161,23 @@ func waitsAtPoint(up *model.Upgrade) bool {
 	return ahead && (up.Options.Hold || up.Soaked < up.Options.Soak)
 }
 
-// turnsLeft returns the members whose turn is not over, beginning with the one that has it.
+// turnsLeft returns the members whose turn is not over, beginning with the one that has it. One
+// host stands for each wave.
 func turnsLeft(up *model.Upgrade) (rows []model.Progress) {
+	if row := rollout.TurnOf(up); row != nil {
+		rows = append(rows, *row)
+	}
+	waiting := map[string][]model.Progress{}
+	var services []string
 	for _, row := range up.Members {
-		switch {
-		case up.Turn != nil && up.Turn.Member == row.ID && row.Service == up.Pass:
-			rows = slices.Insert(rows, 0, row)
-		case row.Step == model.StepWaiting, row.Step == model.StepReverting:
-			rows = append(rows, row)
+		holds := row.Service == up.Pass && up.TurnOf(row.ID) != nil
+		if !holds && (row.Step == model.StepWaiting || row.Step == model.StepReverting) {
+			waiting[row.Service], services = append(waiting[row.Service], row), append(services, row.Service)
+		}
+	}
+	for _, service := range slices.Compact(services) {
+		for wave := range slices.Chunk(waiting[service], pass.MaxUnavailable(up, service)) {
+			rows = append(rows, wave[0])
 		}
 	}
 	return rows
@@ -181,8 +195,8 @@ func ExpectedEnd(p model.Profile) time.Time {
 // takes part cannot do its part.
 func Blocked(p ledger.Picture) bool {
 	for id := range p.Unable {
-		row, turn := p.Upgrade.Member(id), p.Upgrade.Turn
-		if row != nil && rollout.Included(*row) && (turn == nil || !turn.Claimed || turn.Member != id) {
+		row, turn := p.Upgrade.Member(id), p.Upgrade.TurnOf(id)
+		if row != nil && rollout.Included(*row) && (turn == nil || !turn.Claimed) {
 			return true
 		}
 	}

@@ -108,7 +108,7 @@ func (f *Figures) add(row model.Progress, m model.Member, up *model.Upgrade) {
 	one.Reverted = row.Service == "" && row.Step == model.StepReverted && row.Attempt > 0 || m.Verdict != nil && m.Verdict.Upgrade == up.ID
 	began, ended := timeOf(row.Claimed), timeOf(row.Settled)
 	switch {
-	case up.Turn != nil && up.Turn.Claimed && up.Turn.Member == row.ID:
+	case up.TurnOf(row.ID) != nil && up.TurnOf(row.ID).Claimed:
 		one.Turn = began
 	case !began.IsZero() && !ended.IsZero():
 		one.Took = max(0, ended.Sub(began)) // two clocks may have written them

@@ -124,8 +124,13 @@ func turnVersion(up *model.Upgrade, row *model.Progress) string {
 func rollingServiceFor(p ledger.Picture) string {
 	up := p.Upgrade
 	row := rollout.TurnOf(up)
-	if row == nil {
+	switch limit := pass.MaxUnavailable(up, up.Pass); {
+	case row == nil && limit > 1:
+		return fmt.Sprintf("the next wave, with at most %d instances down", limit)
+	case row == nil:
 		return "every instance to be healthy before the next one restarts"
+	case len(up.MoreTurns) > 0:
+		return waveText(p) + " to end"
 	}
 	name := p.Members[row.ID].Name
 	switch row.Step {
@@ -137,6 +142,15 @@ func rollingServiceFor(p ledger.Picture) string {
 		return fmt.Sprintf("%s to stop on %s, and %s to start and be healthy%s", row.Service, name, turnVersion(up, row), stepLimit(up, row.Service))
 	}
 	return fmt.Sprintf("%s to be ready to stop on %s", row.Service, name)
+}
+
+// waveText names the open wave and its hosts that have not finished.
+func waveText(p ledger.Picture) string {
+	var ids []string
+	for _, t := range p.Upgrade.Turns() {
+		ids = append(ids, t.Member)
+	}
+	return fmt.Sprintf("wave %d of %s (%s)", p.Upgrade.Turn.Wave, p.Upgrade.Pass, rollout.Names(ids, p.Members))
 }
 
 // stepLimit names the manifest's timeout, which ends a step long before the turn's deadline.

@@ -34,6 +34,8 @@ func working(p ledger.Picture) (api, state string) {
 		return "", whole + "between two members"
 	case why != "":
 		return p.Members[row.ID].API, whole + why
+	case len(up.MoreTurns) > 0:
+		return p.Members[row.ID].API, whole + waveText(p)
 	}
 	m := p.Members[row.ID]
 	what := map[model.Step]string{
@@ -155,7 +157,7 @@ func workingFor(p ledger.Picture) *WaitingFor {
 	}
 	if up.Phase != model.PhaseMigrating && (row != nil || up.Options.Window == "" || schedule.Open(up.Options, time.Now())) {
 		w.Until, w.Then = until(p, row, w.Since)
-		w.Timeout = w.Until != "" && (row == nil || row.Step != model.StepProbation)
+		w.Timeout = w.Until != "" && !onProbation(up, row)
 	}
 	return w
 }
@@ -212,7 +214,10 @@ func until(p ledger.Picture, row *model.Progress, since string) (at, then string
 	if err != nil {
 		return "", ""
 	}
-	if row != nil && row.Step == model.StepProbation {
+	if onProbation(up, row) {
+		if up.Turn.Wave > 0 { // the wait is that of the whole wave
+			began = timeOf(row.Since)
+		}
 		return stampOf(began.Add(up.Options.Probation)), "the member is " + string(settledStep(up.Turn))
 	}
 	switch {
@@ -224,6 +229,11 @@ func until(p ledger.Picture, row *model.Progress, since string) (at, then string
 		then = "the upgrade fails if it is still waiting; it can be started again"
 	}
 	return stampOf(began.Add(rollout.Limit(up))), then
+}
+
+// onProbation reports whether the only open turn is on probation. row is its holder, or nil.
+func onProbation(up *model.Upgrade, row *model.Progress) bool {
+	return row != nil && row.Step == model.StepProbation && len(up.MoreTurns) == 0
 }
 
 func settledStep(t *model.Turn) model.Step {

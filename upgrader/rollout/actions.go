@@ -132,7 +132,7 @@ func (v Situation) failure() string {
 // would result.
 func (v Situation) missing() (why []string) {
 	if v.U.OfServices() {
-		return []string{"no host could get the turn within " + Span(Limit(v.U)) + ": " + v.objection(v.waiting().ID)}
+		return []string{"no host could get the turn within " + Span(Limit(v.U)) + ": " + v.obstacle()}
 	}
 	if short := v.short(); short != "" {
 		return []string{short}

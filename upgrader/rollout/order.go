@@ -101,7 +101,7 @@ func aloneWaits(v Situation) bool { return selfWaits(v) && len(v.Voters) == 1 }
 // already out of service and could not take its own.
 func otherMayGo(v Situation) bool {
 	if v.U.OfServices() {
-		return otherWaits(v) && v.objection(v.waiting().ID) == ""
+		return otherWaits(v) && !v.inWaves() && v.obstacle() == ""
 	}
 	return otherWaits(v) && len(v.silent()) == 0 && len(v.Apart) == 0 && v.short() == ""
 }

@@ -20,6 +20,7 @@ func ordinaryPhases() []phaseRow {
 		{in(model.PhaseRolling), leader, "the first member is done, and its canary test is pending", unproven, do(Prove), ""},
 		{in(model.PhaseRolling), leader, "the hold-after count is reached", holdDue, hold, ""},
 		{in(model.PhaseRolling), leader, "service: another 5% of the soak before the point of no return has passed", soakDue, recordSoak, ""},
+		{in(model.PhaseRolling), leader, "service: hosts wait, and max-unavailable allows a wave", waveMayGo, grantWave, ""},
 		{in(model.PhaseRolling), leader, "another member waits, all are healthy, and their records agree", otherMayGo, grant, ""},
 		{in(model.PhaseRolling), leader, "another member waits", otherWaits, do(Survey), ""},
 		{in(model.PhaseRolling), leader, "only the leader waits, and it is the only voter", aloneWaits, grant, ""},
@@ -115,17 +116,20 @@ func (v Situation) first() string {
 	return ""
 }
 
-// holdDue reports whether Options.HoldAfter is reached. Only members upgraded in this run count:
-// the others say nothing about it.
-func holdDue(v Situation) bool {
-	through := 0
+// upgraded counts the members that were upgraded in this run. The others say nothing about it.
+func (v Situation) upgraded() (n int) {
 	for _, p := range v.U.Members {
 		if p.Step == model.StepDone && p.Attempt > p.Before {
-			through++
+			n++
 		}
 	}
+	return n
+}
+
+// holdDue reports whether Options.HoldAfter is reached.
+func holdDue(v Situation) bool {
 	after := v.U.Options.HoldAfter
-	return after > 0 && through >= after && v.U.Held != v.U.Runs && v.turn == nil && !Called(v) && v.any(v.YetToGo)
+	return after > 0 && v.upgraded() >= after && v.U.Held != v.U.Runs && v.turn == nil && !Called(v) && v.any(v.YetToGo)
 }
 
 // allDone reports whether every participant has finished and no turn is open.

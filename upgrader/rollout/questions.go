@@ -13,8 +13,8 @@ import (
 // "". For a service it returns the objection to stopping the next host.
 func TooFew(u *model.Upgrade, s Observed) string {
 	v := Look(u, s)
-	if next := v.waiting(); u.OfServices() && next != nil {
-		return v.objection(next.ID)
+	if u.OfServices() && v.waiting() != nil {
+		return v.obstacle()
 	}
 	short := v.short()
 	if short == "" {
@@ -73,7 +73,7 @@ func Proving(u *model.Upgrade) string {
 	return ""
 }
 
-// Awaited returns the IDs of the members that the upgrade waits for: the turn's holder, or those
+// Awaited returns the IDs of the members that the upgrade waits for: the holders of turns, or those
 // with a pending trial run or verification.
 func Awaited(u *model.Upgrade) map[string]bool {
 	ids := map[string]bool{}
@@ -84,8 +84,8 @@ func Awaited(u *model.Upgrade) map[string]bool {
 			ids[p.ID] = true
 		}
 	}
-	if u.Turn != nil {
-		ids[u.Turn.Member] = true
+	for _, t := range u.Turns() {
+		ids[t.Member] = true
 	}
 	return ids
 }

@@ -16,6 +16,7 @@ func rollbackPhases() []phaseRow {
 		{in(model.PhaseReverting), leader, "no turn was granted in time", stranded, endBack, model.PhaseFailed},
 		{in(model.PhaseReverting), leader, "all members are reverted", allBack, endBack, model.PhaseFailed},
 
+		{backwards(), leader, "service: hosts wait to revert, and max-unavailable allows a wave", waveMayGo, grantWave, ""},
 		{backwards(), leader, "another member waits to revert, and all are healthy", otherMayGo, grantBack, ""},
 		{backwards(), leader, "another member waits to revert", otherWaits, do(Survey), ""},
 		{backwards(), leader, "only the leader waits to revert, and it is the only voter", aloneWaits, grantBack, ""},

@@ -1,7 +1,6 @@
 package rollout
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,43 +10,52 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// nextHost returns the next host of the current pass, based on the last survey: unhealthy instances
-// first, then the others by name, and the service's leader last. A rollback takes the others in the
-// reverse order of their turns.
-
-func (v Situation) nextHost() *model.Progress {
-	rank := func(p *model.Progress) int {
-		switch healthy, up := v.Answered[p.ID]; {
-		case up && !healthy:
-			return 0
-		case slices.Contains(v.Leaders, p.ID):
-			return 2
-		}
-		return 1
-	}
-	var rows []*model.Progress
-	for i, p := range v.U.Members {
-		if v.YetToGo(p) {
-			rows = append(rows, &v.U.Members[i])
-		}
-	}
-	if len(rows) == 0 || v.U.Pass == "" {
+// hostsToGo returns the waiting hosts of the current pass in order, based on the last survey:
+// unhealthy instances first, then the others by name, and the service's leader last. A rollback takes
+// the others in the reverse order of their turns.
+func (v Situation) hostsToGo() []*model.Progress {
+	if v.U.Pass == "" {
 		return nil
 	}
-	return slices.MinFunc(rows, func(a, b *model.Progress) int {
-		if slices.Contains(backwards(), v.U.Phase) {
-			return cmp.Or(rank(a)-rank(b), strings.Compare(b.Claimed, a.Claimed))
+	var unhealthy, others, leaders []*model.Progress
+	for i := range v.U.Members {
+		p := &v.U.Members[i]
+		switch healthy, up := v.Answered[p.ID]; {
+		case !v.YetToGo(*p):
+		case up && !healthy:
+			unhealthy = append(unhealthy, p)
+		case slices.Contains(v.Leaders, p.ID):
+			leaders = append(leaders, p)
+		default:
+			others = append(others, p)
 		}
-		return rank(a) - rank(b)
-	})
+	}
+	if slices.Contains(backwards(), v.U.Phase) {
+		for _, group := range [][]*model.Progress{unhealthy, others, leaders} {
+			slices.SortStableFunc(group, func(a, b *model.Progress) int { return strings.Compare(b.Claimed, a.Claimed) })
+		}
+	}
+	return slices.Concat(unhealthy, others, leaders)
+}
+
+// nextHost returns the first of hostsToGo, or nil.
+func (v Situation) nextHost() *model.Progress {
+	if hosts := v.hostsToGo(); len(hosts) > 0 {
+		return hosts[0]
+	}
+	return nil
+}
+
+// cures reports whether a host's instance is unhealthy, and its turn may be the cure.
+func (v Situation) cures(id string) bool {
+	healthy, up := v.Answered[id]
+	return up && !healthy && (v.goesBack(id) || v.U.Phase == model.PhaseFinished || pass.AcceptsUnhealthy(v.U))
 }
 
 // objection returns why a host's instance may not be stopped now, or "". Stopping an already
 // unhealthy instance costs nothing, so the other hosts do not matter if the turn may cure it.
 func (v Situation) objection(id string) string {
-	healthy, up := v.Answered[id]
-	mayCure := v.goesBack(id) || v.U.Phase == model.PhaseFinished || pass.AcceptsUnhealthy(v.U)
-	if up && !healthy && mayCure {
+	if v.cures(id) {
 		return ""
 	}
 	var why []string
@@ -82,6 +90,9 @@ func (v Situation) unwell(id string) string {
 // It returns "" if the holder may stop its instance.
 func Objection(u *model.Upgrade, s Observed) string {
 	v := Look(u, s)
+	if v.inWaves() {
+		return v.waveObjection()
+	}
 	othersWait := v.any(func(p model.Progress) bool { return p.ID != v.Me && v.YetToGo(p) })
 	if slices.Contains(v.Leaders, v.Me) && v.Answered[v.Me] && othersWait {
 		return "it leads " + v.U.Pass + " by now, and goes last"

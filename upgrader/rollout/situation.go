@@ -54,7 +54,7 @@ type Healthy struct {
 type Situation struct {
 	Observed
 	U    *model.Upgrade
-	turn *model.Turn     // nil if no turn is open
+	turn *model.Turn     // nil if no turn is open; in a wave this member's own turn, if it has one
 	p    *model.Progress // the holder's row
 	step model.Step      // the holder's step; "" without a turn
 
@@ -68,6 +68,9 @@ func Look(u *model.Upgrade, s Observed) Situation {
 	v := Situation{Observed: s, U: u, turn: u.Turn, whole: u, hosts: s.Members}
 	if u.OfServices() {
 		v.U, v.Members = pass.View(u, s.Members, u.Pass)
+	}
+	if own := u.TurnOf(s.Me); own != nil {
+		v.turn = own
 	}
 	if v.turn != nil {
 		v.p = v.U.Member(v.turn.Member)
@@ -99,8 +102,8 @@ func (v Situation) image(id string) string { return v.U.Archive.Images[v.Members
 // goesBack reports whether a member's target is its original image, by the direction of its turn or
 // else by the phase.
 func (v Situation) goesBack(id string) bool {
-	if v.turn != nil && v.turn.Member == id {
-		return v.turn.Back
+	if turn := v.U.TurnOf(id); turn != nil {
+		return turn.Back
 	}
 	return slices.Contains(backwards(), v.U.Phase)
 }
@@ -119,11 +122,20 @@ func (v Situation) Aim(id string) string {
 // atTarget reports whether a member reports its target image and, on the way forward, the package's
 // version.
 func (v Situation) atTarget(id string) bool {
-	m := v.Members[id]
 	if !v.goesBack(id) {
+		return v.U.Archive.RunsOn(v.Members[id])
+	}
+	p := v.U.Member(id)
+	return p != nil && v.arrivedAt(*p)
+}
+
+// arrivedAt is atTarget for a row of the current pass, without a search for it.
+func (v Situation) arrivedAt(p model.Progress) bool {
+	m := v.Members[p.ID]
+	if !v.goesBack(p.ID) {
 		return v.U.Archive.RunsOn(m)
 	}
-	return m.Image != "" && m.Image == v.Aim(id)
+	return m.Image != "" && m.Image == p.Image
 }
 
 // Called reports whether a stop, pause or rollback was requested.

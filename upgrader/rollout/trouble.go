@@ -45,6 +45,7 @@ func latePhases() []phaseRow {
 		{in(model.PhaseFinished), member, "it missed the upgrade and has returned", behind, back, ""},
 		{in(model.PhaseFinished), leader, "a member marked done runs the old binary", contradicted, correct, ""},
 		{in(model.PhaseFinished), leader, "a waiting member already runs the new binary", already, skip, ""},
+		{in(model.PhaseFinished), leader, "service: late hosts wait, and max-unavailable allows a wave", waveMayGo, grantWave, ""},
 		{in(model.PhaseFinished), leader, "a late member waits, and all are healthy", otherMayGo, grant, ""},
 		{in(model.PhaseFinished), leader, "a late member waits", otherWaits, do(Survey), ""},
 		{in(model.PhaseFinished), leader, "only the leader is behind, and it is the only voter", aloneWaits, grant, ""},
@@ -55,6 +56,7 @@ func latePhases() []phaseRow {
 func urgentSteps() []stepRow {
 	granted := []model.Step{model.StepWaiting, model.StepReverting}
 	return []stepRow{
+		{wholeTurn(), leader, "service: the time limit has passed", ofService(overdue), giveUp, model.StepFailed}, // the leader may be the holder
 		{append(beforeSwap(), model.StepWaiting), holder, "theseusd: its new binary reports a different version than the package", ofDaemon(mislabelled), denounce, model.StepFailed},
 		{on(model.StepWaiting), holder, "its trial run is pending", untried, do(Check), ""},
 		{on(model.StepWaiting), holder, "its trial run found a problem", unfit, giveUp, model.StepFailed},
@@ -68,10 +70,14 @@ func urgentSteps() []stepRow {
 }
 
 func lateSteps() []stepRow {
-	whole := append(beforeSwap(), model.StepWaiting, model.StepReverting, model.StepProbation)
 	return []stepRow{
-		{whole, leader, "the time limit has passed", overdue, giveUp, model.StepFailed},
+		{wholeTurn(), leader, "theseusd: the time limit has passed", ofDaemon(overdue), giveUp, model.StepFailed},
 	}
+}
+
+// wholeTurn returns every step that the holder of a turn can be in.
+func wholeTurn() []model.Step {
+	return append(beforeSwap(), model.StepWaiting, model.StepReverting, model.StepProbation)
 }
 
 // mislabelled reports whether this member runs the package's image under a different version than
@@ -165,7 +171,7 @@ func (v Situation) contradictory() *model.Progress {
 		if v.U.Phase == model.PhaseReverting || v.U.Back == model.BackDone {
 			said, other = p.Step == model.StepReverted, v.image(p.ID)
 		}
-		if said && other != "" && v.Members[p.ID].Image == other && !v.atTarget(p.ID) {
+		if said && other != "" && v.Members[p.ID].Image == other && !v.arrivedAt(p) {
 			return &v.U.Members[i]
 		}
 	}
@@ -209,7 +215,7 @@ func already(v Situation) bool {
 // alreadyThere returns the first waiting member that runs its target, or nil.
 func (v Situation) alreadyThere() *model.Progress {
 	for i, p := range v.U.Members {
-		if v.YetToGo(p) && v.atTarget(p.ID) {
+		if v.YetToGo(p) && v.arrivedAt(p) {
 			return &v.U.Members[i]
 		}
 	}

@@ -43,7 +43,7 @@ func timeouts(u *model.Upgrade) (sum time.Duration) {
 	return sum
 }
 
-// TurnOf returns the row of the member that has the turn, or nil.
+// TurnOf returns the row of the member that has the turn, or nil. In a wave it is the first one.
 func TurnOf(u *model.Upgrade) *model.Progress {
 	if u.Turn == nil {
 		return nil
@@ -57,6 +57,8 @@ func TurnOf(u *model.Upgrade) *model.Progress {
 func WaitKey(u *model.Upgrade, open bool) string {
 	p := TurnOf(u)
 	switch {
+	case p != nil && u.Turn.Wave > 0: // one deadline for all of its turns
+		return fmt.Sprintf("wave %d", u.Turn.Wave)
 	case p != nil && p.Service != "":
 		return fmt.Sprintf("turn of %s, attempt %d, %s", p.Key(), p.Attempt, p.Step)
 	case HeldAtPoint(u):

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
@@ -49,6 +50,9 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 	if _, given := o.More[model.OptionHealthWait]; given && !p.Upgrade.OfServices() {
 		add(model.OptionHealthWait, "it is for services, and this is an upgrade of theseusd", "use --deadline")
 	}
+	if why := raisesLimit(p, o.More[model.OptionMaxUnavailable]); why != "" {
+		add(model.OptionMaxUnavailable, why, "leave it out")
+	}
 	if p.Upgrade.Archive.Restart && o.OnFailure == model.OnFailureRollback {
 		add("onFailure", "a restart changes no files", "leave it out")
 	}
@@ -86,4 +90,27 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 		add("holdAfter", model.Counted(toGo, "member")+" to upgrade in all, so the pause would come after the last one", remedy)
 	}
 	return found
+}
+
+// raisesLimit returns why a value of the option maxUnavailable applies to no service, or "". The
+// option can only lower the limit of a manifest.
+func raisesLimit(p ledger.Picture, value string) (why string) {
+	if value == "" {
+		return ""
+	}
+	why = "it is for services, and theseusd is upgraded one member at a time"
+	for _, b := range p.Upgrade.Archive.Services {
+		hosts := 0
+		for _, m := range p.Members {
+			if m.Instance(b.Name) != nil {
+				hosts++
+			}
+		}
+		allowed := manifest.Unavailable(b.MaxUnavailable, hosts)
+		if manifest.Unavailable(value, hosts) <= allowed {
+			return ""
+		}
+		why = fmt.Sprintf("it can only lower the limit, and the manifest of %s allows %d of %s to be down", b.Name, allowed, model.Counted(hosts, "host"))
+	}
+	return why
 }

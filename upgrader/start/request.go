@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/strictjson"
 	"github.com/theseusd/theseus/internal/timetext"
 	"github.com/theseusd/theseus/model"
@@ -36,6 +37,8 @@ type Body struct {
 	Backup    string   `json:"backup"`
 
 	HealthWait *string `json:"healthWait"`
+	// MaxUnavailable is a number, or a string such as "3" or "25%".
+	MaxUnavailable json.RawMessage `json:"maxUnavailable"`
 }
 
 // Request is a parsed start request, not yet checked against the cluster.
@@ -146,11 +149,24 @@ func (r Body) soaks(o *model.Options) error {
 
 // more parses the options that are stored in Options.More.
 func (r Body) more(o *model.Options) error {
+	more := map[string]string{}
 	var wait time.Duration
-	if err := duration(model.OptionHealthWait, r.HealthWait, time.Second, &wait); err != nil || wait == 0 {
+	if err := duration(model.OptionHealthWait, r.HealthWait, time.Second, &wait); err != nil {
 		return err
 	}
-	o.More = map[string]string{model.OptionHealthWait: rollout.Span(wait)}
+	if wait != 0 {
+		more[model.OptionHealthWait] = rollout.Span(wait)
+	}
+	if text := string(r.MaxUnavailable); text != "" && text != "null" {
+		text = strings.Trim(text, `"`)
+		if why := manifest.WrongUnavailable(text); why != "" {
+			return model.Problemf(model.Malformed, "run option %s: %s", model.OptionMaxUnavailable, why)
+		}
+		more[model.OptionMaxUnavailable] = text
+	}
+	if len(more) > 0 {
+		o.More = more
+	}
 	return nil
 }
 

@@ -347,6 +347,7 @@ func serviceRows(w io.Writer, s model.ServiceBuild) {
 	table.Row(w, "  from", cmp.Or(s.From, "the same x.y line"))
 	table.Row(w, "  rollback", cmp.Or(string(s.Rollback), "always within one x.y line, else until-last"))
 	table.Row(w, "  timeout", s.Timeout.String())
+	table.Optional(w, "  max-unavailable", s.MaxUnavailable)
 	table.Optional(w, "  commands", strings.Join(s.Commands, ", "))
 }
 

@@ -78,22 +78,22 @@ func New(c Config) *Agent {
 	return a
 }
 
-// turnKey names the open turn of an upgrade.
-func turnKey(up *model.Upgrade) string {
-	return fmt.Sprintf("%s/%s/%d", up.ID, up.Pass, up.Turn.Attempt)
+// turnKey names this member's open turn.
+func (a *Agent) turnKey(up *model.Upgrade) string {
+	return fmt.Sprintf("%s/%s/%d", up.ID, up.Pass, up.TurnOf(a.Self.ID).Attempt)
 }
 
-// hasTurn reports whether this member holds the turn in an upgrade of services. up may be nil.
+// hasTurn reports whether this member holds a turn in an upgrade of services. up may be nil.
 func (a *Agent) hasTurn(up *model.Upgrade) bool {
-	return up.OfServices() && up.Turn != nil && up.Turn.Member == a.Self.ID
+	return up.OfServices() && up.TurnOf(a.Self.ID) != nil
 }
 
 // Prepared implements drive.Subject.
 func (a *Agent) Prepared(up *model.Upgrade) int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.hasTurn(up) && a.prepared == turnKey(up) {
-		return up.Turn.Attempt
+	if a.hasTurn(up) && a.prepared == a.turnKey(up) {
+		return up.TurnOf(a.Self.ID).Attempt
 	}
 	return 0
 }

@@ -45,7 +45,7 @@ func (t *turn) prepare(ctx context.Context) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.prepared = turnKey(t.Upgrade)
+	t.prepared = t.turnKey(t.Upgrade)
 	return nil
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/drive"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -66,20 +67,9 @@ func (t *turn) awaitHealth(ctx context.Context, image string) (failure string, e
 // whether a failure is that of this instance.
 func (t *turn) probation(ctx context.Context, image string, others bool) (failure string, own bool, err error) {
 	look := func() (string, bool, error) {
-		if !others {
-			r, err := t.probe(ctx, t.build.Name)
-			own = true
-			return r.fault(image), false, err
-		}
-		now := t.Agent.survey(ctx, t.Members, t.build.Name)
-		if err := now.silent[t.Self.ID]; err != nil {
-			return "", false, err
-		}
-		why := now.of[t.Self.ID].fault(image)
-		if own = why != ""; !own {
-			why = t.unhealthyOther(now)
-		}
-		return why, false, nil
+		why, ofOwn, err := t.look(ctx, image, others)
+		own = ofOwn
+		return why, false, err
 	}
 	why, err := t.await(ctx, t.healthWait(), t.build.Name+" to become healthy", look)
 	if why != "" || err != nil {
@@ -98,14 +88,49 @@ func (t *turn) probation(ctx context.Context, image string, others bool) (failur
 	return "", false, nil
 }
 
-// unhealthyOther names an instance on another host that is unhealthy, unless the run has accepted
-// that. A member that does not answer says nothing about its instance; the next turn waits for it.
-func (t *turn) unhealthyOther(now answers) string {
-	accepted := pass.AcceptsUnhealthy(t.Upgrade) || t.Upgrade.Phase == model.PhaseFinished
-	for _, row := range t.Upgrade.Members {
+// look is one probe of a probation. In a wave the other hosts are judged by their reports, because
+// a survey by every holder would cost the square of the hosts.
+func (t *turn) look(ctx context.Context, image string, others bool) (why string, own bool, err error) {
+	if others && t.Upgrade.Turn.Wave == 0 {
+		now := t.Agent.survey(ctx, t.Members, t.build.Name)
+		if err := now.silent[t.Self.ID]; err != nil {
+			return "", false, err
+		}
+		if why := now.of[t.Self.ID].fault(image); why != "" {
+			return why, true, nil
+		}
+		return t.unhealthyOthers(t.Upgrade, now.Survey), false, nil
+	}
+	r, err := t.probe(ctx, t.build.Name)
+	if why := r.fault(image); why != "" || err != nil || !others {
+		return why, true, err
+	}
+	p, err := t.ledger.Look()
+	if err != nil || p.ByID(t.Upgrade.ID) == nil {
+		return "", false, err
+	}
+	reported := drive.Survey{Healthy: map[string]bool{}, Reasons: map[string]string{}}
+	for id, m := range p.Members {
+		if in := m.Instance(t.build.Name); in != nil {
+			reported.Healthy[id], reported.Reasons[id] = in.Healthy, in.Reason
+		}
+	}
+	return t.unhealthyOthers(p.ByID(t.Upgrade.ID), reported), false, nil
+}
+
+// unhealthyOthers names an unhealthy instance on a host without a turn, if such instances use up
+// max-unavailable and the run has not accepted them. A member that does not answer says nothing about
+// its instance; the next turn waits for it.
+func (t *turn) unhealthyOthers(up *model.Upgrade, now drive.Survey) string {
+	accepted := pass.AcceptsUnhealthy(up) || up.Phase == model.PhaseFinished
+	spare := pass.MaxUnavailable(up, t.build.Name)
+	for _, row := range up.Members {
 		healthy, answered := now.Healthy[row.ID]
 		exempt := !rollout.Included(row) || accepted && !rollout.Finished(row)
-		if row.Service == t.build.Name && row.ID != t.Self.ID && answered && !healthy && !exempt {
+		if row.Service != t.build.Name || !answered || healthy || exempt || up.TurnOf(row.ID) != nil {
+			continue
+		}
+		if spare--; spare == 0 {
 			return fmt.Sprintf("%s is not healthy on %s: %s", t.build.Name, t.Members[row.ID].Name, now.Reasons[row.ID])
 		}
 	}

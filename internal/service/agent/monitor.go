@@ -23,6 +23,8 @@ const restPolls = 3
 // instance is one adopted service of this host.
 type instance struct {
 	busy sync.Mutex // held by a task of a turn, or by tidy
+	// shared holds the last result of sharedProbe, and is empty while that probes.
+	shared chan sharedReading
 
 	// Guarded by Agent.mu.
 	state    model.Instance
@@ -31,6 +33,12 @@ type instance struct {
 	watching bool      // a goroutine probes it
 	tidying  bool      // a goroutine tidies it
 	untidy   string    // why that failed last
+}
+
+func newInstance() *instance {
+	in := &instance{shared: make(chan sharedReading, 1)}
+	in.shared <- sharedReading{}
+	return in
 }
 
 // Instances returns the state of this host's services, by name. known is false until each of
@@ -73,7 +81,7 @@ func (a *Agent) instance(service string) *instance {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.instances[service] == nil {
-		a.instances[service] = &instance{}
+		a.instances[service] = newInstance()
 	}
 	return a.instances[service]
 }
@@ -116,7 +124,7 @@ func (a *Agent) poll(ctx context.Context) error {
 	}
 	for _, s := range services {
 		if a.instances[s.Name] == nil {
-			a.instances[s.Name] = &instance{}
+			a.instances[s.Name] = newInstance()
 		}
 		in := a.instances[s.Name]
 		if time.Since(in.probed) >= every-a.Poll/10 {
@@ -183,7 +191,8 @@ func (a *Agent) probe(ctx context.Context, name string) (reading, error) {
 		return a.probe(ctx, name) // a switch came between
 	}
 	r := reading{Running: got.Version, Mismatch: got.Stale, Instance: model.Instance{Service: name, Version: s.Version, Image: s.Image,
-		Healthy: got.Healthy, Reason: got.Reason, Leader: got.Leader, Timeout: s.Timeout, Commands: orNil(s.Commands), Issues: orNil(s.Issues)}}
+		Healthy: got.Healthy, Reason: got.Reason, Leader: got.Leader, Timeout: s.Timeout, Commands: orNil(s.Commands),
+		MaxUnavailable: s.MaxUnavailable, Issues: orNil(s.Issues)}}
 	if got.Version != "" && !manifest.SameVersion(got.Version, s.Version) {
 		r.Mismatch = fmt.Sprintf("it reports version %s, not %s", got.Version, s.Version)
 		if strings.HasPrefix(s.Version, got.Version+"-") {

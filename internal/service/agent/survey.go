@@ -38,7 +38,7 @@ func (a *Agent) answerProbe(ctx context.Context, in json.RawMessage) (any, error
 }
 
 func (a *Agent) inspect(ctx context.Context, q probeQuestion) (answer probeAnswer, err error) {
-	if answer.reading, err = a.probe(ctx, q.Service); err != nil {
+	if answer.reading, err = a.sharedProbe(ctx, q.Service); err != nil {
 		return answer, err
 	}
 	if q.Drift {
@@ -54,6 +54,35 @@ func (a *Agent) inspect(ctx context.Context, q probeQuestion) (answer probeAnswe
 		}
 	}
 	return answer, nil
+}
+
+// sharedProbe returns a probe that began after the call. Concurrent callers share it, since all
+// holders of a wave ask at once.
+func (a *Agent) sharedProbe(ctx context.Context, service string) (reading, error) {
+	if _, err := a.service(ctx, service); err != nil {
+		return reading{}, err
+	}
+	asked, in := time.Now(), a.instance(service)
+	var last sharedReading
+	select {
+	case last = <-in.shared:
+	case <-ctx.Done():
+		return reading{}, ctx.Err()
+	}
+	defer func() { in.shared <- last }()
+	if began := time.Now(); !last.began.After(asked) {
+		r, err := a.probe(ctx, service)
+		if err != nil {
+			return r, err
+		}
+		last = sharedReading{r, began}
+	}
+	return last.reading, nil
+}
+
+type sharedReading struct {
+	reading
+	began time.Time
 }
 
 // answers are those of the hosts of one service.

@@ -40,8 +40,8 @@ func (a *Agent) stageOf(up *model.Upgrade) string {
 	case !up.OfServices():
 		return ""
 	case a.hasTurn(up):
-		row := rollout.TurnOf(up)
-		return fmt.Sprint(turnKey(up), row.Step, row.Checked)
+		row := up.Member(a.Self.ID)
+		return fmt.Sprint(a.turnKey(up), row.Step, row.Checked)
 	case up.Phase == model.PhaseChecking:
 		return fmt.Sprint(up.RunID(), up.Phase, up.ServiceBackups)
 	}
@@ -139,10 +139,11 @@ func (a *Agent) conclude(ctx context.Context, p ledger.Picture, t *task) error {
 	return propose()
 }
 
-// explain records what the turn of this member waits for, so that every member can show it.
+// explain records what the turn of this member waits for, so that every member can show it. The
+// record holds one obstacle, so in a wave only the first holder records its own.
 func (a *Agent) explain(ctx context.Context, up *model.Upgrade, why string) {
 	key := rollout.WaitKey(up, true)
-	if !a.hasTurn(up) || up.Wait.For == key && up.Wait.Why == why || up.Wait.For != key && why == "" {
+	if !a.hasTurn(up) || up.Turn.Member != a.Self.ID || up.Wait.For == key && up.Wait.Why == why || up.Wait.For != key && why == "" {
 		return
 	}
 	w := model.Wait{For: key, Why: why, Passed: a.clock.Passed(up.Wait, key, time.Now())}

@@ -30,7 +30,7 @@ type turn struct {
 func (a *Agent) inTurn(step func(*turn, context.Context) error) func(context.Context, *task) error {
 	return func(ctx context.Context, of *task) error {
 		up := of.Upgrade
-		t := &turn{Agent: a, task: of, row: *rollout.TurnOf(up), build: *up.Archive.Build(up.Pass)}
+		t := &turn{Agent: a, task: of, row: *up.Member(a.Self.ID), build: *up.Archive.Build(up.Pass)}
 		t.image = pass.Target(up, t.row)
 		if t.target = t.image; up.Turn.Back {
 			t.target = t.row.Image
@@ -42,8 +42,8 @@ func (a *Agent) inTurn(step func(*turn, context.Context) error) func(context.Con
 		if err != nil {
 			return err
 		}
-		if t.journal = old; old.Turn != turnKey(up) {
-			t.journal = journal{Turn: turnKey(up), Undrain: old.Undrain}
+		if t.journal = old; old.Turn != a.turnKey(up) {
+			t.journal = journal{Turn: a.turnKey(up), Undrain: old.Undrain}
 		}
 		if _, err = a.service(ctx, up.Pass); err == nil {
 			err = step(t, ctx)
@@ -81,7 +81,7 @@ func (t *turn) end(to model.Step, reason string) error {
 		note += ": " + reason
 	}
 	up := t.Upgrade
-	t.outcome = rollout.Action{Op: fsm.OpTurnStep, Body: fsm.TurnStep{ID: up.ID, Member: t.Self.ID, Attempt: up.Turn.Attempt,
+	t.outcome = rollout.Action{Op: fsm.OpTurnStep, Body: fsm.TurnStep{ID: up.ID, Member: t.Self.ID, Attempt: t.row.Attempt,
 		From: t.row.Step, To: to, Boot: t.Self.Boot, Reason: reason, Note: note, Failed: t.journal.Blame}}
 	return nil
 }

@@ -52,6 +52,8 @@ type Service struct {
 	Timeout time.Duration `json:"timeout"` // of the current tree's manifest
 	// Commands are the names of the commands of the current tree's manifest, sorted.
 	Commands []string `json:"commands"`
+	// MaxUnavailable is the max-unavailable of that manifest.
+	MaxUnavailable string `json:"max-unavailable,omitempty"`
 
 	Kept      string   `json:"kept,omitempty"` // image of the tree that ran before the current one
 	Installed []string `json:"installed"`      // images of all whole trees

@@ -62,6 +62,9 @@ func (s *Service) setText(name, text string) string {
 		d, err := time.ParseDuration(text)
 		s.Timeout = d
 		return unless(err == nil && d > 0 && d <= 24*time.Hour, "is not a duration of up to 24h: write it as in 90s or 5m")
+	case "max-unavailable":
+		s.MaxUnavailable = text
+		return WrongUnavailable(text)
 	case "unit":
 		if s.Unit = strings.TrimSuffix(text, ".service") + ".service"; s.Unit == "theseusd.service" {
 			return "Theseus upgrades itself from a package of its own: name the unit of the service"
@@ -117,6 +120,8 @@ func checkCommands(s Service, b block, where string) error {
 		return b["hand-over"].errorf("it runs only on the leader: add the command leader")
 	case s.Rollback == model.RollbackUntilLeader && !b.has("leader"):
 		return b["rollback"].errorf("until-leader needs to know the leader: add the command leader, or use until-last")
+	case b.has("leader") && b.has("max-unavailable") && s.MaxUnavailable != "1":
+		return b["max-unavailable"].errorf("a service with a leader is upgraded one host at a time: remove this field, or the command leader")
 	case ownSupervisor:
 		return require(b, where, "start", "stop")
 	}

@@ -22,6 +22,7 @@ func (m Manifest) Format() []byte {
 		optional("from", s.From)
 		optional("rollback", string(s.Rollback))
 		optional("timeout", s.Timeout.String())
+		optional("max-unavailable", s.MaxUnavailable)
 		optional("unit", s.Unit)
 		optional("user", s.User)
 		text.WriteString("    paths:\n")

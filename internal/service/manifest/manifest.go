@@ -37,6 +37,8 @@ type Service struct {
 	Rollback model.RollbackRule `json:"rollback,omitempty"`
 	Timeout  time.Duration      `json:"timeout"`
 
+	MaxUnavailable string `json:"max-unavailable,omitempty"` // see Unavailable
+
 	Commands map[Command]string `json:"commands"` // lines for sh -c
 }
 
@@ -69,7 +71,7 @@ var (
 func (s Service) Build(manifest, tree [sha256.Size]byte) model.ServiceBuild {
 	image := sha256.Sum256(slices.Concat(manifest[:], tree[:], []byte(s.Name)))
 	b := model.ServiceBuild{Name: s.Name, Version: s.Version, Image: "sha256:" + hex.EncodeToString(image[:]),
-		Platform: s.Platform, From: s.From, Rollback: s.Rollback, Timeout: s.Timeout}
+		Platform: s.Platform, From: s.From, Rollback: s.Rollback, Timeout: s.Timeout, MaxUnavailable: s.MaxUnavailable}
 	for _, c := range optionalCommands {
 		if s.Commands[c] != "" {
 			b.Commands = append(b.Commands, string(c))

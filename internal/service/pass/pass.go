@@ -76,7 +76,7 @@ func Target(up *model.Upgrade, row model.Progress) string {
 // Lowest returns the lowest version that the instances of some rows come from.
 func Lowest(rows []model.Progress) (version string) {
 	for _, row := range rows {
-		if version == "" || manifest.Lower(row.From, version) {
+		if version == "" || row.From != version && manifest.Lower(row.From, version) {
 			version = row.From
 		}
 	}
@@ -90,10 +90,15 @@ func Rule(up *model.Upgrade, service string) model.RollbackRule {
 	if b == nil || up.Archive.Restart {
 		return model.RollbackAlways
 	}
+	seen := map[string]bool{} // parsing a version is slow, and most hosts have the same
 	for _, row := range up.Members {
-		if rule := manifest.RollbackOf(*b, row.From); row.Service == service && rule != model.RollbackAlways {
+		if row.Service != service || seen[row.From] {
+			continue
+		}
+		if rule := manifest.RollbackOf(*b, row.From); rule != model.RollbackAlways {
 			return rule
 		}
+		seen[row.From] = true
 	}
 	return model.RollbackAlways
 }

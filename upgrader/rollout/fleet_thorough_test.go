@@ -1,0 +1,19 @@
+//go:build thorough
+
+package rollout
+
+import "testing"
+
+func TestWaves_ThousandHosts(t *testing.T) {
+	small, large := runFleet(t, 100, "25%", 0, 1), runFleet(t, 1000, "25%", 0, 1)
+	t.Logf("100 hosts: %d commands; 1,000 hosts: %d commands, %d waves of up to %d, %d turns given back", small.commands, large.commands, large.up.Waves, large.widest, large.givenBack)
+	if large.running("new") != 1000 || large.widest < 200 || large.widest > 250 {
+		t.Errorf("%d hosts were upgraded (%s), in waves of up to %d", large.running("new"), large.up.Final, large.widest)
+	}
+	if back := runFleet(t, 1000, "10%", 400, 2); back.running("old") != 1000 {
+		t.Errorf("after a bad version %d hosts run the old one (%s)", back.running("old"), back.up.Final)
+	}
+	if large.commands > 11*small.commands {
+		t.Error("the number of commands grows faster than the hosts")
+	}
+}
