@@ -72,6 +72,8 @@ type Instance struct {
 	Healthy bool   `json:"healthy"`
 	Reason  string `json:"reason,omitempty"` // why it is not healthy
 	Leader  bool   `json:"leader,omitempty"`
+	// Packaged is true if the current tree comes from a package, and false if from the adoption.
+	Packaged bool `json:"packaged,omitempty"`
 
 	Timeout  time.Duration `json:"timeout"`            // of the current tree's manifest
 	Commands []string      `json:"commands,omitempty"` // the names of that manifest's commands

@@ -51,8 +51,8 @@ func (v *verification) verifyServices(ctx context.Context, current *model.Upgrad
 }
 
 // expectedOf returns what every host of a service should run: the package of its last finished
-// upgrade. If no host runs that, as after a new adoption, or there is none, it is the lowest
-// version that a host runs, of any image.
+// upgrade. If no host runs that, or the history no longer has it, it is the package that most hosts
+// run. If all run their adopted files, which may differ, it is their lowest version, of any image.
 func expectedOf(service string, instances map[string]model.Instance, current *model.Upgrade, past []model.Upgrade) model.VerifyService {
 	want, all := model.VerifyService{Name: service, Hosts: []model.VerifyHost{}}, slices.Collect(maps.Values(instances))
 	for _, u := range past {
@@ -64,6 +64,16 @@ func expectedOf(service string, instances map[string]model.Instance, current *mo
 			want.Version, want.Image = b.Version, b.Image
 			return want
 		}
+	}
+	slices.SortFunc(all, func(a, b model.Instance) int { return cmp.Compare(a.Image, b.Image) })
+	hosts := map[string]int{} // by image
+	for _, in := range all {
+		if hosts[in.Image]++; in.Packaged && hosts[in.Image] > hosts[want.Image] {
+			want.Version, want.Image = in.Version, in.Image
+		}
+	}
+	if want.Image != "" {
+		return want
 	}
 	for _, in := range all {
 		if want.Version == "" || manifest.Lower(in.Version, want.Version) {
@@ -101,7 +111,7 @@ func instanceFindings(want model.VerifyService, in model.Instance) (found []mode
 		found = append(found, model.Finding{Name: model.FindingVersion, What: "runs another version of " + want.Name + " than expected",
 			Measured: in.Version, Limit: want.Version, Remedy: remedy})
 	case want.Image != "" && in.Image != want.Image:
-		found = append(found, model.Finding{Name: model.FindingImage, What: "runs other files of " + want.Name + " " + in.Version + " than the package on record",
+		found = append(found, model.Finding{Name: model.FindingImage, What: "runs other files of " + want.Name + " " + in.Version + " than expected",
 			Measured: in.Image, Limit: want.Image, Remedy: remedy})
 	}
 	if !in.Healthy {

@@ -192,7 +192,7 @@ func (a *Agent) probe(ctx context.Context, name string) (reading, error) {
 	}
 	r := reading{Running: got.Version, Mismatch: got.Stale, Instance: model.Instance{Service: name, Version: s.Version, Image: s.Image,
 		Healthy: got.Healthy, Reason: got.Reason, Leader: got.Leader, Timeout: s.Timeout, Commands: orNil(s.Commands),
-		MaxUnavailable: s.MaxUnavailable, Issues: orNil(s.Issues)}}
+		Packaged: s.Packaged, MaxUnavailable: s.MaxUnavailable, Issues: orNil(s.Issues)}}
 	if got.Version != "" && !manifest.SameVersion(got.Version, s.Version) {
 		r.Mismatch = fmt.Sprintf("it reports version %s, not %s", got.Version, s.Version)
 		if strings.HasPrefix(s.Version, got.Version+"-") {
