@@ -96,10 +96,10 @@ func adoptOptions(root string, keys []string) (o host.AdoptOptions, err error) {
 func planAdoption(ctx context.Context, path string, o host.AdoptOptions) (plans []host.Plan, skipped []string, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
-		return nil, nil, fmt.Errorf("open the package: %w", err)
+		return nil, nil, model.Problemf(model.NotFound, "open the package: %v", err)
 	}
 	if !info.Mode().IsRegular() {
-		return nil, nil, fmt.Errorf("%s is not a file: name the package that `theseus package build` wrote", path)
+		return nil, nil, model.Problemf(model.Refused, "%s is not a file: name the package that `theseus package build` wrote", path)
 	}
 	f, err := os.Open(path)
 	if err != nil {

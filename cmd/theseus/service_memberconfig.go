@@ -9,6 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/theseusd/theseus/cmd/theseus/setup"
 	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/staging"
@@ -16,8 +17,8 @@ import (
 
 // memberConfig is what an adoption takes from the configuration file of theseusd.
 type memberConfig struct {
-	Name        string    `yaml:"name"`
-	TrustedKeys yaml.Node `yaml:"trusted-key"` // one or a list
+	Name        string        `yaml:"name"`
+	TrustedKeys setup.KeyList `yaml:"trusted-key"`
 
 	root, path string
 }
@@ -42,15 +43,10 @@ func readMemberConfig(root string) (c memberConfig, err error) {
 
 // keys returns the trusted keys. It fails if the member's user could have chosen them.
 func (c memberConfig) keys() ([]string, error) {
-	var given []string
-	for _, node := range append([]*yaml.Node{&c.TrustedKeys}, c.TrustedKeys.Content...) {
-		if node.Kind != yaml.ScalarNode || node.ShortTag() == "!!null" {
-			continue
-		}
-		given = append(given, node.Value)
+	for _, key := range c.TrustedKeys {
 		files := []string{c.path}
-		if _, err := os.Stat(node.Value); err == nil {
-			whole, _ := filepath.Abs(node.Value)
+		if _, err := os.Stat(key); err == nil {
+			whole, _ := filepath.Abs(key)
 			files = append(files, whole)
 		}
 		for _, file := range files {
@@ -59,6 +55,6 @@ func (c memberConfig) keys() ([]string, error) {
 			}
 		}
 	}
-	trust, err := staging.LoadTrust(given, false)
+	trust, err := staging.LoadTrust(c.TrustedKeys, false)
 	return trust.Keys(), err
 }

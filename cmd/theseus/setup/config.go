@@ -54,19 +54,13 @@ func ReadConfig(path string) (*Config, error) {
 	}
 	var file struct {
 		Name, Advertise, Listen string
-		DataDir                 string    `yaml:"data-dir"`
-		Keys                    yaml.Node `yaml:"trusted-key"` // one or a list
+		DataDir                 string  `yaml:"data-dir"`
+		Keys                    KeyList `yaml:"trusted-key"`
 	}
 	if yaml.Unmarshal(text, &file) != nil { // its error may quote a secret
 		return nil, fmt.Errorf("%s cannot be read: see `theseusd check-config`", path)
 	}
-	var keys []string
-	for _, node := range append([]*yaml.Node{&file.Keys}, file.Keys.Content...) {
-		if node.Kind == yaml.ScalarNode && node.ShortTag() != "!!null" {
-			keys = append(keys, node.Value)
-		}
-	}
-	trust, err := staging.LoadTrust(keys, false)
+	trust, err := staging.LoadTrust(file.Keys, false)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
@@ -169,4 +163,17 @@ func (c *Config) Endpoint() string {
 		host = "127.0.0.1"
 	}
 	return "https://" + net.JoinHostPort(cmp.Or(c.Advertise, host), port)
+}
+
+// KeyList is the setting trusted-key: one key or file, or a list of them.
+type KeyList []string
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (l *KeyList) UnmarshalYAML(value *yaml.Node) error {
+	for _, node := range append([]*yaml.Node{value}, value.Content...) {
+		if node.Kind == yaml.ScalarNode && node.ShortTag() != "!!null" {
+			*l = append(*l, node.Value)
+		}
+	}
+	return nil
 }
