@@ -308,6 +308,7 @@ theseus system upgrade unstage
 
 #: theseus system upgrade
 theseus system upgrade theseus-1.1.0.zip --soak 2h
+theseus system upgrade --to 1.1.0 --catalog catalog --trusted-key packages.key.pub --yes
 
 #: theseus system upgrade progress
 theseus system upgrade progress

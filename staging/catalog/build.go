@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -114,7 +115,7 @@ func describe(ctx context.Context, d directory, name string, trust staging.Trust
 	if _, err := io.Copy(sum, &local{ctx, f}); err != nil {
 		return Item{}, err
 	}
-	return Item{Name: staging.Product, Version: facts.Version, Channel: channel(facts.Version), File: name,
+	return Item{Name: cmp.Or(facts.Service, staging.Product), Services: services(facts), Version: facts.Version, Channel: channel(facts.Version), File: name,
 		Size: size, SHA256: hex.EncodeToString(sum.Sum(nil)), Platforms: platforms(facts),
 		Reachable: reachable(facts.Rules), Unstamped: len(facts.Unstamped) > 0}, nil
 }
@@ -126,10 +127,19 @@ func reachable(r *model.Rules) *Reachable {
 	return &Reachable{From: r.Lowest, Skips: r.Skips}
 }
 
-func platforms(f staging.Facts) []string { return slices.Sorted(maps.Keys(f.Images)) }
+func platforms(f staging.Facts) []string {
+	all := slices.AppendSeq([]string{}, maps.Keys(f.Images))
+	for _, b := range f.Services {
+		if b.Platform != "" {
+			all = append(all, b.Platform)
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
 
 func channel(version string) string {
-	if v, err := semver.StrictNewVersion(version); err == nil && v.Prerelease() != "" {
+	if v, err := semver.NewVersion(version); err == nil && v.Prerelease() != "" {
 		return Testing
 	}
 	return Stable

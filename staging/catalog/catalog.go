@@ -60,31 +60,59 @@ func (c *Catalog) readIndex(ctx context.Context) error {
 func (c *Catalog) Items() []Item { return slices.Clone(c.items) }
 
 // Find resolves a reference. NAME is the newest stable version, NAME-CHANNEL the newest of a
-// channel, and NAME-VERSION that version, with or without a leading v.
+// channel, and NAME-VERSION that version, with or without a leading v. The name of a service may
+// contain hyphens; the shortest name that fits wins.
 func (c *Catalog) Find(reference string) (Item, error) {
-	name, which, _ := strings.Cut(reference, "-")
-	if name == reference {
-		which = Stable
-	}
+	name := ""
 	for _, it := range c.items {
-		if it.Name == name && (it.Channel == which || it.Version == strings.TrimPrefix(which, "v")) {
+		which, fits := strings.CutPrefix(reference, it.Name+"-")
+		if reference == it.Name {
+			which, fits = Stable, true
+		}
+		if fits && it.is(which) {
+			return it, nil
+		}
+		if fits {
+			name = it.Name
+		}
+	}
+	return Item{}, c.notFound(reference, name)
+}
+
+// FindVersion returns the item with a name and a version, or the newest of the channel that version names.
+func (c *Catalog) FindVersion(name, version string) (Item, error) {
+	for _, it := range c.items {
+		if it.Name == name && it.is(version) {
 			return it, nil
 		}
 	}
-	return Item{}, model.Problemf(model.NotFound, "catalog %s has no %s: %s", c.source, reference, c.has(name, which))
+	return Item{}, c.notFound(name+" "+version, name)
 }
 
-// has describes the available alternatives, for a failed Find.
-func (c *Catalog) has(name, which string) string {
-	if strings.ContainsAny(name, "@:=/") {
+// is reports whether which is the item's channel or version.
+func (it Item) is(which string) bool {
+	return it.Channel == which || strings.TrimPrefix(it.Version, "v") == strings.TrimPrefix(which, "v")
+}
+
+// notFound lists the items called name, or all items if there is none.
+func (c *Catalog) notFound(reference, name string) error {
+	items := slices.DeleteFunc(c.Items(), func(it Item) bool { return it.Name != name })
+	if len(items) == 0 {
+		items = c.items
+	}
+	return model.Problemf(model.NotFound, "catalog %s has no %s: %s", c.source, reference, alternatives(reference, items))
+}
+
+func alternatives(reference string, items []Item) string {
+	if strings.ContainsAny(reference, "@:=/") {
 		return "a name is written theseus, theseus-1.1.0 or theseus-stable"
 	}
-	if len(c.items) == 0 {
+	if len(items) == 0 {
 		return "it is empty"
 	}
 	const most = 5
 	var all []string
-	for _, it := range c.items {
+	for _, it := range items {
 		all = append(all, fmt.Sprintf("%s (%s)", it.Reference(), it.Channel))
 	}
 	if len(all) > most {

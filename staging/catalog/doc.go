@@ -3,7 +3,7 @@
 //
 //	catalog.yaml           the index: one item for each package
 //	catalog.yaml.minisig   the minisign signature of the index
-//	theseus-1.1.0.zip      the packages, named as in the index
+//	theseus-1.1.0.zip      the packages of Theseus and of services, named as in the index
 //
 // A plain copy of a catalog is also a catalog, so a directory can serve an offline site. The signed
 // index gives each package's size and SHA-256. A download gets its final name only after both match

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"os"
@@ -126,11 +127,17 @@ func (c *Catalog) judge(ctx context.Context, item Item, f *os.File) (staging.Fac
 	if err != nil {
 		return facts, err
 	}
+	if (facts.Service != "") != item.OfServices() || item.OfServices() && facts.Service != item.Name {
+		return facts, model.Problemf(model.Refused, "%s is a package of %s, which %s does not say: ask the owner of the catalog to build it again", item.File, cmp.Or(facts.Service, staging.Product), indexName)
+	}
 	if facts.Version != item.Version {
 		return facts, model.Problemf(model.Refused, "%s is of version %s, %s says %s: ask the owner of the catalog", item.File, facts.Version, indexName, item.Version)
 	}
 	if have := platforms(facts); !slices.Equal(have, slices.Sorted(slices.Values(item.Platforms))) {
 		return facts, model.Problemf(model.Refused, "%s is for %v, %s says %v: ask the owner of the catalog", item.File, have, indexName, item.Platforms)
+	}
+	if !slices.Equal(services(facts), item.Services) {
+		return facts, model.Problemf(model.Refused, "the services of %s or their rules differ from those in %s: ask the owner of the catalog to build it again", item.File, indexName)
 	}
 	return facts, nil
 }
@@ -140,9 +147,5 @@ func verify(ctx context.Context, r io.ReaderAt, size int64, trust staging.Trust)
 	if err != nil {
 		return staging.Facts{}, err
 	}
-	facts, err := p.Verify(ctx, trust)
-	if err == nil && facts.Service != "" {
-		return staging.Facts{}, model.Problemf(model.Refused, "it is a package of the service %s, and a catalog offers only versions of Theseus: keep it outside of the catalog, and stage it by its file name", facts.Service)
-	}
-	return facts, err
+	return p.Verify(ctx, trust)
 }

@@ -23,7 +23,8 @@ const (
 	itemsLimit     = 10_000
 )
 
-// index is the content of catalog.yaml.
+// index is the content of catalog.yaml. Releases up to f74bd00 take every item for a package of
+// Theseus. They refuse an index with an unknown field, and so one in which any item has services.
 type index struct {
 	Items []Item `yaml:"items"`
 }
@@ -59,7 +60,7 @@ func sorted(items []Item) ([]Item, error) {
 	}
 	all := make([]ranked, len(items))
 	for i, it := range items {
-		v, err := semver.StrictNewVersion(it.Version)
+		v, err := semver.NewVersion(it.Version)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", it.Reference(), err)
 		}

@@ -18,8 +18,8 @@ const Stable = "stable"
 
 // Item is a package's entry in a catalog's index.
 type Item struct {
-	Name        string   `yaml:"name" json:"name"`       // staging.Product
-	Version     string   `yaml:"version" json:"version"` // semantic version, without v
+	Name        string   `yaml:"name" json:"name"`       // staging.Product, or the name of a service package
+	Version     string   `yaml:"version" json:"version"` // semantic version, without v; a service's may have two parts
 	Channel     string   `yaml:"channel" json:"channel"` // Stable or another word
 	File        string   `yaml:"file" json:"file"`       // relative to the catalog, with slashes
 	Size        int64    `yaml:"size" json:"size"`       // bytes
@@ -30,6 +30,9 @@ type Item struct {
 	// Reachable repeats the package's exceptions to the version rules, because planning sees only
 	// the index. It is nil if there are none.
 	Reachable *Reachable `yaml:"reachable,omitempty" json:"reachable,omitempty"`
+
+	// Services lists the contents of a service package, and is empty for a package of Theseus.
+	Services []Service `yaml:"services,omitempty" json:"services,omitempty"`
 
 	// Unstamped reports that a program of the package has no version stamp. Only Build
 	// sets it: released readers refuse an index with a field that they do not know.
@@ -69,9 +72,9 @@ func spelled(text string, limit int, first, rest string) bool {
 // wrong returns the item's problem, or "".
 func (it Item) wrong() string {
 	switch {
-	case !spelled(it.Name, 64, lower, digits):
+	case !it.OfServices() && !spelled(it.Name, 64, lower, digits):
 		return fmt.Sprintf("name %q: expected lower-case letters and digits, a letter first", it.Name)
-	case !isVersion(it.Version):
+	case !it.OfServices() && !isVersion(it.Version):
 		return fmt.Sprintf("version %q: expected a semantic version such as 1.2.3, without v", it.Version)
 	case !spelled(it.Channel, 32, lower, digits):
 		return fmt.Sprintf("channel %q: expected a word such as %s", it.Channel, Stable)
@@ -83,6 +86,10 @@ func (it Item) wrong() string {
 		return fmt.Sprintf("sha256 %q: expected 64 hex digits in lower case", it.SHA256)
 	case !isText(it.Description):
 		return "description: expected one line of at most 1000 bytes"
+	case it.OfServices() && len(it.Platforms) == 0: // scripts fit every platform
+		return it.wrongServices()
+	case it.OfServices():
+		return cmp.Or(wrongPlatforms(it.Platforms), it.wrongServices())
 	}
 	return cmp.Or(wrongPlatforms(it.Platforms), it.Reachable.wrong())
 }

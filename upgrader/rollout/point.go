@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -70,15 +71,10 @@ func Crossing(u *model.Upgrade, leads bool) string {
 
 // PointText describes a service's point of no return, or returns "" if it has none.
 func PointText(u *model.Upgrade, service string) string {
-	when := map[model.RollbackRule]string{
-		model.RollbackUntilLast:   "its last host starts it",
-		model.RollbackUntilLeader: "it leads",
-		model.RollbackNever:       "its first host starts it",
-	}[pass.Rule(u, service)]
-	if when == "" {
+	if u.Archive.Build(service) == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s %s cannot be rolled back once %s", service, u.Archive.Build(service).Version, when)
+	return manifest.PointText(service, u.Archive.Build(service).Version, pass.Rule(u, service))
 }
 
 // LedEarly describes a point of no return that was passed because the new version already leads, as

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/staging/catalog"
 )
 
 const Help = `
@@ -26,6 +27,8 @@ type File struct {
 	File   *os.File // nil when it can be read only once
 	Size   int64    // in bytes; -1: not known
 	Digest string   // SHA-256 in hex; "" when only reading it once tells
+
+	Item *catalog.Item // nil unless it is from a catalog
 }
 
 // Open opens file, and hashes it if it can be read again.
@@ -36,35 +39,9 @@ func Open(a *cli.App, c *cobra.Command, file string) (*File, error) {
 	case strings.HasPrefix(file, "http://"), strings.HasPrefix(file, "https://"):
 		return download(c.Context(), file)
 	case strings.HasPrefix(file, catalogPrefix):
-		return fromCatalog(c.Context(), a, file)
+		return fromCatalog(c, a, file)
 	}
 	return openFile(file)
-}
-
-// fromCatalog is an item of the catalog; its file goes when it is closed.
-func fromCatalog(ctx context.Context, a *cli.App, reference string) (*File, error) {
-	path, cleanup, err := catalogFile(ctx, a, reference)
-	if err != nil {
-		return nil, err
-	}
-	in, err := openFile(path)
-	if err != nil {
-		cleanup()
-		return nil, err
-	}
-	in.ReadCloser = closing{in.ReadCloser, cleanup}
-	return in, nil
-}
-
-// closing does one thing more at Close.
-type closing struct {
-	io.ReadCloser
-	then func()
-}
-
-func (c closing) Close() error {
-	defer c.then()
-	return c.ReadCloser.Close()
 }
 
 func openFile(file string) (*File, error) {

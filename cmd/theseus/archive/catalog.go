@@ -19,7 +19,7 @@ import (
 
 const referenceHelp = `
 NAME is theseus for the newest stable version, theseus-1.1.0 for that exact version,
-or theseus-CHANNEL for the newest of a channel.`
+or theseus-CHANNEL for the newest of a channel. A service's name works the same way.`
 
 // CatalogCommand returns `theseus catalog`.
 func CatalogCommand(a *cli.App) *cobra.Command {

@@ -16,7 +16,7 @@ func (f *CatalogFlags) Offer(c *cobra.Command, a *cli.App, to string) (newest st
 	if f.where == "" {
 		return "", nil, nil
 	}
-	in, err := f.open(c.Context(), a)
+	in, err := f.Open(c.Context(), a)
 	if err != nil {
 		return "", nil, err
 	}
@@ -32,6 +32,9 @@ func (f *CatalogFlags) Offer(c *cobra.Command, a *cli.App, to string) (newest st
 func latest(items []catalog.Item, to string) (releases []string) {
 	seen := map[string]bool{}
 	for _, it := range items {
+		if it.OfServices() {
+			continue
+		}
 		core, _, _ := strings.Cut(it.Version, "+")
 		core, _, pre := strings.Cut(core, "-")
 		rules := it.Release()

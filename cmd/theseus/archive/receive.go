@@ -44,14 +44,15 @@ func (f *CatalogFlags) with(c *cobra.Command, a *cli.App, do func(*catalog.Catal
 	if _, err := a.Format(c); err != nil {
 		return err
 	}
-	in, err := f.open(c.Context(), a)
+	in, err := f.Open(c.Context(), a)
 	if err != nil {
 		return err
 	}
 	return do(in)
 }
 
-func (f *CatalogFlags) open(ctx context.Context, a *cli.App) (*catalog.Catalog, error) {
+// Open reads and verifies the catalog's index.
+func (f *CatalogFlags) Open(ctx context.Context, a *cli.App) (*catalog.Catalog, error) {
 	where := f.where
 	if where == "" {
 		return nil, catalogUsage(errors.New("no catalog: give --catalog DIR or URL, or set THESEUS_CATALOG"))
@@ -84,35 +85,58 @@ func catalogUsage(err error) error { return cli.UsageOf("theseus catalog item", 
 // catalogPrefix marks a FILE that is the name of an item of a catalog.
 const catalogPrefix = "catalog:"
 
-// catalogFile downloads what a reference such as catalog:theseus-1.1.0 means from the
-// catalog that the environment names. Path is good until cleanup is called, which
-// is never nil and may be called after an error too.
-func catalogFile(ctx context.Context, a *cli.App, reference string) (path string, cleanup func(), err error) {
-	nothing := func() {}
+// fromCatalog downloads the item that a reference such as catalog:theseus-1.1.0 names. The catalog
+// is that of c's flags, or of the environment if c has no such flags.
+func fromCatalog(c *cobra.Command, a *cli.App, reference string) (*File, error) {
 	var flags CatalogFlags
-	holder := &cobra.Command{Use: "theseus"} // the calling command has no catalog flags
+	holder := &cobra.Command{Use: "theseus"}
 	flags.Define(holder.Flags())
 	if err := cli.FromEnvironment(holder, a.Env); err != nil {
-		return "", nothing, err
+		return nil, err
 	}
-	in, err := flags.open(ctx, a)
+	if own := c.Flags(); own.Lookup("catalog") != nil {
+		var errs [3]error
+		flags.where, errs[0] = own.GetString("catalog")
+		flags.keys, errs[1] = own.GetStringArray("trusted-key")
+		flags.unsigned, errs[2] = own.GetBool("allow-unsigned")
+		if err := errors.Join(errs[:]...); err != nil {
+			return nil, err
+		}
+	}
+	in, err := flags.Open(c.Context(), a)
 	if err != nil {
-		return "", nothing, err
+		return nil, err
 	}
 	item, err := in.Find(strings.TrimPrefix(reference, catalogPrefix))
 	if err != nil {
-		return "", nothing, err
+		return nil, err
 	}
+	return Fetch(c.Context(), a, in, item)
+}
+
+// Fetch downloads and verifies an item. The file is unlinked at once, so that a killed command
+// leaves nothing behind.
+func Fetch(ctx context.Context, a *cli.App, in *catalog.Catalog, item catalog.Item) (*File, error) {
 	dir, err := os.MkdirTemp("", "theseus-catalog-")
 	if err != nil {
-		return "", nothing, fmt.Errorf("create a temporary directory for %s: %w", reference, err)
+		return nil, fmt.Errorf("create a temporary directory for %s: %w", item.Reference(), err)
 	}
-	path = filepath.Join(dir, filepath.Base(item.File))
-	if _, err := receive(ctx, a, in, item, path); err != nil {
-		os.RemoveAll(dir)
-		return "", nothing, err
+	defer os.RemoveAll(dir)
+	path := filepath.Join(dir, filepath.Base(item.File))
+	facts, err := receive(ctx, a, in, item, path)
+	if err != nil {
+		return nil, err
 	}
-	return path, func() { os.RemoveAll(dir) }, nil
+	if r := facts.Rules; r != nil { // the package's own rules count, whatever the index says
+		item.Reachable = &catalog.Reachable{From: r.Lowest, Skips: r.Skips}
+	} else {
+		item.Reachable = nil
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	return &File{ReadCloser: f, File: f, Size: item.Size, Digest: item.SHA256, Item: &item}, nil
 }
 
 // receive downloads an item and says how far it is.

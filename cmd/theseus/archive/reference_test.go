@@ -3,10 +3,12 @@ package archive
 import (
 	"bytes"
 	"errors"
-	"io/fs"
+	"io"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/internal/buildstamp"
@@ -38,34 +40,30 @@ func TestAReferenceToACatalogBecomesAFileForAWhile(t *testing.T) {
 	t.Setenv("TMPDIR", temp)
 	env := map[string]string{"THESEUS_CATALOG": dir, "THESEUS_ALLOW_UNSIGNED": "true"}
 	a := &cli.App{Stderr: new(bytes.Buffer), Env: func(name string) string { return env[name] }}
-	path, cleanup, err := catalogFile(t.Context(), a, "catalog:theseus-1.1.0")
+	c := &cobra.Command{}
+	c.SetContext(t.Context())
+	in, err := Open(a, c, "catalog:theseus-1.1.0")
 	if err != nil {
 		t.Fatal(err)
 	}
+	defer in.Close()
 	want, errWant := os.ReadFile(filepath.Join(dir, "theseus.zip"))
-	got, errGot := os.ReadFile(path)
+	got, errGot := io.ReadAll(in)
 	if !bytes.Equal(got, want) || errors.Join(errWant, errGot) != nil {
 		t.Errorf("%d bytes for %d, %v", len(got), len(want), errors.Join(errWant, errGot))
-	}
-	cleanup()
-	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("after it: %v", err)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "theseus.zip"), []byte("changed"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for reference, kind := range map[string]model.Kind{"catalog:theseus": model.Refused, "catalog:theseus-2.0.0": model.NotFound} {
-		path, cleanup, err := catalogFile(t.Context(), a, reference)
-		if path != "" || model.KindOf(err) != kind {
-			t.Errorf("%s: %q, %v", reference, path, err)
+		if _, err := Open(a, c, reference); model.KindOf(err) != kind {
+			t.Errorf("%s: %v", reference, err)
 		}
-		cleanup()
 	}
 	delete(env, "THESEUS_CATALOG")
-	if _, cleanup, err = catalogFile(t.Context(), a, "catalog:theseus"); cli.ExitCode(err) != 2 {
+	if _, err = Open(a, c, "catalog:theseus"); cli.ExitCode(err) != 2 {
 		t.Errorf("without a catalog: %v", err)
 	}
-	cleanup()
 	if left, err := os.ReadDir(temp); len(left) > 0 || err != nil {
 		t.Errorf("left behind: %v, %v", left, err)
 	}

@@ -37,6 +37,18 @@ func carryOut(a *cli.App, c *cobra.Command, api *client.Client, told []string) e
 }
 
 func follow(a *cli.App, c *cobra.Command, api *client.Client, told []string) (client.Upgrade, error) {
+	last, err := watch(a, c, api, told)
+	if err != nil {
+		return last, err
+	}
+	if a.Lines() != a.Stdout {
+		err = a.Show(c, last.Raw, upgradeTable)
+	}
+	return last, errors.Join(err, ended(a, last))
+}
+
+// watch writes the transcript until the upgrade ends or waits for an operator, and returns that state.
+func watch(a *cli.App, c *cobra.Command, api *client.Client, told []string) (client.Upgrade, error) {
 	lines := a.Lines()
 	s := &story{lines: lines, status: a.Stderr, told: told}
 	if a.OutTerminal && a.ErrTerminal {
@@ -52,10 +64,7 @@ func follow(a *cli.App, c *cobra.Command, api *client.Client, told []string) (cl
 	if err != nil {
 		return last, cli.UnlessWaited(c.Context(), followEnd(last, err), unfollowed(last))
 	}
-	if lines != a.Stdout {
-		err = a.Show(c, last.Raw, upgradeTable)
-	}
-	return last, errors.Join(err, ended(a, last))
+	return last, nil
 }
 
 // silence is for how long nobody may answer.

@@ -10,15 +10,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/client"
-	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/cmd/theseus/table"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
 )
 
 func planCommand(a *cli.App) *cobra.Command {
-	var from archive.CatalogFlags
-	var to string
+	var to toFlags
 	var known []string
 	c := cli.Leaf("plan", "Show the upgrade path from the running version to another", 0, 0, nil)
 	c.Long = c.Short + `.
@@ -28,17 +27,23 @@ catalog. The path includes the latest known patch of each release line in betwee
 the line itself if no patch is known. Known versions come from the staged package, the
 catalog (--catalog or THESEUS_CATALOG) and --known. The path respects each package's
 rules about the versions it upgrades from, as given by the catalog or by --known, as in
-"3.6.0 from 2.9.5 skips 3.3". Nothing is changed; the exit code is 6 if there is no path.`
-	from.Define(c.Flags())
-	c.Flags().StringVar(&to, "to", "", "the target version")
+"3.6.0 from 2.9.5 skips 3.3". Nothing is changed; the exit code is 6 if there is no path.
+
+With --service the path is that of a service in the catalog, by its manifests' from rules.`
+	to.catalog.Define(c.Flags())
+	c.Flags().StringVar(&to.version, "to", "", "the target version")
+	c.Flags().StringVar(&to.service, "service", "", "plan for the service package with this `NAME` in the catalog")
 	c.Flags().StringSliceVar(&known, "known", nil, "an available version (repeatable)")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return a.With(c, func(api *client.Client) error {
-			newest, offered, err := from.Offer(c, a, to)
+			if to.service != "" && to.service != staging.Product {
+				return planService(a, c, api, &to)
+			}
+			newest, offered, err := to.catalog.Offer(c, a, to.version)
 			if err != nil {
 				return err
 			}
-			return plan(a, c, api, to, newest, append(known, offered...))
+			return plan(a, c, api, to.version, newest, append(known, offered...))
 		})
 	}
 	return c
@@ -53,6 +58,26 @@ func plan(a *cli.App, c *cobra.Command, api *client.Client, to, newest string, k
 	if to == "" && newest != "" && errors.As(err, &refused) && refused.Code == http.StatusNotFound {
 		err = api.Plan(c.Context(), newest, known, &raw)
 	}
+	if err != nil {
+		return err
+	}
+	return a.Show(c, raw, planTable)
+}
+
+// planService shows the path of a service through the catalog.
+func planService(a *cli.App, c *cobra.Command, api *client.Client, to *toFlags) error {
+	if err := cli.Without(c, "with --service, whose versions come from the catalog", "known"); err != nil {
+		return err
+	}
+	in, target, err := to.find(a, c)
+	if err != nil {
+		return err
+	}
+	p, err := findPath(c.Context(), api, target, in.Items())
+	if err != nil {
+		return err
+	}
+	raw, err := json.Marshal(p.asPlan())
 	if err != nil {
 		return err
 	}

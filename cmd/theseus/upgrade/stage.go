@@ -73,7 +73,7 @@ func stage(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, e
 		blob, created, err = upload(a, c, api, in, exclude, p)
 	}
 	if err != nil {
-		return blob, false, notStaged(c.Context(), err)
+		return blob, false, notStaged(c.Context(), suggestHops(c.Context(), api, in.Item, err))
 	}
 	if !created {
 		return blob, false, a.Tell(nil, "this package is staged already")

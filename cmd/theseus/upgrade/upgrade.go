@@ -32,14 +32,26 @@ itself in one step is sent the package and followed until it runs another versio
 Without a FILE, on a terminal, the command asks for what is missing: the address of a
 member, a login, the package. It shows the plan and the findings of a trial run on every
 member, and starts only after you confirm.
-` + archive.Help
+` + toHelp + archive.Help
 	run, wait := runFlags(c.Flags()), cli.MaxWait(c.Flags())
 	var guided guideFlags
 	guided.define(c.Flags())
+	var to toFlags
+	to.define(c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error {
 		o, err := run(c)
 		if err != nil {
 			return err
+		}
+		switch through, err := to.asked(c, args); {
+		case err != nil:
+			return err
+		case through:
+			return wait(c, func() error { return upgradeThrough(guide{guided, a, c, o}, &to) })
+		case len(args) > 0 && !strings.HasPrefix(args[0], "catalog:"):
+			if err := cli.Without(c, "without --to or catalog:NAME", "catalog", "trusted-key", "allow-unsigned"); err != nil {
+				return err
+			}
 		}
 		if len(args) == 0 {
 			return wait(c, func() error { return (&guide{guided, a, c, o}).run() })

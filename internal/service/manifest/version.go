@@ -66,3 +66,28 @@ func sameLine(a, b string) bool {
 	other, errB := semver.NewVersion(b)
 	return errA == nil && errB == nil && one.Major() == other.Major() && one.Minor() == other.Minor()
 }
+
+// PointText describes the point of no return that a rule sets, or returns "" if it sets none.
+func PointText(service, version string, rule model.RollbackRule) string {
+	when := map[model.RollbackRule]string{
+		model.RollbackUntilLast:   "its last host starts it",
+		model.RollbackUntilLeader: "it leads",
+		model.RollbackNever:       "its first host starts it",
+	}[rule]
+	if when == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s %s cannot be rolled back once %s", service, version, when)
+}
+
+// CheckRelease returns why a manifest could not have this name or version.
+func CheckRelease(name, version string) error {
+	var s Service
+	if why := s.setText("name", name); why != "" {
+		return fmt.Errorf("name: %s", why)
+	}
+	if why := wrongVersion(version); why != "" {
+		return fmt.Errorf("version: %s", why)
+	}
+	return nil
+}

@@ -1,0 +1,213 @@
+package upgrade
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/internal/hops"
+	"github.com/theseusd/theseus/model"
+)
+
+const (
+	// settleLimit is how long a verification is repeated, since a member may just be restarting.
+	settleLimit = 30 * time.Second
+	pollEvery   = 500 * time.Millisecond
+)
+
+// travel takes the hops in order, and stops at the first failure.
+func (j *journey) travel() (err error) {
+	defer func() {
+		if j.last.Raw != nil && j.app.Lines() != j.app.Stdout {
+			err = errors.Join(err, j.app.Show(j.c, j.last.Raw, upgradeTable))
+		}
+	}()
+	// The previous hop may have completed after an earlier command ended, or failed its verification.
+	if u := j.record; u != nil && u.Completed && subject(*u) == j.hops[0].Item.Name {
+		if err := j.verify(u.To); err != nil {
+			return err
+		}
+	}
+	for i, h := range j.hops {
+		title := fmt.Sprintf("hop %d of %d: %s %s -> %s", i+1, len(j.hops), h.Item.Name, h.From, h.Item.Version)
+		j.write(title)
+		if err := j.take(h, i == len(j.hops)-1); err != nil {
+			j.write("stopped in " + title + "; the same command resumes")
+			return cli.UnlessWaited(j.c.Context(), err, "the current hop continues; the same command takes the remaining ones")
+		}
+	}
+	return nil
+}
+
+// take runs one hop from whatever state it is in. The last hop ends as a single upgrade does,
+// with its rollback still possible during the soak.
+func (j *journey) take(h hops.Hop, final bool) error {
+	api, told, err := j.begin(h)
+	if err != nil {
+		return err
+	}
+	if j.last, err = watch(j.app, j.c, api, told); err != nil {
+		return err
+	}
+	switch err := ended(j.app, j.last); {
+	case err != nil:
+		return err
+	case j.last.RolledBack():
+		return &undone{j.last}
+	case !j.last.Over():
+		return model.Problemf(model.Conflict, "the upgrade to %s is paused: run `theseus system upgrade resume`, then repeat this command", h.Item.Version)
+	}
+	if err := j.verify(h.Item.Version); err != nil || final || j.last.Completed {
+		return err
+	}
+	if err := j.complete(api); err != nil {
+		return err
+	}
+	return j.verify(h.Item.Version)
+}
+
+// begin stages and starts a hop as far as that is still needed. It returns a client that is bound
+// to the hop, and the transcript lines that are not news.
+func (j *journey) begin(h hops.Hop) (api *client.Client, told []string, err error) {
+	ctx, file := j.c.Context(), j.files[h.Item.SHA256]
+	if file == nil {
+		return j.api.ForUpgrade(j.record.Archive), toldBefore(*j.record), nil
+	}
+	u, known, err := standing(ctx, j.api, file.Digest)
+	if err == nil && !known {
+		if _, _, err = stage(j.app, j.c, j.api, file, nil); err == nil {
+			u, _, err = standing(ctx, j.api, file.Digest)
+		}
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	api = j.api.ForUpgrade("sha256:" + file.Digest)
+	if !started(&u) {
+		if _, err := api.Start(ctx, j.optionsFor(u)); err != nil {
+			return nil, nil, cli.Misread(j.c, err)
+		}
+	}
+	return api, toldBefore(u), nil
+}
+
+// optionsFor drops the migration options for a hop without such migrations, which would refuse them.
+func (j *journey) optionsFor(u client.Upgrade) client.RunOptions {
+	o := j.o
+	var migrations []model.MigrationProgress
+	if u.Migration != nil {
+		migrations = u.Migration.Migrations
+	}
+	if len(migrations) == 0 {
+		o.Throttle = 0
+	}
+	if !slices.ContainsFunc(migrations, func(m model.MigrationProgress) bool { return m.Phase == model.Migrate }) {
+		o.Mode, o.Stall = "", nil
+	}
+	for _, name := range j.o.Names() {
+		if !slices.Contains(o.Names(), name) {
+			j.write("--" + name + " does not apply to this hop, which migrates no data")
+		}
+	}
+	return o
+}
+
+// waitsForOperator reports whether the options leave the completion of a hop to the operator.
+func (j *journey) waitsForOperator() bool { return j.o.Hold || j.o.Mode == model.ModeBackground }
+
+// complete waits for the end of a finished hop's soak. It completes the hop itself if an earlier
+// start held it, or if this command asks for no soak.
+func (j *journey) complete(api *client.Client) error {
+	ctx, archive := j.c.Context(), j.last.Archive
+	for heard := time.Now(); ; {
+		u, err := api.Upgrade(ctx, true)
+		switch {
+		case transient(err) && time.Since(heard) < silence:
+		case cli.Answered("", http.StatusNotFound)(err), err == nil && u.Archive != archive:
+			return client.ErrCleared
+		case err != nil:
+			return err
+		case u.Completed:
+			j.last = u
+			return j.app.Tell(nil, "completed %s: it cannot be rolled back any more", u.To)
+		case u.Status != "finished" || u.RollBack != "": // it failed during the soak, or is being rolled back
+			return j.undoneInSoak(api)
+		case u.Outcome == model.OutcomeSoaking && (j.o.Soak == nil || *j.o.Soak > 0):
+			heard = time.Now()
+		case j.o.Hold, j.o.Mode == model.ModeBackground && checked(j.c, api):
+			return model.Problemf(model.Conflict, "the upgrade to %s waits for you: run `theseus system upgrade complete`, then repeat this command", u.To)
+		default:
+			var ignored struct{}
+			if err := api.Complete(ctx, nil, &ignored); err != nil && !completedMeanwhile(ctx, api, archive) {
+				return err
+			}
+			continue
+		}
+		if err := sleep(ctx, pollEvery); err != nil {
+			return err
+		}
+	}
+}
+
+func completedMeanwhile(ctx context.Context, api *client.Client, archive string) bool {
+	u, err := api.Upgrade(ctx, true)
+	return err == nil && u.Archive == archive && u.Completed
+}
+
+// undoneInSoak follows a hop that was finished and no longer is, and returns why the path ends there.
+func (j *journey) undoneInSoak(api *client.Client) (err error) {
+	if j.last, err = watch(j.app, j.c, api, j.last.Transcript); err != nil {
+		return err
+	}
+	if j.last.RolledBack() {
+		return &undone{j.last}
+	}
+	return &upgradeFailed{j.last}
+}
+
+// verify runs `theseus system upgrade verify`. Findings that --ignore accepts for a start pass.
+func (j *journey) verify(version string) error {
+	ctx := j.c.Context()
+	for until := time.Now().Add(settleLimit); ; {
+		var report model.VerifyReport
+		err := j.api.Verify(ctx, &report)
+		var problems []string
+		for _, f := range report.Findings {
+			if !slices.Contains(j.o.Ignore, f.Name) && (f.Name != model.FindingIssue || !slices.Contains(j.o.Ignore, "issues")) {
+				problems = append(problems, f.Name+": "+f.String())
+			}
+		}
+		switch late := time.Now().After(until); {
+		case err == nil && len(problems) == 0:
+			return j.app.Tell(nil, "verified the cluster on %s", version)
+		case err != nil && (late || !transient(err)):
+			return err
+		case late:
+			problems = append(problems, "the cluster failed its verification on "+version+": repair it and repeat this command; `theseus system upgrade status` shows whether a rollback is still possible")
+			return &model.Problem{Kind: model.Refused, Messages: problems}
+		}
+		if err := sleep(ctx, 4*pollEvery); err != nil {
+			return err
+		}
+	}
+}
+
+// transient reports whether a member did not answer, or had no leader.
+func transient(err error) bool {
+	var unreachable *client.Unreachable
+	return errors.As(err, &unreachable) || cli.Answered("", http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout)(err)
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}

@@ -1,0 +1,162 @@
+package upgrade
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/internal/hops"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
+	"github.com/theseusd/theseus/staging/catalog"
+)
+
+// path is the remaining hops to a version. It is derived from the cluster and the catalog alone.
+type path struct {
+	hops     []hops.Hop
+	warnings []string
+	// record is the cluster's last upgrade, or nil. Unless it is completed, it is the first hop.
+	record *client.Upgrade
+}
+
+// pending returns the first hop's upgrade if the cluster has it already, or nil.
+func (p path) pending() *client.Upgrade {
+	if p.record == nil || p.record.Completed {
+		return nil
+	}
+	return p.record
+}
+
+// started reports whether an upgrade has no more use for its package file.
+func started(u *client.Upgrade) bool {
+	return u != nil && (u.Status == "working" || u.Status == "finished")
+}
+
+// subject returns the catalog's name for what an upgrade replaces.
+func subject(u client.Upgrade) string { return cmp.Or(u.Service, staging.Product) }
+
+// position reads the versions that run. Call it after a consistent read through the same member.
+func position(ctx context.Context, api *client.Client, target catalog.Item) (hops.Position, error) {
+	var info model.Info
+	if _, err := api.Read(ctx, "info", nil, &info); err != nil {
+		return hops.Position{}, err
+	}
+	if !rolls(info) {
+		return hops.Position{}, model.Problemf(model.Refused, "%s does not stage packages, which an upgrade over several versions needs: upgrade it to one FILE at a time", api.Endpoint())
+	}
+	at := hops.Position{Theseus: info.ClusterVersion, Services: map[string][]string{}}
+	if !target.OfServices() {
+		return at, nil
+	}
+	var services []model.Service
+	_, err := api.Read(ctx, "services", url.Values{"consistent": {"true"}}, &services)
+	if cli.Answered("", http.StatusNotFound)(err) {
+		err = model.Problemf(model.Refused, "%s runs Theseus %s, which cannot upgrade services: upgrade Theseus first", api.Endpoint(), info.Version)
+	}
+	for _, s := range services {
+		for _, host := range s.Members {
+			at.Services[s.Name] = append(at.Services[s.Name], host.Version)
+		}
+	}
+	return at, err
+}
+
+// findPath plans the hops to the target. It changes nothing.
+func findPath(ctx context.Context, api *client.Client, target catalog.Item, items []catalog.Item) (p path, err error) {
+	if p.record, err = onRecord(ctx, api); err != nil {
+		return p, err
+	}
+	at, err := position(ctx, api, target)
+	if err != nil {
+		return p, err
+	}
+	return p.plan(at, target, items)
+}
+
+func (p path) plan(at hops.Position, target catalog.Item, items []catalog.Item) (_ path, err error) {
+	u := p.pending()
+	if u == nil {
+		p.hops, p.warnings, err = hops.Plan(at, target, items)
+		return p, err
+	}
+	i := slices.IndexFunc(items, func(it catalog.Item) bool { return it.Name == subject(*u) && manifest.SameVersion(it.Version, u.To) })
+	if u.Restart || i < 0 || items[i].Name != target.Name || manifest.Lower(target.Version, u.To) || !started(u) && u.Archive != "sha256:"+items[i].SHA256 {
+		return p, inTheWay(*u, target)
+	}
+	first := items[i]
+	if !started(u) && !at.Runs(first) { // a later package may have replaced one that failed
+		if p.hops, p.warnings, err = hops.Plan(at, target, items); err == nil && p.hops[0].Item.SHA256 != first.SHA256 {
+			err = inTheWay(*u, target)
+		}
+		return p, err
+	}
+	hop := at.Hop(first)
+	hop.From = u.From
+	if first.SHA256 != target.SHA256 {
+		p.hops, p.warnings, err = hops.Plan(at.After(first), target, items)
+	}
+	p.hops = append([]hops.Hop{hop}, p.hops...)
+	return p, err
+}
+
+// inTheWay refuses a path because of another upgrade that is not completed.
+func inTheWay(u client.Upgrade, target catalog.Item) error {
+	what, remedy := fmt.Sprintf("an upgrade to %s %s", subject(u), u.To), "delete it with `theseus system upgrade unstage`"
+	if u.Restart {
+		what = "a restart of " + subject(u)
+	}
+	switch u.Status {
+	case "working":
+		remedy = "wait for its end with `theseus system upgrade status --follow`"
+	case "finished":
+		remedy = "end it with `theseus system upgrade complete`, or `rollback`"
+	}
+	return model.Problemf(model.Conflict, "%s is on record (%s), and is not the catalog's first hop to %s %s: %s", what, u.Status, target.Name, target.Version, remedy)
+}
+
+// asPlan returns the path in the form of `theseus system upgrade plan`.
+func (p path) asPlan() model.Plan {
+	target := p.hops[len(p.hops)-1].Item
+	plan := model.Plan{Service: target.Name, From: p.hops[0].From, To: target.Version, Warn: p.warnings}
+	for _, h := range p.hops {
+		plan.Hops = append(plan.Hops, model.Hop{From: h.From, To: h.Item.Version, Rule: "manifest", Reason: "the manifest allows it", Known: "named",
+			Backup: slices.ContainsFunc(h.Item.Services, func(s catalog.Service) bool { return s.Backup })})
+		plan.Warn = append(plan.Warn, h.OneWay...)
+	}
+	return plan
+}
+
+// outOfReach is the refusal of a catalog's package that may need several hops.
+type outOfReach struct {
+	error
+	item catalog.Item
+}
+
+func (e *outOfReach) Unwrap() error { return e.error }
+
+// Advice names the command that takes the hops.
+func (e *outOfReach) Advice() string {
+	command := "theseus system upgrade --to " + e.item.Version
+	if e.item.OfServices() {
+		command += " --service " + e.item.Name
+	}
+	return "to upgrade through the catalog's versions in between, run: " + command
+}
+
+// suggestHops adds the remedy to the refusal of a catalog's item that is too far ahead.
+func suggestHops(ctx context.Context, api *client.Client, item *catalog.Item, refusal error) error {
+	if item == nil || !cli.Answered("", http.StatusUnprocessableEntity)(refusal) {
+		return refusal
+	}
+	at, err := position(ctx, api, *item)
+	if err != nil || at.Runs(*item) || at.Ahead(*item) || at.Refusal(*item) == "" {
+		return refusal
+	}
+	return &outOfReach{refusal, *item}
+}

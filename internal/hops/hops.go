@@ -1,0 +1,205 @@
+// Package hops plans the upgrades that lead through a catalog to a version of Theseus or of a service.
+package hops
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
+	"github.com/theseusd/theseus/staging/catalog"
+	"github.com/theseusd/theseus/upgrader/policy"
+)
+
+// Position is what a cluster runs.
+type Position struct {
+	Theseus  string              // the cluster version
+	Services map[string][]string // by adopted service, the version on each of its hosts
+}
+
+// Hop is one upgrade.
+type Hop struct {
+	From string
+	Item catalog.Item
+	// OneWay describes each point of no return that comes before the hop's completion.
+	OneWay []string
+}
+
+// Hop returns the upgrade from p to an item, whether or not the rules allow it.
+func (p Position) Hop(it catalog.Item) Hop {
+	if !it.OfServices() {
+		return Hop{From: p.Theseus, Item: it}
+	}
+	h := Hop{Item: it}
+	for _, s := range p.adopted(it) {
+		lowest := slices.MinFunc(p.Services[s.Name], compare)
+		if h.From == "" || s.Name == it.Name {
+			h.From = lowest
+		}
+		rule := manifest.RollbackOf(model.ServiceBuild{Version: s.Version, Rollback: s.Rollback}, lowest)
+		if text := manifest.PointText(s.Name, s.Version, rule); text != "" {
+			h.OneWay = append(h.OneWay, text)
+		}
+	}
+	return h
+}
+
+func compare(a, b string) int {
+	switch {
+	case manifest.Lower(a, b):
+		return -1
+	case manifest.Lower(b, a):
+		return 1
+	}
+	return 0
+}
+
+// adopted returns the services of an item that some host has adopted.
+func (p Position) adopted(it catalog.Item) []catalog.Service {
+	return slices.DeleteFunc(slices.Clone(it.Services), func(s catalog.Service) bool { return len(p.Services[s.Name]) == 0 })
+}
+
+// After returns the position after an upgrade to an item.
+func (p Position) After(it catalog.Item) Position {
+	if !it.OfServices() {
+		p.Theseus = it.Version
+		return p
+	}
+	p.Services = maps.Clone(p.Services)
+	for _, s := range p.adopted(it) {
+		p.Services[s.Name] = []string{s.Version}
+	}
+	return p
+}
+
+// Runs reports whether the cluster, or every host of the item's services, is at the item's version.
+func (p Position) Runs(it catalog.Item) bool {
+	if !it.OfServices() {
+		return policy.Same(p.Theseus, it.Version)
+	}
+	for _, s := range p.adopted(it) {
+		if slices.ContainsFunc(p.Services[s.Name], func(v string) bool { return !manifest.SameVersion(v, s.Version) }) {
+			return false
+		}
+	}
+	return len(p.adopted(it)) > 0
+}
+
+// Ahead reports whether the cluster, or a host of the item's services, is past the item's version.
+func (p Position) Ahead(it catalog.Item) bool {
+	if !it.OfServices() {
+		return policy.Older(it.Version, p.Theseus)
+	}
+	return slices.ContainsFunc(it.Services, func(s catalog.Service) bool {
+		return slices.ContainsFunc(p.Services[s.Name], func(v string) bool { return manifest.Lower(s.Version, v) })
+	})
+}
+
+// Refusal returns why the version rules forbid one upgrade from p to an item, or "".
+func (p Position) Refusal(it catalog.Item) string {
+	if !it.OfServices() {
+		r := it.Release()
+		if v := policy.Decide(p.Theseus, it.Version, policy.Options{Lowest: r.From, Skips: r.Skips}); !v.Allowed {
+			return v.Reason
+		}
+	}
+	for _, s := range it.Services {
+		for _, running := range p.Services[s.Name] {
+			if err := manifest.MayFollow(s.Version, s.From, running); err != nil {
+				return fmt.Sprintf("%s: %v", s.Name, err)
+			}
+		}
+	}
+	return ""
+}
+
+// Plan returns the fewest hops from p to the target, and recommendations. Among equally short
+// paths it prefers later versions. Every hop but the last is a stable item. items are sorted as
+// a catalog returns them.
+func Plan(p Position, target catalog.Item, items []catalog.Item) (path []Hop, warnings []string, err error) {
+	switch {
+	case target.OfServices() && len(p.adopted(target)) == 0:
+		return nil, nil, model.Problemf(model.NotFound, "no host has adopted %s: run `theseus service adopt` on each host that runs it, and see `theseus service list`", target.Name)
+	case p.Runs(target):
+		return nil, nil, model.Problemf(model.Refused, "the cluster runs %s %s already: there is nothing to upgrade", target.Name, target.Version)
+	case p.Ahead(target):
+		return nil, nil, model.Problemf(model.Refused, "%s %s is older than a version that runs, and a downgrade is not supported: name a later version; `theseus status` shows the running ones", target.Name, target.Version)
+	}
+	steps := slices.DeleteFunc(slices.Clone(items), func(it catalog.Item) bool {
+		return it.Name != target.Name || it.Channel != catalog.Stable || !manifest.Lower(it.Version, target.Version)
+	})
+	steps = append([]catalog.Item{target}, steps...)
+	if target.OfServices() {
+		path, err = ofServices(p, steps)
+		return path, nil, err
+	}
+	return ofTheseus(p, steps)
+}
+
+// ofTheseus returns the path to steps[0].
+func ofTheseus(p Position, steps []catalog.Item) (path []Hop, warnings []string, err error) {
+	var known []policy.Release
+	byReference := map[string]catalog.Item{}
+	for _, it := range steps {
+		r := it.Release()
+		known, byReference[it.Reference()] = append(known, policy.Release{Version: r.Version, Lowest: r.From, Skips: r.Skips, Source: it.Reference()}), it
+	}
+	way, err := policy.Path(p.Theseus, steps[0].Version, known)
+	if err != nil {
+		return nil, nil, model.Problemf(model.Refused, "%v", err)
+	}
+	var missing []string
+	for _, h := range way.Hops {
+		if h.Source == "" {
+			missing = append(missing, h.To)
+		}
+		path = append(path, Hop{From: h.From, Item: byReference[h.Source]})
+	}
+	if len(missing) > 0 {
+		return nil, nil, model.Problemf(model.Refused, "there is no upgrade path from %s to %s: the catalog has no stable package of %s %s: add what is missing, and build the catalog again",
+			p.Theseus, steps[0].Version, staging.Product, strings.Join(missing, ", "))
+	}
+	return path, way.Warn, nil
+}
+
+// ofServices returns the path to steps[0], by a breadth-first search that tries later versions first.
+func ofServices(p Position, steps []catalog.Item) ([]Hop, error) {
+	type visit struct {
+		at   Position
+		path []Hop
+	}
+	queue, seen := []visit{{at: p}}, make([]bool, len(steps))
+	for ; len(queue) > 0; queue = queue[1:] {
+		v := queue[0]
+		for i, it := range steps {
+			if seen[i] || len(p.adopted(it)) == 0 || v.at.Runs(it) || v.at.Refusal(it) != "" {
+				continue
+			}
+			path := append(slices.Clone(v.path), v.at.Hop(it))
+			if i == 0 {
+				return path, nil
+			}
+			seen[i], queue = true, append(queue, visit{v.at.After(it), path})
+		}
+	}
+	return nil, noPath(p, steps, seen)
+}
+
+// noPath names the latest version that can be reached, and why the one after it cannot follow.
+func noPath(p Position, steps []catalog.Item, reached []bool) error {
+	target, at := steps[0], p
+	if last := slices.Index(reached, true); last >= 0 {
+		at = p.After(steps[last])
+	}
+	next := target
+	for _, it := range steps {
+		if !at.Runs(it) && !at.Ahead(it) && at.Refusal(it) != "" {
+			next = it
+		}
+	}
+	return model.Problemf(model.Refused, "there is no upgrade path from %s %s to %s: the stable packages of the catalog lead as far as %s; then %s",
+		target.Name, p.Hop(target).From, target.Version, at.Hop(target).From, at.Refusal(next))
+}

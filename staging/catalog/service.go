@@ -1,0 +1,48 @@
+package catalog
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/Masterminds/semver/v3"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
+)
+
+// Service repeats what planning needs of one service in a package.
+type Service struct {
+	Name     string             `yaml:"name" json:"name"`
+	Version  string             `yaml:"version" json:"version"`
+	From     string             `yaml:"from,omitempty" json:"from,omitempty"`         // as in the manifest
+	Rollback model.RollbackRule `yaml:"rollback,omitempty" json:"rollback,omitempty"` // as in the manifest
+	Backup   bool               `yaml:"backup,omitempty" json:"backup,omitempty"`     // the manifest has a backup command
+}
+
+// OfServices reports whether the item is a package of services rather than of Theseus.
+func (it Item) OfServices() bool { return len(it.Services) > 0 }
+
+func services(f staging.Facts) (all []Service) {
+	for _, b := range f.Services {
+		all = append(all, Service{Name: b.Name, Version: b.Version, From: b.From, Rollback: b.Rollback,
+			Backup: slices.Contains(b.Commands, string(manifest.Backup))})
+	}
+	return all
+}
+
+// wrongServices returns the problem with the name, versions or rules of a service package, or "".
+func (it Item) wrongServices() string {
+	if it.Reachable != nil {
+		return "reachable: only a package of Theseus has it; a service has from"
+	}
+	for _, s := range append([]Service{{Name: it.Name, Version: it.Version}}, it.Services...) {
+		if err := manifest.CheckRelease(s.Name, s.Version); err != nil {
+			return err.Error()
+		}
+		if _, err := semver.NewConstraint(s.From); s.From != "" && err != nil {
+			return fmt.Sprintf("from %q: expected versions such as \">= 3.3, < 3.5\"", s.From)
+		}
+	}
+	return ""
+}
