@@ -1,5 +1,5 @@
-// Package logtail keeps the newest log lines in memory, for callers without access to the log
-// itself.
+// Package logtail keeps the newest log lines in memory and on disk, for callers without access to
+// the log itself.
 package logtail
 
 import (
@@ -42,6 +42,8 @@ type kept struct {
 	mu    sync.Mutex // held for what follows
 	lines []Line     // a ring once there are linesKept
 	seq   int64
+	last  time.Time // of the newest line
+	disk  *disk     // nil until Persist
 }
 
 // New keeps what goes to next.
@@ -51,11 +53,16 @@ func New(next slog.Handler) *Tail { return &Tail{Handler: next, kept: &kept{}} }
 func (t *Tail) Lines() []Line {
 	t.kept.mu.Lock()
 	defer t.kept.mu.Unlock()
-	if len(t.kept.lines) < linesKept {
-		return append([]Line{}, t.kept.lines...)
+	return t.kept.from(0)
+}
+
+// from returns the kept lines with Seq of at least seq. The caller holds mu.
+func (k *kept) from(seq int64) []Line {
+	lines := []Line{}
+	for i := max(seq, k.seq-linesKept); i < k.seq; i++ {
+		lines = append(lines, k.lines[i%linesKept])
 	}
-	oldest := int(t.kept.seq % linesKept)
-	return slices.Concat(t.kept.lines[oldest:], t.kept.lines[:oldest])
+	return lines
 }
 
 // Handle keeps a line and passes it on.
@@ -66,19 +73,30 @@ func (t *Tail) Handle(ctx context.Context, r slog.Record) error {
 		return true
 	})
 	t.kept.add(l)
-	return t.Handler.Handle(ctx, r)
+	err := t.Handler.Handle(ctx, r)
+	if r.Level >= slog.LevelInfo { // the last line before a crash matters most
+		t.Flush()
+	}
+	return err
 }
 
 func (k *kept) add(l Line) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	l.Seq = k.seq
+	if l.Time = l.Time.Round(0); !l.Time.After(k.last) { // times are cursors, so they must increase
+		l.Time = k.last.Add(time.Nanosecond)
+	}
+	k.last = l.Time
 	if len(k.lines) < linesKept {
 		k.lines = append(k.lines, l)
 	} else {
 		k.lines[k.seq%linesKept] = l
 	}
 	k.seq++
+	if k.disk != nil {
+		k.disk.wake()
+	}
 }
 
 // WithAttrs is t with more in each line.
