@@ -12,6 +12,7 @@ import (
 	"github.com/theseusd/theseus/api/profile"
 	"github.com/theseusd/theseus/api/rebar"
 	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/internal/support"
 	"github.com/theseusd/theseus/internal/trace"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
@@ -69,7 +70,8 @@ type Deps struct {
 	Notifier   Notifier
 	Services   Services
 	Process    Process
-	Self       model.Member // this member's identity and version
+	Support    *support.Collector // nil: members' logs and support bundles are not served
+	Self       model.Member       // this member's identity and version
 
 	// Contained is true for a container's first process, which cannot upgrade itself.
 	Contained bool
@@ -118,6 +120,7 @@ type API struct {
 	past      historyRoutes
 	notified  notificationRoutes
 	services  serviceRoutes
+	support   supportRoutes
 }
 
 // New returns an API that waits for SetReady.
@@ -160,6 +163,7 @@ func (a *API) SetReady(d Deps) {
 	a.backups = backupRoutes{backups: d.Backups, note: a.access.Note}
 	a.schedule = backupScheduleRoutes{records: d.Store, access: a.access}
 	a.services = serviceRoutes{services: d.Services, page: a.tracked.page}
+	a.support = supportRoutes{deps: d, info: a.member.ownInfo, note: a.access.Note}
 	a.past = historyRoutes{records: d.Store}
 	a.notified = notificationRoutes{notifier: d.Notifier, records: d.Store, access: a.access}
 	// Open the metrics before the gate, so that their durations never start earlier than a client's

@@ -138,7 +138,7 @@ func TestS11AStoppedMemberSaysWhyOnAllButItsVitalRoutes(t *testing.T) {
 		if w.Code == 503 && r.Method != "HEAD" && !strings.Contains(w.Body.String(), "from.the.future") {
 			t.Errorf("%s %s hides the reason: %s", r.Method, r.Path, w.Body)
 		}
-		vital := slices.Contains(strings.Fields("/ /healthz /livez /metrics /openapi.yaml /openapi.json /api/v3/info /api/v3/logs /api/v3/system/consensus/peers /api/v3/system/upgrade/status"), r.Path)
+		vital := slices.Contains(strings.Fields("/ /healthz /livez /metrics /openapi.yaml /openapi.json /api/v3/info /api/v3/logs /api/v3/system/support-bundle /api/v3/system/consensus/peers /api/v3/system/upgrade/status"), r.Path)
 		if vital != (w.Code == 200) {
 			t.Errorf("%s %s: %d", r.Method, r.Path, w.Code)
 		}

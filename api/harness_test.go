@@ -442,7 +442,7 @@ func (notifier) Test(context.Context, string) ([]model.NotifyTest, error) {
 
 func (m *member) deps() Deps {
 	return Deps{Store: m.cluster.store, Cluster: m.cluster, Status: m.upgrader, Control: m.upgrader, Checker: m.upgrader, Verifier: m.upgrader, Absence: m.upgrader, Uploads: m.upgrader, Backups: backupScript{m.upgrader}, Migrations: m.upgrader, Jobs: m.jobs, Keys: trust.New(trust.Config{Records: m.cluster.store}), Process: process{},
-		Services: oneService{},
+		Services: oneService{}, Support: m.collector(),
 		Notifier: notifier{notify.New(notify.Config{Records: m.cluster.store})},
 		Self:     model.Member{ID: "m1", Name: "n1", API: "https://127.0.0.1:8092", Raft: "127.0.0.1:8093", Version: "1.0.0", Platform: "linux/amd64"}}
 }
@@ -519,7 +519,7 @@ func checkShape(t *testing.T, what string, r *http.Response, body []byte) {
 	if kind == "text/event-stream" && r.StatusCode == http.StatusOK {
 		return // its end is not known when it begins
 	}
-	others := []string{rest.TextKind, metrics.Kind, "text/html; charset=utf-8"}
+	others := []string{rest.TextKind, metrics.Kind, "text/html; charset=utf-8", "application/octet-stream"}
 	if kind != "application/json" && kind != "application/yaml" && !(slices.Contains(others, kind) && r.StatusCode < 400) {
 		t.Errorf("%s: content type %q", what, kind)
 	}

@@ -2500,6 +2500,61 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/error"}
+  /api/v3/system/members/{name}/log:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    get:
+      operationId: getMemberLog
+      summary: The recent log of a member, by name or ID, through any member. For operators.
+      description: It includes lines from before the member's last restart, masks secrets, and needs no leader.
+      parameters:
+        - {name: since, in: query, description: "Only lines from this time on.", schema: {type: string, format: date-time}}
+        - {name: after, in: query, description: "Only lines after this cursor, the field next of an earlier response.", schema: {type: string}}
+        - {name: level, in: query, description: "The lowest level.", schema: {type: string, enum: [debug, info, warn, error]}}
+        - {name: limit, in: query, description: "Only so many of the newest lines. A response also holds at most 1 MiB.", schema: {type: integer, minimum: 1}}
+      responses:
+        "200":
+          description: The lines, oldest first.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [lines, omitted, next]
+                properties:
+                  lines:
+                    type: array
+                    items:
+                      type: object
+                      required: [time, member, level, message]
+                      properties:
+                        time: {type: string, format: date-time}
+                        member: {type: string}
+                        version: {type: string, description: "of the process that logged the line"}
+                        level: {type: string, description: "debug, info, warn or error"}
+                        message: {type: string}
+                        fields:
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name: {type: string}
+                              value: {type: string}
+                  omitted: {type: integer, description: "older matching lines beyond the limit"}
+                  next: {type: string, description: "cursor for the lines that follow"}
+                  note: {type: string, description: "why lines may be missing"}
+        default: {$ref: "#/components/responses/error"}
+  /api/v3/system/support-bundle:
+    get:
+      operationId: getSupportBundle
+      summary: An archive with the cluster's state, and each member's settings and recent log, without secrets. For operators.
+      description: It needs no leader. Its index.json names each part that is missing, and why.
+      parameters:
+        - {name: timeout, in: query, description: "Seconds to wait for the parts.", schema: {type: integer, minimum: 1, maximum: 600, default: 20}}
+      responses:
+        "200":
+          description: The tar.gz file.
+          content:
+            application/octet-stream: {schema: {type: string, format: binary}}
+        default: {$ref: "#/components/responses/error"}
   /api/v3/logs:
     get:
       operationId: getLog

@@ -26,6 +26,7 @@ func (a *API) route() {
 	a.routeNotifications()
 	a.routeJobs()
 	a.routeEvents()
+	a.routeSupport()
 	a.routeRebar()
 	a.routeConsensus()
 }

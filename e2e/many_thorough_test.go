@@ -124,11 +124,11 @@ func anonymous(t *testing.T, proc string) int64 {
 	return 0
 }
 
-// taken is the size of all files below dir.
+// taken is the size of all files below dir, except the recent log, which grows up to its own limit.
 func taken(t *testing.T, dir string) (bytes int64) {
 	t.Helper()
 	check(t, filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {
-		if err != nil || e.IsDir() {
+		if err != nil || e.IsDir() || strings.HasPrefix(e.Name(), "recent.log") {
 			return err
 		}
 		info, err := e.Info()

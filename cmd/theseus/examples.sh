@@ -257,6 +257,13 @@ if theseus notify test ops; then exit 1; fi
 #: theseus notify delete
 theseus notify delete ops
 
+#: theseus logs
+theseus logs --since 1h --level warn
+theseus logs --member n2 --limit 20
+
+#: theseus support-bundle
+theseus support-bundle support.tar.gz
+
 #: theseus audit
 theseus audit --limit 20
 

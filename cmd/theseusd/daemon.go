@@ -114,7 +114,7 @@ func (d *daemon) open(ctx context.Context) error {
 		}
 	}
 	for _, step := range []func(context.Context) error{
-		d.openListeners, d.setAside, d.resync, d.skipEntry, d.openTraces, d.openInside, d.entitle, d.openCluster, d.claim, d.openUpgrader, d.openJobs,
+		d.openListeners, d.saveLog, d.setAside, d.resync, d.skipEntry, d.openTraces, d.openInside, d.entitle, d.openCluster, d.claim, d.openUpgrader, d.openJobs,
 	} {
 		if err := step(ctx); err != nil {
 			return err
@@ -124,7 +124,7 @@ func (d *daemon) open(ctx context.Context) error {
 	d.api.SetReady(api.Deps{
 		Store: d.store, Cluster: d.node, Status: u.Status, Control: u.Control, Checker: u.Checker, Verifier: u.Verifier, Absence: u.Absence, Uploads: u.Uploads,
 		Backups: u.Backups, Migrations: u.Migrations, Jobs: d.jobs, Keys: u.Keys, Notifier: u.Notifier, Services: services{u, u.Control}, Self: d.self, Contained: os.Getpid() == 1,
-		Process: vitals{d.server, d.stderr, d.keys, d.cert, d.conf.DataDir, d.tail, d.conf.Advertise}, MetricsPublic: d.conf.MetricsPublic,
+		Support: d.collector(), Process: vitals{d.server, d.stderr, d.keys, d.cert, d.conf.DataDir, d.tail, d.conf.Advertise}, MetricsPublic: d.conf.MetricsPublic,
 	})
 	d.rewatch()
 	return d.inherited.Close()

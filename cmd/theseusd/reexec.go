@@ -110,7 +110,7 @@ func (d *daemon) exec(leader string) error {
 	for i, c := range d.left[:min(len(d.left), leftLimit)] {
 		files[inheritLeft+strconv.Itoa(i)] = c.(syscall.Conn)
 	}
-	d.stderr.Flush()
+	d.flushLog()
 	return launch.Exec(d.own.Path, launch.Handover{Files: files, Leader: leader})
 }
 
@@ -118,7 +118,7 @@ func (d *daemon) exec(leader string) error {
 func (d *daemon) stopLeaving() {
 	d.sayStopping()
 	d.log.Info("stopped; the next start runs the installed binary", "binary", d.own.Path)
-	d.stderr.Flush()
+	d.flushLog()
 	os.Exit(0)
 }
 
@@ -128,7 +128,7 @@ func (d *daemon) yield() {
 		d.log.Warn("could not notify the watcher that this exit is not a crash", "error", err)
 	}
 	d.log.Info("exiting, to be restarted by the supervisor", "binary", d.own.Path)
-	d.stderr.Flush()
+	d.flushLog()
 	os.Exit(0)
 }
 
@@ -136,7 +136,13 @@ func (d *daemon) yield() {
 // supervisor goes on.
 func (d *daemon) lastResort(err error) error {
 	d.log.Error("execute the binary at its path", "error", err)
-	d.stderr.Flush()
+	d.flushLog()
 	os.Exit(1)
 	return err
+}
+
+// flushLog writes out the log before this image ends.
+func (d *daemon) flushLog() {
+	d.tail.Flush()
+	d.stderr.Flush()
 }

@@ -25,7 +25,7 @@ import (
 // It opens from the bottom floor up and closes in reverse: the API first, so
 // that no request finds a closed store, then the upgrader, raft, the store, and
 // the lock on the data directory last.
-func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-chan os.Signal) error {
+func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-chan os.Signal) (err error) {
 	spare := make([]byte, spareHeap) // clients may wait already
 	defer runtime.KeepAlive(spare)
 	level := new(slog.LevelVar)
@@ -58,6 +58,7 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 	if locked, err := lockOrYield(ctx, c, log, d.lock); !locked {
 		return err
 	}
+	defer func() { tail.End(err) }()
 	defer d.close()
 	d.heedEnd(ctx)
 	if err := d.open(ctx); err != nil {

@@ -91,8 +91,8 @@ func readValue(text string) (value, rest string, closed bool) {
 	return string(b[:end]), text[i:], true
 }
 
-// secrets returns the values of keys that look secret and the passwords within values, longest first.
-func (e Env) secrets() (all []string) {
+// Secrets returns the values of keys that look secret and the passwords within values, longest first.
+func (e Env) Secrets() (all []string) {
 	for _, pair := range e {
 		key, value, _ := strings.Cut(pair, "=")
 		if value != "" && secretKey.MatchString(key) {
@@ -110,7 +110,7 @@ func (e Env) secrets() (all []string) {
 
 // Mask replaces the secrets of e in text.
 func (e Env) Mask(text string) string {
-	for _, secret := range e.secrets() {
+	for _, secret := range e.Secrets() {
 		text = strings.ReplaceAll(text, secret, "***")
 	}
 	return text
@@ -119,7 +119,7 @@ func (e Env) Mask(text string) string {
 // maskEnd also drops what may be the rest of a secret at which the output was cut.
 func (e Env) maskEnd(o output) string {
 	text := e.Mask(o.text)
-	if secrets := e.secrets(); o.cut && len(secrets) > 0 {
+	if secrets := e.Secrets(); o.cut && len(secrets) > 0 {
 		return text[min(len(secrets[0]), len(text)):]
 	}
 	return text

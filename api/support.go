@@ -1,0 +1,189 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"math"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/internal/support"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/report"
+)
+
+const (
+	bundleSeconds  = 20 // default time limit
+	bundleLongest  = 600
+	bundleUpgrades = 20  // past upgrades with their transcripts
+	bundleActs     = 200 // lines of the audit trail
+	bundleNote     = 3 * time.Second
+)
+
+// supportRoutes serves members' logs and support bundles, also without a leader and with a stopped
+// store.
+type supportRoutes struct {
+	deps Deps
+	info func() (model.Info, error)
+	note func(r *http.Request, class model.AuditClass, what string) error // adds an audit line
+}
+
+func (a *API) routeSupport() {
+	s := &a.support
+	a.router.Handle(http.MethodGet, rest.Root+"/system/members/{name}/log",
+		a.known(operator, s.ifServed(s.log)).Asks("since", "after", "level", "limit").ThatIsCostly())
+	a.router.Handle(http.MethodGet, rest.Root+"/system/support-bundle", a.known(operator, s.ifServed(s.bundle)).Asks("timeout").ThatIsCostly())
+}
+
+func (a *supportRoutes) ifServed(next rest.Handler) rest.Handler {
+	return func(h http.Header, r *http.Request) (int, any, error) {
+		if a.deps.Support == nil {
+			return 0, nil, model.Problemf(model.NotFound, "this server does not collect logs")
+		}
+		return next(h, r)
+	}
+}
+
+func (a *supportRoutes) log(_ http.Header, r *http.Request) (int, any, error) {
+	q, err := logQuery(r)
+	if err != nil {
+		return 0, nil, err
+	}
+	log, err := a.deps.Support.Log(r.Context(), r.PathValue("name"), q)
+	return http.StatusOK, log, err
+}
+
+func logQuery(r *http.Request) (q support.LogQuery, err error) {
+	for _, name := range []string{"since", "after"} {
+		text, came, err := rest.QueryValue(r, name)
+		if err != nil {
+			return q, err
+		}
+		if !came {
+			continue
+		}
+		at, err := time.Parse(time.RFC3339Nano, text)
+		if err != nil {
+			return q, model.Problemf(model.Malformed, "%s: %.64q: expected a time such as 2026-12-24T18:00:00Z", name, text)
+		}
+		if name == "since" {
+			at = at.Add(-time.Nanosecond)
+		}
+		if at.After(q.After) {
+			q.After = at
+		}
+	}
+	level, came, err := rest.QueryValue(r, "level")
+	if err != nil {
+		return q, err
+	}
+	if q.Level = level; came && !slices.Contains(model.LogLevels(), level) {
+		return q, model.Problemf(model.Malformed, "level: %.64q: expected one of %s", level, strings.Join(model.LogLevels(), ", "))
+	}
+	q.Limit, err = rest.QueryNumber(r, "limit", 0, 1, math.MaxInt)
+	return q, err
+}
+
+func (a *supportRoutes) bundle(h http.Header, r *http.Request) (int, any, error) {
+	seconds, err := rest.QueryNumber(r, "timeout", bundleSeconds, 1, bundleLongest)
+	if err != nil {
+		return 0, nil, err
+	}
+	file, err := a.deps.Support.Bundle(r.Context(), rest.User(r), time.Duration(seconds)*time.Second, a.parts(a.audit(r)))
+	if err != nil {
+		return 0, nil, err
+	}
+	h.Set("Content-Disposition", `attachment; filename="theseus-support.tar.gz"`)
+	return http.StatusOK, rest.Download{Kind: "application/octet-stream", Size: int64(len(file)), Body: io.NopCloser(bytes.NewReader(file))}, nil
+}
+
+// audit records the request. A bundle is needed most without a quorum, so a failure does not refuse it.
+func (a *supportRoutes) audit(r *http.Request) error {
+	ctx, cancel := context.WithTimeout(r.Context(), bundleNote)
+	defer cancel()
+	return a.note(r.WithContext(ctx), model.AuditWork, "collected a support bundle")
+}
+
+// bundledAudit is the audit trail in a bundle.
+type bundledAudit struct {
+	Unrecorded string      `json:"this-bundle-is-unrecorded,omitempty"` // why
+	Acts       []model.Act `json:"acts"`
+}
+
+// parts is the allow-list of cluster-wide state. Add nothing that holds profiles or secrets.
+func (a *supportRoutes) parts(unrecorded error) []support.Part {
+	d := a.deps
+	return []support.Part{
+		support.JSON("info", "cluster version, leader and issues", local(a.info)),
+		support.JSON("peers", "members with their roles and versions", d.Cluster.Peers),
+		support.JSON("upgrade", "status and transcript of the current upgrade", local(a.upgrade)),
+		support.JSON("history", "past upgrades", viewed(d.Store, report.History)),
+		support.JSON("transcripts", "details and transcripts of the latest upgrades", viewed(d.Store, latestUpgrades)),
+		support.JSON("check", "findings of `theseus system upgrade check`", func(ctx context.Context) (model.CheckReport, error) { return d.Checker.Report(ctx, nil) }),
+		support.JSON("verify", "findings of `theseus system upgrade verify`", d.Verifier.Verify),
+		support.JSON("services", "services with version, health and drift on each host", d.Services.List),
+		support.JSON("features", "features, and why any is off", local(d.Status.Features)),
+		support.JSON("jobs", "jobs, without their logs and checkpoints", local(a.jobs)),
+		support.JSON("backups", "names and places of backups", d.Backups.List),
+		support.JSON("notifications", "receivers and their last errors", local(d.Notifier.Receivers)),
+		support.JSON("audit", "the latest lines of the audit trail", viewed(d.Store, func(v *fsm.View) (b bundledAudit, err error) {
+			if unrecorded != nil {
+				b.Unrecorded = unrecorded.Error()
+			}
+			b.Acts, err = v.Acts(0, bundleActs)
+			return b, err
+		})),
+	}
+}
+
+func local[V any](read func() (V, error)) func(context.Context) (V, error) {
+	return func(context.Context) (V, error) { return read() }
+}
+
+func viewed[V any](in records, read func(*fsm.View) (V, error)) func(context.Context) (V, error) {
+	return func(context.Context) (value V, err error) {
+		err = in.View(func(v *fsm.View) (err error) {
+			value, err = read(v)
+			return err
+		})
+		return value, err
+	}
+}
+
+// upgrade returns the tracking profile, or nil if there is no upgrade.
+func (a *supportRoutes) upgrade() (*model.Profile, error) {
+	p, err := a.deps.Status.Profile()
+	if model.KindOf(err) == model.NotFound {
+		return nil, nil
+	}
+	return &p, err
+}
+
+// jobs omits what a migration writes freely, since that may quote profiles.
+func (a *supportRoutes) jobs() ([]model.Job, error) {
+	all, err := a.deps.Jobs.Jobs()
+	all = slices.Clone(all)
+	for i := range all {
+		all[i].Log, all[i].Checkpoint = nil, ""
+	}
+	return all, err
+}
+
+func latestUpgrades(v *fsm.View) ([]report.PastUpgrade, error) {
+	history, err := report.History(v) // newest first
+	if err != nil {
+		return nil, err
+	}
+	latest := make([]report.PastUpgrade, min(len(history), bundleUpgrades))
+	for i := range latest {
+		if latest[i], err = report.HistoryItem(v, history[i].ID); err != nil {
+			return nil, err
+		}
+	}
+	return latest, nil
+}

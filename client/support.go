@@ -1,0 +1,52 @@
+package client
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// LogQuery selects lines of a member's log. The zero value selects all that the member keeps.
+type LogQuery struct {
+	Since time.Time
+	After string // [model.MemberLog.Next] of an earlier response
+	Level string // the lowest: debug, info, warn or error
+	Limit int    // of the newest lines
+}
+
+// Log returns the recent log of a member, given by name or ID, including lines from before its last
+// restart. The endpoint fetches it, and needs no leader.
+func (c *Client) Log(ctx context.Context, member string, q LogQuery) (log model.MemberLog, err error) {
+	query := url.Values{}
+	if !q.Since.IsZero() {
+		query.Set("since", q.Since.UTC().Format(time.RFC3339Nano))
+	}
+	if q.After != "" {
+		query.Set("after", q.After)
+	}
+	if q.Level != "" {
+		query.Set("level", q.Level)
+	}
+	if q.Limit != 0 {
+		query.Set("limit", strconv.Itoa(q.Limit))
+	}
+	_, err = c.Read(ctx, Path("system", "members", member, "log"), query, &log)
+	return log, err
+}
+
+// SupportBundle returns a tar.gz with the cluster's state, and each member's settings and recent
+// log. The endpoint waits for the parts until timeout, which is rounded up to seconds. The archive's
+// index.json, a [model.BundleIndex], names those that are missing.
+func (c *Client) SupportBundle(ctx context.Context, timeout time.Duration) ([]byte, error) {
+	seconds := int((timeout + time.Second - 1) / time.Second)
+	a, err := c.do(ctx, request{method: http.MethodGet, path: "system/support-bundle",
+		query: url.Values{"timeout": {strconv.Itoa(seconds)}}, within: timeout + 2*time.Minute})
+	if err != nil {
+		return nil, err
+	}
+	return a.body, nil
+}

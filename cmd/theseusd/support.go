@@ -1,0 +1,59 @@
+package main
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/scrub"
+	"github.com/theseusd/theseus/internal/support"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store"
+)
+
+// saveLog keeps the recent log in the data directory, where the next process finds it.
+func (d *daemon) saveLog(context.Context) error {
+	d.tail.Persist(d.conf.DataDir, version)
+	return nil
+}
+
+// collector serves this member's log and its part of support bundles.
+func (d *daemon) collector() *support.Collector {
+	return support.New(support.Config{Self: d.self, Cluster: d.node, Records: d.store, Tail: d.tail,
+		Report: d.report, Secrets: d.secrets, ServiceRoot: d.conf.ServiceRoot})
+}
+
+func (d *daemon) report() support.Report {
+	raft := d.node.State()
+	r := support.Report{Version: version, Image: d.self.Image, Platform: d.self.Platform, Go: runtime.Version(), Clock: model.Stamp(time.Now()),
+		Raft:   support.RaftState{Term: raft.Term, Last: raft.Last, Committed: raft.Committed, Applied: raft.Applied, Leader: raft.Leader},
+		Issues: append([]string{}, d.issues()...), Settings: d.conf.Shown()}
+	r.Settings["log-level"] = strings.ToLower(d.level.Level().String()) // a reload may have changed it
+	size, err := store.SizeOf(d.conf.DataDir)
+	r.DiskFree = int64(size.Free)
+	for _, err := range []error{d.store.Fault(), err} {
+		if err != nil {
+			r.Issues = append(r.Issues, err.Error())
+		}
+	}
+	return r
+}
+
+// secrets returns those in the configuration and in the files that it names.
+func (d *daemon) secrets() []string {
+	tokens := []string{d.conf.JoinToken}
+	for _, path := range []string{d.conf.JoinTokenFile, filepath.Join(d.conf.DataDir, adminPassword)} {
+		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() { // both may be gone after the first start
+			text, _ := os.ReadFile(path)
+			tokens = append(tokens, strings.TrimSpace(string(text)))
+		}
+	}
+	var all []string
+	for _, token := range tokens {
+		all = append(all, token, token[strings.LastIndex(token, ".")+1:])
+	}
+	return append(append(all, scrub.OfURL(d.conf.Traces.URL)...), scrub.OfURL(d.conf.Join)...)
+}

@@ -1,0 +1,95 @@
+package scrub
+
+import (
+	"regexp"
+	"strings"
+	"sync"
+	"unicode"
+)
+
+const (
+	// label matches the end of a name that announces a secret.
+	label = `(?:pass(?:word|wd|phrase)?|pwd|[_-]pw|secrets?|token|credentials?|authorization|auth|cookie|payload|(?:api|access|private|secret)key|[_-]key)`
+	// value matches a quoted or bare word.
+	value = `(?:\\"[^"]*"|"(?:[^"\\]|\\.)*"?|'[^']*'?|[^\s"']\S*)`
+)
+
+// The expressions are compiled on first use, which keeps them out of the daemon's startup.
+var secretName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)` + label + `$`) })
+
+var systemPath = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^/(?:etc|home|mnt|opt|run|srv|tmp|usr|var)/`) })
+
+// rule replaces the matches of an expression.
+type rule struct {
+	*regexp.Regexp
+	replace func(groups []string) string
+}
+
+var rules = sync.OnceValue(func() []rule {
+	keepFirst := func(groups []string) string { return groups[1] + Mask }
+	mask := func([]string) string { return Mask }
+	r := regexp.MustCompile
+	return []rule{
+		// Output is often cut, so either end of a key may be missing.
+		{r(`(?s)-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:-----END [A-Z ]*-----|$)`), mask},
+		{r(`(?:[A-Za-z0-9+/=]+(?:\s+|\\n))+-----END [A-Z ]*PRIVATE KEY-----`), mask},
+		{r(`\$(?:argon2\w*|2[aby]|scrypt|[156y])\$\S+|SCRAM-SHA-256\$\S+|whsec_\S+|\bRW[\w+/]{100,}=*`), mask},
+		{r(`([A-Za-z][A-Za-z0-9+.-]*://)([^\s"]*@)?([^\s"/?#]*)([^\s"]*)`), maskURL},
+		{r(`(?i)[a-z]+%3A%2F%2F\S+`), mask},
+		{r(`(?i)(\b(?:bearer|basic)\s+)[\w+/=.~-]{8,}`), keepFirst},
+		{r(`(?i)(` + label + `\\?["']?\s*[=:]\s*)` + value), keepFirst},
+		{r(`(?i)((?:^|\s)(?:--?[\w-]*` + label + `|requirepass|masterauth)\s+)` + value), keepFirst},
+		{r(`((?i:password)\s+)'[^']*'`), keepFirst},                                          // SQL
+		{r(`(redis-cli\s(?:.*?\s)?-a\s+)` + value), keepFirst},                               // its password
+		{r(`((?:(?:^|\s)-u\s*|(?i:user|username|login)[=\s]+)["']?[^\s:]+:)\S+`), keepFirst}, // name:password
+		{r(`(^|[^\w-])[A-Z2-7]{26}\b`), keepFirst},                                           // rand.Text: join tokens and generated passwords
+		{r(`[\w+/-]{40,}={0,2}`), maskRandom},
+	}
+})
+
+func byForm(text string) string {
+	if len(text) < len("pwd=x") {
+		return text
+	}
+	for _, r := range rules() {
+		text = r.ReplaceAllStringFunc(text, func(match string) string {
+			if groups := r.FindStringSubmatch(match); groups != nil {
+				return r.replace(groups)
+			}
+			return Mask
+		})
+	}
+	return text
+}
+
+// maskURL keeps the scheme, the host, and a path of the API. Other paths may hold a webhook's key.
+func maskURL(groups []string) string {
+	scheme, login, host, rest := groups[1], groups[2], groups[3], groups[4]
+	if login != "" {
+		login = Mask + "@"
+	}
+	trimmed := strings.TrimRight(rest, ".,:;)'")
+	path, _, query := strings.Cut(trimmed, "?")
+	switch {
+	case path != "" && path != "/" && !strings.HasPrefix(path, "/api/v3/"):
+		path = "/" + Mask
+	case query:
+		path += "?" + Mask
+	}
+	return scheme + login + host + path + rest[len(trimmed):]
+}
+
+// maskRandom masks a long word if its letters change case as often as in base64. Those of digests
+// and paths do not.
+func maskRandom(groups []string) string {
+	changes, wasUpper := 0, false
+	for _, c := range groups[0] {
+		if unicode.IsLetter(c) && unicode.IsUpper(c) != wasUpper {
+			changes, wasUpper = changes+1, !wasUpper
+		}
+	}
+	if changes*8 < len(groups[0]) || systemPath().MatchString(groups[0]) {
+		return groups[0]
+	}
+	return Mask
+}
