@@ -46,6 +46,12 @@ func TestWhatThePageMakesOfStatesThatAreRare(t *testing.T) {
 		{"actions", `actionsOf({"to-version": "1.1.0", actions: [{id: "start", effect: "it starts", body: {force: true}}]}).map((action) => [action.title, action.text, action.main])`, `[["Try 1.1.0 again with force","This build has failed before. It starts.",false]]`},
 		{"steps", `lasted(attemptOf([{step: "claimed", began: "2026-01-01T00:00:00Z"}, {step: "leaving"}, {step: "claimed", began: "2026-01-01T00:00:01Z", ended: "2026-01-01T00:00:03Z"}]).claimed)`, `2000`},
 		{"steps", `"leaving" in attemptOf([{step: "leaving"}, {step: "claimed"}])`, `false`},
+		{"json", `print(parse(' {"__proto__": [1e400, -0.10, {}, []], "\\u0061": "\\""} '))`, `"{\"__proto__\":[1e400,-0.10,{},[]],\"a\":\"\\\"\"}"`},
+		{"json", `['{"a":1,"a":2}', "[01]", "[a]", '"a', '"\\x"', "{} x", '{"a" 1}'].map((text) => { try { return parse(text) } catch (error) { return error.message.slice(8) } })`,
+			`["column 8: the key \"a\" appears twice.","column 3: expected a comma or ].","column 2: expected a value; text needs double quotes.","column 1: this string has no closing quote.",` +
+				`"column 1: this string has a line break, a tab or an unknown escape.","column 4: expected the end of the text.","column 6: expected a colon."]`},
+		{"profiles", `JSON.parse(patchOf({description: "", params: new Map([["big", "1".repeat(200000)], ["a", "1"]])}, "", new Map([["big", "1".repeat(200000)], ["a", "2"]])))`,
+			`[{"op":"test","path":"/Params/a","value":1},{"op":"add","path":"/Params/a","value":2}]`},
 		{"moment", `millis("1h2m3.5s")`, `3723500`},
 		{"moment", `[0.4, 999, 1000, 59000, 66000, 7500000, 200000000].map(span)`, `["0 ms","999 ms","1.0 s","59 s","1 min 6 s","2 h 5 min","2 days"]`},
 		{"moment", `[0, 1023, 1024, 30013065, 5e9].map(size)`, `["0 B","1023 B","1.0 KiB","28.6 MiB","4.7 GiB"]`},

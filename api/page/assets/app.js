@@ -9,7 +9,9 @@ import { Backups } from "./views/backups.js";
 import { Jobs } from "./views/jobs.js";
 import { Login } from "./views/login.js";
 import { Members } from "./views/members.js";
+import { Notifications } from "./views/notifications.js";
 import { Now } from "./views/now.js";
+import { Profiles } from "./views/profiles.js";
 import { Services } from "./views/services.js";
 import { Story } from "./views/story.js";
 import { Upgrade } from "./views/upgrade.js";
@@ -21,8 +23,10 @@ const views = [
   { name: "upgrade", title: "Upgrade", View: Upgrade },
   { name: "services", title: "Services", View: Services },
   { name: "story", title: "Story", View: Story },
+  { name: "profiles", title: "Profiles", View: Profiles },
   { name: "jobs", title: "Jobs", View: Jobs },
   { name: "backups", title: "Backups", View: Backups },
+  { name: "notifications", title: "Notify", View: Notifications },
   { name: "audit", title: "Audit", View: Audit },
   { name: "members", title: "Members", View: Members },
   { name: "users", title: "Users", View: Users, role: "admin" },

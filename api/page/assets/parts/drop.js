@@ -22,7 +22,7 @@ export function Drop({ sending, send }) {
     <p>Every member stores and verifies its own copy. Nothing is restarted.</p>
     <input type="file" ref=${file} hidden accept=".zip,.gz,.tgz" onChange=${() => take(file.current.files)} />
     <button class="main" onClick=${() => file.current.click()}>Choose a file…</button>
-    ${sending?.problems && html`<ul class="problems" role="alert">${sending.problems.map((problem) => html`<li key=${problem}><${Prose} text=${problem} /></li>`)}</ul>`}
+    ${sending?.problems && html`<div role="alert"><ul class="problems">${sending.problems.map((problem) => html`<li key=${problem}><${Prose} text=${problem} /></li>`)}</ul></div>`}
   </section>`;
 }
 

@@ -2,10 +2,12 @@
 import { html } from "../html.js";
 import { Prose } from "./prose.js";
 
-// Columns have a title, what they show of a row, and whether a phone has no room for them.
-export function List({ title, note, read, rows, columns, empty, children }) {
+// Columns have a title, what they show of a row, and whether a phone has no room for them. above
+// goes between the headline and the table.
+export function List({ title, note, read, rows, columns, empty, above, children }) {
   return html`
     <header class="headline"><div><h1>${title}</h1><p>${note}</p></div><div class="buttons">${children}</div></header>
+    ${above}
     ${read.problem && html`<p class="problems" role="alert"><${Prose} text=${read.problem} /></p>`}
     ${rows?.length === 0 && html`<p class="note">${empty}</p>`}
     ${rows?.length > 0 && html`<section class="panel list"><table>

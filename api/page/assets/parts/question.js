@@ -1,4 +1,5 @@
-// A question before something is changed. What refuses it is shown in its place.
+// A question before something is changed. What refuses it is shown in its place. Without run it
+// only shows its children.
 import { html, useEffect, useRef, useState } from "../html.js";
 import { Prose } from "./prose.js";
 
@@ -8,6 +9,7 @@ export function Question({ title, confirm, danger, run, close, children }) {
   useEffect(() => dialog.current.showModal(), []);
   const submit = async (event) => {
     event.preventDefault();
+    if (!run) return;
     const form = new FormData(event.target);
     setState({ busy: true, problems: [] });
     try {
@@ -21,8 +23,8 @@ export function Question({ title, confirm, danger, run, close, children }) {
   return html`<dialog ref=${dialog} onClose=${close} aria-labelledby="question"><form onSubmit=${submit}>
     <h2 id="question">${title}</h2>
     ${children}
-    ${state.problems.length > 0 && html`<ul class="problems" role="alert">${state.problems.map((problem) => html`<li key=${problem}><${Prose} text=${problem} /></li>`)}</ul>`}
-    <footer><button type="button" onClick=${() => dialog.current.close()}>Cancel</button>
-      <button class=${danger ? "danger" : "main"} disabled=${state.busy}>${state.busy ? "One moment…" : confirm}</button></footer>
+    ${state.problems.length > 0 && html`<div role="alert"><ul class="problems">${state.problems.map((problem) => html`<li key=${problem}><${Prose} text=${problem} /></li>`)}</ul></div>`}
+    <footer><button type="button" onClick=${() => dialog.current.close()}>${run ? "Cancel" : "Close"}</button>
+      ${run && html`<button class=${danger ? "danger" : "main"} disabled=${state.busy}>${state.busy ? "One moment…" : confirm}</button>`}</footer>
   </form></dialog>`;
 }

@@ -1,13 +1,11 @@
 // What the API can do, as its description says, and what it answers now.
 import { html, useState } from "../html.js";
 import { Prose } from "../parts/prose.js";
-import { useRead } from "../read.js";
+import { useDescription } from "../read.js";
 import { resolved, shapeOf } from "../shape.js";
 
-const never = 2 ** 31 - 1; // milliseconds until it is read again: it changes with the version only
-
 export function Api({ session }) {
-  const { data: doc, problem } = useRead(session, "../../openapi.json", never);
+  const { data: doc, problem } = useDescription(session);
   const [only, setOnly] = useState("");
   const calls = Object.entries(doc?.paths ?? {}).flatMap(([path, methods]) =>
     Object.entries(methods).filter(([method]) => method !== "parameters").map(([method, call]) => ({ path, method: method.toUpperCase(), ...call, parameters: [...(methods.parameters ?? []), ...(call.parameters ?? [])] })));

@@ -2,6 +2,7 @@ import { html } from "../html.js";
 import { Moment, size } from "../moment.js";
 import { Act } from "../parts/act.js";
 import { List } from "../parts/list.js";
+import { Schedule } from "../parts/schedule.js";
 import { useRead } from "../read.js";
 import { save } from "../save.js";
 
@@ -19,7 +20,7 @@ export function Backups({ session }) {
       <${Act} label="Delete" title="Delete ${backup.name}?" danger run=${() => session.client.send("DELETE", path(backup)).then(backups.again)}><p>It cannot be restored after that.</p><//>`],
   ];
   const silent = backups.data?.silent ?? [];
-  return html`<${List} title="Backups" note=${silent.length ? `${silent.join(", ")} did not answer: there may be more.` : "Backups of the cluster's records, on all members."} read=${backups} rows=${backups.data?.backups} columns=${columns} empty="No backups. One is created before each minor or major upgrade.">
+  return html`<${List} title="Backups" note=${silent.length ? `${silent.join(", ")} did not answer: there may be more.` : "Backups of the cluster's records, on all members."} above=${html`<${Schedule} session=${session} newest=${backups.data?.backups?.[0]} />`} read=${backups} rows=${backups.data?.backups} columns=${columns} empty="No backups. One is created before each minor or major upgrade.">
     ${session.may("operator") && html`<${Act} label="Back up now" title="Back up the records?" run=${() => session.client.send("POST", "backups", {}).then(backups.again)}><p>Two members keep the file. Nothing else changes.</p><//>`}
   <//>`;
 }
