@@ -49,11 +49,17 @@ func (s *Sender) deliver(ctx context.Context, box outbox.Box, now time.Time) (na
 }
 
 // next is the message that is to go to a receiver next: the one that was tried least often, so that
-// one which it does not want keeps back no other.
+// one which it does not want keeps back no other. The end of a trouble never overtakes its start,
+// which would leave a pager's incident open.
 func (s *Sender) next(box outbox.Box, to string) (next *model.Notice, of model.Delivery) {
-	for i := range box.Notices {
-		for _, d := range box.Notices[i].Deliveries {
-			if d.To == to && !d.Over && (next == nil || d.Attempts < of.Attempts) {
+	pending := map[string]bool{} // by ID
+	for i, n := range box.Notices {
+		for _, d := range n.Deliveries {
+			if d.To != to || d.Over {
+				continue
+			}
+			pending[n.ID] = true
+			if !pending[n.Resolves()] && (next == nil || d.Attempts < of.Attempts) {
 				next, of = &box.Notices[i], d
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm/outbox"
 	"github.com/theseusd/theseus/upgrader/notify/post"
 )
 
@@ -20,6 +21,19 @@ func TestRetryDelay_RetryAfter(t *testing.T) {
 		s.Close()
 		if got := retryDelay(0, err); got != want {
 			t.Errorf("Retry-After %q: the next attempt is after %s: %v", header, got, err)
+		}
+	}
+}
+
+func TestNext_EndOfTroubleWaitsForItsStart(t *testing.T) {
+	about := model.NoticeData{Trouble: "down"}
+	box := outbox.Box{Notices: []model.Notice{
+		{ID: "down", About: about, Deliveries: []model.Delivery{{To: "pager", Attempts: 2}, {To: "chat", Attempts: 1, Over: true}}},
+		{ID: "up", About: about, Deliveries: []model.Delivery{{To: "pager"}, {To: "chat"}}},
+	}}
+	for to, want := range map[string]string{"pager": "down", "chat": "up"} {
+		if n, _ := new(Sender).next(box, to); n == nil || n.ID != want {
+			t.Errorf("%s gets %+v next, want %s", to, n, want)
 		}
 	}
 }

@@ -14,7 +14,7 @@ const (
 	// ReceiversMost is how many receivers there can be.
 	ReceiversMost = 32
 	waitingMost   = 100 // messages that are not received yet: the oldest are given up
-	kept          = 200 // of all, so that none is made again
+	kept          = 200 // about upgrades, so that none is made again; and as many about troubles
 )
 
 // Box is the record.
@@ -86,7 +86,8 @@ func (b *Box) Add(n model.Notice) bool {
 	return true
 }
 
-// bound gives up the oldest messages where too many wait, and forgets the oldest of all.
+// bound gives up the oldest messages where too many wait, and forgets the oldest of each class.
+// Troubles must not displace the messages about upgrades, which would then be made again.
 func (b *Box) bound() {
 	waiting := 0
 	for i := len(b.Notices) - 1; i >= 0; i-- {
@@ -97,7 +98,14 @@ func (b *Box) bound() {
 			giveUp(&b.Notices[i], "too many newer messages wait", func(model.Delivery) bool { return true })
 		}
 	}
-	b.Notices = b.Notices[max(0, len(b.Notices)-kept):]
+	left := map[bool]int{} // by whether they are about a trouble
+	for _, n := range b.Notices {
+		left[n.About.Trouble != ""]++
+	}
+	b.Notices = slices.DeleteFunc(b.Notices, func(n model.Notice) bool {
+		left[n.About.Trouble != ""]--
+		return left[n.About.Trouble != ""] >= kept
+	})
 }
 
 // delivery is the one of a message to a receiver that is not over, or nil.

@@ -76,3 +76,16 @@ func TestWhatWaitsAndWhatIsKeptIsBounded(t *testing.T) {
 		t.Error("messages wait for a receiver that was deleted")
 	}
 }
+
+// A new leader makes the messages about the last upgrade again unless they are on record.
+func TestAdd_TroublesKeepUpgradeMessages(t *testing.T) {
+	var b Box
+	b.Add(model.Notice{ID: "finished"})
+	for i := range 2 * kept {
+		id := fmt.Sprint("trouble-", i)
+		b.Add(model.Notice{ID: id, About: model.NoticeData{Trouble: id}})
+	}
+	if !b.Has("finished") || b.Has("trouble-0") || !b.Has(fmt.Sprint("trouble-", 2*kept-1)) || len(b.Notices) != kept+1 {
+		t.Errorf("it holds %d messages, starting with %s", len(b.Notices), b.Notices[0].ID)
+	}
+}

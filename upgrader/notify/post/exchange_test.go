@@ -113,3 +113,29 @@ func TestSend_Proxy(t *testing.T) {
 		}
 	}
 }
+
+func TestSend_EndOfTroubleResolves(t *testing.T) {
+	const pagerduty, opsgenie = "pagerduty://pagerduty.example.com/eb243592eb243592eb243592eb243592?dedup_key=own", "opsgenie://opsgenie.example.com/key?alias=own"
+	for _, c := range []struct {
+		url, id string
+		want    []string
+	}{
+		{pagerduty, "msg_down", []string{`"event_action":"trigger"`, `"dedup_key":"msg_down"`}},
+		{pagerduty, "msg_up", []string{`"event_action":"resolve"`, `"dedup_key":"msg_down"`}},
+		{opsgenie, "msg_down", []string{"/v2/alerts {", `"alias":"msg_down"`}},
+		{opsgenie, "msg_up", []string{"/v2/alerts/msg_down/close?identifierType=alias {"}},
+	} {
+		p, sent := New(), ""
+		p.client.Transport = answering(func(r *http.Request) (int, http.Header, string) {
+			body, _ := io.ReadAll(r.Body)
+			sent = r.URL.RequestURI() + " " + string(body)
+			return http.StatusAccepted, http.Header{}, "{}"
+		})
+		err := p.Send(t.Context(), model.Receiver{URL: c.url}, model.Notice{ID: c.id, Text: "text", About: model.NoticeData{Trouble: "msg_down"}})
+		for _, want := range c.want {
+			if err != nil || !strings.Contains(sent, want) {
+				t.Errorf("%s: sent %s, want %s: %v", c.id, sent, want, err)
+			}
+		}
+	}
+}

@@ -90,9 +90,18 @@ func (p *Poster) serve(x *exchange, service types.Service, n model.Notice) error
 		}
 	case *pagerduty.Service:
 		s.SetHTTPClient(client)
-		s.Config.DedupKey = cmp.Or(s.Config.DedupKey, n.ID)
+		s.Config.DedupKey = incidentKey(s.Config.DedupKey, n)
+		if n.Resolves() != "" {
+			s.Config.Action = "resolve"
+		}
 	}
 	return service.Send(textOf(n), &types.Params{})
+}
+
+// incidentKey identifies a message's incident to a pager. A trouble ignores the key in the URL:
+// its end would resolve every other incident with that key.
+func incidentKey(configured string, n model.Notice) string {
+	return cmp.Or(n.About.Trouble, configured, n.ID)
 }
 
 func sendGoogleChat(x *exchange, c *googlechat.Config, n model.Notice) error {
@@ -103,9 +112,19 @@ func sendGoogleChat(x *exchange, c *googlechat.Config, n model.Notice) error {
 
 func sendOpsgenie(x *exchange, c *opsgenie.Config, n model.Notice) error {
 	address := url.URL{Scheme: "https", Host: net.JoinHostPort(c.Host, fmt.Sprint(c.Port)), Path: "/v2/alerts"}
-	_, err := postJSON(x, address.String(), http.Header{"Authorization": {"GenieKey " + c.APIKey}}, opsgenie.AlertPayload{
+	header := http.Header{"Authorization": {"GenieKey " + c.APIKey}}
+	if alias := n.Resolves(); alias != "" {
+		address.Path, address.RawQuery = address.Path+"/"+alias+"/close", "identifierType=alias"
+		_, err := postJSON(x, address.String(), header, struct {
+			Note   string `json:"note"`
+			Source string `json:"source,omitempty"`
+			User   string `json:"user,omitempty"`
+		}{textOf(n), c.Source, c.User})
+		return err
+	}
+	_, err := postJSON(x, address.String(), header, opsgenie.AlertPayload{
 		Message: cmp.Or(c.Title, headline(n.Text, opsgenie.MaxMessageLength)), Description: strings.TrimSpace(textOf(n) + "\n" + c.Description),
-		Alias:      cmp.Or(c.Alias, n.ID), // Opsgenie's key against duplicates
+		Alias:      incidentKey(c.Alias, n), // Opsgenie's key against duplicates
 		Responders: c.Responders, VisibleTo: c.VisibleTo, Actions: c.Actions, Tags: c.Tags, Details: c.Details,
 		Entity: c.Entity, Source: c.Source, Priority: c.Priority, User: c.User, Note: c.Note,
 	})
