@@ -117,6 +117,7 @@ type API struct {
 	tracked   trackingRoutes
 	backups   backupRoutes
 	schedule  backupScheduleRoutes
+	restores  profileRestoreRoutes
 	past      historyRoutes
 	notified  notificationRoutes
 	services  serviceRoutes
@@ -162,13 +163,14 @@ func (a *API) SetReady(d Deps) {
 	a.inspected = inspectionRoutes{checker: d.Checker, verifier: d.Verifier, status: d.Status}
 	a.backups = backupRoutes{backups: d.Backups, note: a.access.Note}
 	a.schedule = backupScheduleRoutes{records: d.Store, access: a.access}
+	a.restores = profileRestoreRoutes{backups: d.Backups, records: d.Store, access: a.access, readIndex: a.gate.readIndex}
 	a.services = serviceRoutes{services: d.Services, page: a.tracked.page}
 	a.support = supportRoutes{deps: d, info: a.member.ownInfo, note: a.access.Note}
 	a.past = historyRoutes{records: d.Store}
 	a.notified = notificationRoutes{notifier: d.Notifier, records: d.Store, access: a.access}
 	// Open the metrics before the gate, so that their durations never start earlier than a client's
 	// first response.
-	a.metrics.Open(metrics.Sources{Self: d.Self, Process: d.Process, Cluster: d.Cluster, Status: d.Status, Checks: a.gate.holding})
+	a.metrics.Open(metrics.Sources{Self: d.Self, Process: d.Process, Cluster: d.Cluster, Status: d.Status, Records: d.Store, Checks: a.gate.holding})
 	a.gate.open(d)
 }
 

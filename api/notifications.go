@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/internal/trouble"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/fsm/outbox"
@@ -52,6 +53,16 @@ func (a *notificationRoutes) list(http.Header, *http.Request) (int, any, error) 
 	return http.StatusOK, all, err
 }
 
+// troubles lists the open troubles.
+func (a *notificationRoutes) troubles(http.Header, *http.Request) (int, any, error) {
+	var record fsm.Troubles
+	err := a.records.View(func(v *fsm.View) (err error) {
+		record, err = v.Troubles()
+		return err
+	})
+	return http.StatusOK, append([]model.Trouble{}, record.Open...), err
+}
+
 // put sets a receiver. A webhook without a secret keeps its old one, or gets a new one.
 func (a *notificationRoutes) put(_ http.Header, r *http.Request) (int, any, error) {
 	var ask receiverAsked
@@ -65,6 +76,11 @@ func (a *notificationRoutes) put(_ http.Header, r *http.Request) (int, any, erro
 	for _, e := range is.Events {
 		if !slices.Contains(model.NoticeTypes(), e) {
 			return 0, nil, model.Problemf(model.Refused, "events: %q: expected some of %q, or none for all", e, model.NoticeTypes()).About("notifications", is.Name)
+		}
+	}
+	if i := slices.IndexFunc(is.Events, trouble.IsType); i >= 0 {
+		if err := requireCommand(a.records, fsm.OpTroublesPut, "sending "+is.Events[i]); err != nil {
+			return 0, nil, err
 		}
 	}
 	old, err := a.secretOf(is.Name)

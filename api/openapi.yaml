@@ -407,6 +407,43 @@ components:
             attempts: {type: integer}
             member: {type: string, description: the name of the member that made the last attempt}
             error: {type: string}
+    ProfileRestore:
+      type: object
+      required: [backup, profiles, restored]
+      properties:
+        backup: {type: object, description: "the header of the backup, as in Restored", additionalProperties: true}
+        profiles:
+          type: array
+          items:
+            type: object
+            required: [name, action]
+            properties:
+              name: {type: string}
+              action: {type: string, enum: [create, replace, unchanged]}
+              added: {type: array, items: {type: string}, description: keys of params}
+              changed: {type: array, items: {type: string}, description: keys of params}
+              removed: {type: array, items: {type: string}, description: keys of params}
+              fields: {type: array, items: {type: string}, description: other fields that differ}
+        mismatch: {type: string, description: "why the backup may be of another migration state; if present, the restore needs force"}
+        restored: {type: boolean, description: false after a dry run}
+    Trouble:
+      type: object
+      required: [id, type, since, text]
+      properties:
+        id: {type: string, description: of the message that announced it}
+        type: {$ref: "#/components/schemas/NotificationType"}
+        service: {type: string}
+        since: {type: string, description: when it was announced}
+        text: {type: string}
+        hosts:
+          type: array
+          items:
+            type: object
+            required: [id, name]
+            properties:
+              id: {type: string}
+              name: {type: string}
+              ended: {type: string, description: "recovered, removed or released; absent while the host is affected"}
     Restored:
       type: object
       properties:
@@ -1727,6 +1764,27 @@ paths:
           content:
             application/json: {schema: {$ref: "#/components/schemas/Restored"}}
         default: {$ref: "#/components/responses/error"}
+  /api/v3/backups/restore/profiles:
+    post:
+      operationId: restoreProfiles
+      summary: >-
+        Create or replace single profiles from a backup in a running cluster, all or none. 404 for a profile that the backup
+        lacks, 409 for a backup of another migration state or below protocol level 7, 422 for a damaged backup.
+      parameters:
+        - {name: profile, in: query, required: true, description: the profiles to restore, schema: {type: array, items: {type: string}}}
+        - {name: backup, in: query, description: "the name of a stored backup, in the place of a body", schema: {type: string}}
+        - {name: dry-run, in: query, description: only report what would change, schema: {type: boolean}}
+        - {name: force, in: query, description: accept a backup of another migration state, schema: {type: boolean}}
+      requestBody:
+        description: The file itself, or a form (multipart/form-data) with the file as its only field.
+        content:
+          application/octet-stream: {schema: {type: string, format: binary}}
+      responses:
+        "200":
+          description: What was changed, or would be.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/ProfileRestore"}}
+        default: {$ref: "#/components/responses/error"}
   /api/v3/backups/schedule:
     get:
       operationId: getBackupSchedule
@@ -2097,10 +2155,30 @@ paths:
       responses:
         "202": {$ref: "#/components/responses/profile"}
         default: {$ref: "#/components/responses/error"}
+  /api/v3/troubles:
+    get:
+      operationId: listTroubles
+      summary: The troubles outside of upgrades that were announced and are not over, oldest first.
+      parameters:
+        - {$ref: "#/components/parameters/consistent"}
+        - {$ref: "#/components/parameters/limit"}
+        - {$ref: "#/components/parameters/offset"}
+        - {$ref: "#/components/parameters/sort"}
+        - {$ref: "#/components/parameters/reverse"}
+        - {$ref: "#/components/parameters/slim"}
+        - {$ref: "#/components/parameters/params"}
+        - {$ref: "#/components/parameters/fields"}
+      responses:
+        "200":
+          description: The troubles.
+          content:
+            application/json:
+              schema: {type: array, items: {$ref: "#/components/schemas/Trouble"}}
+        default: {$ref: "#/components/responses/error"}
   /api/v3/notifications:
     get:
       operationId: listNotificationReceivers
-      summary: Who receives messages about upgrades, and how these get there. Secrets are not shown.
+      summary: Who receives messages about upgrades and troubles, and how these get there. Secrets are not shown.
       parameters:
         - {$ref: "#/components/parameters/consistent"}
         - {$ref: "#/components/parameters/limit"}

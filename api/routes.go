@@ -121,6 +121,7 @@ func (a *API) routeMember() {
 	r.Get(rest.Root+"/backups", a.read(viewer, a.backups.list).ThatIsCostly())
 	r.Post(rest.Root+"/backups", a.write(operator, a.backups.create).WithBody())
 	r.Post(rest.Root+"/backups/restore", a.write(admin, a.backups.restore).WithBody())
+	r.Post(rest.Root+"/backups/restore/profiles", a.write(admin, a.restores.restore).Asks("profile", "backup", "dry-run", "force").WithBody())
 	r.Get(rest.Root+"/backups/schedule", a.read(viewer, a.schedule.get))
 	r.Put(rest.Root+"/backups/schedule", a.write(admin, a.schedule.put).WithBody())
 	r.Delete(rest.Root+"/backups/schedule", a.write(admin, a.schedule.delete))
@@ -223,6 +224,7 @@ func (a *API) routeNotifications() {
 	r.Put(notifications+"/{name}", a.write(admin, n.put).WithBody())
 	r.Delete(notifications+"/{name}", a.write(admin, n.delete))
 	r.Post(notifications+"/{name}/test", a.write(admin, n.test))
+	r.Get(rest.Root+"/troubles", a.list(viewer, listing.Of[model.Trouble]("troubles", "id"), n.troubles))
 }
 
 func (a *API) routeUpgrade() {

@@ -62,6 +62,10 @@
 # Serve /metrics without a login.
 #metrics-public: false
 
+# How long a fault outside an upgrade must last before a notification, and be absent before
+# it is over; see docs/monitoring.md. The leader's value applies.
+#trouble-grace: 2m
+
 # Origins whose pages may call the API with a token of their own; see docs/api.md.
 # "*" lets any page read. Default: none.
 #cors-origin: [https://tools.example.com]

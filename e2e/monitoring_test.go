@@ -144,12 +144,17 @@ func sawOutage(t *testing.T, s scraped, left time.Time, o outage) {
 	}
 }
 
+// scheduleMetrics need a backup schedule. TestBackupSchedule checks them.
+var scheduleMetrics = []string{"theseus_backup_due_timestamp_seconds", "theseus_backup_failed_attempts", "theseus_backup_last_success_timestamp_seconds"}
+
 // resolved checks that all that rules, dashboard and document ask for is in some scrape of
 // an upgrade, and that the document has all that is ours. It requires either the metrics of
 // services, or all others.
 func resolved(t *testing.T, ofServices bool, scrapes []scraped) {
 	t.Helper()
-	required := func(name string) bool { return strings.HasPrefix(name, "theseus_service_") == ofServices }
+	required := func(name string) bool {
+		return strings.HasPrefix(name, "theseus_service_") == ofServices && !slices.Contains(scheduleMetrics, name)
+	}
 	there := map[string]bool{"up": true} // Prometheus's own
 	for _, s := range scrapes {
 		for series := range s {

@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -13,6 +14,8 @@ import (
 	"github.com/theseusd/theseus/cluster/consensus"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
@@ -49,6 +52,7 @@ type Sources struct {
 	Process Process
 	Cluster Cluster
 	Status  Status
+	Records ledger.Records // optional
 	// Checks are the conditions of being ready, and whether they hold.
 	Checks func() map[string]bool
 }
@@ -119,5 +123,8 @@ func (r *Registry) Collect(out chan<- prometheus.Metric) {
 		s.upgrade(f)
 		s.services(o.Self.Name, f)
 		s.passes(f)
+	}
+	if o.Records != nil { // a failed read leaves these values absent, and readiness reports it
+		_ = o.Records.View(func(v *fsm.View) error { return errors.Join(s.backups(v), s.troubles(v)) })
 	}
 }

@@ -138,6 +138,9 @@ func QuerySwitch(r *http.Request, name string) (bool, error) {
 	return on, nil
 }
 
+// QueryValues returns the values of a parameter that may be repeated, exactly as they were sent.
+func QueryValues(r *http.Request, name string) []string { return asked(r, name) }
+
 // QueryList returns the values of a parameter that may be repeated or comma-separated.
 func QueryList(r *http.Request, name string) (all []string) {
 	for _, said := range asked(r, name) {

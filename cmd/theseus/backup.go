@@ -23,7 +23,7 @@ import (
 )
 
 func backupCommand(a *cli.App) *cobra.Command {
-	return cli.Group("backup", "Back up the cluster's records, and restore them into a new cluster",
+	return cli.Group("backup", "Back up the cluster's records, and restore them",
 		backupCreateCommand(a),
 		a.Reader("list", "List the backups on all members, newest first", backupsTable, "backups"),
 		backupGetCommand(a),
@@ -33,7 +33,7 @@ func backupCommand(a *cli.App) *cobra.Command {
 				return a.Tell(err, "removed %s", args[0])
 			})
 		}),
-		backupVerifyCommand(a), restoreCommand(a))
+		backupScheduleCommand(a), backupVerifyCommand(a), restoreCommand(a))
 }
 
 func backupCreateCommand(a *cli.App) *cobra.Command {
@@ -167,14 +167,25 @@ func backupVerifyCommand(a *cli.App) *cobra.Command {
 }
 
 func restoreCommand(a *cli.App) *cobra.Command {
-	c := cli.Leaf("restore FILE", "Restore a backup into a new cluster", 1, 1, nil)
+	c := cli.Leaf("restore FILE", "Restore a backup into a new cluster, or single profiles into a running one", 1, 1, nil)
 	c.Long = c.Short + `.
 
-The cluster must be new: no profiles, no users but its first, no upgrades. Its
-records are replaced on all members at once, the users and their passwords too,
-and every login ends. It keeps its members and its CA, and gets a new id.`
+Without --profile the cluster must be new: no profiles, no users but its first,
+no upgrades. Its records are replaced on all members at once, the users and
+their passwords too, and every login ends. It keeps its members and its CA, and
+gets a new id.
+
+With --profile only those profiles are created or replaced, all or none. FILE
+may then also be the name of a stored backup. A backup is refused if a migration
+may lie between its data and the cluster's.`
+	profiles := profileRestoreFlags(a, c)
 	yes := c.Flags().Bool("yes", false, "do not ask for confirmation")
 	c.RunE = func(c *cobra.Command, args []string) error {
+		if single, err := profiles.asked(c); err != nil {
+			return err
+		} else if single {
+			return profiles.run(c, args[0], *yes)
+		}
 		found, err := readBackup(args[0])
 		if err != nil {
 			return fmt.Errorf("%s: %w", args[0], err)

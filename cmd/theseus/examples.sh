@@ -236,9 +236,23 @@ theseus backup verify cluster.backup
 
 #: theseus backup restore
 # theseus backup restore cluster.backup
+# theseus backup restore cluster.backup --profile web --dry-run
 
 #: theseus backup remove
 theseus backup remove "$(theseus backup list -o name | tail -n 1)"
+
+#: theseus backup schedule set
+theseus backup schedule set --every 6h --keep 28
+theseus backup schedule set --at "Mon-Fri 02:30 Europe/Berlin"
+
+#: theseus backup schedule show
+theseus backup schedule show
+
+#: theseus backup schedule remove
+theseus backup schedule remove
+
+#: theseus notify troubles
+theseus notify troubles
 
 echo https://127.0.0.1:1/theseus > ops.url
 

@@ -20,7 +20,7 @@ import (
 const route = "notifications"
 
 func notifyCommand(a *cli.App) *cobra.Command {
-	return cli.Group("notify", "Manage the receivers of upgrade notifications",
+	return cli.Group("notify", "Manage notifications about upgrades and troubles",
 		a.Reader("list", "List the receivers and their delivery status", receiverList, route),
 		setCommand(a),
 		cli.Leaf("delete NAME", "Delete a receiver and its pending messages", 1, 1, func(c *cobra.Command, args []string) error {
@@ -29,7 +29,8 @@ func notifyCommand(a *cli.App) *cobra.Command {
 				return a.Tell(err, "deleted receiver %s", args[0])
 			})
 		}),
-		testCommand(a))
+		testCommand(a),
+		a.Reader("troubles", "List the troubles that were announced and are not over", troubleList, "troubles"))
 }
 
 func setCommand(a *cli.App) *cobra.Command {
@@ -157,6 +158,24 @@ func receiverList(w io.Writer, raw json.RawMessage) error {
 			events = "all"
 		}
 		table.Row(w, r.Name, r.Place, events, r.Received, fmt.Sprint(r.Waiting), fmt.Sprint(r.GivenUp), r.Error)
+	}
+	return nil
+}
+
+func troubleList(w io.Writer, raw json.RawMessage) error {
+	all, err := table.Decode[[]model.Trouble](raw)
+	if err != nil {
+		return err
+	}
+	table.Head(w, "TYPE", "SINCE", "STILL ON", "MESSAGE")
+	for _, one := range all {
+		var affected []string
+		for _, h := range one.Hosts {
+			if h.Ended == "" {
+				affected = append(affected, h.Name)
+			}
+		}
+		table.Row(w, one.Type, table.Seconds(one.Since), strings.Join(affected, ", "), one.Text)
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/theseusd/theseus/internal/buildstamp"
 	"github.com/theseusd/theseus/internal/crash"
 	"github.com/theseusd/theseus/internal/logtail"
+	"github.com/theseusd/theseus/internal/trouble"
 	"github.com/theseusd/theseus/upgrader/binary/attempt"
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
@@ -94,6 +95,8 @@ func (d *daemon) run(ctx context.Context) error {
 	g.Go(func() error { return d.upgrader.SendNotifications(ctx) })
 	backups := &autobackup.Runner{Name: d.self.Name, Records: d.store, Cluster: d.node, Files: d.upgrader.Backups, Log: d.log}
 	g.Go(func() error { return backups.Run(ctx) })
+	troubles := &trouble.Watcher{Records: d.store, Cluster: d.node, Grace: d.conf.TroubleGrace, Log: d.log}
+	g.Go(func() error { return troubles.Run(ctx) })
 	g.Go(func() error { return d.jobs.Run(ctx) })
 	g.Go(func() error { return d.node.Run(ctx) })
 	g.Go(func() error { return d.api.Run(ctx) })

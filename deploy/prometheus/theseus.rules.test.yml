@@ -233,3 +233,50 @@ tests:
             exp_annotations:
               summary: "etcd was reverted to its previous version on n2 of theseus-b."
               description: "`theseus system upgrade why` shows the reason. The alert ends when the upgrade is unstaged."
+  - name: a backup that is overdue until it succeeds, and one that only a lagging member finds overdue
+    interval: 1m
+    input_series:
+      - {series: 'theseus_backup_due_timestamp_seconds{job="theseus",instance="n1"}', values: '600x89 87000x30'}
+      - {series: 'theseus_backup_failed_attempts{job="theseus",instance="n1"}', values: '0x9 3x79 0x30'}
+      - {series: 'theseus_raft_leader{job="theseus",instance="n1"}', values: '1x120'}
+      - {series: 'theseus_backup_due_timestamp_seconds{job="theseus-b",instance="n1"}', values: '87000x120'}
+      - {series: 'theseus_backup_due_timestamp_seconds{job="theseus-b",instance="n2"}', values: '600x120'}
+      - {series: 'theseus_backup_failed_attempts{job="theseus-b",instance="n2"}', values: '1x120'}
+      - {series: 'theseus_raft_leader{job="theseus-b",instance="n2"}', values: '0x120'}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: TheseusBackupFailing}
+      - eval_time: 25m
+        alertname: TheseusBackupFailing
+        exp_alerts:
+          - exp_labels: {job: "theseus", instance: "n1", severity: "warning"}
+            exp_annotations:
+              summary: "The scheduled backup of theseus fails on n1."
+              description: "`theseus backup schedule show` shows the error. The backup is retried."
+      - {eval_time: 65m, alertname: TheseusBackupOverdue}
+      - eval_time: 75m
+        alertname: TheseusBackupOverdue
+        exp_alerts:
+          - exp_labels: {job: "theseus", severity: "critical"}
+            exp_annotations:
+              summary: "The last good backup of theseus is over an hour older than its schedule allows."
+              description: "`theseus backup schedule show` shows the last good backup and the error. Backups need a leader."
+      - {eval_time: 100m, alertname: TheseusBackupOverdue}
+      - {eval_time: 100m, alertname: TheseusBackupFailing}
+  - name: a member that is down by the leader's records, and later only by a lagging member's
+    interval: 1m
+    input_series:
+      - {series: 'theseus_troubles{job="theseus",instance="n1",type="member.down"}', values: '0x4 1x9 0x10'}
+      - {series: 'theseus_troubles{job="theseus",instance="n1",type="service.drift"}', values: '1x25'}
+      - {series: 'theseus_troubles{job="theseus",instance="n2",type="member.down"}', values: '0x4 1x20'}
+      - {series: 'theseus_raft_leader{job="theseus",instance="n1"}', values: '1x25'}
+      - {series: 'theseus_raft_leader{job="theseus",instance="n2"}', values: '0x25'}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: TheseusMemberDown}
+      - eval_time: 10m
+        alertname: TheseusMemberDown
+        exp_alerts:
+          - exp_labels: {job: "theseus", severity: "warning"}
+            exp_annotations:
+              summary: "The leader of theseus finds a member down, and no upgrade is the cause."
+              description: "`theseus notify troubles` names the members. Start them, or remove them with `theseus system ha remove`."
+      - {eval_time: 20m, alertname: TheseusMemberDown}

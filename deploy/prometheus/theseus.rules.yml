@@ -119,3 +119,25 @@ groups:
         annotations:
           summary: "The upgrade of {{ $labels.service }} in {{ $labels.job }} failed after its point of no return."
           description: "Nothing was reverted, and a rollback is refused. `theseus system upgrade why` shows the reason, and names the backup."
+
+      - alert: TheseusBackupOverdue
+        expr: time() - max by (job) (theseus_backup_due_timestamp_seconds) > 3600
+        labels: {severity: critical}
+        annotations:
+          summary: The last good backup of {{ $labels.job }} is over an hour older than its schedule allows.
+          description: "`theseus backup schedule show` shows the last good backup and the error. Backups need a leader."
+
+      - alert: TheseusBackupFailing
+        expr: theseus_backup_failed_attempts > 0 and on (job, instance) theseus_raft_leader == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The scheduled backup of {{ $labels.job }} fails on {{ $labels.instance }}.
+          description: "`theseus backup schedule show` shows the error. The backup is retried."
+
+      - alert: TheseusMemberDown
+        expr: max by (job) (theseus_troubles{type="member.down"} and on (job, instance) theseus_raft_leader == 1) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: The leader of {{ $labels.job }} finds a member down, and no upgrade is the cause.
+          description: "`theseus notify troubles` names the members. Start them, or remove them with `theseus system ha remove`."

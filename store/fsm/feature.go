@@ -31,5 +31,7 @@ func Features() []Feature {
 		{Name: "receipts", What: "signed receipts of upgrades", Needs: OpReceiptPut},
 		{Name: "services", What: "upgrading and restarting adopted services", Needs: OpUpgradePass},
 		{Name: "backup-schedule", What: "scheduled backups with retention", Needs: OpBackupSchedule},
+		{Name: "profile-restore", What: "restoring single profiles from a backup into a running cluster", Needs: OpProfilesRestore},
+		{Name: "troubles", What: "messages about members that are down, unhealthy services, drift and failed backups", Needs: OpTroublesPut},
 	}, nextFeatures()...)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/theseusd/theseus/internal/autobackup"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/compare"
@@ -122,16 +123,11 @@ func (r *round) backup(most time.Duration) ([]model.Finding, error) {
 }
 
 func (r *round) lastBackup() (made time.Time, some bool, err error) {
-	var all []model.Backup
 	err = r.checker.Records.View(func(v *fsm.View) (err error) {
-		all, err = v.Backups()
+		made, err = autobackup.LastGood(v)
 		return err
 	})
-	if err != nil || len(all) == 0 {
-		return made, false, err
-	}
-	made, err = time.Parse(time.RFC3339Nano, all[0].Made)
-	return made, true, err
+	return made, !made.IsZero(), err
 }
 
 // data is how far the data of an upgrade is.

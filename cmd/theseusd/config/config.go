@@ -9,12 +9,14 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 
 	"github.com/theseusd/theseus/internal/membername"
 	"github.com/theseusd/theseus/internal/proxy"
 	"github.com/theseusd/theseus/internal/textfile"
+	"github.com/theseusd/theseus/internal/timetext"
 	"github.com/theseusd/theseus/staging"
 )
 
@@ -43,6 +45,7 @@ type Config struct {
 	DrainHook     string
 	PostHook      string
 	MetricsPublic bool
+	TroubleGrace  time.Duration
 	CORSOrigins   []string // "*" is all
 	Proxies       proxy.Trusted
 	Traces        Traces
@@ -79,6 +82,7 @@ func DefineFlags(f *pflag.FlagSet) {
 	f.String("post-hook", "", "executable to run after this member was upgraded, even if the upgrade failed (default: none)")
 	f.String("service-root", "", "prefix for all paths of adopted services, to run several members on one host (default: none)")
 	f.Bool("metrics-public", false, "serve /metrics without authentication")
+	f.String("trouble-grace", "2m", "how long a fault outside an upgrade must last before a notification, and be absent before it is over; the leader's value applies")
 	f.StringArray("cors-origin", nil, "origin whose pages may use the API in a browser, as in https://tools.example.com; * allows reads from any origin (repeatable, default: none)")
 	f.StringArray("trusted-proxy", nil, "address or network of a reverse proxy whose X-Forwarded-For header names the client (repeatable, default: none)")
 	f.String("trace-endpoint", "", "OpenTelemetry collector to send traces to, by OTLP over HTTP, as in http://localhost:4318 (default: none)")
@@ -125,6 +129,9 @@ func Load(f *pflag.FlagSet, env func(string) (string, bool)) (Config, error) {
 	proxies, _ := f.GetStringArray("trusted-proxy")
 	if c.Proxies, err = proxy.Parse(proxies); err != nil {
 		return c, fmt.Errorf("--trusted-proxy %w", err)
+	}
+	if c.TroubleGrace, err = timetext.Duration(get("trouble-grace")); err != nil || c.TroubleGrace < time.Second || c.TroubleGrace > 24*time.Hour {
+		return c, fmt.Errorf("--trouble-grace %q: expected a duration from 1s to 24h, such as 2m", get("trouble-grace"))
 	}
 	if c.Traces, err = readTraces(get("trace-endpoint"), ratio, env); err != nil {
 		return c, err

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/pflag"
@@ -36,6 +37,7 @@ func TestAFlagBeatsTheEnvironmentAndThatBeatsTheFile(t *testing.T) {
 	want := Config{
 		DataDir: "/from/flag", Name: "env", Listen: "127.0.0.9:1", RaftListen: "127.0.0.9:8093", Advertise: "127.0.0.9",
 		TrustedKeys: []string{"a", "b"}, CORSOrigins: []string{}, AllowUnsigned: true, Restart: "exec", Traces: Traces{Ratio: 1}, LogLevel: "info", LogFormat: "text",
+		TroubleGrace: 2 * time.Minute,
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
@@ -215,4 +217,12 @@ func TestTheSampleConfigurationHasEverySettingOnce(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestTroubleGrace_Invalid(t *testing.T) {
+	for _, value := range []string{"120", "0s", "-2m", "2d", "soon"} {
+		if _, err := settings(t, []string{"--trouble-grace=" + value}, nil, ""); err == nil || !strings.Contains(err.Error(), "from 1s to 24h") {
+			t.Errorf("%s: %v", value, err)
+		}
+	}
 }

@@ -1,0 +1,31 @@
+package metrics
+
+import (
+	"time"
+
+	"github.com/theseusd/theseus/internal/autobackup"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// backups adds the last good backup and the schedule, from the replicated records.
+func (s scrape) backups(v *fsm.View) error {
+	last, err := autobackup.LastGood(v)
+	if err != nil {
+		return err
+	}
+	s.moment("backup_last_success_timestamp_seconds", "When the newest backup of any kind was made.", last)
+	record, err := v.ScheduledBackups()
+	if err != nil || record.Schedule == nil {
+		return err
+	}
+	failures := 0
+	if record.Failure != nil {
+		failures = record.Failure.Attempts
+	}
+	s.gauge("backup_failed_attempts", "Failed attempts since the last good scheduled backup.", float64(failures))
+	due, err := autobackup.Due(record, time.Now())
+	if err == nil {
+		s.moment("backup_due_timestamp_seconds", "When the schedule asks for the backup after the last good one.", due)
+	}
+	return err
+}

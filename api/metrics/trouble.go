@@ -1,0 +1,22 @@
+package metrics
+
+import (
+	"github.com/theseusd/theseus/internal/trouble"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// troubles adds the number of open troubles of each type.
+func (s scrape) troubles(v *fsm.View) error {
+	record, err := v.Troubles()
+	if err != nil {
+		return err
+	}
+	open := map[string]int{}
+	for _, one := range record.Open {
+		open[one.Type]++
+	}
+	for _, kind := range trouble.Types() {
+		s.gauge("troubles", "Troubles that were announced and are not over.", float64(open[kind]), "type", kind)
+	}
+	return nil
+}

@@ -1,0 +1,86 @@
+package api
+
+import (
+	"io"
+	"net/http"
+
+	"github.com/theseusd/theseus/api/access"
+	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/internal/profilerestore"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// profileRestoreRoutes restores single profiles into a running cluster.
+type profileRestoreRoutes struct {
+	backups   Backups
+	records   records
+	access    *access.Control
+	readIndex func(*http.Request) error
+}
+
+func (a *profileRestoreRoutes) restore(_ http.Header, r *http.Request) (int, any, error) {
+	names := rest.QueryValues(r, "profile")
+	dryRun, err := rest.QuerySwitch(r, "dry-run")
+	if err != nil {
+		return 0, nil, err
+	}
+	force, err := rest.QuerySwitch(r, "force")
+	if err != nil {
+		return 0, nil, err
+	}
+	selection, err := a.read(r, names)
+	if err != nil {
+		return 0, nil, err
+	}
+	if len(names) == 0 {
+		return 0, nil, model.Problemf(model.Malformed, "query parameter profile: name at least one profile to restore")
+	}
+	if err := a.readIndex(r); err != nil { // only now: an upload may take long
+		return 0, nil, err
+	}
+	if err := requireCommand(a.records, fsm.OpProfilesRestore, "restoring single profiles"); err != nil {
+		return 0, nil, err
+	}
+	var plan model.ProfileRestore
+	err = a.records.View(func(v *fsm.View) (err error) {
+		plan, err = selection.Plan(v)
+		return err
+	})
+	switch {
+	case err != nil || dryRun:
+		return http.StatusOK, plan, err
+	case plan.Mismatch != "" && !force:
+		return 0, nil, model.Problemf(model.Conflict, "%s: nothing was restored; choose a newer backup, or force the restore if these profiles need no migration", plan.Mismatch)
+	}
+	err = a.access.Write(r, fsm.OpProfilesRestore, selection.Command(plan.Mismatch != ""))
+	if model.KindOf(err) == model.TooLarge { // protocol level 3 had no limit on a profile
+		err = model.Problemf(model.TooLarge, "the profile is larger than a follower can forward: nothing was restored; send the request to the leader, which `theseus system ha leader` names")
+	}
+	plan.Restored = true
+	return http.StatusOK, plan, err
+}
+
+// read verifies the stored backup that the request names, or else the one in its body.
+func (a *profileRestoreRoutes) read(r *http.Request, names []string) (s profilerestore.Selection, err error) {
+	name, stored, err := rest.QueryValue(r, "backup")
+	switch {
+	case err != nil:
+		return s, err
+	case stored == (r.ContentLength != 0):
+		return s, model.Problemf(model.Malformed, "expected either a backup as the body, or the name of a stored one in the query parameter backup")
+	case stored:
+		var file io.ReadCloser
+		if file, _, err = a.backups.Open(r.Context(), name); err != nil {
+			return s, err
+		}
+		defer file.Close()
+		return profilerestore.Read(file, names)
+	}
+	body, err := openUpload(r)
+	if err != nil {
+		return s, err
+	}
+	s, err = profilerestore.Read(body, names)
+	return s, body.explain(err)
+}

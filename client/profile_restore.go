@@ -1,0 +1,44 @@
+package client
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"net/url"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// ProfileRestoreOptions selects the profiles to restore, and the backup: either Stored or File.
+type ProfileRestoreOptions struct {
+	Profiles []string
+	Stored   string    // name of a backup that the members store
+	File     io.Reader // a backup of Size bytes
+	Size     int64
+	DryRun   bool // only report what would change
+	Force    bool // accept a backup of another migration state
+}
+
+// RestoreProfiles creates or replaces single profiles from a backup in a running cluster, all or
+// none. The member verifies the whole backup first.
+func (c *Client) RestoreProfiles(ctx context.Context, o ProfileRestoreOptions) (r model.ProfileRestore, err error) {
+	req := request{method: http.MethodPost, within: backupWithin}
+	if o.File != nil {
+		req = uploading(o.File, o.Size)
+	}
+	req.path, req.query = "backups/restore/profiles", url.Values{"profile": o.Profiles}
+	if o.Stored != "" {
+		req.query.Set("backup", o.Stored)
+	}
+	if o.DryRun {
+		req.query.Set("dry-run", "true")
+	}
+	if o.Force {
+		req.query.Set("force", "true")
+	}
+	a, err := c.do(ctx, req)
+	if err != nil {
+		return r, err
+	}
+	return r, decode(req.path, a.body, &r)
+}

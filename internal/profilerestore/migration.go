@@ -1,0 +1,99 @@
+package profilerestore
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/policy"
+)
+
+// migrationState is what a cluster's records say about the form of its profiles.
+type migrationState struct {
+	cluster  model.Cluster
+	jobs     []model.Job
+	upgrades []model.Upgrade // the history, the running release and the upgrade on record
+}
+
+func stateIn(v *fsm.View) (s migrationState, err error) {
+	if s.cluster, err = v.Cluster(); err != nil {
+		return s, err
+	}
+	if s.jobs, err = v.Jobs(); err != nil {
+		return s, err
+	}
+	if s.upgrades, err = v.History(); err != nil {
+		return s, err
+	}
+	for _, read := range []func() (*model.Upgrade, error){v.Release, v.Upgrade} {
+		u, err := read()
+		if err != nil {
+			return s, err
+		}
+		if u != nil {
+			s.upgrades = append(s.upgrades, *u)
+		}
+	}
+	return s, nil
+}
+
+// mismatch explains why a backup's profiles may be in another form than the cluster's. It returns
+// "" if no migration lies between them. history is that of the backup.
+func (s migrationState) mismatch(backup model.BackupHeader, history []model.Upgrade) string {
+	if why := versionGap(backup.Version, s.cluster.Version, slices.Concat(s.upgrades, history)); why != "" {
+		return why
+	}
+	made, _ := time.Parse(time.RFC3339, backup.Made) // an invalid time is earlier than every migration
+	since := func(stamp string) bool {
+		t, err := time.Parse(time.RFC3339Nano, stamp)
+		return err == nil && !t.Before(made)
+	}
+	for _, j := range s.jobs {
+		switch {
+		case j.Migration == nil:
+		case !j.State.Over():
+			return fmt.Sprintf("the migration %s has not finished", j.Action)
+		case since(j.Ended):
+			return fmt.Sprintf("the migration %s has run since the backup was made", j.Action)
+		}
+	}
+	for _, u := range s.upgrades { // only the newest jobs are kept
+		ahead := policy.Older(s.cluster.Version, u.Archive.Version)
+		if len(u.Migrated) > 0 && (since(u.Started) || ahead && backup.Cluster != s.cluster.ID) {
+			return fmt.Sprintf("the upgrade to %s has run the migration %s, which the backup lacks", u.Archive.Version, u.Migrated[0])
+		}
+	}
+	return ""
+}
+
+// versionGap returns "" if upgrades without migrations are known to lead from one version to the
+// other.
+func versionGap(backup, cluster string, upgrades []model.Upgrade) string {
+	low, high := backup, cluster
+	if policy.Older(high, low) {
+		low, high = high, low
+	}
+	versions := fmt.Sprintf("the backup is of version %s and the cluster at %s", backup, cluster)
+	for at := low; at != high; {
+		next := ""
+		for _, u := range upgrades {
+			to := u.Archive.Version
+			if u.OfServices() || u.Phase != model.PhaseFinished || u.From != at || !policy.Older(at, to) || policy.Older(high, to) {
+				continue
+			}
+			if len(u.Archive.Migrations) > 0 {
+				return fmt.Sprintf("%s, and the upgrade to %s has the migration %s", versions, to, u.Archive.Migrations[0].Name)
+			}
+			if next == "" || policy.Older(next, to) {
+				next = to
+			}
+		}
+		if next == "" {
+			return fmt.Sprintf("%s, and no history shows whether a migration lies between %s and %s", versions, at, high)
+		}
+		at = next
+	}
+	return ""
+}

@@ -1,0 +1,95 @@
+package trouble
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// subject is one thing that can be in trouble, in one way.
+type subject struct {
+	kind    string // the type of the message that announces it
+	service string
+	member  string // ID; "" for the backup schedule
+}
+
+type state int
+
+const (
+	gone    state = iota // it no longer exists; the zero value, so a survey need not list it
+	unknown              // it cannot be judged now
+	good
+	bad
+)
+
+// condition is the state of a subject at one moment.
+type condition struct {
+	state  state
+	name   string // of the member
+	reason string // why it is bad
+}
+
+// survey returns the condition of every subject.
+func survey(p ledger.Picture, peers []model.Peer, scheduled bool, failure *model.BackupFailure) map[subject]condition {
+	all, turns, answers := map[subject]condition{}, turnsIn(p), map[string]model.Peer{}
+	for _, peer := range peers {
+		answers[peer.ConsensusID] = peer
+	}
+	for id, m := range p.Members {
+		add := func(kind, service string, known, isBad bool, reason string) {
+			c := condition{state: unknown, name: m.Name}
+			if known && isBad {
+				c.state, c.reason = bad, reason
+			} else if known {
+				c.state = good
+			}
+			all[subject{kind, service, id}] = c
+		}
+		peer, asked := answers[id]
+		judged := asked && !turns[turn{member: id}]
+		add(model.NoticeMemberDown, "", judged, peer.Offline, cmp.Or(peer.Reason, "it does not answer the leader"))
+		for _, in := range m.Services {
+			// The report of a member that is down is stale.
+			known := judged && !peer.Offline && !turns[turn{id, in.Service}]
+			add(model.NoticeServiceUnhealthy, in.Service, known, !in.Healthy, in.Reason)
+			// A process of another version is reported only while it is healthy.
+			drifts := len(in.Issues) > 0
+			add(model.NoticeServiceDrift, in.Service, known && (in.Healthy || drifts), drifts, strings.Join(in.Issues, "; "))
+		}
+	}
+	if failure != nil {
+		all[subject{kind: model.NoticeBackupFailed}] = condition{state: bad, reason: fmt.Sprintf("on %s: %s", failure.Member, failure.Error)}
+	} else if scheduled {
+		all[subject{kind: model.NoticeBackupFailed}] = condition{state: good}
+	}
+	return all
+}
+
+// turn names what an upgrade or a rolling restart has taken out of service. The service is "" for
+// theseusd.
+type turn struct{ member, service string }
+
+// turnsIn returns the turns that are running, including those of late members.
+func turnsIn(p ledger.Picture) map[turn]bool {
+	upgrades := []*model.Upgrade{p.Upgrade, p.Release}
+	for i := range p.Parked {
+		upgrades = append(upgrades, &p.Parked[i])
+	}
+	running := []model.Step{model.StepClaimed, model.StepDraining, model.StepLeaving, model.StepProbation}
+	all := map[turn]bool{}
+	for _, u := range upgrades {
+		if u == nil {
+			continue
+		}
+		for _, row := range u.Members {
+			if slices.Contains(running, row.Step) && u.TurnOf(row.ID) != nil {
+				all[turn{row.ID, row.Service}] = true
+			}
+		}
+	}
+	return all
+}

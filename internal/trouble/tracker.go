@@ -1,0 +1,152 @@
+package trouble
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+)
+
+const (
+	// maxSingle is the most hosts that get a message each when they fail together.
+	maxSingle = 3
+	// maxPerPass is the number of messages at which a pass stops adding more. The rest follows in
+	// later passes, so a burst cannot overflow the outbox.
+	maxPerPass = 10
+)
+
+// tracker applies the grace period. It is the leader's memory only: a new leader starts the periods
+// again, which delays a message but neither loses nor repeats it.
+type tracker struct {
+	grace   time.Duration
+	failing map[subject]time.Duration // not announced yet: the time it was bad, less the time it was good
+	well    map[subject]time.Duration // announced: the time it has been good without a break
+}
+
+func newTracker(grace time.Duration) *tracker { return &tracker{grace: grace} }
+
+// step takes a survey that follows the previous one by elapsed. It returns the open troubles as
+// they should be recorded, and the messages about the change. If they are not recorded, the next
+// step returns them again.
+func (t *tracker) step(cluster string, open []model.Trouble, seen map[subject]condition, elapsed time.Duration, now time.Time) (next []model.Trouble, notices []model.Notice) {
+	t.count(open, seen, elapsed)
+	for _, one := range open {
+		one.Hosts = slices.Clone(one.Hosts)
+		if len(notices) < maxPerPass && t.settle(&one, seen) {
+			notices = append(notices, ending(cluster, one, seen))
+		} else {
+			next = append(next, one)
+		}
+	}
+	for _, group := range t.due(seen) {
+		if len(notices) >= maxPerPass {
+			break
+		}
+		size := len(group)
+		if size <= maxSingle {
+			size = 1
+		}
+		for part := range slices.Chunk(group, size) {
+			one, n := opening(cluster, part, seen, now)
+			next, notices = append(next, one), append(notices, n)
+		}
+	}
+	return next, notices
+}
+
+// count advances the periods. Good time only reduces a subject's bad time, so one that crashes in
+// a loop is announced too.
+func (t *tracker) count(open []model.Trouble, seen map[subject]condition, elapsed time.Duration) {
+	announced := map[subject]bool{}
+	for _, one := range open {
+		if len(one.Hosts) == 0 {
+			announced[subjectOf(one, "")] = true
+		}
+		for _, h := range one.Hosts {
+			if h.Ended == "" {
+				announced[subjectOf(one, h.ID)] = true
+			}
+		}
+	}
+	failing, well := map[subject]time.Duration{}, map[subject]time.Duration{}
+	advance := func(before, after map[subject]time.Duration, s subject) {
+		if d, counting := before[s]; counting {
+			after[s] = d + elapsed
+		} else {
+			after[s] = 0
+		}
+	}
+	for s, c := range seen {
+		switch {
+		case c.state == good && announced[s]:
+			advance(t.well, well, s)
+		case c.state == bad && !announced[s]:
+			advance(t.failing, failing, s)
+		case c.state == good && t.failing[s] > elapsed:
+			failing[s] = t.failing[s] - elapsed
+		}
+	}
+	t.failing, t.well = failing, well
+}
+
+func subjectOf(one model.Trouble, member string) subject {
+	return subject{one.Type, one.Service, member}
+}
+
+// How a host's part in a trouble ends.
+const (
+	recovered = "recovered"
+	removed   = "removed"
+	released  = "released"
+)
+
+// settle marks the hosts of a trouble that are no longer affected, and reports whether it is over.
+func (t *tracker) settle(one *model.Trouble, seen map[subject]condition) (over bool) {
+	if len(one.Hosts) == 0 {
+		s := subjectOf(*one, "")
+		return seen[s].state == gone || t.well[s] >= t.grace
+	}
+	over = true
+	for i := range one.Hosts {
+		h := &one.Hosts[i]
+		switch s := subjectOf(*one, h.ID); {
+		case h.Ended != "":
+		case seen[subject{kind: model.NoticeMemberDown, member: h.ID}].state == gone:
+			h.Ended = removed
+		case seen[s].state == gone:
+			h.Ended = released
+		case t.well[s] >= t.grace:
+			h.Ended = recovered
+		default:
+			over = false
+		}
+	}
+	return over
+}
+
+// due returns the subjects to announce, grouped by kind and service. A group waits up to one more
+// grace period for hosts that began to fail later. So hosts that fail one after another cause
+// about one message per period.
+func (t *tracker) due(seen map[subject]condition) (groups [][]subject) {
+	ripe, longest, more := map[subject][]subject{}, map[subject]time.Duration{}, map[subject]bool{}
+	for s, d := range t.failing {
+		switch group := (subject{kind: s.kind, service: s.service}); {
+		case seen[s].state != bad:
+		case d >= t.grace:
+			ripe[group], longest[group] = append(ripe[group], s), max(longest[group], d)
+		default:
+			more[group] = true
+		}
+	}
+	order := func(a, b subject) int {
+		return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.service, b.service), cmp.Compare(seen[a].name, seen[b].name))
+	}
+	for _, group := range slices.SortedFunc(maps.Keys(ripe), order) {
+		if !more[group] || longest[group] >= 2*t.grace {
+			groups = append(groups, slices.SortedFunc(slices.Values(ripe[group]), order))
+		}
+	}
+	return groups
+}
