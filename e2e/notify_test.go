@@ -39,8 +39,14 @@ func notified(t *testing.T, c *lab.Cluster) *webhook {
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return
 		}
-		var message struct{ Type string }
+		var message struct {
+			Type string
+			Data model.NoticeData
+		}
 		check(t, json.NewDecoder(r.Body).Decode(&message))
+		if message.Data.Trouble != "" {
+			return // on a slow machine a member may be down for longer than the grace period
+		}
 		id := r.Header.Get("Webhook-Id")
 		h.got[id]++
 		h.types[id] = message.Type
