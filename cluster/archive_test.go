@@ -28,7 +28,12 @@ func (h *harness) stage(through *member, size int) (model.Archive, []byte) {
 	content := make([]byte, size)
 	random := rand.NewChaCha8([32]byte{1})
 	random.Read(content)
-	digest := sha256.Sum256(content)
+	return h.stageContent(through, content), content
+}
+
+func (h *harness) stageContent(through *member, content []byte) model.Archive {
+	h.t.Helper()
+	digest, size := sha256.Sum256(content), len(content)
 	a := h.announce(through, digest, size)
 	g, ctx := errgroup.WithContext(h.ctx())
 	g.SetLimit(8)
@@ -44,7 +49,7 @@ func (h *harness) stage(through *member, size int) (model.Archive, []byte) {
 		})
 	}
 	must(h.t, g.Wait())
-	return a, content
+	return a
 }
 
 // announce has an archive be on its way, through a member that receives it.

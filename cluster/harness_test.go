@@ -48,6 +48,7 @@ type member struct {
 	api      *httptest.Server
 	full     atomic.Uintptr                     // an error number: its disk keeps nothing that raft writes
 	unsaved  atomic.Bool                        // a term or a vote was not kept for that
+	received atomic.Int64                       // bytes of requests from other members
 	ahead    time.Duration                      // of its clock
 	mayJoin  func(cluster, joiner string) error // if not nil
 	appends  sync.Mutex                         // held while its disk is to keep an append waiting
@@ -129,6 +130,9 @@ func (m *member) tryOpen(c Config) (err error) {
 	}
 	c.Store, c.Keys, c.Dir, c.Self, c.Log = m.store, m.keys, m.dir, m.self, m.log
 	c.Hosts, c.Listener = []string{"127.0.0.1", "localhost"}, m.listener
+	if tcp, is := m.listener.(*net.TCPListener); is {
+		c.Listener = countingListener{tcp, &m.received}
+	}
 	c.hold = patienceInTests // a test that expects a request to time out gives it a deadline
 	c.before = func(l consensus.Log) consensus.Log { return tight{l, m} }
 	c.MayJoin = func(cluster, joiner string) error {

@@ -13,6 +13,9 @@ import (
 // walLevel is the protocol level from which every member can read the log in package wal's format.
 const walLevel = 6
 
+// crcLevel is the protocol level from which every member can read stubs with a CRC.
+const crcLevel = 7
+
 // forms tracks which file formats may be used. Until the protocol level is raised, a rollback to a
 // release without the new formats is possible.
 type forms struct {
@@ -27,6 +30,7 @@ type forms struct {
 func (f *forms) mayBeOwn(tx *bolt.Tx) bool {
 	cluster, err := fsm.NewView(tx).Cluster()
 	f.own = err == nil && cluster.Level >= walLevel
+	f.log.UseCRC(err == nil && cluster.Level >= crcLevel)
 	return f.own
 }
 

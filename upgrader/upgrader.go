@@ -242,7 +242,7 @@ func (u *Upgrader) openDuties() {
 		Others: []cleanup.Chore{u.Uploads.Sweep, u.follower.Releases.KeepRunning, u.candidate.KeepCopy}, Receiving: u.Uploads.Holds,
 		Package: u.pkg, Busy: u.loop.Busy, Log: c.Log})
 	u.attester = attest.New(attest.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Trust: u.Keys.Now,
-		Room: u.room, Limits: c.Limits, Unpack: u.unpack, Busy: u.loop.Busy, Log: c.Log})
+		Admitted: u.Uploads.Holds, Room: u.room, Limits: c.Limits, Unpack: u.unpack, Busy: u.loop.Busy, Log: c.Log})
 	u.starter = autostart.New(autostart.Config{Cluster: c.Cluster, Busy: u.loop.Busy, Now: time.Now,
 		Obstacles: func(ctx context.Context, p ledger.Picture, o start.Request) (model.Options, []model.Finding, error) {
 			return u.Checker.Obstacles(ctx, p, o, readiness.Quickly)

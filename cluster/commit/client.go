@@ -16,6 +16,7 @@ import (
 // The calls by which members commit and read.
 const (
 	pathPropose   = "/propose"
+	pathPacked    = "/propose-packed" // a chunk; see package chunkwire
 	pathAwait     = "/await"
 	pathReadIndex = "/read-index"
 )
@@ -47,6 +48,7 @@ func New(conf Config) *Client {
 	c := &Client{Config: conf, rules: authz.NewTable()}
 	c.reads, c.leading = round.Of(c.catchUp), round.Of(c.readHere)
 	c.Calls.Handle(pathPropose, c.answerPropose)
+	c.Calls.Handle(pathPacked, c.answerPacked)
 	c.Calls.Handle(pathAwait, c.answerAwait)
 	c.Calls.Handle(pathReadIndex, c.answerReadIndex)
 	return c

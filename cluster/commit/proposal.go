@@ -24,6 +24,7 @@ type proposal struct {
 	*Client
 	what    string // for people
 	data    []byte
+	packed  []byte // a shorter form of a chunk, or nil
 	after   uint64 // was committed before any copy could be in a log
 	inDoubt bool   // an attempt may have put a copy there, so that after must not move any more
 }
@@ -48,9 +49,17 @@ func (p *proposal) attempt(ctx context.Context, leader string) (reply, error) {
 
 func (p *proposal) send(ctx context.Context, leader string) (r reply, err error) {
 	if leader == p.Self {
-		return p.applyHere(ctx, p.Self, p.after, p.data)
+		return p.applyHere(ctx, p.Self, p.after, p.data, p.packed)
 	}
-	err = p.Calls.PostOnce(ctx, leader, pathPropose, strconv.FormatUint(p.after, 10), p.data, &r)
+	tag := strconv.FormatUint(p.after, 10)
+	if p.packed != nil && !p.Raft.Chunks.Refuses(leader) {
+		if err = p.Calls.PostOnce(ctx, leader, pathPacked, tag, p.packed, &r); model.KindOf(err) != model.NotFound {
+			return r, err
+		}
+		p.Raft.Chunks.Refuse(leader)
+		p.Log.Info("sending the whole package instead of its changes", "reason", err)
+	}
+	err = p.Calls.PostOnce(ctx, leader, pathPropose, tag, p.data, &r)
 	return r, err
 }
 

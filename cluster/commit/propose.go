@@ -39,7 +39,7 @@ func (c *Client) Propose(ctx context.Context, command fsm.Command) (_ fsm.Answer
 	if command, err = c.givenBy(ctx, command); err != nil {
 		return fsm.Answer{}, err
 	}
-	a, said, err := c.append(ctx, what, encoded(command))
+	a, said, err := c.append(ctx, proposal{what: what, data: encoded(command)})
 	if err != nil {
 		return fsm.Answer{}, err
 	}
@@ -61,7 +61,12 @@ const pieceLimit = 30 * time.Second
 func (c *Client) ProposeChunk(ctx context.Context, chunk fsm.Chunk) error {
 	ctx, cancel := context.WithTimeout(trace.Unrecorded(ctx), max(pieceLimit, c.Router.Limit()))
 	defer cancel()
-	_, _, err := c.append(ctx, fmt.Sprintf("commit piece %d of archive %x", chunk.Number, chunk.Digest), fsm.EncodeChunk(chunk))
+	packed, err := c.Raft.Chunks.Pack(chunk)
+	if err != nil && chunk.Number == 0 {
+		c.Log.Warn("sending the whole package instead of its changes", "reason", err)
+	}
+	what := fmt.Sprintf("commit piece %d of archive %x", chunk.Number, chunk.Digest)
+	_, _, err = c.append(ctx, proposal{what: what, data: fsm.EncodeChunk(chunk), packed: packed})
 	return err
 }
 
@@ -72,11 +77,11 @@ type reply struct {
 	ExpiredAt uint64 `json:"expiredAt,omitempty"` // if not 0: it was not appended, since the log is committed up to here
 }
 
-func (c *Client) append(ctx context.Context, what string, data []byte) (fsm.Answer, consensus.Word, error) {
+func (c *Client) append(ctx context.Context, p proposal) (fsm.Answer, consensus.Word, error) {
 	var r reply
 	var by string
-	p := proposal{Client: c, what: what, data: data}
-	err := c.Router.Through(ctx, what, func(ctx context.Context, leader string) (err error) {
+	p.Client = c
+	err := c.Router.Through(ctx, p.what, func(ctx context.Context, leader string) (err error) {
 		by = leader
 		r, err = p.attempt(ctx, leader)
 		return err
@@ -85,7 +90,8 @@ func (c *Client) append(ctx context.Context, what string, data []byte) (fsm.Answ
 }
 
 // applyHere puts an entry that a member has proposed after an index into the log, if this one leads.
-func (c *Client) applyHere(ctx context.Context, from string, after uint64, data []byte) (reply, error) {
+// packed is the packed form of a chunk, or nil.
+func (c *Client) applyHere(ctx context.Context, from string, after uint64, data, packed []byte) (reply, error) {
 	if !c.Raft.Leading() {
 		return reply{}, c.Raft.NotLeader()
 	}
@@ -99,20 +105,35 @@ func (c *Client) applyHere(ctx context.Context, from string, after uint64, data 
 	if now := c.Raft.CommitIndex(); expired(data, after, now) { // last of all: to admit it may have taken long
 		return reply{ExpiredAt: now}, nil
 	}
+	c.Raft.Chunks.Proposed(from, entry, packed)
 	ctx, span := trace.Start(ctx, trace.Internal, "replicate")
 	a, err := c.Raft.Apply(ctx, entry)
 	span.Done(err)
 	return reply{Answer: a}, err
 }
 
-func (c *Client) answerPropose(ctx context.Context, peer string, data []byte) (_ any, err error) {
+func (c *Client) answerPropose(ctx context.Context, peer string, data []byte) (any, error) {
+	return c.applyFor(ctx, peer, data, nil)
+}
+
+// answerPacked answers NotFound if it cannot unpack the chunk, as a release without this call does.
+func (c *Client) answerPacked(ctx context.Context, peer string, packed []byte) (any, error) {
+	data, err := c.Raft.Chunks.Unpack(packed)
+	if err != nil {
+		return nil, model.Problemf(model.NotFound, "%v", err)
+	}
+	return c.applyFor(ctx, peer, data, packed)
+}
+
+// applyFor is applyHere for a call of another member.
+func (c *Client) applyFor(ctx context.Context, peer string, data, packed []byte) (r reply, err error) {
 	after := uint64(math.MaxUint64) // an earlier build names none, and would not understand that it has expired
 	if tag := port.Tag(ctx); tag != "" {
 		if after, err = strconv.ParseUint(tag, 10, 64); err != nil {
-			return nil, model.Problemf(model.Malformed, "read the index after which a command is proposed: %w", err)
+			return r, model.Problemf(model.Malformed, "read the index after which a command is proposed: %w", err)
 		}
 	}
-	r, err := c.applyHere(ctx, peer, after, data)
+	r, err = c.applyHere(ctx, peer, after, data, packed)
 	r.Term = c.Raft.Term() // no entry here is of a later one that has begun since
 	return r, err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/theseusd/theseus/cluster/port"
+	"github.com/theseusd/theseus/internal/chunkwire"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/boltfile"
@@ -36,6 +37,7 @@ type Raft struct {
 	Disk    *Disk
 	Contact *Contact
 	Engine  *Engine
+	Chunks  *chunkwire.Codec
 
 	store     *store.Store
 	self      model.Member
@@ -68,7 +70,7 @@ func Open(life context.Context, c Config) (*Raft, error) {
 		c.Disk = c.Store.Log()
 	}
 	r := &Raft{store: c.Store, self: c.Self, dir: c.Dir, log: c.Log, port: c.Port, Disk: newDisk(life, c.Disk, c.Dir, c.Barred, c.Store),
-		Contact: newContact(), inbox: make(chan raft.RPC), ended: make(chan struct{}), started: make(chan struct{}), life: life}
+		Contact: newContact(), Chunks: chunkwire.New(c.Store), inbox: make(chan raft.RPC), ended: make(chan struct{}), started: make(chan struct{}), life: life}
 	r.lead.changed, r.stall.changed = make(chan struct{}), r.Disk.signal
 	cache, err := raft.NewLogCache(cachedEntries, r.Disk)
 	if err != nil {

@@ -35,6 +35,9 @@ func (r receiver) run(from <-chan raft.RPC) {
 func (r receiver) handle(rpc raft.RPC) raft.RPCResponse {
 	switch q := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:
+		if err := r.unpack(q); err != nil {
+			return raft.RPCResponse{Error: err}
+		}
 		return r.appendEntries(q)
 	case *raft.InstallSnapshotRequest:
 		return r.installSnapshot(q, rpc.Reader)

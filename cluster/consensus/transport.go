@@ -93,7 +93,7 @@ func (t transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 func (t transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
 	shorten(q)
 	t.of.Disk.quiet.hold(id, q)
-	err := t.NetworkTransport.AppendEntries(id, to, q, a)
+	err := t.appendPacked(id, to, q, a)
 	switch {
 	case err != nil:
 		t.of.Disk.quiet.unheard(id)

@@ -73,8 +73,9 @@ func (p *Spool) Write(b []byte) (n int, err error) {
 // flush writes out the first size bytes of what has come, in chunks, and hashes them.
 func (p *Spool) flush(size int) {
 	out := p.buf[:size]
+	var hashing sync.WaitGroup // while the disk syncs
 	if p.hash != nil {
-		p.hash.Write(out)
+		hashing.Go(func() { p.hash.Write(out) })
 	}
 	var chunks []fsm.Chunk
 	for rest := out; len(rest) > 0; {
@@ -85,6 +86,7 @@ func (p *Spool) flush(size int) {
 	if err := putChunks(p.db, chunks); err != nil {
 		p.err = fmt.Errorf("spool upload: %w", err)
 	}
+	hashing.Wait()
 	p.written += uint32(len(chunks))
 	p.buf = p.buf[:copy(p.buf, p.buf[size:])]
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -24,7 +25,8 @@ const (
 	entryHeader  = 1 + 1 + 8 + 8 + 1 + 8 + 4
 
 	formPlain = 0
-	formStub  = 1
+	formStub  = 1 // with a SHA-256
+	formCRC   = 2 // a stub with a CRC-32C, from protocol level 7
 )
 
 var errEntry = errors.New("not an entry of the log")
@@ -35,7 +37,20 @@ type stub struct {
 	digest [32]byte // of the archive
 	number uint32
 	length uint32
-	sum    [32]byte // SHA-256 of the payload
+	sum    [32]byte // of the payload; see sumOf
+	form   byte
+}
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// sumOf returns the checksum in a stub, which detects a payload that has changed on disk. A CRC-32C
+// is enough for that, at a tenth of the cost; zeroes follow it.
+func sumOf(form byte, payload []byte) (sum [32]byte) {
+	if form == formStub {
+		return sha256.Sum256(payload)
+	}
+	binary.BigEndian.PutUint32(sum[:], crc32.Checksum(payload, castagnoli))
+	return sum
 }
 
 const stubSize = 32 + 4 + 4 + 32
@@ -50,10 +65,10 @@ func chunkOf(l *raft.Log) (fsm.Chunk, bool) {
 	return c, err == nil
 }
 
-// encodeEntry is the form on disk: with a stub when the entry carries a chunk.
-func encodeEntry(l *raft.Log) []byte {
+// encodeEntry is the form on disk: with a stub of the given form when the entry carries a chunk.
+func encodeEntry(l *raft.Log, stubForm byte) []byte {
 	if c, ok := chunkOf(l); ok {
-		return appendEntry(l, formStub, appendStub(nil, c))
+		return appendEntry(l, stubForm, appendStub(nil, stubForm, c))
 	}
 	return appendEntry(l, formPlain, l.Data)
 }
@@ -73,8 +88,8 @@ func appendSized(b, data []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(b, uint32(len(data))), data...)
 }
 
-func appendStub(b []byte, c fsm.Chunk) []byte {
-	sum := sha256.Sum256(c.Payload)
+func appendStub(b []byte, form byte, c fsm.Chunk) []byte {
+	sum := sumOf(form, c.Payload)
 	b = append(b, c.Digest[:]...)
 	b = binary.BigEndian.AppendUint32(b, c.Number)
 	b = binary.BigEndian.AppendUint32(b, uint32(len(c.Payload)))
@@ -122,17 +137,17 @@ func decodeData(form byte, data []byte, l *raft.Log) (*stub, error) {
 	case formPlain:
 		l.Data = clone(data)
 		return nil, nil
-	case formStub:
-		return decodeStub(data)
+	case formStub, formCRC:
+		return decodeStub(form, data)
 	}
 	return nil, fmt.Errorf("%w: this version does not know its form %d", errEntry, form)
 }
 
-func decodeStub(data []byte) (*stub, error) {
+func decodeStub(form byte, data []byte) (*stub, error) {
 	if len(data) != stubSize {
 		return nil, fmt.Errorf("%w: a stub of %d bytes", errEntry, len(data))
 	}
-	s := &stub{number: binary.BigEndian.Uint32(data[32:]), length: binary.BigEndian.Uint32(data[36:])}
+	s := &stub{form: form, number: binary.BigEndian.Uint32(data[32:]), length: binary.BigEndian.Uint32(data[36:])}
 	copy(s.digest[:], data)
 	copy(s.sum[:], data[40:])
 	return s, nil

@@ -27,7 +27,7 @@ func TestAnEntryReadsBackAsItWasWritten(t *testing.T) {
 	}
 	for _, want := range entries {
 		var got raft.Log
-		s, err := decodeEntry(encodeEntry(&want), &got)
+		s, err := decodeEntry(encodeEntry(&want, formStub), &got)
 		if err != nil || s != nil {
 			t.Fatalf("decode: stub %v, %v", s, err)
 		}
@@ -39,7 +39,7 @@ func TestAnEntryReadsBackAsItWasWritten(t *testing.T) {
 
 func TestAChunkIsAStubOnDisk(t *testing.T) {
 	c := storetest.NewArchive(1000, 1)
-	raw := encodeEntry(&raft.Log{Index: 7, Term: 1, Type: raft.LogCommand, Data: fsm.EncodeChunk(c.Chunks()[0])})
+	raw := encodeEntry(&raft.Log{Index: 7, Term: 1, Type: raft.LogCommand, Data: fsm.EncodeChunk(c.Chunks()[0])}, formStub)
 	if bytes.Contains(raw, c.Bytes) {
 		t.Error("the payload is in the entry")
 	}
@@ -48,7 +48,7 @@ func TestAChunkIsAStubOnDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := &stub{digest: c.Sum, number: 0, length: 1000, sum: sha256.Sum256(c.Bytes)}
+	want := &stub{digest: c.Sum, number: 0, length: 1000, sum: sha256.Sum256(c.Bytes), form: formStub}
 	if diff := cmp.Diff(want, s, cmp.AllowUnexported(stub{})); diff != "" {
 		t.Error(diff)
 	}
@@ -57,10 +57,29 @@ func TestAChunkIsAStubOnDisk(t *testing.T) {
 	}
 }
 
+func TestStub_ChangedPayload(t *testing.T) {
+	c := storetest.NewArchive(1000, 1)
+	for _, form := range []byte{formStub, formCRC} {
+		entry := fsm.EncodeChunk(c.Chunks()[0])
+		s, err := decodeEntry(encodeEntry(&raft.Log{Type: raft.LogCommand, Data: entry}, form), &raft.Log{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		payload := bytes.Clone(c.Bytes)
+		if got, err := s.fill(payload); err != nil || !bytes.Equal(got, entry) {
+			t.Errorf("form %d: the entry is not restored: %v", form, err)
+		}
+		payload[500]++
+		if _, err := s.fill(payload); err == nil {
+			t.Errorf("form %d: a changed payload is accepted", form)
+		}
+	}
+}
+
 // What decodes must encode to the same bytes again: no two forms of one entry.
 func FuzzDecodeEntry(f *testing.F) {
-	f.Add(encodeEntry(&raft.Log{Index: 1, Term: 2, Data: []byte("{}"), Extensions: []byte("x")}))
-	f.Add(encodeEntry(&raft.Log{Index: 1, Term: 1, Type: raft.LogCommand, Data: fsm.EncodeChunk(storetest.NewArchive(10, 1).Chunks()[0])}))
+	f.Add(encodeEntry(&raft.Log{Index: 1, Term: 2, Data: []byte("{}"), Extensions: []byte("x")}, formStub))
+	f.Add(encodeEntry(&raft.Log{Index: 1, Term: 1, Type: raft.LogCommand, Data: fsm.EncodeChunk(storetest.NewArchive(10, 1).Chunks()[0])}, formCRC))
 	f.Add([]byte{entryVersion})
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		var l raft.Log

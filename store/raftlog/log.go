@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -43,6 +44,8 @@ type Log struct {
 
 	applied  func() fsm.Position // how far the records are
 	replaced func(index uint64)  // told of an applied entry that others would replace
+
+	crc atomic.Bool // see UseCRC
 
 	mu sync.Mutex // held while the log changes, and by Hold
 }
@@ -149,8 +152,12 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 		return err
 	}
 	added := make([]wal.Entry, len(logs))
+	stubForm := byte(formStub)
+	if l.crc.Load() {
+		stubForm = formCRC
+	}
 	for i, log := range logs {
-		added[i] = wal.Entry{Index: log.Index, Data: encodeEntry(log)}
+		added[i] = wal.Entry{Index: log.Index, Data: encodeEntry(log, stubForm)}
 	}
 	return l.at.entries.Append(added)
 }
@@ -212,6 +219,10 @@ func (l *Log) UseFiles() error {
 	defer l.mu.Unlock()
 	return l.at.move()
 }
+
+// UseCRC selects a cheaper checksum for the chunks of new entries. Releases before protocol level 7
+// cannot read those.
+func (l *Log) UseCRC(on bool) { l.crc.Store(on) }
 
 // Close closes the log; Raft must be shut down before.
 func (l *Log) Close() error {

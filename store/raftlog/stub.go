@@ -1,7 +1,6 @@
 package raftlog
 
 import (
-	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -39,7 +38,7 @@ func (s *stub) fill(held []byte) ([]byte, error) {
 	if held == nil {
 		return nil, raft.ErrLogNotFound
 	}
-	if len(held) != int(s.length) || sha256.Sum256(held) != s.sum {
+	if len(held) != int(s.length) || sumOf(s.form, held) != s.sum {
 		return nil, fmt.Errorf("chunk %d of archive %x has changed since it came", s.number, s.digest)
 	}
 	return fsm.EncodeChunk(fsm.Chunk{Digest: s.digest, Number: s.number, Payload: held}), nil

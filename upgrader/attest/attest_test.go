@@ -93,19 +93,22 @@ func TestAMemberAttestsToNoOtherBytesThanTheArchives(t *testing.T) {
 	if err := os.Rename(found[0], filepath.Join(filepath.Dir(found[0]), of.Digest+".db")); err != nil {
 		t.Fatal(err)
 	}
-	if err := a.signed(t.Context(), bytes.NewReader(other), int64(len(other))); err != nil {
+	if err := a.signed(t.Context(), bytes.NewReader(other), int64(len(other)), false); err != nil {
 		t.Fatal(err)
 	}
-	if found := strings.Join(a.attest(t.Context(), of), "\n"); !strings.Contains(found, "its copy of the archive is") {
-		t.Errorf("the copy of another archive: %q", found)
+	for _, admitted := range []bool{false, true} {
+		a.Admitted = func(string) bool { return admitted }
+		if found := strings.Join(a.attest(t.Context(), of), "\n"); !strings.Contains(found, "its copy of the archive is") {
+			t.Errorf("the copy of another archive, admitted %v: %q", admitted, found)
+		}
 	}
 }
 
 func TestAMemberThatRunsTheImageAttestsWithItsOwnKeysToo(t *testing.T) {
 	a, s, _ := running(t)
 	of := shelve(t, s, built(t))
-	for _, unsigned := range []bool{false, true} {
-		a.Trust = allowing(unsigned)
+	for i, unsigned := range []bool{false, true, false, true} {
+		a.Trust, a.Admitted = allowing(unsigned), func(string) bool { return i > 1 }
 		found := a.attest(t.Context(), of)
 		if refused := strings.Contains(strings.Join(found, "\n"), "it is not signed"); refused == unsigned || unsigned && len(found) > 0 {
 			t.Errorf("with unsigned packages allowed %v: %q", unsigned, found)

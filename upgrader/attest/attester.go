@@ -43,6 +43,8 @@ type Config struct {
 	Trust   func() (staging.Trust, error) // the currently trusted keys
 	Limits  archivefile.Limits
 
+	// Admitted, if set, reports whether this process has verified the package with that digest.
+	Admitted func(digest string) bool
 	// Room returns the reasons why this member lacks space for a package.
 	Room func(model.Archive) []string
 	// Unpack extracts this member's binary, and returns the reasons why it cannot run here.

@@ -34,7 +34,7 @@ func (a *Attester) verify(ctx context.Context, of model.Archive) error {
 		return fmt.Errorf("read its copy of the archive: %w", err)
 	}
 	all := newSummed(archive, size)
-	unfit := a.signed(ctx, all, size)
+	unfit := a.signed(ctx, all, size, a.Admitted != nil && a.Admitted(of.Digest))
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("read its copy of the archive: %w", err)
 	}
@@ -48,8 +48,9 @@ func (a *Attester) verify(ctx context.Context, of model.Archive) error {
 	return unfit
 }
 
-// signed verifies the package against this member's trusted keys.
-func (a *Attester) signed(ctx context.Context, archive io.ReaderAt, size int64) error {
+// signed verifies the package against this member's trusted keys. The files of an admitted package
+// are not hashed again: the digest of the whole shows that they are those that were verified.
+func (a *Attester) signed(ctx context.Context, archive io.ReaderAt, size int64, admitted bool) error {
 	pkg, err := staging.OpenContext(ctx, archive, size, a.Limits)
 	if err != nil {
 		return err
@@ -58,6 +59,13 @@ func (a *Attester) signed(ctx context.Context, archive io.ReaderAt, size int64) 
 	if err != nil {
 		return err
 	}
-	_, err = pkg.Verify(ctx, trust)
+	if !admitted {
+		_, err = pkg.Verify(ctx, trust)
+		return err
+	}
+	proof, err := pkg.Proof()
+	if err == nil {
+		_, err = proof.Verify(trust)
+	}
 	return err
 }

@@ -44,7 +44,7 @@ func TestTheBytesOfAnArchiveAreReadOnce(t *testing.T) {
 		from := &disk{ReaderAt: bytes.NewReader(archive.Bytes())}
 		all := newSummed(from, size)
 		a := New(Config{Trust: allowing(true), Limits: archivefile.DefaultLimits()})
-		if err := a.signed(t.Context(), all, size); err != nil {
+		if err := a.signed(t.Context(), all, size, false); err != nil {
 			t.Fatal(err)
 		}
 		sum, err := all.sum()

@@ -1,0 +1,64 @@
+package chunkwire
+
+import (
+	"bytes"
+	"encoding/hex"
+	"errors"
+	"testing"
+
+	"github.com/theseusd/theseus/store"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// holding returns the Codec of a member that holds a package of one chunk, and that chunk.
+func holding(t *testing.T) (*Codec, fsm.Chunk) {
+	s, err := store.Open(t.TempDir(), store.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { s.Close() })
+	spool, err := s.Uploads().Spool()
+	if err != nil {
+		t.Fatal(err)
+	}
+	chunk := fsm.Chunk{Payload: bytes.Repeat([]byte("payload "), 1000)}
+	_, errWrite := spool.Write(chunk.Payload)
+	digest, _, errFinish := spool.Finish()
+	_, errDigest := hex.Decode(chunk.Digest[:], []byte(digest))
+	if err := errors.Join(errWrite, errFinish, errDigest, spool.Keep()); err != nil {
+		t.Fatal(err)
+	}
+	return New(s), chunk
+}
+
+func TestUnpack(t *testing.T) {
+	c, chunk := holding(t)
+	entry := fsm.EncodeChunk(chunk)
+	c.Proposed("n2", entry, nil)
+	packed := c.For("n2", entry)
+	if got, err := c.Unpack(packed); err != nil || !bytes.Equal(got, entry) {
+		t.Fatalf("the entry is not restored: %v", err)
+	}
+	for cut := range packed {
+		if _, err := c.Unpack(packed[:cut]); err == nil {
+			t.Errorf("its first %d bytes are accepted", cut)
+		}
+	}
+	entry[len(entry)-1]++
+	if _, err := c.Unpack(c.For("n2", entry)); err == nil {
+		t.Error("a copy that differs from the sender's is accepted")
+	}
+}
+
+func TestFor_OtherBytesThanProposed(t *testing.T) {
+	c, chunk := holding(t)
+	entry := fsm.EncodeChunk(chunk)
+	c.Proposed("n2", entry, nil)
+	c.Proposed("n2", entry, c.For("n2", entry))
+	if c.For("n3", entry) == nil {
+		t.Fatal("the proposed chunk is not packed")
+	}
+	if entry[len(entry)-1]++; c.For("n3", entry) != nil {
+		t.Error("a follower would get other bytes than the leader's log has")
+	}
+}
