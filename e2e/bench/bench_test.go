@@ -1,8 +1,6 @@
 package main
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -44,22 +42,6 @@ func TestMomentsComeFromTheTranscript(t *testing.T) {
 	}
 	if _, err := momentsOf(transcript, ": done"); err == nil {
 		t.Error("a moment that is not told of was found")
-	}
-}
-
-func TestAMomentComesFromTheLog(t *testing.T) {
-	log := filepath.Join(t.TempDir(), "log")
-	lines := "time=2026-01-02T03:04:05.678Z level=INFO msg=serving\n" +
-		"time=2026-01-02T03:04:06.789Z level=INFO msg=\"verified an upload\" digest=00\n"
-	if err := os.WriteFile(log, []byte(lines), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	got, err := loggedAt(log, "verified an upload")
-	if want := time.Date(2026, 1, 2, 3, 4, 6, 789e6, time.UTC); err != nil || !got.Equal(want) {
-		t.Errorf("got %s, %v, want %s", got, err, want)
-	}
-	if _, err := loggedAt(log, "dropped an archive"); err == nil {
-		t.Error("a message that is not there was found")
 	}
 }
 

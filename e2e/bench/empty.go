@@ -53,18 +53,28 @@ func turn(ctx context.Context, b *bench) error {
 	})
 }
 
+// fileSize is that of the files of a large tree.
+const fileSize = 21 << 10
+
+// writeTree fills every nth of a number of files in the service's sources with random bytes.
+func writeTree(c *lab.Cluster, files, nth, size int) error {
+	for i := 0; i < files; i += nth {
+		dir, content := fmt.Sprint(c.Members[0].Dir, "/dist/", i/500), make([]byte, size)
+		rand.Read(content)
+		if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(fmt.Sprint(dir, "/", i), content, 0o644)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // tree compares a member's memory in upgrades to a small and to a large tree.
 func tree(ctx context.Context, b *bench) error {
-	const fileSize = 21 << 10
 	t := table{title: "one member stages, unpacks and switches to a tree"}
 	for _, files := range []int{5000, 50000} {
 		err := b.withService(ctx, empty, 1, func(c *lab.Cluster) error {
-			for i := range files {
-				dir, content := fmt.Sprint(c.Members[0].Dir, "/dist/", i/500), make([]byte, fileSize)
-				rand.Read(content)
-				if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(fmt.Sprint(dir, "/", i), content, 0o644)); err != nil {
-					return err
-				}
+			if err := writeTree(c, files, 1, fileSize); err != nil {
+				return err
 			}
 			file, err := empty.Build(ctx, c, "1.0.1")
 			if err != nil {

@@ -3,11 +3,12 @@
 // an error. A failed measurement is.
 //
 //	bench          everything except scale
-//	bench NAME     one of: service, turn, waves, tree, stage, memory, rollout, hostile, reads, traffic, params, idle, loss, etcd, drain, trial
+//	bench NAME     one of: service, turn, waves, tree, stage, memory, changes, rollout, hostile, reads, traffic, params, idle, loss, etcd, drain, trial
 //	bench scale    how costs grow with the number of members and records
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,6 +22,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/e2e/released"
 	"github.com/theseusd/theseus/internal/reaper"
 )
 
@@ -43,6 +45,7 @@ var measures = []measure{
 	{"tree", tree},
 	{"stage", stage},
 	{"memory", memory},
+	{"changes", changes},
 	{"rollout", rollout},
 	{"drain", drain},
 	{"hostile", hostile},
@@ -139,18 +142,25 @@ func newBench(ctx context.Context, w io.Writer, dir string) (*bench, error) {
 	return b, err
 }
 
+// released returns the directory of the last release's binaries, as version 1.0.0.
+func (b *bench) released(ctx context.Context) (string, error) {
+	return b.builder.Binaries(ctx, lab.Build{Version: "1.0.0", Commit: lastRelease.Commit})
+}
+
+var lastRelease = released.All[len(released.All)-1]
+
 // with runs do on a cluster of its own.
 func (b *bench) with(ctx context.Context, size int, do func(*lab.Cluster) error) error {
 	return b.withPlan(ctx, lab.Plan{Size: size}, do)
 }
 
-// withPlan is with for a plan, whose directory and binaries it sets.
+// withPlan is with for a plan. It sets the plan's directory, and its binaries unless it has some.
 func (b *bench) withPlan(ctx context.Context, plan lab.Plan, do func(*lab.Cluster) error) (err error) {
 	dir, err := os.MkdirTemp(b.dir, "cluster-")
 	if err != nil {
 		return err
 	}
-	plan.Dir, plan.Bin = dir, b.old
+	plan.Dir, plan.Bin = dir, cmp.Or(plan.Bin, b.old)
 	c, err := lab.Start(ctx, plan)
 	defer func() {
 		end, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)

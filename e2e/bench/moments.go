@@ -1,32 +1,13 @@
 package main
 
 import (
-	"bufio"
 	"fmt"
-	"os"
 	"strings"
 	"time"
 )
 
 // The moments between the public ones are read from what the members write down
 // anyway: the log of one, and the transcript. All are on this machine's clock.
-
-// loggedAt is when a member's log first says msg, which is of more than one word.
-func loggedAt(log, msg string) (time.Time, error) {
-	f, err := os.Open(log)
-	if err != nil {
-		return time.Time{}, err
-	}
-	defer f.Close()
-	for lines := bufio.NewScanner(f); lines.Scan(); {
-		if !strings.Contains(lines.Text(), fmt.Sprintf("msg=%q", msg)) {
-			continue
-		}
-		text, _, _ := strings.Cut(strings.TrimPrefix(lines.Text(), "time="), " ")
-		return time.Parse(time.RFC3339Nano, text)
-	}
-	return time.Time{}, fmt.Errorf("%s never says %q", log, msg)
-}
 
 // toldAt is when the transcript first says what.
 func toldAt(transcript []string, what string) (time.Time, error) {

@@ -2,9 +2,12 @@ package main
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"time"
@@ -20,12 +23,10 @@ const (
 	members     = 3
 )
 
-// staged is one archive's way onto every member.
+// staged is one package's way onto every member.
 type staged struct {
-	whole  time.Duration // from the first byte sent to the answer
-	spread time.Duration // from the verified spool to the last attestation
-	three  time.Duration // the same bytes to three files, right after
-	uses   []use
+	whole time.Duration // from the first byte sent to the answer
+	uses  []use
 }
 
 // cpu is what all members used.
@@ -44,114 +45,144 @@ func (s staged) most(f func(use) float64) (most float64) {
 	return most
 }
 
-// stage sets the staging of 256 MiB beside writing the same bytes to three
-// files at once, synced, in turns.
+// stageRound is the staging of one package, and its baselines.
+type stageRound struct {
+	staged
+	released     staged
+	limit, three time.Duration // see receiveThree and writeThree
+}
+
+// stage compares the staging of 256 MiB with the last release's, and with bare transfers.
 func stage(ctx context.Context, b *bench) error {
+	released, errReleased := b.released(ctx)
 	file, err := b.fat(stageSize)
-	if err != nil {
+	if err := errors.Join(errReleased, err); err != nil {
 		return err
 	}
 	defer os.Remove(file)
-	var rounds []staged
-	for range stageRounds {
-		s, err := b.stageOnce(ctx, file)
-		if err != nil {
+	rounds := make([]stageRound, stageRounds)
+	for i := range rounds {
+		var errs [4]error
+		r := &rounds[i]
+		r.staged, errs[0] = b.stageOnce(ctx, b.old, file)
+		r.released, errs[1] = b.stageOnce(ctx, released, file)
+		r.limit, errs[2] = b.receiveThree(file)
+		r.three, errs[3] = b.writeThree(file)
+		if err := errors.Join(errs[:]...); err != nil {
 			return err
 		}
-		if s.three, err = b.writeThree(file); err != nil {
-			return err
-		}
-		rounds = append(rounds, s)
 	}
 	printStaged(b, rounds)
 	return nil
 }
 
-// printStaged prints medians. The comparison is that of each round, too: what
-// the machine did beside changes from one round to the next.
-func printStaged(b *bench, rounds []staged) {
-	of := func(f func(staged) time.Duration) float64 {
-		return median(rounds, func(s staged) float64 { return f(s).Seconds() })
-	}
-	times := func(f func(staged) time.Duration) float64 {
-		return median(rounds, func(s staged) float64 { return f(s).Seconds() / s.three.Seconds() })
-	}
-	three := func(s staged) time.Duration { return s.three }
-	spread := func(s staged) time.Duration { return s.spread }
-	whole := func(s staged) time.Duration { return s.whole }
+// printStaged prints medians. A ratio is taken in each round, since the machine's speed varies.
+func printStaged(b *bench, rounds []stageRound) {
+	of := func(f func(stageRound) float64) float64 { return median(rounds, f) }
 	t := table{title: fmt.Sprintf("stage %d MiB on three members, medians of %d rounds in turns", stageSize/mib, stageRounds)}
-	t.add("the same bytes to three files at once, each synced", "%.2f s", of(three))
-	t.add("from the verified spool to the last attestation", "%.2f s", of(spread))
-	t.aim("  times the three files", "%.1f", times(spread), 6)
-	t.add("from the first byte sent to the answer 201", "%.2f s", of(whole))
-	t.add("  times the three files", "%.1f", times(whole))
-	t.add("CPU of the three members", "%.2f s", of(staged.cpu))
-	for i := range members {
-		t.aim(fmt.Sprintf("n%d wrote, times the archive", i+1), "%.2f",
-			median(rounds, func(s staged) float64 { return float64(s.uses[i].written) / stageSize }), 1.2)
-	}
+	t.add("the same bytes to three files at once, each synced", "%.2f s", of(func(r stageRound) float64 { return r.three.Seconds() }))
+	t.add("the limit: three servers receive them over TLS, hash, write and sync", "%.2f s", of(func(r stageRound) float64 { return r.limit.Seconds() }))
+	t.add(lastRelease.Name(), "%.2f s, with %.2f s of CPU", of(func(r stageRound) float64 { return r.released.whole.Seconds() }),
+		of(func(r stageRound) float64 { return r.released.cpu().Seconds() }))
+	t.add("this build", "%.2f s, with %.2f s of CPU", of(func(r stageRound) float64 { return r.whole.Seconds() }), of(func(r stageRound) float64 { return r.cpu().Seconds() }))
+	t.add("  times the three files", "%.1f", of(func(r stageRound) float64 { return r.whole.Seconds() / r.three.Seconds() }))
+	t.aim("  times the limit", "%.1f", of(func(r stageRound) float64 { return r.whole.Seconds() / r.limit.Seconds() }), 1.5)
+	t.aim("  CPU, times that of "+lastRelease.Name(), "%.2f", of(func(r stageRound) float64 { return r.cpu().Seconds() / r.released.cpu().Seconds() }), 0.5)
+	t.aim("  bytes written by a member, times the package", "%.2f",
+		of(func(r stageRound) float64 {
+			return r.most(func(u use) float64 { return float64(u.written) / stageSize })
+		}), 1.2)
 	t.print(b)
 }
 
-// memory stages archives of two sizes: what they need must not grow with it.
+// memory stages packages of two sizes. Time may grow in proportion, and memory not at all.
 func memory(ctx context.Context, b *bench) error {
-	t := table{title: "peak of anonymous memory while staging, the member that needs most"}
-	for _, size := range []int64{50 * mib, 500 * mib} {
+	t := table{title: "stage a small and the largest package"}
+	var perMiB []float64
+	for _, size := range []int64{stageSize, 2047 * mib} {
 		file, err := b.fat(size)
 		if err != nil {
 			return err
 		}
-		s, err := b.stageOnce(ctx, file)
-		if err := errors.Join(err, os.Remove(file)); err != nil {
+		s, err := b.stageOnce(ctx, b.old, file)
+		limit, errLimit := b.receiveThree(file)
+		if err := errors.Join(err, errLimit, os.Remove(file)); err != nil {
 			return err
 		}
-		peak := s.most(func(u use) float64 { return float64(u.peak) / mib })
-		t.aim(fmt.Sprintf("%d MiB", size/mib), "%.0f MiB", peak, 160)
+		perMiB = append(perMiB, s.whole.Seconds()/float64(size/mib))
+		t.add(fmt.Sprintf("%d MiB", size/mib), "%.1f s, with %.1f s of CPU", s.whole.Seconds(), s.cpu().Seconds())
+		t.aim("  times the limit", "%.1f", s.whole.Seconds()/limit.Seconds(), 1.5)
+		t.aim("  peak of anonymous memory, the member that needs most", "%.0f MiB", s.most(func(u use) float64 { return float64(u.peak) / mib }), 160)
 	}
+	t.aim("time per MiB, the largest times the small", "%.2f", perMiB[1]/perMiB[0], 1.1)
 	t.print(b)
 	return nil
 }
 
-// stageOnce stages file through a follower of a new cluster.
-func (b *bench) stageOnce(ctx context.Context, file string) (s staged, err error) {
-	err = b.with(ctx, members, func(c *lab.Cluster) error {
+// stageOnce stages file through a follower of a new cluster of some binaries.
+func (b *bench) stageOnce(ctx context.Context, bin, file string) (s staged, err error) {
+	err = b.withPlan(ctx, lab.Plan{Size: members, Bin: bin}, func(c *lab.Cluster) error {
 		meters, err := startMeters(ctx, c)
 		if err != nil {
 			return err
 		}
-		s, err = upload(ctx, c, file)
+		s.whole, err = upload(ctx, c, file)
 		s.uses, err = stopMeters(meters, err)
 		return err
 	})
 	return s, err
 }
 
-func upload(ctx context.Context, c *lab.Cluster, file string) (s staged, err error) {
+// upload stages a file through a follower, and returns how long that took.
+func upload(ctx context.Context, c *lab.Cluster, file string) (time.Duration, error) {
 	followers, err := c.Followers(ctx)
 	if err != nil {
-		return s, err
+		return 0, err
 	}
-	receiver := followers[0]
 	start := time.Now()
-	a, err := c.Stage(ctx, receiver, file)
+	err = c.Staged(ctx, followers[0], file)
+	return time.Since(start), err
+}
+
+// receiveThree sends a file over TLS to three servers at once. Each hashes it once, writes it and
+// syncs it, which is the least that a member must do.
+func (b *bench) receiveThree(file string) (time.Duration, error) {
+	dir, err := os.MkdirTemp(b.dir, "limit-")
 	if err != nil {
-		return s, err
+		return 0, err
 	}
-	s.whole = time.Since(start)
-	if a.Status != http.StatusCreated {
-		return s, fmt.Errorf("answer %d: %s", a.Status, a.Body)
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		f, err := os.CreateTemp(dir, "")
+		if err == nil {
+			_, err = io.CopyBuffer(io.MultiWriter(f, sha256.New()), r.Body, make([]byte, mib))
+			err = errors.Join(err, f.Sync(), f.Close())
+		}
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+		}
+	}))
+	defer server.Close()
+	var g errgroup.Group
+	start := time.Now()
+	for range members {
+		g.Go(func() error {
+			f, err := os.Open(file)
+			if err != nil {
+				return err
+			}
+			answer, err := server.Client().Post(server.URL, "", f) // closes f
+			if err != nil {
+				return err
+			}
+			defer answer.Body.Close()
+			if answer.StatusCode != http.StatusOK {
+				return fmt.Errorf("the bare receiver answered %s", answer.Status)
+			}
+			return nil
+		})
 	}
-	verified, err := loggedAt(receiver.Log(), "verified an upload")
-	if err != nil {
-		return s, err
-	}
-	status, err := c.Status(ctx, receiver)
-	if err != nil {
-		return s, err
-	}
-	attested, err := toldAt(status.Transcript, "attested their own copies")
-	s.spread = attested.Sub(verified)
-	return s, err
+	err = g.Wait()
+	return time.Since(start), errors.Join(err, os.RemoveAll(dir))
 }
 
 // writeThree writes the bytes of file to three files at once.
