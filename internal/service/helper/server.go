@@ -32,7 +32,7 @@ const (
 
 // plainName is the one text of a caller that commands see, as THESEUS_MEMBER. It is no path, no
 // option and nothing that a shell expands.
-var plainName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.:@-]{0,252}$`)
+var plainName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.:@-]{0,252}$`) })
 
 // Server answers calls on a Unix socket.
 type Server struct {
@@ -151,7 +151,7 @@ func (c *call) readRequest() (q host.Request, err error) {
 	if json.Unmarshal(line, &version) == nil && version.Protocol != host.Protocol {
 		return q, model.Problemf(model.Refused, "the root helper speaks protocol %d, and theseusd %d: install the deb or rpm of the cluster's version", host.Protocol, version.Protocol)
 	}
-	if err = strictjson.Decode(line, &q); err == nil && !plainName.MatchString(q.Member) {
+	if err = strictjson.Decode(line, &q); err == nil && !plainName().MatchString(q.Member) {
 		err = fmt.Errorf("a member that manages services needs a name of letters, digits and _.:@-, not %.64q", q.Member)
 	}
 	if err == nil && (len(q.Services) == 0 || len(q.Services) > 1 && q.Operation != host.OpInstall) {

@@ -139,7 +139,7 @@ func (s service) deleteTrees(keep []string) error {
 	entries, err := os.ReadDir(s.dir())
 	for _, e := range entries {
 		digest, _, _ := strings.Cut(e.Name(), ".")
-		if image := "sha256:" + digest; e.Name() == scratchDir || validImage.MatchString(image) && !slices.Contains(keep, image) {
+		if image := "sha256:" + digest; e.Name() == scratchDir || validImage().MatchString(image) && !slices.Contains(keep, image) {
 			err = errors.Join(err, os.RemoveAll(s.file(e.Name())))
 		}
 	}

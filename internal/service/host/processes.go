@@ -20,7 +20,7 @@ func (s service) treeFinder() func(file string) string {
 	return func(file string) string {
 		below, inside := strings.CutPrefix(file, dir+"/")
 		digest, _, _ := strings.Cut(below, "/")
-		if image := "sha256:" + digest; err == nil && inside && validImage.MatchString(image) {
+		if image := "sha256:" + digest; err == nil && inside && validImage().MatchString(image) {
 			return image
 		}
 		return ""

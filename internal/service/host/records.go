@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/theseusd/theseus/internal/durable"
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -83,8 +84,8 @@ type treeRecord struct {
 type service struct{ root, name string }
 
 var (
-	validName  = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.@-]{0,127}$`)
-	validImage = regexp.MustCompile(`^sha256:[0-9a-f]{64}$`)
+	validName  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.@-]{0,127}$`) })
+	validImage = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^sha256:[0-9a-f]{64}$`) })
 )
 
 func (s service) dir() string             { return s.root + treesDir + "/" + s.name }
@@ -102,7 +103,7 @@ func servicesBelow(root string) ([]service, error) {
 	}
 	var all []service
 	for _, e := range entries {
-		if e.IsDir() && validName.MatchString(e.Name()) {
+		if e.IsDir() && validName().MatchString(e.Name()) {
 			all = append(all, service{root, e.Name()})
 		}
 	}
@@ -149,7 +150,7 @@ func refused(format string, args ...any) error { return model.Problemf(model.Ref
 
 // readAdoption reads the adoption's record. The error is model.NotFound if there is none.
 func (s service) readAdoption() (adoption, error) {
-	if !validName.MatchString(s.name) {
+	if !validName().MatchString(s.name) {
 		return adoption{}, model.Problemf(model.NotFound, "%.64q is not the name of a service", s.name)
 	}
 	a, err := readJSON[adoption](s.file(adoptionFile))
@@ -191,7 +192,7 @@ func (s service) rootFlag() string {
 
 // tree reads the record of a whole tree.
 func (s service) tree(image string) (treeRecord, error) {
-	if !validImage.MatchString(image) {
+	if !validImage().MatchString(image) {
 		return treeRecord{}, refused("%.80q is not an image of the form sha256:<hex>", image)
 	}
 	t, err := readJSON[treeRecord](s.treeDir(image) + ".json")
@@ -207,7 +208,7 @@ func (s service) writeTree(t treeRecord) error { return writeJSON(s.treeDir(t.Im
 func (s service) installed() (images []string, err error) {
 	entries, err := os.ReadDir(s.dir())
 	for _, e := range entries {
-		if digest, cut := strings.CutSuffix(e.Name(), ".json"); cut && validImage.MatchString("sha256:"+digest) {
+		if digest, cut := strings.CutSuffix(e.Name(), ".json"); cut && validImage().MatchString("sha256:"+digest) {
 			images = append(images, "sha256:"+digest)
 		}
 	}

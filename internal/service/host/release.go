@@ -17,7 +17,7 @@ import (
 // the operator.
 func Release(ctx context.Context, root, name string) (notes []string, err error) {
 	s := service{absoluteRoot(root), name}
-	if !validName.MatchString(name) || !exists(s.dir()) {
+	if !validName().MatchString(name) || !exists(s.dir()) {
 		return nil, model.Problemf(model.NotFound, "no service %.64q is adopted on this host: the adopted ones are in %s", name, s.root+treesDir)
 	}
 	if !writable(s.dir()) {

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/Masterminds/semver/v3"
@@ -13,12 +14,12 @@ import (
 )
 
 var (
-	namePattern     = regexp.MustCompile(`^[a-z0-9]([a-z0-9._-]{0,61}[a-z0-9])?$`)
+	namePattern     = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-z0-9]([a-z0-9._-]{0,61}[a-z0-9])?$`) })
 	versionPattern  = regexp.MustCompile(`^v?\d+\.\d+`)
-	unitPattern     = regexp.MustCompile(`^\w[\w:.\\-]{0,120}(@[\w:.\\-]{1,120})?\.service$`)
+	unitPattern     = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\w[\w:.\\-]{0,120}(@[\w:.\\-]{1,120})?\.service$`) })
 	otherUnit       = regexp.MustCompile(`\.(socket|target|timer|mount|path|slice|scope)$`)
-	userPattern     = regexp.MustCompile(`^\w[\w.-]{0,31}$`)
-	platformPattern = regexp.MustCompile(`^[a-z0-9]{1,20}/[a-z0-9]{1,20}$`)
+	userPattern     = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\w[\w.-]{0,31}$`) })
+	platformPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-z0-9]{1,20}/[a-z0-9]{1,20}$`) })
 	rollbackRules   = []model.RollbackRule{model.RollbackAlways, model.RollbackUntilLast, model.RollbackUntilLeader, model.RollbackNever}
 )
 
@@ -47,7 +48,7 @@ func (s *Service) setText(name, text string) string {
 		if s.Name = text; text == "theseus" || text == "theseusd" {
 			return text + " is reserved: choose another name, or build a package of Theseus itself with --bin"
 		}
-		return unless(namePattern.MatchString(text), "is not a service name: use at most 63 lower-case letters and digits, with . _ or - between them")
+		return unless(namePattern().MatchString(text), "is not a service name: use at most 63 lower-case letters and digits, with . _ or - between them")
 	case "version":
 		s.Version = text
 		return wrongVersion(text)
@@ -69,13 +70,13 @@ func (s *Service) setText(name, text string) string {
 		if s.Unit = strings.TrimSuffix(text, ".service") + ".service"; s.Unit == "theseusd.service" {
 			return "Theseus upgrades itself from a package of its own: name the unit of the service"
 		}
-		return unless(unitPattern.MatchString(s.Unit) && !otherUnit.MatchString(text), "is not a systemd service: name one such as etcd.service or postgresql@15-main.service")
+		return unless(unitPattern().MatchString(s.Unit) && !otherUnit.MatchString(text), "is not a systemd service: name one such as etcd.service or postgresql@15-main.service")
 	case "user":
 		s.User = text
-		return unless(userPattern.MatchString(text), "is not a user name: name an account of the hosts, such as postgres")
+		return unless(userPattern().MatchString(text), "is not a user name: name an account of the hosts, such as postgres")
 	case "platform":
 		s.Platform = text
-		return unless(platformPattern.MatchString(text), "is not a platform: write it as in linux/amd64")
+		return unless(platformPattern().MatchString(text), "is not a platform: write it as in linux/amd64")
 	}
 	s.Commands[Command(name)] = text
 	return ""
