@@ -172,6 +172,11 @@ func TestABackupIsAskedFor(t *testing.T) {
 	stale := func(c *fleet) {
 		c.done(fsm.OpBackupMade, fsm.BackupMade{Backup: model.Backup{Name: "b", Made: time.Now().Add(-48 * time.Hour).Format(time.RFC3339Nano)}})
 	}
+	scheduled := func(c *fleet) {
+		stale(c)
+		c.done(fsm.OpBackupSchedule, fsm.BackupSchedule{Schedule: model.BackupSchedule{Every: "1d", Keep: 1}})
+		c.done(fsm.OpBackupAttempt, fsm.BackupAttempt{Backup: &model.Backup{Name: "s", Made: time.Now().Format(time.RFC3339)}})
+	}
 	none := func(*fleet) {}
 	for _, one := range []struct {
 		name    string
@@ -183,6 +188,7 @@ func TestABackupIsAskedFor(t *testing.T) {
 	}{
 		{"too old", stale, time.Hour, "1.1.0", "", []string{"soft backup "}},
 		{"recent enough", stale, 72 * time.Hour, "1.1.0", "", nil},
+		{"a scheduled one counts", scheduled, time.Hour, "1.1.0", "", nil},
 		{"none before a minor", none, 0, "1.1.0", "", nil},
 		{"none before a minor, and none is to be made", none, 0, "1.1.0", model.BackupNone, []string{"advice backup "}},
 		{"none before a patch", none, 0, "1.0.7", model.BackupNone, nil},

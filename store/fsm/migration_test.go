@@ -70,6 +70,7 @@ func TestAMigrationHoldsTheWritesOfOthersWhileItIsAtWork(t *testing.T) {
 		t.Helper()
 		c.answers(want, op, write)
 		c.answers(want, OpParamsChange, ParamsChange{})
+		c.answers(want, OpProfilesRestore, ProfilesRestore{})
 	}
 	held(ErrHeld)
 	c.must(OpJobTake, JobTake{ID: job, Runner: "n1"})
