@@ -304,3 +304,14 @@ func served(t *testing.T, tallies lab.Tallies, times int) {
 		}
 	}
 }
+
+// A released member that receives an upload cannot unpack chunks, and must be sent whole ones.
+func TestRelease_StagingThroughOldMember(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, r released.Release) {
+		c := newCluster(t, func(p *lab.Plan) { p.Bin, p.Size = binaries(t, buildOf(r, "1.0.0")), 2 })
+		ctx, old := within(t), c.Members[0]
+		swapAll(t, &lab.Cluster{Members: c.Members[1:], CA: c.CA, Auth: c.Auth}, v100)
+		must[string](t)(c.CLI(ctx, old, "system", "ha", "transfer", "n2"))
+		check(t, c.Staged(ctx, old, archive(t, thisBuild)))
+	})
+}
