@@ -69,6 +69,7 @@ type Deps struct {
 	Keys       Keys
 	Notifier   Notifier
 	Services   Services
+	Restarts   restarts
 	Process    Process
 	Support    *support.Collector // nil: members' logs and support bundles are not served
 	Self       model.Member       // this member's identity and version
@@ -122,6 +123,7 @@ type API struct {
 	notified  notificationRoutes
 	services  serviceRoutes
 	support   supportRoutes
+	restart   restartRoutes
 }
 
 // New returns an API that waits for SetReady.
@@ -166,11 +168,12 @@ func (a *API) SetReady(d Deps) {
 	a.restores = profileRestoreRoutes{backups: d.Backups, records: d.Store, access: a.access, readIndex: a.gate.readIndex}
 	a.services = serviceRoutes{services: d.Services, page: a.tracked.page}
 	a.support = supportRoutes{deps: d, info: a.member.ownInfo, note: a.access.Note}
+	a.restart = restartRoutes{d.Restarts}
 	a.past = historyRoutes{records: d.Store}
 	a.notified = notificationRoutes{notifier: d.Notifier, records: d.Store, access: a.access}
 	// Open the metrics before the gate, so that their durations never start earlier than a client's
 	// first response.
-	a.metrics.Open(metrics.Sources{Self: d.Self, Process: d.Process, Cluster: d.Cluster, Status: d.Status, Records: d.Store, Checks: a.gate.holding})
+	a.metrics.Open(metrics.Sources{Self: d.Self, Process: d.Process, Cluster: d.Cluster, Status: d.Status, Records: d.Store, Checks: a.gate.holding, Restart: a.restart.last})
 	a.gate.open(d)
 }
 

@@ -443,6 +443,7 @@ func (notifier) Test(context.Context, string) ([]model.NotifyTest, error) {
 func (m *member) deps() Deps {
 	return Deps{Store: m.cluster.store, Cluster: m.cluster, Status: m.upgrader, Control: m.upgrader, Checker: m.upgrader, Verifier: m.upgrader, Absence: m.upgrader, Uploads: m.upgrader, Backups: backupScript{m.upgrader}, Migrations: m.upgrader, Jobs: m.jobs, Keys: trust.New(trust.Config{Records: m.cluster.store}), Process: process{},
 		Services: oneService{}, Support: m.collector(),
+		Restarts: failedRestart{},
 		Notifier: notifier{notify.New(notify.Config{Records: m.cluster.store})},
 		Self:     model.Member{ID: "m1", Name: "n1", API: "https://127.0.0.1:8092", Raft: "127.0.0.1:8093", Version: "1.0.0", Platform: "linux/amd64"}}
 }

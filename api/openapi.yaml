@@ -2175,6 +2175,26 @@ paths:
             application/json:
               schema: {type: array, items: {$ref: "#/components/schemas/Trouble"}}
         default: {$ref: "#/components/responses/error"}
+  /api/v3/system/restart:
+    post:
+      operationId: restartMembers
+      summary: >-
+        Check every member's settings, then restart the members one at a time as a job. 422 if a check fails, 409 during an
+        upgrade or another restart.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                ignore:
+                  type: array
+                  description: quorum accepts that a cluster of one or two voters pauses while a voter restarts
+                  items: {type: string}
+      responses:
+        "201": {$ref: "#/components/responses/job"}
+        default: {$ref: "#/components/responses/error"}
   /api/v3/notifications:
     get:
       operationId: listNotificationReceivers

@@ -118,6 +118,7 @@ func (a *API) routeMember() {
 	r.Get(rest.Root+"/info", a.vital(viewer, a.member.info))
 	r.Get(rest.Root+"/audit", a.read(viewer, a.past.listActs).Asks("limit", "before", "class"))
 	r.Get(rest.Root+"/features", a.list(viewer, listing.Of[model.Feature]("features", "name"), a.inspected.features))
+	r.Post(rest.Root+"/system/restart", a.write(operator, a.restart.start).WithBody())
 	r.Get(rest.Root+"/backups", a.read(viewer, a.backups.list).ThatIsCostly())
 	r.Post(rest.Root+"/backups", a.write(operator, a.backups.create).WithBody())
 	r.Post(rest.Root+"/backups/restore", a.write(admin, a.backups.restore).WithBody())

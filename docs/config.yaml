@@ -1,8 +1,9 @@
 # Settings of theseusd, read from /etc/theseus/config.yaml or the file given with --config.
 # Each setting is shown with its default or an example. A flag overrides the environment
 # (THESEUS_DATA_DIR for data-dir), which overrides this file. SIGHUP reloads log-level and the
-# files of api-cert and api-key; other changes need a restart. Booleans are true or false, yes
-# or no, on or off. Paths may begin with ~/. Check a file with `theseusd check-config --config FILE`.
+# files of api-cert and api-key; `theseus system restart` applies other changes, except to data-dir,
+# listen, raft-listen and advertise. Booleans are true or false, yes or no, on or off.
+# Paths may begin with ~/. Check a file with `theseusd check-config --config FILE`.
 
 # The data directory. For users other than root the default is $XDG_STATE_HOME/theseus.
 #data-dir: /var/lib/theseus

@@ -66,6 +66,18 @@ func TestTheAnsibleRoleInstallsAndUpgradesThreeMembers(t *testing.T) {
 	}
 	must[string](t)(lab.Output(within(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.5.0"))
 
+	// Another setting is applied by a rolling restart, which keeps the processes.
+	pid := must[string](t)(machines[1].Property(within(t), "theseusd", "MainPID"))
+	for i := range machines {
+		file := filepath.Join(dir, "host_vars", fmt.Sprintf("node%d.example.com.yml", i+1))
+		check(t, os.WriteFile(file, []byte(strings.Replace(string(must[[]byte](t)(os.ReadFile(file))), "{listen", "{log-format: json, listen", 1)), 0o644))
+	}
+	must[string](t)(lab.Output(within(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.5.0"))
+	must[string](t)(machines[1].Output(within(t), "sh", "-c", `test ! -e /etc/theseus/restart-pending && journalctl -u theseusd | grep '"msg":"serving"'`))
+	if now := must[string](t)(machines[1].Property(within(t), "theseusd", "MainPID")); now != pid {
+		t.Errorf("the process was %s, and is %s", pid, now)
+	}
+
 	shown := must[string](t)(machines[0].Output(within(t), "sh", "-c", `THESEUS_KEY="admin:$(cat /var/lib/theseus/admin-password)" \
 		THESEUS_ENDPOINT=https://127.0.1.1:8092 THESEUS_CA_CERT=/var/lib/theseus/tls/ca.pem theseus status -o json`))
 	var cluster struct {

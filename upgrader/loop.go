@@ -37,6 +37,7 @@ func (u *Upgrader) duties() []duty {
 		{"vote on a package that is being staged", u.attester.Attend},
 		{"start a scheduled upgrade", u.starter.StartDue},
 		{"run the post hook after its turn", u.hooks.AfterTurn},
+		{"take its turn in a rolling restart", u.Restarts.TakeTurn},
 		{"advance the upgrade", u.driver.Drive},
 		{"raise the protocol level and convert records after completion", u.Conversion.Convert},
 	}

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/theseusd/theseus/internal/restart"
 	"github.com/theseusd/theseus/internal/service/agent"
 	"github.com/theseusd/theseus/internal/trace"
 	"github.com/theseusd/theseus/model"
@@ -119,6 +120,8 @@ type Config struct {
 	Access migrate.Access
 	// Troubles, if set, returns process issues to add to the member's report.
 	Troubles func() []string
+	// NextStart, if set, returns the problems that a re-execution would have with the current settings.
+	NextStart func() []string
 
 	// Connect sends a request to a member's API on a new connection.
 	Connect func(ctx context.Context, m model.Member) error
@@ -145,6 +148,7 @@ type Upgrader struct {
 	Migrations *migrate.Runner
 	Conversion *convert.Converter
 	Notifier   *notify.Sender
+	Restarts   *restart.Restarter
 
 	loop   *health.Loop
 	health *health.Member
@@ -203,6 +207,7 @@ func New(c Config) *Upgrader {
 	u.Keys = trust.New(trust.Config{Own: c.Trust, Records: c.Store, Package: u.pkg})
 	u.openExecutables()
 	u.openServices()
+	u.Restarts = restart.New(restart.Config{Self: c.Self, Records: restartable{u}, Cluster: c.Cluster, Daemon: restartable{u}, Log: c.Log})
 	u.Checker = readiness.New(u.readiness())
 	admitted := admission.New(admission.Config{Records: c.Store, Members: u.Checker, Trust: u.Keys.Now, Limits: c.Limits})
 	u.Uploads = upload.New(upload.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Peers: c.Cluster, Limit: c.Limits.Size,

@@ -55,6 +55,8 @@ type Sources struct {
 	Records ledger.Records // optional
 	// Checks are the conditions of being ready, and whether they hold.
 	Checks func() map[string]bool
+	// Restart, if set, returns the latest rolling restart of the members, or nil.
+	Restart func() (*model.Job, error)
 }
 
 // Registry has all figures of one member. Its methods may be called at once.
@@ -118,6 +120,7 @@ func (r *Registry) Collect(out chan<- prometheus.Metric) {
 	s.member(o)
 	s.disk(o.Process)
 	s.raft(o.Cluster)
+	s.restart(o.Restart)
 	if f, err := o.Status.Figures(); err == nil { // without records there are none
 		s.cluster(f)
 		s.upgrade(f)

@@ -194,6 +194,9 @@ theseus users revoke eve "$(theseus users tokens eve -o name | tail -n 1)"
 #: theseus users destroy
 theseus users destroy eve
 
+#: theseus system restart
+theseus system restart
+
 #: theseus jobs run
 theseus jobs run verify --follow
 

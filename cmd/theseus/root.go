@@ -22,5 +22,5 @@ func rootCommand(a *cli.App) *cobra.Command {
 }
 
 func systemCommand(a *cli.App) *cobra.Command {
-	return cli.Group("system", "Manage upgrades, members and trusted keys", upgrade.Command(a), haCommand(a), keysCommand(a))
+	return cli.Group("system", "Manage upgrades, members and trusted keys", upgrade.Command(a), restartCommand(a), haCommand(a), keysCommand(a))
 }

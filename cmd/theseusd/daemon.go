@@ -27,6 +27,7 @@ import (
 	"github.com/theseusd/theseus/internal/graceful"
 	"github.com/theseusd/theseus/internal/logtail"
 	"github.com/theseusd/theseus/internal/otlp"
+	"github.com/theseusd/theseus/internal/restart"
 	"github.com/theseusd/theseus/internal/trace"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -125,6 +126,7 @@ func (d *daemon) open(ctx context.Context) error {
 		Store: d.store, Cluster: d.node, Status: u.Status, Control: u.Control, Checker: u.Checker, Verifier: u.Verifier, Absence: u.Absence, Uploads: u.Uploads,
 		Backups: u.Backups, Migrations: u.Migrations, Jobs: d.jobs, Keys: u.Keys, Notifier: u.Notifier, Services: services{u, u.Control}, Self: d.self, Contained: os.Getpid() == 1,
 		Support: d.collector(), Process: vitals{d.server, d.stderr, d.keys, d.cert, d.conf.DataDir, d.tail, d.conf.Advertise}, MetricsPublic: d.conf.MetricsPublic,
+		Restarts: restarts{u.Restarts, d.jobs},
 	})
 	d.rewatch()
 	return d.inherited.Close()
@@ -305,7 +307,7 @@ func (d *daemon) openUpgrader(context.Context) error {
 	d.upgrader = upgrader.New(upgrader.Config{
 		Store: d.store, Cluster: d.node, Process: d, Own: d.own, Trust: d.trusted, Limits: archivefile.DefaultLimits(),
 		Self: d.self, Launch: start, DataDir: d.conf.DataDir, Pulse: mainLoop{d.manager, d.heartbeat}, Shapes: d.api.Shapes, Traces: d.traces, Log: d.log,
-		ServiceRoot: d.conf.ServiceRoot, Hooks: hook.Paths{Drain: d.conf.DrainHook, Post: d.conf.PostHook}, Troubles: d.issues, Connect: impact.Connector(d.keys.Client),
+		ServiceRoot: d.conf.ServiceRoot, Hooks: hook.Paths{Drain: d.conf.DrainHook, Post: d.conf.PostHook}, Troubles: d.issues, NextStart: d.nextStart, Connect: impact.Connector(d.keys.Client),
 		Access: migrate.Access{Endpoint: "https://" + localAddress(d.apiListener.Addr().String()), CACert: d.keys.CAFile(), Hidden: d.cert.Secrets()},
 	})
 	return nil
@@ -330,6 +332,7 @@ func (d *daemon) openJobs(context.Context) error {
 		return err
 	}
 	actions := map[string]jobs.Action{verify.Action: u.Verifier.Job, backup.Action: u.Backups.Job, fsm.ConvertAction: u.Conversion.Job}
+	actions[restart.Action] = d.restartJob
 	d.jobs = jobs.New(jobs.Config{Store: d.store, Cluster: d.node, Self: d.self, Actions: actions,
 		Migrate: u.Migrations.Migrate, Carried: u.Migrations.Carried, Log: d.log})
 	return nil

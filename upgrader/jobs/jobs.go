@@ -38,7 +38,8 @@ type Cluster interface {
 }
 
 // Action does a job, from its checkpoint on. It may be called again for the same
-// job, here or on another member, and must return soon after ctx is over.
+// job, here or on another member, and must return soon after ctx is over. An error with a method
+// Final that returns true fails the job without further attempts.
 type Action func(ctx context.Context, a *Attempt) error
 
 // Config is what a Runner is made of.
@@ -304,7 +305,7 @@ func (r *Runner) do(ctx context.Context, j model.Job, action Action) {
 	case errors.Is(err, ErrAgain):
 		end.To, end.Note = model.JobWaiting, fmt.Sprintf("%s: ended, to continue from %s", r.Self.Name, from(a.checkpoint))
 	case err != nil:
-		end.To, end.Error, end.Note = r.after(j), oneLine(err), fmt.Sprintf("%s: failed: %v", r.Self.Name, err)
+		end.To, end.Error, end.Note = r.after(j, err), oneLine(err), fmt.Sprintf("%s: failed: %v", r.Self.Name, err)
 		r.Log.Warn("a job failed", "job", j.ID, "action", j.Action, "next", end.To, "error", err)
 	}
 	for ctx.Err() == nil {
@@ -322,9 +323,10 @@ func (r *Runner) do(ctx context.Context, j model.Job, action Action) {
 // oneLine is why an attempt failed, as tables and transcripts have it.
 func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }
 
-// after is where a job stands when one more attempt has failed.
-func (r *Runner) after(j model.Job) model.JobState {
-	if j.Failures+1 >= model.JobTries {
+// after is where a job stands when one more attempt has failed with err.
+func (r *Runner) after(j model.Job, err error) model.JobState {
+	var last interface{ Final() bool }
+	if j.Failures+1 >= model.JobTries || errors.As(err, &last) && last.Final() {
 		return model.JobFailed
 	}
 	return model.JobWaiting

@@ -47,6 +47,8 @@ type Config struct {
 
 	// Services finds what the hosts say against the upgrade of services in a picture.
 	Services func(context.Context, ledger.Picture, model.Options) []model.Finding
+	// Restarting, if set, returns a finding while a rolling restart of the members runs.
+	Restarting func() ([]model.Finding, error)
 }
 
 // Checker finds out whether the cluster is ready for an upgrade, and answers for this member.

@@ -28,6 +28,13 @@ const (
 // returns the options as they would be on record. It changes nothing.
 func (c *Checker) Obstacles(ctx context.Context, p ledger.Picture, o start.Request, e Extent) (model.Options, []model.Finding, error) {
 	options, found := start.Against(p, c.Cluster.Voters(), o)
+	if e != Records && c.Restarting != nil && !start.InProgress(p) {
+		restart, err := c.Restarting()
+		if err != nil {
+			return options, nil, err
+		}
+		found = append(found, restart...)
+	}
 	if e == Records || start.InProgress(p) || e == Quickly && preflight.Refuse(found) != nil {
 		return options, found, nil
 	}

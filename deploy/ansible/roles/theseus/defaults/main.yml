@@ -11,7 +11,7 @@ theseus_address: "{{ ansible_host | default(inventory_hostname) }}"
 # More settings of theseusd, by their names in docs/config.yaml.
 theseus_settings: {}
 
-# The login for upgrading and adding members, as user:password. The default is admin, with the
+# The login for upgrading, restarting and adding members, as user:password. The default is admin, with the
 # password that the first host generated at its first start.
 theseus_login: ""
 

@@ -19,13 +19,14 @@
     src: "{{ theseus_trusted_key }}"
     dest: /etc/theseus/release.pub
     mode: "0644"
+  register: theseus_key
 
 - name: Look for a member that has run here
   ansible.builtin.stat:
     path: /opt/theseus/bin/.theseusd.owner
   register: theseus_member
 
-- name: Apply the settings, one host after the other
+- name: Write the settings, one host after the other
   ansible.builtin.include_tasks: settings.yml
   loop: "{{ ansible_play_hosts }}"
   loop_control:
@@ -47,3 +48,12 @@
     name: theseusd
     enabled: true
     state: started
+
+- name: Look for settings that a member has yet to read
+  ansible.builtin.stat:
+    path: "{{ theseus_pending }}"
+  register: theseus_unread
+
+- name: Apply them
+  ansible.builtin.include_tasks: restart.yml
+  when: theseus_stale | length > 0

@@ -8,3 +8,7 @@ theseus_cli: >-
 
 # The members that do not run theseus_version, according to `theseus status`.
 theseus_behind: "{{ (theseus_cluster.stdout | from_json).members | rejectattr('version', 'equalto', theseus_version) | list }}"
+
+# Exists on a host whose member runs with older settings than those in its file.
+theseus_pending: /etc/theseus/restart-pending
+theseus_stale: "{{ ansible_play_hosts | map('extract', hostvars) | selectattr('theseus_unread.stat.exists') | map(attribute='inventory_hostname') | list }}"

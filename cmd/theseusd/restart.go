@@ -1,0 +1,74 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/theseusd/theseus/cmd/theseusd/config"
+	"github.com/theseusd/theseus/internal/restart"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/hook"
+	"github.com/theseusd/theseus/upgrader/jobs"
+)
+
+// nextStart reads the settings and their files as a re-execution would: with this process's flags,
+// environment, user and sandbox. It returns what would fail, or would not take effect.
+func (d *daemon) nextStart() (problems []string) {
+	next, err := config.Read(os.Args[1:])
+	if err != nil {
+		return []string{err.Error()}
+	}
+	if err := (&apiCertificate{certFiles: certificateFiles(next)}).Load(time.Now()); err != nil {
+		problems = append(problems, err.Error())
+	}
+	for _, f := range (hook.Paths{Drain: next.DrainHook, Post: next.PostHook}).Check() {
+		problems = append(problems, f.String())
+	}
+	if !next.NameGuessed && next.Name != d.conf.Name {
+		err := d.store.View(func(v *fsm.View) error {
+			members, err := v.Members()
+			if err == nil {
+				_, err = renameRefusal(members, d.self.ID, next.Name)
+			}
+			return err
+		})
+		if err != nil {
+			problems = append(problems, fmt.Sprintf("--name %v", err))
+		}
+	}
+	return append(problems, needSupervisor(d.conf, next)...)
+}
+
+// needSupervisor names the changes that a re-execution cannot apply, because it keeps the sockets
+// and the lock on the data directory, and the other members wait for it at its address.
+func needSupervisor(now, next config.Config) (problems []string) {
+	if next.Guessed {
+		next.Advertise = now.Advertise // a guess does not replace the recorded address
+	}
+	for _, s := range []struct{ name, now, next string }{
+		{"data-dir", now.DataDir, next.DataDir}, {"listen", now.Listen, next.Listen},
+		{"raft-listen", now.RaftListen, next.RaftListen}, {"advertise", now.Advertise, next.Advertise},
+	} {
+		if s.now != s.next {
+			problems = append(problems, fmt.Sprintf("%s has changed from %s to %s, which only a new process applies: run `theseus system ha safe-to-stop %s`, then restart it with its supervisor", s.name, s.now, s.next, now.Name))
+		}
+	}
+	return problems
+}
+
+// restarts gives the API and the runner of jobs the rolling restarts.
+type restarts struct {
+	*restart.Restarter
+	jobs *jobs.Runner
+}
+
+func (r restarts) Start(ctx context.Context, by string, ignoreQuorum bool) (model.Job, error) {
+	return r.Restarter.Start(ctx, r.jobs, by, ignoreQuorum)
+}
+
+func (d *daemon) restartJob(ctx context.Context, a *jobs.Attempt) error {
+	return d.upgrader.Restarts.Run(ctx, a)
+}

@@ -1,0 +1,25 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/cmd/theseusd/config"
+)
+
+func TestNeedSupervisor(t *testing.T) {
+	now := config.Config{DataDir: "/a", Listen: ":1", RaftListen: ":2", Advertise: "a"}
+	for want, change := range map[string]func(*config.Config){
+		"data-dir":    func(c *config.Config) { c.DataDir = "/b" },
+		"listen":      func(c *config.Config) { c.Listen = ":3" },
+		"raft-listen": func(c *config.Config) { c.RaftListen = ":3" },
+		"advertise":   func(c *config.Config) { c.Advertise = "b" },
+		"":            func(c *config.Config) { c.Advertise, c.Guessed, c.LogFormat = "b", true, "json" },
+	} {
+		next := now
+		change(&next)
+		if got, _, _ := strings.Cut(strings.Join(needSupervisor(now, next), ""), " "); got != want {
+			t.Errorf("refused %q, want %q", got, want)
+		}
+	}
+}

@@ -1,0 +1,185 @@
+// Package restart re-executes the members one at a time, so that they read changed settings.
+//
+// A rolling restart is a job. Its checkpoint names the process that has the turn, so a new leader
+// continues it, and canceling the job withdraws the turn. The member takes its turn in the
+// upgrader's loop, which also carries out upgrades: a member never does both at once, and counts
+// as unhealthy meanwhile.
+package restart
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+)
+
+// Action is the name of the job.
+const Action = "restart"
+
+const (
+	pathCheck = "/restart/check"
+	pathTurn  = "/restart/turn"
+)
+
+// Cluster is the Restarter's interface to the cluster.
+type Cluster interface {
+	peer.Caller
+	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
+	ReadIndex(ctx context.Context) error
+	HandOver(ctx context.Context, to string) error
+	Voters() []string
+}
+
+// Records reads this member's records.
+type Records interface {
+	Look() (ledger.Picture, error)
+	Jobs() ([]model.Job, error)
+	Applied() uint64
+}
+
+// Daemon is this member's process.
+type Daemon interface {
+	// Check returns why the process would not start, or would not apply its settings, if it re-executed now.
+	Check() []string
+	// Wake has the loop call Restarter.TakeTurn.
+	Wake()
+	// Busy tells the loop's watchdog how long the next step may take.
+	Busy(time.Duration)
+	// RunDrainHook runs the drain hook, and has the post hook run once the turn has ended.
+	RunDrainHook(ctx context.Context, job string, attempt int) error
+	// Spared returns why the other voters could not write without this member, or nil.
+	Spared(ctx context.Context) error
+	// Drain asks clients to reconnect, and waits for open requests. Undrain undoes it.
+	Drain(ctx context.Context)
+	Undrain()
+	// Reexec does not return on success.
+	Reexec(ctx context.Context) error
+}
+
+// Config holds a Restarter's dependencies.
+type Config struct {
+	Self    model.Member
+	Records Records
+	Cluster Cluster
+	Daemon  Daemon
+	Log     *slog.Logger
+}
+
+// Restarter runs rolling restarts on the leader, and this member's turn in them.
+type Restarter struct {
+	Config
+
+	mu      sync.Mutex
+	asked   bool    // the leader has announced a turn
+	failed  attempt // the last one in which this member gave up its turn,
+	failure string  // and why
+}
+
+// New returns a Restarter and registers its handlers for calls from other members.
+func New(c Config) *Restarter {
+	r := &Restarter{Config: c}
+	c.Cluster.Handle(pathCheck, func(context.Context, json.RawMessage) (any, error) { return checkAnswer{r.Daemon.Check()}, nil })
+	c.Cluster.Handle(pathTurn, r.answerTurn)
+	return r
+}
+
+// Last returns the latest restart job, or nil.
+func (r *Restarter) Last() (last *model.Job, err error) {
+	all, err := r.Records.Jobs()
+	for _, j := range all {
+		if j.Action == Action && (last == nil || j.Number > last.Number) {
+			last = &j
+		}
+	}
+	return last, err
+}
+
+// Active reports whether a job is running or about to. j may be nil.
+func Active(j *model.Job) bool {
+	return j != nil && (j.State == model.JobRunning || j.State == model.JobWaiting)
+}
+
+type checkAnswer struct {
+	Problems []string `json:"problems"`
+}
+
+// check refuses a restart for the state of the cluster, or for any member's settings.
+func (r *Restarter) check(ctx context.Context, ignoreQuorum bool) error {
+	p, err := r.Records.Look()
+	if err != nil {
+		return err
+	}
+	if fsm.Gate(fsm.OpServiceRestart, p.Cluster) != nil {
+		return model.Problemf(model.Refused, "a rolling restart needs protocol level 7, and the cluster is at %d: complete an upgrade of every member to this release, or restart the members with their supervisor", p.Cluster.Level)
+	}
+	if err := upgrading(p); err != nil {
+		return err
+	}
+	if n := len(r.Cluster.Voters()); n < 3 && !ignoreQuorum {
+		return model.Problemf(model.Refused, "a cluster of %s loses its quorum while one restarts, and requests wait until it is back: add voters, or accept that with --ignore quorum", model.Counted(n, "voter"))
+	}
+	problems := peer.Everyone(ctx, p.Members, func(ctx context.Context, m model.Member) (found []string) {
+		var a checkAnswer
+		if err := r.Cluster.Call(ctx, m.ID, pathCheck, struct{}{}, &a); err != nil {
+			return []string{peer.Finding(m, err).String()}
+		}
+		for _, problem := range a.Problems {
+			found = append(found, m.Name+": "+problem)
+		}
+		return found
+	})
+	if len(problems) > 0 {
+		return &model.Problem{Kind: model.Refused, Messages: append(problems, "no member was restarted")}
+	}
+	return nil
+}
+
+// upgrading refuses a restart while an upgrade may take a member or a service out.
+func upgrading(p ledger.Picture) error {
+	const remedy = "restart the members when it has ended; `theseus system upgrade status` shows its state"
+	if p.Staging != nil {
+		return model.Problemf(model.Conflict, "%s is being staged: %s", p.Staging.Archive.Title(), remedy)
+	}
+	if up := p.Record(); up != nil && (up.Status() == "working" || up.Turn != nil) {
+		return model.Problemf(model.Conflict, "the upgrade to %s is in progress: %s", up.Archive.Title(), remedy)
+	}
+	return nil
+}
+
+// retry calls try until it returns nil, and returns its last error after limit.
+func retry(ctx context.Context, limit time.Duration, try func(context.Context) error) error {
+	for until := time.Now().Add(limit); ; {
+		once, cancel := context.WithTimeout(ctx, callLimit)
+		err := try(once)
+		cancel()
+		if _, final := err.(stop); err == nil || final {
+			return err
+		}
+		if time.Now().After(until) {
+			return fmt.Errorf("after %s: %w", limit, err)
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(pollEvery):
+		}
+	}
+}
+
+const (
+	callLimit = 20 * time.Second
+	pollEvery = 200 * time.Millisecond
+)
+
+// stop is a failure that is not retried, by retry or by the runner of jobs.
+type stop struct{ error }
+
+func (stop) Final() bool     { return true }
+func (s stop) Unwrap() error { return s.error }

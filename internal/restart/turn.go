@@ -1,0 +1,134 @@
+package restart
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// spareLimit is how long a member waits for the others to be a quorum without it.
+const spareLimit = 30 * time.Second
+
+// attempt identifies one pass of a job over the members.
+type attempt struct {
+	Job    string `json:"job"`
+	Number int    `json:"number"`
+}
+
+func attemptOf(j model.Job) attempt { return attempt{j.ID, j.Attempts} }
+
+// turnAnswer tells the leader which process runs, and why it gave up its turn, if it did.
+type turnAnswer struct {
+	Boot    string `json:"boot"`
+	Failure string `json:"failure,omitempty"`
+}
+
+// answerTurn only wakes the loop. Whether this process has the turn is read from the record.
+func (r *Restarter) answerTurn(_ context.Context, raw json.RawMessage) (any, error) {
+	var a attempt
+	if err := strictjson.Decode(raw, &a); err != nil {
+		return nil, model.Problemf(model.Malformed, "read the turn of a restart: %v", err)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.failure != "" && r.failed == a {
+		return turnAnswer{r.Self.Boot, r.failure}, nil
+	}
+	r.asked = true
+	r.Daemon.Wake()
+	return turnAnswer{Boot: r.Self.Boot}, nil
+}
+
+// TakeTurn is a duty of the loop. If this process has the turn, it re-executes, or keeps serving
+// and tells the leader why.
+func (r *Restarter) TakeTurn(ctx context.Context, _ ledger.Picture) (acted bool, err error) {
+	r.mu.Lock()
+	asked, failed := r.asked, r.failed
+	r.asked = false
+	r.mu.Unlock()
+	if !asked {
+		return false, nil
+	}
+	j, err := r.granted()
+	if j == nil || attemptOf(*j) == failed {
+		return false, err
+	}
+	a := attemptOf(*j)
+	err = r.reexec(ctx, a)
+	r.Daemon.Undrain()
+	r.Log.Warn("this member was not restarted", "job", a.Job, "error", err)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.failed, r.failure = a, err.Error()
+	return true, nil
+}
+
+// granted returns the job in which the local records give this process the turn, or nil.
+func (r *Restarter) granted() (*model.Job, error) {
+	j, err := r.Last()
+	if err != nil || !Active(j) {
+		return nil, err
+	}
+	if at := parseCheckpoint(j.Checkpoint); at.member != r.Self.ID || at.boot != r.Self.Boot {
+		return nil, nil
+	}
+	return j, nil
+}
+
+// reexec returns only with an error.
+func (r *Restarter) reexec(ctx context.Context, a attempt) error {
+	if err := r.mayLeave(ctx, a); err != nil {
+		return err
+	}
+	if err := r.Daemon.RunDrainHook(ctx, a.Job, a.Number); err != nil {
+		return err
+	}
+	r.Daemon.Drain(ctx)
+	if err := r.mayLeave(ctx, a); err != nil { // the hook and the drain may have taken a minute
+		return err
+	}
+	r.Log.Info("restarting to read the settings again", "job", a.Job)
+	return errors.Join(errors.New("could not re-execute"), r.Daemon.Reexec(ctx))
+}
+
+// mayLeave checks the quorum, the turn and the settings. An upgrade that starts after the
+// consistent read finds this member's loop busy, and grants no turn until the member is back.
+func (r *Restarter) mayLeave(ctx context.Context, a attempt) error {
+	r.Daemon.Busy(spareLimit + 2*callLimit)
+	err := retry(ctx, spareLimit, func(ctx context.Context) error {
+		if len(r.Cluster.Voters()) >= 3 {
+			if err := r.Daemon.Spared(ctx); err != nil {
+				return err
+			}
+		}
+		return r.Cluster.ReadIndex(ctx)
+	})
+	if err != nil {
+		return err
+	}
+	p, err := r.Records.Look()
+	if err != nil {
+		return err
+	}
+	if err := upgrading(p); err != nil {
+		return err
+	}
+	switch j, err := r.granted(); {
+	case err != nil:
+		return err
+	case j == nil || attemptOf(*j) != a:
+		return errors.New("its turn was withdrawn")
+	case len(r.Cluster.Voters()) < 3 && !ignoresQuorum(*j):
+		return errors.New("the cluster has fewer than three voters now")
+	}
+	if problems := r.Daemon.Check(); len(problems) > 0 {
+		return errors.New(strings.Join(problems, "; "))
+	}
+	return nil
+}

@@ -1,0 +1,78 @@
+package upgrader
+
+import (
+	"context"
+	"time"
+
+	"github.com/theseusd/theseus/internal/restart"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/absence"
+	"github.com/theseusd/theseus/upgrader/binary/digest"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/preflight"
+)
+
+// restartable gives rolling restarts this member's records and process.
+type restartable struct{ u *Upgrader }
+
+func (r restartable) Look() (ledger.Picture, error) { return r.u.look() }
+func (r restartable) Applied() uint64               { return r.u.Store.Applied() }
+func (r restartable) Wake()                         { r.u.loop.Wake() }
+func (r restartable) Busy(d time.Duration)          { r.u.loop.Busy(d) }
+func (r restartable) Undrain()                      { r.u.Process.Recover() }
+
+func (r restartable) Jobs() (all []model.Job, err error) {
+	err = r.u.Store.View(func(v *fsm.View) error {
+		all, err = v.Jobs()
+		return err
+	})
+	return all, err
+}
+
+// Check also refuses a replaced binary, which a restart would start without a trial run or a watcher.
+func (r restartable) Check() (problems []string) {
+	switch image, err := digest.Of(r.u.Own.Path); {
+	case err != nil:
+		problems = append(problems, "read its binary: "+err.Error())
+	case image != r.u.Self.Image:
+		problems = append(problems, r.u.Own.Path+" is not the binary that runs: put that one back, or restart the member with its supervisor")
+	}
+	if r.u.NextStart != nil {
+		problems = append(problems, r.u.NextStart()...)
+	}
+	return problems
+}
+
+func (r restartable) RunDrainHook(ctx context.Context, job string, attempt int) error {
+	_, err := r.u.hooks.BeforeDrain(ctx, &model.Upgrade{ID: job, Turn: &model.Turn{Attempt: attempt}, Archive: model.Archive{Version: r.u.Self.Version}})
+	return err
+}
+
+// Spared does not ask the host's services, which keep running.
+func (r restartable) Spared(ctx context.Context) error {
+	_, err := (&absence.Judge{Records: r.u.Store, Cluster: r.u.Cluster}).MayStop(ctx, r.u.Self.ID)
+	return err
+}
+
+func (r restartable) Drain(ctx context.Context) {
+	r.Busy(2 * actLimit)
+	r.u.Process.LameDuck()
+	ctx, cancel := context.WithTimeout(ctx, actLimit)
+	defer cancel()
+	if err := r.u.Process.Quiet(ctx); err != nil {
+		r.u.Log.Warn("the drain did not finish; restarting anyway", "error", err)
+	}
+}
+
+func (r restartable) Reexec(ctx context.Context) error { return r.u.holder.Exchange.Restart(ctx) }
+
+// restarting returns the finding that refuses an upgrade during a rolling restart.
+func (u *Upgrader) restarting() ([]model.Finding, error) {
+	j, err := u.Restarts.Last()
+	if !restart.Active(j) {
+		return nil, err
+	}
+	return []model.Finding{preflight.Hard(preflight.UnderWay, "a rolling restart of the members is in progress",
+		"wait for its end with `theseus jobs log "+j.ID+" --follow`")}, nil
+}
