@@ -130,6 +130,8 @@ func (a *supportRoutes) parts(unrecorded error) []support.Part {
 		support.JSON("features", "features, and why any is off", local(d.Status.Features)),
 		support.JSON("jobs", "jobs, without their logs and checkpoints", local(a.jobs)),
 		support.JSON("backups", "names and places of backups", d.Backups.List),
+		support.JSON("backup-schedule", "the backup schedule and its results", viewed(d.Store, (*fsm.View).ScheduledBackups)),
+		support.JSON("troubles", "open troubles outside of upgrades", viewed(d.Store, (*fsm.View).Troubles)),
 		support.JSON("notifications", "receivers and their last errors", local(d.Notifier.Receivers)),
 		support.JSON("audit", "the latest lines of the audit trail", viewed(d.Store, func(v *fsm.View) (b bundledAudit, err error) {
 			if unrecorded != nil {

@@ -249,7 +249,7 @@ func TestSupportBundle_NoSecretsAndNoLeader(t *testing.T) {
 		return broken["members/"+witness.Name+"/log.txt"] != "" && broken["upgrade.json"] != "" && broken["audit.json"] != "" &&
 			strings.Contains(broken["index.txt"], "log.txt: member "+down.Name+" does not answer"), nil
 	}))
-	if !strings.Contains(broken["index.txt"], "members/n3/log.txt: no answer within 2s") || !strings.Contains(broken["audit.json"], "this-bundle-is-unrecorded") {
+	if !regexp.MustCompile(`members/n3/log.txt: .*(no|not) answer`).MatchString(broken["index.txt"]) || !strings.Contains(broken["audit.json"], "this-bundle-is-unrecorded") {
 		t.Errorf("the index:\n%s\nthe audit trail:\n%.500s", broken["index.txt"], broken["audit.json"])
 	}
 

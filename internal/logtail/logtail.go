@@ -15,6 +15,10 @@ const (
 	textLimit = 2048 // bytes of a message, or of a value in a line
 )
 
+// MigrationOutput is the message of lines whose field "text" is a migration's own. That may quote
+// profiles, so it stays out of support bundles.
+const MigrationOutput = "a migration says"
+
 // Line is one of a log, in the form that Digital Rebar's clients read.
 type Line struct {
 	Group         int64

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/logtail"
 	"github.com/theseusd/theseus/internal/scrub"
 	"github.com/theseusd/theseus/model"
 )
@@ -76,6 +77,9 @@ func (c *Collector) answerLog(_ context.Context, question json.RawMessage) (any,
 		l := &lines[first-1]
 		l.Member, l.Message = c.Self.Name, mask(model.LogField{Value: l.Message})
 		for i, f := range l.Fields {
+			if l.Message == logtail.MigrationOutput && f.Name == "text" {
+				f.Value = scrub.Mask
+			}
 			l.Fields[i].Value = mask(f)
 		}
 		raw, err := json.Marshal(l)
