@@ -55,9 +55,9 @@ func TestDashboard_ProfilesNotificationsBackups(t *testing.T) {
 		}
 		check(t, p.Visit("Profiles"))
 		check(t, p.Await("host-49"))
-		usable(t, p)
 		check(t, p.Click("Next"))
 		check(t, p.Await("host-50"))
+		usable(t, p)
 		check(t, p.Type("search", "DB."))
 		check(t, p.Await("No profile's name contains “DB.”"))
 
@@ -112,6 +112,9 @@ func TestDashboard_ProfilesNotificationsBackups(t *testing.T) {
 		closeWith(t, p, "Delete")
 		check(t, p.Await("No profile's name contains"))
 		api("GET", "profiles/db.main", "", 404)
+		for i := 1; i < 51; i++ { // accessibility checks of a long list are slow
+			api("DELETE", fmt.Sprintf("profiles/host-%02d", i), "", 200)
+		}
 	})
 
 	t.Run("notifications", func(t *testing.T) {
@@ -193,7 +196,7 @@ func TestDashboard_ProfilesNotificationsBackups(t *testing.T) {
 		t.Run(role, func(t *testing.T) {
 			api("POST", "users", fmt.Sprintf(`{"Name":%q,"Roles":[%[1]q],"Password":"long enough"}`, role), 201)
 			p := dashboard(t, b, m, browser.Phone, role, "long enough")
-			for i, view := range [][2]string{{"Profiles", "host-49"}, {"Notify", "chat"}, {"Backups", "Europe/Berlin"}} {
+			for i, view := range [][2]string{{"Profiles", "host-00"}, {"Notify", "chat"}, {"Backups", "Europe/Berlin"}} {
 				check(t, p.Visit(view[0]))
 				check(t, p.Await(view[1]))
 				got := must[string](t)(p.Value(`[...new Set([...document.querySelectorAll("main button:not(.quiet, nav *)")].map((b) => b.textContent))].join()`))
