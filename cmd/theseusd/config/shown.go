@@ -24,7 +24,7 @@ func (c Config) Shown() map[string]string {
 		"metrics-public": strconv.FormatBool(c.MetricsPublic), "cors-origin": strings.Join(c.CORSOrigins, " "),
 		"trusted-proxy":  strings.Trim(fmt.Sprint(c.Proxies), "[]"),
 		"trace-endpoint": origin(c.Traces.URL), "trace-ratio": fmt.Sprint(c.Traces.Ratio),
-		"log-level": c.LogLevel, "log-format": c.LogFormat,
+		"log-level": c.LogLevel, "log-format": c.LogFormat, "trouble-grace": c.TroubleGrace.String(),
 	}
 }
 
