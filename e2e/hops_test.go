@@ -105,7 +105,7 @@ func (h *hopper) fourHops(t *testing.T) {
 	}
 	h.runs(v[4])
 	statusWhen(t, h.c, h.c.Members[0], "the completion", func(s lab.Status) bool { return s.Completed })
-	h.exits(t, 6, h.to(4), "runs "+h.name+" "+v[4]+" already")
+	h.exits(t, 0, h.to(4), "runs "+h.name+" "+v[4]+" already")
 	h.exits(t, 6, h.to(2), "downgrade")
 }
 

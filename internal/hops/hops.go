@@ -116,6 +116,9 @@ func (p Position) Refusal(it catalog.Item) string {
 	return ""
 }
 
+// ErrArrived is in the error of Plan if the target runs already.
+var ErrArrived = model.Problemf(model.Refused, "there is nothing to upgrade")
+
 // Plan returns the fewest hops from p to the target, and recommendations. Among equally short
 // paths it prefers later versions. Every hop but the last is a stable item. items are sorted as
 // a catalog returns them.
@@ -124,7 +127,7 @@ func Plan(p Position, target catalog.Item, items []catalog.Item) (path []Hop, wa
 	case target.OfServices() && len(p.adopted(target)) == 0:
 		return nil, nil, model.Problemf(model.NotFound, "no host has adopted %s: run `theseus service adopt` on each host that runs it, and see `theseus service list`", target.Name)
 	case p.Runs(target):
-		return nil, nil, model.Problemf(model.Refused, "the cluster runs %s %s already: there is nothing to upgrade", target.Name, target.Version)
+		return nil, nil, fmt.Errorf("the cluster runs %s %s already: %w", target.Name, target.Version, ErrArrived)
 	case p.Ahead(target):
 		return nil, nil, model.Problemf(model.Refused, "%s %s is older than a version that runs, and a downgrade is not supported: name a later version; `theseus status` shows the running ones", target.Name, target.Version)
 	}

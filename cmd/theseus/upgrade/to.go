@@ -82,7 +82,12 @@ func upgradeThrough(g guide, t *toFlags) error {
 			return err
 		}
 		j := &journey{guide: g, api: api, files: map[string]*archive.File{}}
-		if j.path, err = findPath(g.c.Context(), api, target, in.Items()); err != nil {
+		j.path, err = findPath(g.c.Context(), api, target, in.Items())
+		if errors.Is(err, hops.ErrArrived) { // the last hop may have completed after an earlier command was killed
+			j.write(err.Error())
+			return j.verify(target.Version)
+		}
+		if err != nil {
 			return err
 		}
 		defer j.closeFiles()
