@@ -59,12 +59,12 @@ const pieceLimit = 30 * time.Second
 // ProposeChunk commits a piece of an archive. It does not wait until the piece
 // is here. The same piece may be proposed again.
 func (c *Client) ProposeChunk(ctx context.Context, chunk fsm.Chunk) error {
-	ctx, cancel := context.WithTimeout(trace.Unrecorded(ctx), max(pieceLimit, c.Router.Limit()))
-	defer cancel()
-	packed, err := c.Raft.Chunks.Pack(chunk)
+	packed, err := c.Raft.Chunks.Pack(chunk) // before the deadline begins: the first call reads the whole previous package
 	if err != nil && chunk.Number == 0 {
 		c.Log.Warn("sending the whole package instead of its changes", "reason", err)
 	}
+	ctx, cancel := context.WithTimeout(trace.Unrecorded(ctx), max(pieceLimit, c.Router.Limit()))
+	defer cancel()
 	what := fmt.Sprintf("commit piece %d of archive %x", chunk.Number, chunk.Digest)
 	_, _, err = c.append(ctx, proposal{what: what, data: fsm.EncodeChunk(chunk), packed: packed})
 	return err
