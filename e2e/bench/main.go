@@ -3,14 +3,17 @@
 // an error. A failed measurement is.
 //
 //	bench          everything except scale
-//	bench NAME     one of: service, turn, waves, tree, stage, memory, changes, rollout, hostile, reads, traffic, params, idle, loss, etcd, drain, trial
+//	bench NAME     one of: service, turn, waves, tree, stage, memory, changes, rollout, handover, busy, hostile, reads, traffic, params, idle, loss, etcd, drain, trial
 //	bench scale    how costs grow with the number of members and records
+//
+// The flag -handovers N, before the names, sets the number of hand-overs in the measure handover.
 package main
 
 import (
 	"cmp"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -47,6 +50,8 @@ var measures = []measure{
 	{"memory", memory},
 	{"changes", changes},
 	{"rollout", rollout},
+	{"handover", handover},
+	{"busy", busy},
 	{"drain", drain},
 	{"hostile", hostile},
 	{"reads", reads},
@@ -67,7 +72,8 @@ func main() {
 	defer cancel()
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	exit(run(ctx, os.Stdout, os.Args[1:]))
+	flag.Parse()
+	exit(run(ctx, os.Stdout, flag.Args()))
 }
 
 func exit(err error) {

@@ -14,8 +14,7 @@ import (
 // writePace is that of each writer beside a rollout.
 const writePace = 5 * time.Millisecond
 
-// writers is one raw client on every member that keeps its connection and only
-// writes. It never sends a write again.
+// writers are raw clients that keep their connections and only write. They never retry.
 type writers struct {
 	each []*writer
 	stop context.CancelFunc
@@ -31,15 +30,22 @@ type writer struct {
 
 // startWriters starts one on each member, at a pace.
 func startWriters(ctx context.Context, c *lab.Cluster, pace time.Duration) (*writers, error) {
+	return spreadWriters(ctx, c, len(c.Members), pace)
+}
+
+// spreadWriters starts count writers, spread evenly over the members. Pace 0 is full speed.
+func spreadWriters(ctx context.Context, c *lab.Cluster, count int, pace time.Duration) (*writers, error) {
 	ws := &writers{}
-	for _, m := range c.Members {
+	for i, m := range c.Members {
 		profile := fmt.Sprintf("bench-%s-%d", m.Name, time.Now().UnixNano()) // there may have been others
 		if err := c.CreateProfile(ctx, m, profile); err != nil {
 			return nil, err
 		}
-		w := newWriter(c, m, "/api/v3/profiles/"+profile+"/params/count")
-		w.Pace = pace
-		ws.each = append(ws.each, w)
+		for n := i; n < count; n += len(c.Members) {
+			w := newWriter(c, m, "/api/v3/profiles/"+profile+"/params/count")
+			w.Pace = pace
+			ws.each = append(ws.each, w)
+		}
 	}
 	running, stop := context.WithCancel(ctx)
 	ws.stop = stop

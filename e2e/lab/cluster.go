@@ -256,7 +256,7 @@ const leadsWithin = 20 * time.Second
 
 // Transfer hands leadership to m, and waits until every member says so.
 func (c *Cluster) Transfer(ctx context.Context, m *Member) error {
-	asked, err := time.Now(), c.handOver(ctx, m)
+	asked, err := time.Now(), c.HandOver(ctx, m)
 	if err != nil {
 		return err
 	}
@@ -264,7 +264,7 @@ func (c *Cluster) Transfer(ctx context.Context, m *Member) error {
 		for _, one := range c.Members {
 			leader, err := c.Leader(ctx, one)
 			if err == nil && leader != m && time.Since(asked) > leadsWithin {
-				asked, err = time.Now(), c.handOver(ctx, m)
+				asked, err = time.Now(), c.HandOver(ctx, m)
 			}
 			if err != nil || leader != m {
 				return false, err
@@ -274,7 +274,8 @@ func (c *Cluster) Transfer(ctx context.Context, m *Member) error {
 	})
 }
 
-func (c *Cluster) handOver(ctx context.Context, to *Member) error {
+// HandOver asks once for leadership to go to a member, and returns when that member was elected.
+func (c *Cluster) HandOver(ctx context.Context, to *Member) error {
 	a, err := c.Do(ctx, c.Members[0], Text("POST", "/api/v3/system/consensus/transfer", "", `{"to":"`+to.Name+`"}`))
 	if err == nil && a.Status != http.StatusAccepted {
 		err = fmt.Errorf("hand leadership to %s: %w", to.Name, a.Problem())

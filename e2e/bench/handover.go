@@ -1,0 +1,95 @@
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/e2e/lab"
+)
+
+const (
+	handoverClients = 64
+	longWait        = time.Second
+)
+
+var handovers = flag.Uint("handovers", 300, "number of hand-overs in the measure handover")
+
+// handover passes leadership from member to member under clients that write at full speed.
+func handover(ctx context.Context, b *bench) error {
+	return b.with(ctx, members, func(c *lab.Cluster) error {
+		ws, err := spreadWriters(ctx, c, handoverClients, 0)
+		if err != nil {
+			return err
+		}
+		var spans []span
+		for i := 1; i <= int(*handovers) && err == nil; i++ {
+			began := time.Now()
+			if err = c.HandOver(ctx, c.Members[i%members]); err == nil {
+				err = ws.awaitAll(ctx, time.Now()) // so that no wait spans two hand-overs
+			}
+			spans = append(spans, span{began, time.Now()})
+		}
+		tallies := ws.Stop()
+		if err != nil {
+			return err
+		}
+		long := ws.waitsOver(longWait)
+		t := table{title: fmt.Sprintf("%d hand-overs of leadership under %d clients at full speed", len(spans), handoverClients)}
+		t.add("from one hand-over to the next, median", "%.0f ms", median(spans, func(s span) float64 { return millis(s.to.Sub(s.from)) }))
+		t.add("longest wait of a write", "%.0f ms", millis(slowest(tallies)))
+		t.aim(fmt.Sprintf("writes that waited over %s", longWait), "%.0f", float64(len(long)), 0)
+		t.add("  hand-overs in which one began", "%d", len(slices.DeleteFunc(spans, func(s span) bool { return !slices.ContainsFunc(long, s.contains) })))
+		t.failures(tallies)
+		t.print(b)
+		return nil
+	})
+}
+
+func (s span) contains(at time.Time) bool { return !at.Before(s.from) && at.Before(s.to) }
+
+// awaitAll returns when every writer has had a write acknowledged after since.
+func (ws *writers) awaitAll(ctx context.Context, since time.Time) error {
+	ctx, cancel := context.WithTimeout(ctx, lab.RequestLimit)
+	defer cancel()
+	for _, w := range ws.each {
+		for !w.Tally().Last.After(since) {
+			if pause(ctx, time.Millisecond); ctx.Err() != nil {
+				return fmt.Errorf("wait for a write through %s: %w", w.Name, ctx.Err())
+			}
+		}
+	}
+	return nil
+}
+
+// waitsOver returns the start of each gap longer than limit between two acknowledgements of a writer.
+// Call it after Stop.
+func (ws *writers) waitsOver(limit time.Duration) (starts []time.Time) {
+	for _, w := range ws.each {
+		for i := 1; i < len(w.acked); i++ {
+			if w.acked[i].Sub(w.acked[i-1]) > limit {
+				starts = append(starts, w.acked[i-1])
+			}
+		}
+	}
+	return starts
+}
+
+// slowest is the longest time that one request took.
+func slowest(tallies lab.Tallies) (longest time.Duration) {
+	for _, t := range tallies {
+		longest = max(longest, t.Slowest)
+	}
+	return longest
+}
+
+// failures adds the number of failed writes, and the reasons of the first ones.
+func (t *table) failures(tallies lab.Tallies) {
+	t.aim(fmt.Sprintf("writes that failed, of %d", tallies.Requests()), "%.0f", float64(tallies.Failed()), 0)
+	all := tallies.Failures()
+	for _, f := range all[:min(len(all), 5)] {
+		t.add("", "%s", f)
+	}
+}
