@@ -143,7 +143,7 @@ func (r *Raft) standDown() {
 		}
 	}
 	if r.Elected() {
-		if err := r.await(context.Background(), r.raft.LeadershipTransfer()); err != nil {
+		if err := r.await(context.Background(), r.startTransfer("")); err != nil {
 			r.log.Warn("could not transfer leadership before the restart", "error", err)
 		}
 	}

@@ -22,6 +22,7 @@ type quiet struct {
 	mu   sync.Mutex // held for what follows
 	news chan struct{}
 	told map[raft.ServerID]told
+	open time.Time // until then nothing is held
 }
 
 // told is that a follower has the log up to its end, and knows that all of it is committed.
@@ -41,7 +42,7 @@ func everything(q *raft.AppendEntriesRequest) (t told, is bool) {
 func (q *quiet) hold(id raft.ServerID, r *raft.AppendEntriesRequest) {
 	all, is := everything(r)
 	q.mu.Lock()
-	news, known := q.news, q.told[id] == all
+	news, known := q.news, q.told[id] == all && !time.Now().Before(q.open)
 	q.mu.Unlock()
 	if !is || !known {
 		return
@@ -84,6 +85,14 @@ func (q *quiet) stir() {
 	defer q.mu.Unlock()
 	close(q.news)
 	q.news = make(chan struct{})
+}
+
+// suspend ends every wait, and allows no new one for a while.
+func (q *quiet) suspend(long time.Duration) {
+	q.mu.Lock()
+	q.open = time.Now().Add(long)
+	q.mu.Unlock()
+	q.stir()
 }
 
 // repeat has every follower told again.

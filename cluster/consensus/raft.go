@@ -55,6 +55,7 @@ type Raft struct {
 	vouched   atomic.Pointer[string] // who leads, by the word of another member
 
 	inbox      chan raft.RPC   // what raft here is sent
+	role       chan struct{}   // has room for one: see lockRole
 	ended      chan struct{}   // closed when raft has ended
 	started    chan struct{}   // closed when raft is there
 	stopped    raft.Future     // of Stop
@@ -70,7 +71,8 @@ func Open(life context.Context, c Config) (*Raft, error) {
 		c.Disk = c.Store.Log()
 	}
 	r := &Raft{store: c.Store, self: c.Self, dir: c.Dir, log: c.Log, port: c.Port, Disk: newDisk(life, c.Disk, c.Dir, c.Barred, c.Store),
-		Contact: newContact(), Chunks: chunkwire.New(c.Store), inbox: make(chan raft.RPC), ended: make(chan struct{}), started: make(chan struct{}), life: life}
+		Contact: newContact(), Chunks: chunkwire.New(c.Store), inbox: make(chan raft.RPC), role: make(chan struct{}, 1),
+		ended: make(chan struct{}), started: make(chan struct{}), life: life}
 	r.lead.changed, r.stall.changed = make(chan struct{}), r.Disk.signal
 	cache, err := raft.NewLogCache(cachedEntries, r.Disk)
 	if err != nil {

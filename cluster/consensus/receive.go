@@ -41,8 +41,26 @@ func (r receiver) handle(rpc raft.RPC) raft.RPCResponse {
 		return r.appendEntries(q)
 	case *raft.InstallSnapshotRequest:
 		return r.installSnapshot(q, rpc.Reader)
+	case *raft.TimeoutNowRequest:
+		defer r.lockRole()()
 	}
 	return r.deliver(rpc)
+}
+
+// heartbeat gives raft a heartbeat, which it handles outside its main loop.
+func (r receiver) heartbeat(q raft.RPC, handle func(raft.RPC)) {
+	r.Contact.heard()
+	r.stall.heartbeat(q.Command.(*raft.AppendEntriesRequest).Term)
+	defer r.lockRole()()
+	handle(q)
+}
+
+// lockRole keeps heartbeats apart from a request to stand for election. Raft becomes a candidate first
+// and notes the transfer second (timeoutNow in raft.go). A heartbeat in between would make it a
+// follower again, and the leader would refuse writes until its transfer timed out.
+func (r receiver) lockRole() (unlock func()) {
+	r.role <- struct{}{}
+	return func() { <-r.role }
 }
 
 // deliver gives raft a request and waits for the response.

@@ -52,10 +52,25 @@ var twoVoters = raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Serv
 // uncommitted tail of term 2.
 func tailed(t *testing.T) (receiver, *faultyLog) {
 	t.Helper()
+	return tailedWith(t, func(func(raft.RPC)) {})
+}
+
+// beating is a transport that reveals raft's handler of heartbeats.
+type beating struct {
+	unreached
+	reveal func(handle func(raft.RPC))
+}
+
+func (b beating) SetHeartbeatHandler(handle func(raft.RPC)) { b.reveal(handle) }
+
+// tailedWith is tailed, and calls reveal with raft's handler of heartbeats.
+func tailedWith(t *testing.T, reveal func(handle func(raft.RPC))) (receiver, *faultyLog) {
+	t.Helper()
 	log := &faultyLog{InmemStore: raft.NewInmemStore()}
 	check(t, log.StoreLogs([]*raft.Log{{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: twoVoters}, {Index: 2, Term: 1}}))
 	check(t, log.StoreLogs(entries(3, 20, 2)))
-	r := &Raft{self: model.Member{ID: "n1"}, inbox: make(chan raft.RPC), Disk: newDisk(t.Context(), log, "data", false, appliedAt(2))}
+	r := &Raft{self: model.Member{ID: "n1"}, inbox: make(chan raft.RPC), role: make(chan struct{}, 1), Contact: newContact(),
+		Disk: newDisk(t.Context(), log, "data", false, appliedAt(2))}
 	r.stall.changed = r.Disk.signal
 	cache, err := raft.NewLogCache(cachedEntries, r.Disk)
 	check(t, err)
@@ -63,7 +78,7 @@ func tailed(t *testing.T) (receiver, *faultyLog) {
 	conf.HeartbeatTimeout, conf.ElectionTimeout = time.Hour, time.Hour
 	_, lines := raft.NewInmemTransport("one")
 	r.logs = cache
-	r.raft, err = raft.NewRaft(conf, counter{}, rewindable{cache}, r.Disk, raft.NewInmemSnapshotStore(), unreached{lines, r.inbox})
+	r.raft, err = raft.NewRaft(conf, counter{}, rewindable{cache}, r.Disk, raft.NewInmemSnapshotStore(), beating{unreached{lines, r.inbox}, reveal})
 	check(t, err)
 	r.Engine = &Engine{raft: r.raft}
 	t.Cleanup(func() { check(t, r.raft.Shutdown().Error()) })

@@ -16,16 +16,20 @@ func (r *Raft) Transfer(ctx context.Context, to string) error {
 	if err := r.awaitSuccessor(ctx, to); err != nil {
 		return fmt.Errorf("transfer leadership: %w", err)
 	}
-	var f raft.Future
-	if s, there := r.Server(to); there {
-		f = r.raft.LeadershipTransferToServer(raft.ServerID(s.ID), raft.ServerAddress(s.Address))
-	} else {
-		f = r.raft.LeadershipTransfer()
-	}
-	if err := r.await(ctx, f); err != nil {
+	if err := r.await(ctx, r.startTransfer(to)); err != nil {
 		return fmt.Errorf("transfer leadership: %w", err)
 	}
 	return nil
+}
+
+// startTransfer begins raft's transfer. Raft refuses all writes until one more append to the target has
+// returned. That append may carry nothing new, so quiet must not hold it back.
+func (r *Raft) startTransfer(to string) raft.Future {
+	r.Disk.quiet.suspend(2 * leadingTimeout) // raft gives up after leadingTimeout, but may begin late
+	if s, there := r.Server(to); there {
+		return r.raft.LeadershipTransferToServer(raft.ServerID(s.ID), raft.ServerAddress(s.Address))
+	}
+	return r.raft.LeadershipTransfer()
 }
 
 // awaitSuccessor waits, for as long as raft would, until the target of a transfer has the present log.

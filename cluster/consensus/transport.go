@@ -2,7 +2,9 @@ package consensus
 
 import (
 	"context"
+	"io"
 	"net"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -82,11 +84,7 @@ type transport struct {
 
 // SetHeartbeatHandler is called once, by raft.
 func (t transport) SetHeartbeatHandler(handle func(raft.RPC)) {
-	t.NetworkTransport.SetHeartbeatHandler(func(q raft.RPC) {
-		t.of.Contact.heard()
-		t.of.stall.heartbeat(q.Command.(*raft.AppendEntriesRequest).Term)
-		handle(q)
-	})
+	t.NetworkTransport.SetHeartbeatHandler(func(q raft.RPC) { receiver{t.of}.heartbeat(q, handle) })
 }
 
 // AppendEntries sends what a follower does not know yet at once.
@@ -127,5 +125,23 @@ func (t transport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, q *ra
 	if failure := t.of.Disk.Failure(); failure != nil {
 		return failure
 	}
-	return t.NetworkTransport.RequestPreVote(id, to, q, a)
+	return pastStale(func() error { return t.NetworkTransport.RequestPreVote(id, to, q, a) })
+}
+
+// RequestVote also reaches a member that has restarted since the last request to it.
+func (t transport) RequestVote(id raft.ServerID, to raft.ServerAddress, q *raft.RequestVoteRequest, a *raft.RequestVoteResponse) error {
+	return pastStale(func() error { return t.NetworkTransport.RequestVote(id, to, q, a) })
+}
+
+// pastStale repeats an idempotent request while it meets connections that the peer has closed. Raft
+// keeps connections in its pool for as long as it follows, and asks for a vote only once in an election.
+func pastStale(send func() error) error {
+	err := send()
+	for range pooledConns {
+		if err == nil || !mentions(err, io.EOF, syscall.ECONNRESET, syscall.EPIPE, net.ErrClosed) {
+			break
+		}
+		err = send()
+	}
+	return err
 }
