@@ -36,6 +36,7 @@ var rules = sync.OnceValue(func() []rule {
 		{r(`\$(?:argon2\w*|2[aby]|scrypt|[156y])\$\S+|SCRAM-SHA-256\$\S+|whsec_\S+|\bRW[\w+/]{100,}=*`), mask},
 		{r(`([A-Za-z][A-Za-z0-9+.-]*://)([^\s"]*@)?([^\s"/?#]*)([^\s"]*)`), maskURL},
 		{r(`(?i)[a-z]+%3A%2F%2F\S+`), mask},
+		{r(`(?i)(authorization\\?["']?\s*[=:]\s*(?:bearer|basic|token)\s+)\S+`), keepFirst},
 		{r(`(?i)(\b(?:bearer|basic)\s+)[\w+/=.~-]{8,}`), keepFirst},
 		{r(`(?i)(` + label + `\\?["']?\s*[=:]\s*)` + value), keepFirst},
 		{r(`(?i)((?:^|\s)(?:--?[\w-]*` + label + `|requirepass|masterauth)\s+)` + value), keepFirst},

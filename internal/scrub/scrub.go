@@ -86,6 +86,10 @@ func (s *Scrubber) Known(text string) string { return s.known.Replace(text) }
 // Text masks the secrets in text.
 func (s *Scrubber) Text(text string) string { return byForm(s.Known(text)) }
 
+// Output masks a program's output by form and label alone. Call it before the output is shortened,
+// which may cut a label off.
+func Output(text string) string { return byForm(text) }
+
 // Field masks the value of a named field.
 func (s *Scrubber) Field(name, value string) string {
 	if value != "" && secretName().MatchString(name) {

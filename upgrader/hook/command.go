@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/child"
+	"github.com/theseusd/theseus/internal/scrub"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -42,5 +43,5 @@ func (r *Runner) run(ctx context.Context, which, path string, t turn) error {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		err = fmt.Errorf("no end within %s", rollout.Span(limit))
 	}
-	return fmt.Errorf("%s hook %s: %w%s", which, path, err, said)
+	return fmt.Errorf("%s hook %s: %w%s", which, path, err, scrub.Output(said.String()))
 }

@@ -32,7 +32,9 @@ func (r *Runner) Estimate(ctx context.Context, up *model.Upgrade, m model.Migrat
 // try asks a migration something, on this member: it may read, and write nothing.
 func (r *Runner) try(ctx context.Context, up *model.Upgrade, m model.Migration, verb string) (e program.Estimate, err error) {
 	err = r.launch(ctx, up, m, verb, model.Pass{Action: m.Name, Reads: true}, func(one *program.Program) error {
-		one.Log = func(text string) { r.Log.Debug(logtail.MigrationOutput, "migration", m.Name, "verb", verb, "text", text) }
+		one.Log = func(text string) {
+			r.Log.Debug(logtail.MigrationOutput, "migration", m.Name, "verb", verb, "text", text)
+		}
 		one.Estimate = func(told program.Estimate) { e = told }
 		return one.Run(ctx, "")
 	})

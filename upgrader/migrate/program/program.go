@@ -25,6 +25,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/theseusd/theseus/internal/child"
+	"github.com/theseusd/theseus/internal/scrub"
 )
 
 const (
@@ -146,7 +147,7 @@ func (p Program) run(ctx context.Context, limit *deadline, from string) error {
 		return cause
 	}
 	if err != nil {
-		return fmt.Errorf("%w%s", err, said)
+		return fmt.Errorf("%w%s", err, scrub.Output(said.String()))
 	}
 	return nil
 }

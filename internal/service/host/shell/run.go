@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/child"
+	"github.com/theseusd/theseus/internal/scrub"
 )
 
 // Command is a line for sh -c.
@@ -67,7 +68,7 @@ func Run(ctx context.Context, c Command) Outcome {
 	default:
 		o.Failure = fmt.Sprintf("%s could not be run: %v", c.Name, err)
 	}
-	if end := Excerpt(c.Env.maskEnd(stdout) + "\n" + c.Env.maskEnd(stderr)); end != "" {
+	if end := Excerpt(scrub.Output(c.Env.maskEnd(stdout) + "\n" + c.Env.maskEnd(stderr))); end != "" {
 		o.Failure += ": " + end
 	}
 	return o

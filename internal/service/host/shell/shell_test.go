@@ -34,7 +34,7 @@ func TestRun_OutputBoundedAndMasked(t *testing.T) {
 	t.Setenv("THESEUS_JOIN_TOKEN", "inherited")
 	o := Run(t.Context(), Command{Name: "check", Timeout: time.Minute, Env: Env{"API_TOKEN=hunter2", "URL=redis://me:swordfish@db"},
 		Line: `yes | head -c 3000000; printf '\033[31m%s\n' "$API_TOKEN $URL $THESEUS_JOIN_TOKEN." >&2; exit 2`})
-	if len(o.Stdout) > outputLimit || len(o.Failure) > 400 || !strings.HasSuffix(o.Failure, "y [31m*** redis://me:***@db .") {
+	if len(o.Stdout) > outputLimit || len(o.Failure) > 400 || !strings.HasSuffix(o.Failure, "y [31m*** redis://***@db .") {
 		t.Errorf("%d bytes, %q", len(o.Stdout), o.Failure)
 	}
 }
@@ -87,5 +87,15 @@ func TestMask_WithinValues(t *testing.T) {
 	const want = "root:*** host=h password=*** user=me Uid=me;Pwd=***; '***' plain"
 	if got := env.Mask("root:one host=h password=two user=me Uid=me;Pwd=three; 'fo ur' plain"); got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestRun_MasksLabelledSecrets(t *testing.T) {
+	for _, output := range []string{"Authorization: Bearer s3cr3t", `{"password":"s3cr3t"}`, "api_key: s3cr3t",
+		"token=xxxxs3cr3t " + strings.Repeat("y", 292)} { // the excerpt begins within the value
+		o := Run(t.Context(), Command{Name: "healthy", Line: `echo "$1"; exit 1`, Args: []string{output}, Timeout: time.Hour})
+		if !strings.Contains(o.Failure, "***") || strings.Contains(o.Failure, "s3cr3t") {
+			t.Errorf("got %q", o.Failure)
+		}
 	}
 }
