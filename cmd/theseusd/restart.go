@@ -2,12 +2,15 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/cmd/theseusd/config"
 	"github.com/theseusd/theseus/internal/restart"
+	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/hook"
@@ -39,7 +42,22 @@ func (d *daemon) nextStart() (problems []string) {
 			problems = append(problems, fmt.Sprintf("--name %v", err))
 		}
 	}
-	return append(problems, needSupervisor(d.conf, next)...)
+	return slices.Concat(problems, lostServices(d.conf.ServiceRoot, next.ServiceRoot), needSupervisor(d.conf, next))
+}
+
+// lostServices names the adopted services that a changed service-root would hide from this member.
+func lostServices(now, next string) (problems []string) {
+	before, errBefore := host.OpenLocal(host.Config{Root: now}).Services(context.Background())
+	after, errAfter := host.OpenLocal(host.Config{Root: next}).Services(context.Background())
+	if err := errors.Join(errBefore, errAfter); err != nil && now != next {
+		return []string{"service-root: " + err.Error()}
+	}
+	for _, s := range before {
+		if !slices.ContainsFunc(after, func(other host.Service) bool { return other.Name == s.Name }) {
+			problems = append(problems, fmt.Sprintf("service-root has changed to %q, where %s is not adopted: correct it, or release the service first", next, s.Name))
+		}
+	}
+	return problems
 }
 
 // needSupervisor names the changes that a re-execution cannot apply, because it keeps the sockets

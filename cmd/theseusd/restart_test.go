@@ -1,6 +1,8 @@
 package main
 
 import (
+	"errors"
+	"os"
 	"strings"
 	"testing"
 
@@ -21,5 +23,19 @@ func TestNeedSupervisor(t *testing.T) {
 		if got, _, _ := strings.Cut(strings.Join(needSupervisor(now, next), ""), " "); got != want {
 			t.Errorf("refused %q, want %q", got, want)
 		}
+	}
+}
+
+func TestLostServices(t *testing.T) {
+	root := t.TempDir()
+	dir := root + "/usr/lib/theseus-services/web"
+	if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(dir+"/adoption.json", []byte("{}"), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	if got := lostServices(root, root); len(got) > 0 {
+		t.Errorf("the same root: %q", got)
+	}
+	if got := lostServices(root, root+"-typo"); len(got) != 1 || !strings.Contains(got[0], "web is not adopted") {
+		t.Errorf("another root: %q", got)
 	}
 }
