@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/blob"
 	"github.com/theseusd/theseus/store/fsm"
@@ -241,7 +242,7 @@ func (r *Receiver) attach(ctx context.Context, digest string) (there bool, err e
 			s.Archive.Version, s.Archive.Digest, s.Uploader, p.Members[s.Receiver].Name, s.Started)
 	case up == nil:
 		return false, r.Completed(ctx)
-	case up.Archive.Digest == digest:
+	case up.Archive.Digest == digest && !pass.MissesHosts(up, p.Members):
 		return true, nil
 	case up.Phase != model.PhaseFinished:
 		return false, taken(up)

@@ -111,13 +111,13 @@ func rolling(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File,
 		return err
 	}
 	name := u.Archive
-	if !known {
+	if !known || u.Completed && u.OfService() { // a host may have adopted the service since
 		blob, created, err := stage(a, c, api, in, o.Exclude)
 		if err != nil {
 			return err
 		}
 		name = blob.Path
-		if !created { // only the upload told which archive it is
+		if u = (client.Upgrade{}); !created { // only the upload told which archive it is
 			if u, _, err = standing(c.Context(), api, strings.TrimPrefix(blob.Path, "sha256:")); err != nil {
 				return err
 			}

@@ -49,3 +49,21 @@ func Refusals(a model.Archive, members map[string]model.Member) (reasons []strin
 	slices.Sort(reasons)
 	return reasons
 }
+
+// MissesHosts reports whether a completed upgrade of services will never reach a host that runs other
+// files, because the host adopted the service afterwards. Its package may then be staged again.
+func MissesHosts(up *model.Upgrade, members map[string]model.Member) bool {
+	follows := map[string]bool{} // by key, the hosts that catch up by themselves
+	for _, row := range up.Members {
+		follows[row.Key()] = row.Step != model.StepDone && row.Step != model.StepSkipped
+	}
+	for id, m := range members {
+		for _, in := range m.Services {
+			b := up.Archive.Build(in.Service)
+			if up.Completed && b != nil && in.Image != b.Image && !follows[model.Progress{ID: id, Service: in.Service}.Key()] {
+				return true
+			}
+		}
+	}
+	return false
+}
