@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -127,13 +128,14 @@ func TestManyCallsAtOnceDoNotEndEachOthersHandshakes(t *testing.T) {
 	member, other := open(t, ca, members, "member", true), open(t, ca, members, "other", true)
 	member.Handle("/ping", func(context.Context, string, []byte) (any, error) { return "pong", nil })
 	run(member)
+	timedOut := regexp.MustCompile(`deadline exceeded|dial tcp .*: i/o timeout`)
 	var calls sync.WaitGroup
 	for range 4 * handshakesFromOne {
 		calls.Go(func() {
 			call := func() error { return other.Call(t.Context(), "member", "/ping", struct{}{}, nil) }
 			err := call()
 			// On a slow machine a dial runs into its time limit. A handshake that was ended fails otherwise.
-			for tries := 0; tries < 50 && err != nil && strings.Contains(err.Error(), context.DeadlineExceeded.Error()); tries++ {
+			for tries := 0; tries < 50 && err != nil && timedOut.MatchString(err.Error()); tries++ {
 				err = call()
 			}
 			if err != nil {
