@@ -76,6 +76,7 @@ func TestService_Waves(t *testing.T) {
 	releaseFirst()
 	awaitDown(c.Members[2:4]...)
 	prints(t, c, "system upgrade status", "wave 2 of web (n3, n4)")
+	prints(t, c, "status", "web 1.0.0, healthy on", "not on n2")
 	check(t, c.Members[2].Kill(ctx)) // in the middle of its turn
 	check(t, c.Members[2].Start())
 	cure()
@@ -84,6 +85,19 @@ func TestService_Waves(t *testing.T) {
 	endsAs(t, s, model.OutcomeCompleted, "every host runs web 1.0.1")
 	if got, most := wavesIn(s), mostDown(t, c); !slices.Equal(got[:2], []string{"n1", "n3, n4"}) || most > 3 {
 		t.Errorf("the waves were %q, with up to %d instances stopped", got, most)
+	}
+
+	// A host that adopts the service later gets the same package.
+	late := c.Members[4]
+	must[string](t)(c.CLI(ctx, late, "service", "release", "web", "--root", late.Root()))
+	must[string](t)(c.CLI(ctx, late, "service", "adopt", n1.Dir+"/1.0.1.zip", "--root", late.Root(), "--yes"))
+	check(t, lab.Until(ctx, "the adoption to be on record", func() (bool, error) {
+		a, err := c.Stage(ctx, n1, n1.Dir+"/1.0.1.zip")
+		return a.Status == http.StatusCreated, err
+	}))
+	must[string](t)(c.CLI(ctx, n1, "system", "upgrade", n1.Dir+"/1.0.1.zip", "--probation", "0s", "--soak", "0"))
+	if got := claims(followed(t, c)); !slices.Equal(got, []string{"n5"}) {
+		t.Errorf("the repeated package went to %q", got)
 	}
 
 	// A version that fails on one host of a wave is rolled back, and reaches no further host.

@@ -29,6 +29,7 @@ type overview struct {
 	Members   []member        `json:"members"`
 	Upgrade   *upgradeSummary `json:"upgrade"` // null: there is none
 	Issues    []string        `json:"issues"`
+	Services  []model.Service `json:"services,omitempty"`
 
 	missing []string // voters that do not answer, or cannot do their part
 }
@@ -88,6 +89,9 @@ func look(c *cobra.Command, a *cli.App, api *client.Client) (o overview, err err
 	}
 	a.Remember(peers)
 	o.Version, o.Issues = info.ClusterVersion, append([]string{}, info.Errors...)
+	if o.Services, err = api.Services(c.Context()); err != nil && !cli.Answered("", http.StatusNotFound)(err) { // earlier releases have none
+		o.Issues = append(o.Issues, "the services could not be listed: "+err.Error())
+	}
 	up, err := api.Upgrade(c.Context(), false)
 	var refused *model.Error
 	if errors.As(err, &refused) && refused.Code == http.StatusNotFound {
@@ -153,9 +157,14 @@ func (o *overview) print(w io.Writer) {
 		table.Row(w, "upgrade", "none")
 	} else {
 		table.Row(w, "upgrade", strings.TrimSpace(fmt.Sprintf("%s to %s: %s, %d %%", u.Service, u.To, u.standing, u.Progress)))
-		table.Said(w, "now", u.Doing)
+		if !strings.HasSuffix(u.Waits, u.Doing) { // both may be just the obstacle
+			table.Said(w, "now", u.Doing)
+		}
 		table.Said(w, "waits for", u.Waits)
 		table.Said(w, "you can", u.Choices...)
+	}
+	for _, s := range o.Services {
+		table.Row(w, "service", serviceSummary(s))
 	}
 	table.Said(w, "issue", o.Issues...)
 	table.Row(w, "")
@@ -170,4 +179,19 @@ func (o *overview) print(w io.Writer) {
 		cells := []string{m.Name, m.Version, m.Role, cmp.Or(m.Reason, table.Yes(m.Ready)), m.Step}
 		table.Row(w, cells[:len(columns)]...)
 	}
+}
+
+// serviceSummary describes a service's health in one line.
+func serviceSummary(s model.Service) string {
+	var unhealthy []string
+	for _, m := range s.Members {
+		if !m.Healthy {
+			unhealthy = append(unhealthy, m.Name)
+		}
+	}
+	text := fmt.Sprintf("%s %s, healthy on %d of %s", s.Name, s.Version, len(s.Members)-len(unhealthy), model.Counted(len(s.Members), "host"))
+	if len(unhealthy) > 0 {
+		text += fmt.Sprintf(", not on %s: see `theseus service show %s`", strings.Join(unhealthy, ", "), s.Name)
+	}
+	return text
 }

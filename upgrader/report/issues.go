@@ -71,7 +71,17 @@ func ailments(p ledger.Picture, row model.Progress) []string {
 	}
 	text := fmt.Sprintf("the upgrade to %s failed there at %s: %s", version, row.Since, row.Reason)
 	if m := p.Members[row.ID]; row.Step == model.StepReverted && m.Image == row.Image {
-		text += fmt.Sprintf("; it runs %s again, and needs no repair: `theseus system upgrade unstage` deletes that upgrade", m.Version)
+		text += fmt.Sprintf("; it runs %s again, and needs no repair: %s", m.Version, afterRevert(p))
 	}
 	return append(all, text)
+}
+
+// afterRevert returns the next step after a member's revert. Unstaging would leave the upgraded
+// members on the version that failed, and end the chance of a rollback.
+func afterRevert(p ledger.Picture) string {
+	upgraded := func(row model.Progress) bool { return row.Step == model.StepDone }
+	if slices.ContainsFunc(p.Upgrade.Members, upgraded) && RollbackPossible(p) {
+		return "`theseus system upgrade rollback` reverts the members that were upgraded"
+	}
+	return "`theseus system upgrade unstage` deletes that upgrade"
 }

@@ -249,7 +249,7 @@ func serviceIssues(p ledger.Picture, add func(member, what string)) {
 		}
 		text := fmt.Sprintf("%s failed there at %s: %s", what, row.Since, row.Reason)
 		if in := p.Members[row.ID].Instance(row.Service); row.Step == model.StepReverted && in != nil && in.Image == row.Image && in.Healthy {
-			text += fmt.Sprintf("; it runs %s again, and needs no repair: `theseus system upgrade unstage` deletes that upgrade", in.Version)
+			text += fmt.Sprintf("; it runs %s again, and needs no repair: %s", in.Version, afterRevert(p))
 		}
 		add(row.ID, text)
 	}

@@ -231,9 +231,10 @@ func until(p ledger.Picture, row *model.Progress, since string) (at, then string
 	return stampOf(began.Add(rollout.Limit(up))), then
 }
 
-// onProbation reports whether the only open turn is on probation. row is its holder, or nil.
+// onProbation reports whether the only open turn is on a probation that will end by
+// itself. row is its holder, or nil.
 func onProbation(up *model.Upgrade, row *model.Progress) bool {
-	return row != nil && row.Step == model.StepProbation && len(up.MoreTurns) == 0
+	return row != nil && row.Step == model.StepProbation && len(up.MoreTurns) == 0 && Obstructed(up) == ""
 }
 
 func settledStep(t *model.Turn) model.Step {

@@ -129,11 +129,14 @@ const namesListed = 10
 func (v Situation) unwellHosts() string {
 	all := v.unavailable()
 	ids := slices.DeleteFunc(slices.Clone(all), func(id string) bool { return v.U.TurnOf(id) != nil })
-	text := fmt.Sprintf("%d of %d hosts are unavailable, and max-unavailable is %d", len(all), len(v.U.Members), v.limit())
-	for _, id := range ids[:min(len(ids), 3)] {
-		text += "; " + v.unwell(id)
+	var why []string
+	if len(all) >= v.limit() { // otherwise only the hosts that are left are unavailable
+		why = append(why, fmt.Sprintf("%d of %d hosts are unavailable, and max-unavailable is %d", len(all), len(v.U.Members), v.limit()))
 	}
-	return text
+	for _, id := range ids[:min(len(ids), 3)] {
+		why = append(why, v.unwell(id))
+	}
+	return strings.Join(why, "; ")
 }
 
 // Names lists members by name, and counts those beyond the first ten.

@@ -28,6 +28,9 @@ func Note(p ledger.Picture, o model.Options, by string) string {
 	if o.Force {
 		note += ", with --force"
 	}
+	if limit := o.More[model.OptionMaxUnavailable]; limit != "" {
+		note += ", max-unavailable " + limit
+	}
 	if o.Window != "" {
 		note += ", in the window " + o.Window
 	}

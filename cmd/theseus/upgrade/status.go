@@ -137,10 +137,24 @@ func versions(from, to string, restart bool) string {
 
 // workingOn is the name of the member that has the turn; the API gives its address.
 func workingOn(u client.Upgrade) string {
+	if names := namesAt(u, model.StepClaimed, model.StepDraining, model.StepLeaving, model.StepProbation); names != "" {
+		return names
+	}
 	if i := slices.IndexFunc(u.Nodes, func(n client.Node) bool { return n.API == u.WorkingNode }); i >= 0 {
 		return u.Nodes[i].Name
 	}
 	return u.WorkingNode
+}
+
+// namesAt lists the members that are in one of the steps.
+func namesAt(u client.Upgrade, steps ...model.Step) string {
+	var names []string
+	for _, n := range u.Nodes {
+		if slices.Contains(steps, model.Step(n.Step)) {
+			names = append(names, n.Name)
+		}
+	}
+	return strings.Join(names, ", ")
 }
 
 // obstacle says first what stands in the way, if something does.

@@ -8,12 +8,13 @@ import (
 
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/model"
 )
 
 func unstageCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("unstage", "Delete the staged package; a running upgrade stops after the current step", 0, 0, func(c *cobra.Command, _ []string) error {
 		return a.With(c, func(api *client.Client) error {
-			api, err := confirmUnstage(a, c, api)
+			api, ahead, err := confirmUnstage(a, c, api)
 			if err != nil {
 				return err
 			}
@@ -23,6 +24,8 @@ func unstageCommand(a *cli.App) *cobra.Command {
 				return a.Tell(err, "stopping: the current step ends first, then the upgrade is deleted; every member stays on the version that it runs. Stage the package again to upgrade the others")
 			case came.Completed != "":
 				return a.Tell(err, "completed %s and unstaged it: it cannot be rolled back any more", came.Completed)
+			case ahead != "":
+				return a.Tell(err, "unstaged; %s", ahead)
 			}
 			return a.Tell(err, "unstaged")
 		})
@@ -32,23 +35,39 @@ func unstageCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-// confirmUnstage asks a person at a terminal before unstage makes an upgrade permanent: in
-// every other state it means "discard". It returns a client for the upgrade that was seen.
-func confirmUnstage(a *cli.App, c *cobra.Command, api *client.Client) (*client.Client, error) {
-	if !a.InTerminal {
-		return api, nil
-	}
+// confirmUnstage asks a person at a terminal before unstage makes an upgrade permanent, or leaves
+// members on the version of a failed one. It returns a client for the upgrade that was seen, and a
+// description of such members.
+func confirmUnstage(a *cli.App, c *cobra.Command, api *client.Client) (_ *client.Client, ahead string, err error) {
 	u, err := onRecord(c.Context(), api)
+	if err == nil && u != nil {
+		ahead = leftAhead(*u)
+	}
+	if !a.InTerminal {
+		return api, ahead, nil // unstage reports its own errors
+	}
 	if err != nil || u == nil || u.Staging != "" {
-		return api, err
+		return api, "", err
 	}
 	api = api.ForUpgrade(u.Archive)
-	if u.Status != "finished" || u.Completed {
-		return api, nil
+	question := fmt.Sprintf("Every member runs %s. Unstaging makes that permanent, as `theseus system upgrade complete` does; `theseus system upgrade rollback` returns to %s. Make %[1]s permanent?", u.To, u.From)
+	if ahead != "" {
+		question = "The upgrade has failed. Without it, " + ahead + ". Unstage it?"
+	} else if u.Status != "finished" || u.Completed {
+		return api, "", nil
 	}
-	yes, err := a.AskYes(c.Context(), fmt.Sprintf("Every member runs %s. Unstaging makes that permanent, as `theseus system upgrade complete` does; `theseus system upgrade rollback` returns to %s. Make %[1]s permanent?", u.To, u.From))
+	yes, err := a.AskYes(c.Context(), question)
 	if err == nil && !yes {
 		err = errors.New("not unstaged, as you answered: nothing was changed")
 	}
-	return api, err
+	return api, ahead, err
+}
+
+// leftAhead describes the hosts that a failed upgrade of a service has upgraded, or returns "".
+func leftAhead(u client.Upgrade) string {
+	names := namesAt(u, model.StepDone)
+	if u.Status != "failed" || !u.OfService() || u.Restart || names == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s %s stays on %s, and cannot be rolled back", u.Service, u.To, names)
 }
