@@ -7,10 +7,12 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"net/http/httptrace"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -144,4 +146,42 @@ func TestManyCallsAtOnceDoNotEndEachOthersHandshakes(t *testing.T) {
 		})
 	}
 	calls.Wait()
+}
+
+func TestCall_BatchKeepsItsConnections(t *testing.T) {
+	const batch = 100
+	ca, members := newCA(t), roster{}
+	member, other := open(t, ca, members, "member", true), open(t, ca, members, "other", true)
+	arrived, commit := make(chan struct{}, batch), make(chan struct{})
+	member.Handle("/write", func(context.Context, string, []byte) (any, error) {
+		arrived <- struct{}{}
+		<-commit
+		return nil, nil
+	})
+	run(member)
+	var dialed atomic.Int64
+	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) {
+		if !c.Reused {
+			dialed.Add(1)
+		}
+	}})
+	ended := make(chan error, batch)
+	for range 2 {
+		for range batch {
+			go func() { ended <- other.Call(ctx, "member", "/write", struct{}{}, nil) }()
+			select {
+			case <-arrived:
+			case err := <-ended:
+				close(commit)
+				t.Fatal(err)
+			}
+		}
+		for range batch {
+			commit <- struct{}{}
+			must(t, <-ended)
+		}
+	}
+	if n := dialed.Load(); n != batch {
+		t.Errorf("two batches of %d calls made %d connections", batch, n)
+	}
 }

@@ -56,6 +56,10 @@ type Calls struct {
 
 type peerKey struct{}
 
+// idleConns is how many connections to one member are kept between calls. Each forwarded write takes
+// one, and a whole batch of them returns at once. A connection that is not kept costs a handshake.
+const idleConns = 1024
+
 // NewCalls are those of a member, self. What it answers on behalf of clients is recorded in traces.
 func NewCalls(p *Port, self model.Member, members Members, traces *trace.Recorder, log *slog.Logger) *Calls {
 	p.leading = members.Leading
@@ -69,7 +73,7 @@ func NewCalls(p *Port, self model.Member, members Members, traces *trace.Recorde
 		},
 	}
 	c.client = &http.Client{Transport: &http.Transport{
-		DialContext: c.dial, MaxIdleConnsPerHost: 64, IdleConnTimeout: 90 * time.Second, DisableCompression: true}}
+		DialContext: c.dial, MaxIdleConnsPerHost: idleConns, IdleConnTimeout: 90 * time.Second, DisableCompression: true}}
 	return c
 }
 
