@@ -13,9 +13,12 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
 
-// parkLimit is how long requests in flight may take once accepting is parked. New
-// connections wait as long: it is for one that came just then and is slow.
-const parkLimit = 2 * time.Second
+// Once accepting is parked, new connections wait for the requests in flight. Those are cut when none
+// has finished for parkLimit, or after busyParkLimit. The watcher allows 15 s until the exec.
+const (
+	parkLimit     = 2 * time.Second
+	busyParkLimit = 8 * time.Second
+)
 
 // leftLimit is how many connections are passed on at most: their list is a variable
 // of the environment.
@@ -65,8 +68,10 @@ func (d *daemon) Reexec(_ context.Context, swap func() error) error {
 // directory.
 func (d *daemon) park() error {
 	d.server.Park()
-	ctx, cancel := context.WithTimeout(context.Background(), parkLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), busyParkLimit)
 	defer cancel()
+	ctx, stop := d.server.Progressing(ctx, parkLimit)
+	defer stop()
 	if err := d.leave(ctx); err != nil {
 		d.log.Warn("in-flight requests were aborted", "error", err)
 	}

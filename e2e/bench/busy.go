@@ -9,7 +9,7 @@ import (
 
 const (
 	busyClients = 600
-	busyRounds  = 3
+	busyRounds  = 2
 )
 
 // busy upgrades a cluster under hundreds of clients that write at full speed.

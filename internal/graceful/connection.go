@@ -36,7 +36,8 @@ type connection struct {
 	brisk    bool      // it did not rest before the request that is on it
 
 	reading bool
-	began   time.Time // the first byte since then; zero: there was none
+	began   time.Time // the first byte since then, plus the time that the server has taken; zero: there was none
+	paused  time.Time // when the last read returned
 	owes    bool      // a request of which a part has yet to come
 	writing time.Time // since when the client is to take some bytes; zero: it has
 	limit   time.Time // for reading, as http.Server wants it
@@ -65,9 +66,9 @@ func (c *connection) Read(p []byte) (int, error) {
 func (c *connection) endRead(size int) bool {
 	c.conns.mu.Lock()
 	defer c.conns.mu.Unlock()
-	c.reading = false
+	c.reading, c.paused = false, time.Now()
 	if size > 0 {
-		c.lastRead = time.Now()
+		c.lastRead = c.paused
 		if c.began.IsZero() {
 			c.began = c.lastRead
 		}
@@ -83,6 +84,9 @@ func (c *connection) endRead(size int) bool {
 func (c *connection) startRead() bool {
 	c.conns.mu.Lock()
 	defer c.conns.mu.Unlock()
+	if !c.began.IsZero() {
+		c.began = c.began.Add(time.Since(c.paused)) // a wait for a turn or a processor is not the client's time
+	}
 	c.reading = !c.left
 	return c.reading
 }
@@ -146,7 +150,7 @@ func (c *connection) stalled(now time.Time) bool {
 	case !c.writing.IsZero():
 		return now.Sub(c.writing) >= partialLimit+c.conns.grace
 	case c.state == http.StateActive:
-		return c.owes && c.conns.late(c.since, now)
+		return c.owes && c.reading && c.conns.late(c.since, now)
 	}
 	return c.reading && !c.began.IsZero() && c.conns.late(c.began, now)
 }
@@ -161,7 +165,7 @@ func (c *connection) overdue(now time.Time) bool {
 	case !c.writing.IsZero():
 		return false
 	case c.state == http.StateActive:
-		return c.owes && had(c.since, knownLimit)
+		return c.owes && c.reading && had(c.since, knownLimit)
 	}
 	return c.reading && !c.began.IsZero() && had(c.began, partialLimit+c.conns.grace)
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"net"
 	"net/http"
 	"time"
@@ -161,6 +162,28 @@ func (s *Server) Leave(ctx context.Context) ([]net.Conn, error) {
 	s.conns.leave()
 	err = s.end(ctx, err)
 	return append(left, s.conns.takeLeft()...), err
+}
+
+// Progressing returns a context for Leave that also ends when the number of requests in flight has
+// not fallen for pause. Call it after Park. A busy server then finishes its work, and a stuck request
+// delays it by no more than pause.
+func (s *Server) Progressing(ctx context.Context, pause time.Duration) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	go func() {
+		defer cancel()
+		fewest, since := math.MaxInt, time.Now()
+		for tick := time.Tick(pause / 40); time.Since(since) < pause; {
+			if left := s.conns.inFlight(time.Now()); left < fewest {
+				fewest, since = left, time.Now()
+			}
+			select {
+			case <-tick:
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return ctx, cancel
 }
 
 // end is all of Shutdown behind the parking, which ended with err.

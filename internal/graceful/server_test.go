@@ -3,11 +3,13 @@ package graceful
 import (
 	"context"
 	"errors"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/theseusd/theseus/internal/graceful/gracefultest"
@@ -169,11 +171,13 @@ func TestWhoDripsCannotHoldUpADrain(t *testing.T) {
 		{"drips a handshake", connection{lastRead: long, began: came.Add(1), reading: true}, partialLimit + 1, 0},
 		{"drips a second header", connection{state: http.StateIdle, since: came, lastRead: long, began: came.Add(1), reading: true}, partialLimit + 1, 0},
 		{"waits for an answer", connection{state: http.StateActive, since: came, reading: true}, time.Hour, 1},
-		{"is sending a body", connection{state: http.StateActive, since: came, owes: true}, partialLimit - 1, 1},
-		{"drips a body", connection{state: http.StateActive, since: came, owes: true}, partialLimit, 0},
+		{"is sending a body", connection{state: http.StateActive, since: came, owes: true, reading: true}, partialLimit - 1, 1},
+		{"drips a body", connection{state: http.StateActive, since: came, owes: true, reading: true}, partialLimit, 0},
+		{"has a body that the handler has yet to read", connection{state: http.StateActive, since: came, owes: true}, time.Hour, 1},
+		{"has logged in, and the handler has yet to read", connection{state: http.StateActive, since: came, owes: true, loggedIn: true}, time.Hour, 1},
 		{"takes no answer", connection{state: http.StateActive, since: came, writing: came}, partialLimit, 0},
-		{"has logged in, and is sending a body", connection{state: http.StateActive, since: came.Add(-time.Hour), owes: true, loggedIn: true}, knownLimit - 1, 1},
-		{"has logged in, and drips a body", connection{state: http.StateActive, since: came, owes: true, loggedIn: true}, knownLimit, 0},
+		{"has logged in, and is sending a body", connection{state: http.StateActive, since: came.Add(-time.Hour), owes: true, reading: true, loggedIn: true}, knownLimit - 1, 1},
+		{"has logged in, and drips a body", connection{state: http.StateActive, since: came, owes: true, reading: true, loggedIn: true}, knownLimit, 0},
 		{"has logged in, and drips a second header", connection{state: http.StateIdle, since: came, lastRead: long, began: came.Add(1), reading: true, loggedIn: true}, partialLimit + 1, 0},
 		{"has logged in, and waits for an answer", connection{state: http.StateActive, since: came, reading: true, loggedIn: true}, time.Hour, 1},
 		{"has logged in, and takes no answer", connection{state: http.StateActive, since: came, writing: came, loggedIn: true}, time.Hour, 1},
@@ -198,9 +202,9 @@ func TestClientsWithoutALoginShareTheTimeOfAServerThatLeaves(t *testing.T) {
 	later := parked.Add(partialLimit / 2)
 	for _, c := range []connection{
 		{accepted: later, lastRead: later.Add(1), began: later, reading: true},
-		{state: http.StateActive, since: later, owes: true},
-		{state: http.StateActive, since: later},                                    // it came whole, and is being answered
-		{state: http.StateActive, since: parked.Add(partialLimit - 1), owes: true}, // it began just now
+		{state: http.StateActive, since: later, owes: true, reading: true},
+		{state: http.StateActive, since: later},                                                   // it came whole, and is being answered
+		{state: http.StateActive, since: parked.Add(partialLimit - 1), owes: true, reading: true}, // it began just now
 	} {
 		c.conns = g
 		g.all[&c] = true
@@ -297,4 +301,48 @@ func TestHTTP2IsNotSpoken(t *testing.T) {
 	if got := s.MustDial(t).ConnectionState().NegotiatedProtocol; got != "http/1.1" {
 		t.Errorf("negotiated %q", got)
 	}
+}
+
+func TestDrain_HandshakeWaitedForItsTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := unlimited()
+		g.turns.free = 0
+		client, server := net.Pipe()
+		defer client.Close()
+		c := g.add(server)
+		go io.Copy(io.Discard, c)
+		time.Sleep(time.Millisecond)
+		if _, err := client.Write([]byte("hello")); err != nil {
+			t.Fatal(err)
+		}
+		g.setParked(time.Now())
+		time.Sleep(2 * partialLimit)
+		g.turns.end()
+		synctest.Wait()
+		if g.inFlight(time.Now()) != 1 {
+			t.Error("the client has no time left, although only the server has taken any")
+		}
+		if g.inFlight(time.Now().Add(partialLimit)) != 0 {
+			t.Error("the client is waited for beyond its own time")
+		}
+	})
+}
+
+func TestProgressing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const pause = 2 * time.Second
+		s, began := &Server{conns: unlimited()}, time.Now()
+		for _, takes := range []time.Duration{time.Second, 2500 * time.Millisecond, 4 * time.Second, time.Hour} {
+			_, server := net.Pipe()
+			c := s.conns.add(server)
+			c.state = http.StateActive
+			defer time.AfterFunc(takes, func() { c.Close() }).Stop()
+		}
+		ctx, cancel := s.Progressing(t.Context(), pause)
+		defer cancel()
+		<-ctx.Done()
+		if took, want := time.Since(began), 4*time.Second+pause; took < want || took > want+pause/10 {
+			t.Errorf("gave up after %s, want %s", took, want)
+		}
+	})
 }
