@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
@@ -27,32 +28,59 @@ type rolled struct {
 }
 
 // rollout is a whole rolling upgrade without probation, under a writer on every
-// member, beside the same writers when nothing happens.
+// member, beside the same writers when nothing happens. The old code runs an upgrade, so the
+// last release is measured in an upgrade to itself.
 func rollout(ctx context.Context, b *bench) error {
-	var runs []rolled
+	released, err := b.ofLastRelease(ctx)
+	if err != nil {
+		return err
+	}
+	var runs, before []rolled
 	for range rollRounds {
 		r, err := b.rollOnce(ctx, members, func(context.Context, *lab.Cluster) {})
-		if err != nil {
+		old, errOld := released.rollOnce(ctx, members, func(context.Context, *lab.Cluster) {})
+		if err := errors.Join(err, errOld); err != nil {
 			return err
 		}
-		runs = append(runs, r)
+		runs, before = append(runs, r), append(before, old)
 	}
+	whole := func(r rolled) float64 { return millis(r.whole) }
+	own := func(r rolled) float64 { return millis(r.own) }
+	alone := func(r rolled) float64 { return millis(r.alone) }
 	requests, failed := 0, 0
 	for _, r := range runs {
 		requests, failed = requests+r.requests, failed+r.failed
 	}
 	t := table{title: fmt.Sprintf("rolling upgrade of three members, probation 0, one writer each, medians of %d", rollRounds)}
-	t.aim("from the first claim to the last done", "%.0f ms", median(runs, func(r rolled) float64 { return millis(r.whole) }), 1000)
+	t.add("from the first claim to the last done", "%.0f ms", median(runs, whole))
+	t.add(fmt.Sprintf("  the same with %.7s", lastRelease.Commit), "%.0f ms", median(before, whole))
+	t.aim("  times that", "%.2f", median(runs, whole)/median(before, whole), 0.5)
 	for i := range members {
 		t.aim(fmt.Sprintf("n%d out of service", i+1), "%.0f ms", median(runs, func(r rolled) float64 { return millis(r.out[i]) }), 1000)
 	}
 	t.aim("longest write stall, the cluster", "%.0f ms", median(runs, func(r rolled) float64 { return millis(r.stall) }), 20)
 	t.add("  the same without a rollout", "%.0f ms", median(runs, func(r rolled) float64 { return millis(r.calm) }))
-	t.aim("longest write stall, the worst member", "%.0f ms", median(runs, func(r rolled) float64 { return millis(r.own) }), 50)
-	t.add("  the same without a rollout", "%.0f ms", median(runs, func(r rolled) float64 { return millis(r.alone) }))
+	t.add("longest wait of a client of a member that restarts", "%.0f ms", median(runs, own))
+	t.add(fmt.Sprintf("  the same with %.7s", lastRelease.Commit), "%.0f ms", median(before, own))
+	t.add("  the same without a rollout", "%.0f ms", median(runs, alone))
+	t.aim("  times that", "%.1f", median(runs, own)/median(runs, alone), 2)
 	t.aim(fmt.Sprintf("writes that failed, of %d", requests), "%.0f", float64(failed), 0)
 	t.print(b)
 	return nil
+}
+
+// ofLastRelease returns a bench whose binaries and package are both built from the last release.
+func (b *bench) ofLastRelease(ctx context.Context) (released *bench, err error) {
+	released = &bench{Writer: b.Writer, builder: b.builder, dir: b.dir}
+	if released.old, err = b.released(ctx); err != nil {
+		return nil, err
+	}
+	next, err := b.builder.Binaries(ctx, lab.Build{Version: "1.1.0", Commit: lastRelease.Commit})
+	if err != nil {
+		return nil, err
+	}
+	released.archive, err = b.builder.Package(ctx, filepath.Join(released.old, "theseus"), "1.1.0", next, "")
+	return released, err
 }
 
 // rollOnce upgrades a cluster of its own, beside whoever beset sends there until the end.
