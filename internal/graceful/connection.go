@@ -31,9 +31,10 @@ type connection struct {
 	accepted time.Time
 	lastRead time.Time // of a byte
 	state    http.ConnState
-	since    time.Time // of the state
-	loggedIn bool      // whoever sends is known
-	brisk    bool      // it did not rest before the request that is on it
+	since    time.Time     // of the state
+	loggedIn bool          // whoever sends is known
+	opening  time.Duration // how long the server waited for its handshake and first header
+	brisk    bool          // it did not rest before the request that is on it
 
 	reading bool
 	began   time.Time // the first byte since then, plus the time that the server has taken; zero: there was none
@@ -148,7 +149,7 @@ func (c *connection) stalled(now time.Time) bool {
 	case c.loggedIn:
 		return c.overdue(now)
 	case !c.writing.IsZero():
-		return now.Sub(c.writing) >= partialLimit+c.conns.grace
+		return now.Sub(c.writing) >= partialLimit+c.conns.slack()
 	case c.state == http.StateActive:
 		return c.owes && c.reading && c.conns.late(c.since, now)
 	}
@@ -167,7 +168,7 @@ func (c *connection) overdue(now time.Time) bool {
 	case c.state == http.StateActive:
 		return c.owes && c.reading && had(c.since, knownLimit)
 	}
-	return c.reading && !c.began.IsZero() && had(c.began, partialLimit+c.conns.grace)
+	return c.reading && !c.began.IsZero() && had(c.began, partialLimit+c.conns.slack())
 }
 
 // senderKey is the connection that a request came on.
@@ -195,8 +196,16 @@ func LoggedIn(ctx context.Context) {
 	if c, _ := ctx.Value(senderKey{}).(*connection); c != nil {
 		c.conns.mu.Lock()
 		defer c.conns.mu.Unlock()
-		c.loggedIn = true
+		c.logIn()
 	}
+}
+
+// logIn marks c as known. During a drain its pace also shows how slow real clients are. Held: conns.mu.
+func (c *connection) logIn() {
+	if !c.loggedIn && !c.conns.lame.IsZero() {
+		c.conns.slowest = max(c.conns.slowest, c.opening)
+	}
+	c.loggedIn = true
 }
 
 // follow returns r with a body that has c know when all of it has come. http.Server looks at

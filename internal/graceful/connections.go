@@ -24,13 +24,18 @@ type connections struct {
 	refused *tally // connections that were closed because there were too many
 	turns   *turns
 
-	mu     sync.Mutex // held for what follows, and for the states of each
-	all    map[*connection]bool
-	lame   time.Time     // since when clients are asked to come back; zero: they are not
-	parked time.Time     // since when nothing is accepted any more; zero: it is
-	soon   bool          // the drain begins soon
-	grace  time.Duration // added to partialLimit and busyWithin, see Server.Tolerate
+	mu      sync.Mutex // held for what follows, and for the states of each
+	all     map[*connection]bool
+	lame    time.Time     // since when clients are asked to come back; zero: they are not
+	parked  time.Time     // since when nothing is accepted any more; zero: it is
+	soon    bool          // the drain begins soon
+	grace   time.Duration // added to partialLimit and busyWithin, see Server.Tolerate
+	slowest time.Duration // the longest opening of a connection that has logged in during this drain
 }
+
+// slack is added to the time that a client is given. A crowd that reconnects at once may take seconds
+// for its handshakes. Only clients with a login count, so that strangers cannot prolong a drain. Held: mu.
+func (s *connections) slack() time.Duration { return s.grace + 4*s.slowest }
 
 func newConnections(l limits, refused *tally) *connections {
 	return &connections{limits: l, refused: refused, turns: newTurns(), all: map[*connection]bool{}}
@@ -91,6 +96,9 @@ func (s *connections) follow(outer net.Conn, state http.ConnState) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
+	if c.state == http.StateNew && !c.began.IsZero() {
+		c.opening = c.paused.Sub(c.began)
+	}
 	c.brisk = c.state == http.StateIdle && now.Sub(c.since) < briskWithin
 	c.state, c.since, c.began, c.owes = state, now, time.Time{}, false
 }
@@ -99,7 +107,7 @@ func (s *connections) setLame(since time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.lame.IsZero() || since.IsZero() {
-		s.lame = since
+		s.lame, s.slowest = since, 0
 	}
 }
 
@@ -116,7 +124,7 @@ func (s *connections) setParked(since time.Time) {
 // one since the server was parked, but for what has begun just now: that may be here already.
 // Held: mu.
 func (s *connections) late(began, now time.Time) bool {
-	took := now.Sub(began) - s.grace
+	took := now.Sub(began) - s.slack()
 	return took >= partialLimit || took >= partialLimit/4 && !s.parked.IsZero() && now.Sub(s.parked) >= partialLimit
 }
 
@@ -146,7 +154,7 @@ func (s *connections) unaware(now time.Time) int {
 		case http.StateActive:
 			return true
 		case http.StateIdle:
-			return c.receiving() || now.Sub(c.since) < busyWithin+s.grace
+			return c.receiving() || now.Sub(c.since) < busyWithin+s.slack()
 		}
 		return false
 	})

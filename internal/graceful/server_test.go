@@ -2,6 +2,7 @@ package graceful
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"io"
 	"log/slog"
@@ -345,4 +346,37 @@ func TestProgressing(t *testing.T) {
 			t.Errorf("gave up after %s, want %s", took, want)
 		}
 	})
+}
+
+func TestDrain_SlowCrowd(t *testing.T) {
+	const lag = 600 * time.Millisecond
+	for loggedIn, want := range map[bool]int{true: 1, false: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			g := unlimited()
+			g.setLame(time.Now())
+			open := func() (net.Conn, *connection) {
+				client, server := net.Pipe()
+				t.Cleanup(func() { client.Close() })
+				c := g.add(server)
+				go io.Copy(io.Discard, c)
+				time.Sleep(time.Millisecond)
+				io.WriteString(client, "hello")
+				return client, c
+			}
+			client, first := open()
+			open() // this client is slower still
+			time.Sleep(lag)
+			io.WriteString(client, "request")
+			synctest.Wait()
+			outer := tls.Server(first, nil)
+			g.follow(outer, http.StateActive)
+			if loggedIn {
+				LoggedIn(withSender(t.Context(), outer))
+			}
+			first.Close()
+			if got := g.inFlight(time.Now().Add(partialLimit)); got != want {
+				t.Errorf("a slow client has logged in: %t; %d connections are waited for, want %d", loggedIn, got, want)
+			}
+		})
+	}
 }
