@@ -25,6 +25,7 @@ type plan struct {
 	every   time.Duration // 0: nobody now
 	report  time.Duration // between two reports
 	leaving string        // id of one of the members that is about to be out, which is probed closely
+	ownTurn bool          // the turn is this member's
 	members []model.Member
 }
 
@@ -49,6 +50,7 @@ func planOf(p ledger.Picture, self string, open bool) plan {
 		return made
 	}
 	turn := rollout.TurnOf(up)
+	made.ownTurn = turn != nil && turn.ID == self
 	for _, id := range next(up, self) {
 		if turn != nil && turn.ID == id && turn.Step == model.StepLeaving {
 			made.leaving = id

@@ -135,6 +135,10 @@ func (p *Prober) round(ctx context.Context, running *sync.WaitGroup) (tick time.
 		if t == nil {
 			t = &target{}
 			p.targets[m.ID] = t
+			if plan.ownTurn { // it has just restarted: the probes' handshakes would delay its waiting clients
+				t.serves.due = now.Add(plan.every)
+				t.does.due = t.serves.due
+			}
 		}
 		for l, ask := range map[*lane]question{&t.serves: p.served, &t.does: p.done} {
 			if l.probing || now.Before(l.due) {

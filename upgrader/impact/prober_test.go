@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -347,5 +348,21 @@ func TestAMemberThatIsDownIsAskedLessOften(t *testing.T) {
 				t.Errorf("asked %d times in 10 seconds", asked)
 			}
 		})
+	})
+}
+
+func TestProber_SkipsFirstRoundAfterRestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var connects atomic.Int64
+		p := New(Config{Self: sample.Members()["n1"], Cluster: &others{}, Capabilities: func() string { return "" }, Log: slog.New(slog.DiscardHandler),
+			Connect: func(context.Context, model.Member) error { connects.Add(1); return nil }})
+		p.Heed(picture(sample.Turn(sample.Rollout(), "n1", model.StepLeaving)), true)
+		go p.Run(t.Context())
+		pass(often / 2)
+		early := connects.Load()
+		pass(often)
+		if later := connects.Load(); early != 0 || later != probers {
+			t.Errorf("%d probes at the start and %d one round later, want 0 and %d", early, later, probers)
+		}
 	})
 }
