@@ -54,6 +54,7 @@ const (
 	inheritAPI  = "api"
 	inheritRaft = "raft"
 	inheritLock = "lock"
+	inheritExe  = "exe"   // the executable of the image before
 	inheritLeft = "left-" // and a number: a connection that nothing was read from
 )
 
@@ -115,7 +116,7 @@ func (d *daemon) open(ctx context.Context) error {
 		}
 	}
 	for _, step := range []func(context.Context) error{
-		d.openListeners, d.saveLog, d.setAside, d.resync, d.skipEntry, d.openTraces, d.openInside, d.entitle, d.openCluster, d.claim, d.openUpgrader, d.openJobs,
+		d.openListeners, d.saveLog, d.setAside, d.resync, d.skipEntry, d.openTraces, d.openInside, d.succeed, d.entitle, d.openCluster, d.claim, d.openUpgrader, d.openJobs,
 	} {
 		if err := step(ctx); err != nil {
 			return err
@@ -207,6 +208,16 @@ func (d *daemon) openBinary() (err error) {
 		d.own.CLI = binary.NewCLI(d.conf.CLIPath)
 	}
 	return nil
+}
+
+// succeed tells the executable's manager which file ran before the exec, if that was passed on.
+func (d *daemon) succeed(context.Context) error {
+	before := d.inherited.File(inheritExe)
+	if before == nil {
+		return nil
+	}
+	d.own.Succeeds(before)
+	return before.Close()
 }
 
 func (d *daemon) openAPI() (err error) {

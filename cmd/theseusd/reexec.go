@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/cmd/theseusd/config"
 	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/upgrader/binary/digest"
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
 
@@ -111,6 +112,10 @@ func (d *daemon) exec(leader string) error {
 		inheritAPI:  d.apiListener.(syscall.Conn),
 		inheritRaft: d.raftListener.(syscall.Conn),
 		inheritLock: d.lockFile,
+	}
+	if exe, err := os.Open(digest.Self); err == nil { // without it the next image hashes the kept file
+		defer exe.Close()
+		files[inheritExe] = exe
 	}
 	for i, c := range d.left[:min(len(d.left), leftLimit)] {
 		files[inheritLeft+strconv.Itoa(i)] = c.(syscall.Conn)

@@ -62,6 +62,23 @@ func Arrived() (*Own, error) {
 	return o, nil
 }
 
+// Succeeds is given the executable that this process ran before its exec. If the open attempt has
+// replaced that file and kept it unwritten, Kept need not hash it while the other members wait.
+func (o *Own) Succeeds(before *os.File) {
+	a, open, err := o.Records().Attempt()
+	if err != nil || !open || o.Image != a.NewImage {
+		return
+	}
+	id, err := digest.Identify(int(before.Fd()))
+	if err != nil || id.Inode == a.Next.Inode { // the new binary has restarted itself
+		return
+	}
+	old := digest.FileID{Inode: id.Inode, Size: id.Size, Changed: a.Next.Changed} // it ran when the next one was hashed
+	if unwritten, err := old.Holds(int(before.Fd())); err == nil && unwritten && runs(a.Next) {
+		o.seen.Learn(id, a.OldImage)
+	}
+}
+
 // runs reports whether this process runs the file that had this id before it was renamed.
 func runs(next digest.FileID) bool {
 	f, err := os.Open(digest.Self)

@@ -38,6 +38,11 @@ func (c *Cache) OfFile(f *os.File) (string, error) {
 	return c.of(id, func() (string, error) { return OfFile(f) })
 }
 
+// Learn records the image of a file that need not be read, because it is known otherwise.
+func (c *Cache) Learn(id FileID, image string) {
+	c.of(id, func() (string, error) { return image, nil })
+}
+
 func (c *Cache) of(id FileID, hash func() (string, error)) (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock() // who wants the same file waits, and need not read it
