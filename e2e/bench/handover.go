@@ -15,7 +15,7 @@ const (
 	longWait        = time.Second
 )
 
-var handovers = flag.Uint("handovers", 300, "number of hand-overs in the measure handover")
+var handovers = flag.Uint("handovers", 200, "number of hand-overs in the measure handover")
 
 // handover passes leadership from member to member under clients that write at full speed.
 func handover(ctx context.Context, b *bench) error {
