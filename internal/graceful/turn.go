@@ -11,12 +11,22 @@ import (
 // turns let so many new connections at once have their handshakes calculated. A crowd that
 // comes back when a server begins would have everything else in the process wait behind it,
 // at each of its steps. Who came last is next: in a crowd that never ends its handshakes
-// nobody else would have a turn soon, and who has begun one ends it.
+// nobody else would have a turn soon, and who has begun one ends it. So that a crowd which keeps
+// reconnecting starves nobody, every second turn goes to the first waiter once it is overdue.
 type turns struct {
 	mu      sync.Mutex // held for what follows
 	free    int
-	waiting []chan struct{}
+	waiting []waiter
+	oldest  bool // the last turn went to an overdue waiter
 }
+
+type waiter struct {
+	given chan struct{}
+	since time.Time
+}
+
+// overdueAfter is how long a connection may be passed over for later ones.
+const overdueAfter = time.Second
 
 // newTurns leaves half of the processors to the rest.
 func newTurns() *turns { return &turns{free: max(1, runtime.GOMAXPROCS(0)/2)} }
@@ -30,18 +40,18 @@ func (t *turns) take(gone <-chan struct{}) bool {
 		t.mu.Unlock()
 		return true
 	}
-	given := make(chan struct{})
-	t.waiting = append(t.waiting, given)
+	w := waiter{make(chan struct{}), time.Now()}
+	t.waiting = append(t.waiting, w)
 	t.mu.Unlock()
 	select {
-	case <-given:
+	case <-w.given:
 		return true
 	case <-gone:
 	case <-time.After(headerLimit):
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	at := slices.Index(t.waiting, given)
+	at := slices.Index(t.waiting, w)
 	if at < 0 {
 		return true // it was given just now
 	}
@@ -52,13 +62,16 @@ func (t *turns) take(gone <-chan struct{}) bool {
 func (t *turns) end() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	last := len(t.waiting) - 1
-	if last < 0 {
+	next := len(t.waiting) - 1
+	if next < 0 {
 		t.free++
 		return
 	}
-	close(t.waiting[last])
-	t.waiting = t.waiting[:last]
+	if t.oldest = !t.oldest && time.Since(t.waiting[0].since) >= overdueAfter; t.oldest {
+		next = 0
+	}
+	close(t.waiting[next].given)
+	t.waiting = slices.Delete(t.waiting, next, next+1)
 }
 
 // takeTurn is called when bytes of a new connection have come. Its goroutine calculates until

@@ -46,27 +46,28 @@ func TestACrowdOfHandshakesLeavesProcessorsToTheRest(t *testing.T) {
 	}
 }
 
-// Behind a crowd whoever is no part of it would wait the longest.
-func TestWhoCameLastHasTheNextTurn(t *testing.T) {
-	turns := &turns{}
-	var order []int // a turn protects it
-	var done sync.WaitGroup
-	for i := range 3 {
-		done.Go(func() {
-			turns.take(nil)
-			order = append(order, i)
+// Behind a crowd a newcomer would wait the longest, and behind newcomers the first would starve.
+func TestTurns_Order(t *testing.T) {
+	for waited, want := range map[time.Duration][]int{0: {3, 2, 1, 0}, overdueAfter: {0, 3, 1, 2}} {
+		synctest.Test(t, func(t *testing.T) {
+			turns := &turns{}
+			var order []int // a turn protects it
+			var done sync.WaitGroup
+			for i := range want {
+				done.Go(func() {
+					turns.take(nil)
+					order = append(order, i)
+					turns.end()
+				})
+				synctest.Wait()
+			}
+			time.Sleep(waited)
 			turns.end()
+			done.Wait()
+			if !slices.Equal(order, want) {
+				t.Errorf("after %s the turns came in the order %v, want %v", waited, order, want)
+			}
 		})
-		for waiting := 0; waiting <= i; { // the limit is that of go test
-			turns.mu.Lock()
-			waiting = len(turns.waiting)
-			turns.mu.Unlock()
-		}
-	}
-	turns.end()
-	done.Wait()
-	if !slices.Equal(order, []int{2, 1, 0}) {
-		t.Errorf("their turns came in the order %v", order)
 	}
 }
 
