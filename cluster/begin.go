@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/cluster/recovery"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/boltfile"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -175,7 +176,7 @@ func (c Config) known(peers []join.Peer) pki.Known {
 			ca = record.CAKey != nil || errors.Is(err, fsm.ErrNotFound) && !joinsByKeys
 			return nil // keys stay usable even if the cluster record is unreadable
 		})
-		if err != nil {
+		if err != nil && !errors.Is(err, boltfile.ErrClosed) { // a handshake may outlast the store at a restart
 			c.Log.Error("could not look for the key of a member", "id", id, "error", err)
 		}
 		return key, ca

@@ -196,7 +196,7 @@ func TestSupportBundle_NoSecretsAndNoLeader(t *testing.T) {
 			reverted = n.Name
 		}
 	}
-	if exposed := secrets.foundIn(c.Named(reverted).LogTail(1 << 20)); len(exposed) < 15 {
+	if exposed := secrets.foundIn(c.Named(reverted).LogTail(1 << 20)); len(exposed) < 6 { // the labelled ones are masked at once
 		t.Fatalf("the hook has put only these secrets into the log: %q", exposed)
 	}
 

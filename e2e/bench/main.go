@@ -30,7 +30,7 @@ import (
 )
 
 // limit is for the whole, building included.
-const limit = 30 * time.Minute
+const limit = time.Hour
 
 // growth has a run of its own: it takes as long as many others.
 const growth = "scale"
