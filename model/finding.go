@@ -1,6 +1,9 @@
 package model
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Severity determines whether a finding refuses a start.
 type Severity string
@@ -38,6 +41,8 @@ func (f Finding) String() string {
 	}
 	text.WriteString(f.What)
 	switch {
+	case f.Measured != "" && f.Limit != "" && slices.Contains([]string{FindingVersion, FindingImage, FindingRecord, FindingCapabilities}, f.Name):
+		text.WriteString(" (" + f.Measured + ", expected " + f.Limit + ")")
 	case f.Measured != "" && f.Limit != "":
 		text.WriteString(" (" + f.Measured + ", the limit is " + f.Limit + ")")
 	case f.Measured != "":

@@ -188,11 +188,11 @@ func TestVerifyNamesWhatIsWrong(t *testing.T) {
 		}, []string{"answers name-of-n2: is not healthy: no disk"}},
 		"it says another image than it reported": {func(c *fleet) {
 			c.says("n2", verify.Standing{Health: peer.Health{Image: "sha256:other"}, Version: "1.0.0"})
-		}, []string{"record name-of-n2: its version is not recorded (1.0.0 sha256:other, the limit is 1.0.0 sha256:new)"}},
+		}, []string{"record name-of-n2: its version is not recorded (1.0.0 sha256:other, expected 1.0.0 sha256:new)"}},
 		"it runs an older version": {func(c *fleet) {
 			c.says("n2", verify.Standing{Health: peer.Health{Image: "sha256:new"}, Version: "0.9.0"})
 			c.runs("n2", "0.9.0", "sha256:new")
-		}, []string{"version name-of-n2: runs a different version than the cluster (0.9.0, the limit is 1.0.0)"}},
+		}, []string{"version name-of-n2: runs a different version than the cluster (0.9.0, expected 1.0.0)"}},
 		"it runs a newer version that no upgrade brought": {func(c *fleet) {
 			c.says("n2", verify.Standing{Health: peer.Health{Image: "sha256:new"}, Version: "1.2.0"})
 			c.runs("n2", "1.2.0", "sha256:new")
