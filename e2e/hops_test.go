@@ -98,7 +98,7 @@ func (h *hopper) fourHops(t *testing.T) {
 
 	h.publish(t, 0)
 	out := h.exits(t, 0, h.to(4, "--format", "json", "--throttle", "5"), "4. "+v[3]+" -> "+v[4], "verified "+h.name+"-"+v[4],
-		"hop 1 of 4", "--throttle does not apply", "verified the cluster on "+v[1], "hop 2 of 4", "hop 3 of 4", "hop 4 of 4", "verified the cluster on "+v[4])
+		"verified the cluster before the first hop", "hop 1 of 4", "--throttle does not apply", "verified the cluster on "+v[1], "hop 2 of 4", "hop 3 of 4", "hop 4 of 4", "verified the cluster on "+v[4])
 	var last struct{ Params lab.Status }
 	if check(t, json.Unmarshal([]byte(out), &last)); last.Params.To != v[4] || last.Params.From != v[3] {
 		t.Errorf("stdout is not the state of the last hop: %s", out)
@@ -112,6 +112,18 @@ func (h *hopper) fourHops(t *testing.T) {
 func TestHops_Service(t *testing.T) {
 	t.Parallel()
 	kvHopper(t, single).fourHops(t)
+}
+
+// A held last hop is completed by the same command without --hold.
+func TestHops_HeldLastHop(t *testing.T) {
+	t.Parallel()
+	h := kvHopper(t, single)
+	h.publish(t, 0)
+	to := []string{"--to", h.versions[1], "--service", h.name, "--yes", "--probation", "0s"}
+	for range 2 {
+		h.exits(t, 0, append(to, "--hold"), "not completed")
+	}
+	h.exits(t, 0, to, "--hold keeps it held", "completed "+h.versions[1]+": it cannot be rolled back")
 }
 
 // A released CLI reads an index of Theseus packages, and refuses one that also lists a service.

@@ -67,7 +67,7 @@ func TestHops_KilledThenBadHop(t *testing.T) {
 		check(t, leader.Start())
 		endsAs(t, statusWhen(t, h.c, m, "the end of the second hop", func(s lab.Status) bool { return s.Completed || s.Status == "failed" }), model.OutcomeCompleted)
 
-		h.exits(t, 7, args, "in 2 hops", "verified the cluster on "+v[2], "stopped in hop 1 of 2")
+		h.exits(t, 7, args, "in 2 hops", "verified the cluster before the first hop", "stopped in hop 1 of 2", "--force")
 		h.runs(v[2])
 		h.exits(t, 6, args, "(failed; it is continued)", "--force")
 

@@ -18,6 +18,7 @@ import (
 type Position struct {
 	Theseus  string              // the cluster version
 	Services map[string][]string // by adopted service, the version on each of its hosts
+	Hosts    map[string][]string // the names of those hosts, in the same order; nil after an upgrade
 }
 
 // Hop is one upgrade.
@@ -68,7 +69,7 @@ func (p Position) After(it catalog.Item) Position {
 		p.Theseus = it.Version
 		return p
 	}
-	p.Services = maps.Clone(p.Services)
+	p.Services, p.Hosts = maps.Clone(p.Services), nil
 	for _, s := range p.adopted(it) {
 		p.Services[s.Name] = []string{s.Version}
 	}
@@ -114,6 +115,19 @@ func (p Position) Refusal(it catalog.Item) string {
 		}
 	}
 	return ""
+}
+
+// RaisesLimit returns why a value of max-unavailable is above the limit of every service of an item, or "".
+func (p Position) RaisesLimit(it catalog.Item, value string) (why string) {
+	for _, s := range p.adopted(it) {
+		hosts := len(p.Services[s.Name])
+		allowed := manifest.Unavailable(s.MaxUnavailable, hosts)
+		if manifest.Unavailable(value, hosts) <= allowed {
+			return ""
+		}
+		why = fmt.Sprintf("the manifest of %s %s allows %d of %s to be down", s.Name, s.Version, allowed, model.Counted(hosts, "host"))
+	}
+	return why
 }
 
 // ErrArrived is in the error of Plan if the target runs already.
@@ -196,6 +210,8 @@ func noPath(p Position, steps []catalog.Item, reached []bool) error {
 	target, at := steps[0], p
 	if last := slices.Index(reached, true); last >= 0 {
 		at = p.After(steps[last])
+	} else if err := leftBehind(p, steps); err != nil {
+		return err
 	}
 	next := target
 	for _, it := range steps {

@@ -20,7 +20,8 @@ func db(version, from string) catalog.Item {
 }
 
 func hosts(versions ...string) Position {
-	return Position{Theseus: "3.0.5", Services: map[string][]string{"db": versions}}
+	names := []string{"n1", "n2", "n3"}[:len(versions)]
+	return Position{Theseus: "3.0.5", Services: map[string][]string{"db": versions}, Hosts: map[string][]string{"db": names}}
 }
 
 func TestPlan(t *testing.T) {
@@ -72,5 +73,15 @@ func TestHop_PointOfNoReturn(t *testing.T) {
 	}
 	if got := hosts("3.1.3").Hop(db("3.2.2", "3.1.x")).OneWay; len(got) != 1 || !strings.Contains(got[0], "its last host") {
 		t.Errorf("another line: %q", got)
+	}
+}
+
+func TestPlan_HostLeftBehind(t *testing.T) {
+	items := []catalog.Item{db("1.7.0", "1.6.x"), db("1.6.1", "1.5.x"), db("1.5.0", "1.4.x")}
+	_, _, err := Plan(hosts("1.7.0", "1.5.0", "1.7.0"), items[0], items)
+	for _, want := range []string{"for n2 (1.5.0): db: 1.7.0 may only follow", "has 1.6.1", "on n1 (1.7.0), n3 (1.7.0)", "theseus service release db"} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
 	}
 }

@@ -18,6 +18,8 @@ type Service struct {
 	From     string             `yaml:"from,omitempty" json:"from,omitempty"`         // as in the manifest
 	Rollback model.RollbackRule `yaml:"rollback,omitempty" json:"rollback,omitempty"` // as in the manifest
 	Backup   bool               `yaml:"backup,omitempty" json:"backup,omitempty"`     // the manifest has a backup command
+
+	MaxUnavailable string `yaml:"max-unavailable,omitempty" json:"max-unavailable,omitempty"` // as in the manifest
 }
 
 // OfServices reports whether the item is a package of services rather than of Theseus.
@@ -25,7 +27,7 @@ func (it Item) OfServices() bool { return len(it.Services) > 0 }
 
 func services(f staging.Facts) (all []Service) {
 	for _, b := range f.Services {
-		all = append(all, Service{Name: b.Name, Version: b.Version, From: b.From, Rollback: b.Rollback,
+		all = append(all, Service{Name: b.Name, Version: b.Version, From: b.From, Rollback: b.Rollback, MaxUnavailable: b.MaxUnavailable,
 			Backup: slices.Contains(b.Commands, string(manifest.Backup))})
 	}
 	return all

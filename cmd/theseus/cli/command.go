@@ -58,6 +58,9 @@ func Usage(c *cobra.Command, err error) error {
 // UsageOf is a wrong usage of the command at path, whose help says more.
 func UsageOf(path string, err error) error { return &usageError{path, err} }
 
+// IsUsage reports whether err is a wrong usage.
+func IsUsage(err error) bool { return as[*usageError](err) }
+
 func (e *usageError) Error() string {
 	return fmt.Sprintf("%v (%s --help shows the usage)", e.err, e.path)
 }

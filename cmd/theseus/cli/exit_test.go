@@ -76,7 +76,7 @@ func TestErrorsReadAsThoseOfDigitalRebar(t *testing.T) {
 		{&model.Error{Type: "API_ERROR", Model: "profiles", Key: "x"}, "Error: API_ERROR: profiles/x\n"},
 		{&model.Problem{Messages: []string{"one"}}, "Error: one\n"},
 		{&model.Problem{Model: "system", Key: "upgrade", Messages: []string{"one", "two"}}, "Error: system/upgrade\n  one\n  two\n"},
-		{errors.Join(errors.New("one"), errors.New("two")), "Error: \n  one\n  two\n"},
+		{errors.Join(errors.New("one"), errors.New("two")), "Error: one\n  two\n"},
 		{errors.New("a\x1b[2Jb\rc"), "Error: a[2Jbc\n"},
 		{context.Canceled, "Error: interrupted\n"},
 	} {

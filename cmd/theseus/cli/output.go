@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -59,4 +60,13 @@ func (a *App) Show(c *cobra.Command, raw json.RawMessage, t table.Rows) error {
 		return err
 	}
 	return table.Write(a.Stdout, raw, format, a.Columns(), t)
+}
+
+// ShowChanged is Show for the result of a change, which has happened even if -o name finds nothing to print.
+func (a *App) ShowChanged(c *cobra.Command, raw json.RawMessage, t table.Rows) error {
+	err := a.Show(c, raw, t)
+	if errors.Is(err, table.ErrNoNames) {
+		return a.Tell(nil, "done; the result has no names for -o name to print")
+	}
+	return err
 }

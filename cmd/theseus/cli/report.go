@@ -15,14 +15,14 @@ import (
 )
 
 // Report writes err for a person, in the shape that Digital Rebar's client has:
-// one message on the line, several below it.
+// one message on the line, several below it. Without a subject the first message takes its place.
 func Report(w io.Writer, err error) {
 	if err == nil {
 		return
 	}
 	subject, messages := parts(err)
-	if len(messages) == 1 {
-		subject, messages = append(subject, messages[0]), nil
+	if len(messages) == 1 || len(messages) > 1 && len(subject) == 0 {
+		subject, messages = append(subject, messages[0]), messages[1:]
 	}
 	fmt.Fprintln(w, table.Printable("Error: "+strings.Join(subject, ": ")))
 	for _, m := range append(messages, advice(err)...) {
@@ -58,6 +58,17 @@ func about(kind, model, key string) []string {
 	}
 	return all
 }
+
+// Advise adds a remedy to err, which is printed below its message.
+func Advise(err error, remedy string) error { return &advisedError{err, remedy} }
+
+type advisedError struct {
+	error
+	remedy string
+}
+
+func (e *advisedError) Unwrap() error  { return e.error }
+func (e *advisedError) Advice() string { return e.remedy }
 
 // advice is what to do about errors that a server can't know the cure of.
 func advice(err error) []string {

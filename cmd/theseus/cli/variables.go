@@ -115,15 +115,19 @@ func setFrom(c *cobra.Command, f *pflag.Flag, name, text string) error {
 	return err
 }
 
-// ofEnvironment are the variables that c took flags from which text speaks of.
+// ofEnvironment returns the variables that set the flags which text names: as --flag, as its
+// first word, or as "option flag". Elsewhere a word such as "catalog" is prose.
 func ofEnvironment(c *cobra.Command, text string) (names []string) {
 	words := strings.FieldsFunc(text, func(r rune) bool { return r != '-' && r != '_' && !unicode.IsLetter(r) })
+	var flags []string
 	for i, w := range words {
-		words[i] = strings.TrimLeft(w, "-")
+		if i == 0 || strings.HasPrefix(w, "--") || words[i-1] == "option" {
+			flags = append(flags, strings.TrimLeft(w, "-"))
+		}
 	}
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		for _, name := range f.Annotations[fromVariable] {
-			if slices.Contains(words, f.Name) && !slices.Contains(words, name) {
+			if slices.Contains(flags, f.Name) && !slices.Contains(words, name) {
 				names = append(names, name)
 			}
 		}

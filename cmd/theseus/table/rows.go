@@ -119,13 +119,16 @@ func writeNames(w io.Writer, raw json.RawMessage) error {
 	return err
 }
 
+// ErrNoNames is the error of Names for an answer whose objects have no names.
+var ErrNoNames = errors.New("write names: there are none in this; use -o json or table")
+
 // Names are what the objects of an answer are called in commands: those of a list, of the
 // list in an object that has no name, or of the one object.
 func Names(raw json.RawMessage) (names []string, err error) {
 	for _, one := range listed(raw) {
 		name := nameOf(one)
 		if name == "" {
-			return nil, errors.New("write names: there are none in this; use -o json or table")
+			return nil, ErrNoNames
 		}
 		names = append(names, name)
 	}

@@ -14,11 +14,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-const (
-	// settleLimit is how long a verification is repeated, since a member may just be restarting.
-	settleLimit = 30 * time.Second
-	pollEvery   = 500 * time.Millisecond
-)
+const pollEvery = 500 * time.Millisecond
 
 // travel takes the hops in order, and stops at the first failure.
 func (j *journey) travel() (err error) {
@@ -27,9 +23,8 @@ func (j *journey) travel() (err error) {
 			err = errors.Join(err, j.app.Show(j.c, j.last.Raw, upgradeTable))
 		}
 	}()
-	// The previous hop may have completed after an earlier command ended, or failed its verification.
-	if u := j.record; u != nil && u.Completed && subject(*u) == j.hops[0].Item.Name {
-		if err := j.verify(u.To); err != nil {
+	if u := j.pending(); u == nil || u.Status == "staged" {
+		if err := j.verifyFirst(); err != nil {
 			return err
 		}
 	}
@@ -37,15 +32,31 @@ func (j *journey) travel() (err error) {
 		title := fmt.Sprintf("hop %d of %d: %s %s -> %s", i+1, len(j.hops), h.Item.Name, h.From, h.Item.Version)
 		j.write(title)
 		if err := j.take(h, i == len(j.hops)-1); err != nil {
-			j.write("stopped in " + title + "; the same command resumes")
+			j.write("stopped in " + title + nextStep(err))
 			return cli.UnlessWaited(j.c.Context(), err, "the current hop continues; the same command takes the remaining ones")
 		}
 	}
 	return nil
 }
 
-// take runs one hop from whatever state it is in. The last hop ends as a single upgrade does,
-// with its rollback still possible during the soak.
+// nextStep returns what to do after a hop ended with err, or "" if the error says so itself.
+func nextStep(err error) string {
+	var failed *upgradeFailed
+	switch {
+	case errors.As(err, &failed) && !failed.Stuck():
+		return "; repair the cause and repeat the command, with --force if the build failed; to replace the package, run `theseus system upgrade unstage` first"
+	case cli.IsUsage(err):
+		return "; correct the options, and the command continues with this hop"
+	case cli.Answered("", http.StatusConflict, http.StatusUnprocessableEntity)(err):
+		return "; the same command is refused until the cause below is removed"
+	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded), transient(err):
+		return "; the same command resumes"
+	}
+	return ""
+}
+
+// take runs one hop from whatever state it is in. A last hop that this command starts ends as a
+// single upgrade does, with its rollback still possible during the soak.
 func (j *journey) take(h hops.Hop, final bool) error {
 	api, told, err := j.begin(h)
 	if err != nil {
@@ -62,8 +73,11 @@ func (j *journey) take(h hops.Hop, final bool) error {
 	case !j.last.Over():
 		return model.Problemf(model.Conflict, "the upgrade to %s is paused: run `theseus system upgrade resume`, then repeat this command", h.Item.Version)
 	}
-	if err := j.verify(h.Item.Version); err != nil || final || j.last.Completed {
+	if err := j.verify(h.Item.Version); err != nil || j.last.Completed {
 		return err
+	}
+	if continued := j.files[h.Item.SHA256] == nil; final && !(continued && j.completesLast(j.last)) {
+		return nil
 	}
 	if err := j.complete(api); err != nil {
 		return err
@@ -120,6 +134,16 @@ func (j *journey) optionsFor(u client.Upgrade) client.RunOptions {
 // waitsForOperator reports whether the options leave the completion of a hop to the operator.
 func (j *journey) waitsForOperator() bool { return j.o.Hold || j.o.Mode == model.ModeBackground }
 
+// leavesSoaking reports whether a finished hop soaks, and the options do not cut that short.
+func (j *journey) leavesSoaking(u client.Upgrade) bool {
+	return u.Outcome == model.OutcomeSoaking && (j.o.Soak == nil || *j.o.Soak > 0)
+}
+
+// completesLast reports whether the command completes a finished last hop that an earlier one started.
+func (j *journey) completesLast(u client.Upgrade) bool {
+	return !j.waitsForOperator() && !j.leavesSoaking(u)
+}
+
 // complete waits for the end of a finished hop's soak. It completes the hop itself if an earlier
 // start held it, or if this command asks for no soak.
 func (j *journey) complete(api *client.Client) error {
@@ -137,7 +161,7 @@ func (j *journey) complete(api *client.Client) error {
 			return j.app.Tell(nil, "completed %s: it cannot be rolled back any more", u.To)
 		case u.Status != "finished" || u.RollBack != "": // it failed during the soak, or is being rolled back
 			return j.undoneInSoak(api)
-		case u.Outcome == model.OutcomeSoaking && (j.o.Soak == nil || *j.o.Soak > 0):
+		case j.leavesSoaking(u):
 			heard = time.Now()
 		case j.o.Hold, j.o.Mode == model.ModeBackground && checked(j.c, api):
 			return model.Problemf(model.Conflict, "the upgrade to %s waits for you: run `theseus system upgrade complete`, then repeat this command", u.To)
@@ -168,33 +192,6 @@ func (j *journey) undoneInSoak(api *client.Client) (err error) {
 		return &undone{j.last}
 	}
 	return &upgradeFailed{j.last}
-}
-
-// verify runs `theseus system upgrade verify`. Findings that --ignore accepts for a start pass.
-func (j *journey) verify(version string) error {
-	ctx := j.c.Context()
-	for until := time.Now().Add(settleLimit); ; {
-		var report model.VerifyReport
-		err := j.api.Verify(ctx, &report)
-		var problems []string
-		for _, f := range report.Findings {
-			if !slices.Contains(j.o.Ignore, f.Name) && (f.Name != model.FindingIssue || !slices.Contains(j.o.Ignore, "issues")) {
-				problems = append(problems, f.Name+": "+f.String())
-			}
-		}
-		switch late := time.Now().After(until); {
-		case err == nil && len(problems) == 0:
-			return j.app.Tell(nil, "verified the cluster on %s", version)
-		case err != nil && (late || !transient(err)):
-			return err
-		case late:
-			problems = append(problems, "the cluster failed its verification on "+version+": repair it and repeat this command; `theseus system upgrade status` shows whether a rollback is still possible")
-			return &model.Problem{Kind: model.Refused, Messages: problems}
-		}
-		if err := sleep(ctx, 4*pollEvery); err != nil {
-			return err
-		}
-	}
 }
 
 // transient reports whether a member did not answer, or had no leader.

@@ -19,6 +19,7 @@ import (
 
 // path is the remaining hops to a version. It is derived from the cluster and the catalog alone.
 type path struct {
+	from     hops.Position
 	hops     []hops.Hop
 	warnings []string
 	// record is the cluster's last upgrade, or nil. Unless it is completed, it is the first hop.
@@ -50,7 +51,7 @@ func position(ctx context.Context, api *client.Client, target catalog.Item) (hop
 	if !rolls(info) {
 		return hops.Position{}, model.Problemf(model.Refused, "%s does not stage packages, which an upgrade over several versions needs: upgrade it to one FILE at a time", api.Endpoint())
 	}
-	at := hops.Position{Theseus: info.ClusterVersion, Services: map[string][]string{}}
+	at := hops.Position{Theseus: info.ClusterVersion, Services: map[string][]string{}, Hosts: map[string][]string{}}
 	if !target.OfServices() {
 		return at, nil
 	}
@@ -62,6 +63,7 @@ func position(ctx context.Context, api *client.Client, target catalog.Item) (hop
 	for _, s := range services {
 		for _, host := range s.Members {
 			at.Services[s.Name] = append(at.Services[s.Name], host.Version)
+			at.Hosts[s.Name] = append(at.Hosts[s.Name], host.Name)
 		}
 	}
 	return at, err
@@ -80,6 +82,7 @@ func findPath(ctx context.Context, api *client.Client, target catalog.Item, item
 }
 
 func (p path) plan(at hops.Position, target catalog.Item, items []catalog.Item) (_ path, err error) {
+	p.from = at
 	u := p.pending()
 	if u == nil {
 		p.hops, p.warnings, err = hops.Plan(at, target, items)

@@ -11,6 +11,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/internal/helptext"
+	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -77,15 +78,30 @@ func runFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error) 
 // uploaded for them.
 func contradiction(o client.RunOptions) error {
 	for _, one := range []struct {
-		flag string
-		d    *time.Duration
-	}{{"deadline", o.Deadline}, {"probation", o.Probation}, {"soak", o.Soak}, {"await", o.Await}, {"stall", o.Stall}} {
-		if one.d != nil && *one.d < 0 {
+		flag  string
+		d     *time.Duration
+		least time.Duration
+	}{
+		{"deadline", o.Deadline, time.Second}, {"probation", o.Probation, 0}, {"soak", o.Soak, 0},
+		{"await", o.Await, 0}, {"stall", o.Stall, time.Second}, {"health-wait", o.HealthWait, time.Second},
+	} {
+		switch {
+		case one.d == nil:
+		case *one.d < 0:
 			return fmt.Errorf("--%s %s is below 0", one.flag, *one.d)
+		case *one.d < one.least || *one.d > 168*time.Hour:
+			return fmt.Errorf("--%s %s is not between %s and 168h", one.flag, *one.d, one.least)
 		}
+	}
+	if why := manifest.WrongUnavailable(o.MaxUnavailable); o.MaxUnavailable != "" && why != "" {
+		return errors.New("--max-unavailable " + why)
 	}
 	const waits = "the upgrade waits for theseus system upgrade complete, however long that takes: leave out one of the two"
 	switch {
+	case o.HoldAfter < 0:
+		return fmt.Errorf("--hold-after %d is below 0", o.HoldAfter)
+	case o.Throttle < 0:
+		return fmt.Errorf("--throttle %d is below 0", o.Throttle)
 	case o.Soak != nil && o.Hold:
 		return errors.New("--soak has no effect with --hold: " + waits)
 	case o.Soak != nil && o.Mode == model.ModeBackground:
@@ -138,5 +154,5 @@ func start(a *cli.App, c *cobra.Command, api *client.Client, o client.RunOptions
 	if err != nil {
 		return cli.UnlessWaited(c.Context(), cli.Misread(c, err), "it may have been started: see theseus system upgrade status")
 	}
-	return a.Show(c, u.Raw, upgradeTable)
+	return a.ShowChanged(c, u.Raw, upgradeTable)
 }

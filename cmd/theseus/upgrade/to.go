@@ -23,9 +23,9 @@ import (
 const toHelp = `
 With --to the command takes as many upgrades (hops) through a catalog as the version rules
 require, for Theseus or for a --service. It prints the path, downloads and verifies every
-package, and asks once. The options apply to each hop. Each hop is verified, soaks and is
-completed before the next, and a completed hop cannot be rolled back. The first failure
-stops the command, and the same command resumes.
+package, asks once, and verifies the cluster. The options apply to each hop. Each hop is
+verified, soaks and is completed before the next, and a completed hop cannot be rolled back.
+The first failure stops the command. After an interruption the same command resumes.
 `
 
 // toFlags name the target of an upgrade through a catalog.
@@ -60,7 +60,24 @@ func (t *toFlags) find(a *cli.App, c *cobra.Command) (*catalog.Catalog, catalog.
 		return nil, catalog.Item{}, err
 	}
 	target, err := in.FindVersion(cmp.Or(t.service, staging.Product), cmp.Or(t.version, catalog.Stable))
+	if err != nil && t.service == "" {
+		err = suggestService(err, in.Items())
+	}
 	return in, target, err
+}
+
+// suggestService adds a hint to the error for a missing version of Theseus, if the catalog has services.
+func suggestService(err error, items []catalog.Item) error {
+	var flags []string
+	for _, it := range items {
+		if flag := "--service " + it.Name; it.OfServices() && !slices.Contains(flags, flag) {
+			flags = append(flags, flag)
+		}
+	}
+	if len(flags) == 0 {
+		return err
+	}
+	return cli.Advise(err, "--to alone means Theseus itself; for a service add "+strings.Join(flags, " or "))
 }
 
 // journey is one run of `theseus system upgrade --to`.
@@ -90,6 +107,9 @@ func upgradeThrough(g guide, t *toFlags) error {
 		if err != nil {
 			return err
 		}
+		if err := j.checkOptions(); err != nil {
+			return cli.Usage(j.c, err)
+		}
 		defer j.closeFiles()
 		j.write(j.describe()...)
 		if err := j.download(in); err != nil {
@@ -103,6 +123,27 @@ func upgradeThrough(g guide, t *toFlags) error {
 		}
 		return j.travel()
 	})
+}
+
+// checkOptions refuses options that a member would refuse only at the start of some hop.
+func (j *journey) checkOptions() error {
+	switch services := j.hops[0].Item.OfServices(); {
+	case services && j.o.Mode == model.ModeBackground:
+		return errors.New("--mode background has no effect on a service, which has no migrations: leave it out; --hold makes each hop wait for you")
+	case !services && j.o.MaxUnavailable != "":
+		return errors.New("--max-unavailable is for services, and theseusd is upgraded one member at a time: leave it out")
+	case !services && j.o.HealthWait != nil:
+		return errors.New("--health-wait is for services: use --deadline for theseusd")
+	}
+	for i, h := range j.hops {
+		if i == 0 && started(j.pending()) {
+			continue
+		}
+		if why := j.from.RaisesLimit(h.Item, j.o.MaxUnavailable); why != "" {
+			return fmt.Errorf("--max-unavailable %s can only lower the limit, and %s: give less, or leave it out", j.o.MaxUnavailable, why)
+		}
+	}
+	return nil
 }
 
 // describe returns the path and its consequences, for the operator's confirmation.
@@ -122,7 +163,9 @@ func (j *journey) describe() []string {
 	for _, w := range j.warnings {
 		lines = append(lines, "warning: "+w)
 	}
-	switch {
+	switch u := j.pending(); {
+	case len(j.hops) == 1 && started(u) && j.completesLast(*u):
+		return append(lines, "if the hop is held, it is completed and cannot be rolled back any more; --hold keeps it held")
 	case len(j.hops) == 1:
 		return lines
 	case j.waitsForOperator():

@@ -1,0 +1,31 @@
+package upgrade
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/model"
+)
+
+func TestNextStep(t *testing.T) {
+	for _, c := range []struct {
+		err  error
+		want string // "": nothing is added
+	}{
+		{&followBroken{err: context.Canceled}, "the same command resumes"},
+		{&model.Error{Code: 503}, "the same command resumes"},
+		{&model.Error{Code: 409}, "is refused until"},
+		{cli.UsageOf("theseus", errors.New("bad option")), "correct the options"},
+		{&upgradeFailed{}, "--force"},
+		{&upgradeFailed{client.Upgrade{RollBack: model.BackFailed}}, ""},
+		{model.Problemf(model.Conflict, "paused"), ""},
+	} {
+		if got := nextStep(c.err); !strings.Contains(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("%#v: got %q, want %q", c.err, got, c.want)
+		}
+	}
+}

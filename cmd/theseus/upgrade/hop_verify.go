@@ -1,0 +1,70 @@
+package upgrade
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging/catalog"
+)
+
+// settleLimit is how long a verification is repeated, since a member may just be restarting.
+const settleLimit = 30 * time.Second
+
+// verifyFirst refuses a path with a problem that would stop it after the first hop, which may
+// be too late for a rollback.
+func (j *journey) verifyFirst() error {
+	return j.settle("before the first hop", "nothing was changed; repair it and repeat this command", j.hops[0].Item.Services)
+}
+
+// verify verifies the cluster after the hop to a version.
+func (j *journey) verify(version string) error {
+	return j.settle("on "+version, "repair it and repeat this command; `theseus system upgrade status` shows whether a rollback is still possible", nil)
+}
+
+// settle runs `theseus system upgrade verify` until it passes, for settleLimit at most. The hosts
+// of the services in next may differ in version and files.
+func (j *journey) settle(when, remedy string, next []catalog.Service) error {
+	ctx, told := j.c.Context(), false
+	for until := time.Now().Add(settleLimit); ; {
+		var report model.VerifyReport
+		err := j.api.Verify(ctx, &report)
+		var problems []string
+		for _, f := range report.Findings {
+			if !ignored(f, j.o.Ignore) && !levelled(f, next) {
+				problems = append(problems, f.Name+": "+f.String())
+			}
+		}
+		switch late := time.Now().After(until); {
+		case err == nil && len(problems) == 0:
+			return j.app.Tell(nil, "verified the cluster %s", when)
+		case err != nil && (late || !transient(err)):
+			return err
+		case late:
+			return &model.Problem{Kind: model.Refused, Messages: slices.Insert(problems, 0, "the cluster failed its verification "+when+": "+remedy)}
+		case err != nil:
+			problems = []string{err.Error()}
+		}
+		if !told {
+			told = true
+			j.write(fmt.Sprintf("waiting up to %s for the cluster to pass its verification; %s, such as %s", settleLimit, model.Counted(len(problems), "problem"), problems[0]))
+		}
+		if err := sleep(ctx, 4*pollEvery); err != nil {
+			return err
+		}
+	}
+}
+
+// ignored reports whether --ignore accepts a finding. A start counts drift among its issues.
+func ignored(f model.Finding, names []string) bool {
+	return slices.Contains(names, f.Name) || (f.Name == model.FindingIssue || f.Name == model.FindingDrift) && slices.Contains(names, "issues")
+}
+
+// levelled reports whether a finding only says that a host runs another package of one of these
+// services. A finding names its service in its text alone.
+func levelled(f model.Finding, services []catalog.Service) bool {
+	return (f.Name == model.FindingVersion || f.Name == model.FindingImage) &&
+		slices.ContainsFunc(services, func(s catalog.Service) bool { return strings.Contains(f.What, " of "+s.Name+" ") })
+}
