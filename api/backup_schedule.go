@@ -34,7 +34,7 @@ func (a *backupScheduleRoutes) put(h http.Header, r *http.Request) (int, any, er
 	}
 	schedule, err := autobackup.Normalize(asked)
 	if err != nil {
-		return 0, nil, model.Problemf(model.Refused, "%v", err).About("backups", "schedule")
+		return 0, nil, model.Problemf(model.Malformed, "%v", err).About("backups", "schedule")
 	}
 	if err := a.write(r, fsm.OpBackupSchedule, fsm.BackupSchedule{Schedule: schedule, By: rest.User(r)}); err != nil {
 		return 0, nil, err

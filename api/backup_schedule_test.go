@@ -25,8 +25,8 @@ func memberAtLevel(t *testing.T, level int) *member {
 func TestBackupSchedule(t *testing.T) {
 	const path = "/api/v3/backups/schedule"
 	m := memberAtLevel(t, fsm.Level)
-	m.says(t, "PUT", path, `{"every":"soon"}`, 422, "such as 6h")
-	m.says(t, "PUT", path, `{"every":"1d","keep":0}`, 422, "keep 0")
+	m.says(t, "PUT", path, `{"every":"soon"}`, 400, "such as 6h")
+	m.says(t, "PUT", path, `{"every":"1d","keep":0}`, 400, "keep 0")
 	m.says(t, "PUT", path, `{"evry":"1d"}`, 400, "evry")
 	m.says(t, "GET", path, "", 404, "theseus backup schedule set")
 	m.says(t, "PUT", path, `{"at":"2:30"}`, 200, `{"at":"02:30 UTC","keep":7,"by":"admin"`)

@@ -1727,14 +1727,14 @@ paths:
   /api/v3/backups:
     get:
       operationId: listBackups
-      summary: The backups on all members, the newest first. Members that do not answer are in silent.
+      summary: The backups on all members, the newest first. Members whose backups are missing are in silent, and in errors with the cause if they are up. 409 if no member can list.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200":
           description: The backups.
           content:
             application/json:
-              schema: {type: object, properties: {backups: {type: array, items: {$ref: "#/components/schemas/Backup"}}, silent: {type: array, items: {type: string}}}}
+              schema: {type: object, properties: {backups: {type: array, items: {$ref: "#/components/schemas/Backup"}}, silent: {type: array, items: {type: string}}, errors: {type: object, additionalProperties: {type: string}}}}
         default: {$ref: "#/components/responses/error"}
     post:
       operationId: createBackup

@@ -21,8 +21,10 @@ type Backup struct {
 // BackupList holds the backups of all members, newest first.
 type BackupList struct {
 	Backups []Backup `json:"backups"`
-	// Silent names the members that did not answer. Their backups are missing from the list.
+	// Silent names the members that did not answer with their backups. These are missing from the list.
 	Silent []string `json:"silent"`
+	// Errors holds, by name, the error of each member in Silent that is up and cannot list its backups.
+	Errors map[string]string `json:"errors,omitempty"`
 }
 
 // BackupHeader is the first line of a backup.

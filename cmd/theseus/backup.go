@@ -70,7 +70,7 @@ member keeps a copy.`
 			if err != nil {
 				return err
 			}
-			return a.Show(c, raw, backupTable)
+			return a.ShowChanged(c, raw, backupTable)
 		})
 	}
 	return c
@@ -152,11 +152,23 @@ func readBackup(path string) (model.BackupContents, error) {
 	return backupfile.Read(f, nil)
 }
 
+// readBackupArgument reads the FILE of a command, which may be meant as the name of a stored backup.
+func readBackupArgument(file string) (model.BackupContents, error) {
+	found, err := readBackup(file)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		err = cli.Advise(err, "`theseus backup list` shows the names of stored backups, and `theseus backup get NAME FILE` downloads one")
+	case err != nil:
+		err = fmt.Errorf("%s: %w", file, err)
+	}
+	return found, err
+}
+
 func backupVerifyCommand(a *cli.App) *cobra.Command {
 	return cli.Offline(cli.Leaf("verify FILE", "Verify a backup file offline", 1, 1, func(c *cobra.Command, args []string) error {
-		found, err := readBackup(args[0])
+		found, err := readBackupArgument(args[0])
 		if err != nil {
-			return fmt.Errorf("%s: %w", args[0], err)
+			return err
 		}
 		raw, err := json.Marshal(found)
 		if err != nil {
@@ -186,9 +198,9 @@ may lie between its data and the cluster's.`
 		} else if single {
 			return profiles.run(c, args[0], *yes)
 		}
-		found, err := readBackup(args[0])
+		found, err := readBackupArgument(args[0])
 		if err != nil {
-			return fmt.Errorf("%s: %w", args[0], err)
+			return err
 		}
 		if !*yes {
 			if err := confirmed(a, c, found); err != nil {
@@ -234,7 +246,11 @@ func backupsTable(w io.Writer, raw json.RawMessage) error {
 		table.Row(w, b.Name, table.Seconds(b.Made), b.Version, table.Size(b.Size), whereBackup(b), b.By, b.Reason)
 	}
 	for _, name := range list.Silent {
-		table.Row(w, name+" did not answer: its backups are not in this list")
+		if cause := list.Errors[name]; cause != "" {
+			table.Row(w, name+" cannot list its backups: "+cause)
+		} else {
+			table.Row(w, name+" did not answer: its backups are not in this list")
+		}
 	}
 	return nil
 }

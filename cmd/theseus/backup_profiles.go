@@ -28,7 +28,7 @@ type profileRestore struct {
 
 func profileRestoreFlags(a *cli.App, c *cobra.Command) *profileRestore {
 	p := &profileRestore{app: a}
-	c.Flags().StringArrayVar(&p.options.Profiles, "profile", nil, "restore only this profile, into a running cluster (repeatable)")
+	c.Flags().StringSliceVar(&p.options.Profiles, "profile", nil, "restore only these profiles, into a running cluster (separated by commas, or repeated)")
 	c.Flags().BoolVar(&p.options.DryRun, "dry-run", false, "with --profile: only show what would change")
 	c.Flags().BoolVar(&p.options.Force, "force", false, "with --profile: accept a backup of another migration state")
 	return p
@@ -37,7 +37,7 @@ func profileRestoreFlags(a *cli.App, c *cobra.Command) *profileRestore {
 // asked reports whether single profiles are to be restored.
 func (p *profileRestore) asked(c *cobra.Command) (bool, error) {
 	switch {
-	case slices.Contains(p.options.Profiles, ""):
+	case slices.Contains(p.options.Profiles, ""), c.Flags().Changed("profile") && len(p.options.Profiles) == 0:
 		return false, cli.Usage(c, errors.New("--profile is empty: name a profile"))
 	case len(p.options.Profiles) > 0:
 		return true, nil
@@ -51,11 +51,11 @@ var storedBackupName = regexp.MustCompile(`^(manual|auto|scheduled)-.*\.backup$`
 
 // run restores from a file, or from the stored backup of that name if there is no such file.
 func (p *profileRestore) run(c *cobra.Command, source string, yes bool) error {
-	_, err := readBackup(source)
+	_, err := readBackupArgument(source)
 	if errors.Is(err, fs.ErrNotExist) && filepath.Base(source) == source && storedBackupName.MatchString(source) {
 		p.options.Stored = source
 	} else if err != nil {
-		return fmt.Errorf("%s: %w", source, err)
+		return err
 	}
 	return p.app.With(c, func(api *client.Client) error {
 		if !yes && !p.options.DryRun {
@@ -71,7 +71,7 @@ func (p *profileRestore) run(c *cobra.Command, source string, yes bool) error {
 		if err != nil {
 			return err
 		}
-		return p.app.Show(c, raw, profileRestoreTable)
+		return p.app.ShowChanged(c, raw, profileRestoreTable)
 	})
 }
 

@@ -45,13 +45,13 @@ made before an upgrade are not counted or removed.`
 		return a.With(c, func(api *client.Client) error {
 			status, err := api.SetBackupSchedule(c.Context(), s)
 			if err != nil {
-				return err
+				return cli.Misread(c, err)
 			}
 			raw, err := json.Marshal(status)
 			if err != nil {
 				return err
 			}
-			return a.Show(c, raw, backupScheduleTable)
+			return a.ShowChanged(c, raw, backupScheduleTable)
 		})
 	}
 	return c

@@ -3,6 +3,7 @@ package backupfile
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -51,15 +52,26 @@ func (b *reader) line() (line []byte, err error) {
 		case errors.Is(err, bufio.ErrBufferFull):
 			return nil, fmt.Errorf("it is longer than %d bytes", lineLimit)
 		case errors.Is(err, io.EOF):
-			return nil, errors.New("the file is truncated")
+			return line, errors.New("the file is truncated")
 		}
 		return line, err
 	}
 }
 
+// converted returns an error if a file begins like a backup that was compressed or re-encoded.
+func converted(start []byte) error {
+	switch {
+	case bytes.HasPrefix(start, []byte("\x1f\x8b")):
+		return errors.New("the file is compressed with gzip: unpack it with gunzip first")
+	case bytes.HasPrefix(start, []byte("\xef\xbb\xbf")), bytes.HasPrefix(start, []byte("\xff\xfe")), bytes.HasPrefix(start, []byte("\xfe\xff")):
+		return errors.New("the file has a byte-order mark, so an editor or shell has re-encoded it: copy the backup again in binary mode, or convert it back with dos2unix")
+	}
+	return nil
+}
+
 func (b *reader) header() error {
 	line, err := b.line()
-	if err != nil {
+	if err = cmp.Or(converted(line), err); err != nil {
 		return err
 	}
 	var peek struct {
@@ -67,6 +79,9 @@ func (b *reader) header() error {
 	}
 	if err := json.Unmarshal(line, &peek); err != nil || peek.Format == 0 {
 		return errors.New("it is not a backup: it does not begin with the header of one")
+	}
+	if bytes.HasSuffix(line, []byte("\r\n")) {
+		return errors.New("its line ends were changed to CRLF, which breaks its checksum: copy the backup again in binary mode, or convert it back with dos2unix")
 	}
 	if peek.Format != Format {
 		return fmt.Errorf("format %d is not known to this version, which reads %d: use a later version", peek.Format, Format)

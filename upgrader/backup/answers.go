@@ -34,10 +34,13 @@ type keepQuestion struct {
 
 func (k *Keeper) answerList(context.Context, json.RawMessage) (any, error) {
 	all, err := k.files.list()
+	if err != nil {
+		return nil, model.Problemf(model.Conflict, "%v: make that directory readable for theseusd", err)
+	}
 	for i := range all {
 		all[i].Member = k.Self.ID
 	}
-	return all, err
+	return all, nil
 }
 
 func (k *Keeper) answerFile(_ context.Context, in json.RawMessage) (io.ReadCloser, int64, error) {

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -95,7 +96,8 @@ func (k *Keeper) others(p ledger.Picture) []string {
 	return append(behind, before...)
 }
 
-// List is the backups of all members. Who does not answer is named.
+// List returns the backups of all members, and names the members that sent none. It fails if no
+// member could list its backups.
 func (k *Keeper) List(ctx context.Context) (model.BackupList, error) {
 	p, err := k.ledger.Look()
 	if err != nil {
@@ -104,9 +106,9 @@ func (k *Keeper) List(ctx context.Context) (model.BackupList, error) {
 	ctx, cancel := context.WithTimeout(ctx, listLimit)
 	defer cancel()
 	var all []model.Backup
-	silent := []string{}
+	silent, failed := []string{}, map[string]string{}
 	var wg sync.WaitGroup
-	var mu sync.Mutex // held for all and silent
+	var mu sync.Mutex // held for all, silent and failed
 	for _, m := range p.Members {
 		wg.Go(func() {
 			var theirs []model.Backup
@@ -115,6 +117,9 @@ func (k *Keeper) List(ctx context.Context) (model.BackupList, error) {
 			defer mu.Unlock()
 			if err != nil && model.KindOf(err) != model.NotFound { // an earlier build has none
 				silent = append(silent, m.Name)
+				if peer.IsAnswer(err) {
+					failed[m.Name] = err.Error()
+				}
 				return
 			}
 			all = append(all, theirs...)
@@ -122,9 +127,16 @@ func (k *Keeper) List(ctx context.Context) (model.BackupList, error) {
 	}
 	wg.Wait()
 	slices.Sort(silent)
+	if len(failed) > 0 && len(silent) == len(p.Members) {
+		problem := model.Problemf(model.Conflict, "no member could list its backups")
+		for _, name := range silent {
+			problem.Messages = append(problem.Messages, name+": "+cmp.Or(failed[name], "did not answer"))
+		}
+		return model.BackupList{}, problem
+	}
 	all = joinCopies(all, func(id string) string { return p.Members[id].Name })
 	slices.SortFunc(all, func(a, b model.Backup) int { return strings.Compare(b.Made+b.Name, a.Made+a.Name) })
-	return model.BackupList{Backups: all, Silent: silent}, nil
+	return model.BackupList{Backups: all, Silent: silent, Errors: failed}, nil
 }
 
 // joinCopies has each backup once in a list, with the names of all members that it lies

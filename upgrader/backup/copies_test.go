@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -158,5 +159,21 @@ func TestACopyOfABackupIsKeptOnlyIfItIsRight(t *testing.T) {
 	err = c.members["n2"].keeper.keep(t.Context(), keepQuestion{Name: b.Name, Member: "n1", SHA256: strings.Repeat("0", 64)})
 	if _, gone := os.Stat(c.backupOn("n2", b.Name)); err == nil || gone == nil {
 		t.Errorf("one of another digest is kept: %v", err)
+	}
+}
+
+func TestList_UnreadableDirectory(t *testing.T) {
+	c := newFleet(t, "n1", "n2", "n3")
+	c.members["n3"].down = true
+	block := func(id string) { c.do(os.WriteFile(filepath.Clean(c.backupOn(id, "")), nil, 0o600)) } // unlike a mode, a file also stops root
+	block("n2")
+	list, err := c.members["n1"].keeper.List(t.Context())
+	if err != nil || len(list.Silent) != 2 || len(list.Errors) != 1 || !strings.Contains(list.Errors["name-of-n2"], "not a directory") {
+		t.Errorf("listed %+v: %v", list, err)
+	}
+	block("n1")
+	_, err = c.members["n1"].keeper.List(t.Context())
+	if model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "not a directory") || !strings.Contains(err.Error(), "name-of-n3: did not answer") {
+		t.Errorf("with no member that can list: %v", err)
 	}
 }

@@ -19,8 +19,9 @@ export function Backups({ session }) {
     ["", (backup) => session.may("admin") && html`<button onClick=${() => download(backup)}>Download</button>
       <${Act} label="Delete" title="Delete ${backup.name}?" danger run=${() => session.client.send("DELETE", path(backup)).then(backups.again)}><p>It cannot be restored after that.</p><//>`],
   ];
-  const silent = backups.data?.silent ?? [];
-  return html`<${List} title="Backups" note=${silent.length ? `${silent.join(", ")} did not answer: there may be more.` : "Backups of the cluster's records, on all members."} above=${html`<${Schedule} session=${session} newest=${backups.data?.backups?.[0]} />`} read=${backups} rows=${backups.data?.backups} columns=${columns} empty="No backups. One is created before each minor or major upgrade.">
+  const { silent = [], errors = {} } = backups.data ?? {};
+  const missing = silent.map((name) => (errors[name] ? `${name} cannot list its backups (${errors[name]})` : `${name} did not answer`));
+  return html`<${List} title="Backups" note=${silent.length ? `${missing.join(", ")}: there may be more.` : "Backups of the cluster's records, on all members."} above=${html`<${Schedule} session=${session} newest=${backups.data?.backups?.[0]} />`} read=${backups} rows=${backups.data?.backups} columns=${columns} empty="No backups. One is created before each minor or major upgrade.">
     ${session.may("operator") && html`<${Act} label="Back up now" title="Back up the records?" run=${() => session.client.send("POST", "backups", {}).then(backups.again)}><p>Two members keep the file. Nothing else changes.</p><//>`}
   <//>`;
 }
