@@ -53,7 +53,7 @@ func jobRunCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			if !*follow {
-				return a.Show(c, raw, jobTable)
+				return a.ShowChanged(c, raw, jobTable)
 			}
 			j, err := table.Decode[model.Job](raw)
 			if err != nil {
@@ -90,7 +90,7 @@ func steerJob(a *cli.App, c *cobra.Command, id, how string, body any) error {
 		if _, err := api.Write(c.Context(), "POST", client.Path("jobs", id, how), body, &raw); err != nil {
 			return err
 		}
-		return a.Show(c, raw, jobTable)
+		return a.ShowChanged(c, raw, jobTable)
 	})
 }
 

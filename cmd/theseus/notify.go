@@ -115,7 +115,7 @@ func testCommand(a *cli.App) *cobra.Command {
 			if _, err := api.Write(c.Context(), "POST", client.Path(route, args[0], "test"), nil, &raw); err != nil {
 				return err
 			}
-			if err := a.Show(c, raw, testList); err != nil {
+			if err := a.ShowChanged(c, raw, testList); err != nil {
 				return err
 			}
 			all, err := table.Decode[[]model.NotifyTest](raw)

@@ -131,7 +131,7 @@ func send(a *cli.App, c *cobra.Command, path string, body json.RawMessage, t tab
 		if _, err := api.Write(c.Context(), "POST", path, body, &raw); err != nil {
 			return err
 		}
-		return a.Show(c, raw, t)
+		return a.ShowChanged(c, raw, t)
 	})
 }
 

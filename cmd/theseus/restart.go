@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -49,7 +50,7 @@ func restartMembers(a *cli.App, c *cobra.Command, api *client.Client, ignore []s
 		return model.Problemf(model.NotFound, "%s runs a release without rolling restarts: restart each member with its supervisor, after `theseus system ha safe-to-stop NAME`", api.Endpoint())
 	}
 	if err != nil {
-		return cli.UnlessWaited(c.Context(), err, "it may have been started: see theseus jobs list")
+		return cli.UnlessWaited(c.Context(), cli.Misread(c, err), "it may have been started: see theseus jobs list")
 	}
 	continues := "the restart continues; follow it with theseus jobs log " + j.ID + " --follow"
 	raw, j, err := followRestart(c.Context(), a, api, j.ID)
@@ -73,6 +74,13 @@ func restartMembers(a *cli.App, c *cobra.Command, api *client.Client, ignore []s
 	return a.Tell(nil, "restarted %s", model.Counted(int(j.Total), "member"))
 }
 
+// These lines of a job's log name the member that runs the job, which a reader would take for
+// the member that restarts. `theseus jobs log` shows them.
+var (
+	jobBookkeeping = regexp.MustCompile(`^\S+ \S+( begins$| continues from |: done$|: ended, to continue from )`)
+	jobFailure     = regexp.MustCompile(`^(\S+) \S+: failed: `)
+)
+
 // followRestart prints the job's log until it ends. If the endpoint stays away, as when it is the
 // member that cannot start, it asks the other members.
 func followRestart(ctx context.Context, a *cli.App, api *client.Client, id string) (raw json.RawMessage, j model.Job, err error) {
@@ -92,7 +100,9 @@ func followRestart(ctx context.Context, a *cli.App, api *client.Client, id strin
 			return raw, j, err
 		}
 		for _, line := range behind(j.Log, last) {
-			fmt.Fprintln(a.Lines(), table.Printable(line))
+			if !jobBookkeeping.MatchString(line) {
+				fmt.Fprintln(a.Lines(), table.Printable(jobFailure.ReplaceAllString(line, "$1 failed: ")))
+			}
 			last = line
 		}
 		if j.State.Over() || j.State == model.JobFailed {

@@ -11,6 +11,8 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -27,6 +29,9 @@ type writtenBundle struct {
 	Name string `json:"name"` // of the file
 	model.BundleIndex
 }
+
+// otherFormats are extensions that would promise another format than tar.gz.
+var otherFormats = []string{".zip", ".tar", ".7z", ".rar", ".bz2", ".xz", ".zst", ".txt", ".log", ".json", ".yaml", ".yml"}
 
 func supportBundleCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("support-bundle [FILE]", "Write an archive with the cluster's state, settings and recent logs", 0, 1, nil)
@@ -48,6 +53,9 @@ of failed hooks, migrations and service commands: read it before you share it.`
 		}
 		if file == "" || file == "-" {
 			return cli.Usage(c, fmt.Errorf("FILE %q: expected the name of a file", file))
+		}
+		if ext := filepath.Ext(file); slices.Contains(otherFormats, strings.ToLower(ext)) {
+			return cli.Usage(c, fmt.Errorf("FILE %q: a bundle is a tar.gz archive, not %s: end its name in .tar.gz or .tgz", file, ext))
 		}
 		if *timeout < time.Second || *timeout > 10*time.Minute {
 			return cli.Usage(c, fmt.Errorf("--timeout %s: expected 1s to 10m", *timeout))

@@ -235,7 +235,7 @@ func verifyCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		trust.Needs = needs
-		return judge(a, c, args[0], trust)
+		return judge(a, c, args[0], trust, table.Yes)
 	})
 	c.Flags().IntVar(&needs, "signatures", 1, "how many of the trusted keys must have signed")
 	c.Flags().StringArrayVar(&keys, "trusted-key", nil, "trusted public key, or a file of keys (repeatable)")
@@ -245,12 +245,12 @@ func verifyCommand(a *cli.App) *cobra.Command {
 
 func inspectCommand(a *cli.App) *cobra.Command {
 	return cli.Leaf("inspect FILE", "Show the contents of a package, without verifying its signature", 1, 1, func(c *cobra.Command, args []string) error {
-		return judge(a, c, args[0], staging.Trust{AllowUnsigned: true})
+		return judge(a, c, args[0], staging.Trust{AllowUnsigned: true}, func(bool) string { return "not checked: use theseus package verify" })
 	})
 }
 
-// judge verifies file and shows what it holds.
-func judge(a *cli.App, c *cobra.Command, file string, trust staging.Trust) error {
+// judge verifies file and shows what it holds. trusted words the table's row of that name.
+func judge(a *cli.App, c *cobra.Command, file string, trust staging.Trust, trusted func(bool) string) error {
 	if _, err := a.Format(c); err != nil {
 		return err
 	}
@@ -264,7 +264,7 @@ func judge(a *cli.App, c *cobra.Command, file string, trust staging.Trust) error
 	if err != nil {
 		return err
 	}
-	return a.Show(c, raw, contentsTable)
+	return a.Show(c, raw, func(w io.Writer, raw json.RawMessage) error { return contentsTable(w, raw, trusted) })
 }
 
 // platformsOf returns the platforms of a package's programs and trees, sorted.
@@ -312,7 +312,7 @@ type contents struct {
 	Services []model.ServiceBuild `json:"services,omitempty"`
 }
 
-func contentsTable(w io.Writer, raw json.RawMessage) error {
+func contentsTable(w io.Writer, raw json.RawMessage, trusted func(bool) string) error {
 	held, err := table.Decode[contents](raw)
 	if err != nil {
 		return err
@@ -320,7 +320,7 @@ func contentsTable(w io.Writer, raw json.RawMessage) error {
 	table.Optional(w, "name", held.Service)
 	table.Row(w, "version", held.Version)
 	table.Row(w, "signed by", cmp.Or(held.Signer, "nobody"))
-	table.Row(w, "trusted", table.Yes(held.Trusted))
+	table.Row(w, "trusted", trusted(held.Trusted))
 	for _, platform := range slices.Sorted(maps.Keys(held.Images)) {
 		table.Row(w, platform, "theseusd "+held.Images[platform])
 		if cli, there := held.CLIs[platform]; there {

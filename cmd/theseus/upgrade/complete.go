@@ -43,7 +43,7 @@ func complete(a *cli.App, c *cobra.Command, api *client.Client, without []string
 	if string(raw) == "{}" { // it was unstaged before: there is no state to show
 		return a.Tell(nil, "completed")
 	}
-	return a.Show(c, raw, upgradeTable)
+	return a.ShowChanged(c, raw, upgradeTable)
 }
 
 // checked reports whether completing checks data; a server that does not say does not.

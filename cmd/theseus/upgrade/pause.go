@@ -30,7 +30,7 @@ func steering(a *cli.App, c *cobra.Command, ask func(*client.Client, context.Con
 			if err != nil {
 				return err
 			}
-			return a.Show(c, u.Raw, upgradeTable)
+			return a.ShowChanged(c, u.Raw, upgradeTable)
 		})
 	}
 	return c

@@ -56,7 +56,7 @@ func stageFile(a *cli.App, c *cobra.Command, api *client.Client, file string, ex
 	if err != nil {
 		return err
 	}
-	return a.Show(c, raw, func(w io.Writer, _ json.RawMessage) error {
+	return a.ShowChanged(c, raw, func(w io.Writer, _ json.RawMessage) error {
 		table.Row(w, "archive", blob.Path)
 		table.Row(w, "size", table.Size(blob.Size))
 		return nil
