@@ -73,7 +73,7 @@ func TestTheAnsibleRoleInstallsAndUpgradesThreeMembers(t *testing.T) {
 		check(t, os.WriteFile(file, []byte(strings.Replace(string(must[[]byte](t)(os.ReadFile(file))), "{listen", "{log-format: json, listen", 1)), 0o644))
 	}
 	must[string](t)(lab.Output(within(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.5.0"))
-	must[string](t)(machines[1].Output(within(t), "sh", "-c", `test ! -e /etc/theseus/restart-pending && journalctl -u theseusd | grep '"msg":"serving"'`))
+	must[string](t)(machines[1].Output(within(t), "sh", "-c", `test ! -e /etc/theseus/restart-pending && grep 'restarting to read the settings again' /var/lib/theseus/recent.log`))
 	if now := must[string](t)(machines[1].Property(within(t), "theseusd", "MainPID")); now != pid {
 		t.Errorf("the process was %s, and is %s", pid, now)
 	}
