@@ -241,6 +241,9 @@ func (g *guide) putArchive(api *client.Client, known *client.Upgrade, in *archiv
 	if known != nil && in.Digest != "" && known.Archive == "sha256:"+in.Digest {
 		return known.Archive, g.app.Tell(nil, "this package is staged already")
 	}
+	if err := checkBeforeUpload(g.c, api, in, g.o); err != nil {
+		return "", err
+	}
 	blob, _, err := stage(g.app, g.c, api, in, g.o.Exclude)
 	return blob.Path, err
 }

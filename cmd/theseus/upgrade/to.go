@@ -127,20 +127,15 @@ func upgradeThrough(g guide, t *toFlags) error {
 
 // checkOptions refuses options that a member would refuse only at the start of some hop.
 func (j *journey) checkOptions() error {
-	switch services := j.hops[0].Item.OfServices(); {
-	case services && j.o.Mode == model.ModeBackground:
-		return errors.New("--mode background has no effect on a service, which has no migrations: leave it out; --hold makes each hop wait for you")
-	case !services && j.o.MaxUnavailable != "":
-		return errors.New("--max-unavailable is for services, and theseusd is upgraded one member at a time: leave it out")
-	case !services && j.o.HealthWait != nil:
-		return errors.New("--health-wait is for services: use --deadline for theseusd")
+	if err := checkKind(j.o, j.hops[0].Item); err != nil {
+		return err
 	}
 	for i, h := range j.hops {
 		if i == 0 && started(j.pending()) {
 			continue
 		}
-		if why := j.from.RaisesLimit(h.Item, j.o.MaxUnavailable); why != "" {
-			return fmt.Errorf("--max-unavailable %s can only lower the limit, and %s: give less, or leave it out", j.o.MaxUnavailable, why)
+		if err := checkLimit(j.o, j.from, h.Item); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -112,6 +112,9 @@ func rolling(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File,
 	}
 	name := u.Archive
 	if !known || u.Completed && u.OfService() { // a host may have adopted the service since
+		if err := checkBeforeUpload(c, api, in, o); err != nil {
+			return err
+		}
 		blob, created, err := stage(a, c, api, in, o.Exclude)
 		if err != nil {
 			return err

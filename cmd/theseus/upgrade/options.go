@@ -1,0 +1,83 @@
+package upgrade
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/theseus/archive"
+	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/internal/hops"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
+	"github.com/theseusd/theseus/staging/archivefile"
+	"github.com/theseusd/theseus/staging/catalog"
+)
+
+// checkKind refuses options that are for the other kind of package: Theseus's own, or a service's.
+func checkKind(o client.RunOptions, it catalog.Item) error {
+	switch services := it.OfServices(); {
+	case services && o.Mode == model.ModeBackground:
+		return errors.New("--mode background has no effect on a service, which has no migrations: leave it out; --hold makes the completion wait for you")
+	case !services && o.MaxUnavailable != "":
+		return errors.New("--max-unavailable is for services, and theseusd is upgraded one member at a time: leave it out")
+	case !services && o.HealthWait != nil:
+		return errors.New("--health-wait is for services: use --deadline for theseusd")
+	}
+	return nil
+}
+
+// checkLimit refuses a --max-unavailable above that of the package's manifest.
+func checkLimit(o client.RunOptions, at hops.Position, it catalog.Item) error {
+	if why := at.RaisesLimit(it, o.MaxUnavailable); why != "" {
+		return fmt.Errorf("--max-unavailable %s can only lower the limit, and %s: give less, or leave it out", o.MaxUnavailable, why)
+	}
+	return nil
+}
+
+// checkBeforeUpload refuses options that a member would refuse only after it has staged the
+// package. A stream can be read only once, so its options are left to the member.
+func checkBeforeUpload(c *cobra.Command, api *client.Client, in *archive.File, o client.RunOptions) error {
+	if in.File == nil || o.MaxUnavailable == "" && o.HealthWait == nil && o.Mode != model.ModeBackground {
+		return nil
+	}
+	it, err := servicesIn(c.Context(), in)
+	if err != nil {
+		return c.Context().Err() // the member says what is wrong with the package
+	}
+	if err := checkKind(o, it); err != nil {
+		return cli.Usage(c, err)
+	}
+	if o.MaxUnavailable == "" {
+		return nil
+	}
+	at, err := position(c.Context(), api, it)
+	if err != nil {
+		return err
+	}
+	if err := checkLimit(o, at, it); err != nil {
+		return cli.Usage(c, err)
+	}
+	return nil
+}
+
+// servicesIn returns an item with the services of a package and their limits. The members judge
+// the signature.
+func servicesIn(ctx context.Context, in *archive.File) (it catalog.Item, err error) {
+	p, err := staging.OpenContext(ctx, in.File, in.Size, archivefile.DefaultLimits())
+	if err != nil {
+		return it, err
+	}
+	proof, err := p.Proof()
+	if err != nil {
+		return it, err
+	}
+	facts, err := proof.Verify(staging.Trust{AllowUnsigned: true})
+	for _, b := range facts.Services {
+		it.Services = append(it.Services, catalog.Service{Name: b.Name, Version: b.Version, MaxUnavailable: b.MaxUnavailable})
+	}
+	return it, err
+}
