@@ -15,6 +15,9 @@ const (
 	JobCanceled JobState = "canceled" // by an operator
 )
 
+// RestartAction is the action of the job that restarts the members one at a time.
+const RestartAction = "restart"
+
 // Over reports whether the state is final. JobFailed is not: an operator can retry the job.
 func (s JobState) Over() bool { return s == JobDone || s == JobCanceled }
 

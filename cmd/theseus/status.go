@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -28,6 +29,7 @@ type overview struct {
 	Quorum    int             `json:"quorum"`
 	Members   []member        `json:"members"`
 	Upgrade   *upgradeSummary `json:"upgrade"` // null: there is none
+	Restart   *restartSummary `json:"restart,omitempty"`
 	Issues    []string        `json:"issues"`
 	Services  []model.Service `json:"services,omitempty"`
 
@@ -53,6 +55,12 @@ type upgradeSummary struct {
 	Choices  []string `json:"choices,omitempty"`
 
 	standing string // the status for a person
+}
+
+// restartSummary is a rolling restart of the members that is in progress.
+type restartSummary struct {
+	Job  string `json:"job"`
+	Done int64  `json:"done"` // members that have restarted
 }
 
 func statusCommand(a *cli.App) *cobra.Command {
@@ -92,6 +100,9 @@ func look(c *cobra.Command, a *cli.App, api *client.Client) (o overview, err err
 	if o.Services, err = api.Services(c.Context()); err != nil && !cli.Answered("", http.StatusNotFound)(err) { // earlier releases have none
 		o.Issues = append(o.Issues, "the services could not be listed: "+err.Error())
 	}
+	if o.Restart, err = restartInProgress(c.Context(), api); err != nil {
+		o.Issues = append(o.Issues, "the jobs could not be listed: "+err.Error())
+	}
 	up, err := api.Upgrade(c.Context(), false)
 	var refused *model.Error
 	if errors.As(err, &refused) && refused.Code == http.StatusNotFound {
@@ -111,6 +122,20 @@ func look(c *cobra.Command, a *cli.App, api *client.Client) (o overview, err err
 		o.Upgrade.Waits, o.Upgrade.Choices = up.WaitingFor.What, up.WaitingFor.Choices
 	}
 	return o, nil
+}
+
+// restartInProgress returns nil if there is none.
+func restartInProgress(ctx context.Context, api *client.Client) (*restartSummary, error) {
+	var jobs []model.Job
+	if _, err := api.Read(ctx, "jobs", nil, &jobs); err != nil && !cli.Answered("", http.StatusNotFound)(err) {
+		return nil, err
+	}
+	for _, j := range jobs {
+		if j.Action == model.RestartAction && (j.State == model.JobRunning || j.State == model.JobWaiting) {
+			return &restartSummary{Job: j.ID, Done: j.Done}, nil
+		}
+	}
+	return nil, nil
 }
 
 // count adds the members, each with its step in the upgrade.
@@ -162,6 +187,10 @@ func (o *overview) print(w io.Writer) {
 		}
 		table.Said(w, "waits for", u.Waits)
 		table.Said(w, "you can", u.Choices...)
+	}
+	if r := o.Restart; r != nil {
+		table.Said(w, "restart", fmt.Sprintf("in progress, %d of %s restarted", r.Done, model.Counted(len(o.Members), "member")),
+			"follow it with `theseus jobs log "+r.Job+" --follow`")
 	}
 	for _, s := range o.Services {
 		table.Row(w, "service", serviceSummary(s))

@@ -21,7 +21,7 @@ import (
 )
 
 // Action is the name of the job.
-const Action = "restart"
+const Action = model.RestartAction
 
 const (
 	pathCheck = "/restart/check"
