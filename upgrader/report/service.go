@@ -95,6 +95,20 @@ func addServices(params map[string]any, p ledger.Picture) {
 	}
 }
 
+// asOfNow returns a row with the step and reason that are true now. The record keeps those with
+// which a rollback ended. Rows of theseusd are returned as they are.
+func asOfNow(p ledger.Picture, row model.Progress) model.Progress {
+	p = p.Whole()
+	switch in := p.Members[row.ID].Instance(row.Service); {
+	case in == nil:
+	case rollout.Recovered(p.Upgrade, row, in):
+		row.Step, row.Reason = model.StepReverted, ""
+	case row.Step == model.StepReverting && p.Upgrade.Back == model.BackFailed && in.Image != row.Image:
+		row.Step, row.Reason = model.StepDone, "not reverted: the rollback failed before its turn"
+	}
+	return row
+}
+
 // serviceStep says what the host whose turn it is does.
 func serviceStep(up *model.Upgrade, row *model.Progress, m model.Member) string {
 	switch row.Step {
@@ -240,7 +254,7 @@ func serviceIssues(p ledger.Picture, add func(member, what string)) {
 			}
 		}
 		checked[row.ID] = true
-		if row.Step != model.StepFailed && row.Step != model.StepReverted || row.Reason == "" {
+		if row = asOfNow(p, row); row.Step != model.StepFailed && row.Step != model.StepReverted || row.Reason == "" {
 			continue
 		}
 		what := "the upgrade to " + up.Archive.Title()

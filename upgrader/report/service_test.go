@@ -6,6 +6,7 @@ import (
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // rollingKV is an upgrade of kv on n1, which is in a step.
@@ -53,6 +54,36 @@ func TestWaiting_ServiceTurn(t *testing.T) {
 		up.Turn, up.Archive.Services[0].Timeout = &model.Turn{Member: "n1", Claimed: true}, 5*time.Minute
 		if got := Waiting(ledger.Picture{Members: map[string]model.Member{"n1": {ID: "n1", Name: "n1"}}, Upgrade: up}).What; got != want {
 			t.Errorf("%s waits for %q, want %q", step, got, want)
+		}
+	}
+}
+
+func TestStatus_AfterFailedRollback(t *testing.T) {
+	const why = "could not be reverted: not healthy"
+	well, sick := model.Instance{Image: "old", Healthy: true}, model.Instance{Image: "old"}
+	for _, c := range []struct {
+		name       string
+		step       model.Step
+		reason     string
+		in         model.Instance
+		wantStep   model.Step
+		wantReason string
+		issues     int
+	}{
+		{"still unhealthy", model.StepFailed, why, sick, model.StepFailed, why, 1},
+		{"healthy on the new tree", model.StepFailed, why, model.Instance{Image: "new", Healthy: true}, model.StepFailed, why, 1},
+		{"a stale process", model.StepFailed, why, model.Instance{Image: "old", Healthy: true, Issues: []string{"restart it"}}, model.StepFailed, why, 2},
+		{"recovered", model.StepFailed, why, well, model.StepReverted, "", 0},
+		{"waits for its quorum", model.StepReverted, rollout.RevertedUnhealthy, sick, model.StepReverted, rollout.RevertedUnhealthy, 1},
+		{"has its quorum", model.StepReverted, rollout.RevertedUnhealthy, well, model.StepReverted, "", 0},
+		{"the upgrade failed there", model.StepReverted, "crashed", well, model.StepReverted, "crashed", 1},
+		{"had no turn", model.StepReverting, "", model.Instance{Image: "new", Healthy: true}, model.StepDone, "not reverted: the rollback failed before its turn", 0},
+	} {
+		up := rollingKV(c.step, "2026-11-21T10:00:00Z")
+		up.Phase, up.Back, up.Members[0].Reason, c.in.Service = model.PhaseFailed, model.BackFailed, c.reason, "kv"
+		p := ledger.Picture{Members: map[string]model.Member{"n1": {ID: "n1", Name: "n1", Services: []model.Instance{c.in}}}, Upgrade: up}.Subject()
+		if n, issues := nodes(p)[0], Issues(p); n.Step != string(c.wantStep) || n.Reason != c.wantReason || len(issues) != c.issues {
+			t.Errorf("%s: step %s, reason %q, issues %q", c.name, n.Step, n.Reason, issues)
 		}
 	}
 }

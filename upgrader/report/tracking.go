@@ -185,7 +185,7 @@ func handOversOf(up *model.Upgrade) (all []HandOver) {
 func nodes(p ledger.Picture) []node {
 	all, impacts, steps := []node{}, impactsOf(p.Upgrade), stepsOf(p.Upgrade)
 	for _, row := range p.Upgrade.Members {
-		m := p.Members[row.ID]
+		m, row := p.Members[row.ID], asOfNow(p, row)
 		all = append(all, node{ID: row.ID, Service: row.Service, Name: m.Name, API: m.API, Version: m.Version, Image: m.Image,
 			Step: string(row.Step), Since: row.Since, Reason: row.Reason, Attempt: row.Attempt - row.Before, Steps: append([]StepTime{}, steps[m.Name]...), Impact: impacts[row.ID]})
 	}

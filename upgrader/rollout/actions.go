@@ -193,7 +193,8 @@ func TurnBack(v Situation) Action {
 	return Action{Op: op, Body: fsm.UpgradeRevert{ID: v.U.ID, From: v.U.Phase, Going: v.ahead(), Note: note}}
 }
 
-// ahead returns the keys of the rows that no longer run their original image.
+// ahead returns the keys of the rows that no longer run their original image. It includes hosts
+// that have recovered from a failed revert: they get no turn, and lose the reason of that failure.
 func (v Situation) ahead() []string {
 	ids := []string{}
 	for _, p := range v.whole.Members {
@@ -204,7 +205,7 @@ func (v Situation) ahead() []string {
 				image = in.Image
 			}
 		}
-		if Included(p) && image != p.Image {
+		if Included(p) && (image != p.Image || Recovered(v.whole, p, v.hosts[p.ID].Instance(p.Service))) {
 			ids = append(ids, p.Key())
 		}
 	}

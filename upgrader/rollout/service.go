@@ -119,6 +119,16 @@ func failSick(v Situation) Action {
 		Note: fmt.Sprintf("%s: %s: %s", v.name(p.ID), model.StepFailed, reason)}}
 }
 
+// RevertedUnhealthy is the reason of a host that a rollback left unhealthy, to go on with the others.
+const RevertedUnhealthy = "runs the previous tree, and is not healthy while other hosts are not"
+
+// Recovered reports whether a host whose revert ended badly now runs its previous tree without a
+// fault. in is the host's instance, and may be nil.
+func Recovered(u *model.Upgrade, p model.Progress, in *model.Instance) bool {
+	endedBadly := p.Step == model.StepFailed && u.Back == model.BackFailed || p.Step == model.StepReverted && p.Reason == RevertedUnhealthy
+	return endedBadly && in != nil && in.Image == p.Image && in.Healthy && len(in.Issues) == 0
+}
+
 // Lags reports whether a member is to catch up with a finished upgrade of services: one of its
 // instances was left out or has failed, and the member has started since.
 func Lags(u *model.Upgrade, m model.Member) bool {

@@ -83,7 +83,7 @@ func (t *turn) failRevert(ctx context.Context, failure string) error {
 		return row.Service == t.build.Name && row.ID != t.Self.ID && row.Step == model.StepReverting && answered && !healthy
 	}
 	if t.journal.Switched && slices.ContainsFunc(t.Upgrade.Members, waits) {
-		return t.end(model.StepReverted, "runs the previous tree, and is not healthy while other hosts are not")
+		return t.end(model.StepReverted, rollout.RevertedUnhealthy)
 	}
 	return t.end(model.StepFailed, "could not be reverted: "+failure)
 }
