@@ -574,6 +574,7 @@ components:
         name: {type: string, description: stable; what --ignore takes of soft ones}
         severity: {type: string, enum: [hard, soft, advice], description: "soft: an operator may accept it; advice: it refuses nothing"}
         member: {type: string, description: "by name; absent: the cluster as a whole"}
+        service: {type: string, description: "in a verification, the service that it is about"}
         what: {type: string}
         measured: {type: string}
         limit: {type: string}

@@ -22,7 +22,8 @@ const NothingStaged = "staged"
 type Finding struct {
 	Name     string   `json:"name"` // stable; the argument of --ignore
 	Severity Severity `json:"severity"`
-	Member   string   `json:"member,omitempty"` // name; "" for the whole cluster
+	Member   string   `json:"member,omitempty"`  // name; "" for the whole cluster
+	Service  string   `json:"service,omitempty"` // in a verification, the service that it is about
 	What     string   `json:"what"`
 	Measured string   `json:"measured,omitempty"`
 	Limit    string   `json:"limit,omitempty"`

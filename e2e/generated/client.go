@@ -150,6 +150,9 @@ type Finding struct {
 	Name   string  `json:"name"`
 	Remedy *string `json:"remedy,omitempty"`
 
+	// Service in a verification, the service that it is about
+	Service *string `json:"service,omitempty"`
+
 	// Severity soft: an operator may accept it; advice: it refuses nothing
 	Severity FindingSeverity `json:"severity"`
 	What     string          `json:"what"`

@@ -42,7 +42,7 @@ func (v *verification) verifyServices(ctx context.Context, current *model.Upgrad
 	for _, name := range slices.Sorted(maps.Keys(adopted)) {
 		instances, silent := v.by.Services.Inspect(ctx, v.Members, name)
 		for id, err := range silent {
-			v.find(model.Finding{Name: model.FindingAnswers, Member: v.Members[id].Name,
+			v.find(model.Finding{Name: model.FindingAnswers, Member: v.Members[id].Name, Service: name,
 				What: fmt.Sprintf("%s could not be probed: %v", name, peer.Silence(err)), Remedy: "check that theseusd runs there"})
 		}
 		v.verifyService(expectedOf(name, instances, current, past), instances)
@@ -88,7 +88,7 @@ func (v *verification) verifyService(s model.VerifyService, instances map[string
 	for id, in := range instances {
 		name, found := v.Members[id].Name, instanceFindings(s, in)
 		for _, f := range found {
-			f.Member = name
+			f.Member, f.Service = name, s.Name
 			v.find(f)
 		}
 		s.Hosts = append(s.Hosts, model.VerifyHost{Name: name, OK: len(found) == 0, Version: in.Version, Image: in.Image, Healthy: in.Healthy, Leader: in.Leader})
@@ -97,7 +97,7 @@ func (v *verification) verifyService(s model.VerifyService, instances map[string
 		}
 	}
 	if slices.Sort(leaders); len(leaders) > 1 {
-		v.find(model.Finding{Name: model.FindingLeader, What: s.Name + " has more than one leader: " + strings.Join(leaders, ", "),
+		v.find(model.Finding{Name: model.FindingLeader, Service: s.Name, What: s.Name + " has more than one leader: " + strings.Join(leaders, ", "),
 			Remedy: "repair the service, or the manifest's command leader"})
 	}
 	slices.SortFunc(s.Hosts, func(a, b model.VerifyHost) int { return cmp.Compare(a.Name, b.Name) })

@@ -35,6 +35,9 @@ func TestVerifyService(t *testing.T) {
 		var got []string
 		for _, f := range v.done().Findings {
 			got = append(got, f.Member+" "+f.Name)
+			if f.Service != "kv" {
+				t.Errorf("%s: %s is about the service %q", c.name, f.Name, f.Service)
+			}
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: found %q, want %q", c.name, got, c.want)

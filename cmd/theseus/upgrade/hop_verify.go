@@ -3,7 +3,6 @@ package upgrade
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/model"
@@ -63,8 +62,8 @@ func ignored(f model.Finding, names []string) bool {
 }
 
 // levelled reports whether a finding only says that a host runs another package of one of these
-// services. A finding names its service in its text alone.
+// services.
 func levelled(f model.Finding, services []catalog.Service) bool {
 	return (f.Name == model.FindingVersion || f.Name == model.FindingImage) &&
-		slices.ContainsFunc(services, func(s catalog.Service) bool { return strings.Contains(f.What, " of "+s.Name+" ") })
+		slices.ContainsFunc(services, func(s catalog.Service) bool { return s.Name == f.Service })
 }

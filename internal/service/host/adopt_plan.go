@@ -7,7 +7,6 @@ import (
 	"os"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/host/tree"
@@ -102,15 +101,9 @@ func (p *Plan) complete(ctx context.Context, proof staging.Proof, o AdoptOptions
 		return refused("%s runs as the unit %s, so the root helper upgrades it and needs to know whose packages to accept: add --trusted-key K.pub", s.name, m.Unit)
 	}
 	if len(p.Keys) > 0 {
-		trust, err := s.trust(adoption{Keys: p.Keys}, nil, nil)
-		if err != nil {
+		if p.Signer, err = p.trustedSigner(proof); err != nil {
 			return err
 		}
-		facts, err := proof.Verify(trust)
-		if err != nil { // its remedy is for theseusd
-			return refused("%s", strings.Replace(err.Error(), "start theseusd with --trusted-key", "adopt with --trusted-key", 1))
-		}
-		p.Signer = facts.Signer
 	}
 	p.RunAs = strconv.Itoa(os.Geteuid())
 	if m.Unit != "" {
@@ -123,6 +116,24 @@ func (p *Plan) complete(ctx context.Context, proof staging.Proof, o AdoptOptions
 	}
 	_, err = s.runner(p.RunAs, p.member)
 	return err
+}
+
+// trustedSigner verifies a package with the plan's keys, and returns its signer.
+func (p Plan) trustedSigner(proof staging.Proof) (string, error) {
+	trust, err := p.service.trust(adoption{Keys: p.Keys}, nil, nil)
+	if err != nil {
+		return "", err
+	}
+	facts, err := proof.Verify(trust)
+	if err == nil {
+		return facts.Signer, nil
+	}
+	// For a signer that is not pinned, the remedy in err is for theseusd. That of a key list is right here too.
+	trust.AllowUnsigned = true
+	if other, damaged := proof.Verify(trust); damaged == nil && other.Signer != "" && slices.Equal(trust.Keys(), p.Keys) {
+		return "", refused("the package is signed by key %s, which is not trusted here: get it from its publisher; or, if that key should be trusted, adopt with --trusted-key and its public key", other.Signer)
+	}
+	return "", refused("%v", err)
 }
 
 // earlier returns the record of an earlier adoption, if any, and checks the plan's paths.

@@ -80,6 +80,7 @@ func TestAdopt_OtherSigner(t *testing.T) {
 	f := installed(t)
 	_, err := f.adopt(f.build("1.0.0"), newKey(t).Public())
 	f.wantProblem(err, model.Refused, f.key.ID())
+	f.wantText(err.Error(), "adopt with --trusted-key")
 	f.wantPlain()
 }
 
