@@ -7,13 +7,13 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/theseusd/theseus/internal/poll"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
 const (
-	poll = time.Second
 	// attemptLimit bounds one backup. If it cuts off only the second copy, the backup counts.
 	attemptLimit = time.Hour
 	pruneRetry   = time.Minute
@@ -46,18 +46,8 @@ type Runner struct {
 // Run makes the backups that are due while this member leads, and removes this member's expired
 // ones, until ctx is done.
 func (r *Runner) Run(ctx context.Context) error {
-	for logged := ""; ; {
-		err := r.pass(ctx, time.Now())
-		if err != nil && ctx.Err() == nil && err.Error() != logged {
-			r.Log.Warn("could not follow the backup schedule; trying again", "error", err)
-		}
-		logged = fmt.Sprint(err)
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(poll):
-		}
-	}
+	return poll.Run(ctx, time.Second, r.Log, "could not follow the backup schedule; trying again",
+		func(ctx context.Context) error { return r.pass(ctx, time.Now()) })
 }
 
 func (r *Runner) pass(ctx context.Context, now time.Time) error {

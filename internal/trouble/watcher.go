@@ -6,11 +6,11 @@ package trouble
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"reflect"
 	"time"
 
+	"github.com/theseusd/theseus/internal/poll"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -43,18 +43,8 @@ func (w *Watcher) poll() time.Duration { return min(w.Grace/4, 10*time.Second) }
 
 // Run watches until ctx is done.
 func (w *Watcher) Run(ctx context.Context) error {
-	for logged := ""; ; {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(w.poll()):
-		}
-		err := w.pass(ctx, time.Now())
-		if err != nil && ctx.Err() == nil && err.Error() != logged {
-			w.Log.Warn("could not check for troubles; trying again", "error", err)
-		}
-		logged = fmt.Sprint(err)
-	}
+	return poll.Run(ctx, w.poll(), w.Log, "could not check for troubles; trying again",
+		func(ctx context.Context) error { return w.pass(ctx, time.Now()) })
 }
 
 func (w *Watcher) pass(ctx context.Context, now time.Time) error {

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/poll"
 	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
@@ -89,17 +90,7 @@ func (a *Agent) instance(service string) *instance {
 // Run finds adopted services, probes them, and finishes what a crash has left, until ctx ends.
 // It needs no quorum for that.
 func (a *Agent) Run(ctx context.Context) error {
-	logged := ""
-	for {
-		err := a.poll(ctx)
-		if err != nil && ctx.Err() == nil && err.Error() != logged {
-			a.Log.Warn("list the services of this host", "error", err)
-		}
-		logged = fmt.Sprint(err)
-		if err := sleep(ctx, a.Poll); err != nil {
-			return err
-		}
-	}
+	return poll.Run(ctx, a.Poll, a.Log, "list the services of this host", a.poll)
 }
 
 func (a *Agent) poll(ctx context.Context) error {
