@@ -131,21 +131,15 @@ func (a adopter) adopt(ctx context.Context) (done Adopted, err error) {
 	if st.Intent != nil {
 		return done, a.interruptedSwitch()
 	}
-	m := a.Manifest
-	record := adoption{Format: format, Paths: m.Paths, Unit: m.Unit, User: m.User, RunAs: a.RunAs, Keys: a.Keys,
-		Links: map[string]string{}, Holds: a.earlier.Holds, Unfinished: "adopt"}
-	if a.earlier.Format == 0 {
-		record.PID = os.Getpid()
-	}
-	maps.Copy(record.Links, a.earlier.Links)
-	layout := tree.Layout{Root: a.root, Paths: m.Paths, Links: record.Links}
+	record := a.newRecord()
+	layout := tree.Layout{Root: a.root, Paths: record.Paths, Links: record.Links}
 
 	// Everything that can be refused comes before the first change.
 	current, intact := a.intactTree()
 	if !intact && a.version == "" && (current.Image == "" || a.earlier.Unfinished == "") {
 		return done, a.unknownVersion
 	}
-	missing := m.Paths
+	missing := record.Paths
 	if intact {
 		missing = a.lacking(current)
 		record.Adding = missing
@@ -172,19 +166,35 @@ func (a adopter) adopt(ctx context.Context) (done Adopted, err error) {
 	if err := crash.Point("adopt-hold", func() error { return holds.apply(ctx) }); err != nil {
 		return done, err
 	}
-	for _, path := range m.Paths {
+	return Adopted{Version: current.Manifest.Version, Image: current.Image, Notes: holds.notes}, a.finish(record)
+}
+
+// newRecord returns the record of this adoption, marked as unfinished.
+func (a adopter) newRecord() adoption {
+	m := a.Manifest
+	record := adoption{Format: format, Paths: m.Paths, Unit: m.Unit, User: m.User, RunAs: a.RunAs, Keys: a.Keys,
+		Links: map[string]string{}, Holds: a.earlier.Holds, Unfinished: "adopt"}
+	if a.earlier.Format == 0 {
+		record.PID = os.Getpid()
+	}
+	maps.Copy(record.Links, a.earlier.Links)
+	return record
+}
+
+// finish replaces the paths by links to the current tree, and marks the record as finished.
+func (a adopter) finish(record adoption) error {
+	for _, path := range a.Manifest.Paths {
 		if err := crash.Point("adopt-link", func() error { return a.link(path) }); err != nil {
-			return done, fmt.Errorf("replace %s by a link: %w", a.root+path, err)
+			return fmt.Errorf("replace %s by a link: %w", a.root+path, err)
 		}
 	}
-	if m.Commands[manifest.Backup] != "" {
+	if a.Manifest.Commands[manifest.Backup] != "" {
 		if err := tree.MakeDirs(a.backups()); err != nil {
-			return done, err
+			return err
 		}
 	}
 	record.Unfinished, record.PID, record.Adding = "", 0, nil
-	err = crash.Point("adopt-done", func() error { return writeJSON(a.file(adoptionFile), record) })
-	return Adopted{Version: current.Manifest.Version, Image: current.Image, Notes: holds.notes}, err
+	return crash.Point("adopt-done", func() error { return writeJSON(a.file(adoptionFile), record) })
 }
 
 func (s service) interruptedSwitch() error {
