@@ -99,8 +99,7 @@ func look(c *cobra.Command, a *cli.App, api *client.Client) (o overview, err err
 	o.Version, o.Issues = info.ClusterVersion, append([]string{}, info.Errors...)
 	if o.Services, err = api.Services(c.Context()); err != nil && !cli.Answered("", http.StatusNotFound)(err) { // earlier releases have none
 		o.Issues = append(o.Issues, "the services could not be listed: "+err.Error())
-	}
-	if o.Restart, err = restartInProgress(c.Context(), api); err != nil {
+	} else if o.Restart, err = restartInProgress(c.Context(), api); err != nil { // a stopped store refuses both, each after retries
 		o.Issues = append(o.Issues, "the jobs could not be listed: "+err.Error())
 	}
 	up, err := api.Upgrade(c.Context(), false)
