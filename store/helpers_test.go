@@ -214,4 +214,4 @@ func (s *member) wantArchive(c archive) {
 }
 
 // batch is how much of an upload is synced at a time.
-const batch = 16 * fsm.ChunkSize
+const batch = 8 * fsm.ChunkSize

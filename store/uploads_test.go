@@ -100,6 +100,11 @@ func TestOneAtATimeAddsToAnUploadAndOthersRead(t *testing.T) {
 	if err := s.Uploads().DropPartial(c.Digest); !errors.Is(err, blob.ErrBusy) {
 		t.Errorf("dropped under way: %v", err)
 	}
+	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(time.Millisecond) { // the batch is stored in the background
+		if got, _ := s.Uploads().Partial(c.Digest); got.Size > 0 {
+			break
+		}
+	}
 	s.wantPartial(c, batch) // what is synced
 	if err := p.Suspend(); err != nil {
 		t.Fatal(err)

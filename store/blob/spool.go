@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 
 	bolt "go.etcd.io/bbolt"
@@ -29,8 +30,9 @@ type Archives interface {
 	PutChunks(digest string, chunks []fsm.Chunk) error
 }
 
-// spoolBatch is how much of an upload is synced at a time, in bytes.
-const spoolBatch = 16 * fsm.ChunkSize
+// spoolBatch is how much of an upload is synced at a time, in bytes. One batch is received while
+// the previous one is stored, so a crash loses at most two.
+const spoolBatch = 8 * fsm.ChunkSize
 
 // Spool takes an upload in, straight into the file that Keep makes the
 // archive's own, so that the receiving member writes its bytes once. For one
@@ -45,7 +47,9 @@ type Spool struct {
 	db      *boltfile.File // nil after Keep, Drop or Suspend
 	hash    hash.Hash      // nil when part of it came in earlier: Finish reads it all then
 	buf     []byte         // what is not in the file yet, beginning at a chunk's beginning
-	written uint32         // chunks in the file
+	written uint32         // chunks in the file, or on their way there
+	storing chan error     // gets the result of the batch that is on its way; nil if there is none
+	spare   []byte         // holds that batch, and becomes the next buf
 	digest  string         // after Finish
 	err     error          // the first; the spool is good for nothing but Drop then
 }
@@ -70,25 +74,40 @@ func (p *Spool) Write(b []byte) (n int, err error) {
 	return n, p.err
 }
 
-// flush writes out the first size bytes of what has come, in chunks, and hashes them.
+// flush starts to store and hash the first size bytes of buf, after the batch before them.
 func (p *Spool) flush(size int) {
+	if p.settle(); p.err != nil {
+		return
+	}
 	out := p.buf[:size]
-	var hashing sync.WaitGroup // while the disk syncs
-	if p.hash != nil {
-		hashing.Go(func() { p.hash.Write(out) })
-	}
 	var chunks []fsm.Chunk
-	for rest := out; len(rest) > 0; {
-		size := min(len(rest), fsm.ChunkSize)
-		chunks = append(chunks, fsm.Chunk{Number: p.written + uint32(len(chunks)), Payload: rest[:size]})
-		rest = rest[size:]
+	for payload := range slices.Chunk(out, fsm.ChunkSize) {
+		chunks = append(chunks, fsm.Chunk{Number: p.written, Payload: payload})
+		p.written++
 	}
-	if err := putChunks(p.db, chunks); err != nil {
+	db, sum, stored := p.db, p.hash, make(chan error, 1)
+	go func() {
+		var hashing sync.WaitGroup // while the disk syncs
+		if sum != nil {
+			hashing.Go(func() { sum.Write(out) })
+		}
+		err := putChunks(db, chunks)
+		hashing.Wait()
+		stored <- err
+	}()
+	p.storing = stored
+	p.buf, p.spare = append(slices.Grow(p.spare[:0], spoolBatch), p.buf[size:]...), p.buf
+}
+
+// settle waits until the batch that is on its way is on disk.
+func (p *Spool) settle() {
+	if p.storing == nil {
+		return
+	}
+	if err := <-p.storing; err != nil {
 		p.err = fmt.Errorf("spool upload: %w", err)
 	}
-	hashing.Wait()
-	p.written += uint32(len(chunks))
-	p.buf = p.buf[:copy(p.buf, p.buf[size:])]
+	p.storing = nil
 }
 
 // Finish ends the upload: all of it is on disk, and ReadAt reads it. It returns
@@ -99,10 +118,10 @@ func (p *Spool) Finish() (digest string, size int64, err error) {
 	if p.err == nil && len(p.buf) > 0 {
 		p.flush(len(p.buf))
 	}
-	if p.err != nil {
+	if p.settle(); p.err != nil {
 		return "", 0, p.err
 	}
-	p.buf, p.err = nil, errors.New("spool upload: it has ended")
+	p.buf, p.spare, p.err = nil, nil, errors.New("spool upload: it has ended")
 	err = p.db.View(func(tx *bolt.Tx) error {
 		size = chunksSize(tx)
 		return nil
@@ -239,6 +258,7 @@ func (p *Spool) drop() error {
 	if p.db == nil {
 		return nil
 	}
+	p.settle()
 	return p.leave(func() error { return os.Remove(p.path) })
 }
 
@@ -260,6 +280,7 @@ func (p *Spool) Suspend() error {
 	if p.err == nil {
 		p.flush(len(p.buf) / fsm.ChunkSize * fsm.ChunkSize)
 	}
+	p.settle()
 	err := p.err
 	if p.digest != "" {
 		err = nil // it has ended, and is on disk

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"strings"
 	"testing"
 
 	"github.com/theseusd/theseus/store/fsm"
@@ -81,10 +82,11 @@ func fill(t *testing.T, p *Spool, b []byte) {
 	}
 }
 
-func TestADeathLosesNoMoreThanABatchOfAnUpload(t *testing.T) {
+func TestUpload_CrashKeepsStoredBatches(t *testing.T) {
 	s, c := newMember(t), storetest.NewArchive(3*spoolBatch+5, 1)
 	p := s.take(c)
 	fill(t, p, c.Bytes[:2*spoolBatch-1])
+	p.settle()
 	s.files[c.Digest].spool = nil // so that Close does not put it aside, as the death of the process does not
 	s.reopen()
 	s.wantPartial(c, spoolBatch)
@@ -103,5 +105,26 @@ func TestADeathLosesNoMoreThanABatchOfAnUpload(t *testing.T) {
 	}
 	if digest, _, err := p.Finish(); digest != c.Digest || err != nil {
 		t.Errorf("%s, %v", digest, err)
+	}
+}
+
+// The last batch is stored in the background, after Write has returned.
+func TestUpload_LastBatchFails(t *testing.T) {
+	for name, end := range map[string]func(*Spool) error{
+		"finish":  func(p *Spool) error { _, _, err := p.Finish(); return err },
+		"suspend": (*Spool).Suspend,
+	} {
+		s, c := newMember(t), storetest.NewArchive(spoolBatch, 1)
+		p := s.take(c)
+		if err := putChunks(p.db, []fsm.Chunk{{Payload: []byte("in the way")}}); err != nil {
+			t.Fatal(err)
+		}
+		fill(t, p, c.Bytes)
+		if err := end(p); err == nil || !strings.Contains(err.Error(), "other bytes") {
+			t.Errorf("%s: got %v, want the error of the batch", name, err)
+		}
+		if err := p.Drop(); err != nil {
+			t.Error(err)
+		}
 	}
 }
