@@ -2,12 +2,12 @@ package attest
 
 import (
 	"context"
-	"encoding/hex"
 	"fmt"
 	"io"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
+	"github.com/theseusd/theseus/store/fsm"
 )
 
 // attest verifies this member's copy, checks its prerequisites, and unpacks its binary.
@@ -22,30 +22,28 @@ func (a *Attester) attest(ctx context.Context, of model.Archive) []string {
 	return a.Unpack(ctx, of)
 }
 
-// verify reads this member's copy from disk, once. The copy must match the announced digest and be
-// signed by keys that this member trusts, since the receiver may be compromised.
+// verify reads this member's copy from disk. The copy must match the announced digest and be signed
+// by keys that this member trusts, since the receiver may be compromised.
 func (a *Attester) verify(ctx context.Context, of model.Archive) error {
+	sum := a.unfollow()
 	archive, err := a.Records.Archive(of.Digest)
 	if err != nil {
 		return fmt.Errorf("open its copy of the archive: %w", err)
+	}
+	if err := advance(ctx, sum, archive); err != nil {
+		return fmt.Errorf("read its copy of the archive: %w", err)
 	}
 	size, err := archive.Size()
 	if err != nil {
 		return fmt.Errorf("read its copy of the archive: %w", err)
 	}
-	all := newSummed(archive, size)
-	unfit := a.signed(ctx, all, size, a.Admitted != nil && a.Admitted(of.Digest))
-	if err := ctx.Err(); err != nil {
-		return fmt.Errorf("read its copy of the archive: %w", err)
-	}
-	sum, err := all.sum()
-	if err != nil {
-		return fmt.Errorf("read its copy of the archive: %w", err)
-	}
-	if digest := hex.EncodeToString(sum); size != of.Size || digest != of.Digest { // more useful than the package's own error
+	switch digest, hashed := sum.Digest(); {
+	case hashed != size:
+		return fmt.Errorf("read its copy of the archive: chunk %d is missing or incomplete", hashed/fsm.ChunkSize)
+	case size != of.Size || digest != of.Digest:
 		return fmt.Errorf("its copy of the archive is %d bytes of sha256:%s, not %d of sha256:%s", size, digest, of.Size, of.Digest)
 	}
-	return unfit
+	return a.signed(ctx, archive, size, a.Admitted != nil && a.Admitted(of.Digest))
 }
 
 // signed verifies the package against this member's trusted keys. The files of an admitted package

@@ -43,6 +43,12 @@ func unreported(s situation) bool {
 	return s.Awaits(s.self) && !reported
 }
 
+// arriving reports whether this member has room for the package, and chunks are still to come.
+func arriving(s situation) bool {
+	v, reported := s.Answers[s.self]
+	return reported && len(v.Reasons) == 0 && !s.Sealed
+}
+
 // unattested reports whether this member has yet to attest its complete copy.
 func unattested(s situation) bool {
 	_, attested := s.Attests[s.self]
