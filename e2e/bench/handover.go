@@ -4,7 +4,10 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"io"
+	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
@@ -15,7 +18,7 @@ const (
 	longWait        = time.Second
 )
 
-var handovers = flag.Uint("handovers", 200, "number of hand-overs in the measure handover")
+var handovers = flag.Uint("handovers", 2000, "number of hand-overs in the measure handover")
 
 // handover passes leadership from member to member under clients that write at full speed.
 func handover(ctx context.Context, b *bench) error {
@@ -41,11 +44,35 @@ func handover(ctx context.Context, b *bench) error {
 		t.add("from one hand-over to the next, median", "%.0f ms", median(spans, func(s span) float64 { return millis(s.to.Sub(s.from)) }))
 		t.add("longest wait of a write", "%.0f ms", millis(slowest(tallies)))
 		t.aim(fmt.Sprintf("writes that waited over %s", longWait), "%.0f", float64(len(long)), 0)
-		t.add("  hand-overs in which one began", "%d", len(slices.DeleteFunc(spans, func(s span) bool { return !slices.ContainsFunc(long, s.contains) })))
 		t.failures(tallies)
 		t.print(b)
+		for _, s := range slices.DeleteFunc(spans, func(s span) bool { return !slices.ContainsFunc(long, s.contains) }) {
+			if err := printLogs(b, c, s); err != nil {
+				return err
+			}
+		}
 		return nil
 	})
+}
+
+// printLogs prints what the members logged during a slow hand-over.
+func printLogs(w io.Writer, c *lab.Cluster, s span) error {
+	var lines []string
+	for _, m := range c.Members {
+		log, err := os.ReadFile(m.Log())
+		if err != nil {
+			return err
+		}
+		for line := range strings.Lines(string(log)) {
+			stamp, rest, _ := strings.Cut(strings.TrimPrefix(line, "time="), " ")
+			if at, err := time.Parse(time.RFC3339, stamp); err == nil && s.contains(at.Add(time.Millisecond)) { // stamps are truncated
+				lines = append(lines, fmt.Sprintf("    %5.0f ms %s %s", millis(at.Sub(s.from)), m.Name, rest))
+			}
+		}
+	}
+	slices.Sort(lines)
+	_, err := fmt.Fprintf(w, "  a hand-over of %.0f ms:\n%s", millis(s.to.Sub(s.from)), strings.Join(lines, ""))
+	return err
 }
 
 func (s span) contains(at time.Time) bool { return !at.Before(s.from) && at.Before(s.to) }
