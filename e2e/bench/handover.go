@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -27,6 +28,7 @@ func handover(ctx context.Context, b *bench) error {
 		if err != nil {
 			return err
 		}
+		stopProbe := probeDisk(ctx, b.dir)
 		var spans []span
 		for i := 1; i <= int(*handovers) && err == nil; i++ {
 			began := time.Now()
@@ -36,17 +38,20 @@ func handover(ctx context.Context, b *bench) error {
 			spans = append(spans, span{began, time.Now()})
 		}
 		tallies := ws.Stop()
-		if err != nil {
+		syncs, errProbe := stopProbe()
+		if err := errors.Join(err, errProbe); err != nil {
 			return err
 		}
 		long := ws.waitsOver(longWait)
 		t := table{title: fmt.Sprintf("%d hand-overs of leadership under %d clients at full speed", len(spans), handoverClients)}
-		t.add("from one hand-over to the next, median", "%.0f ms", median(spans, func(s span) float64 { return millis(s.to.Sub(s.from)) }))
+		t.add("from one hand-over to the next, median", "%.0f ms", median(spans, func(s span) float64 { return millis(s.length()) }))
 		t.add("longest wait of a write", "%.0f ms", millis(slowest(tallies)))
+		t.add("  longest sync of a small file meanwhile", "%.0f ms", millis(longestIn(syncs, span{to: time.Now()})))
 		t.aim(fmt.Sprintf("writes that waited over %s", longWait), "%.0f", float64(len(long)), 0)
 		t.failures(tallies)
 		t.print(b)
 		for _, s := range slices.DeleteFunc(spans, func(s span) bool { return !slices.ContainsFunc(long, s.contains) }) {
+			fmt.Fprintf(b, "  a hand-over of %.0f ms, with a sync of %.0f ms:\n", millis(s.length()), millis(longestIn(syncs, s)))
 			if err := printLogs(b, c, s); err != nil {
 				return err
 			}
@@ -71,9 +76,11 @@ func printLogs(w io.Writer, c *lab.Cluster, s span) error {
 		}
 	}
 	slices.Sort(lines)
-	_, err := fmt.Fprintf(w, "  a hand-over of %.0f ms:\n%s", millis(s.to.Sub(s.from)), strings.Join(lines, ""))
+	_, err := io.WriteString(w, strings.Join(lines, ""))
 	return err
 }
+
+func (s span) length() time.Duration { return s.to.Sub(s.from) }
 
 func (s span) contains(at time.Time) bool { return !at.Before(s.from) && at.Before(s.to) }
 
