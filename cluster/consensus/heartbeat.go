@@ -71,7 +71,8 @@ type Contact struct {
 	missing chan struct{} // has room for one
 
 	mu    sync.Mutex // held for what follows
-	last  time.Time  // when a heartbeat came
+	last  time.Time  // when a heartbeat came, or a leader's first message
+	term  uint64     // the latest in which a leader has sent entries or a snapshot
 	alarm *time.Timer
 }
 
@@ -89,6 +90,18 @@ func (c *Contact) heard() {
 	c.last = time.Now()
 	c.alarm.Stop()
 	c.alarm = time.AfterFunc(SilentAfter, c.Suspect)
+}
+
+// heardInTerm counts the first message of a term as a heartbeat. Otherwise a new leader would be
+// charged with the silence of its election, and be replaced before its first heartbeat is due.
+func (c *Contact) heardInTerm(term uint64) {
+	c.mu.Lock()
+	first := term > c.term
+	c.term = max(c.term, term)
+	c.mu.Unlock()
+	if first {
+		c.heard()
+	}
 }
 
 // Suspect has somebody look whether the leader still responds.

@@ -91,6 +91,7 @@ func succeeded(a raft.RPCResponse) bool {
 }
 
 func (r receiver) appendEntries(q *raft.AppendEntriesRequest) raft.RPCResponse {
+	r.Contact.heardInTerm(q.Term)
 	capCommit(q) // released leaders do not
 	before, failures := r.logEnd(), r.Disk.failedAppends.Load()
 	a := r.deliver(raft.RPC{Command: r.pastSnapshot(q)})
@@ -163,6 +164,7 @@ func (r receiver) pastSnapshot(q *raft.AppendEntriesRequest) *raft.AppendEntries
 }
 
 func (r receiver) installSnapshot(q *raft.InstallSnapshotRequest, content io.Reader) raft.RPCResponse {
+	r.Contact.heardInTerm(q.Term)
 	content = stallReader{content, func() { r.inbound.close(string(q.ID)) }}
 	if r.holds(q) {
 		_, err := io.Copy(io.Discard, content)

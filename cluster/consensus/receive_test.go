@@ -255,3 +255,22 @@ func TestNotAppending_HeartbeatsAlone(t *testing.T) {
 type appliedAt uint64
 
 func (a appliedAt) Applied() uint64 { return uint64(a) }
+
+// A follower that took the new leader for silent would stand for election, depose it, and lose.
+func TestReceive_NewLeaderIsNotSilent(t *testing.T) {
+	for name, first := range map[string]func(receiver) raft.RPCResponse{
+		"append":   func(r receiver) raft.RPCResponse { return r.appendEntries(appendAfter(2, 1, entries(3, 5, 3))) },
+		"snapshot": func(r receiver) raft.RPCResponse { return r.installSnapshot(snapshotAt(5, 3), strings.NewReader("x")) },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r, _ := tailed(t)
+			time.Sleep(SilentAfter - time.Millisecond) // the election
+			wantAccepted(t, first(r))
+			time.Sleep(heartbeatEvery)
+			wantAccepted(t, r.appendEntries(appendAfter(5, 3, entries(6, 6, 3))))
+			if got := r.Contact.Silence(); got != heartbeatEvery || len(r.Contact.Missing()) > 0 {
+				t.Errorf("silent for %s, want %s since its first %s, and no alarm", got, heartbeatEvery, name)
+			}
+		})
+	}
+}
