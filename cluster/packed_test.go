@@ -81,9 +81,11 @@ func TestStaging_SendsOnlyChanges(t *testing.T) {
 				must(t, m.node.ReadIndex(h.ctx()))
 				m.shouldHold(staged, next)
 			}
+			if receiver.node.raft.Term() != term || h.leader() != h.members[0] {
+				t.Skip("the leader changed, and a new one sends whole chunks")
+			}
 			for i, m := range h.members {
-				steady := receiver.node.raft.Term() == term && h.leader() == h.members[0] // a new leader sends whole chunks
-				if received := m.received.Load(); steady && received > size/10 != slices.Contains(c.whole, i) {
+				if received := m.received.Load(); received > size/10 != slices.Contains(c.whole, i) {
 					t.Errorf("%s received %d bytes for a package of %d", m.self.Name, received, size)
 				}
 			}
