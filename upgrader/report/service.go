@@ -105,6 +105,9 @@ func asOfNow(p ledger.Picture, row model.Progress) model.Progress {
 		row.Step, row.Reason = model.StepReverted, ""
 	case row.Step == model.StepReverting && p.Upgrade.Back == model.BackFailed && in.Image != row.Image:
 		row.Step, row.Reason = model.StepDone, "not reverted: the rollback failed before its turn"
+		if !in.Healthy {
+			row.Step = model.StepFailed
+		}
 	}
 	return row
 }

@@ -78,6 +78,7 @@ func TestStatus_AfterFailedRollback(t *testing.T) {
 		{"has its quorum", model.StepReverted, rollout.RevertedUnhealthy, well, model.StepReverted, "", 0},
 		{"the upgrade failed there", model.StepReverted, "crashed", well, model.StepReverted, "crashed", 1},
 		{"had no turn", model.StepReverting, "", model.Instance{Image: "new", Healthy: true}, model.StepDone, "not reverted: the rollback failed before its turn", 0},
+		{"had no turn, unhealthy", model.StepReverting, "", model.Instance{Image: "new"}, model.StepFailed, "not reverted: the rollback failed before its turn", 1},
 	} {
 		up := rollingKV(c.step, "2026-11-21T10:00:00Z")
 		up.Phase, up.Back, up.Members[0].Reason, c.in.Service = model.PhaseFailed, model.BackFailed, c.reason, "kv"
