@@ -104,7 +104,8 @@ func (c *Comparer) answerDigest(ctx context.Context, in json.RawMessage) (any, e
 	return digestAnswer{Digest: digest}, nil
 }
 
-// digestedEvery is the time between looks whether a digest has been taken.
+// digestedEvery is the longest time between looks whether a digest has been taken. The first looks come
+// sooner, since small records take a millisecond.
 const digestedEvery = 5 * time.Millisecond
 
 // digestAt waits until the records are at an index and their digest is taken.
@@ -112,14 +113,12 @@ func (c *Comparer) digestAt(ctx context.Context, index uint64) (string, error) {
 	if err := c.Records.WaitApplied(ctx, index); err != nil {
 		return "", err
 	}
-	tick := time.NewTicker(digestedEvery)
-	defer tick.Stop()
-	for {
+	for pause := time.Millisecond; ; pause = min(pause+pause/4, digestedEvery) {
 		if digest, known := c.Records.DigestAt(index); known {
 			return digest, nil
 		}
 		select {
-		case <-tick.C:
+		case <-time.After(pause):
 		case <-ctx.Done():
 			return "", fmt.Errorf("there is no digest of the records at index %d: %w", index, ctx.Err())
 		}

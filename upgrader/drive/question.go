@@ -14,7 +14,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// askAgain is the polling interval for a member that is still applying the log.
+// askAgain is the longest polling interval for a member that is still applying the log. Most are
+// one entry behind, so the first questions come sooner.
 const askAgain = 5 * time.Millisecond
 
 // askHealth checks that a member on probation is healthy and has applied as much as this leader. It
@@ -27,7 +28,7 @@ func (d *Driver) askHealth(ctx context.Context, _ ledger.Picture, member string)
 	ctx, cancel := context.WithTimeout(ctx, peer.Limit)
 	defer cancel()
 	target := d.Applied()
-	for {
+	for pause := time.Millisecond; ; pause = min(2*pause, askAgain) {
 		h, err := peer.Ask(ctx, d.Cluster, member)
 		if err != nil {
 			return fmt.Errorf("check that %s is healthy: %w", member, err)
@@ -39,7 +40,7 @@ func (d *Driver) askHealth(ctx context.Context, _ ledger.Picture, member string)
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("%s has applied %d, not %d yet", member, h.Applied, target)
-		case <-time.After(askAgain):
+		case <-time.After(pause):
 		}
 	}
 }

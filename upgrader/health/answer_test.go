@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/theseusd/theseus/model"
@@ -44,7 +45,7 @@ func TestAMemberIsWellWhileItsLoopGoesOn(t *testing.T) {
 	loop := NewLoop(heard)
 	m := New(Config{Self: model.Member{ID: "n1", Name: "n1", Boot: "b"}, Store: place{}, Cluster: place{}, Loop: loop, Posted: func(context.Context) error { return nil }})
 
-	brief, cancel := context.WithTimeout(t.Context(), 10*askEvery)
+	brief, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	if _, err := m.Health(brief); err == nil || !strings.Contains(err.Error(), "is busy") || strings.Contains(err.Error(), "hangs") {
 		t.Errorf("a loop that is yet to make a pass, and may take its time: %v", err)
@@ -76,4 +77,16 @@ func TestAMemberThatOwesSomethingIsNotWell(t *testing.T) {
 	if err := m.Able(); err == nil || err.Error() != "it cannot write to its log" {
 		t.Errorf("it is able: %v", err)
 	}
+}
+
+func TestLoop_AnswersWithoutPolling(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		loop, began := NewLoop(nil), time.Now()
+		passing(t, loop)
+		for range 3 {
+			if !loop.goesOn(t.Context()) || time.Since(began) != 0 {
+				t.Fatalf("no answer, or one after %s", time.Since(began))
+			}
+		}
+	})
 }

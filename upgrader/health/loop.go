@@ -2,6 +2,7 @@ package health
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -18,21 +19,28 @@ type Listener interface {
 type Loop struct {
 	listener Listener // nil: nobody listens
 	born     time.Time
-	until    atomic.Int64 // it is not silent before; nanoseconds since born
-	passes   atomic.Uint64
+	until    atomic.Int64  // it is not silent before; nanoseconds since born
 	wake     chan struct{} // has it pass once more
+
+	mu   sync.Mutex    // guards next
+	next chan struct{} // closed when the next pass begins
 }
 
 // NewLoop is one that has not begun.
 func NewLoop(l Listener) *Loop {
-	return &Loop{listener: l, born: time.Now(), wake: make(chan struct{}, 1)}
+	return &Loop{listener: l, born: time.Now(), wake: make(chan struct{}, 1), next: make(chan struct{})}
 }
 
 // SilentLimit is how long the loop may be silent beyond what it said.
 const SilentLimit = 5 * time.Second
 
 // Pass is called when another pass begins.
-func (l *Loop) Pass() { l.passes.Add(1) }
+func (l *Loop) Pass() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	close(l.next)
+	l.next = make(chan struct{})
+}
 
 // Busy says that the loop goes on, and that what it does now may take so long. Only the loop
 // may say so: others may go on without it.
@@ -61,21 +69,16 @@ func (l *Loop) Wake() {
 	}
 }
 
-// askEvery is how often the loop is asked for another pass.
-const askEvery = 5 * time.Millisecond
-
 // goesOn reports whether the loop begins another pass before ctx is over.
 func (l *Loop) goesOn(ctx context.Context) bool {
-	seen := l.passes.Load()
-	tick := time.NewTicker(askEvery)
-	defer tick.Stop()
-	for l.passes.Load() == seen {
-		l.Wake()
-		select {
-		case <-ctx.Done():
-			return false
-		case <-tick.C:
-		}
+	l.mu.Lock()
+	next := l.next
+	l.mu.Unlock()
+	l.Wake()
+	select {
+	case <-next:
+		return true
+	case <-ctx.Done():
+		return false
 	}
-	return true
 }
