@@ -197,16 +197,15 @@ func (s *Server) end(ctx context.Context, err error) error {
 	return errors.Join(err, late, s.http.Close(), s.listener.Close())
 }
 
-// settle waits until none are left to count.
+// settle waits until none are left to count. It looks more often at first: most requests end within
+// a millisecond or two, and new connections may be waiting.
 func settle(ctx context.Context, count func(time.Time) int) (left int, err error) {
-	look := time.NewTicker(lookEvery)
-	defer look.Stop()
-	for {
+	for pause := lookEvery / 8; ; pause = min(pause+pause/4, lookEvery) {
 		if left = count(time.Now()); left == 0 {
 			return 0, nil
 		}
 		select {
-		case <-look.C:
+		case <-time.After(pause):
 		case <-ctx.Done():
 			return left, ctx.Err()
 		}
