@@ -3,6 +3,7 @@ package turn
 import (
 	"context"
 	"log/slog"
+	"runtime/debug"
 	"time"
 
 	"github.com/theseusd/theseus/upgrader/binary"
@@ -57,10 +58,16 @@ func (x Exchange) Near(near bool) {
 
 // Arm prepares Swap for the given image, whose file must already be beside the running binary.
 func (x Exchange) Arm(upgrade string, attempt int, image string, deadline time.Duration) error {
-	return x.Own.Arm(binary.Plan{
+	err := x.Own.Arm(binary.Plan{
 		Upgrade: upgrade, Member: x.Member, Attempt: attempt, DataDir: x.DataDir,
 		Image: image, Deadline: deadline, Start: x.Launch,
 	})
+	if err == nil {
+		// The exec frees this process's pages while clients wait, at 5 MiB a millisecond. The unused
+		// ones go during the drain instead.
+		go debug.FreeOSMemory()
+	}
+	return err
 }
 
 // Armed returns the attempt that this member has prepared a swap for, or 0. After a reboot it
