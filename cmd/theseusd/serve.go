@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -98,12 +99,12 @@ func (d *daemon) run(ctx context.Context) error {
 	troubles := &trouble.Watcher{Records: d.store, Cluster: d.node, Grace: d.conf.TroubleGrace, Log: d.log}
 	g.Go(func() error { return troubles.Run(ctx) })
 	g.Go(func() error { return d.jobs.Run(ctx) })
-	g.Go(func() error { return d.node.Run(ctx) })
+	g.Go(func() error { return d.afterRush(ctx, rush, d.node.Run) })
 	g.Go(func() error { return d.api.Run(ctx) })
 	around := &lookout{d.self.ID, d.node, d.heartbeat, d.upgrader.Stalled, d.log}
-	g.Go(func() error { return around.run(ctx) })
+	g.Go(func() error { return d.afterRush(ctx, rush, around.run) })
 	first := &firstPassword{filepath.Join(d.conf.DataDir, adminPassword), d.store, d.log}
-	g.Go(func() error { return first.run(ctx) })
+	g.Go(func() error { return d.afterRush(ctx, lookAgain, first.run) })
 	again := &reloader{d.hangups, d.manager, d.keys, d.cert, d.level, d.log}
 	g.Go(func() error { return again.run(ctx) })
 	g.Go(func() error {
@@ -119,4 +120,16 @@ func (d *daemon) run(ctx context.Context) error {
 		return d.stop()
 	}
 	return err
+}
+
+// rush is about how long a new image needs to answer the clients that have waited for it.
+const rush = 100 * time.Millisecond
+
+// afterRush runs a background task. After a re-execution it pauses first, because the task begins
+// with handshakes or a password hash, which would delay the waiting clients.
+func (d *daemon) afterRush(ctx context.Context, pause time.Duration, task func(context.Context) error) error {
+	if d.inherited.Again && !launch.Pause(ctx, pause) {
+		return ctx.Err()
+	}
+	return task(ctx)
 }

@@ -42,6 +42,7 @@ type Prober struct {
 	plan    plan
 	changed chan struct{} // closed when there is another plan
 	told    plan          // the run in which this process has reported what it runs
+	heeded  time.Time     // when this process learned of the run
 	targets map[string]*target
 	tick    time.Time // the last round began; zero: nobody is probed
 	stopped time.Time // a round began late last: this process had been stopped
@@ -79,7 +80,7 @@ func (p *Prober) Heed(on ledger.Picture, open bool) {
 		return
 	}
 	if !made.sameRun(before) {
-		p.targets = map[string]*target{}
+		p.heeded, p.targets = time.Now(), map[string]*target{}
 	}
 	if t := p.targets[made.leaving]; t != nil {
 		t.serves.due = time.Time{}

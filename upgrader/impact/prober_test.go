@@ -366,3 +366,20 @@ func TestProber_SkipsFirstRoundAfterRestart(t *testing.T) {
 		}
 	})
 }
+
+func TestProber_DefersFirstReportAfterRestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := &others{}
+		p := New(Config{Self: sample.Members()["n1"], Cluster: o, Connect: o.connect, Capabilities: func() string { return "" }, Log: slog.New(slog.DiscardHandler)})
+		p.Heed(picture(sample.Turn(sample.Rollout(), "n1", model.StepLeaving)), true)
+		go p.Run(t.Context())
+		var early, later int
+		pass(often / 2)
+		o.set(func() { early = len(o.reports) })
+		pass(often)
+		o.set(func() { later = len(o.reports) })
+		if early != 0 || later != 1 {
+			t.Errorf("%d reports at the start and %d one round later, want 0 and 1", early, later)
+		}
+	})
+}

@@ -40,7 +40,11 @@ func (p *Prober) keepReporting(ctx context.Context) {
 func (p *Prober) next(last time.Time) (in time.Duration, changed <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.plan.every == 0 || !p.plan.sameRun(p.told) {
+	untold := !p.plan.sameRun(p.told)
+	if untold && p.plan.ownTurn { // it has just restarted: its waiting clients go first
+		return time.Until(p.heeded.Add(often)), p.changed
+	}
+	if p.plan.every == 0 || untold {
 		return 0, p.changed
 	}
 	return time.Until(last.Add(p.plan.report)), p.changed
