@@ -1,6 +1,7 @@
 package canary
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -108,12 +109,18 @@ func (p *Prover) prove(ctx context.Context, on ledger.Picture, member string) (p
 // Works has the member write, has another one read that, and compares the shapes of what
 // the two versions answer. Findings are what does not work; told is what was tried.
 func (p *Prover) Works(ctx context.Context, on ledger.Picture, member string) (findings []string, told string, err error) {
+	var changed []string
+	var compared bool
+	var shapes errgroup.Group
+	shapes.Go(func() (err error) {
+		changed, compared, err = p.compareShapes(ctx, on, member)
+		return err
+	})
 	findings, err = p.writeThrough(ctx, on, member)
-	if err != nil {
+	if err := cmp.Or(err, shapes.Wait()); err != nil {
 		return nil, "", err
 	}
-	changed, compared, err := p.compareShapes(ctx, on, member)
-	return append(findings, changed...), works(on, member, compared), err
+	return append(findings, changed...), works(on, member, compared), nil
 }
 
 // callLimit is how long a member may take to answer.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
@@ -28,10 +30,17 @@ func (p *Prover) compareShapes(ctx context.Context, on ledger.Picture, member st
 		return nil, false, nil
 	}
 	var known, theirs map[string]string
+	var both errgroup.Group
 	for id, shapes := range map[string]*map[string]string{older: &known, member: &theirs} {
-		if err := p.ask(ctx, id, pathShapes, struct{}{}, shapes); err != nil {
-			return nil, false, fmt.Errorf("ask %s for the shapes of its API: %w", on.Members[id].Name, err)
-		}
+		both.Go(func() error {
+			if err := p.ask(ctx, id, pathShapes, struct{}{}, shapes); err != nil {
+				return fmt.Errorf("ask %s for the shapes of its API: %w", on.Members[id].Name, err)
+			}
+			return nil
+		})
+	}
+	if err := both.Wait(); err != nil {
+		return nil, false, err
 	}
 	for _, gone := range lostShapes(known, theirs) {
 		findings = append(findings, fmt.Sprintf("%s: the API of %s is not compatible with clients of %s: %s",
