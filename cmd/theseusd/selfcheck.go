@@ -8,6 +8,7 @@ import (
 	"net"
 	"runtime"
 	"slices"
+	"sync"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -15,7 +16,6 @@ import (
 
 	"github.com/theseusd/theseus/cmd/theseusd/config"
 	"github.com/theseusd/theseus/store/replay"
-	"github.com/theseusd/theseus/upgrader/binary/digest"
 	"github.com/theseusd/theseus/upgrader/binary/fileattr"
 	"github.com/theseusd/theseus/upgrader/binary/selfcheck"
 )
@@ -52,7 +52,7 @@ func (t trial) run(w io.Writer, args []string) error {
 	var image string
 	var hashed errgroup.Group // meanwhile
 	hashed.Go(func() (err error) {
-		image, err = digest.Running()
+		image, err = selfcheck.Image()
 		return err
 	})
 	var err error
@@ -68,21 +68,35 @@ func (t trial) run(w io.Writer, args []string) error {
 		}
 		r.Findings = append(r.Findings, tryListening(conf)...)
 	}
-	for _, one := range t.copies() {
-		of := r
-		of.Findings = slices.Clone(r.Findings)
-		if err := one.try(&of); err != nil {
-			of.Findings = append(of.Findings, fmt.Sprintf("theseusd %s cannot use this member's records: %v", version, err))
-		}
-		if err := hashed.Wait(); err != nil {
-			return err
-		}
+	reports := tryAll(t.copies(), r)
+	if err := hashed.Wait(); err != nil {
+		return err
+	}
+	for _, of := range reports {
 		of.Image = image
 		if err := json.NewEncoder(w).Encode(of.As(t.report)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// tryAll tries the copies at the same time, and returns a report of each that extends common.
+func tryAll(copies []trialCopy, common selfcheck.Report) []selfcheck.Report {
+	reports := make([]selfcheck.Report, len(copies))
+	var trying sync.WaitGroup
+	for i, one := range copies {
+		trying.Go(func() {
+			r := common
+			r.Findings = slices.Clone(common.Findings)
+			if err := one.try(&r); err != nil {
+				r.Findings = append(r.Findings, fmt.Sprintf("theseusd %s cannot use this member's records: %v", version, err))
+			}
+			reports[i] = r
+		})
+	}
+	trying.Wait()
+	return reports
 }
 
 // trialCopy is a copy of the records, with a file of commands to apply to it; "" is none.

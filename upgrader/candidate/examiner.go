@@ -52,6 +52,8 @@ func (e *Examiner) Check(ctx context.Context, up *model.Upgrade) error {
 	t := e.Try(ctx, up)
 	if t.Outgrown() {
 		e.Trials.Copy(up.ID) // so that the proof of the rollback has commands to replay
+	} else if e.untouched(up) {
+		e.Trials.Advance(up.ID, t)
 	}
 	note := fmt.Sprintf("%s: passed its trial run, %s", e.Self.Name, t.Scope())
 	if len(t.Findings) > 0 {
@@ -59,6 +61,13 @@ func (e *Examiner) Check(ctx context.Context, up *model.Upgrade) error {
 	}
 	return ledger.Ledger{Proposer: e.Cluster}.Propose(ctx, fsm.OpUpgradeChecked, fsm.UpgradeChecked{
 		ID: up.ID, Run: up.Runs, Member: e.Self.ID, Findings: t.Findings, Note: note})
+}
+
+// untouched reports whether the binary that a rollback would restore has itself applied the commands
+// since the staging. Its proof then need not replay them.
+func (e *Examiner) untouched(up *model.Upgrade) bool {
+	row := up.Member(e.Self.ID)
+	return up.Runs == 1 && row != nil && row.Image == e.Self.Image
 }
 
 // Try makes the trial run of what an upgrade brings for this member, and records nothing.

@@ -97,7 +97,7 @@ func (b *bench) selfCheck(ctx context.Context, checks ...check) ([]selfcheck.Rep
 		}
 	}
 	args = append(append(args, "--"), b.Argv[1:]...)
-	reports, err := selfcheck.Run(ctx, b.executable, args, time.Duration(len(checks))*b.limit)
+	reports, err := selfcheck.RunHashed(ctx, b.executable, b.image, args, time.Duration(len(checks))*b.limit)
 	if err != nil {
 		return nil, err
 	}

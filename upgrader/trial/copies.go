@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// The copy of the records as of the staging is one file in the data directory, and what the
+// The copy of the records as of the staging (or of Advance) is one file in the data directory, and what the
 // trial run of the same upgrade has shown is another.
 const (
 	copyPrefix      = "staged-"
@@ -64,6 +64,30 @@ func (r *Runner) Copy(upgrade string) {
 	r.Busy(r.Limit())
 	if err := r.copy(upgrade); err != nil {
 		r.Log.Warn("could not keep a copy of the records for the trial run", "error", err)
+	}
+}
+
+const (
+	// fewCommands are replayed in milliseconds.
+	fewCommands = 256
+	// copiedPerCommand is how many bytes of records are copied in the time that one command is replayed.
+	copiedPerCommand = 16 << 10
+)
+
+// Advance replaces an upgrade's copy by the current records if the run passed, and its replay took
+// longer than a copy does. Later runs, such as the canary's, then replay only later commands. If
+// it fails, the earlier copy and its commands stay.
+func (r *Runner) Advance(upgrade string, run Result) {
+	if len(run.Findings) > 0 || run.Replayed <= fewCommands {
+		return
+	}
+	r.Busy(r.Limit())
+	size, err := r.Records.RecordsSize()
+	if err == nil && size < int64(run.Replayed)*copiedPerCommand {
+		err = r.Records.Copy(r.copyOf(upgrade), false)
+	}
+	if err != nil {
+		r.Log.Warn("could not renew the copy of the records for the trial run", "error", err)
 	}
 }
 

@@ -54,8 +54,8 @@ const dirPrefix = "self-check-"
 type Executable struct {
 	Path    string
 	Version string // that it has to have
-	// Image is sha256:<hex> of one that was tried before, which need not show again what it has
-	// shown without any records; "" is one that is to show everything.
+	// Image is the verified sha256:<hex> of one that was tried before. It need not hash itself, nor
+	// show again what it has shown without any records; "" is one that is to show everything.
 	Image string
 }
 

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -231,6 +232,35 @@ func TestOneCopyIsKeptAndMadeWhenItsUpgradeIsNewOnly(t *testing.T) {
 		m.must(err)
 		if !one.copied && len(copies) > 0 || one.copied && (len(copies) != 1 || copies[0] != m.copyOf(one.upgrade)) {
 			t.Errorf("%d: for %q there are %q", i, one.upgrade, copies)
+		}
+	}
+}
+
+func TestAdvance(t *testing.T) {
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := newMember(t, "none")
+	m.must(m.copy("u"))
+	const many = fewCommands + 1
+	for i := range many {
+		m.profile("p" + strconv.Itoa(i))
+	}
+	for _, one := range []struct {
+		name string
+		run  Result
+		want int
+	}{
+		{"few commands", Result{Replayed: fewCommands}, many + 1},
+		{"failed run", Result{Replayed: 100 * many, Findings: []string{"differs"}}, many + 2},
+		{"long replay", Result{Replayed: 100 * many}, 1},
+	} {
+		m.Advance("u", one.run)
+		m.profile(strings.ReplaceAll(one.name, " ", "-"))
+		r, err := m.Run(t.Context(), Executable{Path: self, Version: "1.1.0"}, "u")
+		if err != nil || len(r.Findings) > 0 || r.Replayed != one.want {
+			t.Errorf("%s: %+v, %v, want %d commands", one.name, r, err, one.want)
 		}
 	}
 }

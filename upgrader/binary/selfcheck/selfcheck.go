@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/theseusd/theseus/internal/strictjson"
+	"github.com/theseusd/theseus/upgrader/binary/digest"
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
 
@@ -71,10 +72,28 @@ func (r Report) Beats() bool { return r.V >= 3 }
 // says in words why there is none: it could not be executed, it exited
 // badly, was killed, said nothing in time or something else than reports.
 func Run(ctx context.Context, next string, args []string, limit time.Duration) ([]Report, error) {
+	return RunHashed(ctx, next, "", args, limit)
+}
+
+// imageVariable tells a self-check its own image. launch.Env does not pass it on, and a release
+// that does not know it hashes itself.
+const imageVariable = "SELF_CHECK_IMAGE"
+
+// Image is that of the running self-check: as its caller has hashed it, or else hashed now.
+func Image() (string, error) {
+	if image := os.Getenv(imageVariable); image != "" {
+		return image, nil
+	}
+	return digest.Running()
+}
+
+// RunHashed is Run for an executable whose image the caller has verified, which then need not hash
+// itself. An empty image is not known.
+func RunHashed(ctx context.Context, next, image string, args []string, limit time.Duration) ([]Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	began := time.Now()
-	stdout, stderr, err := runTrial(ctx, next, args)
+	stdout, stderr, err := runTrial(ctx, next, image, args)
 	if ctx.Err() == context.DeadlineExceeded {
 		return nil, fmt.Errorf("trial run of %s: no answer within %s%s", next, limit, launch.Tail(stderr))
 	}
@@ -125,11 +144,14 @@ func readReport(stdout []byte) (r Report, err error) {
 	return r, nil
 }
 
-func runTrial(ctx context.Context, next string, args []string) (stdout, stderr []byte, err error) {
+func runTrial(ctx context.Context, next, image string, args []string) (stdout, stderr []byte, err error) {
 	for {
 		out, errs := &bounded{limit: outputLimit}, &bounded{limit: outputLimit}
 		cmd := exec.CommandContext(ctx, next, append([]string{"self-check", fmt.Sprintf("--report=%d", Version)}, args...)...)
 		cmd.Env = launch.Env(os.Environ())
+		if image != "" {
+			cmd.Env = append(cmd.Env, imageVariable+"="+image)
+		}
 		cmd.Stdout, cmd.Stderr = out, errs
 		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 		cmd.Cancel = func() error { return unix.Kill(-cmd.Process.Pid, unix.SIGKILL) } // its children too

@@ -2,9 +2,14 @@ package selfcheck
 
 import (
 	"encoding/json"
+	"os"
+	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/theseusd/theseus/upgrader/binary/digest"
 )
 
 func TestACallerOfTheFirstVersionGetsWhatItReads(t *testing.T) {
@@ -23,5 +28,35 @@ func TestACallerOfTheFirstVersionGetsWhatItReads(t *testing.T) {
 	raw, err := json.Marshal(full.As(1))
 	if err != nil || string(raw) != `{"v":1,"version":"1","image":"i","platform":"p","digest":"d","findings":["f"]}` {
 		t.Errorf("the first version is %s, %v", raw, err)
+	}
+}
+
+func TestRunHashed_PassesOnlyTheCallersImage(t *testing.T) {
+	t.Setenv(imageVariable, "inherited")
+	next := filepath.Join(t.TempDir(), "next")
+	script := `#!/bin/sh
+echo '{"v":1,"version":"1","platform":"p","image":"'${` + imageVariable + `:-hashed}'"}'
+`
+	if err := os.WriteFile(next, []byte(script), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for image, want := range map[string]string{"": "hashed", "sha256:known": "sha256:known"} {
+		got, err := RunHashed(t.Context(), next, image, nil, 5*time.Minute)
+		if err != nil || got[0].Image != want {
+			t.Errorf("given %q: %+v, %v", image, got, err)
+		}
+	}
+}
+
+func TestImage(t *testing.T) {
+	own, err := digest.Running()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for given, want := range map[string]string{"": own, "sha256:known": "sha256:known"} {
+		t.Setenv(imageVariable, given)
+		if got, err := Image(); err != nil || got != want {
+			t.Errorf("given %q: %q, %v", given, got, err)
+		}
 	}
 }
