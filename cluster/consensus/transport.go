@@ -91,11 +91,14 @@ func (t transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 func (t transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
 	shorten(q)
 	t.of.Disk.quiet.hold(id, q)
-	err := t.appendPacked(id, to, q, a)
-	switch {
-	case err != nil:
-		t.of.Disk.quiet.unheard(id)
-	case a.Success:
+	err := pastStale(func() error {
+		err := t.appendPacked(id, to, q, a)
+		if err != nil {
+			t.of.Disk.quiet.unheard(id)
+		}
+		return err
+	})
+	if err == nil && a.Success {
 		t.of.Disk.quiet.heard(id, q)
 	}
 	if beats := t.of.followers.note(id, q, a, err); beats != nil {
@@ -134,7 +137,8 @@ func (t transport) RequestVote(id raft.ServerID, to raft.ServerAddress, q *raft.
 }
 
 // pastStale repeats an idempotent request while it meets connections that the peer has closed. Raft
-// keeps connections in its pool for as long as it follows, and asks for a vote only once in an election.
+// keeps connections in its pool without limit, asks for a vote only once in an election, and pauses
+// after each failed append while the clients of the restarted member wait.
 func pastStale(send func() error) error {
 	err := send()
 	for range pooledConns {

@@ -47,10 +47,13 @@ func (restartable) Dial(to raft.ServerAddress, _ time.Duration) (net.Conn, error
 	return net.Dial("tcp", string(to))
 }
 
-func TestVote_PeerRestarted(t *testing.T) {
+func TestTransport_PeerRestarted(t *testing.T) {
 	for name, ask := range map[string]func(transport) error{
 		"vote": func(lines transport) error {
 			return lines.RequestVote("n2", lines.LocalAddr(), &raft.RequestVoteRequest{}, &raft.RequestVoteResponse{})
+		},
+		"append": func(lines transport) error {
+			return lines.AppendEntries("n2", lines.LocalAddr(), appendAfter(1, 1, entries(2, 2, 3)), &raft.AppendEntriesResponse{})
 		},
 		"pre-vote": func(lines transport) error {
 			return lines.RequestPreVote("n2", lines.LocalAddr(), &raft.RequestPreVoteRequest{}, &raft.RequestPreVoteResponse{})
@@ -60,7 +63,7 @@ func TestVote_PeerRestarted(t *testing.T) {
 			l, err := net.Listen("tcp", "127.0.0.1:0")
 			check(t, err)
 			peer := restartable{l, make(chan net.Conn, pooledConns+1)}
-			lines := transport{raft.NewNetworkTransport(peer, pooledConns, time.Hour, io.Discard), &Raft{Disk: &Disk{}}}
+			lines := transport{raft.NewNetworkTransport(peer, pooledConns, time.Hour, io.Discard), &Raft{Disk: &Disk{quiet: newQuiet(t.Context(), nil)}}}
 			defer lines.Close()
 			var asking sync.WaitGroup
 			var held []raft.RPC
@@ -75,6 +78,7 @@ func TestVote_PeerRestarted(t *testing.T) {
 			for range pooledConns {
 				check(t, (<-peer.accepted).Close())
 			}
+			lines.of.Disk.quiet.told["n2"] = told{term: 3, end: 1}
 			asked := make(chan error, 1)
 			go func() { asked <- ask(lines) }()
 			select {
@@ -83,6 +87,9 @@ func TestVote_PeerRestarted(t *testing.T) {
 				check(t, <-asked)
 			case err := <-asked:
 				t.Errorf("the request never arrived: %v", err)
+			}
+			if _, trusted := lines.of.Disk.quiet.told["n2"]; trusted && name == "append" {
+				t.Error("the restarted follower is still taken to know the commit index")
 			}
 		})
 	}
