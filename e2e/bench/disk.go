@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -35,6 +36,26 @@ func probeDisk(ctx context.Context, dir string) (stop func() ([]span, error)) {
 		err := g.Wait()
 		return syncs, err
 	}
+}
+
+// prime gives each timed transfer of a file the same start. It syncs earlier writes, and fills and
+// frees the page cache for three copies and a margin, since a virtual machine pays several times as
+// much for memory that it has not used lately.
+func (b *bench) prime(file string) error {
+	syscall.Sync()
+	info, err := os.Stat(file)
+	if err != nil {
+		return err
+	}
+	f, err := os.CreateTemp(b.dir, "prime-")
+	if err != nil {
+		return err
+	}
+	block := make([]byte, mib)
+	for left := members*info.Size() + stageSize; left > 0 && err == nil; left -= mib {
+		_, err = f.Write(block)
+	}
+	return errors.Join(err, f.Close(), os.Remove(f.Name()))
 }
 
 // longestIn returns the length of the longest span that overlaps a period.

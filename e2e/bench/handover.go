@@ -23,6 +23,9 @@ var handovers = flag.Uint("handovers", 2000, "number of hand-overs in the measur
 
 // handover passes leadership from member to member under clients that write at full speed.
 func handover(ctx context.Context, b *bench) error {
+	if *handovers == 0 {
+		return errors.New("-handovers must be at least 1")
+	}
 	return b.with(ctx, members, func(c *lab.Cluster) error {
 		ws, err := spreadWriters(ctx, c, handoverClients, 0)
 		if err != nil {

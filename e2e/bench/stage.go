@@ -122,6 +122,9 @@ func memory(ctx context.Context, b *bench) error {
 // stageOnce stages file through a follower of a new cluster of some binaries.
 func (b *bench) stageOnce(ctx context.Context, bin, file string) (s staged, err error) {
 	err = b.withPlan(ctx, lab.Plan{Size: members, Bin: bin}, func(c *lab.Cluster) error {
+		if err := b.prime(file); err != nil {
+			return err
+		}
 		meters, err := startMeters(ctx, c)
 		if err != nil {
 			return err
@@ -147,6 +150,9 @@ func upload(ctx context.Context, c *lab.Cluster, file string) (time.Duration, er
 // receiveThree sends a file over TLS to three servers at once. Each hashes it once, writes it and
 // syncs it, which is the least that a member must do.
 func (b *bench) receiveThree(file string) (time.Duration, error) {
+	if err := b.prime(file); err != nil {
+		return 0, err
+	}
 	dir, err := os.MkdirTemp(b.dir, "limit-")
 	if err != nil {
 		return 0, err
@@ -188,7 +194,7 @@ func (b *bench) receiveThree(file string) (time.Duration, error) {
 // writeThree writes the bytes of file to three files at once.
 func (b *bench) writeThree(file string) (time.Duration, error) {
 	content, err := os.ReadFile(file)
-	if err != nil {
+	if err := errors.Join(err, b.prime(file)); err != nil {
 		return 0, err
 	}
 	dir, err := os.MkdirTemp(b.dir, "bare-")
