@@ -48,7 +48,8 @@ func (q *quiet) hold(id raft.ServerID, r *raft.AppendEntriesRequest) {
 		return
 	}
 	// Whoever appends calls again before and after: what is not in the log yet ends the wait.
-	if end, err := q.last(); err != nil || end != all.end {
+	// A log that was compacted to nothing, as after unstaging, ends at 0.
+	if end, err := q.last(); err != nil || end != all.end && end != 0 {
 		return
 	}
 	select {

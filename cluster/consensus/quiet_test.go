@@ -21,6 +21,7 @@ func TestAFollowerIsToldAtOnceWhatIsNewAndSeldomWhatIsNot(t *testing.T) {
 		wait time.Duration
 	}{
 		"nothing is new":            {ask: all(2, 7), last: 7, wait: quietLimit},
+		"the log is compacted":      {ask: all(2, 7), last: 0, wait: quietLimit},
 		"more is committed":         {ask: all(2, 8), last: 8},
 		"another term":              {ask: all(3, 7), last: 7},
 		"entries":                   {ask: more, last: 8},
