@@ -2,6 +2,8 @@ package report
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -22,10 +24,24 @@ func Absent(p ledger.Picture) (what, remedy string) {
 	return "nothing is staged", chooseStage
 }
 
-// stagingText is who brings which archive onto the members now.
+// stagingText describes the current staging, and names the members that it still waits for.
 func stagingText(p ledger.Picture) string {
 	s := p.Staging
-	return fmt.Sprintf("%s is being staged by %s through %s since %s", s.Archive.Title(), s.Uploader, p.Members[s.Receiver].Name, s.Started)
+	text := fmt.Sprintf("%s is being staged by %s through %s since %s", s.Archive.Title(), s.Uploader, p.Members[s.Receiver].Name, s.Started)
+	var late []string
+	for id, m := range p.Members {
+		if _, attested := s.Attests[id]; s.Sealed && s.Awaits(id) && !attested {
+			late = append(late, m.Name)
+		}
+	}
+	slices.Sort(late)
+	switch len(late) {
+	case 0:
+		return text
+	case 1:
+		return text + ", and waits for " + late[0] + " to verify its copy"
+	}
+	return text + ", and waits for " + strings.Join(late, ", ") + " to verify their copies"
 }
 
 // RefuseAbsent refuses what needs an upgrade on record. While an archive is being staged it

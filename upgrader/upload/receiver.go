@@ -238,7 +238,7 @@ func (r *Receiver) attach(ctx context.Context, digest string) (there bool, err e
 		return true, r.distributor.await(ctx, s.ID)
 	case s != nil:
 		return false, model.Problemf(model.Conflict,
-			"another package (%s, sha256:%s) is being staged by %s through %s since %s: wait for it, or unstage it with `theseus system upgrade unstage`",
+			"another package (%s, sha256:%s) is being staged by %s through %s since %s: wait for it, or unstage it with `theseus system upgrade unstage`; if that member has stopped or restarted, its staging is dropped after a minute",
 			s.Archive.Version, s.Archive.Digest, s.Uploader, p.Members[s.Receiver].Name, s.Started)
 	case up == nil:
 		return false, r.Completed(ctx)
