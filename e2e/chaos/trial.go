@@ -17,7 +17,7 @@ import (
 
 const (
 	size       = 3
-	patience   = 8 * time.Minute  // for a whole run
+	patience   = 8 * time.Minute  // for a whole run, beyond one attempt to stage
 	endWithin  = 3 * time.Minute  // from the last harm healed to an end: the machine is busy
 	controlFor = 10 * time.Second // for what a scenario asks for
 )
@@ -51,7 +51,8 @@ func (o options) try(ctx context.Context, a *artifacts, place, n int) (r result)
 		r.outcome, r.wrong = "not begun", []string{err.Error()}
 		return r
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, patience, fmt.Errorf("the run took longer than %s", patience))
+	limit := patience + t.stageFor
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the run took longer than %s", limit))
 	defer cancel()
 	outcome, wrong, err := t.play(ctx, o.seed+uint64(n), &r)
 	if err != nil {
