@@ -127,3 +127,20 @@ func TestService_AsksAgainAfterCrash(t *testing.T) {
 	check(t, other.Command(ctx, "start"))
 	endsAs(t, followed(t, c), model.OutcomeCompleted)
 }
+
+// The supervisor brings the new version up after the reboot, so only the switch's record shows that
+// its start command failed.
+func TestService_FailedStartSurvivesReboot(t *testing.T) {
+	t.Parallel()
+	died := filepath.Join(t.TempDir(), "died")
+	c, kv := newKV(t, func(p *lab.Plan) {
+		p.Bin, p.Env = binaries(t, crash100), []string{"THESEUS_CRASH=switch-done:after", "THESEUS_CRASH_LOG=" + died}
+	})
+	ctx := within(t)
+	check(t, c.Staged(ctx, c.Members[0], kvPackage(t, "1.1.0", "start-fails")))
+	check(t, c.Run(ctx, c.Members[0], noProbation))
+	dead := kv.Hosts[awaitDeath(t, kv)]
+	check(t, errors.Join(dead.PowerOff(ctx), dead.PowerOn()))
+	endsAs(t, followed(t, c), model.OutcomeFailed, dead.Name+": start ")
+	runsKV(t, kv, "1.0.0", "1.0.0", "1.0.0")
+}

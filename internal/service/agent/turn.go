@@ -141,7 +141,16 @@ func (t *turn) switchTo(ctx context.Context, image string, again bool) (failure 
 		}
 	}
 	if s.Image == image && !(again && t.Upgrade.Archive.Restart) {
+		if t.journal.Begun && t.journal.Failure == "" {
+			return s.Failure, nil // the monitor, the root helper or an earlier process saw the switch end
+		}
 		return "", nil
+	}
+	if t.journal.Failure == "" { // a revert must not depend on this write
+		t.journal.Begun = true
+		if err := t.save(); err != nil {
+			return "", err
+		}
 	}
 	err = crash.Point("service-switch", func() (err error) {
 		r, err = t.Host.Switch(ctx, s.Name, image)

@@ -60,6 +60,8 @@ type Service struct {
 	Kept      string   `json:"kept,omitempty"` // image of the tree that ran before the current one
 	Installed []string `json:"installed"`      // images of all whole trees
 	Switching bool     `json:"switching"`      // a switch was begun and has not ended
+	// Failure is that of the last switch that ended.
+	Failure string `json:"failure,omitempty"`
 	// Issues are adopted links that were replaced, and why the service cannot be managed.
 	Issues []string `json:"issues,omitempty"`
 }
