@@ -60,7 +60,7 @@ type Attester struct {
 	ledger ledger.Ledger
 	lease  rollout.Clock // measures the receiver's silence
 
-	following *follower // nil unless a copy is arriving
+	hasher *hasher // nil unless a copy is arriving
 }
 
 // New returns an Attester.
@@ -70,15 +70,15 @@ func New(c Config) *Attester {
 
 // Attend takes this member's next step in the current staging, if there is one.
 func (a *Attester) Attend(ctx context.Context, p ledger.Picture) (acted bool, err error) {
-	if a.following != nil && (p.Staging == nil || p.Staging.ID != a.following.staging) {
-		a.unfollow()
+	if a.hasher != nil && (p.Staging == nil || p.Staging.ID != a.hasher.staging) {
+		a.stopHasher()
 	}
 	if p.Staging == nil {
 		return false, nil
 	}
 	s := a.look(p)
 	if arriving(s) {
-		a.follow(ctx, s.Staging)
+		a.startHasher(ctx, s.Staging)
 	}
 	switch table.Decide(rows(), s) {
 	case reportRoom:

@@ -25,7 +25,7 @@ func (a *Attester) attest(ctx context.Context, of model.Archive) []string {
 // verify reads this member's copy from disk. The copy must match the announced digest and be signed
 // by keys that this member trusts, since the receiver may be compromised.
 func (a *Attester) verify(ctx context.Context, of model.Archive) error {
-	sum := a.unfollow()
+	sum := a.stopHasher()
 	archive, err := a.Records.Archive(of.Digest)
 	if err != nil {
 		return fmt.Errorf("open its copy of the archive: %w", err)

@@ -36,13 +36,13 @@ func attend(t *testing.T, a *Attester, id string, of model.Archive) {
 	synctest.Wait()
 }
 
-func TestFollow_HashesBeforeTheSeal(t *testing.T) {
+func TestHasher_HashesBeforeTheSeal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, s, _ := running(t)
 		of := shelve(t, s, built(t))
 		attend(t, a, "dropped", model.Archive{Digest: "none"})
 		attend(t, a, "next", of)
-		if digest, size := a.unfollow().Digest(); digest != of.Digest || size != of.Size {
+		if digest, size := a.stopHasher().Digest(); digest != of.Digest || size != of.Size {
 			t.Errorf("hashed %d bytes of %s, want %d of %s", size, digest, of.Size, of.Digest)
 		}
 		attend(t, a, "next", of)
@@ -52,7 +52,7 @@ func TestFollow_HashesBeforeTheSeal(t *testing.T) {
 	})
 }
 
-func TestFollow_EndsWithTheStaging(t *testing.T) {
+func TestHasher_EndsWithTheStaging(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, s, _ := running(t)
 		records := &counted{Store: s}
