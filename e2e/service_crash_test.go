@@ -72,6 +72,15 @@ func killInTurns(t *testing.T, with loss, points ...string) {
 	}
 }
 
+// newCrashingKV is newKV with members of which the first to reach a crash point dies there.
+func newCrashingKV(t *testing.T, point string) (*lab.Cluster, *lab.KV) {
+	t.Helper()
+	died := filepath.Join(t.TempDir(), "died")
+	return newKV(t, func(p *lab.Plan) {
+		p.Bin, p.Env = binaries(t, crash100), []string{"THESEUS_CRASH=" + point, "THESEUS_CRASH_LOG=" + died}
+	})
+}
+
 // awaitDeath returns the index of the first host whose member no longer runs.
 func awaitDeath(t *testing.T, kv *lab.KV) (dead int) {
 	t.Helper()
@@ -107,10 +116,7 @@ func TestService_KilledInTurn(t *testing.T) {
 // The survey that allowed a switch is old when its member comes back, and another instance is down by then.
 func TestService_AsksAgainAfterCrash(t *testing.T) {
 	t.Parallel()
-	died := filepath.Join(t.TempDir(), "died")
-	c, kv := newKV(t, func(p *lab.Plan) {
-		p.Bin, p.Env = binaries(t, crash100), []string{"THESEUS_CRASH=service-leaving:after", "THESEUS_CRASH_LOG=" + died}
-	})
+	c, kv := newCrashingKV(t, "service-leaving:after")
 	ctx := within(t)
 	check(t, c.Staged(ctx, c.Members[0], kvPackage(t, "1.1.0", "")))
 	check(t, c.Run(ctx, c.Members[0], noProbation))
@@ -132,10 +138,7 @@ func TestService_AsksAgainAfterCrash(t *testing.T) {
 // its start command failed.
 func TestService_FailedStartSurvivesReboot(t *testing.T) {
 	t.Parallel()
-	died := filepath.Join(t.TempDir(), "died")
-	c, kv := newKV(t, func(p *lab.Plan) {
-		p.Bin, p.Env = binaries(t, crash100), []string{"THESEUS_CRASH=switch-done:after", "THESEUS_CRASH_LOG=" + died}
-	})
+	c, kv := newCrashingKV(t, "switch-done:after")
 	ctx := within(t)
 	check(t, c.Staged(ctx, c.Members[0], kvPackage(t, "1.1.0", "start-fails")))
 	check(t, c.Run(ctx, c.Members[0], noProbation))
