@@ -137,8 +137,8 @@ func (t transport) RequestVote(id raft.ServerID, to raft.ServerAddress, q *raft.
 }
 
 // pastStale repeats an idempotent request while it meets connections that the peer has closed. Raft
-// keeps connections in its pool without limit, asks for a vote only once in an election, and pauses
-// after each failed append while the clients of the restarted member wait.
+// never expires a pooled connection, asks for a vote only once in an election, and pauses after each
+// failed append while the clients of the restarted member wait.
 func pastStale(send func() error) error {
 	err := send()
 	for range pooledConns {

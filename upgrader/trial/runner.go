@@ -54,8 +54,8 @@ const dirPrefix = "self-check-"
 type Executable struct {
 	Path    string
 	Version string // that it has to have
-	// Image is the verified sha256:<hex> of one that was tried before. It need not hash itself, nor
-	// show again what it has shown without any records; "" is one that is to show everything.
+	// Image is the verified sha256:<hex> of a binary that has passed a trial run. Such a binary does
+	// not hash itself, and skips a scenario that it has passed. With "" every check is made.
 	Image string
 }
 

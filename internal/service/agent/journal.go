@@ -17,7 +17,7 @@ type journal struct {
 	Turn string `json:"turn"` // see turnKey
 	// Undrain is the image whose manifest has the command undrain that is owed; "" is none.
 	Undrain  string `json:"undrain,omitempty"`
-	Begun    bool   `json:"begun,omitempty"`    // the host's next switch is this turn's
+	Begun    bool   `json:"begun,omitempty"`    // this turn has asked the host to switch
 	Switched bool   `json:"switched,omitempty"` // the service was started from the turn's tree
 	// Failure is why the turn has failed. Once it is set, the turn never goes forward again.
 	Failure string `json:"failure,omitempty"`
