@@ -1,0 +1,110 @@
+// Package proc reads from /proc which files a process uses. It sees other users' processes only as root.
+package proc
+
+import (
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+)
+
+// Kind is the way in which a process uses a file.
+type Kind string
+
+const (
+	Program   Kind = "runs"
+	Mapped    Kind = "has mapped"
+	Open      Kind = "has open"
+	Directory Kind = "works in"
+	// Argument is a word of the command line that may name a file, such as an interpreter's script.
+	// Its path is absolute, but its links are not resolved.
+	Argument Kind = "was started with"
+)
+
+// Use is one file that a process uses.
+type Use struct {
+	PID     int
+	Kind    Kind
+	Path    string // with links resolved, as the process's mount namespace names it
+	Deleted bool
+	Written bool // it is open for writing, or mapped shared and writable
+}
+
+// String describes the use, as in "process 7 has open /etc/hosts".
+func (u Use) String() string {
+	text := "process " + strconv.Itoa(u.PID) + " " + string(u.Kind) + " " + u.Path
+	if u.Deleted {
+		text += " (deleted)"
+	}
+	return text
+}
+
+// All returns the ids of all processes.
+func All() (pids []int) {
+	entries, _ := os.ReadDir("/proc") // without /proc there are none to be seen
+	for _, e := range entries {
+		if pid, err := strconv.Atoi(e.Name()); err == nil {
+			pids = append(pids, pid)
+		}
+	}
+	return pids
+}
+
+// Uses returns the files of a process, its program first. A process that has ended, or that this
+// user may not inspect, has none.
+func Uses(pid int) []Use {
+	l := list{pid: pid, dir: "/proc/" + strconv.Itoa(pid), seen: map[Use]bool{}}
+	if l.add(Program, l.link("exe"), false); len(l.uses) == 0 {
+		return nil
+	}
+	cwd := l.link("cwd")
+	l.add(Directory, cwd, false)
+	for line := range strings.Lines(l.read("maps")) {
+		if at := strings.IndexByte(line, '/'); at >= 0 {
+			mode := strings.Fields(line)[1]
+			l.add(Mapped, strings.TrimSuffix(line[at:], "\n"), strings.Contains(mode, "w") && strings.Contains(mode, "s"))
+		}
+	}
+	descriptors, _ := os.ReadDir(l.dir + "/fd")
+	for _, fd := range descriptors {
+		if file := l.link("fd/" + fd.Name()); filepath.IsAbs(file) {
+			info, err := fd.Info() // the link's mode is that of the descriptor
+			l.add(Open, file, err == nil && info.Mode()&0o200 != 0)
+		}
+	}
+	for word := range strings.FieldsFuncSeq(l.read("cmdline"), func(r rune) bool { return strings.ContainsRune("\x00=: ", r) }) {
+		if !filepath.IsAbs(word) {
+			word = filepath.Join(cwd, word)
+		}
+		if _, err := os.Stat(word); err == nil {
+			l.add(Argument, filepath.Clean(word), false)
+		}
+	}
+	return l.uses
+}
+
+// list collects the uses of one process, each once.
+type list struct {
+	pid  int
+	dir  string
+	uses []Use
+	seen map[Use]bool
+}
+
+// link and read return "" for a process that has ended.
+func (l *list) link(name string) string {
+	target, _ := os.Readlink(l.dir + "/" + name)
+	return target
+}
+
+func (l *list) read(name string) string {
+	raw, _ := os.ReadFile(l.dir + "/" + name)
+	return string(raw)
+}
+
+func (l *list) add(kind Kind, path string, written bool) {
+	u := Use{PID: l.pid, Kind: kind, Written: written}
+	if u.Path, u.Deleted = strings.CutSuffix(path, " (deleted)"); filepath.IsAbs(u.Path) && !l.seen[u] {
+		l.seen[u], l.uses = true, append(l.uses, u)
+	}
+}
