@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -63,6 +64,14 @@ func (s *Service) setText(name, text string) string {
 		d, err := time.ParseDuration(text)
 		s.Timeout = d
 		return unless(err == nil && d > 0 && d <= 24*time.Hour, "is not a duration of up to 24h: write it as in 90s or 5m")
+	case "probe-timeout":
+		d, err := time.ParseDuration(text)
+		s.ProbeTimeout = d
+		return unless(err == nil && d > 0 && d <= 10*time.Minute, "is not a duration of up to 10m: write it as in 30s")
+	case "failure-threshold":
+		n, err := strconv.Atoi(text)
+		s.FailureThreshold = n
+		return unless(err == nil && n >= 1 && n <= 100, "is not a number of probes from 1 to 100: write it as in 3")
 	case "max-unavailable":
 		s.MaxUnavailable = text
 		return WrongUnavailable(text)

@@ -3,6 +3,7 @@ package manifest
 import (
 	"bytes"
 	"fmt"
+	"strconv"
 )
 
 // Format returns the manifest.yaml of a package, with every service written out in full.
@@ -22,6 +23,12 @@ func (m Manifest) Format() []byte {
 		optional("from", s.From)
 		optional("rollback", string(s.Rollback))
 		optional("timeout", s.Timeout.String())
+		if s.ProbeTimeout != 0 {
+			optional("probe-timeout", s.ProbeTimeout.String())
+		}
+		if s.FailureThreshold != 0 {
+			optional("failure-threshold", strconv.Itoa(s.FailureThreshold))
+		}
 		optional("max-unavailable", s.MaxUnavailable)
 		optional("unit", s.Unit)
 		optional("user", s.User)

@@ -3,6 +3,7 @@
 package manifest
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
@@ -13,6 +14,12 @@ import (
 
 // DefaultTimeout is the limit of each step unless the manifest sets another.
 const DefaultTimeout = 5 * time.Minute
+
+// The defaults of the fields probe-timeout and failure-threshold.
+const (
+	defaultProbeTimeout = 10 * time.Second
+	defaultThreshold    = 3
+)
 
 // Manifest describes a package of one or more services.
 type Manifest struct {
@@ -39,8 +46,21 @@ type Service struct {
 
 	MaxUnavailable string `json:"max-unavailable,omitempty"` // see Unavailable
 
+	// These are 0 unless the manifest sets them, so that older releases can read a package that
+	// does not. See ProbeLimit and Threshold.
+	ProbeTimeout     time.Duration `json:"probe-timeout,omitempty"`
+	FailureThreshold int           `json:"failure-threshold,omitempty"`
+
 	Commands map[Command]string `json:"commands"` // lines for sh -c
 }
+
+// ProbeLimit returns the time limit of the commands healthy, running-version and leader.
+func (s Service) ProbeLimit() time.Duration {
+	return cmp.Or(s.ProbeTimeout, min(defaultProbeTimeout, s.Timeout))
+}
+
+// Threshold returns how many probes in a row must fail before a healthy instance counts as unhealthy.
+func (s Service) Threshold() int { return cmp.Or(s.FailureThreshold, defaultThreshold) }
 
 // Command is the name of a manifest field that holds a shell command.
 type Command string

@@ -103,7 +103,7 @@ func (p *parser) topLevel(text []byte) (block, error) {
 
 // known returns the names of a service's fields.
 func (p *parser) known() []string {
-	names := []string{"name", "version", "from", "rollback", "timeout", "max-unavailable", "unit", "user"}
+	names := []string{"name", "version", "from", "rollback", "timeout", "probe-timeout", "failure-threshold", "max-unavailable", "unit", "user"}
 	for _, c := range allCommands {
 		names = append(names, string(c))
 	}

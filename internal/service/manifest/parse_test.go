@@ -129,6 +129,8 @@ func TestParseSource_Mistakes(t *testing.T) {
 		`line 8, field "hand-over": it runs only on the leader`:    minimal + "hand-over: a\n",
 		`line 8, field "timeout": "30" is not`:                     minimal + "timeout: 30\n",
 		`line 8, field "max-unavailable": "0" is neither`:          minimal + "max-unavailable: 0\n",
+		`line 8, field "probe-timeout": "10" is not a duration`:    minimal + "probe-timeout: 10\n",
+		`line 8, field "failure-threshold": "0" is not a number`:   minimal + "failure-threshold: 0\n",
 		`line 8, field "max-unavailable": "101%" is neither`:       minimal + "max-unavailable: 101%\n",
 		`line 8, field "max-unavailable": a service with a leader`: minimal + "max-unavailable: 2\nleader: exit 0\n",
 		`line 8, field "timeout": "0s" is not`:                     minimal + "timeout: 0s\n",
