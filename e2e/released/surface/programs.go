@@ -12,7 +12,7 @@ import (
 // unlisted are the hidden commands and the aliases, which no help names.
 var unlisted = []string{
 	"theseus help", "theseus man", "theseus system ha failOverSafe", "theseus system upgrade remove",
-	"theseusd heal", "theseusd seed", "theseusd self-check", "theseusd watch",
+	"theseusd heal", "theseusd man", "theseusd seed", "theseusd self-check", "theseusd watch",
 }
 
 // Parts of a help text.
