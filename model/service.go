@@ -1,6 +1,10 @@
 package model
 
-import "time"
+import (
+	"cmp"
+	"strings"
+	"time"
+)
 
 // RollbackRule says until when an upgrade of a service can be rolled back.
 type RollbackRule string
@@ -16,6 +20,9 @@ const (
 type ServiceBuild struct {
 	Name    string `json:"name"`
 	Version string `json:"version"` // as the manifest writes it, such as 15.20
+	// DebVersion is the version of the Debian package that the files come from, such as
+	// 15.20-0+deb12u1. Records have it from protocol level 8 on.
+	DebVersion string `json:"deb-version,omitempty"`
 	// Image identifies the tree and its manifest, as sha256:<hex>.
 	Image string `json:"image"`
 	// Platform is that of the tree's ELF files, such as linux/amd64; "" fits every platform.
@@ -45,12 +52,33 @@ func (a Archive) Build(service string) *ServiceBuild {
 	return nil
 }
 
+// VersionLabel returns a service's version for display: that of its Debian package if it has one,
+// with the epoch only if the service's version has one too.
+func VersionLabel(version, debVersion string) string {
+	if _, rest, epoch := strings.Cut(debVersion, ":"); epoch && !strings.Contains(version, ":") {
+		return rest
+	}
+	return cmp.Or(debVersion, version)
+}
+
+// Label returns the package's version for display, with the Debian revision of its service.
+func (a Archive) Label() string {
+	b := a.Build(a.Service)
+	if b == nil && a.OfServices() {
+		b = &a.Services[0]
+	}
+	if b == nil || b.Version != a.Version {
+		return a.Version
+	}
+	return VersionLabel(b.Version, b.DebVersion)
+}
+
 // Title returns the package's version for display, preceded by the name of a service package.
 func (a Archive) Title() string {
 	if a.Service == "" {
 		return a.Version
 	}
-	return a.Service + " " + a.Version
+	return a.Service + " " + a.Label()
 }
 
 // OfServices reports whether u is an upgrade of services. u may be nil.
@@ -72,6 +100,8 @@ type Instance struct {
 	Healthy bool   `json:"healthy"`
 	Reason  string `json:"reason,omitempty"` // why it is not healthy
 	Leader  bool   `json:"leader,omitempty"`
+	// DebVersion is that of the current tree; see ServiceBuild.
+	DebVersion string `json:"deb-version,omitempty"`
 	// Packaged is true if the current tree comes from a package, and false if from the adoption.
 	Packaged bool `json:"packaged,omitempty"`
 
@@ -124,4 +154,6 @@ type ServiceMember struct {
 	Offline bool     `json:",omitempty"` // the member does not answer; Version and Image are its last report
 	Reason  string   `json:",omitempty"` // why it is not healthy
 	Issues  []string `json:",omitempty"`
+
+	DebVersion string `json:",omitempty"` // see ServiceBuild
 }

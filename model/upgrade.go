@@ -303,6 +303,8 @@ type Progress struct {
 
 	// Service is the service that this row is for. From and Image are then those of the instance.
 	Service string `json:"service,omitempty"`
+	// FromDeb is the instance's DebVersion at staging, from protocol level 8 on.
+	FromDeb string `json:"from-deb,omitempty"`
 }
 
 // Canary is a test write through an upgraded member.

@@ -30,6 +30,8 @@ type VerifyHost struct {
 	Image   string `json:"image"`
 	Healthy bool   `json:"healthy"`
 	Leader  bool   `json:"leader"`
+
+	DebVersion string `json:"deb-version,omitempty"` // see ServiceBuild
 }
 
 // VerifyMember is one member's part of a VerifyReport.

@@ -37,6 +37,7 @@ func TestGate_FieldsOfLaterLevels(t *testing.T) {
 	announce := func(m model.Migration) Command {
 		return New(OpStageAnnounce, StageAnnounce{Staging: model.Staging{Archive: model.Archive{Migrations: []model.Migration{m}}}})
 	}
+	debs, rows := model.Archive{Services: []model.ServiceBuild{{DebVersion: "1-1"}}}, []model.Progress{{FromDeb: "1-1"}}
 	for name, c := range map[string]struct {
 		command Command
 		opens   int
@@ -47,6 +48,13 @@ func TestGate_FieldsOfLaterLevels(t *testing.T) {
 		"scheduled soak":  {New(OpUpgradeSchedule, UpgradeSchedule{Schedule: &soak}), 4},
 		"stall":           {New(OpScheduleDue, ScheduleDue{Schedule: stall}), 5},
 		"migration":       {announce(model.Migration{}), 3},
+		"instance":        {New(OpMemberReport, MemberReport{Member: model.Member{Services: []model.Instance{{}}}}), 7},
+		"instance's deb":  {New(OpMemberReport, MemberReport{Member: model.Member{Services: []model.Instance{{DebVersion: "1-1"}}}}), 8},
+		"announced deb":   {New(OpStageAnnounce, StageAnnounce{Staging: model.Staging{Archive: debs}}), 8},
+		"staged deb":      {New(OpStageCommit, StageCommit{Upgrade: model.Upgrade{Archive: debs}}), 8},
+		"started deb":     {New(OpUpgradeStart, UpgradeStart{Members: rows}), 8},
+		"due deb":         {New(OpScheduleDue, ScheduleDue{Members: rows}), 8},
+		"restarted deb":   {New(OpServiceRestart, ServiceRestart{Upgrade: model.Upgrade{Members: rows}}), 8},
 		"migration undo":  {announce(model.Migration{Undo: true}), 5},
 		"migration stall": {announce(model.Migration{Stall: 1}), 5},
 	} {

@@ -1,7 +1,9 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	bolt "go.etcd.io/bbolt"
 
@@ -68,10 +70,12 @@ func behaviourIn(tx *bolt.Tx) (behaviour, error) {
 
 // Commands of level 3 gained optional fields later. These methods close those fields.
 
-func (c UpgradeStart) gate(cluster model.Cluster) error { return gateOptions(c.Options, cluster) }
+func (c UpgradeStart) gate(cluster model.Cluster) error {
+	return cmp.Or(gateOptions(c.Options, cluster), gateDebs(nil, c.Members, cluster))
+}
 
 func (c ScheduleDue) gate(cluster model.Cluster) error {
-	return gateOptions(c.Schedule.Options, cluster)
+	return cmp.Or(gateOptions(c.Schedule.Options, cluster), gateDebs(nil, c.Members, cluster))
 }
 
 func (c UpgradeSchedule) gate(cluster model.Cluster) error {
@@ -116,7 +120,24 @@ func gateOptions(o model.Options, cluster model.Cluster) error {
 }
 
 func (c ServiceRestart) gate(cluster model.Cluster) error {
-	return gateOptions(c.Upgrade.Options, cluster)
+	return cmp.Or(gateOptions(c.Upgrade.Options, cluster), gateDebs(c.Upgrade.Archive.Services, c.Upgrade.Members, cluster))
+}
+
+func (c StageCommit) gate(cluster model.Cluster) error {
+	return gateDebs(c.Upgrade.Archive.Services, c.Upgrade.Members, cluster)
+}
+
+// GateDebVersions reports whether a cluster may record the Debian versions of services.
+func GateDebVersions(cluster model.Cluster) error {
+	return op{level: 8}.gate("the Debian version of a service", cluster)
+}
+
+func gateDebs(builds []model.ServiceBuild, rows []model.Progress, cluster model.Cluster) error {
+	if slices.ContainsFunc(builds, func(b model.ServiceBuild) bool { return b.DebVersion != "" }) ||
+		slices.ContainsFunc(rows, func(p model.Progress) bool { return p.FromDeb != "" }) {
+		return GateDebVersions(cluster)
+	}
+	return nil
 }
 
 func (c NoticePut) gate(cluster model.Cluster) error {
@@ -133,12 +154,15 @@ func (c MemberReport) gate(cluster model.Cluster) error {
 	if len(c.Member.Services) == 0 {
 		return nil
 	}
+	if slices.ContainsFunc(c.Member.Services, func(in model.Instance) bool { return in.DebVersion != "" }) {
+		return GateDebVersions(cluster)
+	}
 	return op{level: serviceLevel}.gate("the services of a member", cluster)
 }
 
 func (c StageAnnounce) gate(cluster model.Cluster) error {
 	if a := c.Staging.Archive; a.OfServices() || a.Service != "" || a.Restart {
-		return op{level: serviceLevel}.gate("a package of services", cluster)
+		return cmp.Or(op{level: serviceLevel}.gate("a package of services", cluster), gateDebs(a.Services, nil, cluster))
 	}
 	for _, m := range c.Staging.Archive.Migrations {
 		if m.Stall != 0 || m.Undo {

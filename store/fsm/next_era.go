@@ -10,7 +10,7 @@ import (
 )
 
 // Level is the highest protocol level that this build reads and writes.
-const Level = 8
+const Level = 9
 
 // OpEraMark is the one command that a build with the tag era has besides. Such
 // builds stand for a next version in tests: one more command type and one more
