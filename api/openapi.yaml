@@ -632,6 +632,7 @@ components:
             properties:
               Name: {type: string}
               Version: {type: string}
+              DebVersion: {type: string, example: 1.22.1-9+deb12u12, description: the version of the Debian package that its files come from}
               Image: {type: string, description: the digest of its tree}
               Healthy: {type: boolean, description: false too if the member does not answer}
               Leader: {type: boolean}
@@ -645,7 +646,7 @@ components:
         from: {type: string, description: "the version of the cluster, or the one that a completion that is due makes it"}
         to: {type: string}
         service: {type: string, description: the name of the package; left out for theseusd}
-        from-label: {type: string, example: 3.4.23 (5d41402a), description: "only for a patch of a service, whose two versions are the same: the version with the start of its image"}
+        from-label: {type: string, example: 3.4.23 (5d41402a), description: "for display, where a service's version does not say all: with its Debian revision, or in a patch with the start of its image"}
         to-label: {type: string, description: "the same for the new version"}
         hops:
           type: array
@@ -735,6 +736,7 @@ components:
                     name: {type: string}
                     ok: {type: boolean}
                     version: {type: string}
+                    deb-version: {type: string}
                     image: {type: string}
                     healthy: {type: boolean}
                     leader: {type: boolean}
@@ -746,7 +748,7 @@ components:
         from: {type: string, description: version of the cluster when it was staged}
         to: {type: string}
         restart: {type: boolean, description: it is a rolling restart of the service}
-        from-label: {type: string, example: 3.4.23 (5d41402a), description: "only for a patch of a service, whose two versions are the same: the version with the start of its image"}
+        from-label: {type: string, example: 3.4.23 (5d41402a), description: "for display, where a service's version does not say all: with its Debian revision, or in a patch with the start of its image"}
         to-label: {type: string, description: "the same for the new version"}
         archive: {type: string, description: "sha256:<hex>"}
         status: {type: string, enum: [finished, failed]}
@@ -842,6 +844,8 @@ components:
                   service: {type: string, description: a member has one entry for each of its services; left out for theseusd}
                   from: {type: string, description: version that it ran before}
                   runs: {type: string, description: version that it ran at the end; empty when that is not known}
+                  from-deb: {type: string, description: "the Debian version for from, if a service has one"}
+                  runs-deb: {type: string, description: the same for runs}
                   step: {type: string}
                   reason: {type: string}
                   attempts: {type: integer, description: in the direction that it went last in this run}

@@ -219,8 +219,8 @@ type Upgrade struct {
 	Point *PointOfNoReturn `json:"point-of-no-return"`
 	// Restart marks a rolling restart of the service.
 	Restart bool `json:"restart"`
-	// FromLabel and ToLabel distinguish the two sides of a service's patch, such as "3.4.23
-	// (5d41402a)".
+	// FromLabel and ToLabel are for display where a service's version does not say all, such as
+	// "1.22.1-9+deb12u12", or "3.4.23 (5d41402a)" in a patch.
 	FromLabel string `json:"from-label"`
 	ToLabel   string `json:"to-label"`
 
@@ -263,6 +263,8 @@ type Node struct {
 	Step    string `json:"step"`
 	Reason  string `json:"reason"`
 	Attempt int    `json:"attempt"`
+
+	DebVersion string `json:"deb-version,omitempty"` // of a service; see model.VersionLabel
 
 	Steps  []StepTime `json:"steps"`  // of the current run, oldest first
 	Impact *Impact    `json:"impact"` // nil if not measured

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -34,12 +33,10 @@ func listTable(w io.Writer, raw json.RawMessage) error {
 	}
 	table.Head(w, "NAME", "VERSIONS", "HEALTHY", "LEADER")
 	for _, s := range all {
-		var versions, leaders []string
+		var leaders []string
+		versions, _ := hostsByVersion(s)
 		healthy := 0
 		for _, m := range s.Members {
-			if !slices.Contains(versions, m.Version) {
-				versions = append(versions, m.Version)
-			}
 			if m.Healthy {
 				healthy++
 			}
@@ -50,6 +47,19 @@ func listTable(w io.Writer, raw json.RawMessage) error {
 		table.Row(w, s.Name, strings.Join(versions, ", "), fmt.Sprintf("%d of %d", healthy, len(s.Members)), strings.Join(leaders, ", "))
 	}
 	return nil
+}
+
+// hostsByVersion returns the versions of a service in the order of its hosts, and the hosts of each.
+func hostsByVersion(s model.Service) (versions []string, hosts map[string][]string) {
+	hosts = map[string][]string{}
+	for _, m := range s.Members {
+		version := model.VersionLabel(m.Version, m.DebVersion)
+		if hosts[version] == nil {
+			versions = append(versions, version)
+		}
+		hosts[version] = append(hosts[version], m.Name)
+	}
+	return versions, hosts
 }
 
 func hostsTable(w io.Writer, raw json.RawMessage) error {
@@ -63,7 +73,7 @@ func hostsTable(w io.Writer, raw json.RawMessage) error {
 		if m.Reason != "" {
 			problems = append([]string{m.Reason}, problems...)
 		}
-		table.Row(w, m.Name, m.Version, fmt.Sprintf("%.12s", strings.TrimPrefix(m.Image, "sha256:")), table.Yes(m.Healthy), table.Yes(m.Leader), strings.Join(problems, "; "))
+		table.Row(w, m.Name, model.VersionLabel(m.Version, m.DebVersion), fmt.Sprintf("%.12s", strings.TrimPrefix(m.Image, "sha256:")), table.Yes(m.Healthy), table.Yes(m.Leader), strings.Join(problems, "; "))
 	}
 	return nil
 }

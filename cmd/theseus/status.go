@@ -217,7 +217,13 @@ func serviceSummary(s model.Service) string {
 			unhealthy = append(unhealthy, m.Name)
 		}
 	}
-	text := fmt.Sprintf("%s %s, healthy on %d of %s", s.Name, s.Version, len(s.Members)-len(unhealthy), model.Counted(len(s.Members), "host"))
+	versions, hosts := hostsByVersion(s)
+	for i, version := range versions {
+		if len(versions) > 1 {
+			versions[i] += " (" + model.Counted(len(hosts[version]), "host") + ")"
+		}
+	}
+	text := fmt.Sprintf("%s %s, healthy on %d of %s", s.Name, strings.Join(versions, " and "), len(s.Members)-len(unhealthy), model.Counted(len(s.Members), "host"))
 	if len(unhealthy) > 0 {
 		text += fmt.Sprintf(", not on %s: see `theseus service show %s`", strings.Join(unhealthy, ", "), s.Name)
 	}

@@ -16,7 +16,7 @@ func leftBehind(p Position, steps []catalog.Item) error {
 	target := steps[0]
 	for _, it := range steps[1:] {
 		for _, s := range p.adopted(it) {
-			lowest := slices.MinFunc(p.Services[s.Name], compare)
+			lowest := slices.MinFunc(p.Services[s.Name], manifest.Compare)
 			ahead := p.hostsWith(s.Name, func(v string) bool { return manifest.Lower(s.Version, v) })
 			if ahead == "" || !manifest.Lower(lowest, s.Version) || manifest.MayFollow(s.Version, s.From, lowest) != nil {
 				continue

@@ -36,7 +36,7 @@ func (p Position) Hop(it catalog.Item) Hop {
 	}
 	h := Hop{Item: it}
 	for _, s := range p.adopted(it) {
-		lowest := slices.MinFunc(p.Services[s.Name], compare)
+		lowest := slices.MinFunc(p.Services[s.Name], manifest.Compare)
 		if h.From == "" || s.Name == it.Name {
 			h.From = lowest
 		}
@@ -46,16 +46,6 @@ func (p Position) Hop(it catalog.Item) Hop {
 		}
 	}
 	return h
-}
-
-func compare(a, b string) int {
-	switch {
-	case manifest.Lower(a, b):
-		return -1
-	case manifest.Lower(b, a):
-		return 1
-	}
-	return 0
 }
 
 // adopted returns the services of an item that some host has adopted.

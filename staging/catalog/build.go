@@ -12,9 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/Masterminds/semver/v3"
-
 	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 )
@@ -139,7 +138,7 @@ func platforms(f staging.Facts) []string {
 }
 
 func channel(version string) string {
-	if v, err := semver.NewVersion(version); err == nil && v.Prerelease() != "" {
+	if manifest.Prerelease(version) {
 		return Testing
 	}
 	return Stable

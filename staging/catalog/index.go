@@ -8,9 +8,9 @@ import (
 	"io"
 	"slices"
 
-	"github.com/Masterminds/semver/v3"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -54,25 +54,14 @@ func parseIndex(text []byte) ([]Item, error) {
 
 // sorted sorts the items. It refuses two with the same name and version, ignoring build metadata.
 func sorted(items []Item) ([]Item, error) {
-	type ranked struct {
-		Item
-		version *semver.Version
+	order := func(a, b Item) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), manifest.Compare(b.Version, a.Version))
 	}
-	all := make([]ranked, len(items))
-	for i, it := range items {
-		v, err := semver.NewVersion(it.Version)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", it.Reference(), err)
+	slices.SortStableFunc(items, order)
+	for i := 1; i < len(items); i++ {
+		if order(items[i-1], items[i]) == 0 {
+			return nil, refused("it has both %s as %s and %s as %s, and neither is the newer: keep one", items[i-1].Reference(), items[i-1].File, items[i].Reference(), items[i].File)
 		}
-		all[i] = ranked{it, v}
-	}
-	order := func(a, b ranked) int { return cmp.Or(cmp.Compare(a.Name, b.Name), b.version.Compare(a.version)) }
-	slices.SortStableFunc(all, order)
-	for i := range all {
-		if i > 0 && order(all[i-1], all[i]) == 0 {
-			return nil, refused("it has both %s as %s and %s as %s, and neither is the newer: keep one", all[i-1].Reference(), all[i-1].File, all[i].Reference(), all[i].File)
-		}
-		items[i] = all[i].Item
 	}
 	return items, nil
 }

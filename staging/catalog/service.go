@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/Masterminds/semver/v3"
-
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -42,7 +40,7 @@ func (it Item) wrongServices() string {
 		if err := manifest.CheckRelease(s.Name, s.Version); err != nil {
 			return err.Error()
 		}
-		if _, err := semver.NewConstraint(s.From); s.From != "" && err != nil {
+		if s.From != "" && manifest.CheckFrom(s.From) != nil {
 			return fmt.Sprintf("from %q: expected versions such as \">= 3.3, < 3.5\"", s.From)
 		}
 	}

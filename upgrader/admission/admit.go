@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/archivefile"
@@ -79,6 +81,9 @@ func (c *Control) Admit(ctx context.Context, spool *blob.Spool, a model.Archive,
 	if err := fits(p, a); err != nil {
 		return a, err
 	}
+	if fsm.GateDebVersions(p.Cluster) != nil {
+		a.Services = pass.WithoutDebs(a.Services)
+	}
 	return a, c.Members.CanTake(ctx, p, a)
 }
 
@@ -108,6 +113,11 @@ func stated(a model.Archive, facts staging.Facts) model.Archive {
 func fits(p ledger.Picture, a model.Archive) error {
 	if a.OfServices() && fsm.Gate(fsm.OpUpgradePass, p.Cluster) != nil {
 		return model.Problemf(model.Refused, "%s is a package of services, which protocol level %d of this cluster does not have: first complete an upgrade of theseusd to this release", a.Title(), p.Cluster.Level)
+	}
+	for _, b := range a.Services {
+		if (manifest.WideVersion(b.Version, b.From) || manifest.WideVersion(a.Version, "")) && fsm.GateDebVersions(p.Cluster) != nil {
+			return model.Problemf(model.Refused, "the package of %s has a version that protocol level %d of this cluster cannot read, in its field version or from: first complete an upgrade of theseusd to this release", a.Title(), p.Cluster.Level)
+		}
 	}
 	if reasons := compat.Refusals(p, a); len(reasons) > 0 {
 		return &model.Problem{Kind: model.Refused, Messages: reasons}

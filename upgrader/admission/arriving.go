@@ -3,8 +3,8 @@ package admission
 import (
 	"io"
 	"maps"
-	"reflect"
 
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -61,7 +61,7 @@ func (c *Control) foresee(proof staging.Proof, exclude []string) error {
 
 // recorded reports whether the package may be the one on record, which is not an error.
 func recorded(p ledger.Picture, facts staging.Facts) bool {
-	return p.Upgrade != nil && maps.Equal(p.Upgrade.Archive.Images, facts.Images) && reflect.DeepEqual(p.Upgrade.Archive.Services, facts.Services)
+	return p.Upgrade != nil && maps.Equal(p.Upgrade.Archive.Images, facts.Images) && pass.SameBuilds(p.Upgrade.Archive.Services, facts.Services)
 }
 
 // moving reports whether an uncompleted upgrade may still change the cluster version.

@@ -19,7 +19,7 @@ func ofServices(p ledger.Picture, past []model.Upgrade) model.Plan {
 	up := p.Upgrade
 	plan := model.Plan{Service: up.Archive.Service, From: up.From, To: up.Archive.Version, Hops: []model.Hop{},
 		Steps: []model.PlanStep{{Step: string(model.PhaseChecking), What: "every host unpacks and checks the package, with nothing stopped"}}}
-	plan.FromLabel, plan.ToLabel = pass.PatchLabels(up)
+	plan.FromLabel, plan.ToLabel = pass.Labels(up)
 	for _, b := range up.Archive.Services {
 		view, hosts := pass.View(up, p.Members, b.Name)
 		if len(hosts) == 0 {

@@ -32,7 +32,7 @@ type Past struct {
 	AskedBy string        `json:"asked-by,omitempty"` // who asked for the rollback, or for the end
 
 	Restart bool `json:"restart,omitempty"` // a rolling restart of the service
-	// FromLabel and ToLabel tell the sides of a patch of a service apart, such as "3.4.23 (5d41402a)".
+	// FromLabel and ToLabel are for display; see pass.Labels.
 	FromLabel string `json:"from-label,omitempty"`
 	ToLabel   string `json:"to-label,omitempty"`
 }
@@ -73,6 +73,9 @@ type PastMember struct {
 	Claimed  string `json:"claimed"`  // RFC 3339: when it last took its turn
 	Settled  string `json:"settled"`  // and when that ended
 	Out      string `json:"out"`      // from one to the other, probation included: 12.1s; "" when it never was
+
+	FromDeb string `json:"from-deb,omitempty"` // the Debian versions of From and Runs
+	RunsDeb string `json:"runs-deb,omitempty"`
 
 	Steps  []StepTime `json:"steps"`
 	Impact *Impact    `json:"impact,omitempty"` // absent: nobody has probed it
@@ -140,7 +143,7 @@ func pastWith(v *fsm.View, id string) (u model.Upgrade, now []model.Member, err 
 
 // Summary is one line of the history; now are the members of today, by id.
 func Summary(u model.Upgrade, now map[string]model.Member) Past {
-	from, to := pass.PatchLabels(&u)
+	from, to := pass.Labels(&u)
 	return Past{ID: u.RunID(), Service: u.Archive.Service, From: u.From, To: u.Archive.Version, Archive: "sha256:" + u.Archive.Digest,
 		Status: pastStatus(u), Final: pastFinal(u, now), By: u.By,
 		Staged: u.Staged, Started: u.Started, Ended: u.Ended, Took: between(u.Started, u.Ended), Completed: u.Completed,
@@ -190,6 +193,18 @@ func ranAtEnd(u model.Upgrade, row model.Progress, now model.Member) string {
 	return row.From
 }
 
+// debAtEnd is the Debian version for ranAtEnd.
+func debAtEnd(u model.Upgrade, row model.Progress) string {
+	b := u.Archive.Build(row.Service)
+	switch {
+	case b == nil || row.Step == model.StepFailed:
+		return ""
+	case rollout.Finished(row) && !u.Archive.Restart:
+		return b.DebVersion
+	}
+	return row.FromDeb
+}
+
 // pastStatus is finished or failed, also of one that was stopped at work.
 func pastStatus(u model.Upgrade) string {
 	if u.Phase == model.PhaseFinished {
@@ -209,7 +224,7 @@ func detailOf(u model.Upgrade, members []model.Member) PastUpgrade {
 		steps[b.Name] = stepsOf(view)
 	}
 	for _, m := range u.Members {
-		p.Members = append(p.Members, PastMember{ID: m.ID, Service: m.Service, Name: name(m.ID), From: m.From, Runs: ranAtEnd(u, m, now[m.ID]), Step: string(m.Step), Reason: m.Reason,
+		p.Members = append(p.Members, PastMember{ID: m.ID, Service: m.Service, Name: name(m.ID), From: m.From, Runs: ranAtEnd(u, m, now[m.ID]), FromDeb: m.FromDeb, RunsDeb: debAtEnd(u, m), Step: string(m.Step), Reason: m.Reason,
 			Attempts: m.Attempt - m.Before, Claimed: m.Claimed, Settled: m.Settled, Out: between(m.Claimed, m.Settled), Steps: append([]StepTime{}, steps[m.Service][name(m.ID)]...), Impact: impacts[m.ID]})
 	}
 	return p

@@ -77,7 +77,7 @@ func addServices(params map[string]any, p ledger.Picture) {
 	params["service"], params["progress"] = up.Archive.Service, Percent(up)
 	params["from-version"], params["to-version"] = up.From, up.Archive.Version
 	params["passes"] = passesOf(up, p.Upgrade.Pass)
-	from, to := pass.PatchLabels(up)
+	from, to := pass.Labels(up)
 	if from != "" {
 		params["from-label"] = from
 	}
@@ -112,6 +112,14 @@ func asOfNow(p ledger.Picture, row model.Progress) model.Progress {
 	return row
 }
 
+// debOf returns the Debian version of a row's instance, or "".
+func debOf(m model.Member, row model.Progress) string {
+	if in := m.Instance(row.Service); in != nil {
+		return in.DebVersion
+	}
+	return ""
+}
+
 // serviceStep says what the host whose turn it is does.
 func serviceStep(up *model.Upgrade, row *model.Progress, m model.Member) string {
 	switch row.Step {
@@ -124,7 +132,7 @@ func serviceStep(up *model.Upgrade, row *model.Progress, m model.Member) string 
 	case model.StepLeaving:
 		return "restarts " + row.Service + " on " + turnVersion(up, row)
 	case model.StepProbation:
-		return "runs " + row.Service + " " + m.Version + " on probation"
+		return "runs " + row.Service + " " + model.VersionLabel(m.Version, debOf(m, *row)) + " on probation"
 	}
 	return "has claimed its turn"
 }
@@ -132,9 +140,9 @@ func serviceStep(up *model.Upgrade, row *model.Progress, m model.Member) string 
 // turnVersion is the version that a member is to run after its turn.
 func turnVersion(up *model.Upgrade, row *model.Progress) string {
 	if up.Turn.Back {
-		return row.From
+		return model.VersionLabel(row.From, row.FromDeb)
 	}
-	return up.Archive.Version
+	return up.Archive.Label()
 }
 
 // rollingServiceFor is rollingFor for a service.
@@ -266,7 +274,7 @@ func serviceIssues(p ledger.Picture, add func(member, what string)) {
 		}
 		text := fmt.Sprintf("%s failed there at %s: %s", what, row.Since, row.Reason)
 		if in := p.Members[row.ID].Instance(row.Service); row.Step == model.StepReverted && in != nil && in.Image == row.Image && in.Healthy {
-			text += fmt.Sprintf("; it runs %s again, and needs no repair: %s", in.Version, afterRevert(p))
+			text += fmt.Sprintf("; it runs %s again, and needs no repair: %s", model.VersionLabel(in.Version, in.DebVersion), afterRevert(p))
 		}
 		add(row.ID, text)
 	}

@@ -124,6 +124,8 @@ type node struct {
 	Attempt int    `json:"attempt"`
 	Service string `json:"service,omitempty"` // whose instance Version and Image are of
 
+	DebVersion string `json:"deb-version,omitempty"`
+
 	Steps  []StepTime `json:"steps"`            // of this run
 	Impact *Impact    `json:"impact,omitempty"` // absent: nobody has probed it in this run
 }
@@ -186,7 +188,7 @@ func nodes(p ledger.Picture) []node {
 	all, impacts, steps := []node{}, impactsOf(p.Upgrade), stepsOf(p.Upgrade)
 	for _, row := range p.Upgrade.Members {
 		m, row := p.Members[row.ID], asOfNow(p, row)
-		all = append(all, node{ID: row.ID, Service: row.Service, Name: m.Name, API: m.API, Version: m.Version, Image: m.Image,
+		all = append(all, node{ID: row.ID, Service: row.Service, Name: m.Name, API: m.API, Version: m.Version, DebVersion: debOf(m, row), Image: m.Image,
 			Step: string(row.Step), Since: row.Since, Reason: row.Reason, Attempt: row.Attempt - row.Before, Steps: append([]StepTime{}, steps[m.Name]...), Impact: impacts[row.ID]})
 	}
 	return all

@@ -35,7 +35,7 @@ func ServiceRows(a model.Archive, members map[string]model.Member, before *model
 			if in == nil {
 				continue
 			}
-			row := model.Progress{ID: id, Service: b.Name, Step: model.StepWaiting, Since: now, From: in.Version, Image: in.Image}
+			row := model.Progress{ID: id, Service: b.Name, Step: model.StepWaiting, Since: now, From: in.Version, FromDeb: in.DebVersion, Image: in.Image}
 			if slices.Contains(exclude, id) {
 				row.Step, row.Reason, row.Boot = model.StepExcluded, "left out by the operator", m.Boot
 			}

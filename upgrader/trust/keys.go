@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"sync"
 
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/keylist"
@@ -157,5 +157,5 @@ func states(a model.Archive, signed staging.Facts) bool {
 			return false
 		}
 	}
-	return a.Service == signed.Service && reflect.DeepEqual(a.Services, signed.Services) && a.Version == signed.Version && maps.Equal(a.Images, signed.Images) && maps.Equal(a.CLIs, signed.CLIs)
+	return a.Service == signed.Service && pass.SameBuilds(a.Services, signed.Services) && a.Version == signed.Version && maps.Equal(a.Images, signed.Images) && maps.Equal(a.CLIs, signed.CLIs)
 }

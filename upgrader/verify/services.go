@@ -91,7 +91,7 @@ func (v *verification) verifyService(s model.VerifyService, instances map[string
 			f.Member, f.Service = name, s.Name
 			v.find(f)
 		}
-		s.Hosts = append(s.Hosts, model.VerifyHost{Name: name, OK: len(found) == 0, Version: in.Version, Image: in.Image, Healthy: in.Healthy, Leader: in.Leader})
+		s.Hosts = append(s.Hosts, model.VerifyHost{Name: name, OK: len(found) == 0, Version: in.Version, DebVersion: in.DebVersion, Image: in.Image, Healthy: in.Healthy, Leader: in.Leader})
 		if in.Leader {
 			leaders = append(leaders, name)
 		}

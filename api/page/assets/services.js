@@ -5,7 +5,7 @@ import { useRead } from "./read.js";
 // ofService reports whether an upgrade, present or past, is one of services.
 export const ofService = (upgrade) => Boolean(upgrade?.passes);
 
-// namesOf are the versions of an upgrade as people read them: a patch has the start of its images.
+// namesOf are the versions of an upgrade as people read them: with a Debian revision, or in a patch the start of an image.
 // of is the name of the service and a space, or "" for theseusd.
 export function namesOf(upgrade) {
   return {

@@ -122,7 +122,8 @@ func buildCommand(a *cli.App) *cobra.Command {
 		if len(args) == 0 {
 			err = staging.BuildFile(out, r)
 		} else {
-			err = buildService(c.Context(), out, args[0], pack.Options{Key: r.Key, Version: version, Notes: r.Notes, Format: r.Format})
+			err = buildService(c.Context(), out, args[0], pack.Options{Key: r.Key, Version: version, Notes: r.Notes, Format: r.Format,
+				Warn: func(text string) { fmt.Fprintln(a.Stderr, "warning:", text) }})
 		}
 		if err != nil {
 			return err
@@ -342,7 +343,7 @@ func contentsTable(w io.Writer, raw json.RawMessage, trusted func(bool) string) 
 
 // serviceRows show a service's tree and the rules for its upgrade.
 func serviceRows(w io.Writer, s model.ServiceBuild) {
-	table.Row(w, "service "+s.Name, s.Version+" "+s.Image)
+	table.Row(w, "service "+s.Name, model.VersionLabel(s.Version, s.DebVersion)+" "+s.Image)
 	table.Row(w, "  platform", cmp.Or(s.Platform, "any"))
 	table.Row(w, "  from", cmp.Or(s.From, "the same x.y line"))
 	table.Row(w, "  rollback", cmp.Or(string(s.Rollback), "always within one x.y line, else until-last"))

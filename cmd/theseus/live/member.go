@@ -33,7 +33,7 @@ func (s *scene) members(now time.Time, room int) []line {
 		if ours(n) && usual > took {
 			left = span(usual - took)
 		}
-		rows = append(rows, []string{n.Name, bar(n), step(n), n.Version, some(took), left, outOfService(n)})
+		rows = append(rows, []string{n.Name, bar(n), step(n), model.VersionLabel(n.Version, n.DebVersion), some(took), left, outOfService(n)})
 		colours = append(colours, s.colourOf(n))
 	}
 	all := []line{{}}

@@ -43,6 +43,9 @@ type past struct {
 	Members    []struct {
 		Name, Service, From, Runs, Step, Reason, Claimed, Out string
 		Attempts                                              int
+
+		FromDeb string `json:"from-deb"`
+		RunsDeb string `json:"runs-deb"`
 	}
 }
 
@@ -82,7 +85,7 @@ func pastTable(w io.Writer, raw json.RawMessage) error {
 	table.Row(w, "")
 	table.Head(w, "MEMBER", "STEP", "FROM", "RUNS", "ATTEMPTS", "CLAIMED", "TURN TOOK", "REASON")
 	for _, m := range p.Members {
-		table.Row(w, m.Name, m.Step, strings.TrimSpace(m.Service+" "+m.From), m.Runs, strconv.Itoa(m.Attempts), table.Seconds(m.Claimed), m.Out, m.Reason)
+		table.Row(w, m.Name, m.Step, strings.TrimSpace(m.Service+" "+model.VersionLabel(m.From, m.FromDeb)), model.VersionLabel(m.Runs, m.RunsDeb), strconv.Itoa(m.Attempts), table.Seconds(m.Claimed), m.Out, m.Reason)
 	}
 	table.Row(w, "")
 	for _, line := range p.Transcript {

@@ -190,6 +190,6 @@ func outcome(o model.Outcome, by string) string {
 func nodeTable(w io.Writer, nodes []client.Node) {
 	table.Head(w, "MEMBER", "STEP", "VERSION", "+IMAGE", "ATTEMPT", "+API", "REASON")
 	for _, n := range nodes {
-		table.Row(w, n.Name, n.Step, n.Version, table.Short(n.Image), strconv.Itoa(n.Attempt), n.API, n.Reason)
+		table.Row(w, n.Name, n.Step, model.VersionLabel(n.Version, n.DebVersion), table.Short(n.Image), strconv.Itoa(n.Attempt), n.API, n.Reason)
 	}
 }

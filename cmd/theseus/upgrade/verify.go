@@ -77,7 +77,7 @@ func serviceLines(w io.Writer, services []model.VerifyService) {
 	table.Head(w, "SERVICE", "HOST", "OK", "VERSION", "IMAGE", "HEALTHY", "LEADER")
 	for _, s := range services {
 		for _, h := range s.Hosts {
-			table.Row(w, s.Name, h.Name, table.Yes(h.OK), h.Version, table.Short(h.Image), table.Yes(h.Healthy), table.Yes(h.Leader))
+			table.Row(w, s.Name, h.Name, table.Yes(h.OK), model.VersionLabel(h.Version, h.DebVersion), table.Short(h.Image), table.Yes(h.Healthy), table.Yes(h.Leader))
 		}
 	}
 }

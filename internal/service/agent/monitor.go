@@ -15,6 +15,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
@@ -183,7 +184,7 @@ func (a *Agent) probe(ctx context.Context, name string) (reading, error) {
 	}
 	r := reading{Running: got.Version, Mismatch: got.Stale, Instance: model.Instance{Service: name, Version: s.Version, Image: s.Image,
 		Healthy: got.Healthy, Reason: got.Reason, Leader: got.Leader, Timeout: s.Timeout, Commands: orNil(s.Commands),
-		Packaged: s.Packaged, MaxUnavailable: s.MaxUnavailable, Issues: orNil(s.Issues)}}
+		DebVersion: a.debVersion(s), Packaged: s.Packaged, MaxUnavailable: s.MaxUnavailable, Issues: orNil(s.Issues)}}
 	if got.Version != "" && !manifest.SameVersion(got.Version, s.Version) {
 		r.Mismatch = fmt.Sprintf("it reports version %s, not %s", got.Version, s.Version)
 		if strings.HasPrefix(s.Version, got.Version+"-") {
@@ -195,6 +196,17 @@ func (a *Agent) probe(ctx context.Context, name string) (reading, error) {
 	}
 	a.keep(began, r.Instance)
 	return r, nil
+}
+
+// debVersion returns the Debian version of a service if the cluster may record it.
+func (a *Agent) debVersion(s host.Service) string {
+	if s.DebVersion == "" {
+		return ""
+	}
+	if p, err := a.ledger.Look(); err != nil || fsm.GateDebVersions(p.Cluster) != nil {
+		return ""
+	}
+	return s.DebVersion
 }
 
 // orNil makes an empty list equal to one that was read from the record.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/service/deb"
 	"github.com/theseusd/theseus/internal/service/host/distro"
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
@@ -14,16 +15,19 @@ import (
 // holds is what an adoption does about the distribution's packages.
 type holds struct {
 	service
-	owners map[string][]string
-	hold   []string
-	notes  []string
+	owners  map[string][]string
+	hold    []string
+	notes   []string
+	before  treeRecord // the current tree of an earlier adoption
+	adopted adoption
 }
 
 // planHolds finds the packages that own the adopted files, and adds those to a.Holds that release
 // has to lift: all but those that the operator holds.
 func (s service) planHolds(ctx context.Context, a *adoption) (h holds, err error) {
 	system := distro.System{Root: s.root}
-	h.service = s
+	h.service, h.adopted = s, *a
+	h.before, _ = s.readCurrent() // a first adoption has none
 	if h.owners, err = system.Owners(ctx, a.Paths); err != nil {
 		return h, fmt.Errorf("find the packages that own the files of %s: %w", s.name, err)
 	}
@@ -59,7 +63,39 @@ func (h holds) apply(ctx context.Context) error {
 	if err := (distro.System{Root: h.root}).Hold(ctx, h.hold); err != nil {
 		return fmt.Errorf("hold %s: %w: if apt is running, wait for it and %s", strings.Join(h.hold, ", "), err, h.adoptAgain())
 	}
-	return nil
+	return h.recordDebs(ctx)
+}
+
+// recordDebs notes in a baseline's record which packages its files come from. They are dpkg's, unless
+// the baseline was made of a changed tree, whose packages it then keeps.
+func (h holds) recordDebs(ctx context.Context) error {
+	system := distro.System{Root: h.root}
+	t, err := h.readCurrent()
+	if err != nil || !t.Baseline || len(t.Debs.Own) > 0 || !system.Dpkg() {
+		return err
+	}
+	_, names, err := h.service.owners(h.adopted)
+	if err != nil {
+		return err
+	}
+	sums, err := system.Sums(ctx, names)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		p, err := system.Package(ctx, name)
+		if err != nil {
+			return err
+		}
+		known := p.Version != ""
+		if h.before.Image != "" && len(sums) > 0 && !sums.Cover(h.treeDir(t.Image), h.owners[name]) {
+			p.Package, known = h.before.debNamed(p.Name)
+		}
+		if known {
+			t.Debs.Own = append(t.Debs.Own, deb.Package{Name: p.Name, Version: p.Version, Arch: p.Arch})
+		}
+	}
+	return h.writeTree(t)
 }
 
 // othersHolds returns the packages that other services have held.
@@ -73,21 +109,33 @@ func (s service) othersHolds() (names []string) {
 	return names
 }
 
-// liftHolds lifts the holds of an adoption, unless the restored files are another version than the
-// package's or another service needs the hold. version is "" if the files are the package's own.
+// liftHolds lifts the holds of an adoption, unless the restored files are not those of dpkg's version
+// or another service needs the hold. version is the service's, or "" if the files are dpkg's own.
 func (s service) liftHolds(ctx context.Context, a adoption, version string) (notes []string, err error) {
 	system, shared := distro.System{Root: s.root}, s.othersHolds()
-	var lift []string
+	held := map[string]deb.Package{}
 	for _, name := range a.Holds {
 		p, err := system.Package(ctx, name)
-		switch {
-		case err != nil:
+		if err != nil {
 			return nil, err
-		case !p.Held:
+		}
+		if p.Held {
+			held[name] = p.Package
+		}
+	}
+	differs := map[string]string{}
+	if version != "" && len(held) > 0 {
+		if differs, err = s.differences(ctx, a, held); err != nil {
+			return nil, err
+		}
+	}
+	var lift []string
+	for _, name := range slices.Sorted(maps.Keys(held)) {
+		switch {
 		case slices.Contains(shared, name):
 			notes = append(notes, name+" stays on hold: another adopted service has files of it")
-		case version != "" && !manifest.SameVersion(p.Version, version):
-			notes = append(notes, fmt.Sprintf("%s stays on hold: dpkg has version %s, the files are %s, and apt could replace them with older ones. When apt offers %[3]s or later, run `apt-mark unhold %[1]s`", name, p.Version, version))
+		case differs[name] != "":
+			notes = append(notes, fmt.Sprintf("%s stays on hold: dpkg has version %s, %s. When apt offers the files' version or a later one, run `apt-mark unhold %[1]s` and install that", name, held[name].Version, differs[name]))
 		default:
 			lift = append(lift, name)
 		}
@@ -99,4 +147,34 @@ func (s service) liftHolds(ctx context.Context, a adoption, version string) (not
 		notes = append(notes, "apt upgrades "+strings.Join(lift, ", ")+" again")
 	}
 	return notes, nil
+}
+
+// differences says, for each of dpkg's packages whose files in the current tree are not that
+// version's, what they are. It goes by the tree's record, and else by dpkg's checksums.
+func (s service) differences(ctx context.Context, a adoption, packages map[string]deb.Package) (map[string]string, error) {
+	t, err := s.readCurrent()
+	if err != nil {
+		return nil, err
+	}
+	files, names, err := s.owners(a)
+	if err != nil {
+		return nil, err
+	}
+	sums, err := distro.System{Root: s.root}.Sums(ctx, names)
+	if err != nil {
+		return nil, err
+	}
+	// Without checksums all go by the service's own package: an extension has a version of its own.
+	unchanged := t.Baseline || slices.ContainsFunc(slices.Collect(maps.Values(packages)), func(p deb.Package) bool { return manifest.IsVersionOf(p, t.Manifest.Version) })
+	differs := map[string]string{}
+	for name, p := range packages {
+		switch own, known := t.debNamed(p.Name); {
+		case known && deb.Compare(own.Version, p.Version) != 0:
+			differs[name] = "and the files are " + own.Version
+		case known:
+		case len(sums) > 0 && !sums.Cover(s.treeDir(t.Image), files[name]), len(sums) == 0 && !unchanged:
+			differs[name] = fmt.Sprintf("and the files are others, from %s %s", s.name, t.Manifest.Version)
+		}
+	}
+	return differs, nil
 }

@@ -52,6 +52,8 @@ type Service struct {
 	Timeout time.Duration `json:"timeout"` // of the current tree's manifest
 	// Commands are the names of the commands of the current tree's manifest, sorted.
 	Commands []string `json:"commands"`
+	// DebVersion is the version of the Debian package that the current tree comes from, if that is known.
+	DebVersion string `json:"deb-version,omitempty"`
 	// Packaged is false if the current tree is a copy of what was installed.
 	Packaged bool `json:"packaged,omitempty"`
 	// MaxUnavailable is the max-unavailable of that manifest.

@@ -44,7 +44,7 @@ func OpenPackage(ctx context.Context, r io.ReaderAt, size int64) (*staging.Packa
 	return p, proof, err
 }
 
-// offer opens a package for those of its services that were adopted here.
+// offer opens a package for those of its services that were adopted here, if Debian's rules allow it.
 func (l Local) offer(ctx context.Context, r io.ReaderAt, size int64, lists []model.KeyList) (Offer, error) {
 	p, proof, err := OpenPackage(ctx, r, size)
 	if err != nil {
@@ -57,7 +57,10 @@ func (l Local) offer(ctx context.Context, r io.ReaderAt, size int64, lists []mod
 			o.Services = append(o.Services, block.Name)
 		}
 	}
-	return o, err
+	if err != nil {
+		return o, err
+	}
+	return o, l.checkOffer(ctx, m, o.Services)
 }
 
 func parseManifest(proof staging.Proof) (manifest.Manifest, error) {
@@ -147,6 +150,9 @@ func (l Local) admit(s service, o Offer) (in installation, needed bool, err erro
 		if err := s.mayFollow(in.view, image, in.next.Manifest); err != nil {
 			return in, false, err
 		}
+		if err := refuseOlder(in.next.Debs.Own, in.current.Debs.Own); err != nil {
+			return in, false, err
+		}
 	}
 	if _, err := s.tree(image); err != nil {
 		return in, true, nil
@@ -170,7 +176,7 @@ func recordOf(proof staging.Proof, facts staging.Facts, name string) (treeRecord
 	if b.Platform != "" && b.Platform != here {
 		return treeRecord{}, refused("%s %s is built for %s, and this host is %s: build the package from programs for %[4]s", name, b.Version, b.Platform, here)
 	}
-	return treeRecord{Image: b.Image, Manifest: m.Services[block]}, nil
+	return treeRecord{Image: b.Image, Manifest: m.Services[block], Debs: m.Services[block].Debs}, nil
 }
 
 func install(ctx context.Context, o Offer, missing []installation) error {

@@ -131,6 +131,11 @@ func (r router) Probe(ctx context.Context, service string) (Probe, error) {
 }
 
 func (r router) Run(ctx context.Context, service, image string, c manifest.Command) (Result, error) {
+	if c == manifest.Check {
+		if err := r.local.service(service).checkTree(ctx, image); err != nil {
+			return Result{}, err
+		}
+	}
 	return r.manager(service).Run(ctx, service, image, c)
 }
 

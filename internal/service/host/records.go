@@ -78,6 +78,7 @@ type treeRecord struct {
 	Image    string           `json:"image"`
 	Baseline bool             `json:"baseline,omitempty"` // a copy of what was installed
 	Manifest manifest.Service `json:"manifest"`
+	Debs     manifest.Debs    `json:"debs,omitzero"` // that the files come from, as far as is known
 }
 
 // service is the directory of one service.
@@ -198,6 +199,12 @@ func (s service) tree(image string) (treeRecord, error) {
 	t, err := readJSON[treeRecord](s.treeDir(image) + ".json")
 	if errors.Is(err, fs.ErrNotExist) {
 		return t, model.Problemf(model.NotFound, "the tree %s of %s is not installed on this host: stage its package again", image, s.name)
+	}
+	if err == nil {
+		err = t.Manifest.ExtractDebs() // which c29b97f2 leaves in the record
+	}
+	if !t.Baseline && len(t.Debs.Own) == 0 {
+		t.Debs = t.Manifest.Debs
 	}
 	return t, err
 }

@@ -9,14 +9,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/Masterminds/semver/v3"
-
 	"github.com/theseusd/theseus/model"
 )
 
 var (
 	namePattern     = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-z0-9]([a-z0-9._-]{0,61}[a-z0-9])?$`) })
-	versionPattern  = regexp.MustCompile(`^v?\d+\.\d+`)
 	unitPattern     = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\w[\w:.\\-]{0,120}(@[\w:.\\-]{1,120})?\.service$`) })
 	otherUnit       = regexp.MustCompile(`\.(socket|target|timer|mount|path|slice|scope)$`)
 	userPattern     = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\w[\w.-]{0,31}$`) })
@@ -55,8 +52,7 @@ func (s *Service) setText(name, text string) string {
 		return wrongVersion(text)
 	case "from":
 		s.From = text
-		_, err := semver.NewConstraint(text)
-		return unless(err == nil, `is not a range of versions: write it as in ">= 3.3, < 3.5"`)
+		return unless(CheckFrom(text) == nil, `is not a range of versions: write it as in ">= 3.3, < 3.5"`)
 	case "rollback":
 		s.Rollback = model.RollbackRule(text)
 		return unless(slices.Contains(rollbackRules, s.Rollback), "is not a rollback rule: use always, until-last, until-leader or never")
@@ -92,8 +88,8 @@ func (s *Service) setText(name, text string) string {
 }
 
 func wrongVersion(text string) string {
-	if _, err := semver.NewVersion(text); err != nil || !versionPattern.MatchString(text) || len(text) > 128 {
-		return fmt.Sprintf("%q is not a version: write two or three numbers, such as 15.20 or 3.4.23", text)
+	if _, ok := parseVersion(text); !ok || len(text) > 128 {
+		return fmt.Sprintf("%q is not a version: begin it with a number, as in 15.20, 3.4.23 or 9.2p1", text)
 	}
 	return ""
 }

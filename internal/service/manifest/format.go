@@ -37,7 +37,7 @@ func (m Manifest) Format() []byte {
 			fmt.Fprintf(&text, "      - %q\n", path)
 		}
 		for _, c := range allCommands {
-			optional(string(c), s.Commands[c])
+			optional(string(c), s.packedCommand(c))
 		}
 	}
 	return text.Bytes()

@@ -52,6 +52,8 @@ type Service struct {
 	FailureThreshold int           `json:"failure-threshold,omitempty"`
 
 	Commands map[Command]string `json:"commands"` // lines for sh -c
+
+	Debs Debs `json:"-"` // only in a packed manifest
 }
 
 // ProbeLimit returns the time limit of the commands healthy, running-version and leader.
@@ -91,7 +93,7 @@ var (
 func (s Service) Build(manifest, tree [sha256.Size]byte) model.ServiceBuild {
 	image := sha256.Sum256(slices.Concat(manifest[:], tree[:], []byte(s.Name)))
 	b := model.ServiceBuild{Name: s.Name, Version: s.Version, Image: "sha256:" + hex.EncodeToString(image[:]),
-		Platform: s.Platform, From: s.From, Rollback: s.Rollback, Timeout: s.Timeout, MaxUnavailable: s.MaxUnavailable}
+		DebVersion: s.Debs.Version(s.Version), Platform: s.Platform, From: s.From, Rollback: s.Rollback, Timeout: s.Timeout, MaxUnavailable: s.MaxUnavailable}
 	for _, c := range optionalCommands {
 		if s.Commands[c] != "" {
 			b.Commands = append(b.Commands, string(c))

@@ -209,6 +209,12 @@ func (p *parser) service(b block, where string) (Service, error) {
 	if err := require(b, where, "name", "version", paths, "running-version", "healthy"); err != nil {
 		return s, err
 	}
+	if !p.packed && strings.HasPrefix(s.Commands[RunningVersion], debsComment) {
+		return s, b[string(RunningVersion)].errorf("the build writes its first line: remove that")
+	}
+	if err := s.ExtractDebs(); err != nil {
+		return s, b[string(RunningVersion)].errorf("%v", err)
+	}
 	for _, c := range allCommands {
 		if p.check == nil || s.Commands[c] == "" {
 			continue

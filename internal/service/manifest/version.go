@@ -3,30 +3,14 @@ package manifest
 import (
 	"fmt"
 
-	"github.com/Masterminds/semver/v3"
-
 	"github.com/theseusd/theseus/model"
 )
-
-// SameVersion reports whether two texts name one version: 15.20, v15.20 and 15.20.0 do.
-func SameVersion(a, b string) bool {
-	one, errA := semver.NewVersion(a)
-	other, errB := semver.NewVersion(b)
-	return errA == nil && errB == nil && one.Equal(other)
-}
-
-// Lower reports whether version a is lower than b. A text that is no version is not.
-func Lower(a, b string) bool {
-	one, errA := semver.NewVersion(a)
-	other, errB := semver.NewVersion(b)
-	return errA == nil && errB == nil && one.LessThan(other)
-}
 
 // MayFollow returns why version next may not replace version running. from is the manifest's
 // field of that name. The same version is always allowed: its files may differ.
 func MayFollow(next, from, running string) error {
-	now, err := semver.NewVersion(running)
-	if err != nil {
+	now, ok := parseVersion(running)
+	if !ok {
 		return fmt.Errorf("its version %q cannot be read: correct the command running-version, and adopt the service again", running)
 	}
 	switch {
@@ -39,12 +23,11 @@ func MayFollow(next, from, running string) error {
 	case from == "":
 		return nil
 	}
-	allowed, err := semver.NewConstraint(from)
+	allowed, err := inRange(from, now)
 	if err != nil {
 		return fmt.Errorf("the manifest's field from: %w", err)
 	}
-	allowed.IncludePrerelease = true
-	if !allowed.Check(now) {
+	if !allowed {
 		return fmt.Errorf("%s may only follow versions %s, and %s runs there: upgrade to such a version first", next, from, running)
 	}
 	return nil
@@ -59,12 +42,6 @@ func RollbackOf(b model.ServiceBuild, running string) model.RollbackRule {
 		return model.RollbackAlways
 	}
 	return model.RollbackUntilLast
-}
-
-func sameLine(a, b string) bool {
-	one, errA := semver.NewVersion(a)
-	other, errB := semver.NewVersion(b)
-	return errA == nil && errB == nil && one.Major() == other.Major() && one.Minor() == other.Minor()
 }
 
 // PointText describes the point of no return that a rule sets, or returns "" if it sets none.

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/Masterminds/semver/v3"
+
 	"github.com/theseusd/theseus/model"
 )
 
@@ -59,4 +61,63 @@ func TestRollbackOf(t *testing.T) {
 			t.Errorf("%+v: got %s", c, got)
 		}
 	}
+}
+
+func TestCompare_WideForms(t *testing.T) {
+	rising := []string{"1.1.1", "1.1.1a", "1.1.1w", "1.1.1za", "1.2", "1.2.0.4-rc.1", "1.2.0.4", "1.2.0.10", "1.2.1", "1.8.0_92", "1.8.0_392",
+		"9.2", "9.2p1", "9.2p2", "9.2p10", "9.3", "1:10.11.9", "1:10.11.18", "10.11.19", "17beta2", "17~beta10", "17rc1", "17.0", "42", "20240101"}
+	for i, a := range rising {
+		if why := wrongVersion(a); why != "" {
+			t.Error(why)
+		}
+		for j, b := range rising {
+			if Lower(a, b) != (i < j) || SameVersion(a, b) != (i == j) {
+				t.Errorf("%s and %s: %d", a, b, Compare(a, b))
+			}
+		}
+	}
+	if !SameVersion("1:10.11.18", "10.11.18") || !SameVersion("1.2.0.0", "1.2") || !Lower("1:9.0", "2:1.0") {
+		t.Error("an epoch must count only if both have one, and a trailing zero never")
+	}
+	for _, text := range []string{"", "latest", "3f2a9c1", "1..2", "1.2 ", "1.2/..", "1:", "404 Not Found", "1.2.3.99999999999999999999"} {
+		if wrongVersion(text) == "" {
+			t.Errorf("%q is accepted", text)
+		}
+	}
+}
+
+func TestFrom_WideForms(t *testing.T) {
+	for _, c := range []struct{ from, in, out string }{
+		{">= 1.2.0.4, < 1.3", "1.2.0.4", "1.2.0.3"},
+		{">=1.2.0.4 <1.3", "1.2.9", "1.3.0.1"},
+		{"1.2.x", "1.2.0.4", "1.3.0.1"},
+		{"> 9.2p1 || 8.x", "8.4p1", "9.2p1"},
+		{"9.2p1 - 9.4p1", "9.3", "9.4p2"},
+		{">= 1:10.11.18", "10.11.18", "10.11.17"},
+		{">= 10.11", "1:10.11.18", "1:10.6.1"},
+		{"41 - 42", "41", "40"},
+	} {
+		if in, out := MayFollow("99", c.from, c.in), MayFollow("99", c.from, c.out); in != nil || out == nil || !strings.Contains(out.Error(), "may only follow") {
+			t.Errorf("%+v: %v and %v", c, in, out)
+		}
+	}
+	for _, from := range []string{"~9.2p1", ">= 9.2p1 ||", ">=", "9.2p1 or so"} {
+		if CheckFrom(from) == nil {
+			t.Errorf("%q is accepted", from)
+		}
+	}
+}
+
+// Semantic versions keep their order, and all others fit in between.
+func FuzzCompare(f *testing.F) {
+	f.Add("1.0.0-rc.1", "v1.0+x", ">= 1.0.0.1")
+	f.Add("9.2p1", "1:9.2.0.4~rc1", "9.x || 1 - 2p1")
+	f.Fuzz(func(t *testing.T, a, b, from string) {
+		_ = MayFollow(a, from, b) // must not panic
+		one, errA := semver.NewVersion(a)
+		other, errB := semver.NewVersion(b)
+		if errA == nil && errB == nil && Compare(a, b) != one.Compare(other) || Lower(a, b) && Lower(b, a) {
+			t.Errorf("%q and %q: %d", a, b, Compare(a, b))
+		}
+	})
 }

@@ -12,6 +12,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/theseusd/theseus/internal/service/deb"
 )
 
 // Limits of one source archive, of which a package may take only a part.
@@ -27,6 +29,8 @@ type archive struct {
 	nodes map[string]node // by clean relative path; "." is the root
 	spool *os.File
 	size  int64
+
+	control deb.Package // of a .deb
 }
 
 func readArchive(ctx context.Context, file string) (*archive, error) {
@@ -38,7 +42,8 @@ func readArchive(ctx context.Context, file string) (*archive, error) {
 		return nil, err
 	}
 	defer f.Close()
-	data, err := openTar(f)
+	a := &archive{nodes: map[string]node{".": {mode: fs.ModeDir}}}
+	data, err := a.openTar(f)
 	if err != nil {
 		return nil, damaged(err)
 	}
@@ -47,7 +52,7 @@ func readArchive(ctx context.Context, file string) (*archive, error) {
 	if err != nil {
 		return nil, damaged(err)
 	}
-	a := &archive{nodes: map[string]node{".": {mode: fs.ModeDir}}, spool: spool}
+	a.spool = spool
 	if err := errors.Join(os.Remove(spool.Name()), a.read(cancelable{ctx, data})); err != nil {
 		spool.Close()
 		return nil, err
@@ -120,6 +125,11 @@ func relative(name string) string { return path.Join(".", path.Clean("/"+name)) 
 
 // collect adds the file or directory at inside to a tree under name.
 func (a *archive) collect(t *tree, name, inside string) error {
+	if a.control.Name != "" {
+		if err := t.addDeb(a.control); err != nil {
+			return err
+		}
+	}
 	wanted, err := a.match(relative(inside))
 	if err != nil {
 		return err

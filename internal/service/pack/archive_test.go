@@ -55,10 +55,15 @@ func compress(t testing.TB, suffix, text string) string {
 }
 
 func debOf(t testing.TB, suffix string, entries ...string) string {
+	return debWith(t, "Package: app\nVersion: 1.20-1\n", suffix, entries...)
+}
+
+func debWith(t testing.TB, control, suffix string, entries ...string) string {
 	member := func(name, content string) string {
 		return fmt.Sprintf("%-48s%-10d`\n%s%s", name, len(content), content, "\n"[:len(content)%2])
 	}
-	return arMagic + member("debian-binary", "2.0\n") + member("control.tar", "odd") + member("data.tar"+suffix, compress(t, suffix, tarOf(t, entries...)))
+	return arMagic + member("debian-binary", "2.0\n") + member("_extra", "odd") +
+		member("control.tar"+suffix, compress(t, suffix, tarOf(t, "./md5sums=", "./control="+control))) + member("data.tar"+suffix, compress(t, suffix, tarOf(t, entries...)))
 }
 
 func TestBuild_Deb(t *testing.T) {

@@ -20,19 +20,20 @@ const (
 )
 
 // openTar returns the tar of a .tar.gz, or the data tar of a .deb. It tells them apart by content.
-func openTar(r io.Reader) (io.ReadCloser, error) {
+func (a *archive) openTar(r io.Reader) (io.ReadCloser, error) {
 	in := bufio.NewReaderSize(r, 64<<10)
 	magic, _ := in.Peek(len(arMagic))
 	switch {
 	case string(magic) == arMagic:
-		return openDebData(in)
+		return a.openDebData(in)
 	case strings.HasPrefix(string(magic), "\x1f\x8b"):
 		return gzip.NewReader(in)
 	}
 	return nil, fmt.Errorf("neither a .deb nor a .tar.gz begins with %q", magic)
 }
 
-func openDebData(in *bufio.Reader) (io.ReadCloser, error) {
+// openDebData reads the control file, which comes before the data.
+func (a *archive) openDebData(in *bufio.Reader) (io.ReadCloser, error) {
 	for skip := int64(len(arMagic)); ; {
 		var header [arHeaderSize]byte
 		_, err := io.CopyN(io.Discard, in, skip)
@@ -47,10 +48,19 @@ func openDebData(in *bufio.Reader) (io.ReadCloser, error) {
 		if err != nil || size < 0 {
 			return nil, errors.New("invalid ar header")
 		}
+		member := &io.LimitedReader{R: in, N: size}
 		if compression, found := strings.CutPrefix(name, "data.tar"); found {
-			return decompress(bufio.NewReader(io.LimitReader(in, size)), compression)
+			if a.control.Name == "" {
+				return nil, errors.New("no control.tar comes before its data")
+			}
+			return decompress(bufio.NewReader(member), compression)
 		}
-		skip = size + size%2
+		if compression, found := strings.CutPrefix(name, "control.tar"); found {
+			if a.control, err = readControl(bufio.NewReader(member), compression); err != nil {
+				return nil, fmt.Errorf("its control file: %w", err)
+			}
+		}
+		skip = member.N + size%2
 	}
 }
 

@@ -39,6 +39,7 @@ type Options struct {
 	Version string             // replaces the manifest's top-level version; "" keeps it
 	Notes   []byte             // for operators; nil is none
 	Format  archivefile.Format // "" follows the name of the package
+	Warn    func(text string)  // may be nil
 }
 
 // BuildFile builds the package out from a manifest file, whole or not at all. Equal input gives equal bytes.
@@ -87,6 +88,12 @@ func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
 		}
 		source.Services[i].Platform = t.platform
 		trees = append(trees, t)
+	}
+	for i, t := range trees {
+		source.Services[i].Debs = debsOf(t, trees)
+		if text := contradiction(source.Services[i]); text != "" && o.Warn != nil {
+			o.Warn(text)
+		}
 	}
 	if err := checkOutput(out, manifestFile, from, trees); err != nil {
 		return err

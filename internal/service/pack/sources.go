@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -87,6 +88,9 @@ func splitArchive(origin, name string) (pattern, inside string, isArchive bool) 
 	return "", "", false
 }
 
+// epoch matches the epoch of $VERSION. A file's name may have it as 1: or 1%3a, or lack it.
+var epoch = regexp.MustCompile(`\d+:`)
+
 // matchOne returns the one file that matches a path whose last element may be a glob.
 func matchOne(pattern string) (string, error) {
 	dir, base := filepath.Dir(pattern), filepath.Base(pattern)
@@ -96,7 +100,7 @@ func matchOne(pattern string) (string, error) {
 	}
 	var matches []string
 	for _, e := range entries {
-		if ok, _ := path.Match(base, e.Name()); ok || e.Name() == base {
+		if ok, _ := path.Match(epoch.ReplaceAllString(base, "*"), e.Name()); ok || e.Name() == base {
 			matches = append(matches, e.Name())
 		}
 	}

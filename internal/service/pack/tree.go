@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/buildstamp"
+	"github.com/theseusd/theseus/internal/service/deb"
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
@@ -40,7 +41,8 @@ type node struct {
 type tree struct {
 	service string
 	nodes   map[string]node
-	content int64 // bytes in regular files
+	content int64         // bytes in regular files
+	debs    []deb.Package // sorted by name
 
 	// Set by measure.
 	platform string

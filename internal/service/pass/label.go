@@ -4,37 +4,62 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/service/deb"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 )
 
-// PatchLabels tells the two sides of a patch apart, which have the same version: each label is
-// that version with the start of an image, such as "3.4.23 (5d41402a)". The old side gets none
-// if the hosts come from different images. Both are "" for any other upgrade.
-func PatchLabels(up *model.Upgrade) (from, to string) {
-	if !up.OfServices() || up.Archive.Restart || !manifest.SameVersion(up.From, up.Archive.Version) {
+// Labels returns the two sides of an upgrade of services for display, or "" for a side of which
+// the version says all. A label is the Debian version. Where that does not tell the sides of a patch
+// apart, the start of an image follows, as in "3.4.23 (5d41402a)"; the old side gets none if the
+// hosts come from different images.
+func Labels(up *model.Upgrade) (from, to string) {
+	if !up.OfServices() || up.Archive.Restart {
 		return "", ""
 	}
 	var first *model.Progress
+	lowest, alike := "", true
 	for i, row := range up.Members {
-		switch {
-		case row.Image == Target(up, row):
-		case first == nil:
-			first, from, to = &up.Members[i], label(up.From, row.Image), label(up.Archive.Version, Target(up, row))
-		case row.Service == first.Service && row.Image != first.Image:
-			from = ""
+		if row.Image == Target(up, row) {
+			continue
+		}
+		if first == nil {
+			first, lowest = &up.Members[i], row.FromDeb
+		}
+		if row.Service == first.Service {
+			alike = alike && row.Image == first.Image
+			if deb.Compare(row.FromDeb, lowest) < 0 { // "" is the lowest
+				lowest = row.FromDeb
+			}
 		}
 	}
-	return from, to
+	from, to = up.From, up.Archive.Label()
+	if manifest.IsVersionOf(deb.Package{Version: lowest}, up.From) {
+		from = model.VersionLabel(up.From, lowest)
+	}
+	revised := from != to && to != up.Archive.Version
+	if first != nil && !revised && manifest.SameVersion(up.From, up.Archive.Version) {
+		if to = withImage(to, Target(up, *first)); alike {
+			from = withImage(from, first.Image)
+		}
+	}
+	return unlessEqual(from, up.From), unlessEqual(to, up.Archive.Version)
 }
 
-// Versions returns the two versions of any upgrade for messages, with the labels of a patch.
+// Versions returns the two versions of any upgrade for messages, with their labels.
 func Versions(up *model.Upgrade) (from, to string) {
-	from, to = PatchLabels(up)
+	from, to = Labels(up)
 	return cmp.Or(from, up.From), cmp.Or(to, up.Archive.Version)
 }
 
-func label(version, image string) string {
+func withImage(version, image string) string {
 	digest := strings.TrimPrefix(image, "sha256:")
 	return version + " (" + digest[:min(8, len(digest))] + ")"
+}
+
+func unlessEqual(label, version string) string {
+	if label == version {
+		return ""
+	}
+	return label
 }

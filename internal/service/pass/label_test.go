@@ -28,3 +28,26 @@ func TestVersions(t *testing.T) {
 		}
 	}
 }
+
+func TestVersions_Debian(t *testing.T) {
+	for _, c := range []struct {
+		version, deb string
+		hosts        []string
+		want         string
+	}{
+		{"1.0", "5:1.0-9+u12", []string{"5:1.0-9+u10", "5:1.0-9+u9"}, "1.0-9+u9 -> 1.0-9+u12"},
+		{"1.1", "1.1-1", []string{"1.0-2"}, "1.0-2 -> 1.1-1"},
+		{"1.0", "1.0-2", []string{"1.0-1", ""}, "1.0 -> 1.0-2"},
+		{"1.0", "1.0-2", []string{"1.0-2"}, "1.0-2 (aaaaaaaa) -> 1.0-2 (ffffffff)"},
+		{"1.0", "", []string{"1.0-2"}, "1.0-2 (aaaaaaaa) -> 1.0 (ffffffff)"},
+	} {
+		up := &model.Upgrade{From: "1.0", Archive: model.Archive{Service: "kv", Version: c.version,
+			Services: []model.ServiceBuild{{Name: "kv", Version: c.version, DebVersion: c.deb, Image: "sha256:ffffffffff"}}}}
+		for _, deb := range c.hosts {
+			up.Members = append(up.Members, model.Progress{Service: "kv", From: "1.0", FromDeb: deb, Image: "sha256:aaaaaaaaaa"})
+		}
+		if from, to := Versions(up); from+" -> "+to != c.want {
+			t.Errorf("got %s -> %s, want %s", from, to, c.want)
+		}
+	}
+}

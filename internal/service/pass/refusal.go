@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/service/deb"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 )
@@ -19,6 +20,9 @@ func Refusal(a model.Archive, service, platform string, in model.Instance) strin
 	}
 	if err := manifest.MayFollow(b.Version, b.From, in.Version); err != nil {
 		return fmt.Sprintf("%s: %v", service, err)
+	}
+	if b.DebVersion != "" && in.DebVersion != "" && manifest.SameVersion(b.Version, in.Version) && deb.Compare(b.DebVersion, in.DebVersion) < 0 {
+		return fmt.Sprintf("%s: %v", service, deb.Older(b.DebVersion, in.DebVersion))
 	}
 	return ""
 }

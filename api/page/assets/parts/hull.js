@@ -51,7 +51,7 @@ function Labels({ planks, upgrade }) {
 }
 
 function versions(member, state, upgrade) {
-  if (state !== "turn" || upgrade.restart || upgrade["to-label"]) return member.version; // a restart and a patch keep it
+  if (state !== "turn" || upgrade.restart || upgrade["from-version"] === upgrade["to-version"]) return member.version; // a restart and a patch keep it
   const [from, to] = [member.from ?? upgrade["from-version"], member.to ?? upgrade["to-version"]];
   return directionOf(upgrade) === "back" ? `${to} → ${from}` : `${from} → ${to}`;
 }

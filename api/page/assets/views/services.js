@@ -25,12 +25,15 @@ export function Services({ seen, session }) {
       <//>`)}</div>`;
 }
 
-const versionsOf = (service) => [...new Set(service.Members.map((host) => host.Version))].join(" and ");
+// versionOf is a host's Debian version if it has one, with the epoch only if the service's version has one too.
+const versionOf = (host) => (host.Version.includes(":") ? host.DebVersion : host.DebVersion?.replace(/^\d+:/, "")) ?? host.Version;
+
+const versionsOf = (service) => [...new Set(service.Members.map(versionOf))].join(" and ");
 
 function Host({ host }) {
   return html`<tr>
     <td><b>${host.Name}</b>${host.Leader && html` <span class="role leader"><${Icon} name="flag" />leader</span>`}</td>
-    <td>${host.Version} <small><code title=${host.Image}>${shortly(host.Image)}</code></small></td>
+    <td>${versionOf(host)} <small><code title=${host.Image}>${shortly(host.Image)}</code></small></td>
     <td>
       <p class=${host.Healthy ? "good" : "bad"}><${Icon} name=${host.Healthy ? "check" : "cross"} />${healthOf(host)}${host.Reason && html`: <${Prose} text=${host.Reason} />`}</p>
       ${host.Issues?.map((issue) => html`<p key=${issue} class="drift"><${Icon} name="warning" />drift: <${Prose} text=${issue} /></p>`)}

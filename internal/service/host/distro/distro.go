@@ -128,23 +128,6 @@ func (s System) list(ctx context.Context, names []name) (string, error) {
 	return "", nil
 }
 
-// Package is an installed package of dpkg.
-type Package struct {
-	Version string // the upstream version, without epoch, revision and suffixes
-	Held    bool
-}
-
-// Package describes one of dpkg's packages. The version is "" if it is not installed.
-func (s System) Package(ctx context.Context, name string) (Package, error) {
-	out, err := s.query(ctx, "--show", "--showformat=${db:Status-Want} ${Version}", "--", name)
-	want, version, _ := strings.Cut(out, " ")
-	version = version[strings.IndexByte(version, ':')+1:]
-	if end := strings.IndexAny(version, "-+~"); end >= 0 {
-		version = version[:end]
-	}
-	return Package{Version: version, Held: want == "hold"}, err
-}
-
 // Hold does what apt-mark hold does, for the dpkg below Root.
 func (s System) Hold(ctx context.Context, names []string) error { return s.mark(ctx, names, "hold") }
 

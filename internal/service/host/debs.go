@@ -1,0 +1,116 @@
+package host
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/service/deb"
+	"github.com/theseusd/theseus/internal/service/host/distro"
+	"github.com/theseusd/theseus/internal/service/manifest"
+)
+
+// Debian's rules for the packages that a tree comes from. They need only read access, so that
+// theseusd applies them whatever the release of the root helper.
+
+// checkOffer applies the rules to a package. It only refuses, so it needs no verified manifest.
+func (l Local) checkOffer(ctx context.Context, m manifest.Manifest, adopted []string) error {
+	for _, block := range m.Services {
+		if !slices.Contains(adopted, block.Name) {
+			continue
+		}
+		if err := l.service(block.Name).checkDebs(ctx, block.Debs); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkTree applies the rules to an installed tree other than the current one. The host's packages
+// may have changed since it was installed, and the kept tree is not installed again.
+func (s service) checkTree(ctx context.Context, image string) error {
+	v, err := s.view()
+	if err != nil || v.current.Image == image {
+		return err
+	}
+	t, err := s.tree(image)
+	if err != nil {
+		return err
+	}
+	return s.checkDebs(ctx, t.Debs)
+}
+
+// checkDebs refuses packages that are older than those in use, or whose relationships the host does
+// not meet. Without dpkg there is nothing to check the relationships against.
+func (s service) checkDebs(ctx context.Context, next manifest.Debs) error {
+	if len(next.Own) == 0 {
+		return nil
+	}
+	v, err := s.view()
+	if err != nil {
+		return err
+	}
+	system := distro.System{Root: s.root}
+	if !system.Dpkg() {
+		return refuseOlder(next.Own, v.current.Debs.Own)
+	}
+	installed, err := system.Installed(ctx)
+	if err != nil {
+		return fmt.Errorf("list the host's Debian packages: %w", err)
+	}
+	_, names, err := s.owners(v.adoption)
+	if err != nil {
+		return err
+	}
+	// dpkg's version stands in where the current tree has no record of a package.
+	adopted := slices.DeleteFunc(slices.Clone(installed), func(p deb.Package) bool {
+		return !slices.Contains(names, p.Name) && !slices.Contains(names, p.Name+":"+p.Arch)
+	})
+	if err := refuseOlder(next.Own, deb.Replace(adopted, v.current.Debs.Own)); err != nil {
+		return err
+	}
+	all, err := servicesBelow(s.root)
+	if err != nil {
+		return err
+	}
+	for _, other := range all {
+		if t, err := other.readCurrent(); err == nil && !t.Baseline { // a damaged service has its own issue
+			installed = deb.Replace(installed, t.Debs.Own)
+		}
+	}
+	if found := deb.Objections(next.Own, next.Along, installed); len(found) > 0 {
+		return refused("%s", strings.Join(found, "; "))
+	}
+	return nil
+}
+
+// refuseOlder refuses a package whose version is lower than that of its namesake in use.
+func refuseOlder(next, inUse []deb.Package) error {
+	for _, p := range next {
+		for _, old := range inUse {
+			if old.Name == p.Name && deb.Compare(p.Version, old.Version) < 0 {
+				return refused("%v", deb.Older(p.String(), old.Version))
+			}
+		}
+	}
+	return nil
+}
+
+// owners returns the adopted files by package, and the sorted names of the packages that were adopted.
+func (s service) owners(a adoption) (files map[string][]string, names []string, err error) {
+	files, err = readOptional[map[string][]string](s.file(ownersFile))
+	names = slices.AppendSeq(slices.Clone(a.Holds), maps.Keys(files))
+	slices.Sort(names)
+	return files, slices.Compact(names), err
+}
+
+// debNamed returns the package of a name among those that a tree comes from.
+func (t treeRecord) debNamed(name string) (deb.Package, bool) {
+	i := slices.IndexFunc(t.Debs.Own, func(p deb.Package) bool { return p.Name == name })
+	if i < 0 {
+		return deb.Package{}, false
+	}
+	return t.Debs.Own[i], true
+}

@@ -1,0 +1,74 @@
+package manifest
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/service/deb"
+)
+
+// Debs are the Debian packages that a service's files come from.
+type Debs struct {
+	Own []deb.Package `json:"own"` // sorted by name
+	// Along are those of the package's other services, which count for dependencies.
+	Along []deb.Package `json:"along,omitempty"`
+}
+
+// debsComment begins a first line of the packed command running-version, which holds the Debs as
+// JSON. The root helper of c29b97f2 refuses a manifest with a new field, and drops YAML comments.
+// It keeps commands in a tree's record, where later releases find this line again.
+const debsComment = "# theseus-debs "
+
+// Version returns the version of the package that is the service itself, or "" if none has the
+// service's version.
+func (d Debs) Version(service string) string {
+	for _, p := range d.Own {
+		if IsVersionOf(p, service) {
+			return p.Version
+		}
+	}
+	return ""
+}
+
+// IsVersionOf reports whether a service's version is the upstream version of a package.
+func IsVersionOf(p deb.Package, service string) bool {
+	return slices.ContainsFunc(deb.Upstream(p.Version), func(v string) bool { return SameVersion(v, service) })
+}
+
+// packedCommand returns a command as the packed manifest has it.
+func (s Service) packedCommand(c Command) string {
+	if c != RunningVersion || len(s.Debs.Own) == 0 {
+		return s.Commands[c]
+	}
+	line := bytes.NewBufferString(debsComment)
+	e := json.NewEncoder(line)
+	e.SetEscapeHTML(false)
+	e.Encode(s.Debs) // strings into memory, which cannot fail
+	return line.String() + s.Commands[c]
+}
+
+// ExtractDebs moves the Debs of a packed manifest from the command running-version to their field.
+func (s *Service) ExtractDebs() error {
+	text, found := strings.CutPrefix(s.Commands[RunningVersion], debsComment)
+	if !found {
+		return nil
+	}
+	line, command, _ := strings.Cut(text, "\n")
+	err := json.Unmarshal([]byte(line), &s.Debs)
+	for _, p := range slices.Concat(s.Debs.Own, s.Debs.Along) {
+		err = cmp.Or(err, p.Check())
+	}
+	if err == nil && (len(s.Debs.Own) == 0 || strings.TrimSpace(command) == "") {
+		err = errors.New("the list or the command is empty")
+	}
+	if err != nil {
+		return fmt.Errorf("its list of Debian packages cannot be read (%w): build the package with `theseus package build`", err)
+	}
+	s.Commands[RunningVersion] = command
+	return nil
+}

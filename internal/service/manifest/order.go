@@ -1,0 +1,120 @@
+package manifest
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/Masterminds/semver/v3"
+
+	"github.com/theseusd/theseus/internal/service/deb"
+)
+
+// version is a version of a service: a semantic version, or a wider form with an epoch, any count of
+// numbers, or letters after them.
+type version struct {
+	epoch   string   // "" if none is written
+	numbers []uint64 // three or more
+	pre     string   // as semver writes a prerelease
+	post    string   // such as p1, which comes after the plain version
+}
+
+var (
+	// The groups are epoch, numbers, a prerelease's word and number, a patch level, and a semver or Debian suffix.
+	wideVersion = regexp.MustCompile(`^(?:(\d{1,9}):)?v?(\d+(?:\.\d+)*)(?:[._~]?((?i:alpha|beta|dev|pre|rc))\.?(\d*)|([._]?[A-Za-z]+\d*|_\d+))?(?:[-~]([0-9A-Za-z.~-]+))?(?:\+[0-9A-Za-z.+~-]+)?$`)
+	// earlierVersion begins the versions that the manifests of c29b97f2 may have.
+	earlierVersion = regexp.MustCompile(`^v?\d+\.\d+`)
+)
+
+func parseVersion(text string) (v version, ok bool) {
+	if s, err := semver.NewVersion(text); err == nil {
+		return version{numbers: []uint64{s.Major(), s.Minor(), s.Patch()}, pre: s.Prerelease()}, true
+	}
+	m := wideVersion.FindStringSubmatch(text)
+	if m == nil {
+		return v, false
+	}
+	for digits := range strings.SplitSeq(m[2], ".") {
+		n, err := strconv.ParseUint(digits, 10, 64)
+		if err != nil {
+			return v, false
+		}
+		v.numbers = append(v.numbers, n)
+	}
+	v.epoch, v.numbers, v.post = m[1], padded(v.numbers, 3), strings.TrimLeft(m[5], "._")
+	v.pre = strings.Join(strings.FieldsFunc(strings.ToLower(m[3])+"."+m[4]+"."+m[6], func(r rune) bool { return r == '.' || r == '~' }), ".")
+	return v, true
+}
+
+func padded(numbers []uint64, length int) []uint64 {
+	return slices.Concat(numbers, make([]uint64, max(0, length-len(numbers))))
+}
+
+// core returns the semantic version of the first three numbers.
+func (v version) core() *semver.Version {
+	return semver.New(v.numbers[0], v.numbers[1], v.numbers[2], v.pre, "")
+}
+
+// compareEpochs is 0 unless both versions have an epoch: a running service does not report one.
+func (v version) compareEpochs(w version) int {
+	if v.epoch == "" || w.epoch == "" {
+		return 0
+	}
+	return deb.Compare(v.epoch, w.epoch)
+}
+
+func (v version) compare(w version) int {
+	if c := cmp.Or(v.compareEpochs(w), slices.Compare(padded(v.numbers, len(w.numbers)), padded(w.numbers, len(v.numbers)))); c != 0 {
+		return c
+	}
+	if v.post != w.post {
+		return cmp.Or(deb.Compare("0."+v.post, "0."+w.post), v.core().Compare(w.core()))
+	}
+	return v.core().Compare(w.core())
+}
+
+// Compare orders two versions. A text that is no version equals every other.
+func Compare(a, b string) int {
+	order, _ := compareTexts(a, b)
+	return order
+}
+
+func compareTexts(a, b string) (order int, ok bool) {
+	one, okA := parseVersion(a)
+	other, okB := parseVersion(b)
+	if !okA || !okB {
+		return 0, false
+	}
+	return one.compare(other), true
+}
+
+// SameVersion reports whether two texts name one version: 15.20, v15.20 and 15.20.0 do.
+func SameVersion(a, b string) bool {
+	order, ok := compareTexts(a, b)
+	return ok && order == 0
+}
+
+// Lower reports whether version a is lower than b. A text that is no version is not.
+func Lower(a, b string) bool { return Compare(a, b) < 0 }
+
+// Prerelease reports whether a version comes before its release, as 2.0.0-rc.1 and 17beta2 do.
+func Prerelease(text string) bool {
+	v, _ := parseVersion(text)
+	return v.pre != ""
+}
+
+func sameLine(a, b string) bool {
+	one, okA := parseVersion(a)
+	other, okB := parseVersion(b)
+	return okA && okB && one.compareEpochs(other) == 0 && slices.Equal(one.numbers[:2], other.numbers[:2])
+}
+
+// WideVersion reports whether a version, or one in a range from, has a form that c29b97f2 refuses
+// in a manifest.
+func WideVersion(version, from string) bool {
+	_, notSemantic := semver.NewVersion(version)
+	_, wideRange := semver.NewConstraint(cmp.Or(from, "*"))
+	return notSemantic != nil || wideRange != nil || !earlierVersion.MatchString(version)
+}
