@@ -91,7 +91,7 @@ func startNginx(o operator) nginxHost {
 
 func (h nginxHost) wantRunning(version string) {
 	h.t.Helper()
-	h.run("call probe", "Healthy:true", "Version:"+version+" ", "Stale:}")
+	h.run("call probe", "Healthy:true", "Version:"+version+" ", "Stale: Unproven: ")
 }
 
 // adoptAndUpgrade leaves the next version running, with the old one kept.
@@ -139,7 +139,7 @@ func TestRootHelper_Nginx(t *testing.T) {
 
 	// The unit runs another tree than the one that current names.
 	h.run(`cd /usr/lib/theseus-services/nginx; now=$(readlink current); ln -sfn "$(basename "$(grep -l '"baseline": true' ./*.json)" .json)" current
-		call probe; ln -sfn "$now" current`, "of nginx.service runs /usr/lib/theseus-services/nginx/")
+		call probe; ln -sfn "$now" current`, "runs /usr/lib/theseus-services/nginx/", "in nginx.service, which is not in the current tree")
 
 	// The caller and the helper are killed in the stop. Nobody calls again.
 	h.run(`rm /run/stopped; touch /run/gate; begin back; await '[ -e /run/stopped ]'
@@ -149,7 +149,7 @@ func TestRootHelper_Nginx(t *testing.T) {
 	h.run("call upgrade next.zip", "{Failure: ")
 
 	// A version that exits uses up the unit's start limit.
-	if out := h.upgradeTo("exit 1", "5m"); !strings.Contains(out, "systemctl start nginx.service failed") {
+	if out := h.upgradeTo("exit 1", "5m"); !strings.Contains(out, "the start of nginx.service failed") {
 		t.Fatal("the start did not fail")
 	}
 	h.run(`await 'systemctl --quiet is-failed nginx'; call back`, "{Failure: ")

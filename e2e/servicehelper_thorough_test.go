@@ -25,7 +25,7 @@ func TestRootHelper_Debian(t *testing.T) {
 
 	// A version that neither starts nor stops does not block the way back.
 	h.run(`printf '[Service]\nTimeoutSec=infinity\n' > /run/units/nginx.service.d/wait.conf; systemctl daemon-reload`)
-	if out := h.upgradeTo("trap '' TERM; sleep 3600", "10s"); !strings.Contains(out, "systemctl start nginx.service did not end within 10s") {
+	if out := h.upgradeTo("trap '' TERM; sleep 3600", "10s"); !strings.Contains(out, "the start of nginx.service did not end within 10s") {
 		t.Fatal("the start did not time out")
 	}
 	h.run("call back", "{Failure: ")

@@ -3,6 +3,7 @@ package preflight
 import (
 	"slices"
 
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -47,6 +48,7 @@ const (
 // Those that refuse nothing may be named too.
 func Ignorable() []string {
 	names := []string{Quorum, ClockOffset, DiskErrors, Limits, Companion, Setting, Backup, Issues, Migrations, Rollback, ClockSync, Confinement, DiskLatency, Earlier, healing, model.IgnoreUnhealthy}
+	names = append(names, pass.SoftFindings()...)
 	slices.Sort(names)
 	return names
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/model"
@@ -17,7 +18,7 @@ func (s Server) answer(ctx context.Context, q host.Request, c *call) host.Respon
 	if err != nil {
 		a = failed(err)
 	}
-	if q.Operation != host.OpProbe && q.Operation != host.OpDrift {
+	if !slices.Contains([]host.Operation{host.OpProbe, host.OpDrift, host.OpInspect, host.OpLog}, q.Operation) {
 		s.Log.Info("call", "operation", q.Operation, "services", q.Services, "image", q.Image, "command", q.Command, "failure", a.Result.Failure, "error", a.Error)
 	}
 	return a
@@ -37,6 +38,10 @@ func (s Server) carryOut(ctx context.Context, q host.Request, c *call) (a host.R
 		a.Drift, err = local.Drift(ctx, name)
 	case host.OpProbe:
 		a.Probe, err = local.Probe(ctx, name)
+	case host.OpInspect:
+		a.Inspection, err = local.Inspect(ctx, name, q.Image)
+	case host.OpLog:
+		a.Log, err = local.Log(ctx, name)
 	case host.OpRun:
 		a.Result, err = local.Run(ctx, name, q.Image, q.Command)
 	case host.OpSwitch:

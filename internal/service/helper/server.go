@@ -164,6 +164,7 @@ func (c *call) readRequest() (q host.Request, err error) {
 }
 
 func (c *call) respond(a host.Response) error {
+	a.Level = host.HelperLevel
 	c.conn.SetWriteDeadline(time.Now().Add(ioLimit))
 	return json.NewEncoder(c.conn).Encode(a)
 }

@@ -60,8 +60,8 @@ func (p Plan) enableHelper(ctx context.Context) (notes []string) {
 	if err := (Local{}).CheckPrivileged(s.name); err != nil {
 		return []string{"unless theseusd runs as root, it cannot upgrade the service yet: " + err.Error()}
 	}
-	if failure := (unit.Unit{Name: HelperUnit, Timeout: time.Minute}).Enable(ctx).Failure; failure != "" {
-		return []string{"unless theseusd runs as root, it needs the root helper, which `theseus setup` installs: " + failure}
+	if err := (unit.Unit{Name: HelperUnit, Timeout: time.Minute}).Enable(ctx); err != nil {
+		return []string{"unless theseusd runs as root, it needs the root helper, which `theseus setup` installs: " + err.Error()}
 	}
 	return nil
 }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/host/shell"
@@ -41,7 +40,11 @@ func (r runner) run(ctx context.Context, m manifest.Service, c manifest.Command,
 		return shell.Outcome{}
 	}
 	env = slices.Concat(r.env, []string{"THESEUS_VERSION=" + m.Version}, env)
-	return shell.Run(ctx, shell.Command{Name: string(c), Line: m.Commands[c], Env: env, User: r.user, Timeout: m.Timeout})
+	limit := m.Timeout
+	if slices.Contains(probes, c) {
+		limit = m.ProbeLimit()
+	}
+	return shell.Run(ctx, shell.Command{Name: string(c), Line: m.Commands[c], Env: env, User: r.user, Timeout: limit})
 }
 
 // runningVersion returns the first line that running-version prints, or why there is none.
@@ -58,38 +61,6 @@ func (r runner) runningVersion(ctx context.Context, m manifest.Service) (version
 }
 
 func isVersion(text string) bool { return manifest.SameVersion(text, text) }
-
-// Probe implements Host. A command that outlasts the deadline of ctx counts as failed.
-func (l Local) Probe(ctx context.Context, name string) (Probe, error) {
-	s := l.service(name)
-	v, err := s.view()
-	if err != nil {
-		return Probe{}, err
-	}
-	r, err := s.runner(v.RunAs, l.config.Member)
-	if err != nil {
-		return Probe{}, err
-	}
-	m, p := v.current.Manifest, Probe{Image: v.current.Image}
-	var all sync.WaitGroup
-	all.Go(func() { p.Reason = r.run(ctx, m, manifest.Healthy).Failure })
-	all.Go(func() { p.Version, _ = r.runningVersion(ctx, m) })
-	if m.Commands[manifest.Leader] != "" {
-		all.Go(func() { p.Leader = r.run(ctx, m, manifest.Leader).Failure == "" })
-	}
-	if m.Unit != "" {
-		all.Go(func() { p.Stale, err = s.stale(ctx, v.current) })
-	}
-	all.Wait()
-	if errors.Is(ctx.Err(), context.Canceled) {
-		return Probe{}, ctx.Err()
-	}
-	if err != nil && p.Reason == "" {
-		p.Reason = err.Error()
-	}
-	p.Healthy = p.Reason == ""
-	return p, nil
-}
 
 // runnable are the commands that Run accepts. The others belong to a probe or a switch.
 var runnable = []manifest.Command{manifest.Check, manifest.Backup, manifest.SafeToStop, manifest.Drain, manifest.Undrain, manifest.HandOver}

@@ -28,6 +28,16 @@ type Host interface {
 	// Probe runs healthy, running-version and leader of the current tree's manifest.
 	Probe(ctx context.Context, service string) (Probe, error)
 
+	// Inspect finds what would make a switch to an installed tree go wrong. It asks systemd and
+	// runs that tree's probes, and changes nothing.
+	Inspect(ctx context.Context, service, image string) (Inspection, error)
+
+	// Log returns the end of the service's log as one line with secrets masked, or "" if it has no unit.
+	Log(ctx context.Context, service string) (string, error)
+
+	// Present says how a host runs a service that it has not adopted, or returns "".
+	Present(ctx context.Context, at Place) string
+
 	// Run runs one of check, backup, safe-to-stop, drain, undrain and hand-over from the
 	// manifest of an installed tree. A command that the manifest lacks succeeds.
 	Run(ctx context.Context, service, image string, c manifest.Command) (Result, error)
@@ -50,6 +60,10 @@ type Service struct {
 	Version string        `json:"version"` // of the current tree
 	Image   string        `json:"image"`   // of the current tree: sha256:<hex>
 	Timeout time.Duration `json:"timeout"` // of the current tree's manifest
+	// ProbeLimit and Threshold are its probe-timeout and failure-threshold.
+	ProbeLimit time.Duration `json:"probe-limit"`
+	Threshold  int           `json:"threshold"`
+	Place      Place         `json:"place"`
 	// Commands are the names of the commands of the current tree's manifest, sorted.
 	Commands []string `json:"commands"`
 	// DebVersion is the version of the Debian package that the current tree comes from, if that is known.
@@ -68,6 +82,18 @@ type Service struct {
 	Issues []string `json:"issues,omitempty"`
 }
 
+// Place is where a service is found on a host.
+type Place struct {
+	Unit  string   `json:"unit,omitempty"`
+	Paths []string `json:"paths,omitempty"`
+}
+
+// Inspection is the result of Host.Inspect.
+type Inspection struct {
+	Companions []string        `json:"companions,omitempty"` // other units that the switch stops and starts
+	Findings   []model.Finding `json:"findings,omitempty"`
+}
+
 // Probe is the state of a running service.
 type Probe struct {
 	Image   string `json:"image"` // of the current tree when the probe began
@@ -75,8 +101,19 @@ type Probe struct {
 	Reason  string `json:"reason,omitempty"`  // why it is not healthy
 	Version string `json:"version,omitempty"` // from running-version; "" if that failed
 	Leader  bool   `json:"leader"`
-	// Stale says that the unit's process runs another tree than the current one; "" if it does not.
+	// NoVersion is the failure of running-version.
+	NoVersion string `json:"no-version,omitempty"`
+	// Stale names a process of the service that runs another tree than the current one.
 	Stale string `json:"stale,omitempty"`
+	// Unproven says why the unit is not known to run any tree.
+	Unproven string `json:"unproven,omitempty"`
+	// Companion describes a unit that was stopped with the service, and has failed since.
+	Companion string `json:"companion,omitempty"`
+
+	Process  string `json:"process,omitempty"`  // changes when the service starts; "" is unknown
+	Restarts int    `json:"restarts,omitempty"` // by systemd, since the last ordered start
+	Starting bool   `json:"starting,omitempty"` // the unit or the host is starting or shutting down
+	Down     bool   `json:"down,omitempty"`     // the unit does not run, and systemd will not start it
 }
 
 // Result is the outcome of a command or a switch. A method's error means instead that the

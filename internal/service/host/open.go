@@ -33,6 +33,8 @@ type router struct{ local Local }
 type manager interface {
 	Drift(ctx context.Context, service string) ([]string, error)
 	Probe(ctx context.Context, service string) (Probe, error)
+	Inspect(ctx context.Context, service, image string) (Inspection, error)
+	Log(ctx context.Context, service string) (string, error)
 	Run(ctx context.Context, service, image string, c manifest.Command) (Result, error)
 	Switch(ctx context.Context, service, image string) (Result, error)
 	Resume(ctx context.Context, service string) (Result, error)
@@ -129,6 +131,16 @@ func (r router) Drift(ctx context.Context, service string) ([]string, error) {
 func (r router) Probe(ctx context.Context, service string) (Probe, error) {
 	return r.manager(service).Probe(ctx, service)
 }
+
+func (r router) Inspect(ctx context.Context, service, image string) (Inspection, error) {
+	return r.manager(service).Inspect(ctx, service, image)
+}
+
+func (r router) Log(ctx context.Context, service string) (string, error) {
+	return r.manager(service).Log(ctx, service)
+}
+
+func (r router) Present(ctx context.Context, at Place) string { return r.local.Present(ctx, at) }
 
 func (r router) Run(ctx context.Context, service, image string, c manifest.Command) (Result, error) {
 	if c == manifest.Check {

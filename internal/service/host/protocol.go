@@ -22,6 +22,11 @@ const (
 // must go on speaking this version.
 const Protocol = 1
 
+// HelperLevel counts the extensions of that version. A helper refuses unknown fields of a request,
+// so they add only operations and fields of the response. Level 1 adds inspect and log, and asks
+// systemd in a probe and a switch.
+const HelperLevel = 1
+
 // Operation names a method of Host.
 type Operation string
 
@@ -29,6 +34,8 @@ const (
 	OpInstall Operation = "install"
 	OpDrift   Operation = "drift"
 	OpProbe   Operation = "probe"
+	OpInspect Operation = "inspect"
+	OpLog     Operation = "log"
 	OpRun     Operation = "run"
 	OpSwitch  Operation = "switch"
 	OpResume  Operation = "resume"
@@ -54,11 +61,14 @@ type Request struct {
 
 // Response is the helper's answer.
 type Response struct {
+	Level int        `json:"level,omitempty"` // the helper's HelperLevel
 	Send  bool       `json:"send,omitempty"`
 	Error string     `json:"error,omitempty"`
 	Kind  model.Kind `json:"kind,omitempty"` // of the error, if it is a model.Problem
 
-	Drift  []string `json:"drift,omitempty"`
-	Probe  Probe    `json:"probe,omitzero"`
-	Result Result   `json:"result,omitzero"`
+	Inspection Inspection `json:"inspection,omitzero"`
+	Log        string     `json:"log,omitempty"`
+	Drift      []string   `json:"drift,omitempty"`
+	Probe      Probe      `json:"probe,omitzero"`
+	Result     Result     `json:"result,omitzero"`
 }

@@ -12,8 +12,10 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 )
@@ -59,10 +61,13 @@ type adoption struct {
 
 // state is the history of switches. The link current says which tree is in use.
 type state struct {
-	Kept       string   `json:"kept,omitempty"`
-	Superseded []string `json:"superseded,omitempty"` // images that were once kept
-	Intent     *intent  `json:"intent,omitempty"`
-	Failure    string   `json:"failure,omitempty"` // of the last switch
+	Kept       string    `json:"kept,omitempty"`
+	Superseded []string  `json:"superseded,omitempty"` // images that were once kept
+	Intent     *intent   `json:"intent,omitempty"`
+	Failure    string    `json:"failure,omitempty"` // of the last switch
+	Began      time.Time `json:"began,omitzero"`    // the last switch
+	// Companions are the other units that the last switch stopped, or is about to stop.
+	Companions []unit.Companion `json:"companions,omitempty"`
 }
 
 // intent is a switch that has begun.

@@ -93,9 +93,33 @@ func (r remote) Drift(ctx context.Context, service string) ([]string, error) {
 	return a.Drift, err
 }
 
-func (r remote) Probe(ctx context.Context, service string) (Probe, error) {
-	a, err := r.call(ctx, Request{Operation: OpProbe, Services: []string{service}}, nil)
+func (r remote) Probe(ctx context.Context, name string) (Probe, error) {
+	current, err := service{r.config.Root, name}.readCurrent()
+	if err != nil {
+		return Probe{}, err
+	}
+	r.limit = current.Manifest.ProbeLimit() + systemdLimit
+	a, err := r.call(ctx, Request{Operation: OpProbe, Services: []string{name}}, nil)
+	if err == nil && a.Level == 0 {
+		a.Probe.completeOld(ctx, current.Manifest)
+	}
 	return a.Probe, err
+}
+
+func (r remote) Inspect(ctx context.Context, name, image string) (Inspection, error) {
+	a, err := r.call(ctx, Request{Operation: OpInspect, Services: []string{name}, Image: image}, nil)
+	if a.fromOldHelper() {
+		return service{r.config.Root, name}.inspectForOld(ctx, image)
+	}
+	return a.Inspection, err
+}
+
+func (r remote) Log(ctx context.Context, service string) (string, error) {
+	a, err := r.call(ctx, Request{Operation: OpLog, Services: []string{service}}, nil)
+	if a.fromOldHelper() {
+		return "", nil
+	}
+	return a.Log, err
 }
 
 func (r remote) Run(ctx context.Context, service, image string, c manifest.Command) (Result, error) {

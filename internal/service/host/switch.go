@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
-// switchLimit is the longest that a switch can take: it has at most six steps.
-func switchLimit(t treeRecord) time.Duration { return 6*t.Manifest.Timeout + time.Minute }
+// switchLimit is the longest that a switch can take: it has at most eight steps.
+func switchLimit(t treeRecord) time.Duration { return 8*t.Manifest.Timeout + time.Minute }
 
 // Switch implements Host. It first waits for a switch that is under way, until ctx ends.
 func (l Local) Switch(ctx context.Context, name, image string) (Result, error) {
@@ -36,8 +36,11 @@ func (l Local) Switch(ctx context.Context, name, image string) (Result, error) {
 	if found := s.replacedLinks(v.adoption); len(found) > 0 && !in.Back && in.From != in.To {
 		return Result{}, refused("%s", found[0])
 	}
+	if failure := s.noteCompanions(ctx, &v, in); failure != "" {
+		return Result{Failure: failure}, nil
+	}
 	interrupted := v.Intent != nil
-	v.Intent = &in
+	v.Intent, v.Began = &in, time.Now()
 	return s.carryOut(ctx, v, interrupted)
 }
 
@@ -91,13 +94,14 @@ func (s service) carryOut(ctx context.Context, v view, interrupted bool) (Result
 	if err := crash.Point("switch-intent", func() error { return writeJSON(s.file(stateFile), v.state) }); err != nil {
 		return Result{}, fmt.Errorf("record the switch of %s, which was not stopped: %w", s.name, err)
 	}
-	w := switcher{service: s, runner: r, from: v.current, to: to, back: v.Intent.Back, mayBeDown: interrupted || v.Intent.Back}
+	w := switcher{service: s, runner: r, from: v.current, to: to, companions: v.Companions, back: v.Intent.Back, mayBeDown: interrupted || v.Intent.Back}
 	ctx, failure := context.WithoutCancel(ctx), ""
-	if swapped := v.current.Image != v.Intent.From; !swapped {
+	swapped := v.current.Image != v.Intent.From
+	if !swapped {
 		failure = w.stopAndSwap(ctx)
 	}
 	if failure == "" {
-		failure = w.startNext(ctx)
+		failure = w.startNext(ctx, swapped)
 	}
 	now, err := s.readCurrent()
 	if err != nil {
@@ -115,9 +119,10 @@ func (s service) carryOut(ctx context.Context, v view, interrupted bool) (Result
 type switcher struct {
 	service
 	runner
-	from, to  treeRecord
-	back      bool
-	mayBeDown bool // so a stop that fails may have had nothing to stop
+	from, to   treeRecord
+	companions []unit.Companion
+	back       bool
+	mayBeDown  bool // so a stop that fails may have had nothing to stop
 }
 
 // newer is the manifest whose stop and before-rollback count.
@@ -155,12 +160,7 @@ func (w switcher) stopAndSwap(ctx context.Context) (failure string) {
 func (w switcher) stop(ctx context.Context) (failure string) {
 	m := w.newer()
 	if m.Unit != "" {
-		u := unit.Unit{Name: m.Unit, Timeout: m.Timeout}
-		o := u.Stop(ctx)
-		if o.TimedOut && w.back {
-			o = u.Kill(ctx)
-		}
-		return o.Failure
+		return w.stopUnit(ctx, m)
 	}
 	failure = w.run(ctx, m, manifest.Stop).Failure
 	if failure != "" && w.mayBeDown && w.down(ctx) {
@@ -184,20 +184,25 @@ func (w switcher) down(ctx context.Context) bool {
 
 func (w switcher) start(ctx context.Context, m manifest.Service) (failure string) {
 	if m.Unit != "" {
-		return unit.Unit{Name: m.Unit, Timeout: m.Timeout}.Start(ctx).Failure
+		return w.startUnit(ctx, m)
 	}
 	return w.run(ctx, m, manifest.Start).Failure
 }
 
-func (w switcher) startNext(ctx context.Context) (failure string) {
+// startNext starts the tree that current leads to. resumed says that an earlier process swapped the link.
+func (w switcher) startNext(ctx context.Context, resumed bool) (failure string) {
 	m := w.to.Manifest
+	if m.Unit != "" && !(resumed && w.startedWhole(ctx)) {
+		// Another unit's job may have started the service while the link led to the old tree.
+		if failure := w.stopUnit(ctx, m); failure != "" {
+			w.startUnit(ctx, m) // for the companions
+			return failure
+		}
+	}
 	crash.Point("switch-start", func() error {
 		failure = w.start(ctx, m)
 		return nil
 	})
-	if failure != "" && m.Unit != "" {
-		failure += "; inspect: journalctl -u " + m.Unit
-	}
 	return failure
 }
 

@@ -2,6 +2,7 @@
 package proc
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -48,6 +49,30 @@ func All() (pids []int) {
 		}
 	}
 	return pids
+}
+
+// Executable returns the program of a process, or a Use without a path if there is none to be seen.
+func Executable(pid int) Use {
+	u := Use{PID: pid, Kind: Program}
+	target, _ := os.Readlink("/proc/" + strconv.Itoa(pid) + "/exe")
+	u.Path, u.Deleted = strings.CutSuffix(target, " (deleted)")
+	return u
+}
+
+// Started returns the start of a process in clock ticks since the boot, or 0 if it has ended.
+func Started(pid int) (ticks uint64) {
+	raw, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
+	const starttime = 19 // counted from the field after the name, which may contain anything
+	if fields := strings.Fields(string(raw[bytes.LastIndexByte(raw, ')')+1:])); len(fields) > starttime {
+		ticks, _ = strconv.ParseUint(fields[starttime], 10, 64)
+	}
+	return ticks
+}
+
+// HasVariable reports whether a process was started with an environment variable.
+func HasVariable(pid int, name string) bool {
+	raw, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ")
+	return strings.Contains("\x00"+string(raw), "\x00"+name+"=")
 }
 
 // Uses returns the files of a process, its program first. A process that has ended, or that this

@@ -32,6 +32,9 @@ type Outcome struct {
 	// its output, with secrets masked; "" is success.
 	Failure  string
 	TimedOut bool
+	// NoAnswer is set unless the command's own exit status is known: it timed out, was killed, or
+	// could not be found or run.
+	NoAnswer bool
 	Stdout   string // its end, not masked
 }
 
@@ -68,6 +71,7 @@ func Run(ctx context.Context, c Command) Outcome {
 	default:
 		o.Failure = fmt.Sprintf("%s could not be run: %v", c.Name, err)
 	}
+	o.NoAnswer = exit == nil || exit.ExitCode() < 0 || exit.ExitCode() >= 126
 	if end := Excerpt(scrub.Output(c.Env.maskEnd(stdout) + "\n" + c.Env.maskEnd(stderr))); end != "" {
 		o.Failure += ": " + end
 	}

@@ -1,0 +1,59 @@
+package host
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host/unit"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/model"
+)
+
+// The root helper comes from the deb or rpm, so it may be older than theseusd. One of level 0 does
+// not ask systemd. theseusd then asks for itself, which works where the host has a bus daemon.
+
+const updateHelper = "install the deb or rpm of the cluster's version on this host, or run `theseus setup` of that version again"
+
+// fromOldHelper reports whether a helper of level 0 has refused an operation that it does not know.
+func (a Response) fromOldHelper() bool {
+	return a.Level == 0 && strings.Contains(a.Error, "has no operation")
+}
+
+// completeOld adds the unit's state to the probe of such a helper.
+func (p *Probe) completeOld(ctx context.Context, m manifest.Service) {
+	if p.Version == "" {
+		p.NoVersion = "running-version fails or prints nothing"
+	}
+	if m.Unit == "" {
+		return
+	}
+	if now, err := (unit.Unit{Name: m.Unit, Timeout: systemdLimit}).State(ctx); err == nil { // inspectForOld reports the error
+		p.add(now)
+	}
+}
+
+// inspectForOld is Inspect for a service of such a helper.
+func (s service) inspectForOld(ctx context.Context, image string) (in Inspection, err error) {
+	t, err := s.tree(image)
+	if err != nil {
+		return in, err
+	}
+	in.addRecipe(t.Manifest)
+	lacks := "try the new manifest's commands, follow a new key list without a package, or prove which files the service runs"
+	if t.Manifest.Unit != "" {
+		survey, err := unit.Unit{Name: t.Manifest.Unit, Timeout: time.Minute}.Survey(ctx)
+		if err != nil {
+			in.add(pass.FindingHelper, model.Soft, "the root helper is older than theseusd, and would leave the units stopped that depend on "+t.Manifest.Unit+
+				"; theseusd cannot look for them ("+err.Error()+")", updateHelper)
+		}
+		s.addSurvey(&in, survey)
+	}
+	if len(in.Companions) > 0 {
+		in.add(pass.FindingHelper, model.Hard, "the root helper is older than theseusd, and cannot stop and start "+strings.Join(in.Companions, ", ")+" with the service", updateHelper)
+		in.Companions = nil
+	}
+	in.add(pass.FindingHelper, model.Advice, "the root helper is older than theseusd, and does not "+lacks, updateHelper)
+	return in, nil
+}

@@ -1,0 +1,97 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/theseusd/theseus/internal/scrub"
+	"github.com/theseusd/theseus/internal/service/host/shell"
+	"github.com/theseusd/theseus/internal/service/host/unit"
+	"github.com/theseusd/theseus/internal/service/manifest"
+)
+
+// probes are the commands that probe-timeout limits.
+var probes = []manifest.Command{manifest.Healthy, manifest.RunningVersion, manifest.Leader}
+
+// systemdLimit is how long systemd may take to answer in a probe.
+const systemdLimit = 5 * time.Second
+
+// probe runs the probes of a manifest. A command leader without an answer makes the instance
+// unhealthy, because a leader must not be stopped as if it were a follower.
+func (r runner) probe(ctx context.Context, m manifest.Service) (p Probe) {
+	var all sync.WaitGroup
+	var leader shell.Outcome
+	all.Go(func() { p.Reason = r.run(ctx, m, manifest.Healthy).Failure })
+	all.Go(func() { p.Version, p.NoVersion = r.runningVersion(ctx, m) })
+	all.Go(func() { leader = r.run(ctx, m, manifest.Leader) })
+	all.Wait()
+	if p.Leader = m.Commands[manifest.Leader] != "" && leader.Failure == ""; leader.NoAnswer {
+		p.Reason = cmp.Or(p.Reason, leader.Failure)
+	}
+	if p.Version == "" {
+		p.NoVersion = cmp.Or(p.NoVersion, "running-version prints nothing")
+	}
+	p.Healthy = p.Reason == ""
+	return p
+}
+
+// Probe implements Host. A command that outlasts the deadline of ctx counts as failed.
+func (l Local) Probe(ctx context.Context, name string) (Probe, error) {
+	s := l.service(name)
+	v, err := s.view()
+	if err != nil {
+		return Probe{}, err
+	}
+	r, err := s.runner(v.RunAs, l.config.Member)
+	if err != nil {
+		return Probe{}, err
+	}
+	p := r.probe(ctx, v.current.Manifest)
+	if p.Image = v.current.Image; errors.Is(ctx.Err(), context.Canceled) {
+		return Probe{}, ctx.Err()
+	}
+	if v.Unit == "" {
+		p.Process, p.Stale = s.oldestProcess(v.current)
+		return p, nil
+	}
+	// systemd is asked last, because a probe may start the service through its socket.
+	ctx, u := context.WithoutCancel(ctx), unit.Unit{Name: v.Unit, Timeout: systemdLimit}
+	now, err := u.State(ctx)
+	if err == nil && len(v.Companions) > 0 {
+		p.Companion, err = u.Failed(ctx, v.Companions)
+	}
+	if p.add(now); now.Active {
+		p.Stale, p.Unproven = s.proof(v.current, now)
+	}
+	return p, err
+}
+
+// add completes a probe with the state of the unit.
+func (p *Probe) add(now unit.State) {
+	p.Process, p.Restarts, p.Starting, p.Down = now.Invocation, now.Restarts, now.Changing, now.Down
+	switch {
+	case now.Active:
+	case p.Healthy:
+		p.Healthy, p.Reason = false, now.Description+", although the command healthy succeeds"
+	default:
+		p.Reason = fmt.Sprintf("%s, and %s", now.Description, p.Reason)
+	}
+}
+
+// Log implements Host. It reads no further back than the last switch.
+func (l Local) Log(ctx context.Context, name string) (string, error) {
+	s := l.service(name)
+	v, err := s.view()
+	if err != nil || v.Unit == "" {
+		return "", err
+	}
+	r, err := s.runner(v.RunAs, l.config.Member)
+	if err != nil {
+		return "", err
+	}
+	return shell.Excerpt(scrub.Output(r.env.Mask(unitOf(v.current.Manifest).Log(ctx, v.Began)))), nil
+}

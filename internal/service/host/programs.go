@@ -1,0 +1,42 @@
+package host
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/service/host/shell"
+	"github.com/theseusd/theseus/internal/service/manifest"
+)
+
+// lookUp prints those of its arguments that are no command, neither on the host nor in the next tree.
+const lookUp = `for name; do
+	command -v "$name" >/dev/null && continue
+	case $name in /*) dirs=/ ;; *) dirs=$PATH ;; esac
+	(IFS=:; for dir in $dirs; do [ ! -x "$THESEUS_NEW$dir/$name" ] || exit 0; done; exit 1) || echo "$name"
+done`
+
+// missingPrograms describes the programs that the commands of a manifest call, and that the host
+// lacks. Most commands cannot be tried before they are needed.
+func (r runner) missingPrograms(ctx context.Context, m manifest.Service, treeDir string) (found []string) {
+	callers := map[string]manifest.Command{}
+	for _, c := range slices.Sorted(maps.Keys(m.Commands)) {
+		for _, name := range shell.Programs(m.Commands[c]) {
+			callers[name] = c
+		}
+	}
+	if len(callers) == 0 {
+		return nil
+	}
+	o := shell.Run(ctx, shell.Command{Name: "the search for its programs", Line: lookUp, Args: slices.Sorted(maps.Keys(callers)),
+		Env: slices.Concat(r.env, []string{"THESEUS_NEW=" + treeDir}), User: r.user, Timeout: m.Timeout})
+	if o.Failure != "" {
+		return []string{o.Failure}
+	}
+	for name := range strings.FieldsSeq(o.Stdout) {
+		found = append(found, fmt.Sprintf("the manifest's %s calls %s, which the user %s does not find on this host", callers[name], name, r.user.Name))
+	}
+	return found
+}

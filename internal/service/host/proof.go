@@ -1,0 +1,157 @@
+package host
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"github.com/theseusd/theseus/internal/service/host/proc"
+	"github.com/theseusd/theseus/internal/service/host/tree"
+	"github.com/theseusd/theseus/internal/service/host/unit"
+)
+
+// The proof that a service runs its current tree. Its version is none: a patch has the same one.
+
+var (
+	// interpreter matches the programs that may leave no trace of their code but a directory.
+	interpreter = regexp.MustCompile(`^(python|pypy|node|bun|deno|ruby|perl|php|java|dotnet|mono|beam|lua|tclsh|uwsgi)`)
+	script      = regexp.MustCompile(`\.(py|pyz|[cm]?js|ts|rb|pl|php|sh|lua|tcl|jar|war|dll|beam)$`)
+)
+
+// prover judges the files that processes use against one tree.
+type prover struct {
+	service
+	treeRecord
+	inTree string   // the tree's real directory
+	trees  string   // that of all trees
+	places []string // the adopted paths, by name and with the links above them resolved
+}
+
+func (s service) prover(t treeRecord) prover {
+	p := prover{service: s, treeRecord: t, inTree: realPlace(s.treeDir(t.Image)), trees: filepath.Dir(realPlace(s.treeDir(t.Image)))}
+	for _, path := range t.Manifest.Paths {
+		place := realPlace(s.root + path)
+		p.places = append(p.places, s.root+path, place, spare(place))
+	}
+	return p
+}
+
+func (p prover) adopted(file string) bool {
+	return slices.ContainsFunc(p.places, func(place string) bool { return tree.Within(file, place) })
+}
+
+// current reports whether a file is one of the tree's. A first tree stands for the files that
+// were installed, wherever adoption has left them.
+func (p prover) current(u proc.Use) bool {
+	if u.Kind == proc.Argument && (p.adopted(u.Path) || p.adopted(realPlace(u.Path))) {
+		return true
+	}
+	inOtherTree := p.treeFinder()(u.Path) != ""
+	return tree.Within(u.Path, p.inTree) || p.Baseline && !inOtherTree && (p.adopted(u.Path) || tree.Within(u.Path, p.trees))
+}
+
+// earlier reports whether a file is of another tree, or one that adoption has replaced.
+func (p prover) earlier(u proc.Use) bool {
+	return (tree.Within(u.Path, p.trees) || p.adopted(u.Path)) && u.Kind != proc.Argument && !p.current(u)
+}
+
+// isCode reports whether a file is a program or a script.
+func isCode(file string) bool {
+	info, err := os.Stat(file)
+	return script.MatchString(file) || err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0
+}
+
+// twin returns the adopted program or script that has the name of a file elsewhere, or "".
+func (p prover) twin(file string) string {
+	if !filepath.IsAbs(file) || p.adopted(file) || p.adopted(realPlace(file)) || tree.Within(file, p.trees) {
+		return ""
+	}
+	if real, err := filepath.EvalSymlinks(file); err == nil && tree.Within(real, p.trees) {
+		return "" // a link to an adopted path
+	}
+	name := filepath.Base(file)
+	for _, path := range p.Manifest.Paths {
+		for _, own := range []string{path, path + "/" + name, path + "/bin/" + name, path + "/sbin/" + name} {
+			if info, err := os.Lstat(p.inTree + own); err == nil && info.Mode().IsRegular() && filepath.Base(own) == name && isCode(p.inTree+own) {
+				return p.root + own
+			}
+		}
+	}
+	return ""
+}
+
+// proof looks at the processes of a unit. stale names one that runs an earlier tree. unproven says
+// why none is known to run any.
+func (s service) proof(t treeRecord, now unit.State) (stale, unproven string) {
+	p, name, native := s.prover(t), t.Manifest.Unit, false
+	isStale := func(u proc.Use) string {
+		return fmt.Sprintf("%s in %s, which is not in the current tree %s", u, name, s.treeDir(t.Image))
+	}
+	for _, pid := range now.Processes {
+		program := proc.Executable(pid)
+		if p.earlier(program) {
+			return isStale(program), ""
+		}
+		native = native || p.current(program)
+	}
+	// An adopted link's target keeps its own name in a process from before the adoption.
+	if native || t.Baseline && p.current(proc.Use{Kind: proc.Argument, Path: now.Program}) {
+		return "", ""
+	}
+	var uses []proc.Use
+	for _, pid := range now.Processes[:min(len(now.Processes), 16)] {
+		uses = append(uses, proc.Uses(pid)...)
+	}
+	if i := slices.IndexFunc(uses, p.earlier); i >= 0 {
+		return isStale(uses[i]), ""
+	}
+	return "", p.unproven(uses, now.Program)
+}
+
+// unproven judges a unit whose programs are all outside the tree, as an interpreter is.
+func (p prover) unproven(uses []proc.Use, execStart string) string {
+	code := slices.ContainsFunc(uses, func(u proc.Use) bool { return p.current(u) && (u.Kind == proc.Mapped || isCode(u.Path)) })
+	interprets, near := false, p.current(proc.Use{Kind: proc.Argument, Path: execStart})
+	for _, u := range uses {
+		if u.Kind == proc.Program || u.Kind == proc.Argument && !code && isCode(u.Path) {
+			if own := p.twin(u.Path); own != "" {
+				return fmt.Sprintf("%s in %s, which is another copy of %s", u, p.Manifest.Unit, own)
+			}
+		}
+		interprets = interprets || u.Kind == proc.Program && interpreter.MatchString(filepath.Base(u.Path))
+		near = near || p.current(u)
+	}
+	switch {
+	case code || interprets && near:
+		return ""
+	case len(uses) == 0:
+		return p.Manifest.Unit + " has no process"
+	}
+	return fmt.Sprintf("%s runs none of the adopted files (%s)", p.Manifest.Unit, uses[0])
+}
+
+// oldestProcess identifies a service without a unit by the oldest process that runs a program of
+// its tree. stale names a process of an earlier tree, if only such processes run.
+func (s service) oldestProcess(t treeRecord) (process, stale string) {
+	p, oldest := s.prover(t), uint64(0)
+	for _, pid := range proc.All() {
+		program := proc.Executable(pid)
+		if !tree.Within(program.Path, p.trees) && !p.adopted(program.Path) || proc.HasVariable(pid, "THESEUS_SERVICE") {
+			continue // a command of the manifest has that variable
+		}
+		switch started := proc.Started(pid); {
+		case started == 0:
+		case p.earlier(program):
+			stale = fmt.Sprintf("%s, which is not in the current tree %s", program, s.treeDir(t.Image))
+		case oldest == 0 || started < oldest:
+			oldest, process = started, strconv.Itoa(pid)+"@"+strconv.FormatUint(started, 10)
+		}
+	}
+	if process != "" {
+		return process, ""
+	}
+	return "", stale
+}

@@ -1,0 +1,54 @@
+package shell
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"mvdan.cc/sh/v3/syntax"
+)
+
+var programName = regexp.MustCompile(`^(/[\w./+-]+|\w[\w.+-]*)$`)
+
+// Programs returns the names and absolute paths that a command line calls, without its own
+// functions and the programs whose presence it tests. It returns none for a line that changes
+// PATH or reads another script.
+func Programs(line string) (names []string) {
+	file, err := syntax.NewParser(syntax.Variant(syntax.LangPOSIX)).Parse(strings.NewReader(line), "")
+	if err != nil {
+		return nil
+	}
+	var optional []string
+	opaque := false
+	syntax.Walk(file, func(n syntax.Node) bool {
+		switch n := n.(type) {
+		case *syntax.FuncDecl:
+			optional = append(optional, n.Name.Value)
+		case *syntax.Assign:
+			opaque = opaque || n.Name != nil && n.Name.Value == "PATH"
+		case *syntax.CallExpr:
+			var words []string
+			for _, w := range n.Args {
+				words = append(words, w.Lit()) // "" unless it is plain text
+			}
+			if len(words) > 1 && words[0] == "exec" {
+				words = words[1:]
+			}
+			switch {
+			case len(words) == 0:
+			case slices.Contains([]string{".", "eval"}, words[0]) || words[0] == "export" && strings.Contains(line, "PATH="):
+				opaque = true
+			case slices.Contains([]string{"command", "which", "type", "test", "["}, words[0]):
+				optional = append(optional, words[1:]...)
+			case programName.MatchString(words[0]):
+				names = append(names, words[0])
+			}
+		}
+		return true
+	})
+	if opaque {
+		return nil
+	}
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return slices.Contains(optional, name) })
+}

@@ -1,0 +1,94 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host/unit"
+	"github.com/theseusd/theseus/internal/service/manifest"
+)
+
+// The steps of a switch for a service that systemd runs.
+
+func unitOf(m manifest.Service) unit.Unit { return unit.Unit{Name: m.Unit, Timeout: m.Timeout} }
+
+// noteCompanions sets the units that a switch will stop with the service, and has to start again.
+// It returns why the switch must not begin. A revert always may.
+func (s service) noteCompanions(ctx context.Context, v *view, in intent) (failure string) {
+	if v.Unit == "" {
+		return ""
+	}
+	u := unitOf(v.current.Manifest)
+	survey, err := u.Survey(ctx)
+	now, stateErr := u.State(ctx)
+	if err = errors.Join(err, stateErr); err != nil {
+		return s.name + " was not stopped: " + err.Error()
+	}
+	for _, h := range survey.Hazards {
+		if !h.Possible && !in.Back {
+			return s.name + " was not stopped, because " + h.String()
+		}
+	}
+	// A version that has failed may have taken its dependents down.
+	if in.Back || v.Intent != nil || v.Failure != "" || !now.Active {
+		for _, earlier := range v.Companions {
+			same := func(c unit.Companion) bool { return c.Name == earlier.Name }
+			if slices.Contains(survey.Reached, earlier.Name) && (!earlier.Unsteady || v.Intent != nil) {
+				survey.Companions = append(slices.DeleteFunc(survey.Companions, same), earlier)
+			}
+		}
+	}
+	v.Companions = survey.Companions
+	return ""
+}
+
+func (w switcher) stopUnit(ctx context.Context, m manifest.Service) (failure string) {
+	u := unitOf(m)
+	err := u.Stop(ctx, w.companions)
+	if errors.Is(err, unit.ErrTimeout) && w.back {
+		u.Kill(ctx) // the next stop shows whether it has worked
+		err = u.Stop(ctx, w.companions)
+	}
+	return textOf(err)
+}
+
+// readyWait is how long the companions may wait for the service's health before their last start.
+const readyWait = time.Minute
+
+func (w switcher) startUnit(ctx context.Context, m manifest.Service) (failure string) {
+	u := unitOf(m)
+	if err := u.Start(ctx, w.companions); err != nil {
+		return err.Error()
+	}
+	// systemd may call a service started before it serves, and a dependent may give up meanwhile.
+	needsService := func(c unit.Companion) bool { return strings.HasSuffix(c.Name, ".service") }
+	if slices.ContainsFunc(w.companions, needsService) {
+		for late := time.Now().Add(min(readyWait, m.Timeout)); time.Now().Before(late); time.Sleep(100 * time.Millisecond) {
+			if now, err := u.State(ctx); err != nil || !now.Active || w.run(ctx, m, manifest.Healthy).Failure == "" {
+				break
+			}
+		}
+	}
+	return textOf(u.Revive(ctx, w.companions))
+}
+
+// startedWhole reports whether the unit runs the next tree already, as after a reboot, so that it
+// needs no second stop. A socket could not be started beside it.
+func (w switcher) startedWhole(ctx context.Context) bool {
+	now, err := unitOf(w.to.Manifest).State(ctx)
+	if err != nil || slices.ContainsFunc(w.companions, func(c unit.Companion) bool { return c.Trigger }) {
+		return false
+	}
+	stale, unproven := w.proof(w.to, now)
+	return now.Changing || now.Active && stale == "" && unproven == ""
+}
+
+func textOf(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}

@@ -1,0 +1,92 @@
+// Package unit inspects, stops and starts a service through systemd's D-Bus interface. Root uses
+// systemd's private socket, which needs no bus daemon. Other users can only read, through the bus.
+package unit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"strconv"
+	"time"
+
+	systemd "github.com/coreos/go-systemd/v22/dbus"
+	"github.com/godbus/dbus/v5"
+	"golang.org/x/sys/unix"
+)
+
+// bus is a connection to systemd, for one operation.
+type bus struct{ conn *systemd.Conn }
+
+func dial(ctx context.Context) (*systemd.Conn, error) {
+	if os.Geteuid() != 0 {
+		return systemd.NewSystemConnectionContext(ctx)
+	}
+	return systemd.NewConnection(func() (*dbus.Conn, error) { return dialPrivate(ctx, "/run/systemd/private") })
+}
+
+// dialPrivate returns only when systemd has read the end of the authentication. systemd never
+// answers a call that it receives in the same read, which happens when it is busy.
+func dialPrivate(ctx context.Context, path string) (*dbus.Conn, error) {
+	socket, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: path})
+	if err != nil {
+		return nil, err
+	}
+	conn, err := dbus.NewConn(socket, dbus.WithContext(ctx))
+	if err == nil {
+		err = conn.Auth([]dbus.Auth{dbus.AuthExternal(strconv.Itoa(os.Geteuid()))})
+	}
+	for err == nil && unread(socket) > 0 {
+		err = pause(ctx, 200*time.Microsecond)
+	}
+	if err != nil {
+		socket.Close()
+		return nil, err
+	}
+	return conn, nil
+}
+
+// unread returns the size of the data that the peer has yet to read; 0 once the socket is closed.
+func unread(socket *net.UnixConn) (size int) {
+	if raw, err := socket.SyscallConn(); err == nil {
+		raw.Control(func(fd uintptr) { size, _ = unix.IoctlGetInt(int(fd), unix.SIOCOUTQ) })
+	}
+	return size
+}
+
+func (b *bus) close() {
+	if b.conn != nil {
+		b.conn.Close()
+		b.conn = nil
+	}
+}
+
+// call runs do with a connection. A connection that breaks is made again until ctx ends, because an
+// update of systemd re-executes it. So do must be safe to repeat.
+func (b *bus) call(ctx context.Context, do func(*systemd.Conn) error) (err error) {
+	for again := false; ; again = true {
+		if b.conn == nil {
+			b.conn, err = dial(ctx)
+		}
+		if b.conn != nil {
+			if err = do(b.conn); err == nil || errors.As(err, new(dbus.Error)) {
+				return err
+			}
+		} else if !again {
+			return fmt.Errorf("connect to systemd: %w", err)
+		}
+		if b.close(); pause(ctx, 50*time.Millisecond) != nil {
+			return fmt.Errorf("systemd does not answer: %w", err)
+		}
+	}
+}
+
+func pause(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}

@@ -1,0 +1,95 @@
+package unit
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	systemd "github.com/coreos/go-systemd/v22/dbus"
+)
+
+// properties are those of one unit, as org.freedesktop.systemd1(5) lists them. A property that
+// the unit's type or this systemd lacks has its zero value.
+type properties map[string]any
+
+func (b *bus) properties(ctx context.Context, name string) (p properties, err error) {
+	err = b.call(ctx, func(c *systemd.Conn) (err error) {
+		p, err = c.GetAllPropertiesContext(ctx, name)
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("ask about %s: %w", name, err)
+	}
+	return p, nil
+}
+
+func get[T any](p properties, name string) T {
+	value, _ := p[name].(T)
+	return value
+}
+
+// field returns one field of a D-Bus structure.
+func field[T any](structure []any, i int) (value T) {
+	if i < len(structure) {
+		value, _ = structure[i].(T)
+	}
+	return value
+}
+
+func (p properties) text(name string) string  { return get[string](p, name) }
+func (p properties) flag(name string) bool    { return get[bool](p, name) }
+func (p properties) rows(name string) [][]any { return get[[][]any](p, name) }
+
+// units returns the units that any of the dependencies name.
+func (p properties) units(dependencies ...string) (names []string) {
+	for _, d := range dependencies {
+		names = append(names, get[[]string](p, d)...)
+	}
+	return names
+}
+
+func (p properties) name() string { return p.text("Id") }
+
+func (p properties) is(types ...string) bool {
+	return slices.ContainsFunc(types, func(t string) bool { return strings.HasSuffix(p.name(), "."+t) })
+}
+
+func (p properties) in(states ...string) bool { return slices.Contains(states, p.text("ActiveState")) }
+
+func (p properties) active() bool  { return p.in("active", "reloading", "refreshing") }
+func (p properties) stopped() bool { return p.in("inactive", "failed") }
+func (p properties) hasJob() bool  { return field[uint32](get[[]any](p, "Job"), 0) != 0 }
+
+// restarting reports whether the unit has died, and waits for the restart that Restart= asks for.
+func (p properties) restarting() bool { return strings.Contains(p.text("SubState"), "auto-restart") }
+
+// describe gives the unit's state and how its last process ended.
+func (p properties) describe() string {
+	text := p.name() + " is " + p.text("ActiveState")
+	switch {
+	case p.restarting():
+		text = p.name() + " has died, and waits to be restarted"
+	case p.in("failed"):
+		text = p.name() + " has failed"
+	}
+	const exited, killed, dumped = 1, 2, 3 // as in waitid(2)
+	code, status := get[int32](p, "ExecMainCode"), get[int32](p, "ExecMainStatus")
+	switch result := p.text("Result"); {
+	case p.active():
+	case code == exited && status != 0:
+		text += fmt.Sprintf(" (exit status %d)", status)
+	case result != "success" && (code == killed || code == dumped):
+		text += fmt.Sprintf(" (%s, signal %d)", result, status)
+	case result != "success" && result != "":
+		text += " (" + result + ")"
+	case p.unmet("Condition") || p.unmet("Assert"):
+		text += ", because one of its conditions is not met"
+	}
+	return text
+}
+
+// unmet reports whether the unit's last start has tested a Condition or an Assert, which failed.
+func (p properties) unmet(kind string) bool {
+	return get[uint64](p, kind+"Timestamp") != 0 && !p.flag(kind+"Result")
+}

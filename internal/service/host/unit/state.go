@@ -1,0 +1,151 @@
+package unit
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	systemd "github.com/coreos/go-systemd/v22/dbus"
+)
+
+// Unit is a service of the system's systemd.
+type Unit struct {
+	Name    string
+	Timeout time.Duration // of each method
+}
+
+// session returns a connection and a context for one method.
+func (u Unit) session(ctx context.Context) (_ context.Context, b *bus, end func()) {
+	ctx, cancel := context.WithTimeout(ctx, u.Timeout)
+	b = &bus{}
+	return ctx, b, func() { b.close(); cancel() }
+}
+
+// State is what systemd says of a unit at one moment.
+type State struct {
+	Name        string // that an alias stands for
+	Description string // of the state, with the unit's name
+	Active      bool
+	// Changing is set while a job or the start or shutdown of the host may still start the unit,
+	// or is stopping it.
+	Changing bool
+	// Down is set if the unit does not run, and systemd is not going to start it.
+	Down    bool
+	Enabled bool
+
+	Invocation string // changes with each start
+	Restarts   int    // by Restart=, since the last ordered start
+
+	Program   string // of the first ExecStart=
+	Processes []int  // the main one first
+}
+
+// State asks systemd about the unit.
+func (u Unit) State(ctx context.Context) (State, error) {
+	ctx, b, end := u.session(ctx)
+	defer end()
+	p, err := b.properties(ctx, u.Name)
+	if err != nil {
+		return State{}, err
+	}
+	var system string
+	err = b.call(ctx, func(c *systemd.Conn) error {
+		state, err := c.SystemStateContext(ctx)
+		if err == nil {
+			system, _ = state.Value.Value().(string)
+		}
+		return err
+	})
+	s := State{Name: p.name(), Description: p.describe(), Active: p.active(), Enabled: strings.HasPrefix(p.text("UnitFileState"), "enabled"),
+		Invocation: fmt.Sprintf("%x", get[[]byte](p, "InvocationID")), Restarts: int(get[uint32](p, "NRestarts")),
+		Program: p.program(), Processes: p.processes()}
+	s.Changing = p.hasJob() && !p.restarting() || system == "stopping" || !s.Active && (system == "initializing" || system == "starting")
+	s.Down = p.stopped() && !s.Changing && !p.restarting()
+	return s, err
+}
+
+func (p properties) program() string {
+	if commands := p.rows("ExecStart"); len(commands) > 0 {
+		return field[string](commands[0], 0)
+	}
+	return ""
+}
+
+// processes returns the unit's main process and all others in its control group.
+func (p properties) processes() (pids []int) {
+	listed := fmt.Sprint(get[uint32](p, "MainPID"))
+	if group := p.text("ControlGroup"); group != "" {
+		for _, mount := range []string{"/sys/fs/cgroup", "/sys/fs/cgroup/systemd"} { // cgroup v2, v1
+			filepath.WalkDir(mount+group, func(file string, d fs.DirEntry, err error) error {
+				if err == nil && d.Name() == "cgroup.procs" {
+					raw, _ := os.ReadFile(file) // the group may be gone by now
+					listed += " " + string(raw)
+				}
+				return nil
+			})
+		}
+	}
+	for word := range strings.FieldsSeq(listed) {
+		if pid, _ := strconv.Atoi(word); pid > 0 && !slices.Contains(pids, pid) {
+			pids = append(pids, pid)
+		}
+	}
+	return pids
+}
+
+// Processes returns the unit's main process and all others in its control group.
+func (u Unit) Processes(ctx context.Context) ([]int, error) {
+	s, err := u.State(ctx)
+	return s.Processes, err
+}
+
+// User returns the user that the unit runs as. It fails for a unit that systemd does not know.
+func (u Unit) User(ctx context.Context) (string, error) {
+	ctx, b, end := u.session(ctx)
+	defer end()
+	switch p, err := b.properties(ctx, u.Name); {
+	case err != nil:
+		return "", err
+	case p.text("LoadState") != "loaded":
+		return "", fmt.Errorf("the unit %s is %s on this host: install the service first, or correct the manifest's field unit", u.Name, p.text("LoadState"))
+	case p.text("User") != "":
+		return p.text("User"), nil
+	}
+	return "root", nil
+}
+
+// Failed describes the first of some companions that ran before a stop, and has failed since.
+func (u Unit) Failed(ctx context.Context, companions []Companion) (string, error) {
+	ctx, b, end := u.session(ctx)
+	defer end()
+	for _, c := range companions {
+		if c.Unsteady {
+			continue
+		}
+		p, err := b.properties(ctx, c.Name)
+		if err != nil {
+			return "", err
+		}
+		if p.in("failed") || p.restarting() {
+			return p.describe(), nil
+		}
+	}
+	return "", nil
+}
+
+// Of returns the service that a process belongs to, or "".
+func Of(pid int) (name string) {
+	raw, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cgroup") // the process may have ended
+	for part := range strings.FieldsFuncSeq(string(raw), func(r rune) bool { return r == '/' || r == '\n' }) {
+		if strings.HasSuffix(part, ".service") && !strings.HasPrefix(part, "user@") {
+			return part
+		}
+	}
+	return ""
+}

@@ -1,0 +1,77 @@
+package unit
+
+import (
+	"context"
+	"maps"
+	"slices"
+)
+
+// Companion is another unit that a restart of the service stops: one that depends on it, or a
+// socket, timer or path unit that would start it again too early.
+type Companion struct {
+	Name    string `json:"name"`
+	Trigger bool   `json:"trigger,omitempty"`
+	// Unsteady marks a unit that was not active yet, such as a running job. It is started again,
+	// and may fail.
+	Unsteady bool `json:"unsteady,omitempty"`
+}
+
+// Survey is the effect that a restart of the service would have now.
+type Survey struct {
+	Companions []Companion // sorted by name
+	Reached    []string    // all units that its stop would reach, running or not
+	Hazards    []Hazard
+}
+
+// stopsWith are the dependencies along which systemd passes a stop on.
+var stopsWith = []string{"RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo"}
+
+// Survey asks systemd, and changes nothing.
+func (u Unit) Survey(ctx context.Context) (s Survey, err error) {
+	ctx, b, end := u.session(ctx)
+	defer end()
+	g := group{}
+	own, err := g.add(ctx, b, u.Name)
+	if err != nil {
+		return s, err
+	}
+	triggers := own.units("TriggeredBy")
+	for _, name := range triggers {
+		if _, err := g.add(ctx, b, name); err != nil {
+			return s, err
+		}
+	}
+	if s.Hazards, err = b.startHazards(ctx, own); err != nil {
+		return s, err
+	}
+	s.Hazards = append(s.Hazards, g.hazards(own, own)...)
+	s.Reached = slices.Sorted(maps.Keys(g))
+	for _, name := range s.Reached {
+		if p := g[name]; p.name() != own.name() && !p.stopped() && !p.in("deactivating") {
+			s.Companions = append(s.Companions, Companion{p.name(), slices.Contains(triggers, p.name()), !p.active()})
+			s.Hazards = append(s.Hazards, g.hazards(p, own)...)
+		}
+	}
+	return s, nil
+}
+
+// group holds a service and all units that its stop reaches, by name.
+type group map[string]properties
+
+// add adds a unit and the units that stop with it. A stop also passes through inactive units.
+func (g group) add(ctx context.Context, b *bus, name string) (properties, error) {
+	if p, has := g[name]; has {
+		return p, nil
+	}
+	p, err := b.properties(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	g[p.name()] = p
+	for _, other := range p.units(stopsWith...) {
+		if _, err := g.add(ctx, b, other); err != nil {
+			return nil, err
+		}
+	}
+	return p, nil
+}
