@@ -227,6 +227,7 @@ packages:
 	@command -v getcap >/dev/null && command -v setcap >/dev/null || $(call install,libcap2-bin)
 	@command -v curl >/dev/null || $(call install,curl)
 	@command -v minisign >/dev/null || $(call install,minisign)
+	@command -v openssl >/dev/null || $(call install,openssl)
 	@command -v ip >/dev/null || $(call install,iproute2)
 	@command -v chromium >/dev/null || $(call install,chromium)
 	@test -x /lib/systemd/systemd || $(call install,systemd)

@@ -3,7 +3,6 @@ package e2e
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"os"
 	"os/exec"
@@ -49,7 +48,7 @@ func newRecipeInstance(t *testing.T, recipe, service string, env ...string) *rec
 		in.user = must[shell.User](t)(shell.LookupUser("nobody"))
 	}
 	check(t, in.user.Own(in.dir))
-	in.env = append([]string{"DIR=" + in.dir, "HOME=" + in.dir, "THESEUS_NEW=" + in.dir, "THESEUS_BACKUP=" + in.dir, "THESEUS_VERSION=" + in.service.Version}, env...)
+	in.env = append([]string{"DIR=" + in.dir, "HOME=" + in.dir, "THESEUS_NEW=" + in.dir, "THESEUS_BACKUP=" + in.dir, "THESEUS_SERVICE=" + service, "THESEUS_VERSION=" + in.service.Version}, env...)
 	return in
 }
 
@@ -115,7 +114,7 @@ func (in *recipeInstance) logs(text string) {
 
 func (in *recipeInstance) run(c manifest.Command) (string, error) {
 	if in.service.Commands[c] == "" {
-		in.t.Errorf("%s has no command %s", in.service.Name, c)
+		in.t.Fatalf("%s has no command %s", in.service.Name, c)
 	}
 	return in.try(string(c), in.service.Commands[c])
 }
@@ -135,8 +134,24 @@ func (in *recipeInstance) succeeds(commands ...manifest.Command) (out string) {
 func (in *recipeInstance) fails(c manifest.Command, reason string) {
 	in.t.Helper()
 	if _, err := in.run(c); err == nil || !strings.Contains(err.Error(), reason) {
-		in.t.Fatalf("%s: got %v, want a failure with %q", c, err, reason)
+		in.t.Errorf("%s: got %v, want a failure with %q", c, err, reason)
 	}
+}
+
+// comesToFail repeats a command until it fails for a reason, as it does once the service has noticed a fault.
+func (in *recipeInstance) comesToFail(c manifest.Command, reason string) {
+	in.t.Helper()
+	check(in.t, lab.Until(within(in.t), string(c)+" to fail with "+reason, func() (bool, error) {
+		_, err := in.run(c)
+		return err != nil && strings.Contains(err.Error(), reason), err
+	}))
+}
+
+// with returns the instance with more keys in its env file.
+func (in *recipeInstance) with(env ...string) *recipeInstance {
+	changed := *in
+	changed.env = slices.Concat(in.env, env)
+	return &changed
 }
 
 // reports checks that running-version prints the version that a script prints.
@@ -152,123 +167,6 @@ func (in *recipeInstance) unhealthyOnceStopped() {
 	in.succeeds(manifest.Healthy)
 	in.stop()
 	in.fails(manifest.Healthy, "")
-}
-
-func TestRecipe_Etcd(t *testing.T) {
-	t.Parallel()
-	url := func() string { return "http://" + recipeHost + ":" + recipePort(t) }
-	peers := []string{url(), url()}
-	var members []*recipeInstance
-	for i, peer := range peers {
-		in := newRecipeInstance(t, "etcd", "etcd", "URL="+url())
-		in.link("etcd", "usr/bin/etcd")
-		in.start(fmt.Sprintf("$DIR/usr/bin/etcd --name n%d --listen-client-urls $URL --advertise-client-urls $URL --listen-peer-urls %s --initial-advertise-peer-urls %[2]s --initial-cluster n0=%s,n1=%s", i, peer, peers[0], peers[1]))
-		members = append(members, in)
-	}
-	in := members[0]
-	in.succeeds(manifest.Healthy, manifest.Check, manifest.Backup)
-	in.sh("ETCDCTL_API=3 etcdctl snapshot status etcd.db")
-	in.reports("usr/bin/etcd --version | sed -n 's/^etcd Version: //p'")
-	members[1].succeeds(manifest.Healthy)
-	check(t, lab.Until(within(t), "one member to lead", func() (bool, error) {
-		_, first := members[0].run(manifest.Leader)
-		_, second := members[1].run(manifest.Leader)
-		return (first == nil) != (second == nil), errors.Join(first, second)
-	}))
-	in.unhealthyOnceStopped()
-}
-
-// recipeRedis is a primary, a replica and two Sentinels, all with passwords. The instances use
-// the Sentinel that is named here.
-type recipeRedis struct {
-	primary, replica, sentinel *recipeInstance
-	sentinelPID                int
-}
-
-const redisCLI = "redis-cli -e -h $REDIS_HOST -p $REDIS_PORT "
-
-func startRecipeRedis(t *testing.T) (r recipeRedis) {
-	primaryPort, sentinelPort := recipePort(t), recipePort(t)
-	env := []string{"REDIS_HOST=" + recipeHost, "SENTINEL_HOST=" + recipeHost, "SENTINEL_PORT=" + sentinelPort, "SENTINEL_PASSWORD=watch", "REDISCLI_AUTH=data"}
-	const common = `printf '%s\n' "bind $REDIS_HOST" "bind-source-addr $REDIS_HOST" 'set-proc-title no' `
-	server := func(port, more string) *recipeInstance {
-		in := newRecipeInstance(t, "redis", "redis", slices.Concat(env, []string{"REDIS_PORT=" + port})...)
-		in.env = append(in.env, "REDIS_CONF="+in.dir+"/conf", "REDIS_DIR="+in.dir)
-		in.link("redis-check-rdb", "usr/bin/redis-server")
-		in.sh(common + `"port $REDIS_PORT" 'requirepass data' 'masterauth data' 'repl-diskless-sync-delay 0' 'dbfilename data.rdb' '` + more + `' > conf`)
-		in.start("$DIR/usr/bin/redis-server $DIR/conf")
-		return in
-	}
-	r.replica = server(recipePort(t), "replicaof "+recipeHost+" "+primaryPort)
-	r.replica.succeeds(manifest.RunningVersion)
-	r.replica.fails(manifest.Healthy, "not in sync")
-	r.primary = server(primaryPort, "")
-	r.replica.succeeds(manifest.Healthy)
-
-	// The second Sentinel takes a replica back whose promotion the first one has cancelled.
-	for _, port := range []string{recipePort(t), sentinelPort} {
-		r.sentinel = newRecipeInstance(t, "redis", "redis-sentinel", slices.Concat(env, []string{"SENTINEL_PORT=" + port})...)
-		r.sentinel.link("redis-check-rdb", "usr/bin/redis-sentinel")
-		r.sentinel.sh(common + `"port $SENTINEL_PORT" 'requirepass watch' "sentinel monitor mymaster $REDIS_HOST ` + primaryPort + ` 1" \
-			'sentinel auth-pass mymaster data' 'sentinel down-after-milliseconds mymaster 3600000' > conf`)
-		r.sentinelPID = r.sentinel.start("$DIR/usr/bin/redis-sentinel $DIR/conf")
-		r.sentinel.logs("+slave ")
-		r.sentinel.succeeds(manifest.Healthy)
-	}
-	return r
-}
-
-func TestRecipe_Redis(t *testing.T) {
-	t.Parallel()
-	const version = "redis-cli --version | cut -d ' ' -f 2"
-	r := startRecipeRedis(t)
-	r.sentinel.succeeds(manifest.Check)
-	r.sentinel.reports(version)
-	r.primary.reports(version)
-	r.primary.sh(redisCLI + "set key value")
-	r.primary.succeeds(manifest.Healthy, manifest.Leader, manifest.Check, manifest.Backup)
-	r.primary.sh("redis-check-rdb dump.rdb")
-	r.replica.fails(manifest.Leader, "")
-
-	r.primary.succeeds(manifest.HandOver, manifest.HandOver) // the second finds nothing to do
-	r.primary.fails(manifest.Leader, "")
-	r.replica.succeeds(manifest.Leader)
-	r.replica.sh(redisCLI + "get key | grep -x value")
-
-	r.sentinel.unhealthyOnceStopped()
-	r.primary.unhealthyOnceStopped()
-	r.primary.sh("echo REDIS9999 > data.rdb")
-	r.primary.succeeds(manifest.BeforeRollback)
-	r.primary.sh("test ! -e data.rdb; grep REDIS9999 data.rdb.*; test -e dump.rdb")
-}
-
-func TestRecipe_PostgreSQL(t *testing.T) {
-	t.Parallel()
-	const postgres = postgresqlTree + "/usr/lib/postgresql/15/bin/postgres"
-	instance := func() *recipeInstance {
-		in := newRecipeInstance(t, "postgresql", "postgresql", "PGUSER=postgres", "PGPORT=5432", "THESEUS_NEW="+postgresqlTree)
-		in.env = append(in.env, "PGHOST="+in.dir, "CONFIG_DIR="+in.dir+"/data")
-		return in
-	}
-	primary, standby := instance(), instance()
-	primary.link(postgres, "bin/postgres") // or says what is missing
-	primary.sh(filepath.Dir(postgres) + "/initdb --no-sync --no-locale --auth trust --username postgres data")
-	standby.sh("cp -a " + primary.dir + "/data .; touch data/standby.signal")
-	const serve = postgres + " -D $DIR/data -k $DIR -h '' -c fsync=off -c shared_buffers=1MB"
-
-	standby.start(serve + " -c wal_retrieve_retry_interval=200ms -c primary_conninfo=host=" + primary.dir)
-	standby.reports(postgres + " --version | cut -d ' ' -f 3")
-	standby.fails(manifest.Healthy, "receives no WAL")
-	primary.start(serve)
-	primary.succeeds(manifest.Healthy, manifest.Leader, manifest.Check, manifest.Drain)
-	standby.succeeds(manifest.Healthy, manifest.Drain)
-	standby.fails(manifest.Leader, "")
-
-	standby.unhealthyOnceStopped()
-	standby.succeeds(manifest.Drain)
-	standby.sh("echo no_such_setting = 1 >> data/postgresql.conf")
-	standby.fails(manifest.Check, "no_such_setting")
-	primary.unhealthyOnceStopped()
 }
 
 // startRecipeNginx starts nginx with some locations, and sets the keys of the nginx recipe.

@@ -4,9 +4,10 @@
 #   theseus package build etcd.yaml --key KEY -o etcd.zip
 #
 # /etc/theseus/services/etcd.env on each host may set:
-#   URL=http://127.0.0.1:2379
-# That is this host's client URL, and no other member's. For TLS and a login it may also set
-# ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY, ETCDCTL_USER and ETCDCTL_PASSWORD.
+#   URL=http://127.0.0.1:2379     this host's member, not another one or a proxy
+#   ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY, ETCDCTL_USER, ETCDCTL_PASSWORD     for TLS and a login
+#   MEMBER_NAME=      this host's member, if its peer URL is not an address of the host (NAT)
+#   ALLOW_OUTAGE=yes  skips safe-to-stop, as a cluster of one or two voters needs
 name: etcd
 version: 3.4.23
 # etcd moves one minor version at a time, so edit this with the version. Such a step can be
@@ -19,12 +20,70 @@ files:
   /usr/bin/etcdctl: etcd-client_$VERSION-*.deb
 
 running-version: |
-  status=$(ETCDCTL_API=3 etcdctl --endpoints "${URL:-http://127.0.0.1:2379}" endpoint status) &&
-    echo $status | cut -d , -f 3 | tr -d ' '
-healthy: ETCDCTL_API=3 etcdctl --endpoints "${URL:-http://127.0.0.1:2379}" endpoint health
+  export ETCDCTL_API=3 ETCDCTL_ENDPOINTS="${URL:-http://127.0.0.1:2379}"
+  status=$(etcdctl -w fields endpoint status) && echo "$status" | awk -F '"' '$2 == "Version" { print $4 }'
+# A learner serves no health request, and is healthy while it has a leader.
+healthy: |
+  export ETCDCTL_API=3 ETCDCTL_ENDPOINTS="${URL:-http://127.0.0.1:2379}"
+  etcdctl endpoint health || etcdctl -w fields --dial-timeout 1s --command-timeout 1s endpoint status 2>/dev/null |
+    awk -F '[" :]+' '{ f[$2] = $3 } END { exit !(f["IsLearner"] == "true" && f["Leader"] != 0) }'
 # There is no hand-over: a leader that is stopped hands over by itself.
 leader: |
-  status=$(ETCDCTL_API=3 etcdctl --endpoints "${URL:-http://127.0.0.1:2379}" endpoint status) &&
-    test "$(echo $status | cut -d , -f 5)" = " true"
-check: exec "$THESEUS_NEW/usr/bin/etcd" --version
-backup: ETCDCTL_API=3 etcdctl --endpoints "${URL:-http://127.0.0.1:2379}" snapshot save "$THESEUS_BACKUP/etcd.db"
+  export ETCDCTL_API=3 ETCDCTL_ENDPOINTS="${URL:-http://127.0.0.1:2379}"
+  etcdctl -w fields endpoint status | awk -F '[" :]+' '{ f[$2] = $3 "" } END { exit !(NR && f["Leader"] == f["MemberID"]) }'
+backup: |
+  export ETCDCTL_API=3 ETCDCTL_ENDPOINTS="${URL:-http://127.0.0.1:2379}"
+  etcdctl snapshot save "$THESEUS_BACKUP/etcd.db"
+
+# The probes say nothing about this host unless its own member answers them. A member that is
+# down is left to healthy, and a learner does not list the members.
+check: |
+  export ETCDCTL_API=3 ETCDCTL_ENDPOINTS="${URL:-http://127.0.0.1:2379}"
+  field() { awk -F '"' -v key="$1" '$2 == key { sub(/^[^:]*: /, ""); gsub(/"/, ""); print }'; }
+  "$THESEUS_NEW/usr/bin/etcd" --version >/dev/null || exit
+  status=$(etcdctl -w fields endpoint status) && [ "$(echo "$status" | field IsLearner)" != true ] || exit 0
+  members=$(etcdctl -w fields member list) || exit
+  member=$(echo "$members" | sed -n "/^\"ID\" : $(echo "$status" | field MemberID)\$/,/^\$/p")
+  name=$(echo "$member" | field Name)
+  if [ -n "$MEMBER_NAME" ]; then
+    [ "$name" != "$MEMBER_NAME" ] || exit 0
+  else
+    for host in $(echo "$member" | field PeerURL | sed -E 's|^.*//\[?||; s|\]?:[0-9]+/?$||'); do
+      for address in "$host" $(getent ahosts "$host" | cut -d ' ' -f 1); do
+        case $address in 127.* | ::1) exit 0 ;; esac
+        case " $(hostname -I) " in *" $address "*) exit 0 ;; esac
+      done
+    done
+  fi
+  echo "URL leads to the member '$name', which does not seem to be this host's: set URL in $THESEUS_SERVICE.env to this host's member, or MEMBER_NAME if it is that" >&2
+  exit 1
+
+# Asks etcd for its voters, and each of the others whether it is healthy. A voter counts by the ID
+# in its answer, because a URL such as localhost leads elsewhere.
+safe-to-stop: |
+  [ "$ALLOW_OUTAGE" != yes ] || exit 0
+  export ETCDCTL_API=3 ETCDCTL_ENDPOINTS="${URL:-http://127.0.0.1:2379}"
+  field() { awk -F '"' -v key="$1" '$2 == key { sub(/^[^:]*: /, ""); gsub(/"/, ""); print }'; }
+  refuse() { echo "$*" >&2; exit 1; }
+  answers() (
+    ETCDCTL_ENDPOINTS=$2
+    etcdctl endpoint health && [ "$(etcdctl -w fields endpoint status | field MemberID)" = "$1" ]
+  ) >/dev/null 2>&1
+
+  status=$(etcdctl -w fields endpoint status) && self=$(echo "$status" | field MemberID) || exit
+  [ "$(echo "$status" | field IsLearner)" != true ] || exit 0
+  alarms=$(etcdctl alarm list) && members=$(etcdctl -w fields member list) || exit
+  [ -z "$alarms" ] || refuse "etcd has an alarm ($alarms): remove its cause, then run 'etcdctl alarm disarm'"
+  voters=$(echo "$members" | awk -F '"' '
+    $2 == "ID" { id = substr($3, 4); urls[id] = "" }
+    $2 == "ClientURL" { urls[id] = urls[id] " " $4 }
+    $2 == "IsLearner" && $3 ~ /true/ { delete urls[id] }
+    END { for (id in urls) print id urls[id] }')
+  total=$(echo "$voters" | grep -c .)
+  [ "$total" -gt 2 ] || refuse "with $total voter(s), etcd has no quorum while one restarts: add voters, or accept that with ALLOW_OUTAGE=yes in $THESEUS_SERVICE.env on each host"
+  down=$(echo "$voters" | grep -vw "^$self" | while read -r id urls; do
+    (for url in $urls; do ! answers "$id" "$url" || exit; done; printf '%x at %s\n' "$id" "${urls:-no URL (unstarted)}") &
+  done)
+  left=$((total - 1 - $(echo "$down" | grep -c .)))
+  [ $left -gt $((total / 2)) ] ||
+    refuse "only $left of $total voters would be left; no healthy answer from member $down: start it, make its advertised client URL reachable from here, or remove it from etcd"

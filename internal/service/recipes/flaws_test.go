@@ -55,3 +55,17 @@ func TestLacks_Released(t *testing.T) {
 		}
 	}
 }
+
+func TestFlaw_CurrentRecipes(t *testing.T) {
+	for _, name := range Names() {
+		text, err := Text(name)
+		check(t, err)
+		source, err := manifest.ParseSource(text, "")
+		check(t, err)
+		for _, s := range source.Services {
+			if got := Flaw(s) + Lacks(s); got != "" {
+				t.Errorf("%s: %s", s.Name, got)
+			}
+		}
+	}
+}

@@ -1,0 +1,98 @@
+package e2e
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/service/manifest"
+)
+
+// newRecipeEtcd returns a member that is not started. $PEER is its peer URL.
+func newRecipeEtcd(t *testing.T, name, scheme string) (in *recipeInstance, peer string) {
+	peer = "http://" + recipeHost + ":" + recipePort(t)
+	in = newRecipeInstance(t, "etcd", "etcd", "NAME="+name, "PEER="+peer, "URL="+scheme+"://"+recipeHost+":"+recipePort(t))
+	in.link("etcd", "usr/bin/etcd")
+	return in, name + "=" + peer
+}
+
+const (
+	etcdServer = "$DIR/usr/bin/etcd --name $NAME --listen-client-urls $URL --advertise-client-urls ${ADVERTISED:-$URL} --listen-peer-urls $PEER --initial-advertise-peer-urls ${ADVERTISED_PEER:-$PEER} "
+	etcdCLI    = "ETCDCTL_API=3 etcdctl --endpoints $URL --command-timeout 5m "
+)
+
+// repeats runs a script until it succeeds, and returns its output.
+func (in *recipeInstance) repeats(script string) (out string) {
+	in.t.Helper()
+	check(in.t, lab.Until(within(in.t), script, func() (_ bool, err error) {
+		out, err = in.try(script, `set -e; cd "$DIR"; `+script)
+		return err == nil, err
+	}))
+	return out
+}
+
+func startRecipeEtcd(t *testing.T, voters int) (members []*recipeInstance, cluster string) {
+	var peers []string
+	for i := range voters {
+		in, peer := newRecipeEtcd(t, fmt.Sprint("n", i), "http")
+		members, peers = append(members, in), append(peers, peer)
+	}
+	cluster = "--initial-cluster " + strings.Join(peers, ",")
+	for _, in := range members {
+		in.start(etcdServer + cluster)
+	}
+	for _, in := range members {
+		in.succeeds(manifest.Healthy)
+	}
+	return members, cluster
+}
+
+func TestRecipe_Etcd(t *testing.T) {
+	t.Parallel()
+	members, cluster := startRecipeEtcd(t, 3)
+	in := members[0]
+	in.succeeds(manifest.Check, manifest.Backup, manifest.SafeToStop)
+	in.sh("head -c 20 etcd.db | tail -c 4 | od -An -tx1 | grep 'ed da 0c ed'") // the magic number of bbolt
+	in.reports("usr/bin/etcd --version | sed -n 's/^etcd Version: //p'")
+	check(t, lab.Until(within(t), "one member to lead", func() (bool, error) {
+		leaders := slices.DeleteFunc(slices.Clone(members), func(m *recipeInstance) bool { _, err := m.run(manifest.Leader); return err != nil })
+		return len(leaders) == 1, nil
+	}))
+
+	// A learner is healthy and may stop, but does not stand in for a voter.
+	learner, peer := newRecipeEtcd(t, "learner", "http")
+	in.repeats(etcdCLI + "member add learner --learner --peer-urls " + strings.TrimPrefix(peer, "learner="))
+	learner.start(etcdServer + cluster + "," + peer + " --initial-cluster-state existing")
+	learner.succeeds(manifest.Healthy, manifest.Check, manifest.SafeToStop)
+	learner.fails(manifest.Leader, "")
+	in.succeeds(manifest.SafeToStop)
+
+	members[2].unhealthyOnceStopped()
+	members[2].fails(manifest.Leader, "")
+	members[2].succeeds(manifest.Check) // the upgrade may be the cure
+	in.comesToFail(manifest.SafeToStop, "only 1 of 3 voters would be left")
+}
+
+// One voter, with TLS, a login, and a peer URL that is not an address of its host.
+func TestRecipe_EtcdAlone(t *testing.T) {
+	t.Parallel()
+	in, _ := newRecipeEtcd(t, "far", "https")
+	in.sh("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=client -addext subjectAltName=IP:" + recipeHost + " -keyout key -out cert")
+	in = in.with("ADVERTISED_PEER=http://192.0.2.1:2380", "ETCDCTL_CACERT="+in.dir+"/cert", "ETCDCTL_CERT="+in.dir+"/cert", "ETCDCTL_KEY="+in.dir+"/key")
+	in.start(etcdServer + "--initial-cluster far=$ADVERTISED_PEER --cert-file cert --key-file key --trusted-ca-file cert --client-cert-auth --bcrypt-cost 4 --quota-backend-bytes 200000")
+	in.succeeds(manifest.Healthy)
+	in.sh(etcdCLI + "user add root:secret;" + etcdCLI + "user grant-role root root;" + etcdCLI + "auth enable")
+	in = in.with("ETCDCTL_USER=root", "ETCDCTL_PASSWORD=secret")
+
+	in.succeeds(manifest.Healthy, manifest.Leader, manifest.RunningVersion, manifest.Backup)
+	in.comesToFail(manifest.Check, "URL leads to the member 'far'")
+	in.with("MEMBER_NAME=near").comesToFail(manifest.Check, "URL leads to the member 'far'")
+	in.with("MEMBER_NAME=far").succeeds(manifest.Check)
+	in.comesToFail(manifest.SafeToStop, "ALLOW_OUTAGE=yes in etcd.env")
+	in.with("ALLOW_OUTAGE=yes").succeeds(manifest.SafeToStop)
+
+	in.sh("! head -c 300000 /dev/zero | " + etcdCLI + "put large")
+	in.comesToFail(manifest.SafeToStop, "NOSPACE")
+}

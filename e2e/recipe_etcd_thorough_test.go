@@ -1,0 +1,40 @@
+//go:build thorough
+
+package e2e
+
+import (
+	"testing"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+)
+
+func TestRecipe_EtcdUnstartedVoter(t *testing.T) {
+	t.Parallel()
+	members, _ := startRecipeEtcd(t, 2)
+	in := members[0]
+	in.comesToFail(manifest.SafeToStop, "with 2 voter(s)")
+	in.repeats(etcdCLI + "member add new --peer-urls http://" + recipeHost + ":" + recipePort(t))
+	in.comesToFail(manifest.SafeToStop, "unstarted")
+}
+
+// A member that advertises localhost is asked at the wrong host, whose answer must not count for it.
+func TestRecipe_EtcdSharedClientURL(t *testing.T) {
+	t.Parallel()
+	members, cluster := startRecipeEtcd(t, 3)
+	in := members[0]
+	members[2].stop()
+	moved := members[2].with("ADVERTISED=" + in.sh("echo $URL"))
+	moved.start(etcdServer + cluster)
+	moved.succeeds(manifest.Healthy)
+	moved.stop()
+	in.comesToFail(manifest.SafeToStop, "no healthy answer from member")
+}
+
+func TestRecipe_EtcdFiveVoters(t *testing.T) {
+	t.Parallel()
+	members, _ := startRecipeEtcd(t, 5)
+	members[4].stop()
+	members[0].succeeds(manifest.SafeToStop)
+	members[3].stop()
+	members[0].comesToFail(manifest.SafeToStop, "only 2 of 5 voters")
+}

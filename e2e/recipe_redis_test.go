@@ -1,0 +1,194 @@
+package e2e
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+)
+
+// recipeRedis is the group "cache" of a primary and a replica, and two Sentinels, all with
+// passwords. The instances use the Sentinel that is named here.
+type recipeRedis struct {
+	primary, replica, sentinel, otherSentinel *recipeInstance
+	sentinelPID                               int
+	env                                       []string
+}
+
+const (
+	redisCLI    = "redis-cli -e -h $REDIS_HOST -p $REDIS_PORT "
+	sentinelCLI = "REDISCLI_AUTH=watch redis-cli -e -h $SENTINEL_HOST -p $SENTINEL_PORT sentinel "
+	redisServer = "$DIR/usr/bin/redis-server $DIR/conf"
+	redisConf   = `printf '%s\n' "bind $REDIS_HOST" "bind-source-addr $REDIS_HOST" 'set-proc-title no' `
+)
+
+// server starts an instance with more lines in its configuration.
+func (r recipeRedis) server(t *testing.T, port, more string) *recipeInstance {
+	in := newRecipeInstance(t, "redis", "redis", slices.Concat(r.env, []string{"REDIS_PORT=" + port, "MASTER_NAME=cache"})...)
+	in.env = append(in.env, "REDIS_CONF="+in.dir+"/conf", "REDIS_DIR="+in.dir)
+	in.link("redis-check-rdb", "usr/bin/redis-server")
+	in.sh(redisConf + `"port $REDIS_PORT" 'requirepass d4t4' 'masterauth d4t4' 'repl-diskless-sync-delay 0' 'dbfilename data.rdb' 'save ""' '` + more + `' > conf`)
+	in.start(redisServer)
+	in.succeeds(manifest.RunningVersion)
+	return in
+}
+
+// follows returns the line of a configuration that makes a replica of an instance.
+func follows(primary *recipeInstance) string {
+	return primary.sh("echo replicaof $REDIS_HOST $REDIS_PORT")
+}
+
+func startRecipeRedis(t *testing.T) (r recipeRedis) {
+	primaryPort, sentinelPort := recipePort(t), recipePort(t)
+	r.env = []string{"REDIS_HOST=" + recipeHost, "SENTINEL_HOST=" + recipeHost, "SENTINEL_PORT=" + sentinelPort, "SENTINEL_PASSWORD=watch", "REDISCLI_AUTH=d4t4"}
+	r.replica = r.server(t, recipePort(t), "replicaof "+recipeHost+" "+primaryPort)
+	r.replica.fails(manifest.Healthy, "not in sync")
+	r.primary = r.server(t, primaryPort, "")
+	r.replica.succeeds(manifest.Healthy)
+
+	// The second Sentinel takes a replica back whose promotion the first one has cancelled.
+	r.otherSentinel, _ = r.startSentinel(t, recipePort(t))
+	r.sentinel, r.sentinelPID = r.startSentinel(t, sentinelPort)
+	return r
+}
+
+func (r recipeRedis) startSentinel(t *testing.T, port string) (in *recipeInstance, pid int) {
+	in = newRecipeInstance(t, "redis", "redis-sentinel", slices.Concat(r.env, []string{"SENTINEL_PORT=" + port})...)
+	in.link("redis-check-rdb", "usr/bin/redis-sentinel")
+	in.sh(redisConf + `"port $SENTINEL_PORT" 'requirepass watch' "sentinel monitor cache $REDIS_HOST ` + r.primary.sh("echo $REDIS_PORT") + ` 1" \
+		'sentinel auth-pass cache d4t4' 'sentinel down-after-milliseconds cache 3600000' > conf`)
+	pid = in.start("$DIR/usr/bin/redis-sentinel $DIR/conf")
+	in.logs("+slave ")
+	in.with("MASTER_NAME=cache").succeeds(manifest.Healthy)
+	return in, pid
+}
+
+func TestRecipe_Redis(t *testing.T) {
+	t.Parallel()
+	const version = "redis-cli --version | cut -d ' ' -f 2"
+	r := startRecipeRedis(t)
+	r.sentinel.succeeds(manifest.Check, manifest.Healthy, manifest.SafeToStop)
+	r.sentinel.reports(version)
+	r.primary.reports(version)
+	r.primary.sh(redisCLI + "set key value")
+	r.primary.succeeds(manifest.Healthy, manifest.Leader, manifest.Check, manifest.Backup, manifest.SafeToStop)
+	r.primary.sh("redis-check-rdb dump.rdb")
+	r.replica.succeeds(manifest.Check, manifest.SafeToStop)
+	r.replica.fails(manifest.Leader, "")
+
+	r.primary.sh("echo maxmemory 123mb >> conf")                             // an edit that a restart is to apply
+	r.primary.succeeds(manifest.Drain, manifest.HandOver, manifest.HandOver) // the second finds nothing to do
+	r.primary.fails(manifest.Leader, "")
+	r.replica.succeeds(manifest.Leader)
+	r.replica.sh(redisCLI + "get key | grep -x value")
+	r.primary.sh("grep 'maxmemory 123mb' conf; test $(" + redisCLI + "config get save) = save")
+
+	r.sentinel.unhealthyOnceStopped()
+	r.primary.unhealthyOnceStopped()
+	r.primary.succeeds(manifest.Check) // the upgrade may be the cure
+	r.primary.sh("echo REDIS9999 > data.rdb")
+	r.primary.succeeds(manifest.BeforeRollback)
+	r.primary.sh("test ! -e data.rdb; grep REDIS9999 data.rdb.*; test -e dump.rdb")
+}
+
+// Sentinel watches another group as mymaster, and the env file names none. That group began as a
+// replica of this one, so its second replication ID fits.
+func TestRecipe_RedisForeignGroup(t *testing.T) {
+	t.Parallel()
+	r := startRecipeRedis(t)
+	foreign := r.server(t, recipePort(t), follows(r.primary))
+	foreign.succeeds(manifest.Healthy)
+	foreign.sh(redisCLI + "replicaof no one")
+	foreign.sh(sentinelCLI + "monitor mymaster $REDIS_HOST $REDIS_PORT 1;" + sentinelCLI + "set mymaster auth-pass d4t4")
+	r.primary.sh(redisCLI + "set key value")
+
+	primary := r.primary.with("MASTER_NAME=")
+	primary.fails(manifest.HandOver, "does not list this instance in the group mymaster")
+	primary.sh(redisCLI + "role | grep -x master;" + redisCLI + "get key | grep -x value")
+	primary.comesToFail(manifest.Check, "mymaster at "+recipeHost)
+	r.replica.with("MASTER_NAME=").comesToFail(manifest.Check, "is not this instance's: set MASTER_NAME in redis.env")
+	primary.comesToFail(manifest.SafeToStop, "not this instance's")
+
+	// A sentinel is asked about all of its groups.
+	r.sentinel.sh(sentinelCLI + "set cache quorum 9")
+	r.sentinel.fails(manifest.Healthy, "cache: NOQUORUM")
+	r.sentinel.with("MASTER_NAME=mymaster").succeeds(manifest.Healthy)
+}
+
+func TestRecipe_RedisRefusals(t *testing.T) {
+	t.Parallel()
+	r := startRecipeRedis(t)
+	in := r.primary
+	for env, reason := range map[string]string{
+		"SENTINEL_PASSWORD=":             "NOAUTH",
+		"SENTINEL_PASSWORD=wrong":        "SENTINEL_PASSWORD in redis.env",
+		"SENTINEL_PORT=" + recipePort(t): "SENTINEL_PORT",
+		"MASTER_NAME=":                   "no group mymaster: set MASTER_NAME in redis.env to one of cache",
+		"CONFIG_COMMAND=renamed":         "renamed or denied",
+		"REDIS_CONF=":                    "REDIS_CONF=" + in.dir + "/conf",
+		"REDIS_DIR=/":                    "REDIS_DIR=" + in.dir,
+	} {
+		in.with(env).comesToFail(manifest.Check, reason)
+	}
+	const acl, set = redisCLI + "acl setuser default ", redisCLI + "config set "
+	const sentinelACL = "REDISCLI_AUTH=watch redis-cli -e -h $SENTINEL_HOST -p $SENTINEL_PORT acl setuser default "
+	for _, c := range []struct {
+		command             manifest.Command
+		fault, mend, reason string
+	}{
+		{manifest.Check, acl + "'-client|pause'", acl + "+client", "'client pause"},
+		{manifest.Check, acl + "-replicaof", acl + "+replicaof", "'replicaof"},
+		{manifest.Check, acl + "-multi", acl + "+multi", "MULTI"},
+		{manifest.Check, sentinelACL + "'-sentinel|failover'", sentinelACL + "+sentinel", "'sentinel failover'"},
+		{manifest.Check, "chmod -w conf", "chmod +w conf", "write its configuration file"},
+		{manifest.Check, set + "masterauth ''", set + "masterauth d4t4", "set masterauth"},
+		{manifest.Check, set + "masterauth stale", set + "masterauth d4t4", "set masterauth"},
+		{manifest.SafeToStop, set + "min-replicas-to-write 1", set + "min-replicas-to-write 0", "min-replicas-to-write is 1"},
+		{manifest.SafeToStop, sentinelCLI + "set cache quorum 9", sentinelCLI + "set cache quorum 1", "NOQUORUM"},
+	} {
+		in.sh(c.fault)
+		in.comesToFail(c.command, c.reason)
+		in.sh(c.mend)
+		in.succeeds(c.command)
+	}
+
+	in.sh(set + "min-replicas-to-write 1")
+	r.replica.comesToFail(manifest.SafeToStop, "min-replicas-to-write is 1")
+	r.replica.with("ALLOW_OUTAGE=yes").succeeds(manifest.SafeToStop)
+	second := r.server(t, recipePort(t), follows(in))
+	r.sentinel.logs("+slave slave " + second.sh("echo $REDIS_HOST:$REDIS_PORT"))
+	r.replica.succeeds(manifest.SafeToStop)
+	in.sh(set + "min-replicas-to-write 0")
+	second.stop()
+	r.replica.comesToFail(manifest.SafeToStop, "no replica to promote; down or out of sync")
+
+	r.sentinel.logs("+sentinel ")
+	r.sentinel.succeeds(manifest.SafeToStop)
+	third, _ := r.startSentinel(t, recipePort(t))
+	r.sentinel.repeats(sentinelCLI + "ckquorum cache | grep 'OK 3'")
+	r.sentinel.succeeds(manifest.SafeToStop)
+	third.stop()
+	r.sentinel.comesToFail(manifest.SafeToStop, "too few sentinels would be left to fail over cache")
+}
+
+// A primary without persistence is restarted without a hand-over, as where no other host has adopted Redis.
+func TestRecipe_RedisNoPersistence(t *testing.T) {
+	t.Parallel()
+	in := recipeRedis{env: []string{"REDIS_HOST=" + recipeHost, "REDISCLI_AUTH=d4t4"}}.server(t, recipePort(t), "")
+	in.succeeds(manifest.Drain, manifest.Undrain)
+	in.sh("test $(" + redisCLI + "config get save) = save")
+	in.succeeds(manifest.Drain)
+	in.sh(redisCLI + "set key value")
+	in.stop()
+	in.start(redisServer)
+	in.succeeds(manifest.Healthy, manifest.Undrain)
+	in.sh(redisCLI + "get key | grep -x value")
+
+	// A primary's files are never set aside.
+	in.stop()
+	for _, lines := range []string{"'#replicaof old 6379'", "'replicaof old 6379' 'REPLICAOF no one'"} {
+		in.sh(`echo REDIS9999 > data.rdb; printf '%s\n' ` + lines + " > conf")
+		in.succeeds(manifest.BeforeRollback)
+		in.sh("test -e data.rdb")
+	}
+}
