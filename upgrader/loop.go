@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"strings"
 	"time"
 
 	"github.com/theseusd/theseus/internal/crash"
@@ -151,6 +152,9 @@ func (u *Upgrader) self(ctx context.Context, p ledger.Picture) model.Member {
 		self.Services = u.agent.Reported(p.Members[self.ID].Services)
 	} else if adopted, _ := u.agent.Instances(); len(adopted) > 0 {
 		self.Issues = append(self.Issues, fmt.Sprintf("its host has adopted %s, and the cluster is at protocol level %d, which has no services: complete an upgrade of every member to this release", adopted[0].Service, p.Cluster.Level))
+	}
+	for i, issue := range self.Issues { // as the record will have them: a path may hold any bytes
+		self.Issues[i] = strings.ToValidUTF8(issue, "\uFFFD")
 	}
 	if before, known := p.Members[self.ID]; known {
 		self.Verdict, self.Observer = before.Verdict, before.Observer

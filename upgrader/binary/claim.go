@@ -27,7 +27,7 @@ func (o *Own) Claim(dataDir string) error {
 	}
 	var there ownership
 	found, err := o.beside().Read("owner", &there)
-	if err != nil || found && there.DataDir == mine {
+	if there.DataDir = sidecar.Unescape(there.DataDir); err != nil || found && there.DataDir == mine {
 		return err
 	}
 	if found {
@@ -40,7 +40,7 @@ func (o *Own) Claim(dataDir string) error {
 			return model.Problemf(model.Refused, "the member with data directory %s, process %d, runs the same executable", there.DataDir, pid)
 		}
 	}
-	return o.beside().Write("owner", ownership{sidecar.Version, mine})
+	return o.beside().Write("owner", ownership{sidecar.Version, sidecar.Escape(mine)})
 }
 
 // ClaimedFor reports whether the executable of this process belongs to the member with
@@ -56,7 +56,7 @@ func ClaimedFor(dataDir string) (claimed bool, file string, err error) {
 	}
 	var there ownership
 	found, err := files.Read("owner", &there)
-	return found && there.DataDir == mine, files.Path("owner"), err
+	return found && sidecar.Unescape(there.DataDir) == mine, files.Path("owner"), err
 }
 
 // resolved is a path without symlinks, as far as it exists.

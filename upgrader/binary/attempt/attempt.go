@@ -2,6 +2,7 @@ package attempt
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 	"github.com/theseusd/theseus/upgrader/binary/launch"
@@ -38,7 +39,19 @@ type Attempt struct {
 // Attempt reads the record of the open attempt; open is false when there is none.
 func (r Records) Attempt() (a Attempt, open bool, err error) {
 	open, err = r.files.Read("attempt", &a)
-	return a, open, err
+	return a.converted(sidecar.Unescape), open, err
+}
+
+// converted returns a copy with convert applied to each text that may hold any bytes.
+func (a Attempt) converted(convert func(string) string) Attempt {
+	a.DataDir, a.Binary, a.Start.Dir = convert(a.DataDir), convert(a.Binary), convert(a.Start.Dir)
+	a.Start.Argv, a.Start.Env = slices.Clone(a.Start.Argv), slices.Clone(a.Start.Env)
+	for _, list := range [][]string{a.Start.Argv, a.Start.Env} {
+		for i := range list {
+			list[i] = convert(list[i])
+		}
+	}
+	return a
 }
 
 // Begin records a in the place of the attempt before, and reserves disk space for its other records.
@@ -46,7 +59,7 @@ func (r Records) Begin(a Attempt) error {
 	if err := r.allocateSpares(); err != nil {
 		return err
 	}
-	return r.files.Write("attempt", a)
+	return r.files.Write("attempt", a.converted(sidecar.Escape))
 }
 
 // Path is where the attempt is written down: each is a file of its own.

@@ -48,3 +48,19 @@ func TestRecordsAreReadStrictly(t *testing.T) {
 		t.Errorf("closed: %v, %v", open, err)
 	}
 }
+
+func FuzzAttempt_AnyBytes(f *testing.F) {
+	f.Add("/srv/caf\xe9")
+	f.Add("\U0010ffe9 \ufffd \xf4\x8f")
+	f.Fuzz(func(t *testing.T, text string) {
+		r := Beside(t.TempDir() + "/theseusd")
+		want := Attempt{V: sidecar.Version, DataDir: text, Binary: text, Start: launch.Start{Argv: []string{text}, Env: []string{"A=" + text}, Dir: text}}
+		if err := r.Begin(want); err != nil {
+			t.Fatal(err)
+		}
+		got, _, err := r.Attempt()
+		if diff := cmp.Diff(want, got); diff != "" || want.Start.Argv[0] != text || err != nil {
+			t.Errorf("%v\n%s", err, diff)
+		}
+	})
+}
