@@ -14,7 +14,7 @@
 #raft-listen: ":8093"
 
 # The host name or address, without a port, at which members and clients reach this member.
-# Default: the address of the default route.
+# Default: the address of the default route, IPv4 before IPv6.
 #advertise: node1.example.com
 
 # The API's certificate, with its intermediates, and its key. The certificate must cover

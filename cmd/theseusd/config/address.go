@@ -9,6 +9,9 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/theseusd/theseus/internal/membername"
 )
@@ -55,13 +58,35 @@ func advertised(host string) (_ string, guessed bool) {
 	if ip := net.ParseIP(host); host != "" && (ip == nil || !ip.IsUnspecified()) {
 		return host, false
 	}
-	// Connecting a datagram socket sends nothing; it only picks a route.
-	conn, err := net.Dial("udp", "192.0.2.1:9")
+	return guess(routeTo("192.0.2.1"), routeTo("2001:db8::1")), true
+}
+
+// guess chooses between the addresses of the default routes; nil is no route.
+func guess(v4, v6 net.IP) string {
+	switch {
+	case v6.IsGlobalUnicast() && !v4.IsGlobalUnicast():
+		return v6.String()
+	case v4 != nil:
+		return v4.String()
+	}
+	return "127.0.0.1"
+}
+
+// routeTo returns this host's address on the route to another, or nil. Connecting a datagram
+// socket sends nothing; it only picks a route.
+func routeTo(address string) net.IP {
+	const preferPublic = 2 // IPV6_PREFER_SRC_PUBLIC: a temporary address expires within days
+	dialer := net.Dialer{Control: func(_, _ string, c syscall.RawConn) error {
+		return c.Control(func(fd uintptr) {
+			unix.SetsockoptInt(int(fd), unix.IPPROTO_IPV6, unix.IPV6_ADDR_PREFERENCES, preferPublic) // fails for IPv4
+		})
+	}}
+	conn, err := dialer.Dial("udp", net.JoinHostPort(address, "9"))
 	if err != nil {
-		return "127.0.0.1", true
+		return nil
 	}
 	defer conn.Close()
-	return conn.LocalAddr().(*net.UDPAddr).IP.String(), true
+	return conn.LocalAddr().(*net.UDPAddr).IP
 }
 
 // checkOrigins takes them as browsers send them.

@@ -171,6 +171,9 @@ func (c *Config) complete() (err error) {
 	if err := c.expandHomes(); err != nil {
 		return err
 	}
+	if err := checkDataDir(c.DataDir); err != nil {
+		return err
+	}
 	if c.DataDir, err = filepath.Abs(c.DataDir); err != nil {
 		return fmt.Errorf("find the data directory: %w", err)
 	}

@@ -18,3 +18,17 @@ func TestHosts_WithoutNonASCIIName(t *testing.T) {
 		t.Errorf("%q", hosts)
 	}
 }
+
+func TestGuess(t *testing.T) {
+	for _, c := range [][3]string{
+		{"10.0.0.1", "2001:db8::5", "10.0.0.1"},
+		{"", "2001:db8::5", "2001:db8::5"},
+		{"169.254.0.9", "fd00::5", "fd00::5"},
+		{"", "fe80::5", "127.0.0.1"},
+		{"", "", "127.0.0.1"},
+	} {
+		if got := guess(net.ParseIP(c[0]), net.ParseIP(c[1])); got != c[2] {
+			t.Errorf("%q: got %s", c, got)
+		}
+	}
+}

@@ -65,3 +65,20 @@ func expandHome(path *string) error {
 	*path = filepath.Join(home, rest)
 	return nil
 }
+
+// checkDataDir refuses a setting that would put the data below the working directory without saying
+// so. Earlier releases did that, and a member whose data is there keeps it.
+func checkDataDir(dir string) error {
+	if _, err := os.Lstat(filepath.Join(dir, "state")); err == nil {
+		if _, err := os.Lstat(filepath.Join(dir, "tls")); err == nil {
+			return nil
+		}
+	}
+	switch {
+	case strings.TrimSpace(dir) == "":
+		return errors.New("data-dir is empty: name a directory, or remove the setting from the flags, the environment (THESEUS_DATA_DIR) and the file")
+	case dir == defaultDataDir() && !filepath.IsAbs(dir):
+		return errors.New("data-dir has no default, because neither HOME nor XDG_STATE_HOME is an absolute path: name a directory")
+	}
+	return nil
+}

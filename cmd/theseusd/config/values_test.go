@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -52,5 +53,24 @@ func TestReadToken_Encodings(t *testing.T) {
 		if err := c.ReadToken(); err != nil || c.JoinToken != "token" {
 			t.Errorf("%s: %q, %v", form, c.JoinToken, err)
 		}
+	}
+}
+
+func TestLoad_EmptyDataDir(t *testing.T) {
+	t.Chdir(t.TempDir())
+	_, inFile := settings(t, nil, nil, `data-dir: ""`)
+	_, inEnv := settings(t, nil, map[string]string{"THESEUS_DATA_DIR": ""}, "data-dir: /srv/theseus")
+	_, asFlag := settings(t, []string{"--data-dir", " "}, nil, "")
+	for _, err := range []error{inFile, inEnv, asFlag} {
+		if err == nil || !strings.Contains(err.Error(), "data-dir is empty") {
+			t.Errorf("got %v", err)
+		}
+	}
+	if err := errors.Join(os.Mkdir("state", 0o700), os.Mkdir("tls", 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	here, _ := os.Getwd()
+	if c, err := settings(t, nil, nil, `data-dir: ""`); err != nil || c.DataDir != here {
+		t.Errorf("a member whose data is in the working directory got %q, %v", c.DataDir, err)
 	}
 }
