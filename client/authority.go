@@ -11,6 +11,8 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"github.com/theseusd/theseus/internal/proxy"
 )
 
 // shownLimit is the timeout for fetching a member's certificate.
@@ -26,7 +28,7 @@ func ShownCA(ctx context.Context, endpoint string) (*x509.Certificate, error) {
 	}
 	chain, err := shown(ctx, base)
 	if err != nil {
-		return nil, &Unreachable{Endpoint: base.String(), Err: bare(err)}
+		return nil, &Unreachable{Endpoint: base.String(), Err: proxy.Cause(err)}
 	}
 	between := x509.NewCertPool()
 	for _, c := range chain[1:] {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/proxy"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -153,7 +154,7 @@ func (c *Client) broken(ctx context.Context, err error) error {
 	if errors.Is(context.Cause(ctx), errQuiet) {
 		err = errQuiet
 	}
-	return &Unreachable{Endpoint: c.Endpoint(), Err: bare(err)}
+	return &Unreachable{Endpoint: c.Endpoint(), Err: proxy.Cause(err)}
 }
 
 // take parses one line of the stream. An event's ID precedes its data.

@@ -9,9 +9,9 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"net/url"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/proxy"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -41,21 +41,12 @@ func (c *Client) unreachable(ctx context.Context, r request, connected bool, err
 	if errors.Is(err, context.DeadlineExceeded) && !errors.As(err, &network) {
 		err = fmt.Errorf("no answer within %s", r.within)
 	}
-	return &Unreachable{Endpoint: c.Endpoint(), Sent: r.method != http.MethodGet && connected, Err: bare(err)}
+	return &Unreachable{Endpoint: c.Endpoint(), Sent: r.method != http.MethodGet && connected, Err: proxy.Cause(err)}
 }
 
 func untrusted(err error) bool {
 	var bad *tls.CertificateVerificationError
 	return errors.As(err, &bad)
-}
-
-// bare strips the method and URL that net/http adds to an error.
-func bare(err error) error {
-	var u *url.Error
-	if errors.As(err, &u) {
-		return u.Err
-	}
-	return err
 }
 
 // Refusal is an error response. Err is a *[model.Error], and Endpoint is the member that sent it.

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/theseusd/theseus/internal/proxy"
 	"github.com/theseusd/theseus/internal/trace"
 )
 
@@ -157,7 +158,7 @@ func (x *Exporter) post(ctx context.Context, spans []trace.Span) error {
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, x.URL, bytes.NewReader(body))
 	if err != nil {
-		return bare(err)
+		return proxy.Cause(err)
 	}
 	if x.Header != nil {
 		r.Header = x.Header.Clone()
@@ -165,7 +166,7 @@ func (x *Exporter) post(ctx context.Context, spans []trace.Span) error {
 	r.Header.Set("Content-Type", "application/x-protobuf")
 	answer, err := x.client.Do(r)
 	if err != nil {
-		return bare(err)
+		return proxy.Cause(err)
 	}
 	defer answer.Body.Close()
 	text, _ := io.ReadAll(io.LimitReader(answer.Body, 64<<10)) // the status counts, even if the body breaks off
@@ -184,13 +185,4 @@ func host(text string) string {
 		return u.Host
 	}
 	return "(not a URL)"
-}
-
-// bare is the cause alone, without the URL.
-func bare(err error) error {
-	var around *url.Error
-	if errors.As(err, &around) {
-		return around.Err
-	}
-	return err
 }

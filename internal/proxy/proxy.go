@@ -1,4 +1,5 @@
-// Package proxy finds the address of a client behind trusted reverse proxies.
+// Package proxy finds the address of a client behind trusted reverse proxies, and names the
+// forward proxy in the error of a request.
 package proxy
 
 import (

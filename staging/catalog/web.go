@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/proxy"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -149,10 +150,7 @@ func broken(ctx context.Context, file string, err error) error {
 	if errors.As(err, &ours) {
 		return model.Problemf(ours.Kind, "%s: %w", file, ours)
 	}
-	var wrapped *url.Error
-	if errors.As(err, &wrapped) {
-		err = wrapped.Err // its text repeats the address
-	}
+	err = proxy.Cause(err)
 	var authority x509.UnknownAuthorityError
 	if errors.As(err, &authority) {
 		return model.Problemf(model.Unavailable, "%s: %w: make the system trust the CA of the catalog, or name its file by SSL_CERT_FILE", file, err)

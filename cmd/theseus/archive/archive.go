@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/internal/proxy"
 	"github.com/theseusd/theseus/staging/catalog"
 )
 
@@ -88,7 +89,7 @@ func download(ctx context.Context, url string) (*File, error) {
 	}
 	answer, err := http.DefaultClient.Do(r)
 	if err != nil {
-		return nil, fmt.Errorf("download: %w", err)
+		return nil, fmt.Errorf("download: %w%s", err, proxy.Note(err))
 	}
 	if answer.StatusCode != http.StatusOK {
 		answer.Body.Close()

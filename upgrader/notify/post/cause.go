@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/wneessen/go-mail/smtp"
+
+	"github.com/theseusd/theseus/internal/proxy"
 )
 
 // safe returns an error of an HTTP attempt in a form that may be logged, or nil.
@@ -25,7 +27,7 @@ func safe(err error, began time.Time) error {
 	if err == nil {
 		return nil
 	}
-	return errors.New(cause(err, time.Since(began)))
+	return errors.New(cause(err, time.Since(began)) + proxy.Note(err))
 }
 
 // cause says in our own words why a message was not received. No text of the receiver, nor of the
@@ -48,11 +50,11 @@ func status(code int) string { return strings.TrimSpace(fmt.Sprint(code, " ", ht
 
 // answered is the number that the receiver answered, or "".
 func answered(err error) string {
-	var proxy refusal
+	var refused refusal
 	var mail *textproto.Error
 	switch {
-	case errors.As(err, &proxy):
-		return proxy.Error()
+	case errors.As(err, &refused):
+		return refused.Error()
 	case errors.As(err, &mail):
 		return fmt.Sprintf("it answered %d", mail.Code)
 	case errors.Is(err, errAddress):
