@@ -38,6 +38,11 @@ func serviceAdoptCommand(a *cli.App) *cobra.Command {
 		for _, name := range skipped {
 			a.Tell(nil, "%s is left out: none of its paths exists on this host", name)
 		}
+		for _, plan := range plans {
+			for _, warning := range plan.EnvWarnings() {
+				a.Tell(nil, "warning: %s", warning)
+			}
+		}
 		if !yes {
 			if err := confirmAdoption(c, a, plans, root); err != nil {
 				return err

@@ -37,6 +37,7 @@ func (l Local) Inspect(ctx context.Context, name, image string) (in Inspection, 
 		return in, err
 	}
 	in.addRecipe(next.Manifest)
+	s.addEnv(&in)
 	if v.Unit != "" {
 		if err := s.inspectUnit(ctx, &in, v.current); err != nil {
 			return in, err

@@ -4,6 +4,7 @@ package pass
 const (
 	FindingCommands   = "commands"
 	FindingDrift      = "drift"
+	FindingEnv        = "env"
 	FindingHelper     = "helper"
 	FindingLeader     = "leader"
 	FindingRecipe     = "recipe"

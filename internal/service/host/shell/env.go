@@ -1,13 +1,13 @@
 package shell
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"regexp"
-	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/theseusd/theseus/internal/textfile"
 )
@@ -15,46 +15,84 @@ import (
 // Env is a list of KEY=value. Of two with one key, the later counts.
 type Env []string
 
-var (
-	validKey  = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
-	secretKey = regexp.MustCompile(`(?i)PASS|SECRET|TOKEN|KEY|AUTH|CREDENTIAL|PRIVATE|PWD|(^|_)PW$`)
-	// embedded finds passwords within a value: in a URL, in a connection string, and after a user's name.
-	embedded = []*regexp.Regexp{
-		regexp.MustCompile(`://[^/:@\s]*:([^@\s]+)@`),
-		regexp.MustCompile(`(?i)(?:password|passwd|pwd|secret|token)\s*=\s*(?:'([^']+)'|"([^"]+)"|([^\s;&]+))`),
-		regexp.MustCompile(`(?is)^\w*(?:USER|USERNAME|LOGIN)=[^:]*:(.+)`),
-	}
-)
+var validKey = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
 // ReadEnv reads a file as systemd reads an EnvironmentFile. A missing file is empty. Errors quote
-// nothing of the file.
+// no value.
 func ReadEnv(path string) (Env, error) {
-	raw, err := textfile.ReadFile(path, 1<<20)
+	env, _, err := readEnv(path)
+	return env, err
+}
+
+// EnvWarnings returns the lines of an env file that are probably not read as they were meant, and
+// whether other users can read its secrets. A file that cannot be read has none.
+func EnvWarnings(path string) (warnings []string) {
+	env, doubts, _ := readEnv(path)
+	for _, doubt := range doubts[:min(len(doubts), 5)] {
+		warnings = append(warnings, path+", "+doubt)
+	}
+	if info, err := os.Stat(path); err == nil && info.Mode()&0o004 != 0 && len(env.Secrets()) > 0 {
+		warnings = append(warnings, fmt.Sprintf("every user can read the secrets in %s: run `chmod o= %[1]s`, and without the root helper make the user of theseusd its owner", path))
+	}
+	return warnings
+}
+
+func readEnv(path string) (env Env, doubts []string, err error) {
+	raw, err := textfile.ReadVerbatim(path, 1<<20)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+		return nil, nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the env file: %w", err)
+		return nil, nil, fmt.Errorf("read the env file: %w", err)
 	}
-	var env Env
-	text := string(raw)
-	for rest := strings.TrimSpace(text); rest != ""; rest = strings.TrimLeft(rest, " \t\n") {
-		if rest[0] == '#' || rest[0] == ';' {
-			_, rest, _ = strings.Cut(rest, "\n")
+	if env, doubts, err = parseEnv(string(textfile.Normalize(raw))); err != nil {
+		return nil, nil, fmt.Errorf("%s, %w", path, err)
+	}
+	return env, doubts, nil
+}
+
+const lineEnds = "\n\r"
+
+// parseEnv skips what systemd skips, and fails where systemd does: on a NUL, and on a value that is not UTF-8.
+func parseEnv(text string) (env Env, doubts []string, err error) {
+	if at := strings.IndexByte(text, 0); at >= 0 {
+		return nil, nil, fmt.Errorf("%s: it is binary data: write lines of KEY=value", textfile.Position([]byte(text), at))
+	}
+	line, counted := 1, 0
+	for rest := text; ; {
+		if rest = strings.TrimLeft(rest, " \t"+lineEnds); rest == "" {
+			return env, doubts, nil
+		}
+		at := len(text) - len(rest)
+		line, counted = line+strings.Count(text[counted:at], "\n"), at
+		doubt := func(what string) { doubts = append(doubts, fmt.Sprintf("line %d: %s", line, what)) }
+		end := strings.IndexAny(rest, lineEnds)
+		if end < 0 {
+			end = len(rest)
+		}
+		key, _, assigns := strings.Cut(rest[:end], "=")
+		if comment := rest[0] == '#' || rest[0] == ';'; comment || !assigns {
+			if !comment {
+				doubt("it is skipped: write KEY=value, or begin a comment with #")
+			} else if rest[end-1] == '\\' {
+				doubt(`the comment ends here, while systemd before 254 continues it: remove the \ at its end`)
+			}
+			rest = rest[end:]
 			continue
 		}
-		line := func() int { return 1 + strings.Count(strings.TrimSuffix(strings.TrimRight(text, " \t\n"), rest), "\n") }
-		key, after, found := strings.Cut(rest, "=")
-		if key = strings.TrimRight(key, " \t"); !found || !validKey.MatchString(key) {
-			return nil, fmt.Errorf("%s, line %d: write KEY=value, with nothing (such as export) before the key", path, line())
+		value, after, closed := readValue(rest[len(key)+1:])
+		if rest = after; !closed {
+			doubt("the value lacks its closing quote, and takes the rest of the file")
 		}
-		value, after, closed := readValue(after)
-		if !closed {
-			return nil, fmt.Errorf("%s, line %d: the value of %s lacks its closing quote", path, line(), key)
+		switch key = strings.TrimRight(key, " \t"); {
+		case !validKey.MatchString(key):
+			doubt("it is skipped: write KEY=value, with nothing (such as export) before the key")
+		case !utf8.ValidString(value):
+			return nil, nil, fmt.Errorf("line %d: the value of %s is not UTF-8 (Windows-1252, perhaps): save the file as UTF-8", line, key)
+		default:
+			env = append(env, key+"="+value)
 		}
-		env, rest = append(env, key+"="+value), after
 	}
-	return env, nil
 }
 
 // readValue reads quoted parts, then an unquoted one to the end of the line, in which quotes are
@@ -64,23 +102,23 @@ func readValue(text string) (value, rest string, closed bool) {
 	for text = strings.TrimLeft(text, " \t"); text != "" && (text[0] == '"' || text[0] == '\''); {
 		quote, i := text[0], 1
 		for ; i < len(text) && text[i] != quote; i++ {
-			if quote == '"' && text[i] == '\\' && i+1 < len(text) && strings.IndexByte("\"\\`$\n", text[i+1]) >= 0 {
-				if i++; text[i] == '\n' {
+			if quote == '"' && text[i] == '\\' && (i+1 == len(text) || strings.IndexByte("\"\\`$\n", text[i+1]) >= 0) {
+				if i++; i == len(text) || text[i] == '\n' {
 					continue
 				}
 			}
 			b = append(b, text[i])
 		}
-		if i == len(text) {
-			return "", "", false
+		if i >= len(text) {
+			return string(b), "", false
 		}
 		text = strings.TrimLeft(text[i+1:], " \t")
 	}
 	end, i := len(b), 0 // end is the length without trailing blanks
-	for ; i < len(text) && text[i] != '\n'; i++ {
-		escaped := text[i] == '\\' && i+1 < len(text)
+	for ; i < len(text) && text[i] != '\n' && text[i] != '\r'; i++ {
+		escaped := text[i] == '\\'
 		if escaped {
-			if i++; text[i] == '\n' {
+			if i, end = i+1, len(b); i == len(text) || text[i] == '\n' || text[i] == '\r' {
 				continue
 			}
 		}
@@ -88,39 +126,5 @@ func readValue(text string) (value, rest string, closed bool) {
 			end = len(b)
 		}
 	}
-	return string(b[:end]), text[i:], true
-}
-
-// Secrets returns the values of keys that look secret and the passwords within values, longest first.
-func (e Env) Secrets() (all []string) {
-	for _, pair := range e {
-		key, value, _ := strings.Cut(pair, "=")
-		if value != "" && secretKey.MatchString(key) {
-			all = append(all, value)
-		}
-		for _, form := range embedded {
-			for _, match := range form.FindAllStringSubmatch(pair, -1) {
-				all = append(all, strings.Join(match[1:], "")) // one group matches
-			}
-		}
-	}
-	slices.SortFunc(all, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
-	return all
-}
-
-// Mask replaces the secrets of e in text.
-func (e Env) Mask(text string) string {
-	for _, secret := range e.Secrets() {
-		text = strings.ReplaceAll(text, secret, "***")
-	}
-	return text
-}
-
-// maskEnd also drops what may be the rest of a secret at which the output was cut.
-func (e Env) maskEnd(o output) string {
-	text := e.Mask(o.text)
-	if secrets := e.Secrets(); o.cut && len(secrets) > 0 {
-		return text[min(len(secrets[0]), len(text)):]
-	}
-	return text
+	return string(b[:end]), text[min(i, len(text)):], true
 }

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"time"
 
@@ -47,6 +48,9 @@ const (
 	defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 )
 
+// denied matches the errors for which it matters who ran a command.
+var denied = regexp.MustCompile(`(?i)permission denied|operation not permitted`)
+
 // Run runs a command to its end, its time limit or the end of ctx.
 func Run(ctx context.Context, c Command) Outcome {
 	began := time.Now()
@@ -73,6 +77,9 @@ func Run(ctx context.Context, c Command) Outcome {
 	}
 	o.NoAnswer = exit == nil || exit.ExitCode() < 0 || exit.ExitCode() >= 126
 	if end := Excerpt(scrub.Output(c.Env.maskEnd(stdout) + "\n" + c.Env.maskEnd(stderr))); end != "" {
+		if denied.MatchString(end) && c.User.Name != "" {
+			o.Failure += " as the user " + c.User.Name
+		}
 		o.Failure += ": " + end
 	}
 	return o

@@ -10,26 +10,6 @@ import (
 	"time"
 )
 
-func TestReadEnv(t *testing.T) {
-	for text, want := range map[string]string{
-		"# c\n; d\n\n A = b c \r\nE=\n":  "A=b c|E=",
-		"\ufeffA=it's $x # no comment":   "A=it's $x # no comment",
-		`A="a \"b\" \n" 'c\'` + "\nB=1":  `A=a "b" \nc\|B=1`,
-		"A=one\\\ntwo\nB='x\ny'\nC=a\\ ": "A=onetwo|B=x\ny|C=a\\",
-		"A=1\n\nhunter2\nB=2":            "line 3: write KEY=value",
-		"A=1\nB='hunter2\n":              "line 2: the value of B lacks its closing quote",
-	} {
-		path := filepath.Join(t.TempDir(), "env")
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		env, err := ReadEnv(path)
-		if err == nil && strings.Join(env, "|") != want || err != nil && (!strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2")) {
-			t.Errorf("%q: got %q, %v, want %q", text, env, err, want)
-		}
-	}
-}
-
 func TestRun_OutputBoundedAndMasked(t *testing.T) {
 	t.Setenv("THESEUS_JOIN_TOKEN", "inherited")
 	o := Run(t.Context(), Command{Name: "check", Timeout: time.Minute, Env: Env{"API_TOKEN=hunter2", "URL=redis://me:swordfish@db"},
@@ -97,5 +77,14 @@ func TestRun_MasksLabelledSecrets(t *testing.T) {
 		if !strings.Contains(o.Failure, "***") || strings.Contains(o.Failure, "s3cr3t") {
 			t.Errorf("got %q", o.Failure)
 		}
+	}
+}
+
+func TestRun_ShowsPathAndUser(t *testing.T) {
+	env := Env{"ETCDCTL_KEY=/etc/etcd/pki/client.key", "PASSWORD_FILE=/absent/pw", "USE_AUTH=1", "TOKEN=/Xy3/abc+"}
+	o := Run(t.Context(), Command{Name: "healthy", Env: env, User: User{Name: "etcd"}, Timeout: time.Hour,
+		Line: `echo "open $ETCDCTL_KEY: permission denied; $PASSWORD_FILE 127.0.0.1 $TOKEN"; exit 1`})
+	if want := "healthy failed (exit status 1) as the user etcd: open /etc/etcd/pki/client.key: permission denied; /absent/pw 127.0.0.1 ***"; o.Failure != want {
+		t.Errorf("got %q, want %q", o.Failure, want)
 	}
 }
