@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"regexp"
 	"strings"
 	"time"
 
@@ -19,6 +20,17 @@ const updateHelper = "install the deb or rpm of the cluster's version on this ho
 // fromOldHelper reports whether a helper of level 0 has refused an operation that it does not know.
 func (a Response) fromOldHelper() bool {
 	return a.Level == 0 && strings.Contains(a.Error, "has no operation")
+}
+
+var manifestField = regexp.MustCompile(`manifest\.yaml, line \d+, (field "[a-z-]+")`)
+
+// unreadField names the field of a manifest that a helper has refused although theseusd has read it,
+// such as the version 9.2p1. It returns "" for any other answer.
+func (a Response) unreadField() string {
+	if m := manifestField.FindStringSubmatch(a.Error); m != nil {
+		return m[1]
+	}
+	return ""
 }
 
 // completeOld adds the unit's state to the probe of such a helper.
@@ -41,6 +53,7 @@ func (s service) inspectForOld(ctx context.Context, image string) (in Inspection
 		return in, err
 	}
 	in.addRecipe(t.Manifest)
+	s.addEnv(&in)
 	lacks := "try the new manifest's commands, follow a new key list without a package, or prove which files the service runs"
 	if t.Manifest.Unit != "" {
 		survey, err := unit.Unit{Name: t.Manifest.Unit, Timeout: time.Minute}.Survey(ctx)
