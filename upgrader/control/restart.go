@@ -66,10 +66,23 @@ func idle(p ledger.Picture) error {
 		return model.Problemf(model.Conflict, "%s is being staged: wait for that upgrade, or unstage it", p.Staging.Archive.Title())
 	case up == nil, up.Completed:
 		return nil
-	case up.Archive.Restart:
-		return model.Problemf(model.Conflict, "a restart of %s is on record (%s): wait for its end, or delete it with `theseus system upgrade unstage`", up.Archive.Service, up.Status())
 	}
-	return model.Problemf(model.Conflict, "the upgrade to %s is on record (%s) and not completed: complete it, or delete it with `theseus system upgrade unstage`", up.Archive.Title(), up.Status())
+	what, unstage := "the upgrade to "+up.Archive.Title(), "delete it with `theseus system upgrade unstage`"
+	if up.Archive.Restart {
+		what = "a restart of " + up.Archive.Service
+	}
+	remedy := "wait for its end with `theseus system upgrade status --follow`"
+	switch status := up.Status(); {
+	case status == "failed":
+		remedy = "repair the cause that `theseus system upgrade why` shows, then try it again with `theseus system upgrade start`"
+	case status == "staged":
+		remedy = "start it with `theseus system upgrade start`"
+	case status == "finished":
+		remedy = "complete it with `theseus system upgrade complete`"
+	case up.Paused != nil:
+		remedy = "resume it with `theseus system upgrade resume`"
+	}
+	return model.Problemf(model.Conflict, "%s is on record (%s) and not completed: %s; or %s", what, up.Status(), remedy, unstage)
 }
 
 // restartOf returns the record of a restart. Its build names the commands that any host has, and

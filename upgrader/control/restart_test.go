@@ -1,0 +1,23 @@
+package control
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/model"
+)
+
+func TestRestart_AnotherOnRecord(t *testing.T) {
+	for phase, want := range map[model.Phase]string{
+		model.PhaseFailed:   "try it again with `theseus system upgrade start`",
+		model.PhaseRolling:  "wait for its end",
+		model.PhaseFinished: "complete it",
+		model.PhaseStaged:   "start it",
+	} {
+		for _, restart := range []bool{true, false} {
+			if err := idle(pictureOf(&model.Upgrade{Phase: phase, Archive: model.Archive{Restart: restart}})); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("%s: got %v, want %q", phase, err, want)
+			}
+		}
+	}
+}
