@@ -14,6 +14,9 @@ import (
 // ErrCleared is returned by a Follower when its upgrade is unstaged or replaced.
 var ErrCleared = errors.New("the upgrade was unstaged while it was followed: every member stays on the version that it runs")
 
+// ErrDropped is returned by a Follower when the staging that it waited for ends without an upgrade.
+var ErrDropped = errors.New("the package was not staged: its upload broke off, was refused or was cancelled; see the output of the command that sent it, and stage it again")
+
 // Follower polls an upgrade until it ends. When a member stops answering, it switches to the other
 // members of the upgrade. Until and the callbacks are optional.
 type Follower struct {
@@ -37,10 +40,13 @@ type follow struct {
 	ask  []*Client // the first is polled next
 	last Upgrade
 	seen bool
+
+	staging bool    // it has waited for a staging
+	before  Upgrade // the ended upgrade that was on record meanwhile, if any
 }
 
 // Run returns the final state once the upgrade has finished or failed. A failed upgrade is not an
-// error: check [Upgrade.Outcome]. The error is [ErrCleared], a [Refusal], the context's error, or
+// error: check [Upgrade.Outcome]. The error is [ErrCleared], [ErrDropped], a [Refusal], the context's error, or
 // the last failure before Silence ran out.
 //
 // Run confirms the end with a consistent read, because a member that has just restarted may still
@@ -86,7 +92,10 @@ func (w *follow) look(ctx context.Context) (over bool, err error) {
 	switch what := beingStaged(u, err); {
 	case what != "" && !w.seen && w.Staging != nil:
 		w.Staging(what)
+		w.staging, w.before = true, u
 		return false, nil
+	case w.staging && !w.seen && (missing(err) || err == nil && u.Over() && w.before.Over() && u.Archive == w.before.Archive && u.Started == w.before.Started):
+		return true, ErrDropped
 	case err == nil && w.Client.replaced(u):
 		return true, ErrCleared
 	case err == nil:

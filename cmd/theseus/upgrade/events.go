@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"strconv"
 	"time"
 
@@ -20,6 +21,9 @@ import (
 func followEvents(a *cli.App, c *cobra.Command, api *client.Client) error {
 	f := &feed{app: a, api: api, story: story{status: a.Stderr}}
 	over, err := f.begin(c.Context())
+	if err == nil && !over && (f.last.Status == "" || f.last.Over()) {
+		err = f.awaitStaging(c.Context())
+	}
 	if err == nil && !over {
 		err = client.Watcher{Client: api, Filter: "*.*." + model.TrackingProfile, After: strconv.FormatUint(f.last.Index, 10), Silence: silence, Lost: f.story.lost,
 			See: func(e client.Event) (bool, error) { return f.see(c.Context(), e) }}.Run(c.Context())
@@ -60,6 +64,20 @@ func (f *feed) begin(ctx context.Context) (over bool, err error) {
 	}
 	_, err = fmt.Fprintf(f.app.Stdout, "%s\n", raw)
 	return f.over(), err
+}
+
+// awaitStaging polls until the package is staged: a staging that is dropped sends no event.
+func (f *feed) awaitStaging(ctx context.Context) error {
+	now, err := client.Follower{Client: f.api, Every: 500 * time.Millisecond, Silence: silence, Lost: f.story.lost, Staging: f.story.staging,
+		Until: func(client.Upgrade) bool { return true }}.Run(ctx)
+	// The staging may have been dropped before the first poll.
+	if cli.Answered("", http.StatusNotFound)(err) || err == nil && now.Over() && now.Archive == f.last.Archive && now.Started == f.last.Started {
+		return client.ErrDropped
+	}
+	if err != nil {
+		return cli.UnlessWaited(ctx, followEnd(client.Upgrade{}, err), unfollowed(client.Upgrade{}))
+	}
+	return nil
 }
 
 // over reports whether there is nothing more to follow. The upgrade before the one that is being staged

@@ -142,7 +142,7 @@ func (e *followBroken) Advice() string {
 
 func followEnd(last client.Upgrade, err error) error {
 	var answer *model.Error
-	if errors.As(err, &answer) || errors.Is(err, client.ErrCleared) {
+	if errors.As(err, &answer) || errors.Is(err, client.ErrCleared) || errors.Is(err, client.ErrDropped) {
 		return err
 	}
 	return &followBroken{err, last.Status != ""}
