@@ -77,7 +77,7 @@ fails only if none answers.`
 }
 
 func parseSince(text string, now time.Time) (time.Time, error) {
-	if at, err := time.Parse(time.RFC3339, text); err == nil || text == "" {
+	if at, _, ok := timetext.Moment(text, now.Location()); ok || text == "" {
 		return at, nil
 	}
 	age, err := timetext.Duration(text)

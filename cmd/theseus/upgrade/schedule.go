@@ -33,10 +33,8 @@ func schedule(o *client.RunOptions, at, window string, now time.Time, zone func(
 
 // parseAt reads a time with an offset, with the name of a zone after it, or else in the zone of now.
 func parseAt(text string, now time.Time) (time.Time, error) {
-	for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", "2006-01-02 15:04Z07:00"} {
-		if t, err := time.Parse(layout, text); err == nil {
-			return t, nil
-		}
+	if t, local, ok := timetext.Moment(text, time.UTC); ok && !local {
+		return t, nil
 	}
 	words := strings.Fields(text)
 	if n := len(words); n > 1 && !strings.Contains(words[n-1], ":") {
@@ -58,10 +56,10 @@ func parseAt(text string, now time.Time) (time.Time, error) {
 
 // parseWallClock reads a date and time in the zone of now, or a time of day as its next occurrence.
 func parseWallClock(text string, now time.Time) (t time.Time, ok bool) {
+	if t, local, ok := timetext.Moment(text, now.Location()); ok {
+		return t, local // an offset does not go with a zone's name
+	}
 	for _, layout := range []string{"15:04", time.TimeOnly} {
-		if t, err := time.ParseInLocation(time.DateOnly+" "+layout, text, now.Location()); err == nil {
-			return t, true
-		}
 		clock, err := time.Parse(layout, text)
 		if err != nil {
 			continue

@@ -1,0 +1,27 @@
+package timetext
+
+import (
+	"regexp"
+	"strings"
+	"time"
+)
+
+var (
+	dateAndT    = regexp.MustCompile(`^(\d{4}-\d\d-\d\d)T`)
+	spacedShift = regexp.MustCompile(` ([+-]\d)`)
+)
+
+// Moment reads a date and time of ISO 8601, with T or a space between them and optional seconds.
+// Without an offset it is in zone, and local is true.
+func Moment(text string, zone *time.Location) (t time.Time, local, ok bool) {
+	text = strings.ToUpper(strings.Join(strings.Fields(text), " "))
+	text = spacedShift.ReplaceAllString(dateAndT.ReplaceAllString(text, "$1 "), "$1")
+	for _, clock := range []string{" 15:04", " 15:04:05"} {
+		for _, offset := range []string{"", "Z07:00", "Z0700", "Z07"} {
+			if t, err := time.ParseInLocation(time.DateOnly+clock+offset, text, zone); err == nil {
+				return t, offset == "", true
+			}
+		}
+	}
+	return t, false, false
+}
