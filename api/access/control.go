@@ -34,6 +34,7 @@ type Config struct {
 	Pass    func(secret string) (model.Pass, bool) // what the migration may do that was handed the secret
 	Through string                                 // the name of this member, for the audit trail
 	Log     *slog.Logger
+	DataDir string // of this member, for the token of its host; "" accepts none
 }
 
 // Control finds out who sent a request, and commits commands in their name.
@@ -55,6 +56,10 @@ func (a *Control) LogIn(r *http.Request, needed Role) (*http.Request, error) {
 	if pass := a.passOf(r); pass != nil {
 		rest.SetUser(r, "job:"+pass.Action)
 		return r.WithContext(context.WithValue(r.Context(), passKey{}, pass)), withPass(*pass, r)
+	}
+	if a.fromHost(r) {
+		rest.SetUser(r, "host:"+a.config.Through)
+		return r, asHost(r)
 	}
 	who, err := a.WhoIs(r)
 	rest.SetUser(r, who.User)

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
+	"github.com/theseusd/theseus/cmd/theseus/contexts"
+	"github.com/theseusd/theseus/cmd/theseus/setup"
 	"github.com/theseusd/theseus/internal/buildstamp"
 )
 
@@ -31,7 +33,9 @@ func main() {
 		time.Sleep(farewell)
 		os.Exit(cli.ExitCode(context.Canceled)) // it writes to a terminal that nobody reads
 	})
-	os.Exit(run(ctx, cli.New(buildstamp.Version(versionStamp)), os.Args[1:]))
+	a := cli.New(buildstamp.Version(versionStamp))
+	a.Local = func() contexts.Context { return setup.LocalMember(setup.ConfigFile) }
+	os.Exit(run(ctx, a, os.Args[1:]))
 }
 
 // run does what args say and answers the exit code.

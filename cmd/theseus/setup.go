@@ -44,7 +44,7 @@ func setupCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		if join.URL != "" {
-			return a.Tell(nil, "this host is a member of the cluster at %s", join.URL)
+			return a.Tell(nil, "this host is a member of the cluster at %s. As root, `theseus status` shows it; to change anything, run `theseus login %s` first", join.URL, config.Endpoint())
 		}
 		return invite(c, a, config)
 	})
@@ -62,7 +62,7 @@ yet, it creates the signing key ` + signingKey + ` in the current directory.`
 	f.StringVar(&s.Listen, "listen", "", "address of the API (default :8092)")
 	f.StringArrayVar(&s.TrustedKeys, "trusted-key", nil, "public key, or file with one, that may sign packages (repeatable)")
 	f.StringVar(&join.URL, "join", "", "URL of a member of the cluster to join")
-	f.StringVar(&join.Token, "join-token", "", "token from the first host's setup, or from `theseus system ha join-token`")
+	f.StringVar(&join.Token, "join-token", "", "token from the first host's setup, or from 'theseus system ha join-token'")
 	return cli.Offline(c)
 }
 

@@ -127,3 +127,14 @@ func TestWhatIsGivenGoesBeforeTheEnvironment(t *testing.T) {
 		}
 	}
 }
+
+// pflag takes the first text in backquotes for the name of a flag's value.
+func TestFlags_ValueNames(t *testing.T) {
+	for _, c := range everyCommand(rootCommand(&cli.App{})) {
+		for _, f := range allFlags(c) {
+			if name, _ := pflag.UnquoteUsage(f); strings.Contains(name, " ") || strings.HasPrefix(name, "-") {
+				t.Errorf("%s --%s shows %q as its value", c.CommandPath(), f.Name, name)
+			}
+		}
+	}
+}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
+
+	"github.com/theseusd/theseus/cmd/theseus/contexts"
 )
 
 // New is the outside world as this process has it, for a program of this version.
@@ -33,6 +35,9 @@ type App struct {
 
 	InTerminal, OutTerminal, ErrTerminal bool
 	Size                                 func() (columns, rows int) // of the terminal
+
+	// Local returns the context of this host's member, or an empty one. It may be nil.
+	Local func() contexts.Context
 
 	flags flags
 	typed string // user:password that a person was asked for

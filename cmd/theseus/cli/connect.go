@@ -48,6 +48,9 @@ func (a *App) connect() (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	if a.Local != nil && in.Name == "" && a.flags.endpoint == "" && a.flags.ca == "" && !a.flags.insecure {
+		in = a.Local()
+	}
 	all := in.Endpoints
 	if len(all) == 0 {
 		all = members(a.endpoint())

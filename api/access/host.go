@@ -1,0 +1,32 @@
+package access
+
+import (
+	"crypto/subtle"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/api/rest"
+	"github.com/theseusd/theseus/internal/hosttoken"
+)
+
+// hostRoutes are the routes that the host's token may read: those of the CLI's status commands.
+var hostRoutes = []string{"/info", "/jobs", "/services", "/services/{name}", "/system/consensus/peers", "/system/upgrade/status"}
+
+// fromHost reports whether r has the token of this member's host; see package hosttoken.
+func (a *Control) fromHost(r *http.Request) bool {
+	shown, isBearer := bearer(r)
+	if !isBearer || !strings.HasPrefix(shown, hosttoken.Prefix) || a.config.DataDir == "" {
+		return false
+	}
+	token, err := hosttoken.Of(a.config.DataDir)
+	return err == nil && subtle.ConstantTimeCompare([]byte(shown), []byte(token)) == 1
+}
+
+// asHost refuses all that the host's token may not do.
+func asHost(r *http.Request) error {
+	if r.Method != http.MethodGet || !slices.Contains(hostRoutes, strings.TrimPrefix(rest.Pattern(r), rest.Root)) {
+		return unauthorized("without a login, root on a member's host may only read the status")
+	}
+	return nil
+}
