@@ -57,6 +57,7 @@ func HostPoints() []string {
 		"adopt-current",  // current leads to the tree
 		"adopt-hold",     // the distribution's packages are held
 		"adopt-link",     // a host path becomes a link
+		"adopt-settle",   // the installed files take the place of their copy
 		"adopt-done",     // the adoption is recorded as finished
 		"unpack-commit",  // an unpacked tree gets its name
 		"switch-intent",  // the intent is recorded

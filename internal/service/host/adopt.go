@@ -1,12 +1,14 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/theseusd/theseus/internal/crash"
@@ -17,37 +19,50 @@ import (
 )
 
 // Adopt carries out a plan. It restarts nothing, can be repeated, and finishes an adoption that was
-// interrupted. A first adoption that fails is undone.
+// interrupted. An adoption that fails is undone.
 func (p Plan) Adopt(ctx context.Context) (done Adopted, err error) {
-	s := p.service
-	version, unknown := p.runningVersion(ctx)
-	if _, err := s.readCurrent(); err != nil && unknown != nil {
-		return done, unknown
+	a := adopter{Plan: p, service: p.service}
+	if a.runner, err = a.service.runner(p.RunAs, p.member); err != nil {
+		return done, err
+	}
+	a.probeFirst(ctx)
+	if _, err := a.readCurrent(); err != nil && a.unknownVersion != nil {
+		return done, a.unknownVersion
 	}
 	if err := p.checkAccess(); err != nil {
 		return done, err
 	}
-	unlock, err := s.lockForOperator(ctx)
+	unlock, err := a.lockForOperator(ctx)
 	if err != nil {
 		return done, err
 	}
 	defer unlock()
-	earlier, err := p.earlier() // again, under the lock
+	if a.earlier, err = p.earlier(); err != nil { // again, under the lock
+		return done, err
+	}
+	saved, err := a.snapshot()
 	if err != nil {
 		return done, err
 	}
-	a := adopter{Plan: p, service: s, earlier: earlier, version: version, unknownVersion: unknown}
 	done, err = a.adopt(ctx)
-	err = errors.Join(err, os.RemoveAll(s.file(scratchDir)))
-	if err != nil && earlier.Format == 0 {
-		if _, undoErr := s.release(context.WithoutCancel(ctx), true); undoErr != nil {
+	if err = errors.Join(err, os.RemoveAll(a.file(scratchDir))); err != nil {
+		notes, undoErr := a.undo(context.WithoutCancel(ctx), saved)
+		for _, note := range notes {
+			err = fmt.Errorf("%w; %s", err, note)
+		}
+		if undoErr != nil {
 			err = fmt.Errorf("%w; undo the adoption: %w", err, undoErr)
 		}
+		return Adopted{}, err
 	}
-	if err == nil {
-		done.Notes = append(done.Notes, p.enableHelper(ctx)...)
+	if err := a.finish(done.Image); err != nil {
+		return Adopted{}, fmt.Errorf("finish the adoption of %s: %w: remove the cause, and %s", a.name, err, a.adoptAgain())
 	}
-	return done, err
+	for _, file := range slices.Sorted(maps.Keys(a.leftovers(p.Manifest.Paths))) {
+		done.Notes = append(done.Notes, file+" keeps the files that the running service may use, until its next restart by Theseus")
+	}
+	done.Notes = append(done.Notes, p.enableHelper(ctx)...)
+	return done, nil
 }
 
 // enableHelper enables the root helper's socket, which stays off on a host without services. It
@@ -66,20 +81,16 @@ func (p Plan) enableHelper(ctx context.Context) (notes []string) {
 	return nil
 }
 
-func (p Plan) runningVersion(ctx context.Context) (string, error) {
-	s := p.service
-	r, err := s.runner(p.RunAs, p.member)
-	if err != nil {
-		return "", err
+// probeFirst notes the version and the health of the service before any change.
+func (a *adopter) probeFirst(ctx context.Context) {
+	p := a.runner.probe(ctx, a.Manifest)
+	a.healthy = p.Healthy
+	if isVersion(p.Version) {
+		a.version = p.Version
+		return
 	}
-	version, failure := r.runningVersion(ctx, p.Manifest)
-	if failure == "" && !isVersion(version) {
-		failure = fmt.Sprintf("running-version printed %q, which is not a version such as 1.2.3", version)
-	}
-	if failure != "" {
-		return "", refused("%s was not adopted, because %s: check that the service runs, and that %s has the values that this command needs", s.name, failure, s.envFile())
-	}
-	return version, nil
+	why := cmp.Or(p.NoVersion, fmt.Sprintf("running-version printed %q, which is not a version such as 1.2.3", p.Version))
+	a.unknownVersion = refused("%s was not adopted, because %s: check that the service runs, and that %s has the values that this command needs", a.name, why, a.envFile())
 }
 
 // checkAccess fails before anything is changed if this user cannot replace the paths.
@@ -118,12 +129,18 @@ func (s service) lockForOperator(ctx context.Context) (unlock func(), err error)
 type adopter struct {
 	Plan
 	service
+	runner         runner
 	earlier        adoption // zero at the first
 	version        string   // that runs
 	unknownVersion error    // why version is ""
+	healthy        bool     // before the adoption
+
+	record  adoption
+	swapped []string // the paths that this adoption has made links
 }
 
-func (a adopter) adopt(ctx context.Context) (done Adopted, err error) {
+// adopt does the steps that undo can take back.
+func (a *adopter) adopt(ctx context.Context) (done Adopted, err error) {
 	st, err := readOptional[state](a.file(stateFile))
 	if err != nil {
 		return done, err
@@ -131,49 +148,89 @@ func (a adopter) adopt(ctx context.Context) (done Adopted, err error) {
 	if st.Intent != nil {
 		return done, a.interruptedSwitch()
 	}
-	record := a.newRecord()
-	layout := tree.Layout{Root: a.root, Paths: record.Paths, Links: record.Links}
+	a.record = a.newRecord()
+	layout := tree.Layout{Root: a.root, Paths: a.record.Paths, Links: a.record.Links}
 
-	// Everything that can be refused comes before the first change.
 	current, intact := a.intactTree()
 	if !intact && a.version == "" && (current.Image == "" || a.earlier.Unfinished == "") {
 		return done, a.unknownVersion
 	}
-	missing := record.Paths
+	hazards, err := a.checkHazards(ctx)
+	if err != nil {
+		return done, err
+	}
+	missing := a.record.Paths
 	if intact {
 		missing = a.lacking(current)
-		record.Adding = missing
+		a.record.Adding = missing
+	} else if a.record.Retained, err = a.retained(current); err != nil {
+		return done, err
 	}
 	if err := a.capture(layout, missing); err != nil {
 		return done, err
 	}
-	holds, err := a.planHolds(ctx, &record)
+	holds, err := a.planHolds(ctx, &a.record)
 	if err != nil {
 		return done, err
 	}
 
-	if err := crash.Point("adopt-record", func() error { return writeJSON(a.file(adoptionFile), record) }); err != nil {
+	if err := crash.Point("adopt-record", func() error { return writeJSON(a.file(adoptionFile), a.record) }); err != nil {
 		return done, err
 	}
 	if intact {
 		current, err = a.amend(layout, current, st)
 	} else {
-		current, err = a.newBaseline(current, st)
+		current, err = a.newBaseline(layout, current, st)
 	}
+	if err != nil {
+		return done, err
+	}
+	trial, err := a.putToUse(ctx, current, len(missing) > 0)
 	if err != nil {
 		return done, err
 	}
 	if err := crash.Point("adopt-hold", func() error { return holds.apply(ctx) }); err != nil {
 		return done, err
 	}
-	return Adopted{Version: current.Manifest.Version, Image: current.Image, Notes: holds.notes}, a.finish(record)
+	for _, path := range a.swapped {
+		if err := a.checkUnchanged(path, a.treeDir(current.Image)); err != nil {
+			return done, err
+		}
+	}
+	return Adopted{Version: current.Manifest.Version, Image: current.Image, Notes: slices.Concat(hazards, trial, holds.notes)}, nil
+}
+
+// putToUse tries a tree that has new files, links the paths to it, and looks at the service again.
+func (a *adopter) putToUse(ctx context.Context, t treeRecord, hasNew bool) (notes []string, err error) {
+	if hasNew {
+		if notes, err = a.tryTree(ctx, t); err != nil {
+			return nil, err
+		}
+	}
+	for _, path := range a.Manifest.Paths {
+		err := crash.Point("adopt-link", func() error {
+			swapped, err := a.link(path)
+			if swapped {
+				a.swapped = append(a.swapped, path)
+			}
+			return err
+		})
+		if err != nil {
+			return nil, fmt.Errorf("replace %s by a link: %w", a.root+path, err)
+		}
+	}
+	more, err := a.probeAgain(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return append(notes, more...), a.proveUnit(ctx, t)
 }
 
 // newRecord returns the record of this adoption, marked as unfinished.
 func (a adopter) newRecord() adoption {
 	m := a.Manifest
 	record := adoption{Format: format, Paths: m.Paths, Unit: m.Unit, User: m.User, RunAs: a.RunAs, Keys: a.Keys,
-		Links: map[string]string{}, Holds: a.earlier.Holds, Unfinished: "adopt"}
+		Links: map[string]string{}, Holds: a.earlier.Holds, Retained: a.earlier.Retained, Unfinished: "adopt"}
 	if a.earlier.Format == 0 {
 		record.PID = os.Getpid()
 	}
@@ -181,12 +238,21 @@ func (a adopter) newRecord() adoption {
 	return record
 }
 
-// finish replaces the paths by links to the current tree, and marks the record as finished.
-func (a adopter) finish(record adoption) error {
-	for _, path := range a.Manifest.Paths {
-		if err := crash.Point("adopt-link", func() error { return a.link(path) }); err != nil {
-			return fmt.Errorf("replace %s by a link: %w", a.root+path, err)
+// finish moves the installed files into the current tree, and marks the record as finished.
+func (a adopter) finish(image string) error {
+	record, dir := a.record, a.treeDir(image)
+	for _, path := range a.swapped {
+		if err := crash.Point("adopt-settle", func() error { return a.settle(path, dir, record.Links) }); err != nil {
+			return err
 		}
+	}
+	if len(a.swapped) > 0 { // for the times of the moved files
+		if _, err := tree.WriteIndex(dir, a.index(image)); err != nil {
+			return err
+		}
+	}
+	if err := a.calmNeedrestart(record.Paths); err != nil {
+		return err
 	}
 	if a.Manifest.Commands[manifest.Backup] != "" {
 		if err := tree.MakeDirs(a.backups()); err != nil {

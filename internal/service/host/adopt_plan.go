@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/host/hazard"
 	"github.com/theseusd/theseus/internal/service/host/tree"
 	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -33,8 +34,9 @@ type Plan struct {
 	Signer   string   // of the package, if it was verified with Keys
 	Absent   []string // paths that do not exist yet
 
-	service service
-	member  string
+	service  service
+	member   string
+	contents hazard.Contents // of the service's tree in the package
 }
 
 // Adopted is the outcome of an adoption.
@@ -76,6 +78,9 @@ func PlanAdoption(ctx context.Context, pkg io.ReaderAt, size int64, o AdoptOptio
 		if err := plan.complete(ctx, proof, o); err != nil {
 			return nil, nil, err
 		}
+		if err := plan.checkHost(ctx, p); err != nil {
+			return nil, nil, err
+		}
 		plans = append(plans, plan)
 	}
 	if len(plans) == 0 {
@@ -115,6 +120,23 @@ func (p *Plan) complete(ctx context.Context, proof staging.Proof, o AdoptOptions
 		p.RunAs = m.User
 	}
 	_, err = s.runner(p.RunAs, p.member)
+	return err
+}
+
+// checkHost reads the package's tree, and looks for hazards before the operator is asked. Adopt looks again.
+func (p *Plan) checkHost(ctx context.Context, pkg *staging.Package) (err error) {
+	r, _, err := pkg.Tree(p.service.name)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	if p.contents, err = hazard.ReadContents(r); err != nil {
+		return refused("the package's tree of %s cannot be read (%v): build the package again", p.service.name, err)
+	}
+	a := adopter{Plan: *p, service: p.service}
+	if a.earlier, err = p.earlier(); err == nil {
+		_, err = a.checkHazards(ctx)
+	}
 	return err
 }
 

@@ -140,19 +140,17 @@ func TestDrift(t *testing.T) {
 		},
 		data + " was changed": func(f fixture) { // in the same size, with the same time
 			time := must(os.Stat(f.root + data)).ModTime()
-			f.check(os.Chmod(f.root+data, 0o755))
 			f.write(f.root+data, "1.0.1")
-			f.check(os.Chmod(f.root+data, 0o555))
 			f.check(os.Chtimes(f.root+data, time, time))
 		},
 		data + " was deleted":      func(f fixture) { f.check(os.Remove(f.root + data)) },
 		data + " has the mode":     func(f fixture) { f.check(os.Chmod(f.root+data, 0o777)) },
-		library + "/new was added": func(f fixture) { f.write(f.root+library+"/new", "") },
+		library + "/new was added": func(f fixture) { f.write(f.root+library+"/new", "#!/bin/sh") },
 	} {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
 			f, _ := adopted(t)
-			f.check(os.Chmod(f.root+program, 0o555)) // no change but to its ctime
+			f.check(os.Chmod(f.root+program, 0o755)) // no change but to its ctime
 			if drift := must(f.Drift(t.Context(), "app")); len(drift) > 0 {
 				t.Fatal(drift)
 			}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -23,12 +22,11 @@ func (a adopter) intactTree() (current treeRecord, intact bool) {
 		return treeRecord{}, false
 	}
 	changes, err := tree.Changes(a.treeDir(current.Image), a.index(current.Image))
-	// An interrupted adoption may have moved a new path into the tree, which its index then lacks.
+	// An interrupted adoption may have put new paths and neighbours into the tree, but not into its index.
 	lacking := a.lacking(current)
 	changes = slices.DeleteFunc(changes, func(change string) bool {
-		file, added := strings.CutSuffix(change, tree.Added)
-		return added && slices.ContainsFunc(a.earlier.Adding, func(path string) bool {
-			return slices.Contains(lacking, path) && (tree.Within(file, path) || tree.Within(path, file))
+		return a.earlier.Unfinished != "" && !slices.ContainsFunc(current.Manifest.Paths, func(path string) bool {
+			return !slices.Contains(lacking, path) && (strings.HasPrefix(change, path+"/") || strings.HasPrefix(change, path+" "))
 		})
 	})
 	replaced := func(path string) bool { return !slices.Contains(lacking, path) && !a.linked(path) }
@@ -62,13 +60,25 @@ func (a adopter) capture(layout tree.Layout, paths []string) error {
 	return nil
 }
 
+// retained returns the trees that the service may be running from, although a new baseline replaces
+// them: the current one, and those that a release or an earlier adoption has left.
+func (a adopter) retained(current treeRecord) ([]string, error) {
+	images, err := a.treeDirs()
+	return slices.DeleteFunc(images, func(image string) bool {
+		return image != current.Image && exists(a.treeDir(image)+".json")
+	}), err
+}
+
 // newBaseline makes the scratch tree the current one. Its files are those that the host paths lead
 // to, so the service sees no change. before is the current tree, if there is one.
-func (a adopter) newBaseline(before treeRecord, st state) (treeRecord, error) {
+func (a adopter) newBaseline(layout tree.Layout, before treeRecord, st state) (treeRecord, error) {
 	t := treeRecord{Baseline: true, Manifest: a.Manifest}
 	t.Manifest.Version, t.Manifest.From = a.version, ""
 	if a.version == "" {
 		t.Manifest.Version = before.Manifest.Version
+	}
+	if err := errors.Join(layout.LinkNeighbours(a.scratchTree()), layout.CopyParents(a.scratchTree())); err != nil {
+		return t, err
 	}
 	files, err := tree.WriteIndex(a.scratchTree(), a.scratchIndex())
 	if err != nil {
@@ -83,7 +93,8 @@ func (a adopter) newBaseline(before treeRecord, st state) (treeRecord, error) {
 		if changes, err := tree.Changes(a.treeDir(t.Image), a.index(t.Image)); err == nil && len(changes) == 0 {
 			return before, nil
 		}
-		// Links lead through that tree, so it cannot be replaced under its name.
+	}
+	for slices.Contains(a.record.Retained, t.Image) { // a tree that may be in use cannot be replaced
 		t.Image = fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(t.Image)))
 	}
 	if err := crash.Point("adopt-tree", func() error { return a.commit(t.Image) }); err != nil {
@@ -95,7 +106,10 @@ func (a adopter) newBaseline(before treeRecord, st state) (treeRecord, error) {
 	if err := writeJSON(a.file(stateFile), st.keeping("")); err != nil {
 		return t, err
 	}
-	return t, crash.Point("adopt-current", func() error { return a.setCurrent(t.Image) })
+	if err := crash.Point("adopt-current", func() error { return a.setCurrent(t.Image) }); err != nil || before.Image == "" {
+		return t, err
+	}
+	return t, a.forget(before.Image)
 }
 
 // amend gives the current and the kept tree the new paths and the manifest of this adoption. They
@@ -104,7 +118,7 @@ func (a adopter) amend(layout tree.Layout, current treeRecord, st state) (treeRe
 	if current.Baseline && a.version != "" {
 		current.Manifest.Version = a.version
 	}
-	current, err := a.amendTree(current)
+	current, err := a.amendTree(layout, current)
 	if err != nil || st.Kept == "" {
 		return current, err
 	}
@@ -112,40 +126,50 @@ func (a adopter) amend(layout tree.Layout, current treeRecord, st state) (treeRe
 	if err != nil {
 		return current, err
 	}
+	if changes, _ := tree.Changes(a.treeDir(kept.Image), a.index(kept.Image)); len(changes) > 0 && len(a.lacking(kept)) == 0 && a.earlier.Unfinished == "" {
+		return current, a.writeTree(a.withManifest(kept)) // a new index would hide the changes
+	}
 	if err := a.capture(layout, a.lacking(kept)); err != nil {
 		return current, err
 	}
-	_, err = a.amendTree(kept)
+	_, err = a.amendTree(layout, kept)
 	return current, err
 }
 
-// amendTree moves the paths that a tree lacks from the scratch tree into it, and rewrites its record.
-func (a adopter) amendTree(t treeRecord) (treeRecord, error) {
-	dir, added := a.treeDir(t.Image), false
-	for _, path := range a.lacking(t) {
-		if !exists(a.scratchTree() + path) {
-			continue
+// amendTree moves the paths that a tree lacks from the scratch tree into it, links its new
+// neighbours, and rewrites its index and record.
+func (a adopter) amendTree(layout tree.Layout, t treeRecord) (treeRecord, error) {
+	dir := a.treeDir(t.Image)
+	lacking, t := a.lacking(t), a.withManifest(t)
+	err := crash.Point("adopt-tree", func() error {
+		if err := layout.LinkNeighbours(dir); err != nil { // first, as no parent of a path may stay a link
+			return err
 		}
-		added = true
-		err := crash.Point("adopt-tree", func() error {
-			return errors.Join(os.RemoveAll(dir+path), tree.MakeDirs(filepath.Dir(dir+path)), os.Rename(a.scratchTree()+path, dir+path))
-		})
-		if err != nil {
-			return t, err
+		for _, path := range lacking {
+			if err := os.RemoveAll(dir + path); err != nil {
+				return err
+			}
+			if err := os.Rename(a.scratchTree()+path, dir+path); err != nil && !errors.Is(err, os.ErrNotExist) {
+				return err
+			}
 		}
+		return nil
+	})
+	if err != nil {
+		return t, err
 	}
+	return t, crash.Point("adopt-index", func() error {
+		if _, err := tree.WriteIndex(dir, a.index(t.Image)); err != nil {
+			return err
+		}
+		return errors.Join(tree.Sync(dir), a.writeTree(t))
+	})
+}
+
+// withManifest returns a tree's record with the manifest of this adoption.
+func (a adopter) withManifest(t treeRecord) treeRecord {
 	version, from := t.Manifest.Version, t.Manifest.From
 	t.Manifest = a.Manifest
 	t.Manifest.Version, t.Manifest.From = version, from
-	return t, crash.Point("adopt-index", func() error {
-		if added {
-			if _, err := tree.WriteIndex(dir, a.index(t.Image)); err != nil {
-				return err
-			}
-			if err := tree.Sync(dir); err != nil {
-				return err
-			}
-		}
-		return a.writeTree(t)
-	})
+	return t
 }

@@ -41,13 +41,6 @@ func (f fixture) killed(point, action string) {
 	}
 }
 
-func (f fixture) wantNoDrift() {
-	f.Helper()
-	if s, drift := f.app(), must(f.Drift(f.Context(), "app")); len(drift)+len(s.Issues) > 0 || s.Switching || exists(spare(f.root+library)) {
-		f.Errorf("%+v, drift %v", s, drift)
-	}
-}
-
 func killedAdoption(f fixture, point string) {
 	pkg := f.build("1.1.0")
 	f.killed(point, "adopt "+pkg)

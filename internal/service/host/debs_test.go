@@ -157,7 +157,7 @@ func TestRelease_Holds(t *testing.T) {
 		"adopted again after drift": {func(d debian) {
 			pkg := d.fromDebs("1.1.0-1", "3.1-1")
 			d.upgrade(pkg)
-			d.write(d.root+library+"/added", "")
+			d.write(d.root+library+"/added.so", "")
 			must(d.adopt(pkg))
 		}, "app", "the files are 1.1.0-1"},
 	} {

@@ -288,7 +288,7 @@ func (s service) commit(image string) error {
 	if err := s.forget(image); err != nil {
 		return err
 	}
-	if err := os.RemoveAll(s.treeDir(image)); err != nil {
+	if err := s.discard(image); err != nil {
 		return err
 	}
 	if err := errors.Join(os.Rename(s.scratchTree(), s.treeDir(image)), os.Rename(s.scratchIndex(), s.index(image))); err != nil {

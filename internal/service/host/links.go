@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/service/host/hazard"
 	"github.com/theseusd/theseus/internal/service/host/tree"
 )
 
@@ -41,53 +42,168 @@ func spare(file string) string {
 	return filepath.Join(filepath.Dir(file), "."+filepath.Base(file)+".theseus-swap")
 }
 
-// link makes a host path a link through current. It can be repeated.
-func (s service) link(path string) error {
+// link makes a host path a link through current, and reports whether it was none before. What was
+// installed is the path's spare then.
+func (s service) link(path string) (swapped bool, err error) {
 	file := s.root + path
-	if err := os.RemoveAll(spare(file)); err != nil || s.linked(path) {
-		return err
+	if err := setAside(file); err != nil || s.linked(path) { // the spare of an interrupted adoption
+		return false, err
 	}
 	if err := tree.MakeDirs(filepath.Dir(file)); err != nil {
-		return err
+		return false, err
 	}
-	if err := os.Symlink(s.file(currentLink)+path, spare(file)); err != nil {
-		return err
-	}
-	return replace(file)
+	err = swapForLink(file, s.file(currentLink)+path)
+	return s.linked(path), err
 }
 
-// unlink puts a plain copy in the place of a link through current. It can be repeated, and leaves
-// a path alone that is no such link.
-func (s service) unlink(path string) error {
-	file := s.root + path
-	if err := os.RemoveAll(spare(file)); err != nil || !s.linked(path) {
+// swapForLink puts a link in the place of a file in one step. The file becomes its spare.
+func swapForLink(file, target string) error {
+	if err := os.Symlink(target, spare(file)); err != nil {
 		return err
 	}
-	if _, err := os.Stat(file); errors.Is(err, os.ErrNotExist) {
-		return durable.Remove(file) // the running version has no such file
+	if err := swapSpare(file); err != nil {
+		return errors.Join(err, setAside(file))
 	}
-	err := tree.Restore(file, spare(file))
-	if err == nil {
-		err = tree.Sync(filepath.Dir(file))
+	return nil
+}
+
+// swapSpare exchanges a file, which need not exist, with its spare. It deletes neither.
+func swapSpare(file string) error {
+	err := exchangeFiles(spare(file), file)
+	switch {
+	case errors.Is(err, unix.ENOENT):
+		err = os.Rename(spare(file), file)
+	case errors.Is(err, unix.EINVAL) && !isDir(file) && !isDir(spare(file)): // as on NFS
+		second := spare(file) + "-0"
+		if err = os.Link(file, second); err == nil {
+			err = errors.Join(os.Rename(spare(file), file), os.Rename(second, spare(file)))
+		}
+	case err != nil:
+		err = fmt.Errorf("exchange %s in one step: %w (NFS and the lower layer of an overlay do not allow it: name the files in the directory instead)", file, err)
 	}
 	if err != nil {
-		return errors.Join(err, os.RemoveAll(spare(file)))
+		return err
 	}
-	return replace(file)
+	return durable.SyncDir(filepath.Dir(file))
 }
 
-// replace puts the spare in the place of file in one step, and deletes what was there.
-func replace(file string) error {
-	err := os.Rename(spare(file), file)
-	if errors.Is(err, unix.EISDIR) || errors.Is(err, unix.ENOTDIR) || errors.Is(err, unix.EEXIST) { // one of them is a directory
-		if err = unix.Renameat2(unix.AT_FDCWD, spare(file), unix.AT_FDCWD, file, unix.RENAME_EXCHANGE); err != nil {
-			err = fmt.Errorf("exchange %s in one step: %w (a mount point, NFS and the lower layer of an overlay do not allow it: name the files in the directory instead)", file, err)
+func exchangeFiles(one, other string) error {
+	return unix.Renameat2(unix.AT_FDCWD, one, unix.AT_FDCWD, other, unix.RENAME_EXCHANGE)
+}
+
+// cannotExchange reports whether two files lie on different mounts, or on one that cannot exchange.
+func cannotExchange(err error) bool { return errors.Is(err, unix.EXDEV) || errors.Is(err, unix.EINVAL) }
+
+func isDir(file string) bool {
+	info, err := os.Lstat(file)
+	return err == nil && info.IsDir()
+}
+
+func isLink(file string) bool {
+	_, err := os.Readlink(file)
+	return err == nil
+}
+
+// putBack undoes link.
+func (s service) putBack(path string) error {
+	file := s.root + path
+	if !exists(spare(file)) {
+		return durable.Remove(file)
+	}
+	if err := swapSpare(file); err != nil {
+		return err
+	}
+	return setAside(file)
+}
+
+// checkUnchanged fails if the spare of a linked path differs from its copy in the tree in dir.
+func (s service) checkUnchanged(path, dir string) error {
+	original := spare(s.root + path)
+	if !exists(original) || isLink(original) {
+		return nil
+	}
+	below, differs, err := tree.Difference(original, dir+path)
+	if err == nil && differs {
+		err = refused("%s was not adopted, because %s was written during the adoption: leave it out of the manifest's field files", s.name, s.root+path+below)
+	}
+	return err
+}
+
+// settle moves the spare of a linked path into the tree in dir, in the place of its copy, so that
+// the running service keeps its inodes. On another file system the spare stays until a switch.
+func (s service) settle(path, dir string, links map[string]string) error {
+	file := s.root + path
+	if !exists(spare(file)) || isLink(spare(file)) {
+		return setAside(file)
+	}
+	for link, target := range links {
+		if !tree.Within(link, path) {
+			continue
+		}
+		own := spare(file) + link[len(path):]
+		if was, err := os.Readlink(own); err == nil && was != target && sameLink(dir+link, target) {
+			if err := errors.Join(swapForLink(own, target), setAside(own)); err != nil {
+				return err
+			}
 		}
 	}
-	if err == nil {
-		if err := durable.SyncDir(filepath.Dir(file)); err != nil {
+	err := exchangeFiles(spare(file), dir+path)
+	switch {
+	case cannotExchange(err):
+		return setAside(file)
+	case err != nil:
+		return err
+	case hazard.Used(realPlace(spare(file))): // by a process that has started since
+		return setAside(file)
+	}
+	return os.RemoveAll(spare(file))
+}
+
+func sameLink(link, target string) bool {
+	got, _ := os.Readlink(link)
+	return got == target
+}
+
+// unlink puts the files of the tree in dir in the place of a link through current, and leaves a link
+// to them in the tree, for a process that knows their real path. Within one file system they are
+// moved, so whatever is open stays so. It can be repeated, and leaves other paths alone.
+func (s service) unlink(path, dir string) error {
+	file, inTree := s.root+path, dir+path
+	if err := setAside(file); err != nil {
+		return err
+	}
+	if s.linked(path) {
+		if _, err := os.Stat(file); errors.Is(err, os.ErrNotExist) {
+			return durable.Remove(file) // the running version has no such file
+		}
+		if err := moveOut(inTree, file); err != nil {
 			return err
 		}
+	} else if target, _ := os.Readlink(inTree); !strings.HasSuffix(target, "/"+currentLink+path) {
+		return nil
 	}
-	return errors.Join(err, os.RemoveAll(spare(file)))
+	return errors.Join(setAside(inTree), swapForLink(inTree, file), setAside(inTree))
+}
+
+// moveOut exchanges a file of a tree with the link to it, or else copies it there.
+func moveOut(inTree, link string) error {
+	if !isLink(inTree) {
+		if err := tree.MakeWritable(inTree); err != nil {
+			return err
+		}
+		if err := exchangeFiles(inTree, link); !cannotExchange(err) {
+			return errors.Join(err, durable.SyncDir(filepath.Dir(link)))
+		}
+	}
+	err := tree.Restore(inTree, spare(link))
+	if err == nil {
+		err = errors.Join(tree.MakeWritable(spare(link)), tree.Sync(filepath.Dir(link)))
+	}
+	if below, differs, _ := tree.Difference(inTree, spare(link)); err == nil && differs && !isLink(inTree) {
+		err = refused("%s was written while it was copied: stop the service, and release it again", link+below)
+	}
+	if err != nil {
+		return errors.Join(err, os.RemoveAll(spare(link)))
+	}
+	return errors.Join(swapSpare(link), setAside(link))
 }

@@ -84,7 +84,8 @@ func (l Local) Drift(_ context.Context, name string) ([]string, error) {
 	}
 	found := s.replacedLinks(v.adoption)
 	for _, change := range changes[:min(len(changes), driftLimit)] {
-		found = append(found, fmt.Sprintf("%s in the tree %s: undo that, or to keep it, %s", change, dir, s.adoptAgain()))
+		found = append(found, fmt.Sprintf("%s in the tree %s: if that is data or configuration, run `theseus service release %s%s`, which keeps it, and adopt only the programs; else undo the change, or to keep it, %s",
+			change, dir, name, s.rootFlag(), s.adoptAgain()))
 	}
 	if more := len(changes) - driftLimit; more > 0 {
 		found = append(found, fmt.Sprintf("%d more files differ in the tree %s", more, dir))
@@ -124,6 +125,9 @@ func (s service) retire(keep []string) ([]string, error) {
 		return nil, err
 	}
 	keep = slices.Concat(keep, []string{v.current.Image, v.Kept}, s.treesInUse())
+	if v.current.Baseline {
+		keep = append(keep, v.Retained...)
+	}
 	if v.Intent != nil {
 		keep = append(keep, v.Intent.From, v.Intent.To)
 	}
@@ -142,7 +146,11 @@ func (s service) deleteTrees(keep []string) error {
 	for _, e := range entries {
 		digest, _, _ := strings.Cut(e.Name(), ".")
 		if image := "sha256:" + digest; e.Name() == scratchDir || validImage().MatchString(image) && !slices.Contains(keep, image) {
-			err = errors.Join(err, os.RemoveAll(s.file(e.Name())))
+			if e.Name() == digest { // the tree, which precedes its index
+				err = errors.Join(err, s.discard(image))
+			} else if err == nil {
+				err = os.RemoveAll(s.file(e.Name()))
+			}
 		}
 	}
 	return err

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/theseusd/theseus/internal/service/host/proc"
 	"github.com/theseusd/theseus/internal/service/host/tree"
@@ -34,13 +35,15 @@ func (s service) prover(t treeRecord) prover {
 	p := prover{service: s, treeRecord: t, inTree: realPlace(s.treeDir(t.Image)), trees: filepath.Dir(realPlace(s.treeDir(t.Image)))}
 	for _, path := range t.Manifest.Paths {
 		place := realPlace(s.root + path)
-		p.places = append(p.places, s.root+path, place, spare(place))
+		p.places = append(p.places, s.root+path, place)
 	}
 	return p
 }
 
 func (p prover) adopted(file string) bool {
-	return slices.ContainsFunc(p.places, func(place string) bool { return tree.Within(file, place) })
+	return slices.ContainsFunc(p.places, func(place string) bool {
+		return tree.Within(file, place) || strings.HasPrefix(file, spare(place)) // also one that was set aside
+	})
 }
 
 // current reports whether a file is one of the tree's. A first tree stands for the files that

@@ -53,6 +53,8 @@ type adoption struct {
 	// Links are the baseline's links that leave the tree, by host path.
 	Links map[string]string `json:"links,omitempty"`
 	Holds []string          `json:"holds,omitempty"` // packages that adoption held
+	// Retained are the trees that a baseline has replaced without a restart. They stay while it is current.
+	Retained []string `json:"retained,omitempty"`
 
 	Unfinished string   `json:"unfinished,omitempty"` // "adopt" or "release", while one is under way
 	Adding     []string `json:"adding,omitempty"`     // paths that an unfinished adoption adds to the existing trees

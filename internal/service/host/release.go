@@ -5,10 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/theseusd/theseus/internal/crash"
 	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/service/host/hazard"
+	"github.com/theseusd/theseus/internal/service/host/tree"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -35,16 +41,21 @@ func Release(ctx context.Context, root, name string) (notes []string, err error)
 	if st.Intent != nil {
 		return nil, s.interruptedSwitch()
 	}
-	return s.release(ctx, false)
+	return s.release(ctx, false, nil)
 }
 
 // release needs all locks. undo says that it takes back a first adoption that failed.
-func (s service) release(ctx context.Context, undo bool) (notes []string, err error) {
+// The trees in keep stay.
+func (s service) release(ctx context.Context, undo bool, keep []string) (notes []string, err error) {
 	a, err := s.readAdoption()
 	if model.KindOf(err) == model.NotFound {
-		return s.sweep(nil)
+		return s.sweep(keep)
 	}
 	if err != nil {
+		return nil, err
+	}
+	current, _ := s.readCurrent() // an adoption may have been killed before it had a tree
+	if err := errors.Join(s.checkStrays(current, a), s.checkMovable(a)); err != nil {
 		return nil, err
 	}
 	a.Unfinished, a.PID = "release", os.Getpid()
@@ -52,16 +63,13 @@ func (s service) release(ctx context.Context, undo bool) (notes []string, err er
 		return nil, err
 	}
 	for _, path := range a.Paths {
-		if err := crash.Point("release-file", func() error { return s.unlink(path) }); err != nil {
+		if err := crash.Point("release-file", func() error { return s.unlink(path, s.file(currentLink)) }); err != nil {
 			return nil, fmt.Errorf("replace the link %s by plain files: %w", s.root+path, err)
 		}
 	}
-	current, _ := s.readCurrent() // an adoption may have been killed before it had a tree
-	version, keep := current.Manifest.Version, []string(nil)
-	if undo {
-		version = ""
-	} else if current.Image != "" && slices.ContainsFunc(a.Paths, func(path string) bool { return isDir(s.root + path) }) {
-		keep = []string{current.Image} // a running interpreter may have resolved the link
+	version, released := "", !undo && current.Image != "" && exists(s.treeDir(current.Image))
+	if released { // the service may know its files by their paths in the tree
+		version, keep = current.Manifest.Version, append(a.Retained, current.Image)
 	}
 	err = crash.Point("release-hold", func() (err error) {
 		notes, err = s.liftHolds(ctx, a, version)
@@ -70,6 +78,14 @@ func (s service) release(ctx context.Context, undo bool) (notes []string, err er
 	if err != nil {
 		return nil, err
 	}
+	for _, file := range s.dropLeftovers(a.Paths) {
+		notes = append(notes, file+" holds earlier files that are in use or were written to: check and delete it after the service's next restart")
+	}
+	if released { // the links that remain of the tree are no written files
+		if _, err := tree.WriteIndex(s.treeDir(current.Image), s.index(current.Image)); err != nil {
+			return nil, err
+		}
+	}
 	if err := crash.Point("release-done", func() error { return durable.Remove(s.file(adoptionFile)) }); err != nil {
 		return nil, err
 	}
@@ -77,23 +93,57 @@ func (s service) release(ctx context.Context, undo bool) (notes []string, err er
 	return append(notes, left...), err
 }
 
-func isDir(file string) bool {
-	info, err := os.Stat(file)
-	return err == nil && info.IsDir()
+// checkMovable refuses to copy files to another file system while a process writes to them.
+func (s service) checkMovable(a adoption) error {
+	for _, path := range a.Paths {
+		real, err := filepath.EvalSymlinks(s.root + path)
+		if err != nil || !s.linked(path) || mountOf(real) == mountOf(filepath.Dir(s.root+path)) {
+			continue
+		}
+		writer, err := hazard.Writer(real)
+		if err != nil {
+			return err
+		}
+		if writer != "" {
+			return refused("%s is on another file system than the tree of %s, so it would be a copy, and %s: stop the service, release it, and start it again", s.root+path, s.name, writer)
+		}
+	}
+	return nil
 }
 
-// sweep deletes the directory of a service that is not adopted, except the trees in keep and those
-// that processes run from: PostgreSQL, for one, loads libraries from its tree at any time.
+// mountOf identifies the mount of a file; before Linux 5.8, only its file system.
+func mountOf(file string) [3]uint64 {
+	var stat unix.Statx_t
+	unix.Statx(unix.AT_FDCWD, file, 0, unix.STATX_MNT_ID, &stat)
+	return [3]uint64{uint64(stat.Dev_major), uint64(stat.Dev_minor), stat.Mnt_id}
+}
+
+// sweep deletes the directory of a service that is not adopted. It spares the trees in keep, those
+// that processes use, and those into which files were written.
 func (s service) sweep(keep []string) (notes []string, err error) {
-	keep = append(keep, s.treesInUse()...)
-	if len(keep) == 0 {
-		return nil, os.RemoveAll(s.dir())
+	images, err := s.treeDirs()
+	for _, image := range images {
+		if !slices.Contains(keep, image) && !hazard.Used(realPlace(s.treeDir(image))) {
+			err = errors.Join(err, s.discard(image))
+		}
 	}
-	entries, err := os.ReadDir(s.dir())
+	entries, listErr := os.ReadDir(s.dir())
+	used := false
 	for _, e := range entries {
-		if !slices.Contains(keep, "sha256:"+e.Name()) {
+		switch {
+		case strings.HasPrefix(e.Name(), writtenPrefix):
+			notes = append(notes, s.file(e.Name())+" is an earlier tree into which files were written: save them before you delete it")
+		case validImage().MatchString("sha256:" + strings.TrimSuffix(e.Name(), ".index")):
+			used = used || e.IsDir()
+		default:
 			err = errors.Join(err, os.RemoveAll(s.file(e.Name())))
 		}
 	}
-	return []string{fmt.Sprintf("the running service may still read files in %s: delete that directory after its next restart", s.dir())}, err
+	if err = errors.Join(err, listErr); used {
+		return append(notes, fmt.Sprintf("the running service may still read files in %s: after its next restart, repeat `theseus service release %s%s` to delete them", s.dir(), s.name, s.rootFlag())), err
+	}
+	if err == nil && len(notes) == 0 {
+		err = errors.Join(os.RemoveAll(s.dir()), os.RemoveAll(s.needrestartFile()))
+	}
+	return notes, err
 }

@@ -112,6 +112,9 @@ func (s service) carryOut(ctx context.Context, v view, interrupted bool) (Result
 	if err := crash.Point("switch-done", func() error { return writeJSON(s.file(stateFile), done) }); err != nil {
 		return Result{Failure: failure}, fmt.Errorf("record the end of the switch of %s: %w", s.name, err)
 	}
+	if failure == "" {
+		s.dropLeftovers(v.Paths)
+	}
 	return Result{Failure: failure}, nil
 }
 

@@ -2,125 +2,160 @@ package tree
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/theseusd/theseus/model"
 )
 
-// Capture copies what the host path leads to into the new file or directory to, read-only, and
-// adds the links that leave the tree to l.Links. It does not sync.
+// Capture copies what the host path leads to into the new file or directory to, and adds the links
+// that leave the tree to l.Links. It does not sync.
 func (l Layout) Capture(path, to string) error {
 	from, err := filepath.EvalSymlinks(l.Root + path)
-	if err != nil {
-		return err
-	}
-	top, err := os.Stat(from)
 	if err != nil {
 		return err
 	}
 	if err := MakeDirs(filepath.Dir(to)); err != nil {
 		return err
 	}
-	return copyAll(from, to, func(below string, e *copied) error {
-		if why := unfit(from+below, e.info, top); why != "" {
-			return model.Problemf(model.Refused, "%s cannot be adopted: %s", l.Root+path+below, why)
+	return copyAll(from, to, func(below, target string) string {
+		if !l.staysInside(path+below, target) {
+			target = absolute(filepath.Dir(from+below), target)
+			l.Links[path+below] = target
 		}
-		if !e.info.IsDir() {
-			e.mode &^= 0o222
-		}
-		if e.link != "" && !l.staysInside(path+below, e.link) {
-			e.link = absolute(filepath.Dir(from+below), e.link)
-			l.Links[path+below] = e.link
-		}
-		return nil
+		return target
 	})
 }
 
-// unfit returns why a tree cannot hold a file, and the remedy; "" if it can.
-func unfit(file string, info, top fs.FileInfo) string {
-	const remedy = ": name only the service's programs and libraries in the manifest's field files"
-	switch mode := info.Mode(); {
-	case mode.IsDir() && info.Sys().(*syscall.Stat_t).Dev != top.Sys().(*syscall.Stat_t).Dev:
-		return "it is a mount point" + remedy
-	case mode.IsDir() || mode&fs.ModeSymlink != 0:
-		return ""
-	case !mode.IsRegular():
-		return "it is a device, a pipe or a socket" + remedy
-	case mode&(fs.ModeSetuid|fs.ModeSetgid) != 0:
-		return "it has a setuid or setgid bit, which no tree may have: leave it out of the manifest's field files"
-	}
-	if size, _ := unix.Getxattr(file, "security.capability", nil); size > 0 {
-		return "it has file capabilities, which no tree may have: grant them with AmbientCapabilities= in the unit, and remove them with setcap -r"
-	}
-	return ""
-}
-
-// Restore copies a file or directory of a tree to the new path to, writable by its owner. It does not sync.
+// Restore copies a file or directory of a tree to the new path to. It does not sync.
 func Restore(from, to string) error {
 	from, err := filepath.EvalSymlinks(from)
 	if err != nil {
 		return err
 	}
-	return copyAll(from, to, func(_ string, e *copied) error {
-		e.mode |= 0o200
-		return nil
+	return copyAll(from, to, func(_, target string) string { return target })
+}
+
+// MakeWritable lets the owner write each file at or below top.
+func MakeWritable(top string) error {
+	return walkInfo(top, func(file string, info fs.FileInfo) error {
+		if !info.Mode().IsRegular() || info.Mode()&0o200 != 0 {
+			return nil
+		}
+		return os.Chmod(file, info.Mode()|0o200)
 	})
 }
 
-// copied is a file that is about to be copied.
-type copied struct {
-	info fs.FileInfo
-	mode fs.FileMode
-	link string
+// Difference returns the first path, below the two, in which a copy differs from its original by
+// type, size or time. It does not compare caches or the targets of links.
+func Difference(original, copied string) (below string, differs bool, err error) {
+	for _, pair := range [][2]string{{original, copied}, {copied, original}} {
+		err := walkInfo(pair[0], func(file string, one fs.FileInfo) error {
+			path := file[len(pair[0]):]
+			other, err := os.Lstat(pair[1] + path)
+			if IsCache(path) || err == nil && one.Mode().Type() == other.Mode().Type() &&
+				(!one.Mode().IsRegular() || one.Size() == other.Size() && sameTime(one.ModTime(), other.ModTime())) {
+				return nil
+			}
+			below, differs = path, true
+			return fs.SkipAll
+		})
+		if err != nil || differs {
+			return below, differs, err
+		}
+	}
+	return "", false, nil
 }
 
-// copyAll copies a file or directory with owners and times. adjust sees each file first, by its
-// path below from.
-func copyAll(from, to string, adjust func(below string, e *copied) error) error {
-	return filepath.WalkDir(from, func(file string, d fs.DirEntry, err error) error {
+// sameTime allows for a file system that stores whole seconds.
+func sameTime(a, b time.Time) bool {
+	return a.Equal(b) || a.Unix() == b.Unix() && min(a.Nanosecond(), b.Nanosecond()) == 0
+}
+
+func walkInfo(top string, visit func(file string, info fs.FileInfo) error) error {
+	return filepath.Walk(top, func(file string, info fs.FileInfo, err error) error {
 		if err != nil {
 			return err
 		}
-		var e copied
-		if e.info, err = d.Info(); err != nil {
-			return err
-		}
-		e.mode = e.info.Mode().Perm()
-		if d.Type() == fs.ModeSymlink {
-			if e.link, err = os.Readlink(file); err != nil {
-				return err
-			}
-		}
-		below := file[len(from):]
-		if err := adjust(below, &e); err != nil {
-			return err
-		}
-		return e.write(file, to+below)
+		return visit(file, info)
 	})
 }
 
-func (e copied) write(from, to string) (err error) {
-	switch {
-	case e.link != "":
-		return os.Symlink(e.link, to)
-	case e.info.IsDir():
-		err, e.mode = os.Mkdir(to, 0o700), e.mode|0o700
-	default:
-		err = copyFile(from, to)
+// copyAll copies a file or directory with its owners, modes, attributes, times and hard links.
+// retarget returns the target of each link's copy, given the link's path below from.
+func copyAll(from, to string, retarget func(below, target string) string) error {
+	copies := map[[2]uint64]string{} // by device and inode
+	return walkInfo(from, func(file string, info fs.FileInfo) (err error) {
+		below, stat := file[len(from):], info.Sys().(*syscall.Stat_t)
+		switch inode := [2]uint64{uint64(stat.Dev), stat.Ino}; {
+		case info.Mode()&fs.ModeSymlink != 0:
+			target, err := os.Readlink(file)
+			if err != nil {
+				return err
+			}
+			return os.Symlink(retarget(below, target), to+below)
+		case info.IsDir():
+			err = os.Mkdir(to+below, 0o700)
+		case !info.Mode().IsRegular():
+			return fmt.Errorf("%s is a device, a pipe or a socket, and cannot be copied", file)
+		case copies[inode] != "":
+			return os.Link(copies[inode], to+below)
+		default:
+			copies[inode], err = to+below, copyFile(file, to+below)
+		}
+		if err != nil {
+			return err
+		}
+		return errors.Join(copyAccess(file, to+below, info), os.Chtimes(to+below, info.ModTime(), info.ModTime()))
+	})
+}
+
+// copyAccess copies the owner, the mode and the extended attributes, which hold ACLs and labels.
+// A file loses its setuid and setgid bits and its capabilities.
+func copyAccess(from, to string, info fs.FileInfo) error {
+	if owner := info.Sys().(*syscall.Stat_t); os.Geteuid() == 0 {
+		if err := os.Lchown(to, int(owner.Uid), int(owner.Gid)); err != nil {
+			return err
+		}
 	}
-	if owner := e.info.Sys().(*syscall.Stat_t); err == nil && os.Geteuid() == 0 {
-		err = os.Lchown(to, int(owner.Uid), int(owner.Gid))
-	}
-	if err != nil {
+	if err := copyAttributes(from, to); err != nil {
 		return err
 	}
-	return errors.Join(os.Chmod(to, e.mode), os.Chtimes(to, e.info.ModTime(), e.info.ModTime()))
+	mode := info.Mode().Perm()
+	if info.IsDir() {
+		mode |= info.Mode()&(fs.ModeSetgid|fs.ModeSticky) | 0o700
+	}
+	return os.Chmod(to, mode)
+}
+
+func copyAttributes(from, to string) error {
+	if size, _ := unix.Llistxattr(from, nil); size <= 0 { // also where the file system has none
+		return nil
+	}
+	names, value := make([]byte, 64<<10), make([]byte, 64<<10) // the kernel's limits
+	size, err := unix.Llistxattr(from, names)
+	if err != nil {
+		return &os.PathError{Op: "list the attributes of", Path: from, Err: err}
+	}
+	for name := range strings.SplitSeq(strings.TrimSuffix(string(names[:size]), "\x00"), "\x00") {
+		if !strings.HasPrefix(name, "user.") && !strings.HasPrefix(name, "system.posix_acl_") && (name != "security.selinux" || os.Geteuid() != 0) {
+			continue
+		}
+		size, err := unix.Lgetxattr(from, name, value)
+		if err == nil {
+			err = unix.Lsetxattr(to, name, value[:size], 0)
+		}
+		if err != nil {
+			return fmt.Errorf("copy the attribute %s of %s: %w", name, from, err)
+		}
+	}
+	return nil
 }
 
 func copyFile(from, to string) error {

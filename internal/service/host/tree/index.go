@@ -1,4 +1,4 @@
-// Package tree writes, copies and checks the trees of a service: read-only directories that are
+// Package tree writes, copies and checks the trees of a service: directories that are
 // laid out by host path. Each tree has an index, which lists what it must hold.
 package tree
 
@@ -13,6 +13,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"github.com/theseusd/theseus/internal/durable"
@@ -110,18 +111,43 @@ func ReadIndex(index string, visit func(Entry) error) error {
 	return nil
 }
 
-// Added ends the change for a file that the index lacks.
-const Added = " was added"
+// The ends of the changes for a file that the index lacks, and for one with other contents.
+const (
+	Added   = " was added"
+	Changed = " was changed"
+)
+
+// IsCache reports whether a path is, or lies in, a cache that a runtime writes beside its code.
+func IsCache(path string) bool {
+	return strings.Contains(path+"/", "/__pycache__/") || strings.Contains(path+"/", "/node_modules/.cache/")
+}
+
+// Written returns the files that were added to the tree in dir or changed in it.
+func Written(dir, index string) (paths []string, err error) {
+	changes, err := Changes(dir, index)
+	for _, change := range changes {
+		for _, end := range []string{Added, Changed} {
+			if path, cut := strings.CutSuffix(change, end); cut {
+				paths = append(paths, path)
+			}
+		}
+	}
+	return paths, err
+}
 
 // Changes lists how the tree in dir differs from its index, as in "/usr/bin/etcd was changed".
+// Caches do not count.
 func Changes(dir, index string) ([]string, error) {
 	var changes []string
 	known, buffer := map[string]struct{}{}, make([]byte, 128<<10)
 	err := ReadIndex(index, func(want Entry) error {
 		known[want.Path] = struct{}{}
+		if IsCache(want.Path) {
+			return nil
+		}
 		change, err := compare(dir, want, buffer)
 		if change != "" {
-			changes = append(changes, "/"+want.Path+" "+change)
+			changes = append(changes, "/"+want.Path+change)
 		}
 		return err
 	})
@@ -129,7 +155,7 @@ func Changes(dir, index string) ([]string, error) {
 		return nil, err
 	}
 	err = walk(dir, func(path string) error {
-		if _, listed := known[path]; !listed {
+		if _, listed := known[path]; !listed && !IsCache(path) {
 			changes = append(changes, "/"+path+Added)
 		}
 		return nil
@@ -144,19 +170,19 @@ func compare(dir string, want Entry, buffer []byte) (change string, err error) {
 	got, err := describe(dir, want.Path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR):
-		return "was deleted", nil
+		return " was deleted", nil
 	case err != nil:
 		return "", err
 	case got.Mode.Type() != want.Mode.Type() || got.Link != want.Link || got.Size != want.Size:
-		return "was changed", nil
+		return Changed, nil
 	}
 	if got.Modified != want.Modified || got.Changed != want.Changed {
 		if sum, err := sumOf(filepath.Join(dir, want.Path), buffer); err != nil || sum != want.Sum {
-			return "was changed", err
+			return Changed, err
 		}
 	}
 	if got.Mode != want.Mode {
-		return fmt.Sprintf("has the mode %v instead of %v", got.Mode, want.Mode), nil
+		return fmt.Sprintf(" has the mode %v instead of %v", got.Mode, want.Mode), nil
 	}
 	return "", nil
 }

@@ -51,7 +51,7 @@ func Unpack(ctx context.Context, r io.Reader, dir string, l Layout) error {
 			return refuse("its tree lacks %s", path)
 		}
 	}
-	return nil
+	return l.LinkNeighbours(dir)
 }
 
 func refuse(format string, args ...any) error {

@@ -1,0 +1,252 @@
+package host
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// onBothFileSystems runs a test with the trees on the file system of the adopted paths, and on another.
+func onBothFileSystems(t *testing.T, test func(f fixture, same bool)) {
+	t.Parallel()
+	t.Run("same", func(t *testing.T) { test(installed(t), true) })
+	t.Run("other", func(t *testing.T) {
+		f, trees := installed(t), must(os.MkdirTemp("/dev/shm", "theseus-trees-"))
+		t.Cleanup(func() { os.RemoveAll(trees) })
+		f.check(os.Symlink(trees, f.root+treesDir))
+		test(f, false)
+	})
+}
+
+func (f fixture) beside() []string {
+	return must(filepath.Glob(f.root + "/usr/*/.app.theseus-*"))
+}
+
+func (f fixture) wantNoDrift() {
+	f.Helper()
+	if s, drift := f.app(), must(f.Drift(f.Context(), "app")); len(drift)+len(s.Issues) > 0 || s.Switching || exists(spare(f.root+library)) {
+		f.Errorf("%+v, drift %v", s, drift)
+	}
+}
+
+// needrestart restarts a service whose program is deleted, and start-stop-daemon knows it by its inode.
+func TestAdopt_KeepsRunningProgram(t *testing.T) {
+	onBothFileSystems(t, func(f fixture, same bool) {
+		sh := f.root + library + "/sh"
+		f.check(exec.Command("cp", "/bin/sh", sh).Run())
+		p, original := f.shell(sh), must(os.Stat(sh))
+		wantKept := func(when string) {
+			if strings.HasSuffix(p.program(), "(deleted)") || same && !os.SameFile(original, must(os.Stat(sh))) {
+				f.Fatalf("%s the process runs %s", when, p.program())
+			}
+		}
+		must(f.adopt(f.build("1.0.0")))
+		wantKept("after the adoption")
+		f.wantNoDrift()
+		must(Release(f.Context(), f.root, "app"))
+		wantKept("after the release")
+		if left := f.beside(); same && len(left) > 0 || !same && len(left) != 1 {
+			f.Errorf("left: %v", left)
+		}
+	})
+}
+
+func TestSwitch_DropsOriginals(t *testing.T) {
+	onBothFileSystems(t, func(f fixture, _ bool) {
+		must(f.adopt(f.build("1.0.0")))
+		f.switchTo(f.stage("1.1.0"))
+		if left := f.beside(); len(left) > 0 {
+			f.Errorf("left: %v", left)
+		}
+	})
+}
+
+func TestAdopt_KeepsAttributes(t *testing.T) {
+	onBothFileSystems(t, func(f fixture, _ bool) {
+		data, second := f.root+library+"/share/data", f.root+library+"/share/second"
+		// user::rwx, user:1:r--, group::---, mask::r--, other::---
+		const acl, name = "\x02\x00\x00\x00\x01\x00\x07\x00\xff\xff\xff\xff\x02\x00\x04\x00\x01\x00\x00\x00\x04\x00\x00\x00\xff\xff\xff\xff\x10\x00\x04\x00\xff\xff\xff\xff\x20\x00\x00\x00\xff\xff\xff\xff", "system.posix_acl_access"
+		f.check(unix.Setxattr(data, name, []byte(acl), 0))
+		f.check(os.Link(data, second))
+		f.check(os.Chmod(f.root+"/usr/bin", 0o750))
+		must(f.adopt(f.build("1.1.0")))
+		got := make([]byte, len(acl))
+		unix.Getxattr(data, name, got)
+		parent := must(os.Stat(filepath.Dir(must(filepath.EvalSymlinks(f.root + program)))))
+		if string(got) != acl || !os.SameFile(must(os.Stat(data)), must(os.Stat(second))) || parent.Mode().Perm() != 0o750 {
+			f.Errorf("ACL %q, mode of the parent %v, or the hard link is lost", got, parent.Mode())
+		}
+	})
+}
+
+// As $ORIGIN/../lib, a JAR's Class-Path and Python's imports do, the program goes by its real path.
+func TestAdopt_PartsByRealPath(t *testing.T) {
+	t.Parallel()
+	f := installed(t)
+	script := func(dir, version string) {
+		f.write(dir+program, "#!/bin/sh -e\nhere=$(dirname \"$(readlink -f \"$0\")\"); . \"$here/functions\"; . \"$here/../share/app/settings\"\necho "+version+"\n")
+	}
+	script(f.root, "1.0.0")
+	f.write(f.root+"/usr/bin/functions", "")
+	f.write(f.root+"/usr/share/app/settings", "")
+	pkg := f.buildWith("1.1.0", func(dir string) []string { script(dir, "1.1.0"); return nil })
+	baseline := must(f.adopt(pkg)).Image
+	f.switchTo(baseline)
+	f.check(f.install(pkg))
+	f.switchTo(f.imageOf(pkg))
+	f.wantRunning("1.1.0")
+
+	// A neighbour becomes an adopted path.
+	must(f.adopt(f.buildWith("1.1.0", func(dir string) []string {
+		f.write(dir+"/usr/share/app/settings", "")
+		return []string{"/usr/share/app/settings"}
+	})))
+	f.wantNoDrift()
+	f.switchTo(baseline)
+	f.wantRunning("1.0.0")
+}
+
+func TestDrift_Caches(t *testing.T) {
+	t.Parallel()
+	f := installed(t)
+	f.write(f.root+library+"/__pycache__/old.pyc", "1")
+	must(f.adopt(f.build("1.0.0")))
+	f.check(os.Remove(f.root + library + "/__pycache__/old.pyc"))
+	f.write(f.root+library+"/share/__pycache__/new.pyc", "1")
+	f.write(filepath.Dir(must(filepath.EvalSymlinks(f.root+program)))+"/__pycache__/neighbour.pyc", "1")
+	f.wantNoDrift()
+}
+
+func TestAdopt_Needrestart(t *testing.T) {
+	t.Parallel()
+	f := installed(t)
+	const conf = "/etc/needrestart/conf.d/theseus-app.conf"
+	f.check(os.MkdirAll(filepath.Dir(f.root+conf), 0o755))
+	must(f.adopt(f.build("1.0.0")))
+	f.wantText(f.read(conf), "blacklist_interp", "'"+f.root+library+"'")
+	must(Release(t.Context(), f.root, "app"))
+	must(Release(t.Context(), f.root, "app"))
+	if exists(f.root+conf) || exists(f.root+treesDir+"/app") {
+		t.Error("files are left")
+	}
+}
+
+func TestAdopt_Undone(t *testing.T) {
+	t.Parallel()
+	for want, fields := range map[string][]string{
+		"would not start from a tree":     {"check", `test -e "$THESEUS_NEW/running"`},
+		"once its paths were links":       {"healthy", `test ! -L "$THESEUS_ROOT/usr/lib/app"`, "failure-threshold", "1"},
+		"was written during the adoption": {"check", `echo 1.0.0 >> "$THESEUS_ROOT/usr/lib/app/share/data"`},
+	} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			f := installed(t)
+			f.check(os.MkdirAll(f.root+treesDir, 0o755))
+			f.check(os.Rename(f.root+program, f.root+program+"-real"))
+			f.check(os.Symlink("app-real", f.root+program))
+			before, original := f.files(), must(os.Stat(f.root+library))
+			_, err := f.adopt(f.buildWith("1.1.0", f.withTool, fields...))
+			f.wantProblem(err, model.Refused, want)
+			if _, err := os.Readlink(f.root + program); err != nil || !slices.Equal(before, f.files()) || !os.SameFile(original, must(os.Lstat(f.root+library))) {
+				t.Errorf("files before: %v\nafter: %v", before, f.files())
+			}
+		})
+	}
+}
+
+func TestAdoptAgain_Undone(t *testing.T) {
+	t.Parallel()
+	f, _ := adopted(t)
+	f.switchTo(f.stage("1.1.0"))
+	f.write(f.root+tool, "old tool")
+	before := f.app()
+	pkg := f.buildWith("1.2.0", f.withTool, "healthy", `test ! -L "$THESEUS_ROOT/usr/bin/tool"`, "failure-threshold", "1")
+	for _, drifted := range []bool{false, true} {
+		if drifted {
+			f.write(f.root+library+"/new.so", "")
+		}
+		_, err := f.adopt(pkg)
+		f.wantProblem(err, model.Refused, "once its paths were links")
+		f.wantRunning("1.1.0")
+		drift := must(f.Drift(t.Context(), "app"))
+		if s := f.app(); s.Image != before.Image || s.Kept != before.Kept || !must(os.Lstat(f.root+tool)).Mode().IsRegular() || len(drift) > 0 != drifted {
+			t.Errorf("%+v, drift %v", s, drift)
+		}
+	}
+}
+
+// The service keeps data in its tree, as on a host that an earlier release has adopted.
+func TestDataInTree(t *testing.T) {
+	onBothFileSystems(t, func(f fixture, same bool) {
+		pkg := f.build("1.0.0")
+		must(f.adopt(pkg))
+		p := f.shell("sh")
+		p.do("cd -P " + f.root + library + "; mkdir data; exec 3> data/wal; echo 1 >&3")
+		f.wantText(strings.Join(must(f.Drift(f.Context(), "app")), "\n"), "theseus service release app")
+		_, err := f.adopt(pkg)
+		f.wantProblem(err, model.Refused, "run `theseus service release app")
+
+		real := must(filepath.EvalSymlinks(f.root + library))
+		if !same {
+			_, err = Release(f.Context(), f.root, "app")
+			f.wantProblem(err, model.Refused, "stop the service")
+			p.do("cd /; exec 3>&-")
+		}
+		must(Release(f.Context(), f.root, "app"))
+		if !same {
+			p.do("exec 3>> " + f.root + library + "/data/wal")
+		}
+		p.do("echo 2 >&3; echo 3 >> " + real + "/data/wal")
+		if got := f.read(library + "/data/wal"); got != "1\n2\n3" {
+			f.Errorf("the data: %q", got)
+		}
+	})
+}
+
+func TestWrittenBesideRealPath(t *testing.T) {
+	t.Parallel()
+	f, _ := adopted(t)
+	f.write(must(filepath.EvalSymlinks(f.root+program))+".state", "1")
+	_, err := f.adopt(f.build("1.0.0"))
+	f.wantProblem(err, model.Refused, "move that file to "+f.root+program+".state")
+	_, err = Release(t.Context(), f.root, "app")
+	f.wantProblem(err, model.Refused, "move that file to")
+}
+
+// An interpreter may load its code from the old tree's real path, and have nothing open.
+func TestAdoptAgain_KeepsReplacedTree(t *testing.T) {
+	t.Parallel()
+	f, _ := adopted(t)
+	real := must(filepath.EvalSymlinks(f.root + library))
+	f.check(os.Remove(f.root + library + "/link"))
+	must(f.adopt(f.build("1.0.0")))
+	f.check(f.Prune(t.Context(), "app", nil))
+	if !exists(real) {
+		t.Fatal("the tree that runs was deleted")
+	}
+	f.switchTo(f.stage("1.1.0"))
+	if f.check(f.Prune(t.Context(), "app", nil)); exists(real) {
+		t.Error("the tree stays after a restart")
+	}
+}
+
+func TestPrune_KeepsWrittenFiles(t *testing.T) {
+	t.Parallel()
+	f, baseline := adopted(t)
+	f.switchTo(f.stage("1.1.0"))
+	f.write(f.root+library+"/orders", "1")
+	f.switchTo(baseline)
+	f.check(f.Prune(t.Context(), "app", nil))
+	notes := must(Release(t.Context(), f.root, "app"))
+	if kept := must(filepath.Glob(f.root + treesDir + "/app/*" + library + "/orders")); len(kept) != 1 {
+		t.Errorf("kept: %v", kept)
+	}
+	f.wantText(strings.Join(notes, "\n"), "into which files were written")
+}

@@ -1,0 +1,79 @@
+package host
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host/distro"
+	"github.com/theseusd/theseus/internal/service/host/hazard"
+	"github.com/theseusd/theseus/internal/service/host/tree"
+	"github.com/theseusd/theseus/internal/service/host/unit"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+)
+
+// checkHazards refuses an adoption that would break the service or lose its files. It changes nothing.
+func (a adopter) checkHazards(ctx context.Context) (notes []string, err error) {
+	m := a.Manifest
+	h := hazard.Service{Root: a.root, Trees: treesDir + "/" + a.name, Paths: m.Paths, User: a.RunAs, Package: a.contents,
+		SameVersion: manifest.SameVersion(m.Version, a.version), Distributed: map[string]bool{}}
+	current, intact := a.intactTree()
+	if intact {
+		h.Paths = a.lacking(current)
+	} else if err := a.checkStrays(current, a.earlier); err != nil {
+		return nil, err
+	}
+	if len(h.Paths) == 0 {
+		return nil, nil
+	}
+	owners, err := distro.System{Root: a.root}.Owners(ctx, h.Paths)
+	if err != nil {
+		return nil, fmt.Errorf("find the packages that own the files of %s: %w", a.name, err)
+	}
+	for _, paths := range owners {
+		for _, path := range paths {
+			h.Distributed[path] = true
+		}
+	}
+	if m.Unit != "" {
+		if h.Unit, h.User, err = describeUnit(ctx, m.Unit); err != nil {
+			return nil, refused("%s: %v", a.name, err)
+		}
+	}
+	notes, err = h.Check()
+	if model.KindOf(err) == model.Refused && !intact && a.earlier.Format != 0 {
+		err = refused("%v. Before that, run `theseus service release %s%s`, which puts all files back in their places", err, a.name, a.rootFlag())
+	}
+	return notes, err
+}
+
+func describeUnit(ctx context.Context, name string) (d hazard.Unit, user string, err error) {
+	u := unit.Unit{Name: name, Timeout: time.Minute}
+	d.Name = name
+	if d.Processes, err = u.Processes(ctx); err != nil {
+		return d, "", err
+	}
+	if d.Settings, err = u.Paths(ctx, hazard.UnitSettings...); err != nil {
+		return d, "", err
+	}
+	user, err = u.User(ctx)
+	return d, user, err
+}
+
+// checkStrays refuses a tree with written files that no adopted link leads to, as a program leaves
+// them that writes beside its real path. A new tree or a release would take them from the service.
+func (s service) checkStrays(t treeRecord, a adoption) error {
+	if t.Image == "" || a.Unfinished != "" {
+		return nil
+	}
+	written, _ := tree.Written(s.treeDir(t.Image), s.index(t.Image)) // adoption is also the remedy for a lost index
+	for _, file := range written {
+		if !slices.ContainsFunc(a.Paths, func(path string) bool { return tree.Within(file, path) && s.linked(path) }) {
+			return refused("%s was written into the tree of %s, where no adopted path leads to it: stop the service, move that file to %s, start the service and repeat this command",
+				s.treeDir(t.Image)+file, s.name, s.root+file)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,70 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host/unit"
+	"github.com/theseusd/theseus/internal/service/manifest"
+)
+
+// tryTree runs the manifest's check on the current tree. The command is written for the package's
+// version, so its failure counts only if the installed files pass it.
+func (a adopter) tryTree(ctx context.Context, t treeRecord) (notes []string, err error) {
+	failure := a.runner.run(ctx, t.Manifest, manifest.Check, "THESEUS_NEW="+a.treeDir(t.Image)).Failure
+	if failure == "" {
+		return nil, nil
+	}
+	if a.runner.run(ctx, t.Manifest, manifest.Check, "THESEUS_NEW="+cmp.Or(a.root, "/")).Failure != "" {
+		return []string{"warning: the first tree could not be tried, because the installed files fail the manifest's check too: " + failure}, ctx.Err()
+	}
+	return nil, refused("%s was not adopted, because it would not start from a tree: the installed files pass the manifest's check, but in their copy %s. Add what it lacks to the manifest's field files", a.name, failure)
+}
+
+// probeAgain fails if the service answers worse than before its paths became links.
+func (a adopter) probeAgain(ctx context.Context) (notes []string, err error) {
+	for attempt := 1; ; attempt++ {
+		now, why := a.runner.probe(ctx, a.Manifest), ""
+		switch {
+		case ctx.Err() != nil:
+			return nil, ctx.Err()
+		case a.healthy && !now.Healthy:
+			why = now.Reason
+		case a.version != "" && now.Version != a.version:
+			why = cmp.Or(now.NoVersion, fmt.Sprintf("running-version printed %q", now.Version))
+		case !now.Healthy:
+			return []string{"warning: the service was not healthy before the adoption, and is not now: " + now.Reason}, nil
+		default:
+			return nil, nil
+		}
+		if attempt >= a.Manifest.Threshold() {
+			return nil, refused("%s was not adopted, because once its paths were links, %s. Name only the service's programs and libraries in the manifest's field files", a.name, why)
+		}
+		time.Sleep(time.Second)
+	}
+}
+
+// proveUnit refuses a newly named unit that does not run the adopted files, which are links by now.
+func (a adopter) proveUnit(ctx context.Context, t treeRecord) error {
+	name := a.Manifest.Unit
+	if name == "" || name == a.earlier.Unit && a.earlier.Unfinished == "" {
+		return nil
+	}
+	now, err := unit.Unit{Name: name, Timeout: time.Minute}.State(ctx)
+	if err != nil {
+		return err
+	}
+	_, why := a.proof(t, now)
+	if own := a.prover(t).twin(now.Program); own != "" && !isScript(now.Program) {
+		why = fmt.Sprintf("%s starts %s, which is another copy of %s", name, now.Program, own)
+	}
+	if !now.Active {
+		why = now.Description
+	}
+	if why == "" {
+		return nil
+	}
+	return refused("%s was not adopted, because %s: name the unit that runs the service in the manifest's field unit, and the files that it runs in the field files; if its processes cannot show their files, give start and stop in place of unit", a.name, why)
+}

@@ -1,0 +1,85 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/service/host/tree"
+)
+
+// snapshot is the records of a service before an adoption.
+type snapshot struct {
+	files   map[string][]byte // by name
+	current string            // image
+	trees   []string          // images, also of those that a release has left
+}
+
+func (s service) snapshot() (snapshot, error) {
+	current, _ := s.readCurrent() // adoption is also the remedy for a lost link
+	saved := snapshot{files: map[string][]byte{}, current: current.Image}
+	saved.trees, _ = s.treeDirs() // which fails only if the next line does
+	entries, err := os.ReadDir(s.dir())
+	for _, e := range entries {
+		if strings.HasSuffix(e.Name(), ".json") && err == nil {
+			saved.files[e.Name()], err = os.ReadFile(s.file(e.Name()))
+		}
+	}
+	return saved, err
+}
+
+// undo takes back an adoption that failed.
+func (a adopter) undo(ctx context.Context, saved snapshot) (notes []string, err error) {
+	for _, path := range a.swapped {
+		if err := a.putBack(path); err != nil {
+			return nil, err
+		}
+	}
+	if a.earlier.Format == 0 {
+		return a.release(ctx, true, saved.trees)
+	}
+	if now, err := a.readAdoption(); err != nil || now.Unfinished == "" {
+		return nil, err // nothing was changed
+	}
+	if saved.current == "" {
+		return nil, nil // the links that exist need the new tree
+	}
+	if err := a.setCurrent(saved.current); err != nil {
+		return nil, err
+	}
+	images, err := a.installed()
+	for _, image := range images {
+		if _, known := saved.files[strings.TrimPrefix(image, "sha256:")+".json"]; !known {
+			err = errors.Join(err, a.forget(image))
+		} else {
+			err = errors.Join(err, a.dropAdded(image))
+		}
+	}
+	for name, content := range saved.files {
+		err = errors.Join(err, durable.WriteBytes(a.file(name), 0o644, content))
+	}
+	return nil, err
+}
+
+// dropAdded removes the paths from a tree that this adoption has added to it.
+func (a adopter) dropAdded(image string) error {
+	t, err := a.tree(image)
+	added := slices.DeleteFunc(t.Manifest.Paths, func(path string) bool { return slices.Contains(a.earlier.Paths, path) })
+	if err != nil || len(added) == 0 {
+		return err
+	}
+	dir := a.treeDir(image)
+	for _, path := range added {
+		if err := os.RemoveAll(dir + path); err != nil {
+			return err
+		}
+	}
+	if err := (tree.Layout{Root: a.root, Paths: a.earlier.Paths}).LinkNeighbours(dir); err != nil {
+		return err
+	}
+	_, err = tree.WriteIndex(dir, a.index(image))
+	return err
+}

@@ -1,0 +1,43 @@
+package hazard
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/service/host/tree"
+)
+
+// realPath finds a link to a program in another directory that may look for its parts from its real
+// path. A tree has the program under the link's name, and so among the link's neighbours.
+func (s Service) realPath(p place) []finding {
+	root, _ := filepath.EvalSymlinks(s.Root + "/")
+	beside, _ := filepath.EvalSymlinks(filepath.Dir(s.Root + p.path))
+	trees, _ := filepath.EvalSymlinks(s.Root + s.Trees)
+	dir := filepath.Dir(p.real)
+	if p.files[p.path].IsDir() || dir == beside || trees != "" && tree.Within(dir, trees) || !hasNeighbours(p.real) || !findsItself(p.real) {
+		return nil
+	}
+	return []finding{{path: p.path, why: fmt.Sprintf("is a link to %s, which may look for its parts beside that file", p.real),
+		remedy: fmt.Sprintf("in the manifest's field files, name %s instead; the link then leads to each version", filepath.Join("/", strings.TrimPrefix(p.real, root)))}}
+}
+
+func hasNeighbours(file string) bool {
+	dir := filepath.Dir(file)
+	entries, _ := os.ReadDir(dir)
+	for _, e := range entries {
+		if e.Name() != filepath.Base(file) && !isDocument("/"+e.Name()) {
+			return true
+		}
+	}
+	return strings.HasSuffix(dir, "bin") || strings.HasSuffix(dir, "/libexec")
+}
+
+// findsItself reports whether a file can learn its real path: it is a script or an archive, the
+// dynamic loader searches from its $ORIGIN, or it reads /proc/self/exe.
+func findsItself(file string) bool {
+	raw, _ := os.ReadFile(file) // the copy reports a file that cannot be read
+	return !bytes.HasPrefix(raw, []byte("\x7fELF")) || bytes.Contains(raw, []byte("$ORIGIN")) || bytes.Contains(raw, []byte("${ORIGIN}")) || bytes.Contains(raw, []byte("/proc/self/exe"))
+}

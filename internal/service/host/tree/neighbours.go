@@ -1,0 +1,70 @@
+package tree
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// parents returns the directories above the adopted paths, except /. A directory precedes those in it.
+func (l Layout) parents() (dirs []string) {
+	for _, path := range l.Paths {
+		for dir := filepath.Dir(path); dir != "/"; dir = filepath.Dir(dir) {
+			dirs = append(dirs, dir)
+		}
+	}
+	slices.Sort(dirs)
+	return slices.Compact(dirs)
+}
+
+// LinkNeighbours gives the tree in dir a link to each host file that lies beside an adopted path or
+// beside one of its parents. A program that looks for its parts or its configuration from its real
+// path, as with $ORIGIN/../lib, then finds them as it did before the adoption.
+func (l Layout) LinkNeighbours(dir string) error {
+	for _, parent := range l.parents() {
+		if info, err := os.Lstat(dir + parent); err == nil && !info.IsDir() {
+			if err := os.Remove(dir + parent); err != nil { // it was a neighbour until now
+				return err
+			}
+		}
+		if err := MakeDirs(dir + parent); err != nil {
+			return err
+		}
+		entries, err := os.ReadDir(l.Root + parent)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) { // as /home may be for a user
+			return err
+		}
+		for _, e := range entries {
+			path := parent + "/" + e.Name()
+			if l.leadsTo(path) || IsCache(path) || strings.Contains(e.Name(), ".theseus-") || e.Name() == "theseus-services" {
+				continue
+			}
+			if err := os.Symlink(l.Root+path, dir+path); err != nil && !errors.Is(err, fs.ErrExist) {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// CopyParents gives the directories above the adopted paths in the tree the owners, modes and ACLs
+// of those on the host.
+func (l Layout) CopyParents(dir string) error {
+	for _, parent := range l.parents() {
+		from, err := filepath.EvalSymlinks(l.Root + parent)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		info, statErr := os.Stat(from)
+		if err = errors.Join(err, statErr); err == nil {
+			err = copyAccess(from, dir+parent, info)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
