@@ -22,7 +22,7 @@ const noProbation = `{"probation":"0s"}`
 func kvPackage(t *testing.T, version, fault string, fields ...string) string {
 	t.Helper()
 	// No step may run into its limit because the machine is busy.
-	fields = append([]string{"timeout: 5m"}, fields...)
+	fields = append([]string{"timeout: 5m", "probe-timeout: 5m"}, fields...)
 	return must[string](t)(builder.KVPackage(t.Context(), cli(t), key(t, "release"), lab.KVBuild{Version: version, Fault: fault, Fields: fields}))
 }
 

@@ -199,8 +199,9 @@ func New(c Config) *Upgrader {
 	u.receipts = receipt.New(receipt.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Log: c.Log})
 	u.Notifier = notify.New(notify.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Poster: post.New(), Log: c.Log})
 	u.Status = status.New(status.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Comparer: u.comparer, Notifications: notify.Issues,
-		Actions:   func(p ledger.Picture) []report.Action { return u.Control.Actions(p) },
-		Instances: func() ([]model.Instance, bool) { return u.agent.Instances() }})
+		Actions:    func(p ledger.Picture) []report.Action { return u.Control.Actions(p) },
+		Companions: func(p ledger.Picture) []string { return u.agent.Companions(p) },
+		Instances:  func() ([]model.Instance, bool) { return u.agent.Instances() }})
 	u.Migrations = migrate.New(migrate.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, DataDir: c.DataDir, Access: c.Access,
 		Package: u.pkg, Busy: u.loop.Busy, Log: c.Log})
 	u.Conversion = convert.New(convert.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster})
@@ -214,7 +215,7 @@ func New(c Config) *Upgrader {
 		Admit: admitted.Admit, Arriving: admitted.Arriving, Room: u.room, Completed: admitted.Completed, Log: c.Log})
 	u.openDuties()
 	u.Control = control.New(control.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Checker: u.Checker, Data: u.Migrations, Uploads: u.Uploads,
-		Deleted: u.cleaner.Dropped})
+		Deleted: u.cleaner.Dropped, Unwell: u.agent.Unwell})
 	u.Verifier = &verify.Verifier{Config: verify.Config{Cluster: c.Cluster, Records: c.Store, Canary: u.canary, Comparer: u.comparer, Services: u.agent}}
 	u.Absence = &absence.Judge{Records: c.Store, Cluster: c.Cluster, Services: u.agent}
 	c.Cluster.Handle(verify.PathStanding, u.answerStanding)

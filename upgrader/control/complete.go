@@ -47,11 +47,16 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 		note := "the step past the point of no return was approved by " + by
 		return moved(s.propose(ctx, fsm.OpUpgradeApprove, fsm.UpgradeApprove{ID: up.ID, Run: up.Runs, By: by, Note: note}), "completed")
 	}
+	whole := p
 	p = p.Subject()
 	if changes, err := completable(p); !changes || err != nil {
 		return err
 	}
-	ids, err := leave(p, without)
+	var unwell map[string]string
+	if up.OfServices() && s.Unwell != nil {
+		unwell = s.Unwell(ctx, whole)
+	}
+	ids, err := leave(p, without, unwell)
 	if err != nil {
 		return err
 	}
@@ -110,17 +115,21 @@ func behind(p ledger.Picture) (ids []string) {
 	return ids
 }
 
-// leave returns the IDs of the named members that lag behind. A lagging member that is not named is
-// an error.
-func leave(p ledger.Picture, named []string) (ids []string, err error) {
+// leave returns the IDs of the named members that lag behind, or whose instance is unwell. Such a
+// member that is not named is an error.
+func leave(p ledger.Picture, named []string, unwell map[string]string) (ids []string, err error) {
 	var reasons []string
 	for _, m := range p.Members {
-		if !report.Lags(p.Upgrade, m) {
+		lags := report.Lags(p.Upgrade, m)
+		switch {
+		case !lags && unwell[m.ID] == "":
 			continue
-		}
-		if !slices.Contains(named, m.Name) && !slices.Contains(named, m.ID) {
+		case slices.Contains(named, m.Name) || slices.Contains(named, m.ID):
+		case lags:
 			reasons = append(reasons, fmt.Sprintf("%s: %s, remove it with `theseus system ha remove %s`, or complete without it: `theseus system upgrade complete --without %s`",
 				m.Name, report.FollowText(p.Upgrade, m), m.Name, m.Name))
+		default:
+			reasons = append(reasons, fmt.Sprintf("%s: repair that, roll back, or complete all the same: `theseus system upgrade complete --without %s`", unwell[m.ID], m.Name))
 		}
 		ids = append(ids, m.ID)
 	}

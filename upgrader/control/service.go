@@ -46,6 +46,9 @@ type Config struct {
 	Uploads Uploads
 	// Deleted waits until the unstaged package is deleted on this member.
 	Deleted func(context.Context) error
+	// Unwell probes the instances of a finished upgrade of services, and describes those that are
+	// not known to be healthy, by member ID. It may be nil.
+	Unwell func(context.Context, ledger.Picture) map[string]string
 }
 
 // Service handles operators' requests. It is safe for concurrent use.

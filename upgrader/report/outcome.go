@@ -40,7 +40,7 @@ func finalOf(up *model.Upgrade, members map[string]model.Member) string {
 		}
 	}
 	if up.OfServices() {
-		return rollout.EveryHost(slices.Compact(slices.Sorted(slices.Values(behind))), up.Archive)
+		return rollout.EveryHost(append(slices.Compact(slices.Sorted(slices.Values(behind))), rollout.Unadopted(up)...), up.Archive)
 	}
 	return rollout.EveryMember(behind, up.Archive.Version)
 }

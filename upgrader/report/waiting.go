@@ -312,6 +312,10 @@ func finishedFor(p ledger.Picture) *WaitingFor {
 	if rollout.Soaking(up) && late == "" && up.Turn == nil {
 		return soakingFor(p)
 	}
+	if why := Obstructed(up); why != "" && up.OfServices() && CompletesNext(p, up) {
+		return &WaitingFor{What: "every instance to be healthy, before completion: " + why, Since: up.Since,
+			Choices: []string{"wait", "theseus system upgrade complete --without NAME: it cannot be rolled back any more", ChooseBack}}
+	}
 	if CompletesNext(p, up) {
 		return &WaitingFor{What: "the leader to complete it", Since: up.Since, Choices: []string{"wait"}}
 	}

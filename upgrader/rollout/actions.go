@@ -48,7 +48,7 @@ func end(v Situation) Action {
 	if v.U.Phase == model.PhaseMigrating || v.U.Phase == model.PhaseVerifying && allVerified(v) {
 		to, final = model.PhaseFinished, EveryMember(v.leftOut(), v.U.Archive.Version)
 		if v.U.OfServices() {
-			final = EveryHost(v.leftOut(), v.U.Archive)
+			final = EveryHost(append(v.leftOut(), Unadopted(v.U)...), v.U.Archive)
 		}
 	}
 	return v.moveTo(to, final, string(to)+": "+final)

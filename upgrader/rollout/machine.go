@@ -65,6 +65,8 @@ const (
 	Complete  Effect = "check that all data is migrated, and complete"
 
 	Watch     Effect = "watch the instance for its probation, and undrain"
+	Recheck   Effect = "probe every instance, and fail a host whose instance is unhealthy and not starting"
+	Confirm   Effect = "probe every instance, and complete if all are healthy"
 	StepAside Effect = "hand leadership to a member of the version that has led"
 )
 

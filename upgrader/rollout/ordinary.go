@@ -37,6 +37,7 @@ func ordinaryPhases() []phaseRow {
 		{in(model.PhaseFinished), leader, "a migration is due", migrateDue, migration, ""},
 		{in(model.PhaseFinished), leader, "another 5% of the soak has passed", soakDue, recordSoak, ""},
 		{in(model.PhaseFinished), leader, "the soak is over, and data was migrated", completableData, do(Complete), ""},
+		{in(model.PhaseFinished), leader, "service: the soak is over", ofService(completable), do(Confirm), ""},
 		{in(model.PhaseFinished), leader, "the soak is over", completable, complete, ""},
 		{in(model.PhaseFinished), leader, "the upgrade is completed, and a contract migration or task is due", contractDue, migration, ""},
 	}

@@ -93,30 +93,29 @@ func backsUp(v Situation) bool {
 	return member == v.Me && allChecked(v)
 }
 
-// sick returns an instance that reports bad health while the upgrade soaks.
-func (v Situation) sick() (model.Progress, *model.Instance) {
-	if v.turn == nil && soaks(v.whole) {
-		for _, p := range v.whole.Members {
-			in := v.hosts[p.ID].Instance(p.Service)
-			yet := p.Step == model.StepWaiting && v.U.Phase == model.PhaseRolling && !slices.Contains(v.U.Options.Ignore, model.IgnoreUnhealthy)
-			if in != nil && !in.Healthy && (Finished(p) || yet) {
-				return p, in
-			}
-		}
-	}
-	return model.Progress{}, nil
+// Watched reports whether the instance of a row must be healthy during the soak, and at its end.
+func Watched(u *model.Upgrade, p model.Progress) bool {
+	return Finished(p) || p.Step == model.StepWaiting && u.Phase == model.PhaseRolling && !slices.Contains(u.Options.Ignore, model.IgnoreUnhealthy)
 }
 
-func sickInSoak(v Situation) bool { _, in := v.sick(); return in != nil && !Called(v) }
+// sickInSoak reports whether an instance reports bad health while the upgrade soaks. The report
+// does not say whether its host is only rebooting.
+func sickInSoak(v Situation) bool {
+	return v.turn == nil && soaks(v.whole) && !Called(v) && v.anyRow(func(p model.Progress) bool {
+		in := v.hosts[p.ID].Instance(p.Service)
+		return in != nil && !in.Healthy && Watched(v.whole, p)
+	})
+}
 
-func failSick(v Situation) Action {
-	p, in := v.sick()
-	reason := p.Service + " became unhealthy during the soak"
-	if in != nil {
-		reason += ": " + in.Reason
+// Sick returns the action that fails the host of a row after its turn. host is its name.
+func Sick(u *model.Upgrade, p model.Progress, host, why string) Action {
+	when := "during the soak"
+	if u.Options.Soak == 0 || u.NoReturn != nil {
+		when = "after its turn"
 	}
-	return Action{Op: fsm.OpUpgradeSick, Body: fsm.UpgradeSick{ID: v.U.ID, Run: v.U.Runs, Service: p.Service, Member: p.ID, Reason: reason,
-		Note: fmt.Sprintf("%s: %s: %s", v.name(p.ID), model.StepFailed, reason)}}
+	reason := fmt.Sprintf("%s became unhealthy %s: %s", p.Service, when, why)
+	return Action{Op: fsm.OpUpgradeSick, Body: fsm.UpgradeSick{ID: u.ID, Run: u.Runs, Service: p.Service, Member: p.ID, Reason: reason,
+		Note: fmt.Sprintf("%s: %s: %s", host, model.StepFailed, reason)}}
 }
 
 // RevertedUnhealthy is the reason of a host that a rollback left unhealthy, to go on with the others.
@@ -177,6 +176,15 @@ func Recall(current, release *model.Upgrade, parked []model.Upgrade, s Observed)
 		}
 	}
 	return Action{}
+}
+
+// Unadopted returns a name for EveryHost that stands for the hosts that run a service without having
+// adopted it, if the run has accepted those.
+func Unadopted(u *model.Upgrade) []string {
+	if slices.Contains(u.Options.Ignore, pass.FindingUnadopted) {
+		return []string{"those that have not adopted it"}
+	}
+	return nil
 }
 
 // EveryHost is like EveryMember for an upgrade of services.

@@ -53,7 +53,10 @@ func TestNext_Service(t *testing.T) {
 		{"never: nothing to soak", model.RollbackNever, all, func(u *model.Upgrade, _ *Observed) { u.Options.Soak = time.Hour }, "turn.grant n1"},
 		{"unhealthy in the soak", "", last, func(u *model.Upgrade, s *Observed) {
 			u.Options.Soak, s.Members["n2"].Services[0].Healthy = time.Hour, false
-		}, string(fsm.OpUpgradeSick)},
+		}, string(Recheck)},
+		{"completion needs fresh answers", model.RollbackAlways, []model.Step{done, done, done}, func(u *model.Upgrade, _ *Observed) {
+			u.Phase = model.PhaseFinished
+		}, string(Confirm)},
 		{"an unplanned failover passes the point", model.RollbackUntilLeader, last, func(_ *model.Upgrade, s *Observed) {
 			s.Members["n2"].Services[0].Leader = true
 		}, string(fsm.OpUpgradePoint)},

@@ -27,7 +27,6 @@ func urgentPhases() []phaseRow {
 		{in(model.PhaseRolling), leader, "the canary test shows that the new version does not work", unfitForWork, discredit, ""},
 		{in(model.PhaseRolling), leader, "the rollout failed, and an automatic rollback is requested and possible", fellOutBack, TurnBack, model.PhaseReverting},
 		{in(model.PhaseRolling), leader, "a member failed or was reverted, the canary test failed, or records differ", fellOut, end, model.PhaseFailed},
-		{[]model.Phase{model.PhaseRolling, model.PhaseFinished}, leader, "service: an instance is unhealthy during the soak", ofService(sickInSoak), failSick, model.PhaseRolling},
 		{turning, leader, "service: another pass is due", ofService(passOver), changePass, ""},
 		{in(model.PhaseRolling), leader, "a member marked done runs the old binary", contradicted, correct, ""},
 		{in(model.PhaseRolling), leader, "a waiting member already runs the new binary", already, skip, ""},
@@ -41,6 +40,7 @@ func urgentPhases() []phaseRow {
 func latePhases() []phaseRow {
 	return []phaseRow{
 		{[]model.Phase{model.PhaseChecking, model.PhaseVerifying}, leader, "the time limit has passed", overdue, end, model.PhaseFailed},
+		{[]model.Phase{model.PhaseRolling, model.PhaseFinished}, leader, "service: an instance reports bad health during the soak", ofService(sickInSoak), do(Recheck), model.PhaseRolling},
 
 		{in(model.PhaseFinished), member, "it missed the upgrade and has returned", behind, back, ""},
 		{in(model.PhaseFinished), leader, "a member marked done runs the old binary", contradicted, correct, ""},

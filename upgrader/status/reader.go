@@ -47,6 +47,8 @@ type Config struct {
 	Notifications func(ledger.Records) ([]string, error)
 	// Instances returns the last probes of the services on this member's host. It may be nil.
 	Instances func() (all []model.Instance, known bool)
+	// Companions names the other units that an upgrade of services stops. It may be nil.
+	Companions func(ledger.Picture) []string
 }
 
 // Reader answers for this member. It may be called at any time.
@@ -217,7 +219,11 @@ func (r *Reader) Plan(to string, known []string) (model.Plan, error) {
 	if err != nil {
 		return model.Plan{}, err
 	}
-	return plan.To(p, past, to, known)
+	made, err := plan.To(p, past, to, known)
+	if err == nil && made.Service != "" && r.Companions != nil {
+		made.Warn = append(made.Warn, r.Companions(p)...)
+	}
+	return made, err
 }
 
 // past are the upgrades that have ended, the newest first.

@@ -75,6 +75,7 @@ func New(c Config) *Agent {
 	a := &Agent{Config: c, ledger: ledger.Ledger{Records: c.Records, Proposer: c.Cluster}, instances: map[string]*instance{}}
 	c.Cluster.Handle(pathProbe, a.answerProbe)
 	c.Cluster.Handle(pathList, a.answerList)
+	c.Cluster.Handle(pathPresent, a.answerPresent)
 	return a
 }
 
@@ -116,6 +117,8 @@ func (a *Agent) Do(ctx context.Context, p ledger.Picture, action rollout.Action)
 		work = a.inTurn((*turn).swap)
 	case rollout.Watch:
 		work = a.inTurn((*turn).watch)
+	case rollout.Recheck, rollout.Confirm:
+		return a.review(ctx, p, action.Do)
 	default:
 		return fmt.Errorf("do %q for a service: %w", action.Do, drive.ErrNoEffect)
 	}

@@ -57,7 +57,7 @@ func (a *Agent) install(ctx context.Context, archive model.Archive) error {
 }
 
 // Try returns what stands in the way of an upgrade on this host: it unpacks the package, looks
-// for drift, and runs the command check of each service.
+// for drift, inspects each service, and runs its command check.
 func (a *Agent) Try(ctx context.Context, up *model.Upgrade) (findings []string) {
 	if findings = a.Unpack(ctx, up.Archive); len(findings) > 0 {
 		return findings
@@ -92,6 +92,16 @@ func (a *Agent) try(ctx context.Context, up *model.Upgrade, b model.ServiceBuild
 		}
 		if err := manifest.MayFollow(b.Version, b.From, s.Version); err != nil {
 			return err
+		}
+	}
+	inspection, err := a.Host.Inspect(ctx, b.Name, image)
+	if err != nil {
+		return err
+	}
+	for _, f := range inspection.Findings {
+		// Only in this phase does the record say which findings the operator has accepted.
+		if f.Severity == model.Hard || f.Severity == model.Soft && up.Phase == model.PhaseChecking && !slices.Contains(up.Options.Ignore, f.Name) {
+			return errors.New(f.String())
 		}
 	}
 	return failed(a.Host.Run(ctx, b.Name, image, manifest.Check))
@@ -146,19 +156,4 @@ func (a *Agent) verify(ctx context.Context, t *task) error {
 	}
 	t.outcome = rollout.Action{Op: fsm.OpUpgradeVerified, Body: fsm.UpgradeMember{ID: up.ID, Member: a.Self.ID, Note: a.Self.Name + ": verified"}}
 	return nil
-}
-
-// fault says why an instance is not a healthy one of an image; "" is that it is.
-func (r reading) fault(image string) string {
-	switch {
-	case r.Image != image:
-		return "its link current leads to another tree"
-	case !r.Healthy:
-		return r.Reason
-	case r.Mismatch != "":
-		return r.Mismatch
-	case r.Running == "":
-		return "the command running-version fails or prints nothing"
-	}
-	return ""
 }

@@ -48,66 +48,73 @@ func (t *turn) healthWait() time.Duration {
 	return t.build.Timeout
 }
 
-// awaitHealth waits until this instance is a healthy one of an image, and returns why it is not.
-func (t *turn) awaitHealth(ctx context.Context, image string) (failure string, err error) {
-	wrong := false
-	why, err := t.await(ctx, t.healthWait(), t.build.Name+" to become healthy", func() (string, bool, error) {
-		r, err := t.probe(ctx, t.build.Name)
-		wrong = r.Healthy && r.Mismatch != ""
-		return r.fault(image), wrong, err
-	})
-	if why == "" || wrong {
-		return why, err
-	}
-	return fmt.Sprintf("not healthy within %s: %s", rollout.Span(t.healthWait()), why), nil
+// look is the result of one probe in a turn.
+type look struct {
+	reading        // of this instance
+	why     string // the objection, or ""
+	own     bool   // the objection is to this instance
 }
 
-// probation waits for good health, and then for the run's probation time, in which every probe
-// must be good. With others set, that holds for the instances on other hosts too. own reports
-// whether a failure is that of this instance.
-func (t *turn) probation(ctx context.Context, image string, others bool) (failure string, own bool, err error) {
-	look := func() (string, bool, error) {
-		why, ofOwn, err := t.look(ctx, image, others)
-		own = ofOwn
-		return why, false, err
+// hopeless reports whether an instance that was started by a switch will not get well by waiting.
+func (r reading) hopeless() bool { return r.Healthy && r.Mismatch != "" || r.Crashed || r.Down }
+
+// awaitGood waits for a look without an objection. With others set, that includes the instances on
+// other hosts.
+func (t *turn) awaitGood(ctx context.Context, image string, others bool) (l look, err error) {
+	_, err = t.await(ctx, t.healthWait(), t.build.Name+" to become healthy", func() (_ string, _ bool, err error) {
+		l, err = t.look(ctx, image, others)
+		return l.why, l.hopeless(), err
+	})
+	if l.why != "" && !l.hopeless() {
+		l.why = fmt.Sprintf("not healthy within %s: %s", rollout.Span(t.healthWait()), l.why)
 	}
-	why, err := t.await(ctx, t.healthWait(), t.build.Name+" to become healthy", look)
-	if why != "" || err != nil {
-		return fmt.Sprintf("not healthy within %s: %s", rollout.Span(t.healthWait()), why), own, err
+	return l, err
+}
+
+// probation waits for good health, and then for the run's probation time, in which the instance
+// must stay healthy and be the same process. It begins again if the host starts to shut down.
+func (t *turn) probation(ctx context.Context, image string, others bool) (look, error) {
+	first, err := t.awaitGood(ctx, image, others)
+	if first.why != "" || err != nil {
+		return first, err
 	}
 	for end := time.Now().Add(t.Upgrade.Options.Probation); time.Now().Before(end); {
 		if err := sleep(ctx, min(t.Poll, time.Until(end))); err != nil {
-			return "", false, err
+			return look{}, err
 		}
-		if why, _, err := look(); cmp.Or(err, ctx.Err()) != nil {
-			return "", false, cmp.Or(err, ctx.Err())
-		} else if why != "" {
-			return "became unhealthy during its probation: " + why, own, nil
+		switch l, err := t.look(ctx, image, others); {
+		case cmp.Or(err, ctx.Err()) != nil:
+			return look{}, cmp.Or(err, ctx.Err())
+		case !l.Crashed && l.Process != "" && first.Process != "" && l.Process != first.Process:
+			return look{why: "was restarted during its probation", own: true}, nil
+		case l.Starting:
+			return t.probation(ctx, image, others)
+		case l.why != "":
+			l.why = "became unhealthy during its probation: " + l.why
+			return l, nil
 		}
 	}
-	return "", false, nil
+	return look{}, nil
 }
 
-// look is one probe of a probation. In a wave the other hosts are judged by their reports, because
-// a survey by every holder would cost the square of the hosts.
-func (t *turn) look(ctx context.Context, image string, others bool) (why string, own bool, err error) {
+// look probes once. In a wave the other hosts are judged by their reports, because a survey by
+// every holder would cost the square of the hosts.
+func (t *turn) look(ctx context.Context, image string, others bool) (look, error) {
 	if others && t.Upgrade.Turn.Wave == 0 {
 		now := t.Agent.survey(ctx, t.Members, t.build.Name)
-		if err := now.silent[t.Self.ID]; err != nil {
-			return "", false, err
+		r := now.of[t.Self.ID].reading
+		if err := now.silent[t.Self.ID]; err != nil || r.fault(image) != "" {
+			return look{r, r.fault(image), true}, err
 		}
-		if why := now.of[t.Self.ID].fault(image); why != "" {
-			return why, true, nil
-		}
-		return t.unhealthyOthers(t.Upgrade, now.Survey), false, nil
+		return look{r, t.unhealthyOthers(t.Upgrade, now.Survey), false}, nil
 	}
 	r, err := t.probe(ctx, t.build.Name)
 	if why := r.fault(image); why != "" || err != nil || !others {
-		return why, true, err
+		return look{r, why, true}, err
 	}
 	p, err := t.ledger.Look()
 	if err != nil || p.ByID(t.Upgrade.ID) == nil {
-		return "", false, err
+		return look{reading: r}, err
 	}
 	reported := drive.Survey{Healthy: map[string]bool{}, Reasons: map[string]string{}}
 	for id, m := range p.Members {
@@ -115,7 +122,7 @@ func (t *turn) look(ctx context.Context, image string, others bool) (why string,
 			reported.Healthy[id], reported.Reasons[id] = in.Healthy, in.Reason
 		}
 	}
-	return t.unhealthyOthers(p.ByID(t.Upgrade.ID), reported), false, nil
+	return look{r, t.unhealthyOthers(p.ByID(t.Upgrade.ID), reported), false}, nil
 }
 
 // unhealthyOthers names an unhealthy instance on a host without a turn, if such instances use up

@@ -21,7 +21,7 @@ func (a *Agent) answerList(context.Context, json.RawMessage) (any, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for i := range all {
-		if in := a.instances[all[i].Service]; in != nil {
+		if in := a.instances[all[i].Service]; in != nil && in.latest != "" {
 			all[i].Reason = in.latest
 		}
 	}

@@ -3,20 +3,14 @@ package agent
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
-	"reflect"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/internal/poll"
 	"github.com/theseusd/theseus/internal/service/host"
-	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/store/fsm"
-	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
 // restPolls is the time between two probes outside of an upgrade, in units of Config.Poll.
@@ -32,9 +26,11 @@ type instance struct {
 	state    model.Instance
 	latest   string    // the reason of the last probe; state keeps the first, so that the record rests
 	probed   time.Time // when the probe began that state is from
-	watching bool      // a goroutine probes it
-	tidying  bool      // a goroutine tidies it
-	untidy   string    // why that failed last
+	expires  time.Time // when state is too old to count
+	history  history
+	watching bool   // a goroutine probes it
+	tidying  bool   // a goroutine tidies it
+	untidy   string // why that failed last
 }
 
 func newInstance() *instance {
@@ -42,6 +38,11 @@ func newInstance() *instance {
 	in.shared <- sharedReading{}
 	return in
 }
+
+// unknown is the reason of an instance whose last probe is too old.
+const unknown = "its health is unknown, because its probes do not end"
+
+func (in *instance) expired() bool { return time.Now().After(in.expires) }
 
 // Instances returns the state of this host's services, by name. known is false until each of
 // them was probed once.
@@ -55,6 +56,9 @@ func (a *Agent) Instances() (all []model.Instance, known bool) {
 			continue
 		}
 		state := in.state
+		if state.Healthy && in.expired() {
+			state.Healthy, state.Leader, state.Reason = false, false, unknown
+		}
 		if in.untidy != "" {
 			state.Issues = append(slices.Clone(state.Issues), in.untidy)
 		}
@@ -119,6 +123,7 @@ func (a *Agent) poll(ctx context.Context) error {
 			a.instances[s.Name] = newInstance()
 		}
 		in := a.instances[s.Name]
+		changed = changed || in.state.Healthy && in.expired()
 		if time.Since(in.probed) >= every-a.Poll/10 {
 			a.once(&in.watching, func() { _, _ = a.probe(ctx, s.Name) }) // the result is the state
 		}
@@ -155,82 +160,4 @@ func (a *Agent) service(ctx context.Context, name string) (host.Service, error) 
 		return host.Service{}, model.Problemf(model.NotFound, "%s is not adopted on %s: run `theseus service adopt` there", name, a.Self.Name)
 	}
 	return all[i], nil
-}
-
-// reading is one probe of an instance.
-type reading struct {
-	model.Instance
-	// Mismatch says that the process is not of the current tree, or reports another version.
-	Mismatch string `json:"mismatch,omitempty"`
-	Running  string `json:"running,omitempty"` // from running-version
-}
-
-// probe asks an instance for its state now, and keeps the answer for this member's report.
-func (a *Agent) probe(ctx context.Context, name string) (reading, error) {
-	began := time.Now()
-	s, err := a.service(ctx, name)
-	if err != nil {
-		return reading{}, err
-	}
-	got, err := a.Host.Probe(ctx, name)
-	if ctx.Err() != nil {
-		return reading{}, ctx.Err()
-	}
-	if err != nil {
-		got = host.Probe{Image: s.Image, Reason: "it could not be probed: " + ledger.Brief(err)}
-	}
-	if got.Image != s.Image {
-		return a.probe(ctx, name) // a switch came between
-	}
-	r := reading{Running: got.Version, Mismatch: got.Stale, Instance: model.Instance{Service: name, Version: s.Version, Image: s.Image,
-		Healthy: got.Healthy, Reason: got.Reason, Leader: got.Leader, Timeout: s.Timeout, Commands: orNil(s.Commands),
-		DebVersion: a.debVersion(s), Packaged: s.Packaged, MaxUnavailable: s.MaxUnavailable, Issues: orNil(s.Issues)}}
-	if got.Version != "" && !manifest.SameVersion(got.Version, s.Version) {
-		r.Mismatch = fmt.Sprintf("it reports version %s, not %s", got.Version, s.Version)
-		if strings.HasPrefix(s.Version, got.Version+"-") {
-			r.Mismatch += " (the manifest's version must be what running-version prints, without a distribution's suffix)"
-		}
-	}
-	if r.Mismatch != "" && r.Healthy && !s.Switching {
-		r.Issues = append(slices.Clone(r.Issues), r.Mismatch+": restart it")
-	}
-	a.keep(began, r.Instance)
-	return r, nil
-}
-
-// debVersion returns the Debian version of a service if the cluster may record it.
-func (a *Agent) debVersion(s host.Service) string {
-	if s.DebVersion == "" {
-		return ""
-	}
-	if p, err := a.ledger.Look(); err != nil || fsm.GateDebVersions(p.Cluster) != nil {
-		return ""
-	}
-	return s.DebVersion
-}
-
-// orNil makes an empty list equal to one that was read from the record.
-func orNil(list []string) []string {
-	if len(list) == 0 {
-		return nil
-	}
-	return list
-}
-
-// keep stores the result of a probe, unless a later probe has ended already.
-func (a *Agent) keep(began time.Time, state model.Instance) {
-	in := a.instance(state.Service)
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if began.Before(in.probed) {
-		return
-	}
-	in.latest = state.Reason
-	if !in.probed.IsZero() && !in.state.Healthy && !state.Healthy && in.state.Image == state.Image {
-		state.Reason = in.state.Reason
-	}
-	if !reflect.DeepEqual(in.state, state) {
-		a.Wake()
-	}
-	in.state, in.probed = state, began
 }

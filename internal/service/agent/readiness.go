@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -18,13 +19,10 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// questionLimit is how long hosts may take to answer while an operator waits.
-const questionLimit = 15 * time.Second
-
-// The names of the findings that only services have.
+// While an operator waits, commands may take commandLimit, and hosts questionLimit to answer.
 const (
-	findingDrift  = "drift"
-	findingLeader = "leader"
+	commandLimit  = 25 * time.Second
+	questionLimit = commandLimit + peer.Limit
 )
 
 // Findings returns what stands in the way of starting the upgrade of services in p, by a probe
@@ -37,15 +35,23 @@ func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options)
 	if len(up.Members) == 0 {
 		return []model.Finding{preflight.Hard(preflight.Version, "no host has adopted "+up.Archive.Service, "run `theseus service adopt` on each host")}
 	}
-	for _, b := range up.Archive.Services {
-		now := a.ask(ctx, p.Without(o.Exclude...).Members, b.Name, func(string) probeQuestion { return probeQuestion{Service: b.Name, Drift: true} })
-		for _, row := range up.Members {
-			if row.Service == b.Name {
-				found = append(found, hostFindings(&up, row, p.Members[row.ID], now, o)...)
+	members := p.Without(o.Exclude...).Members
+	each := make([][]model.Finding, len(up.Archive.Services))
+	var all sync.WaitGroup
+	for i, b := range up.Archive.Services {
+		all.Go(func() {
+			q := probeQuestion{Service: b.Name, Image: b.Image, Drift: true, Inspect: true, Spare: pass.Has(&up, b.Name, manifest.SafeToStop), Within: commandLimit}
+			now := a.ask(ctx, members, b.Name, func(string) probeQuestion { return q })
+			for _, row := range up.Members {
+				if row.Service == b.Name {
+					each[i] = append(each[i], hostFindings(&up, row, p.Members[row.ID], now, o)...)
+				}
 			}
-		}
-		found = append(found, serviceFindings(&up, b, p.Members, now)...)
+			each[i] = slices.Concat(each[i], serviceFindings(&up, b, p.Members, now), a.leaderless(ctx, &up, b, members, now), a.unadopted(ctx, b.Name, members, now))
+		})
 	}
+	all.Wait()
+	found = slices.Concat(each...)
 	return slices.Compact(found)
 }
 
@@ -70,7 +76,7 @@ func hostFindings(up *model.Upgrade, row model.Progress, m model.Member, now ans
 	}
 	for _, issue := range answer.Issues {
 		if answer.Mismatch == "" || !strings.HasPrefix(issue, answer.Mismatch) { // which this upgrade's restart ends
-			add(findingDrift, model.Hard, row.Service+": "+issue, "")
+			add(pass.FindingDrift, model.Hard, row.Service+": "+issue, "")
 		}
 	}
 	if !answer.Healthy {
@@ -78,8 +84,66 @@ func hostFindings(up *model.Upgrade, row model.Progress, m model.Member, now ans
 	}
 	if why := pass.Refusal(up.Archive, row.Service, m.Platform, answer.Instance); why != "" {
 		add(preflight.Version, model.Hard, why, "")
+		return found // and the host refuses every question about that tree
+	}
+	for _, f := range answer.Findings {
+		add(f.Name, f.Severity, row.Service+": "+f.What, f.Remedy)
+	}
+	if len(answer.Companions) > 0 {
+		add(pass.FindingUnit, model.Advice, companionText(row.Service, answer.Companions), "")
+	}
+	if answer.Needed != "" && now.allHealthy() {
+		add(pass.FindingSafeToStop, model.Soft, row.Service+" cannot spare this instance now, so its turn would wait: "+answer.Needed, "remove the cause")
 	}
 	return found
+}
+
+func companionText(service string, units []string) string {
+	return fmt.Sprintf("these units stop and start with %s: %s", service, strings.Join(units, ", "))
+}
+
+// Companions names the other units that the staged upgrade of services stops, for its plan.
+func (a *Agent) Companions(p ledger.Picture) (lines []string) {
+	ctx, cancel := context.WithTimeout(context.Background(), peer.Limit)
+	defer cancel()
+	for _, b := range p.Upgrade.Archive.Services {
+		hosts := map[string][]string{} // by line
+		for id, answer := range a.ask(ctx, p.Members, b.Name, func(string) probeQuestion { return probeQuestion{Service: b.Name, Inspect: true} }).of {
+			if len(answer.Companions) > 0 {
+				line := companionText(b.Name, answer.Companions)
+				hosts[line] = append(hosts[line], id)
+			}
+		}
+		for _, line := range slices.Sorted(maps.Keys(hosts)) {
+			slices.SortFunc(hosts[line], func(x, y string) int { return cmp.Compare(p.Members[x].Name, p.Members[y].Name) })
+			lines = append(lines, "on "+rollout.Names(hosts[line], p.Members)+" "+line)
+		}
+	}
+	return lines
+}
+
+// leaderless finds that no instance leads, although the manifest can tell. The command leader may
+// be wrong then, and the leader would be stopped as a follower.
+func (a *Agent) leaderless(ctx context.Context, up *model.Upgrade, b model.ServiceBuild, members map[string]model.Member, now answers) []model.Finding {
+	for range 3 { // an election takes a moment
+		if len(now.Leaders) > 0 || len(now.of) == 0 || !now.allHealthy() {
+			return nil
+		}
+		for _, answer := range now.of {
+			if !slices.Contains(answer.Commands, string(manifest.Leader)) {
+				return nil
+			}
+		}
+		if sleep(ctx, a.Poll) == nil {
+			now = a.survey(ctx, members, b.Name)
+		}
+	}
+	f := model.Finding{Name: pass.FindingLeader, Severity: model.Advice, What: "no instance of " + b.Name + " that takes part is its leader",
+		Remedy: "check that the command leader exits 0 on the leader"}
+	if pass.Has(up, b.Name, manifest.HandOver) && !slices.ContainsFunc(up.Members, func(p model.Progress) bool { return !rollout.Included(p) }) {
+		f.Severity = model.Soft
+	}
+	return []model.Finding{f}
 }
 
 func serviceFindings(up *model.Upgrade, b model.ServiceBuild, members map[string]model.Member, now answers) (found []model.Finding) {
@@ -90,10 +154,10 @@ func serviceFindings(up *model.Upgrade, b model.ServiceBuild, members map[string
 	slices.Sort(leaders)
 	switch {
 	case len(leaders) > 1:
-		found = append(found, preflight.Hard(findingLeader, fmt.Sprintf("%s has more than one leader: %s", b.Name, strings.Join(leaders, ", ")),
+		found = append(found, preflight.Hard(pass.FindingLeader, fmt.Sprintf("%s has more than one leader: %s", b.Name, strings.Join(leaders, ", ")),
 			"repair the service, or the manifest's command leader"))
 	case len(leaders) == 1 && !pass.Has(up, b.Name, manifest.HandOver):
-		found = append(found, model.Finding{Name: findingLeader, Severity: model.Advice,
+		found = append(found, model.Finding{Name: pass.FindingLeader, Severity: model.Advice,
 			What: fmt.Sprintf("%s leads on %s, which goes last and has no command hand-over: its clients lose their connections, and any failover is up to the service", b.Name, leaders[0])})
 	}
 	if text := rollout.PointText(up, b.Name); text != "" && up.NoReturn == nil {
@@ -112,7 +176,9 @@ func (a *Agent) Spared(ctx context.Context, p ledger.Picture, m model.Member) (r
 	ctx, cancel := context.WithTimeout(ctx, questionLimit)
 	defer cancel()
 	for _, in := range m.Services {
-		now := a.ask(ctx, p.Members, in.Service, func(id string) probeQuestion { return probeQuestion{Service: in.Service, Spare: id == m.ID} })
+		now := a.ask(ctx, p.Members, in.Service, func(id string) probeQuestion {
+			return probeQuestion{Service: in.Service, Spare: id == m.ID, Within: commandLimit}
+		})
 		own, answered := now.of[m.ID]
 		if answered && slices.Contains(in.Commands, string(manifest.SafeToStop)) {
 			if own.Needed != "" {

@@ -24,8 +24,10 @@ func (t *turn) fail(ctx context.Context, failure string, own bool) error {
 		return err
 	}
 	up := t.Upgrade
+	if t.journal.Switched = s.Image == t.target; own && t.journal.Switched {
+		failure = t.withLog(ctx, s.Name, failure)
+	}
 	t.journal.Failure = failure
-	t.journal.Switched = s.Image == t.target
 	t.journal.Blame = own && t.journal.Switched && !up.Turn.Back && !up.Archive.Restart
 	t.Log.Warn("the turn of a service has failed", "service", t.build.Name, "reason", failure)
 	if err := crash.Point("service-fail", t.save); err != nil {
@@ -51,7 +53,9 @@ func (t *turn) recover(ctx context.Context) error {
 	}
 	again, err := t.switchTo(ctx, t.row.Image, false)
 	if again == "" && err == nil {
-		again, _, err = t.probation(ctx, t.row.Image, false)
+		var l look
+		l, err = t.probation(ctx, t.row.Image, false)
+		again = l.why
 	}
 	if again == "" && err == nil {
 		again, err = t.undrainInTime(ctx)
@@ -60,6 +64,7 @@ func (t *turn) recover(ctx context.Context) error {
 		return err
 	}
 	if again != "" {
+		again = t.withLog(ctx, t.build.Name, again)
 		return t.end(model.StepFailed, fmt.Sprintf("%s; the revert to %s failed too: %s", failure, t.row.From, again))
 	}
 	return t.end(model.StepReverted, failure)

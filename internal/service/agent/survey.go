@@ -1,17 +1,21 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/drive"
 	"github.com/theseusd/theseus/upgrader/ledger"
-	"github.com/theseusd/theseus/upgrader/peer"
 )
 
 // pathProbe asks a member to probe its instance of a service now.
@@ -20,13 +24,22 @@ const pathProbe = "/service/probe"
 type probeQuestion struct {
 	Service string `json:"service"`
 	Drift   bool   `json:"drift,omitempty"` // read the tree too
-	// Spare also asks whether the service can spare the instance, by its current manifest.
+	// Spare also asks whether the service can spare the instance, by the manifest of Image.
 	Spare bool `json:"spare,omitempty"`
+	// Inspect also asks for host.Inspection, of a switch to Image.
+	Inspect bool   `json:"inspect,omitempty"`
+	Image   string `json:"image,omitempty"` // "" is the current one
+	// Log adds the end of the service's log to the reason of an unhealthy instance.
+	Log bool `json:"log,omitempty"`
+	// Within, unless it is 0, cuts the commands short, so that the answer says which one hangs.
+	Within time.Duration `json:"within,omitempty"`
 }
 
 type probeAnswer struct {
 	reading
-	Needed string `json:"needed,omitempty"` // why safe-to-stop has failed
+	host.Inspection
+	Needed string     `json:"needed,omitempty"` // why safe-to-stop has failed
+	Place  host.Place `json:"place,omitzero"`
 }
 
 func (a *Agent) answerProbe(ctx context.Context, in json.RawMessage) (any, error) {
@@ -38,8 +51,21 @@ func (a *Agent) answerProbe(ctx context.Context, in json.RawMessage) (any, error
 }
 
 func (a *Agent) inspect(ctx context.Context, q probeQuestion) (answer probeAnswer, err error) {
-	if answer.reading, err = a.sharedProbe(ctx, q.Service); err != nil {
+	s, err := a.service(ctx, q.Service)
+	if err != nil {
 		return answer, err
+	}
+	short, cancel := context.WithTimeout(ctx, cmp.Or(q.Within, 24*time.Hour))
+	defer cancel()
+	answer.Place = s.Place
+	if answer.reading, err = a.sharedProbe(short, q.Service); short.Err() != nil && ctx.Err() == nil {
+		answer.reading = a.read(s, host.Probe{Reason: fmt.Sprintf("its probes did not end within %s", q.Within)})
+		return answer, nil
+	} else if err != nil {
+		return answer, err
+	}
+	if q.Log && !answer.Healthy && !answer.Starting {
+		answer.Reason = a.withLog(ctx, s.Name, answer.Reason)
 	}
 	if q.Drift {
 		drift, err := a.Host.Drift(ctx, q.Service)
@@ -48,20 +74,37 @@ func (a *Agent) inspect(ctx context.Context, q probeQuestion) (answer probeAnswe
 		}
 		answer.Issues = slices.Compact(slices.Sorted(slices.Values(slices.Concat(answer.Issues, drift))))
 	}
-	if q.Spare && answer.Healthy {
-		if err := failed(a.Host.Run(ctx, q.Service, answer.Image, manifest.SafeToStop)); err != nil {
-			answer.Needed = ledger.Brief(err)
+	image := cmp.Or(q.Image, answer.Image)
+	if q.Image == answer.Image || !slices.Contains(s.Installed, image) {
+		return answer, nil // the host takes no turn, or unpacks and inspects the tree in its checks
+	}
+	if q.Inspect {
+		if answer.Inspection, err = a.Host.Inspect(short, s.Name, image); err != nil {
+			answer.Findings = []model.Finding{{Name: pass.FindingUnit, Severity: model.Hard, What: "it could not be inspected: " + ledger.Brief(err)}}
 		}
 	}
+	if q.Spare && answer.Healthy {
+		answer.Needed = a.needs(short, s, image)
+	}
 	return answer, nil
+}
+
+// needs returns the failure of safe-to-stop, if it fails as often as the manifest's failure-threshold.
+func (a *Agent) needs(ctx context.Context, s host.Service, image string) string {
+	for failures := 1; ; failures++ {
+		err := failed(a.Host.Run(ctx, s.Name, image, manifest.SafeToStop))
+		if err == nil {
+			return ""
+		}
+		if failures >= s.Threshold || sleep(ctx, a.Poll) != nil {
+			return ledger.Brief(err)
+		}
+	}
 }
 
 // sharedProbe returns a probe that began after the call. Concurrent callers share it, since all
 // holders of a wave ask at once.
 func (a *Agent) sharedProbe(ctx context.Context, service string) (reading, error) {
-	if _, err := a.service(ctx, service); err != nil {
-		return reading{}, err
-	}
 	asked, in := time.Now(), a.instance(service)
 	var last sharedReading
 	select {
@@ -90,6 +133,10 @@ type answers struct {
 	drive.Survey
 	of     map[string]probeAnswer // by member id
 	silent map[string]error
+}
+
+func (all answers) allHealthy() bool {
+	return len(all.silent) == 0 && !slices.Contains(slices.Collect(maps.Values(all.Healthy)), false)
 }
 
 // survey probes every instance of a service.
@@ -127,12 +174,15 @@ func (a *Agent) ask(ctx context.Context, members map[string]model.Member, servic
 	return all
 }
 
+// askLimit is the time for a question besides the manifest's timeout, which may be shorter than its probes.
+const askLimit = time.Minute
+
 // askHost waits as long as the commands may take, but not for a member that has gone silent.
 func (a *Agent) askHost(ctx context.Context, id string, timeout time.Duration, q probeQuestion) (answer probeAnswer, err error) {
 	if id == a.Self.ID {
 		return a.inspect(ctx, q)
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*timeout+peer.Limit)
+	ctx, cancel := context.WithTimeout(ctx, 2*timeout+askLimit)
 	defer cancel()
 	go func() {
 		for sleep(ctx, time.Second) == nil {

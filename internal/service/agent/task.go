@@ -139,11 +139,12 @@ func (a *Agent) conclude(ctx context.Context, p ledger.Picture, t *task) error {
 	return propose()
 }
 
-// explain records what the turn of this member waits for, so that every member can show it. The
-// record holds one obstacle, so in a wave only the first holder records its own.
+// explain records what the turn of this member or the completion waits for, so that every member can
+// show it. The record holds one obstacle, so in a wave only the first holder records its own.
 func (a *Agent) explain(ctx context.Context, up *model.Upgrade, why string) {
 	key := rollout.WaitKey(up, true)
-	if !a.hasTurn(up) || up.Turn.Member != a.Self.ID || up.Wait.For == key && up.Wait.Why == why || up.Wait.For != key && why == "" {
+	speaks := a.hasTurn(up) && up.Turn.Member == a.Self.ID || a.task.effect == rollout.Confirm
+	if !speaks || up.Wait.For == key && up.Wait.Why == why || up.Wait.For != key && why == "" {
 		return
 	}
 	w := model.Wait{For: key, Why: why, Passed: a.clock.Passed(up.Wait, key, time.Now())}

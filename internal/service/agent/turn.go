@@ -108,10 +108,10 @@ func (t *turn) swap(ctx context.Context) error {
 	if err := t.save(); err != nil {
 		return err
 	}
-	if failure, err = t.awaitHealth(ctx, t.target); err != nil {
+	if l, err := t.awaitGood(ctx, t.target, false); err != nil {
 		return err
-	} else if failure != "" {
-		return t.fail(ctx, failure, true)
+	} else if l.why != "" {
+		return t.fail(ctx, l.why, true)
 	}
 	return t.end(model.StepProbation, "runs "+t.version())
 }
@@ -156,6 +156,7 @@ func (t *turn) switchTo(ctx context.Context, image string, again bool) (failure 
 		r, err = t.Host.Switch(ctx, s.Name, image)
 		return err
 	})
+	t.forget(s.Name)
 	if model.KindOf(err) == model.Refused {
 		return ledger.Brief(err), nil
 	}
@@ -167,10 +168,11 @@ func (t *turn) watch(ctx context.Context) error {
 	if t.journal.Failure != "" {
 		return t.recover(ctx)
 	}
-	failure, own, err := t.probation(ctx, t.target, !t.Upgrade.Turn.Back)
+	l, err := t.probation(ctx, t.target, !t.Upgrade.Turn.Back)
 	if err != nil {
 		return err
 	}
+	failure := l.why
 	if failure == "" {
 		if failure, err = t.undrainInTime(ctx); err != nil {
 			return err
@@ -178,7 +180,7 @@ func (t *turn) watch(ctx context.Context) error {
 	}
 	switch {
 	case failure != "":
-		return t.fail(ctx, failure, own)
+		return t.fail(ctx, failure, l.own)
 	case t.Upgrade.Turn.Back:
 		return t.end(model.StepReverted, "")
 	}

@@ -1,0 +1,67 @@
+package agent
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host"
+)
+
+const (
+	// crashMemory is how long an instance counts as unhealthy after it has died. A supervisor
+	// may restart it more quickly than a probe can notice.
+	crashMemory = 30 * time.Second
+	// Where the supervisor does not count deaths, loopStarts starts within loopWindow are one.
+	loopStarts = 3
+	loopWindow = 10 * time.Minute
+)
+
+// history is what the probes since the last switch tell about an instance, and a single one cannot.
+type history struct {
+	since time.Time // of that switch; earlier probes do not count
+
+	process  string
+	restarts int
+	proven   bool        // it was healthy since it was last started on purpose
+	starts   []time.Time // of the processes after the first healthy one
+
+	crashed time.Time
+	crash   string
+
+	well   bool      // by the last verdict
+	unwell time.Time // when the probes began to fail
+}
+
+// note adds a probe. It returns how the instance has died, if it has lately.
+func (h *history) note(now time.Time, got host.Probe) (crash string) {
+	replaced := got.Process != "" && h.process != "" && got.Process != h.process
+	if replaced && (h.proven || len(h.starts) > 0) {
+		h.starts = append(slices.DeleteFunc(h.starts, func(at time.Time) bool { return now.Sub(at) > loopWindow }), now)
+	}
+	switch {
+	case h.proven && got.Restarts > h.restarts:
+		h.crashed, h.crash = now, "it has died, and systemd has restarted it"
+	case replaced && len(h.starts) >= loopStarts:
+		h.crashed, h.crash = now, fmt.Sprintf("it keeps being restarted: %d times within %s", len(h.starts), now.Sub(h.starts[0]).Round(time.Second))
+	case replaced:
+		h.proven = false
+	}
+	if got.Process != "" {
+		h.process, h.restarts = got.Process, got.Restarts
+	}
+	if h.proven = h.proven || got.Healthy; got.Healthy {
+		h.unwell = time.Time{}
+	} else if h.unwell.IsZero() {
+		h.unwell = now
+	}
+	if now.Sub(h.crashed) < crashMemory {
+		return h.crash
+	}
+	return ""
+}
+
+// starting reports whether an unhealthy instance is still within its time to start.
+func (h *history) starting(now time.Time, got host.Probe, limit time.Duration) bool {
+	return !got.Healthy && (got.Starting || !h.proven) && now.Sub(h.unwell) < limit
+}

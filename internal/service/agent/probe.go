@@ -1,0 +1,183 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// reading is the state of an instance by a probe.
+type reading struct {
+	model.Instance
+	// Mismatch says that the process is not known to be of the current tree, or reports another version.
+	Mismatch string `json:"mismatch,omitempty"`
+	Running  string `json:"running,omitempty"` // from running-version
+	// Defect is the failure of running-version, or of a unit that was stopped with the service.
+	Defect  string `json:"defect,omitempty"`
+	Process string `json:"process,omitempty"` // see host.Probe
+
+	// These qualify an unhealthy instance.
+	Starting bool `json:"starting,omitempty"` // it or its host is starting or shutting down, or it could not be probed
+	Crashed  bool `json:"crashed,omitempty"`  // it has died lately, and may run again
+	Down     bool `json:"down,omitempty"`     // systemd has given it up
+}
+
+// fault says why an instance is not a healthy one of an image; "" is that it is.
+func (r reading) fault(image string) string {
+	switch {
+	case r.Image != image:
+		return "its link current leads to another tree"
+	case !r.Healthy:
+		return r.Reason
+	}
+	return cmp.Or(r.Mismatch, r.Defect)
+}
+
+// probe asks an instance for its state now, and keeps the answer for this member's report. A
+// healthy instance counts as unhealthy only after the manifest's failure-threshold of probes.
+func (a *Agent) probe(ctx context.Context, name string) (reading, error) {
+	for failures := 1; ; failures++ {
+		began := time.Now()
+		s, got, err := a.probeOnce(ctx, name)
+		if err != nil {
+			return reading{}, err
+		}
+		if r, final := a.judge(began, s, got, failures >= s.Threshold); final {
+			return r, nil
+		}
+		if err := sleep(ctx, a.Poll); err != nil {
+			return reading{}, err
+		}
+	}
+}
+
+func (a *Agent) probeOnce(ctx context.Context, name string) (s host.Service, got host.Probe, err error) {
+	if s, err = a.service(ctx, name); err != nil {
+		return s, got, err
+	}
+	got, err = a.Host.Probe(ctx, name)
+	if ctx.Err() != nil {
+		return s, got, ctx.Err()
+	}
+	if err != nil { // as when the host shuts down, and the root helper has ended first
+		got = host.Probe{Image: s.Image, Starting: true, Reason: "it could not be probed: " + ledger.Brief(err)}
+	}
+	if got.Image != s.Image {
+		return a.probeOnce(ctx, name) // a switch came between
+	}
+	return s, got, nil
+}
+
+// judge adds a probe to the history of its instance. The reading is final unless it shows a fault
+// that the next probe may not; last makes it final in any case.
+func (a *Agent) judge(began time.Time, s host.Service, got host.Probe, last bool) (r reading, final bool) {
+	r = a.read(s, got)
+	in, now := a.instance(s.Name), time.Now()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	h := &in.history
+	if began.Before(h.since) || s.Switching {
+		h = &history{}
+	}
+	if crash := h.note(now, got); crash != "" {
+		r.Healthy, r.Crashed, r.Reason = false, true, crash
+	} else {
+		r.Starting = h.starting(now, got, s.Timeout)
+	}
+	doubtful := r.Healthy && got.Unproven+r.Defect != "" || !r.Healthy && h.well && !r.Crashed
+	if doubtful && !last && !s.Switching {
+		return r, false
+	}
+	h.well = r.Healthy
+	a.keep(in, began, r.Instance)
+	in.expires = now.Add(restPolls*a.Poll + s.ProbeLimit + answerAge)
+	return r, true
+}
+
+// read turns a probe into a reading.
+func (a *Agent) read(s host.Service, got host.Probe) reading {
+	r := reading{Running: got.Version, Mismatch: got.Stale, Defect: got.NoVersion, Process: got.Process, Down: got.Down,
+		Instance: model.Instance{Service: s.Name, Version: s.Version, Image: s.Image,
+			Healthy: got.Healthy, Reason: got.Reason, Leader: got.Leader, Timeout: s.Timeout, Commands: orNil(s.Commands),
+			DebVersion: a.debVersion(s), Packaged: s.Packaged, MaxUnavailable: s.MaxUnavailable, Issues: orNil(s.Issues)}}
+	if got.Companion != "" {
+		r.Defect = got.Companion + ", and it ran before it was stopped with " + s.Name
+	}
+	if got.Version != "" && !manifest.SameVersion(got.Version, s.Version) {
+		r.Mismatch = fmt.Sprintf("it reports version %s, not %s", got.Version, s.Version)
+		if strings.HasPrefix(s.Version, got.Version+"-") {
+			r.Mismatch += " (the manifest's version must be what running-version prints, without a distribution's suffix)"
+		}
+	}
+	remedy := "restart it"
+	if got.Unproven != "" {
+		r.Mismatch, remedy = got.Unproven, "check the manifest's field unit, and that unit's ExecStart="
+	}
+	if r.Mismatch != "" && r.Healthy && !s.Switching {
+		r.Issues = append(slices.Clone(r.Issues), r.Mismatch+": "+remedy)
+	}
+	return r
+}
+
+// forget begins the history of an instance anew, after a switch.
+func (a *Agent) forget(service string) {
+	in := a.instance(service)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	in.history = history{since: time.Now()}
+}
+
+// withLog adds the end of the service's log to a failure.
+func (a *Agent) withLog(ctx context.Context, service, failure string) string {
+	switch log, err := a.Host.Log(ctx, service); {
+	case err != nil:
+		a.Log.Warn("read the log of a service", "service", service, "error", err)
+	case log != "":
+		return fmt.Sprintf("%s; its log ends with \"%s\"", failure, log)
+	}
+	return failure
+}
+
+// debVersion returns the Debian version of a service if the cluster may record it.
+func (a *Agent) debVersion(s host.Service) string {
+	if s.DebVersion == "" {
+		return ""
+	}
+	if p, err := a.ledger.Look(); err != nil || fsm.GateDebVersions(p.Cluster) != nil {
+		return ""
+	}
+	return s.DebVersion
+}
+
+// orNil makes an empty list equal to one that was read from the record.
+func orNil(list []string) []string {
+	if len(list) == 0 {
+		return nil
+	}
+	return list
+}
+
+// keep stores the result of a probe, unless a later probe has ended already. The caller holds a.mu.
+func (a *Agent) keep(in *instance, began time.Time, state model.Instance) {
+	if began.Before(in.probed) {
+		return
+	}
+	in.latest = state.Reason
+	if !in.probed.IsZero() && !in.state.Healthy && !state.Healthy && in.state.Image == state.Image {
+		state.Reason = in.state.Reason
+	}
+	if !reflect.DeepEqual(in.state, state) || in.expired() {
+		a.Wake()
+	}
+	in.state, in.probed = state, began
+}

@@ -1,0 +1,122 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// The leader's review of the instances, during the soak and at its end. A report on record may be
+// old, and does not tell a bad version from a reboot, so only fresh answers fail or complete a run.
+
+// doubt is an instance that is not known to be well.
+type doubt struct {
+	row       model.Progress
+	host, why string
+	pending   bool // it is starting, or its member does not answer
+	crashed   bool
+}
+
+func (d doubt) String() string { return fmt.Sprintf("%s on %s: %s", d.row.Service, d.host, d.why) }
+
+// doubts probes the instances that must be healthy now.
+func (a *Agent) doubts(ctx context.Context, up *model.Upgrade, members map[string]model.Member, within time.Duration) (all []doubt) {
+	for _, b := range up.Archive.Services {
+		now := a.ask(ctx, members, b.Name, func(string) probeQuestion { return probeQuestion{Service: b.Name, Log: true, Within: within} })
+		for _, row := range up.Members {
+			if row.Service != b.Name || !rollout.Watched(up, row) || members[row.ID].Instance(b.Name) == nil {
+				continue
+			}
+			answer, answered := now.of[row.ID]
+			d := doubt{row: row, host: members[row.ID].Name, why: answer.Reason, pending: answer.Starting, crashed: answer.Crashed}
+			switch {
+			case !answered:
+				d.why, d.pending = "its member does not answer", true
+			case rollout.Finished(row):
+				d.why = answer.fault(pass.Target(up, row))
+			}
+			if d.why != "" {
+				all = append(all, d)
+			}
+		}
+	}
+	return all
+}
+
+// culprit returns the instance that fails the run, if one does. During a restart of one instance
+// others may be unhealthy through no fault of theirs, and excused says that this time has not passed.
+func culprit(doubts []doubt, excused func(service string) bool) (doubt, bool) {
+	i := slices.IndexFunc(doubts, func(d doubt) bool { return d.crashed })
+	if i < 0 {
+		i = slices.IndexFunc(doubts, func(d doubt) bool { return !d.pending && !excused(d.row.Service) })
+	}
+	if i < 0 {
+		return doubt{}, false
+	}
+	return doubts[i], true
+}
+
+// review does the effects Recheck and Confirm.
+func (a *Agent) review(ctx context.Context, p ledger.Picture, effect rollout.Effect) error {
+	t, err := a.run(ctx, p, effect, a.awaitVerdict)
+	if err != nil {
+		return err
+	}
+	if t.outcome.Op == "" || time.Since(t.ended) > answerAge {
+		return a.retry(t)
+	}
+	return a.conclude(ctx, p, t)
+}
+
+// awaitVerdict probes until every instance is well, or one fails the run.
+func (a *Agent) awaitVerdict(ctx context.Context, t *task) error {
+	up, began, disturbed := t.Upgrade, time.Now(), false
+	for {
+		p, err := a.ledger.Look()
+		if err != nil {
+			return err
+		}
+		doubts := a.doubts(ctx, up, p.Members, 0)
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if len(doubts) == 0 {
+			if t.effect == rollout.Confirm {
+				t.outcome = rollout.Completion(up, rollout.Observed{Members: p.Members})
+			}
+			return nil
+		}
+		disturbed = disturbed || slices.ContainsFunc(doubts, func(d doubt) bool { return d.pending })
+		excused := func(service string) bool { return disturbed && time.Since(began) < up.Archive.Build(service).Timeout }
+		if d, found := culprit(doubts, excused); found {
+			t.outcome = rollout.Sick(up, d.row, d.host, d.why)
+			return nil
+		}
+		if t.why.Load() == nil { // once, since a reason may differ in each probe
+			t.say(doubts[0].String())
+			a.Wake()
+		}
+		if err := sleep(ctx, a.Poll); err != nil {
+			return err
+		}
+	}
+}
+
+// Unwell probes the instances of the finished upgrade in p, and describes those that are not known
+// to be healthy, by member ID.
+func (a *Agent) Unwell(ctx context.Context, p ledger.Picture) map[string]string {
+	ctx, cancel := context.WithTimeout(ctx, questionLimit)
+	defer cancel()
+	unwell := map[string]string{}
+	for _, d := range a.doubts(ctx, p.Upgrade, p.Members, commandLimit) {
+		unwell[d.row.ID] = cmp.Or(unwell[d.row.ID], d.String())
+	}
+	return unwell
+}

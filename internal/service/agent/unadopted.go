@@ -1,0 +1,57 @@
+package agent
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/peer"
+)
+
+// pathPresent asks a member whether its host runs a service that it has not adopted.
+const pathPresent = "/service/present"
+
+func (a *Agent) answerPresent(ctx context.Context, in json.RawMessage) (any, error) {
+	var at host.Place
+	if err := json.Unmarshal(in, &at); err != nil {
+		return nil, model.Problemf(model.Malformed, "read the question: %v", err)
+	}
+	return a.Host.Present(ctx, at), nil
+}
+
+// unadopted finds the members whose hosts run a service without having adopted it. now holds the
+// answers of the hosts that have.
+func (a *Agent) unadopted(ctx context.Context, service string, members map[string]model.Member, now answers) (found []model.Finding) {
+	if len(now.of) == 0 {
+		return nil
+	}
+	at := now.of[slices.Min(slices.Collect(maps.Keys(now.of)))].Place
+	others := maps.Clone(members)
+	maps.DeleteFunc(others, func(_ string, m model.Member) bool { return m.Instance(service) != nil })
+	var mu sync.Mutex // guards found
+	peer.Everyone(ctx, others, func(ctx context.Context, m model.Member) []string {
+		var how string
+		err := a.Cluster.Call(ctx, m.ID, pathPresent, at, &how)
+		f := model.Finding{Name: pass.FindingUnadopted, Severity: model.Soft, Member: m.Name, Remedy: "run `theseus service adopt` there",
+			What: fmt.Sprintf("its host %s and has not adopted %s, so that instance is neither upgraded nor watched", how, service)}
+		if err != nil {
+			f.Severity, f.Remedy = model.Advice, ""
+			f.What = fmt.Sprintf("it has not adopted %s, and cannot say whether its host runs it (%v)", service, peer.Silence(err))
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		if how != "" || err != nil {
+			found = append(found, f)
+		}
+		return nil
+	})
+	slices.SortFunc(found, func(x, y model.Finding) int { return strings.Compare(x.Member, y.Member) })
+	return found
+}
