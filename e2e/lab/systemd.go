@@ -82,6 +82,12 @@ func BootSystemd(ctx context.Context, dir, shared string, units map[string]strin
 	return m, m.bootWith(ctx, units)
 }
 
+// BootAlone is BootSystemd with a network of its own, which is a loopback device.
+func BootAlone(ctx context.Context, dir, shared string, units map[string]string) (*Machine, error) {
+	m := &Machine{dir: dir, shared: shared, own: []string{"ROOT=/", "UNITS=/run/units", "NET=--net"}}
+	return m, m.bootWith(ctx, units)
+}
+
 // BootRoot boots a machine on an overlay of root, with the units that are installed there. One that
 // is alone has a network of its own, which is a loopback device.
 func BootRoot(ctx context.Context, dir, shared, root string, alone bool) (*Machine, error) {

@@ -1,0 +1,171 @@
+package e2e
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/e2e/released"
+)
+
+// These tests show the table of docs/service-units.md, on a host with systemd and no bus daemon.
+// The member and the root helper run from the shipped units.
+
+// unitCase is a script with the functions of testdata/units, and parts of its output.
+type unitCase struct {
+	name, script string
+	want         []string
+}
+
+func newUnitHost(t *testing.T, helper lab.Build) operator {
+	dir := must[string](t)(os.MkdirTemp("/opt", "theseus-e2e-"))
+	check(t, after.Include(dir))
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	check(t, os.Chmod(dir, 0o755))
+	for name, from := range map[string]string{
+		"theseus": cli(t), "theseusd": binaries(t, v100) + "/theseusd", "helper": binaries(t, helper) + "/theseusd",
+		"release.key": key(t, "release"), "release.key.pub": key(t, "release") + ".pub", "functions": "testdata/units/functions.sh",
+	} {
+		check(t, lab.CopyFile(from, filepath.Join(dir, name)))
+	}
+	m, err := lab.BootAlone(within(t), t.TempDir(), dir, map[string]string{
+		"theseusd.service":               shippedFile(t, "docs/systemd/theseusd.service") + "[Service]\nTimeoutStartSec=infinity\nWatchdogSec=0\n",
+		"theseus-service-helper.socket":  shippedFile(t, "deploy/package/theseus-service-helper.socket"),
+		"theseus-service-helper.service": shippedFile(t, "deploy/package/theseus-service-helper.service"),
+		"systemd-journald.service":       "[Service]\nType=notify\nExecStart=/lib/systemd/systemd-journald\nStandardOutput=null\n",
+		"app.service":                    "[Unit]\nStartLimitIntervalSec=0\n[Service]\nExecStart=/opt/app/bin/app /opt/app/run\nRuntimeDirectory=app\n",
+	})
+	check(t, err)
+	t.Cleanup(func() { check(t, m.Halt(context.Background())) })
+	o := operator{t, m, dir}
+	o.types(". ./functions; setup helper")
+	return o
+}
+
+func (o operator) runCases(cases []unitCase) {
+	for _, c := range cases {
+		o.t.Run(c.name, func(t *testing.T) {
+			out := operator{t, o.m, o.dir}.types(`set +o pipefail; trap 'echo "script: $?"; exit 0' EXIT; . ./functions; reset; ` + c.script)
+			out = strings.Join(strings.Fields(out), " ")
+			for _, part := range append(c.want, "script: 0") {
+				if absent, not := strings.CutPrefix(part, "!"); strings.Contains(out, absent) == not {
+					t.Errorf("want %q in the output", part)
+				}
+			}
+		})
+	}
+}
+
+const (
+	upgradeEnded = "every host runs app"
+	reverted     = "it runs 1.0.0 again"
+	// gatedStop holds a stop of the service while /run/gate exists.
+	gatedStop = `'ExecStopPost=/bin/sh -c "touch /run/stopped; while [ -e /run/gate ]; do sleep 0.05; done"'`
+)
+
+func TestUnits_Companions(t *testing.T) {
+	t.Parallel()
+	newUnitHost(t, v100).runCases([]unitCase{
+		{"dependents", `other requires Requires=app.service; other part PartOf=app.service; other bound BindsTo=app.service After=app.service
+			other requisite Requisite=app.service; other propagated StopPropagatedFrom=app.service
+			other off Requires=app.service; other indirect PartOf=off.service; systemctl stop off; systemctl start indirect
+			other wanted; unit all.target Requires=app.service Wants=wanted.service; systemctl start all.target; systemctl stop wanted
+			stage; theseus system upgrade plan -o table; begin; outcome; states requires part bound requisite propagated indirect all.target off wanted`,
+			[]string{"on n1 these units stop and start with app: all.target, bound.service, indirect.service, part.service, propagated.service, requires.service, requisite.service", upgradeEnded,
+				"requires=active part=active bound=active requisite=active propagated=active indirect=active all.target=active off=inactive wanted=inactive"}},
+		{"the helper and the member are killed in the stop", `other part PartOf=app.service; app [Service] ` + gatedStop + `
+			stage; touch /run/gate; begin; await 'test -e /run/stopped'; systemctl kill -s KILL theseusd theseus-service-helper; rm /run/gate; outcome; states part`,
+			[]string{upgradeEnded, "part=active"}},
+		{"a bad version takes a bound unit down", `other bound BindsTo=app.service After=app.service; stage 'exit 3'; begin; outcome; states bound`,
+			[]string{reverted, "bound=active"}},
+		{"a dependent gives up before the service is ready", `other eager Requires=app.service After=app.service [Service] 'ExecStartPre=/bin/sh -c "test -s /run/app/version || { rm /run/slow; exit 1; }"'
+			stage; touch /run/slow; begin; outcome; states eager`, []string{upgradeEnded, "eager=active"}},
+		{"a dependent fails with the new version", `other picky PartOf=app.service [Service] 'ExecStartPre=/bin/sh -c "! grep -q picky /opt/app/run"'
+			stage ': picky'; begin; outcome; states picky`, []string{"picky.service was stopped with app.service, and does not start again", reverted, "picky=active"}},
+		{"triggers", `systemctl stop app; app [Service] 'ExecStopPost=-/usr/bin/curl -m 0.2 --unix-socket /run/app.sock http://app/'
+			unit app.socket [Socket] ListenStream=/run/app.sock; unit app.path [Path] PathExists=/run; unit app.timer [Timer] OnUnitInactiveSec=1ms AccuracySec=1us
+			systemctl start app.socket; systemctl start app.path app.timer app; healthy
+			stage; begin; outcome; runs_current; echo "$(wc -l </run/starts) start"; states app.socket app.path app.timer`,
+			[]string{upgradeEnded, "runs the current tree 1 start app.socket=active app.path=active app.timer=active"}},
+		{"another job starts the old version", `app [Service] 'ExecStopPost=/bin/sh -c "! rm /run/gate || systemctl --no-block start app"'
+			stage; touch /run/gate; begin; outcome; runs_current`, []string{upgradeEnded, "runs the current tree"}},
+		{"systemd is re-executed in the stop", `app [Service] ` + gatedStop + `
+			stage; touch /run/gate; begin; await 'test -e /run/stopped'; systemctl daemon-reexec; rm /run/gate; outcome`, []string{upgradeEnded}},
+	})
+}
+
+func TestUnits_Health(t *testing.T) {
+	t.Parallel()
+	newUnitHost(t, v100).runCases([]unitCase{
+		{"a failed start", `stage 'echo "no database with $(cut -d = -f 2 /etc/theseus/services/app.env)"; until journalctl -u app | grep -q "no database"; do sleep 0.05; done; exit 3'; begin; outcome`,
+			[]string{"app.service has failed (exit status 3)", `its log ends with "no database with ***"`, "!tiger", reverted}},
+		{"a condition skips the start", `app ConditionPathExists=!/opt/app/skip; touch dist/skip; stage; rm dist/skip; begin; outcome`,
+			[]string{"app.service is inactive, because one of its conditions is not met", reverted}},
+		{"a death in the probation", `app [Service] Restart=always RestartSec=0; stage; begin --probation 1h
+			await 'status | grep -q "to stay healthy"'; systemctl kill -s KILL app; await 'journalctl -u theseusd | grep "turn of a service has failed"'; journalctl -u theseusd | grep 'has failed'`,
+			[]string{"during its probation"}},
+	})
+}
+
+func TestUnits_Soak(t *testing.T) {
+	t.Parallel()
+	newUnitHost(t, v100).runCases([]unitCase{
+		{"a death", `app [Service] Restart=always RestartSec=0; stage; soaking; systemctl kill -s KILL app; await 'status | grep -q "again, and needs no repair"'; outcome`,
+			[]string{"app became unhealthy during the soak: it has died, and systemd has restarted it"}},
+		{"a slow start on purpose", `stage; soaking; touch /run/slow; systemctl restart app; await 'theseus service list -o json | grep -q "healthy failed"'
+			theseus system upgrade complete || true; rm /run/slow; healthy; theseus system upgrade complete; outcome`,
+			[]string{"app on n1: healthy failed (exit status 1): repair that, roll back, or complete all the same", upgradeEnded}},
+		{"the wrapper runs another copy", `cp -r dist /srv/copy; app [Service] ExecStart= 'ExecStart=/bin/sh -c "! grep -q stray /opt/app/run || exec /srv/copy/bin/app /opt/app/run; exec /opt/app/bin/app /opt/app/run"'
+			stage ': stray'; begin; outcome`, []string{"runs /srv/copy/bin/app in app.service, which is another copy of /opt/app/bin/app", reverted}},
+		{"the stop ends no process", `app [Service] KillMode=none ExecStop=/bin/true; main=$(systemctl show app -p MainPID --value); stage; begin; outcome; kill $main`,
+			[]string{"still runs, which KillMode= or SendSIGKILL= allows", "the files of app 1.0.0 are unchanged"}},
+	})
+}
+
+func TestUnits_Findings(t *testing.T) {
+	t.Parallel()
+	refusal := func(name, script string, want ...string) unitCase {
+		return unitCase{name, script + "; stage; findings", append(want, "exit 6")}
+	}
+	newUnitHost(t, v100).runCases([]unitCase{
+		{"none", "stage; findings", []string{"exit 0"}},
+		refusal("RefuseManualStop", `app RefuseManualStop=yes`, "app.service has RefuseManualStop=yes"),
+		refusal("RefuseManualStart", `other part PartOf=app.service; unit part.service.d/refuse.conf RefuseManualStart=yes`, "part.service, which stops with app.service, has RefuseManualStart=yes"),
+		refusal("masked", `other part PartOf=app.service; app PropagatesStopTo=part.service; ln -sf /dev/null /run/units/part.service; systemctl daemon-reload`, "is masked"),
+		refusal("transient", `systemd-run -q -u job -p PartOf=app.service sleep infinity; echo job.service >>/run/added`, "job.service, which stops with app.service, is transient"),
+		refusal("Upholds", `other keeper Upholds=app.service`, "keeper.service has Upholds=app.service"),
+		refusal("SuccessAction", `app SuccessAction=exit`, "has SuccessAction=exit"),
+		refusal("KillMode", `app [Service] KillMode=none`, "its stop ends no process"),
+		refusal("the member depends on it", `unit theseusd.service.d/case.conf Requires=app.service`, "theseusd.service, which stops with app.service, does the upgrade"),
+		refusal("Requires", `app Requires=gone.service`, "it needs gone.service, which is not-found"),
+		refusal("Requisite", `other off; systemctl stop off; app Requisite=off.service`, "Requisite=off.service, which is not active"),
+		refusal("EnvironmentFile", `app [Service] EnvironmentFile=/etc/gone EnvironmentFile=-/etc/optional`, "EnvironmentFile=/etc/gone is missing", "!optional"),
+		refusal("ExecStartPre", `app [Service] ExecStartPre=/bin/gone ExecStartPre=-/bin/optional`, "its program /bin/gone is missing", "!optional"),
+		refusal("Condition", `app ConditionPathExists=/etc/gone ConditionPathExists=/etc`, "its conditions are not met (ConditionPathExists=/etc/gone)"),
+		refusal("ExecStart names another copy", `cp -r dist /srv/copy; app [Service] ExecStart= 'ExecStart=/srv/copy/bin/app /opt/app/run'`,
+			"app.service starts /srv/copy/bin/app, which is another copy of /opt/app/bin/app"),
+		{"FailureAction", `app FailureAction=exit; stage; findings; findings --ignore unit`, []string{"has FailureAction=exit", "--ignore unit", "exit 6", "exit 0"}},
+		refusal("NeedDaemonReload", `app; touch -d +1hour /run/units/app.service.d/case.conf`, "systemctl daemon-reload"),
+		refusal("a second unit runs the files", `unit twin.service [Service] Type=exec 'ExecStart=/opt/app/bin/app -c "sleep infinity; :"'; systemctl start twin`, "twin.service also runs its files"),
+		{"a typo in healthy", `stage '' 'healthy: tset -s /run/app/version'; findings`, []string{"by the new manifest healthy failed (exit status 127)", "exit 6"}},
+		{"a typo in before-rollback", `stage '' 'before-rollback: test -e /x || rmm /y'; findings`, []string{"before-rollback calls rmm, which the user root does not find", "exit 6"}},
+		{"safe-to-stop", `stage '' 'safe-to-stop: echo the last standby; false'; findings`, []string{"cannot spare this instance now", "the last standby", "exit 6"}},
+		refusal("the unit runs none of the files", `app [Service] ExecStart= 'ExecStart=/bin/sh -c "echo 1.0.0 >/run/app/version; exec sleep infinity"'; systemctl restart app; healthy`,
+			"app.service runs none of the adopted files"),
+	})
+}
+
+// The root helper is not upgraded with the cluster.
+func TestUnits_ReleasedHelper(t *testing.T) {
+	t.Parallel()
+	first := released.All[slices.IndexFunc(released.All, func(r released.Release) bool { return r.Level == 7 })]
+	newUnitHost(t, buildOf(first, "1.0.0")).runCases([]unitCase{
+		{"an upgrade", `stage; findings --ignore helper; begin --ignore helper; outcome; runs_current`,
+			[]string{"the root helper is older than theseusd", "install the deb or rpm", "exit 0", upgradeEnded, "runs the current tree"}},
+		{"a revert", `stage 'exit 3'; begin --ignore helper --health-wait 1s; outcome`, []string{reverted}},
+	})
+}
