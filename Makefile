@@ -93,7 +93,7 @@ mkdir $(made)
 $(BIN)/theseus man $(made)/man
 $(BIN)/theseusd man $(made)/man
 $(foreach shell,bash fish zsh,$(BIN)/theseus completion $(shell) >$(made)/$(shell) &&) cp CHANGELOG.md $(made)/changelog
-printf 'theseus (%s-1) stable; urgency=medium\n\n  * changelog.gz has what is new.\n\n -- %s  %s\n' '$(subst -,~,$(VERSION))' \
+printf 'theseus (1:%s-1) stable; urgency=medium\n\n  * changelog.gz has what is new.\n\n -- %s  %s\n' '$(subst -,~,$(VERSION))' \
 	"$$(sed -n 's/^maintainer: //p' deploy/package/nfpm.yaml)" "$$(LC_ALL=C date -Rud @$(time))" >$(made)/changelog.Debian
 gzip -9n $(made)/man/* $(made)/changelog*
 VERSION='$(VERSION)' ARCH=$$($(GO) env GOARCH) BIN='$(BIN)' UNITS=$(units) SOURCE_DATE_EPOCH=$(time) $(NFPM) package --config deploy/package/nfpm.yaml --packager $(1) --target $(published)/

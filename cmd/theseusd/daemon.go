@@ -27,6 +27,7 @@ import (
 	"github.com/theseusd/theseus/internal/graceful"
 	"github.com/theseusd/theseus/internal/logtail"
 	"github.com/theseusd/theseus/internal/otlp"
+	"github.com/theseusd/theseus/internal/owndeb"
 	"github.com/theseusd/theseus/internal/restart"
 	"github.com/theseusd/theseus/internal/trace"
 	"github.com/theseusd/theseus/model"
@@ -85,6 +86,7 @@ type daemon struct {
 	served       chan error      // how serving ended
 
 	nameIssues []string // why --name was not taken
+	deb        owndeb.Watch
 
 	trusted  staging.Trust
 	own      *binary.Own
@@ -334,7 +336,7 @@ func (s services) List(ctx context.Context) ([]model.Service, error) { return s.
 
 // issues are what people should know of this process beside its executable.
 func (d *daemon) issues() []string {
-	return slices.Concat(d.nameIssues, d.stderr.Issues(), d.node.Issues(), d.cert.Issues(time.Now()))
+	return slices.Concat(d.nameIssues, d.stderr.Issues(), d.node.Issues(), d.cert.Issues(time.Now()), d.deb.Issues())
 }
 
 func (d *daemon) openJobs(context.Context) error {

@@ -17,6 +17,7 @@ import (
 	"github.com/theseusd/theseus/internal/buildstamp"
 	"github.com/theseusd/theseus/internal/crash"
 	"github.com/theseusd/theseus/internal/logtail"
+	"github.com/theseusd/theseus/internal/owndeb"
 	"github.com/theseusd/theseus/internal/trouble"
 	"github.com/theseusd/theseus/upgrader/binary/attempt"
 	"github.com/theseusd/theseus/upgrader/binary/launch"
@@ -45,7 +46,7 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 		crash.Arrived("exec")
 	}
 	faultAtStart()
-	d := &daemon{conf: c, inherited: inherited, log: log, manager: newServiceManager(log),
+	d := &daemon{conf: c, inherited: inherited, log: log, deb: owndeb.Watch{Root: c.ServiceRoot, Log: log}, manager: newServiceManager(log),
 		level: level, stderr: stderr, tail: tail, hangups: hangups, ending: ctx.Done()}
 	go d.manager.KeepAlive(ctx)
 	if d.heartbeat, err = attempt.NewHeartbeat(log); err != nil {

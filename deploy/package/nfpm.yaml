@@ -1,6 +1,8 @@
 # The contents of `make deb` and `make rpm`. docs/install.md explains the layout, and why the
 # daemon does not run from the packaged path.
 name: theseus
+# Debian has an unrelated theseus 3.3.0, which apt would take for an upgrade. File names have no epoch.
+epoch: "1"
 version: ${VERSION}
 release: "1"
 arch: ${ARCH}
@@ -21,6 +23,7 @@ contents:
   - {src: "${BIN}/theseusd", dst: /usr/lib/theseus/theseusd, expand: true, file_info: *program}
 
   - {src: docs/config.yaml, dst: /etc/theseus/config.yaml, type: config|noreplace, file_info: &text {mode: 0644}}
+  - {src: deploy/package/deb/preferences, dst: /etc/apt/preferences.d/theseus, type: config|noreplace, packager: deb, file_info: *text}
   - {src: docs/systemd/theseusd.service, dst: "${UNITS}/theseusd.service", expand: true, file_info: *text}
   - {src: deploy/package/seed.conf, dst: "${UNITS}/theseusd.service.d/seed.conf", expand: true, file_info: *text}
   - {src: deploy/package/theseus-service-helper.socket, dst: "${UNITS}/theseus-service-helper.socket", expand: true, file_info: *text}

@@ -1,0 +1,74 @@
+// Package owndeb warns when Debian's unrelated package theseus can replace the deb of Theseus, or has.
+package owndeb
+
+import (
+	"errors"
+	"io/fs"
+	"log/slog"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+)
+
+const (
+	remedy = "install the deb of this release with `apt-get install ./theseus_VERSION-1_ARCH.deb`, which keeps the member's data; do not purge first (docs/install.md)"
+
+	exposed  = "`apt upgrade` can replace this host's package theseus with Debian's unrelated one of that name, which removes the CLI and the units: " + remedy
+	replaced = "Debian's unrelated package theseus has replaced Theseus on this host, so the member will not start again: " + remedy
+)
+
+// Watch reads dpkg's list of packages whenever it has changed.
+type Watch struct {
+	Root string // the host's root directory; "" is the real one
+	Log  *slog.Logger
+
+	mu     sync.Mutex
+	read   fs.FileInfo
+	issues []string
+}
+
+// Issues returns the present warning, if any, and logs each new one.
+func (w *Watch) Issues() []string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	path := w.Root + "/var/lib/dpkg/status"
+	now, err := os.Stat(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err == nil && (w.read == nil || !now.ModTime().Equal(w.read.ModTime()) || now.Size() != w.read.Size()) {
+		w.read = now
+		w.update(path)
+	}
+	return w.issues
+}
+
+func (w *Watch) update(path string) {
+	status, err := os.ReadFile(path)
+	if err != nil {
+		w.Log.Warn("cannot tell whether apt can replace Theseus", "error", err)
+		return
+	}
+	found := warnings(string(status))
+	if len(found) > 0 && !slices.Equal(found, w.issues) {
+		w.Log.Warn(found[0])
+	}
+	w.issues = found
+}
+
+// warnings judges the entry of theseus. dpkg keeps our configuration file in it, marked as
+// obsolete, after another package has taken the name; and likewise the pin after a downgrade.
+func warnings(status string) []string {
+	_, entry, _ := strings.Cut("\n"+status, "\nPackage: theseus\n")
+	entry, _, _ = strings.Cut(entry, "\n\n")
+	has := func(line string) bool { return regexp.MustCompile("(?m)^" + line + "$").MatchString(entry) }
+	switch {
+	case has(` /etc/theseus/config.yaml \S+ obsolete`):
+		return []string{replaced}
+	case has(` /etc/theseus/config.yaml \S+`) && has("Status: install ok installed") && has("Version: [^:\n]*") && !has(" /etc/apt/preferences.d/theseus .*"):
+		return []string{exposed}
+	}
+	return nil
+}
