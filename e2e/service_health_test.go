@@ -1,0 +1,105 @@
+package e2e
+
+import (
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/model"
+)
+
+// moody is a service whose health a test sets by files: blip fails one probe, and sick all.
+var moody = lab.ShellService{Name: "moody", Fields: `start: rm -f "$THESEUS_ROOT/sick"
+stop: exit 0
+probe-timeout: 5m
+healthy: |
+  cd "$THESEUS_ROOT"; echo >> probes
+  [ ! -e sick ] || { echo it is sick; exit 4; }
+  ! rm blip 2>/dev/null
+`}
+
+func newMoody(t *testing.T) *lab.Cluster {
+	c := newCluster(t, func(p *lab.Plan) { p.TrustedKey, p.Prepare = "", lab.WithServices })
+	check(t, moody.Adopt(within(t), c))
+	return c
+}
+
+func mark(t *testing.T, m *lab.Member, name string) {
+	t.Helper()
+	check(t, os.WriteFile(m.Root()+"/"+name, nil, 0o644))
+}
+
+// awaitProbes waits until a host has begun n more probes.
+func awaitProbes(t *testing.T, m *lab.Member, n int) {
+	t.Helper()
+	count := func() int { return len(must[[]byte](t)(os.ReadFile(m.Root() + "/probes"))) }
+	goal := count() + n
+	check(t, lab.Until(within(t), "more probes", func() (bool, error) { return count() >= goal, nil }))
+}
+
+func TestService_HealthInSoak(t *testing.T) {
+	t.Parallel()
+	c := newMoody(t)
+	ctx, m, other := within(t), c.Members[0], c.Members[2]
+	soaking := func(when string) {
+		t.Helper()
+		if s := statusWhen(t, c, m, "the status", func(lab.Status) bool { return true }); s.Outcome != model.OutcomeSoaking {
+			t.Fatalf("after %s:\n%s", when, strings.Join(s.Transcript, "\n"))
+		}
+	}
+	check(t, c.Staged(ctx, m, must[string](t)(moody.Build(ctx, c, "1.0.1"))))
+	check(t, c.Run(ctx, m, `{"probation":"0s","soak":"1h","onFailure":"rollback"}`))
+	statusWhen(t, c, m, "the soak", func(s lab.Status) bool { return s.Outcome != "" })
+
+	mark(t, other, "blip")
+	awaitProbes(t, other, 4)
+	soaking("one failed probe")
+
+	// A reboot: the member is back before its instance.
+	check(t, other.Stop(ctx))
+	mark(t, other, "sick")
+	refused(t, steer(t, c, "complete", ""), http.StatusConflict, "moody on n3: its member does not answer", "--without n3")
+	check(t, other.Start())
+	awaitProbes(t, other, 10)
+	soaking("a reboot")
+	check(t, os.Remove(other.Root()+"/sick"))
+	check(t, c.AwaitService(ctx, moody.Name, 3))
+
+	mark(t, other, "sick")
+	s := statusWhen(t, c, m, "the rollback", func(s lab.Status) bool { return s.Status == "failed" })
+	if endsAs(t, s, model.OutcomeRolledBack); !s.Mentions("n3: failed: moody became unhealthy during the soak: healthy failed (exit status 4): it is sick") {
+		t.Errorf("the transcript:\n%s", strings.Join(s.Transcript, "\n"))
+	}
+}
+
+// An instance falls sick while the completion waits for a host that was left out.
+func TestService_SickAtCompletion(t *testing.T) {
+	t.Parallel()
+	c := newMoody(t)
+	ctx, m, late := within(t), c.Members[0], c.Members[2]
+	file := must[string](t)(moody.Build(ctx, c, "1.0.1"))
+
+	must[string](t)(c.CLI(ctx, m, "service", "release", moody.Name, "--root", late.Root()))
+	check(t, c.AwaitService(ctx, moody.Name, 2))
+	check(t, c.Staged(ctx, m, file))
+	check(t, lab.Until(ctx, "the release to be on record", func() (bool, error) {
+		_, err := c.CLI(ctx, m, "system", "upgrade", "check")
+		return err != nil && strings.Contains(err.Error(), "its host has /opt/moody and has not adopted moody"), nil
+	}))
+	must[string](t)(c.CLI(ctx, m, "system", "upgrade", "check", "--ignore", "unadopted"))
+	must[string](t)(c.CLI(ctx, late, "service", "adopt", file, "--root", late.Root(), "--yes"))
+	check(t, c.AwaitService(ctx, moody.Name, 3))
+
+	check(t, late.Stop(ctx))
+	check(t, lab.Until(ctx, "the start without n3", func() (bool, error) {
+		err := c.Run(ctx, m, `{"probation":"0s","soak":"0s","exclude":["n3"],"ignore":["quorum"]}`)
+		return err == nil, err
+	}))
+	endsAs(t, statusWhen(t, c, m, "the end", func(s lab.Status) bool { return s.Outcome != "" }), model.OutcomeHeld)
+	mark(t, m, "sick")
+	must[string](t)(c.CLI(ctx, m, "system", "ha", "remove", late.Name))
+	s := statusWhen(t, c, m, "the verdict", func(s lab.Status) bool { return s.Status == "failed" || s.Completed })
+	endsAs(t, s, model.OutcomeFailed, "n1: moody became unhealthy after its turn")
+}

@@ -1,0 +1,133 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host"
+)
+
+// scripted is a host whose probes give a list of answers, the last one for ever.
+type scripted struct {
+	host.Host
+	answers []host.Probe
+}
+
+// unreachable stands for a root helper that does not answer.
+var unreachable = host.Probe{Reason: "unreachable"}
+
+func (h *scripted) Services(context.Context) ([]host.Service, error) {
+	return []host.Service{{Name: "app", Version: "1.0", Image: "tree", Timeout: time.Minute, ProbeLimit: 10 * time.Second, Threshold: 3}}, nil
+}
+
+func (h *scripted) Probe(context.Context, string) (host.Probe, error) {
+	p := h.answers[0]
+	if len(h.answers) > 1 {
+		h.answers = h.answers[1:]
+	}
+	if p == unreachable {
+		return host.Probe{}, errors.New("no helper")
+	}
+	p.Image, p.Healthy = "tree", p.Reason == ""
+	return p, nil
+}
+
+func agentOf(answers ...host.Probe) *Agent {
+	return &Agent{Config: Config{Host: &scripted{answers: answers}, Poll: time.Second, Wake: func() {}}, instances: map[string]*instance{}}
+}
+
+func verdict(t *testing.T, a *Agent) string {
+	r, err := a.probe(t.Context(), "app")
+	switch {
+	case err != nil:
+		t.Fatal(err)
+	case r.Crashed:
+		return "crashed"
+	case r.Starting:
+		return "starting"
+	case r.fault("tree") != "":
+		return "bad"
+	}
+	return "good"
+}
+
+func TestProbe_Verdicts(t *testing.T) {
+	up := func(process string, restarts int) host.Probe { return host.Probe{Process: process, Restarts: restarts} }
+	down := func(process string) host.Probe { return host.Probe{Process: process, Reason: "refused"} }
+	first, mute := up("1", 0), host.Probe{Process: "1", NoVersion: "exit status 1"}
+	for name, c := range map[string]struct {
+		answers []host.Probe
+		want    string // 25 s apart
+	}{
+		"failures below the threshold":     {[]host.Probe{first, down("1"), down("1"), first}, "good good good"},
+		"failures at the threshold":        {[]host.Probe{first, down("1"), down("1"), down("1"), first}, "good bad good"},
+		"running-version fails twice":      {[]host.Probe{mute, mute, first}, "good"},
+		"running-version keeps failing":    {[]host.Probe{mute}, "bad"},
+		"a death that no probe has seen":   {[]host.Probe{first, up("2", 1)}, "good crashed crashed good"},
+		"deaths before the first health":   {[]host.Probe{down("1"), up("3", 2)}, "starting good"},
+		"a slow start after a boot":        {[]host.Probe{down("1")}, "starting starting starting bad"},
+		"a slow start on purpose":          {[]host.Probe{first, down("2")}, "good starting starting starting bad"},
+		"a shutdown":                       {[]host.Probe{first, {Process: "1", Reason: "refused", Starting: true}}, "good starting"},
+		"a helper that ends first":         {[]host.Probe{first, unreachable}, "good starting"},
+		"restarts that nobody counts":      {[]host.Probe{first, up("2", 0), up("3", 0), up("4", 0)}, "good good good crashed"},
+		"a death after an ordered restart": {[]host.Probe{up("1", 5), up("2", 0), up("3", 1)}, "good good crashed"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			a, got := agentOf(c.answers...), []string(nil)
+			for range strings.Fields(c.want) {
+				got = append(got, verdict(t, a))
+				time.Sleep(25 * time.Second)
+			}
+			if strings.Join(got, " ") != c.want {
+				t.Errorf("%s: got %q, want %q", name, got, c.want)
+			}
+		})
+	}
+}
+
+func TestProbe_SwitchForgetsDeaths(t *testing.T) {
+	a := agentOf(host.Probe{Process: "1"}, host.Probe{Process: "2", Restarts: 1}, host.Probe{Process: "3"})
+	verdict(t, a)
+	before := verdict(t, a)
+	a.forget("app")
+	if after := verdict(t, a); before != "crashed" || after != "good" {
+		t.Errorf("%s before the switch, and %s after it", before, after)
+	}
+}
+
+func TestInstances_OldAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := agentOf(host.Probe{Leader: true})
+		verdict(t, a)
+		time.Sleep(14 * time.Second)
+		if all, _ := a.Instances(); !all[0].Healthy {
+			t.Errorf("while the next probe may still run: %+v", all)
+		}
+		time.Sleep(2 * time.Second)
+		if all, _ := a.Instances(); all[0].Healthy || all[0].Leader || all[0].Reason != unknown {
+			t.Errorf("after its limit: %+v", all)
+		}
+	})
+}
+
+func TestCulprit(t *testing.T) {
+	starting, sick, crashed := doubt{host: "starting", pending: true}, doubt{host: "sick"}, doubt{host: "crashed", crashed: true}
+	for _, c := range []struct {
+		doubts  []doubt
+		excused bool
+		want    string
+	}{
+		{[]doubt{starting}, false, ""},
+		{[]doubt{starting, sick}, true, ""},
+		{[]doubt{starting, sick}, false, "sick"},
+		{[]doubt{starting, sick, crashed}, true, "crashed"},
+	} {
+		if got, _ := culprit(c.doubts, func(string) bool { return c.excused }); got.host != c.want {
+			t.Errorf("%+v: got %q", c, got.host)
+		}
+	}
+}

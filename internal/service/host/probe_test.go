@@ -1,0 +1,116 @@
+package host
+
+import (
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/internal/service/host/unit"
+	"github.com/theseusd/theseus/model"
+)
+
+func TestProbe_NoAnswer(t *testing.T) {
+	for _, c := range []struct {
+		fields []string
+		want   string
+	}{
+		{[]string{"probe-timeout", "50ms", "healthy", "sleep 3600"}, "healthy did not end within 50ms"},
+		{[]string{"leader", "is-laeder"}, "leader failed (exit status 127)"},
+		{[]string{"leader", "kill -9 $$"}, "leader failed (signal: killed)"},
+	} {
+		f, _ := adopted(t)
+		f.switchTo(f.stage("1.0.1", c.fields...))
+		if p := must(f.Probe(t.Context(), "app")); p.Healthy || !strings.Contains(p.Reason, c.want) {
+			t.Errorf("%q: got %+v", c.fields, p)
+		}
+	}
+}
+
+func TestInspect_Commands(t *testing.T) {
+	f, _ := adopted(t, "leader", "true")
+	for want, fields := range map[string][]string{
+		"": {"healthy", "true", "leader", "exit 0", "drain", "app"}, // which the tree has
+		"by the new manifest healthy failed (exit status 7)":         {"healthy", "exit 7"},
+		"by the new manifest running-version prints nothing":         {"running-version", "true"},
+		`the new manifest's running-version prints "2.0"`:            {"running-version", "echo 2.0"},
+		"command leader answers false, and the current one true":     {"leader", "false"},
+		"the manifest's undrain calls /usr/bin/no-balancer":          {"undrain", "/usr/bin/no-balancer up"},
+		"its hand-over is from an earlier Redis recipe, and erases ": {"leader", "true", "hand-over", ": get-master-addr-by-name replicaof promoted run_id caught_up"},
+	} {
+		found := must(f.Inspect(t.Context(), "app", f.stage("1.0.1", fields...))).Findings
+		if (want == "") != (len(found) == 0) || want != "" && (!strings.Contains(found[0].What, want) || found[0].Severity == model.Advice) {
+			t.Errorf("%q: got %v", fields, found)
+		}
+	}
+}
+
+// idle starts a program that waits for its input, once it has written a line.
+func (f fixture) idle(dir, program string, args ...string) int {
+	cmd := exec.Command(program, args...)
+	cmd.Dir = dir
+	in, out := must(cmd.StdinPipe()), must(cmd.StdoutPipe())
+	f.check(cmd.Start())
+	f.Cleanup(func() { in.Close(); cmd.Wait() })
+	must(out.Read(make([]byte, 1)))
+	return cmd.Process.Pid
+}
+
+const idling = "echo; read -r _"
+
+// withShell stages a version whose library has a copy of the shell, and a script.
+func (f fixture) withShell(version string) string {
+	pkg := f.buildWith(version, func(dir string) []string {
+		f.write(dir+library+"/bin/server", string(must(os.ReadFile("/bin/sh"))))
+		f.write(dir+library+"/main.py", idling)
+		return nil
+	})
+	f.check(f.install(pkg))
+	return f.imageOf(pkg)
+}
+
+func TestProof(t *testing.T) {
+	f, _ := adopted(t)
+	lib, elsewhere := f.root+library, t.TempDir()
+	for _, name := range []string{"server", "python3", "other"} {
+		f.check(exec.Command("cp", "/bin/sh", elsewhere+"/"+name).Run())
+	}
+	f.write(elsewhere+"/main.py", idling)
+	f.switchTo(f.withShell("1.0.1"))
+	old, oldScript := f.idle("/", lib+"/bin/server", "-c", idling), f.idle("/", "/bin/sh", lib+"/main.py")
+	f.switchTo(f.withShell("1.0.2"))
+	s := service{f.root, "app"}
+	for name, c := range map[string]struct {
+		pid  int
+		want string
+	}{
+		"the program":                     {f.idle("/", lib+"/bin/server", "-c", idling), ""},
+		"a script":                        {f.idle("/", "/bin/sh", lib+"/main.py"), ""},
+		"an interpreter in the directory": {f.idle(lib, elsewhere+"/python3", "-c", idling), ""},
+		"the earlier program":             {old, "not in the current tree"},
+		"the earlier script":              {oldScript, "not in the current tree"},
+		"a copy of the program":           {f.idle(lib, elsewhere+"/server", lib+"/main.py"), "another copy of " + lib + "/bin/server"},
+		"a copy of the script":            {f.idle(lib, elsewhere+"/python3", elsewhere+"/main.py"), "another copy of " + lib + "/main.py"},
+		"a stranger in the directory":     {f.idle(lib, elsewhere+"/other", "-c", idling), "runs none of the adopted files"},
+	} {
+		stale, unproven := s.proof(must(s.readCurrent()), unit.State{Processes: []int{c.pid}})
+		if got := stale + unproven; (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+// The manifest's stop and start leave the process alone.
+func TestProbe_ProcessWithoutUnit(t *testing.T) {
+	f, _ := adopted(t)
+	f.switchTo(f.withShell("1.0.1"))
+	f.idle("/", f.root+library+"/bin/server", "-c", idling)
+	first := must(f.Probe(t.Context(), "app"))
+	f.switchTo(f.withShell("1.0.2"))
+	stale := must(f.Probe(t.Context(), "app"))
+	f.idle("/", f.root+library+"/bin/server", "-c", idling)
+	second := must(f.Probe(t.Context(), "app"))
+	if first.Process == "" || second.Process == "" || first.Process == second.Process || first.Stale+second.Stale != "" || stale.Stale == "" {
+		t.Errorf("first %+v\nafter the switch %+v\nafter a start %+v", first, stale, second)
+	}
+}
