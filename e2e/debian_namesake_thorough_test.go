@@ -42,12 +42,12 @@ func TestDeb_DebiansNamesake(t *testing.T) {
 	}
 	const (
 		install = "apt-get install -y -o Dpkg::Options::=--force-confold ./theseus_1.4.0-1_amd64.deb"
-		status  = "./theseus status -o table"
+		status  = "HOME=$PWD ./theseus status -o table"
 	)
 
 	o.types(offerNamesake)
 	wantVersion("apt-get install -y ./old.deb", "1.3.0-1")
-	o.types(`theseus setup --advertise 127.0.0.1 --trusted-key release.key.pub; systemctl enable --now theseus-service-helper.socket
+	o.types(`export HOME=$PWD; theseus setup --advertise 127.0.0.1 --trusted-key release.key.pub; systemctl enable --now theseus-service-helper.socket
 		cp /usr/bin/theseus .; theseus system upgrade theseus-1.4.0.zip --soak 0`)
 	ca := o.types("cat /var/lib/theseus/tls/ca.pem")
 	o.types("until " + status + " | grep 'apt upgrade. can replace'; do sleep 0.1; done; cp -a /etc/theseus/config.yaml settings")

@@ -11,8 +11,8 @@ import (
 )
 
 // newRecipeEtcd returns a member that is not started. $PEER is its peer URL.
-func newRecipeEtcd(t *testing.T, name, scheme string) (in *recipeInstance, peer string) {
-	peer = "http://" + recipeHost + ":" + recipePort(t)
+func newRecipeEtcd(t *testing.T, name, scheme, peerScheme string) (in *recipeInstance, peer string) {
+	peer = peerScheme + "://" + recipeHost + ":" + recipePort(t)
 	in = newRecipeInstance(t, "etcd", "etcd", "NAME="+name, "PEER="+peer, "URL="+scheme+"://"+recipeHost+":"+recipePort(t))
 	in.link("etcd", "usr/bin/etcd")
 	return in, name + "=" + peer
@@ -33,13 +33,13 @@ func (in *recipeInstance) repeats(script string) (out string) {
 	return out
 }
 
-func startRecipeEtcd(t *testing.T, voters int) (members []*recipeInstance, cluster string) {
+func startRecipeEtcd(t *testing.T, voters int, peerScheme string) (members []*recipeInstance, cluster string) {
 	var peers []string
 	for i := range voters {
-		in, peer := newRecipeEtcd(t, fmt.Sprint("n", i), "http")
+		in, peer := newRecipeEtcd(t, fmt.Sprint("n", i), "http", peerScheme)
 		members, peers = append(members, in), append(peers, peer)
 	}
-	cluster = "--initial-cluster " + strings.Join(peers, ",")
+	cluster = "--peer-auto-tls=" + fmt.Sprint(peerScheme == "https") + " --initial-cluster " + strings.Join(peers, ",")
 	for _, in := range members {
 		in.start(etcdServer + cluster)
 	}
@@ -51,7 +51,7 @@ func startRecipeEtcd(t *testing.T, voters int) (members []*recipeInstance, clust
 
 func TestRecipe_Etcd(t *testing.T) {
 	t.Parallel()
-	members, cluster := startRecipeEtcd(t, 3)
+	members, cluster := startRecipeEtcd(t, 3, "http")
 	in := members[0]
 	in.succeeds(manifest.Check, manifest.Backup, manifest.SafeToStop)
 	in.sh("head -c 20 etcd.db | tail -c 4 | od -An -tx1 | grep 'ed da 0c ed'") // the magic number of bbolt
@@ -62,7 +62,7 @@ func TestRecipe_Etcd(t *testing.T) {
 	}))
 
 	// A learner is healthy and may stop, but does not stand in for a voter.
-	learner, peer := newRecipeEtcd(t, "learner", "http")
+	learner, peer := newRecipeEtcd(t, "learner", "http", "http")
 	in.repeats(etcdCLI + "member add learner --learner --peer-urls " + strings.TrimPrefix(peer, "learner="))
 	learner.start(etcdServer + cluster + "," + peer + " --initial-cluster-state existing")
 	learner.succeeds(manifest.Healthy, manifest.Check, manifest.SafeToStop)
@@ -78,7 +78,7 @@ func TestRecipe_Etcd(t *testing.T) {
 // One voter, with TLS, a login, and a peer URL that is not an address of its host.
 func TestRecipe_EtcdAlone(t *testing.T) {
 	t.Parallel()
-	in, _ := newRecipeEtcd(t, "far", "https")
+	in, _ := newRecipeEtcd(t, "far", "https", "http")
 	in.sh("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=client -addext subjectAltName=IP:" + recipeHost + " -keyout key -out cert")
 	in = in.with("ADVERTISED_PEER=http://192.0.2.1:2380", "ETCDCTL_CACERT="+in.dir+"/cert", "ETCDCTL_CERT="+in.dir+"/cert", "ETCDCTL_KEY="+in.dir+"/key")
 	in.start(etcdServer + "--initial-cluster far=$ADVERTISED_PEER --cert-file cert --key-file key --trusted-ca-file cert --client-cert-auth --bcrypt-cost 4 --quota-backend-bytes 200000")

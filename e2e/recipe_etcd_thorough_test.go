@@ -10,29 +10,33 @@ import (
 
 func TestRecipe_EtcdUnstartedVoter(t *testing.T) {
 	t.Parallel()
-	members, _ := startRecipeEtcd(t, 2)
+	members, _ := startRecipeEtcd(t, 2, "http")
 	in := members[0]
 	in.comesToFail(manifest.SafeToStop, "with 2 voter(s)")
 	in.repeats(etcdCLI + "member add new --peer-urls http://" + recipeHost + ":" + recipePort(t))
-	in.comesToFail(manifest.SafeToStop, "unstarted")
+	in.comesToFail(manifest.SafeToStop, "only 1 of 3 voters")
 }
 
 // A member that advertises localhost is asked at the wrong host, whose answer must not count for it.
+// It answers at its peer URL, unless the peers have certificates of their own.
 func TestRecipe_EtcdSharedClientURL(t *testing.T) {
 	t.Parallel()
-	members, cluster := startRecipeEtcd(t, 3)
-	in := members[0]
-	members[2].stop()
-	moved := members[2].with("ADVERTISED=" + in.sh("echo $URL"))
-	moved.start(etcdServer + cluster)
-	moved.succeeds(manifest.Healthy)
-	moved.stop()
-	in.comesToFail(manifest.SafeToStop, "no healthy answer from member")
+	for _, peerScheme := range []string{"http", "https"} {
+		members, cluster := startRecipeEtcd(t, 3, peerScheme)
+		in := members[0]
+		members[2].stop()
+		moved := members[2].with("ADVERTISED=" + in.sh("echo $URL"))
+		moved.start(etcdServer + cluster)
+		moved.succeeds(manifest.Healthy)
+		in.succeeds(manifest.SafeToStop)
+		moved.stop()
+		in.comesToFail(manifest.SafeToStop, "not healthy: member")
+	}
 }
 
 func TestRecipe_EtcdFiveVoters(t *testing.T) {
 	t.Parallel()
-	members, _ := startRecipeEtcd(t, 5)
+	members, _ := startRecipeEtcd(t, 5, "http")
 	members[4].stop()
 	members[0].succeeds(manifest.SafeToStop)
 	members[3].stop()

@@ -76,6 +76,14 @@ func TestRecipe_Redis(t *testing.T) {
 	r.replica.succeeds(manifest.Check, manifest.SafeToStop)
 	r.replica.fails(manifest.Leader, "")
 
+	// A tool has written the replica's file anew.
+	r.replica.sh("sed -i /replicaof/d conf")
+	r.replica.succeeds(manifest.Drain)
+	r.replica.stop()
+	r.replica.start(redisServer)
+	r.replica.succeeds(manifest.Healthy)
+	r.replica.fails(manifest.Leader, "")
+
 	r.primary.sh("echo maxmemory 123mb >> conf")                             // an edit that a restart is to apply
 	r.primary.succeeds(manifest.Drain, manifest.HandOver, manifest.HandOver) // the second finds nothing to do
 	r.primary.fails(manifest.Leader, "")
@@ -177,6 +185,7 @@ func TestRecipe_RedisNoPersistence(t *testing.T) {
 	in := recipeRedis{env: []string{"REDIS_HOST=" + recipeHost, "REDISCLI_AUTH=d4t4"}}.server(t, recipePort(t), "")
 	in.succeeds(manifest.Drain, manifest.Undrain)
 	in.sh("test $(" + redisCLI + "config get save) = save")
+	in.sh("echo replicaof $REDIS_HOST " + recipePort(t) + " >> conf") // from before a failover
 	in.succeeds(manifest.Drain)
 	in.sh(redisCLI + "set key value")
 	in.stop()

@@ -58,17 +58,24 @@ check: |
   echo "URL leads to the member '$name', which does not seem to be this host's: set URL in $THESEUS_SERVICE.env to this host's member, or MEMBER_NAME if it is that" >&2
   exit 1
 
-# Asks etcd for its voters, and each of the others whether it is healthy. A voter counts by the ID
-# in its answer, because a URL such as localhost leads elsewhere.
+# Asks etcd for its voters, and each of the others whether it is healthy. A client URL such as
+# localhost leads elsewhere, so the answer must have the voter's ID. If none of its URLs gives one,
+# it counts while this member is connected to it; only that question needs curl.
 safe-to-stop: |
   [ "$ALLOW_OUTAGE" != yes ] || exit 0
   export ETCDCTL_API=3 ETCDCTL_ENDPOINTS="${URL:-http://127.0.0.1:2379}"
   field() { awk -F '"' -v key="$1" '$2 == key { sub(/^[^:]*: /, ""); gsub(/"/, ""); print }'; }
   refuse() { echo "$*" >&2; exit 1; }
-  answers() (
-    ETCDCTL_ENDPOINTS=$2
-    etcdctl endpoint health && [ "$(etcdctl -w fields endpoint status | field MemberID)" = "$1" ]
-  ) >/dev/null 2>&1
+  connected() {
+    command -v curl >/dev/null && curl -fsS --noproxy '*' --max-time 5 ${ETCDCTL_CACERT:+--cacert "$ETCDCTL_CACERT"} ${ETCDCTL_CERT:+--cert "$ETCDCTL_CERT" --key "$ETCDCTL_KEY"} \
+      "${URL:-http://127.0.0.1:2379}/metrics" | grep -q "^etcd_network_active_peers{.*Remote=\"$(printf %x "$1")\".*} 1"
+  }
+  healthy() {
+    for ETCDCTL_ENDPOINTS in $2; do
+      [ "$(etcdctl -w fields --dial-timeout 1s --command-timeout 1s endpoint status | field MemberID)" != "$1" ] || { etcdctl endpoint health; return; }
+    done >/dev/null 2>&1
+    connected "$1"
+  }
 
   status=$(etcdctl -w fields endpoint status) && self=$(echo "$status" | field MemberID) || exit
   [ "$(echo "$status" | field IsLearner)" != true ] || exit 0
@@ -76,14 +83,14 @@ safe-to-stop: |
   [ -z "$alarms" ] || refuse "etcd has an alarm ($alarms): remove its cause, then run 'etcdctl alarm disarm'"
   voters=$(echo "$members" | awk -F '"' '
     $2 == "ID" { id = substr($3, 4); urls[id] = "" }
-    $2 == "ClientURL" { urls[id] = urls[id] " " $4 }
+    $2 == "ClientURL" || $2 == "PeerURL" { urls[id] = $4 " " urls[id] }
     $2 == "IsLearner" && $3 ~ /true/ { delete urls[id] }
-    END { for (id in urls) print id urls[id] }')
+    END { for (id in urls) print id, urls[id] }')
   total=$(echo "$voters" | grep -c .)
   [ "$total" -gt 2 ] || refuse "with $total voter(s), etcd has no quorum while one restarts: add voters, or accept that with ALLOW_OUTAGE=yes in $THESEUS_SERVICE.env on each host"
   down=$(echo "$voters" | grep -vw "^$self" | while read -r id urls; do
-    (for url in $urls; do ! answers "$id" "$url" || exit; done; printf '%x at %s\n' "$id" "${urls:-no URL (unstarted)}") &
+    healthy "$id" "$urls" || printf '%x (%s)\n' "$id" "${urls%% *}" &
   done)
   left=$((total - 1 - $(echo "$down" | grep -c .)))
   [ $left -gt $((total / 2)) ] ||
-    refuse "only $left of $total voters would be left; no healthy answer from member $down: start it, make its advertised client URL reachable from here, or remove it from etcd"
+    refuse "only $left of $total voters would be left; not healthy: member $down: start it, or remove it from etcd"

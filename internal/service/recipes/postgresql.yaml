@@ -68,7 +68,7 @@ safe-to-stop: |
     select :'upstream' || replace(:'sender' || 'dbname=replication replication=true', ' ', :'separator') as for_replication,
       :'upstream' || replace(trim(:'sender' || 'dbname=postgres ' || :'login'), ' ', :'separator') as for_sql \gset
     \setenv PGAPPNAME :name
-    \setenv PGCONNECT_TIMEOUT 5
+    \setenv PGCONNECT_TIMEOUT 3
     \connect -reuse-previous=off :for_replication
     SHOW in_hot_standby \gset
     \if :in_hot_standby \\ \q \\ \endif
@@ -78,7 +78,7 @@ safe-to-stop: |
     \connect -reuse-previous=off :for_sql
   \endif
   -- Another standby counts if it confirms the commits so far within a second.
-  select pg_current_wal_flush_lsn() as written, pg_sleep(1) \gset
+  select pg_current_wal_flush_lsn() as written, pg_sleep((current_setting('synchronous_standby_names') <> '')::int) \gset
   select case
     when not pg_has_role('pg_read_all_stats', 'usage') then format('%s may not read pg_stat_replication: grant it pg_read_all_stats, set PRIMARY_LOGIN,', user)
     when spare < needed then format('commits need %s synchronous standby(s), and %s would be left: start or add one, empty synchronous_standby_names meanwhile,', needed, spare) end

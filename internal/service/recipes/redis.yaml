@@ -166,11 +166,16 @@ services:
           exit 1
         }'
 
-    # A primary without persistence would restart empty, and empty its replicas. Where no hand-over
+    # The instance must come back in its role, also if a tool has reset its file since a failover.
+    # A primary without persistence would restart empty, and empty its replicas: where no hand-over
     # comes first, a save point that is never reached makes it save when it stops.
     drain: |
       redis() { redis-cli -e $CLI_OPTIONS -h "${REDIS_HOST:-127.0.0.1}" -p "${REDIS_PORT:-6379}" "$@"; }
       state=$(redis role && redis "${CONFIG_COMMAND:-config}" get appendonly && redis "${CONFIG_COMMAND:-config}" get save) || exit
+      set -- $state; [ "$1" = slave ] || set -- master no one
+      conf=${REDIS_CONF:-/etc/redis/redis.conf}
+      noted=$(awk 'BEGIN { of = "no one" } tolower($1) ~ /^(replicaof|slaveof)$/ { of = $2 " " $3 } END { print of }' "$conf") || exit
+      [ "$noted" = "$2 $3" ] || printf '\nreplicaof %s %s\n' "$2" "$3" >> "$conf" || exit
       case $(echo $state) in master*" appendonly no save") redis "${CONFIG_COMMAND:-config}" set save "2000000000 1" ;; esac
     undrain: |
       config() { redis-cli -e $CLI_OPTIONS -h "${REDIS_HOST:-127.0.0.1}" -p "${REDIS_PORT:-6379}" "${CONFIG_COMMAND:-config}" "$@"; }
