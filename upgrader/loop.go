@@ -145,6 +145,7 @@ func (u *Upgrader) self(ctx context.Context, p ledger.Picture) model.Member {
 	self := u.Self
 	self.Issues = append(u.Own.Issues(), u.unkept(p)...)
 	self.Issues = append(self.Issues, u.Keys.Issues()...)
+	self.Issues = append(self.Issues, u.keyRelay.Issues()...)
 	if u.Troubles != nil {
 		self.Issues = append(self.Issues, u.Troubles()...)
 	}

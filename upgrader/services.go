@@ -6,6 +6,8 @@ import (
 	"io"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/theseusd/theseus/internal/service/agent"
 	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/model"
@@ -14,12 +16,19 @@ import (
 
 // openServices creates the agent for this host's services.
 func (u *Upgrader) openServices() {
+	here := host.Config{Root: u.ServiceRoot, Member: u.Self.Name, Trust: u.Keys.Now}
 	u.agent = agent.New(agent.Config{Self: u.Self, Records: u.Store, Cluster: u.Cluster, DataDir: u.DataDir, Wake: u.loop.Wake, Log: u.Log,
-		Host: host.Open(host.Config{Root: u.ServiceRoot, Member: u.Self.Name, Trust: u.Keys.Now}), Package: u.vouchedArchive})
+		Host: host.Open(here), Package: u.vouchedArchive})
+	u.keyRelay = &agent.KeyRelay{Agent: u.agent, Host: here}
 }
 
-// WatchServices probes this host's services until ctx is done.
-func (u *Upgrader) WatchServices(ctx context.Context) error { return u.agent.Run(ctx) }
+// WatchServices probes this host's services, and passes them the key lists, until ctx is done.
+func (u *Upgrader) WatchServices(ctx context.Context) error {
+	both, ctx := errgroup.WithContext(ctx)
+	both.Go(func() error { return u.agent.Run(ctx) })
+	both.Go(func() error { return u.keyRelay.Run(ctx) })
+	return both.Wait()
+}
 
 // Services returns the adopted services of the cluster, with the state of each host.
 func (u *Upgrader) Services(ctx context.Context) ([]model.Service, error) { return u.agent.List(ctx) }

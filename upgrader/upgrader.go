@@ -163,6 +163,7 @@ type Upgrader struct {
 	troubles *troubles
 
 	agent     *agent.Agent
+	keyRelay  *agent.KeyRelay
 	trials    *trial.Runner
 	candidate *candidate.Examiner
 	holder    *turn.Holder

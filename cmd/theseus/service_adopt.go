@@ -24,13 +24,14 @@ const rootUsage = "directory to put before every host path, as theseusd --servic
 
 func serviceAdoptCommand(a *cli.App) *cobra.Command {
 	var keys []string
-	var root string
+	var root, member string
 	var yes bool
 	c := cli.Leaf("adopt PACKAGE", "Put a service that runs on this host under Theseus's control", 1, 1, func(c *cobra.Command, args []string) error {
 		options, err := adoptOptions(root, keys)
 		if err != nil {
 			return err
 		}
+		options.Member = member
 		plans, skipped, err := planAdoption(c.Context(), args[0], options)
 		if err != nil {
 			return err
@@ -66,10 +67,12 @@ func serviceAdoptCommand(a *cli.App) *cobra.Command {
 	c.Long = `Put a service that runs on this host under Theseus's control. Run it once on each host, as root
 if the service is a systemd unit. It needs no login.
 
-The paths that the package's manifest names become links to a copy of the installed files,
-which is the first version to roll back to. Nothing is restarted. Repeat the command to finish an
+The paths that the package's manifest names become links to the installed files, which move into a
+tree: the first version to roll back to. Nothing is restarted. A directory that holds data or is
+worked in is refused, and an adoption that fails is undone. Repeat the command to finish an
 interrupted adoption, or to allow other paths, another unit, user, commands or keys.`
 	c.Flags().StringArrayVar(&keys, "trusted-key", nil, "public key, or file with one, that may sign this service's packages (repeatable; default: the keys of the last adoption, else those of /etc/theseus/config.yaml)")
+	c.Flags().StringVar(&member, "member", "", "this host's member, for THESEUS_MEMBER (default: that of the last adoption, else the name in /etc/theseus/config.yaml, else the host name)")
 	c.Flags().StringVar(&root, "root", "", rootUsage)
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return cli.Offline(c)
@@ -86,14 +89,14 @@ func adoptOptions(root string, keys []string) (o host.AdoptOptions, err error) {
 	}
 	o.Keys = trust.Keys()
 	config, err := readMemberConfig(root)
-	if len(keys) == 0 && err == nil {
+	if err == nil {
 		o.DefaultKeys, err = config.keys()
 	}
 	if len(keys) == 0 && err != nil {
 		return o, fmt.Errorf("read the trusted keys of theseusd: %w; or name them with --trusted-key", err)
 	}
-	if o.Member = config.Name; o.Member == "" {
-		o.Member, _ = os.Hostname()
+	if o.DefaultMember = config.Name; o.DefaultMember == "" {
+		o.DefaultMember, _ = os.Hostname()
 	}
 	return o, nil
 }
@@ -145,6 +148,9 @@ func describeAdoption(p host.Plan, root string) []string {
 		add("trusted keys", "those of theseusd; the signature of this package was not checked")
 	} else {
 		add("trusted keys", strings.Join(p.Keys, ", ")+"; this package is signed by "+p.Signer)
+	}
+	if p.OwnKeys {
+		add("key lists", "can replace these keys, but add none beside them")
 	}
 	user, _ := shell.LookupUser(p.RunAs) // the plan has checked it
 	add("commands run as", user.Name)

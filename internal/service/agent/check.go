@@ -45,11 +45,7 @@ func (a *Agent) install(ctx context.Context, archive model.Archive) error {
 	if !slices.ContainsFunc(services, missing) {
 		return nil
 	}
-	var lists []model.KeyList
-	err = a.Records.View(func(v *fsm.View) (err error) {
-		lists, err = v.KeyLists()
-		return err
-	})
+	lists, err := a.keyLists()
 	if err != nil {
 		return err
 	}

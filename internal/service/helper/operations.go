@@ -31,7 +31,16 @@ func (s Server) carryOut(ctx context.Context, q host.Request, c *call) (a host.R
 			return a, err
 		}
 	}
-	switch name := q.Services[0]; q.Operation {
+	name := q.Services[0]
+	// These run no command, or only those of a switch whose record has the member's name.
+	if !slices.Contains([]host.Operation{host.OpInstall, host.OpKeys, host.OpDrift, host.OpPrune, host.OpResume}, q.Operation) {
+		if local, err = local.AsPinnedMember(name, q.Image); err != nil {
+			return a, err
+		}
+	}
+	switch q.Operation {
+	case host.OpKeys:
+		err = local.FollowKeys(ctx, name, q.Lists)
 	case host.OpInstall:
 		err = c.install(ctx, local, q)
 	case host.OpDrift:

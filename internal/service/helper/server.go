@@ -30,7 +30,7 @@ const (
 	ioLimit    = time.Minute // for a request, an answer, and each part of a package
 )
 
-// plainName is the one text of a caller that commands see, as THESEUS_MEMBER. It is no path, no
+// plainName matches a member's name, which may get pinned as THESEUS_MEMBER. It is no path, no
 // option and nothing that a shell expands.
 var plainName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.:@-]{0,252}$`) })
 

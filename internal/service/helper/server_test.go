@@ -18,6 +18,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/pack"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
+	"github.com/theseusd/theseus/staging/keylist"
 )
 
 // fixture is a helper on a root of its own, where version 1.0.0 of the service app is adopted.
@@ -62,6 +63,7 @@ files: {/app: app}
 start: cd "$THESEUS_ROOT"; cp app started
 stop: cd "$THESEUS_ROOT"; touch stopping; while [ -e gate ]; do sleep 0.01; done
 healthy: "true"
+drain: printenv | grep _MEMBER= > "$THESEUS_ROOT/member"
 running-version: cat "$THESEUS_ROOT/app"
 `)
 	f.check(pack.BuildFile(f.Context(), dir+"/app.zip", dir+"/app.yaml", pack.Options{Key: key}))
@@ -73,7 +75,7 @@ func start(t *testing.T, pinned bool, caller int) fixture {
 	f := fixture{T: t, root: t.TempDir()}
 	f.key = *f.newKey()
 	f.write(f.root+"/app", "1.0.0")
-	pkg, o := f.build("1.0.0", &f.key), host.AdoptOptions{Root: f.root}
+	pkg, o := f.build("1.0.0", &f.key), host.AdoptOptions{Root: f.root, DefaultMember: "n1"}
 	if pinned {
 		o.Keys = []string{f.key.Public()}
 	}
@@ -231,4 +233,38 @@ func TestSwitch_CallerGone(t *testing.T) {
 	f.call(request(host.OpProbe))
 	f.check(os.Remove(f.root + "/gate"))
 	f.await("/started", "1.0.1")
+}
+
+func TestKeys_RevokedWithoutPackage(t *testing.T) {
+	f := start(t, true, os.Geteuid())
+	text := must(keylist.List{Number: 1, Threshold: 1, Keys: []model.TrustedKey{{Name: "next", Key: f.newKey().Public()}}}.Text())
+	q := request(host.OpKeys)
+	q.Lists = []model.KeyList{{List: text, Signatures: string(f.key.SignDocument([]byte(text), "keys"))}}
+	if a := f.call(q); a.Error != "" {
+		t.Fatal(a.Error)
+	}
+	pkg := f.build("1.0.1", &f.key)
+	a, _ := f.install(pkg, pkg)
+	f.wantRefusal(a, model.Refused, "keys of its adoption")
+}
+
+func TestMember_Pinned(t *testing.T) {
+	f := start(t, true, os.Geteuid())
+	dir, q := f.root+"/usr/lib/theseus-services/app/", request(host.OpRun)
+	q.Image, q.Command = f.app().Image, "drain"
+	drain := func(caller, want string) {
+		q.Member = caller
+		a := f.call(q)
+		if got, _ := os.ReadFile(f.root + "/member"); string(got) != "THESEUS_MEMBER="+want+"\n" {
+			t.Errorf("%s called: %q, %+v", caller, got, a)
+		}
+	}
+	drain("n2", "n1")
+	f.check(os.Remove(dir + "member.json")) // as after the adoption by an earlier release
+	drain("n3", "n3")
+	drain("n4", "n3")
+
+	record := dir + strings.TrimPrefix(q.Image, "sha256:") + ".json"
+	f.write(record, strings.Replace(string(must(os.ReadFile(record))), "_MEMBER", "THESEUS_MEMBER", 1))
+	f.wantRefusal(f.call(q), model.Refused, "--member n4")
 }

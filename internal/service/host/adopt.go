@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/internal/durable"
 	"github.com/theseusd/theseus/internal/service/host/tree"
 	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -22,7 +23,7 @@ import (
 // interrupted. An adoption that fails is undone.
 func (p Plan) Adopt(ctx context.Context) (done Adopted, err error) {
 	a := adopter{Plan: p, service: p.service}
-	if a.runner, err = a.service.runner(p.RunAs, p.member); err != nil {
+	if a.runner, err = a.service.runner(p.RunAs, p.Member); err != nil {
 		return done, err
 	}
 	a.probeFirst(ctx)
@@ -229,7 +230,7 @@ func (a *adopter) putToUse(ctx context.Context, t treeRecord, hasNew bool) (note
 // newRecord returns the record of this adoption, marked as unfinished.
 func (a adopter) newRecord() adoption {
 	m := a.Manifest
-	record := adoption{Format: format, Paths: m.Paths, Unit: m.Unit, User: m.User, RunAs: a.RunAs, Keys: a.Keys,
+	record := adoption{Format: format, Paths: m.Paths, Unit: m.Unit, User: m.User, RunAs: a.RunAs, Keys: a.Keys, OwnKeys: a.OwnKeys,
 		Links: map[string]string{}, Holds: a.earlier.Holds, Retained: a.earlier.Retained, Unfinished: "adopt"}
 	if a.earlier.Format == 0 {
 		record.PID = os.Getpid()
@@ -251,7 +252,12 @@ func (a adopter) finish(image string) error {
 			return err
 		}
 	}
-	if err := a.calmNeedrestart(record.Paths); err != nil {
+	if !sameKeys(record.Keys, a.earlier.Keys) { // the lists of the old keys may be a thief's
+		if err := durable.Remove(a.file(keyListsFile)); err != nil {
+			return err
+		}
+	}
+	if err := errors.Join(writeJSON(a.file(memberFile), a.Member), a.calmNeedrestart(record.Paths)); err != nil {
 		return err
 	}
 	if a.Manifest.Commands[manifest.Backup] != "" {

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -15,12 +16,15 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
+	"github.com/theseusd/theseus/staging/keylist"
 )
 
 // AdoptOptions are the inputs of an adoption besides its package.
 type AdoptOptions struct {
-	Root   string
-	Member string // THESEUS_MEMBER for running-version
+	Root string
+	// Member is the name to pin as THESEUS_MEMBER. Without it that of an earlier adoption stays, or
+	// else DefaultMember is pinned.
+	Member, DefaultMember string
 	// Keys are the public keys to pin, each as one word. Without any, those of an earlier adoption
 	// stay; DefaultKeys are pinned if there are none.
 	Keys, DefaultKeys []string
@@ -31,11 +35,12 @@ type Plan struct {
 	Manifest manifest.Service
 	RunAs    string   // who runs the commands
 	Keys     []string // to pin
+	OwnKeys  bool     // Keys are the service's own: a key list can replace them, but adds none beside them
+	Member   string   // to pin
 	Signer   string   // of the package, if it was verified with Keys
 	Absent   []string // paths that do not exist yet
 
 	service  service
-	member   string
 	contents hazard.Contents // of the service's tree in the package
 }
 
@@ -62,7 +67,7 @@ func PlanAdoption(ctx context.Context, pkg io.ReaderAt, size int64, o AdoptOptio
 	}
 	root := absoluteRoot(o.Root)
 	for _, block := range m.Services {
-		plan := Plan{Manifest: block, service: service{root, block.Name}, member: o.Member}
+		plan := Plan{Manifest: block, service: service{root, block.Name}}
 		for _, path := range block.Paths {
 			if _, err := os.Stat(root + path); errors.Is(err, os.ErrNotExist) {
 				plan.Absent = append(plan.Absent, path)
@@ -96,8 +101,15 @@ func (p *Plan) complete(ctx context.Context, proof staging.Proof, o AdoptOptions
 	if err != nil {
 		return err
 	}
-	if p.Keys = o.Keys; len(p.Keys) == 0 {
-		p.Keys = earlier.Keys
+	member, err := readOptional[string](s.file(memberFile))
+	if err != nil {
+		return err
+	}
+	p.Member = cmp.Or(o.Member, member, o.DefaultMember)
+	// A service that has followed the cluster's keys goes on doing so when root replaces them.
+	p.Keys, p.OwnKeys = o.Keys, len(earlier.Keys) == 0 || earlier.OwnKeys || !sameKeys(o.Keys, o.DefaultKeys)
+	if len(p.Keys) == 0 {
+		p.Keys, p.OwnKeys = earlier.Keys, earlier.OwnKeys
 	}
 	if len(p.Keys) == 0 {
 		p.Keys = o.DefaultKeys
@@ -106,7 +118,7 @@ func (p *Plan) complete(ctx context.Context, proof staging.Proof, o AdoptOptions
 		return refused("%s runs as the unit %s, so the root helper upgrades it and needs to know whose packages to accept: add --trusted-key K.pub", s.name, m.Unit)
 	}
 	if len(p.Keys) > 0 {
-		if p.Signer, err = p.trustedSigner(proof); err != nil {
+		if p.Signer, err = p.trustedSigner(proof, earlier); err != nil {
 			return err
 		}
 	}
@@ -119,7 +131,7 @@ func (p *Plan) complete(ctx context.Context, proof staging.Proof, o AdoptOptions
 	if m.User != "" {
 		p.RunAs = m.User
 	}
-	_, err = s.runner(p.RunAs, p.member)
+	_, err = s.runner(p.RunAs, p.Member)
 	return err
 }
 
@@ -141,21 +153,23 @@ func (p *Plan) checkHost(ctx context.Context, pkg *staging.Package) (err error) 
 }
 
 // trustedSigner verifies a package with the plan's keys, and returns its signer.
-func (p Plan) trustedSigner(proof staging.Proof) (string, error) {
-	trust, err := p.service.trust(adoption{Keys: p.Keys}, nil, nil)
+func (p Plan) trustedSigner(proof staging.Proof, earlier adoption) (string, error) {
+	keys, err := keylist.Pin(p.Keys, p.OwnKeys, nil)
+	if sameKeys(p.Keys, earlier.Keys) {
+		keys, _, err = p.service.keys(adoption{Keys: p.Keys, OwnKeys: p.OwnKeys}, nil)
+	}
 	if err != nil {
 		return "", err
 	}
-	facts, err := proof.Verify(trust)
-	if err == nil {
-		return facts.Signer, nil
+	facts, err := keys.Verify(proof)
+	if err != nil {
+		return "", refused("%v", err)
 	}
-	// For a signer that is not pinned, the remedy in err is for theseusd. That of a key list is right here too.
-	trust.AllowUnsigned = true
-	if other, damaged := proof.Verify(trust); damaged == nil && other.Signer != "" && slices.Equal(trust.Keys(), p.Keys) {
-		return "", refused("the package is signed by key %s, which is not trusted here: get it from its publisher; or, if that key should be trusted, adopt with --trusted-key and its public key", other.Signer)
-	}
-	return "", refused("%v", err)
+	return facts.Signer, nil
+}
+
+func sameKeys(a, b []string) bool {
+	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
 }
 
 // earlier returns the record of an earlier adoption, if any, and checks the plan's paths.

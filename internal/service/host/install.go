@@ -128,14 +128,7 @@ func (l Local) admit(s service, o Offer) (in installation, needed bool, err erro
 	if in.view, err = s.view(); err != nil {
 		return in, false, err
 	}
-	trust, err := s.trust(in.adoption, o.Lists, l.config.Trust)
-	if err != nil {
-		return in, false, err
-	}
-	facts, err := o.Proof.Verify(trust)
-	if err != nil && len(in.Keys) > 0 {
-		err = refused("%s accepts only packages that are signed with the keys of its adoption (`theseus service adopt PACKAGE --trusted-key K.pub` changes them): %v", s.name, err)
-	}
+	facts, err := s.verify(in.adoption, o, l.config.Trust)
 	if err != nil {
 		return in, false, err
 	}

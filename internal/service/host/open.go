@@ -39,6 +39,7 @@ type manager interface {
 	Switch(ctx context.Context, service, image string) (Result, error)
 	Resume(ctx context.Context, service string) (Result, error)
 	Prune(ctx context.Context, service string, keep []string) error
+	FollowKeys(ctx context.Context, service string, lists []model.KeyList) error
 }
 
 func writable(dir string) bool { return unix.Access(dir, unix.W_OK|unix.X_OK) == nil }

@@ -23,7 +23,7 @@ const (
 const Protocol = 1
 
 // HelperLevel counts the extensions of that version. A helper refuses unknown fields of a request,
-// so they add only operations and fields of the response. Level 1 adds inspect and log, and asks
+// so they add only operations and fields of the response. Level 1 adds inspect, log and keys, and asks
 // systemd in a probe and a switch.
 const HelperLevel = 1
 
@@ -36,6 +36,7 @@ const (
 	OpProbe   Operation = "probe"
 	OpInspect Operation = "inspect"
 	OpLog     Operation = "log"
+	OpKeys    Operation = "keys"
 	OpRun     Operation = "run"
 	OpSwitch  Operation = "switch"
 	OpResume  Operation = "resume"

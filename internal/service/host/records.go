@@ -50,6 +50,8 @@ type adoption struct {
 	User   string   `json:"user,omitempty"` // the manifest's field
 	RunAs  string   `json:"runAs"`          // who runs the commands: a name or a number
 	Keys   []string `json:"keys,omitempty"` // pinned public keys
+	// OwnKeys says that Keys were named for this service, and are not just the cluster's.
+	OwnKeys bool `json:"ownKeys,omitempty"`
 	// Links are the baseline's links that leave the tree, by host path.
 	Links map[string]string `json:"links,omitempty"`
 	Holds []string          `json:"holds,omitempty"` // packages that adoption held

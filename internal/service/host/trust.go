@@ -1,49 +1,131 @@
 package host
 
 import (
+	"context"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/keylist"
 )
 
-// trust returns whose packages the service accepts: the pinned keys, or the last of the signed key
-// lists that follow from them. It stores the lists that it followed, so that a caller cannot take
-// back a revocation by leaving its list out. unpinned decides where no keys are pinned; it may be nil.
-func (s service) trust(a adoption, offered []model.KeyList, unpinned func() (staging.Trust, error)) (staging.Trust, error) {
-	if len(a.Keys) == 0 {
-		if unpinned == nil {
-			return staging.Trust{}, refused("%s", s.noKeys())
-		}
-		return unpinned()
-	}
-	pinned, err := staging.TrustIn(0, a.Keys, 1)
-	if err != nil {
-		return pinned, err
-	}
+// keys returns the keys of a service after the stored and the offered key lists. news says that
+// an offered list made a difference.
+func (s service) keys(a adoption, offered []model.KeyList) (p keylist.Pinned, news bool, err error) {
 	stored, err := readOptional[[]model.KeyList](s.file(keyListsFile))
 	if err != nil {
-		return pinned, err
+		return p, false, err
 	}
-	var chain keylist.Chain
-	var followed []model.KeyList
-	for _, list := range slices.Concat(stored, offered) {
-		if next, err := chain.Next(pinned, list); err == nil {
-			chain, followed = next, append(followed, list)
+	p, err = keylist.Pin(a.Keys, a.OwnKeys, slices.Concat(stored, offered))
+	return p, !slices.Equal(p.Lists, stored), err
+}
+
+// follow is keys, and stores the lists, so that a caller cannot take back a revocation by leaving
+// its list out. It needs the install lock.
+func (s service) follow(a adoption, offered []model.KeyList) (keylist.Pinned, error) {
+	p, news, err := s.keys(a, offered)
+	if err == nil && news {
+		err = writeJSON(s.file(keyListsFile), p.Lists)
+	}
+	return p, err
+}
+
+// verify checks a package against the keys of a service. unpinned decides where none are pinned; it may be nil.
+func (s service) verify(a adoption, o Offer, unpinned func() (staging.Trust, error)) (facts staging.Facts, err error) {
+	if len(a.Keys) == 0 {
+		if unpinned == nil {
+			return facts, refused("%s", s.noKeys())
 		}
-	}
-	if len(followed) == 0 {
-		return pinned, nil
-	}
-	if !slices.Equal(followed, stored) {
-		if err := writeJSON(s.file(keyListsFile), followed); err != nil {
-			return staging.Trust{}, err
+		trust, err := unpinned()
+		if err != nil {
+			return facts, err
 		}
+		return o.Proof.Verify(trust)
 	}
-	return chain.Last.Trust()
+	p, err := s.follow(a, o.Lists)
+	if err != nil {
+		return facts, err
+	}
+	if facts, err = p.Verify(o.Proof); err != nil {
+		err = refused("%s accepts only packages that are signed with the keys of its adoption or their successors (`theseus service adopt PACKAGE --trusted-key K.pub` changes them): %v", s.name, err)
+	}
+	return facts, err
 }
 
 func (s service) noKeys() string {
-	return "no keys were pinned for " + s.name + ", and the root helper trusts no others: run `theseus service adopt PACKAGE --trusted-key K.pub" + s.rootFlag() + "` on this host"
+	return "no keys were pinned for " + s.name + ", and the root helper trusts no others: " + s.pinAgain()
+}
+
+func (s service) pinAgain() string {
+	return "run `theseus service adopt PACKAGE --trusted-key K.pub" + s.rootFlag() + "` on this host"
+}
+
+// FollowKeys has a service follow the cluster's key lists.
+func (l Local) FollowKeys(ctx context.Context, name string, lists []model.KeyList) error {
+	s := l.service(name)
+	unlock, err := s.lockInstall(ctx, installWait)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	a, err := s.adopted()
+	if err == nil {
+		_, err = s.follow(a, lists)
+	}
+	return err
+}
+
+// FollowKeys has the root helper do that.
+func (r remote) FollowKeys(ctx context.Context, name string, lists []model.KeyList) error {
+	a, err := r.call(ctx, Request{Operation: OpKeys, Services: []string{name}, Lists: lists}, nil)
+	if a.fromOldHelper() {
+		return fmt.Errorf("the root helper is older than theseusd: %s", updateHelper)
+	}
+	return err
+}
+
+// RelayKeys passes the cluster's key lists to each service with pinned keys. The issues name the
+// services that still trust a key that the member does not, or that have no key left.
+func RelayKeys(ctx context.Context, c Config, lists []model.KeyList) (issues []string, err error) {
+	r := router{OpenLocal(c)}
+	all, err := servicesBelow(r.local.config.Root)
+	if err != nil || len(all) == 0 {
+		return nil, err
+	}
+	member, err := c.Trust()
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range all {
+		if a, err := s.adopted(); err == nil && len(a.Keys) > 0 { // Services reports the error
+			if issue := r.relayKeys(ctx, s, a, member, lists); issue != "" {
+				issues = append(issues, issue)
+			}
+		}
+	}
+	return issues, nil
+}
+
+func (r router) relayKeys(ctx context.Context, s service, a adoption, member staging.Trust, lists []model.KeyList) (issue string) {
+	remedy := s.pinAgain()
+	p, news, err := s.keys(a, lists)
+	if err == nil && news {
+		if failure := r.manager(s.name).FollowKeys(ctx, s.name, lists); failure != nil {
+			remedy = "it has not got the latest key list, because " + failure.Error()
+			p, _, err = s.keys(a, nil)
+		}
+	}
+	if err != nil {
+		return fmt.Sprintf("the keys of %s are not known: %v", s.name, err)
+	}
+	foreign := slices.DeleteFunc(slices.Clone(p.Keys), func(key string) bool { return slices.Contains(member.Keys(), key) })
+	switch {
+	case len(p.Keys) == 0:
+		return fmt.Sprintf("%s accepts no package on this host, because key lists have removed all its keys: %s", s.name, remedy)
+	case len(foreign) > 0 && !member.AllowUnsigned:
+		return fmt.Sprintf("%s still trusts the key %s on this host, and this member does not: %s", s.name, strings.Join(foreign, ", "), remedy)
+	}
+	return ""
 }

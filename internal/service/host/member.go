@@ -1,0 +1,32 @@
+package host
+
+import "strings"
+
+// memberFile holds the name that the root helper gives to commands as THESEUS_MEMBER.
+const memberFile = "member.json"
+
+// AsPinnedMember returns l with the member's name that was pinned for a service, because a caller of
+// the root helper must not choose any part of a command's environment. A service that was adopted
+// before names were pinned gets the name of its first caller. It refuses another name if the manifest
+// of the current tree or of image uses it.
+func (l Local) AsPinnedMember(name, image string) (Local, error) {
+	s, caller := l.service(name), l.config.Member
+	pinned, err := readOptional[string](s.file(memberFile))
+	if err != nil || pinned == caller {
+		return l, err
+	}
+	if pinned == "" {
+		return l, writeJSON(s.file(memberFile), caller)
+	}
+	current, _ := s.readCurrent() // the operation reports a missing tree
+	next, _ := s.tree(image)
+	for _, t := range []treeRecord{current, next} {
+		for _, line := range t.Manifest.Commands {
+			if strings.Contains(line, "THESEUS_MEMBER") {
+				return l, refused("the commands of %s use THESEUS_MEMBER, which was pinned as %s, and the member calls itself %s: if it is right, run `theseus service adopt PACKAGE --member %[3]s%[4]s` on this host", name, pinned, caller, s.rootFlag())
+			}
+		}
+	}
+	l.config.Member = pinned
+	return l, nil
+}

@@ -1,0 +1,110 @@
+package keylist
+
+import (
+	"slices"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/staging"
+)
+
+// Pinned is what has become of the keys that were pinned for one service.
+//
+// The service follows the chain that begins at one of its keys, or else joins a chain at the first
+// list that names one. Such a list is not verified, so it can only take keys away. A revocation in
+// any list counts for the same reason.
+type Pinned struct {
+	Keys  []string        // that may sign the service's packages
+	Lists []model.KeyList // that made a difference, in order
+
+	chain Chain
+	own   bool
+}
+
+// Pin follows lists from the pinned keys. If those are the service's own, a list adds keys only in
+// the place of one that it removes, and only if the service's key has signed it. Otherwise the
+// keys of each list count, as for a member.
+func Pin(keys []string, own bool, lists []model.KeyList) (Pinned, error) {
+	p := Pinned{Keys: slices.Clone(keys), own: own}
+	for _, signed := range lists {
+		l, err := Parse(signed.List)
+		if err != nil || slices.Contains(p.Lists, signed) {
+			continue
+		}
+		ours, err := staging.TrustIn(0, p.Keys, 1)
+		if err != nil {
+			return p, err
+		}
+		vouched := ours.Vouched([]byte(signed.List), []byte(signed.Signatures)) == nil
+		names := func(among []model.TrustedKey) bool {
+			return slices.ContainsFunc(p.Keys, func(key string) bool { return has(among, key) })
+		}
+		switch next, err := p.chain.Next(ours, signed); {
+		case err == nil:
+			p.Keys, p.chain = p.after(l, vouched), next
+		case p.chain.Last.Number == 0 && (names(l.Keys) || vouched):
+			p.own = true
+			p.Keys, p.chain = p.after(l, vouched), Chain{Last: l, Signed: signed}
+		case !names(l.Revoked):
+			continue
+		}
+		p.Keys = slices.DeleteFunc(p.Keys, func(key string) bool { return has(l.Revoked, key) })
+		p.Lists = append(p.Lists, signed)
+	}
+	return p, nil
+}
+
+// after returns the service's keys once it has followed a list. vouched says that one of them signed it.
+func (p Pinned) after(l List, vouched bool) (keys []string) {
+	before := p.chain.Last.Keys
+	var gone []string // the names in the list before; "" for a key that signed without being in one
+	for _, key := range p.Keys {
+		switch i := index(before, key); {
+		case !p.own:
+		case has(l.Keys, key) || i < 0 && len(before) > 0 || i < 0 && !vouched:
+			keys = append(keys, key)
+		case i < 0:
+			gone = append(gone, "")
+		default:
+			gone = append(gone, before[i].Name)
+		}
+	}
+	renewed := slices.ContainsFunc(l.Keys, func(k model.TrustedKey) bool { return slices.Contains(gone, k.Name) })
+	for _, k := range l.Keys {
+		succeeds := vouched && len(gone) > 0 && !has(before, k.Key) && (!renewed || slices.Contains(gone, k.Name))
+		if (!p.own || succeeds) && !slices.Contains(keys, k.Key) {
+			keys = append(keys, k.Key)
+		}
+	}
+	return keys
+}
+
+func index(among []model.TrustedKey, key string) int {
+	return slices.IndexFunc(among, func(k model.TrustedKey) bool { return staging.KeyBytes(k.Key) == staging.KeyBytes(key) })
+}
+
+func has(among []model.TrustedKey, key string) bool { return index(among, key) >= 0 }
+
+// Verify accepts a package that one of the service's keys has signed, and as many keys of the last
+// list as its threshold demands.
+func (p Pinned) Verify(proof staging.Proof) (staging.Facts, error) {
+	if p.chain.Last.Threshold > 1 {
+		trust, err := p.chain.Last.Trust()
+		if err == nil {
+			_, err = proof.Verify(trust)
+		}
+		if err != nil {
+			return staging.Facts{}, err
+		}
+	}
+	trust, err := staging.TrustIn(0, p.Keys, 1)
+	if err != nil {
+		return staging.Facts{}, err
+	}
+	facts, err := proof.Verify(trust)
+	trust.AllowUnsigned = true
+	// The remedy in err is for a member's own keys.
+	if other, damaged := proof.Verify(trust); err != nil && damaged == nil && other.Signer != "" {
+		err = model.Problemf(model.Refused, "the package is signed by key %s, which is not trusted here: get it from its publisher; or, if that key should be trusted, adopt with --trusted-key and its public key", other.Signer)
+	}
+	return facts, err
+}
