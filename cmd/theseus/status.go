@@ -54,7 +54,7 @@ type upgradeSummary struct {
 	Waits    string   `json:"waiting-for,omitempty"`
 	Choices  []string `json:"choices,omitempty"`
 
-	standing string // the status for a person
+	standing, label string // the status and To for a person
 }
 
 // restartSummary is a rolling restart of the members that is in progress.
@@ -113,7 +113,7 @@ func look(c *cobra.Command, a *cli.App, api *client.Client) (o overview, err err
 	}
 	o.count(peers, up.Nodes)
 	o.Upgrade = &upgradeSummary{To: up.To, Status: up.Status, Progress: up.Progress, Doing: cmp.Or(up.FinalState, up.WorkingState),
-		standing: client.Standing(up.Status, up.Outcome, up.AskedBy)}
+		label: cmp.Or(up.ToLabel, up.To), standing: client.Standing(up.Status, up.Outcome, up.AskedBy)}
 	if up.OfService() {
 		o.Upgrade.Service = up.Service
 	}
@@ -180,7 +180,7 @@ func (o *overview) print(w io.Writer) {
 	if u := o.Upgrade; u == nil {
 		table.Row(w, "upgrade", "none")
 	} else {
-		table.Row(w, "upgrade", strings.TrimSpace(fmt.Sprintf("%s to %s: %s, %d %%", u.Service, u.To, u.standing, u.Progress)))
+		table.Row(w, "upgrade", strings.TrimSpace(fmt.Sprintf("%s to %s: %s, %d %%", u.Service, u.label, u.standing, u.Progress)))
 		if !strings.HasSuffix(u.Waits, u.Doing) { // both may be just the obstacle
 			table.Said(w, "now", u.Doing)
 		}

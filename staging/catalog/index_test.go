@@ -153,3 +153,18 @@ func FuzzIndex(f *testing.F) {
 		}
 	})
 }
+
+func TestSorted_ServiceVersions(t *testing.T) {
+	var items []Item
+	for _, version := range []string{"9.2p2", "42", "1.2.0.4", "1:10.11.18", "9.2p10", "43rc1"} {
+		items = append(items, Item{Name: "app", Version: version, Channel: channel(version)})
+	}
+	items, err := sorted(items)
+	var got []string
+	for _, it := range items {
+		got = append(got, it.Version+"/"+it.Channel[:1])
+	}
+	if want := "[43rc1/t 42/s 1:10.11.18/s 9.2p10/s 9.2p2/s 1.2.0.4/s]"; err != nil || fmt.Sprint(got) != want {
+		t.Errorf("got %v, %v, want %s", got, err, want)
+	}
+}

@@ -57,5 +57,5 @@ func uncancellable(p ledger.Picture) error {
 		return model.Problemf(model.Conflict, "the rollback to %s can be cancelled only while it undoes data migrations: wait until it has ended, then `%s` upgrades every member again",
 			up.From, report.StartCommand(p.Cluster, up.Archive))
 	}
-	return model.Problemf(model.Conflict, "the upgrade to %s has started already: `theseus system upgrade unstage` ends it after the current step", up.Archive.Version)
+	return model.Problemf(model.Conflict, "the upgrade to %s has started already: `theseus system upgrade unstage` ends it after the current step", up.Archive.Label())
 }

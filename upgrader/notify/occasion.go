@@ -60,7 +60,7 @@ func reverted(p ledger.Picture, u *model.Upgrade) (all []model.Notice) {
 
 func revertedText(u *model.Upgrade, row model.Progress, member string) string {
 	if !u.OfServices() {
-		return fmt.Sprintf("%s was reverted from %s to %s", member, u.Archive.Version, row.From)
+		return fmt.Sprintf("%s was reverted from %s to %s", member, u.Archive.Label(), model.VersionLabel(row.From, row.FromDeb))
 	}
 	view, _ := pass.View(u, nil, row.Service)
 	view.Members, view.From = []model.Progress{row}, row.From

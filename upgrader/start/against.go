@@ -36,10 +36,10 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 	case up.Phase == model.PhaseFinished && up.Rollback != "":
 		return o.Options, rolledBack(up)
 	case up.Phase == model.PhaseFinished && !up.Completed:
-		return o.Options, []model.Finding{preflight.Hard(preflight.Finished, "the upgrade to "+up.Archive.Version+" is finished and not completed",
+		return o.Options, []model.Finding{preflight.Hard(preflight.Finished, "the upgrade to "+up.Archive.Label()+" is finished and not completed",
 			"complete it with `theseus system upgrade complete`, after which it cannot be rolled back any more, then stage another package")}
 	case up.Phase == model.PhaseFinished:
-		return o.Options, []model.Finding{preflight.Hard(preflight.Finished, "the upgrade to "+up.Archive.Version+" is finished",
+		return o.Options, []model.Finding{preflight.Hard(preflight.Finished, "the upgrade to "+up.Archive.Label()+" is finished",
 			"unstage it with `theseus system upgrade unstage`, then stage another package")}
 	}
 	options, found := o.atLevel(p.Cluster)
@@ -89,7 +89,7 @@ func rolledBack(up *model.Upgrade) []model.Finding {
 	if up.Phase != model.PhaseReverting && up.Rollback == "" && (up.Turn == nil || InProgress(ledger.Picture{Upgrade: up})) {
 		return nil
 	}
-	return []model.Finding{preflight.Hard(preflight.RollingBack, "the upgrade to "+up.Archive.Version+" is being rolled back", report.StatusHint+" and try again when that has ended")}
+	return []model.Finding{preflight.Hard(preflight.RollingBack, "the upgrade to "+up.Archive.Label()+" is being rolled back", report.StatusHint+" and try again when that has ended")}
 }
 
 // Undoable reports which migrations can undo their work, and which cannot.

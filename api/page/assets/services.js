@@ -15,6 +15,9 @@ export function namesOf(upgrade) {
   };
 }
 
+// labelOf is a service's Debian version if it has one, with the epoch only if its own version has one too.
+export const labelOf = (version, deb) => (version.includes(":") ? deb : deb?.replace(/^\d+:/, "")) ?? version;
+
 // titleOf names an upgrade of the history.
 export function titleOf(past) {
   if (past.restart) return `restart of ${past.service}`;
@@ -41,6 +44,6 @@ function hostsOf({ upgrade, peers }, services) {
     const probed = services.find((service) => service.Name === row.service)?.Members.find((host) => host.Name === row.name);
     const { from, to } = upgrade.passes.length > 1 ? upgrade.passes.find((pass) => pass.service === row.service) : namesOf(upgrade);
     const offline = peers.find((peer) => peer.ConsensusID === row.id)?.Offline ?? true;
-    return { ...row, from, to, probed, offline, role: probed?.Leader ? "leader" : "host", trouble: probed?.Reason ?? "" };
+    return { ...row, version: labelOf(row.version, row["deb-version"]), from, to, probed, offline, role: probed?.Leader ? "leader" : "host", trouble: probed?.Reason ?? "" };
   });
 }

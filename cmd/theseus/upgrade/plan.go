@@ -103,7 +103,8 @@ func planTable(w io.Writer, raw json.RawMessage) error {
 	table.Row(w, "")
 	table.Head(w, "FROM", "TO", "AVAILABLE", "BACKUP", "REASON")
 	for _, h := range p.Hops {
-		table.Row(w, h.From, h.To, available(h.Known), table.Yes(h.Backup), h.Reason)
+		from, to := hopVersions(p, h)
+		table.Row(w, from, to, available(h.Known), table.Yes(h.Backup), h.Reason)
 	}
 	if len(p.Steps) == 0 { // an earlier server says none
 		return nil
@@ -126,4 +127,12 @@ func available(known string) string {
 		return "yes"
 	}
 	return known
+}
+
+// hopVersions returns the two sides of a hop for display, with the plan's labels where they apply.
+func hopVersions(p model.Plan, h model.Hop) (from, to string) {
+	if h.From != p.From || h.To != p.To {
+		return h.From, h.To
+	}
+	return cmp.Or(p.FromLabel, h.From), cmp.Or(p.ToLabel, h.To)
 }

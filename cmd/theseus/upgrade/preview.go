@@ -48,7 +48,8 @@ func (g *guide) showPlan(api *client.Client) error {
 	}
 	lines := []string{"the plan, from " + strings.TrimSpace(p.Service+" "+cmp.Or(p.FromLabel, p.From)) + " to " + cmp.Or(p.ToLabel, p.To)}
 	for _, h := range p.Hops {
-		lines = append(lines, "  "+strings.Join(slices.DeleteFunc([]string{h.From + " -> " + h.To, h.Reason}, empty), ": "))
+		from, to := hopVersions(p, h)
+		lines = append(lines, "  "+strings.Join(slices.DeleteFunc([]string{from + " -> " + to, h.Reason}, empty), ": "))
 	}
 	for _, f := range p.First {
 		lines = append(lines, "  first: "+f)

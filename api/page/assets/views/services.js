@@ -7,7 +7,7 @@ import { Panel } from "../parts/panel.js";
 import { Prose } from "../parts/prose.js";
 import { optionsIn } from "../parts/start.js";
 import { useRead } from "../read.js";
-import { healthOf } from "../services.js";
+import { healthOf, labelOf } from "../services.js";
 
 export function Services({ seen, session }) {
   const { data: services, problem } = useRead(session, "services", 3000, seen.news.members);
@@ -25,8 +25,7 @@ export function Services({ seen, session }) {
       <//>`)}</div>`;
 }
 
-// versionOf is a host's Debian version if it has one, with the epoch only if the service's version has one too.
-const versionOf = (host) => (host.Version.includes(":") ? host.DebVersion : host.DebVersion?.replace(/^\d+:/, "")) ?? host.Version;
+const versionOf = (host) => labelOf(host.Version, host.DebVersion);
 
 const versionsOf = (service) => [...new Set(service.Members.map(versionOf))].join(" and ");
 

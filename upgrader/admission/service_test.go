@@ -1,0 +1,25 @@
+package admission
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+// Members of level 7 cannot read such a manifest.
+func TestFits_WideVersions(t *testing.T) {
+	for _, c := range []struct {
+		version, from string
+		opens         int
+	}{{"9.2.1", ">= 9", 7}, {"9.2p1", "", 8}, {"42", "*", 8}, {"9.3", ">= 9.1p1", 8}} {
+		a := model.Archive{Service: "app", Version: c.version, Services: []model.ServiceBuild{{Name: "app", Version: c.version, From: c.from, Image: "new"}}}
+		for _, level := range []int{7, 8} {
+			p := ledger.Picture{Cluster: model.Cluster{Level: level}, Members: map[string]model.Member{"1": {Services: []model.Instance{{Service: "app", Version: "9.2"}}}}}
+			if err := fits(p, a); (err == nil) != (level >= c.opens) || err != nil && !strings.Contains(err.Error(), "protocol level 7") {
+				t.Errorf("%+v at level %d: %v", c, level, err)
+			}
+		}
+	}
+}
