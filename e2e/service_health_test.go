@@ -85,10 +85,10 @@ func TestService_SickAtCompletion(t *testing.T) {
 	check(t, c.AwaitService(ctx, moody.Name, 2))
 	check(t, c.Staged(ctx, m, file))
 	check(t, lab.Until(ctx, "the release to be on record", func() (bool, error) {
-		_, err := c.CLI(ctx, m, "system", "upgrade", "check")
-		return err != nil && strings.Contains(err.Error(), "its host has /opt/moody and has not adopted moody"), nil
+		out, _ := c.CLI(ctx, m, "system", "upgrade", "check", "--ignore", "unadopted")
+		return strings.Contains(out, "has not adopted moody"), nil
 	}))
-	must[string](t)(c.CLI(ctx, m, "system", "upgrade", "check", "--ignore", "unadopted"))
+	refused(t, steer(t, c, "run", ""), http.StatusUnprocessableEntity, "n3: its host has /opt/moody and has not adopted moody")
 	must[string](t)(c.CLI(ctx, late, "service", "adopt", file, "--root", late.Root(), "--yes"))
 	check(t, c.AwaitService(ctx, moody.Name, 3))
 

@@ -151,7 +151,7 @@ func TestUnits_Findings(t *testing.T) {
 		{"FailureAction", `app FailureAction=exit; stage; findings; findings --ignore unit`, []string{"has FailureAction=exit", "--ignore unit", "exit 6", "exit 0"}},
 		refusal("NeedDaemonReload", `app; touch -d +1hour /run/units/app.service.d/case.conf`, "systemctl daemon-reload"),
 		refusal("a second unit runs the files", `unit twin.service [Service] Type=exec 'ExecStart=/opt/app/bin/app -c "sleep infinity; :"'; systemctl start twin`, "twin.service also runs its files"),
-		{"a typo in healthy", `stage '' 'healthy: tset -s /run/app/version'; findings`, []string{"by the new manifest healthy failed (exit status 127)", "exit 6"}},
+		{"a typo in healthy", `stage '' 'healthy: tets -s /run/app/version'; findings`, []string{"by the new manifest healthy failed (exit status 127)", "exit 6"}},
 		{"a typo in before-rollback", `stage '' 'before-rollback: test -e /x || rmm /y'; findings`, []string{"before-rollback calls rmm, which the user root does not find", "exit 6"}},
 		{"safe-to-stop", `stage '' 'safe-to-stop: echo the last standby; false'; findings`, []string{"cannot spare this instance now", "the last standby", "exit 6"}},
 		refusal("the unit runs none of the files", `app [Service] ExecStart= 'ExecStart=/bin/sh -c "echo 1.0.0 >/run/app/version; exec sleep infinity"'; systemctl restart app; healthy`,

@@ -3,7 +3,7 @@
 export THESEUS_ENDPOINT=https://127.0.0.1:8092 THESEUS_CA_CERT=/var/lib/theseus/tls/ca.pem
 [ ! -e /var/lib/theseus/admin-password ] || export THESEUS_KEY="admin:$(cat /var/lib/theseus/admin-password)"
 
-await() { until eval "$1" >/dev/null 2>&1; do sleep 0.05; done; }
+await() { until eval "$1" >/dev/null 2>&1; do sleep 0.2; done; }
 
 # unit NAME LINE...: writes a unit or a drop-in that the next reset removes.
 unit() {
@@ -41,15 +41,12 @@ build() {
 	grep -q ^healthy: app.yaml || echo 'healthy: test -s /run/app/version' >>app.yaml
 	theseus package build app.yaml --key release.key -o app.zip >/dev/null 2>&1
 }
-stage() { build "$@" && theseus system upgrade stage app.zip >/dev/null; }
+stage() { build "$@" && theseus system upgrade stage app.zip >/run/said 2>&1 || cat /run/said; }
 findings() { theseus system upgrade check -o table "$@" && echo 'exit 0' || echo "exit $?"; }
 begin() { : >/run/starts; theseus system upgrade start --probation 0s --soak 0s "$@" >/dev/null; }
-status() { theseus system upgrade status -o json; }
-outcome() {
-	await 'status | grep -Eq "\"upgrade-status\": *\"failed\"|\"completed\": *true"'
-	theseus system upgrade status -o table || true
-}
-soaking() { begin --soak 1h && await 'status | grep -q "\"upgrade-status\": *\"finished\""'; }
+status() { theseus system upgrade status -o table; }
+outcome() { await 'status | grep -Eq "^(status +failed|completed +yes)"' && status; }
+soaking() { begin --soak 1h && await 'status | grep -q "^status *finished"'; }
 healthy() { await 'theseus service list -o json | grep -q "\"Healthy\": *true"'; }
 runs_current() { readlink "/proc/$(systemctl show app -p MainPID --value)/exe" | grep -q "/$(readlink /usr/lib/theseus-services/app/current)/" && echo 'runs the current tree'; }
 
