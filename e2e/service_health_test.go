@@ -88,7 +88,7 @@ func TestService_SickAtCompletion(t *testing.T) {
 		out, _ := c.CLI(ctx, m, "system", "upgrade", "check", "--ignore", "unadopted")
 		return strings.Contains(out, "has not adopted moody"), nil
 	}))
-	refused(t, steer(t, c, "run", ""), http.StatusUnprocessableEntity, "n3: its host has /opt/moody and has not adopted moody")
+	refused(t, steer(t, c, "run", ""), http.StatusConflict, "n3: its host has /opt/moody and has not adopted moody")
 	must[string](t)(c.CLI(ctx, late, "service", "adopt", file, "--root", late.Root(), "--yes"))
 	check(t, c.AwaitService(ctx, moody.Name, 3))
 

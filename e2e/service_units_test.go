@@ -104,9 +104,9 @@ func TestUnits_Health(t *testing.T) {
 		{"a failed start", `stage 'echo "no database with $(cut -d = -f 2 /etc/theseus/services/app.env)"; until journalctl -u app | grep -q "no database"; do sleep 0.05; done; exit 3'; begin; outcome`,
 			[]string{"app.service has failed (exit status 3)", `its log ends with "no database with ***"`, "!tiger", reverted}},
 		{"a condition skips the start", `app ConditionPathExists=!/opt/app/skip; touch dist/skip; stage; rm dist/skip; begin; outcome`,
-			[]string{"app.service is inactive, because one of its conditions is not met", reverted}},
+			[]string{"app.service is inactive, and its conditions are not met (ConditionPathExists=!/opt/app/skip)", reverted}},
 		{"a death in the probation", `app [Service] Restart=always RestartSec=0; stage; begin --probation 1h
-			await 'status | grep -q "to stay healthy"'; systemctl kill -s KILL app; await 'journalctl -u theseusd | grep "turn of a service has failed"'; journalctl -u theseusd | grep 'has failed'`,
+			await 'status | grep -q "to stay healthy"'; systemctl kill -s KILL app; await 'grep -q failure /var/lib/theseus/service-app.json'; cat /var/lib/theseus/service-app.json`,
 			[]string{"during its probation"}},
 	})
 }

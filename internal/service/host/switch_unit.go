@@ -34,11 +34,9 @@ func (s service) noteCompanions(ctx context.Context, v *view, in intent) (failur
 	}
 	// A version that has failed may have taken its dependents down.
 	if in.Back || v.Intent != nil || v.Failure != "" || !now.Active {
-		for _, earlier := range v.Companions {
-			same := func(c unit.Companion) bool { return c.Name == earlier.Name }
-			if slices.Contains(survey.Reached, earlier.Name) && (!earlier.Unsteady || v.Intent != nil) {
-				survey.Companions = append(slices.DeleteFunc(survey.Companions, same), earlier)
-			}
+		ended := func(c unit.Companion) bool { return c.Unsteady && v.Intent == nil } // a job, which is not repeated
+		if survey.Companions, err = u.Again(ctx, survey.Companions, slices.DeleteFunc(v.Companions, ended)); err != nil {
+			return s.name + " was not stopped: " + err.Error()
 		}
 	}
 	v.Companions = survey.Companions

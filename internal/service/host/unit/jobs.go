@@ -167,10 +167,13 @@ func (b *bus) enqueue(ctx context.Context, name string) error {
 func (b *bus) started(ctx context.Context, name string) error {
 	// A unit that keeps dying may never be seen without a job.
 	p, err := b.await(ctx, name, func(p properties) bool { return p.settled() || get[uint32](p, "NRestarts") > 1 })
-	if err == nil && !p.active() {
-		return errors.New(p.describe())
+	if err != nil || p.active() {
+		return err
 	}
-	return err
+	if unmet := unmetConditions(ctx, p); unmet != "" {
+		return fmt.Errorf("%s, and its conditions are not met (%s)", p.describe(), unmet)
+	}
+	return errors.New(p.describe())
 }
 
 // Enable starts the unit, now and at every boot.

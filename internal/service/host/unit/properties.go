@@ -83,13 +83,6 @@ func (p properties) describe() string {
 		text += fmt.Sprintf(" (%s, signal %d)", result, status)
 	case result != "success" && result != "":
 		text += " (" + result + ")"
-	case p.unmet("Condition") || p.unmet("Assert"):
-		text += ", because one of its conditions is not met"
 	}
 	return text
-}
-
-// unmet reports whether the unit's last start has tested a Condition or an Assert, which failed.
-func (p properties) unmet(kind string) bool {
-	return get[uint64](p, kind+"Timestamp") != 0 && !p.flag(kind+"Result")
 }

@@ -19,7 +19,6 @@ type Companion struct {
 // Survey is the effect that a restart of the service would have now.
 type Survey struct {
 	Companions []Companion // sorted by name
-	Reached    []string    // all units that its stop would reach, running or not
 	Hazards    []Hazard
 }
 
@@ -45,14 +44,30 @@ func (u Unit) Survey(ctx context.Context) (s Survey, err error) {
 		return s, err
 	}
 	s.Hazards = append(s.Hazards, g.hazards(own, own)...)
-	s.Reached = slices.Sorted(maps.Keys(g))
-	for _, name := range s.Reached {
+	for _, name := range slices.Sorted(maps.Keys(g)) {
 		if p := g[name]; p.name() != own.name() && !p.stopped() && !p.in("deactivating") {
 			s.Companions = append(s.Companions, Companion{p.name(), slices.Contains(triggers, p.name()), !p.active()})
 			s.Hazards = append(s.Hazards, g.hazards(p, own)...)
 		}
 	}
 	return s, nil
+}
+
+// Again returns the companions of a survey together with those of an earlier stop that may still
+// be down, as far as their units exist.
+func (u Unit) Again(ctx context.Context, now, earlier []Companion) ([]Companion, error) {
+	ctx, b, end := u.session(ctx)
+	defer end()
+	for _, c := range earlier {
+		p, err := b.properties(ctx, c.Name)
+		if err != nil {
+			return nil, err
+		}
+		if p.text("LoadState") == "loaded" {
+			now = append(slices.DeleteFunc(now, func(other Companion) bool { return other.Name == c.Name }), c)
+		}
+	}
+	return now, nil
 }
 
 // group holds a service and all units that its stop reaches, by name.
