@@ -114,7 +114,7 @@ func TestUnits_Health(t *testing.T) {
 func TestUnits_Soak(t *testing.T) {
 	t.Parallel()
 	newUnitHost(t, v100).runCases([]unitCase{
-		{"a death", `app [Service] Restart=always RestartSec=0; stage; soaking; systemctl kill -s KILL app; await 'status | grep -q "again, and needs no repair"'; outcome`,
+		{"a death", `app [Service] Restart=always RestartSec=0; stage; soaking; systemctl kill -s KILL app; await 'status | grep -q "^n1 *reverted"'; status`,
 			[]string{"app became unhealthy during the soak: it has died, and systemd has restarted it"}},
 		{"a slow start on purpose", `stage; soaking; touch /run/slow; systemctl restart app; await 'theseus service list -o json | grep -q "healthy failed"'
 			theseus system upgrade complete || true; rm /run/slow; healthy; theseus system upgrade complete; outcome`,

@@ -132,7 +132,8 @@ func (a *Agent) Do(ctx context.Context, p ledger.Picture, action rollout.Action)
 // Survey implements drive.Subject.
 func (a *Agent) Survey(ctx context.Context, p ledger.Picture) (drive.Survey, error) {
 	t, err := a.run(ctx, p, rollout.Survey, func(ctx context.Context, t *task) error {
-		t.survey = a.survey(ctx, t.Members, t.Upgrade.Pass).Survey
+		reverts := t.Upgrade.Phase == model.PhaseReverting || t.Upgrade.Phase == model.PhaseFailed
+		t.survey = a.survey(ctx, t.Members, t.Upgrade.Pass).forRevert(reverts).Survey
 		return nil
 	})
 	if err != nil {

@@ -37,7 +37,7 @@ func (t *turn) prepare(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if why, err := t.needed(ctx, own.Healthy); err != nil {
+		if why, err := t.needed(ctx, own.Healthy || own.Serves && t.Upgrade.Turn.Back); err != nil {
 			return err
 		} else if why != "" {
 			return fmt.Errorf("%s: %s", t.Self.Name, why)
@@ -64,7 +64,7 @@ func (t *turn) needed(ctx context.Context, healthy bool) (why string, err error)
 // drain asks all hosts again, drains the instance, hands its leadership over, and records the
 // point of no return if this turn passes it.
 func (t *turn) drain(ctx context.Context) error {
-	now := t.Agent.survey(ctx, t.Members, t.build.Name)
+	now := t.surveyHosts(ctx)
 	if why := t.ledEarly(now); why != "" && t.Upgrade.Turn.Back {
 		return t.refuseRevert(ctx, why)
 	}
@@ -140,7 +140,7 @@ func (t *turn) stale(ctx context.Context) (why string, err error) {
 	if err != nil || fresh || begun {
 		return "", err
 	}
-	now := t.Agent.survey(ctx, t.Members, t.build.Name)
+	now := t.surveyHosts(ctx)
 	if slices.Contains(now.Leaders, t.Self.ID) && now.Healthy[t.Self.ID] && t.has(manifest.HandOver) && len(now.Healthy) > 1 {
 		return "it leads " + t.build.Name + " again", nil
 	}
@@ -196,7 +196,7 @@ func (t *turn) handOver(ctx context.Context) (failure string, err error) {
 	}
 	var leader string
 	why, err := t.await(ctx, t.build.Timeout, "another instance to lead", func() (string, bool, error) {
-		now := t.Agent.survey(ctx, t.Members, t.build.Name)
+		now := t.surveyHosts(ctx)
 		if len(now.Leaders) != 1 || now.Leaders[0] == t.Self.ID {
 			return "no other instance leads alone", false, nil
 		}

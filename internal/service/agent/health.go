@@ -101,7 +101,7 @@ func (t *turn) probation(ctx context.Context, image string, others bool) (look, 
 // every holder would cost the square of the hosts.
 func (t *turn) look(ctx context.Context, image string, others bool) (look, error) {
 	if others && t.Upgrade.Turn.Wave == 0 {
-		now := t.Agent.survey(ctx, t.Members, t.build.Name)
+		now := t.surveyHosts(ctx)
 		r := now.of[t.Self.ID].reading
 		if err := now.silent[t.Self.ID]; err != nil || r.fault(image) != "" {
 			return look{r, r.fault(image), true}, err

@@ -28,7 +28,8 @@ type reading struct {
 
 	// These qualify an unhealthy instance.
 	Starting bool `json:"starting,omitempty"` // it or its host is starting or shutting down, or it could not be probed
-	Crashed  bool `json:"crashed,omitempty"`  // it has died lately, and may run again
+	Crashed  bool `json:"crashed,omitempty"`  // it has died lately
+	Serves   bool `json:"serves,omitempty"`   // it has, and passes its probes again
 	Down     bool `json:"down,omitempty"`     // systemd has given it up
 }
 
@@ -90,7 +91,7 @@ func (a *Agent) judge(began time.Time, s host.Service, got host.Probe, last bool
 		h = &history{}
 	}
 	if crash := h.note(now, got); crash != "" {
-		r.Healthy, r.Crashed, r.Reason = false, true, crash
+		r.Healthy, r.Crashed, r.Serves, r.Reason = false, true, got.Healthy, crash
 	} else {
 		r.Starting = h.starting(now, got, s.Timeout)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/model"
 )
 
 // scripted is a host whose probes give a list of answers, the last one for ever.
@@ -96,6 +97,18 @@ func TestProbe_SwitchForgetsDeaths(t *testing.T) {
 	a.forget("app")
 	if after := verdict(t, a); before != "crashed" || after != "good" {
 		t.Errorf("%s before the switch, and %s after it", before, after)
+	}
+}
+
+func TestSurvey_RevertCountsRestartedInstance(t *testing.T) {
+	a := agentOf(host.Probe{Process: "1"}, host.Probe{Process: "2", Restarts: 1})
+	a.Self.ID = "n1"
+	verdict(t, a)
+	members := map[string]model.Member{"n1": {Services: []model.Instance{{Service: "app"}}}}
+	for _, reverts := range []bool{false, true} {
+		if now := a.survey(t.Context(), members, "app").forRevert(reverts); now.Healthy["n1"] != reverts {
+			t.Errorf("in a revert: %t; got %+v", reverts, now)
+		}
 	}
 }
 

@@ -82,7 +82,7 @@ func (t *turn) halt(ctx context.Context, failure string) error {
 // quorum cannot be healthy until enough of its hosts are reverted, so the rollback goes on while
 // another unhealthy host waits for its turn. The last one must become healthy.
 func (t *turn) failRevert(ctx context.Context, failure string) error {
-	now := t.Agent.survey(ctx, t.Members, t.build.Name)
+	now := t.surveyHosts(ctx)
 	waits := func(row model.Progress) bool {
 		healthy, answered := now.Healthy[row.ID]
 		return row.Service == t.build.Name && row.ID != t.Self.ID && row.Step == model.StepReverting && answered && !healthy
@@ -106,7 +106,7 @@ func (t *turn) pastPoint(ctx context.Context) (bool, error) {
 	if pass.Rule(t.Upgrade, t.build.Name) != model.RollbackUntilLeader {
 		return false, nil
 	}
-	why := t.ledEarly(t.Agent.survey(ctx, t.Members, t.build.Name))
+	why := t.ledEarly(t.surveyHosts(ctx))
 	if why == "" {
 		return false, nil
 	}

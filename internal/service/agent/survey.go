@@ -144,6 +144,19 @@ func (a *Agent) survey(ctx context.Context, members map[string]model.Member, ser
 	return a.ask(ctx, members, service, func(string) probeQuestion { return probeQuestion{Service: service} })
 }
 
+// forRevert counts an instance as healthy that has died lately and serves again. A revert stops an
+// unhealthy instance whatever the others do, but this one may be part of the quorum.
+func (all answers) forRevert(reverts bool) answers {
+	for id, answer := range all.of {
+		all.Healthy[id] = answer.Healthy || reverts && answer.Serves
+	}
+	return all
+}
+
+func (t *turn) surveyHosts(ctx context.Context) answers {
+	return t.Agent.survey(ctx, t.Members, t.build.Name).forRevert(t.Upgrade.Turn.Back)
+}
+
 // ask puts a question to every host of a service at once.
 func (a *Agent) ask(ctx context.Context, members map[string]model.Member, service string, question func(id string) probeQuestion) answers {
 	all := answers{Survey: drive.Survey{Healthy: map[string]bool{}, Reasons: map[string]string{}}, of: map[string]probeAnswer{}, silent: map[string]error{}}
