@@ -74,7 +74,7 @@ func idle(p ledger.Picture) error {
 	remedy := "wait for its end with `theseus system upgrade status --follow`"
 	switch status := up.Status(); {
 	case status == "failed":
-		remedy = "repair the cause that `theseus system upgrade why` shows, then try it again with `theseus system upgrade start`"
+		return model.Problemf(model.Conflict, "%s has failed: repair the cause that `theseus system upgrade why` shows, %s, and repeat this command", what, unstage)
 	case status == "staged":
 		remedy = "start it with `theseus system upgrade start`"
 	case status == "finished":

@@ -9,7 +9,7 @@ import (
 
 func TestRestart_AnotherOnRecord(t *testing.T) {
 	for phase, want := range map[model.Phase]string{
-		model.PhaseFailed:   "try it again with `theseus system upgrade start`",
+		model.PhaseFailed:   "`theseus system upgrade unstage`, and repeat this command",
 		model.PhaseRolling:  "wait for its end",
 		model.PhaseFinished: "complete it",
 		model.PhaseStaged:   "start it",
