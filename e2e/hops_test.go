@@ -134,7 +134,8 @@ func TestRelease_Catalog(t *testing.T) {
 		must[string](t)(lab.Output(within(t), "", nil, old, show...))
 		check(t, lab.CopyFile(kvPackage(t, "1.1.0", ""), filepath.Join(dir, "kv.zip")))
 		must[string](t)(lab.Output(within(t), "", nil, cli(t), "catalog", "build", dir, "--key", key(t, "release")))
-		if _, err := lab.Output(within(t), "", nil, old, show...); err == nil || !strings.Contains(err.Error(), "get a newer one") {
+		_, err := lab.Output(within(t), "", nil, old, show...)
+		if knowsServices := r.Level >= 7; knowsServices != (err == nil) || err != nil && !strings.Contains(err.Error(), "get a newer one") {
 			t.Errorf("an index with a service: %v", err)
 		}
 	})
