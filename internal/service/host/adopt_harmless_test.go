@@ -250,3 +250,19 @@ func TestPrune_KeepsWrittenFiles(t *testing.T) {
 	}
 	f.wantText(strings.Join(notes, "\n"), "into which files were written")
 }
+
+func TestInstall_KeepsLinksToData(t *testing.T) {
+	t.Parallel()
+	f := installed(t)
+	f.write(f.root+"/var/lib/app/orders", "1")
+	for _, name := range []string{"/data", "/logs"} {
+		f.check(os.Symlink(f.root+"/var/lib/app", f.root+library+name))
+	}
+	must(f.adopt(f.build("1.0.0")))
+	own := f.buildWith("1.1.0", func(dir string) []string { f.write(dir+library+"/data/sample", ""); return nil })
+	f.wantProblem(f.install(own), model.Refused, "has its own /usr/lib/app/data")
+	pkg := f.buildWith("1.1.0", func(dir string) []string { f.check(os.Mkdir(dir+library+"/logs", 0o755)); return nil })
+	f.check(f.install(pkg))
+	f.switchTo(f.imageOf(pkg))
+	f.wantText(f.read(library+"/data/orders")+f.read(library+"/logs/orders"), "11")
+}

@@ -228,7 +228,7 @@ func (in installation) unpack(ctx context.Context, p *staging.Package) error {
 	if err := tree.Unpack(ctx, r, in.scratchTree(), tree.Layout{Root: in.root, Paths: in.Paths, Links: in.Links}); err != nil {
 		return fmt.Errorf("unpack %s %s: %w", in.name, in.next.Manifest.Version, err)
 	}
-	if err := in.keepsPackages(); err != nil {
+	if err := errors.Join(in.keepsPackages(), in.keepOutwardLinks()); err != nil {
 		return err
 	}
 	_, err = tree.WriteIndex(in.scratchTree(), in.scratchIndex())

@@ -101,7 +101,12 @@ func (s Service) refusal(p place, found []finding) error {
 		remedy = "in the manifest's field files, name " + list(safe, 40) + " instead"
 	}
 	if f.remedy == "" && f.path != p.path && !f.shallow {
-		remedy += fmt.Sprintf("; or stop the service, move %s elsewhere and leave a link to it, here and in the package", s.Root+f.path)
+		for _, outer := range found {
+			if !outer.shallow && outer.path != p.path && tree.Within(f.path, outer.path) {
+				f.path = outer.path
+			}
+		}
+		remedy += fmt.Sprintf("; or stop the service, move %s elsewhere and leave a link to it", s.Root+f.path)
 	}
 	return model.Problemf(model.Refused, "%s%s", text, cmp.Or(f.remedy, remedy))
 }

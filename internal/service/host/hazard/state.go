@@ -34,6 +34,11 @@ var (
 	isStateFile     = pattern(`\.(db|sqlite3?|[lmr]db|aof|wal|pid|log(\.[0-9]+)?(\.gz)?)$|-(wal|shm|journal)$|/(\.env|nohup\.out)$`)
 )
 
+// NamesState reports whether the name of a file is one for data, logs or configuration.
+func NamesState(path string) bool {
+	return isStateDir(path) || isStateFile(path) || isConfiguration(path)
+}
+
 // installTime is the time within which the files of one installation are written.
 const installTime = 10 * time.Minute
 
@@ -170,7 +175,7 @@ func writableBy(name string) func(fs.FileInfo) bool {
 func (s Service) dropped(p place) []string {
 	var lacking []string
 	for _, path := range p.order {
-		if _, packaged := s.Package[path]; !packaged && !s.Distributed[path] && !p.files[path].IsDir() {
+		if _, packaged := s.Package[path]; !packaged && !s.Distributed[path] && p.files[path].Mode().IsRegular() {
 			lacking = append(lacking, s.Root+path)
 		}
 	}
