@@ -98,7 +98,10 @@ func (h nginxHost) wantRunning(version string) {
 func (h nginxHost) adoptAndUpgrade() {
 	pid := h.run("cat /run/nginx.pid")
 	h.run("theseus service adopt next.zip --yes || true", "add --trusted-key")
-	h.run("theseus service adopt next.zip --trusted-key release.key.pub --yes; kill -0 "+pid, "adopted nginx "+h.old)
+	h.run(`printf '[Service]\nExecStart=/bin/sleep infinity\n' > /run/units/other.service; systemctl daemon-reload; systemctl start other
+		sed s/nginx.service/other.service/ nginx.yaml > other.yaml; theseus package build other.yaml --version `+h.next+` --key release.key -o other.zip
+		theseus service adopt other.zip --trusted-key release.key.pub --yes || stat -c %F /usr/sbin/nginx`, "other.service runs none of the adopted files", "regular file")
+	h.run("theseus service adopt next.zip --trusted-key release.key.pub --yes; test -e $(readlink /proc/"+pid+"/exe | tr -d ' ') && echo kept", "adopted nginx "+h.old, "kept")
 	h.run("call services", "Issues:[]")
 	h.wantRunning(h.old)
 	h.run("call upgrade next.zip; cat /usr/share/nginx/page", "{Failure: ", "new")

@@ -52,9 +52,6 @@ func (a adopter) checkHazards(ctx context.Context) (notes []string, err error) {
 func describeUnit(ctx context.Context, name string) (d hazard.Unit, user string, err error) {
 	u := unit.Unit{Name: name, Timeout: time.Minute}
 	d.Name = name
-	if d.Processes, err = u.Processes(ctx); err != nil {
-		return d, "", err
-	}
 	if d.Settings, err = u.Paths(ctx, hazard.UnitSettings...); err != nil {
 		return d, "", err
 	}

@@ -87,7 +87,7 @@ func (s Service) Check() (notes []string, err error) {
 		}
 		notes = slices.Concat(notes, warnings, s.dropped(p))
 	}
-	return append(notes, s.sharers(uses)...), nil
+	return notes, nil
 }
 
 func (s Service) refusal(p place, found []finding) error {

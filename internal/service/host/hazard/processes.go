@@ -132,19 +132,3 @@ func Used(real string) bool {
 	p, err := Service{}.place(real)
 	return err != nil || len(usesOf([]place{p})) > 0
 }
-
-// sharers returns a note if processes outside the unit run the adopted files.
-func (s Service) sharers(uses map[string][]use) []string {
-	var others []string
-	for _, all := range uses {
-		for _, u := range all {
-			if s.Unit.Name != "" && (u.Kind == proc.Program || u.Kind == proc.Mapped) && !slices.Contains(s.Unit.Processes, u.PID) {
-				others = append(others, describe(u.PID))
-			}
-		}
-	}
-	if slices.Sort(others); len(others) == 0 {
-		return nil
-	}
-	return []string{fmt.Sprintf("warning: the adopted files also run outside %s, in %s: an upgrade does not restart them, and they get its version at their next start", s.Unit.Name, list(slices.Compact(others), 5))}
-}

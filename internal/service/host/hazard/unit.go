@@ -11,8 +11,7 @@ import (
 
 // Unit is the systemd unit of a service.
 type Unit struct {
-	Name      string
-	Processes []int
+	Name string
 	// Settings are the paths of each of UnitSettings, with their prefixes such as "-".
 	Settings map[string][]string
 }
