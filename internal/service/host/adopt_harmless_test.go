@@ -266,3 +266,13 @@ func TestInstall_KeepsLinksToData(t *testing.T) {
 	f.switchTo(f.imageOf(pkg))
 	f.wantText(f.read(library+"/data/orders")+f.read(library+"/logs/orders"), "11")
 }
+
+func TestAdopt_SameImageOnEachHost(t *testing.T) {
+	t.Parallel()
+	_, one := adopted(t)
+	f := installed(t)
+	f.write(f.root+"/usr/bin/neighbour", "")
+	if other := must(f.adopt(f.build("1.0.0"))).Image; other != one {
+		t.Errorf("%s and %s", one, other)
+	}
+}

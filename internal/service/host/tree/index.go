@@ -70,7 +70,7 @@ func walk(dir string, visit func(path string) error) error {
 }
 
 // WriteIndex reads the tree in dir and writes its index to a file. It returns a digest of the
-// names, modes and contents.
+// names, modes and contents, without caches and the links out of the tree, which differ from host to host.
 func WriteIndex(dir, index string) (digest []byte, err error) {
 	whole, buffer := sha256.New(), make([]byte, 128<<10)
 	err = durable.Write(index, 0o644, func(w io.Writer) error {
@@ -84,7 +84,9 @@ func WriteIndex(dir, index string) (digest []byte, err error) {
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(whole, "%q %o %q %s\n", e.Path, e.Mode, e.Link, e.Sum)
+			if !filepath.IsAbs(e.Link) && !IsCache(path) {
+				fmt.Fprintf(whole, "%q %o %q %s\n", e.Path, e.Mode, e.Link, e.Sum)
+			}
 			return lines.Encode(e)
 		})
 		return errors.Join(err, buffered.Flush())
