@@ -40,7 +40,7 @@ func newInstance() *instance {
 }
 
 // unknown is the reason of an instance whose last probe is too old.
-const unknown = "its health is unknown, because its probes do not end"
+const unknown = "its health is unknown, because its last good probe is too old"
 
 func (in *instance) expired() bool { return time.Now().After(in.expires) }
 
