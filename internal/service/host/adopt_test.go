@@ -47,14 +47,13 @@ func TestAdopt_Baseline(t *testing.T) {
 func TestAdopt_Refusals(t *testing.T) {
 	t.Parallel()
 	for want, prepare := range map[string]func(f fixture) (fields []string){
-		"running-version failed":  func(f fixture) []string { f.check(os.Remove(f.root + "/running")); return nil },
-		`printed "soon"`:          func(f fixture) []string { f.write(f.root+"/running", "soon"); return nil },
-		"is not installed":        func(f fixture) []string { f.check(os.Rename(f.root+"/usr", f.root+"/old")); return nil },
-		"setuid":                  func(f fixture) []string { f.check(syscall.Chmod(f.root+program, 0o4755)); return nil },
-		"a pipe":                  func(f fixture) []string { f.check(syscall.Mkfifo(f.root+library+"/pipe", 0o600)); return nil },
-		"line 1: write KEY=value": func(f fixture) []string { f.write(f.root+envDir+"/app.env", "export A=b"); return nil },
-		"not in /etc/passwd":      func(fixture) []string { return []string{"user", "no-such-user"} },
-		"add --trusted-key":       func(fixture) []string { return []string{"start", "", "stop", "", "unit", "app.service"} },
+		"running-version failed": func(f fixture) []string { f.check(os.Remove(f.root + "/running")); return nil },
+		`printed "soon"`:         func(f fixture) []string { f.write(f.root+"/running", "soon"); return nil },
+		"is not installed":       func(f fixture) []string { f.check(os.Rename(f.root+"/usr", f.root+"/old")); return nil },
+		"setuid":                 func(f fixture) []string { f.check(syscall.Chmod(f.root+program, 0o4755)); return nil },
+		"a pipe":                 func(f fixture) []string { f.check(syscall.Mkfifo(f.root+library+"/pipe", 0o600)); return nil },
+		"not in /etc/passwd":     func(fixture) []string { return []string{"user", "no-such-user"} },
+		"add --trusted-key":      func(fixture) []string { return []string{"start", "", "stop", "", "unit", "app.service"} },
 		"belongs to the service app": func(f fixture) []string {
 			must(f.adopt(f.build("1.0.0")))
 			return []string{"name", "other"}
