@@ -59,10 +59,10 @@ func sumOf(file string, buffer []byte) (string, error) {
 	return hex.EncodeToString(sum.Sum(nil)), err
 }
 
-// walk calls visit with the path of everything in the tree, in lexical order.
+// walk calls visit with the path of everything in the tree but its marker, in lexical order.
 func walk(dir string, visit func(path string) error) error {
 	return filepath.WalkDir(dir, func(file string, _ fs.DirEntry, err error) error {
-		if err != nil || file == dir {
+		if err != nil || file == dir || file == dir+"/"+marker {
 			return err
 		}
 		return visit(file[len(dir)+1:])

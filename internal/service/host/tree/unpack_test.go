@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"os"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -72,5 +73,19 @@ func TestUnpack_DigestAtTheEnd(t *testing.T) {
 	r := io.MultiReader(archive(t, file("opt/app/x")), iotest.ErrReader(changed))
 	if err := Unpack(t.Context(), r, t.TempDir(), layout); !errors.Is(err, changed) {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestUnpack_MarkerIsNotIndexed(t *testing.T) {
+	dir, index := t.TempDir(), t.TempDir()+"/index"
+	if err := Unpack(t.Context(), archive(t, file("opt/app/x")), dir, layout); err != nil {
+		t.Fatal(err)
+	}
+	_, writeErr := WriteIndex(dir, index)
+	listed, readErr := os.ReadFile(index)
+	changes, changesErr := Changes(dir, index)
+	_, markerErr := os.Stat(dir + "/" + marker)
+	if err := errors.Join(writeErr, readErr, changesErr, markerErr); err != nil || len(changes) > 0 || strings.Contains(string(listed), marker) {
+		t.Errorf("%v; changes %q; index:\n%s", err, changes, listed)
 	}
 }
