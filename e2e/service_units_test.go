@@ -149,6 +149,7 @@ func TestUnits_Findings(t *testing.T) {
 		refusal("ExecStart names another copy", `cp -r dist /srv/copy; app [Service] ExecStart= 'ExecStart=/srv/copy/bin/app /opt/app/run'`,
 			"app.service starts /srv/copy/bin/app, which is another copy of /opt/app/bin/app"),
 		{"FailureAction", `app FailureAction=exit; stage; findings; findings --ignore unit`, []string{"has FailureAction=exit", "--ignore unit", "exit 6", "exit 0"}},
+		refusal("OnSuccess", `app OnSuccess=standby.service`, "has OnSuccess=standby.service"),
 		refusal("NeedDaemonReload", `app; touch -d +1hour /run/units/app.service.d/case.conf`, "systemctl daemon-reload"),
 		refusal("a second unit runs the files", `unit twin.service [Service] Type=exec 'ExecStart=/opt/app/bin/app -c "sleep infinity; :"'; systemctl start twin`, "twin.service also runs its files"),
 		{"a typo in healthy", `stage '' 'healthy: tets -s /run/app/version'; findings`, []string{"by the new manifest healthy failed (exit status 127)", "exit 6"}},

@@ -27,6 +27,13 @@ func TestProbe_NoAnswer(t *testing.T) {
 	}
 }
 
+func TestProbe_FollowerExits255(t *testing.T) {
+	f, _ := adopted(t, "leader", "exit 255")
+	if p := must(f.Probe(t.Context(), "app")); !p.Healthy || p.Leader {
+		t.Errorf("got %+v", p)
+	}
+}
+
 func TestInspect_Commands(t *testing.T) {
 	f, _ := adopted(t, "leader", "true")
 	for want, fields := range map[string][]string{

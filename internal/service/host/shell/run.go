@@ -75,7 +75,7 @@ func Run(ctx context.Context, c Command) Outcome {
 	default:
 		o.Failure = fmt.Sprintf("%s could not be run: %v", c.Name, err)
 	}
-	o.NoAnswer = exit == nil || exit.ExitCode() < 0 || exit.ExitCode() >= 126
+	o.NoAnswer = exit == nil || exit.ExitCode() < 0 || exit.ExitCode() >= 126 && exit.ExitCode() < 128+32
 	if end := Excerpt(scrub.Output(c.Env.maskEnd(stdout) + "\n" + c.Env.maskEnd(stderr))); end != "" {
 		if denied.MatchString(end) && c.User.Name != "" {
 			o.Failure += " as the user " + c.User.Name

@@ -50,6 +50,7 @@ func (g group) hazards(p, own properties) (found []Hazard) {
 	for _, setting := range []string{"FailureAction", "StartLimitAction"} {
 		add(acts(setting), "has "+setting+"="+p.text(setting)+", which a bad version would set off before it is reverted", edit+" for the upgrade")
 	}
+	add(len(p.units("OnSuccess")) > 0, "has OnSuccess="+strings.Join(p.units("OnSuccess"), " ")+", which its stop would start", edit+" for the upgrade")
 	add(isOwn && p.flag("NeedDaemonReload"), "was changed on disk, so the next boot may start something else than the upgrade does", "run `systemctl daemon-reload`")
 	for i := certain; i < len(found); i++ {
 		found[i].Possible = true
