@@ -74,7 +74,8 @@ func TestService_HealthInSoak(t *testing.T) {
 	}
 }
 
-// An instance falls sick while the completion waits for a host that was left out.
+// While the completion waits for a host that was left out, an instance gets a fault that its
+// report does not show.
 func TestService_SickAtCompletion(t *testing.T) {
 	t.Parallel()
 	c := newMoody(t)
@@ -98,8 +99,26 @@ func TestService_SickAtCompletion(t *testing.T) {
 		return err == nil, err
 	}))
 	endsAs(t, statusWhen(t, c, m, "the end", func(s lab.Status) bool { return s.Outcome != "" }), model.OutcomeHeld)
-	mark(t, m, "sick")
+	check(t, os.Remove(m.Root()+"/opt/moody/version"))
 	must[string](t)(c.CLI(ctx, m, "system", "ha", "remove", late.Name))
 	s := statusWhen(t, c, m, "the verdict", func(s lab.Status) bool { return s.Status == "failed" || s.Completed })
-	endsAs(t, s, model.OutcomeFailed, "n1: moody became unhealthy after its turn")
+	endsAs(t, s, model.OutcomeFailed, "n1: moody became unhealthy after its turn: running-version")
+}
+
+// Every host's running-version asks the first host.
+func TestService_ProbesAskAnotherHost(t *testing.T) {
+	t.Parallel()
+	c := newMoody(t)
+	ctx, m := within(t), c.Members[0]
+	must[string](t)(moody.Build(ctx, c, "1.0.1"))
+	text := strings.Replace(string(must[[]byte](t)(os.ReadFile(m.Dir+"/service.yaml"))), "$THESEUS_ROOT/opt", m.Root()+"/opt", 1)
+	check(t, os.WriteFile(m.Dir+"/service.yaml", []byte(strings.Replace(text, "1.0.1", "1.0.0", 1)), 0o644))
+	for _, version := range []string{"1.0.0", "1.0.1"} {
+		check(t, os.WriteFile(m.Dir+"/dist/version", []byte(version+"\n"), 0o644))
+		file := m.Dir + "/remote-" + version + ".zip"
+		must[string](t)(c.CLI(ctx, m, "package", "build", m.Dir+"/service.yaml", "--version", version, "-o", file))
+		if s := upgradedWith(t, c, file, noProbation); version == "1.0.1" {
+			endsAs(t, s, model.OutcomeFailed, "n2: running-version prints 1.0.1 while the files are 1.0.0", "moody was not stopped")
+		}
+	}
 }

@@ -59,7 +59,7 @@ func TestService_PostgreSQL(t *testing.T) {
 	t.Parallel()
 	const unit = "postgresql@15-main"
 	debs := fromDebian(t, "postgresql-15", "postgresql-client-15")
-	f := bootFleet(t, "127.28.5", append(debs.oldest, fromDebian(t, "libpq5").newest...)) // the new client depends on it
+	f := bootFleet(t, "127.28.5", append(debs.oldest, fromDebian(t, "libpq5").newest...))                                 // the new client depends on it
 	baseline := f.each("echo >> /usr/lib/postgresql/15/bin/postgres; sha256sum < /usr/lib/postgresql/15/bin/postgres")[0] // Debian may offer only one build
 	f.each(postgresqlSetup)
 	writes := writePostgreSQL(f)

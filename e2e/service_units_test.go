@@ -102,7 +102,7 @@ func TestUnits_Health(t *testing.T) {
 	t.Parallel()
 	newUnitHost(t, v100).runCases([]unitCase{
 		{"a failed start", `stage 'echo "no database with $(cut -d = -f 2 /etc/theseus/services/app.env)"; until journalctl -u app | grep -q "no database"; do sleep 0.05; done; exit 3'; begin; outcome`,
-			[]string{"app.service has failed (exit status 3)", `its log ends with "no database with ***"`, "!tiger", reverted}},
+			[]string{"app.service has failed (exit status 3)", `the log of app.service ends with "no database with ***"`, "!tiger", reverted}},
 		{"a condition skips the start", `app ConditionPathExists=!/opt/app/skip; touch dist/skip; stage; rm dist/skip; begin; outcome`,
 			[]string{"app.service is inactive, and its conditions are not met (ConditionPathExists=!/opt/app/skip)", reverted}},
 		{"a death in the probation", `app [Service] Restart=always RestartSec=0; stage; begin --probation 1h
@@ -119,6 +119,11 @@ func TestUnits_Soak(t *testing.T) {
 		{"a slow start on purpose", `stage; soaking; touch /run/slow; systemctl restart app; await 'theseus service list -o json | grep -q "healthy failed"'
 			theseus system upgrade complete || true; rm /run/slow; healthy; theseus system upgrade complete; outcome`,
 			[]string{"app on n1: healthy failed (exit status 1): repair that, roll back, or complete all the same", upgradeEnded}},
+		{"a dependent keeps dying", `unit worker.service PartOf=app.service StartLimitIntervalSec=0 [Service] Restart=always RestartSec=0 'ExecStart=/bin/sh -c "until [ -e /run/gate ]; do sleep 0.05; done; echo no queue; sleep 1; exit 1"'
+			systemctl start worker; stage; soaking; touch /run/gate; await 'status | grep -q "during the soak"'; rm /run/gate; await 'status | grep -q "^n1 *reverted"'; status`,
+			[]string{"and it ran before it was stopped with app", `the log of worker.service ends with "no queue`}},
+		{"the probes ask another host", `stage '' 'healthy: "true"' 'probe-timeout: 5m' 'running-version: echo 1.0.0'; begin; outcome`,
+			[]string{"healthy and running-version succeed while app.service is stopped", "the files of app 1.0.0 are unchanged"}},
 		{"the wrapper runs another copy", `cp -r dist /srv/copy; app [Service] ExecStart= 'ExecStart=/bin/sh -c "! grep -q stray /opt/app/run || exec /srv/copy/bin/app /opt/app/run; exec /opt/app/bin/app /opt/app/run"'
 			stage ': stray'; begin; outcome`, []string{"runs /srv/copy/bin/app in app.service, which is another copy of /opt/app/bin/app", reverted}},
 		{"the stop ends no process", `app [Service] KillMode=none ExecStop=/bin/true; main=$(systemctl show app -p MainPID --value); stage; begin; outcome; kill $main`,
@@ -152,6 +157,8 @@ func TestUnits_Findings(t *testing.T) {
 		refusal("OnSuccess", `app OnSuccess=standby.service`, "has OnSuccess=standby.service"),
 		refusal("NeedDaemonReload", `app; touch -d +1hour /run/units/app.service.d/case.conf`, "systemctl daemon-reload"),
 		refusal("a second unit runs the files", `unit twin.service [Service] Type=exec 'ExecStart=/opt/app/bin/app -c "sleep infinity; :"'; systemctl start twin`, "twin.service also runs its files"),
+		refusal("a second unit runs a script of the files", `unit job.service [Service] Type=exec 'ExecStart=/bin/sh /opt/app/job.sh'; mkfifo /run/never; echo 'read -r _ </run/never' >/opt/app/job.sh
+			systemctl start job; await 'ls -l /proc/$(systemctl show job -p MainPID --value)/fd | grep job.sh'; rm /opt/app/job.sh`, "job.service also runs its files"),
 		{"a typo in healthy", `stage '' 'healthy: tets -s /run/app/version'; findings`, []string{"by the new manifest healthy failed (exit status 127)", "exit 6"}},
 		{"a typo in before-rollback", `stage '' 'before-rollback: test -e /x || rmm /y'; findings`, []string{"before-rollback calls rmm, which the user root does not find", "exit 6"}},
 		{"safe-to-stop", `stage '' 'safe-to-stop: echo the last standby; false'; findings`, []string{"cannot spare this instance now", "the last standby", "exit 6"}},

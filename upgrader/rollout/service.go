@@ -98,10 +98,11 @@ func Watched(u *model.Upgrade, p model.Progress) bool {
 	return Finished(p) || p.Step == model.StepWaiting && u.Phase == model.PhaseRolling && !slices.Contains(u.Options.Ignore, model.IgnoreUnhealthy)
 }
 
-// sickInSoak reports whether an instance reports bad health while the upgrade soaks. The report
-// does not say whether its host is only rebooting.
+// sickInSoak reports whether an instance reports bad health while the upgrade soaks, or is held. The
+// report does not say whether its host is only rebooting.
 func sickInSoak(v Situation) bool {
-	return v.turn == nil && soaks(v.whole) && !Called(v) && v.anyRow(func(p model.Progress) bool {
+	waits := v.U.Phase == model.PhaseFinished && !v.U.Completed || HeldAtPoint(v.whole) && v.anyRow(Finished)
+	return v.turn == nil && waits && !Called(v) && v.anyRow(func(p model.Progress) bool {
 		in := v.hosts[p.ID].Instance(p.Service)
 		return in != nil && !in.Healthy && Watched(v.whole, p)
 	})
@@ -110,7 +111,7 @@ func sickInSoak(v Situation) bool {
 // Sick returns the action that fails the host of a row after its turn. host is its name.
 func Sick(u *model.Upgrade, p model.Progress, host, why string) Action {
 	when := "during the soak"
-	if u.Options.Soak == 0 || u.NoReturn != nil {
+	if !soaks(u) {
 		when = "after its turn"
 	}
 	reason := fmt.Sprintf("%s became unhealthy %s: %s", p.Service, when, why)

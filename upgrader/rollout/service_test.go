@@ -54,6 +54,12 @@ func TestNext_Service(t *testing.T) {
 		{"unhealthy in the soak", "", last, func(u *model.Upgrade, s *Observed) {
 			u.Options.Soak, s.Members["n2"].Services[0].Healthy = time.Hour, false
 		}, string(Recheck)},
+		{"unhealthy in a hold", model.RollbackAlways, []model.Step{done, done, done}, func(u *model.Upgrade, s *Observed) {
+			u.Phase, u.Options.Hold, s.Members["n2"].Services[0].Healthy = model.PhaseFinished, true, false
+		}, string(Recheck)},
+		{"unhealthy in a hold before the point", "", last, func(u *model.Upgrade, s *Observed) {
+			u.Options.Hold, s.Members["n2"].Services[0].Healthy = true, false
+		}, string(Recheck)},
 		{"completion needs fresh answers", model.RollbackAlways, []model.Step{done, done, done}, func(u *model.Upgrade, _ *Observed) {
 			u.Phase = model.PhaseFinished
 		}, string(Confirm)},

@@ -40,7 +40,7 @@ func urgentPhases() []phaseRow {
 func latePhases() []phaseRow {
 	return []phaseRow{
 		{[]model.Phase{model.PhaseChecking, model.PhaseVerifying}, leader, "the time limit has passed", overdue, end, model.PhaseFailed},
-		{[]model.Phase{model.PhaseRolling, model.PhaseFinished}, leader, "service: an instance reports bad health during the soak", ofService(sickInSoak), do(Recheck), model.PhaseRolling},
+		{[]model.Phase{model.PhaseRolling, model.PhaseFinished}, leader, "service: an instance reports bad health during the soak or a hold", ofService(sickInSoak), do(Recheck), model.PhaseRolling},
 
 		{in(model.PhaseFinished), member, "it missed the upgrade and has returned", behind, back, ""},
 		{in(model.PhaseFinished), leader, "a member marked done runs the old binary", contradicted, correct, ""},

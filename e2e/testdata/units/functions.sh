@@ -37,7 +37,8 @@ files() {
 # build [FIRST LINE OF THE SCRIPT [MANIFEST LINE...]]: builds a patch of the same version.
 build() {
 	files 1.0.0 "${1-}"
-	printf '%s\n' 'name: app' 'version: 1.0.0' 'unit: app.service' 'files: {/opt/app: dist}' 'running-version: cat /run/app/version' "${@:2}" >app.yaml
+	printf '%s\n' 'name: app' 'version: 1.0.0' 'unit: app.service' 'files: {/opt/app: dist}' "${@:2}" >app.yaml
+	grep -q ^running-version: app.yaml || echo 'running-version: cat /run/app/version' >>app.yaml
 	grep -q ^healthy: app.yaml || echo 'healthy: test -s /run/app/version' >>app.yaml
 	theseus package build app.yaml --key release.key -o app.zip >/dev/null 2>&1
 }

@@ -68,6 +68,10 @@ func (t *turn) drain(ctx context.Context) error {
 	if why := t.ledEarly(now); why != "" && t.Upgrade.Turn.Back {
 		return t.refuseRevert(ctx, why)
 	}
+	if own := now.of[t.Self.ID]; own.Running != "" && !own.Stale && !t.Upgrade.Turn.Back &&
+		manifest.SameVersion(own.Running, t.version()) && !manifest.SameVersion(own.Running, own.Version) {
+		return t.untouched(ctx, fmt.Sprintf("running-version prints %s while the files are %s, so it does not ask this host's instance: correct it or the env file", own.Running, own.Version))
+	}
 	why := t.objection(now)
 	if why == "" {
 		var err error

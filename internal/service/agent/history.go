@@ -26,6 +26,8 @@ type history struct {
 	proven   bool        // it was healthy since it was last started on purpose
 	starts   []time.Time // of the processes after the first healthy one
 
+	companionRestarts int // before it was healthy
+
 	crashed time.Time
 	crash   string
 
@@ -50,6 +52,9 @@ func (h *history) note(now time.Time, got host.Probe) (crash string) {
 	if got.Process != "" {
 		h.process, h.restarts = got.Process, got.Restarts
 	}
+	if !h.proven || got.Companions.Restarts < h.companionRestarts {
+		h.companionRestarts = got.Companions.Restarts
+	}
 	if h.proven = h.proven || got.Healthy; got.Healthy {
 		h.unwell = time.Time{}
 	} else if h.unwell.IsZero() {
@@ -59,6 +64,15 @@ func (h *history) note(now time.Time, got host.Probe) (crash string) {
 		return h.crash
 	}
 	return ""
+}
+
+// companion describes a companion that has failed, or keeps dying. One death is allowed, because it
+// may have found the service not ready.
+func (h *history) companion(got host.Probe) string {
+	if deaths := got.Companions.Restarts - h.companionRestarts; deaths > 1 && got.Companions.Failed == "" {
+		return fmt.Sprintf("%s keeps dying (%d restarts)", got.Companions.Name, deaths)
+	}
+	return got.Companions.Failed
 }
 
 // starting reports whether an unhealthy instance is still within its time to start.

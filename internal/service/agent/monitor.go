@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/poll"
 	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -28,6 +29,7 @@ type instance struct {
 	probed   time.Time // when the probe began that state is from
 	expires  time.Time // when state is too old to count
 	history  history
+	onTrial  string // the image that an uncompleted run has brought; only then do its companions count
 	watching bool   // a goroutine probes it
 	tidying  bool   // a goroutine tidies it
 	untidy   string // why that failed last
@@ -104,9 +106,10 @@ func (a *Agent) poll(ctx context.Context) error {
 		return err
 	}
 	every := restPolls * a.Poll
+	var open *model.Upgrade
 	if len(services) > 0 {
 		if p, err := a.ledger.Look(); err == nil && p.Upgrade.OfServices() && p.Upgrade.Runs > 0 && !p.Upgrade.Completed {
-			every = a.Poll
+			every, open = a.Poll, p.Upgrade
 		}
 	}
 	a.mu.Lock()
@@ -123,6 +126,7 @@ func (a *Agent) poll(ctx context.Context) error {
 			a.instances[s.Name] = newInstance()
 		}
 		in := a.instances[s.Name]
+		in.onTrial = a.onTrial(open, s.Name)
 		changed = changed || in.state.Healthy && in.expired()
 		if time.Since(in.probed) >= every-a.Poll/10 {
 			a.once(&in.watching, func() { _, _ = a.probe(ctx, s.Name) }) // the result is the state
@@ -133,6 +137,19 @@ func (a *Agent) poll(ctx context.Context) error {
 		a.Wake()
 	}
 	return nil
+}
+
+// onTrial returns the image that this host's turn in an open run brings, once it has switched.
+func (a *Agent) onTrial(up *model.Upgrade, service string) string {
+	if up == nil || up.Phase == model.PhaseFailed || up.Phase == model.PhaseReverting {
+		return ""
+	}
+	for _, row := range up.Members {
+		if row.ID == a.Self.ID && row.Service == service && slices.Contains([]model.Step{model.StepProbation, model.StepDone}, row.Step) {
+			return pass.Target(up, row)
+		}
+	}
+	return ""
 }
 
 // once runs do in a goroutine unless the one before still runs. The caller holds a.mu.

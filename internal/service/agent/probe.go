@@ -21,14 +21,15 @@ type reading struct {
 	model.Instance
 	// Mismatch says that the process is not known to be of the current tree, or reports another version.
 	Mismatch string `json:"mismatch,omitempty"`
+	Stale    bool   `json:"stale,omitempty"`   // a process runs another tree
 	Running  string `json:"running,omitempty"` // from running-version
-	// Defect is the failure of running-version, or of a unit that was stopped with the service.
+	// Defect is the failure of running-version.
 	Defect  string `json:"defect,omitempty"`
 	Process string `json:"process,omitempty"` // see host.Probe
 
 	// These qualify an unhealthy instance.
 	Starting bool `json:"starting,omitempty"` // it or its host is starting or shutting down, or it could not be probed
-	Crashed  bool `json:"crashed,omitempty"`  // it has died lately
+	Crashed  bool `json:"crashed,omitempty"`  // it or a companion has died lately
 	Serves   bool `json:"serves,omitempty"`   // it has, and passes its probes again
 	Down     bool `json:"down,omitempty"`     // systemd has given it up
 }
@@ -90,7 +91,15 @@ func (a *Agent) judge(began time.Time, s host.Service, got host.Probe, last bool
 	if began.Before(h.since) || s.Switching {
 		h = &history{}
 	}
-	if crash := h.note(now, got); crash != "" {
+	crash := h.note(now, got)
+	companion := h.companion(got)
+	if crash == "" && got.Healthy && in.onTrial == s.Image && companion != "" {
+		if !last && !s.Switching {
+			return r, false
+		}
+		crash = companion + ", and it ran before it was stopped with " + s.Name
+	}
+	if crash != "" {
 		r.Healthy, r.Crashed, r.Serves, r.Reason = false, true, got.Healthy, crash
 	} else {
 		r.Starting = h.starting(now, got, s.Timeout)
@@ -107,13 +116,10 @@ func (a *Agent) judge(began time.Time, s host.Service, got host.Probe, last bool
 
 // read turns a probe into a reading.
 func (a *Agent) read(s host.Service, got host.Probe) reading {
-	r := reading{Running: got.Version, Mismatch: got.Stale, Defect: got.NoVersion, Process: got.Process, Down: got.Down,
+	r := reading{Running: got.Version, Mismatch: got.Stale, Stale: got.Stale != "", Defect: got.NoVersion, Process: got.Process, Down: got.Down,
 		Instance: model.Instance{Service: s.Name, Version: s.Version, Image: s.Image,
 			Healthy: got.Healthy, Reason: got.Reason, Leader: got.Leader, Timeout: s.Timeout, Commands: orNil(s.Commands),
 			DebVersion: a.debVersion(s), Packaged: s.Packaged, MaxUnavailable: s.MaxUnavailable, Issues: orNil(s.Issues)}}
-	if got.Companion != "" {
-		r.Defect = got.Companion + ", and it ran before it was stopped with " + s.Name
-	}
 	if got.Version != "" && !manifest.SameVersion(got.Version, s.Version) {
 		r.Mismatch = fmt.Sprintf("it reports version %s, not %s", got.Version, s.Version)
 		if strings.HasPrefix(s.Version, got.Version+"-") {
@@ -144,7 +150,7 @@ func (a *Agent) withLog(ctx context.Context, service, failure string) string {
 	case err != nil:
 		a.Log.Warn("read the log of a service", "service", service, "error", err)
 	case log != "":
-		return fmt.Sprintf("%s; its log ends with \"%s\"", failure, log)
+		return failure + "; " + log
 	}
 	return failure
 }

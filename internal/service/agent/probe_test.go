@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -59,6 +60,7 @@ func verdict(t *testing.T, a *Agent) string {
 func TestProbe_Verdicts(t *testing.T) {
 	up := func(process string, restarts int) host.Probe { return host.Probe{Process: process, Restarts: restarts} }
 	down := func(process string) host.Probe { return host.Probe{Process: process, Reason: "refused"} }
+	flaps := func(restarts int) host.Probe { return host.Probe{Companions: unit.Trouble{Restarts: restarts}} }
 	first, mute := up("1", 0), host.Probe{Process: "1", NoVersion: "exit status 1"}
 	for name, c := range map[string]struct {
 		answers []host.Probe
@@ -72,6 +74,8 @@ func TestProbe_Verdicts(t *testing.T) {
 		"deaths before the first health":   {[]host.Probe{down("1"), up("3", 2)}, "starting good"},
 		"a slow start after a boot":        {[]host.Probe{down("1")}, "starting starting starting bad"},
 		"a slow start on purpose":          {[]host.Probe{first, down("2")}, "good starting starting starting bad"},
+		"a companion that keeps dying":     {[]host.Probe{flaps(5), flaps(6), flaps(7)}, "good good crashed"},
+		"a companion that has failed":      {[]host.Probe{first, {Companions: unit.Trouble{Failed: "it has"}}}, "good crashed"},
 		"a shutdown":                       {[]host.Probe{first, {Process: "1", Reason: "refused", Starting: true}}, "good starting"},
 		"a helper that ends first":         {[]host.Probe{first, unreachable}, "good starting"},
 		"restarts that nobody counts":      {[]host.Probe{first, up("2", 0), up("3", 0), up("4", 0)}, "good good good crashed"},
@@ -79,6 +83,7 @@ func TestProbe_Verdicts(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			a, got := agentOf(c.answers...), []string(nil)
+			a.instance("app").onTrial = "tree"
 			for range strings.Fields(c.want) {
 				got = append(got, verdict(t, a))
 				time.Sleep(25 * time.Second)
@@ -87,6 +92,12 @@ func TestProbe_Verdicts(t *testing.T) {
 				t.Errorf("%s: got %q, want %q", name, got, c.want)
 			}
 		})
+	}
+}
+
+func TestProbe_CompanionAtRest(t *testing.T) {
+	if got := verdict(t, agentOf(host.Probe{Companions: unit.Trouble{Failed: "it has"}})); got != "good" {
+		t.Errorf("outside of an upgrade the instance is %s", got)
 	}
 }
 

@@ -168,6 +168,10 @@ func (t *turn) watch(ctx context.Context) error {
 	if t.journal.Failure != "" {
 		return t.recover(ctx)
 	}
+	in := t.instance(t.build.Name)
+	t.mu.Lock()
+	in.onTrial = t.onTrial(t.Upgrade, t.build.Name) // the monitor may be a second late
+	t.mu.Unlock()
 	l, err := t.probation(ctx, t.target, !t.Upgrade.Turn.Back)
 	if err != nil {
 		return err

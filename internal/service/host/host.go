@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 )
@@ -32,7 +33,8 @@ type Host interface {
 	// runs that tree's probes, and changes nothing.
 	Inspect(ctx context.Context, service, image string) (Inspection, error)
 
-	// Log returns the end of the service's log as one line with secrets masked, or "" if it has no unit.
+	// Log quotes the end of the service's log, or that of a failed companion, as one line with secrets
+	// masked. It returns "" if there is none.
 	Log(ctx context.Context, service string) (string, error)
 
 	// Present says how a host runs a service that it has not adopted, or returns "".
@@ -107,8 +109,8 @@ type Probe struct {
 	Stale string `json:"stale,omitempty"`
 	// Unproven says why the unit is not known to run any tree.
 	Unproven string `json:"unproven,omitempty"`
-	// Companion describes a unit that was stopped with the service, and has failed since.
-	Companion string `json:"companion,omitempty"`
+	// Companions is the state of the units that were stopped with the service.
+	Companions unit.Trouble `json:"companions,omitzero"`
 
 	Process  string `json:"process,omitempty"`  // changes when the service starts; "" is unknown
 	Restarts int    `json:"restarts,omitempty"` // by systemd, since the last ordered start

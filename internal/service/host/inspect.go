@@ -101,12 +101,14 @@ func (s service) inspectUnit(ctx context.Context, in *Inspection, current treeRe
 	}
 	spared := append([]string{"", now.Name, "theseusd.service", "theseus-service-helper.service"}, in.Companions...)
 	for _, pid := range proc.All() {
-		if program := proc.Executable(pid); (p.current(program) || p.earlier(program)) && !proc.HasVariable(pid, "THESEUS_SERVICE") {
-			if other := unit.Of(pid); !slices.Contains(spared, other) {
-				spared = append(spared, other)
-				in.add(pass.FindingUnit, model.Soft, fmt.Sprintf("%s also runs its files (%s), and would stay on the old version", other, program),
-					"give that unit PartOf="+u.Name+", or restart it yourself afterwards")
-			}
+		other := unit.Of(pid)
+		if slices.Contains(spared, other) {
+			continue
+		}
+		if trace, _ := p.trace(proc.Uses(pid)); trace.Path != "" {
+			spared = append(spared, other)
+			in.add(pass.FindingUnit, model.Soft, fmt.Sprintf("%s also runs its files (%s), and would stay on the old version", other, trace),
+				"give that unit PartOf="+u.Name+", or restart it yourself afterwards")
 		}
 	}
 	return nil

@@ -62,7 +62,7 @@ func (l Local) Probe(ctx context.Context, name string) (Probe, error) {
 	ctx, u := context.WithoutCancel(ctx), unit.Unit{Name: v.Unit, Timeout: systemdLimit}
 	now, err := u.State(ctx)
 	if err == nil && len(v.Companions) > 0 {
-		p.Companion, err = u.Failed(ctx, v.Companions)
+		p.Companions, err = u.Trouble(ctx, v.Companions)
 	}
 	if p.add(now); now.Active {
 		p.Stale, p.Unproven = s.proof(v.current, now)
@@ -93,5 +93,15 @@ func (l Local) Log(ctx context.Context, name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return shell.Excerpt(scrub.Output(r.env.Mask(unitOf(v.current.Manifest).Log(ctx, v.Began)))), nil
+	u := unitOf(v.current.Manifest)
+	now, stateErr := u.State(ctx)
+	trouble, err := u.Trouble(ctx, v.Companions)
+	if trouble.Name != "" && now.Active && now.Restarts == 0 {
+		u.Name = trouble.Name
+	}
+	lines := shell.Excerpt(scrub.Output(r.env.Mask(u.Log(ctx, v.Began))))
+	if err = errors.Join(stateErr, err); err != nil || lines == "" {
+		return "", err
+	}
+	return fmt.Sprintf(`the log of %s ends with "%s"`, u.Name, lines), nil
 }

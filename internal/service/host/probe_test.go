@@ -91,14 +91,16 @@ func TestProof(t *testing.T) {
 		pid  int
 		want string
 	}{
-		"the program":                     {f.idle("/", lib+"/bin/server", "-c", idling), ""},
-		"a script":                        {f.idle("/", "/bin/sh", lib+"/main.py"), ""},
-		"an interpreter in the directory": {f.idle(lib, elsewhere+"/python3", "-c", idling), ""},
-		"the earlier program":             {old, "not in the current tree"},
-		"the earlier script":              {oldScript, "not in the current tree"},
-		"a copy of the program":           {f.idle(lib, elsewhere+"/server", lib+"/main.py"), "another copy of " + lib + "/bin/server"},
-		"a copy of the script":            {f.idle(lib, elsewhere+"/python3", elsewhere+"/main.py"), "another copy of " + lib + "/main.py"},
-		"a stranger in the directory":     {f.idle(lib, elsewhere+"/other", "-c", idling), "runs none of the adopted files"},
+		"the program":                        {f.idle("/", lib+"/bin/server", "-c", idling), ""},
+		"a script":                           {f.idle("/", "/bin/sh", lib+"/main.py"), ""},
+		"an interpreter in the directory":    {f.idle(lib, elsewhere+"/python3", "-c", idling), ""},
+		"an interpreter above the directory": {f.idle(f.root+"/usr/lib", elsewhere+"/python3", "-c", idling), ""},
+		"an interpreter elsewhere":           {f.idle(f.root+"/usr", elsewhere+"/python3", "-c", idling), "runs none of the adopted files"},
+		"the earlier program":                {old, "not in the current tree"},
+		"the earlier script":                 {oldScript, "not in the current tree"},
+		"a copy of the program":              {f.idle(lib, elsewhere+"/server", lib+"/main.py"), "another copy of " + lib + "/bin/server"},
+		"a copy of the script":               {f.idle(lib, elsewhere+"/python3", elsewhere+"/main.py"), "another copy of " + lib + "/main.py"},
+		"a stranger in the directory":        {f.idle(lib, elsewhere+"/other", "-c", idling), "runs none of the adopted files"},
 	} {
 		stale, unproven := s.proof(must(s.readCurrent()), unit.State{Processes: []int{c.pid}})
 		if got := stale + unproven; (got == "") != (c.want == "") || !strings.Contains(got, c.want) {

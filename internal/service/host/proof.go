@@ -114,21 +114,45 @@ func (s service) proof(t treeRecord, now unit.State) (stale, unproven string) {
 	return "", p.unproven(uses, now.Program)
 }
 
+// trace returns a use which shows that a process runs adopted files, and reports whether it is one of
+// code. For an interpreter any use of an adopted path does, or working in the directory that holds one.
+func (p prover) trace(uses []proc.Use) (found proc.Use, code bool) {
+	ours := func(u proc.Use) bool { return p.current(u) || p.earlier(u) }
+	for _, u := range uses {
+		if ours(u) && (u.Kind == proc.Program || u.Kind == proc.Mapped || isCode(u.Path)) {
+			return u, true
+		}
+	}
+	if !slices.ContainsFunc(uses, interprets) {
+		return found, false
+	}
+	for _, u := range uses {
+		above := func(place string) bool {
+			return u.Kind == proc.Directory && u.Path != "/" && filepath.Dir(place) == u.Path
+		}
+		if ours(u) || slices.ContainsFunc(p.places, above) {
+			return u, false
+		}
+	}
+	return found, false
+}
+
+func interprets(u proc.Use) bool {
+	return u.Kind == proc.Program && interpreter.MatchString(filepath.Base(u.Path))
+}
+
 // unproven judges a unit whose programs are all outside the tree, as an interpreter is.
 func (p prover) unproven(uses []proc.Use, execStart string) string {
-	code := slices.ContainsFunc(uses, func(u proc.Use) bool { return p.current(u) && (u.Kind == proc.Mapped || isCode(u.Path)) })
-	interprets, near := false, p.current(proc.Use{Kind: proc.Argument, Path: execStart})
+	trace, code := p.trace(uses)
 	for _, u := range uses {
 		if u.Kind == proc.Program || u.Kind == proc.Argument && !code && isCode(u.Path) {
 			if own := p.twin(u.Path); own != "" {
 				return fmt.Sprintf("%s in %s, which is another copy of %s", u, p.Manifest.Unit, own)
 			}
 		}
-		interprets = interprets || u.Kind == proc.Program && interpreter.MatchString(filepath.Base(u.Path))
-		near = near || p.current(u)
 	}
 	switch {
-	case code || interprets && near:
+	case trace.Path != "" || slices.ContainsFunc(uses, interprets) && p.current(proc.Use{Kind: proc.Argument, Path: execStart}):
 		return ""
 	case len(uses) == 0:
 		return p.Manifest.Unit + " has no process"

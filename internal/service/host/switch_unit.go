@@ -53,6 +53,26 @@ func (w switcher) stopUnit(ctx context.Context, m manifest.Service) (failure str
 	return textOf(err)
 }
 
+// timeProbes is called before the stop of an upgrade. It returns a function that reports whether the
+// probes still succeed, as they do if they ask another host. The service is down meanwhile, so that
+// function waits only twice as long as the probes took here.
+func (w switcher) timeProbes(ctx context.Context) (succeed func() bool) {
+	m, began := w.to.Manifest, time.Now()
+	if m.Unit == "" || w.mayBeDown || w.from.Image == w.to.Image || !w.probe(ctx, m).Healthy {
+		return func() bool { return false }
+	}
+	limit := min(2*time.Since(began)+100*time.Millisecond, m.ProbeLimit())
+	return func() bool {
+		short, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		if p := w.probe(short, m); !p.Healthy || p.Version == "" {
+			return false
+		}
+		now, err := unitOf(m).State(ctx) // another job may have started it
+		return err == nil && now.Down
+	}
+}
+
 // readyWait is how long the companions may wait for the service's health before their last start.
 const readyWait = time.Minute
 

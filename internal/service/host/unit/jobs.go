@@ -166,7 +166,7 @@ func (b *bus) enqueue(ctx context.Context, name string) error {
 // started waits for the start of a unit. systemd calls a start done that a condition has skipped.
 func (b *bus) started(ctx context.Context, name string) error {
 	// A unit that keeps dying may never be seen without a job.
-	p, err := b.await(ctx, name, func(p properties) bool { return p.settled() || get[uint32](p, "NRestarts") > 1 })
+	p, err := b.await(ctx, name, func(p properties) bool { return p.settled() || p.restarts() > 1 })
 	if err != nil || p.active() {
 		return err
 	}

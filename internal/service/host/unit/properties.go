@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	systemd "github.com/coreos/go-systemd/v22/dbus"
 )
@@ -60,6 +61,14 @@ func (p properties) in(states ...string) bool { return slices.Contains(states, p
 func (p properties) active() bool  { return p.in("active", "reloading", "refreshing") }
 func (p properties) stopped() bool { return p.in("inactive", "failed") }
 func (p properties) hasJob() bool  { return field[uint32](get[[]any](p, "Job"), 0) != 0 }
+
+func (p properties) restarts() int { return int(get[uint32](p, "NRestarts")) }
+
+// steady reports whether the unit is active, and has not died within the last hour.
+func (p properties) steady() bool {
+	since := time.UnixMicro(int64(get[uint64](p, "ActiveEnterTimestamp")))
+	return p.active() && (p.restarts() == 0 || time.Since(since) > time.Hour)
+}
 
 // restarting reports whether the unit has died, and waits for the restart that Restart= asks for.
 func (p properties) restarting() bool { return strings.Contains(p.text("SubState"), "auto-restart") }

@@ -63,7 +63,7 @@ func (u Unit) State(ctx context.Context) (State, error) {
 		return err
 	})
 	s := State{Name: p.name(), Description: p.describe(), Active: p.active(), Enabled: strings.HasPrefix(p.text("UnitFileState"), "enabled"),
-		Invocation: fmt.Sprintf("%x", get[[]byte](p, "InvocationID")), Restarts: int(get[uint32](p, "NRestarts")),
+		Invocation: fmt.Sprintf("%x", get[[]byte](p, "InvocationID")), Restarts: p.restarts(),
 		Program: p.program(), Processes: p.processes()}
 	s.Changing = p.hasJob() && !p.restarting() || system == "stopping" || !s.Active && (system == "initializing" || system == "starting")
 	s.Down = p.stopped() && !s.Changing && !p.restarting()
@@ -120,23 +120,36 @@ func (u Unit) User(ctx context.Context) (string, error) {
 	return "root", nil
 }
 
-// Failed describes the first of some companions that ran before a stop, and has failed since.
-func (u Unit) Failed(ctx context.Context, companions []Companion) (string, error) {
+// Trouble is the state of the companions that were steady before a stop.
+type Trouble struct {
+	Name     string // of one that has failed, or else of the one with the most restarts
+	Failed   string // the state of that one, if it has failed
+	Restarts int    // of all, by Restart=
+}
+
+// Trouble asks systemd about some companions.
+func (u Unit) Trouble(ctx context.Context, companions []Companion) (t Trouble, err error) {
 	ctx, b, end := u.session(ctx)
 	defer end()
+	most := 0
 	for _, c := range companions {
 		if c.Unsteady {
 			continue
 		}
 		p, err := b.properties(ctx, c.Name)
 		if err != nil {
-			return "", err
+			return t, err
 		}
-		if p.in("failed") || p.restarting() {
-			return p.describe(), nil
+		t.Restarts += p.restarts()
+		switch {
+		case t.Failed != "":
+		case p.in("failed") || p.restarting():
+			t.Name, t.Failed = c.Name, p.describe()
+		case p.restarts() > most:
+			t.Name, most = c.Name, p.restarts()
 		}
 	}
-	return "", nil
+	return t, nil
 }
 
 // Of returns the service that a process belongs to, or "".

@@ -11,8 +11,8 @@ import (
 type Companion struct {
 	Name    string `json:"name"`
 	Trigger bool   `json:"trigger,omitempty"`
-	// Unsteady marks a unit that was not active yet, such as a running job. It is started again,
-	// and may fail.
+	// Unsteady marks a unit that was not active yet, such as a running job, or has died lately. It
+	// is started again, and may fail.
 	Unsteady bool `json:"unsteady,omitempty"`
 }
 
@@ -46,7 +46,7 @@ func (u Unit) Survey(ctx context.Context) (s Survey, err error) {
 	s.Hazards = append(s.Hazards, g.hazards(own, own)...)
 	for _, name := range slices.Sorted(maps.Keys(g)) {
 		if p := g[name]; p.name() != own.name() && !p.stopped() && !p.in("deactivating") {
-			s.Companions = append(s.Companions, Companion{p.name(), slices.Contains(triggers, p.name()), !p.active()})
+			s.Companions = append(s.Companions, Companion{p.name(), slices.Contains(triggers, p.name()), !p.steady()})
 			s.Hazards = append(s.Hazards, g.hazards(p, own)...)
 		}
 	}
