@@ -45,7 +45,8 @@ type follow struct {
 	before  Upgrade // the ended upgrade that was on record meanwhile, if any
 }
 
-// Run returns the final state once the upgrade has finished or failed. A failed upgrade is not an
+// Run returns the final state once the upgrade has finished or failed. It also waits for the last
+// probes of an upgrade of services that is about to complete. A failed upgrade is not an
 // error: check [Upgrade.Outcome]. The error is [ErrCleared], [ErrDropped], a [Refusal], the context's error, or
 // the last failure before Silence ran out.
 //
@@ -127,7 +128,8 @@ func (w *follow) take(u Upgrade) (over bool) {
 	if w.See != nil {
 		w.See(u)
 	}
-	return u.Over() || w.Until != nil && w.Until(u)
+	confirming := u.WaitingFor != nil && u.WaitingFor.Confirming
+	return u.Over() && !confirming || w.Until != nil && w.Until(u)
 }
 
 // meet adds the other members as fallback endpoints, with the same TLS settings.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -33,7 +34,8 @@ func (m *member) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if n, _ := fmt.Sscanf(answer, "%d %s", &index, &status); n == 2 {
 		w.Header().Set("X-Theseus-Index", fmt.Sprint(index))
-		fmt.Fprintf(w, `{"Params":{"status":%q,"nodes":[%s]}}`, status, m.nodes)
+		status, confirming := strings.CutSuffix(status, "?")
+		fmt.Fprintf(w, `{"Params":{"status":%q,"nodes":[%s],"waiting-for":{"confirming":%t}}}`, status, m.nodes, confirming)
 		return
 	}
 	fmt.Sscanf(answer, "%d", &code)
@@ -80,6 +82,13 @@ func TestAnEndIsBelievedOnlyWhenItIsReadConsistently(t *testing.T) {
 	}
 	if lost != 3 {
 		t.Errorf("nobody answered %d times, want 3", lost)
+	}
+}
+
+func TestFollower_AwaitsLastProbes(t *testing.T) {
+	m := &member{local: []string{"1 finished?", "2 failed"}, consistent: []string{"1 finished?", "2 failed"}}
+	if seen, _, err := followed(t, serve(t, m.ServeHTTP)); err != nil || len(seen) != 2 {
+		t.Errorf("%q, %v", seen, err)
 	}
 }
 

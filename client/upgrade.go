@@ -290,6 +290,8 @@ type WaitingFor struct {
 	Then    string   `json:"then"` // what happens at Until
 	Why     string   `json:"why"`  // the obstacle, which is also the end of What; may be empty
 	Choices []string `json:"choices"`
+	// Confirming is set while the last probes of an upgrade of services, which may still fail it, are awaited.
+	Confirming bool `json:"confirming,omitempty"`
 }
 
 // Pause records who paused the upgrade, and when.

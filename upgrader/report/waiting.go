@@ -313,11 +313,11 @@ func finishedFor(p ledger.Picture) *WaitingFor {
 		return soakingFor(p)
 	}
 	if why := Obstructed(up); why != "" && up.OfServices() && CompletesNext(p, up) {
-		return &WaitingFor{What: "every instance to be healthy, before completion: " + why, Since: up.Since,
+		return &WaitingFor{What: "every instance to be healthy, before completion: " + why, Why: why, Since: up.Since, Confirming: true,
 			Choices: []string{"wait", "theseus system upgrade complete --without NAME: it cannot be rolled back any more", ChooseBack}}
 	}
 	if CompletesNext(p, up) {
-		return &WaitingFor{What: "the leader to complete it", Since: up.Since, Choices: []string{"wait"}}
+		return &WaitingFor{What: "the leader to complete it", Since: up.Since, Confirming: up.OfServices(), Choices: []string{"wait"}}
 	}
 	what := late + " on " + up.Archive.Version
 	if late == "" && up.Turn != nil {
@@ -406,6 +406,8 @@ type WaitingFor struct {
 	Timeout bool     `json:"timeout,omitempty"` // Until is a time limit, which a healthy wait does not reach
 	Why     string   `json:"why,omitempty"`     // what stands in the way, which What ends with
 	Choices []string `json:"choices"`
+	// Confirming is set while the last probes of an upgrade of services, which may still fail it, are awaited.
+	Confirming bool `json:"confirming,omitempty"`
 }
 
 // ForOperator reports whether it does not end without an operator: there is more to do than wait.

@@ -150,7 +150,7 @@ func TestCulprit(t *testing.T) {
 		{[]doubt{starting, sick}, false, "sick"},
 		{[]doubt{starting, sick, crashed}, true, "crashed"},
 	} {
-		if got, _ := culprit(c.doubts, func(string) bool { return c.excused }); got.host != c.want {
+		if got, _ := culprit(c.doubts, func(model.Progress) bool { return c.excused }); got.host != c.want {
 			t.Errorf("%+v: got %q", c, got.host)
 		}
 	}

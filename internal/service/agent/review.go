@@ -52,10 +52,10 @@ func (a *Agent) doubts(ctx context.Context, up *model.Upgrade, members map[strin
 
 // culprit returns the instance that fails the run, if one does. During a restart of one instance
 // others may be unhealthy through no fault of theirs, and excused says that this time has not passed.
-func culprit(doubts []doubt, excused func(service string) bool) (doubt, bool) {
+func culprit(doubts []doubt, excused func(model.Progress) bool) (doubt, bool) {
 	i := slices.IndexFunc(doubts, func(d doubt) bool { return d.crashed })
 	if i < 0 {
-		i = slices.IndexFunc(doubts, func(d doubt) bool { return !d.pending && !excused(d.row.Service) })
+		i = slices.IndexFunc(doubts, func(d doubt) bool { return !d.pending && !excused(d.row) })
 	}
 	if i < 0 {
 		return doubt{}, false
@@ -77,7 +77,11 @@ func (a *Agent) review(ctx context.Context, p ledger.Picture, effect rollout.Eff
 
 // awaitVerdict probes until every instance is well, or one fails the run.
 func (a *Agent) awaitVerdict(ctx context.Context, t *task) error {
-	up, began, disturbed := t.Upgrade, time.Now(), false
+	up, began := t.Upgrade, time.Now()
+	restarting := map[string]bool{} // the rows that were pending, and have had their own time
+	excused := func(row model.Progress) bool {
+		return len(restarting) > 0 && !restarting[row.Key()] && time.Since(began) < up.Archive.Build(row.Service).Timeout
+	}
 	for {
 		p, err := a.ledger.Look()
 		if err != nil {
@@ -93,8 +97,11 @@ func (a *Agent) awaitVerdict(ctx context.Context, t *task) error {
 			}
 			return nil
 		}
-		disturbed = disturbed || slices.ContainsFunc(doubts, func(d doubt) bool { return d.pending })
-		excused := func(service string) bool { return disturbed && time.Since(began) < up.Archive.Build(service).Timeout }
+		for _, d := range doubts {
+			if d.pending {
+				restarting[d.row.Key()] = true
+			}
+		}
 		if d, found := culprit(doubts, excused); found {
 			t.outcome = rollout.Sick(up, d.row, d.host, d.why)
 			return nil

@@ -61,8 +61,8 @@ func (l Local) Probe(ctx context.Context, name string) (Probe, error) {
 	// systemd is asked last, because a probe may start the service through its socket.
 	ctx, u := context.WithoutCancel(ctx), unit.Unit{Name: v.Unit, Timeout: systemdLimit}
 	now, err := u.State(ctx)
-	if err == nil && len(v.Companions) > 0 {
-		p.Companions, err = u.Trouble(ctx, v.Companions)
+	if err == nil && len(v.Companions) > 0 && !now.Changing {
+		p.Companions, err = u.Trouble(ctx, v.Companions, v.Boot == bootID())
 	}
 	if p.add(now); now.Active {
 		p.Stale, p.Unproven = s.proof(v.current, now)
@@ -95,7 +95,7 @@ func (l Local) Log(ctx context.Context, name string) (string, error) {
 	}
 	u := unitOf(v.current.Manifest)
 	now, stateErr := u.State(ctx)
-	trouble, err := u.Trouble(ctx, v.Companions)
+	trouble, err := u.Trouble(ctx, v.Companions, v.Boot == bootID())
 	if trouble.Name != "" && now.Active && now.Restarts == 0 {
 		u.Name = trouble.Name
 	}

@@ -83,6 +83,8 @@ func TestProof(t *testing.T) {
 		f.check(exec.Command("cp", "/bin/sh", elsewhere+"/"+name).Run())
 	}
 	f.write(elsewhere+"/main.py", idling)
+	f.write(elsewhere+"/hotfix/app/main.py", idling)
+	f.write(elsewhere+"/data/app/state", "")
 	f.switchTo(f.withShell("1.0.1"))
 	old, oldScript := f.idle("/", lib+"/bin/server", "-c", idling), f.idle("/", "/bin/sh", lib+"/main.py")
 	f.switchTo(f.withShell("1.0.2"))
@@ -96,6 +98,9 @@ func TestProof(t *testing.T) {
 		"an interpreter in the directory":    {f.idle(lib, elsewhere+"/python3", "-c", idling), ""},
 		"an interpreter above the directory": {f.idle(f.root+"/usr/lib", elsewhere+"/python3", "-c", idling), ""},
 		"an interpreter elsewhere":           {f.idle(f.root+"/usr", elsewhere+"/python3", "-c", idling), "runs none of the adopted files"},
+		"a copy in the working directory":    {f.idle(elsewhere+"/hotfix", elsewhere+"/python3", lib+"/main.py"), "looks for its code in " + elsewhere + "/hotfix/app"},
+		"a copy on the search path":          {f.idle("/", "/usr/bin/env", "PYTHONPATH=/none:"+elsewhere+"/hotfix", elsewhere+"/python3", lib+"/main.py"), "looks for its code in"},
+		"data of the same name":              {f.idle(elsewhere+"/data", elsewhere+"/python3", lib+"/main.py"), ""},
 		"the earlier program":                {old, "not in the current tree"},
 		"the earlier script":                 {oldScript, "not in the current tree"},
 		"a copy of the program":              {f.idle(lib, elsewhere+"/server", lib+"/main.py"), "another copy of " + lib + "/bin/server"},

@@ -86,6 +86,33 @@ func (p prover) twin(file string) string {
 	return ""
 }
 
+// shadow returns a copy of adopted code that an interpreter finds in its working directory or on its
+// search path, and the adopted path of that name.
+func (p prover) shadow(pid int) (other, own string) {
+	if !interprets(proc.Executable(pid)) {
+		return "", ""
+	}
+	dirs := []string{proc.WorkingDirectory(pid)}
+	for _, name := range []string{"PYTHONPATH", "NODE_PATH", "PERL5LIB", "RUBYLIB"} {
+		dirs = append(dirs, filepath.SplitList(proc.Variable(pid, name))...)
+	}
+	for _, dir := range dirs {
+		for _, path := range p.Manifest.Paths {
+			other := filepath.Join(dir, filepath.Base(path))
+			real, err := filepath.EvalSymlinks(other)
+			if err != nil || !filepath.IsAbs(other) || tree.Within(real, p.trees) || p.adopted(real) {
+				continue
+			}
+			entries, _ := os.ReadDir(p.inTree + path) // none for a file
+			shared := func(e os.DirEntry) bool { return script.MatchString(e.Name()) && exists(other+"/"+e.Name()) }
+			if script.MatchString(other) || slices.ContainsFunc(entries, shared) {
+				return other, p.root + path
+			}
+		}
+	}
+	return "", ""
+}
+
 // proof looks at the processes of a unit. stale names one that runs an earlier tree. unproven says
 // why none is known to run any.
 func (s service) proof(t treeRecord, now unit.State) (stale, unproven string) {
@@ -99,6 +126,11 @@ func (s service) proof(t treeRecord, now unit.State) (stale, unproven string) {
 			return isStale(program), ""
 		}
 		native = native || p.current(program)
+	}
+	if len(now.Processes) > 0 {
+		if other, own := p.shadow(now.Processes[0]); other != "" {
+			return "", fmt.Sprintf("%s looks for its code in %s, which is another copy of %s", name, other, own)
+		}
 	}
 	// An adopted link's target keeps its own name in a process from before the adoption.
 	if native || t.Baseline && p.current(proc.Use{Kind: proc.Argument, Path: now.Program}) {
@@ -166,7 +198,7 @@ func (s service) oldestProcess(t treeRecord) (process, stale string) {
 	p, oldest := s.prover(t), uint64(0)
 	for _, pid := range proc.All() {
 		program := proc.Executable(pid)
-		if !tree.Within(program.Path, p.trees) && !p.adopted(program.Path) || proc.HasVariable(pid, "THESEUS_SERVICE") {
+		if !tree.Within(program.Path, p.trees) && !p.adopted(program.Path) || proc.Variable(pid, "THESEUS_SERVICE") != "" {
 			continue // a command of the manifest has that variable
 		}
 		switch started := proc.Started(pid); {

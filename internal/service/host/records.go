@@ -70,6 +70,7 @@ type state struct {
 	Intent     *intent   `json:"intent,omitempty"`
 	Failure    string    `json:"failure,omitempty"` // of the last switch
 	Began      time.Time `json:"began,omitzero"`    // the last switch
+	Boot       string    `json:"boot,omitempty"`    // in which it began
 	// Companions are the other units that the last switch stopped, or is about to stop.
 	Companions []unit.Companion `json:"companions,omitempty"`
 }

@@ -40,7 +40,7 @@ func (l Local) Switch(ctx context.Context, name, image string) (Result, error) {
 		return Result{Failure: failure}, nil
 	}
 	interrupted := v.Intent != nil
-	v.Intent, v.Began = &in, time.Now()
+	v.Intent, v.Began, v.Boot = &in, time.Now(), bootID()
 	return s.carryOut(ctx, v, interrupted)
 }
 

@@ -3,6 +3,7 @@ package host
 import (
 	"context"
 	"errors"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -102,6 +103,12 @@ func (w switcher) startedWhole(ctx context.Context) bool {
 	}
 	stale, unproven := w.proof(w.to, now)
 	return now.Changing || now.Active && stale == "" && unproven == ""
+}
+
+// bootID identifies this boot of the host.
+func bootID() string {
+	raw, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // without it, all boots are one
+	return strings.TrimSpace(string(raw))
 }
 
 func textOf(err error) string {

@@ -69,10 +69,18 @@ func Started(pid int) (ticks uint64) {
 	return ticks
 }
 
-// HasVariable reports whether a process was started with an environment variable.
-func HasVariable(pid int, name string) bool {
+// Variable returns the value that an environment variable had when a process was started.
+func Variable(pid int, name string) string {
 	raw, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ")
-	return strings.Contains("\x00"+string(raw), "\x00"+name+"=")
+	_, rest, _ := strings.Cut("\x00"+string(raw), "\x00"+name+"=")
+	value, _, _ := strings.Cut(rest, "\x00")
+	return value
+}
+
+// WorkingDirectory returns that of a process, or "".
+func WorkingDirectory(pid int) string {
+	dir, _ := os.Readlink("/proc/" + strconv.Itoa(pid) + "/cwd")
+	return dir
 }
 
 // Uses returns the files of a process, its program first. A process that has ended, or that this

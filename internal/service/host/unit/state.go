@@ -127,8 +127,9 @@ type Trouble struct {
 	Restarts int    // of all, by Restart=
 }
 
-// Trouble asks systemd about some companions.
-func (u Unit) Trouble(ctx context.Context, companions []Companion) (t Trouble, err error) {
+// Trouble asks systemd about some companions. One that has merely exited counts as failed if they
+// were all started during this boot, unless another unit starts it on demand.
+func (u Unit) Trouble(ctx context.Context, companions []Companion, thisBoot bool) (t Trouble, err error) {
 	ctx, b, end := u.session(ctx)
 	defer end()
 	most := 0
@@ -143,7 +144,7 @@ func (u Unit) Trouble(ctx context.Context, companions []Companion) (t Trouble, e
 		t.Restarts += p.restarts()
 		switch {
 		case t.Failed != "":
-		case p.in("failed") || p.restarting():
+		case p.in("failed") || p.restarting() || thisBoot && p.stopped() && !p.hasJob() && len(p.units("TriggeredBy")) == 0:
 			t.Name, t.Failed = c.Name, p.describe()
 		case p.restarts() > most:
 			t.Name, most = c.Name, p.restarts()
