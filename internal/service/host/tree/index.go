@@ -128,13 +128,19 @@ func IsCache(path string) bool {
 func Written(dir, index string) (paths []string, err error) {
 	changes, err := Changes(dir, index)
 	for _, change := range changes {
-		for _, end := range []string{Added, Changed} {
-			if path, cut := strings.CutSuffix(change, end); cut {
-				paths = append(paths, path)
-			}
+		if path, written := WrittenFile(change); written {
+			paths = append(paths, path)
 		}
 	}
 	return paths, err
+}
+
+// WrittenFile returns the path of one of Changes, if that file was added or changed.
+func WrittenFile(change string) (path string, written bool) {
+	if path, written = strings.CutSuffix(change, Added); written {
+		return path, true
+	}
+	return strings.CutSuffix(change, Changed)
 }
 
 // Changes lists how the tree in dir differs from its index, as in "/usr/bin/etcd was changed".

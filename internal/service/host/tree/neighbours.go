@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 )
 
 // marker is a file in each unpacked tree that its index omits. A CLI of protocol level 7 takes it
@@ -55,7 +56,8 @@ func (l Layout) LinkNeighbours(dir string) error {
 }
 
 // CopyParents gives the directories above the adopted paths in the tree the owners, modes and ACLs
-// of those on the host.
+// of those on the host, without the right to write: a file that the service created there would be
+// missing on the host and in the next tree.
 func (l Layout) CopyParents(dir string) error {
 	for _, parent := range l.parents() {
 		from, err := filepath.EvalSymlinks(l.Root + parent)
@@ -64,11 +66,23 @@ func (l Layout) CopyParents(dir string) error {
 		}
 		info, statErr := os.Stat(from)
 		if err = errors.Join(err, statErr); err == nil {
-			err = copyAccess(from, dir+parent, info)
+			err = errors.Join(copyAccess(from, dir+parent, info), denyWrites(dir+parent))
 		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// denyWrites lets only this user and root write in a directory. The group's bits also mask its ACL.
+func denyWrites(dir string) error {
+	info, err := os.Stat(dir)
+	if err != nil {
+		return err
+	}
+	if int(info.Sys().(*syscall.Stat_t).Uid) == os.Geteuid() {
+		return os.Chmod(dir, info.Mode()&^0o022)
+	}
+	return os.Chmod(dir, info.Mode()&^0o222)
 }
