@@ -28,6 +28,8 @@ type Service struct {
 	Package     Contents        // of the adopting package
 	SameVersion bool            // the package has the version that runs
 	Distributed map[string]bool // the host paths of the files that the distribution installed
+
+	AllowWritableParent bool // the service is known not to write above its paths by its real path
 }
 
 // finding is a reason why a host path cannot be in a tree.
@@ -79,6 +81,7 @@ func (s Service) Check() (notes []string, err error) {
 		places = append(places, p)
 	}
 	uses, profiles := usesOf(places), s.profiles()
+	written := s.writtenDirs(uses)
 	for _, p := range places {
 		confined, warnings := s.confinement(p, profiles, uses[p.path])
 		found := slices.Concat(inUse(uses[p.path]), s.inUnit(p), special(p), s.state(p, uses[p.path]), s.realPath(p), confined)
@@ -87,7 +90,14 @@ func (s Service) Check() (notes []string, err error) {
 		}
 		notes = slices.Concat(notes, warnings, s.dropped(p))
 	}
-	return notes, nil
+	for _, p := range places { // last, because the other refusals change the paths
+		found, warnings := s.writableParent(p, written)
+		if len(found) > 0 {
+			return nil, s.refusal(p, found)
+		}
+		notes = append(notes, warnings...)
+	}
+	return slices.Compact(notes), nil
 }
 
 func (s Service) refusal(p place, found []finding) error {
@@ -98,7 +108,7 @@ func (s Service) refusal(p place, found []finding) error {
 	}
 	remedy := "leave it out of the manifest's field files"
 	if safe := s.safePaths(p, found); len(safe) > 0 {
-		remedy = "in the manifest's field files, name " + list(safe, 40) + " instead"
+		remedy = "in the manifest's field files, name " + List(safe, 40) + " instead"
 	}
 	if f.remedy == "" && f.path != p.path && !f.shallow {
 		for _, outer := range found {
@@ -126,7 +136,8 @@ func (s Service) safePaths(p place, found []finding) (safe []string) {
 	return safe
 }
 
-func list(items []string, limit int) string {
+// List joins at most limit items, and counts the others.
+func List(items []string, limit int) string {
 	if len(items) > limit {
 		return fmt.Sprintf("%s and %d more", strings.Join(items[:limit], ", "), len(items)-limit)
 	}

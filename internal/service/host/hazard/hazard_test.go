@@ -80,3 +80,23 @@ func TestCheck_OtherMountNamespace(t *testing.T) {
 	out.Read(make([]byte, 1))
 	want(t, s, "/opt/app/bin/app is open for writing")
 }
+
+func TestCheck_WritableParent(t *testing.T) {
+	s := installed(t)
+	s.Paths = []string{"/opt/app/bin/app"}
+	s.Unit = Unit{Name: "app.service", Settings: map[string][]string{"ReadWritePaths": {s.Root + "/opt/app/bin"}}}
+	want(t, s, "ReadWritePaths= of app.service names it")
+	s.Unit.Settings["ReadWritePaths"] = []string{s.Root + "/opt/app/spare"}
+	want(t, s, "")
+	if err := os.Chmod(s.Root+"/opt/app", 0o777); err != nil {
+		t.Fatal(err)
+	}
+	want(t, s, "/opt/app (it is writable for the user nobody)")
+
+	if err := os.WriteFile(s.Root+s.Paths[0], []byte("\x7fELF /proc/self/exe"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if notes, err := s.Check(); err != nil || len(notes) != 1 || !strings.Contains(notes[0], "warning: the service may write in") {
+		t.Errorf("a native program: %v, %v", notes, err)
+	}
+}

@@ -182,5 +182,5 @@ func (s Service) dropped(p place) []string {
 	if len(lacking) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("warning: an upgrade to this package removes %s: if the service needs any of that, add it to the package", list(lacking, 5))}
+	return []string{fmt.Sprintf("warning: an upgrade to this package removes %s: if the service needs any of that, add it to the package", List(lacking, 5))}
 }

@@ -13,7 +13,8 @@ import (
 type Unit struct {
 	Name string
 	// Settings are the paths of each of UnitSettings, with their prefixes such as "-".
-	Settings map[string][]string
+	Settings  map[string][]string
+	Processes []int
 }
 
 // UnitSettings are the settings of systemd.exec(5) and systemd.service(5) that Check reads.
