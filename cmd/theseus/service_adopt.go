@@ -25,13 +25,13 @@ const rootUsage = "directory to put before every host path, as theseusd --servic
 func serviceAdoptCommand(a *cli.App) *cobra.Command {
 	var keys []string
 	var root, member string
-	var yes bool
+	var yes, allowWritableParent bool
 	c := cli.Leaf("adopt PACKAGE", "Put a service that runs on this host under Theseus's control", 1, 1, func(c *cobra.Command, args []string) error {
 		options, err := adoptOptions(root, keys)
 		if err != nil {
 			return err
 		}
-		options.Member = member
+		options.Member, options.AllowWritableParent = member, allowWritableParent
 		plans, skipped, err := planAdoption(c.Context(), args[0], options)
 		if err != nil {
 			return err
@@ -74,6 +74,7 @@ interrupted adoption, or to allow other paths, another unit, user, commands or k
 	c.Flags().StringArrayVar(&keys, "trusted-key", nil, "public key, or file with one, that may sign this service's packages (repeatable; default: the keys of the last adoption, else those of /etc/theseus/config.yaml)")
 	c.Flags().StringVar(&member, "member", "", "this host's member, for THESEUS_MEMBER (default: that of the last adoption, else the name in /etc/theseus/config.yaml, else the host name)")
 	c.Flags().StringVar(&root, "root", "", rootUsage)
+	c.Flags().BoolVar(&allowWritableParent, "allow-writable-parent", false, "the service may write in a directory above an adopted path, but does not find it by the real path of its code")
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return cli.Offline(c)
 }

@@ -160,6 +160,10 @@ func (a *adopter) adopt(ctx context.Context) (done Adopted, err error) {
 	if err != nil {
 		return done, err
 	}
+	doubts, err := a.checkVersion(ctx, current)
+	if err != nil {
+		return done, err
+	}
 	missing := a.record.Paths
 	if intact {
 		missing = a.lacking(current)
@@ -176,6 +180,9 @@ func (a *adopter) adopt(ctx context.Context) (done Adopted, err error) {
 	}
 
 	if err := crash.Point("adopt-record", func() error { return writeJSON(a.file(adoptionFile), a.record) }); err != nil {
+		return done, err
+	}
+	if err := a.recordPackaged(current); err != nil {
 		return done, err
 	}
 	if intact {
@@ -198,7 +205,7 @@ func (a *adopter) adopt(ctx context.Context) (done Adopted, err error) {
 			return done, err
 		}
 	}
-	return Adopted{Version: current.Manifest.Version, Image: current.Image, Notes: slices.Concat(hazards, trial, holds.notes)}, nil
+	return Adopted{Version: current.Manifest.Version, Image: current.Image, Notes: slices.Concat(hazards, doubts, trial, holds.notes)}, nil
 }
 
 // putToUse tries a tree that has new files, links the paths to it, and looks at the service again.

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -217,7 +218,12 @@ func TestWrittenBesideRealPath(t *testing.T) {
 	_, err := f.adopt(f.build("1.0.0"))
 	f.wantProblem(err, model.Refused, "move that file to "+f.root+program+".state")
 	_, err = Release(t.Context(), f.root, "app")
-	f.wantProblem(err, model.Refused, "move that file to")
+	const order = "stop the service, move that file to %s.state, run `theseus service release app --root %s`, and only then start"
+	f.wantProblem(err, model.Refused, fmt.Sprintf(order, f.root+program, f.root))
+	f.wantText(strings.Join(must(f.Drift(t.Context(), "app")), "\n"), err.Error())
+	f.check(os.Rename(must(filepath.EvalSymlinks(f.root+program))+".state", f.root+program+".state"))
+	must(Release(t.Context(), f.root, "app"))
+	f.wantPlain()
 }
 
 // An interpreter may load its code from the old tree's real path, and have nothing open.
@@ -275,4 +281,37 @@ func TestAdopt_SameImageOnEachHost(t *testing.T) {
 	if other := must(f.adopt(f.build("1.0.0"))).Image; other != one {
 		t.Errorf("%s and %s", one, other)
 	}
+}
+
+func TestAdopt_ParentsInTreeAreReadOnly(t *testing.T) {
+	t.Parallel()
+	f := installed(t)
+	f.check(os.Chmod(f.root+"/usr/bin", 0o775))
+	want := os.FileMode(0o755)
+	if os.Geteuid() == 0 {
+		want = 0o555
+		f.check(os.Chown(f.root+"/usr/bin", 65534, 65534))
+	}
+	must(f.adopt(f.build("1.0.0")))
+	if got := must(os.Stat(filepath.Dir(must(filepath.EvalSymlinks(f.root + program))))).Mode().Perm(); got != want {
+		t.Errorf("mode %v, want %v", got, want)
+	}
+}
+
+func TestAdopt_WritesBesideCode(t *testing.T) {
+	t.Parallel()
+	f := installed(t)
+	pkg := f.build("1.0.0")
+	f.shell("sh", "-s", f.root+program).do("exec 3> " + f.root + "/usr/bin/state")
+	_, err := f.adopt(pkg)
+	f.wantProblem(err, model.Refused, "/usr/bin/state open for writing")
+	f.wantProblem(err, model.Refused, "--allow-writable-parent")
+
+	file := must(os.Open(pkg))
+	defer file.Close()
+	plans, _, err := PlanAdoption(t.Context(), file, must(file.Stat()).Size(), AdoptOptions{Root: f.root, AllowWritableParent: true})
+	f.check(err)
+	must(plans[0].Adopt(t.Context()))
+	f.check(os.Remove(f.root + library + "/link"))
+	must(f.adopt(pkg)) // is not asked again
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/theseusd/theseus/internal/service/host/distro"
 	"github.com/theseusd/theseus/internal/service/host/hazard"
-	"github.com/theseusd/theseus/internal/service/host/tree"
 	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
@@ -28,6 +27,8 @@ func (a adopter) checkHazards(ctx context.Context) (notes []string, err error) {
 	if len(h.Paths) == 0 {
 		return nil, nil
 	}
+	// An earlier adoption has settled the question for its paths.
+	h.AllowWritableParent = a.allowWritableParent || !slices.ContainsFunc(h.Paths, func(path string) bool { return !slices.Contains(a.earlier.Paths, path) })
 	owners, err := distro.System{Root: a.root}.Owners(ctx, h.Paths)
 	if err != nil {
 		return nil, fmt.Errorf("find the packages that own the files of %s: %w", a.name, err)
@@ -55,22 +56,9 @@ func describeUnit(ctx context.Context, name string) (d hazard.Unit, user string,
 	if d.Settings, err = u.Paths(ctx, hazard.UnitSettings...); err != nil {
 		return d, "", err
 	}
+	if d.Processes, err = u.Processes(ctx); err != nil {
+		return d, "", err
+	}
 	user, err = u.User(ctx)
 	return d, user, err
-}
-
-// checkStrays refuses a tree with written files that no adopted link leads to, as a program leaves
-// them that writes beside its real path. A new tree or a release would take them from the service.
-func (s service) checkStrays(t treeRecord, a adoption) error {
-	if t.Image == "" || a.Unfinished != "" {
-		return nil
-	}
-	written, _ := tree.Written(s.treeDir(t.Image), s.index(t.Image)) // adoption is also the remedy for a lost index
-	for _, file := range written {
-		if !slices.ContainsFunc(a.Paths, func(path string) bool { return tree.Within(file, path) && s.linked(path) }) {
-			return refused("%s was written into the tree of %s, where no adopted path leads to it: stop the service, move that file to %s, start the service and repeat this command",
-				s.treeDir(t.Image)+file, s.name, s.root+file)
-		}
-	}
-	return nil
 }

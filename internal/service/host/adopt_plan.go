@@ -28,6 +28,8 @@ type AdoptOptions struct {
 	// Keys are the public keys to pin, each as one word. Without any, those of an earlier adoption
 	// stay; DefaultKeys are pinned if there are none.
 	Keys, DefaultKeys []string
+	// AllowWritableParent says that the service does not write above an adopted path by its real path.
+	AllowWritableParent bool
 }
 
 // Plan is the adoption of one service, checked but not begun.
@@ -42,6 +44,8 @@ type Plan struct {
 
 	service  service
 	contents hazard.Contents // of the service's tree in the package
+
+	allowWritableParent bool
 }
 
 // Adopted is the outcome of an adoption.
@@ -67,7 +71,7 @@ func PlanAdoption(ctx context.Context, pkg io.ReaderAt, size int64, o AdoptOptio
 	}
 	root := absoluteRoot(o.Root)
 	for _, block := range m.Services {
-		plan := Plan{Manifest: block, service: service{root, block.Name}}
+		plan := Plan{Manifest: block, service: service{root, block.Name}, allowWritableParent: o.AllowWritableParent}
 		for _, path := range block.Paths {
 			if _, err := os.Stat(root + path); errors.Is(err, os.ErrNotExist) {
 				plan.Absent = append(plan.Absent, path)

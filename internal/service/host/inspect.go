@@ -38,6 +38,9 @@ func (l Local) Inspect(ctx context.Context, name, image string) (in Inspection, 
 	}
 	in.addRecipe(next.Manifest)
 	s.addEnv(&in)
+	if err := s.addDropped(&in, image); err != nil {
+		return in, err
+	}
 	if v.Unit != "" {
 		if err := s.inspectUnit(ctx, &in, v.current); err != nil {
 			return in, err

@@ -27,16 +27,6 @@ func (s service) linked(path string) bool {
 	return errOne == nil && errOther == nil && os.SameFile(one, other)
 }
 
-// replacedLinks returns a finding for each adopted path that is no longer a link through current.
-func (s service) replacedLinks(a adoption) (found []string) {
-	for _, path := range a.Paths {
-		if !s.linked(path) {
-			found = append(found, fmt.Sprintf("%s is no longer a link to %s: to take the installed files as the running version, %s", s.root+path, s.file(currentLink)+path, s.adoptAgain()))
-		}
-	}
-	return found
-}
-
 // spare is the name beside a host path under which its replacement is prepared.
 func spare(file string) string {
 	return filepath.Join(filepath.Dir(file), "."+filepath.Base(file)+".theseus-swap")

@@ -3,14 +3,12 @@ package host
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"os"
 	"slices"
 	"strings"
 	"syscall"
 
-	"github.com/theseusd/theseus/internal/service/host/tree"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -51,7 +49,7 @@ func (s service) describe() (d Service, listed bool) {
 		v.current, _ = s.readCurrent() // to show the version, if there is one
 		d.Issues = []string{err.Error()}
 	} else {
-		d.Issues = s.replacedLinks(v.adoption)
+		d.Issues = s.replacedLinks(slices.DeleteFunc(slices.Clone(v.Paths), s.hidden)) // Drift checks the hidden ones
 	}
 	m := v.current.Manifest
 	d.Version, d.Image, d.Timeout, d.Kept, d.Switching = m.Version, v.current.Image, m.Timeout, v.Kept, v.Intent != nil
@@ -65,32 +63,6 @@ func (s service) describe() (d Service, listed bool) {
 		d.Issues = append(d.Issues, err.Error())
 	}
 	return d, true
-}
-
-// driftLimit is how many changes of a tree are named.
-const driftLimit = 20
-
-// Drift implements Host.
-func (l Local) Drift(_ context.Context, name string) ([]string, error) {
-	s := l.service(name)
-	v, err := s.view()
-	if err != nil {
-		return nil, err
-	}
-	dir := s.treeDir(v.current.Image)
-	changes, err := tree.Changes(dir, s.index(v.current.Image))
-	if err != nil {
-		return nil, fmt.Errorf("check the tree of %s: %w", name, err)
-	}
-	found := s.replacedLinks(v.adoption)
-	for _, change := range changes[:min(len(changes), driftLimit)] {
-		found = append(found, fmt.Sprintf("%s in the tree %s: if that is data or configuration, run `theseus service release %s%s`, which keeps it, and adopt only the programs; else undo the change, or to keep it, %s",
-			change, dir, name, s.rootFlag(), s.adoptAgain()))
-	}
-	if more := len(changes) - driftLimit; more > 0 {
-		found = append(found, fmt.Sprintf("%d more files differ in the tree %s", more, dir))
-	}
-	return found, nil
 }
 
 // Prune implements Host. It also spares a tree that a process still runs from.

@@ -54,6 +54,9 @@ func (s service) inspectForOld(ctx context.Context, image string) (in Inspection
 	}
 	in.addRecipe(t.Manifest)
 	s.addEnv(&in)
+	if err := s.addDropped(&in, image); err != nil {
+		return in, err
+	}
 	lacks := "try the new manifest's commands, follow a new key list without a package, or prove which files the service runs"
 	if t.Manifest.Unit != "" {
 		survey, err := unit.Unit{Name: t.Manifest.Unit, Timeout: time.Minute}.Survey(ctx)

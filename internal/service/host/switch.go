@@ -33,7 +33,7 @@ func (l Local) Switch(ctx context.Context, name, image string) (Result, error) {
 		return Result{}, err
 	}
 	in := intent{From: v.current.Image, To: image, Back: image == v.Kept, Member: l.config.Member}
-	if found := s.replacedLinks(v.adoption); len(found) > 0 && !in.Back && in.From != in.To {
+	if found := s.replacedLinks(v.Paths); len(found) > 0 && !in.Back && in.From != in.To {
 		return Result{}, refused("%s", found[0])
 	}
 	if failure := s.noteCompanions(ctx, &v, in); failure != "" {

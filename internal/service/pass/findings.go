@@ -15,5 +15,5 @@ const (
 
 // SoftFindings returns those that may be soft.
 func SoftFindings() []string {
-	return []string{FindingCommands, FindingHelper, FindingLeader, FindingSafeToStop, FindingUnadopted, FindingUnit}
+	return []string{FindingCommands, FindingDrift, FindingHelper, FindingLeader, FindingSafeToStop, FindingUnadopted, FindingUnit}
 }

@@ -7,6 +7,9 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // Kind is the way in which a process uses a file.
@@ -81,6 +84,14 @@ func Variable(pid int, name string) string {
 func WorkingDirectory(pid int) string {
 	dir, _ := os.Readlink("/proc/" + strconv.Itoa(pid) + "/cwd")
 	return dir
+}
+
+// StartTime returns the start of a process by the wall clock, and whether it still runs.
+func StartTime(pid int) (_ time.Time, runs bool) {
+	const tick = 10 * time.Millisecond // USER_HZ is 100
+	var up unix.Timespec
+	ticks, err := Started(pid), unix.ClockGettime(unix.CLOCK_BOOTTIME, &up)
+	return time.Now().Add(time.Duration(ticks)*tick - time.Duration(up.Nano())), ticks > 0 && err == nil
 }
 
 // Uses returns the files of a process, its program first. A process that has ended, or that this

@@ -1,0 +1,71 @@
+package host
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host/proc"
+	"github.com/theseusd/theseus/internal/service/host/tree"
+	"github.com/theseusd/theseus/internal/service/host/unit"
+	"github.com/theseusd/theseus/internal/service/manifest"
+)
+
+// checkVersion refuses to label files that have drifted from the current tree with the version of
+// a process that is older than they are.
+func (a adopter) checkVersion(ctx context.Context, current treeRecord) (notes []string, err error) {
+	if a.earlier.Unfinished != "" || current.Image == "" || !manifest.SameVersion(a.version, current.Manifest.Version) {
+		return nil, nil // another version shows that the service was restarted
+	}
+	written, _ := tree.Written(a.treeDir(current.Image), a.index(current.Image)) // adoption is also the remedy for a lost index
+	changed := slices.Concat(slices.DeleteFunc(slices.Clone(a.earlier.Paths), a.linked),
+		slices.DeleteFunc(written, func(path string) bool { return !isCode(a.root + path) }))
+	if len(changed) == 0 {
+		return nil, nil
+	}
+	pids, err := a.processes(ctx, current)
+	if err != nil {
+		return nil, err
+	}
+	if len(pids) == 0 {
+		return []string{fmt.Sprintf("warning: %s has changed, and no process shows whether it is version %s: restart the service, and if it then reports another version, %s",
+			a.root+changed[0], a.version, a.adoptAgain())}, nil
+	}
+	for _, path := range changed {
+		i := slices.IndexFunc(pids, func(pid int) bool { return startedBeforeChange(pid, a.root+path) })
+		if i < 0 {
+			continue
+		}
+		keep := "undo the change"
+		if slices.Contains(a.earlier.Paths, path) && !a.linked(path) {
+			keep = a.relink(path)
+		}
+		return nil, refused("%s was not adopted again, because %s has changed since process %d started, and may be another version than %s. To stay on %[4]s, %s. To change to the installed files, restart the service yourself and repeat this command",
+			a.name, a.root+path, pids[i], a.version, keep)
+	}
+	return nil, nil
+}
+
+// processes returns those of the service's unit, or without one those that run adopted files.
+func (a adopter) processes(ctx context.Context, current treeRecord) ([]int, error) {
+	if name := a.Manifest.Unit; name != "" {
+		return unit.Unit{Name: name, Timeout: time.Minute}.Processes(ctx)
+	}
+	p := a.prover(current)
+	return slices.DeleteFunc(proc.All(), func(pid int) bool {
+		trace, _ := p.trace(proc.Uses(pid))
+		return trace.Path == "" || pid == os.Getpid()
+	}), nil
+}
+
+// startedBeforeChange goes by the inode's time, because a package manager sets the modification time.
+func startedBeforeChange(pid int, file string) bool {
+	started, runs := proc.StartTime(pid)
+	earlier := func(info os.FileInfo, err error) bool {
+		return err != nil || started.Before(time.Unix(info.Sys().(*syscall.Stat_t).Ctim.Unix()))
+	}
+	return runs && (earlier(os.Lstat(file)) || earlier(os.Stat(file)))
+}

@@ -1,0 +1,110 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/service/host/tree"
+)
+
+// driftLimit is how many changes of a tree are named.
+const driftLimit = 20
+
+// Drift implements Host.
+func (l Local) Drift(_ context.Context, name string) ([]string, error) {
+	s := l.service(name)
+	v, err := s.view()
+	if err != nil {
+		return nil, err
+	}
+	dir := s.treeDir(v.current.Image)
+	changes, err := tree.Changes(dir, s.index(v.current.Image))
+	if err != nil {
+		return nil, fmt.Errorf("check the tree of %s: %w", name, err)
+	}
+	found := s.replacedLinks(v.Paths)
+	for _, change := range changes[:min(len(changes), driftLimit)] {
+		if file, written := tree.WrittenFile(change); written && s.isStray(file, v.adoption) {
+			found = append(found, s.describeStray(dir, file))
+			continue
+		}
+		found = append(found, fmt.Sprintf("%s in the tree %s: if that is data or configuration, run `theseus service release %s%s`, which keeps it, and adopt only the programs; else undo the change, or to keep it, %s",
+			change, dir, name, s.rootFlag(), s.adoptAgain()))
+	}
+	if more := len(changes) - driftLimit; more > 0 {
+		found = append(found, fmt.Sprintf("%d more files differ in the tree %s", more, dir))
+	}
+	return found, nil
+}
+
+// hidden reports whether this user may not look at a host path. The root helper may.
+func (s service) hidden(path string) bool {
+	_, err := os.Lstat(s.root + path)
+	return errors.Is(err, fs.ErrPermission)
+}
+
+// replacedLinks returns a finding for each of the paths that is not known to be a link through current.
+func (s service) replacedLinks(paths []string) (found []string) {
+	for _, path := range paths {
+		switch file := s.root + path; {
+		case s.hidden(path):
+			found = append(found, fmt.Sprintf("the link %s cannot be checked: let the user of theseusd enter the directories above it", file))
+		case !s.linked(path):
+			found = append(found, fmt.Sprintf("%s is no longer a link to %s: %s. To change to the installed files instead, which may be another version, restart the service and %s",
+				file, s.file(currentLink)+path, s.relink(path), s.adoptAgain()))
+		}
+	}
+	return found
+}
+
+// relink is the remedy for a replaced link that keeps both the tree's version and the installed files.
+func (s service) relink(path string) string {
+	file := shellWord(s.root + path)
+	command := "ln -s " + shellWord(s.file(currentLink)+path) + " " + file
+	if exists(s.root + path) {
+		command = fmt.Sprintf("mv -T --backup=numbered %s %[1]s.replaced && %s", file, command)
+	}
+	return "put the link back with `" + command + "`"
+}
+
+func shellWord(word string) string {
+	if plain, _ := regexp.MatchString(`^[\w/.@+-]+$`, word); plain {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}
+
+// checkStrays refuses a tree with written files that no adopted link leads to, as a program leaves
+// them that writes beside its real path. A new tree or a release would take them from the service.
+func (s service) checkStrays(t treeRecord, a adoption) error {
+	if t.Image == "" || a.Unfinished != "" {
+		return nil
+	}
+	written, _ := tree.Written(s.treeDir(t.Image), s.index(t.Image)) // adoption is also the remedy for a lost index
+	for _, file := range written {
+		if s.isStray(file, a) {
+			return refused("%s", s.describeStray(s.treeDir(t.Image), file))
+		}
+	}
+	return nil
+}
+
+func (s service) isStray(file string, a adoption) bool {
+	return !slices.ContainsFunc(a.Paths, func(path string) bool { return tree.Within(file, path) && s.linked(path) })
+}
+
+// describeStray has the service start last: from the tree it would no longer find the moved file.
+func (s service) describeStray(dir, file string) string {
+	move := "move that file to " + s.root + file
+	if exists(s.root + file) {
+		move += " (keep a copy of the one that is there)"
+	}
+	return fmt.Sprintf("%s was written into the tree of %s, where no adopted path leads to it: stop the service, %s, run `theseus service release %[2]s%[4]s`, and only then start the service",
+		dir+file, s.name, move, s.rootFlag())
+}

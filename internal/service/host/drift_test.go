@@ -1,0 +1,113 @@
+package host
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// unprivileged runs do with the file permissions of a user other than root.
+func unprivileged(do func()) {
+	if os.Geteuid() == 0 {
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		unix.Setfsuid(65534)
+		defer unix.Setfsuid(0)
+	}
+	do()
+}
+
+func TestServices_HiddenLink(t *testing.T) {
+	t.Parallel()
+	f, _ := adopted(t)
+	f.check(os.Chmod(filepath.Dir(f.root), 0o755))
+	f.check(os.Chmod(f.root+"/usr/bin", 0))
+	defer os.Chmod(f.root+"/usr/bin", 0o755)
+	unprivileged(func() {
+		local := OpenLocal(Config{Root: f.root})
+		if all := must(local.Services(t.Context())); len(all) != 1 || len(all[0].Issues) > 0 {
+			t.Errorf("%+v", all)
+		}
+		f.wantText(strings.Join(must(local.Drift(t.Context(), "app")), "\n"), program+" cannot be checked")
+	})
+}
+
+func TestAdoptAgain_FilesNewerThanProcess(t *testing.T) {
+	t.Parallel()
+	for _, change := range []string{"replaced link", "changed script"} {
+		t.Run(change, func(t *testing.T) {
+			t.Parallel()
+			f, _ := adopted(t)
+			pkg := f.build("1.0.0")
+			f.shell("sh", "-s", f.root+program).do("exec 3< " + f.root + program)
+			time.Sleep(50 * time.Millisecond) // at least one tick of the clocks of files and processes
+			if change == "replaced link" {
+				f.check(os.Remove(f.root + program))
+			}
+			f.write(f.root+program, "#!/bin/sh\necho 0.9.0\n")
+			_, err := f.adopt(pkg)
+			f.wantProblem(err, model.Refused, "may be another version than 1.0.0")
+
+			f.write(f.root+"/running", "0.9.0\n") // a restart
+			if done := must(f.adopt(pkg)); done.Version != "0.9.0" {
+				t.Errorf("%+v", done)
+			}
+		})
+	}
+}
+
+func TestDrift_PutLinkBack(t *testing.T) {
+	t.Parallel()
+	f, _ := adopted(t)
+	f.check(os.Remove(f.root + program))
+	f.check(os.Remove(f.root + library))
+	f.write(f.root+library+"/orders", "1")
+	for _, drift := range must(f.Drift(t.Context(), "app")) {
+		f.check(exec.Command("sh", "-c", strings.Split(drift, "`")[1]).Run())
+	}
+	f.wantNoDrift()
+	f.wantFiles("1.0.0")
+	f.wantText(f.read(library+".replaced/orders"), "1")
+}
+
+func TestInspect_DroppedFiles(t *testing.T) {
+	t.Parallel()
+	f := installed(t)
+	with := func(version string, names ...string) string {
+		return f.buildWith(version, func(dir string) []string {
+			for _, name := range names {
+				f.write(dir+library+name, "")
+			}
+			return nil
+		})
+	}
+	for _, name := range []string{"/local_settings.py", "/obsolete.py", "/app-1.0.jar", "/__pycache__/a.pyc"} {
+		f.write(f.root+library+name, "")
+	}
+	must(f.adopt(with("1.0.1", "/obsolete.py")))
+	inspect := func(pkg string) (found map[model.Severity]string) {
+		f.check(f.install(pkg))
+		found = map[model.Severity]string{}
+		for _, finding := range must(f.Inspect(t.Context(), "app", f.imageOf(pkg))).Findings {
+			found[finding.Severity] += finding.Name + ": " + finding.What
+		}
+		return found
+	}
+	next, removes := with("1.1.0", "/app-1.1.jar"), "drift: the upgrade removes "+f.root+library
+	found := inspect(next)
+	f.wantText(found[model.Soft], removes+"/local_settings.py, which")
+	f.wantText(found[model.Advice], removes+"/app-1.0.jar, which")
+
+	f.switchTo(f.imageOf(next))
+	if found := inspect(with("1.2.0")); len(found) > 0 {
+		t.Errorf("from a package's tree: %v", found)
+	}
+}
