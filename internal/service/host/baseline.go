@@ -90,7 +90,9 @@ func (a adopter) newBaseline(layout tree.Layout, before treeRecord, st state) (t
 	}
 	t.Image = fmt.Sprintf("sha256:%x", sha256.Sum256(append(described, files...)))
 	if t.Image == before.Image {
-		if changes, err := tree.Changes(a.treeDir(t.Image), a.index(t.Image)); err == nil && len(changes) == 0 {
+		changes, err := tree.Changes(a.treeDir(t.Image), a.index(t.Image))
+		_, differs, timesErr := tree.Difference(a.scratchTree(), a.treeDir(t.Image)) // the digest omits the times
+		if err == nil && timesErr == nil && len(changes) == 0 && !differs {
 			return before, nil
 		}
 	}

@@ -111,3 +111,15 @@ func TestInspect_DroppedFiles(t *testing.T) {
 		t.Errorf("from a package's tree: %v", found)
 	}
 }
+
+// The same contents with other times make the same digest, but cannot stand in for the tree.
+func TestAdoptAgain_SameFilesReinstalled(t *testing.T) {
+	t.Parallel()
+	f, _ := adopted(t)
+	f.check(os.Remove(f.root + program))
+	f.check(os.Remove(f.root + library))
+	f.writeFiles(f.root, "1.0.0")
+	f.check(os.Chtimes(f.root+program, time.Time{}, time.Now().Add(-time.Hour)))
+	must(f.adopt(f.build("1.0.0")))
+	f.wantNoDrift()
+}
