@@ -125,7 +125,8 @@ func TestUnits_Soak(t *testing.T) {
 		{"a dependent exits", `unit worker.service PartOf=app.service [Service] 'ExecStart=/bin/sh -c "until rm /run/gate; do sleep 0.05; done 2>/dev/null"'
 			systemctl start worker; stage; soaking; touch /run/gate; await 'status | grep -q "^n1 *reverted"'; status; states worker`,
 			[]string{"worker.service is inactive, and it ran before it was stopped with app", "worker=active"}},
-		{"the probes ask another host", `stage '' 'healthy: "true"' 'probe-timeout: 5m' 'running-version: echo 1.0.0'; begin; outcome`,
+		// The probes are slow before the stop, which gives them as much time after it.
+		{"the probes ask another host", `stage '' 'healthy: test ! -e /run/app || sleep 4' 'probe-timeout: 5m' 'running-version: echo 1.0.0'; begin; outcome`,
 			[]string{"healthy and running-version succeed while app.service is stopped", "the files of app 1.0.0 are unchanged"}},
 		{"the wrapper runs another copy", `cp -r dist /srv/copy; app [Service] ExecStart= 'ExecStart=/bin/sh -c "! grep -q stray /opt/app/run || exec /srv/copy/bin/app /opt/app/run; exec /opt/app/bin/app /opt/app/run"'
 			stage ': stray'; begin; outcome`, []string{"runs /srv/copy/bin/app in app.service, which is another copy of /opt/app/bin/app", reverted}},
