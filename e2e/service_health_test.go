@@ -64,6 +64,7 @@ func TestService_HealthInSoak(t *testing.T) {
 	check(t, other.Start())
 	awaitProbes(t, other, 10)
 	soaking("a reboot")
+	statusWhen(t, c, m, "the report", func(s lab.Status) bool { return strings.HasSuffix(s.Final, "not healthy now: moody on n3") })
 	check(t, os.Remove(other.Root()+"/sick"))
 	check(t, c.AwaitService(ctx, moody.Name, 3))
 

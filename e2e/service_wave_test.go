@@ -1,6 +1,8 @@
 package e2e
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"net/http"
 	"os"
 	"slices"
@@ -92,9 +94,11 @@ func TestService_Waves(t *testing.T) {
 	must[string](t)(c.CLI(ctx, late, "service", "release", "web", "--root", late.Root()))
 	must[string](t)(c.CLI(ctx, late, "service", "adopt", n1.Dir+"/1.0.1.zip", "--root", late.Root(), "--yes"))
 	check(t, lab.Until(ctx, "the adoption to be on record", func() (bool, error) {
-		a, err := c.Stage(ctx, n1, n1.Dir+"/1.0.1.zip")
-		return a.Status == http.StatusCreated, err
+		s, err := c.UpToDate(ctx, n1)
+		return s.Final == "every host but n5 runs web 1.0.1", err
 	}))
+	digest := sha256.Sum256(must[[]byte](t)(os.ReadFile(n1.Dir + "/1.0.1.zip")))
+	refused(t, must[lab.Answer](t)(c.Do(ctx, n1, lab.Request{Method: "GET", Path: fmt.Sprintf("/api/v3/system/upgrade/stage?sha256=%x", digest)})), http.StatusNotFound)
 	must[string](t)(c.CLI(ctx, n1, "system", "upgrade", n1.Dir+"/1.0.1.zip", "--probation", "0s", "--soak", "0"))
 	if got := claims(followed(t, c)); !slices.Equal(got, []string{"n5"}) {
 		t.Errorf("the repeated package went to %q", got)

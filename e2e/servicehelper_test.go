@@ -140,6 +140,10 @@ func TestRootHelper_Nginx(t *testing.T) {
 	h := startNginx(o)
 	h.adoptAndUpgrade()
 
+	// As root asks systemd, and as a member does without a bus daemon.
+	h.run("./servicecall present nginx.service; ./servicecall present web.service /usr/sbin/nginx; ./servicecall present web.service /bin/web; call present nginx.service",
+		`"runs nginx.service"`+"\n"+`"runs its files as nginx.service"`+"\n"+`""`+"\n"+`"runs nginx.service"`)
+
 	// The unit runs another tree than the one that current names.
 	h.run(`cd /usr/lib/theseus-services/nginx; now=$(readlink current); ln -sfn "$(basename "$(grep -l '"baseline": true' ./*.json)" .json)" current
 		call probe; ln -sfn "$now" current`, "runs /usr/lib/theseus-services/nginx/", "in nginx.service, which is not in the current tree")

@@ -33,7 +33,7 @@ func atLevel3(u model.Upgrade) model.Upgrade {
 	}
 	u.Members = slices.Clone(u.Members)
 	for i := range u.Members {
-		u.Members[i].Service = ""
+		u.Members[i].Service, u.Members[i].FromDeb = "", ""
 	}
 	if u.Schedule != nil {
 		s := *u.Schedule

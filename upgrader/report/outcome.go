@@ -3,7 +3,9 @@ package report
 import (
 	"cmp"
 	"slices"
+	"strings"
 
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -33,14 +35,22 @@ func finalOf(up *model.Upgrade, members map[string]model.Member) string {
 	if up.Phase != model.PhaseFinished {
 		return up.Final
 	}
-	var behind []string
+	var behind, unhealthy []string
 	for _, row := range up.Members {
-		if !rollout.Finished(row) {
-			behind = append(behind, cmp.Or(members[row.ID].Name, row.ID))
+		name, in := cmp.Or(members[row.ID].Name, row.ID), members[row.ID].Instance(row.Service)
+		switch {
+		case !rollout.Finished(row) || in != nil && in.Image != pass.Target(up, row):
+			behind = append(behind, name)
+		case in != nil && !in.Healthy:
+			unhealthy = append(unhealthy, row.Service+" on "+name)
 		}
 	}
 	if up.OfServices() {
-		return rollout.EveryHost(append(slices.Compact(slices.Sorted(slices.Values(behind))), rollout.Unadopted(up)...), up.Archive)
+		final := rollout.EveryHost(append(slices.Compact(slices.Sorted(slices.Values(behind))), rollout.Unadopted(up)...), up.Archive)
+		if len(unhealthy) > 0 {
+			final += "; not healthy now: " + strings.Join(unhealthy, ", ")
+		}
+		return final
 	}
 	return rollout.EveryMember(behind, up.Archive.Version)
 }

@@ -60,6 +60,9 @@ func TestNext_Service(t *testing.T) {
 		{"unhealthy in a hold before the point", "", last, func(u *model.Upgrade, s *Observed) {
 			u.Options.Hold, s.Members["n2"].Services[0].Healthy = true, false
 		}, string(Recheck)},
+		{"a host adopts the old version after the completion", model.RollbackAlways, []model.Step{done, done, done}, func(u *model.Upgrade, s *Observed) {
+			u.Phase, u.Completed, s.Members["n2"].Services[0].Image = model.PhaseFinished, true, "old"
+		}, ""},
 		{"completion needs fresh answers", model.RollbackAlways, []model.Step{done, done, done}, func(u *model.Upgrade, _ *Observed) {
 			u.Phase = model.PhaseFinished
 		}, string(Confirm)},

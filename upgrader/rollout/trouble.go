@@ -164,8 +164,12 @@ func unfitForWork(v Situation) bool {
 // contradicted reports whether a member's image contradicts its recorded step (S5).
 func contradicted(v Situation) bool { return v.turn == nil && v.contradictory() != nil }
 
-// contradictory returns the first member whose image contradicts its step, or nil.
+// contradictory returns the first member whose image contradicts its step, or nil. Once an upgrade
+// of services is completed, only an operator changes a host's tree, and adoption restarts nothing.
 func (v Situation) contradictory() *model.Progress {
+	if v.U.OfServices() && v.U.Completed {
+		return nil
+	}
 	for i, p := range v.U.Members {
 		said, other := Finished(p), p.Image
 		if v.U.Phase == model.PhaseReverting || v.U.Back == model.BackDone {

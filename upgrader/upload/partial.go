@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/store/blob"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -58,7 +59,7 @@ func archivesOf(p ledger.Picture) (all []model.Archive) {
 	if p.Staging != nil {
 		all = append(all, p.Staging.Archive)
 	}
-	if p.Upgrade != nil {
+	if p.Upgrade != nil && !pass.MissesHosts(p.Upgrade, p.Members) { // else it is sent and staged again
 		all = append(all, p.Upgrade.Archive)
 	}
 	return all

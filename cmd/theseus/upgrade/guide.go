@@ -238,7 +238,8 @@ func (g *guide) put(api *client.Client, known *client.Upgrade) (name string, err
 
 func (g *guide) putArchive(api *client.Client, known *client.Upgrade, in *archive.File) (name string, err error) {
 	defer in.Close()
-	if known != nil && in.Digest != "" && known.Archive == "sha256:"+in.Digest {
+	// The package of a completed upgrade may be due again, for a host that has adopted its service since.
+	if known != nil && in.Digest != "" && known.Archive == "sha256:"+in.Digest && !(known.OfService() && known.Completed) {
 		return known.Archive, g.app.Tell(nil, "this package is staged already")
 	}
 	if err := checkBeforeUpload(g.c, api, in, g.o); err != nil {

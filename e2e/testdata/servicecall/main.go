@@ -1,7 +1,7 @@
 // Command servicecall makes one call of host.Host for the service nginx, as theseusd would, and
 // prints the answer.
 //
-//	servicecall services | probe | upgrade PACKAGE | back
+//	servicecall services | probe | upgrade PACKAGE | back | present UNIT PATH
 package main
 
 import (
@@ -32,6 +32,8 @@ func call(ctx context.Context, h host.Host, args []string) error {
 		p, err := h.Probe(ctx, "nginx")
 		fmt.Printf("%+v\n", p)
 		return err
+	case "present":
+		fmt.Printf("%q\n", h.Present(ctx, host.Place{Unit: args[1], Paths: args[2:]}))
 	case "back":
 		result, err := h.Switch(ctx, "nginx", all[0].Kept)
 		fmt.Printf("%+v\n", result)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/host/proc"
+	"github.com/theseusd/theseus/internal/service/host/tree"
 	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
@@ -177,6 +178,12 @@ func (l Local) Present(ctx context.Context, at Place) string {
 		return "runs " + at.Unit
 	case now.Enabled:
 		return "has enabled " + at.Unit + ", which is not active,"
+	}
+	adopted := func(file string) bool {
+		return slices.ContainsFunc(at.Paths, func(path string) bool { return tree.Within(file, path) })
+	}
+	if other, _ := unit.Starting(ctx, adopted); other != "" { // which fails as State has
+		return "runs its files as " + other
 	}
 	return ""
 }

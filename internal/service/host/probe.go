@@ -5,6 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -99,9 +102,24 @@ func (l Local) Log(ctx context.Context, name string) (string, error) {
 	if trouble.Name != "" && now.Active && now.Restarts == 0 {
 		u.Name = trouble.Name
 	}
-	lines := shell.Excerpt(scrub.Output(r.env.Mask(u.Log(ctx, v.Began))))
-	if err = errors.Join(stateErr, err); err != nil || lines == "" {
+	log := strings.TrimSpace(scrub.Output(r.env.Mask(u.Log(ctx, v.Began))))
+	if err = errors.Join(stateErr, err); err != nil || log == "" {
 		return "", err
 	}
-	return fmt.Sprintf(`the log of %s ends with "%s"`, u.Name, lines), nil
+	return "the log of " + u.Name + " " + quoteLog(strings.Split(log, "\n")), nil
+}
+
+// namesCause matches a line such as the last one of a Python traceback, or the first of a Go panic.
+var namesCause = regexp.MustCompile(`^\S*(Error|Exception): |^panic: |(?i)\bfatal\b`)
+
+// quoteLog quotes the last lines of a log, and an earlier one that names a cause.
+func quoteLog(lines []string) string {
+	end := max(len(lines)-3, 0)
+	text := `ends with "` + shell.Excerpt(strings.Join(lines[end:], "\n")) + `"`
+	for _, line := range slices.Backward(lines[:end]) {
+		if namesCause.MatchString(line) {
+			return `has "` + shell.Excerpt(line) + `" and ` + text
+		}
+	}
+	return text
 }

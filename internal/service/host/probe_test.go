@@ -34,6 +34,18 @@ func TestProbe_FollowerExits255(t *testing.T) {
 	}
 }
 
+func TestQuoteLog(t *testing.T) {
+	for log, want := range map[string]string{
+		"a":                                   `ends with "a"`,
+		"a|b|c|d":                             `ends with "b c d"`,
+		"KeyError: old|KeyError: 'x'|a|b|c|d": `has "KeyError: 'x'" and ends with "b c d"`,
+	} {
+		if got := quoteLog(strings.Split(log, "|")); got != want {
+			t.Errorf("%s: got %s", log, got)
+		}
+	}
+}
+
 func TestInspect_Commands(t *testing.T) {
 	f, _ := adopted(t, "leader", "true")
 	for want, fields := range map[string][]string{

@@ -69,8 +69,8 @@ type state struct {
 	Superseded []string  `json:"superseded,omitempty"` // images that were once kept
 	Intent     *intent   `json:"intent,omitempty"`
 	Failure    string    `json:"failure,omitempty"` // of the last switch
-	Began      time.Time `json:"began,omitzero"`    // the last switch
-	Boot       string    `json:"boot,omitempty"`    // in which it began
+	Began      time.Time `json:"began,omitzero"`    // the last switch, or its start if it came so far
+	Boot       string    `json:"boot,omitempty"`    // of the host at that time
 	// Companions are the other units that the last switch stopped, or is about to stop.
 	Companions []unit.Companion `json:"companions,omitempty"`
 }

@@ -101,6 +101,7 @@ func (s service) carryOut(ctx context.Context, v view, interrupted bool) (Result
 		failure = w.stopAndSwap(ctx)
 	}
 	if failure == "" {
+		v.Began = time.Now() // so that the log of a failure has no lines of the version before
 		failure = w.startNext(ctx, swapped)
 	}
 	now, err := s.readCurrent()

@@ -153,6 +153,28 @@ func (u Unit) Trouble(ctx context.Context, companions []Companion, thisBoot bool
 	return t, nil
 }
 
+// Starting returns an active service whose ExecStart= names a file that fits, or "".
+func Starting(ctx context.Context, fits func(file string) bool) (name string, err error) {
+	ctx, b, end := Unit{Timeout: time.Minute}.session(ctx)
+	defer end()
+	err = b.call(ctx, func(c *systemd.Conn) error {
+		all, err := c.ListUnitsByPatternsContext(ctx, []string{"running"}, []string{"*.service"})
+		for _, u := range all {
+			commands, err := c.GetServicePropertyContext(ctx, u.Name, "ExecStart")
+			if err != nil {
+				return err
+			}
+			for _, command := range (properties{"": commands.Value.Value()}).rows("") {
+				if slices.ContainsFunc(field[[]string](command, 1), fits) {
+					name = u.Name
+				}
+			}
+		}
+		return err
+	})
+	return name, err
+}
+
 // Of returns the service that a process belongs to, or "".
 func Of(pid int) (name string) {
 	raw, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cgroup") // the process may have ended
