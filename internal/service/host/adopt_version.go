@@ -17,6 +17,9 @@ import (
 // checkVersion refuses to label files that have drifted from the current tree with the version of
 // a process that is older than they are.
 func (a adopter) checkVersion(ctx context.Context, current treeRecord) (notes []string, err error) {
+	if a.earlier.Format == 0 {
+		return nil, a.checkRestarted()
+	}
 	if a.earlier.Unfinished != "" || current.Image == "" || !manifest.SameVersion(a.version, current.Manifest.Version) {
 		return nil, nil // another version shows that the service was restarted
 	}
@@ -47,6 +50,17 @@ func (a adopter) checkVersion(ctx context.Context, current treeRecord) (notes []
 			a.name, a.root+path, pids[i], a.version, keep)
 	}
 	return nil, nil
+}
+
+// checkRestarted refuses a first adoption after an update of the program that no restart has followed.
+func (a adopter) checkRestarted() error {
+	p := a.prover(treeRecord{Manifest: a.Manifest})
+	for _, pid := range proc.All() {
+		if program := proc.Executable(pid); program.Deleted && p.adopted(program.Path) && exists(program.Path) {
+			return refused("%s was not adopted, because %s, so the installed files may be another version than %s: restart it first", a.name, program, a.version)
+		}
+	}
+	return nil
 }
 
 // processes returns those of the service's unit, or without one those that run adopted files.

@@ -140,3 +140,13 @@ func TestProbe_ProcessWithoutUnit(t *testing.T) {
 		t.Errorf("first %+v\nafter the switch %+v\nafter a start %+v", first, stale, second)
 	}
 }
+
+func TestAdopt_UpdatedWithoutRestart(t *testing.T) {
+	f := installed(t)
+	server := f.root + library + "/server"
+	f.check(exec.Command("cp", "/bin/sh", server).Run())
+	f.idle("/", server, "-c", idling)
+	f.check(exec.Command("cp", "--remove-destination", "/bin/sh", server).Run())
+	_, err := f.adopt(f.build("1.0.0"))
+	f.wantProblem(err, model.Refused, "/server (deleted), so the installed files may be another version than 1.0.0")
+}
