@@ -126,8 +126,8 @@ func TestUnits_Soak(t *testing.T) {
 			systemctl start worker; stage; soaking; touch /run/gate; await 'status | grep -q "^n1 *reverted"'; status; states worker`,
 			[]string{"worker.service is inactive, and it ran before it was stopped with app", "worker=active"}},
 		// The probes are slow before the stop, which gives them as much time after it.
-		{"the probes ask another host", `stage '' 'healthy: test ! -e /run/app || sleep 4' 'probe-timeout: 5m' 'running-version: echo 1.0.0'; begin; outcome`,
-			[]string{"healthy and running-version succeed while app.service is stopped", "the files of app 1.0.0 are unchanged"}},
+		{"the probes ask another host", `stage '' 'healthy: test ! -e /run/app || sleep 4' 'probe-timeout: 5m'; begin; outcome`,
+			[]string{"healthy succeeds while app.service is stopped", "the files of app 1.0.0 are unchanged"}},
 		{"the wrapper runs another copy", `cp -r dist /srv/copy; app [Service] ExecStart= 'ExecStart=/bin/sh -c "! grep -q stray /opt/app/run || exec /srv/copy/bin/app /opt/app/run; exec /opt/app/bin/app /opt/app/run"'
 			stage ': stray'; begin; outcome`, []string{"runs /srv/copy/bin/app in app.service, which is another copy of /opt/app/bin/app", reverted}},
 		{"the stop ends no process", `app [Service] KillMode=none ExecStop=/bin/true; main=$(systemctl show app -p MainPID --value); stage; begin; outcome; kill $main`,
@@ -163,6 +163,8 @@ func TestUnits_Findings(t *testing.T) {
 		refusal("a second unit runs the files", `unit twin.service [Service] Type=exec 'ExecStart=/opt/app/bin/app -c "sleep infinity; :"'; systemctl start twin`, "twin.service also runs its files"),
 		refusal("a second unit runs a script of the files", `unit job.service [Service] Type=exec 'ExecStart=/bin/sh /opt/app/job.sh'; mkfifo /run/never; echo 'read -r _ </run/never' >/opt/app/job.sh
 			systemctl start job; await 'ls -l /proc/$(systemctl show job -p MainPID --value)/fd | grep job.sh'; rm /opt/app/job.sh`, "job.service also runs its files"),
+		{"a second instance outside the unit", `stage; mkfifo /run/stray; /opt/app/bin/app -c 'echo >/run/stray; read -r _ </run/stray' & read -r _ </run/stray; findings; kill $!`,
+			[]string{"/opt/app/bin/app outside app.service", "exit 6"}},
 		{"a typo in healthy", `stage '' 'healthy: tets -s /run/app/version'; findings`, []string{"by the new manifest healthy failed (exit status 127)", "exit 6"}},
 		{"a typo in before-rollback", `stage '' 'before-rollback: test -e /x || rmm /y'; findings`, []string{"before-rollback calls rmm, which the user root does not find", "exit 6"}},
 		{"safe-to-stop", `stage '' 'safe-to-stop: echo the last standby; false'; findings`, []string{"cannot spare this instance now", "the last standby", "exit 6"}},

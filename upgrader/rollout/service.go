@@ -129,6 +129,13 @@ func Recovered(u *model.Upgrade, p model.Progress, in *model.Instance) bool {
 	return endedBadly && in != nil && in.Image == p.Image && in.Healthy && len(in.Issues) == 0
 }
 
+// runsOtherFiles reports whether the link of a host that is to be reverted may say nothing about its
+// process. Its turn then shows what runs.
+func (v Situation) runsOtherFiles(p model.Progress) bool {
+	in := v.hosts[p.ID].Instance(p.Service)
+	return v.goesBack(p.ID) && in != nil && in.Healthy && len(in.Issues) > 0
+}
+
 // Lags reports whether a member is to catch up with a finished upgrade of services: one of its
 // instances was left out or has failed, and the member has started since.
 func Lags(u *model.Upgrade, m model.Member) bool {

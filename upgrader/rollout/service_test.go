@@ -73,6 +73,9 @@ func TestNext_Service(t *testing.T) {
 			u.NoReturn, s.Leaders, s.Answered["n3"] = &model.NoReturn{}, []string{"n2"}, false
 		}, "turn.grant n3"},
 		{"a rollback goes in reverse", model.RollbackAlways, back, func(u *model.Upgrade, _ *Observed) { u.Phase = model.PhaseReverting }, "turn.back n3"},
+		{"the old link is no revert while another process runs", model.RollbackAlways, back, func(u *model.Upgrade, s *Observed) {
+			u.Phase, s.Members["n3"].Services[0].Image, s.Members["n3"].Services[0].Issues = model.PhaseReverting, "old", []string{"restart it"}
+		}, "turn.back n3"},
 		{"dead instances do not block their revert", model.RollbackAlways, back, func(u *model.Upgrade, s *Observed) {
 			u.Phase, s.Answered["n1"], s.Answered["n2"] = model.PhaseReverting, false, false
 		}, "turn.back n2"},

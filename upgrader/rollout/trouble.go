@@ -219,7 +219,7 @@ func already(v Situation) bool {
 // alreadyThere returns the first waiting member that runs its target, or nil.
 func (v Situation) alreadyThere() *model.Progress {
 	for i, p := range v.U.Members {
-		if v.YetToGo(p) && v.arrivedAt(p) {
+		if v.YetToGo(p) && v.arrivedAt(p) && !v.runsOtherFiles(p) {
 			return &v.U.Members[i]
 		}
 	}

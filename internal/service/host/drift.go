@@ -63,12 +63,15 @@ func (s service) replacedLinks(paths []string) (found []string) {
 	return found
 }
 
+// replacedSuffix ends the name of a file that had replaced a link, once relink's command has moved it.
+const replacedSuffix = ".replaced"
+
 // relink is the remedy for a replaced link that keeps both the tree's version and the installed files.
 func (s service) relink(path string) string {
 	file := shellWord(s.root + path)
 	command := "ln -s " + shellWord(s.file(currentLink)+path) + " " + file
 	if exists(s.root + path) {
-		command = fmt.Sprintf("mv -T --backup=numbered %s %[1]s.replaced && %s", file, command)
+		command = fmt.Sprintf("mv -T --backup=numbered %s %[1]s%s && %s", file, replacedSuffix, command)
 	}
 	return "put the link back with `" + command + "`"
 }

@@ -103,19 +103,36 @@ func (s service) inspectUnit(ctx context.Context, in *Inspection, current treeRe
 	} else if own := p.twin(now.Program); own != "" && !isScript(now.Program) {
 		in.add(pass.FindingUnit, model.Hard, fmt.Sprintf("%s starts %s, which is another copy of %s", u.Name, now.Program, own), "correct its ExecStart=")
 	}
-	spared := append([]string{"", now.Name, "theseusd.service", "theseus-service-helper.service"}, in.Companions...)
-	for _, pid := range proc.All() {
-		other := unit.Of(pid)
-		if slices.Contains(spared, other) {
-			continue
-		}
-		if trace, _ := p.trace(proc.Uses(pid)); trace.Path != "" {
-			spared = append(spared, other)
-			in.add(pass.FindingUnit, model.Soft, fmt.Sprintf("%s also runs its files (%s), and would stay on the old version", other, trace),
-				"give that unit PartOf="+u.Name+", or restart it yourself afterwards")
+	p.addStrangers(in, now)
+	return nil
+}
+
+// addStrangers finds processes that run the service's files, and that a switch would not restart: those of
+// another unit, and a second instance outside any. An operator's use of another adopted program is fine.
+func (p prover) addStrangers(in *Inspection, now unit.State) {
+	var servers []string
+	for _, pid := range now.Processes {
+		if program := proc.Executable(pid); p.current(program) || p.earlier(program) {
+			servers = append(servers, filepath.Base(program.Path))
 		}
 	}
-	return nil
+	spared := append([]string{now.Name, "theseusd.service", "theseus-service-helper.service"}, in.Companions...)
+	for _, pid := range proc.All() {
+		other := unit.Of(pid)
+		if slices.Contains(spared, other) || !exists(fmt.Sprintf("/proc/%d/root%s", pid, p.trees)) { // a container has its own files
+			continue
+		}
+		if other == "" {
+			if program := proc.Executable(pid); slices.Contains(servers, filepath.Base(program.Path)) && (p.current(program) || p.earlier(program)) && proc.Variable(pid, "THESEUS_SERVICE") == "" {
+				spared = append(spared, other)
+				in.add(pass.FindingUnit, model.Soft, fmt.Sprintf("%s outside %s, and would stay on the old version", program, now.Name), "end that process")
+			}
+		} else if trace, _ := p.trace(proc.Uses(pid)); trace.Path != "" {
+			spared = append(spared, other)
+			in.add(pass.FindingUnit, model.Soft, fmt.Sprintf("%s also runs its files (%s), and would stay on the old version", other, trace),
+				"give that unit PartOf="+now.Name+", or restart it yourself afterwards")
+		}
+	}
 }
 
 // isScript reports whether a program begins with #!. It may be a wrapper of the adopted one.

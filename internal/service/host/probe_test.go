@@ -100,24 +100,26 @@ func TestProof(t *testing.T) {
 	f.switchTo(f.withShell("1.0.1"))
 	old, oldScript := f.idle("/", lib+"/bin/server", "-c", idling), f.idle("/", "/bin/sh", lib+"/main.py")
 	f.switchTo(f.withShell("1.0.2"))
+	f.check(exec.Command("cp", "-rL", lib, lib+replacedSuffix).Run())
 	s := service{f.root, "app"}
 	for name, c := range map[string]struct {
 		pid  int
 		want string
 	}{
-		"the program":                        {f.idle("/", lib+"/bin/server", "-c", idling), ""},
-		"a script":                           {f.idle("/", "/bin/sh", lib+"/main.py"), ""},
-		"an interpreter in the directory":    {f.idle(lib, elsewhere+"/python3", "-c", idling), ""},
-		"an interpreter above the directory": {f.idle(f.root+"/usr/lib", elsewhere+"/python3", "-c", idling), ""},
-		"an interpreter elsewhere":           {f.idle(f.root+"/usr", elsewhere+"/python3", "-c", idling), "runs none of the adopted files"},
-		"a copy in the working directory":    {f.idle(elsewhere+"/hotfix", elsewhere+"/python3", lib+"/main.py"), "looks for its code in " + elsewhere + "/hotfix/app"},
-		"a copy on the search path":          {f.idle("/", "/usr/bin/env", "PYTHONPATH=/none:"+elsewhere+"/hotfix", elsewhere+"/python3", lib+"/main.py"), "looks for its code in"},
-		"data of the same name":              {f.idle(elsewhere+"/data", elsewhere+"/python3", lib+"/main.py"), ""},
-		"the earlier program":                {old, "not in the current tree"},
-		"the earlier script":                 {oldScript, "not in the current tree"},
-		"a copy of the program":              {f.idle(lib, elsewhere+"/server", lib+"/main.py"), "another copy of " + lib + "/bin/server"},
-		"a copy of the script":               {f.idle(lib, elsewhere+"/python3", elsewhere+"/main.py"), "another copy of " + lib + "/main.py"},
-		"a stranger in the directory":        {f.idle(lib, elsewhere+"/other", "-c", idling), "runs none of the adopted files"},
+		"the program":                          {f.idle("/", lib+"/bin/server", "-c", idling), ""},
+		"a script":                             {f.idle("/", "/bin/sh", lib+"/main.py"), ""},
+		"an interpreter in the directory":      {f.idle(lib, elsewhere+"/python3", "-c", idling), ""},
+		"an interpreter above the directory":   {f.idle(f.root+"/usr/lib", elsewhere+"/python3", "-c", idling), ""},
+		"an interpreter elsewhere":             {f.idle(f.root+"/usr", elsewhere+"/python3", "-c", idling), "runs none of the adopted files"},
+		"a copy in the working directory":      {f.idle(elsewhere+"/hotfix", elsewhere+"/python3", lib+"/main.py"), "looks for its code in " + elsewhere + "/hotfix/app"},
+		"a copy on the search path":            {f.idle("/", "/usr/bin/env", "PYTHONPATH=/none:"+elsewhere+"/hotfix", elsewhere+"/python3", lib+"/main.py"), "looks for its code in"},
+		"data of the same name":                {f.idle(elsewhere+"/data", elsewhere+"/python3", lib+"/main.py"), ""},
+		"the earlier program":                  {old, "not in the current tree"},
+		"a program that had replaced the link": {f.idle("/", lib+replacedSuffix+"/bin/server", "-c", idling), "not in the current tree"},
+		"the earlier script":                   {oldScript, "not in the current tree"},
+		"a copy of the program":                {f.idle(lib, elsewhere+"/server", lib+"/main.py"), "another copy of " + lib + "/bin/server"},
+		"a copy of the script":                 {f.idle(lib, elsewhere+"/python3", elsewhere+"/main.py"), "another copy of " + lib + "/main.py"},
+		"a stranger in the directory":          {f.idle(lib, elsewhere+"/other", "-c", idling), "runs none of the adopted files"},
 	} {
 		stale, unproven := s.proof(must(s.readCurrent()), unit.State{Processes: []int{c.pid}})
 		if got := stale + unproven; (got == "") != (c.want == "") || !strings.Contains(got, c.want) {

@@ -56,9 +56,10 @@ func (p prover) current(u proc.Use) bool {
 	return tree.Within(u.Path, p.inTree) || p.Baseline && !inOtherTree && (p.adopted(u.Path) || tree.Within(u.Path, p.trees))
 }
 
-// earlier reports whether a file is of another tree, or one that adoption has replaced.
+// earlier reports whether a file is of another tree, or one that a link to the tree has replaced.
 func (p prover) earlier(u proc.Use) bool {
-	return (tree.Within(u.Path, p.trees) || p.adopted(u.Path)) && u.Kind != proc.Argument && !p.current(u)
+	replaced := slices.ContainsFunc(p.places, func(place string) bool { return tree.Within(u.Path, place+replacedSuffix) })
+	return (tree.Within(u.Path, p.trees) || p.adopted(u.Path) || replaced) && u.Kind != proc.Argument && !p.current(u)
 }
 
 // isCode reports whether a file is a program or a script.

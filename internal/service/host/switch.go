@@ -139,7 +139,7 @@ func (w switcher) newer() manifest.Service {
 
 // stopAndSwap returns "" if the service is stopped and current leads to the next tree.
 func (w switcher) stopAndSwap(ctx context.Context) (failure string) {
-	answersElsewhere := w.timeProbes(ctx)
+	answersElsewhere := w.timeHealthy(ctx)
 	crash.Point("switch-stop", func() error {
 		failure = w.stop(ctx)
 		return nil
@@ -148,8 +148,8 @@ func (w switcher) stopAndSwap(ctx context.Context) (failure string) {
 		return w.giveUp(ctx, failure, "find out why it does not stop")
 	}
 	if answersElsewhere() {
-		return w.giveUp(ctx, "healthy and running-version succeed while "+w.to.Manifest.Unit+" is stopped, so they do not ask this host's instance",
-			"correct them or "+w.envFile())
+		return w.giveUp(ctx, "healthy succeeds while "+w.to.Manifest.Unit+" is stopped, so it does not ask this unit's instance",
+			"correct that command or "+w.envFile())
 	}
 	if w.back {
 		if failure := w.run(ctx, w.newer(), manifest.BeforeRollback).Failure; failure != "" {

@@ -54,19 +54,19 @@ func (w switcher) stopUnit(ctx context.Context, m manifest.Service) (failure str
 	return textOf(err)
 }
 
-// timeProbes is called before the stop of an upgrade. It returns a function that reports whether the
-// probes still succeed, as they do if they ask another host. The service is down meanwhile, so that
-// function waits only twice as long as the probes took here.
-func (w switcher) timeProbes(ctx context.Context) (succeed func() bool) {
+// timeHealthy is called before the stop of an upgrade. It returns a function that reports whether the
+// command healthy still succeeds, as it does if it asks another host or program. The service is down
+// meanwhile, so that function waits only twice as long as the command took here.
+func (w switcher) timeHealthy(ctx context.Context) (succeeds func() bool) {
 	m, began := w.to.Manifest, time.Now()
-	if m.Unit == "" || w.mayBeDown || w.from.Image == w.to.Image || !w.probe(ctx, m).Healthy {
+	if m.Unit == "" || w.mayBeDown || w.from.Image == w.to.Image || w.run(ctx, m, manifest.Healthy).Failure != "" {
 		return func() bool { return false }
 	}
-	limit := min(2*time.Since(began)+100*time.Millisecond, m.ProbeLimit())
+	limit := 2*time.Since(began) + 100*time.Millisecond
 	return func() bool {
 		short, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
-		if p := w.probe(short, m); !p.Healthy || p.Version == "" {
+		if w.run(short, m, manifest.Healthy).Failure != "" {
 			return false
 		}
 		now, err := unitOf(m).State(ctx) // another job may have started it
