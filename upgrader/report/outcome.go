@@ -35,24 +35,39 @@ func finalOf(up *model.Upgrade, members map[string]model.Member) string {
 	if up.Phase != model.PhaseFinished {
 		return up.Final
 	}
-	var behind, unhealthy []string
+	var behind []string
 	for _, row := range up.Members {
-		name, in := cmp.Or(members[row.ID].Name, row.ID), members[row.ID].Instance(row.Service)
-		switch {
-		case !rollout.Finished(row) || in != nil && in.Image != pass.Target(up, row):
-			behind = append(behind, name)
-		case in != nil && !in.Healthy:
-			unhealthy = append(unhealthy, row.Service+" on "+name)
+		if !rollout.Finished(row) {
+			behind = append(behind, cmp.Or(members[row.ID].Name, row.ID))
 		}
 	}
 	if up.OfServices() {
-		final := rollout.EveryHost(append(slices.Compact(slices.Sorted(slices.Values(behind))), rollout.Unadopted(up)...), up.Archive)
-		if len(unhealthy) > 0 {
-			final += "; not healthy now: " + strings.Join(unhealthy, ", ")
-		}
-		return final
+		return rollout.EveryHost(append(slices.Compact(slices.Sorted(slices.Values(behind))), rollout.Unadopted(up)...), up.Archive)
 	}
 	return rollout.EveryMember(behind, up.Archive.Version)
+}
+
+// finalNow is finalOf for the upgrade on record. It also goes by the hosts' reports: since its turn, an
+// instance may have been released or adopted again, or have become unhealthy.
+func finalNow(up *model.Upgrade, members map[string]model.Member) string {
+	if up.Phase != model.PhaseFinished || !up.OfServices() {
+		return finalOf(up, members)
+	}
+	now := *up
+	now.Members = slices.Clone(up.Members)
+	var unhealthy []string
+	for i, row := range up.Members {
+		switch in := members[row.ID].Instance(row.Service); {
+		case in == nil || in.Image != pass.Target(up, row):
+			now.Members[i].Step = model.StepWaiting
+		case !in.Healthy:
+			unhealthy = append(unhealthy, row.Service+" on "+members[row.ID].Name)
+		}
+	}
+	if len(unhealthy) > 0 {
+		return finalOf(&now, members) + "; not healthy now: " + strings.Join(unhealthy, ", ")
+	}
+	return finalOf(&now, members)
 }
 
 // askedBy is the person who asked for the rollback, or for the end, that an upgrade is

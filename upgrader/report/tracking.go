@@ -40,7 +40,7 @@ func Profile(p ledger.Picture) model.Profile {
 func addCourse(params map[string]any, p ledger.Picture) {
 	up := p.Upgrade
 	if status := up.Status(); status == "finished" || status == "failed" {
-		params["final-state"] = finalOf(up, p.Members)
+		params["final-state"] = finalNow(p.Whole().Upgrade, p.Whole().Members)
 	}
 	if up.Phase == model.PhaseRolling || up.Phase == model.PhaseReverting {
 		node, state := working(p)
