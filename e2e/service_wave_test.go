@@ -93,12 +93,12 @@ func TestService_Waves(t *testing.T) {
 	late := c.Members[4]
 	must[string](t)(c.CLI(ctx, late, "service", "release", "web", "--root", late.Root()))
 	must[string](t)(c.CLI(ctx, late, "service", "adopt", n1.Dir+"/1.0.1.zip", "--root", late.Root(), "--yes"))
-	check(t, lab.Until(ctx, "the adoption to be on record", func() (bool, error) {
-		s, err := c.UpToDate(ctx, n1)
-		return s.Final == "every host but n5 runs web 1.0.1", err
-	}))
 	digest := sha256.Sum256(must[[]byte](t)(os.ReadFile(n1.Dir + "/1.0.1.zip")))
-	refused(t, must[lab.Answer](t)(c.Do(ctx, n1, lab.Request{Method: "GET", Path: fmt.Sprintf("/api/v3/system/upgrade/stage?sha256=%x", digest)})), http.StatusNotFound)
+	check(t, lab.Until(ctx, "the package to be due again, so that its upload does not count as received", func() (bool, error) {
+		a, err := c.Do(ctx, n1, lab.Request{Method: "GET", Path: fmt.Sprintf("/api/v3/system/upgrade/stage?sha256=%x", digest)})
+		return a.Status == http.StatusNotFound, err
+	}))
+	statusWhen(t, c, n1, "the late host's name", func(s lab.Status) bool { return s.Final == "every host but n5 runs web 1.0.1" })
 	must[string](t)(c.CLI(ctx, n1, "system", "upgrade", n1.Dir+"/1.0.1.zip", "--probation", "0s", "--soak", "0"))
 	if got := claims(followed(t, c)); !slices.Equal(got, []string{"n5"}) {
 		t.Errorf("the repeated package went to %q", got)
