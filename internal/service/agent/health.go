@@ -71,10 +71,15 @@ func (t *turn) awaitGood(ctx context.Context, image string, others bool) (l look
 	return l, err
 }
 
+const sickInProbation = "became unhealthy during its probation: "
+
 // probation waits for good health, and then for the run's probation time, in which the instance
 // must stay healthy and be the same process. It begins again if the host starts to shut down.
 func (t *turn) probation(ctx context.Context, image string, others bool) (look, error) {
 	first, err := t.awaitGood(ctx, image, others)
+	if first.Crashed {
+		first.why = sickInProbation + first.why
+	}
 	if first.why != "" || err != nil {
 		return first, err
 	}
@@ -90,7 +95,7 @@ func (t *turn) probation(ctx context.Context, image string, others bool) (look, 
 		case l.Starting:
 			return t.probation(ctx, image, others)
 		case l.why != "":
-			l.why = "became unhealthy during its probation: " + l.why
+			l.why = sickInProbation + l.why
 			return l, nil
 		}
 	}
