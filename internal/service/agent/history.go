@@ -21,6 +21,8 @@ const (
 type history struct {
 	since time.Time // of that switch; earlier probes do not count
 
+	unit string // another adoption may name another one, or none
+
 	process  string
 	restarts int
 	proven   bool        // it was healthy since it was last started on purpose

@@ -88,6 +88,9 @@ func (a *Agent) judge(began time.Time, s host.Service, got host.Probe, last bool
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	h := &in.history
+	if h.unit != s.Place.Unit {
+		*h = history{since: h.since, unit: s.Place.Unit}
+	}
 	if began.Before(h.since) || s.Switching {
 		h = &history{}
 	}

@@ -17,13 +17,14 @@ import (
 type scripted struct {
 	host.Host
 	answers []host.Probe
+	unit    string
 }
 
 // unreachable stands for a root helper that does not answer.
 var unreachable = host.Probe{Reason: "unreachable"}
 
 func (h *scripted) Services(context.Context) ([]host.Service, error) {
-	return []host.Service{{Name: "app", Version: "1.0", Image: "tree", Timeout: time.Minute, ProbeLimit: 10 * time.Second, Threshold: 3}}, nil
+	return []host.Service{{Name: "app", Version: "1.0", Image: "tree", Timeout: time.Minute, ProbeLimit: 10 * time.Second, Threshold: 3, Place: host.Place{Unit: h.unit}}}, nil
 }
 
 func (h *scripted) Probe(context.Context, string) (host.Probe, error) {
@@ -152,6 +153,17 @@ func TestCulprit(t *testing.T) {
 	} {
 		if got, _ := culprit(c.doubts, func(model.Progress) bool { return c.excused }); got.host != c.want {
 			t.Errorf("%+v: got %q", c, got.host)
+		}
+	}
+}
+
+func TestProbe_AnotherUnitForgetsStarts(t *testing.T) {
+	a := agentOf(host.Probe{Process: "1"}, host.Probe{Process: "2"}, host.Probe{Process: "3"}, host.Probe{Process: "4"})
+	verdict(t, a)
+	a.Host.(*scripted).unit = "app.service"
+	for range 3 {
+		if got := verdict(t, a); got != "good" {
+			t.Fatalf("after an adoption and two restarts the instance has %s", got)
 		}
 	}
 }
