@@ -3,6 +3,7 @@ package host
 import (
 	"os"
 	"os/exec"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -78,12 +79,12 @@ func (f fixture) idle(dir, program string, args ...string) int {
 const idling = "echo; read -r _"
 
 // withShell stages a version whose library has a copy of the shell, and a script.
-func (f fixture) withShell(version string) string {
+func (f fixture) withShell(version string, fields ...string) string {
 	pkg := f.buildWith(version, func(dir string) []string {
 		f.write(dir+library+"/bin/server", string(must(os.ReadFile("/bin/sh"))))
 		f.write(dir+library+"/main.py", idling)
 		return nil
-	})
+	}, fields...)
 	f.check(f.install(pkg))
 	return f.imageOf(pkg)
 }
@@ -151,4 +152,19 @@ func TestAdopt_UpdatedWithoutRestart(t *testing.T) {
 	f.check(exec.Command("cp", "--remove-destination", "/bin/sh", server).Run())
 	_, err := f.adopt(f.build("1.0.0"))
 	f.wantProblem(err, model.Refused, "/server (deleted), so the installed files may be another version than 1.0.0")
+}
+
+func TestSwitch_RestartWithoutUnit(t *testing.T) {
+	for want, fields := range map[string][]string{
+		"no process of app has ended": {"stop", "true", "probe-timeout", "50ms"},
+		"":                            {"stop", `[ ! -e "$THESEUS_ROOT/pid" ] || kill -9 $(cat "$THESEUS_ROOT/pid")`, "probe-timeout", "5m"},
+	} {
+		f, _ := adopted(t)
+		image := f.withShell("1.0.1", fields...)
+		f.switchTo(image)
+		f.write(f.root+"/pid", strconv.Itoa(f.idle("/", f.root+library+"/bin/server", "-c", idling)))
+		if got := must(f.Switch(t.Context(), "app", image)).Failure; (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("%q: got %q, want %q", fields, got, want)
+		}
+	}
 }

@@ -193,21 +193,36 @@ func (p prover) unproven(uses []proc.Use, execStart string) string {
 	return fmt.Sprintf("%s runs none of the adopted files (%s)", p.Manifest.Unit, uses[0])
 }
 
-// oldestProcess identifies a service without a unit by the oldest process that runs a program of
-// its tree. stale names a process of an earlier tree, if only such processes run.
-func (s service) oldestProcess(t treeRecord) (process, stale string) {
-	p, oldest := s.prover(t), uint64(0)
+// treeProcess is a process that runs a program of any tree.
+type treeProcess struct {
+	proc.Use
+	started uint64
+}
+
+// processes returns those of a service without a unit.
+func (p prover) processes() (all []treeProcess) {
 	for _, pid := range proc.All() {
 		program := proc.Executable(pid)
 		if !tree.Within(program.Path, p.trees) && !p.adopted(program.Path) || proc.Variable(pid, "THESEUS_SERVICE") != "" {
 			continue // a command of the manifest has that variable
 		}
-		switch started := proc.Started(pid); {
-		case started == 0:
-		case p.earlier(program):
-			stale = fmt.Sprintf("%s, which is not in the current tree %s", program, s.treeDir(t.Image))
-		case oldest == 0 || started < oldest:
-			oldest, process = started, strconv.Itoa(pid)+"@"+strconv.FormatUint(started, 10)
+		if started := proc.Started(pid); started != 0 {
+			all = append(all, treeProcess{program, started})
+		}
+	}
+	return all
+}
+
+// oldestProcess identifies a service without a unit by the oldest process that runs a program of
+// its tree. stale names a process of an earlier tree, if only such processes run.
+func (s service) oldestProcess(t treeRecord) (process, stale string) {
+	p, oldest := s.prover(t), uint64(0)
+	for _, one := range p.processes() {
+		switch {
+		case p.earlier(one.Use):
+			stale = fmt.Sprintf("%s, which is not in the current tree %s", one.Use, s.treeDir(t.Image))
+		case oldest == 0 || one.started < oldest:
+			oldest, process = one.started, strconv.Itoa(one.PID)+"@"+strconv.FormatUint(one.started, 10)
 		}
 	}
 	if process != "" {

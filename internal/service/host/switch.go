@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/internal/service/host/proc"
 	"github.com/theseusd/theseus/internal/service/host/shell"
 	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
@@ -96,13 +97,15 @@ func (s service) carryOut(ctx context.Context, v view, interrupted bool) (Result
 	}
 	w := switcher{service: s, runner: r, from: v.current, to: to, companions: v.Companions, back: v.Intent.Back, mayBeDown: interrupted || v.Intent.Back}
 	ctx, failure := context.WithoutCancel(ctx), ""
-	swapped := v.current.Image != v.Intent.From
+	swapped, restarted := v.current.Image != v.Intent.From, w.watchRestart()
 	if !swapped {
 		failure = w.stopAndSwap(ctx)
 	}
 	if failure == "" {
 		v.Began = time.Now() // so that the log of a failure has no lines of the version before
-		failure = w.startNext(ctx, swapped)
+		if failure = w.startNext(ctx, swapped); failure == "" && !restarted() {
+			failure = "stop and start succeeded, but no process of " + s.name + " has ended: correct the manifest's stop"
+		}
 	}
 	now, err := s.readCurrent()
 	if err != nil {
@@ -189,6 +192,24 @@ func (w switcher) down(ctx context.Context) bool {
 		healthy = w.run(ctx, w.from.Manifest, manifest.Healthy)
 	}
 	return healthy.Failure != "" && !healthy.TimedOut
+}
+
+// watchRestart is called before a switch. Its function reports whether a restart without a unit
+// has ended a process, if any is known. The tree is the same, so no probe could tell.
+func (w switcher) watchRestart() (restarted func() bool) {
+	if w.to.Manifest.Unit != "" || w.from.Image != w.to.Image || w.mayBeDown {
+		return func() bool { return true }
+	}
+	before := w.prover(w.from).processes()
+	return func() bool {
+		ended := func(p treeProcess) bool { return proc.Started(p.PID) != p.started || proc.Executable(p.PID).Path == "" }
+		for late := time.Now().Add(w.to.Manifest.ProbeLimit()); len(before) > 0 && !slices.ContainsFunc(before, ended); time.Sleep(100 * time.Millisecond) {
+			if time.Now().After(late) {
+				return false
+			}
+		}
+		return true
+	}
 }
 
 func (w switcher) start(ctx context.Context, m manifest.Service) (failure string) {
