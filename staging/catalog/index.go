@@ -23,7 +23,7 @@ const (
 	itemsLimit     = 10_000
 )
 
-// index is the content of catalog.yaml. Releases up to f74bd00 take every item for a package of
+// index is the content of catalog.yaml. Releases up to protocol level 6 take every item for a package of
 // Theseus. They refuse an index with an unknown field, and so one in which any item has services.
 type index struct {
 	Items []Item `yaml:"items"`

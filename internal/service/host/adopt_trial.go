@@ -57,9 +57,7 @@ func (a adopter) proveUnit(ctx context.Context, t treeRecord) error {
 		return err
 	}
 	_, why := a.proof(t, now)
-	if own := a.prover(t).twin(now.Program); own != "" && !isScript(now.Program) {
-		why = fmt.Sprintf("%s starts %s, which is another copy of %s", name, now.Program, own)
-	}
+	why = cmp.Or(a.prover(t).startsCopy(now), why)
 	if !now.Active {
 		why = now.Description
 	}

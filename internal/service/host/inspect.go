@@ -3,15 +3,8 @@ package host
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
-	"time"
 
-	"github.com/theseusd/theseus/internal/service/host/proc"
-	"github.com/theseusd/theseus/internal/service/host/tree"
-	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/service/recipes"
@@ -64,89 +57,6 @@ func (in *Inspection) addRecipe(m manifest.Service) {
 	}
 }
 
-// addSurvey adds the companions and the hazards of a unit.
-func (s service) addSurvey(in *Inspection, survey unit.Survey) {
-	for _, c := range survey.Companions {
-		in.Companions = append(in.Companions, c.Name)
-	}
-	for _, h := range survey.Hazards {
-		severity := model.Hard
-		if h.Possible {
-			severity = model.Soft
-		}
-		in.add(pass.FindingUnit, severity, h.What, h.Remedy)
-	}
-	others, _ := servicesBelow(s.root) // the caller has just read that directory
-	for _, other := range others {
-		if a, err := other.readAdoption(); err == nil && slices.Contains(in.Companions, a.Unit) {
-			in.add(pass.FindingUnit, model.Soft, fmt.Sprintf("its stop also stops the adopted service %s, without that service's safe-to-stop, drain and hand-over", other.name),
-				"make "+a.Unit+" depend on it with Wants= only")
-		}
-	}
-}
-
-func (s service) inspectUnit(ctx context.Context, in *Inspection, current treeRecord) error {
-	u := unit.Unit{Name: current.Manifest.Unit, Timeout: time.Minute}
-	survey, err := u.Survey(ctx)
-	if err != nil {
-		return err
-	}
-	s.addSurvey(in, survey)
-	now, err := u.State(ctx)
-	if err != nil {
-		return err
-	}
-	const remedy = "correct its ExecStart= and restart it, or name the right unit in the manifest and adopt the service again; if its processes cannot show their files, give start and stop in place of unit"
-	p := s.prover(current)
-	if _, unproven := s.proof(current, now); unproven != "" && now.Active {
-		in.add(pass.FindingUnit, model.Hard, unproven, remedy)
-	} else if own := p.twin(now.Program); own != "" && !isScript(now.Program) {
-		in.add(pass.FindingUnit, model.Hard, fmt.Sprintf("%s starts %s, which is another copy of %s", u.Name, now.Program, own), "correct its ExecStart=")
-	}
-	p.addStrangers(in, now)
-	return nil
-}
-
-// addStrangers finds processes that run the service's files, and that a switch would not restart: those of
-// another unit, and a second instance outside any. An operator's use of another adopted program is fine.
-func (p prover) addStrangers(in *Inspection, now unit.State) {
-	var servers []string
-	for _, pid := range now.Processes {
-		if program := proc.Executable(pid); p.current(program) || p.earlier(program) {
-			servers = append(servers, filepath.Base(program.Path))
-		}
-	}
-	spared := append([]string{now.Name, "theseusd.service", "theseus-service-helper.service"}, in.Companions...)
-	for _, pid := range proc.All() {
-		other := unit.Of(pid)
-		if slices.Contains(spared, other) || !exists(fmt.Sprintf("/proc/%d/root%s", pid, p.trees)) { // a container has its own files
-			continue
-		}
-		if other == "" {
-			if program := proc.Executable(pid); slices.Contains(servers, filepath.Base(program.Path)) && (p.current(program) || p.earlier(program)) && proc.Variable(pid, "THESEUS_SERVICE") == "" {
-				spared = append(spared, other)
-				in.add(pass.FindingUnit, model.Soft, fmt.Sprintf("%s outside %s, and would stay on the old version", program, now.Name), "end that process")
-			}
-		} else if trace, _ := p.trace(proc.Uses(pid)); trace.Path != "" {
-			spared = append(spared, other)
-			in.add(pass.FindingUnit, model.Soft, fmt.Sprintf("%s also runs its files (%s), and would stay on the old version", other, trace),
-				"give that unit PartOf="+now.Name+", or restart it yourself afterwards")
-		}
-	}
-}
-
-// isScript reports whether a program begins with #!. It may be a wrapper of the adopted one.
-func isScript(program string) bool {
-	f, err := os.Open(program)
-	if err != nil {
-		return false
-	}
-	defer f.Close()
-	var magic [2]byte
-	f.Read(magic[:])
-	return string(magic[:]) == "#!"
-}
-
 // compareProbes runs the probes of the next manifest against the running instance, and returns
 // how their answers differ from those of the current one.
 func (r runner) compareProbes(ctx context.Context, current, next manifest.Service) (why string) {
@@ -174,33 +84,4 @@ func (r runner) compareProbes(ctx context.Context, current, next manifest.Servic
 		}
 	}
 	return why
-}
-
-// Present implements Host. A service without a unit counts if all its files are installed.
-func (l Local) Present(ctx context.Context, at Place) string {
-	root := l.config.Root
-	if at.Unit == "" || root != "" {
-		if len(at.Paths) == 0 || slices.ContainsFunc(at.Paths, func(path string) bool { return !exists(root + path) }) {
-			return ""
-		}
-		return "has " + strings.Join(at.Paths, ", ")
-	}
-	now, err := unit.Unit{Name: at.Unit, Timeout: systemdLimit}.State(ctx)
-	if err != nil { // without a bus daemon only root can ask systemd
-		wanted, _ := filepath.Glob("/etc/systemd/system/*.wants/" + at.Unit)
-		now = unit.State{Active: exists("/run/systemd/units/invocation:" + at.Unit), Enabled: len(wanted) > 0}
-	}
-	switch {
-	case now.Active:
-		return "runs " + at.Unit
-	case now.Enabled:
-		return "has enabled " + at.Unit + ", which is not active,"
-	}
-	adopted := func(file string) bool {
-		return slices.ContainsFunc(at.Paths, func(path string) bool { return tree.Within(file, path) })
-	}
-	if other, _ := unit.Starting(ctx, adopted); other != "" { // which fails as State has
-		return "runs its files as " + other
-	}
-	return ""
 }

@@ -15,7 +15,8 @@ import (
 // The root helper comes from the deb or rpm, so it may be older than theseusd. One of level 0 does
 // not ask systemd. theseusd then asks for itself, which works where the host has a bus daemon.
 
-const updateHelper = "install the deb or rpm of the cluster's version on this host, or run `theseus setup` of that version again"
+const updateHelper = "install the deb or rpm of the cluster's version on this host; without one, replace /usr/lib/theseus/theseusd by that version's theseusd, " +
+	"and run `systemctl try-restart theseus-service-helper.service`"
 
 // fromOldHelper reports whether a helper of level 0 has refused an operation that it does not know.
 func (a Response) fromOldHelper() bool {

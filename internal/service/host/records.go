@@ -211,7 +211,7 @@ func (s service) tree(image string) (treeRecord, error) {
 		return t, model.Problemf(model.NotFound, "the tree %s of %s is not installed on this host: stage its package again", image, s.name)
 	}
 	if err == nil {
-		err = t.Manifest.ExtractDebs() // which c29b97f2 leaves in the record
+		err = t.Manifest.ExtractDebs() // which protocol level 7 leaves in the record
 	}
 	if !t.Baseline && len(t.Debs.Own) == 0 {
 		t.Debs = t.Manifest.Debs

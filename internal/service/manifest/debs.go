@@ -20,7 +20,7 @@ type Debs struct {
 }
 
 // debsComment begins a first line of the packed command running-version, which holds the Debs as
-// JSON. The root helper of c29b97f2 refuses a manifest with a new field, and drops YAML comments.
+// JSON. The root helper of protocol level 7 refuses a manifest with a new field, and drops YAML comments.
 // It keeps commands in a tree's record, where later releases find this line again.
 const debsComment = "# theseus-debs "
 

@@ -24,7 +24,7 @@ type version struct {
 var (
 	// The groups are epoch, numbers, a prerelease's word and number, a patch level, and a semver or Debian suffix.
 	wideVersion = regexp.MustCompile(`^(?:(\d{1,9}):)?v?(\d+(?:\.\d+)*)(?:[._~]?((?i:alpha|beta|dev|pre|rc))\.?(\d*)|([._]?[A-Za-z]+\d*|_\d+))?(?:[-~]([0-9A-Za-z.~-]+))?(?:\+[0-9A-Za-z.+~-]+)?$`)
-	// earlierVersion begins the versions that the manifests of c29b97f2 may have.
+	// earlierVersion begins the versions that the manifests of protocol level 7 may have.
 	earlierVersion = regexp.MustCompile(`^v?\d+\.\d+`)
 )
 
@@ -111,7 +111,7 @@ func sameLine(a, b string) bool {
 	return okA && okB && one.compareEpochs(other) == 0 && slices.Equal(one.numbers[:2], other.numbers[:2])
 }
 
-// WideVersion reports whether a version, or one in a range from, has a form that c29b97f2 refuses
+// WideVersion reports whether a version, or one in a range from, has a form that protocol level 7 refuses
 // in a manifest.
 func WideVersion(version, from string) bool {
 	_, notSemantic := semver.NewVersion(version)
