@@ -25,6 +25,8 @@ func (t *turn) prepare(ctx context.Context) error {
 		err = t.install(ctx, t.Upgrade.Archive)
 	} else if err == nil && !slices.Contains(s.Installed, t.target) {
 		err = model.Problemf(model.Refused, "the tree of %s is no longer on its host", t.row.From)
+	} else if err == nil && len(s.Issues) > 0 {
+		err = t.refuseDrift(ctx)
 	}
 	if kind := model.KindOf(err); kind == model.Refused || kind == model.NotFound {
 		return t.end(model.StepFailed, ledger.Brief(err))
@@ -47,6 +49,20 @@ func (t *turn) prepare(ctx context.Context) error {
 	defer t.mu.Unlock()
 	t.prepared = t.turnKey(t.Upgrade)
 	return nil
+}
+
+// refuseDrift refuses to revert a healthy instance with a replaced link, because it would be
+// restarted with the same files. An unhealthy one has nothing to lose.
+func (t *turn) refuseDrift(ctx context.Context) error {
+	own, err := t.probe(ctx, t.build.Name)
+	if err != nil || !own.Healthy {
+		return err
+	}
+	s, err := t.service(ctx, t.build.Name)
+	if err != nil || len(s.Issues) == 0 {
+		return err
+	}
+	return model.Problemf(model.Refused, "was not reverted, because %s", s.Issues[0])
 }
 
 // needed says why the service cannot spare this instance. An unhealthy one is not asked for.
