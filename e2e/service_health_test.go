@@ -91,6 +91,9 @@ func TestService_SickAtCompletion(t *testing.T) {
 		return strings.Contains(out, "has not adopted moody"), nil
 	}))
 	refused(t, steer(t, c, "run", ""), http.StatusConflict, "n3: its host has /opt/moody and has not adopted moody")
+	if out, err := c.CLI(ctx, m, "system", "upgrade", "verify"); err == nil || !strings.Contains(out, "has not adopted moody") {
+		t.Errorf("verify: %v\n%s", err, out)
+	}
 	must[string](t)(c.CLI(ctx, late, "service", "adopt", file, "--root", late.Root(), "--yes"))
 	check(t, c.AwaitService(ctx, moody.Name, 3))
 

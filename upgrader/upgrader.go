@@ -217,7 +217,7 @@ func New(c Config) *Upgrader {
 	u.openDuties()
 	u.Control = control.New(control.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Checker: u.Checker, Data: u.Migrations, Uploads: u.Uploads,
 		Deleted: u.cleaner.Dropped, Unwell: u.agent.Unwell})
-	u.Verifier = &verify.Verifier{Config: verify.Config{Cluster: c.Cluster, Records: c.Store, Canary: u.canary, Comparer: u.comparer, Services: u.agent}}
+	u.Verifier = &verify.Verifier{Config: verify.Config{Cluster: c.Cluster, Records: c.Store, Canary: u.canary, Comparer: u.comparer, Services: u.agent, Hosts: u.agent}}
 	u.Absence = &absence.Judge{Records: c.Store, Cluster: c.Cluster, Services: u.agent}
 	c.Cluster.Handle(verify.PathStanding, u.answerStanding)
 	c.Cluster.Handle(notify.PathTest, u.Notifier.AnswerTest)

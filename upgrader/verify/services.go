@@ -20,6 +20,12 @@ type Services interface {
 	Inspect(ctx context.Context, members map[string]model.Member, service string) (instances map[string]model.Instance, silent map[string]error)
 }
 
+// Hosts looks at how the hosts run a service.
+type Hosts interface {
+	// Hazards finds what would keep an instance from being upgraded or started again.
+	Hazards(ctx context.Context, members map[string]model.Member, service string) []model.Finding
+}
+
 // verifyServices verifies every adopted service. current is the upgrade on record, or nil.
 func (v *verification) verifyServices(ctx context.Context, current *model.Upgrade) error {
 	adopted := map[string]bool{}
@@ -44,6 +50,12 @@ func (v *verification) verifyServices(ctx context.Context, current *model.Upgrad
 		for id, err := range silent {
 			v.find(model.Finding{Name: model.FindingAnswers, Member: v.Members[id].Name, Service: name,
 				What: fmt.Sprintf("%s could not be probed: %v", name, peer.Silence(err)), Remedy: "check that theseusd runs there"})
+		}
+		if v.by.Hosts != nil {
+			for _, f := range v.by.Hosts.Hazards(ctx, v.Members, name) {
+				f.Service = name
+				v.find(f)
+			}
 		}
 		v.verifyService(expectedOf(name, instances, current, past), instances)
 	}
@@ -86,12 +98,13 @@ func expectedOf(service string, instances map[string]model.Instance, current *mo
 func (v *verification) verifyService(s model.VerifyService, instances map[string]model.Instance) {
 	var leaders []string
 	for id, in := range instances {
-		name, found := v.Members[id].Name, instanceFindings(s, in)
-		for _, f := range found {
+		name := v.Members[id].Name
+		for _, f := range instanceFindings(s, in) {
 			f.Member, f.Service = name, s.Name
 			v.find(f)
 		}
-		s.Hosts = append(s.Hosts, model.VerifyHost{Name: name, OK: len(found) == 0, Version: in.Version, DebVersion: in.DebVersion, Image: in.Image, Healthy: in.Healthy, Leader: in.Leader})
+		ok := !slices.ContainsFunc(v.report.Findings, func(f model.Finding) bool { return f.Member == name && f.Service == s.Name })
+		s.Hosts = append(s.Hosts, model.VerifyHost{Name: name, OK: ok, Version: in.Version, DebVersion: in.DebVersion, Image: in.Image, Healthy: in.Healthy, Leader: in.Leader})
 		if in.Leader {
 			leaders = append(leaders, name)
 		}

@@ -38,6 +38,7 @@ type Config struct {
 	Canary   Canary
 	Comparer Comparer
 	Services Services // nil: services are not verified
+	Hosts    Hosts    // nil: their hosts are not
 }
 
 // Verifier verifies clusters.

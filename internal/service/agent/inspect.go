@@ -2,7 +2,9 @@ package agent
 
 import (
 	"context"
+	"slices"
 
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -15,4 +17,20 @@ func (a *Agent) Inspect(ctx context.Context, members map[string]model.Member, se
 		instances[id] = answer.Instance
 	}
 	return instances, now.silent
+}
+
+// Hazards finds the units of a service that could not be stopped or started again, and the hosts
+// that run it unadopted.
+func (a *Agent) Hazards(ctx context.Context, members map[string]model.Member, service string) (found []model.Finding) {
+	now := a.ask(ctx, members, service, func(string) probeQuestion { return probeQuestion{Service: service, Inspect: true} })
+	for id, answer := range now.of {
+		for _, f := range answer.Findings {
+			if f.Name == pass.FindingUnit && f.Severity == model.Hard && f.What != answer.Mismatch { // which Inspect reports
+				f.Member, f.What = members[id].Name, service+": "+f.What
+				found = append(found, f)
+			}
+		}
+	}
+	silent := func(f model.Finding) bool { return f.Severity == model.Advice }
+	return append(found, slices.DeleteFunc(a.unadopted(ctx, service, members, now), silent)...)
 }
