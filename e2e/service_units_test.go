@@ -135,6 +135,20 @@ func TestUnits_Soak(t *testing.T) {
 	})
 }
 
+func TestUnits_AfterUpgrade(t *testing.T) {
+	t.Parallel()
+	newUnitHost(t, v100).runCases([]unitCase{
+		{"verify", `theseus system upgrade verify >/dev/null && echo sound; app [Service] EnvironmentFile=/etc/gone; theseus system upgrade verify -o table || echo "exit $?"`,
+			[]string{"sound", "EnvironmentFile=/etc/gone is missing", "exit 6"}},
+		{"a repeated command", `stage; begin; outcome; theseus system upgrade app.zip >/dev/null && echo sound
+			rm /run/app/version; await 'theseus service list -o json | grep -q "healthy failed"'; theseus system upgrade app.zip || echo "exit $?"; systemctl restart app`,
+			[]string{"sound", "app is not healthy on n1 now", "exit 6"}},
+		{"a rollback with a replaced link", `stage; soaking; mv /opt/app /opt/link; cp -rL /opt/link /opt/app; : >/run/starts
+			theseus system upgrade rollback || true; echo "$(wc -l </run/starts) starts"; rm -r /opt/app; mv /opt/link /opt/app; theseus system upgrade rollback`,
+			[]string{"was not reverted, because /opt/app is no longer a link", "0 starts", "rolled back to 1.0.0"}},
+	})
+}
+
 func TestUnits_Findings(t *testing.T) {
 	t.Parallel()
 	refusal := func(name, script string, want ...string) unitCase {
@@ -158,6 +172,7 @@ func TestUnits_Findings(t *testing.T) {
 		refusal("ExecStart names another copy", `cp -r dist /srv/copy; app [Service] ExecStart= 'ExecStart=/srv/copy/bin/app /opt/app/run'`,
 			"app.service starts /srv/copy/bin/app, which is another copy of /opt/app/bin/app"),
 		{"FailureAction", `app FailureAction=exit; stage; findings; findings --ignore unit`, []string{"has FailureAction=exit", "--ignore unit", "exit 6", "exit 0"}},
+		refusal("StartLimitAction", `app StartLimitAction=exit`, "has StartLimitAction=exit"),
 		refusal("OnSuccess", `app OnSuccess=standby.service`, "has OnSuccess=standby.service"),
 		refusal("NeedDaemonReload", `app; touch -d +1hour /run/units/app.service.d/case.conf`, "systemctl daemon-reload"),
 		refusal("a second unit runs the files", `unit twin.service [Service] Type=exec 'ExecStart=/opt/app/bin/app -c "sleep infinity; :"'; systemctl start twin`, "twin.service also runs its files"),

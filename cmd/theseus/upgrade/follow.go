@@ -2,6 +2,7 @@ package upgrade
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -27,13 +28,37 @@ func followUpgrade(a *cli.App, c *cobra.Command, api *client.Client, told []stri
 }
 
 // carryOut follows an upgrade that this command was asked for: it is not done when another operator
-// has had it rolled back.
-func carryOut(a *cli.App, c *cobra.Command, api *client.Client, told []string) error {
-	last, err := follow(a, c, api, told)
-	if err == nil && last.RolledBack() {
+// has had it rolled back. before is its state when the command began, if that is known.
+func carryOut(a *cli.App, c *cobra.Command, api *client.Client, before client.Upgrade) error {
+	last, err := follow(a, c, api, toldBefore(before))
+	switch {
+	case err != nil:
+		return err
+	case last.RolledBack():
 		return &undone{last}
+	case before.Status == "finished" && last.OfService():
+		return stillHealthy(c.Context(), api, last)
 	}
-	return err
+	return nil
+}
+
+// stillHealthy fails if an instance that an earlier command has upgraded is not healthy now.
+func stillHealthy(ctx context.Context, api *client.Client, u client.Upgrade) error {
+	services, err := api.Services(ctx)
+	if err != nil {
+		return err
+	}
+	for _, s := range services {
+		for _, m := range s.Members {
+			upgraded := func(n client.Node) bool {
+				return n.Service == s.Name && n.Name == m.Name && slices.Contains([]model.Step{model.StepDone, model.StepSkipped}, model.Step(n.Step))
+			}
+			if !m.Healthy && slices.ContainsFunc(u.Nodes, upgraded) {
+				return model.Problemf(model.Refused, "this package was rolled out before, and %s is not healthy on %s now (%s): see `theseus service show %[1]s`", s.Name, m.Name, m.Reason)
+			}
+		}
+	}
+	return nil
 }
 
 func follow(a *cli.App, c *cobra.Command, api *client.Client, told []string) (client.Upgrade, error) {

@@ -112,7 +112,7 @@ func (g *guide) join(api *client.Client, known client.Upgrade) error {
 			return cli.Misread(g.c, err)
 		}
 	}
-	return carryOut(g.app, g.c, api, nil)
+	return carryOut(g.app, g.c, api, client.Upgrade{})
 }
 
 // upgradeStaged shows what is going to happen, asks, and does it.
@@ -145,7 +145,7 @@ func (g *guide) upgradeStaged(api *client.Client) error {
 			return cli.Misread(g.c, err)
 		}
 	}
-	return carryOut(g.app, g.c, api, toldBefore(u))
+	return carryOut(g.app, g.c, api, u)
 }
 
 // chooseMode asks how data is migrated, if there is data to migrate and nobody has

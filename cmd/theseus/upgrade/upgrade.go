@@ -132,7 +132,7 @@ func rolling(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File,
 			return cli.Misread(c, err)
 		}
 	}
-	return carryOut(a, c, api, toldBefore(u))
+	return carryOut(a, c, api, u)
 }
 
 // standing is the upgrade on record if it is one to the archive of digest.
