@@ -1,7 +1,6 @@
 //go:build !race || sweep
 
 // The race detector makes it ten times as slow, and it is one goroutine.
-//lint:file-ignore SA1019 the simulation also keeps the deprecated effects of drive.Config working
 
 package upgrader
 
@@ -411,18 +410,17 @@ func (w *world) work(m *simulated) bool {
 // driverOf is a driver as a member makes it when it begins.
 func (w *world) driverOf(m *simulated) *drive.Driver {
 	self := w.reported(m)
-	return drive.New(drive.Config{Self: self, Cluster: place{w: w, m: m}, Applied: func() uint64 { return 0 }, Armed: func(string) int { return m.armed },
+	return drive.New(drive.Config{Self: self, Cluster: place{w: w, m: m}, Applied: func() uint64 { return 0 }, Daemon: place{w: w, m: m},
 		Apart: func(context.Context, ledger.Picture) ([]string, error) {
 			if w.once(recordsApart) {
 				return []string{"the members' records differ"}, nil
 			}
 			return nil, nil
 		},
-		Effects: func() map[rollout.Effect]drive.Effect { return w.effects(m) },
-		Busy:    func(time.Duration) {}, Now: func() time.Time { return w.now }, Log: slog.New(slog.DiscardHandler)})
+		Busy: func(time.Duration) {}, Now: func() time.Time { return w.now }, Log: slog.New(slog.DiscardHandler)})
 }
 
-// place is a member's place in the cluster of the world.
+// place is a member's drive.Cluster and drive.Subject.
 type place struct {
 	w *world
 	m *simulated
@@ -470,42 +468,45 @@ func (p place) Call(_ context.Context, member, _ string, _, out any) error {
 	return errors.New("no answer")
 }
 
-// effects are what a member does beside proposing and asking others.
-func (w *world) effects(m *simulated) map[rollout.Effect]drive.Effect {
-	all := map[rollout.Effect]drive.Effect{}
-	for name, do := range map[rollout.Effect]func(up *model.Upgrade, to string){
-		rollout.Check: func(up *model.Upgrade, _ string) {
-			var found []string
-			if w.once(trialFinds) {
-				found = []string{"a finding"}
-			}
-			w.must(fsm.OpUpgradeChecked, fsm.UpgradeChecked{ID: up.ID, Run: up.Runs, Member: m.id, Findings: found})
-		},
-		rollout.BackUp: func(up *model.Upgrade, _ string) {
-			w.must(fsm.OpUpgradeBackup, fsm.UpgradeBackup{ID: up.ID, Run: up.Runs, Backup: "b"})
-		},
-		rollout.Arm: func(up *model.Upgrade, _ string) { w.arm(m, up) },
-		rollout.Drain: func(up *model.Upgrade, _ string) {
-			w.must(fsm.OpTurnStep, fsm.TurnStep{ID: up.ID, Member: m.id, Attempt: up.Turn.Attempt,
-				From: model.StepDraining, To: model.StepLeaving, Boot: m.boot, Note: m.id + ": leaving, back within 1h"})
-		},
-		rollout.Swap:  func(*model.Upgrade, string) { w.swap(m) },
-		rollout.Prove: func(up *model.Upgrade, to string) { w.prove(to, up) },
-		rollout.Verify: func(up *model.Upgrade, _ string) {
-			w.must(fsm.OpUpgradeVerified, fsm.UpgradeMember{ID: up.ID, Member: m.id})
-		},
-		rollout.Complete: func(up *model.Upgrade, _ string) {
-			if w.once(dataLeft) {
-				w.must(fsm.OpUpgradeRemigrate, fsm.UpgradeRemigrate{ID: up.ID, Names: []string{up.Migrated[0]}})
-				return
-			}
-			done := rollout.Completion(up, m.driver.See(w.picture))
-			w.must(done.Op, done.Body)
-		},
-	} {
-		all[name] = drive.Effect{Do: func(_ context.Context, p ledger.Picture, to string) error { do(p.Upgrade, to); return nil }}
+func (p place) Survey(ctx context.Context, on ledger.Picture) (drive.Survey, error) {
+	return drive.SurveyMembers(ctx, p, p.m.id, on), nil
+}
+
+func (p place) Prepared(*model.Upgrade) int { return p.m.armed }
+
+func (p place) Do(_ context.Context, on ledger.Picture, a rollout.Action) error {
+	w, m, up := p.w, p.m, on.Upgrade
+	switch a.Do {
+	case rollout.Check:
+		var found []string
+		if w.once(trialFinds) {
+			found = []string{"a finding"}
+		}
+		w.must(fsm.OpUpgradeChecked, fsm.UpgradeChecked{ID: up.ID, Run: up.Runs, Member: m.id, Findings: found})
+	case rollout.BackUp:
+		w.must(fsm.OpUpgradeBackup, fsm.UpgradeBackup{ID: up.ID, Run: up.Runs, Backup: "b"})
+	case rollout.Arm:
+		w.arm(m, up)
+	case rollout.Drain:
+		w.must(fsm.OpTurnStep, fsm.TurnStep{ID: up.ID, Member: m.id, Attempt: up.Turn.Attempt,
+			From: model.StepDraining, To: model.StepLeaving, Boot: m.boot, Note: m.id + ": leaving, back within 1h"})
+	case rollout.Swap:
+		w.swap(m)
+	case rollout.Prove:
+		w.prove(a.To, up)
+	case rollout.Verify:
+		w.must(fsm.OpUpgradeVerified, fsm.UpgradeMember{ID: up.ID, Member: m.id})
+	case rollout.Complete:
+		if w.once(dataLeft) {
+			w.must(fsm.OpUpgradeRemigrate, fsm.UpgradeRemigrate{ID: up.ID, Names: []string{up.Migrated[0]}})
+			break
+		}
+		done := rollout.Completion(up, m.driver.See(w.picture))
+		w.must(done.Op, done.Body)
+	default:
+		return drive.ErrNoEffect
 	}
-	return all
+	return nil
 }
 
 func (w *world) arm(m *simulated, up *model.Upgrade) {
