@@ -1,0 +1,140 @@
+package simulation
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+)
+
+// A process's access to the records and to the other members.
+
+type handler = func(context.Context, json.RawMessage) (any, error)
+
+var (
+	errDown     = errors.New("connection refused")
+	errNoLeader = errors.New("no leader")
+)
+
+// pause orders a call into the world. It fails if the call is canceled or the process has exited.
+func (p *process) pause(ctx context.Context, l lane) error {
+	if cmp.Or(ctx.Err(), p.ctx.Err()) == nil {
+		p.w.clock.pause(p.m.index, l)
+	}
+	return cmp.Or(ctx.Err(), p.ctx.Err())
+}
+
+func (p *process) View(read func(*fsm.View) error) error {
+	defer p.w.lock()()
+	return read(p.w.records.View())
+}
+
+func (p *process) Look() (ledger.Picture, error) {
+	defer p.w.lock()()
+	return p.w.Picture, nil
+}
+
+func (p *process) Jobs() ([]model.Job, error) {
+	defer p.w.lock()()
+	return p.w.jobs, nil
+}
+
+func (p *process) Applied() uint64 {
+	defer p.w.lock()()
+	return p.w.applied
+}
+
+func (p *process) Leading() bool {
+	defer p.w.lock()()
+	return p.w.leader == p.m
+}
+
+func (p *process) Voters() (ids []string) {
+	for _, m := range p.w.members[:p.w.voters] {
+		ids = append(ids, m.id)
+	}
+	return ids
+}
+
+func (p *process) ReadIndex(context.Context) error {
+	defer p.w.lock()()
+	if p.w.leader == nil {
+		return errNoLeader
+	}
+	return nil
+}
+
+func (p *process) Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error) {
+	if err := cmp.Or(p.pause(ctx, lanePropose), p.ReadIndex(ctx)); err != nil {
+		return fsm.Answer{}, err
+	}
+	defer p.w.lock()()
+	if traced(c.Op) {
+		clear(p.noted)
+	}
+	return fsm.Answer{}, p.w.apply(p.m.id, c)
+}
+
+func (p *process) propose(op fsm.Op, body any) error {
+	return ledger.Ledger{Proposer: p}.Propose(p.ctx, op, body)
+}
+
+func (p *process) HandOver(_ context.Context, to string) error {
+	defer p.w.lock()()
+	for _, m := range p.w.votersUp(p.m) {
+		if p.w.leader == p.m && (to == "" || to == m.id) {
+			p.w.leader = m
+			p.w.note(p.m.id, "hands over to", m.id)
+			return nil
+		}
+	}
+	return errDown
+}
+
+func (p *process) processOf(id string) *process {
+	defer p.w.lock()()
+	return p.w.member(id).process
+}
+
+func (p *process) Ping(_ context.Context, id string) error {
+	if p.processOf(id) == nil {
+		return errDown
+	}
+	return nil
+}
+
+func (p *process) Handle(path string, h handler) { p.handlers[path] = h }
+
+func (p *process) Call(ctx context.Context, id, path string, in, out any) error {
+	l := laneCall + lane(p.w.member(id).index)
+	if err := p.pause(ctx, l); err != nil {
+		return err
+	}
+	to := p.processOf(id)
+	if to == nil {
+		return errDown
+	}
+	question, err := json.Marshal(in)
+	if err != nil {
+		return err
+	}
+	answer, err := to.handlers[path](ctx, question)
+	if err := cmp.Or(p.pause(ctx, l), err); err != nil {
+		return err
+	}
+	raw, err := json.Marshal(answer)
+	return cmp.Or(err, json.Unmarshal(raw, out))
+}
+
+func (p *process) health(context.Context, json.RawMessage) (any, error) {
+	defer p.w.lock()()
+	if p.busy {
+		return nil, model.Problemf(model.Unavailable, "its loop is busy")
+	}
+	return peer.Health{Boot: p.self.Boot, Image: p.self.Image, Applied: p.w.applied}, nil
+}

@@ -1,0 +1,87 @@
+package simulation
+
+import (
+	"time"
+
+	"github.com/theseusd/theseus/upgrader/control"
+)
+
+// inject causes a fault, or makes a request regardless of the run's state.
+func (o *operator) inject(event string) {
+	switch event {
+	case "crash", "outage", "reboot":
+		m, away := o.target(), time.Duration(1+o.dice.IntN(12))*tick
+		if event == "outage" {
+			away = 35 * time.Second // beyond the deadline of a turn
+		}
+		o.note("fault", event, m.id)
+		o.stop(m, away)
+		for _, in := range m.instances {
+			if event == "reboot" {
+				o.start(in, away+5*time.Second)
+			}
+		}
+	case "sickness":
+		if m := o.target(); len(m.instances) > 0 {
+			o.note("fault", event, m.id)
+			pick(o.dice, m.instances...).cured = time.Now().Add(15 * time.Second)
+		}
+	case "restore":
+		o.restore(pick(o.dice, o.members...))
+	case "election":
+		o.elect()
+	case "failover":
+		for i := range o.services {
+			o.failOver(i, o.dice.IntN(len(o.members)))
+		}
+	case "pause":
+		o.control("pause", (*control.Service).Pause)
+	case "rollback":
+		o.control("rollback", (*control.Service).Rollback)
+	case "stop":
+		if job := o.lastRestart(); o.current.kind == memberRestart {
+			o.request("cancel", func(p *process) error { _, err := p.Cancel(p.ctx, job.ID, admin); return err })
+		} else {
+			o.unstage()
+		}
+	case "overlap": // as if both starts had passed their checks at once
+		if o.current.kind != memberRestart {
+			o.restartMembers()
+		} else if o.stage(daemonUpgrade) {
+			o.startUpgrade()
+		}
+	}
+}
+
+// restore puts the previous version back on a member without a turn, as a snapshot of its host would.
+func (w *world) restore(m *member) {
+	if up := w.Upgrade; up == nil || up.TurnOf(m.id) != nil {
+		return
+	}
+	w.note("fault restore", m.id)
+	m.restored = true
+	if w.current.kind == daemonUpgrade && m.image == w.Upgrade.Archive.Images[platform] {
+		m.image = m.previous
+	}
+	for _, in := range m.instances {
+		if w.current.kind == serviceUpgrade && in.kept != "" && versionOf(in.image) == w.Upgrade.Archive.Version {
+			in.image = in.kept
+		}
+		w.start(in, 0)
+	}
+	w.stop(m, tick)
+}
+
+// target picks a member, most often the leader or one with a turn.
+func (w *world) target() *member {
+	likely := []*member{pick(w.dice, w.members...)}
+	if w.leader != nil {
+		likely = append(likely, w.leader)
+	}
+	for _, m := range w.members {
+		if up := w.Record(); up != nil && up.TurnOf(m.id) != nil || m.process != nil && m.process.busy {
+			likely = append(likely, m, m)
+		}
+	}
+	return pick(w.dice, likely...)
+}

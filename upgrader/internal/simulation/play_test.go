@@ -1,0 +1,154 @@
+package simulation
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/theseusd/theseus/internal/restart"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/store/replay"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+const (
+	patience = 10 * time.Second // of the operator, with a run that stands still
+	runLimit = 15 * time.Minute
+)
+
+// TestMain avoids the two main costs: collections of a tiny heap, and syncs of the agents' journals.
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(800)
+	if dir, err := os.MkdirTemp("/dev/shm", "theseus-simulation-"); err == nil {
+		defer os.RemoveAll(dir)
+		os.Setenv("TMPDIR", dir)
+	}
+	m.Run()
+}
+
+// simulate plays the scenario of a seed, and returns its trace.
+func simulate(t *testing.T, first kind, seed int) []string {
+	dice := rand.New(rand.NewPCG(uint64(seed), uint64(slices.Index(kinds, first))))
+	w := &world{scenario: drawScenario(dice, first), dice: dice, clock: clock{taken: map[int64]ticket{}}, flaws: map[string]flaw{}}
+	for i := range w.voters + w.observers {
+		w.members = append(w.members, &member{id: fmt.Sprint("n", i+1), index: i, dir: t.TempDir(), image: imageOf("theseusd", "1.0.0")})
+	}
+	records, err := replay.New(filepath.Join(t.TempDir(), "records.db"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer records.Close()
+	err = records.Rehearse(func(r *fsm.Rehearsal) error {
+		w.records = r
+		synctest.Test(t, func(*testing.T) { w.playAll() })
+		return w.failure
+	})
+	if err != nil {
+		t.Error(err)
+	}
+	return w.trace
+}
+
+// playAll holds the world's lock, except in unlocked.
+func (w *world) playAll() {
+	defer w.lock()()
+	w.noteScenario()
+	for _, m := range w.members[:len(w.members)-w.bare] {
+		for i, b := range w.builds("1.0.0") {
+			m.instances = append(m.instances, &instance{host: m, service: i, image: b.Image, installed: []string{b.Image}})
+		}
+	}
+	w.must(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: admin}})
+	for range 8 {
+		w.wait()
+	}
+	for i, r := range w.runs {
+		w.play(i+1, r)
+	}
+	for _, m := range w.members {
+		w.stop(m, 0)
+	}
+	w.unlocked(func() { time.Sleep(time.Minute) }) // for the goroutines to end
+}
+
+func (w *world) unlocked(do func()) {
+	w.mu.Unlock()
+	defer w.mu.Lock()
+	do()
+}
+
+func (w *world) must(op fsm.Op, body any) {
+	if err := w.apply(admin, fsm.New(op, body)); err != nil {
+		w.fail("%s: %v", op, err)
+	}
+}
+
+// wait lets one tick pass.
+func (w *world) wait() {
+	w.unlocked(func() { time.Sleep(untilTick(0)) })
+	w.step()
+}
+
+// play takes one run to its end.
+func (w *world) play(number int, r run) {
+	if w.failure != nil {
+		return
+	}
+	w.current = r
+	w.noteRun(r)
+	o, victim := &operator{world: w, number: number, began: time.Now()}, w.members[r.victim]
+	o.accepted = o.begin()
+	moved, lines, fired := time.Now(), len(w.trace), len(w.trace)
+	for events := r.events; w.failure == nil; w.wait() {
+		if len(events) > 0 && w.due(events[0], len(w.trace)-fired) {
+			o.inject(events[0].name)
+			events, fired = events[1:], len(w.trace)
+		}
+		if len(w.trace) > lines {
+			moved, lines = time.Now(), len(w.trace)
+		}
+		still := time.Since(moved)
+		switch settled := w.over() && still > lag; {
+		case time.Since(o.began) > runLimit:
+			w.fail("the run does not end")
+		case time.Until(victim.returns) > runLimit && (settled && number == len(w.runs) || o.decisions > 5):
+			victim.returns = time.Now()
+		case settled && w.allUp():
+			w.note("end", o.outcome())
+			w.checkEnd(o)
+			return
+		case still > 3*time.Minute && w.knownStall():
+			w.note("stalled")
+			o.unstage()
+		case !w.over() && still > patience:
+			o.decide()
+		}
+	}
+}
+
+func (w *world) due(e event, lines int) bool {
+	up := w.Upgrade
+	if e.after > 0 || up == nil {
+		return lines >= e.after && !w.over()
+	}
+	return up.Phase == model.PhaseFinished || up.Phase == model.PhaseReverting || rollout.HeldAtPoint(up)
+}
+
+func (w *world) over() bool {
+	up, job := w.Record(), w.lastRestart()
+	return (up == nil || up.Completed && up.Turn == nil) && !restart.Active(&job)
+}
+
+// allUp reports whether every member runs that is not absent for good.
+func (w *world) allUp() bool {
+	return w.leader != nil && !slices.ContainsFunc(w.members, func(m *member) bool {
+		return m.process == nil && time.Until(m.returns) < runLimit
+	})
+}

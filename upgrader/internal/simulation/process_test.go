@@ -1,0 +1,141 @@
+package simulation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"reflect"
+	"time"
+
+	"github.com/theseusd/theseus/internal/restart"
+	"github.com/theseusd/theseus/internal/service/agent"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/drive"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+	"github.com/theseusd/theseus/upgrader/rollout"
+)
+
+// process is one theseusd, from its start to its exit.
+type process struct {
+	w    *world
+	m    *member
+	self model.Member
+	ctx  context.Context
+	exit context.CancelFunc
+
+	driver    *drive.Driver
+	agent     *agent.Agent
+	restarter *restart.Restarter
+	handlers  map[string]handler
+
+	// For the loop only.
+	effect  rollout.Effect // the agent's last one
+	attempt *attempt
+
+	// Guarded by world.mu.
+	busy    bool            // the loop is in a turn of a rolling restart
+	drained bool            // for such a turn
+	noted   map[string]bool // the effects in the trace since its last command
+}
+
+func (w *world) boot(m *member) {
+	w.restoreBinary(m)
+	if m.boots++; m.boots > 1 {
+		w.note(m.id, "starts", versionOf(m.image))
+	}
+	p := &process{w: w, m: m, handlers: map[string]handler{}, noted: map[string]bool{}, self: model.Member{ID: m.id, Name: m.id,
+		Version: versionOf(m.image), Image: m.image, Platform: platform, Boot: fmt.Sprint(m.id, "-", m.boots), Observer: !w.votes(m), Verdict: m.verdict}}
+	p.ctx, p.exit = context.WithCancel(context.Background())
+	m.process, m.planned = p, false
+
+	log := slog.New(slog.DiscardHandler)
+	p.Handle(peer.PathHealth, p.health)
+	p.agent = agent.New(agent.Config{Self: p.self, Host: fakeHost{p}, Records: p, Cluster: p, DataDir: m.dir, Wake: func() {}, Log: log,
+		Package: func(context.Context, model.Archive) (io.ReaderAt, error) { return nil, nil }})
+	p.restarter = restart.New(restart.Config{Self: p.self, Records: p, Cluster: p, Daemon: restartable{p}, Log: log})
+	p.driver = drive.New(drive.Config{Self: p.self, Cluster: p, Applied: p.Applied, Daemon: daemon{p}, Services: services{p}, Apart: daemon{p}.apart,
+		Busy: func(time.Duration) {}, Now: time.Now, Log: log})
+
+	shift := time.Duration(1+(m.index+w.firstLoop)%len(w.members)) * offset
+	go func() {
+		for sleep(p.ctx, untilTick(shift)) {
+			p.pass()
+		}
+	}()
+	go func() { // far from the loop: a task that waits for the monitor's mutex would stop the clock
+		if sleep(p.ctx, shift+tick/2) {
+			_ = p.agent.Run(p.ctx) // the error is that of ctx
+		}
+	}()
+}
+
+// pass performs at most one duty, in the order of Upgrader.duties.
+func (p *process) pass() {
+	p.runJobs()
+	picture, _ := p.Look()
+	p.tend(picture)
+	for _, duty := range []func(context.Context, ledger.Picture) (bool, error){p.report, p.takeTurn, p.driver.Drive} {
+		acted, err := duty(p.ctx, picture)
+		if errors.Is(err, drive.ErrNoEffect) {
+			defer p.w.lock()()
+			p.w.fail("%s: %v", p.m.id, err)
+		}
+		if acted || err != nil {
+			return
+		}
+	}
+}
+
+func (p *process) report(_ context.Context, picture ledger.Picture) (bool, error) {
+	self, recorded := p.self, picture.Members[p.m.id]
+	if self.Services = p.agent.Reported(recorded.Services); reflect.DeepEqual(self, recorded) {
+		return false, nil
+	}
+	return true, p.propose(fsm.OpMemberReport, fsm.MemberReport{Member: self})
+}
+
+func (p *process) takeTurn(ctx context.Context, picture ledger.Picture) (bool, error) {
+	defer p.set(&p.busy, false)
+	p.set(&p.busy, true)
+	return p.restarter.TakeTurn(ctx, picture)
+}
+
+func (p *process) set(flag *bool, to bool) {
+	defer p.w.lock()()
+	*flag = to
+}
+
+// tend is Agent.Tend. A canceled task races with the check for its end, so the check is repeated.
+func (p *process) tend(picture ledger.Picture) {
+	p.agent.Tend(picture)
+	p.w.clock.pause(p.m.index, laneLoop)
+	p.agent.Tend(picture)
+}
+
+// services is the agent, with its effects traced.
+type services struct{ *process }
+
+func (s services) Prepared(up *model.Upgrade) int { return s.agent.Prepared(up) }
+
+func (s services) Survey(ctx context.Context, p ledger.Picture) (drive.Survey, error) {
+	s.begin(rollout.Survey)
+	return s.agent.Survey(ctx, p)
+}
+
+func (s services) Do(ctx context.Context, p ledger.Picture, a rollout.Action) error {
+	s.begin(a.Do)
+	return s.agent.Do(ctx, p, a)
+}
+
+// begin ends the task of another effect. The agent would too, but with the race of tend.
+func (s services) begin(e rollout.Effect) {
+	if s.effect != e {
+		s.effect = e
+		s.tend(ledger.Picture{})
+	}
+	s.noteEffect(effectNames[e])
+}

@@ -1,0 +1,109 @@
+package simulation
+
+import (
+	"slices"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/model"
+)
+
+const (
+	startTime = 600 * time.Millisecond // from the start of an instance to its health
+	lateTime  = 9 * time.Second        // from the start of an instance that fails late to its failure
+)
+
+// instance is a service on one host.
+type instance struct {
+	host    *member
+	service int // index in scenario.services
+
+	image, kept string
+	installed   []string
+	intent      string // the image of an unfinished switch
+
+	starts   int
+	started  time.Time // in the future while its host reboots
+	flaw     flaw      // of this process
+	cured    time.Time // the end of a sickness that no restart cures
+	drained  bool
+	switches int // in the current run
+
+	leads   bool
+	elected time.Time
+	well    time.Time // when it was last seen healthy
+}
+
+func (in *instance) healthy() bool {
+	age := time.Since(in.started)
+	return in.intent == "" && time.Now().After(in.cured) && age >= startTime && in.flaw != failsStart && in.flaw != unhealthy && (in.flaw != failsLate || age < lateTime)
+}
+
+func (w *world) start(in *instance, after time.Duration) {
+	in.starts++
+	in.started, in.flaw = time.Now().Add(after), w.flaws[in.image]
+}
+
+// finishSwitch starts the intended image. The flaw of a restart shows on one host.
+func (w *world) finishSwitch(in *instance) {
+	if in.intent != in.image {
+		in.kept, in.image = in.image, in.intent
+	}
+	in.intent = ""
+	w.start(in, 0)
+	if r := w.current; r.kind == serviceRestart && r.victim == in.host.index && r.flaw != sound && in.switches == 1 {
+		in.flaw = r.flaw
+	}
+}
+
+func (w *world) instances(service int) (all []*instance) {
+	for _, m := range w.members {
+		if service < len(m.instances) {
+			all = append(all, m.instances[service])
+		}
+	}
+	return all
+}
+
+func (w *world) has(service int, c manifest.Command) bool {
+	return slices.Contains(w.services[service].Commands, string(c))
+}
+
+// stepService notes the instances' health, and replaces an unhealthy leader.
+func (w *world) stepService(service int) {
+	led := false
+	for _, in := range w.instances(service) {
+		if in.healthy() {
+			in.well = time.Now()
+		}
+		in.leads = in.leads && in.healthy()
+		led = led || in.leads
+	}
+	if !led {
+		w.failOver(service, w.dice.IntN(len(w.members)))
+	}
+}
+
+// failOver moves a service's leadership to the pick-th of its healthy followers.
+func (w *world) failOver(service, pick int) {
+	all := w.instances(service)
+	fit := slices.DeleteFunc(slices.Clone(all), func(in *instance) bool { return in.leads || !in.healthy() })
+	if len(fit) == 0 || !w.has(service, manifest.Leader) {
+		return
+	}
+	next := fit[pick%len(fit)]
+	for _, in := range all {
+		in.leads = in == next
+	}
+	next.elected = time.Now()
+	w.note(next.host.id, "leads", w.services[service].Name)
+}
+
+// builds returns the services at a version.
+func (w *world) builds(version string) []model.ServiceBuild {
+	all := slices.Clone(w.services)
+	for i := range all {
+		all[i].Version, all[i].Image = version, imageOf(all[i].Name, version)
+	}
+	return all
+}
