@@ -22,10 +22,12 @@ func (o *operator) inject(event string) {
 			}
 		}
 	case "sickness":
-		if m := o.target(); len(m.instances) > 0 {
-			o.note("fault", event, m.id)
-			pick(o.dice, m.instances...).cured = time.Now().Add(15 * time.Second)
-		}
+		o.sicken(o.target())
+	case "double": // the next process must not rely on this one's survey
+		m := o.member(o.Upgrade.Turn.Member)
+		o.note("fault crash", m.id)
+		o.stop(m, time.Second)
+		o.sicken(o.members[(m.index+1)%len(o.members)])
 	case "restore":
 		o.restore(pick(o.dice, o.members...))
 	case "election":
@@ -50,6 +52,13 @@ func (o *operator) inject(event string) {
 		} else if o.stage(daemonUpgrade) {
 			o.startUpgrade()
 		}
+	}
+}
+
+func (w *world) sicken(m *member) {
+	if len(m.instances) > 0 {
+		w.note("fault sickness", m.id)
+		pick(w.dice, m.instances...).cured = time.Now().Add(15 * time.Second)
 	}
 }
 

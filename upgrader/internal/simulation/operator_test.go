@@ -73,9 +73,8 @@ func (o *operator) stage(k kind) bool {
 			o.flaws[up.Archive.Images[platform]] = o.current.flaw
 		}
 	} else {
-		version := fmt.Sprint("1.0.", o.number)
-		builds := o.builds(version)
-		up.Archive = model.Archive{Digest: id, Version: version, Service: builds[0].Name, Services: builds}
+		builds := o.builds(o.number)
+		up.Archive = model.Archive{Digest: id, Version: builds[0].Version, Service: builds[0].Name, Services: builds}
 		up.Members = rollout.ServiceRows(up.Archive, o.Members, nil, nil, now)
 		up.From = pass.Lowest(up.Members)
 		o.flaws[builds[len(builds)-1].Image] = o.current.flaw

@@ -61,7 +61,7 @@ func (w *world) playAll() {
 	defer w.lock()()
 	w.noteScenario()
 	for _, m := range w.members[:len(w.members)-w.bare] {
-		for i, b := range w.builds("1.0.0") {
+		for i, b := range w.builds(0) {
 			m.instances = append(m.instances, &instance{host: m, service: i, image: b.Image, installed: []string{b.Image}})
 		}
 	}
@@ -134,11 +134,18 @@ func (w *world) play(number int, r run) {
 }
 
 func (w *world) due(e event, lines int) bool {
-	up := w.Upgrade
-	if e.after > 0 || up == nil {
+	switch up := w.Upgrade; {
+	case e.at == anyMoment:
 		return lines >= e.after && !w.over()
+	case up == nil:
+		return false
+	case e.at == beforeSwap:
+		return up.Turn != nil && rollout.TurnOf(up).Step == model.StepLeaving
+	case e.at == afterTurns:
+		return up.Phase == model.PhaseFinished || up.Phase == model.PhaseReverting || rollout.HeldAtPoint(up)
+	default:
+		return up.Completed
 	}
-	return up.Phase == model.PhaseFinished || up.Phase == model.PhaseReverting || rollout.HeldAtPoint(up)
 }
 
 func (w *world) over() bool {

@@ -37,7 +37,8 @@ type scenario struct {
 	voters, observers int
 	firstLoop         int // rotates the order of the members' loops
 	services          []model.ServiceBuild
-	bare              int // so many of the last members have no services
+	line              string // the services' versions without their last number
+	bare              int    // so many of the last members have no services
 	runs              []run
 }
 
@@ -54,8 +55,19 @@ type run struct {
 // event is a fault or a request.
 type event struct {
 	name  string
-	after int // lines of the trace since the previous event; 0: once the run soaks, holds or rolls back
+	after int // lines of the trace since the previous event
+	at    moment
 }
+
+// moment is a state of the run that is too short or too rare to be hit by chance.
+type moment int
+
+const (
+	anyMoment moment = iota
+	beforeSwap
+	afterTurns // in the soak, a hold or a rollback
+	afterCompletion
+)
 
 // forGood is an absence that lasts until both runs are over.
 const forGood = time.Hour
@@ -80,6 +92,12 @@ func drawScenario(dice *rand.Rand, first kind) scenario {
 			s.runs[i].victim, s.runs[i].absence = size-1, forGood
 		}
 	}
+	s.line = pick(dice, "0.9.", "9.0.0.") // below the cluster version, or not comparable with it
+	if r := &s.runs[0]; first.ofService() && oneIn(dice, 5) {
+		r.events = append([]event{{name: "double", at: beforeSwap}}, r.events...)
+	} else if first != memberRestart && oneIn(dice, 4) {
+		r.events = append(r.events, event{name: "restore", at: afterCompletion})
+	}
 	return s
 }
 
@@ -103,8 +121,8 @@ func drawRun(dice *rand.Rand, k kind, size int) run {
 		r.flaw = pick(dice, failsCheck, failsStart, unhealthy, failsLate)
 	}
 	for range pick(dice, 0, 1, 2, 3, 4) {
-		r.events = append(r.events, event{pick(dice, "crash", "crash", "crash", "outage", "reboot", "reboot", "election", "election",
-			"failover", "sickness", "restore", "pause", "pause", "rollback", "stop", "overlap", "overlap"), 1 + dice.IntN(8*size)})
+		r.events = append(r.events, event{name: pick(dice, "crash", "crash", "crash", "outage", "reboot", "reboot", "election", "election",
+			"failover", "sickness", "restore", "pause", "pause", "rollback", "stop", "overlap", "overlap"), after: 1 + dice.IntN(8*size)})
 	}
 	if k == memberRestart {
 		for i := range r.events {
@@ -113,7 +131,7 @@ func drawRun(dice *rand.Rand, k kind, size int) run {
 		return r
 	}
 	if oneIn(dice, 3) {
-		r.events = append(r.events, event{name: pick(dice, "reboot", "sickness", "sickness", "restore", "rollback")})
+		r.events = append(r.events, event{name: pick(dice, "reboot", "sickness", "sickness", "restore", "rollback"), at: afterTurns})
 	}
 	if r.options.Hold = oneIn(dice, 5); !r.options.Hold && (k != serviceRestart || oneIn(dice, 2)) {
 		r.options.Soak = new(pick(dice, "0s", "6s", "6s"))

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -99,9 +100,9 @@ func (w *world) failOver(service, pick int) {
 	w.note(next.host.id, "leads", w.services[service].Name)
 }
 
-// builds returns the services at a version.
-func (w *world) builds(version string) []model.ServiceBuild {
-	all := slices.Clone(w.services)
+// builds returns the services at the version of a run.
+func (w *world) builds(run int) []model.ServiceBuild {
+	all, version := slices.Clone(w.services), fmt.Sprint(w.line, run)
 	for i := range all {
 		all[i].Version, all[i].Image = version, imageOf(all[i].Name, version)
 	}

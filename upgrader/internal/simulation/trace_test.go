@@ -12,7 +12,8 @@ import (
 )
 
 // A line of the trace is an actor, its command or effect, and the resulting changes. Names come from
-// the records' format or from this package, never from messages.
+// the records' format or from this package, never from messages. A new turn is shown as its
+// member and time limit.
 
 var effectNames = map[rollout.Effect]string{
 	rollout.Check: "check", rollout.BackUp: "back-up", rollout.Arm: "arm", rollout.Drain: "drain", rollout.Swap: "swap", rollout.Survey: "survey",
@@ -99,7 +100,7 @@ func changes(old, up *model.Upgrade) []string {
 	words := []string{change("phase", old.Phase, up.Phase), change("pass", old.Pass, up.Pass), change("back", old.Back, up.Back)}
 	for _, t := range up.Turns() {
 		if old.TurnOf(t.Member) == nil {
-			words = append(words, t.Member)
+			words = append(words, t.Member+"/"+rollout.Limit(up).String())
 		}
 	}
 	for _, row := range up.Members {
