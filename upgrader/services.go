@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/agent"
 	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/model"
@@ -53,7 +54,7 @@ func (u *Upgrader) unpack(ctx context.Context, a model.Archive) []string {
 
 // try runs the upgrade's trial run on this member, without recording the result.
 func (u *Upgrader) try(ctx context.Context, up *model.Upgrade) trial.Result {
-	if !up.OfServices() {
+	if !kind.Of(up).HasPasses {
 		return u.candidate.Try(ctx, up)
 	}
 	began := time.Now()

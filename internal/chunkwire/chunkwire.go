@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/delta"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/store/blob"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -101,7 +102,7 @@ func (c *Codec) indexBase() (x *baseIndex, err error) {
 	err = c.store.View(func(v *fsm.View) error {
 		next, errNext := v.Staging()
 		previous, errPrevious := v.Upgrade()
-		if next != nil && previous != nil && !previous.Archive.Restart && previous.Archive.Service == next.Archive.Service {
+		if next != nil && previous != nil && kind.Of(previous).HasPackage && previous.Archive.Service == next.Archive.Service {
 			digest, size = previous.Archive.Digest, previous.Archive.Size
 		}
 		return errors.Join(errNext, errPrevious)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/policy"
@@ -80,7 +81,7 @@ func versionGap(backup, cluster string, upgrades []model.Upgrade) string {
 		next := ""
 		for _, u := range upgrades {
 			to := u.Archive.Version
-			if u.OfServices() || u.Phase != model.PhaseFinished || u.From != at || !policy.Older(at, to) || policy.Older(high, to) {
+			if !kind.Of(&u).MovesCluster || u.Phase != model.PhaseFinished || u.From != at || !policy.Older(at, to) || policy.Older(high, to) {
 				continue
 			}
 			if len(u.Archive.Migrations) > 0 {

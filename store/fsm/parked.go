@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -45,7 +46,7 @@ func park(e entry, u model.Upgrade) error {
 			return err
 		}
 	}
-	if u.Archive.Restart {
+	if !kind.Of(&u).HasPackage {
 		return nil
 	}
 	return changeParked(e, func(all []model.Upgrade) []model.Upgrade {
@@ -71,7 +72,7 @@ func recallUpgrade(e entry, c UpgradeMember) error {
 		if err != nil {
 			return err
 		}
-		if !current.OfServices() {
+		if kind.Of(current).MovesCluster {
 			return ErrConflict
 		}
 		return park(e, *current)

@@ -10,6 +10,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/strictjson"
 	"github.com/theseusd/theseus/store/fsm/changes"
 	"github.com/theseusd/theseus/store/fsm/fault"
@@ -165,7 +166,7 @@ func (v *View) Archives() ([]string, error) {
 	}
 	if u, ok, err := get[model.Upgrade](v.tx, bucketRecords, keyUpgrade); err != nil {
 		return nil, err
-	} else if ok && !u.Archive.Restart {
+	} else if ok && kind.Of(&u).HasPackage {
 		known = append(known, u.Archive.Digest)
 	}
 	parked, err := v.Parked()

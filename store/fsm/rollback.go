@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -129,17 +130,17 @@ func revertUnfit(e entry, c UpgradeUnfit) error {
 }
 
 func endRevert(e entry, c UpgradeReverted) error {
-	services := false
+	movesCluster := false
 	err := changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
 		if u.Phase != model.PhaseReverting || u.Turn != nil {
 			return ErrConflict
 		}
-		services = u.OfServices()
+		movesCluster = kind.Of(u).MovesCluster
 		u.Phase, u.Since, u.Ended = model.PhaseFailed, e.at, e.at
 		u.Final, u.Back, u.Wait, u.Paused = c.Final, c.Back, model.Wait{}, nil
 		return nil
 	})
-	if err != nil || c.Back != model.BackDone || services {
+	if err != nil || c.Back != model.BackDone || !movesCluster {
 		return err
 	}
 	return changeCluster(e, func(cluster *model.Cluster) error {

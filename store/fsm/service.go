@@ -3,6 +3,8 @@ package fsm
 import (
 	"slices"
 
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/servicerestart"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -98,7 +100,7 @@ func changePass(e entry, c UpgradePass) error {
 // point that the service has passed by itself cancels that request.
 func passPoint(e entry, c UpgradePoint) error {
 	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
-		if !u.OfServices() || u.NoReturn != nil {
+		if !kind.Of(u).HasPasses || u.NoReturn != nil {
 			return ErrConflict
 		}
 		if c.Member != "" && (u.TurnOf(c.Member) == nil || u.Stop || u.Rollback != "") {
@@ -111,7 +113,7 @@ func passPoint(e entry, c UpgradePoint) error {
 
 func approvePoint(e entry, c UpgradeApprove) error {
 	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
-		if !u.OfServices() || u.Phase != model.PhaseRolling || u.Runs != c.Run || u.Approved != "" || u.Stop || u.Rollback != "" {
+		if !kind.Of(u).HasPasses || u.Phase != model.PhaseRolling || u.Runs != c.Run || u.Approved != "" || u.Stop || u.Rollback != "" {
 			return ErrConflict
 		}
 		u.Approved = c.By
@@ -123,7 +125,7 @@ func approvePoint(e entry, c UpgradeApprove) error {
 func failSick(e entry, c UpgradeSick) error {
 	return changeUpgradeOf(e, c.ID, c.Member, c.Note, func(u *model.Upgrade) error {
 		soaks := u.Phase == model.PhaseRolling || u.Phase == model.PhaseFinished && !u.Completed
-		if !u.OfServices() || !soaks || u.Runs != c.Run || u.Turn != nil {
+		if !kind.Of(u).HasPasses || !soaks || u.Runs != c.Run || u.Turn != nil {
 			return ErrConflict
 		}
 		u.Pass = c.Service
@@ -154,7 +156,7 @@ func noteServiceBackup(e entry, c ServiceBackup) error {
 
 func restartService(e entry, c ServiceRestart) error {
 	u := c.Upgrade
-	if !u.OfServices() || !u.Archive.Restart || u.Phase != model.PhaseStaged {
+	if kind.Of(&u) != &servicerestart.Kind || u.Phase != model.PhaseStaged {
 		return ErrInvalid
 	}
 	if err := mayStage(e); err != nil {

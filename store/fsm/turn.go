@@ -1,6 +1,9 @@
 package fsm
 
-import "github.com/theseusd/theseus/model"
+import (
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/model"
+)
 
 // TurnRef names one attempt of one member: grant it the turn, or withdraw it.
 type TurnRef struct {
@@ -274,7 +277,7 @@ func skipMember(e entry, c UpgradeMember) error {
 // memberReturned has a member that was left out, that joined since or that did not
 // come back, wait for a turn after all others.
 func memberReturned(e entry, c UpgradeMember) error {
-	if _, u, err := findUpgrade(e, c.ID); err == nil && u.OfServices() {
+	if _, u, err := findUpgrade(e, c.ID); err == nil && !kind.Of(&u).MovesCluster {
 		return changeUpgradeOf(e, c.ID, c.Member, c.Note, func(u *model.Upgrade) error {
 			if u.Phase != model.PhaseFinished || !isNewest(e, u) || u.TurnOf(c.Member) != nil {
 				return ErrConflict
@@ -315,7 +318,7 @@ func lateMember(e entry, c UpgradeLate) error {
 // nothing newer follows. One that joined since gets its place in it.
 func changeLate(e entry, id, member, note string, change func(*model.Upgrade, *model.Progress) error) error {
 	return changeUpgradeOf(e, id, member, note, func(u *model.Upgrade) error {
-		if u.Phase != model.PhaseFinished || !isNewest(e, u) || u.OfServices() {
+		if u.Phase != model.PhaseFinished || !isNewest(e, u) || !kind.Of(u).MovesCluster {
 			return ErrConflict
 		}
 		m, err := must[model.Member](e.tx, bucketMembers, []byte(member))

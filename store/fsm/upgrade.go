@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -190,7 +191,7 @@ func noteProof(e entry, c UpgradeProof) error {
 // soakUpgrade never lets a soak get shorter again.
 func soakUpgrade(e entry, c UpgradeSoak) error {
 	return changeUpgrade(e, c.ID, "", func(u *model.Upgrade) error {
-		beforePoint := u.OfServices() && u.Phase == model.PhaseRolling
+		beforePoint := kind.Of(u).HasPasses && u.Phase == model.PhaseRolling
 		if u.Phase != model.PhaseFinished && !beforePoint || u.Completed || u.Runs != c.Run || u.Soaked >= c.Passed {
 			return ErrConflict
 		}
@@ -203,7 +204,7 @@ func soakUpgrade(e entry, c UpgradeSoak) error {
 // target, but for those that an operator named. It never lowers the cluster version,
 // and forgets that the build failed before: it runs everywhere.
 func completeUpgrade(e entry, c UpgradeComplete) error {
-	if _, u, err := findUpgrade(e, c.ID); err == nil && u.OfServices() {
+	if _, u, err := findUpgrade(e, c.ID); err == nil && !kind.Of(&u).MovesCluster {
 		return completeServices(e, c)
 	}
 	members, err := list[model.Member](e.tx, bucketMembers)
@@ -253,7 +254,7 @@ func clearUpgrade(e entry, c UpgradeRef) error {
 		return ErrConflict // unstaged before
 	case u.Phase == model.PhaseFinished && u.Rollback != "":
 		return ErrConflict // it is to be rolled back
-	case u.OfServices() && u.Turn != nil:
+	case !kind.Of(&u).MovesCluster && u.Turn != nil:
 		return ErrConflict // a late host would lose its turn in the middle
 	case u.Phase != model.PhaseFinished && (u.Turn != nil || u.Phase.Status() == "working" && !u.Stop):
 		return ErrConflict
@@ -279,7 +280,7 @@ func clearUpgrade(e entry, c UpgradeRef) error {
 // keepAsRelease keeps a finished upgrade where late members still find it. It cannot be
 // rolled back any more, so that there is nothing to hold its completion for.
 func keepAsRelease(e entry, u model.Upgrade) error {
-	if u.OfServices() {
+	if !kind.Of(&u).MovesCluster {
 		return park(e, u)
 	}
 	u.Options.Hold, u.Paused = false, nil

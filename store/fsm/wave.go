@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -22,7 +23,7 @@ type TurnWave struct {
 
 func grantWave(e entry, c TurnWave) error {
 	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
-		if !u.OfServices() || u.Turn != nil || u.Runs != c.Run || u.Waves+1 != c.Wave || u.Pass != c.Pass || len(c.Members) == 0 {
+		if !kind.Of(u).HasPasses || u.Turn != nil || u.Runs != c.Run || u.Waves+1 != c.Wave || u.Pass != c.Pass || len(c.Members) == 0 {
 			return ErrConflict
 		}
 		if c.Back && !mayRollBack(e, u) || !c.Back && !mayTakeTurn(e, u) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/replication"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -53,7 +54,7 @@ func (j *Judge) judge(ctx context.Context, p ledger.Picture, name string) (model
 		return model.Absence{}, model.Problemf(model.Conflict,
 			"%s is being upgraded and restarts automatically: wait until it is done (theseus system upgrade status)", m.Name).About("members", m.Name)
 	}
-	if up := p.Upgrade; up.OfServices() && away != "" {
+	if up := p.Upgrade; !kind.Of(up).RestartsMember && away != "" {
 		if m.Instance(up.Pass) != nil {
 			return model.Absence{}, model.Problemf(model.Conflict, "%s is being restarted on %s: wait until that is done (theseus system upgrade status)",
 				up.Pass, p.Members[away].Name).About("members", m.Name)

@@ -29,10 +29,6 @@ func (c *Control) Completed(ctx context.Context) error {
 		if up == nil || up.Phase != model.PhaseFinished || up.Completed {
 			return nil
 		}
-		if up.OfServices() {
-			p = p.Subject()
-			up = p.Upgrade
-		}
 		if !report.CompletesNext(p, up) {
 			return report.RefuseUncompleted(p, up)
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -49,7 +50,7 @@ func (a *Attester) commit(ctx context.Context, p ledger.Picture) error {
 		Options: model.Options{Exclude: s.Exclude}, Members: rollout.Rows(p.Members, p.Origin, nil, s.Exclude, now), Since: now, Staged: now,
 		Transcript: transcript,
 	}
-	if s.Archive.OfServices() {
+	if kind.OfArchive(s.Archive).HasPasses {
 		staged.Members = rollout.ServiceRows(s.Archive, p.Members, nil, s.Exclude, now)
 		staged.From = pass.Lowest(staged.Members)
 	}

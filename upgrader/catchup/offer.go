@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/durable"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/store/fsm"
@@ -189,7 +190,7 @@ func (r *Releases) answerLate(ctx context.Context, in json.RawMessage) (any, err
 	if up := p.Daemon().Record(); up != nil && up.ID == c.Upgrade && tooOften(up.Member(c.Member)) {
 		return nil, model.Problemf(model.Conflict, "%s has tried %d times: replace its binary by hand", name, rollout.Attempts)
 	}
-	if up := p.Upgrade; up.OfServices() && up.Completed && up.Turn == nil { // it hides the release; a conflict shows below
+	if up := p.Upgrade; !kind.Of(up).MovesCluster && up.Completed && up.Turn == nil { // it hides the release; a conflict shows below
 		if err := ledger.IgnoreConflict(r.Ledger.Propose(ctx, fsm.OpUpgradeRecall, fsm.UpgradeMember{ID: c.Upgrade, Member: c.Member})); err != nil {
 			return nil, err
 		}

@@ -38,5 +38,5 @@ func actions(p ledger.Picture, voters []string) []report.Action {
 
 // onlyWaits reports whether completion would leave no member or migration behind.
 func onlyWaits(p ledger.Picture) bool {
-	return len(behind(p.Subject())) == 0 && len(rollout.Unfinished(p.Upgrade, model.Expand, model.Migrate)) == 0
+	return len(behind(p)) == 0 && len(rollout.Unfinished(p.Upgrade, model.Expand, model.Migrate)) == 0
 }

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/policy"
@@ -58,7 +59,7 @@ func completable(p ledger.Picture) (changes bool, err error) {
 		return false, nil
 	case up.Rollback != "":
 		return false, report.RefuseRollingBack(up)
-	case !up.OfServices() && policy.Older(up.Archive.Version, p.Cluster.Version):
+	case kind.Of(up).MovesCluster && policy.Older(up.Archive.Version, p.Cluster.Version):
 		return false, model.Problemf(model.Conflict, "the cluster is at %s, and a completion cannot lower that: unstage %s, and stage %s or later",
 			p.Cluster.Version, up.Archive.Version, p.Cluster.Version)
 	}
@@ -68,7 +69,7 @@ func completable(p ledger.Picture) (changes bool, err error) {
 // removable returns why the upgrade cannot be unstaged, or nil. A finished one is completed first.
 func removable(p ledger.Picture) error {
 	up := p.Upgrade
-	if up.OfServices() && up.Turn != nil && up.Phase.Status() != "working" {
+	if !kind.Of(up).MovesCluster && up.Turn != nil && up.Phase.Status() != "working" {
 		return model.Problemf(model.Conflict, "%s has the turn: wait until it has ended; %s", p.Members[up.Turn.Member].Name, report.StatusHint)
 	}
 	if up.Phase == model.PhaseFinished && up.Rollback != "" {

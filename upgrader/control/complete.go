@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/internal/strictjson"
 	"github.com/theseusd/theseus/internal/target"
 	"github.com/theseusd/theseus/model"
@@ -47,14 +49,12 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 		note := "the step past the point of no return was approved by " + by
 		return moved(s.propose(ctx, fsm.OpUpgradeApprove, fsm.UpgradeApprove{ID: up.ID, Run: up.Runs, By: by, Note: note}), "completed")
 	}
-	whole := p
-	p = p.Subject()
 	if changes, err := completable(p); !changes || err != nil {
 		return err
 	}
 	var unwell map[string]string
-	if up.OfServices() && s.Unwell != nil {
-		unwell = s.Unwell(ctx, whole)
+	if kind.Of(up).HasPasses && s.Unwell != nil {
+		unwell = s.Unwell(ctx, p)
 	}
 	ids, err := leave(p, without, unwell)
 	if err != nil {
@@ -63,10 +63,7 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 	if err := s.Data.Ready(ctx, p); err != nil {
 		return err
 	}
-	note := fmt.Sprintf("completed by %s: cluster version %s -> %s", by, p.Cluster.Version, up.Archive.Version)
-	if up.OfServices() {
-		note = fmt.Sprintf("completed by %s: %s", by, up.Archive.Title())
-	}
+	note := "completed by " + by + ": " + kind.Of(up).Completed(up.Archive, p.Cluster.Version)
 	if len(ids) > 0 {
 		note += "; without " + strings.Join(report.Names(p, ids), ", ")
 	}
@@ -82,8 +79,8 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 // them, even after unstaging.
 func (s *Service) completeFirst(ctx context.Context, p ledger.Picture, by string) (version string, err error) {
 	var r completeRequest
-	if p.Upgrade.OfServices() { // its late hosts catch up with the parked upgrade
-		r.Without = behind(p.Subject())
+	if !kind.Of(p.Upgrade).MovesCluster { // its late hosts catch up with the parked upgrade
+		r.Without = behind(p)
 	} else if late(p) {
 		return "", nil
 	}
@@ -107,8 +104,9 @@ func parseCompletion(body []byte) ([]string, error) {
 
 // behind returns the IDs of the members that lag behind.
 func behind(p ledger.Picture) (ids []string) {
+	up := pass.Shown(p.Upgrade)
 	for id, m := range p.Members {
-		if report.Lags(p.Upgrade, m) {
+		if report.Lags(up, m) {
 			ids = append(ids, id)
 		}
 	}
@@ -119,15 +117,16 @@ func behind(p ledger.Picture) (ids []string) {
 // member that is not named is an error.
 func leave(p ledger.Picture, named []string, unwell map[string]string) (ids []string, err error) {
 	var reasons []string
+	up := pass.Shown(p.Upgrade)
 	for _, m := range p.Members {
-		lags := report.Lags(p.Upgrade, m)
+		lags := report.Lags(up, m)
 		switch {
 		case !lags && unwell[m.ID] == "":
 			continue
 		case slices.Contains(named, m.Name) || slices.Contains(named, m.ID):
 		case lags:
 			reasons = append(reasons, fmt.Sprintf("%s: %s, remove it with `theseus system ha remove %s`, or complete without it: `theseus system upgrade complete --without %s`",
-				m.Name, report.FollowText(p.Upgrade, m), m.Name, m.Name))
+				m.Name, report.FollowText(up, m), m.Name, m.Name))
 		default:
 			reasons = append(reasons, fmt.Sprintf("%s: repair that, roll back, or complete all the same: `theseus system upgrade complete --without %s`", unwell[m.ID], m.Name))
 		}
@@ -135,7 +134,7 @@ func leave(p ledger.Picture, named []string, unwell map[string]string) (ids []st
 	}
 	for _, name := range named {
 		if !slices.ContainsFunc(ids, func(id string) bool { return id == name || p.Members[id].Name == name }) {
-			reasons = append(reasons, fmt.Sprintf("without %s: there is no such member, or it runs %s already", name, p.Upgrade.Archive.Version))
+			reasons = append(reasons, fmt.Sprintf("without %s: there is no such member, or it runs %s already", name, up.Archive.Version))
 		}
 	}
 	if len(reasons) > 0 {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -67,10 +68,7 @@ func idle(p ledger.Picture) error {
 	case up == nil, up.Completed:
 		return nil
 	}
-	what, unstage := "the upgrade to "+up.Archive.Title(), "delete it with `theseus system upgrade unstage`"
-	if up.Archive.Restart {
-		what = "a restart of " + up.Archive.Service
-	}
+	what, unstage := kind.Of(up).Name(up.Archive), "delete it with `theseus system upgrade unstage`"
 	remedy := "wait for its end with `theseus system upgrade status --follow`"
 	switch status := up.Status(); {
 	case status == "failed":

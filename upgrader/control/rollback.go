@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/report"
@@ -25,7 +26,7 @@ func (s *Service) Rollback(ctx context.Context, by string) error {
 		return err
 	}
 	note := "rollback asked by " + by
-	if up.OfServices() {
+	if !kind.Of(up).MovesCluster {
 		note = "rollback of " + up.Archive.Title() + " asked by " + by
 	}
 	return moved(s.propose(ctx, fsm.OpUpgradeRollback, fsm.UpgradeRollback{ID: up.ID, By: by, Note: note}), "rolled back")

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/compare"
@@ -91,7 +92,7 @@ func (d *Driver) Drive(ctx context.Context, p ledger.Picture) (acted bool, err e
 	if p.Upgrade != nil && p.Release != nil {
 		a = rollout.Leftover(p.Release, p.Upgrade.Phase, d.See(p))
 	}
-	if a.Op == "" && p.Staging == nil && (len(p.Parked) > 0 || p.Upgrade.OfServices()) {
+	if a.Op == "" && p.Staging == nil && (len(p.Parked) > 0 || !kind.Of(p.Upgrade).MovesCluster) {
 		a = rollout.Recall(p.Upgrade, p.Release, p.Parked, d.See(p))
 	}
 	if a.Op == "" {

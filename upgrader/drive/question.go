@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -118,7 +119,7 @@ func SurveyMembers(ctx context.Context, c peer.Caller, self string, p ledger.Pic
 // agreed compares the records of p's members if a comparison is due, and describes those that
 // differ.
 func (d *Driver) agreed(ctx context.Context, p ledger.Picture) (apart []string, err error) {
-	if p.Upgrade.OfServices() || !rollout.Compares(p.Upgrade, p.Mixed()) {
+	if !kind.Of(p.Upgrade).MovesCluster || !rollout.Compares(p.Upgrade, p.Mixed()) {
 		return nil, nil
 	}
 	return d.Apart(ctx, p)

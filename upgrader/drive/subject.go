@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -67,7 +68,7 @@ type Effect struct {
 // subject returns the Subject of an upgrade.
 func (d *Driver) subject(up *model.Upgrade) Subject {
 	switch {
-	case up.OfServices():
+	case kind.Of(up).HasPasses:
 		return d.Services
 	case d.Daemon != nil:
 		return d.Daemon

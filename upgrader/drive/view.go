@@ -3,6 +3,7 @@ package drive
 import (
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -92,7 +93,7 @@ func (d *Driver) Nap(p ledger.Picture) time.Duration {
 		return idle
 	}
 	nap := idle
-	if t := rollout.TurnOf(p.Upgrade); t != nil && t.Step == model.StepProbation && !p.Upgrade.OfServices() {
+	if t := rollout.TurnOf(p.Upgrade); t != nil && t.Step == model.StepProbation && !kind.Of(p.Upgrade).AnyProcessResumes {
 		left := p.Upgrade.Options.Probation - d.clock.Passed(p.Upgrade.Wait, rollout.WaitKey(p.Upgrade, true), d.Now())
 		nap = min(nap, max(left, soon))
 	}

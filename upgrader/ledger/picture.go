@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/policy"
@@ -33,6 +34,18 @@ func (p Picture) Record() *model.Upgrade {
 		return p.Release
 	}
 	return p.Upgrade
+}
+
+// Daemon returns p without a run or a staging that leaves the binary of theseusd alone.
+func (p Picture) Daemon() Picture {
+	p = p.Whole()
+	if !kind.Of(p.Upgrade).MovesCluster {
+		p.Upgrade = nil
+	}
+	if p.Staging != nil && !kind.OfArchive(p.Staging.Archive).MovesCluster {
+		p.Staging = nil
+	}
+	return p
 }
 
 // ByID returns the upgrade or release with that ID, or nil.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -59,13 +60,10 @@ func reverted(p ledger.Picture, u *model.Upgrade) (all []model.Notice) {
 }
 
 func revertedText(u *model.Upgrade, row model.Progress, member string) string {
-	if !u.OfServices() {
-		return fmt.Sprintf("%s was reverted from %s to %s", member, u.Archive.Label(), model.VersionLabel(row.From, row.FromDeb))
-	}
-	view, _ := pass.View(u, nil, row.Service)
-	view.Members, view.From = []model.Progress{row}, row.From
-	from, to := pass.Versions(view)
-	return fmt.Sprintf("%s on %s was reverted from %s to %s", row.Service, member, to, from)
+	one := *pass.Of(u, row.Service)
+	one.Members, one.From = []model.Progress{row}, row.From
+	from, to := pass.Versions(&one)
+	return kind.Of(u).Reverted(row, member, to, from)
 }
 
 // ended is one message for each way in which the upgrade has ended: one that has finished can be
@@ -99,14 +97,8 @@ func ended(p ledger.Picture, u *model.Upgrade) []model.Notice {
 
 // subject names an upgrade in a message.
 func subject(u *model.Upgrade) string {
-	switch {
-	case u.Archive.Restart:
-		return "the restart of " + u.Archive.Service
-	case u.OfServices():
-		from, to := pass.Versions(u)
-		return fmt.Sprintf("the upgrade of %s from %s to %s", u.Archive.Service, from, to)
-	}
-	return fmt.Sprintf("the upgrade from %s to %s", u.From, u.Archive.Version)
+	from, to := pass.Versions(u)
+	return kind.Of(u).Subject(u.Archive, from, to)
 }
 
 // whyBack is why an upgrade is rolled back, or was.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/compat"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -33,12 +34,12 @@ func To(p ledger.Picture, past []model.Upgrade, version string, known []string) 
 		if p.Upgrade == nil {
 			return model.Plan{}, report.RefuseAbsent(p)
 		}
-		if p.Upgrade.OfServices() {
+		if kind.Of(p.Upgrade).HasPasses {
 			return ofServices(p, past), nil
 		}
 		version = p.Upgrade.Archive.Version
 	}
-	p, past = p.Daemon(), slices.DeleteFunc(slices.Clone(past), func(u model.Upgrade) bool { return u.OfServices() })
+	p, past = p.Daemon(), slices.DeleteFunc(slices.Clone(past), func(u model.Upgrade) bool { return !kind.Of(&u).MovesCluster })
 	if !policy.Readable(version) {
 		return model.Plan{}, model.Problemf(model.Malformed, "to: %q is not a semantic version such as 1.2.3", version)
 	}

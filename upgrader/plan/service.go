@@ -2,8 +2,6 @@ package plan
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
@@ -21,12 +19,16 @@ func ofServices(p ledger.Picture, past []model.Upgrade) model.Plan {
 		Steps: []model.PlanStep{{Step: string(model.PhaseChecking), What: "every host unpacks and checks the package, with nothing stopped"}}}
 	plan.FromLabel, plan.ToLabel = pass.Labels(up)
 	for _, b := range up.Archive.Services {
-		view, hosts := pass.View(up, p.Members, b.Name)
+		part := pass.Of(up, b.Name)
+		var hosts []string
+		for _, row := range part.Members {
+			hosts = append(hosts, row.ID)
+		}
 		if len(hosts) == 0 {
 			continue
 		}
 		what := fmt.Sprintf("%s restarts on %s, one at a time", b.Name, model.Counted(len(hosts), "host"))
-		turns := slices.Collect(maps.Keys(hosts))
+		turns := hosts
 		if limit := pass.MaxUnavailable(up, b.Name); limit > 1 {
 			what = fmt.Sprintf("%s restarts on %s: one first, then waves of up to %d", b.Name, model.Counted(len(hosts), "host"), limit)
 			turns = turns[:1+(len(hosts)-1+limit-1)/limit] // one host stands for each wave
@@ -40,7 +42,7 @@ func ofServices(p ledger.Picture, past []model.Upgrade) model.Plan {
 		if point := rollout.PointText(up, b.Name); point != "" {
 			plan.Warn = append(plan.Warn, point+"; the soak comes before that step")
 		}
-		plan.Hops = append(plan.Hops, model.Hop{From: view.From, To: b.Version, Rule: "manifest", Reason: what, Known: fromStaged, Backup: pass.Has(up, b.Name, manifest.Backup)})
+		plan.Hops = append(plan.Hops, model.Hop{From: part.From, To: b.Version, Rule: "manifest", Reason: what, Known: fromStaged, Backup: pass.Has(up, b.Name, manifest.Backup)})
 		takes := report.PassTime(past, b.Name, turns, start.Defaults().Probation)
 		plan.Steps = append(plan.Steps, model.PlanStep{Step: string(model.PhaseRolling), What: what, Takes: text(takes)})
 	}

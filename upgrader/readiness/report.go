@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
@@ -48,7 +49,7 @@ func (c *Checker) tryAll(ctx context.Context, p ledger.Picture, o model.Options,
 		r.Version, r.Archive = p.Upgrade.Archive.Version, "sha256:"+p.Upgrade.Archive.Digest
 	}
 	limit := c.TrialLimit()
-	if p.Upgrade.OfServices() {
+	if p.Upgrade != nil {
 		for _, b := range p.Upgrade.Archive.Services {
 			limit += b.Timeout
 		}
@@ -93,7 +94,7 @@ func (c *Checker) checkOne(ctx context.Context, p ledger.Picture, o model.Option
 	case p.Upgrade == nil:
 		row.Note = "no upgrade is waiting to start: no trial run"
 		return
-	case p.Upgrade.OfServices() && !slices.ContainsFunc(m.Services, func(in model.Instance) bool { return p.Upgrade.Archive.Build(in.Service) != nil }):
+	case kind.Of(p.Upgrade).HasPasses && !slices.ContainsFunc(m.Services, func(in model.Instance) bool { return p.Upgrade.Archive.Build(in.Service) != nil }):
 		row.Note = "its host has not adopted " + p.Upgrade.Archive.Service
 		return
 	case start.InProgress(p):

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/compat"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -37,7 +38,7 @@ func (c *Checker) Members(ctx context.Context, p ledger.Picture, o model.Options
 		return nil, err
 	}
 	r := &round{checker: c, Picture: p, options: o}
-	if p.Upgrade.OfServices() {
+	if kind.Of(p.Upgrade).HasPasses {
 		r.found = c.Services(ctx, p, o)
 		r.weigh()
 		return r.found, nil

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/outage"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -23,7 +24,7 @@ func outcomeOf(u model.Upgrade) model.Outcome { return report.Summary(u, nil).Ou
 // lacking reports whether an upgrade has come to something that it has no receipt for. One of
 // theseusd that members did not probe has none: it began before every member could.
 func lacking(v *fsm.View, u *model.Upgrade, past bool) (bool, error) {
-	if u == nil || len(u.Impact) == 0 && !(u.OfServices() && u.Runs > 0) || outcomeOf(*u) == "" || !past && !ended(u) {
+	if u == nil || len(u.Impact) == 0 && !(!kind.Of(u).MovesCluster && u.Runs > 0) || outcomeOf(*u) == "" || !past && !ended(u) {
 		return false, nil
 	}
 	r, err := fsm.Past{View: v}.Receipt(u.RunID())
@@ -53,7 +54,7 @@ func receiptOf(v *fsm.View, p ledger.Picture, u model.Upgrade) (r model.Receipt,
 	r.From, r.To, r.Archive, r.Outcome, r.Final, r.Completed = of.From, of.To, of.Archive, of.Outcome, of.Final, of.Completed
 	r.StagedBy, r.AskedBy, r.Staged, r.Started, r.Ended = of.By, of.AskedBy, of.Staged, of.Started, of.Ended
 	r.Forced, r.Service, r.Restart = u.Options.Force, u.Archive.Service, u.Archive.Restart
-	if u.Archive.Restart {
+	if !kind.Of(&u).HasPackage {
 		r.Archive = ""
 	}
 	if u.NoReturn != nil {

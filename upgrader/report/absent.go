@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/transcript"
@@ -57,10 +58,7 @@ func RefuseAbsent(p ledger.Picture) error {
 
 // RefuseCompleted refuses to roll back what is completed.
 func RefuseCompleted(up *model.Upgrade) error {
-	if up.OfServices() {
-		return model.Problemf(model.Conflict, "the upgrade to %s, and cannot be rolled back any more: stage a package of the same or a later version", CompletedText(up))
-	}
-	return model.Problemf(model.Conflict, "the upgrade to %s, and cannot be rolled back any more: stage a newer release, or restore a backup into a new cluster", CompletedText(up))
+	return model.Problemf(model.Conflict, "the upgrade to %s, and cannot be rolled back any more: %s", CompletedText(up), kind.Of(up).AfterCompletion)
 }
 
 // CompletedText is the version of an upgrade that is completed, and since when.

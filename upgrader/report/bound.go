@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/policy"
@@ -15,7 +16,7 @@ import (
 // later one when they came into the upgrade, and nothing says that they keep an earlier; or
 // they have lost what they kept.
 func Bound(p ledger.Picture) (ids []string) {
-	if p.Upgrade.OfServices() {
+	if !kind.Of(p.Upgrade).MovesCluster {
 		return nil // see RollbackPossible
 	}
 	for id, m := range p.Members {

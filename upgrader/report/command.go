@@ -3,6 +3,7 @@ package report
 import (
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -61,14 +62,11 @@ func actionOf(id, method, path, effect, undo string) Action {
 
 // StartAction starts an upgrade, or continues one that has failed.
 func StartAction(up *model.Upgrade, forced bool) Action {
-	a := actionOf("start", "POST", "run", "every member tests "+up.Archive.Version+" first, then they are upgraded one at a time, the leader last", "rollback, until the upgrade is completed")
-	if up.OfServices() {
-		a.Effect = "every host checks " + up.Archive.Title() + " first, then the service restarts on one host at a time, its leader last"
-	}
+	a := actionOf("start", "POST", "run", kind.Of(up).Start(up.Archive), "rollback, until the upgrade is completed")
 	if point := PointOf(up); point != nil {
 		a.Undo = "rollback, until the point of no return: " + strings.Join(point.When, ", ")
 	}
-	if up.NoReturn != nil || up.Archive.Restart {
+	if up.NoReturn != nil || !kind.Of(up).CanRevert {
 		a.Undo = ""
 	}
 	if forced {
@@ -97,21 +95,16 @@ func PauseAction() Action {
 
 // CompleteAction moves the cluster version.
 func CompleteAction(up *model.Upgrade) Action {
-	effect := "the cluster version moves to " + up.Archive.Version + ", and the upgrade cannot be rolled back any more"
+	effect := kind.Of(up).Complete(up.Archive)
 	if rollout.HeldAtPoint(up) {
 		effect = "the next host passes the point of no return: " + rollout.PointText(up, up.Pass)
-	} else if up.OfServices() {
-		effect = "the upgrade to " + up.Archive.Title() + " cannot be rolled back any more"
 	}
 	return actionOf("complete", "POST", "complete", effect, "")
 }
 
 // RollbackAction reverts every member.
 func RollbackAction(up *model.Upgrade) Action {
-	a := actionOf("rollback", "POST", "rollback", "every member is reverted to its previous binary, one at a time", "start")
-	if up.OfServices() {
-		a.Effect = "every host is reverted to its previous version, one at a time"
-	}
+	a := actionOf("rollback", "POST", "rollback", kind.Of(up).Rollback, "start")
 	if rollout.Soaking(up) {
 		a.Until = SoaksUntil(up)
 	} else if rollout.SoaksAtPoint(up) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -71,10 +72,10 @@ func FiguresOf(p ledger.Picture) Figures {
 		f.Upgrade = &UpgradeFigures{From: up.From, To: up.Archive.Version, Status: up.Status(), Phase: string(up.Phase), Outcome: string(outcomeOf(up)),
 			Progress: float64(Percent(up)) / 100, Stuck: w != nil && (w.Why != "" || w.ForOperator() && !settled), RollbackRequested: requested,
 			Began: timeOf(up.Started), Ended: timeOf(up.Ended), Turn: up.Options.Deadline + up.Options.Probation}
-		if up.OfServices() {
+		if kind.Of(up).HasPasses {
 			f.Passes, f.Upgrade.Turn = passFigures(p), rollout.Limit(up)
 		}
-		for _, row := range p.Subject().Upgrade.Members {
+		for _, row := range pass.Shown(up).Members {
 			f.add(row, p.Members[row.ID], up)
 		}
 	}
@@ -85,9 +86,9 @@ func FiguresOf(p ledger.Picture) Figures {
 func passFigures(p ledger.Picture) (all []PassFigures) {
 	up := p.Upgrade
 	for _, b := range up.Archive.Services {
-		view, _ := pass.View(up, p.Members, b.Name)
-		one := PassFigures{Service: b.Name, From: view.From, To: b.Version, Irreversible: up.NoReturn != nil, Reverted: map[string]bool{}}
-		for _, row := range view.Members {
+		part := pass.Of(up, b.Name)
+		one := PassFigures{Service: b.Name, From: part.From, To: b.Version, Irreversible: up.NoReturn != nil, Reverted: map[string]bool{}}
+		for _, row := range part.Members {
 			one.Reverted[cmp.Or(nameAlone(p, p.Members[row.ID]), row.ID)] = row.Step == model.StepReverted && row.Attempt > 0
 		}
 		all = append(all, one)

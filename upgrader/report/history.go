@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -176,7 +177,7 @@ func pastOutcome(u model.Upgrade) model.Outcome {
 // failed only its image tells, as long as it has not changed since.
 func ranAtEnd(u model.Upgrade, row model.Progress, now model.Member) string {
 	if b := u.Archive.Build(row.Service); b != nil {
-		if rollout.Finished(row) && !u.Archive.Restart {
+		if rollout.Finished(row) && kind.Of(&u).HasPackage {
 			return b.Version
 		}
 		if row.Step == model.StepFailed {
@@ -199,7 +200,7 @@ func debAtEnd(u model.Upgrade, row model.Progress) string {
 	switch {
 	case b == nil || row.Step == model.StepFailed:
 		return ""
-	case rollout.Finished(row) && !u.Archive.Restart:
+	case rollout.Finished(row) && kind.Of(&u).HasPackage:
 		return b.DebVersion
 	}
 	return row.FromDeb
@@ -220,8 +221,7 @@ func detailOf(u model.Upgrade, members []model.Member) PastUpgrade {
 		Options: optionsOf(u.Options, now), HandOvers: handOversOf(&u), Passes: passesOf(&u, ""), Point: PointOf(&u), ServiceBackups: u.ServiceBackups}
 	steps := map[string]map[string][]StepTime{"": stepsOf(&u)} // by service
 	for _, b := range u.Archive.Services {
-		view, _ := pass.View(&u, now, b.Name)
-		steps[b.Name] = stepsOf(view)
+		steps[b.Name] = stepsOf(pass.Of(&u, b.Name))
 	}
 	for _, m := range u.Members {
 		p.Members = append(p.Members, PastMember{ID: m.ID, Service: m.Service, Name: name(m.ID), From: m.From, Runs: ranAtEnd(u, m, now[m.ID]), FromDeb: m.FromDeb, RunsDeb: debAtEnd(u, m), Step: string(m.Step), Reason: m.Reason,

@@ -11,7 +11,7 @@ import (
 
 // Issues are what stands in the way of a start, and what is wrong by now.
 func Issues(p ledger.Picture) []string {
-	all := startIssues(p)
+	all := startIssues(p.Whole())
 	for _, f := range PresentIssues(p) {
 		all = append(all, f.String())
 	}
@@ -26,7 +26,7 @@ func startIssues(p ledger.Picture) []string {
 	}
 	all := append([]string{}, schedule.Issues(p.Upgrade)...)
 	why := p.Cluster.FailedBefore(p.Upgrade.Archive)
-	told := slices.ContainsFunc(p.Whole().Upgrade.Members, func(row model.Progress) bool { return row.Reason == why }) // by ailments
+	told := slices.ContainsFunc(p.Upgrade.Members, func(row model.Progress) bool { return row.Reason == why }) // by ailments
 	if why != "" && !told && p.Upgrade.Phase != model.PhaseFinished {
 		all = append(all, "this build failed before: "+why)
 	}
@@ -36,11 +36,11 @@ func startIssues(p ledger.Picture) []string {
 // PresentIssues are findings, members off the plan, and what members report of
 // their own binaries.
 func PresentIssues(p ledger.Picture) (all []model.Finding) {
-	members := p.Whole().Members
+	p = p.Whole()
 	add := func(id, what string) {
-		all = append(all, model.Finding{Name: model.FindingIssue, Member: members[id].Name, What: what})
+		all = append(all, model.Finding{Name: model.FindingIssue, Member: p.Members[id].Name, What: what})
 	}
-	serviceIssues(p.Whole(), add)
+	serviceIssues(p, add)
 	if p = p.Daemon(); p.Upgrade != nil {
 		for _, row := range p.Upgrade.Members {
 			for _, f := range ailments(p, row) {

@@ -5,28 +5,28 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
 // BehindTarget names the members that do not run the target.
-func BehindTarget(p ledger.Picture) string {
-	p = p.Subject()
-	return Behind(p, p.Upgrade)
-}
+func BehindTarget(p ledger.Picture) string { return Behind(p, p.Upgrade) }
 
-// Lags reports whether a member has yet to follow an upgrade. For services both are those of
-// ledger.Picture.Subject.
+// Lags reports whether a member has yet to follow an upgrade, in its current pass if it has passes.
 func Lags(up *model.Upgrade, m model.Member) bool {
-	if row := up.Member(m.ID); up.OfServices() && row != nil {
-		return !rollout.Finished(*row)
+	if kind.Of(up).MovesCluster {
+		return !up.Archive.RunsOn(m)
 	}
-	return !up.Archive.RunsOn(m)
+	row := up.Member(m.ID)
+	return row != nil && !rollout.Finished(*row)
 }
 
 // Behind names the members that do not run what an upgrade brought.
 func Behind(p ledger.Picture, up *model.Upgrade) string {
+	up = pass.Shown(up)
 	return strings.Join(behind(p, func(m model.Member) bool { return Lags(up, m) }), ", ")
 }
 
@@ -42,7 +42,7 @@ func behind(p ledger.Picture, is func(model.Member) bool) (names []string) {
 
 // followChoices is how the members that an upgrade has finished without come to follow it.
 func followChoices(p ledger.Picture) (choices []string) {
-	up := p.Upgrade
+	up := pass.Shown(p.Upgrade)
 	out := behind(p, func(m model.Member) bool { return Lags(up, m) && rollout.LeftOut(up, m) })
 	away := behind(p, func(m model.Member) bool { return Lags(up, m) && !rollout.LeftOut(up, m) })
 	if len(out) > 0 {
@@ -56,11 +56,12 @@ func followChoices(p ledger.Picture) (choices []string) {
 
 // FollowText says why a member is behind an upgrade that has finished, and how it follows.
 func FollowText(up *model.Upgrade, m model.Member) string {
+	version := kind.UnitOn(up, m.ID, m).Version
 	if rollout.LeftOut(up, m) {
-		return "was left out of the upgrade, and runs " + m.Version + ": start or restart it and it is upgraded"
+		return "was left out of the upgrade, and runs " + version + ": start or restart it and it is upgraded"
 	}
 	if p := up.Member(m.ID); p != nil && p.Step == model.StepFailed && rollout.Spent(*p) {
-		return fmt.Sprintf("runs %s, and could not be upgraded in %d attempts: repair it, and stage the same package again once the upgrade is completed", m.Version, rollout.Attempts)
+		return fmt.Sprintf("runs %s, and could not be upgraded in %d attempts: repair it, and stage the same package again once the upgrade is completed", version, rollout.Attempts)
 	}
-	return "runs " + m.Version + ": start it and it is upgraded"
+	return "runs " + version + ": start it and it is upgraded"
 }

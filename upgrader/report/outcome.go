@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -41,26 +41,26 @@ func finalOf(up *model.Upgrade, members map[string]model.Member) string {
 			behind = append(behind, cmp.Or(members[row.ID].Name, row.ID))
 		}
 	}
-	if up.OfServices() {
-		return rollout.EveryHost(append(slices.Compact(slices.Sorted(slices.Values(behind))), rollout.Unadopted(up)...), up.Archive)
+	if kind.Of(up).HasPasses { // a host has a row in each
+		behind = slices.Compact(slices.Sorted(slices.Values(behind)))
 	}
-	return rollout.EveryMember(behind, up.Archive.Version)
+	return kind.Of(up).Finished(up.Archive, append(behind, rollout.Unadopted(up)...))
 }
 
 // finalNow is finalOf for the upgrade on record. It also goes by the hosts' reports: since its turn, an
 // instance may have been released or adopted again, or have become unhealthy.
 func finalNow(up *model.Upgrade, members map[string]model.Member) string {
-	if up.Phase != model.PhaseFinished || !up.OfServices() {
+	if up.Phase != model.PhaseFinished || !kind.Of(up).HasPasses {
 		return finalOf(up, members)
 	}
 	now := *up
 	now.Members = slices.Clone(up.Members)
 	var unhealthy []string
 	for i, row := range up.Members {
-		switch in := members[row.ID].Instance(row.Service); {
-		case in == nil || in.Image != pass.Target(up, row):
+		switch u := kind.UnitOf(up, row, members[row.ID]); {
+		case !u.Arrived:
 			now.Members[i].Step = model.StepWaiting
-		case !in.Healthy:
+		case !u.Healthy:
 			unhealthy = append(unhealthy, row.Service+" on "+members[row.ID].Name)
 		}
 	}

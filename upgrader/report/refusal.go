@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -15,7 +17,7 @@ import (
 // RefuseUncompleted refuses the next archive: the upgrade before it is not completed. It says
 // why, and how to complete it.
 func RefuseUncompleted(p ledger.Picture, up *model.Upgrade) error {
-	if up.Rollback != "" {
+	if up = pass.Shown(up); up.Rollback != "" {
 		return RefuseRollingBack(up)
 	}
 	if rollout.Unsettled(up) && len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0 {
@@ -50,10 +52,13 @@ func RefuseInBetween(p ledger.Picture, up *model.Upgrade, what string) error {
 	return model.Problemf(model.Conflict, "the upgrade to %s %s; complete it before %s: `theseus system upgrade progress` shows its progress", up.Archive.Title(), why, what)
 }
 
-// RefuseRollback refuses a rollback that would leave members on a later version.
+// RefuseRollback refuses a rollback that is impossible, or would leave members on a later version.
 func RefuseRollback(p ledger.Picture) error {
-	if p.Upgrade.OfServices() {
-		return refuseServiceRollback(p.Upgrade)
+	switch up := p.Upgrade; {
+	case !kind.Of(up).CanRevert:
+		return model.Problemf(model.Conflict, "%s, so there is nothing to roll back: `theseus system upgrade unstage` stops it", kind.Of(up).NoRollback)
+	case up.NoReturn != nil:
+		return model.Problemf(model.Conflict, "the upgrade to %s cannot be rolled back: %s", up.Archive.Title(), rollout.NoReturnText(up))
 	}
 	ids := Bound(p)
 	if len(ids) == 0 {

@@ -82,7 +82,7 @@ func TestStatus_AfterFailedRollback(t *testing.T) {
 	} {
 		up := rollingKV(c.step, "2026-11-21T10:00:00Z")
 		up.Phase, up.Back, up.Members[0].Reason, c.in.Service = model.PhaseFailed, model.BackFailed, c.reason, "kv"
-		p := ledger.Picture{Members: map[string]model.Member{"n1": {ID: "n1", Name: "n1", Services: []model.Instance{c.in}}}, Upgrade: up}.Subject()
+		p := ledger.Picture{Members: map[string]model.Member{"n1": {ID: "n1", Name: "n1", Services: []model.Instance{c.in}}}, Upgrade: up}
 		if n, issues := nodes(p)[0], Issues(p); n.Step != string(c.wantStep) || n.Reason != c.wantReason || len(issues) != c.issues {
 			t.Errorf("%s: step %s, reason %q, issues %q", c.name, n.Step, n.Reason, issues)
 		}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -29,7 +31,7 @@ func SoaksUntil(up *model.Upgrade) string {
 
 // soakingFor is what an upgrade waits for while it soaks.
 func soakingFor(p ledger.Picture) *WaitingFor {
-	up := p.Upgrade
+	up, choose := pass.Shown(p.Upgrade), kind.Of(p.Upgrade).Choices
 	back, then := "until then it can be rolled back to "+up.From, "it completes, and cannot be rolled back any more"
 	if why := BoundText(p); why != "" {
 		back, then = "it cannot be rolled back: "+why, "it completes"
@@ -37,13 +39,14 @@ func soakingFor(p ledger.Picture) *WaitingFor {
 	return &WaitingFor{
 		What:  fmt.Sprintf("the end of the soak of %s: %s", rollout.Span(up.Options.Soak), back),
 		Since: up.Since, Until: SoaksUntil(up), Then: then,
-		Choices: []string{"wait", chooseComplete, ChooseBack},
+		Choices: []string{"wait", choose.Complete, choose.Rollback},
 	}
 }
 
 // CompletesNext reports whether nothing stands between an upgrade and its completion:
 // the leader completes it in a moment.
 func CompletesNext(p ledger.Picture, up *model.Upgrade) bool {
+	up = pass.Shown(up)
 	return up.Phase == model.PhaseFinished && !up.Completed && !rollout.Soaking(up) && up.Turn == nil && up.Paused == nil && up.Rollback == "" &&
 		!up.Options.Hold && up.Options.Mode != model.ModeBackground && Behind(p, up) == "" && len(rollout.Unfinished(up, model.Expand, model.Migrate)) == 0
 }

@@ -3,6 +3,8 @@ package report
 import (
 	"slices"
 
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -12,7 +14,7 @@ import (
 
 // Profile renders the record for people and for Digital Rebar's clients.
 func Profile(p ledger.Picture) model.Profile {
-	p = p.Subject()
+	p = p.Whole()
 	up := p.Upgrade
 	params := map[string]any{
 		"status":       up.Status(),
@@ -28,8 +30,8 @@ func Profile(p ledger.Picture) model.Profile {
 	addCourse(params, p)
 	addRequests(params, p)
 	params["rollback-possible"] = RollbackPossible(p)
-	if params["service"] = staging.Product; up.OfServices() {
-		addServices(params, p)
+	if params["service"] = staging.Product; kind.Of(up).HasPasses {
+		addPasses(params, up)
 	}
 	prof := model.Profile{Name: model.TrackingProfile, ReadOnly: true, Description: "The state of the system upgrade", Params: params}
 	prof.Fill()
@@ -40,7 +42,7 @@ func Profile(p ledger.Picture) model.Profile {
 func addCourse(params map[string]any, p ledger.Picture) {
 	up := p.Upgrade
 	if status := up.Status(); status == "finished" || status == "failed" {
-		params["final-state"] = finalNow(p.Whole().Upgrade, p.Whole().Members)
+		params["final-state"] = finalNow(up, p.Members)
 	}
 	if up.Phase == model.PhaseRolling || up.Phase == model.PhaseReverting {
 		node, state := working(p)
@@ -185,10 +187,12 @@ func handOversOf(up *model.Upgrade) (all []HandOver) {
 }
 
 func nodes(p ledger.Picture) []node {
-	all, impacts, steps := []node{}, impactsOf(p.Upgrade), stepsOf(p.Upgrade)
-	for _, row := range p.Upgrade.Members {
-		m, row := p.Members[row.ID], asOfNow(p, row)
-		all = append(all, node{ID: row.ID, Service: row.Service, Name: m.Name, API: m.API, Version: m.Version, DebVersion: debOf(m, row), Image: m.Image,
+	up := pass.Shown(p.Upgrade)
+	all, impacts, steps := []node{}, impactsOf(up), stepsOf(up)
+	for _, row := range up.Members {
+		m := p.Members[row.ID]
+		u, row := kind.UnitOf(up, row, m), asOfNow(p, row)
+		all = append(all, node{ID: row.ID, Service: row.Service, Name: m.Name, API: m.API, Version: u.Version, DebVersion: u.DebVersion, Image: u.Image,
 			Step: string(row.Step), Since: row.Since, Reason: row.Reason, Attempt: row.Attempt - row.Before, Steps: append([]StepTime{}, steps[m.Name]...), Impact: impacts[row.ID]})
 	}
 	return all

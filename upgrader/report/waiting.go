@@ -6,6 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/self"
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -16,7 +19,7 @@ import (
 
 // working is the member that is out or about to go, and where it stands.
 func working(p ledger.Picture) (api, state string) {
-	up := p.Upgrade
+	up := pass.Shown(p.Upgrade)
 	row, whole := rollout.TurnOf(up), ""
 	if up.Phase == model.PhaseReverting {
 		whole = rollbackText(up)
@@ -38,38 +41,26 @@ func working(p ledger.Picture) (api, state string) {
 		return p.Members[row.ID].API, whole + waveText(p)
 	}
 	m := p.Members[row.ID]
-	what := map[model.Step]string{
-		model.StepWaiting:   "prepares to swap its binary",
-		model.StepReverting: "prepares to revert to its previous binary",
-		model.StepClaimed:   "has claimed its turn",
-		model.StepDraining:  "drains: clients are asked to reconnect",
-		model.StepLeaving:   "swaps its binary, restarts and rejoins",
-		model.StepProbation: "runs " + m.Version + " on probation",
-	}[row.Step]
-	if up.OfServices() {
-		what = serviceStep(up, row, m)
-	}
+	what := kind.Of(up).Step(up, *row, kind.UnitOf(up, *row, m))
 	return m.API, fmt.Sprintf("%s%s %s (attempt %d)", whole, m.Name, what, row.Attempt-row.Before)
 }
 
 // What operators may do, as they type it.
 const (
-	chooseStart    = "theseus system upgrade start: continue where it stopped, once `theseus system upgrade check` finds no problems"
-	chooseAgain    = "theseus system upgrade start: every member is upgraded to the new version again"
-	ChooseForce    = "theseus system upgrade start --force: retry this build, which failed before"
-	chooseStop     = "theseus system upgrade unstage: stop after the current step; every member stays on the version that it runs"
-	ChoosePause    = "theseus system upgrade pause: pause after the current step"
-	ChooseResume   = "theseus system upgrade resume"
-	ChooseBack     = "theseus system upgrade rollback: every member is reverted to its previous binary"
-	chooseUnstage  = "theseus system upgrade unstage"
-	chooseComplete = "theseus system upgrade complete: the cluster version moves, and it cannot be rolled back any more"
+	chooseStart   = "theseus system upgrade start: continue where it stopped, once `theseus system upgrade check` finds no problems"
+	chooseAgain   = "theseus system upgrade start: every member is upgraded to the new version again"
+	ChooseForce   = "theseus system upgrade start --force: retry this build, which failed before"
+	ChoosePause   = "theseus system upgrade pause: pause after the current step"
+	ChooseResume  = "theseus system upgrade resume"
+	ChooseBack    = self.ChooseRollback
+	chooseUnstage = "theseus system upgrade unstage"
 )
 
 // Waiting says what an upgrade under way waits for and what may be done; nil
 // is nothing any more.
 func Waiting(p ledger.Picture) *WaitingFor {
-	p = p.Subject()
-	up := p.Upgrade
+	p = p.Whole()
+	up, choose := p.Upgrade, kind.Of(p.Upgrade).Choices
 	var w *WaitingFor
 	switch up.Phase {
 	case model.PhaseStaged:
@@ -105,23 +96,20 @@ func Waiting(p ledger.Picture) *WaitingFor {
 		w.What, w.Choices = "the current step to end, then the upgrade is deleted (stop was requested); now: "+w.What, []string{"wait"}
 	case up.Rollback != "":
 		w.What = "the current step to end, then every member is reverted (asked by " + up.Rollback + "); now: " + w.What
-		if w.Choices = []string{"wait", chooseStop}; up.Phase == model.PhaseFinished {
+		if w.Choices = []string{"wait", choose.Stop}; up.Phase == model.PhaseFinished {
 			w.Choices = w.Choices[:1]
 		}
 	}
 	if !RollbackPossible(p) {
-		w.Choices = slices.DeleteFunc(w.Choices, func(c string) bool { return c == ChooseBack })
-	}
-	if up.OfServices() {
-		w.Choices = forServices(up, w.Choices)
+		w.Choices = slices.DeleteFunc(w.Choices, func(c string) bool { return c == choose.Rollback })
 	}
 	return w
 }
 
 // workingFor is what a run waits for.
 func workingFor(p ledger.Picture) *WaitingFor {
-	up := p.Upgrade
-	w := &WaitingFor{Since: waitBegan(up), Choices: []string{"wait", ChoosePause, ChooseBack, chooseStop}}
+	up, choose := pass.Shown(p.Upgrade), kind.Of(p.Upgrade).Choices
+	w := &WaitingFor{Since: waitBegan(up), Choices: []string{"wait", ChoosePause, choose.Rollback, choose.Stop}}
 	switch up.Phase {
 	case model.PhaseChecking:
 		w.What = checkingFor(p)
@@ -135,7 +123,7 @@ func workingFor(p ledger.Picture) *WaitingFor {
 		w.What = rollingFor(p)
 	}
 	row := rollout.TurnOf(up)
-	rest := []string{ChooseBack, chooseStop}
+	rest := []string{choose.Rollback, choose.Stop}
 	if up.Phase == model.PhaseReverting {
 		rest = stopsBack(up)
 	}
@@ -168,38 +156,26 @@ func stopsBack(up *model.Upgrade) []string {
 	if slices.ContainsFunc(up.Archive.Migrations, func(m model.Migration) bool { return m.Undo }) {
 		return nil
 	}
-	return []string{chooseStop}
+	return []string{kind.Of(up).Choices.Stop}
 }
 
 // checkingFor is what the checking waits for: every trial run, and then the backup.
 func checkingFor(p ledger.Picture) string {
 	up := p.Upgrade
-	names := pending(p, func(r model.Progress) bool { return rollout.Included(r) && r.Checked != up.Runs })
-	switch {
-	case names != "" && up.OfServices():
-		return "the checks on " + names + atMost(up)
-	case up.OfServices():
-		if service, member := rollout.BackupHost(p.Whole().Upgrade, p.Whole().Members); service != "" {
-			return "the backup of " + service + " on " + p.Members[member].Name + atMost(up)
-		}
-		return "the leader to continue: all checks have finished"
-	case names != "":
-		return "the trial run on " + names + atMost(up)
-	case rollout.NeedsBackup(up):
+	if names := pending(p, func(r model.Progress) bool { return rollout.Included(r) && r.Checked != up.Runs }); names != "" {
+		return kind.Of(up).Check + " on " + names + atMost(up)
+	}
+	if service, member := rollout.BackupHost(up, p.Members); service != "" {
+		return "the backup of " + service + " on " + p.Members[member].Name + atMost(up)
+	}
+	if rollout.NeedsBackup(up) {
 		return "the backup that is made before the first member is upgraded" + atMost(up)
 	}
-	return "the leader to continue: all trial runs have finished"
+	return "the leader to continue: " + kind.Of(up).Checks + " have finished"
 }
 
 func verifyingFor(p ledger.Picture) string {
-	names := pending(p, func(r model.Progress) bool { return rollout.Included(r) && !r.Verified })
-	if p.Upgrade.OfServices() {
-		return "a last health check on every host" + atMost(p.Upgrade)
-	}
-	if names == "" {
-		return "the leader to continue: every member passed the write and read test"
-	}
-	return "a write and read test through " + names + atMost(p.Upgrade)
+	return kind.Of(p.Upgrade).Verification(pending(p, func(r model.Progress) bool { return rollout.Included(r) && !r.Verified }), atMost(p.Upgrade))
 }
 
 func atMost(up *model.Upgrade) string {
@@ -248,7 +224,7 @@ func stampOf(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // failedFor is what one that failed waits for.
 func failedFor(p ledger.Picture) *WaitingFor {
-	up := p.Upgrade
+	up, choose := pass.Shown(p.Upgrade), kind.Of(p.Upgrade).Choices
 	w := &WaitingFor{What: "the operator", Since: up.Since, Choices: []string{chooseStart}}
 	if wentBack(up) {
 		w.Choices = []string{chooseAgain}
@@ -259,9 +235,9 @@ func failedFor(p ledger.Picture) *WaitingFor {
 	if choice := chooseRecords(p); choice != "" {
 		w.Choices = []string{choice}
 	} else if up.Back != model.BackDone && RanTarget(p) {
-		w.Choices = append(w.Choices, ChooseBack)
+		w.Choices = append(w.Choices, choose.Rollback)
 	}
-	w.Choices = append(w.Choices, chooseUnstage+", then stage another build")
+	w.Choices = append(w.Choices, choose.Discard)
 	if row := rollout.TurnOf(up); row != nil {
 		w.What, w.Since = rollingFor(p), waitBegan(up)
 	} else if names := pending(p, func(r model.Progress) bool { return r.Step == model.StepReverting }); names != "" && up.Back == "" {
@@ -276,17 +252,14 @@ func RanTarget(p ledger.Picture) bool {
 	p = p.Whole()
 	return slices.ContainsFunc(p.Upgrade.Members, func(r model.Progress) bool {
 		m := p.Members[r.ID]
-		if r.Service != "" {
-			in := m.Instance(r.Service)
-			return in != nil && in.Image != r.Image
-		}
-		return m.Image != r.Image && (m.Image == p.Upgrade.Archive.Images[m.Platform] || p.Above(m))
+		u := kind.UnitOf(p.Upgrade, r, m)
+		return !u.Released && u.Image != r.Image && (!kind.Of(p.Upgrade).MovesCluster || u.Image == u.Target || p.Above(m))
 	})
 }
 
 // finishedFor is what one that finished waits for: nothing, once it is completed.
 func finishedFor(p ledger.Picture) *WaitingFor {
-	up := p.Upgrade
+	up, choose := pass.Shown(p.Upgrade), kind.Of(p.Upgrade).Choices
 	late := BehindTarget(p)
 	data := rollout.Unfinished(up, model.Expand, model.Migrate)
 	switch {
@@ -297,27 +270,27 @@ func finishedFor(p ledger.Picture) *WaitingFor {
 	case up.Completed:
 		return nil
 	case up.Paused != nil && len(data) > 0:
-		return &WaitingFor{What: "the operator: paused by " + up.Paused.By + "; then for " + DataText(p, data), Since: up.Paused.Since, Choices: []string{ChooseResume, ChooseBack}}
+		return &WaitingFor{What: "the operator: paused by " + up.Paused.By + "; then for " + DataText(p, data), Since: up.Paused.Since, Choices: []string{ChooseResume, choose.Rollback}}
 	case late == "" && up.Turn == nil && len(data) > 0:
-		w := &WaitingFor{Since: up.Since, Choices: []string{"wait", ChooseBack}}
+		w := &WaitingFor{Since: up.Since, Choices: []string{"wait", choose.Rollback}}
 		migratingFor(p, w)
 		return w
 	case late == "" && up.Options.Mode == model.ModeBackground:
-		return &WaitingFor{What: "the operator: the data is migrated, and the upgrade can be completed", Since: up.Since, Choices: []string{chooseComplete, ChooseBack}}
+		return &WaitingFor{What: "the operator: the data is migrated, and the upgrade can be completed", Since: up.Since, Choices: []string{choose.Complete, choose.Rollback}}
 	case up.Paused != nil:
-		return &WaitingFor{What: "the operator: completion is paused by " + up.Paused.By, Since: up.Paused.Since, Choices: []string{ChooseResume, chooseComplete, ChooseBack}}
+		return &WaitingFor{What: "the operator: completion is paused by " + up.Paused.By, Since: up.Paused.Since, Choices: []string{ChooseResume, choose.Complete, choose.Rollback}}
 	case late == "" && up.Options.Hold:
-		return &WaitingFor{What: "the operator: completion is on hold", Since: up.Since, Choices: []string{chooseComplete, ChooseBack}}
+		return &WaitingFor{What: "the operator: completion is on hold", Since: up.Since, Choices: []string{choose.Complete, choose.Rollback}}
 	}
 	if rollout.Soaking(up) && late == "" && up.Turn == nil {
 		return soakingFor(p)
 	}
-	if why := Obstructed(up); why != "" && up.OfServices() && CompletesNext(p, up) {
+	if why := Obstructed(up); why != "" && kind.Of(up).HasPasses && CompletesNext(p, up) {
 		return &WaitingFor{What: "every instance to be healthy, before completion: " + why, Why: why, Since: up.Since, Confirming: true,
-			Choices: []string{"wait", "theseus system upgrade complete --without NAME: it cannot be rolled back any more", ChooseBack}}
+			Choices: []string{"wait", "theseus system upgrade complete --without NAME: it cannot be rolled back any more", choose.Rollback}}
 	}
 	if CompletesNext(p, up) {
-		return &WaitingFor{What: "the leader to complete it", Since: up.Since, Confirming: up.OfServices(), Choices: []string{"wait"}}
+		return &WaitingFor{What: "the leader to complete it", Since: up.Since, Confirming: kind.Of(up).HasPasses, Choices: []string{"wait"}}
 	}
 	what := late + " on " + up.Archive.Version
 	if late == "" && up.Turn != nil {
@@ -330,13 +303,13 @@ func finishedFor(p ledger.Picture) *WaitingFor {
 	if len(data) == 0 { // which is migrated when all are there
 		w.Choices = append(w.Choices, "theseus system upgrade complete --without NAME: it cannot be rolled back any more, and the member is upgraded as soon as it is up")
 	}
-	w.Choices = append(w.Choices, ChooseBack)
+	w.Choices = append(w.Choices, choose.Rollback)
 	return w
 }
 
 func rollingFor(p ledger.Picture) string {
-	up := p.Upgrade
-	row := rollout.TurnOf(up)
+	up := pass.Shown(p.Upgrade)
+	row, limit := rollout.TurnOf(up), pass.MaxUnavailable(up, up.Pass)
 	switch {
 	case rollout.Proving(up) != "":
 		return fmt.Sprintf("%s to prove that %s works, and can be rolled back, before the next member restarts", p.Members[rollout.Proving(up)].Name, up.Archive.Version)
@@ -344,29 +317,19 @@ func rollingFor(p ledger.Picture) string {
 		return schedule.WindowText(up.Options.Window, time.Now()) + ", then every other member to be up"
 	case row == nil && Obstructed(up) != "":
 		return "the next member to get the turn"
-	case up.OfServices():
-		return rollingServiceFor(p)
+	case row == nil && limit > 1:
+		return fmt.Sprintf("the next wave, with at most %d instances down", limit)
 	case row == nil:
-		return "every other member to be up before the next one restarts, or leadership to move to one that is " + string(through(up))
+		return kind.Of(up).NextTurn(up)
+	case len(up.MoreTurns) > 0:
+		return waveText(p) + " to end"
 	}
-	name := p.Members[row.ID].Name
-	if row.Step == model.StepProbation {
-		return fmt.Sprintf("%s to stay healthy for %s", name, rollout.Span(up.Options.Probation))
-	}
-	return fmt.Sprintf("%s to be back on %s, %s at most", name, turnVersion(up, row), rollout.Span(up.Options.Deadline))
-}
-
-// through is the step that members end in.
-func through(up *model.Upgrade) model.Step {
-	if up.Phase == model.PhaseReverting {
-		return model.StepReverted
-	}
-	return model.StepDone
+	return kind.Of(up).Turn(up, *row, p.Members[row.ID].Name)
 }
 
 func pending(p ledger.Picture, is func(model.Progress) bool) string {
 	var names []string
-	for _, row := range p.Upgrade.Members {
+	for _, row := range pass.Shown(p.Upgrade).Members {
 		if is(row) {
 			names = append(names, p.Members[row.ID].Name)
 		}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind/self"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -34,32 +35,32 @@ func TestWhatItWaitsFor(t *testing.T) {
 	}{
 		{"staged", sample.Asking(sample.Rollout(), phase(model.PhaseStaged)), false, "the operator", []string{"theseus system upgrade start", chooseUnstage}},
 		{"staged, a build that failed before", sample.Asking(sample.Rollout(), phase(model.PhaseStaged)), true, "the operator", []string{ChooseForce, chooseUnstage}},
-		{"checking", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Phase, u.Runs = model.PhaseChecking, 2 }), false, "the trial run on n1, n2, n3, 2m at most", []string{"wait", ChoosePause, ChooseBack, chooseStop}},
+		{"checking", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Phase, u.Runs = model.PhaseChecking, 2 }), false, "the trial run on n1, n2, n3, 2m at most", []string{"wait", ChoosePause, ChooseBack, self.Kind.Choices.Stop}},
 		{"every trial run passed", sample.Checked(sample.Rollout()), false, "the backup that is made before the first member is upgraded", nil},
 		{"a member that does not answer is a wait of its own", sample.Asking(sample.Rollout(), func(u *model.Upgrade) {
 			u.Wait = model.Wait{For: rollout.WaitKey(u, true), Why: "n3 does not answer: start it"}
 		}), false, "the next member to get the turn; blocked by: n3 does not answer: start it", nil},
-		{"the first member is done", sample.Went(sample.Rollout(), "n2"), false, "n2 to prove that 1.1.0 works, and can be rolled back", []string{"wait", ChoosePause, ChooseBack, chooseStop}},
+		{"the first member is done", sample.Went(sample.Rollout(), "n2"), false, "n2 to prove that 1.1.0 works, and can be rolled back", []string{"wait", ChoosePause, ChooseBack, self.Kind.Choices.Stop}},
 		{"the same, in a window", sample.Asking(sample.Went(sample.Rollout(), "n2"), func(u *model.Upgrade) { u.Options.Window = "00:00-00:00 UTC" }), false, "n2 to prove that 1.1.0 works", nil},
 		{"the first member has proved it", sample.Proved(sample.Went(sample.Rollout(), "n2")), false, "every other member to be up before the next one restarts", nil},
-		{"a member is out", sample.Turn(sample.Rollout(), "n2", model.StepLeaving), false, "n2 to be back on 1.1.0", []string{"wait", ChoosePause, ChooseBack, chooseStop}},
-		{"a member is out, to go back", sample.BackTurn(sample.Reverting(), "n2", model.StepLeaving), false, "n2 to be back on 1.0.0", []string{"wait", ChoosePause, chooseStop}},
-		{"paused", sample.Asking(sample.Rollout(), paused), false, "the operator: paused by admin", []string{ChooseResume, ChooseBack, chooseStop}},
-		{"paused while one is out", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepLeaving), paused), false, "n2 to be back on 1.1.0, 1h at most; then it pauses, asked by admin", []string{"wait", ChooseResume, ChooseBack, chooseStop}},
-		{"a rollback is paused", sample.Asking(sample.Reverting("n2"), paused), false, "the operator: paused by admin", []string{ChooseResume, chooseStop}},
-		{"a rollback is paused while one is out", sample.Asking(sample.BackTurn(sample.Reverting(), "n2", model.StepLeaving), paused), false, "n2 to be back on 1.0.0, 1h at most; then it pauses, asked by admin", []string{"wait", ChooseResume, chooseStop}},
+		{"a member is out", sample.Turn(sample.Rollout(), "n2", model.StepLeaving), false, "n2 to be back on 1.1.0", []string{"wait", ChoosePause, ChooseBack, self.Kind.Choices.Stop}},
+		{"a member is out, to go back", sample.BackTurn(sample.Reverting(), "n2", model.StepLeaving), false, "n2 to be back on 1.0.0", []string{"wait", ChoosePause, self.Kind.Choices.Stop}},
+		{"paused", sample.Asking(sample.Rollout(), paused), false, "the operator: paused by admin", []string{ChooseResume, ChooseBack, self.Kind.Choices.Stop}},
+		{"paused while one is out", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepLeaving), paused), false, "n2 to be back on 1.1.0, 1h at most; then it pauses, asked by admin", []string{"wait", ChooseResume, ChooseBack, self.Kind.Choices.Stop}},
+		{"a rollback is paused", sample.Asking(sample.Reverting("n2"), paused), false, "the operator: paused by admin", []string{ChooseResume, self.Kind.Choices.Stop}},
+		{"a rollback is paused while one is out", sample.Asking(sample.BackTurn(sample.Reverting(), "n2", model.StepLeaving), paused), false, "n2 to be back on 1.0.0, 1h at most; then it pauses, asked by admin", []string{"wait", ChooseResume, self.Kind.Choices.Stop}},
 		{"a rollback after data was moved back", sample.Asking(sample.Reverting("n2"), undoes), false, "every other member to be up", []string{"wait", ChoosePause}},
 		{"the same, paused", sample.Asking(sample.Asking(sample.Reverting("n2"), undoes), paused), false, "the operator: paused by admin", []string{ChooseResume}},
 		{"stop asked", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepLeaving), func(u *model.Upgrade) { u.Stop = true }), false, "then the upgrade is deleted (stop was requested)", []string{"wait"}},
-		{"roll-back asked", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepLeaving), func(u *model.Upgrade) { u.Rollback = "admin" }), false, "then every member is reverted (asked by admin)", []string{"wait", chooseStop}},
-		{"something is in the way", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Wait = model.Wait{For: rollout.WaitKey(u, true), Why: "n3 is down"} }), false, "blocked by: n3 is down", []string{"wait", ChoosePause, ChooseBack, chooseStop}},
+		{"roll-back asked", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepLeaving), func(u *model.Upgrade) { u.Rollback = "admin" }), false, "then every member is reverted (asked by admin)", []string{"wait", self.Kind.Choices.Stop}},
+		{"something is in the way", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Wait = model.Wait{For: rollout.WaitKey(u, true), Why: "n3 is down"} }), false, "blocked by: n3 is down", []string{"wait", ChoosePause, ChooseBack, self.Kind.Choices.Stop}},
 		{"what was in the way before is over", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Wait = model.Wait{For: "another wait", Why: "n3 is down"} }), false, "every other member to be up before the next one restarts, or leadership to move to one that is done", nil},
 		{"failed", failed(), false, "the operator", []string{chooseStart, ChooseBack, chooseUnstage + ", then stage another build"}},
 		{"failed by its build", failed(), true, "the operator", []string{ChooseForce, ChooseBack, chooseUnstage + ", then stage another build"}},
 		{"rolled back", sample.Asking(failed(), func(u *model.Upgrade) { u.Back = model.BackDone }), false, "the operator", []string{chooseAgain, chooseUnstage + ", then stage another build"}},
 		{"going back failed", sample.Asking(failed(), func(u *model.Upgrade) { u.Back = model.BackFailed }), false, "the operator", []string{chooseAgain, ChooseBack, chooseUnstage + ", then stage another build"}},
-		{"on hold", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Hold = true }), false, "the operator: completion is on hold", []string{chooseComplete, ChooseBack}},
-		{"it soaks", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Soak = time.Hour }), false, "the end of the soak of 1h: until then it can be rolled back to 1.0.0", []string{"wait", chooseComplete, ChooseBack}},
+		{"on hold", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Hold = true }), false, "the operator: completion is on hold", []string{self.Kind.Choices.Complete, ChooseBack}},
+		{"it soaks", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Soak = time.Hour }), false, "the end of the soak of 1h: until then it can be rolled back to 1.0.0", []string{"wait", self.Kind.Choices.Complete, ChooseBack}},
 		{"it soaks, and one has not followed", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Soak, u.Members[2].Step = time.Hour, model.StepExcluded }), false, "completion: n3 on 1.1.0; and the end of the soak, at 2026-11-21T11:00:00Z", nil},
 		{"the soak is over", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Soak, u.Soaked = time.Hour, time.Hour }), false, "the leader to complete it", []string{"wait"}},
 		{"completed", sample.Asking(all(), func(u *model.Upgrade) { u.Completed = true }), false, "", nil},

@@ -46,10 +46,7 @@ func (v Situation) moveTo(to model.Phase, final, note string) Action {
 func end(v Situation) Action {
 	to, final := model.PhaseFailed, v.failure()
 	if v.U.Phase == model.PhaseMigrating || v.U.Phase == model.PhaseVerifying && allVerified(v) {
-		to, final = model.PhaseFinished, EveryMember(v.leftOut(), v.U.Archive.Version)
-		if v.U.OfServices() {
-			final = EveryHost(append(v.leftOut(), Unadopted(v.U)...), v.U.Archive)
-		}
+		to, final = model.PhaseFinished, v.kind().Finished(v.U.Archive, append(v.leftOut(), Unadopted(v.U)...))
 	}
 	return v.moveTo(to, final, string(to)+": "+final)
 }
@@ -57,19 +54,11 @@ func end(v Situation) Action {
 // leftOut returns the names of the members that are excluded or do not run the target.
 func (v Situation) leftOut() (names []string) {
 	for _, p := range v.U.Members {
-		if !Included(p) || !v.atTarget(p.ID) {
+		if !Included(p) || !v.arrivedAt(p) {
 			names = append(names, v.name(p.ID))
 		}
 	}
 	return names
-}
-
-// EveryMember formats the statement that all members, except those in but, run a version.
-func EveryMember(but []string, version string) string {
-	if len(but) == 0 {
-		return "every member runs " + version
-	}
-	return "every member but " + strings.Join(but, ", ") + " runs " + version
 }
 
 // failure returns one line with the members and reasons that failed the upgrade.
@@ -131,7 +120,7 @@ func (v Situation) failure() string {
 // missing describes the members whose silence blocked the next turn, or the lack of a quorum that
 // would result.
 func (v Situation) missing() (why []string) {
-	if v.U.OfServices() {
+	if v.kind().HasPasses {
 		return []string{"no host could get the turn within " + Span(Limit(v.U)) + ": " + v.obstacle()}
 	}
 	if short := v.short(); short != "" {
@@ -153,7 +142,7 @@ func (v Situation) inTheWay() string {
 }
 
 func (v Situation) name(id string) string {
-	if m, known := v.hosts[id]; known && m.Name != "" {
+	if m, known := v.Members[id]; known && m.Name != "" {
 		return m.Name
 	}
 	return id
@@ -164,12 +153,8 @@ func clear(v Situation) Action {
 }
 
 func complete(v Situation) Action {
-	if v.U.OfServices() {
-		return Action{Op: fsm.OpUpgradeComplete, Body: fsm.UpgradeComplete{ID: v.U.ID, Version: v.whole.Archive.Version, Note: "completed: " + v.whole.Archive.Title()}}
-	}
-	return Action{Op: fsm.OpUpgradeComplete, Body: fsm.UpgradeComplete{
-		ID: v.U.ID, Version: v.U.Archive.Version,
-		Note: fmt.Sprintf("completed: cluster version %s -> %s", v.Gate, v.U.Archive.Version)}}
+	a := v.whole.Archive
+	return Action{Op: fsm.OpUpgradeComplete, Body: fsm.UpgradeComplete{ID: v.U.ID, Version: a.Version, Note: "completed: " + v.kind().Completed(a, v.Gate)}}
 }
 
 func skip(v Situation) Action {
@@ -198,14 +183,8 @@ func TurnBack(v Situation) Action {
 func (v Situation) ahead() []string {
 	ids := []string{}
 	for _, p := range v.whole.Members {
-		image := v.hosts[p.ID].Image
-		if p.Service != "" {
-			image = p.Image // a host that has released the service has nothing to revert
-			if in := v.hosts[p.ID].Instance(p.Service); in != nil {
-				image = in.Image
-			}
-		}
-		if Included(p) && (image != p.Image || Recovered(v.whole, p, v.hosts[p.ID].Instance(p.Service))) {
+		u := v.unit(p)
+		if Included(p) && (!u.Released && u.Image != p.Image || Recovered(v.whole, p, v.Members[p.ID].Instance(p.Service))) {
 			ids = append(ids, p.Key())
 		}
 	}
@@ -262,7 +241,7 @@ func discredit(v Situation) Action {
 
 func back(v Situation) Action {
 	return Action{Op: fsm.OpUpgradeBack, Body: fsm.UpgradeMember{
-		ID: v.U.ID, Member: v.Me, Note: v.name(v.Me) + ": " + BackOn + v.Members[v.Me].Version + ", waits for its turn"}}
+		ID: v.U.ID, Member: v.Me, Note: v.name(v.Me) + ": " + BackOn + v.unitOn(v.Me).Version + ", waits for its turn"}}
 }
 
 func grant(v Situation) Action {
@@ -351,7 +330,7 @@ func giveUp(v Situation) Action {
 		reason = strings.Join(v.p.Findings, ", ")
 	case v.is(holder) && exhausted(v):
 		reason = fmt.Sprintf("restarted before the swap in %d attempts", Attempts)
-	case v.U.OfServices() && v.turn.Claimed:
+	case v.kind().AnyProcessResumes && v.turn.Claimed:
 		reason = fmt.Sprintf("its step %s did not end within %s%s", v.step, Span(Limit(v.U)), v.inTheWay())
 	case v.step == model.StepWaiting, v.step == model.StepReverting:
 		reason = "did not take its turn within " + Span(Limit(v.U)) + v.inTheWay()

@@ -8,8 +8,8 @@ import (
 // unbacked reports whether this run still needs a backup. A minor or major upgrade does, because it
 // cannot be rolled back after completion. For services, the manifest decides.
 func unbacked(v Situation) bool {
-	if v.U.OfServices() {
-		service, _ := BackupHost(v.whole, v.hosts)
+	if !v.kind().MovesCluster {
+		service, _ := BackupHost(v.whole, v.Members)
 		return service != ""
 	}
 	if v.U.Options.Backup == model.BackupNone || v.U.BackupRun == v.U.Runs {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -16,7 +17,7 @@ const unkept = "cannot be rolled back: "
 // RevertsTo returns the image that a rollback would restore on m. It returns "" if there is nothing
 // to revert, or if m has the turn.
 func RevertsTo(u *model.Upgrade, m model.Member) string {
-	if u == nil || u.OfServices() || u.Runs == 0 || u.Completed || u.Turn != nil && u.Turn.Member == m.ID {
+	if u == nil || !kind.Of(u).MovesCluster || u.Runs == 0 || u.Completed || u.Turn != nil && u.Turn.Member == m.ID {
 		return ""
 	}
 	if p := u.Member(m.ID); p != nil && Included(*p) && p.Image != m.Image {

@@ -33,13 +33,14 @@ func (v Situation) onNewStill(p model.Progress) bool {
 	if v.U.NoReturn != nil || v.U.Back == model.BackFailed || p.Image == "" || p.Attempt-p.Before >= 2*Attempts {
 		return false
 	}
-	return p.Step == model.StepReverting || p.Step == model.StepFailed && v.Members[p.ID].Image == v.image(p.ID) && p.Image != v.image(p.ID)
+	u := v.unit(p)
+	return p.Step == model.StepReverting || p.Step == model.StepFailed && u.Image == u.Target && p.Image != u.Target
 }
 
 // waiting returns the next member to get a turn, other than this one, or nil. For a service it
 // returns the next host, which may be this one.
 func (v Situation) waiting() *model.Progress {
-	if v.U.OfServices() {
+	if v.kind().HasPasses {
 		return v.nextHost()
 	}
 	var voter *model.Progress
@@ -58,7 +59,7 @@ func (v Situation) waiting() *model.Progress {
 
 func (v Situation) selfWaiting() bool {
 	p := v.U.Member(v.Me)
-	return p != nil && v.YetToGo(*p) && !v.U.OfServices()
+	return p != nil && v.YetToGo(*p) && v.kind().RestartsMember
 }
 
 // free reports whether a turn may be granted now. Reverts ignore the maintenance window.
@@ -75,7 +76,7 @@ const near = 10 * time.Second
 func Near(u *model.Upgrade, s Observed) bool {
 	v := Look(u, s)
 	p := u.Member(v.Me)
-	if p == nil || u.OfServices() || !v.YetToGo(*p) || Called(v) || !v.Open || u.Phase != model.PhaseChecking && u.Phase != model.PhaseRolling && u.Phase != model.PhaseReverting {
+	if p == nil || !v.kind().RestartsMember || !v.YetToGo(*p) || Called(v) || !v.Open || u.Phase != model.PhaseChecking && u.Phase != model.PhaseRolling && u.Phase != model.PhaseReverting {
 		return false
 	}
 	before := 0
@@ -100,7 +101,7 @@ func aloneWaits(v Situation) bool { return selfWaits(v) && len(v.Voters) == 1 }
 // records agree, and the rest form a quorum. A member that is down blocks every turn, since it is
 // already out of service and could not take its own.
 func otherMayGo(v Situation) bool {
-	if v.U.OfServices() {
+	if !v.kind().RestartsMember {
 		return otherWaits(v) && !v.inWaves() && v.obstacle() == ""
 	}
 	return otherWaits(v) && len(v.silent()) == 0 && len(v.Apart) == 0 && v.short() == ""

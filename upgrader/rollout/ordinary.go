@@ -12,8 +12,8 @@ import (
 func ordinaryPhases() []phaseRow {
 	return []phaseRow{
 		{in(model.PhaseChecking), member, "its trial run is pending", unchecked, do(Check), ""},
-		{in(model.PhaseChecking), leader, "all checks passed, and this run has no backup", ofDaemon(backupDue), do(BackUp), ""},
-		{in(model.PhaseChecking), member, "service: all checks passed, and this host makes the backup", ofService(backsUp), do(BackUp), ""},
+		{in(model.PhaseChecking), leader, "all checks passed, and this run has no backup", ifMovesCluster(backupDue), do(BackUp), ""},
+		{in(model.PhaseChecking), member, "service: all checks passed, and this host makes the backup", ifPasses(backsUp), do(BackUp), ""},
 		{in(model.PhaseChecking), leader, "all checks passed, and an expand migration is due", expandDue, migration, ""},
 		{in(model.PhaseChecking), leader, "all checks passed", mayRoll, move(model.PhaseRolling), model.PhaseRolling},
 
@@ -37,7 +37,7 @@ func ordinaryPhases() []phaseRow {
 		{in(model.PhaseFinished), leader, "a migration is due", migrateDue, migration, ""},
 		{in(model.PhaseFinished), leader, "another 5% of the soak has passed", soakDue, recordSoak, ""},
 		{in(model.PhaseFinished), leader, "the soak is over, and data was migrated", completableData, do(Complete), ""},
-		{in(model.PhaseFinished), leader, "service: the soak is over", ofService(completable), do(Confirm), ""},
+		{in(model.PhaseFinished), leader, "service: the soak is over", ifPasses(completable), do(Confirm), ""},
 		{in(model.PhaseFinished), leader, "the soak is over", completable, complete, ""},
 		{in(model.PhaseFinished), leader, "the upgrade is completed, and a contract migration or task is due", contractDue, migration, ""},
 	}
@@ -51,10 +51,10 @@ func ordinarySteps() []stepRow {
 		{on(model.StepClaimed), holder, "this process claimed the turn (service: any process)", same, step(model.StepDraining), model.StepDraining},
 		{on(model.StepDraining), holder, "this process claimed the turn (service: any process)", same, do(Drain), model.StepLeaving},
 		{on(model.StepLeaving), holder, "this process claimed the turn (service: any process)", same, do(Swap), ""},
-		{slices.Concat(granted, beforeSwap()), leader, "theseusd: the member reports its target binary", ofDaemon(arrived), admit, model.StepProbation},
-		{on(model.StepProbation), leader, "theseusd: probation is over, and the health check passed", ofDaemon(settled), settle, model.StepDone},
-		{on(model.StepProbation), leader, "theseusd: probation is over", ofDaemon(askable), do(AskHealth), ""},
-		{on(model.StepProbation), holder, "service: always", ofService(always), do(Watch), model.StepDone},
+		{slices.Concat(granted, beforeSwap()), leader, "theseusd: the member reports its target binary", unlessResumed(arrived), admit, model.StepProbation},
+		{on(model.StepProbation), leader, "theseusd: probation is over, and the health check passed", unlessResumed(settled), settle, model.StepDone},
+		{on(model.StepProbation), leader, "theseusd: probation is over", unlessResumed(askable), do(AskHealth), ""},
+		{on(model.StepProbation), holder, "service: always", ifResumed(always), do(Watch), model.StepDone},
 	}
 }
 
@@ -62,12 +62,12 @@ func ordinarySteps() []stepRow {
 // target, because the image is more reliable than a random boot ID. Any process may resume a
 // service's turn, since the instance may be stopped.
 func same(v Situation) bool {
-	return v.turn.Claimed && (v.U.OfServices() || v.turn.Boot == v.Boot && !v.atTarget(v.Me))
+	return v.turn.Claimed && (v.kind().AnyProcessResumes || v.turn.Boot == v.Boot && !v.atTarget(v.Me))
 }
 
 // wanted reports whether the turn's holder still needs a swap. After a slow swap it may already run
 // its target, if the turn was granted before it could report that.
-func wanted(v Situation) bool { return !Called(v) && (v.U.OfServices() || !v.atTarget(v.Me)) }
+func wanted(v Situation) bool { return !Called(v) && (v.kind().AnyProcessResumes || !v.atTarget(v.Me)) }
 
 // armed reports whether the next binary is prepared for this attempt.
 func armed(v Situation) bool { return wanted(v) && v.Armed == v.turn.Attempt }
@@ -104,7 +104,7 @@ func allChecked(v Situation) bool {
 // unproven reports whether the canary test is due. Before a second member restarts, the first must
 // show that the new version works and that the old one can read its records.
 func unproven(v Situation) bool {
-	return !v.U.OfServices() && v.turn == nil && !Called(v) && v.first() != "" && (v.U.Proof == nil || v.U.Proof.Run != v.U.Runs)
+	return v.kind().MovesCluster && v.turn == nil && !Called(v) && v.first() != "" && (v.U.Proof == nil || v.U.Proof.Run != v.U.Runs)
 }
 
 // first returns the ID of the first member that is done, or "".
@@ -145,7 +145,7 @@ func unverified(v Situation) bool {
 
 // allVerified reports whether every participant is verified and still runs the target.
 func allVerified(v Situation) bool {
-	return v.all(func(p model.Progress) bool { return p.Verified && v.rowAtTarget(p) })
+	return v.all(func(p model.Progress) bool { return p.Verified && v.unit(p).Arrived })
 }
 
 // completable reports whether the upgrade may complete automatically. With a hold or in background
@@ -153,7 +153,7 @@ func allVerified(v Situation) bool {
 func completable(v Situation) bool {
 	return !v.U.Completed && !v.U.Options.Hold && !Soaking(v.U) && v.U.Options.Mode != model.ModeBackground &&
 		v.everyoneThere() && len(Unfinished(v.U, model.Expand, model.Migrate)) == 0 &&
-		(v.U.OfServices() || !policy.Older(v.U.Archive.Version, v.Gate))
+		(!v.kind().MovesCluster || !policy.Older(v.U.Archive.Version, v.Gate))
 }
 
 // askable reports whether only the final health check of the probation is missing.

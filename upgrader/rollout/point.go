@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -84,17 +85,16 @@ func LedEarly(u *model.Upgrade, members map[string]model.Member) string {
 		return ""
 	}
 	for _, p := range u.Members {
-		in := members[p.ID].Instance(p.Service)
-		if in != nil && in.Leader && in.Image == pass.Target(u, p) && pass.Rule(u, p.Service) == model.RollbackUntilLeader {
+		if unit := kind.UnitOf(u, p, members[p.ID]); unit.Leader && unit.Arrived && pass.Rule(u, p.Service) == model.RollbackUntilLeader {
 			return PointText(u, p.Service) + ", and it leads on " + members[p.ID].Name
 		}
 	}
 	return ""
 }
 
-func ledEarly(v Situation) bool { return LedEarly(v.whole, v.hosts) != "" }
+func ledEarly(v Situation) bool { return LedEarly(v.whole, v.Members) != "" }
 
-func pointPassed(v Situation) Action { return Point(v.whole, "", LedEarly(v.whole, v.hosts)) }
+func pointPassed(v Situation) Action { return Point(v.whole, "", LedEarly(v.whole, v.Members)) }
 
 // Point records the point of no return. member is the holder whose turn is about to pass it, or ""
 // if the service passed it by itself.

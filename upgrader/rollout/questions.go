@@ -13,7 +13,7 @@ import (
 // "". For a service it returns the objection to stopping the next host.
 func TooFew(u *model.Upgrade, s Observed) string {
 	v := Look(u, s)
-	if u.OfServices() && v.waiting() != nil {
+	if !v.kind().RestartsMember && v.waiting() != nil {
 		return v.obstacle()
 	}
 	short := v.short()
@@ -40,7 +40,7 @@ func Completion(u *model.Upgrade, s Observed) Action { return complete(Look(u, s
 
 // Idle returns this member's next action while no upgrade is on record.
 func Idle(s Observed) Action {
-	return decide(idlePhases(), none, Situation{Observed: s, hosts: s.Members})
+	return decide(idlePhases(), none, Situation{Observed: s})
 }
 
 // Leftover returns this member's next action for the previous upgrade, while the next upgrade is in

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -41,7 +42,7 @@ func ServiceRows(a model.Archive, members map[string]model.Member, before *model
 			}
 			if before != nil {
 				if i := slices.IndexFunc(before.Members, func(p model.Progress) bool { return p.Key() == row.Key() }); i >= 0 {
-					goOn(&row, &before.Members[i], a.Restart || in.Image == b.Image)
+					goOn(&row, &before.Members[i], !kind.OfArchive(a).HasPackage || in.Image == b.Image)
 				}
 			}
 			rows = append(rows, row)

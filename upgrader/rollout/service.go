@@ -3,34 +3,21 @@ package rollout
 import (
 	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// This file has the conditions and actions that apply only to services. In such an upgrade a
-// Situation shows one pass; see pass.View.
-
-// ofDaemon limits a condition to upgrades of theseusd.
-func ofDaemon(holds func(Situation) bool) func(Situation) bool {
-	return func(v Situation) bool { return !v.U.OfServices() && holds(v) }
-}
-
-// ofService limits a condition to upgrades of services.
-func ofService(holds func(Situation) bool) func(Situation) bool {
-	return func(v Situation) bool { return v.U.OfServices() && holds(v) }
-}
-
-func always(Situation) bool { return true }
+// This file has the conditions and actions that apply only to runs with passes.
 
 // inPass returns the situation of another pass.
 func (v Situation) inPass(service string) Situation {
-	whole, s := *v.whole, v.Observed
-	whole.Pass, s.Members = service, v.hosts
-	return Look(&whole, s)
+	whole := *v.whole
+	whole.Pass = service
+	return Look(&whole, v.Observed)
 }
 
 // nextPass returns the service whose hosts take turns next, or "": the first that has work
@@ -68,7 +55,7 @@ func changePass(v Situation) Action {
 // it: the first with a healthy instance. A run that continues an earlier one keeps that run's
 // backup, which predates the first upgraded host.
 func BackupHost(u *model.Upgrade, members map[string]model.Member) (service, member string) {
-	if u.Options.Backup == model.BackupNone || u.Archive.Restart {
+	if u.Options.Backup == model.BackupNone || !kind.Of(u).HasPackage {
 		return "", ""
 	}
 	for _, b := range u.Archive.Services {
@@ -89,7 +76,7 @@ func BackupHost(u *model.Upgrade, members map[string]model.Member) (service, mem
 }
 
 func backsUp(v Situation) bool {
-	_, member := BackupHost(v.whole, v.hosts)
+	_, member := BackupHost(v.whole, v.Members)
 	return member == v.Me && allChecked(v)
 }
 
@@ -103,8 +90,8 @@ func Watched(u *model.Upgrade, p model.Progress) bool {
 func sickInSoak(v Situation) bool {
 	waits := v.U.Phase == model.PhaseFinished && !v.U.Completed || HeldAtPoint(v.whole) && v.anyRow(Finished)
 	return v.turn == nil && waits && !Called(v) && v.anyRow(func(p model.Progress) bool {
-		in := v.hosts[p.ID].Instance(p.Service)
-		return in != nil && !in.Healthy && Watched(v.whole, p)
+		u := v.unit(p)
+		return !u.Released && !u.Healthy && Watched(v.whole, p)
 	})
 }
 
@@ -132,14 +119,14 @@ func Recovered(u *model.Upgrade, p model.Progress, in *model.Instance) bool {
 // runsOtherFiles reports whether the link of a host that is to be reverted may say nothing about its
 // process. Its turn then shows what runs.
 func (v Situation) runsOtherFiles(p model.Progress) bool {
-	in := v.hosts[p.ID].Instance(p.Service)
-	return v.goesBack(p.ID) && in != nil && in.Healthy && len(in.Issues) > 0
+	u := v.unit(p)
+	return v.goesBack(p.ID) && u.Healthy && len(u.Issues) > 0
 }
 
 // Lags reports whether a member is to catch up with a finished upgrade of services: one of its
 // instances was left out or has failed, and the member has started since.
 func Lags(u *model.Upgrade, m model.Member) bool {
-	return !u.Archive.Restart && slices.ContainsFunc(u.Members, func(p model.Progress) bool {
+	return kind.Of(u).HasPackage && slices.ContainsFunc(u.Members, func(p model.Progress) bool {
 		if p.ID != m.ID || m.Instance(p.Service) == nil {
 			return false
 		}
@@ -171,13 +158,13 @@ func Recall(current, release *model.Upgrade, parked []model.Upgrade, s Observed)
 	recall := func(u *model.Upgrade) Action {
 		return Action{Op: fsm.OpUpgradeRecall, Body: fsm.UpgradeMember{ID: u.ID, Member: s.Me, Note: me.Name + ": back, waits for its turn"}}
 	}
-	if current.OfServices() && release != nil && (behind(Look(release, s)) || waits(release, s.Me)) {
+	if !kind.Of(current).MovesCluster && release != nil && (behind(Look(release, s)) || waits(release, s.Me)) {
 		return recall(release)
 	}
 	for i := range parked {
 		u := &parked[i]
-		superseded := current.OfServices() && slices.ContainsFunc(u.Archive.Services, func(b model.ServiceBuild) bool {
-			return !current.Archive.Restart && current.Archive.Build(b.Name) != nil
+		superseded := current != nil && kind.Of(current).HasPackage && slices.ContainsFunc(u.Archive.Services, func(b model.ServiceBuild) bool {
+			return current.Archive.Build(b.Name) != nil
 		})
 		if !superseded && (Lags(u, me) || waits(u, s.Me)) {
 			return recall(u)
@@ -186,23 +173,11 @@ func Recall(current, release *model.Upgrade, parked []model.Upgrade, s Observed)
 	return Action{}
 }
 
-// Unadopted returns a name for EveryHost that stands for the hosts that run a service without having
+// Unadopted returns a name that stands for the hosts that run a service without having
 // adopted it, if the run has accepted those.
 func Unadopted(u *model.Upgrade) []string {
-	if slices.Contains(u.Options.Ignore, pass.FindingUnadopted) {
+	if kind.Of(u).HasPasses && slices.Contains(u.Options.Ignore, pass.FindingUnadopted) {
 		return []string{"those that have not adopted it"}
 	}
 	return nil
-}
-
-// EveryHost is like EveryMember for an upgrade of services.
-func EveryHost(but []string, a model.Archive) string {
-	hosts := "every host"
-	if len(but) > 0 {
-		hosts += " but " + strings.Join(but, ", ")
-	}
-	if a.Restart {
-		return a.Service + " was restarted on " + hosts
-	}
-	return hosts + " runs " + a.Title()
 }

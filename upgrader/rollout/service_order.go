@@ -80,7 +80,7 @@ func (v Situation) unwell(id string) string {
 	if _, up := v.Answered[id]; up {
 		return fmt.Sprintf("%s is not healthy on %s: %s", v.U.Pass, v.name(id), v.Reasons[id])
 	}
-	if host, member := v.hosts[id]; member && host.Instance(v.U.Pass) == nil {
+	if host, member := v.Members[id]; member && host.Instance(v.U.Pass) == nil {
 		return fmt.Sprintf("%s was released on %s: adopt it there again, or stop with `theseus system upgrade unstage`", v.U.Pass, v.name(id))
 	}
 	return fmt.Sprintf("%s does not answer, so the health of its %s is unknown: start theseusd there, or remove it with `theseus system ha remove %[1]s`", v.name(id), v.U.Pass)

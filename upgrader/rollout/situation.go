@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/spec"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -58,17 +60,12 @@ type Situation struct {
 	p    *model.Progress // the holder's row
 	step model.Step      // the holder's step; "" without a turn
 
-	// In an upgrade of services, U and Members show only the current pass. These show all passes.
-	whole *model.Upgrade
-	hosts map[string]model.Member
+	whole *model.Upgrade // with the rows of all passes; U has only those of the current one
 }
 
 // Look returns the Situation for a record and a member's observations.
 func Look(u *model.Upgrade, s Observed) Situation {
-	v := Situation{Observed: s, U: u, turn: u.Turn, whole: u, hosts: s.Members}
-	if u.OfServices() {
-		v.U, v.Members = pass.View(u, s.Members, u.Pass)
-	}
+	v := Situation{Observed: s, U: pass.Of(u, u.Pass), turn: u.Turn, whole: u}
 	if own := u.TurnOf(s.Me); own != nil {
 		v.turn = own
 	}
@@ -96,8 +93,13 @@ func (v Situation) mayWrite(op fsm.Op) bool {
 	return fsm.Gate(op, model.Cluster{Version: v.Gate, Level: v.Level}) == nil
 }
 
-// image returns the package's image for a member's platform.
-func (v Situation) image(id string) string { return v.U.Archive.Images[v.Members[id].Platform] }
+func (v Situation) kind() *spec.Kind { return kind.Of(v.U) }
+
+// unit returns the unit of a row.
+func (v Situation) unit(p model.Progress) spec.Unit { return kind.UnitOf(v.U, p, v.Members[p.ID]) }
+
+// unitOn returns a member's unit in the current pass.
+func (v Situation) unitOn(id string) spec.Unit { return kind.UnitOn(v.U, id, v.Members[id]) }
 
 // goesBack reports whether a member's target is its original image, by the direction of its turn or
 // else by the phase.
@@ -111,7 +113,7 @@ func (v Situation) goesBack(id string) bool {
 // Aim returns a member's target image.
 func (v Situation) Aim(id string) string {
 	if !v.goesBack(id) {
-		return v.image(id)
+		return v.unitOn(id).Target
 	}
 	if p := v.U.Member(id); p != nil {
 		return p.Image
@@ -123,7 +125,7 @@ func (v Situation) Aim(id string) string {
 // version.
 func (v Situation) atTarget(id string) bool {
 	if !v.goesBack(id) {
-		return v.U.Archive.RunsOn(v.Members[id])
+		return v.unitOn(id).Arrived
 	}
 	p := v.U.Member(id)
 	return p != nil && v.arrivedAt(*p)
@@ -131,11 +133,11 @@ func (v Situation) atTarget(id string) bool {
 
 // arrivedAt is atTarget for a row of the current pass, without a search for it.
 func (v Situation) arrivedAt(p model.Progress) bool {
-	m := v.Members[p.ID]
+	u := v.unit(p)
 	if !v.goesBack(p.ID) {
-		return v.U.Archive.RunsOn(m)
+		return u.Arrived
 	}
-	return m.Image != "" && m.Image == p.Image
+	return u.Image != "" && u.Image == p.Image
 }
 
 // Called reports whether a stop, pause or rollback was requested.
@@ -154,11 +156,11 @@ func (v Situation) everyoneThere() bool {
 }
 
 func (v Situation) everyoneAt() bool {
-	if v.U.OfServices() {
+	if !v.kind().MovesCluster {
 		return !v.anyRow(func(p model.Progress) bool { return !Finished(p) })
 	}
 	for id := range v.Members {
-		if !v.atTarget(id) {
+		if !v.unit(model.Progress{ID: id}).Arrived { // also one that has joined since
 			return false
 		}
 	}
@@ -187,13 +189,4 @@ func (v Situation) any(fits func(model.Progress) bool) bool {
 // anyRow is any for the rows of every pass.
 func (v Situation) anyRow(fits func(model.Progress) bool) bool {
 	return slices.ContainsFunc(v.whole.Members, fits)
-}
-
-// rowAtTarget is atTarget on the way forward, for a row of any pass.
-func (v Situation) rowAtTarget(p model.Progress) bool {
-	if !v.U.OfServices() {
-		return v.atTarget(p.ID)
-	}
-	in := v.hosts[p.ID].Instance(p.Service)
-	return in != nil && in.Image == pass.Target(v.whole, p)
 }

@@ -13,9 +13,9 @@ func urgentPhases() []phaseRow {
 	forward := []model.Phase{model.PhaseChecking, model.PhaseRolling, model.PhaseVerifying, model.PhaseMigrating, model.PhaseFinished, model.PhaseFailed}
 	turning := []model.Phase{model.PhaseRolling, model.PhaseFinished, model.PhaseFailed, model.PhaseReverting}
 	return []phaseRow{
-		{all, leader, "theseusd: its version should not lead, and another voter can take over", ofDaemon(misplaced), do(StepAside), ""},
-		{all, leader, "theseusd: its version leads for the first time", ofDaemon(aboveFloor), moveFloor, ""},
-		{all, leader, "service: the new version leads, and cannot be rolled back once it does", ofService(ledEarly), pointPassed, ""},
+		{all, leader, "theseusd: its version should not lead, and another voter can take over", ifMovesCluster(misplaced), do(StepAside), ""},
+		{all, leader, "theseusd: its version leads for the first time", ifMovesCluster(aboveFloor), moveFloor, ""},
+		{all, leader, "service: the new version leads, and cannot be rolled back once it does", ifPasses(ledEarly), pointPassed, ""},
 		{all, leader, "a stop was requested, and no turn is open", stoppedIdle, clear, cleared},
 		{forward, leader, "a rollback was requested, no turn is open, and migrations must be undone first", undoDue, undo, ""},
 		{forward, leader, "a rollback was requested, and no turn is open", backAsked, TurnBack, model.PhaseReverting},
@@ -27,7 +27,7 @@ func urgentPhases() []phaseRow {
 		{in(model.PhaseRolling), leader, "the canary test shows that the new version does not work", unfitForWork, discredit, ""},
 		{in(model.PhaseRolling), leader, "the rollout failed, and an automatic rollback is requested and possible", fellOutBack, TurnBack, model.PhaseReverting},
 		{in(model.PhaseRolling), leader, "a member failed or was reverted, the canary test failed, or records differ", fellOut, end, model.PhaseFailed},
-		{turning, leader, "service: another pass is due", ofService(passOver), changePass, ""},
+		{turning, leader, "service: another pass is due", ifPasses(passOver), changePass, ""},
 		{in(model.PhaseRolling), leader, "a member marked done runs the old binary", contradicted, correct, ""},
 		{in(model.PhaseRolling), leader, "a waiting member already runs the new binary", already, skip, ""},
 		{in(model.PhaseRolling), leader, "no turn was granted in time, and an automatic rollback is requested and possible", strandedBack, TurnBack, model.PhaseReverting},
@@ -40,7 +40,7 @@ func urgentPhases() []phaseRow {
 func latePhases() []phaseRow {
 	return []phaseRow{
 		{[]model.Phase{model.PhaseChecking, model.PhaseVerifying}, leader, "the time limit has passed", overdue, end, model.PhaseFailed},
-		{[]model.Phase{model.PhaseRolling, model.PhaseFinished}, leader, "service: an instance reports bad health during the soak or a hold", ofService(sickInSoak), do(Recheck), model.PhaseRolling},
+		{[]model.Phase{model.PhaseRolling, model.PhaseFinished}, leader, "service: an instance reports bad health during the soak or a hold", ifPasses(sickInSoak), do(Recheck), model.PhaseRolling},
 
 		{in(model.PhaseFinished), member, "it missed the upgrade and has returned", behind, back, ""},
 		{in(model.PhaseFinished), leader, "a member marked done runs the old binary", contradicted, correct, ""},
@@ -56,22 +56,22 @@ func latePhases() []phaseRow {
 func urgentSteps() []stepRow {
 	granted := []model.Step{model.StepWaiting, model.StepReverting}
 	return []stepRow{
-		{wholeTurn(), leader, "service: the time limit has passed", ofService(overdue), giveUp, model.StepFailed}, // the leader may be the holder
-		{append(beforeSwap(), model.StepWaiting), holder, "theseusd: its new binary reports a different version than the package", ofDaemon(mislabelled), denounce, model.StepFailed},
+		{wholeTurn(), leader, "service: the time limit has passed", ifResumed(overdue), giveUp, model.StepFailed}, // the leader may be the holder
+		{append(beforeSwap(), model.StepWaiting), holder, "theseusd: its new binary reports a different version than the package", ifMovesCluster(mislabelled), denounce, model.StepFailed},
 		{on(model.StepWaiting), holder, "its trial run is pending", untried, do(Check), ""},
 		{on(model.StepWaiting), holder, "its trial run found a problem", unfit, giveUp, model.StepFailed},
 		{granted, leader, "a stop, pause or rollback was requested", Called, withdraw, ""},
-		{beforeSwap(), holder, "theseusd: it became leader after its claim", ofDaemon(elected), release, model.StepWaiting},
-		{append(beforeSwap(), model.StepProbation), holder, "theseusd: its watcher restored the previous binary", ofDaemon(putBack), revert, model.StepReverted},
-		{beforeSwap(), holder, "theseusd: it restarted without the swap", ofDaemon(unswapped), release, model.StepWaiting},
-		{beforeSwap(), holder, "theseusd: it restarted without the swap in its last attempt", ofDaemon(exhausted), giveUp, model.StepFailed},
-		{on(model.StepProbation), leader, "theseusd: the member restarted", ofDaemon(restarted), admit, model.StepProbation},
+		{beforeSwap(), holder, "theseusd: it became leader after its claim", elected, release, model.StepWaiting},
+		{append(beforeSwap(), model.StepProbation), holder, "theseusd: its watcher restored the previous binary", unlessResumed(putBack), revert, model.StepReverted},
+		{beforeSwap(), holder, "theseusd: it restarted without the swap", unlessResumed(unswapped), release, model.StepWaiting},
+		{beforeSwap(), holder, "theseusd: it restarted without the swap in its last attempt", unlessResumed(exhausted), giveUp, model.StepFailed},
+		{on(model.StepProbation), leader, "theseusd: the member restarted", unlessResumed(restarted), admit, model.StepProbation},
 	}
 }
 
 func lateSteps() []stepRow {
 	return []stepRow{
-		{wholeTurn(), leader, "theseusd: the time limit has passed", ofDaemon(overdue), giveUp, model.StepFailed},
+		{wholeTurn(), leader, "theseusd: the time limit has passed", unlessResumed(overdue), giveUp, model.StepFailed},
 	}
 }
 
@@ -93,7 +93,9 @@ func unfit(v Situation) bool { return v.p.Checked == v.U.Runs && len(v.p.Finding
 
 // elected reports whether the holder became leader after its claim. A leader must hand over before
 // it restarts.
-func elected(v Situation) bool { return same(v) && v.Leading && len(v.Voters) > 1 }
+func elected(v Situation) bool {
+	return v.kind().RestartsMember && same(v) && v.Leading && len(v.Voters) > 1
+}
 
 // putBack reports whether the watcher restored the previous binary in this attempt.
 func putBack(v Situation) bool {
@@ -167,15 +169,16 @@ func contradicted(v Situation) bool { return v.turn == nil && v.contradictory() 
 // contradictory returns the first member whose image contradicts its step, or nil. Once an upgrade
 // of services is completed, only an operator changes a host's tree, and adoption restarts nothing.
 func (v Situation) contradictory() *model.Progress {
-	if v.U.OfServices() && v.U.Completed {
+	if !v.kind().MovesCluster && v.U.Completed {
 		return nil
 	}
 	for i, p := range v.U.Members {
+		u := v.unit(p)
 		said, other := Finished(p), p.Image
 		if v.U.Phase == model.PhaseReverting || v.U.Back == model.BackDone {
-			said, other = p.Step == model.StepReverted, v.image(p.ID)
+			said, other = p.Step == model.StepReverted, u.Target
 		}
-		if said && other != "" && v.Members[p.ID].Image == other && !v.arrivedAt(p) {
+		if said && other != "" && u.Image == other && !v.arrivedAt(p) {
 			return &v.U.Members[i]
 		}
 	}
@@ -196,8 +199,8 @@ func Spent(p model.Progress) bool { return p.Attempt-p.Before >= Attempts }
 // excluded, joined later or failed to come back. A different build of the same version does not
 // count: someone installed it on purpose.
 func behind(v Situation) bool {
-	if v.U.OfServices() {
-		return Lags(v.whole, v.hosts[v.Me]) && !v.is(holder)
+	if !v.kind().MovesCluster {
+		return Lags(v.whole, v.Members[v.Me]) && !v.is(holder)
 	}
 	p, me := v.U.Member(v.Me), v.Members[v.Me]
 	out := p == nil || p.Step == model.StepExcluded && !LeftOut(v.U, me) || p.Step == model.StepFailed && p.Boot != v.Boot && !Spent(*p)
@@ -213,7 +216,7 @@ func strandedBack(v Situation) bool { return stranded(v) && backByItself(v) }
 
 // already reports whether a waiting member already runs its target.
 func already(v Situation) bool {
-	return v.turn == nil && !Called(v) && !v.U.Archive.Restart && v.alreadyThere() != nil
+	return v.turn == nil && !Called(v) && v.kind().HasPackage && v.alreadyThere() != nil
 }
 
 // alreadyThere returns the first waiting member that runs its target, or nil.

@@ -2,9 +2,10 @@ package rollout
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/timetext"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -26,7 +27,7 @@ func Limit(u *model.Upgrade) time.Duration {
 	case model.PhaseVerifying:
 		return verifyingLimit + timeouts(u)
 	}
-	if u.OfServices() && u.Turn != nil { // a revert within the turn has a probation of its own
+	if kind.Of(u).AnyProcessResumes && u.Turn != nil { // a revert within the turn has a probation of its own
 		return 2*u.Options.Probation + u.Options.Deadline
 	}
 	if p := TurnOf(u); p != nil && p.Step == model.StepProbation {
@@ -128,16 +129,7 @@ func (c *Clock) Passed(w model.Wait, key string, now time.Time) time.Duration {
 func (c *Clock) Due(passed, limit time.Duration) bool { return passed-c.Told >= limit/20 }
 
 // Span formats a duration without trailing zero units: 1h instead of 1h0m0s.
-func Span(d time.Duration) string {
-	text := d.String()
-	if strings.HasSuffix(text, "m0s") {
-		text = strings.TrimSuffix(text, "0s")
-	}
-	if strings.HasSuffix(text, "h0m") {
-		text = strings.TrimSuffix(text, "0m")
-	}
-	return text
-}
+func Span(d time.Duration) string { return timetext.Span(d) }
 
 // Fragments of transcript lines that package transcript parses.
 const (

@@ -18,7 +18,7 @@ import (
 func (v Situation) limit() int { return pass.MaxUnavailable(v.U, v.U.Pass) }
 
 // inWaves reports whether the hosts of the current pass go in waves.
-func (v Situation) inWaves() bool { return v.U.OfServices() && v.limit() > 1 }
+func (v Situation) inWaves() bool { return v.limit() > 1 }
 
 func waveMayGo(v Situation) bool { return otherWaits(v) && v.inWaves() && len(v.nextWave()) > 0 }
 
@@ -143,7 +143,7 @@ func (v Situation) unwellHosts() string {
 func Names(ids []string, members map[string]model.Member) string {
 	var names []string
 	for _, id := range ids[:min(len(ids), namesListed)] {
-		names = append(names, Situation{hosts: members}.name(id))
+		names = append(names, Situation{Observed: Observed{Members: members}}.name(id))
 	}
 	if more := len(ids) - len(names); more > 0 {
 		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), more)
@@ -153,7 +153,7 @@ func Names(ids []string, members map[string]model.Member) string {
 
 func grantWave(v Situation) Action {
 	c := fsm.TurnWave{ID: v.U.ID, Run: v.U.Runs, Wave: v.U.Waves + 1, Pass: v.U.Pass, Members: v.nextWave(), Back: slices.Contains(backwards(), v.U.Phase)}
-	if c.Note = fmt.Sprintf("wave %d: %s", c.Wave, Names(c.Members, v.hosts)); c.Back {
+	if c.Note = fmt.Sprintf("wave %d: %s", c.Wave, Names(c.Members, v.Members)); c.Back {
 		c.Note += " to be reverted"
 	}
 	return Action{Op: fsm.OpTurnWave, Body: c}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
@@ -43,7 +44,7 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 			"unstage it with `theseus system upgrade unstage`, then stage another package")}
 	}
 	options, found := o.atLevel(p.Cluster)
-	if up.Archive.Restart && !o.gave("soak") {
+	if !kind.Of(up).CanRevert && !o.gave("soak") {
 		options.Soak = 0
 	}
 	ids, unknown := excluded(p, o.Exclude)
@@ -56,7 +57,7 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 		found = append(found, preflight.Hard(preflight.FailedBuild, "this build failed before ("+failed+")",
 			"unstage it with `theseus system upgrade unstage` and stage another package, or retry it with --force"))
 	}
-	if !up.OfServices() { // a service's turns restart no member
+	if kind.Of(up).RestartsMember {
 		found = append(found, quorate(p, voters, options.Exclude)...)
 	}
 	return options, append(found, Ineffective(p, options)...)

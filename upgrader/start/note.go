@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -18,13 +19,9 @@ func Note(p ledger.Picture, o model.Options, by string) string {
 	if p.Upgrade.Runs > 0 {
 		verb += " again"
 	}
-	from, to := p.Cluster.Version, p.Upgrade.Archive.Version
-	if up := p.Upgrade; up.OfServices() {
-		from, to = pass.Versions(up)
-		from = up.Archive.Service + " " + from
-	}
-	note := fmt.Sprintf("%s by %s: %s -> %s, %s a member, probation %s",
-		verb, by, from, to, rollout.Span(o.Deadline), rollout.Span(o.Probation))
+	from, to := pass.Versions(p.Upgrade)
+	note := fmt.Sprintf("%s by %s: %s, %s a member, probation %s",
+		verb, by, kind.Of(p.Upgrade).Change(p.Upgrade.Archive, p.Cluster.Version, from, to), rollout.Span(o.Deadline), rollout.Span(o.Probation))
 	if o.Force {
 		note += ", with --force"
 	}

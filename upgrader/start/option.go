@@ -5,7 +5,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
@@ -47,17 +49,17 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 	add := func(option, why, remedy string) {
 		found = append(found, preflight.Hard(preflight.Options, "run option "+option+" has no effect: "+why, remedy))
 	}
-	if _, given := o.More[model.OptionHealthWait]; given && !p.Upgrade.OfServices() {
+	up, k := pass.Shown(p.Upgrade), kind.Of(p.Upgrade)
+	if _, given := o.More[model.OptionHealthWait]; given && !k.HasPasses {
 		add(model.OptionHealthWait, "it is for services, and this is an upgrade of theseusd", "use --deadline")
 	}
 	if why := raisesLimit(p, o.More[model.OptionMaxUnavailable]); why != "" {
 		add(model.OptionMaxUnavailable, why, "leave it out")
 	}
-	if p.Upgrade.Archive.Restart && o.OnFailure == model.OnFailureRollback {
-		add("onFailure", "a restart changes no files", "leave it out")
+	if !k.CanRevert && o.OnFailure == model.OnFailureRollback {
+		add("onFailure", k.NoRollback, "leave it out")
 	}
-	p = p.Subject()
-	a := p.Upgrade.Archive
+	a := up.Archive
 	if o.Throttle > 0 && len(a.Migrations) == 0 {
 		add("throttle", "no migration comes with the upgrade to "+a.Version, "leave it out")
 	}
@@ -71,10 +73,10 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 	if why := report.BoundText(p); o.OnFailure == model.OnFailureRollback && why != "" {
 		add("onFailure", "the upgrade to "+a.Version+" cannot be rolled back: "+why, "leave it out")
 	}
-	taking := p.Without(o.Exclude...).Members
 	toGo := 0
-	for _, m := range taking {
-		if m.Image != a.Images[m.Platform] || a.Restart {
+	for id, m := range p.Without(o.Exclude...).Members {
+		u := kind.UnitOn(up, id, m)
+		if (k.MovesCluster || up.Member(id) != nil) && (u.Image != u.Target || !k.HasPackage) {
 			toGo++
 		}
 	}

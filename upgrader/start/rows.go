@@ -1,6 +1,7 @@
 package start
 
 import (
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -9,7 +10,7 @@ import (
 // Rows returns the member rows for a new run, keeping the previous run's results. The IDs in
 // exclude get excluded rows.
 func Rows(p ledger.Picture, before *model.Upgrade, exclude []string) []model.Progress {
-	if before.OfServices() {
+	if kind.Of(before).HasPasses {
 		return rollout.ServiceRows(before.Archive, p.Members, before, exclude, ledger.Stamp())
 	}
 	return rollout.Rows(p.Members, p.Origin, before, exclude, ledger.Stamp())

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/report"
 )
@@ -24,7 +25,7 @@ func (r *Reader) Exec() (ExecAnswer, error) {
 	switch {
 	case up == nil:
 		return 0, report.RefuseAbsent(p)
-	case up.OfServices():
+	case !kind.Of(up).MovesCluster:
 		return 0, model.Problemf(model.Conflict, "the upgrade on record is that of %s, which restarts no member; %s", up.Archive.Service, report.StatusHint)
 	case up.Archive.RunsOn(r.Self):
 		return AlreadyThere, nil

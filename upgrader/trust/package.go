@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/store/fsm"
@@ -51,7 +52,7 @@ func (k *Keys) recall(ctx context.Context, a model.Archive) (stated, error) {
 // Describe is what a package on record is, and who has signed it, for operators. One whose keys are
 // trusted no more is described, too.
 func (k *Keys) Describe(ctx context.Context, a model.Archive) (model.Package, error) {
-	if a.Restart {
+	if !kind.OfArchive(a).HasPackage {
 		return model.Package{}, model.Problemf(model.NotFound, "the restart of %s has no package", a.Service)
 	}
 	v, err := k.recall(ctx, a)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -69,7 +70,7 @@ func expectedOf(service string, instances map[string]model.Instance, current *mo
 	want, all := model.VerifyService{Name: service, Hosts: []model.VerifyHost{}}, slices.Collect(maps.Values(instances))
 	for _, u := range past {
 		b := u.Archive.Build(service)
-		if b == nil || u.Archive.Restart || u.Phase != model.PhaseFinished {
+		if b == nil || !kind.Of(&u).HasPackage || u.Phase != model.PhaseFinished {
 			continue
 		}
 		if current != nil && current.ID == u.ID || slices.ContainsFunc(all, func(in model.Instance) bool { return in.Image == b.Image }) {

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/drive"
@@ -86,7 +87,7 @@ func (a *Agent) turnKey(up *model.Upgrade) string {
 
 // hasTurn reports whether this member holds a turn in an upgrade of services. up may be nil.
 func (a *Agent) hasTurn(up *model.Upgrade) bool {
-	return up.OfServices() && up.TurnOf(a.Self.ID) != nil
+	return kind.Of(up).HasPasses && up.TurnOf(a.Self.ID) != nil
 }
 
 // Prepared implements drive.Subject.

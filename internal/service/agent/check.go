@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
@@ -28,7 +29,7 @@ func (a *Agent) Unpack(ctx context.Context, archive model.Archive) []string {
 
 func (a *Agent) install(ctx context.Context, archive model.Archive) error {
 	services, err := a.Host.Services(ctx)
-	if err != nil || archive.Restart {
+	if err != nil || !kind.OfArchive(archive).HasPackage {
 		return err
 	}
 	if !slices.ContainsFunc(services, func(s host.Service) bool { return archive.Build(s.Name) != nil }) {
@@ -82,7 +83,7 @@ func (a *Agent) try(ctx context.Context, up *model.Upgrade, b model.ServiceBuild
 		return errors.New(strings.Join(drift, "; "))
 	}
 	image := s.Image
-	if !up.Archive.Restart {
+	if kind.Of(up).HasPackage {
 		if image = b.Image; image == s.Image {
 			return nil
 		}

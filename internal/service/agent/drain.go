@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -156,7 +157,7 @@ func (t *turn) stale(ctx context.Context) (why string, err error) {
 	t.mu.Lock()
 	fresh := time.Since(t.cleared) < answerAge
 	t.mu.Unlock()
-	begun := s.Switching || t.journal.Switched || s.Image == t.target && !t.Upgrade.Archive.Restart
+	begun := s.Switching || t.journal.Switched || s.Image == t.target && kind.Of(t.Upgrade).HasPackage
 	if err != nil || fresh || begun {
 		return "", err
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/poll"
 	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/internal/service/pass"
@@ -108,7 +109,7 @@ func (a *Agent) poll(ctx context.Context) error {
 	every := restPolls * a.Poll
 	var open *model.Upgrade
 	if len(services) > 0 {
-		if p, err := a.ledger.Look(); err == nil && p.Upgrade.OfServices() && p.Upgrade.Runs > 0 && !p.Upgrade.Completed {
+		if p, err := a.ledger.Look(); err == nil && kind.Of(p.Upgrade).HasPasses && p.Upgrade.Runs > 0 && !p.Upgrade.Completed {
 			every, open = a.Poll, p.Upgrade
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -28,7 +29,7 @@ func (t *turn) fail(ctx context.Context, failure string, own bool) error {
 		failure = t.withLog(ctx, s.Name, failure)
 	}
 	t.journal.Failure = failure
-	t.journal.Blame = own && t.journal.Switched && !up.Turn.Back && !up.Archive.Restart
+	t.journal.Blame = own && t.journal.Switched && !up.Turn.Back && kind.Of(up).HasPackage
 	t.Log.Warn("the turn of a service has failed", "service", t.build.Name, "reason", failure)
 	if err := crash.Point("service-fail", t.save); err != nil {
 		return err
@@ -43,7 +44,7 @@ func (t *turn) recover(ctx context.Context) error {
 	switch up := t.Upgrade; {
 	case up.Turn.Back:
 		return t.failRevert(ctx, failure)
-	case up.Archive.Restart, !t.journal.Switched:
+	case !kind.Of(up).CanRevert, !t.journal.Switched:
 		return t.halt(ctx, failure)
 	}
 	if past, err := t.pastPoint(ctx); err != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/drive"
@@ -37,7 +38,7 @@ type task struct {
 // stageOf names the state of the record that a task is for. The task is obsolete when it changes.
 func (a *Agent) stageOf(up *model.Upgrade) string {
 	switch {
-	case !up.OfServices():
+	case !kind.Of(up).HasPasses:
 		return ""
 	case a.hasTurn(up):
 		row := up.Member(a.Self.ID)

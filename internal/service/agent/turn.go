@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
@@ -118,7 +119,7 @@ func (t *turn) swap(ctx context.Context) error {
 
 // version is the one that is to run after the turn.
 func (t *turn) version() string {
-	if t.Upgrade.Turn.Back || t.Upgrade.Archive.Restart {
+	if t.Upgrade.Turn.Back || !kind.Of(t.Upgrade).HasPackage {
 		return t.row.From
 	}
 	return t.build.Version
@@ -140,7 +141,7 @@ func (t *turn) switchTo(ctx context.Context, image string, again bool) (failure 
 			return "", err
 		}
 	}
-	if s.Image == image && !(again && t.Upgrade.Archive.Restart) {
+	if s.Image == image && (!again || kind.Of(t.Upgrade).HasPackage) {
 		if t.journal.Begun && t.journal.Failure == "" {
 			return s.Failure, nil // the monitor, the root helper or an earlier process saw the switch end
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/deb"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
@@ -14,7 +15,7 @@ import (
 // apart, the start of an image follows, as in "3.4.23 (5d41402a)"; the old side gets none if the
 // hosts come from different images.
 func Labels(up *model.Upgrade) (from, to string) {
-	if !up.OfServices() || up.Archive.Restart {
+	if k := kind.Of(up); !k.HasPasses || !k.HasPackage {
 		return "", ""
 	}
 	var first *model.Progress

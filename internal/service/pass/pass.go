@@ -1,42 +1,39 @@
-// Package pass presents an upgrade of services in the terms of an upgrade of theseusd, so that
-// the same tables and reports serve both. It is pure.
+// Package pass has the rules for the passes of a run, one for each of its services. It is pure.
 package pass
 
 import (
 	"slices"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 )
 
-// View returns a copy of an upgrade of services with one row for each host, and those hosts as
-// members whose Version and Image are those of their instances. A member's Platform is its id,
-// which is also its key in the copy's Archive.Images: a restart has another image on each host.
-//
-// The rows are those of the service named. Without a name, each host has its first row that is
-// not finished, or else its first.
-func View(up *model.Upgrade, members map[string]model.Member, service string) (*model.Upgrade, map[string]model.Member) {
-	view := *up
-	view.Pass, view.Members, view.Archive.Images = service, rowsOf(up, service), map[string]string{}
-	if b := up.Archive.Build(service); b != nil && len(view.Members) > 0 {
-		view.Archive.Version, view.From = b.Version, Lowest(view.Members)
+// Of returns a copy of a run with the rows and the two versions of one service. Without a name, each
+// host has one row: a failed one, else an unfinished one, else its first. A run without passes is
+// returned as it is.
+func Of(up *model.Upgrade, service string) *model.Upgrade {
+	if !kind.Of(up).HasPasses {
+		return up
+	}
+	part := *up
+	part.Pass, part.Members = service, rowsOf(up, service)
+	if b := up.Archive.Build(service); b != nil && len(part.Members) > 0 {
+		part.Archive.Version, part.From = b.Version, Lowest(part.Members)
 	}
 	if up.NoReturn != nil { // the soak or the hold came before that point
-		view.Options.Soak, view.Options.Hold = 0, false
+		part.Options.Soak, part.Options.Hold = 0, false
 	}
-	hosts := make(map[string]model.Member, len(view.Members))
-	for _, row := range view.Members {
-		m, target := members[row.ID], Target(up, row)
-		m.Version, m.Image, m.Platform, m.Verdict, m.Issues = "", "", row.ID, nil, nil
-		if in := m.Instance(row.Service); in != nil {
-			m.Version, m.Image = in.Version, in.Image
-		}
-		if m.Image == target {
-			m.Version = view.Archive.Version
-		}
-		hosts[row.ID], view.Archive.Images[row.ID] = m, target
+	return &part
+}
+
+// Shown returns the part of a run that reports show: the current pass while hosts take turns, and
+// otherwise one row for each host. up may be nil.
+func Shown(up *model.Upgrade) *model.Upgrade {
+	if up != nil && (up.Turn != nil || up.Phase == model.PhaseRolling || up.Phase == model.PhaseReverting) {
+		return Of(up, up.Pass)
 	}
-	return &view, hosts
+	return Of(up, "")
 }
 
 func rowsOf(up *model.Upgrade, service string) (rows []model.Progress) {
@@ -54,7 +51,7 @@ func rowsOf(up *model.Upgrade, service string) (rows []model.Progress) {
 	return rows
 }
 
-// urgency ranks the rows of one host for the view without a service.
+// urgency ranks the rows of one host for Of without a service.
 func urgency(row model.Progress) int {
 	switch {
 	case row.Step == model.StepFailed, row.Step == model.StepReverted && row.Reason != "":
@@ -67,10 +64,7 @@ func urgency(row model.Progress) int {
 
 // Target returns the image that the instance of a row is to run.
 func Target(up *model.Upgrade, row model.Progress) string {
-	if b := up.Archive.Build(row.Service); b != nil && !up.Archive.Restart {
-		return b.Image
-	}
-	return row.Image
+	return kind.UnitOf(up, row, model.Member{}).Target
 }
 
 // Lowest returns the lowest version that the instances of some rows come from.
@@ -87,7 +81,7 @@ func Lowest(rows []model.Progress) (version string) {
 // hosts come from.
 func Rule(up *model.Upgrade, service string) model.RollbackRule {
 	b := up.Archive.Build(service)
-	if b == nil || up.Archive.Restart {
+	if b == nil || !kind.Of(up).HasPackage {
 		return model.RollbackAlways
 	}
 	seen := map[string]bool{} // parsing a version is slow, and most hosts have the same

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/deb"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
@@ -12,7 +13,7 @@ import (
 // Refusal says why an instance on a platform may not be upgraded to an archive; "" is that it may.
 func Refusal(a model.Archive, service, platform string, in model.Instance) string {
 	b := a.Build(service)
-	if a.Restart || in.Image == b.Image {
+	if !kind.OfArchive(a).HasPackage || in.Image == b.Image {
 		return ""
 	}
 	if b.Platform != "" && b.Platform != platform {

@@ -1,0 +1,32 @@
+// Package servicerestart is the kind of run that restarts a service with the files that each host has.
+package servicerestart
+
+import (
+	"github.com/theseusd/theseus/internal/kind/serviceupgrade"
+	"github.com/theseusd/theseus/internal/kind/spec"
+	"github.com/theseusd/theseus/model"
+)
+
+// Kind is a restart of a service.
+var Kind = spec.Kind{
+	Traits: spec.Traits{AnyProcessResumes: true, HasPasses: true},
+	Unit: func(up *model.Upgrade, row model.Progress, m model.Member) spec.Unit {
+		return serviceupgrade.Instance(up, m.Instance(row.Service), row.Image)
+	},
+	Words: words(),
+}
+
+func words() spec.Words {
+	w := serviceupgrade.Kind.Words
+	w.Name = name
+	w.Subject = func(a model.Archive, _, _ string) string { return name(a) }
+	w.Finished = func(a model.Archive, but []string) string {
+		return a.Service + " was restarted on " + serviceupgrade.EveryHost(but)
+	}
+	w.NoRollback = "a restart changes no files"
+	w.Choices.Stop = "theseus system upgrade unstage: stop after the current step"
+	w.Choices.Discard = "theseus system upgrade unstage"
+	return w
+}
+
+func name(a model.Archive) string { return "the restart of " + a.Service }

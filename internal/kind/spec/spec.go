@@ -1,0 +1,92 @@
+// Package spec has the types that describe a kind of run. Package kind picks the kind of a record.
+package spec
+
+import "github.com/theseusd/theseus/model"
+
+// Kind is all that the tables, the reports and the state machine know about a kind of run.
+type Kind struct {
+	Traits
+	// Unit returns the state of a row's unit by its member's last report.
+	Unit func(up *model.Upgrade, row model.Progress, m model.Member) Unit
+	Words
+}
+
+// Traits select the rules for a run. The state machine reads them, so those of a released kind
+// must never change.
+type Traits struct {
+	// RestartsMember is set if theseusd is down during a turn. The voters' quorum is kept, and the
+	// leader hands over and goes last.
+	RestartsMember bool
+	// MovesCluster is set if the completion raises the cluster version. Such a run has a backup of
+	// the records, a canary and a minimum leader version, and every member must follow it.
+	MovesCluster bool
+	// HasPackage is set if the run installs the files of a stored package. A unit that has them is
+	// skipped, and one that missed the run catches up.
+	HasPackage bool
+	// CanRevert is set if a unit can return to its state before the run.
+	CanRevert bool
+	// AnyProcessResumes is set if the holder runs its whole turn, with the probation and a revert, and
+	// its next process resumes it. Otherwise a new process ends the turn, and the leader runs the probation.
+	AnyProcessResumes bool
+	// HasPasses is set if the units are instances of services. Each service has a pass over its hosts,
+	// which may have waves and a point of no return. Instances are probed until the completion.
+	HasPasses bool
+}
+
+// Unit is one thing on one host that a run acts on: theseusd, or an instance of a service.
+type Unit struct {
+	Version, Image string
+	DebVersion     string
+	Target         string // the image that it is to run after the run
+	Arrived        bool   // it runs the target
+	Released       bool   // its host no longer manages it
+
+	// Only instances report these. Leader is about the service, not about Raft.
+	Healthy, Leader bool
+	Issues          []string
+}
+
+// Words are the parts of messages that differ between kinds.
+type Words struct {
+	// Name names a run, as in "the upgrade to 1.2.0".
+	Name func(a model.Archive) string
+	// Subject names a run in a notification, by its two versions.
+	Subject func(a model.Archive, from, to string) string
+	// Change names the two sides of a run in its first line. cluster is the cluster version.
+	Change func(a model.Archive, cluster, from, to string) string
+	// Finished is the result of a run that has reached all hosts but those named.
+	Finished func(a model.Archive, but []string) string
+	// Completed is the result of the completion.
+	Completed func(a model.Archive, cluster string) string
+	// Reverted says that a row's unit went back from one version to another.
+	Reverted func(row model.Progress, host, from, to string) string
+
+	// Step says what the holder of a turn does, after its name.
+	Step func(up *model.Upgrade, row model.Progress, u Unit) string
+	// Turn says what the run waits for during a turn, and NextTurn between two turns.
+	Turn     func(up *model.Upgrade, row model.Progress, host string) string
+	NextTurn func(up *model.Upgrade) string
+	// Verification says what the run waits for after the last turn. limit is a suffix with its time limit.
+	Verification func(pending, limit string) string
+	// Check and Checks name the test that each host makes before the first turn.
+	Check, Checks string
+
+	// Start and Complete give the effect of those operations, and Rollback of that one.
+	Start, Complete func(a model.Archive) string
+	Rollback        string
+	// NoRollback is why a kind cannot be reverted, and AfterCompletion the remedy once it is too late.
+	NoRollback, AfterCompletion string
+
+	Choices Choices
+}
+
+// Choices are commands that a status offers, each with its effect.
+type Choices struct{ Rollback, Complete, Stop, Discard string }
+
+// TurnVersion returns the version that the holder of the open turn is to run after it.
+func TurnVersion(up *model.Upgrade, row model.Progress) string {
+	if up.Turn.Back {
+		return model.VersionLabel(row.From, row.FromDeb)
+	}
+	return up.Archive.Label()
+}

@@ -1,0 +1,25 @@
+package rollout
+
+import (
+	"github.com/theseusd/theseus/internal/kind/self"
+	"github.com/theseusd/theseus/internal/kind/servicerestart"
+	"github.com/theseusd/theseus/internal/kind/serviceupgrade"
+	"github.com/theseusd/theseus/model"
+)
+
+// EveryMember formats the statement that all members, except those in but, run a version.
+//
+// Deprecated: read the record's field Final.
+func EveryMember(but []string, version string) string {
+	return self.Kind.Finished(model.Archive{Version: version}, but)
+}
+
+// EveryHost is like EveryMember for an upgrade of services.
+//
+// Deprecated: read the record's field Final.
+func EveryHost(but []string, a model.Archive) string {
+	if a.Restart {
+		return servicerestart.Kind.Finished(a, but)
+	}
+	return serviceupgrade.Kind.Finished(a, but)
+}

@@ -1,0 +1,23 @@
+package rollout
+
+// These limit a row to the kinds of run that have a trait, or that lack it; see spec.Traits.
+
+type condition = func(Situation) bool
+
+func ifMovesCluster(holds condition) condition {
+	return func(v Situation) bool { return v.kind().MovesCluster && holds(v) }
+}
+
+func ifPasses(holds condition) condition {
+	return func(v Situation) bool { return v.kind().HasPasses && holds(v) }
+}
+
+func ifResumed(holds condition) condition {
+	return func(v Situation) bool { return v.kind().AnyProcessResumes && holds(v) }
+}
+
+func unlessResumed(holds condition) condition {
+	return func(v Situation) bool { return !v.kind().AnyProcessResumes && holds(v) }
+}
+
+func always(Situation) bool { return true }
