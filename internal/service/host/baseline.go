@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/theseusd/theseus/internal/crash"
 	"github.com/theseusd/theseus/internal/service/host/tree"
@@ -24,9 +23,9 @@ func (a adopter) intactTree() (current treeRecord, intact bool) {
 	changes, err := tree.Changes(a.treeDir(current.Image), a.index(current.Image))
 	// An interrupted adoption may have put new paths and neighbours into the tree, but not into its index.
 	lacking := a.lacking(current)
-	changes = slices.DeleteFunc(changes, func(change string) bool {
+	changes = slices.DeleteFunc(changes, func(change tree.Change) bool {
 		return a.earlier.Unfinished != "" && !slices.ContainsFunc(current.Manifest.Paths, func(path string) bool {
-			return !slices.Contains(lacking, path) && (strings.HasPrefix(change, path+"/") || strings.HasPrefix(change, path+" "))
+			return !slices.Contains(lacking, path) && tree.Within(change.Path, path)
 		})
 	})
 	replaced := func(path string) bool { return !slices.Contains(lacking, path) && !a.linked(path) }

@@ -30,8 +30,8 @@ func (l Local) Drift(_ context.Context, name string) ([]string, error) {
 	}
 	found := s.replacedLinks(v.Paths)
 	for _, change := range changes[:min(len(changes), driftLimit)] {
-		if file, written := tree.WrittenFile(change); written && s.isStray(file, v.adoption) {
-			found = append(found, s.describeStray(dir, file))
+		if change.Written && s.isStray(change.Path, v.adoption) {
+			found = append(found, s.describeStray(dir, change.Path))
 			continue
 		}
 		found = append(found, fmt.Sprintf("%s in the tree %s: if that is data or configuration, run `theseus service release %s%s`, which keeps it, and adopt only the programs; else undo the change, or to keep it, %s",

@@ -113,11 +113,15 @@ func ReadIndex(index string, visit func(Entry) error) error {
 	return nil
 }
 
-// The ends of the changes for a file that the index lacks, and for one with other contents.
-const (
-	Added   = " was added"
-	Changed = " was changed"
-)
+// Change is a difference between a tree and its index.
+type Change struct {
+	Path    string // on the host
+	Written bool   // the file was added, or has other contents
+	what    string
+}
+
+// String describes the change, as in "/usr/bin/etcd was changed".
+func (c Change) String() string { return c.Path + " " + c.what }
 
 // IsCache reports whether a path is, or lies in, a cache that a runtime writes beside its code.
 func IsCache(path string) bool {
@@ -128,25 +132,16 @@ func IsCache(path string) bool {
 func Written(dir, index string) (paths []string, err error) {
 	changes, err := Changes(dir, index)
 	for _, change := range changes {
-		if path, written := WrittenFile(change); written {
-			paths = append(paths, path)
+		if change.Written {
+			paths = append(paths, change.Path)
 		}
 	}
 	return paths, err
 }
 
-// WrittenFile returns the path of one of Changes, if that file was added or changed.
-func WrittenFile(change string) (path string, written bool) {
-	if path, written = strings.CutSuffix(change, Added); written {
-		return path, true
-	}
-	return strings.CutSuffix(change, Changed)
-}
-
-// Changes lists how the tree in dir differs from its index, as in "/usr/bin/etcd was changed".
-// Caches do not count.
-func Changes(dir, index string) ([]string, error) {
-	var changes []string
+// Changes lists how the tree in dir differs from its index. Caches do not count.
+func Changes(dir, index string) ([]Change, error) {
+	var changes []Change
 	known, buffer := map[string]struct{}{}, make([]byte, 128<<10)
 	err := ReadIndex(index, func(want Entry) error {
 		known[want.Path] = struct{}{}
@@ -154,8 +149,8 @@ func Changes(dir, index string) ([]string, error) {
 			return nil
 		}
 		change, err := compare(dir, want, buffer)
-		if change != "" {
-			changes = append(changes, "/"+want.Path+change)
+		if change.what != "" {
+			changes = append(changes, change)
 		}
 		return err
 	})
@@ -164,7 +159,7 @@ func Changes(dir, index string) ([]string, error) {
 	}
 	err = walk(dir, func(path string) error {
 		if _, listed := known[path]; !listed && !IsCache(path) {
-			changes = append(changes, "/"+path+Added)
+			changes = append(changes, Change{"/" + path, true, "was added"})
 		}
 		return nil
 	})
@@ -174,23 +169,25 @@ func Changes(dir, index string) ([]string, error) {
 	return changes, err
 }
 
-func compare(dir string, want Entry, buffer []byte) (change string, err error) {
+func compare(dir string, want Entry, buffer []byte) (Change, error) {
+	path := "/" + want.Path
+	changed := Change{path, true, "was changed"}
 	got, err := describe(dir, want.Path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR):
-		return " was deleted", nil
+		return Change{Path: path, what: "was deleted"}, nil
 	case err != nil:
-		return "", err
+		return Change{}, err
 	case got.Mode.Type() != want.Mode.Type() || got.Link != want.Link || got.Size != want.Size:
-		return Changed, nil
+		return changed, nil
 	}
 	if got.Modified != want.Modified || got.Changed != want.Changed {
 		if sum, err := sumOf(filepath.Join(dir, want.Path), buffer); err != nil || sum != want.Sum {
-			return Changed, err
+			return changed, err
 		}
 	}
 	if got.Mode != want.Mode {
-		return fmt.Sprintf(" has the mode %v instead of %v", got.Mode, want.Mode), nil
+		return Change{Path: path, what: fmt.Sprintf("has the mode %v instead of %v", got.Mode, want.Mode)}, nil
 	}
-	return "", nil
+	return Change{}, nil
 }
