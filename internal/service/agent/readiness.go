@@ -74,10 +74,8 @@ func hostFindings(up *model.Upgrade, row model.Progress, m model.Member, now ans
 			fmt.Sprintf("start it; or leave it out with --exclude %s, then it is upgraded when it is back; or start with --await 30m to wait for it", m.Name))
 		return found
 	}
-	for _, issue := range answer.Issues {
-		if answer.Mismatch == "" || !strings.HasPrefix(issue, answer.Mismatch) { // which this upgrade's restart ends
-			add(pass.FindingDrift, model.Hard, row.Service+": "+issue, "")
-		}
+	for _, issue := range answer.Drift {
+		add(pass.FindingDrift, model.Hard, row.Service+": "+issue, "")
 	}
 	if !answer.Healthy {
 		add(model.IgnoreUnhealthy, model.Soft, row.Service+" is not healthy: "+answer.Reason, "repair it (if this upgrade is the cure, unhealthy hosts go first)")

@@ -38,6 +38,8 @@ type probeQuestion struct {
 type probeAnswer struct {
 	reading
 	host.Inspection
+	// Drift holds the issues that a restart does not end.
+	Drift  []string   `json:"drift,omitempty"`
 	Needed string     `json:"needed,omitempty"` // why safe-to-stop has failed
 	Place  host.Place `json:"place,omitzero"`
 }
@@ -72,6 +74,7 @@ func (a *Agent) inspect(ctx context.Context, q probeQuestion) (answer probeAnswe
 		if err != nil {
 			return answer, err
 		}
+		answer.Drift = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Issues, drift))))
 		answer.Issues = slices.Compact(slices.Sorted(slices.Values(slices.Concat(answer.Issues, drift))))
 	}
 	image := cmp.Or(q.Image, answer.Image)
