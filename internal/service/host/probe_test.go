@@ -3,6 +3,7 @@ package host
 import (
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -165,6 +166,35 @@ func TestSwitch_RestartWithoutUnit(t *testing.T) {
 		f.write(f.root+"/pid", strconv.Itoa(f.idle("/", f.root+library+"/bin/server", "-c", idling)))
 		if got := must(f.Switch(t.Context(), "app", image)).Failure; (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("%q: got %q, want %q", fields, got, want)
+		}
+	}
+}
+
+func TestProof_LoadedCopy(t *testing.T) {
+	f, elsewhere := installed(t), t.TempDir()
+	const jar, shared = "/usr/share/java/app.jar", "/usr/lib/libapp.so.1"
+	files := func(dir string) []string {
+		for _, file := range []string{jar, shared, library + "/util.jar"} {
+			f.write(dir+file, "code")
+			f.check(os.Chmod(dir+file, 0o644))
+			f.write(elsewhere+"/"+filepath.Base(file), "code")
+		}
+		return []string{jar, shared}
+	}
+	files(f.root)
+	must(f.adopt(f.buildWith("1.0.0", files)))
+	s, util := service{f.root, "app"}, f.root+library+"/util.jar"
+	for _, c := range []struct{ classPath, opens, copyOf string }{
+		{f.root + jar, util, ""},
+		{elsewhere + "/app.jar:" + f.root + jar, util, jar},
+		{f.root + jar, elsewhere + "/libapp.so.1", shared},
+		{elsewhere + "/util.jar:" + util, util, library + "/util.jar"},
+		{util + ":" + elsewhere + "/util.jar", elsewhere + "/util.jar", ""},
+	} {
+		pid := f.idle("/", "/usr/bin/env", "FILE="+c.opens, "/bin/sh", "-c", `exec 3<"$FILE"; `+idling, c.classPath)
+		_, got := s.proof(must(s.readCurrent()), unit.State{Processes: []int{pid}})
+		if (got == "") != (c.copyOf == "") || got != "" && !strings.HasSuffix(got, "another copy of "+f.root+c.copyOf) {
+			t.Errorf("%+v: got %q", c, got)
 		}
 	}
 }

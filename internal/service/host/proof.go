@@ -20,6 +20,7 @@ var (
 	// interpreter matches the programs that may leave no trace of their code but a directory.
 	interpreter = regexp.MustCompile(`^(python|pypy|node|bun|deno|ruby|perl|php|java|dotnet|mono|beam|lua|tclsh|uwsgi)`)
 	script      = regexp.MustCompile(`\.(py|pyz|[cm]?js|ts|rb|pl|php|sh|lua|tcl|jar|war|dll|beam)$`)
+	loadable    = regexp.MustCompile(`\.(jar|so[.0-9]*)$`)
 )
 
 // prover judges the files that processes use against one tree.
@@ -79,7 +80,7 @@ func (p prover) twin(file string) string {
 	name := filepath.Base(file)
 	for _, path := range p.Manifest.Paths {
 		for _, own := range []string{path, path + "/" + name, path + "/bin/" + name, path + "/sbin/" + name} {
-			if info, err := os.Lstat(p.inTree + own); err == nil && info.Mode().IsRegular() && filepath.Base(own) == name && isCode(p.inTree+own) {
+			if info, err := os.Lstat(p.inTree + own); err == nil && info.Mode().IsRegular() && filepath.Base(own) == name && (isCode(p.inTree+own) || own == path && loadable.MatchString(own)) {
 				return p.root + own
 			}
 		}
@@ -114,6 +115,25 @@ func (p prover) shadow(pid int) (other, own string) {
 	return "", ""
 }
 
+// loadedCopy describes a JAR or library that a process has from elsewhere, although one of that name
+// is adopted. Applications in one process may share common names, so within an adopted directory
+// only a copy counts that comes first on the command line.
+func (p prover) loadedCopy(uses []proc.Use) string {
+	named := map[string]bool{}
+	for _, u := range uses {
+		name := filepath.Base(u.Path)
+		if !loadable.MatchString(name) {
+			continue
+		}
+		first := u.Kind == proc.Argument && !named[name]
+		named[name] = named[name] || first
+		if own := p.twin(u.Path); own != "" && (first || slices.Contains(p.places, own)) {
+			return fmt.Sprintf("%s in %s, which is another copy of %s", u, p.Manifest.Unit, own)
+		}
+	}
+	return ""
+}
+
 // proof looks at the processes of a unit. stale names one that runs an earlier tree. unproven says
 // why none is known to run any.
 func (s service) proof(t treeRecord, now unit.State) (stale, unproven string) {
@@ -134,12 +154,16 @@ func (s service) proof(t treeRecord, now unit.State) (stale, unproven string) {
 		}
 	}
 	// An adopted link's target keeps its own name in a process from before the adoption.
-	if native || t.Baseline && p.current(proc.Use{Kind: proc.Argument, Path: now.Program}) {
+	native = native || t.Baseline && p.current(proc.Use{Kind: proc.Argument, Path: now.Program})
+	if native && !slices.ContainsFunc(t.Manifest.Paths, loadable.MatchString) {
 		return "", ""
 	}
 	var uses []proc.Use
 	for _, pid := range now.Processes[:min(len(now.Processes), 16)] {
 		uses = append(uses, proc.Uses(pid)...)
+	}
+	if why := p.loadedCopy(uses); why != "" || native {
+		return "", why
 	}
 	if i := slices.IndexFunc(uses, p.earlier); i >= 0 {
 		return isStale(uses[i]), ""
