@@ -126,3 +126,13 @@ func TestService_ProbesAskAnotherHost(t *testing.T) {
 		}
 	}
 }
+
+// The new version passes its own probes, and another service of the host fails with it.
+func TestService_BreaksNeighbour(t *testing.T) {
+	t.Parallel()
+	c := newMoody(t)
+	front := lab.ShellService{Name: "front", Fields: "start: exit 0\nstop: exit 0\nprobe-timeout: 5m\nhealthy: grep -qv 1.0.1 \"$THESEUS_ROOT/opt/moody/version\"\n"}
+	check(t, front.Adopt(within(t), c))
+	s := upgradedWith(t, c, must[string](t)(moody.Build(within(t), c, "1.0.1")), `{"probation":"0s","healthWait":"1s","soak":"0s"}`)
+	endsAs(t, s, model.OutcomeFailed, "front was healthy on this host before the restart of moody")
+}

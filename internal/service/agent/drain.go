@@ -118,6 +118,10 @@ func (t *turn) drain(ctx context.Context) error {
 		return t.untouched(ctx, failure)
 	}
 
+	if err := t.noteNeighbours(ctx); err != nil {
+		return err
+	}
+
 	leads := slices.Contains(now.Leaders, t.Self.ID)
 	point := rollout.Crossing(t.Upgrade, leads)
 	if pass.Rule(t.Upgrade, t.build.Name) == model.RollbackUntilLeader {

@@ -102,9 +102,19 @@ func (t *turn) probation(ctx context.Context, image string, others bool) (look, 
 	return look{}, nil
 }
 
-// look probes once. In a wave the other hosts are judged by their reports, because a survey by
-// every holder would cost the square of the hosts.
+// look probes once. With others set, that includes the other instances and the neighbours.
 func (t *turn) look(ctx context.Context, image string, others bool) (look, error) {
+	l, err := t.lookAtService(ctx, image, others)
+	if others && l.why == "" && err == nil {
+		l.why, l.Starting = t.brokenNeighbour(ctx)
+		l.own = true
+	}
+	return l, err
+}
+
+// lookAtService judges the other hosts of a wave by their reports, because a survey by every holder
+// would cost the square of the hosts.
+func (t *turn) lookAtService(ctx context.Context, image string, others bool) (look, error) {
 	if others && t.Upgrade.Turn.Wave == 0 {
 		now := t.surveyHosts(ctx)
 		r := now.of[t.Self.ID].reading

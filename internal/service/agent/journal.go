@@ -19,6 +19,8 @@ type journal struct {
 	Undrain  string `json:"undrain,omitempty"`
 	Begun    bool   `json:"begun,omitempty"`    // this turn has asked the host to switch
 	Switched bool   `json:"switched,omitempty"` // the service was started from the turn's tree
+	// Neighbours are the other services of the host that were healthy before the stop.
+	Neighbours []string `json:"neighbours,omitempty"`
 	// Failure is why the turn has failed. Once it is set, the turn never goes forward again.
 	Failure string `json:"failure,omitempty"`
 	Blame   bool   `json:"blame,omitempty"` // the failure is that of the new version
