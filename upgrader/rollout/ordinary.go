@@ -93,8 +93,12 @@ func settled(v Situation) bool {
 // unchecked reports whether this member still owes its trial run.
 func unchecked(v Situation) bool {
 	p := v.U.Member(v.Me)
-	return p != nil && Included(*p) && p.Checked != v.U.Runs
+	return p != nil && Included(*p) && p.Checked != v.U.Runs && !givesUp(v)
 }
+
+// givesUp reports whether this member leads and the time limit has passed. Its own work must not keep
+// it from failing the run.
+func givesUp(v Situation) bool { return v.Leading && overdue(v) }
 
 // allChecked reports whether every trial run has passed.
 func allChecked(v Situation) bool {
@@ -140,7 +144,7 @@ func allDone(v Situation) bool { return v.turn == nil && v.all(Finished) }
 // itself.
 func unverified(v Situation) bool {
 	p := v.U.Member(v.Me)
-	return p != nil && Included(*p) && !p.Verified && v.atTarget(v.Me)
+	return p != nil && Included(*p) && !p.Verified && v.atTarget(v.Me) && !givesUp(v)
 }
 
 // allVerified reports whether every participant is verified and still runs the target.

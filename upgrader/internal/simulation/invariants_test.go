@@ -174,15 +174,10 @@ func (w *world) checkUnavailable(up *model.Upgrade, stopped *instance) {
 	}
 }
 
-// knownStall reports whether the run is in one of two states that have no time limit: the leader's own
-// instance fails its verification, or a member has lost the new binary before a migration.
+// knownStall reports whether the run is in the state that has no time limit: a member has lost the
+// new binary before a migration.
 func (w *world) knownStall() bool {
-	up := w.Upgrade
-	if up == nil || w.leader == nil {
-		return false
-	}
-	return up.Phase == model.PhaseVerifying && slices.ContainsFunc(w.leader.instances, func(in *instance) bool { return !in.healthy() || in.host.restored }) ||
-		up.Phase == model.PhaseMigrating && slices.ContainsFunc(w.members, func(m *member) bool { return m.restored })
+	return w.Upgrade != nil && w.Upgrade.Phase == model.PhaseMigrating && slices.ContainsFunc(w.members, func(m *member) bool { return m.restored })
 }
 
 func (w *world) undisturbed() bool {
