@@ -25,15 +25,16 @@ type instance struct {
 	shared chan sharedReading
 
 	// Guarded by Agent.mu.
-	state    model.Instance
-	latest   string    // the reason of the last probe; state keeps the first, so that the record rests
-	probed   time.Time // when the probe began that state is from
-	expires  time.Time // when state is too old to count
-	history  history
-	onTrial  string // the image that an uncompleted run has brought; only then do its companions count
-	watching bool   // a goroutine probes it
-	tidying  bool   // a goroutine tidies it
-	untidy   string // why that failed last
+	state        model.Instance
+	latest       string    // the reason of the last probe; state keeps the first, so that the record rests
+	probed       time.Time // when the probe began that state is from
+	expires      time.Time // when state is too old to count
+	history      history
+	onTrial      string // the image that an uncompleted run has brought; only then do its companions count
+	watching     bool   // a goroutine probes it
+	tidying      bool   // a goroutine tidies it
+	untidy       string // why that has failed
+	staysDrained bool   // is that reason
 }
 
 func newInstance() *instance {

@@ -27,7 +27,9 @@ func (a *Agent) tidy(ctx context.Context, in *instance, s host.Service) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if (issue == "") != (in.untidy == "") {
+	// The output of a command may differ each time, and would keep the record changing.
+	if drained := errors.Is(err, errStaysDrained); (issue == "") != (in.untidy == "") || drained != in.staysDrained {
+		in.staysDrained = drained
 		if in.untidy = issue; issue != "" {
 			a.Log.Warn("tidy a service", "service", s.Name, "error", err)
 		}
@@ -51,6 +53,8 @@ func failed(r host.Result, err error) error {
 	return err
 }
 
+var errStaysDrained = errors.New("stays drained until it is healthy")
+
 // settle closes the journal of a turn that is over. An unhealthy instance stays drained.
 func (a *Agent) settle(ctx context.Context, in *instance, service string) error {
 	j, err := a.readJournal(service)
@@ -65,7 +69,7 @@ func (a *Agent) settle(ctx context.Context, in *instance, service string) error 
 		healthy := in.state.Healthy
 		a.mu.Unlock()
 		if !healthy {
-			return fmt.Errorf("%s stays drained until it is healthy", service)
+			return fmt.Errorf("%s %w", service, errStaysDrained)
 		}
 		if err := failed(a.Host.Run(ctx, service, j.Undrain, manifest.Undrain)); err != nil {
 			return fmt.Errorf("%s is still drained, and undrain is retried: %w", service, err)
