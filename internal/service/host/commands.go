@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -96,6 +98,9 @@ func (l Local) Run(ctx context.Context, name, image string, c manifest.Command) 
 	result.Failure = r.run(ctx, t.Manifest, c, env...).Failure
 	if c == manifest.Backup && result.Failure == "" {
 		err = tree.Sync(result.Backup)
+		if result.Empty = !hasData(result.Backup); result.Empty && strings.Contains(t.Manifest.Commands[c], "THESEUS_BACKUP") {
+			result.Failure = "backup succeeded, but wrote no data to $THESEUS_BACKUP (" + result.Backup + ")"
+		}
 	}
 	if result.Failure != "" && errors.Is(ctx.Err(), context.Canceled) {
 		err = ctx.Err()
@@ -117,6 +122,18 @@ func (s service) reachable(v view, image string) (treeRecord, error) {
 }
 
 func (s service) backups() string { return s.root + backupsDir + "/" + s.name }
+
+// hasData reports whether a directory holds anything but directories and empty files.
+func hasData(dir string) (found bool) {
+	filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() {
+			info, err := d.Info()
+			found = found || err == nil && info.Size() > 0
+		}
+		return nil
+	})
+	return found
+}
 
 func (s service) newBackupDir(owner shell.User) (string, error) {
 	if err := tree.MakeDirs(s.backups()); err != nil {

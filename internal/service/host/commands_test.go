@@ -3,6 +3,7 @@ package host
 import (
 	"context"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -64,4 +65,13 @@ func TestProbe_Deadline(t *testing.T) {
 	f.wantText(must(f.Probe(ctx, "app")).Reason, "healthy did not end within")
 	_, err := f.Probe(t.Context(), "other")
 	f.wantProblem(err, model.NotFound, "not adopted")
+}
+
+func TestRun_EmptyBackup(t *testing.T) {
+	for command, fails := range map[string]bool{`: >"$THESEUS_BACKUP/dump"`: true, `: "$THESEUS_BACKUP_DIR"`: true, "true": false} {
+		f, image := adopted(t, "backup", command)
+		if r := must(f.Host.Run(t.Context(), "app", image, "backup")); !r.Empty || strings.Contains(r.Failure, "wrote no data") != fails {
+			t.Errorf("%s: got %+v", command, r)
+		}
+	}
 }

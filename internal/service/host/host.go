@@ -126,4 +126,5 @@ type Result struct {
 	Failure string `json:"failure,omitempty"`
 	// Backup is the directory that the command backup wrote to.
 	Backup string `json:"backup,omitempty"`
+	Empty  bool   `json:"empty,omitempty"` // it wrote no data there, as when it sends the backup elsewhere
 }
