@@ -10,6 +10,7 @@ import (
 
 	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/internal/service/manifest"
+	"github.com/theseusd/theseus/internal/service/recipes"
 )
 
 // The steps of a switch for a service that systemd runs.
@@ -54,15 +55,15 @@ func (w switcher) stopUnit(ctx context.Context, m manifest.Service) (failure str
 	return textOf(err)
 }
 
-// timeHealthy is called before the stop of an upgrade. It returns a function that reports whether the
-// command healthy still succeeds, as it does if it asks another host or program. The service is down
-// meanwhile, so that function waits only twice as long as the command took here.
+// timeHealthy is called before a stop. It returns a function that reports whether the command healthy
+// still succeeds, as it does if it asks another host or program. The service is down meanwhile, so a
+// command that hangs gets only a little longer than it took here.
 func (w switcher) timeHealthy(ctx context.Context) (succeeds func() bool) {
 	m, began := w.to.Manifest, time.Now()
-	if m.Unit == "" || w.mayBeDown || w.from.Image == w.to.Image || w.run(ctx, m, manifest.Healthy).Failure != "" {
+	if m.Unit == "" || w.mayBeDown || recipes.ChecksHost(m) || w.run(ctx, m, manifest.Healthy).Failure != "" {
 		return func() bool { return false }
 	}
-	limit := 2*time.Since(began) + 100*time.Millisecond
+	limit := 3*time.Since(began) + 2*time.Second
 	return func() bool {
 		short, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
