@@ -145,7 +145,11 @@ func TestUnits_AfterUpgrade(t *testing.T) {
 			[]string{"sound", "app is not healthy on n1 now", "exit 6"}},
 		{"a rollback with a replaced link", `stage; soaking; mv /opt/app /opt/link; cp -rL /opt/link /opt/app; : >/run/starts
 			theseus system upgrade rollback || true; echo "$(wc -l </run/starts) starts"; rm -r /opt/app; mv /opt/link /opt/app; theseus system upgrade rollback`,
-			[]string{"was not reverted, because /opt/app is no longer a link", "0 starts", "rolled back to 1.0.0"}},
+			[]string{"was not reverted", "/opt/app is no longer a link", "0 starts", "rolled back to 1.0.0"}},
+		{"a rollback with an added file", `stage; soaking; touch /opt/app/plugin; theseus system upgrade rollback || true; systemctl stop app; theseus system upgrade rollback`,
+			[]string{"was not reverted", "/opt/app/plugin was added", "rolled back to 1.0.0"}},
+		{"a restart whose probes ask another host", `stage '' 'healthy: test -e /run/elsewhere && { test ! -e /run/app || sleep 4; } || test -s /run/app/version' 'probe-timeout: 5m'; begin; outcome
+			touch /run/elsewhere; theseus service restart app --probation 0s || true; rm /run/elsewhere`, []string{"healthy succeeds while app.service is stopped"}},
 	})
 }
 

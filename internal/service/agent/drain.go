@@ -26,7 +26,7 @@ func (t *turn) prepare(ctx context.Context) error {
 		err = t.install(ctx, t.Upgrade.Archive)
 	} else if err == nil && !slices.Contains(s.Installed, t.target) {
 		err = model.Problemf(model.Refused, "the tree of %s is no longer on its host", t.row.From)
-	} else if err == nil && len(s.Issues) > 0 {
+	} else if err == nil {
 		err = t.refuseDrift(ctx)
 	}
 	if kind := model.KindOf(err); kind == model.Refused || kind == model.NotFound {
@@ -52,18 +52,17 @@ func (t *turn) prepare(ctx context.Context) error {
 	return nil
 }
 
-// refuseDrift refuses to revert a healthy instance with a replaced link, because it would be
-// restarted with the same files. An unhealthy one has nothing to lose.
+// refuseDrift refuses to revert a healthy instance with drift: a replaced link would keep its files,
+// and files that were added to its tree would vanish. An unhealthy one has nothing to lose.
 func (t *turn) refuseDrift(ctx context.Context) error {
-	own, err := t.probe(ctx, t.build.Name)
-	if err != nil || !own.Healthy {
+	drift, err := t.Host.Drift(ctx, t.build.Name)
+	if err != nil || len(drift) == 0 {
+		return nil // a tree that cannot be read is a reason to leave it
+	}
+	if own, err := t.probe(ctx, t.build.Name); err != nil || !own.Healthy {
 		return err
 	}
-	s, err := t.service(ctx, t.build.Name)
-	if err != nil || len(s.Issues) == 0 {
-		return err
-	}
-	return model.Problemf(model.Refused, "was not reverted, because %s", s.Issues[0])
+	return model.Problemf(model.Refused, "was not reverted, because it is healthy and has drift (undo that, or stop the instance, and roll back again): %s", drift[0])
 }
 
 // needed says why the service cannot spare this instance. An unhealthy one is not asked for.

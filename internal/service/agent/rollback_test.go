@@ -49,7 +49,7 @@ func TestRollback_Fails(t *testing.T) {
 		reason, stops string
 	}{
 		"tree is gone":              {func(m *member) { m.installed = []string{"new"} }, "the tree of 1.0.0 is no longer on its host", ""},
-		"link replaced":             {func(m *member) { m.replaced = []string{"a was replaced"} }, "was not reverted, because a was replaced", ""},
+		"drift":                     {func(m *member) { m.drift = []string{"a was added"} }, "was not reverted, because it is healthy and has drift", ""},
 		"stop fails":                {func(m *member) { m.fails["stop"] = always }, "could not be reverted: stop failed", ""},
 		"stop fails, all unhealthy": {func(m *member) { m.fails["stop"], m.sick, m.host("n1").sick = always, true, true }, "could not be reverted: stop failed", ""},
 		"unhealthy":                 {func(m *member) { m.fails["healthy:old"] = always }, "could not be reverted: not healthy within 5s", "n2"},
@@ -111,7 +111,7 @@ func TestRollback_RestartedIsNotFirst(t *testing.T) {
 
 func TestRollback_UnhealthyWithReplacedLink(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		w.rollBack(func() { w.host("n1").replaced, w.host("n1").fails["healthy:new"] = []string{"a was replaced"}, always })
+		w.rollBack(func() { w.host("n1").drift, w.host("n1").fails["healthy:new"] = []string{"a was replaced"}, always })
 		w.expectRow("n1", model.StepReverted, "")
 	})
 }

@@ -34,7 +34,7 @@ func (l Local) Drift(_ context.Context, name string) ([]string, error) {
 			found = append(found, s.describeStray(dir, change.Path))
 			continue
 		}
-		found = append(found, fmt.Sprintf("%s in the tree %s: if that is data or configuration, run `theseus service release %s%s`, which keeps it, and adopt only the programs; else undo the change, or to keep it, %s",
+		found = append(found, fmt.Sprintf("%s in the tree %s: if that is data or configuration, run `theseus service release %s%s`, which keeps it, and adopt only the programs; else undo the change, or to keep it, %s and then restart the service",
 			change, dir, name, s.rootFlag(), s.adoptAgain()))
 	}
 	if more := len(changes) - driftLimit; more > 0 {
