@@ -4,10 +4,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/theseusd/theseus/internal/service/host/proc"
 	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/model"
 )
@@ -195,6 +197,28 @@ func TestProof_LoadedCopy(t *testing.T) {
 		_, got := s.proof(must(s.readCurrent()), unit.State{Processes: []int{pid}})
 		if (got == "") != (c.copyOf == "") || got != "" && !strings.HasSuffix(got, "another copy of "+f.root+c.copyOf) {
 			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
+
+func TestProof_ModuleCopy(t *testing.T) {
+	f, _ := adopted(t)
+	mapped := proc.Mappings(f.idle("/", "/bin/sh", "-c", idling))
+	libc := mapped[slices.IndexFunc(mapped, func(u proc.Use) bool { return strings.Contains(u.Path, "/libc.") })].Path
+	code := string(must(os.ReadFile(libc))) // any library will do
+	pkg := f.buildWith("1.0.1", func(dir string) []string {
+		f.write(dir+library+"/bin/server", string(must(os.ReadFile("/bin/sh"))))
+		f.write(dir+library+"/mod_a.so", code)
+		return nil
+	})
+	f.check(f.install(pkg))
+	f.switchTo(f.imageOf(pkg))
+	s, other := service{f.root, "app"}, t.TempDir()+"/mod_a.so"
+	f.write(other, code)
+	for module, fails := range map[string]bool{f.root + library + "/mod_a.so": false, other: true} {
+		pid := f.idle("/", "/usr/bin/env", "LD_PRELOAD="+module, f.root+library+"/bin/server", "-c", idling)
+		if _, got := s.proof(must(s.readCurrent()), unit.State{Processes: []int{pid}}); strings.Contains(got, "another copy") != fails {
+			t.Errorf("%s: got %q", module, got)
 		}
 	}
 }

@@ -80,7 +80,7 @@ func (p prover) twin(file string) string {
 	name := filepath.Base(file)
 	for _, path := range p.Manifest.Paths {
 		for _, own := range []string{path, path + "/" + name, path + "/bin/" + name, path + "/sbin/" + name} {
-			if info, err := os.Lstat(p.inTree + own); err == nil && info.Mode().IsRegular() && filepath.Base(own) == name && (isCode(p.inTree+own) || own == path && loadable.MatchString(own)) {
+			if info, err := os.Lstat(p.inTree + own); err == nil && info.Mode().IsRegular() && filepath.Base(own) == name && (isCode(p.inTree+own) || loadable.MatchString(own)) {
 				return p.root + own
 			}
 		}
@@ -116,8 +116,8 @@ func (p prover) shadow(pid int) (other, own string) {
 }
 
 // loadedCopy describes a JAR or library that a process has from elsewhere, although one of that name
-// is adopted. Applications in one process may share common names, so within an adopted directory
-// only a copy counts that comes first on the command line.
+// is adopted. An adopted directory may hold common names, so there only a module counts, and a file
+// that comes first on the command line.
 func (p prover) loadedCopy(uses []proc.Use) string {
 	named := map[string]bool{}
 	for _, u := range uses {
@@ -127,7 +127,7 @@ func (p prover) loadedCopy(uses []proc.Use) string {
 		}
 		first := u.Kind == proc.Argument && !named[name]
 		named[name] = named[name] || first
-		if own := p.twin(u.Path); own != "" && (first || slices.Contains(p.places, own)) {
+		if own := p.twin(u.Path); own != "" && (first || strings.HasSuffix(name, ".so") || slices.Contains(p.places, own)) {
 			return fmt.Sprintf("%s in %s, which is another copy of %s", u, p.Manifest.Unit, own)
 		}
 	}
@@ -137,7 +137,7 @@ func (p prover) loadedCopy(uses []proc.Use) string {
 // proof looks at the processes of a unit. stale names one that runs an earlier tree. unproven says
 // why none is known to run any.
 func (s service) proof(t treeRecord, now unit.State) (stale, unproven string) {
-	p, name, native := s.prover(t), t.Manifest.Unit, false
+	p, name, native, server := s.prover(t), t.Manifest.Unit, false, 0
 	isStale := func(u proc.Use) string {
 		return fmt.Sprintf("%s in %s, which is not in the current tree %s", u, name, s.treeDir(t.Image))
 	}
@@ -146,7 +146,9 @@ func (s service) proof(t treeRecord, now unit.State) (stale, unproven string) {
 		if p.earlier(program) {
 			return isStale(program), ""
 		}
-		native = native || p.current(program)
+		if !native && p.current(program) {
+			native, server = true, pid
+		}
 	}
 	if len(now.Processes) > 0 {
 		if other, own := p.shadow(now.Processes[0]); other != "" {
@@ -154,15 +156,14 @@ func (s service) proof(t treeRecord, now unit.State) (stale, unproven string) {
 		}
 	}
 	// An adopted link's target keeps its own name in a process from before the adoption.
-	native = native || t.Baseline && p.current(proc.Use{Kind: proc.Argument, Path: now.Program})
-	if native && !slices.ContainsFunc(t.Manifest.Paths, loadable.MatchString) {
-		return "", ""
+	if native || t.Baseline && p.current(proc.Use{Kind: proc.Argument, Path: now.Program}) {
+		return "", p.loadedCopy(proc.Mappings(server))
 	}
 	var uses []proc.Use
 	for _, pid := range now.Processes[:min(len(now.Processes), 16)] {
 		uses = append(uses, proc.Uses(pid)...)
 	}
-	if why := p.loadedCopy(uses); why != "" || native {
+	if why := p.loadedCopy(uses); why != "" {
 		return "", why
 	}
 	if i := slices.IndexFunc(uses, p.earlier); i >= 0 {

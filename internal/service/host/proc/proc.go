@@ -97,18 +97,13 @@ func StartTime(pid int) (_ time.Time, runs bool) {
 // Uses returns the files of a process, its program first. A process that has ended, or that this
 // user may not inspect, has none.
 func Uses(pid int) []Use {
-	l := list{pid: pid, dir: "/proc/" + strconv.Itoa(pid), seen: map[Use]bool{}}
+	l := listOf(pid)
 	if l.add(Program, l.link("exe"), false); len(l.uses) == 0 {
 		return nil
 	}
 	cwd := l.link("cwd")
 	l.add(Directory, cwd, false)
-	for line := range strings.Lines(l.read("maps")) {
-		if at := strings.IndexByte(line, '/'); at >= 0 {
-			mode := strings.Fields(line)[1]
-			l.add(Mapped, strings.TrimSuffix(line[at:], "\n"), strings.Contains(mode, "w") && strings.Contains(mode, "s"))
-		}
-	}
+	l.addMappings()
 	descriptors, _ := os.ReadDir(l.dir + "/fd")
 	for _, fd := range descriptors {
 		if file := l.link("fd/" + fd.Name()); filepath.IsAbs(file) {
@@ -127,12 +122,32 @@ func Uses(pid int) []Use {
 	return l.uses
 }
 
+// Mappings returns only the mapped files. Uses is slow for a server with many connections.
+func Mappings(pid int) []Use {
+	l := listOf(pid)
+	l.addMappings()
+	return l.uses
+}
+
 // list collects the uses of one process, each once.
 type list struct {
 	pid  int
 	dir  string
 	uses []Use
 	seen map[Use]bool
+}
+
+func listOf(pid int) *list {
+	return &list{pid: pid, dir: "/proc/" + strconv.Itoa(pid), seen: map[Use]bool{}}
+}
+
+func (l *list) addMappings() {
+	for line := range strings.Lines(l.read("maps")) {
+		if at := strings.IndexByte(line, '/'); at >= 0 {
+			mode := strings.Fields(line)[1]
+			l.add(Mapped, strings.TrimSuffix(line[at:], "\n"), strings.Contains(mode, "w") && strings.Contains(mode, "s"))
+		}
+	}
 }
 
 // link and read return "" for a process that has ended.
