@@ -118,6 +118,11 @@ func (a *Agent) prune(ctx context.Context, s host.Service) error {
 		if b := up.Archive.Build(s.Name); b != nil {
 			keep = append(keep, b.Image)
 		}
+		for _, row := range up.Members { // the host keeps no tree after a switch to its kept one
+			if row.ID == a.Self.ID && row.Service == s.Name && !up.Completed {
+				keep = append(keep, row.Image)
+			}
+		}
 	}
 	if !slices.ContainsFunc(s.Installed, func(image string) bool { return !slices.Contains(keep, image) }) {
 		return nil
