@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
@@ -55,7 +56,7 @@ func uncancellable(p ledger.Picture) error {
 		return model.Problemf(model.NotFound, "no start is scheduled; %s", report.StatusHint)
 	case up.Rollback != "" || up.Phase == model.PhaseReverting:
 		return model.Problemf(model.Conflict, "the rollback to %s can be cancelled only while it undoes data migrations: wait until it has ended, then `%s` upgrades every member again",
-			up.From, report.StartCommand(p.Cluster, up.Archive))
+			pass.Origin(up), report.StartCommand(p.Cluster, up.Archive))
 	}
 	return model.Problemf(model.Conflict, "the upgrade to %s has started already: `theseus system upgrade unstage` ends it after the current step", up.Archive.Label())
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -119,7 +120,7 @@ func UnstageAction(up *model.Upgrade) Action {
 	if up.Status() == "working" {
 		effect = "the current step ends, then " + effect
 	} else if up.Phase == model.PhaseFinished && !up.Completed {
-		effect = "the upgrade is completed, and the package deleted; to return to " + up.From + ", use rollback instead"
+		effect = "the upgrade is completed, and the package deleted; to return to " + pass.Origin(up) + ", use rollback instead"
 	} else {
 		effect += "; then another one can be staged"
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -76,7 +77,7 @@ func askedBy(up *model.Upgrade) string { return cmp.Or(up.Rollback, up.Asked) }
 
 // rollbackText says that an upgrade is being rolled back, and by whom.
 func rollbackText(up *model.Upgrade) string {
-	text := "rolling back to " + up.From
+	text := "rolling back to " + pass.Origin(up)
 	if by := askedBy(up); by != "" {
 		text += ", asked by " + by
 	}

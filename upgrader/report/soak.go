@@ -32,7 +32,7 @@ func SoaksUntil(up *model.Upgrade) string {
 // soakingFor is what an upgrade waits for while it soaks.
 func soakingFor(p ledger.Picture) *WaitingFor {
 	up, choose := pass.Shown(p.Upgrade), kind.Of(p.Upgrade).Choices
-	back, then := "until then it can be rolled back to "+up.From, "it completes, and cannot be rolled back any more"
+	back, then := "until then it can be rolled back to "+pass.Origin(p.Upgrade), "it completes, and cannot be rolled back any more"
 	if why := BoundText(p); why != "" {
 		back, then = "it cannot be rolled back: "+why, "it completes"
 	}

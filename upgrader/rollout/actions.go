@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -165,7 +166,7 @@ func skip(v Situation) Action {
 
 // TurnBack begins a rollback of every member that no longer runs its original image.
 func TurnBack(v Situation) Action {
-	note := "rolling back to " + v.U.From
+	note := "rolling back to " + pass.Origin(v.whole)
 	if v.U.Rollback != "" {
 		note += ", asked by " + v.U.Rollback
 	} else {
@@ -192,9 +193,9 @@ func (v Situation) ahead() []string {
 }
 
 func endBack(v Situation) Action {
-	a := fsm.UpgradeReverted{ID: v.U.ID, Back: model.BackDone, Floor: v.U.From, Final: "rolled back to " + v.U.From}
+	a := fsm.UpgradeReverted{ID: v.U.ID, Back: model.BackDone, Floor: v.U.From, Final: "rolled back to " + pass.Origin(v.whole)}
 	if !allBack(v) || v.U.NoReturn != nil {
-		a.Back, a.Final = model.BackFailed, "the rollback to "+v.U.From+" failed: "+v.failure()
+		a.Back, a.Final = model.BackFailed, "the rollback to "+pass.Origin(v.whole)+" failed: "+v.failure()
 	}
 	if a.Note = string(model.PhaseFailed) + ": " + a.Final; v.U.Asked != "" && a.Back == model.BackDone {
 		a.Note = a.Final + ", as " + v.U.Asked + " requested" // not a failure

@@ -2,6 +2,7 @@ package pass
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
@@ -13,10 +14,13 @@ import (
 // Labels returns the two sides of an upgrade of services for display, or "" for a side of which
 // the version says all. A label is the Debian version. Where that does not tell the sides of a patch
 // apart, the start of an image follows, as in "3.4.23 (5d41402a)"; the old side gets none if the
-// hosts come from different images.
+// hosts come from different images. Services of different versions have no common old side.
 func Labels(up *model.Upgrade) (from, to string) {
 	if k := kind.Of(up); !k.HasPasses || !k.HasPackage {
 		return "", ""
+	}
+	if slices.ContainsFunc(up.Members, func(row model.Progress) bool { return differ(up.Archive, row.Service, up.Members[0].Service) }) {
+		return "earlier versions", unlessEqual(up.Archive.Label(), up.Archive.Version)
 	}
 	var first *model.Progress
 	lowest, alike := "", true
@@ -51,6 +55,17 @@ func Labels(up *model.Upgrade) (from, to string) {
 func Versions(up *model.Upgrade) (from, to string) {
 	from, to = Labels(up)
 	return cmp.Or(from, up.From), cmp.Or(to, up.Archive.Version)
+}
+
+func differ(a model.Archive, service, other string) bool {
+	x, y := a.Build(service), a.Build(other)
+	return x != nil && y != nil && x.Version != y.Version
+}
+
+// Origin returns the version that a rollback of any upgrade returns to, for messages.
+func Origin(up *model.Upgrade) string {
+	from, _ := Versions(up)
+	return from
 }
 
 func withImage(version, image string) string {
