@@ -130,5 +130,6 @@ func TestProbation_DiesAtOnce(t *testing.T) {
 		w.at("n1 [probation]", func() { w.host("n1").alterOn("new", func(p *host.Probe) { p.Restarts = 1 }) })
 		w.roll()
 		w.expectSpan("verdict", w.when("n1", "stop").Sub(w.when("n1", "[probation]")), 0)
+		w.expectRow("n1", model.StepReverted, "during its probation: it has died")
 	})
 }

@@ -85,3 +85,25 @@ func TestTidy_KeepsTreeOfUndrain(t *testing.T) {
 		expect(w, "trees", strings.Join(n1.installed, " "), "old")
 	})
 }
+
+func TestTidy_KeepsTreeOfRollback(t *testing.T) {
+	inWorld(t, 1, func(w *world) {
+		w.soak(time.Hour)
+		w.host("n1").kept = ""
+		w.wait(2 * time.Second)
+		expect(w, "trees", strings.Join(w.host("n1").installed, " "), "old new")
+	})
+}
+
+func TestTidy_IssueChanges(t *testing.T) {
+	inWorld(t, 1, func(w *world) {
+		n1 := w.host("n1")
+		n1.fails = map[string]int{"stop": 1, "undrain": always}
+		w.at("n1 stop-failed", func() { n1.sick = true })
+		w.roll()
+		w.wait(2 * time.Second)
+		n1.sick = false
+		w.wait(5 * time.Second)
+		w.expectText("issues", n1.issues(), "undrain failed")
+	})
+}
