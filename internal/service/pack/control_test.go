@@ -2,6 +2,7 @@ package pack
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -53,4 +54,16 @@ func FuzzReadControl(f *testing.F) {
 			t.Errorf("accepted %+v", p)
 		}
 	})
+}
+
+func TestMatchOne_Epoch(t *testing.T) {
+	for _, file := range []string{"app_1.2-1.deb", "app_1:1.2-1.deb", "app_1%3a1.2-1.deb"} {
+		dir := t.TempDir()
+		check(t, os.WriteFile(dir+"/"+file, nil, 0o644))
+		for _, pattern := range []string{"app_1.2-*.deb", "app_1:1.2-*.deb"} {
+			if _, err := matchOne(dir + "/" + pattern); err != nil {
+				t.Errorf("%s: %v", file, err)
+			}
+		}
+	}
 }

@@ -88,8 +88,8 @@ func splitArchive(origin, name string) (pattern, inside string, isArchive bool) 
 	return "", "", false
 }
 
-// epoch matches the epoch of $VERSION. A file's name may have it as 1: or 1%3a, or lack it.
-var epoch = regexp.MustCompile(`\d+:`)
+// epoch matches an epoch, which $VERSION or a file's name may have or lack.
+var epoch = regexp.MustCompile(`\d+(:|%3a)`)
 
 // matchOne returns the one file that matches a path whose last element may be a glob.
 func matchOne(pattern string) (string, error) {
@@ -100,7 +100,7 @@ func matchOne(pattern string) (string, error) {
 	}
 	var matches []string
 	for _, e := range entries {
-		if ok, _ := path.Match(epoch.ReplaceAllString(base, "*"), e.Name()); ok || e.Name() == base {
+		if ok, _ := path.Match(epoch.ReplaceAllString(base, ""), epoch.ReplaceAllString(e.Name(), "")); ok || e.Name() == base {
 			matches = append(matches, e.Name())
 		}
 	}
