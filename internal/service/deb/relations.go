@@ -104,7 +104,7 @@ func Objections(packages, along, host []Package) (found []string) {
 		s := set(Replace(set(host).withSiblingsOf(p), carried))
 		for _, r := range relations(p.Depends) {
 			if len(r.Possibilities) > 0 && !s.meets(p, r) {
-				found = append(found, fmt.Sprintf("%s depends on %s, and %s: install that with apt, or add its files to the manifest", p, r, after.describe(r)))
+				found = append(found, fmt.Sprintf("%s depends on %s, and %s: add its files to the manifest, or install it with apt unless it must match a held package", p, r, after.describe(r)))
 			}
 		}
 		for _, other := range s {

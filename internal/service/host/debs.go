@@ -81,6 +81,9 @@ func (s service) checkDebs(ctx context.Context, next manifest.Debs) error {
 		}
 	}
 	if found := deb.Objections(next.Own, next.Along, installed); len(found) > 0 {
+		if more := len(found) - 2; more > 0 { // the record holds 500 bytes of an error
+			found = append(found[:2], fmt.Sprintf("and %d more", more))
+		}
 		return refused("%s", strings.Join(found, "; "))
 	}
 	return nil
