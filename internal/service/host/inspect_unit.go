@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/host/proc"
@@ -67,21 +68,32 @@ func (p prover) addStrangers(in *Inspection, now unit.State) {
 		}
 	}
 	spared := append([]string{now.Name, "theseusd.service", "theseus-service-helper.service"}, in.Companions...)
+	lasts := lasting()
 	for _, pid := range proc.All() {
 		other := unit.Of(pid)
 		if slices.Contains(spared, other) || !exists(fmt.Sprintf("/proc/%d/root%s", pid, p.trees)) { // a container has its own files
 			continue
 		}
 		if other == "" {
-			if program := proc.Executable(pid); slices.Contains(servers, filepath.Base(program.Path)) && (p.current(program) || p.earlier(program)) && proc.Variable(pid, "THESEUS_SERVICE") == "" {
+			if program := proc.Executable(pid); slices.Contains(servers, filepath.Base(program.Path)) && (p.current(program) || p.earlier(program)) && proc.Variable(pid, "THESEUS_SERVICE") == "" && lasts(pid) {
 				spared = append(spared, other)
 				in.add(pass.FindingUnit, model.Soft, fmt.Sprintf("%s outside %s, and would stay on the old version", program, now.Name), "end that process")
 			}
-		} else if trace, _ := p.trace(proc.Uses(pid)); trace.Path != "" {
+		} else if trace, _ := p.trace(proc.Uses(pid)); trace.Path != "" && lasts(pid) {
 			spared = append(spared, other)
 			in.add(pass.FindingUnit, model.Soft, fmt.Sprintf("%s also runs its files (%s), and would stay on the old version", other, trace),
 				"give that unit PartOf="+now.Name+", or restart it yourself afterwards")
 		}
+	}
+}
+
+// lasting returns a function that reports whether a process outlives a short wait, as a monitoring
+// check does not. Only its first call waits.
+func lasting() func(pid int) bool {
+	wait := sync.OnceFunc(func() { time.Sleep(time.Second) })
+	return func(pid int) bool {
+		wait()
+		return proc.Executable(pid).Path != ""
 	}
 }
 

@@ -110,7 +110,7 @@ func (l Local) Log(ctx context.Context, name string) (string, error) {
 }
 
 // namesCause matches a line such as the last one of a Python traceback, or the first of a Go panic.
-var namesCause = regexp.MustCompile(`^\S*(Error|Exception): |^panic: |(?i)\bfatal\b`)
+var namesCause = regexp.MustCompile(`^\S*(Error|Exception): |^panic: |\[ERROR\]|(?i)\bfatal\b`)
 
 // quoteLog quotes the last lines of a log, and an earlier one that names a cause.
 func quoteLog(lines []string) string {
