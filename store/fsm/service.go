@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/kind/servicerestart"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -156,7 +155,7 @@ func noteServiceBackup(e entry, c ServiceBackup) error {
 
 func restartService(e entry, c ServiceRestart) error {
 	u := c.Upgrade
-	if kind.Of(&u) != &servicerestart.Kind || u.Phase != model.PhaseStaged {
+	if kind.Of(&u).HasPackage || u.Phase != model.PhaseStaged {
 		return ErrInvalid
 	}
 	if err := mayStage(e); err != nil {
