@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -63,15 +64,18 @@ func (s service) replacedLinks(paths []string) (found []string) {
 	return found
 }
 
-// replacedSuffix ends the name of a file that had replaced a link, once relink's command has moved it.
-const replacedSuffix = ".replaced"
+// replacedFile is where relink's command moves a file that had replaced a link. The name is hidden,
+// because ldconfig would take libfoo.so.1.replaced for the newest libfoo.so.1.
+func replacedFile(file string) string {
+	return filepath.Join(filepath.Dir(file), "."+filepath.Base(file)+".replaced")
+}
 
 // relink is the remedy for a replaced link that keeps both the tree's version and the installed files.
 func (s service) relink(path string) string {
 	file := shellWord(s.root + path)
 	command := "ln -s " + shellWord(s.file(currentLink)+path) + " " + file
 	if exists(s.root + path) {
-		command = fmt.Sprintf("mv -T --backup=numbered %s %[1]s%s && %s", file, replacedSuffix, command)
+		command = fmt.Sprintf("mv -T --backup=numbered %s %s && %s", file, shellWord(replacedFile(s.root+path)), command)
 	}
 	return "put the link back with `" + command + "`"
 }

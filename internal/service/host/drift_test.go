@@ -75,7 +75,7 @@ func TestDrift_PutLinkBack(t *testing.T) {
 	}
 	f.wantNoDrift()
 	f.wantFiles("1.0.0")
-	f.wantText(f.read(library+".replaced/orders"), "1")
+	f.wantText(f.read(replacedFile(library)+"/orders"), "1")
 }
 
 func TestInspect_DroppedFiles(t *testing.T) {

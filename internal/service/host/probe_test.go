@@ -104,7 +104,7 @@ func TestProof(t *testing.T) {
 	f.switchTo(f.withShell("1.0.1"))
 	old, oldScript := f.idle("/", lib+"/bin/server", "-c", idling), f.idle("/", "/bin/sh", lib+"/main.py")
 	f.switchTo(f.withShell("1.0.2"))
-	f.check(exec.Command("cp", "-rL", lib, lib+replacedSuffix).Run())
+	f.check(exec.Command("cp", "-rL", lib, replacedFile(lib)).Run())
 	s := service{f.root, "app"}
 	for name, c := range map[string]struct {
 		pid  int
@@ -119,7 +119,7 @@ func TestProof(t *testing.T) {
 		"a copy on the search path":            {f.idle("/", "/usr/bin/env", "PYTHONPATH=/none:"+elsewhere+"/hotfix", elsewhere+"/python3", lib+"/main.py"), "looks for its code in"},
 		"data of the same name":                {f.idle(elsewhere+"/data", elsewhere+"/python3", lib+"/main.py"), ""},
 		"the earlier program":                  {old, "not in the current tree"},
-		"a program that had replaced the link": {f.idle("/", lib+replacedSuffix+"/bin/server", "-c", idling), "not in the current tree"},
+		"a program that had replaced the link": {f.idle("/", replacedFile(lib)+"/bin/server", "-c", idling), "not in the current tree"},
 		"the earlier script":                   {oldScript, "not in the current tree"},
 		"a copy of the program":                {f.idle(lib, elsewhere+"/server", lib+"/main.py"), "another copy of " + lib + "/bin/server"},
 		"a copy of the script":                 {f.idle(lib, elsewhere+"/python3", elsewhere+"/main.py"), "another copy of " + lib + "/main.py"},
@@ -202,23 +202,30 @@ func TestProof_LoadedCopy(t *testing.T) {
 }
 
 func TestProof_ModuleCopy(t *testing.T) {
-	f, _ := adopted(t)
+	const shared = "/usr/lib/libapp.so.1.2"
+	f := installed(t)
+	f.write(f.root+shared, "first")
+	must(f.adopt(f.buildWith("1.0.0", func(dir string) []string { f.write(dir+shared, "first"); return []string{shared} })))
 	mapped := proc.Mappings(f.idle("/", "/bin/sh", "-c", idling))
 	libc := mapped[slices.IndexFunc(mapped, func(u proc.Use) bool { return strings.Contains(u.Path, "/libc.") })].Path
 	code := string(must(os.ReadFile(libc))) // any library will do
 	pkg := f.buildWith("1.0.1", func(dir string) []string {
 		f.write(dir+library+"/bin/server", string(must(os.ReadFile("/bin/sh"))))
 		f.write(dir+library+"/mod_a.so", code)
-		return nil
+		f.write(dir+shared, code)
+		return []string{shared}
 	})
 	f.check(f.install(pkg))
 	f.switchTo(f.imageOf(pkg))
-	s, other := service{f.root, "app"}, t.TempDir()+"/mod_a.so"
-	f.write(other, code)
-	for module, fails := range map[string]bool{f.root + library + "/mod_a.so": false, other: true} {
+	s, other := service{f.root, "app"}, t.TempDir()
+	for module, fails := range map[string]bool{f.root + library + "/mod_a.so": false, other + "/mod_a.so": true,
+		f.root + shared: false, other + "/libapp.so.1.3": true, other + "/libapp.so.2": false, replacedFile(f.root + shared): true} {
+		if !exists(module) {
+			f.write(module, code)
+		}
 		pid := f.idle("/", "/usr/bin/env", "LD_PRELOAD="+module, f.root+library+"/bin/server", "-c", idling)
-		if _, got := s.proof(must(s.readCurrent()), unit.State{Processes: []int{pid}}); strings.Contains(got, "another copy") != fails {
-			t.Errorf("%s: got %q", module, got)
+		if stale, unproven := s.proof(must(s.readCurrent()), unit.State{Processes: []int{pid}}); (stale+unproven != "") != fails {
+			t.Errorf("%s: got %q", module, stale+unproven)
 		}
 	}
 }

@@ -20,7 +20,6 @@ var (
 	// interpreter matches the programs that may leave no trace of their code but a directory.
 	interpreter = regexp.MustCompile(`^(python|pypy|node|bun|deno|ruby|perl|php|java|dotnet|mono|beam|lua|tclsh|uwsgi)`)
 	script      = regexp.MustCompile(`\.(py|pyz|[cm]?js|ts|rb|pl|php|sh|lua|tcl|jar|war|dll|beam)$`)
-	loadable    = regexp.MustCompile(`\.(jar|so[.0-9]*)$`)
 )
 
 // prover judges the files that processes use against one tree.
@@ -59,7 +58,7 @@ func (p prover) current(u proc.Use) bool {
 
 // earlier reports whether a file is of another tree, or one that a link to the tree has replaced.
 func (p prover) earlier(u proc.Use) bool {
-	replaced := slices.ContainsFunc(p.places, func(place string) bool { return tree.Within(u.Path, place+replacedSuffix) })
+	replaced := slices.ContainsFunc(p.places, func(place string) bool { return tree.Within(u.Path, replacedFile(place)) })
 	return (tree.Within(u.Path, p.trees) || p.adopted(u.Path) || replaced) && u.Kind != proc.Argument && !p.current(u)
 }
 
@@ -67,71 +66,6 @@ func (p prover) earlier(u proc.Use) bool {
 func isCode(file string) bool {
 	info, err := os.Stat(file)
 	return script.MatchString(file) || err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0
-}
-
-// twin returns the adopted program or script that has the name of a file elsewhere, or "".
-func (p prover) twin(file string) string {
-	if !filepath.IsAbs(file) || p.adopted(file) || p.adopted(realPlace(file)) || tree.Within(file, p.trees) {
-		return ""
-	}
-	if real, err := filepath.EvalSymlinks(file); err == nil && tree.Within(real, p.trees) {
-		return "" // a link to an adopted path
-	}
-	name := filepath.Base(file)
-	for _, path := range p.Manifest.Paths {
-		for _, own := range []string{path, path + "/" + name, path + "/bin/" + name, path + "/sbin/" + name} {
-			if info, err := os.Lstat(p.inTree + own); err == nil && info.Mode().IsRegular() && filepath.Base(own) == name && (isCode(p.inTree+own) || loadable.MatchString(own)) {
-				return p.root + own
-			}
-		}
-	}
-	return ""
-}
-
-// shadow returns a copy of adopted code that an interpreter finds in its working directory or on its
-// search path, and the adopted path of that name.
-func (p prover) shadow(pid int) (other, own string) {
-	if !interprets(proc.Executable(pid)) {
-		return "", ""
-	}
-	dirs := []string{proc.WorkingDirectory(pid)}
-	for _, name := range []string{"PYTHONPATH", "NODE_PATH", "PERL5LIB", "RUBYLIB"} {
-		dirs = append(dirs, filepath.SplitList(proc.Variable(pid, name))...)
-	}
-	for _, dir := range dirs {
-		for _, path := range p.Manifest.Paths {
-			other := filepath.Join(dir, filepath.Base(path))
-			real, err := filepath.EvalSymlinks(other)
-			if err != nil || !filepath.IsAbs(other) || tree.Within(real, p.trees) || p.adopted(real) {
-				continue
-			}
-			entries, _ := os.ReadDir(p.inTree + path) // none for a file
-			shared := func(e os.DirEntry) bool { return script.MatchString(e.Name()) && exists(other+"/"+e.Name()) }
-			if script.MatchString(other) || slices.ContainsFunc(entries, shared) {
-				return other, p.root + path
-			}
-		}
-	}
-	return "", ""
-}
-
-// loadedCopy describes a JAR or library that a process has from elsewhere, although one of that name
-// is adopted. An adopted directory may hold common names, so there only a module counts, and a file
-// that comes first on the command line.
-func (p prover) loadedCopy(uses []proc.Use) string {
-	named := map[string]bool{}
-	for _, u := range uses {
-		name := filepath.Base(u.Path)
-		if !loadable.MatchString(name) {
-			continue
-		}
-		first := u.Kind == proc.Argument && !named[name]
-		named[name] = named[name] || first
-		if own := p.twin(u.Path); own != "" && (first || strings.HasSuffix(name, ".so") || slices.Contains(p.places, own)) {
-			return fmt.Sprintf("%s in %s, which is another copy of %s", u, p.Manifest.Unit, own)
-		}
-	}
-	return ""
 }
 
 // proof looks at the processes of a unit. stale names one that runs an earlier tree. unproven says
@@ -156,18 +90,18 @@ func (s service) proof(t treeRecord, now unit.State) (stale, unproven string) {
 		}
 	}
 	// An adopted link's target keeps its own name in a process from before the adoption.
-	if native || t.Baseline && p.current(proc.Use{Kind: proc.Argument, Path: now.Program}) {
-		return "", p.loadedCopy(proc.Mappings(server))
-	}
-	var uses []proc.Use
-	for _, pid := range now.Processes[:min(len(now.Processes), 16)] {
-		uses = append(uses, proc.Uses(pid)...)
-	}
-	if why := p.loadedCopy(uses); why != "" {
-		return "", why
+	native = native || t.Baseline && p.current(proc.Use{Kind: proc.Argument, Path: now.Program})
+	uses := proc.Mappings(server)
+	if !native {
+		for _, pid := range now.Processes[:min(len(now.Processes), 16)] {
+			uses = append(uses, proc.Uses(pid)...)
+		}
 	}
 	if i := slices.IndexFunc(uses, p.earlier); i >= 0 {
 		return isStale(uses[i]), ""
+	}
+	if why := p.loadedCopy(uses); why != "" || native {
+		return "", why
 	}
 	return "", p.unproven(uses, now.Program)
 }

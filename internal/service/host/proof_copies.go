@@ -1,0 +1,103 @@
+package host
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/internal/service/host/proc"
+	"github.com/theseusd/theseus/internal/service/host/tree"
+)
+
+// Copies of adopted code, which a service may run in place of its tree.
+
+var (
+	loadable = regexp.MustCompile(`\.(jar|so[.0-9]*)$`)
+	soname   = regexp.MustCompile(`^lib.*\.so\.[0-9]+`)
+)
+
+// twin returns the adopted program or script that has the name of a file elsewhere, or "".
+func (p prover) twin(file string) string {
+	if !filepath.IsAbs(file) || p.adopted(file) || p.adopted(realPlace(file)) || tree.Within(file, p.trees) {
+		return ""
+	}
+	if real, err := filepath.EvalSymlinks(file); err == nil && tree.Within(real, p.trees) {
+		return "" // a link to an adopted path
+	}
+	name := filepath.Base(file)
+	for _, path := range p.Manifest.Paths {
+		for _, own := range []string{path, path + "/" + name, path + "/bin/" + name, path + "/sbin/" + name} {
+			if info, err := os.Lstat(p.inTree + own); err == nil && info.Mode().IsRegular() && filepath.Base(own) == name && (isCode(p.inTree+own) || loadable.MatchString(own)) {
+				return p.root + own
+			}
+		}
+	}
+	return ""
+}
+
+// shadow returns a copy of adopted code that an interpreter finds in its working directory or on its
+// search path, and the adopted path of that name.
+func (p prover) shadow(pid int) (other, own string) {
+	if !interprets(proc.Executable(pid)) {
+		return "", ""
+	}
+	dirs := []string{proc.WorkingDirectory(pid)}
+	for _, name := range []string{"PYTHONPATH", "NODE_PATH", "PERL5LIB", "RUBYLIB"} {
+		dirs = append(dirs, filepath.SplitList(proc.Variable(pid, name))...)
+	}
+	for _, dir := range dirs {
+		for _, path := range p.Manifest.Paths {
+			other := filepath.Join(dir, filepath.Base(path))
+			real, err := filepath.EvalSymlinks(other)
+			if err != nil || !filepath.IsAbs(other) || tree.Within(real, p.trees) || p.adopted(real) {
+				continue
+			}
+			entries, _ := os.ReadDir(p.inTree + path) // none for a file
+			shared := func(e os.DirEntry) bool { return script.MatchString(e.Name()) && exists(other+"/"+e.Name()) }
+			if script.MatchString(other) || slices.ContainsFunc(entries, shared) {
+				return other, p.root + path
+			}
+		}
+	}
+	return "", ""
+}
+
+// loadedCopy describes a JAR or library that a process has from elsewhere, although one of that name
+// is adopted. An adopted directory may hold common names, so there only a module counts, and a file
+// that comes first on the command line.
+func (p prover) loadedCopy(uses []proc.Use) string {
+	named := map[string]bool{}
+	for _, u := range uses {
+		name := filepath.Base(u.Path)
+		first := u.Kind == proc.Argument && !named[name]
+		named[name] = named[name] || first
+		own := p.otherVersion(u)
+		if own == "" && loadable.MatchString(name) {
+			if twin := p.twin(u.Path); first || strings.HasSuffix(name, ".so") || slices.Contains(p.places, twin) {
+				own = twin
+			}
+		}
+		if own != "" {
+			return fmt.Sprintf("%s in %s, which is another copy of %s", u, p.Manifest.Unit, own)
+		}
+	}
+	return ""
+}
+
+// otherVersion returns the adopted library with the soname of one that is mapped from elsewhere, as
+// after ldconfig has preferred that one. A first tree may stand for any of them.
+func (p prover) otherVersion(u proc.Use) string {
+	name := soname.FindString(filepath.Base(u.Path))
+	if name == "" || u.Kind != proc.Mapped || p.Baseline || tree.Within(u.Path, p.trees) {
+		return ""
+	}
+	for _, path := range p.Manifest.Paths {
+		if soname.FindString(filepath.Base(path)) == name {
+			return p.root + path
+		}
+	}
+	return ""
+}
