@@ -91,8 +91,10 @@ func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
 	}
 	for i, t := range trees {
 		source.Services[i].Debs = debsOf(t, trees)
-		if text := contradiction(source.Services[i]); text != "" && o.Warn != nil {
-			o.Warn(text)
+		for _, text := range []string{contradiction(source.Services[i]), hiddenFailure(source.Services[i])} {
+			if text != "" && o.Warn != nil {
+				o.Warn(text)
+			}
 		}
 	}
 	if err := checkOutput(out, manifestFile, from, trees); err != nil {
