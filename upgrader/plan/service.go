@@ -40,7 +40,7 @@ func ofServices(p ledger.Picture, past []model.Upgrade) model.Plan {
 			}
 		}
 		if point := rollout.PointText(up, b.Name); point != "" {
-			plan.Warn = append(plan.Warn, point+"; the soak comes before that step")
+			plan.Warn = append(plan.Warn, point+pass.SoakText(up))
 		}
 		plan.Hops = append(plan.Hops, model.Hop{From: part.From, To: b.Version, Rule: "manifest", Reason: what, Known: fromStaged, Backup: pass.Has(up, b.Name, manifest.Backup)})
 		takes := report.PassTime(past, b.Name, turns, start.Defaults().Probation)

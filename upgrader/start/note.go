@@ -56,7 +56,7 @@ func completionText(p ledger.Picture, o model.Options) string {
 			return "is past its point of no return"
 		case o.Hold:
 			before = "waits for `theseus system upgrade complete`"
-		case o.Soak > 0:
+		case o.Soak > 0 && !pass.StartsAtPoint(p.Upgrade):
 			before = "soaks for " + rollout.Span(o.Soak)
 		}
 		return before + " before its point of no return: " + strings.Join(point.When, ", ")

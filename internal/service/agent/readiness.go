@@ -159,7 +159,7 @@ func serviceFindings(up *model.Upgrade, b model.ServiceBuild, members map[string
 			What: fmt.Sprintf("%s leads on %s, which goes last and has no command hand-over: its clients lose their connections, and any failover is up to the service", b.Name, leaders[0])})
 	}
 	if text := rollout.PointText(up, b.Name); text != "" && up.NoReturn == nil {
-		f := model.Finding{Name: preflight.Rollback, Severity: model.Advice, What: text + "; the soak comes before that step"}
+		f := model.Finding{Name: preflight.Rollback, Severity: model.Advice, What: text + pass.SoakText(up)}
 		if !pass.Has(up, b.Name, manifest.Backup) {
 			f.Remedy = "the manifest has no command backup, so take a backup before you start"
 		}

@@ -97,6 +97,19 @@ func Rule(up *model.Upgrade, service string) model.RollbackRule {
 	return model.RollbackAlways
 }
 
+// StartsAtPoint reports whether the first turn of a run passes its point of no return, so that it has no soak.
+func StartsAtPoint(up *model.Upgrade) bool {
+	return len(up.Archive.Services) > 0 && Rule(up, up.Archive.Services[0].Name) == model.RollbackNever
+}
+
+// SoakText returns the end of a sentence about a run's point of no return.
+func SoakText(up *model.Upgrade) string {
+	if StartsAtPoint(up) {
+		return "; there is no soak"
+	}
+	return "; the soak comes before that step"
+}
+
 // Has reports whether the manifest of a service in the upgrade has a command.
 func Has(up *model.Upgrade, service string, c manifest.Command) bool {
 	b := up.Archive.Build(service)
