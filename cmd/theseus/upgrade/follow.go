@@ -37,13 +37,13 @@ func carryOut(a *cli.App, c *cobra.Command, api *client.Client, before client.Up
 	case last.RolledBack():
 		return &undone{last}
 	case before.Status == "finished" && last.OfService():
-		return stillHealthy(c.Context(), api, last)
+		return stillSound(c.Context(), api, last)
 	}
 	return nil
 }
 
-// stillHealthy fails if an instance that an earlier command has upgraded is not healthy now.
-func stillHealthy(ctx context.Context, api *client.Client, u client.Upgrade) error {
+// stillSound fails if an instance that an earlier command has upgraded is unhealthy now, or has drift.
+func stillSound(ctx context.Context, api *client.Client, u client.Upgrade) error {
 	services, err := api.Services(ctx)
 	if err != nil {
 		return err
@@ -53,8 +53,8 @@ func stillHealthy(ctx context.Context, api *client.Client, u client.Upgrade) err
 			upgraded := func(n client.Node) bool {
 				return n.Service == s.Name && n.Name == m.Name && slices.Contains([]model.Step{model.StepDone, model.StepSkipped}, model.Step(n.Step))
 			}
-			if !m.Healthy && slices.ContainsFunc(u.Nodes, upgraded) {
-				return model.Problemf(model.Refused, "this package was rolled out before, and %s is not healthy on %s now (%s): see `theseus service show %[1]s`", s.Name, m.Name, m.Reason)
+			if faults := m.Issues; (!m.Healthy || len(faults) > 0) && slices.ContainsFunc(u.Nodes, upgraded) {
+				return model.Problemf(model.Refused, "this package was rolled out before, and %s on %s is not sound now: %s", s.Name, m.Name, cmp.Or(m.Reason, strings.Join(faults, "; ")))
 			}
 		}
 	}
@@ -131,6 +131,8 @@ func ended(a *cli.App, last client.Upgrade) error {
 		return &upgradeFailed{last}
 	case waitsForRetry(last):
 		return &migrationFailed{*last.Migration}
+	case !last.Over() && (last.Restart || last.Point != nil && last.Point.Passed != ""):
+		return a.Tell(nil, "paused by %s: check the cluster, then theseus system upgrade resume", last.Paused.By)
 	case !last.Over():
 		return a.Tell(nil, "paused by %s: check the cluster, then theseus system upgrade resume, or rollback", last.Paused.By)
 	}
