@@ -103,6 +103,8 @@ func TestUnits_Health(t *testing.T) {
 	newUnitHost(t, v100).runCases([]unitCase{
 		{"a failed start", `stage 'echo "no database with $(cut -d = -f 2 /etc/theseus/services/app.env)"; until journalctl -u app | grep -q "no database"; do sleep 0.05; done; exit 3'; begin; outcome`,
 			[]string{"app.service has failed (exit status 3)", `the log of app.service ends with "no database with ***"`, "!tiger", reverted}},
+		{"a stop that ends with a kill", `app [Service] KillSignal=SIGCONT TimeoutStopSec=200ms; stage; begin; outcome; begin --ignore unit; await 'status | grep -q "^completed *yes"'`,
+			[]string{"app did not stop cleanly (systemd killed it at its TimeoutStopSec=)", reverted}},
 		{"a condition skips the start", `app ConditionPathExists=!/opt/app/skip; touch dist/skip; stage; rm dist/skip; begin; outcome`,
 			[]string{"app.service is inactive, and its conditions are not met (ConditionPathExists=!/opt/app/skip)", reverted}},
 		{"a death in the probation", `app [Service] Restart=always RestartSec=0; stage; begin --probation 1h
@@ -141,11 +143,16 @@ func TestUnits_AfterUpgrade(t *testing.T) {
 		{"verify", `theseus system upgrade verify >/dev/null && echo sound; app [Service] EnvironmentFile=/etc/gone; theseus system upgrade verify -o table || echo "exit $?"`,
 			[]string{"sound", "EnvironmentFile=/etc/gone is missing", "exit 6"}},
 		{"a repeated command", `stage; begin; outcome; theseus system upgrade app.zip >/dev/null && echo sound
-			rm /run/app/version; await 'theseus service list -o json | grep -q "healthy failed"'; theseus system upgrade app.zip || echo "exit $?"; systemctl restart app`,
-			[]string{"sound", "app is not healthy on n1 now", "exit 6"}},
+			rm /run/app/version; await 'theseus service list -o json | grep -q "healthy failed"'; theseus system upgrade app.zip || echo "exit $?"; systemctl restart app; healthy
+			mv /opt/app /opt/link; cp -rL /opt/link /opt/app; await 'theseus service list -o json | grep -q "no longer a link"'; theseus system upgrade app.zip || true; rm -r /opt/app; mv /opt/link /opt/app
+			await '! theseus service list -o json | grep -q "no longer a link"'`,
+			[]string{"sound", "app on n1 is not sound now: healthy failed", "exit 6", "is not sound now: /opt/app is no longer a link"}},
 		{"a rollback with a replaced link", `stage; soaking; mv /opt/app /opt/link; cp -rL /opt/link /opt/app; : >/run/starts
 			theseus system upgrade rollback || true; echo "$(wc -l </run/starts) starts"; rm -r /opt/app; mv /opt/link /opt/app; theseus system upgrade rollback`,
 			[]string{"was not reverted", "/opt/app is no longer a link", "0 starts", "rolled back to 1.0.0"}},
+		{"a rollback after a reboot", `other byhand PartOf=app.service; other booted PartOf=app.service; other boot Wants=booted.service; stage; soaking
+			sed -i 's/"boot": *"[^"]*"/"boot":"another"/' /usr/lib/theseus-services/app/state.json; systemctl stop byhand booted; theseus system upgrade rollback; states byhand booted`,
+			[]string{"byhand=inactive booted=active"}},
 		{"a rollback with an added file", `stage; soaking; touch /opt/app/plugin; theseus system upgrade rollback || true; systemctl stop app; theseus system upgrade rollback`,
 			[]string{"was not reverted", "/opt/app/plugin was added", "rolled back to 1.0.0"}},
 		{"a restart whose probes ask another host", `stage '' 'healthy: test -e /run/elsewhere && { test ! -e /run/app || sleep 4; } || test -s /run/app/version' 'probe-timeout: 5m'; begin; outcome

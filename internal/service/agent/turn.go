@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/theseusd/theseus/internal/crash"
@@ -105,6 +106,11 @@ func (t *turn) swap(ctx context.Context) error {
 	if failure != "" {
 		return t.fail(ctx, failure, true)
 	}
+	if why, err := t.killed(ctx); err != nil {
+		return err
+	} else if why != "" {
+		return t.fail(ctx, why, false)
+	}
 	t.journal.Switched = true
 	if err := t.save(); err != nil {
 		return err
@@ -115,6 +121,20 @@ func (t *turn) swap(ctx context.Context) error {
 		return t.fail(ctx, l.why, true)
 	}
 	return t.end(model.StepProbation, "runs "+t.version())
+}
+
+// killed describes a stop that was cut short. That ends the run, or each host might lose data in turn.
+// An unhealthy instance may have to be killed.
+func (t *turn) killed(ctx context.Context) (why string, err error) {
+	up := t.Upgrade
+	if up.Turn.Back || up.Phase == model.PhaseFinished || pass.AcceptsUnhealthy(up) || slices.Contains(up.Options.Ignore, pass.FindingUnit) {
+		return "", nil
+	}
+	s, err := t.service(ctx, t.build.Name)
+	if s.Killed == "" {
+		return "", err
+	}
+	return fmt.Sprintf("%s did not stop cleanly (%s), and may have lost data or requests: check it, remove the cause, and start again, or accept that with --ignore unit", s.Name, s.Killed), nil
 }
 
 // version is the one that is to run after the turn.

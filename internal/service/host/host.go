@@ -80,6 +80,8 @@ type Service struct {
 	Switching bool     `json:"switching"`      // a switch was begun and has not ended
 	// Failure is that of the last switch that ended.
 	Failure string `json:"failure,omitempty"`
+	// Killed says how the stop of that switch was cut short, or is "".
+	Killed string `json:"killed,omitempty"`
 	// Issues are adopted links that were replaced, and why the service cannot be managed.
 	Issues []string `json:"issues,omitempty"`
 }

@@ -53,7 +53,7 @@ func (s service) describe() (d Service, listed bool) {
 	}
 	m := v.current.Manifest
 	d.Version, d.Image, d.Timeout, d.Kept, d.Switching = m.Version, v.current.Image, m.Timeout, v.Kept, v.Intent != nil
-	d.Failure, d.DebVersion = v.Failure, v.current.Debs.Version(m.Version)
+	d.Failure, d.Killed, d.DebVersion = v.Failure, v.Killed, v.current.Debs.Version(m.Version)
 	d.ProbeLimit, d.Threshold, d.Place = m.ProbeLimit(), m.Threshold(), Place{m.Unit, m.Paths}
 	d.Packaged, d.MaxUnavailable = !v.current.Baseline, m.MaxUnavailable
 	for _, name := range slices.Sorted(maps.Keys(m.Commands)) {

@@ -69,6 +69,7 @@ type state struct {
 	Superseded []string  `json:"superseded,omitempty"` // images that were once kept
 	Intent     *intent   `json:"intent,omitempty"`
 	Failure    string    `json:"failure,omitempty"` // of the last switch
+	Killed     string    `json:"killed,omitempty"`  // see Service
 	Began      time.Time `json:"began,omitzero"`    // the last switch, or its start if it came so far
 	Boot       string    `json:"boot,omitempty"`    // of the host at that time
 	// Companions are the other units that the last switch stopped, or is about to stop.

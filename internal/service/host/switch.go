@@ -41,7 +41,7 @@ func (l Local) Switch(ctx context.Context, name, image string) (Result, error) {
 		return Result{Failure: failure}, nil
 	}
 	interrupted := v.Intent != nil
-	v.Intent, v.Began, v.Boot = &in, time.Now(), bootID()
+	v.Intent, v.Began, v.Boot, v.Killed = &in, time.Now(), bootID(), ""
 	return s.carryOut(ctx, v, interrupted)
 }
 
@@ -100,6 +100,7 @@ func (s service) carryOut(ctx context.Context, v view, interrupted bool) (Result
 	swapped, restarted := v.current.Image != v.Intent.From, w.watchRestart()
 	if !swapped {
 		failure = w.stopAndSwap(ctx)
+		v.Killed = w.killed(ctx)
 	}
 	if failure == "" {
 		v.Began = time.Now() // so that the log of a failure has no lines of the version before

@@ -37,7 +37,7 @@ func (s service) noteCompanions(ctx context.Context, v *view, in intent) (failur
 	// A version that has failed may have taken its dependents down.
 	if in.Back || v.Intent != nil || v.Failure != "" || !now.Active {
 		ended := func(c unit.Companion) bool { return c.Unsteady && v.Intent == nil } // a job, which is not repeated
-		if survey.Companions, err = u.Again(ctx, survey.Companions, slices.DeleteFunc(v.Companions, ended)); err != nil {
+		if survey.Companions, err = u.Again(ctx, survey.Companions, slices.DeleteFunc(v.Companions, ended), v.Intent == nil && v.Boot != bootID()); err != nil {
 			return s.name + " was not stopped: " + err.Error()
 		}
 	}
@@ -53,6 +53,15 @@ func (w switcher) stopUnit(ctx context.Context, m manifest.Service) (failure str
 		err = u.Stop(ctx, w.companions)
 	}
 	return textOf(err)
+}
+
+// killed says how the stop was cut short, or returns "". It is called before the start.
+func (w switcher) killed(ctx context.Context) string {
+	if w.from.Manifest.Unit == "" {
+		return ""
+	}
+	now, _ := unitOf(w.from.Manifest).State(ctx) // the start reports a systemd that does not answer
+	return now.Killed
 }
 
 // timeHealthy is called before a stop. It returns a function that reports whether the command healthy

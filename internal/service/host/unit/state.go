@@ -38,6 +38,8 @@ type State struct {
 	// Down is set if the unit does not run, and systemd is not going to start it.
 	Down    bool
 	Enabled bool
+	// Killed says how its last run was cut short, so that it may not have saved its data; "" if it was not.
+	Killed string
 
 	Invocation string // changes with each start
 	Restarts   int    // by Restart=, since the last ordered start
@@ -66,6 +68,7 @@ func (u Unit) State(ctx context.Context) (State, error) {
 		Invocation: fmt.Sprintf("%x", get[[]byte](p, "InvocationID")), Restarts: p.restarts(),
 		Program: p.program(), Processes: p.processes()}
 	s.Changing = p.hasJob() && !p.restarting() || system == "stopping" || !s.Active && (system == "initializing" || system == "starting")
+	s.Killed = map[string]string{"timeout": "systemd killed it at its TimeoutStopSec=", "core-dump": "it dumped core", "oom-kill": "it ran out of memory"}[p.text("Result")]
 	s.Down = p.stopped() && !s.Changing && !p.restarting()
 	return s, err
 }

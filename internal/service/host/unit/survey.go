@@ -54,8 +54,8 @@ func (u Unit) Survey(ctx context.Context) (s Survey, err error) {
 }
 
 // Again returns the companions of a survey together with those of an earlier stop that may still
-// be down, as far as their units exist.
-func (u Unit) Again(ctx context.Context, now, earlier []Companion) ([]Companion, error) {
+// be down, as far as their units exist. After a reboot, only those count that a boot starts.
+func (u Unit) Again(ctx context.Context, now, earlier []Companion, rebooted bool) ([]Companion, error) {
 	ctx, b, end := u.session(ctx)
 	defer end()
 	for _, c := range earlier {
@@ -63,7 +63,7 @@ func (u Unit) Again(ctx context.Context, now, earlier []Companion) ([]Companion,
 		if err != nil {
 			return nil, err
 		}
-		if p.text("LoadState") == "loaded" {
+		if p.text("LoadState") == "loaded" && (!rebooted || len(p.units("WantedBy"))+len(p.units("RequiredBy")) > 0) {
 			now = append(slices.DeleteFunc(now, func(other Companion) bool { return other.Name == c.Name }), c)
 		}
 	}
