@@ -264,7 +264,7 @@ type Node struct {
 	Reason  string `json:"reason"`
 	Attempt int    `json:"attempt"`
 
-	Service    string `json:"service,omitempty"` // a member has one node for each service of the package
+	Service    string `json:"service,omitempty"`     // a member has one node for each service of the package
 	DebVersion string `json:"deb-version,omitempty"` // of a service; see model.VersionLabel
 
 	Steps  []StepTime `json:"steps"`  // of the current run, oldest first
