@@ -62,7 +62,7 @@ func (t *turn) refuseDrift(ctx context.Context) error {
 	if own, err := t.probe(ctx, t.build.Name); err != nil || !own.Healthy {
 		return err
 	}
-	return model.Problemf(model.Refused, "was not reverted, because it is healthy and has drift (undo that, or stop the instance, and roll back again): %s", drift[0])
+	return model.Problemf(model.Refused, "was not reverted, because it is healthy and has drift (undo that and roll back again; to give up added files instead, stop the instance first): %s", drift[0])
 }
 
 // needed says why the service cannot spare this instance. An unhealthy one is not asked for.

@@ -142,3 +142,21 @@ func TestAdopt_AppArmor(t *testing.T) {
 	f.write(profile, "profile app /{,usr/lib/theseus-services/app/*/}usr/bin/app {\n}\n")
 	must(f.adopt(pkg))
 }
+
+func TestAdopt_SharedLibrary(t *testing.T) {
+	const dir = "/usr/lib/x86_64-linux-gnu/"
+	for name, refused := range map[string]bool{"libapp.so.1": true, "libapp.so.1.9": true, "libapp.so.1.8": false} {
+		f := installed(t)
+		f.write(f.root+dir+"libapp.so.1.8", "old")
+		f.check(os.Symlink("libapp.so.1.8", f.root+dir+"libapp.so.1"))
+		_, err := f.adopt(f.buildWith("1.1.0", func(source string) []string {
+			f.write(source+dir+name, "new")
+			return []string{dir + name}
+		}))
+		if refused {
+			f.wantProblem(err, model.Refused, "name only "+dir+"libapp.so.1.8")
+		} else {
+			f.check(err)
+		}
+	}
+}

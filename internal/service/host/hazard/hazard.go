@@ -71,6 +71,9 @@ func (p place) file(path string) string { return p.real + path[len(p.path):] }
 func (s Service) Check() (notes []string, err error) {
 	var places []place
 	for _, path := range s.Paths {
+		if err := s.checkLibrary(path); err != nil {
+			return nil, err
+		}
 		p, err := s.place(path)
 		if _, gone := os.Stat(s.Root + path); errors.Is(gone, fs.ErrNotExist) {
 			continue

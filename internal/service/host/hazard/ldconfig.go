@@ -1,0 +1,30 @@
+package hazard
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// sonameLink matches the start of a library's path, up to its major version, in the directories
+// that ldconfig scans by default.
+var sonameLink = regexp.MustCompile(`^(/usr(/local)?)?/lib(32|64)?(/[^/]+-linux-[^/]+)?/lib[^/]*\.so\.[0-9]+`)
+
+// checkLibrary refuses a name of a library other than its installed file. ldconfig runs with most
+// package installations, and points the soname at the newest name, which a rollback leaves dangling.
+func (s Service) checkLibrary(path string) error {
+	link := sonameLink.FindString(path)
+	target, err := os.Readlink(s.Root + link)
+	if link == "" || err != nil || strings.Contains(target, "/") {
+		return nil
+	}
+	installed := filepath.Join(filepath.Dir(link), target)
+	if path == installed {
+		return nil
+	}
+	return model.Problemf(model.Refused, "%s cannot be adopted, because ldconfig would change which file %s is: in the manifest's field files, name only %s, with the new library as its source, such as `new.deb:%s`",
+		s.Root+path, filepath.Base(link), installed, link)
+}
