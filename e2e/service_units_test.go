@@ -155,6 +155,8 @@ func TestUnits_AfterUpgrade(t *testing.T) {
 			[]string{"byhand=inactive booted=active"}},
 		{"a rollback with an added file", `stage; soaking; touch /opt/app/plugin; theseus system upgrade rollback || true; systemctl stop app; theseus system upgrade rollback`,
 			[]string{"was not reverted", "/opt/app/plugin was added", "rolled back to 1.0.0"}},
+		{"a failed restart names the dependents", `other needs Requires=app.service After=app.service; app [Service] 'ExecStartPre=/bin/sh -c "test ! -e /run/gate"'; touch /run/gate
+			theseus service restart app || true`, []string{"also start the units that were stopped with it: needs.service"}},
 		{"a restart whose probes ask another host", `stage '' 'healthy: test -e /run/elsewhere && { test ! -e /run/app || sleep 4; } || test -s /run/app/version' 'probe-timeout: 5m'; begin; outcome
 			touch /run/elsewhere; theseus service restart app --probation 0s || true; rm /run/elsewhere`, []string{"healthy succeeds while app.service is stopped"}},
 	})

@@ -90,7 +90,7 @@ const readyWait = time.Minute
 func (w switcher) startUnit(ctx context.Context, m manifest.Service) (failure string) {
 	u := unitOf(m)
 	if err := u.Start(ctx, w.companions); err != nil {
-		return err.Error()
+		return err.Error() + w.leftStopped()
 	}
 	// systemd may call a service started before it serves, and a dependent may give up meanwhile.
 	needsService := func(c unit.Companion) bool { return strings.HasSuffix(c.Name, ".service") }
@@ -102,6 +102,18 @@ func (w switcher) startUnit(ctx context.Context, m manifest.Service) (failure st
 		}
 	}
 	return textOf(u.Revive(ctx, w.companions))
+}
+
+// leftStopped names the companions after a failed start that no revert follows.
+func (w switcher) leftStopped() string {
+	var names []string
+	for _, c := range w.companions {
+		names = append(names, c.Name)
+	}
+	if len(names) == 0 || !w.back && w.from.Image != w.to.Image {
+		return ""
+	}
+	return "; after the repair, also start the units that were stopped with it: " + strings.Join(names, ", ")
 }
 
 // startedWhole reports whether the unit runs the next tree already, as after a reboot, so that it
