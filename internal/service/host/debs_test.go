@@ -172,3 +172,36 @@ func TestRelease_Holds(t *testing.T) {
 		})
 	}
 }
+
+func TestAdopt_RevisionAfterRelease(t *testing.T) {
+	d := onDebian(t)
+	pkg := d.fromDebs("1.0.1-2", "3.1-1")
+	must(d.adopt(pkg))
+	d.check(d.install(pkg))
+	d.switchTo(d.imageOf(pkg))
+	must(Release(t.Context(), d.root, "app"))
+	must(d.adopt(pkg))
+	if got := d.app().DebVersion; got != "1.0.1-2" {
+		t.Errorf("the adopted files are said to be %s", got)
+	}
+	d.wantProblem(d.install(d.fromDebs("1.0.1-1", "3.1-1")), model.Refused, "lower than 1.0.1-2")
+}
+
+func TestInspect_ModuleLeftBehind(t *testing.T) {
+	const module = "/usr/lib/modules/back.so"
+	d := onDebian(t)
+	pkg := d.fromDebs("1.0.0-9+deb12u12", "3.1-1")
+	must(d.adopt(pkg))
+	d.check(d.install(pkg))
+	d.write(d.root+module, d.anyLibrary())
+	s, pids := service{d.root, "app"}, []int{d.idle("/", "/usr/bin/env", "LD_PRELOAD="+d.root+module, "/bin/sh", "-c", idling)}
+	for owner, want := range map[string]int{"lib": 0, "app": 1} {
+		list := "/var/lib/dpkg/info/" + owner + ".list"
+		d.write(d.root+list, module+"\n")
+		var in Inspection
+		d.check(s.prover(must(s.readCurrent())).addLeftBehind(t.Context(), &in, pids, must(s.tree(d.imageOf(pkg)))))
+		if d.write(d.root+list, ""); len(in.Findings) != want {
+			t.Errorf("a module of %s: got %v", owner, in.Findings)
+		}
+	}
+}

@@ -66,8 +66,11 @@ func (h holds) apply(ctx context.Context) error {
 	return h.recordDebs(ctx)
 }
 
+// releasedDebs names the file in which a release notes the packages of files that dpkg has not installed.
+func (s service) releasedDebs() string { return s.root + treesDir + "/." + s.name + ".released" }
+
 // recordDebs notes in a baseline's record which packages its files come from. They are dpkg's, unless
-// the baseline was made of a changed tree, whose packages it then keeps.
+// the baseline was made of a changed or released tree, whose packages it then keeps.
 func (h holds) recordDebs(ctx context.Context) error {
 	system := distro.System{Root: h.root}
 	t, err := h.readCurrent()
@@ -82,13 +85,18 @@ func (h holds) recordDebs(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if h.before.Image == "" {
+		if h.before.Debs, err = readOptional[manifest.Debs](h.releasedDebs()); err != nil {
+			return err
+		}
+	}
 	for _, name := range names {
 		p, err := system.Package(ctx, name)
 		if err != nil {
 			return err
 		}
 		known := p.Version != ""
-		if h.before.Image != "" && len(sums) > 0 && !sums.Cover(h.treeDir(t.Image), h.owners[name]) {
+		if (h.before.Image != "" || len(h.before.Debs.Own) > 0) && len(sums) > 0 && !sums.Cover(h.treeDir(t.Image), h.owners[name]) {
 			p.Package, known = h.before.debNamed(p.Name)
 		}
 		if known {

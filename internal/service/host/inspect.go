@@ -36,7 +36,7 @@ func (l Local) Inspect(ctx context.Context, name, image string) (in Inspection, 
 		return in, err
 	}
 	if v.Unit != "" {
-		if err := s.inspectUnit(ctx, &in, v.current); err != nil {
+		if err := s.inspectUnit(ctx, &in, v.current, next); err != nil {
 			return in, err
 		}
 	}

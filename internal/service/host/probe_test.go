@@ -201,14 +201,19 @@ func TestProof_LoadedCopy(t *testing.T) {
 	}
 }
 
+// anyLibrary returns the contents of a library that can be preloaded.
+func (f fixture) anyLibrary() string {
+	mapped := proc.Mappings(f.idle("/", "/bin/sh", "-c", idling))
+	libc := slices.IndexFunc(mapped, func(u proc.Use) bool { return strings.Contains(u.Path, "/libc.") })
+	return string(must(os.ReadFile(mapped[libc].Path)))
+}
+
 func TestProof_ModuleCopy(t *testing.T) {
 	const shared = "/usr/lib/libapp.so.1.2"
 	f := installed(t)
 	f.write(f.root+shared, "first")
 	must(f.adopt(f.buildWith("1.0.0", func(dir string) []string { f.write(dir+shared, "first"); return []string{shared} })))
-	mapped := proc.Mappings(f.idle("/", "/bin/sh", "-c", idling))
-	libc := mapped[slices.IndexFunc(mapped, func(u proc.Use) bool { return strings.Contains(u.Path, "/libc.") })].Path
-	code := string(must(os.ReadFile(libc))) // any library will do
+	code := f.anyLibrary()
 	pkg := f.buildWith("1.0.1", func(dir string) []string {
 		f.write(dir+library+"/bin/server", string(must(os.ReadFile("/bin/sh"))))
 		f.write(dir+library+"/mod_a.so", code)

@@ -78,6 +78,11 @@ func (s service) release(ctx context.Context, undo bool, keep []string) (notes [
 	if err != nil {
 		return nil, err
 	}
+	if released && len(current.Debs.Own) > 0 && (!current.Baseline || len(notes) > 0) {
+		if err := writeJSON(s.releasedDebs(), current.Debs); err != nil {
+			return nil, err
+		}
+	}
 	for _, file := range s.dropLeftovers(a.Paths) {
 		notes = append(notes, file+" holds earlier files that are in use or were written to: check and delete it after the service's next restart")
 	}
