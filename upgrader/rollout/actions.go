@@ -180,12 +180,13 @@ func TurnBack(v Situation) Action {
 }
 
 // ahead returns the keys of the rows that no longer run their original image. It includes hosts
-// that have recovered from a failed revert: they get no turn, and lose the reason of that failure.
+// that have failed and are still faulty, and those that have recovered from a failed revert: the latter get
+// no turn, and lose the reason of that failure.
 func (v Situation) ahead() []string {
 	ids := []string{}
 	for _, p := range v.whole.Members {
 		u := v.unit(p)
-		if Included(p) && (!u.Released && u.Image != p.Image || Recovered(v.whole, p, v.Members[p.ID].Instance(p.Service))) {
+		if Included(p) && (!u.Released && u.Image != p.Image || p.Step == model.StepFailed && v.faulty(p) || Recovered(v.whole, p, v.Members[p.ID].Instance(p.Service))) {
 			ids = append(ids, p.Key())
 		}
 	}

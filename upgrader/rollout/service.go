@@ -116,11 +116,11 @@ func Recovered(u *model.Upgrade, p model.Progress, in *model.Instance) bool {
 	return endedBadly && in != nil && in.Image == p.Image && in.Healthy && len(in.Issues) == 0
 }
 
-// runsOtherFiles reports whether the link of a host that is to be reverted may say nothing about its
-// process. Its turn then shows what runs.
-func (v Situation) runsOtherFiles(p model.Progress) bool {
+// faulty reports whether an instance is unhealthy or has drift. Its link then says nothing about its
+// process, so a rollback gives it a turn, which restarts it and shows what runs.
+func (v Situation) faulty(p model.Progress) bool {
 	u := v.unit(p)
-	return v.goesBack(p.ID) && u.Healthy && len(u.Issues) > 0
+	return v.kind().HasPasses && !u.Released && (!u.Healthy || len(u.Issues) > 0)
 }
 
 // Lags reports whether a member is to catch up with a finished upgrade of services: one of its

@@ -124,10 +124,14 @@ func TestObjection_Released(t *testing.T) {
 func TestTurnBack_RecoveredHost(t *testing.T) {
 	u, s := kvUpgrade(model.RollbackAlways, model.StepReverting, model.StepFailed, model.StepFailed)
 	u.Phase, u.Back, u.Rollback, s.Members["n3"].Services[0].Healthy = model.PhaseFailed, model.BackFailed, "admin", false
-	if going := Next(u, s).Body.(fsm.UpgradeRevert).Going; !slices.Equal(going, []string{u.Members[0].Key(), u.Members[1].Key()}) {
+	if going := Next(u, s).Body.(fsm.UpgradeRevert).Going; !slices.Equal(going, []string{"kv/n1", "kv/n2", "kv/n3"}) {
 		t.Fatalf("the second rollback is for %q", going)
 	}
-	u.Phase, u.Back, u.Rollback, u.Members[1].Step, u.Members[2].Step = model.PhaseReverting, "", "", model.StepReverting, model.StepReverted
+	u.Phase, u.Back, u.Rollback, u.Members[1].Step, u.Members[2].Step = model.PhaseReverting, "", "", model.StepReverted, model.StepReverting
+	if a := Next(u, s); a.Op == fsm.OpUpgradeCorrect {
+		t.Errorf("the unhealthy n3 is reverted without a turn: %+v", a)
+	}
+	u.Members[1].Step = model.StepReverting
 	if c, _ := Next(u, s).Body.(fsm.UpgradeCorrect); c.Member != "n2" || c.To != model.StepReverted || c.Reason != "" {
 		t.Errorf("got %+v, want n2 reverted without a turn", Next(u, s))
 	}

@@ -222,7 +222,7 @@ func already(v Situation) bool {
 // alreadyThere returns the first waiting member that runs its target, or nil.
 func (v Situation) alreadyThere() *model.Progress {
 	for i, p := range v.U.Members {
-		if v.YetToGo(p) && v.arrivedAt(p) && !v.runsOtherFiles(p) {
+		if v.YetToGo(p) && v.arrivedAt(p) && !(v.goesBack(p.ID) && v.faulty(p)) {
 			return &v.U.Members[i]
 		}
 	}

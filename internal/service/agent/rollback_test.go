@@ -115,3 +115,23 @@ func TestRollback_UnhealthyWithReplacedLink(t *testing.T) {
 		w.expectRow("n1", model.StepReverted, "")
 	})
 }
+
+// The link of n2 is back after the first rollback, and its instance is not.
+func TestRollback_RepeatedRestartsFaulty(t *testing.T) {
+	for name, alter := range map[string]func(*host.Probe){
+		"down":        func(p *host.Probe) { p.Reason = "refused" },
+		"other files": func(p *host.Probe) { p.Stale = "it runs another tree" },
+	} {
+		run(t, name, 2, func(w *world) {
+			n2 := w.host("n2")
+			w.rollBack(func() { n2.alterOn("old", alter) })
+			w.expectRow("n2", model.StepFailed, "could not be reverted")
+			w.story = nil
+			w.at("n2 stop", func() { n2.alter = nil })
+			w.askRollback()
+			w.finish()
+			w.expectStops("n2 n1")
+			expect(w, "rollback", w.upgrade().Back, model.BackDone)
+		})
+	}
+}

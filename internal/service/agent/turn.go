@@ -146,7 +146,8 @@ func (t *turn) version() string {
 }
 
 // switchTo has the service run an image. The link decides whether that was done before, except
-// in a restart, where again says whether it is still due.
+// in a restart, where again says whether it is still due. A rollback restarts an instance whose link is back
+// already, because only a faulty one gets that turn.
 func (t *turn) switchTo(ctx context.Context, image string, again bool) (failure string, err error) {
 	s, err := t.service(ctx, t.build.Name)
 	if err != nil {
@@ -161,7 +162,8 @@ func (t *turn) switchTo(ctx context.Context, image string, again bool) (failure 
 			return "", err
 		}
 	}
-	if s.Image == image && (!again || kind.Of(t.Upgrade).HasPackage) {
+	restarts := again && (!kind.Of(t.Upgrade).HasPackage || t.Upgrade.Turn.Back && !t.journal.Begun)
+	if s.Image == image && !restarts {
 		if t.journal.Begun && t.journal.Failure == "" {
 			return s.Failure, nil // the monitor, the root helper or an earlier process saw the switch end
 		}

@@ -143,7 +143,7 @@ func (w *world) checkSwitch(in *instance, image string) {
 	reverts := !restarts && image != up.Archive.Build(b.Name).Image
 	oneWay := b.Rollback == model.RollbackNever || b.Rollback != "" && !othersWait(up, in.host)
 	switch {
-	case restarts != (image == in.image):
+	case restarts != (image == in.image) && !up.TurnOf(id).Back: // a rollback restarts a faulty instance
 		w.fail("a %s switches %s from %s to %s", kindOf(up), id, in.image, image)
 	case restarts && in.switches >= rowOf(up, b.Name, in.host).Attempt:
 		w.fail("%s restarts %s twice in a turn", id, b.Name)
