@@ -3,18 +3,15 @@ package host
 import (
 	"context"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/theseusd/theseus/internal/service/host/distro"
 	"github.com/theseusd/theseus/internal/service/host/hazard"
 	"github.com/theseusd/theseus/internal/service/host/proc"
-	"github.com/theseusd/theseus/internal/service/host/tree"
 	"github.com/theseusd/theseus/internal/service/host/unit"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -66,26 +63,28 @@ func (s service) inspectUnit(ctx context.Context, in *Inspection, current, next 
 // addLeftBehind finds code that the service has loaded, and that belongs to a Debian package of the next
 // tree without being adopted. The upgrade would claim that package's version, and apt holds the old one.
 func (p prover) addLeftBehind(ctx context.Context, in *Inspection, pids []int, next treeRecord) error {
-	var loaded []string
-	for _, pid := range pids[:min(len(pids), 16)] {
-		for _, u := range proc.Mappings(pid) {
-			if path, below := strings.CutPrefix(u.Path, p.root); below && loadable.MatchString(path) && !p.adopted(u.Path) && !tree.Within(u.Path, p.trees) {
-				loaded = append(loaded, path)
-			}
-		}
-	}
-	if len(loaded) == 0 || len(next.Debs.Own) == 0 || next.Baseline {
+	system, loaded := distro.System{Root: p.root}, map[string]bool{}
+	if next.Baseline || !system.Dpkg() {
 		return nil
 	}
-	owners, err := distro.System{Root: p.root}.Owners(ctx, slices.Compact(slices.Sorted(slices.Values(loaded))))
-	for _, name := range slices.Sorted(maps.Keys(owners)) {
-		name, files := strings.Split(name, ":")[0], slices.Compact(owners[name])
-		if _, upgraded := next.debNamed(name); upgraded {
-			in.add(pass.FindingUnit, model.Soft, fmt.Sprintf("it has loaded files of the package %s that are not adopted, and would stay on the old version: %s", name, hazard.List(files, 3)),
+	for _, pid := range pids[:min(len(pids), 16)] {
+		for _, u := range proc.Mappings(pid) {
+			loaded[u.Path] = loadable.MatchString(u.Path) && !p.adopted(u.Path)
+		}
+	}
+	for _, own := range next.Debs.Own {
+		files, err := system.Files(ctx, own)
+		if err != nil {
+			return err
+		}
+		// With a merged /usr, a package may list /usr/lib/x as /lib/x.
+		files = slices.DeleteFunc(files, func(file string) bool { return !loaded[p.root+file] && !loaded[p.root+"/usr"+file] })
+		if len(files) > 0 {
+			in.add(pass.FindingUnit, model.Soft, fmt.Sprintf("it has loaded files of the package %s that are not adopted, and would stay on the old version: %s", own.Name, hazard.List(files, 3)),
 				"add them or their directory to the manifest's field files, and adopt the service again")
 		}
 	}
-	return err
+	return nil
 }
 
 // addStrangers finds processes that run the service's files, and that a switch would not restart: those of

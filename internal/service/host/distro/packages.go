@@ -55,6 +55,16 @@ func (s System) Installed(ctx context.Context) (all []deb.Package, err error) {
 	return all, err
 }
 
+// Files returns the paths of the installed package of p's name, and none if there is no such package.
+func (s System) Files(ctx context.Context, p deb.Package) ([]string, error) {
+	name := p.Name
+	if p.MultiArch == "same" { // several may be installed
+		name += ":" + p.Arch
+	}
+	listed, err := s.query(ctx, "--listfiles", "--", name)
+	return strings.FieldsFunc(listed, func(r rune) bool { return r == '\n' }), err
+}
+
 // Sums is a set of MD5 sums, which dpkg keeps of the files that it installed.
 type Sums map[string]bool
 
