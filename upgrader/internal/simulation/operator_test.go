@@ -135,9 +135,9 @@ func (o *operator) complete(atPoint bool) {
 		var body struct {
 			Without []string `json:"without"`
 		}
-		subject, unwell := picture.Subject(), p.agent.Unwell(p.ctx, picture)
-		for id, m := range subject.Members {
-			if !atPoint && (report.Lags(subject.Upgrade, m) || unwell[id] != "") {
+		shown, unwell := pass.Shown(picture.Upgrade), p.agent.Unwell(p.ctx, picture)
+		for id, m := range picture.Members {
+			if !atPoint && (report.Lags(shown, m) || unwell[id] != "") {
 				body.Without = append(body.Without, id)
 			}
 		}
