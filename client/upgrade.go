@@ -251,6 +251,12 @@ type Upgrade struct {
 	Outcome model.Outcome `json:"outcome"` // "" until the upgrade has ended
 
 	Migration *model.MigrationReport `json:"migration"` // nil without migrations
+	Passes    []Pass                 `json:"passes"`    // nil for theseusd
+}
+
+// Pass is one service of an upgrade.
+type Pass struct {
+	Service string `json:"service"`
 }
 
 // Node is one member's state in an upgrade.
@@ -264,7 +270,6 @@ type Node struct {
 	Reason  string `json:"reason"`
 	Attempt int    `json:"attempt"`
 
-	Service    string `json:"service,omitempty"`     // a member has one node for each service of the package
 	DebVersion string `json:"deb-version,omitempty"` // of a service; see model.VersionLabel
 
 	Steps  []StepTime `json:"steps"`  // of the current run, oldest first

@@ -49,9 +49,12 @@ func stillSound(ctx context.Context, api *client.Client, u client.Upgrade) error
 		return err
 	}
 	for _, s := range services {
+		if !slices.ContainsFunc(u.Passes, func(p client.Pass) bool { return p.Service == s.Name }) {
+			continue
+		}
 		for _, m := range s.Members {
 			upgraded := func(n client.Node) bool {
-				return n.Service == s.Name && n.Name == m.Name && slices.Contains([]model.Step{model.StepDone, model.StepSkipped}, model.Step(n.Step))
+				return n.Name == m.Name && slices.Contains([]model.Step{model.StepDone, model.StepSkipped}, model.Step(n.Step))
 			}
 			if faults := m.Issues; (!m.Healthy || len(faults) > 0) && slices.ContainsFunc(u.Nodes, upgraded) {
 				return model.Problemf(model.Refused, "this package was rolled out before, and %s on %s is not sound now: %s", s.Name, m.Name, cmp.Or(m.Reason, strings.Join(faults, "; ")))
