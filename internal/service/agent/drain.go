@@ -29,7 +29,7 @@ func (t *turn) prepare(ctx context.Context) error {
 	} else if err == nil {
 		err = t.refuseDrift(ctx)
 	}
-	if kind := model.KindOf(err); kind == model.Refused || kind == model.NotFound {
+	if problem := model.KindOf(err); problem == model.Refused || problem == model.NotFound {
 		return t.end(model.StepFailed, ledger.Brief(err))
 	}
 	if err != nil {

@@ -34,7 +34,7 @@ type instance struct {
 	watching     bool   // a goroutine probes it
 	tidying      bool   // a goroutine tidies it
 	untidy       string // why that has failed
-	staysDrained bool   // is that reason
+	staysDrained bool   // that reason is errStaysDrained
 }
 
 func newInstance() *instance {
