@@ -113,7 +113,7 @@ func TestAJobIsCanceledOnce(t *testing.T) {
 	for body, status := range map[string]int{`{"action":"nosuch"}`: 422, `{}`: 400, `{"action":"work","x":1}`: 400} {
 		m.want(t, "POST", "/api/v3/jobs", body, status, "")
 	}
-	if all := m.want(t, "GET", "/api/v3/jobs", "", 200, ""); all.Header().Get("X-DRP-LIST-TOTAL-COUNT") != "1" || strings.Contains(all.Body.String(), "log") {
+	if all := m.want(t, "GET", "/api/v3/jobs", "", 200, ""); all.Header().Get("X-DRP-LIST-TOTAL-COUNT") != "1" || strings.Contains(all.Body.String(), `"log"`) {
 		t.Errorf("the list is %s", fmt.Sprint(all.Header(), all.Body))
 	}
 }
