@@ -11,7 +11,7 @@
 # make chaos        [SEED=n [RUN=n]] [RUNS=n] [DURATION=5m] [ONLY=kind]: upgrades under injected faults
 # make fuzz         [TIME=1m] [ONLY=FuzzTar]: each fuzzer in turn
 # make bench        benchmarks, each beside a baseline from the same run
-# make bench-scale  how costs grow with the number of members and records
+# make bench-scale  how costs grow with the number of members
 # make lint         gofmt, vet, staticcheck, and apidiff against each release
 
 VERSION ?= 0.0.0-dev

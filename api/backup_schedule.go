@@ -7,7 +7,7 @@ import (
 
 	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/autobackup"
+	"github.com/theseusd/theseus/internal/backupschedule"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
@@ -21,18 +21,18 @@ type backupScheduleRoutes struct {
 func (a *backupScheduleRoutes) get(http.Header, *http.Request) (int, any, error) {
 	var status model.BackupScheduleStatus
 	err := a.records.View(func(v *fsm.View) (err error) {
-		status, err = autobackup.Status(v, time.Now())
+		status, err = backupschedule.Status(v, time.Now())
 		return err
 	})
 	return http.StatusOK, status, err
 }
 
 func (a *backupScheduleRoutes) put(h http.Header, r *http.Request) (int, any, error) {
-	asked := model.BackupSchedule{Keep: autobackup.DefaultKeep}
+	asked := model.BackupSchedule{Keep: backupschedule.DefaultKeep}
 	if err := rest.ReadStrict(r, &asked); err != nil {
 		return 0, nil, err
 	}
-	schedule, err := autobackup.Normalize(asked)
+	schedule, err := backupschedule.Normalize(asked)
 	if err != nil {
 		return 0, nil, model.Problemf(model.Malformed, "%v", err).About("backups", "schedule")
 	}
@@ -45,7 +45,7 @@ func (a *backupScheduleRoutes) put(h http.Header, r *http.Request) (int, any, er
 func (a *backupScheduleRoutes) delete(_ http.Header, r *http.Request) (int, any, error) {
 	err := a.write(r, fsm.OpBackupUnschedule, fsm.BackupUnschedule{})
 	if errors.Is(err, fsm.ErrNotFound) {
-		err = autobackup.ErrNoSchedule()
+		err = backupschedule.ErrNoSchedule()
 	}
 	return http.StatusOK, rest.Empty{}, err
 }

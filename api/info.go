@@ -11,7 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/autobackup"
+	"github.com/theseusd/theseus/internal/backupschedule"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/fsm"
@@ -72,7 +72,7 @@ func (a *memberRoutes) ownInfo() (model.Info, error) {
 		if err != nil {
 			return err
 		}
-		issues, err := autobackup.Issues(v)
+		issues, err := backupschedule.Issues(v)
 		i.Errors = append(i.Errors, issues...)
 		return err
 	})

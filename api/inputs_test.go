@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/textfile/savedas"
+	"github.com/theseusd/theseus/internal/testrig/savedas"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/graceful/gracefultest"
+	"github.com/theseusd/theseus/internal/testrig/gracefultest"
 	"github.com/theseusd/theseus/model"
 )
 

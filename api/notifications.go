@@ -10,7 +10,6 @@ import (
 
 	"github.com/theseusd/theseus/api/access"
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/trouble"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/fsm/outbox"
@@ -78,7 +77,7 @@ func (a *notificationRoutes) put(_ http.Header, r *http.Request) (int, any, erro
 			return 0, nil, model.Problemf(model.Refused, "events: %q: expected some of %q, or none for all", e, model.NoticeTypes()).About("notifications", is.Name)
 		}
 	}
-	if i := slices.IndexFunc(is.Events, trouble.IsType); i >= 0 {
+	if i := slices.IndexFunc(is.Events, aboutTrouble); i >= 0 {
 		if err := requireCommand(a.records, fsm.OpTroublesPut, "sending "+is.Events[i]); err != nil {
 			return 0, nil, err
 		}
@@ -137,4 +136,14 @@ func (a *notificationRoutes) delete(_ http.Header, r *http.Request) (int, any, e
 func (a *notificationRoutes) test(_ http.Header, r *http.Request) (int, any, error) {
 	all, err := a.notifier.Test(r.Context(), r.PathValue("name"))
 	return http.StatusOK, all, err
+}
+
+// aboutTrouble reports whether a type of message announces or ends a trouble.
+func aboutTrouble(event string) bool {
+	for start, end := range model.TroubleTypes() {
+		if event == start || event == end {
+			return true
+		}
+	}
+	return false
 }

@@ -5,8 +5,8 @@ import (
 	"net/http"
 
 	"github.com/theseusd/theseus/api/access"
+	"github.com/theseusd/theseus/api/internal/profilerestore"
 	"github.com/theseusd/theseus/api/rest"
-	"github.com/theseusd/theseus/internal/profilerestore"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/graceful/gracefultest"
+	"github.com/theseusd/theseus/internal/testrig/gracefultest"
 	"github.com/theseusd/theseus/model"
 )
 

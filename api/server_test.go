@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/graceful/gracefultest"
+	"github.com/theseusd/theseus/internal/testrig/gracefultest"
 )
 
 // S3: not one request is lost while one server after the other leaves the

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/internal/graceful"
-	"github.com/theseusd/theseus/internal/graceful/gracefultest"
+	"github.com/theseusd/theseus/internal/testrig/gracefultest"
 	"github.com/theseusd/theseus/model"
 )
 

@@ -2,6 +2,6 @@
 // faults. The harness is e2e/lab. The tests need root. TestMain creates the shared builds, signing
 // key and packages.
 //
-// It also tests the repository itself: import directions (imports_test.go), and the documentation's
-// shell blocks (documents_test.go) and links (links_test.go).
+// It also tests the repository itself: import directions (suite_imports_test.go), and the documentation's
+// shell blocks (docs_pasted_test.go) and links (docs_links_test.go).
 package e2e

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/reaper"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 // patience is how long one test may take; none takes it when all is well.
@@ -39,7 +39,7 @@ func single(p *lab.Plan) { p.Size = 1 }
 // builder makes what the tests share, and after them comes the reaper; TestMain sets them.
 var (
 	builder *lab.Builder
-	after   *reaper.Reaper
+	after   *localrun.Reaper
 )
 
 func TestMain(m *testing.M) {
@@ -53,7 +53,7 @@ func TestMain(m *testing.M) {
 // withBuilder runs the tests, and ends what they leave, whatever ends them.
 func withBuilder(run func() int) (code int) {
 	var err error
-	if after, err = reaper.Start("theseus-e2e-"); err == nil {
+	if after, err = localrun.StartReaper("theseus-e2e-"); err == nil {
 		builder, err = lab.NewBuilder(after.Dir)
 	}
 	if err == nil {

@@ -13,6 +13,12 @@ const (
 	NoticeBackupRecovered  = "backup.recovered"
 )
 
+// TroubleTypes maps the type of each message that announces a trouble to the type that ends it.
+func TroubleTypes() map[string]string {
+	return map[string]string{NoticeMemberDown: NoticeMemberUp, NoticeServiceUnhealthy: NoticeServiceHealthy,
+		NoticeServiceDrift: NoticeServiceDriftOver, NoticeBackupFailed: NoticeBackupRecovered}
+}
+
 // Trouble is a fault outside of an upgrade that was announced and is not over yet.
 type Trouble struct {
 	ID      string `json:"id"`   // of the message that announced it

@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/theseusd/theseus/internal/textfile/savedas"
+	"github.com/theseusd/theseus/internal/testrig/savedas"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging/archivefile"
 )

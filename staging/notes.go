@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/sha256"
 
-	"github.com/theseusd/theseus/internal/notes"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging/archivefile"
 )
@@ -30,8 +29,8 @@ func (p *Package) Notes() (string, error) {
 	if sha256.Sum256(text) != all[archivefile.NotesName] {
 		return "", changed(archivefile.NotesName)
 	}
-	if why := notes.Unreadable(text); why != "" {
-		return "", archivefile.Refused("%s: %s", archivefile.NotesName, why)
+	if err := archivefile.CheckNotes(text); err != nil {
+		return "", archivefile.Refused("%s: %v", archivefile.NotesName, err)
 	}
 	return string(text), nil
 }
@@ -40,8 +39,8 @@ func (r Recipe) checkNotes() error {
 	if r.Notes == nil {
 		return nil
 	}
-	if why := notes.Unreadable(r.Notes); why != "" {
-		return model.Problemf(model.Refused, "build the package: the notes for operators: %s", why)
+	if err := archivefile.CheckNotes(r.Notes); err != nil {
+		return model.Problemf(model.Refused, "build the package: the notes for operators: %v", err)
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 	bolt "go.etcd.io/bbolt"
 
-	"github.com/theseusd/theseus/internal/lossyfs"
+	"github.com/theseusd/theseus/internal/testrig/lossyfs"
 	"github.com/theseusd/theseus/store/fsm"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/theseusd/theseus/internal/powercut"
+	"github.com/theseusd/theseus/internal/testrig/powercut"
 	"github.com/theseusd/theseus/store/fsm"
 )
 

@@ -4,11 +4,11 @@ import (
 	"context"
 	"time"
 
-	"github.com/theseusd/theseus/internal/restart"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/absence"
 	"github.com/theseusd/theseus/upgrader/binary/digest"
+	"github.com/theseusd/theseus/upgrader/internal/restart"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/preflight"
 )

@@ -9,9 +9,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/agent"
 	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/internal/agent"
 	"github.com/theseusd/theseus/upgrader/trial"
 )
 

@@ -9,8 +9,6 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/theseusd/theseus/internal/restart"
-	"github.com/theseusd/theseus/internal/service/agent"
 	"github.com/theseusd/theseus/internal/trace"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -36,6 +34,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/health"
 	"github.com/theseusd/theseus/upgrader/hook"
 	"github.com/theseusd/theseus/upgrader/impact"
+	"github.com/theseusd/theseus/upgrader/internal/agent"
+	"github.com/theseusd/theseus/upgrader/internal/restart"
 	"github.com/theseusd/theseus/upgrader/jobs"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/migrate"

@@ -3,13 +3,13 @@ package metrics
 import (
 	"time"
 
-	"github.com/theseusd/theseus/internal/autobackup"
+	"github.com/theseusd/theseus/internal/backupschedule"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
 // backups adds the last good backup and the schedule, from the replicated records.
 func (s scrape) backups(v *fsm.View) error {
-	last, err := autobackup.LastGood(v)
+	last, err := backupschedule.LastGood(v)
 	if err != nil {
 		return err
 	}
@@ -23,7 +23,7 @@ func (s scrape) backups(v *fsm.View) error {
 		failures = record.Failure.Attempts
 	}
 	s.gauge("backup_failed_attempts", "Failed attempts since the last good scheduled backup.", float64(failures))
-	due, err := autobackup.Due(record, time.Now())
+	due, err := backupschedule.Due(record, time.Now())
 	if err == nil {
 		s.moment("backup_due_timestamp_seconds", "When the schedule asks for the backup after the last good one.", due)
 	}

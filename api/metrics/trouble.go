@@ -1,7 +1,10 @@
 package metrics
 
 import (
-	"github.com/theseusd/theseus/internal/trouble"
+	"maps"
+	"slices"
+
+	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -15,7 +18,7 @@ func (s scrape) troubles(v *fsm.View) error {
 	for _, one := range record.Open {
 		open[one.Type]++
 	}
-	for _, kind := range trouble.Types() {
+	for _, kind := range slices.Sorted(maps.Keys(model.TroubleTypes())) {
 		s.gauge("troubles", "Troubles that were announced and are not over.", float64(open[kind]), "type", kind)
 	}
 	return nil

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"strconv"
 
-	"github.com/theseusd/theseus/internal/jsonpatch"
+	"github.com/theseusd/theseus/api/internal/jsonpatch"
 	"github.com/theseusd/theseus/internal/strictjson"
 	"github.com/theseusd/theseus/model"
 )

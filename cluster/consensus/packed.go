@@ -5,7 +5,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/theseusd/theseus/internal/chunkwire"
+	"github.com/theseusd/theseus/cluster/internal/chunkwire"
 )
 
 // packedVersion is added to the protocol version of an append that has packed chunks. Raft refuses

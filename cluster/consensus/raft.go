@@ -11,8 +11,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/theseusd/theseus/cluster/internal/chunkwire"
 	"github.com/theseusd/theseus/cluster/port"
-	"github.com/theseusd/theseus/internal/chunkwire"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store"
 	"github.com/theseusd/theseus/store/boltfile"

@@ -3,7 +3,6 @@ package join
 import (
 	"regexp"
 
-	"github.com/theseusd/theseus/internal/membername"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -53,7 +52,7 @@ func (r Request) Check() error {
 	if !regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`).MatchString(r.ID) {
 		return model.Problemf(model.Malformed, "join: ID %q: expected a UUID, as member.json in the data directory has it", r.ID)
 	}
-	if err := membername.Check(r.Name); err != nil {
+	if err := model.CheckMemberName(r.Name); err != nil {
 		return model.Problemf(model.Malformed, "join: Name %v: set another one with --name", err)
 	}
 	return nil

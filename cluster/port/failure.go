@@ -21,6 +21,9 @@ func (e *UnreachableError) Error() string {
 }
 func (e *UnreachableError) Unwrap() error { return e.Cause }
 
+// Unreachable identifies the error to packages that do not import this one.
+func (*UnreachableError) Unreachable() {}
+
 // NotLeaderError is of a member that was asked as leader and does not lead.
 type NotLeaderError struct {
 	Leader  string // who does, as far as it knows; may be empty

@@ -16,7 +16,7 @@ import (
 	"github.com/theseusd/theseus/client"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 	"github.com/theseusd/theseus/internal/buildstamp"
-	"github.com/theseusd/theseus/internal/textfile/savedas"
+	"github.com/theseusd/theseus/internal/testrig/savedas"
 )
 
 func TestMain(m *testing.M) {

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/textfile/savedas"
+	"github.com/theseusd/theseus/internal/testrig/savedas"
 )
 
 // as sends a request as the first user and fails unless it is accepted.

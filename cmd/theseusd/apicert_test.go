@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/textfile/savedas"
+	"github.com/theseusd/theseus/internal/testrig/savedas"
 
 	"github.com/theseusd/theseus/cluster/pki"
 )

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/cmd/theseusd/config"
-	"github.com/theseusd/theseus/internal/membername"
+	"github.com/theseusd/theseus/model"
 )
 
 func checkConfigCommand() *cobra.Command {
@@ -32,7 +32,7 @@ does not look at the data directory, so it can run beside a member.`,
 		if err := certificateFiles(conf).Check(); err != nil {
 			return err
 		}
-		if err := membername.Check(conf.Name); err != nil { // no error: a member with state still starts
+		if err := model.CheckMemberName(conf.Name); err != nil { // no error: a member with state still starts
 			c.PrintErrf("warning: a new member would not start, and an existing one keeps its name; set another --name than %v\n", err)
 		}
 		_, err = fmt.Fprintln(c.OutOrStdout(), "the settings are valid")

@@ -24,11 +24,10 @@ import (
 	"github.com/theseusd/theseus/cluster/pki"
 	"github.com/theseusd/theseus/cluster/recovery"
 	"github.com/theseusd/theseus/cmd/theseusd/config"
+	"github.com/theseusd/theseus/cmd/theseusd/internal/otlp"
+	"github.com/theseusd/theseus/cmd/theseusd/internal/owndeb"
 	"github.com/theseusd/theseus/internal/graceful"
 	"github.com/theseusd/theseus/internal/logtail"
-	"github.com/theseusd/theseus/internal/otlp"
-	"github.com/theseusd/theseus/internal/owndeb"
-	"github.com/theseusd/theseus/internal/restart"
 	"github.com/theseusd/theseus/internal/trace"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -129,7 +128,7 @@ func (d *daemon) open(ctx context.Context) error {
 		Store: d.store, Cluster: d.node, Status: u.Status, Control: u.Control, Checker: u.Checker, Verifier: u.Verifier, Absence: u.Absence, Uploads: u.Uploads,
 		Backups: u.Backups, Migrations: u.Migrations, Jobs: d.jobs, Keys: u.Keys, Notifier: u.Notifier, Services: services{u, u.Control}, Self: d.self, Contained: os.Getpid() == 1,
 		Support: d.collector(), Process: vitals{d.server, d.stderr, d.keys, d.cert, d.conf.DataDir, d.tail, d.conf.Advertise}, MetricsPublic: d.conf.MetricsPublic,
-		Restarts: restarts{u.Restarts, d.jobs}, DataDir: d.conf.DataDir,
+		Restarts: restarts{u, d.jobs}, DataDir: d.conf.DataDir,
 	})
 	d.rewatch()
 	return d.inherited.Close()
@@ -345,7 +344,7 @@ func (d *daemon) openJobs(context.Context) error {
 		return err
 	}
 	actions := map[string]jobs.Action{verify.Action: u.Verifier.Job, backup.Action: u.Backups.Job, fsm.ConvertAction: u.Conversion.Job}
-	actions[restart.Action] = d.restartJob
+	actions[model.RestartAction] = d.restartJob
 	d.jobs = jobs.New(jobs.Config{Store: d.store, Cluster: d.node, Self: d.self, Actions: actions,
 		Migrate: u.Migrations.Migrate, Carried: u.Migrations.Carried, Log: d.log})
 	return nil

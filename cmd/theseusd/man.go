@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/theseusd/theseus/internal/helptext"
+	"github.com/theseusd/theseus/cmd/internal/helptext"
 )
 
 const daemonHelp = `Run one member of a Theseus cluster. On its first start a member creates a new cluster,

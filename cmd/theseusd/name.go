@@ -3,14 +3,13 @@ package main
 import (
 	"fmt"
 
-	"github.com/theseusd/theseus/internal/membername"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
 // checkNewName refuses the name of a member that has no state yet.
 func (d *daemon) checkNewName() error {
-	err := membername.Check(d.conf.Name)
+	err := model.CheckMemberName(d.conf.Name)
 	switch {
 	case err == nil:
 		return nil
@@ -46,7 +45,7 @@ func (d *daemon) keepName(id string) {
 
 // renameRefusal returns the recorded name of member id, or "", and why it cannot take name instead.
 func renameRefusal(members []model.Member, id, name string) (recorded string, refusal error) {
-	refusal = membername.Check(name)
+	refusal = model.CheckMemberName(name)
 	for _, m := range members {
 		if m.ID == id {
 			recorded = m.Name

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/freeport"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 // asDaemon in the environment has this test's executable be theseusd.
@@ -84,7 +84,7 @@ func copyExecutable(from, to string) error {
 
 func freeAddress(t *testing.T) string {
 	t.Helper()
-	kept, err := freeport.Reserve("127.0.0.1")
+	kept, err := localrun.ReservePort("127.0.0.1")
 	if err != nil {
 		t.Fatal(err)
 	}

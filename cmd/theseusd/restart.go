@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/cmd/theseusd/config"
-	"github.com/theseusd/theseus/internal/restart"
 	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader"
 	"github.com/theseusd/theseus/upgrader/hook"
 	"github.com/theseusd/theseus/upgrader/jobs"
 )
@@ -79,13 +79,15 @@ func needSupervisor(now, next config.Config) (problems []string) {
 
 // restarts gives the API and the runner of jobs the rolling restarts.
 type restarts struct {
-	*restart.Restarter
-	jobs *jobs.Runner
+	upgrader *upgrader.Upgrader
+	jobs     *jobs.Runner
 }
 
 func (r restarts) Start(ctx context.Context, by string, ignoreQuorum bool) (model.Job, error) {
-	return r.Restarter.Start(ctx, r.jobs, by, ignoreQuorum)
+	return r.upgrader.Restarts.Start(ctx, r.jobs, by, ignoreQuorum)
 }
+
+func (r restarts) Last() (*model.Job, error) { return r.upgrader.Restarts.Last() }
 
 func (d *daemon) restartJob(ctx context.Context, a *jobs.Attempt) error {
 	return d.upgrader.Restarts.Run(ctx, a)

@@ -13,12 +13,12 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/theseusd/theseus/cmd/theseusd/config"
-	"github.com/theseusd/theseus/internal/autobackup"
+	"github.com/theseusd/theseus/cmd/theseusd/internal/autobackup"
+	"github.com/theseusd/theseus/cmd/theseusd/internal/owndeb"
+	"github.com/theseusd/theseus/cmd/theseusd/internal/trouble"
 	"github.com/theseusd/theseus/internal/buildstamp"
 	"github.com/theseusd/theseus/internal/crash"
 	"github.com/theseusd/theseus/internal/logtail"
-	"github.com/theseusd/theseus/internal/owndeb"
-	"github.com/theseusd/theseus/internal/trouble"
 	"github.com/theseusd/theseus/upgrader/binary/attempt"
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )

@@ -12,7 +12,7 @@ import (
 	"github.com/coreos/go-systemd/v22/activation"
 	"github.com/spf13/cobra"
 
-	"github.com/theseusd/theseus/internal/service/helper"
+	"github.com/theseusd/theseus/cmd/theseusd/internal/helper"
 	"github.com/theseusd/theseus/internal/service/host"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/theseusd/theseus/internal/otlp"
+	"github.com/theseusd/theseus/cmd/theseusd/internal/otlp"
 	"github.com/theseusd/theseus/internal/trace"
 )
 

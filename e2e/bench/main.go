@@ -3,8 +3,8 @@
 // an error. A failed measurement is.
 //
 //	bench          everything except scale
-//	bench NAME     one of: service, turn, waves, tree, stage, memory, changes, rollout, handover, busy, hostile, reads, traffic, params, idle, loss, etcd, drain, trial
-//	bench scale    how costs grow with the number of members and records
+//	bench NAME     one of: service, turn, waves, tree, stage, memory, changes, rollout, handover, busy, hostile, reads, traffic, idle, loss, etcd, drain, trial
+//	bench scale    how costs grow with the number of members
 //
 // The flag -handovers N, before the names, sets the number of hand-overs in the measure handover.
 package main
@@ -26,7 +26,7 @@ import (
 
 	"github.com/theseusd/theseus/e2e/lab"
 	"github.com/theseusd/theseus/e2e/released"
-	"github.com/theseusd/theseus/internal/reaper"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 // limit is for the whole, building included.
@@ -56,7 +56,6 @@ var measures = []measure{
 	{"hostile", hostile},
 	{"reads", reads},
 	{"traffic", traffic},
-	{"params", params},
 	{"etcd", etcd},
 	{"idle", idle},
 	{"loss", loss},
@@ -89,7 +88,7 @@ func run(ctx context.Context, w io.Writer, names []string) (err error) {
 	if err != nil {
 		return err
 	}
-	after, err := reaper.Start("theseus-bench-")
+	after, err := localrun.StartReaper("theseus-bench-")
 	if err != nil {
 		return err
 	}

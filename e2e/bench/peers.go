@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/freeport"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 // peers are three members of etcd, with TLS on both ports and otherwise as etcd is by default.
@@ -51,7 +51,7 @@ func (p *peers) start(dir string) error {
 	for i := range members {
 		var urls [2]string
 		for j := range urls {
-			port, err := freeport.Reserve("127.0.0.1")
+			port, err := localrun.ReservePort("127.0.0.1")
 			if err != nil {
 				return err
 			}

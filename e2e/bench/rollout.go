@@ -18,7 +18,6 @@ const (
 // rolled is one rollout as its writers and the transcript saw it.
 type rolled struct {
 	whole       time.Duration // from the first claim to the last done
-	proof       time.Duration // that the first member can be rolled back: a part of it, but with one member
 	out         []time.Duration
 	stall, own  time.Duration // of the cluster; of the writer that waited longest
 	calm, alone time.Duration // the same without a rollout
@@ -157,11 +156,9 @@ func roll(ctx context.Context, c *lab.Cluster, m *lab.Member) (lab.Status, error
 func (r *rolled) read(ws *writers, calm span, transcript []string, ended time.Time) error {
 	claims, err := momentsOf(transcript, ": claimed")
 	dones, err2 := momentsOf(transcript, ": done")
-	proof, err3 := proofTook(transcript)
-	if err := errors.Join(err, err2, err3); err != nil {
+	if err := errors.Join(err, err2); err != nil {
 		return err
 	}
-	r.proof = proof
 	first, last := claims[0], dones[len(dones)-1]
 	r.whole = last.Sub(first)
 	r.stall, r.own = ws.stall(first, ended)

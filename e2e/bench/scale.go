@@ -12,7 +12,7 @@ import (
 // one does not rise then. Each turn costs all members something, which is no matter where each has a
 // machine of its own. Here they share one, so that the CPU time tells more than the clock.
 func scale(ctx context.Context, b *bench) error {
-	for _, grow := range []func(context.Context, *bench) error{growingCluster, growingIdle, growingRecords} {
+	for _, grow := range []func(context.Context, *bench) error{growingCluster, growingIdle} {
 		if err := grow(ctx, b); err != nil {
 			return err
 		}
@@ -72,38 +72,6 @@ func growingIdle(ctx context.Context, b *bench) error {
 		t.add(fmt.Sprintf("of %d members", size), "%.2f %%", s.leader)
 	}
 	t.aim("for each member more", "%.2f %%", (leaders[2]-leaders[0])/4, 0.05)
-	t.print(b)
-	return nil
-}
-
-// growingRecords is an upgrade of one member that has more and more profiles. It is out of service
-// while it opens them.
-func growingRecords(ctx context.Context, b *bench) error {
-	t := table{title: "one member by the number of its profiles, beside one writer"}
-	for _, profiles := range []int{1_000, 10_000, 100_000} {
-		err := b.with(ctx, 1, func(c *lab.Cluster) error {
-			if err := b.crowd(ctx, c, profiles); err != nil {
-				return err
-			}
-			if err := b.stageAndWrite(ctx, c); err != nil {
-				return err
-			}
-			trial, err := checkTook(ctx, c)
-			if err != nil {
-				return err
-			}
-			r, err := rollBeside(ctx, c, c.Members[0])
-			if err != nil {
-				return err
-			}
-			t.aim(fmt.Sprintf("%d: out of service", profiles), "%.0f ms", millis(r.out[0]), 1000)
-			t.add("  trial run; proof of the rollback", "%.0f; %.0f ms", millis(trial), millis(r.proof))
-			return nil
-		})
-		if err != nil {
-			return fmt.Errorf("%d profiles: %w", profiles, err)
-		}
-	}
 	t.print(b)
 	return nil
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/lossyfs"
+	"github.com/theseusd/theseus/internal/testrig/lossyfs"
 )
 
 // power is disks that lose at a power cut what was not synced: two for each member, for

@@ -9,7 +9,7 @@ import (
 	"runtime"
 	"syscall"
 
-	"github.com/theseusd/theseus/internal/reaper"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 // worldEnv says which of three processes this is: the one that was started, the
@@ -29,7 +29,7 @@ func enter(ctx context.Context, o *options) error {
 		return errors.New("run as root: it makes network namespaces and mounts")
 	}
 	if o.dir == "" {
-		after, err := reaper.Start("theseus-chaos-")
+		after, err := localrun.StartReaper("theseus-chaos-")
 		if err != nil {
 			return err
 		}

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/reaper"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 const (
@@ -40,7 +40,7 @@ func main() {
 }
 
 func run(ctx context.Context, w io.Writer, keep bool) (err error) {
-	after, err := reaper.Start("theseus-demo-")
+	after, err := localrun.StartReaper("theseus-demo-")
 	if err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func run(ctx context.Context, w io.Writer, keep bool) (err error) {
 type demo struct {
 	out     io.Writer
 	dir     string
-	after   *reaper.Reaper
+	after   *localrun.Reaper
 	old     string // directory of the binaries of 1.0.0
 	next    string // and of 1.1.0
 	archive string

@@ -17,7 +17,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/theseusd/theseus/internal/freeport"
+	"github.com/theseusd/theseus/internal/localrun"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -99,7 +99,7 @@ func (c *Cluster) StartKV(ctx context.Context, program, version string) (*KV, er
 		host, _, _ := strings.Cut(m.API, ":")
 		h := &KVHost{Member: m, Address: host + ":7001"} // free in a network namespace of its own
 		if len(m.Under) == 0 {
-			port, err := freeport.Reserve(host)
+			port, err := localrun.ReservePort(host)
 			if err != nil {
 				return kv, err
 			}

@@ -15,8 +15,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"github.com/theseusd/theseus/internal/freeport"
-	"github.com/theseusd/theseus/internal/program"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 // Member is one member of a cluster: a directory of its own with its own copy of
@@ -52,7 +51,7 @@ func (m *Member) Endpoint() string { return "https://" + m.API }
 
 // settle gives m its addresses on host. An apiPort of 0 is a free one.
 func (m *Member) settle(host string, apiPort int) error {
-	raft, err := freeport.Reserve(host)
+	raft, err := localrun.ReservePort(host)
 	if err != nil {
 		return err
 	}
@@ -61,7 +60,7 @@ func (m *Member) settle(host string, apiPort int) error {
 		m.API = net.JoinHostPort(host, strconv.Itoa(apiPort))
 		return nil
 	}
-	api, err := freeport.Reserve(host)
+	api, err := localrun.ReservePort(host)
 	if err != nil {
 		return err
 	}
@@ -101,7 +100,7 @@ func (m *Member) give(path string) error {
 }
 
 // CopyFile copies a file that may be started at once.
-func CopyFile(from, to string) error { return program.Copy(from, to) }
+func CopyFile(from, to string) error { return localrun.CopyProgram(from, to) }
 
 // Start starts the process and does not wait for anything. A member that runs
 // already makes the new process give way.

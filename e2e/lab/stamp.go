@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/theseusd/theseus/internal/program"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 // neutral is a version as long as version, and one that no build has.
@@ -34,7 +34,7 @@ func restamp(from, to string, build Build) error {
 	if err != nil {
 		return fmt.Errorf("stamp a copy of %s: %w", from, err)
 	}
-	return program.Write(to, bytes.NewReader(image))
+	return localrun.WriteProgram(to, bytes.NewReader(image))
 }
 
 // overwrite replaces the only occurrence of old in image with a text of the same length.

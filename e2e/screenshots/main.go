@@ -19,7 +19,7 @@ import (
 
 	"github.com/theseusd/theseus/e2e/browser"
 	"github.com/theseusd/theseus/e2e/lab"
-	"github.com/theseusd/theseus/internal/reaper"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 // limit is for the whole, building included.
@@ -35,7 +35,7 @@ func main() {
 }
 
 func run(ctx context.Context, args []string) (err error) {
-	after, err := reaper.Start("theseus-screenshots-")
+	after, err := localrun.StartReaper("theseus-screenshots-")
 	if err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/theseusd/theseus/internal/freeport"
+	"github.com/theseusd/theseus/internal/localrun"
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
@@ -68,7 +68,7 @@ func startHosts(t *testing.T, n int) []host {
 	check(t, err)
 	var peers []string
 	for i := range n {
-		port, err := freeport.Reserve(fmt.Sprintf("127.28.1.%d", i+1))
+		port, err := localrun.ReservePort(fmt.Sprintf("127.28.1.%d", i+1))
 		check(t, err)
 		t.Cleanup(func() { port.Close() })
 		peers = append(peers, port.Name())

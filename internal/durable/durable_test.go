@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/theseusd/theseus/internal/powercut"
+	"github.com/theseusd/theseus/internal/testrig/powercut"
 )
 
 func TestAFailedWriteLeavesTheOldFileAndNothingElse(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/theseusd/theseus/internal/graceful/gracefultest"
+	"github.com/theseusd/theseus/internal/testrig/gracefultest"
 )
 
 // answers is a handler that answers 200 to everything.

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/theseusd/theseus/internal/graceful/gracefultest"
+	"github.com/theseusd/theseus/internal/testrig/gracefultest"
 )
 
 func TestACrowdOfHandshakesLeavesProcessorsToTheRest(t *testing.T) {

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/theseusd/theseus/cluster/port"
 	"github.com/theseusd/theseus/internal/logtail"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -97,16 +96,23 @@ func (c *Collector) members() (all []model.Member, err error) {
 	return all, err
 }
 
+// unreachableError is the error of a call that got no answer.
+type unreachableError interface {
+	error
+	Unreachable()
+	Unwrap() error
+}
+
 // ask calls a member, and explains a failure.
 func ask[Answer any](ctx context.Context, c Cluster, m model.Member, path string, q LogQuery) (a Answer, err error) {
 	err = c.Call(ctx, m.ID, path, q, &a)
 	const journal = "read its log on its host: `journalctl -u theseusd`, or recent.log in its data directory"
-	silent, unreachable := errors.AsType[*port.UnreachableError](err)
+	silent, unreachable := errors.AsType[unreachableError](err)
 	switch {
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
 		err = model.Problemf(model.Unavailable, "member %s did not answer in time: %s", m.Name, journal)
 	case unreachable:
-		err = model.Problemf(model.Unavailable, "member %s does not answer (%v): %s", m.Name, silent.Cause, journal)
+		err = model.Problemf(model.Unavailable, "member %s does not answer (%v): %s", m.Name, silent.Unwrap(), journal)
 	case model.KindOf(err) == model.NotFound:
 		err = model.Problemf(model.Conflict, "member %s is starting, or its release (%s) does not serve its log to other members: %s", m.Name, m.Version, journal)
 	case model.KindOf(err) == model.Forbidden:

@@ -12,7 +12,7 @@ var (
 	longDay     = regexp.MustCompile(`(?i)\b(?:(mon|fri|sun)|(tue)s|(wed)nes|(thu)rs|(sat)ur)day\b`)
 )
 
-// Window rewrites windows, separated by semicolons, into the form that policy.ParseWindow of every
+// Window rewrites windows, separated by semicolons, into the form that window.Parse of every
 // release reads: "Saturday, Sunday 2:00 - 4:00 utc" becomes "Sat,Sun 02:00-04:00 UTC". It fails only
 // for a zone; other faults are left for ParseWindow to report.
 func Window(text string) (string, error) {

@@ -10,9 +10,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/theseusd/theseus/internal/progress"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/backupfile"
+	"github.com/theseusd/theseus/upgrader/internal/progress"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 )

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/theseusd/theseus/internal/mount"
+	"github.com/theseusd/theseus/internal/child"
 	"github.com/theseusd/theseus/upgrader/binary/attempt"
 	"github.com/theseusd/theseus/upgrader/binary/filelock"
 )
@@ -15,8 +15,8 @@ import (
 // healable tries the facilities that the watcher and `heal` need, and reports those that fail.
 func (o *Own) healable() (found []Finding) {
 	dir := o.beside().Dir()
-	if mount.Noexec(dir) {
-		found = append(found, Finding{"binary executable", dir, mount.ErrNoexec.Error(),
+	if child.Noexec(dir) {
+		found = append(found, Finding{"binary executable", dir, child.ErrNoexec.Error(),
 			"remount it with exec, or move the binary to another file system"})
 	} else if err := unix.Faccessat(unix.AT_FDCWD, o.Path, unix.X_OK, unix.AT_EACCESS); errors.Is(err, unix.EACCES) {
 		found = append(found, Finding{"binary executable", o.Path, "this process may not execute it any more", allow(err, "execute it (chmod u+x)")})

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/reaper"
+	"github.com/theseusd/theseus/internal/localrun"
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 )
 
@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	after, err := reaper.Start("theseus-binary-")
+	after, err := localrun.StartReaper("theseus-binary-")
 	if err == nil {
 		out := filepath.Join(after.Dir, "daemon")
 		cmd := exec.Command("go", "build", "-tags", "fault", "-o", out, "./testdata/daemon")

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/freeport"
+	"github.com/theseusd/theseus/internal/localrun"
 	"github.com/theseusd/theseus/upgrader/binary/attempt"
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 	"github.com/theseusd/theseus/upgrader/binary/filelock"
@@ -49,7 +49,7 @@ func newMember(t *testing.T, uid int, caps string, env ...string) *member {
 
 func freeAddr(t *testing.T) string {
 	t.Helper()
-	kept, err := freeport.Reserve("127.0.0.1")
+	kept, err := localrun.ReservePort("127.0.0.1")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/theseusd/theseus/internal/powercut"
+	"github.com/theseusd/theseus/internal/testrig/powercut"
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 	"github.com/theseusd/theseus/upgrader/binary/fileattr"
 )

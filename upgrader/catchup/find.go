@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/progress"
+	"github.com/theseusd/theseus/upgrader/internal/progress"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/policy"
 )

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/theseusd/theseus/internal/mount"
+	"github.com/theseusd/theseus/internal/child"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/preflight"
 )
@@ -21,7 +21,7 @@ func (p Paths) Check() (found []model.Finding) {
 		}
 		if err := runnable(one.path); err != nil {
 			remedy := "put an executable file there, or start the member without it"
-			if errors.Is(err, mount.ErrNoexec) {
+			if errors.Is(err, child.ErrNoexec) {
 				remedy = "remount it with exec, or move the hook to another file system"
 			}
 			found = append(found, model.Finding{Name: preflight.Prerequisites, Severity: model.Hard,
@@ -42,8 +42,8 @@ func runnable(path string) error {
 		return err
 	case !info.Mode().IsRegular():
 		return errors.New("it is not a file")
-	case mount.Noexec(path):
-		return mount.ErrNoexec
+	case child.Noexec(path):
+		return child.ErrNoexec
 	}
 	if err := unix.Faccessat(unix.AT_FDCWD, path, unix.X_OK, unix.AT_EACCESS); err != nil {
 		return fmt.Errorf("this process may not execute it: %w", err)

@@ -12,7 +12,6 @@ import (
 	"syscall"
 
 	"github.com/theseusd/theseus/internal/child"
-	"github.com/theseusd/theseus/internal/mount"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/migrate/program"
 )
@@ -68,8 +67,8 @@ func (r *Runner) unpack(ctx context.Context, a model.Archive, m model.Migration)
 	if err := os.MkdirAll(r.directory(), 0o700); err != nil {
 		return "", "", err
 	}
-	if mount.Noexec(r.directory()) {
-		return "", "", fmt.Errorf("%s: %w: remount it with exec", r.directory(), mount.ErrNoexec)
+	if child.Noexec(r.directory()) {
+		return "", "", fmt.Errorf("%s: %w: remount it with exec", r.directory(), child.ErrNoexec)
 	}
 	if dir, err = os.MkdirTemp(r.directory(), m.Name+"-"); err != nil {
 		return "", "", err

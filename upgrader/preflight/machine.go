@@ -3,7 +3,7 @@ package preflight
 import (
 	"os"
 
-	"github.com/theseusd/theseus/internal/mount"
+	"github.com/theseusd/theseus/internal/child"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -42,10 +42,10 @@ func (m Machine) Look(n Needs) []model.Finding {
 
 // noexec finds a data directory from which migrations cannot be executed.
 func (m Machine) noexec(migrations bool) []model.Finding {
-	if !migrations || !mount.Noexec(m.Data) {
+	if !migrations || !child.Noexec(m.Data) {
 		return nil
 	}
 	return []model.Finding{{Name: Migrations, Severity: model.Hard, Measured: "noexec", Limit: "exec",
-		What:   "migrations run from the data directory " + m.Data + ", and " + mount.ErrNoexec.Error(),
+		What:   "migrations run from the data directory " + m.Data + ", and " + child.ErrNoexec.Error(),
 		Remedy: "remount it with exec for the upgrade"}}
 }

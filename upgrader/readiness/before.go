@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/theseusd/theseus/internal/autobackup"
+	"github.com/theseusd/theseus/internal/backupschedule"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/compare"
@@ -124,7 +124,7 @@ func (r *round) backup(most time.Duration) ([]model.Finding, error) {
 
 func (r *round) lastBackup() (made time.Time, some bool, err error) {
 	err = r.checker.Records.View(func(v *fsm.View) (err error) {
-		made, err = autobackup.LastGood(v)
+		made, err = backupschedule.LastGood(v)
 		return err
 	})
 	return made, !made.IsZero(), err

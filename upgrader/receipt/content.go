@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/outage"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
@@ -78,7 +77,7 @@ func memberOf(u model.Upgrade, row model.Progress, name string) model.ReceiptMem
 		m.Ran = append(m.Ran, seen.Ran...)
 		m.Probes, m.Failed = seen.Sent, seen.Failed
 		if seen.Sent > 0 {
-			m.Out, m.Stall = report.Millis(outage.Of(&u, seen)), report.Millis(seen.Stall)
+			m.Out, m.Stall = report.Millis(report.Outage(&u, seen)), report.Millis(seen.Stall)
 		}
 	}
 	return m

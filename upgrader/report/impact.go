@@ -3,7 +3,6 @@ package report
 import (
 	"time"
 
-	"github.com/theseusd/theseus/internal/outage"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -31,7 +30,7 @@ func impactsOf(up *model.Upgrade) map[string]*Impact {
 		if i.Sent == 0 {
 			continue
 		}
-		one := &Impact{Out: Millis(outage.Of(up, i)), Stall: Millis(i.Stall), Probes: i.Sent, Failed: i.Failed}
+		one := &Impact{Out: Millis(Outage(up, i)), Stall: Millis(i.Stall), Probes: i.Sent, Failed: i.Failed}
 		for _, m := range i.Series {
 			one.Series = append(one.Series, Moment{At: m.At, Slowest: max(m.Out, m.Stall).Milliseconds(), Failed: m.Failed})
 		}

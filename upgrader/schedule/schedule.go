@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/window"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/policy"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
@@ -42,7 +42,7 @@ func HourOf(s *model.Schedule, now time.Time) (Hour, time.Time, error) {
 		}
 	}
 	if s.Options.Window != "" {
-		w, err := policy.ParseWindow(s.Options.Window)
+		w, err := window.Parse(s.Options.Window)
 		if err != nil {
 			return Early, at, err
 		}
@@ -109,7 +109,7 @@ func Open(o model.Options, now time.Time) bool {
 	if o.Window == "" {
 		return true
 	}
-	w, err := policy.ParseWindow(o.Window)
+	w, err := window.Parse(o.Window)
 	return err == nil && w.Open(now)
 }
 
@@ -144,13 +144,13 @@ func WhenText(s *model.Schedule, now time.Time) string {
 }
 
 // WindowText reports whether members may go now, and until or from when.
-func WindowText(window string, now time.Time) string {
-	w, err := policy.ParseWindow(window)
+func WindowText(text string, now time.Time) string {
+	w, err := window.Parse(text)
 	switch {
 	case err != nil:
 		return err.Error()
 	case w.Open(now):
-		return fmt.Sprintf("the window %s is open until %s", window, w.Until(now).UTC().Format(time.RFC3339))
+		return fmt.Sprintf("the window %s is open until %s", text, w.Until(now).UTC().Format(time.RFC3339))
 	}
-	return fmt.Sprintf("the window %s opens at %s", window, w.Next(now).UTC().Format(time.RFC3339))
+	return fmt.Sprintf("the window %s opens at %s", text, w.Next(now).UTC().Format(time.RFC3339))
 }

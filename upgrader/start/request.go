@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/strictjson"
 	"github.com/theseusd/theseus/internal/timetext"
+	"github.com/theseusd/theseus/internal/window"
 	"github.com/theseusd/theseus/model"
-	"github.com/theseusd/theseus/upgrader/policy"
 	"github.com/theseusd/theseus/upgrader/preflight"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
@@ -216,14 +216,14 @@ func (r Body) pace(o *model.Options) error {
 // when parses the start time and window. A time that has just passed means now.
 func (o *Request) when(r Body, now time.Time) error {
 	if r.Window != "" {
-		window, err := timetext.Window(r.Window)
+		text, err := timetext.Window(r.Window)
 		if err == nil {
-			_, err = policy.ParseWindow(window)
+			_, err = window.Parse(text)
 		}
 		if err != nil {
 			return model.Problemf(model.Malformed, "run option window: %v", err)
 		}
-		o.Options.Window = window
+		o.Options.Window = text
 	}
 	if r.At == "" {
 		return nil

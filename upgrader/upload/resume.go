@@ -8,9 +8,9 @@ import (
 	"github.com/theseusd/theseus/store/blob"
 	"github.com/theseusd/theseus/upgrader/peer"
 
-	"github.com/theseusd/theseus/internal/progress"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/progress"
 )
 
 // An upload that states its digest can be interrupted anywhere and resumed through any member.

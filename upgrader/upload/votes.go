@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/theseusd/theseus/internal/progress"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/attest"
+	"github.com/theseusd/theseus/upgrader/internal/progress"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 )

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/crypto/blake2b"
 	"golang.org/x/crypto/scrypt"
 
-	"github.com/theseusd/theseus/internal/textfile/savedas"
+	"github.com/theseusd/theseus/internal/testrig/savedas"
 )
 
 // encryptedKey returns a minisign key with a cheap key derivation: the usual one takes 1 GiB.

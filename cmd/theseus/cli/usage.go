@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/theseusd/theseus/internal/helptext"
+	"github.com/theseusd/theseus/cmd/internal/helptext"
 )
 
 // CommandGroup has the help of c show these commands below a title of their own.

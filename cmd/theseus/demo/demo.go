@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/internal/reaper"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 // Command returns `theseus demo`.
@@ -25,7 +25,7 @@ and clients that write continuously. It prints the URL of the dashboard and two 
 drop on it: a broken one, which is rolled back, and a good one. It needs neither root nor a
 network. Ctrl-C stops it and removes everything.`
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		after, err := reaper.Start("theseus-demo-")
+		after, err := localrun.StartReaper("theseus-demo-")
 		if err != nil {
 			return err
 		}

@@ -11,8 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/theseusd/theseus/internal/freeport"
-	"github.com/theseusd/theseus/internal/program"
+	"github.com/theseusd/theseus/internal/localrun"
 )
 
 const host = "127.0.0.1"
@@ -25,16 +24,16 @@ type member struct {
 
 func install(dir, name, daemon string) (m *member, err error) {
 	m = &member{name: name, dir: filepath.Join(dir, name)}
-	if m.api, err = freeport.Reserve(host); err != nil {
+	if m.api, err = localrun.ReservePort(host); err != nil {
 		return nil, err
 	}
-	if m.raft, err = freeport.Reserve(host); err != nil {
+	if m.raft, err = localrun.ReservePort(host); err != nil {
 		return nil, err
 	}
 	if err := os.Mkdir(m.dir, 0o755); err != nil {
 		return nil, err
 	}
-	return m, program.Copy(daemon, m.daemon())
+	return m, localrun.CopyProgram(daemon, m.daemon())
 }
 
 func (m *member) daemon() string { return filepath.Join(m.dir, "theseusd") }

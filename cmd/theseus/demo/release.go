@@ -11,7 +11,7 @@ import (
 
 	"github.com/theseusd/theseus/cmd/theseus/setup"
 	"github.com/theseusd/theseus/internal/buildstamp"
-	"github.com/theseusd/theseus/internal/program"
+	"github.com/theseusd/theseus/internal/localrun"
 	"github.com/theseusd/theseus/staging"
 )
 
@@ -57,7 +57,7 @@ func makeRelease(dir string) (r release, err error) {
 	relabelled := func(patch int) []byte { return buildstamp.Relabel(binary, stamps[0], version(patch)) }
 
 	r = release{daemon: filepath.Join(dir, "theseusd"), key: filepath.Join(dir, "demo.key.pub")}
-	if err := errors.Join(program.Write(r.daemon, bytes.NewReader(relabelled(0))), staging.Keygen(filepath.Join(dir, "demo.key"), "")); err != nil {
+	if err := errors.Join(localrun.WriteProgram(r.daemon, bytes.NewReader(relabelled(0))), staging.Keygen(filepath.Join(dir, "demo.key"), "")); err != nil {
 		return r, err
 	}
 	key, err := staging.LoadKey(filepath.Join(dir, "demo.key"), "")

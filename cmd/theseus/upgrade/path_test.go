@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/theseusd/theseus/client"
-	"github.com/theseusd/theseus/internal/hops"
+	"github.com/theseusd/theseus/cmd/theseus/internal/hops"
 	"github.com/theseusd/theseus/staging/catalog"
 )
 

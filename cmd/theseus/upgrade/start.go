@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/internal/helptext"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/internal/helptext"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/model"
 )

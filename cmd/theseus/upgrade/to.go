@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/theseusd/theseus/client"
+	"github.com/theseusd/theseus/cmd/internal/helptext"
 	"github.com/theseusd/theseus/cmd/theseus/archive"
 	"github.com/theseusd/theseus/cmd/theseus/cli"
-	"github.com/theseusd/theseus/internal/helptext"
-	"github.com/theseusd/theseus/internal/hops"
+	"github.com/theseusd/theseus/cmd/theseus/internal/hops"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 	"github.com/theseusd/theseus/staging/catalog"

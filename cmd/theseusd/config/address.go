@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/theseusd/theseus/internal/membername"
+	"github.com/theseusd/theseus/model"
 )
 
 // Address is where others reach a listener of this member.
@@ -38,7 +38,7 @@ func (c Config) Hosts(api net.Listener) []string {
 		hosts = append(hosts, name)
 	}
 	// A host name, or a name from an earlier release, may be one that no certificate can hold.
-	return slices.DeleteFunc(hosts, func(host string) bool { return membername.Check(host) != nil })
+	return slices.DeleteFunc(hosts, func(host string) bool { return model.CheckMemberName(host) != nil })
 }
 
 // checkCertificate fails if nobody can check whether the certificate of the API is the right one.

@@ -13,10 +13,10 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/theseusd/theseus/internal/membername"
 	"github.com/theseusd/theseus/internal/proxy"
 	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/internal/timetext"
+	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
 )
 
@@ -224,7 +224,7 @@ func (c *Config) checkAdvertise() error {
 	if _, err := netip.ParseAddr(host); err != nil && strings.Contains(host, ":") {
 		return fmt.Errorf("--advertise %q: expected a host name or an address, without a port", c.Advertise)
 	}
-	if err := membername.Check(host); err != nil {
+	if err := model.CheckMemberName(host); err != nil {
 		return fmt.Errorf("--advertise %w; write an international host name in its xn-- form", err)
 	}
 	return nil

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/theseusd/theseus/internal/textfile/savedas"
+	"github.com/theseusd/theseus/internal/testrig/savedas"
 )
 
 func TestLoad_YesAndNo(t *testing.T) {

@@ -37,6 +37,11 @@ var harmless = []string{
 	"./store/backup.Writer: changed from Writer to " + module + "/store/backupfile.Writer",
 	"./store/backup.NewWriter: changed from " + newWriter + " to " + newWriter,
 	"./store/backup.Read: changed from " + read + " to " + read,
+	"./upgrader/policy.Window: changed from Window to " + module + "/internal/window.Window",
+	"./upgrader/policy.ParseWindow: changed from func(string) (Window, error) to func(string) (Window, error)",
+	// No program can name these private types, whose packages have moved.
+	"./cluster/consensus.Raft.Chunks: changed from *" + module + "/internal/chunkwire.Codec to *" + module + "/cluster/internal/chunkwire.Codec",
+	"./upgrader.Upgrader.Restarts: changed from *" + module + "/internal/restart.Restarter to *" + module + "/upgrader/internal/restart.Restarter",
 }
 
 const (

@@ -24,7 +24,6 @@ import (
 	"strings"
 
 	"github.com/theseusd/theseus/internal/durable"
-	"github.com/theseusd/theseus/internal/notes"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/textfile"
 	"github.com/theseusd/theseus/model"
@@ -75,8 +74,8 @@ func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", manifestFile, err)
 	}
-	if why := notes.Unreadable(o.Notes); o.Notes != nil && why != "" {
-		return fmt.Errorf("the notes for operators: %s", why)
+	if err := archivefile.CheckNotes(o.Notes); o.Notes != nil && err != nil {
+		return fmt.Errorf("the notes for operators: %v", err)
 	}
 	from := &sources{dir: filepath.Dir(manifestFile), archives: map[string]*archive{}}
 	defer from.close()

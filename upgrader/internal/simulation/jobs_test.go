@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/theseusd/theseus/internal/restart"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/internal/restart"
 	"github.com/theseusd/theseus/upgrader/jobs"
 )
 

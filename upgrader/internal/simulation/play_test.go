@@ -11,10 +11,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/theseusd/theseus/internal/restart"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/store/replay"
+	"github.com/theseusd/theseus/upgrader/internal/restart"
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 

@@ -9,11 +9,11 @@ import (
 	"reflect"
 	"time"
 
-	"github.com/theseusd/theseus/internal/restart"
-	"github.com/theseusd/theseus/internal/service/agent"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/drive"
+	"github.com/theseusd/theseus/upgrader/internal/agent"
+	"github.com/theseusd/theseus/upgrader/internal/restart"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/rollout"

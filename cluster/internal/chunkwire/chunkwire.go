@@ -1,0 +1,227 @@
+// Package chunkwire packs the chunks of a package for the way between two members, so that bytes
+// which the other member has are not sent. The log only ever holds whole chunks: the other member
+// unpacks a chunk before Raft sees it, and is sent the whole chunk if it cannot.
+//
+// A packed chunk is a delta against a base. That is the package on record, which is the previous one
+// while the next is staged; or, for the member that received the upload, the package itself.
+package chunkwire
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"sync"
+	"time"
+
+	"github.com/theseusd/theseus/cluster/internal/delta"
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/store/blob"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+// A packed chunk, with big-endian numbers:
+//
+//	mark 1 | digest 32 | number 4 | base's digest 32 | payload's length 4 | payload's CRC-32C 4 | delta
+const (
+	mark       = 0x02 // a whole chunk begins with 0x01, and a command with '{'
+	chunkStart = 1 + 32 + 4
+	headerSize = chunkStart + 32 + 4 + 4
+)
+
+const (
+	// keptBytes bounds the packed chunks that a leader keeps for its followers.
+	keptBytes = 16 << 20
+	// keptFor is how long the state of a staging outlives its last chunk.
+	keptFor = time.Minute
+)
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// Store gives access to a member's records and packages.
+type Store interface {
+	View(func(*fsm.View) error) error
+	Archive(digest string) (*blob.Archive, error)
+}
+
+// Codec packs and unpacks the chunks of one member. It is safe for concurrent use.
+type Codec struct {
+	store Store
+
+	mu      sync.Mutex // guards current, and its fields but index
+	current *staging
+}
+
+// staging is the state for the chunks of one package.
+type staging struct {
+	digest  [32]byte
+	index   func() (*baseIndex, error) // builds it once
+	expiry  *time.Timer
+	refused map[string]bool // members that are sent whole chunks
+
+	// On the leader.
+	proposer string // the member that has the whole package
+	packed   map[uint32][]byte
+	order    []uint32 // the keys of packed, oldest first
+	size     int      // of its values
+}
+
+// baseIndex is the index of a base. It is nil if there is no base.
+type baseIndex struct {
+	*delta.Index
+	digest [32]byte
+}
+
+// New returns a Codec.
+func New(s Store) *Codec { return &Codec{store: s} }
+
+// with calls do with the state for a package, which replaces that of any other.
+func (c *Codec) with(digest [32]byte, do func(*staging)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.current == nil || c.current.digest != digest {
+		s := &staging{digest: digest, index: sync.OnceValues(c.indexBase), refused: map[string]bool{}, packed: map[uint32][]byte{}}
+		s.expiry = time.AfterFunc(keptFor, func() {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			if c.current == s {
+				c.current = nil
+			}
+		})
+		c.current = s
+	}
+	c.current.expiry.Reset(keptFor)
+	do(c.current)
+}
+
+// indexBase indexes the package on record, if it holds the same software as the one being staged.
+func (c *Codec) indexBase() (x *baseIndex, err error) {
+	digest, size := "", int64(0)
+	err = c.store.View(func(v *fsm.View) error {
+		next, errNext := v.Staging()
+		previous, errPrevious := v.Upgrade()
+		if next != nil && previous != nil && kind.Of(previous).HasPackage && previous.Archive.Service == next.Archive.Service {
+			digest, size = previous.Archive.Digest, previous.Archive.Size
+		}
+		return errors.Join(errNext, errPrevious)
+	})
+	if err != nil || digest == "" {
+		return nil, err
+	}
+	base, err := c.store.Archive(digest)
+	if err != nil {
+		return nil, err
+	}
+	x = &baseIndex{}
+	if _, err := hex.Decode(x.digest[:], []byte(digest)); err != nil {
+		return nil, err
+	}
+	x.Index, err = delta.NewIndex(base, size)
+	return x, err
+}
+
+func header(chunk fsm.Chunk, base [32]byte) []byte {
+	b := append(append(make([]byte, 0, headerSize+16), mark), chunk.Digest[:]...)
+	b = append(binary.BigEndian.AppendUint32(b, chunk.Number), base[:]...)
+	b = binary.BigEndian.AppendUint32(b, uint32(len(chunk.Payload)))
+	return binary.BigEndian.AppendUint32(b, crc32.Checksum(chunk.Payload, castagnoli))
+}
+
+// Pack packs a chunk that this member proposes. It returns nil if that saves nothing.
+func (c *Codec) Pack(chunk fsm.Chunk) ([]byte, error) {
+	var index func() (*baseIndex, error)
+	c.with(chunk.Digest, func(s *staging) { index = s.index })
+	base, err := index()
+	if err != nil || base == nil {
+		return nil, err
+	}
+	packed, err := base.Append(header(chunk, base.digest), chunk.Payload)
+	if len(packed) >= len(chunk.Payload) {
+		return nil, nil
+	}
+	return packed, err
+}
+
+// IsPacked reports whether data is a packed chunk.
+func IsPacked(data []byte) bool { return len(data) > 0 && data[0] == mark }
+
+// Unpack returns the log entry of a packed chunk.
+func (c *Codec) Unpack(packed []byte) ([]byte, error) {
+	if len(packed) < headerSize || binary.BigEndian.Uint32(packed[chunkStart+32:]) > fsm.ChunkSize {
+		return nil, fmt.Errorf("unpack a chunk: %w", delta.ErrMalformed)
+	}
+	chunk := fsm.Chunk{Digest: [32]byte(packed[1:]), Number: binary.BigEndian.Uint32(packed[33:])}
+	digest, length, sum := hex.EncodeToString(packed[chunkStart:chunkStart+32]), binary.BigEndian.Uint32(packed[chunkStart+32:]), binary.BigEndian.Uint32(packed[chunkStart+36:])
+	base, err := c.store.Archive(digest)
+	if err != nil {
+		return nil, fmt.Errorf("unpack a chunk: %w", err)
+	}
+	entry := make([]byte, chunkStart+length)
+	payload := entry[copy(entry, fsm.EncodeChunk(chunk)):]
+	if err := delta.Apply(payload, packed[headerSize:], base); err != nil {
+		return nil, fmt.Errorf("unpack a chunk: %w", err)
+	}
+	if crc32.Checksum(payload, castagnoli) != sum {
+		return nil, fmt.Errorf("unpack a chunk: this member's copy of the package sha256:%s differs from the sender's", digest)
+	}
+	return entry, nil
+}
+
+// Proposed tells the leader's Codec of a chunk that a member proposes. packed may be nil.
+func (c *Codec) Proposed(member string, entry, packed []byte) {
+	chunk, err := fsm.DecodeChunk(entry)
+	if err != nil {
+		return
+	}
+	c.with(chunk.Digest, func(s *staging) {
+		if s.proposer = member; packed == nil || s.packed[chunk.Number] != nil {
+			return
+		}
+		s.packed[chunk.Number], s.order, s.size = packed, append(s.order, chunk.Number), s.size+len(packed)
+		for ; s.size > keptBytes; s.order = s.order[1:] {
+			s.size -= len(s.packed[s.order[0]])
+			delete(s.packed, s.order[0])
+		}
+	})
+}
+
+// For returns a log entry in the packed form for a follower, or nil if it is to be sent as it is.
+func (c *Codec) For(member string, entry []byte) []byte {
+	if !fsm.IsChunk(entry) {
+		return nil
+	}
+	chunk, err := fsm.DecodeChunk(entry)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch s := c.current; {
+	case err != nil || s == nil || s.digest != chunk.Digest || s.refused[member]:
+		return nil
+	case member == s.proposer:
+		return delta.AppendCopy(header(chunk, chunk.Digest), int64(chunk.Number)*fsm.ChunkSize, len(chunk.Payload))
+	default:
+		// The same number may have been proposed with other bytes, in a staging that was dropped.
+		packed := s.packed[chunk.Number]
+		if packed == nil || !bytes.HasPrefix(packed, header(chunk, [32]byte(packed[chunkStart:]))) {
+			return nil
+		}
+		return packed
+	}
+}
+
+// Refuse notes that a member could not unpack a chunk. It gets the rest of that package whole.
+func (c *Codec) Refuse(member string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.current != nil {
+		c.current.refused[member] = true
+	}
+}
+
+// Refuses reports whether Refuse was called for a member during the current package.
+func (c *Codec) Refuses(member string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.current != nil && c.current.refused[member]
+}

@@ -1,0 +1,106 @@
+// Package autobackup makes the scheduled backups. The schedule and its results are replicated, the
+// leader makes each backup, and every member applies the retention to its own files.
+package autobackup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/theseusd/theseus/internal/backupschedule"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/jobs"
+	"github.com/theseusd/theseus/upgrader/ledger"
+)
+
+const (
+	// attemptLimit bounds one backup. If it cuts off only the second copy, the backup counts.
+	attemptLimit = time.Hour
+	pruneRetry   = time.Minute
+)
+
+// Cluster is the Runner's interface to the cluster.
+type Cluster interface {
+	ledger.Proposer
+	Leading() bool
+}
+
+// Files makes and removes this member's scheduled backups; see backup.Keeper.
+type Files interface {
+	MakeScheduled(ctx context.Context) (model.Backup, error)
+	PruneScheduled() error
+}
+
+// Runner follows the schedule on one member.
+type Runner struct {
+	Name    string // of this member
+	Records ledger.Records
+	Cluster Cluster
+	Files   Files
+	Log     *slog.Logger
+
+	pruned     string    // the last good backup when the files were last pruned
+	pruneAfter time.Time // set after a failure to prune
+}
+
+// Run makes the backups that are due while this member leads, and removes this member's expired
+// ones, until ctx is done.
+func (r *Runner) Run(ctx context.Context) error {
+	return jobs.Poll(ctx, time.Second, r.Log, "could not follow the backup schedule; trying again",
+		func(ctx context.Context) error { return r.pass(ctx, time.Now()) })
+}
+
+func (r *Runner) pass(ctx context.Context, now time.Time) error {
+	leading := r.Cluster.Leading() // first: a leader has applied its predecessor's results
+	var record fsm.ScheduledBackups
+	err := r.Records.View(func(v *fsm.View) (err error) {
+		record, err = v.ScheduledBackups()
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	err = r.prune(record, now)
+	if record.Schedule == nil || !leading {
+		return err
+	}
+	return errors.Join(err, r.attempt(ctx, record, now))
+}
+
+func (r *Runner) prune(record fsm.ScheduledBackups, now time.Time) error {
+	if record.Last == nil || record.Last.Name == r.pruned || now.Before(r.pruneAfter) {
+		return nil
+	}
+	if err := r.Files.PruneScheduled(); err != nil {
+		r.pruneAfter = now.Add(pruneRetry)
+		return fmt.Errorf("remove expired backups: %w", err)
+	}
+	r.pruned = record.Last.Name
+	return nil
+}
+
+// attempt makes a backup if one is due, and records the result. If that cannot be recorded, the
+// backup stays due, and retention later removes the file.
+func (r *Runner) attempt(ctx context.Context, record fsm.ScheduledBackups, now time.Time) error {
+	next, err := backupschedule.NextAttempt(record, now)
+	if err != nil || now.Before(next) {
+		return err
+	}
+	limited, cancel := context.WithTimeout(ctx, attemptLimit)
+	defer cancel()
+	result := fsm.BackupAttempt{After: record.Attempts, Member: r.Name}
+	switch b, err := r.Files.MakeScheduled(limited); {
+	case ctx.Err() != nil || !r.Cluster.Leading():
+		return nil // the next leader makes it
+	case err != nil:
+		result.Error = ledger.Brief(err)
+		r.Log.Warn("the scheduled backup failed", "error", err)
+	default:
+		result.Backup = &b
+		r.Log.Info("made a scheduled backup", "backup", b.Name, "copies", b.Copies)
+	}
+	return ledger.IgnoreConflict(ledger.Ledger{Proposer: r.Cluster}.Propose(ctx, fsm.OpBackupAttempt, result))
+}

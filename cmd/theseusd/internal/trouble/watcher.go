@@ -1,0 +1,96 @@
+// Package trouble announces faults outside of upgrades: a member that is down, a service that is
+// unhealthy or has drifted, and a failing backup schedule. The leader records the open troubles
+// together with their messages, and upgrader/notify delivers those.
+package trouble
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"reflect"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/jobs"
+	"github.com/theseusd/theseus/upgrader/ledger"
+	"github.com/theseusd/theseus/upgrader/peer"
+)
+
+// Cluster is the Watcher's interface to the cluster.
+type Cluster interface {
+	ledger.Proposer
+	Leading() bool
+	// Peers asks every member whether it works, within a few seconds.
+	Peers(ctx context.Context) ([]model.Peer, error)
+}
+
+// Watcher looks for troubles while its member leads.
+type Watcher struct {
+	Records ledger.Records
+	Cluster Cluster
+	// Grace is how long a fault must last before it is announced, and how long it must be absent
+	// before it is over.
+	Grace time.Duration
+	Log   *slog.Logger
+
+	tracker *tracker  // nil while this member does not lead
+	last    time.Time // of the previous survey
+}
+
+// poll is the time between two surveys.
+func (w *Watcher) poll() time.Duration { return min(w.Grace/4, 10*time.Second) }
+
+// Run watches until ctx is done.
+func (w *Watcher) Run(ctx context.Context) error {
+	return jobs.Poll(ctx, w.poll(), w.Log, "could not check for troubles; trying again",
+		func(ctx context.Context) error { return w.pass(ctx, time.Now()) })
+}
+
+func (w *Watcher) pass(ctx context.Context, now time.Time) error {
+	if !w.Cluster.Leading() {
+		w.tracker = nil
+		return nil
+	}
+	var p ledger.Picture
+	var troubles fsm.Troubles
+	var backups fsm.ScheduledBackups
+	err := w.Records.View(func(v *fsm.View) (err error) {
+		if p, err = ledger.Read(v); err != nil {
+			return err
+		}
+		if troubles, err = v.Troubles(); err != nil {
+			return err
+		}
+		backups, err = v.ScheduledBackups()
+		return err
+	})
+	if errors.Is(err, fsm.ErrNotFound) || err == nil && fsm.Gate(fsm.OpTroublesPut, p.Cluster) != nil {
+		return nil // there are no records yet, or an older member could not read the command
+	}
+	if err != nil {
+		return err
+	}
+	peers, err := w.Cluster.Peers(ctx)
+	if err != nil {
+		return err
+	}
+	if w.tracker == nil {
+		w.tracker = newTracker(w.Grace)
+	}
+	// The time for which this process was frozen says nothing about the others.
+	elapsed := min(now.Sub(w.last), w.poll()+peer.Limit)
+	w.last = now
+	open, notices := w.tracker.step(p.Cluster.ID, troubles.Open, survey(p, peers, backups.Schedule != nil, backups.Failure), elapsed, now)
+	if reflect.DeepEqual(open, troubles.Open) {
+		return nil
+	}
+	err = ledger.Ledger{Proposer: w.Cluster}.Propose(ctx, fsm.OpTroublesPut, fsm.TroublesPut{After: troubles.Revision, Open: open, Notices: notices})
+	if err != nil {
+		return ledger.IgnoreConflict(err)
+	}
+	for _, n := range notices {
+		w.Log.Info("queued a notification", "type", n.Type, "message", n.ID, "text", n.Text)
+	}
+	return nil
+}

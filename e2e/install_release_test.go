@@ -1,0 +1,53 @@
+package e2e
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/theseusd/theseus/e2e/lab"
+	"github.com/theseusd/theseus/internal/buildstamp"
+	"github.com/theseusd/theseus/internal/localrun"
+)
+
+// The same programs make the same files, wherever they are and however old. That the same source
+// makes the same programs is tried by `make thorough`.
+func TestAReleaseIsPublishedInTheSameBytesAndVerifies(t *testing.T) {
+	t.Parallel()
+	first, again := published(t, "077", "LC_ALL=C"), published(t, "022", "LC_ALL=C.UTF-8")
+	sums := must[[]byte](t)(os.ReadFile(filepath.Join(first, "SHA256SUMS")))
+	if diff := cmp.Diff(string(sums), string(must[[]byte](t)(os.ReadFile(filepath.Join(again, "SHA256SUMS"))))); diff != "" {
+		t.Errorf("the second time it is other files: %s", diff)
+	}
+	copyOf(t, filepath.Join(again, "SHA256SUMS.minisig"), filepath.Join(first, "SHA256SUMS.minisig"))
+
+	// Errors name this page, and who reads them has no source.
+	name := "theseus-1.0.0-" + strings.ReplaceAll(lab.Platform(), "/", "-")
+	unpacked := t.TempDir()
+	_, err := lab.Output(within(t), unpacked, os.Environ(), "tar", "-xzf", filepath.Join(first, name+".tar.gz"))
+	check(t, err)
+	check(t, linked(filepath.Join(unpacked, name)))
+
+	check(t, os.Symlink(key(t, "release")+".pub", filepath.Join(first, "release.key.pub")))
+	check(t, os.Symlink(filepath.Join(builder.Root(), "docs"), filepath.Join(first, "docs")))
+	for _, d := range onReleases {
+		paste(t, first, []string{"PATH=" + binaries(t, v100) + ":" + os.Getenv("PATH")}, filepath.Join("docs", d.name), d.before, "sh", "-euv")
+	}
+}
+
+// published is a directory with what is published of 1.0.0.
+func published(t *testing.T, umask string, env ...string) (dir string) {
+	t.Helper()
+	bin := t.TempDir()
+	check(t, lab.CopyFile(filepath.Join(binaries(t, v100), "theseus"), filepath.Join(bin, "theseus")))
+	// A script with the daemon's stamp stands in for it: 20 MB would be compressed six times.
+	script := "#!/bin/sh\n# " + buildstamp.Text("theseusd", v100.Version) + "\nexec " + binaries(t, v100) + "/theseusd \"$@\"\n"
+	check(t, localrun.WriteProgram(filepath.Join(bin, "theseusd"), strings.NewReader(script)))
+	_, err := lab.Output(within(t), builder.Root(), append(os.Environ(), env...), "sh", "-c", `umask "$0"; exec make --no-print-directory publish "$@"`,
+		umask, "VERSION="+v100.Version, "BIN="+bin, "KEY="+key(t, "release"))
+	check(t, err)
+	return filepath.Join(bin, "release")
+}

@@ -1,0 +1,101 @@
+package backupschedule
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+)
+
+const (
+	firstRetry = 10 * time.Second // doubles with each failure
+	lastRetry  = 15 * time.Minute
+	// maxSkew is how far a recorded time may be ahead. Beyond it a clock was wrong, and waiting
+	// for that time would suspend the backups.
+	maxSkew = time.Hour
+)
+
+// Due returns when the next backup is due: at once for the first, and otherwise at the schedule's
+// first time after the last good one. So any number of missed times is made up with one backup.
+// The record must hold a schedule.
+func Due(r fsm.ScheduledBackups, now time.Time) (time.Time, error) {
+	since := stamp(r.Since).Truncate(time.Second) // as precise as Backup.Made
+	if r.Last == nil || stamp(r.Last.Made).Sub(now) > maxSkew {
+		if since.After(now) {
+			return now, nil
+		}
+		return since, nil
+	}
+	return after(*r.Schedule, since, stamp(r.Last.Made))
+}
+
+// NextAttempt is Due, or after a failure the time of the retry.
+func NextAttempt(r fsm.ScheduledBackups, now time.Time) (time.Time, error) {
+	if r.Failure == nil || stamp(r.Failure.At).Sub(now) > maxSkew {
+		return Due(r, now)
+	}
+	failed := stamp(r.Failure.At)
+	retry := failed.Add(min(firstRetry<<min(r.Failure.Attempts-1, 10), lastRetry))
+	regular, err := after(*r.Schedule, stamp(r.Since).Truncate(time.Second), failed)
+	if regular.Before(retry) {
+		return regular, err
+	}
+	return retry, err
+}
+
+// stamp reads a recorded time. An invalid one is the zero time, which makes a backup due.
+func stamp(text string) time.Time {
+	t, _ := time.Parse(time.RFC3339Nano, text)
+	return t
+}
+
+// ErrNoSchedule returns the problem for a cluster without a schedule.
+func ErrNoSchedule() error {
+	return model.Problemf(model.NotFound, "no backups are scheduled: `theseus backup schedule set --every 1d` schedules them").About("backups", "schedule")
+}
+
+// Status returns the schedule with its results, or ErrNoSchedule.
+func Status(v *fsm.View, now time.Time) (model.BackupScheduleStatus, error) {
+	r, err := v.ScheduledBackups()
+	if err != nil {
+		return model.BackupScheduleStatus{}, err
+	}
+	if r.Schedule == nil {
+		return model.BackupScheduleStatus{}, ErrNoSchedule()
+	}
+	next, err := NextAttempt(r, now)
+	return model.BackupScheduleStatus{BackupSchedule: *r.Schedule, By: r.By, Since: r.Since,
+		Next: next.UTC().Format(time.RFC3339), Last: r.Last, Failure: r.Failure}, err
+}
+
+// Issues reports a failing schedule, and a last backup without a second copy.
+func Issues(v *fsm.View) ([]string, error) {
+	r, err := v.ScheduledBackups()
+	switch {
+	case err != nil || r.Schedule == nil:
+		return nil, err
+	case r.Failure != nil:
+		return []string{fmt.Sprintf("backups: the scheduled backup failed on %s (%s since %s): %s; it is retried, see `theseus backup schedule show`",
+			r.Failure.Member, model.Counted(r.Failure.Attempts, "attempt"), r.Failure.Since, r.Failure.Error)}, nil
+	case r.Last != nil && r.Last.Alone != "":
+		return []string{fmt.Sprintf("backups: the last scheduled backup has no second copy (%s); `theseus backup get %s FILE` downloads it", r.Last.Alone, r.Last.Name)}, nil
+	}
+	return nil, nil
+}
+
+// LastGood returns the time of the newest backup of any kind, or the zero time.
+func LastGood(v *fsm.View) (last time.Time, err error) {
+	others, err := v.Backups()
+	if err != nil {
+		return last, err
+	}
+	if len(others) > 0 {
+		last = stamp(others[0].Made)
+	}
+	r, err := v.ScheduledBackups()
+	if r.Last != nil && stamp(r.Last.Made).After(last) {
+		last = stamp(r.Last.Made)
+	}
+	return last, err
+}

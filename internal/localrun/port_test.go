@@ -1,0 +1,49 @@
+package localrun
+
+import (
+	"errors"
+	"net"
+	"net/netip"
+	"syscall"
+	"testing"
+	"time"
+)
+
+func TestAPortIsKeptForTheMemberThatListensOnIt(t *testing.T) {
+	t.Parallel()
+	kept, err := ReservePort("127.0.0.1")
+	noError(t, err)
+	addr, err := netip.ParseAddrPort(kept.Name())
+	noError(t, err)
+	l, err := net.Listen("tcp", kept.Name())
+	noError(t, err)
+	taken := func() bool {
+		f, err := bind(addr)
+		if err == nil {
+			noError(t, f.Close())
+		}
+		return errors.Is(err, syscall.EADDRINUSE)
+	}
+	if !taken() {
+		t.Errorf("somebody else was given %s while its member listens", addr)
+	}
+	noError(t, l.Close())
+	if !taken() {
+		t.Errorf("somebody else was given %s while its member is down", addr)
+	}
+	noError(t, kept.Close())
+	// A process that another test starts has copies of its sockets for a moment.
+	tick := time.Tick(10 * time.Millisecond)
+	for end := time.Now().Add(time.Minute); taken(); <-tick {
+		if time.Now().After(end) {
+			t.Fatalf("%s is never free again", addr)
+		}
+	}
+}
+
+func noError(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

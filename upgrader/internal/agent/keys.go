@@ -1,0 +1,60 @@
+package agent
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
+	"github.com/theseusd/theseus/upgrader/jobs"
+)
+
+// KeyRelay passes the cluster's key lists to the services of this host, so that a revocation
+// reaches the root helper without a package.
+type KeyRelay struct {
+	Agent *Agent
+	Host  host.Config
+
+	mu     sync.Mutex
+	issues []string
+}
+
+// Run relays the lists until ctx ends.
+func (k *KeyRelay) Run(ctx context.Context) error {
+	return jobs.Poll(ctx, restPolls*k.Agent.Poll, k.Agent.Log, "pass the key lists to the services", k.relay)
+}
+
+func (k *KeyRelay) relay(ctx context.Context) error {
+	lists, err := k.Agent.keyLists()
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	issues, err := host.RelayKeys(ctx, k.Host, lists)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if err == nil && !slices.Equal(issues, k.issues) {
+		k.issues = issues
+		k.Agent.Wake()
+	}
+	return err
+}
+
+// Issues names the services whose keys are not those that the member trusts.
+func (k *KeyRelay) Issues() []string {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.issues
+}
+
+func (a *Agent) keyLists() (lists []model.KeyList, err error) {
+	err = a.Records.View(func(v *fsm.View) (err error) {
+		lists, err = v.KeyLists()
+		return err
+	})
+	return lists, err
+}

@@ -1,0 +1,182 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/service/host"
+	"github.com/theseusd/theseus/internal/service/pass"
+	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/upgrader/jobs"
+)
+
+// restPolls is the time between two probes outside of an upgrade, in units of Config.Poll.
+const restPolls = 3
+
+// instance is one adopted service of this host.
+type instance struct {
+	busy sync.Mutex // held by a task of a turn, or by tidy
+	// shared holds the last result of sharedProbe, and is empty while that probes.
+	shared chan sharedReading
+
+	// Guarded by Agent.mu.
+	state        model.Instance
+	latest       string    // the reason of the last probe; state keeps the first, so that the record rests
+	probed       time.Time // when the probe began that state is from
+	expires      time.Time // when state is too old to count
+	history      history
+	onTrial      string // the image that an uncompleted run has brought; only then do its companions count
+	watching     bool   // a goroutine probes it
+	tidying      bool   // a goroutine tidies it
+	untidy       string // why that has failed
+	staysDrained bool   // that reason is errStaysDrained
+}
+
+func newInstance() *instance {
+	in := &instance{shared: make(chan sharedReading, 1)}
+	in.shared <- sharedReading{}
+	return in
+}
+
+// unknown is the reason of an instance whose last probe is too old.
+const unknown = "its health is unknown, because its last good probe is too old"
+
+func (in *instance) expired() bool { return time.Now().After(in.expires) }
+
+// Instances returns the state of this host's services, by name. known is false until each of
+// them was probed once.
+func (a *Agent) Instances() (all []model.Instance, known bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	known = a.listed
+	for _, name := range slices.Sorted(maps.Keys(a.instances)) {
+		in := a.instances[name]
+		if in.probed.IsZero() {
+			continue
+		}
+		state := in.state
+		if state.Healthy && in.expired() {
+			state.Healthy, state.Leader, state.Reason = false, false, unknown
+		}
+		if in.untidy != "" {
+			state.Issues = append(slices.Clone(state.Issues), in.untidy)
+		}
+		all = append(all, state)
+	}
+	return all, known
+}
+
+// Reported returns the instances for this member's report. Those that were not probed yet, as
+// after a start, stay as they are on record.
+func (a *Agent) Reported(recorded []model.Instance) []model.Instance {
+	all, known := a.Instances()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, old := range recorded {
+		in := a.instances[old.Service]
+		if in == nil && !known || in != nil && !slices.ContainsFunc(all, func(one model.Instance) bool { return one.Service == old.Service }) {
+			all = append(all, old)
+		}
+	}
+	slices.SortFunc(all, func(x, y model.Instance) int { return cmp.Compare(x.Service, y.Service) })
+	return all
+}
+
+func (a *Agent) instance(service string) *instance {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.instances[service] == nil {
+		a.instances[service] = newInstance()
+	}
+	return a.instances[service]
+}
+
+// Run finds adopted services, probes them, and finishes what a crash has left, until ctx ends.
+// It needs no quorum for that.
+func (a *Agent) Run(ctx context.Context) error {
+	return jobs.Poll(ctx, a.Poll, a.Log, "list the services of this host", a.poll)
+}
+
+func (a *Agent) poll(ctx context.Context) error {
+	services, err := a.Host.Services(ctx)
+	if err != nil {
+		return err
+	}
+	every := restPolls * a.Poll
+	var open *model.Upgrade
+	if len(services) > 0 {
+		if p, err := a.ledger.Look(); err == nil && kind.Of(p.Upgrade).HasPasses && p.Upgrade.Runs > 0 && !p.Upgrade.Completed {
+			every, open = a.Poll, p.Upgrade
+		}
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	changed := !a.listed
+	for name := range a.instances {
+		if !slices.ContainsFunc(services, func(s host.Service) bool { return s.Name == name }) {
+			delete(a.instances, name)
+			changed = true
+		}
+	}
+	for _, s := range services {
+		if a.instances[s.Name] == nil {
+			a.instances[s.Name] = newInstance()
+		}
+		in := a.instances[s.Name]
+		in.onTrial = a.onTrial(open, s.Name)
+		changed = changed || in.state.Healthy && in.expired()
+		if time.Since(in.probed) >= every-a.Poll/10 {
+			a.once(&in.watching, func() { _, _ = a.probe(ctx, s.Name) }) // the result is the state
+		}
+		a.once(&in.tidying, func() { a.tidy(ctx, in, s) })
+	}
+	if a.listed = true; changed {
+		a.Wake()
+	}
+	return nil
+}
+
+// onTrial returns the image that this host's turn in an open run brings, once it has switched.
+func (a *Agent) onTrial(up *model.Upgrade, service string) string {
+	if up == nil || up.Phase == model.PhaseFailed || up.Phase == model.PhaseReverting {
+		return ""
+	}
+	for _, row := range up.Members {
+		if row.ID == a.Self.ID && row.Service == service && slices.Contains([]model.Step{model.StepProbation, model.StepDone}, row.Step) {
+			return pass.Target(up, row)
+		}
+	}
+	return ""
+}
+
+// once runs do in a goroutine unless the one before still runs. The caller holds a.mu.
+func (a *Agent) once(running *bool, do func()) {
+	if *running {
+		return
+	}
+	*running = true
+	go func() {
+		do()
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		*running = false
+	}()
+}
+
+// service returns an adopted service.
+func (a *Agent) service(ctx context.Context, name string) (host.Service, error) {
+	all, err := a.Host.Services(ctx)
+	if err != nil {
+		return host.Service{}, err
+	}
+	i := slices.IndexFunc(all, func(s host.Service) bool { return s.Name == name })
+	if i < 0 {
+		return host.Service{}, model.Problemf(model.NotFound, "%s is not adopted on %s: run `theseus service adopt` there", name, a.Self.Name)
+	}
+	return all[i], nil
+}
