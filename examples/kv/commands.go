@@ -14,9 +14,9 @@ import (
 )
 
 // direct ignores the proxy variables of the environment.
-var direct = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}, Timeout: 2 * patience}
+var direct = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}, Timeout: 2 * requestTimeout}
 
-// call sends a request and returns the status and body of the answer.
+// call sends a request and returns the status and body of the response.
 func call(ctx context.Context, client *http.Client, method, url, body string) (int, string, error) {
 	request, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
 	if err != nil {
@@ -31,8 +31,8 @@ func call(ctx context.Context, client *http.Client, method, url, body string) (i
 	return response.StatusCode, string(text), err
 }
 
-// ask calls an instance. Any status but 200 is an error.
-func ask(method, address, path, body string) (string, error) {
+// callInstance calls an instance. Any status but 200 is an error.
+func callInstance(method, address, path, body string) (string, error) {
 	status, text, err := call(context.Background(), direct, method, "http://"+address+path, body)
 	if err == nil && status != http.StatusOK {
 		err = fmt.Errorf("%s: %s", address, strings.TrimSpace(text))
@@ -41,12 +41,12 @@ func ask(method, address, path, body string) (string, error) {
 }
 
 func (c config) do(method, path, body string) error {
-	_, err := ask(method, c.address, path, body)
+	_, err := callInstance(method, c.address, path, body)
 	return err
 }
 
 func (c config) print(path string) error {
-	text, err := ask(http.MethodGet, c.address, path, "")
+	text, err := callInstance(http.MethodGet, c.address, path, "")
 	if err == nil {
 		fmt.Println(text)
 	}
@@ -66,19 +66,19 @@ func (c config) handOver() error       { return c.do(http.MethodPost, "/hand-ove
 // safeToStop succeeds if the other healthy instances are a majority, or if there are no others.
 func (c config) safeToStop() error {
 	var healthy int
-	var sick []error
+	var unhealthy []error
 	for _, peer := range c.peers {
 		if peer == c.address {
 			continue
 		}
-		if _, err := ask(http.MethodGet, peer, "/health", ""); err != nil {
-			sick = append(sick, err)
+		if _, err := callInstance(http.MethodGet, peer, "/health", ""); err != nil {
+			unhealthy = append(unhealthy, err)
 		} else {
 			healthy++
 		}
 	}
 	if len(c.peers) > 1 && healthy <= len(c.peers)/2 {
-		return errors.Join(fmt.Errorf("only %d of %d instances would remain healthy", healthy, len(c.peers)), errors.Join(sick...))
+		return errors.Join(fmt.Errorf("only %d of %d instances would remain healthy", healthy, len(c.peers)), errors.Join(unhealthy...))
 	}
 	return nil
 }
@@ -107,7 +107,7 @@ func (c config) check() error {
 }
 
 func (c config) backup(file string) error {
-	text, err := ask(http.MethodGet, c.address, "/keys", "")
+	text, err := callInstance(http.MethodGet, c.address, "/keys", "")
 	if err != nil {
 		return err
 	}

@@ -139,7 +139,8 @@ func (h host) wantVersion(want string) {
 	}
 }
 
-// writeThrough writes through all hosts in turn. The function that it returns ends that, and returns the acknowledged keys.
+// writeThrough writes through all hosts in turn. The returned function stops the writes and returns the
+// acknowledged keys.
 func writeThrough(t *testing.T, hosts []host) func() []string {
 	ctx, cancel := context.WithCancel(t.Context())
 	var acknowledged []string
@@ -147,7 +148,7 @@ func writeThrough(t *testing.T, hosts []host) func() []string {
 	writer.Go(func() {
 		for i := 0; ctx.Err() == nil || len(acknowledged) == 0 && t.Context().Err() == nil; i++ {
 			key := strconv.Itoa(i)
-			if _, err := ask(http.MethodPut, hosts[i%len(hosts)].address, "/keys/"+key, key); err == nil {
+			if _, err := callInstance(http.MethodPut, hosts[i%len(hosts)].address, "/keys/"+key, key); err == nil {
 				acknowledged = append(acknowledged, key)
 			}
 			time.Sleep(10 * time.Millisecond)
@@ -169,11 +170,11 @@ func TestRollingUpgrade(t *testing.T) {
 		check(t, h.run(manifest.Start), h.run(manifest.Start))
 		h.await(manifest.Healthy)
 		h.wantVersion("1.1.0")
-		if text, _ := ask(http.MethodGet, h.address, "/ready", ""); text != "drained" {
+		if text, _ := callInstance(http.MethodGet, h.address, "/ready", ""); text != "drained" {
 			t.Errorf("/ready after the restart: %q", text)
 		}
 		check(t, h.run(manifest.Undrain), h.run(manifest.Undrain))
-		eventually(t, func() error { _, err := ask(http.MethodGet, h.address, "/ready", ""); return err })
+		eventually(t, func() error { _, err := callInstance(http.MethodGet, h.address, "/ready", ""); return err })
 	}
 	acknowledged := finish()
 

@@ -11,18 +11,18 @@ import (
 	"time"
 )
 
-// release is the file of that name beside the program: VERSION [FAULT [DELAY]]. With it one
-// binary serves as many versions, bad ones included. A real service compiles its version in.
+// release holds the file "release" next to the binary: VERSION [FAULT [DELAY]]. It lets one binary act as
+// many versions, including bad ones. A real service compiles its version in.
 type release struct {
 	version string
 	fault   string
-	delay   time.Duration // from the first good health to the fault sickens
+	delay   time.Duration // for the fault "sickens": how long the instance stays healthy
 }
 
 var knownFault = regexp.MustCompile(`^(|exits|never-healthy|sickens|wrong-version|(start|stop|drain|undrain|hand-over|safe-to-stop|check|backup)-(fails|hangs))$`)
 
 func loadRelease() (release, error) {
-	// The path has its links resolved, so the file is that of this program's own tree.
+	// Resolve symlinks to find the release file in this binary's own tree.
 	program, err := os.Executable()
 	if err == nil {
 		program, err = filepath.EvalSymlinks(program)
@@ -43,7 +43,7 @@ func loadRelease() (release, error) {
 	return r, nil
 }
 
-// misbehave fails or hangs if the fault concerns a command.
+// misbehave fails or hangs if the fault applies to command.
 func (r release) misbehave(command string) error {
 	switch {
 	case r.fault == command+"-hangs":

@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// startRaft joins the cluster of the peers, which it founds on first use.
+// startRaft joins the peers' cluster, and bootstraps it on first use.
 func startRaft(c config, values *table, stream *stream) (*raft.Raft, error) {
 	store, err := openJournal(c.journalFile())
 	if err != nil {
@@ -24,7 +24,7 @@ func startRaft(c config, values *table, stream *stream) (*raft.Raft, error) {
 	settings.LocalID, settings.LogLevel = raft.ServerID(c.address), "warn"
 	settings.LeaderLeaseTimeout = settings.HeartbeatTimeout
 	settings.SnapshotThreshold = math.MaxUint64
-	r, err := raft.NewRaft(settings, values, store, store, raft.NewDiscardSnapshotStore(), raft.NewNetworkTransport(stream, 3, patience, io.Discard))
+	r, err := raft.NewRaft(settings, values, store, store, raft.NewDiscardSnapshotStore(), raft.NewNetworkTransport(stream, 3, requestTimeout, io.Discard))
 	if err != nil {
 		return nil, err
 	}

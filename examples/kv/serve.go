@@ -20,8 +20,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// patience is how long a request waits for a leader.
-const patience = 5 * time.Second
+// requestTimeout is how long a request waits for a leader.
+const requestTimeout = 5 * time.Second
 
 // server is a running instance.
 type server struct {
@@ -54,7 +54,7 @@ func serve(c config) error {
 	if s.raft, err = startRaft(c, s.values, peers); err != nil {
 		return err
 	}
-	web := &http.Server{Handler: s.routes(peers), ReadHeaderTimeout: patience}
+	web := &http.Server{Handler: s.routes(peers), ReadHeaderTimeout: requestTimeout}
 	ended := make(chan error, 1)
 	go func() { ended <- web.Serve(listener) }()
 	fmt.Printf("kv %s listens on %s\n", c.version, c.address)
@@ -85,7 +85,7 @@ func (h handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), patience)
+	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
 	defer cancel()
 	status, text := h(ctx, request{r, string(body)})
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
@@ -119,7 +119,7 @@ func (s *server) routes(peers *stream) http.Handler {
 	return mux
 }
 
-// retry repeats an attempt until it gives another status than 503, or ctx ends.
+// retry repeats attempt until it returns a status other than 503, or ctx ends.
 func retry(ctx context.Context, attempt func() (int, string)) (int, string) {
 	for {
 		status, text := attempt()
@@ -166,13 +166,13 @@ func (s *server) write(_ context.Context, r request) (int, string) {
 	if strings.Contains(r.PathValue("key"), "\x00") {
 		return http.StatusBadRequest, "a key cannot contain NUL"
 	}
-	return outcome(s.raft.Apply([]byte(r.PathValue("key")+"\x00"+r.body), patience).Error())
+	return outcome(s.raft.Apply([]byte(r.PathValue("key")+"\x00"+r.body), requestTimeout).Error())
 }
 
-// current succeeds if this instance leads and has applied every acknowledged write.
-func (s *server) current() error {
+// verifyLeader succeeds if this instance is the leader and has applied every acknowledged write.
+func (s *server) verifyLeader() error {
 	if term := s.raft.CurrentTerm(); s.caughtUp.Load() != term {
-		if err := s.raft.Barrier(patience).Error(); err != nil {
+		if err := s.raft.Barrier(requestTimeout).Error(); err != nil {
 			return err
 		}
 		s.caughtUp.Store(term)
@@ -180,9 +180,9 @@ func (s *server) current() error {
 	return s.raft.VerifyLeader().Error()
 }
 
-// read answers with one value, or with all as a JSON object.
+// read returns one value, or all values as a JSON object.
 func (s *server) read(_ context.Context, r request) (int, string) {
-	if err := s.current(); err != nil {
+	if err := s.verifyLeader(); err != nil {
 		return outcome(err)
 	}
 	if key := r.PathValue("key"); key != "" {
@@ -199,7 +199,7 @@ func (s *server) read(_ context.Context, r request) (int, string) {
 }
 
 func (s *server) index(context.Context, request) (int, string) {
-	if err := s.current(); err != nil {
+	if err := s.verifyLeader(); err != nil {
 		return outcome(err)
 	}
 	return http.StatusOK, strconv.FormatUint(s.raft.AppliedIndex(), 10)

@@ -42,7 +42,7 @@ func (s *server) health(ctx context.Context, _ request) (int, string) {
 	return status, text
 }
 
-// ready is for a load balancer.
+// ready is the load balancer's health check. It also fails while the instance is drained.
 func (s *server) ready(ctx context.Context, r request) (int, string) {
 	if _, err := os.Stat(s.drainFile()); err == nil {
 		return outcome(errors.New("drained"))

@@ -26,8 +26,8 @@ const (
 	killAfter    = time.Minute // for a start or a stop
 )
 
-// supervisor stands in for systemd or runit. It starts the program by the path that it was
-// itself started by, so each start runs whatever that path leads to by then.
+// supervisor stands in for systemd or runit. It starts the instance by the path in its own argv[0], so each
+// start runs the binary that the path points to at that time.
 type supervisor struct {
 	program string
 

@@ -11,41 +11,41 @@ import (
 const (
 	firstRetry = 10 * time.Second // doubles with each failure
 	lastRetry  = 15 * time.Minute
-	// maxSkew is how far a recorded time may be ahead. Beyond it a clock was wrong, and waiting
-	// for that time would suspend the backups.
+	// maxSkew is how far in the future a recorded time may be. A later time came from a wrong clock, and
+	// waiting for it would suspend the backups.
 	maxSkew = time.Hour
 )
 
-// Due returns when the next backup is due: at once for the first, and otherwise at the schedule's
-// first time after the last good one. So any number of missed times is made up with one backup.
-// The record must hold a schedule.
+// Due returns when the next backup is due: immediately for the first, and otherwise at the first scheduled
+// time after the last good backup. One backup therefore makes up for any number of missed times. The record
+// must hold a schedule.
 func Due(r fsm.ScheduledBackups, now time.Time) (time.Time, error) {
-	since := stamp(r.Since).Truncate(time.Second) // as precise as Backup.Made
-	if r.Last == nil || stamp(r.Last.Made).Sub(now) > maxSkew {
+	since := parseTime(r.Since).Truncate(time.Second) // as precise as Backup.Made
+	if r.Last == nil || parseTime(r.Last.Made).Sub(now) > maxSkew {
 		if since.After(now) {
 			return now, nil
 		}
 		return since, nil
 	}
-	return after(*r.Schedule, since, stamp(r.Last.Made))
+	return after(*r.Schedule, since, parseTime(r.Last.Made))
 }
 
-// NextAttempt is Due, or after a failure the time of the retry.
+// NextAttempt returns Due, or the time of the retry after a failure.
 func NextAttempt(r fsm.ScheduledBackups, now time.Time) (time.Time, error) {
-	if r.Failure == nil || stamp(r.Failure.At).Sub(now) > maxSkew {
+	if r.Failure == nil || parseTime(r.Failure.At).Sub(now) > maxSkew {
 		return Due(r, now)
 	}
-	failed := stamp(r.Failure.At)
+	failed := parseTime(r.Failure.At)
 	retry := failed.Add(min(firstRetry<<min(r.Failure.Attempts-1, 10), lastRetry))
-	regular, err := after(*r.Schedule, stamp(r.Since).Truncate(time.Second), failed)
+	regular, err := after(*r.Schedule, parseTime(r.Since).Truncate(time.Second), failed)
 	if regular.Before(retry) {
 		return regular, err
 	}
 	return retry, err
 }
 
-// stamp reads a recorded time. An invalid one is the zero time, which makes a backup due.
-func stamp(text string) time.Time {
+// parseTime parses a recorded time. It returns the zero time for invalid text, which makes a backup due.
+func parseTime(text string) time.Time {
 	t, _ := time.Parse(time.RFC3339Nano, text)
 	return t
 }
@@ -91,11 +91,11 @@ func LastGood(v *fsm.View) (last time.Time, err error) {
 		return last, err
 	}
 	if len(others) > 0 {
-		last = stamp(others[0].Made)
+		last = parseTime(others[0].Made)
 	}
 	r, err := v.ScheduledBackups()
-	if r.Last != nil && stamp(r.Last.Made).After(last) {
-		last = stamp(r.Last.Made)
+	if r.Last != nil && parseTime(r.Last.Made).After(last) {
+		last = parseTime(r.Last.Made)
 	}
 	return last, err
 }

@@ -39,8 +39,8 @@ func TestAfter_TimeOfDay(t *testing.T) {
 		{"02:30 Europe/Berlin", "2026-03-28T01:30:00Z", "2026-03-29T01:00:00Z"}, // the clock skips it
 		{"02:30 Europe/Berlin", "2026-10-25T00:30:00Z", "2026-10-26T01:30:00Z"}, // the clock repeats it
 	} {
-		got, err := after(model.BackupSchedule{At: c.at}, time.Time{}, stamp(c.last))
-		if err != nil || !got.Equal(stamp(c.want)) {
+		got, err := after(model.BackupSchedule{At: c.at}, time.Time{}, parseTime(c.last))
+		if err != nil || !got.Equal(parseTime(c.want)) {
 			t.Errorf("%s after %s: got %s, %v; want %s", c.at, c.last, got.UTC(), err, c.want)
 		}
 	}
@@ -54,7 +54,7 @@ func FuzzNormalize(f *testing.F) {
 		if err != nil {
 			return
 		}
-		now := stamp("2026-03-28T01:30:00Z")
+		now := parseTime("2026-03-28T01:30:00Z")
 		if next, err := after(s, now, now); err != nil || !next.After(now) {
 			t.Errorf("%+v: next at %s, %v", s, next, err)
 		}

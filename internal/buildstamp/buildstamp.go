@@ -12,59 +12,58 @@ import (
 	"strings"
 )
 
-// Stamp is what one text says.
+// Stamp is a parsed version stamp.
 type Stamp struct{ Program, Version string }
 
 const (
 	prefix = "theseus-version:"
-	limit  = 192 // of the whole text, in bytes
+	limit  = 192 // maximum length of a stamp, in bytes
 
-	// letters are those that names of programs and versions have.
-	letters = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.+-"
+	// validChars are the characters allowed in program names and versions.
+	validChars = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.+-"
 )
 
-// None is the version of a program that has none, such as one from a plain `go build`.
+// None is the version of an unstamped binary, such as one from a plain `go build`.
 const None = "0.0.0-dev"
 
-// Text is the stamp of a program.
+// Text returns the stamp for a program and version.
 func Text(program, version string) string { return prefix + program + "=" + version + ";" }
 
-// Version returns the running program's version: that of its stamp, else that of its module, else None.
+// Version returns the version in the stamp text. It falls back to the module's version, and then to None.
 func Version(text string) string {
-	if s, is := parse([]byte(text)); is {
+	if s, ok := parse([]byte(text)); ok {
 		return s.Version
 	}
 	return moduleVersion()
 }
 
 // parse reads the stamp at the beginning of text.
-func parse(text []byte) (s Stamp, is bool) {
+func parse(text []byte) (s Stamp, ok bool) {
 	rest, begins := bytes.CutPrefix(text[:min(len(text), limit)], []byte(prefix))
-	said, _, ends := bytes.Cut(rest, []byte(";"))
-	program, version, both := strings.Cut(string(said), "=")
-	whole := begins && ends && both && program != "" && version != "" && !strings.ContainsFunc(program+version, odd)
-	return Stamp{program, strings.TrimPrefix(version, "v")}, whole
+	body, _, ends := bytes.Cut(rest, []byte(";"))
+	program, version, both := strings.Cut(string(body), "=")
+	valid := begins && ends && both && program != "" && version != "" && !strings.ContainsFunc(program+version, invalidChar)
+	return Stamp{program, strings.TrimPrefix(version, "v")}, valid
 }
 
-func odd(r rune) bool { return !strings.ContainsRune(letters, r) }
+func invalidChar(r rune) bool { return !strings.ContainsRune(validChars, r) }
 
-// Finder finds the stamps in the bytes that are written to it. It holds few of
-// them at a time, however long the file is.
+// Finder is a writer that scans a file for stamps, using a bounded amount of memory.
 type Finder struct {
 	header []byte // the beginning of the file
-	rest   []byte // a stamp may begin here that has not come whole
+	rest   []byte // unscanned bytes, which may hold the start of a stamp
 	found  []Stamp
-	window []byte  // the last bytes, for the build information
-	module []Stamp // from that: none or one
+	window []byte  // the last bytes, searched for Go's build information
+	module []Stamp // the version from the build information; at most one
 }
 
-// portion is how many bytes are searched at once.
-const portion = 64 << 10
+// chunkSize is the number of bytes searched at a time.
+const chunkSize = 64 << 10
 
 func (f *Finder) Write(p []byte) (int, error) {
 	f.header = append(f.header, p[:min(len(p), headerSize-len(f.header))]...)
 	for left := p; len(left) > 0; {
-		n := min(len(left), portion)
+		n := min(len(left), chunkSize)
 		f.rest = append(f.rest, left[:n]...)
 		f.searchModule(left[:n])
 		left = left[n:]
@@ -78,14 +77,14 @@ func (f *Finder) searchModule(p []byte) {
 		return
 	}
 	f.window = append(f.window, p...)
-	if s, is := parseModule(f.window); is {
+	if s, ok := parseModule(f.window); ok {
 		f.module = []Stamp{s}
 	}
 	f.window = append(f.window[:0], f.window[max(0, len(f.window)-limit):]...)
 }
 
-// Stamps returns the stamps in all that was written, two at most: a program has one. Without any,
-// the version of the program's module counts.
+// Stamps returns the first two stamps found; a valid binary has exactly one. If there is none, it returns the
+// module's version.
 func (f *Finder) Stamps() []Stamp {
 	if f.search(len(prefix)); f.found == nil {
 		return f.module
@@ -93,7 +92,7 @@ func (f *Finder) Stamps() []Stamp {
 	return f.found
 }
 
-// search judges each prefix that has need bytes, and keeps what is not judged yet.
+// search parses each candidate that has at least need bytes, and keeps the remainder for the next call.
 func (f *Finder) search(need int) {
 	data := f.rest
 	for {
@@ -105,7 +104,7 @@ func (f *Finder) search(need int) {
 		if data = data[at:]; len(data) < need {
 			break
 		}
-		if s, is := parse(data); is && len(f.found) < 2 {
+		if s, ok := parse(data); ok && len(f.found) < 2 {
 			f.found = append(f.found, s)
 		}
 		data = data[len(prefix):]

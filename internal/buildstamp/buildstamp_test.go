@@ -20,12 +20,12 @@ func find(t *testing.T, bytes []byte, by int) []Stamp {
 	}
 	first := f.Stamps()
 	if diff := cmp.Diff(first, f.Stamps()); diff != "" {
-		t.Errorf("asked again it says otherwise: %s", diff)
+		t.Errorf("second call of Stamps differs: %s", diff)
 	}
 	return first
 }
 
-func TestAStampIsFoundWhereverItLies(t *testing.T) {
+func TestFinder_Stamps(t *testing.T) {
 	one := Stamp{"theseusd", "1.1.0-rc.1+7"}
 	text := Text(one.Program, one.Version)
 	module := func(version string) string {
@@ -38,11 +38,11 @@ func TestAStampIsFoundWhereverItLies(t *testing.T) {
 		{"nothing", "", nil},
 		{"alone", text, []Stamp{one}},
 		{"between zeros", "\x7fELF" + strings.Repeat("\x00", 500) + text + strings.Repeat("\x00", 500), []Stamp{one}},
-		{"after one that began and did not end", prefix + "theseusd=" + text, []Stamp{one}},
-		{"after the prefix alone, as code has it", prefix + strings.Repeat("x", limit) + text, []Stamp{one}},
+		{"after an unterminated stamp", prefix + "theseusd=" + text, []Stamp{one}},
+		{"after a bare prefix", prefix + strings.Repeat("x", limit) + text, []Stamp{one}},
 		{"twice", text + text, []Stamp{one, one}},
-		{"more often", strings.Repeat(text, 5), []Stamp{one, one}},
-		{"without its end", text[:len(text)-1], nil},
+		{"five times", strings.Repeat(text, 5), []Stamp{one, one}},
+		{"unterminated", text[:len(text)-1], nil},
 		{"without a version", Text("theseusd", ""), nil},
 		{"with a space", Text("theseusd", "1.1.0 beta"), nil},
 		{"a module's version", module("v1.2.3"), []Stamp{{"theseusd", "1.2.3"}}},
@@ -51,7 +51,7 @@ func TestAStampIsFoundWhereverItLies(t *testing.T) {
 		{"a checkout", module("(devel)"), nil},
 		{"a changed checkout", module("v1.2.3+dirty"), nil},
 		{"an untagged commit", module("v1.2.4-0.20260102030405-0123456789ab"), nil},
-		{"longer than any", Text("theseusd", strings.Repeat("1", limit)), nil},
+		{"too long", Text("theseusd", strings.Repeat("1", limit)), nil},
 	}
 	for _, r := range rows {
 		for _, by := range []int{1, 7, 64, 1 << 20} {
@@ -62,18 +62,18 @@ func TestAStampIsFoundWhereverItLies(t *testing.T) {
 	}
 }
 
-func TestTheFinderHoldsLittleOfALongFile(t *testing.T) {
+func TestFinder_BoundedMemory(t *testing.T) {
 	var f Finder
 	long := bytes.Repeat([]byte(prefix), 1<<16)
 	if _, err := f.Write(long); err != nil {
 		t.Fatal(err)
 	}
-	if cap(f.rest) > 4*portion {
-		t.Errorf("it holds %d bytes of %d", cap(f.rest), len(long))
+	if cap(f.rest) > 4*chunkSize {
+		t.Errorf("buffered %d of %d bytes", cap(f.rest), len(long))
 	}
 }
 
-func TestAProgramThatIsNotStampedHasNoReleasesVersion(t *testing.T) {
+func TestVersion_Unstamped(t *testing.T) {
 	for text, want := range map[string]string{
 		"": None, "1.1.0": None, Text("theseusd", "1.1.0"): "1.1.0", Text("theseusd", "v1.1.0"): "1.1.0",
 	} {

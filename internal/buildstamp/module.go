@@ -10,8 +10,8 @@ import (
 // A program from `go install MODULE/cmd/...@v1.2.3` has no stamp. Go's build information names its
 // version instead.
 
-// modulePath begins the build information of both programs. It is assembled at run time, so that
-// this package does not put a copy of it into them.
+// modulePath starts the build information of both binaries. It is assembled at run time so that the binaries
+// do not contain a second copy of it.
 var modulePath = strings.Join([]string{"path", "github.com/theseusd/theseus/cmd/"}, "\t")
 
 var (
@@ -20,25 +20,25 @@ var (
 	pseudo      = regexp.MustCompile(`[-.]\d{14}-[0-9a-f]{12}$`)
 )
 
-// tagged returns the version that a module's version names. An untagged commit and a changed
-// checkout have none.
-func tagged(version string) (_ string, is bool) {
+// tagged returns a module version without its "v", and whether it is a release tag. Untagged commits and
+// modified checkouts are not.
+func tagged(version string) (_ string, ok bool) {
 	return strings.TrimPrefix(version, "v"), release.MatchString(version) && !pseudo.MatchString(version)
 }
 
-// moduleVersion is the version of the running program by its build information.
+// moduleVersion returns the running binary's version from its build information, or None.
 func moduleVersion() string {
 	if info, ok := debug.ReadBuildInfo(); ok {
-		if version, is := tagged(info.Main.Version); is {
+		if version, ok := tagged(info.Main.Version); ok {
 			return version
 		}
 	}
 	return None
 }
 
-// parseModule finds a program's name and version in the build information among some bytes.
-// debug/buildinfo needs the whole file, and packages are read as streams.
-func parseModule(data []byte) (s Stamp, is bool) {
+// parseModule searches data for build information and returns the program's name and version. debug/buildinfo
+// needs the whole file, but packages are read as streams.
+func parseModule(data []byte) (s Stamp, ok bool) {
 	_, rest, found := bytes.Cut(data, []byte(modulePath))
 	if !found {
 		return s, false
@@ -48,12 +48,12 @@ func parseModule(data []byte) (s Stamp, is bool) {
 		return s, false
 	}
 	s.Program = string(lines[1])
-	s.Version, is = tagged(string(lines[2]))
-	return s, is
+	s.Version, ok = tagged(string(lines[2]))
+	return s, ok
 }
 
-// Relabel returns a copy of a program that states another version. Both versions must be equally
-// long. The demo makes its packages this way.
+// Relabel returns a copy of a binary that reports another version. Both versions must have the same length.
+// The demo builds its packages this way.
 func Relabel(binary []byte, from Stamp, version string) []byte {
 	module := func(version string) []byte { return []byte("\nmod\tgithub.com/theseusd/theseus\tv" + version + "\t") }
 	binary = bytes.ReplaceAll(binary, []byte(Text(from.Program, from.Version)), []byte(Text(from.Program, version)))

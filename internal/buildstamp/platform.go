@@ -6,29 +6,29 @@ import (
 	"encoding/binary"
 )
 
-// headerSize is how much of a file states for which platform it is.
+// headerSize is the number of leading bytes that identify an executable's platform.
 const headerSize = 20
 
-// Platform is the platform that the header of an executable states, such as
-// linux/amd64; "" if the file has no header that is known here, as a script has none.
+// Platform returns the platform in the executable's header, such as linux/amd64. It returns "" for an unknown
+// format, such as a script.
 func (f *Finder) Platform() string {
 	switch h := f.header; {
 	case len(h) < headerSize:
 		return ""
 	case bytes.HasPrefix(h, []byte(elf.ELFMAG)):
-		return system(elf.OSABI(h[elf.EI_OSABI])) + "/" + machine(h)
+		return elfOS(elf.OSABI(h[elf.EI_OSABI])) + "/" + elfArch(h)
 	case bytes.HasPrefix(h, []byte("\xcf\xfa\xed\xfe")), bytes.HasPrefix(h, []byte("\xce\xfa\xed\xfe")): // Mach-O
-		return "darwin/" + apple(binary.LittleEndian.Uint32(h[4:]))
-	case bytes.HasPrefix(h, []byte("\xca\xfe\xba\xbe")): // Mach-O for several
+		return "darwin/" + machoArch(binary.LittleEndian.Uint32(h[4:]))
+	case bytes.HasPrefix(h, []byte("\xca\xfe\xba\xbe")): // universal Mach-O
 		return "darwin/universal"
-	case bytes.HasPrefix(h, []byte("MZ")) && h[3] == 0: // the machine comes later
+	case bytes.HasPrefix(h, []byte("MZ")) && h[3] == 0: // the architecture is beyond headerSize
 		return "windows/any"
 	}
 	return ""
 }
 
-// system is the operating system of an ELF file. Compilers for Linux state none.
-func system(abi elf.OSABI) string {
+// elfOS returns the operating system of an ELF file. Linux compilers leave the ABI unset.
+func elfOS(abi elf.OSABI) string {
 	switch abi {
 	case elf.ELFOSABI_NONE, elf.ELFOSABI_LINUX:
 		return "linux"
@@ -42,22 +42,22 @@ func system(abi elf.OSABI) string {
 	return abi.String()
 }
 
-// kind is what an ELF header states of a machine.
-type kind struct {
+// elfTarget holds the ELF header fields that identify an architecture.
+type elfTarget struct {
 	machine elf.Machine
 	class   elf.Class // 32 or 64 bits
-	data    elf.Data  // the order of bytes
+	data    elf.Data  // byte order
 }
 
-// machine is Go's name for the machine of an ELF file.
-func machine(header []byte) string {
-	k := kind{class: elf.Class(header[elf.EI_CLASS]), data: elf.Data(header[elf.EI_DATA])}
+// elfArch returns the GOARCH of an ELF file.
+func elfArch(header []byte) string {
+	k := elfTarget{class: elf.Class(header[elf.EI_CLASS]), data: elf.Data(header[elf.EI_DATA])}
 	var order binary.ByteOrder = binary.LittleEndian
 	if k.data == elf.ELFDATA2MSB {
 		order = binary.BigEndian
 	}
 	k.machine = elf.Machine(order.Uint16(header[18:]))
-	name, known := map[kind]string{
+	name, known := map[elfTarget]string{
 		{elf.EM_X86_64, elf.ELFCLASS64, elf.ELFDATA2LSB}:    "amd64",
 		{elf.EM_AARCH64, elf.ELFCLASS64, elf.ELFDATA2LSB}:   "arm64",
 		{elf.EM_386, elf.ELFCLASS32, elf.ELFDATA2LSB}:       "386",
@@ -78,7 +78,7 @@ func machine(header []byte) string {
 	return name
 }
 
-func apple(cpu uint32) string {
+func machoArch(cpu uint32) string {
 	switch cpu {
 	case 0x01000007:
 		return "amd64"

@@ -19,7 +19,7 @@ func platformOf(t *testing.T, file []byte, by int) string {
 	return f.Platform()
 }
 
-func TestTheHeaderOfAnExecutableNamesItsPlatform(t *testing.T) {
+func TestPlatform_Headers(t *testing.T) {
 	const rest = "\x01\x00\x00\x00\x00\x00\x00\x00\x00"
 	for header, want := range map[string]string{
 		"\x7fELF\x02\x01\x01\x00" + rest[1:] + "\x02\x00\x3e\x00": "linux/amd64",
@@ -43,7 +43,7 @@ func TestTheHeaderOfAnExecutableNamesItsPlatform(t *testing.T) {
 	}
 }
 
-func TestThisProgramIsForThisPlatform(t *testing.T) {
+func TestPlatform_OwnBinary(t *testing.T) {
 	raw, err := os.ReadFile("/proc/self/exe")
 	if err != nil {
 		t.Fatal(err)

@@ -11,43 +11,43 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Bounds are what a command is held by, with all that it starts.
+// Bounds are the restrictions on a command and its descendants.
 type Bounds struct {
-	Grace time.Duration       // from SIGTERM to SIGKILL, once its context is over
-	Files *Files              // that it may reach; nil: those that this process may
-	User  *syscall.Credential // that it runs as; nil: this process's user
+	Grace time.Duration       // from SIGTERM to SIGKILL, once the context is done
+	Files *Files              // files that it may access; nil means no restriction
+	User  *syscall.Credential // nil means this process's user
 }
 
-// Start starts a command as the head of a process group, and of a control group where this
-// process may make one: nothing leaves that. It is asked to end when its context is over,
-// and killed a grace later. It dies when this process does, however that ends, and begins
-// with no signal blocked, whatever this process began with. Call end when the command was
-// waited for: what is left of the groups is killed.
+// Start starts cmd in a new process group and, if possible, in a new cgroup, which descendants cannot leave.
+// The command gets SIGTERM when its context is done, and SIGKILL after b.Grace. It is also killed when this
+// process exits for any reason. It starts with no signals blocked.
+//
+// Call end after cmd.Wait, to kill the remaining processes of both groups.
 func Start(cmd *exec.Cmd, b Bounds) (end func(), err error) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL, Credential: b.User}
 	g, err := newGroup()
 	if err == nil {
 		cmd.SysProcAttr.UseCgroupFD, cmd.SysProcAttr.CgroupFD = true, int(g.dir.Fd())
-	} // else its process group has to do: Lacking says so
+	} // otherwise only the process group is used, which Lacking reports
 	kill := func() {
-		unix.Kill(-cmd.Process.Pid, unix.SIGKILL) // an error is that there is nothing
+		unix.Kill(-cmd.Process.Pid, unix.SIGKILL) // fails only if the group is empty
 		g.kill()
 	}
-	var late *time.Timer
+	var killTimer *time.Timer
 	cmd.Cancel = func() error {
-		// Who reads its output reads on for as long as any of the group has it.
-		late = time.AfterFunc(b.Grace, kill)
+		// Kill the whole group: reading the output blocks while any of its processes has the pipe open.
+		killTimer = time.AfterFunc(b.Grace, kill)
 		return unix.Kill(-cmd.Process.Pid, unix.SIGTERM)
 	}
 	cmd.WaitDelay = b.Grace
 	waited := make(chan struct{})
-	if err := b.begin(cmd, waited); err != nil {
+	if err := b.start(cmd, waited); err != nil {
 		g.remove()
 		return nil, err
 	}
 	return func() {
-		if late != nil {
-			late.Stop()
+		if killTimer != nil {
+			killTimer.Stop()
 		}
 		close(waited)
 		kill()
@@ -55,11 +55,11 @@ func Start(cmd *exec.Cmd, b Bounds) (end func(), err error) {
 	}, nil
 }
 
-// begin starts a command from a thread that lives until it was waited for: the kernel
-// sends the signal of a parent's death when the thread ends that began the child
-// (prctl(2), PR_SET_PDEATHSIG). What binds the command binds that thread first.
-func (b Bounds) begin(cmd *exec.Cmd, waited <-chan struct{}) error {
-	begun := make(chan error)
+// start starts cmd from a thread that lives until waited is closed, because the kernel sends the parent-death
+// signal when the starting thread exits (prctl(2), PR_SET_PDEATHSIG). The restrictions are applied to that
+// thread, and the command inherits them.
+func (b Bounds) start(cmd *exec.Cmd, waited <-chan struct{}) error {
+	started := make(chan error)
 	go onOwnThread(func() {
 		err := unix.PthreadSigmask(unix.SIG_SETMASK, &unix.Sigset_t{}, nil)
 		if err == nil && b.Files != nil {
@@ -68,27 +68,27 @@ func (b Bounds) begin(cmd *exec.Cmd, waited <-chan struct{}) error {
 		if err == nil {
 			err = cmd.Start()
 		}
-		begun <- err
+		started <- err
 		if err == nil {
 			<-waited
 		}
 	})
-	return <-begun
+	return <-started
 }
 
-// onOwnThread calls f on a thread that ends with this goroutine. The main thread would not.
+// onOwnThread calls f on a thread that exits when f returns. It avoids the main thread, which never exits.
 func onOwnThread(f func()) {
-	runtime.LockOSThread() // for good
+	runtime.LockOSThread() // not unlocked after f, so that the thread exits
 	if unix.Gettid() != unix.Getpid() {
 		f()
 		return
 	}
-	elsewhere := make(chan struct{})
+	locked := make(chan struct{})
 	go func() {
 		runtime.LockOSThread()
-		close(elsewhere)
+		close(locked)
 		f()
 	}()
-	<-elsewhere
+	<-locked
 	runtime.UnlockOSThread()
 }

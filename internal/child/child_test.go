@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestTheBeginningAndTheEndOfWhatIsSaidAreKept(t *testing.T) {
-	for _, c := range []struct{ said, want string }{
+func TestSaid_KeepsHeadAndTail(t *testing.T) {
+	for _, c := range []struct{ input, want string }{
 		{"", ""},
 		{" \n", ""},
 		{"short\n", ": short"},
@@ -24,21 +24,21 @@ func TestTheBeginningAndTheEndOfWhatIsSaidAreKept(t *testing.T) {
 	} {
 		for _, piece := range []int{1, 7, 1000} {
 			s := Keep(10)
-			for rest := c.said; rest != ""; rest = rest[min(piece, len(rest)):] {
+			for rest := c.input; rest != ""; rest = rest[min(piece, len(rest)):] {
 				fmt.Fprint(s, rest[:min(piece, len(rest))])
 			}
 			if s.String() != c.want {
-				t.Errorf("of %q in pieces of %d it keeps %q", c.said, piece, s)
+				t.Errorf("%q in writes of %d bytes: kept %q", c.input, piece, s)
 			}
 		}
 	}
 }
 
-// What this process asked for or had blocked is no business of others' programs.
-func TestATiedCommandBeginsWithTheDefaultsOfSignals(t *testing.T) {
-	asked := make(chan os.Signal, 1)
-	signal.Notify(asked, unix.SIGHUP, unix.SIGPIPE)
-	defer signal.Stop(asked)
+// A child must not inherit this process's signal handling or signal mask.
+func TestStart_DefaultSignals(t *testing.T) {
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, unix.SIGHUP, unix.SIGPIPE)
+	defer signal.Stop(signals)
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	var before, blocked unix.Sigset_t
@@ -55,13 +55,13 @@ func TestATiedCommandBeginsWithTheDefaultsOfSignals(t *testing.T) {
 	if _, err := fmt.Sscanf(out.String(), "SigBlk: %x\nSigIgn: %x\n", &blk, &ign); err != nil {
 		t.Fatalf("read %q: %v", out.String(), err)
 	}
-	const ordinary = 1<<31 - 1 // signals 1 to 31; C libraries keep the next ones to themselves
+	const ordinary = 1<<31 - 1 // signals 1 to 31; C libraries reserve the next ones
 	if (blk|ign)&ordinary != 0 {
-		t.Errorf("it began with %s", out.String())
+		t.Errorf("child has blocked or ignored signals: %s", out.String())
 	}
 }
 
-// run runs a command to its end, and fails unless that is a good one.
+// run runs cmd and fails the test unless it succeeds.
 func run(t *testing.T, cmd *exec.Cmd, b Bounds) {
 	t.Helper()
 	end, err := Start(cmd, b)

@@ -12,28 +12,27 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Files are those that a command may reach, by Landlock. It also gets no capabilities and
-// no privileges of other programs, and can neither look into processes nor send them
-// signals but those that it has started. A kernel without Landlock leaves it all files:
-// Lacking says so.
+// Files lists the files that a command may access, enforced by Landlock. The command also loses all
+// capabilities, cannot gain privileges, and can inspect or signal only its own descendants. On a kernel
+// without Landlock file access is unrestricted, which Lacking reports.
 type Files struct {
-	Own    string   // directory that it may change
-	Read   []string // directories with what is below, and files: to read and to execute
-	Hidden []string // what is below those directories and is none of its business
+	Own    string   // writable directory
+	Read   []string // files and directory trees that may be read and executed
+	Hidden []string // paths below the Read directories that are excluded
 }
 
-// System are the directories that programs, their libraries and their settings are in, and
-// what the kernel tells.
+// System returns the directories of system binaries, libraries and configuration, and the kernel's pseudo
+// file systems.
 func System() []string {
 	return []string{"/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/libx32", "/etc", "/proc", "/sys", "/dev", "/run/systemd/resolve", "/run/resolvconf"}
 }
 
-// restrict binds the thread that it runs on, and all that is started from there.
+// restrict applies the restrictions to the calling thread and its future children.
 func (f Files) restrict() error {
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
 		return fmt.Errorf("take privileges from it: %w", err)
 	}
-	// Root gets back at an exec what is in the bounding set, an ordinary user what is ambient.
+	// On exec, root regains the capabilities of the bounding set, and other users those of the ambient set.
 	for c := uintptr(0); unix.Prctl(unix.PR_CAPBSET_DROP, c, 0, 0, 0) == nil; c++ {
 		continue
 	}
@@ -41,13 +40,13 @@ func (f Files) restrict() error {
 		return fmt.Errorf("take capabilities from it: %w", err)
 	}
 	conf := landlock.V6
-	conf.HandledAccessNet = 0 // it speaks to whom it likes
+	conf.HandledAccessNet = 0 // do not restrict the network
 	rules, flags, err := conf.BestEffort().NewRulesetFD(f.rules()...)
 	if err != nil {
 		return fmt.Errorf("restrict its files: %w", err)
 	}
 	if rules < 0 {
-		return nil // a kernel without it
+		return nil // the kernel has no Landlock
 	}
 	defer unix.Close(rules)
 	if err := ll.LandlockRestrictSelf(rules, flags); err != nil {
@@ -62,10 +61,10 @@ func (f Files) rules() []landlock.Rule {
 		own = own.WithRefer() // files may be moved between its directories
 	}
 	all := []landlock.Rule{own, landlock.RWFiles("/dev/null", "/dev/zero", "/dev/full").IgnoreIfMissing()}
-	hidden := places(f.Hidden)
-	for _, path := range places(f.Read) {
+	hidden := resolveLinks(f.Hidden)
+	for _, path := range resolveLinks(f.Read) {
 		if info, err := os.Stat(path); err == nil && !info.IsDir() {
-			all = append(all, landlock.ROFiles(path).IgnoreIfMissing()) // it was named: hidden or not
+			all = append(all, landlock.ROFiles(path).IgnoreIfMissing()) // a file that is listed explicitly overrides Hidden
 			continue
 		}
 		all = append(all, readable(path, hidden)...)
@@ -73,8 +72,8 @@ func (f Files) rules() []landlock.Rule {
 	return all
 }
 
-// places are where paths lead, as far as there is something.
-func places(paths []string) (all []string) {
+// resolveLinks resolves the symlinks in paths, and drops paths that do not exist.
+func resolveLinks(paths []string) (all []string) {
 	for _, path := range paths {
 		if real, err := filepath.EvalSymlinks(path); err == nil {
 			all = append(all, real)
@@ -83,8 +82,9 @@ func places(paths []string) (all []string) {
 	return all
 }
 
-// readable opens a path to a command, but for what is hidden. Landlock can only add: so it
-// is everything beside that. Links are left out, as where they lead to counts.
+// readable returns rules that allow reading path, except for the hidden paths. Landlock has no deny rules, so
+// it allows each sibling of a hidden path instead. Symlinks are skipped, because Landlock checks their
+// targets.
 func readable(path string, hidden []string) (all []landlock.Rule) {
 	if slices.ContainsFunc(hidden, func(h string) bool { return within(path, h) }) {
 		return nil
@@ -98,7 +98,7 @@ func readable(path string, hidden []string) (all []landlock.Rule) {
 	case !slices.ContainsFunc(hidden, func(h string) bool { return within(h, path) }):
 		return []landlock.Rule{landlock.RODirs(path).IgnoreIfMissing()}
 	}
-	entries, _ := os.ReadDir(path) // who may not read it cannot give it away
+	entries, _ := os.ReadDir(path) // an unreadable directory gets no rules
 	for _, e := range entries {
 		all = append(all, readable(filepath.Join(path, e.Name()), hidden)...)
 	}
@@ -114,7 +114,7 @@ func within(path, dir string) bool {
 // signalsABI is the first version of Landlock that also restricts signals.
 const signalsABI = 6
 
-// Lacking is what this process cannot bind commands by, and why; nothing: it has all.
+// Lacking describes each isolation feature that is unavailable on this host, with the reason.
 func Lacking() (missing []string) {
 	if abi, err := ll.LandlockGetABIVersion(); err != nil {
 		missing = append(missing, fmt.Sprintf("Landlock cannot be used: %v", err))

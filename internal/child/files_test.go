@@ -11,16 +11,15 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// The file system as a migration sees it: a member's data directory lies in a part of the
-// system that is readable otherwise.
-func TestACommandReachesNoFilesButItsOwnAndThoseOfTheSystem(t *testing.T) {
-	missing := strings.Join(Lacking(), "; ") // a kernel that cannot do it all says what it leaves open
-	bound, deaf := "no", "no"
+// The layout is that of a migration: the member's data directory is inside an otherwise readable tree.
+func TestStart_RestrictsFiles(t *testing.T) {
+	missing := strings.Join(Lacking(), "; ") // the expected results depend on the kernel's features
+	canAccess, canSignal := "no", "no"
 	if strings.Contains(missing, "Landlock") {
-		deaf = "yes"
+		canSignal = "yes"
 	}
 	if strings.Contains(missing, "Landlock cannot be used") {
-		bound = "yes"
+		canAccess = "yes"
 	}
 	machine := t.TempDir()
 	data, linked := filepath.Join(machine, "lib", "data"), filepath.Join(machine, "link")
@@ -47,31 +46,31 @@ try "read a key" "cat $DATA/tls/ca.key"
 try "read a key through a link" "cat $LINK/tls/ca.key"
 try "write the binary" "echo x >>$DATA/bin"
 try "replace the binary" "mv $OWN/sub $DATA/bin2"
-try "write beside that" "echo x >>$MACHINE/etc"
+try "write outside the data directory" "echo x >>$MACHINE/etc"
 try "read the environment of its parent" "cat /proc/$PARENT/environ"
 try "signal its parent" "kill -0 $PARENT"
 grep CapEff /proc/self/status`)
 	cmd.Env = []string{"PATH=/usr/bin:/bin", "DATA=" + data, "OWN=" + own, "MACHINE=" + machine, "LINK=" + linked, "PARENT=" + strconv.Itoa(os.Getpid())}
-	var said strings.Builder
-	cmd.Stdout = &said
+	var out strings.Builder
+	cmd.Stdout = &out
 	run(t, cmd, Bounds{Files: &Files{Own: own, Read: append(System(), machine, filepath.Join(data, "tls", "ca.pem")), Hidden: []string{linked}}})
 	want := `read the system: yes
 read beside its member's data: yes
 read the CA: yes
 write its own: yes
-read a key: ` + bound + `
-read a key through a link: ` + bound + `
-write the binary: ` + bound + `
-replace the binary: ` + bound + `
-write beside that: ` + bound + `
+read a key: ` + canAccess + `
+read a key through a link: ` + canAccess + `
+write the binary: ` + canAccess + `
+replace the binary: ` + canAccess + `
+write outside the data directory: ` + canAccess + `
 read the environment of its parent: no
-signal its parent: ` + deaf + `
+signal its parent: ` + canSignal + `
 CapEff:	0000000000000000
 `
-	if diff := cmp.Diff(want, said.String()); diff != "" {
+	if diff := cmp.Diff(want, out.String()); diff != "" {
 		t.Error(diff)
 	}
 	if _, err := os.ReadFile(filepath.Join(data, "tls", "ca.key")); err != nil {
-		t.Errorf("this process is bound too: %v", err)
+		t.Errorf("the parent process is restricted too: %v", err)
 	}
 }

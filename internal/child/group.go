@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// group is a control group below that of this process. What is in it can make sessions and
-// groups of processes as it likes, and is killed whole. The zero value holds nothing.
+// group is a child cgroup of this process's cgroup. Its processes are killed together, even if they start new
+// sessions or process groups. The methods of the zero value do nothing.
 type group struct{ dir *os.File }
 
 func newGroup() (g group, err error) {
@@ -35,18 +35,17 @@ func newGroup() (g group, err error) {
 
 const killFile = "cgroup.kill"
 
-// ownGroup is the directory of the control group that this process is in, if it may make
-// others there.
+// ownGroup returns the directory of this process's cgroup, or an error if it may not create cgroups there.
 func ownGroup() (string, error) {
 	raw, err := os.ReadFile("/proc/self/cgroup")
 	if err != nil {
 		return "", err
 	}
 	for line := range strings.Lines(string(raw)) {
-		path, second := strings.CutPrefix(strings.TrimSpace(line), "0::")
+		path, isV2 := strings.CutPrefix(strings.TrimSpace(line), "0::")
 		for _, mount := range []string{"/sys/fs/cgroup", "/sys/fs/cgroup/unified"} {
 			var fs unix.Statfs_t
-			if second && unix.Statfs(mount, &fs) == nil && fs.Type == unix.CGROUP2_SUPER_MAGIC {
+			if isV2 && unix.Statfs(mount, &fs) == nil && fs.Type == unix.CGROUP2_SUPER_MAGIC {
 				path = filepath.Join(mount, path)
 				return path, delegated(path)
 			}
@@ -55,8 +54,8 @@ func ownGroup() (string, error) {
 	return "", errors.New("there is no cgroup v2 below /sys/fs/cgroup")
 }
 
-// delegated fails where control groups are another's to make. Root could all the same:
-// systemd marks those that it leaves to a service.
+// delegated returns an error unless the cgroup is delegated to this process. Root has write access anyway, so
+// for root it checks the attribute that systemd sets on delegated cgroups.
 func delegated(path string) error {
 	err := unix.Access(filepath.Join(path, "cgroup.procs"), unix.W_OK)
 	if err == nil && os.Geteuid() == 0 {
@@ -68,18 +67,18 @@ func delegated(path string) error {
 	return nil
 }
 
-// kill kills all that is in the group.
+// kill kills every process in the group.
 func (g group) kill() {
 	if g.dir != nil {
-		os.WriteFile(filepath.Join(g.dir.Name(), killFile), []byte("1"), 0) // an error is that it is gone
+		os.WriteFile(filepath.Join(g.dir.Name(), killFile), []byte("1"), 0) // fails only if the group is gone
 	}
 }
 
-// removeLimit is how long what was killed may take to end. What takes longer is left to who
-// made the group of this process.
-const removeLimit = 2 * time.Second
+// removeTimeout is how long killed processes may take to exit. After that the cgroup is left for the owner of
+// the parent cgroup to remove.
+const removeTimeout = 2 * time.Second
 
-// remove removes a group in which everything was killed.
+// remove removes the group. Call kill first.
 func (g group) remove() {
 	if g.dir == nil {
 		return
@@ -87,7 +86,7 @@ func (g group) remove() {
 	defer g.dir.Close()
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
-	for late := time.Now().Add(removeLimit); errors.Is(unix.Rmdir(g.dir.Name()), unix.EBUSY) && time.Now().Before(late); {
+	for deadline := time.Now().Add(removeTimeout); errors.Is(unix.Rmdir(g.dir.Name()), unix.EBUSY) && time.Now().Before(deadline); {
 		<-tick.C
 	}
 }

@@ -5,15 +5,15 @@ import (
 	"strings"
 )
 
-// Said keeps the beginning and the end of what is written to it, limit bytes of
-// each: some programs say first what went wrong, and others last.
+// Said is a writer that keeps the first and the last limit bytes of a command's output. Some programs print
+// the cause of a failure first, and others last.
 type Said struct {
 	limit       int
 	first, last []byte
 	cut         bool
 }
 
-// Keep makes one.
+// Keep returns a Said that keeps limit bytes of each end.
 func Keep(limit int) *Said { return &Said{limit: limit} }
 
 func (s *Said) Write(p []byte) (int, error) {
@@ -26,7 +26,7 @@ func (s *Said) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// String is what was kept, to be put behind an error.
+// String returns the kept output as a suffix for an error message: ": text", or "" if there is none.
 func (s *Said) String() string {
 	text := string(s.first)
 	if s.cut {

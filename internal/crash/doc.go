@@ -1,37 +1,35 @@
-// Package crash defines the points at which tests kill a member. A point surrounds each effect that
-// another member, or this one after a restart, could see half done. In a normal build a point only
-// calls its effect.
+// Package crash defines the points at which tests kill a member. A point wraps each effect that another
+// member, or this one after a restart, could see half done. In a normal build a point only calls its effect.
 package crash
 
-// Points are all names that Point may be called with, in the order in which an
-// upgrade passes them. `theseusd crash-points` prints them; a test run that
-// reaches one of them neither before nor after its effect has a hole.
+// Points returns the crash points of the daemon, in the order in which an upgrade passes them. `theseusd
+// crash-points` prints them, so that tests can check that they cover each one.
 func Points() []string {
 	return []string{
-		"prepare-link",    // the running binary gets its second name, .previous
+		"prepare-link",    // the running binary is linked as .previous
 		"prepare-attempt", // the attempt record is written
 		"prepare-watcher", // the watcher is started
 		"claim",           // the turn is claimed through the log
 		"drain",           // draining is recorded, then the lame duck begins
 		"leave",           // leaving is recorded
 		"park",            // accepting stops, raft stops, stores close
-		"rename",          // the new binary takes the path
-		"rename-sync",     // and its directory is synced
-		"exec",            // the process becomes the new image
-		"report",          // the new image reports itself through the log
+		"rename",          // the new binary is renamed into place
+		"rename-sync",     // its directory is synced
+		"exec",            // the process executes the new binary
+		"report",          // the new binary reports itself through the log
 		"settle",          // the leader records done
 		"transfer",        // leadership is handed over
 
-		// And those that a member passes to which a snapshot is sent.
+		// Points on a member that installs a snapshot.
 		"install-records", // the records' file is written and synced
-		"install-archive", // an archive's file is
-		"install-name",    // the new generation gets its name
-		"install-flip",    // it becomes the live one
-		"install-remove",  // the one before is removed
+		"install-archive", // a package file is written and synced
+		"install-name",    // the new generation is renamed into place
+		"install-flip",    // it becomes the live generation
+		"install-remove",  // the previous generation is removed
 	}
 }
 
-// TurnPoints are the further names that Point may be called with in the turn of a service, in order.
+// TurnPoints returns the crash points of a service's turn, in order.
 func TurnPoints() []string {
 	return []string{
 		"service-drain",     // the command drain runs
@@ -47,22 +45,22 @@ func TurnPoints() []string {
 	}
 }
 
-// HostPoints are the further names that Point may be called with, by the code that changes the
-// files of a service. They are tested with that code.
+// HostPoints returns the crash points of the code that changes a service's files. That code's tests cover
+// them.
 func HostPoints() []string {
 	return []string{
 		"adopt-record",   // the adoption is recorded as unfinished
 		"adopt-tree",     // the copy of the installed files moves into a tree
 		"adopt-index",    // the tree's index and record are written
-		"adopt-current",  // current leads to the tree
+		"adopt-current",  // the link current points to the tree
 		"adopt-hold",     // the distribution's packages are held
 		"adopt-link",     // a host path becomes a link
-		"adopt-settle",   // the installed files take the place of their copy
+		"adopt-settle",   // the installed files replace their copy
 		"adopt-done",     // the adoption is recorded as finished
-		"unpack-commit",  // an unpacked tree gets its name
+		"unpack-commit",  // an unpacked tree is renamed into place
 		"switch-intent",  // the intent is recorded
 		"switch-stop",    // the service stops
-		"switch-link",    // current leads to the other tree
+		"switch-link",    // the link current points to the other tree
 		"switch-start",   // the service starts
 		"switch-done",    // the intent is cleared
 		"release-record", // the release is recorded as begun

@@ -2,11 +2,11 @@
 
 package crash
 
-// Enabled reports whether this build can be told to die.
+// Enabled reports whether crash points are compiled into this build.
 const Enabled = false
 
 // Point runs effect.
 func Point(_ string, effect func() error) error { return effect() }
 
-// Arrived stands where an effect comes out that does not return: in the next image.
+// Arrived marks the "after" side of an effect that does not return, such as exec. The new binary calls it.
 func Arrived(string) {}

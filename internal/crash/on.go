@@ -10,13 +10,12 @@ import (
 	"syscall"
 )
 
-// Enabled reports whether this build can be told to die.
+// Enabled reports whether crash points are compiled into this build.
 const Enabled = true
 
-// Point runs effect. If the environment says THESEUS_CRASH=name:before or
-// name:after, this process kills itself there, as SIGKILL would from outside,
-// and leaves a line in the file THESEUS_CRASH_LOG first, so that a test can tell
-// a point that was reached from one that was not.
+// Point runs effect. If THESEUS_CRASH is name:before or name:after, the process kills itself there with
+// SIGKILL. It first writes a line to the file THESEUS_CRASH_LOG, so that a test can tell that the point was
+// reached.
 func Point(name string, effect func() error) error {
 	if !slices.Contains(slices.Concat(Points(), TurnPoints(), HostPoints()), name) {
 		panic("crash point " + name + " is not in the table")
@@ -29,7 +28,7 @@ func Point(name string, effect func() error) error {
 	return nil
 }
 
-// Arrived stands where an effect comes out that does not return: in the next image.
+// Arrived marks the "after" side of an effect that does not return, such as exec. The new binary calls it.
 func Arrived(name string) { die(name, "after") }
 
 func die(name, when string) {
@@ -38,16 +37,16 @@ func die(name, when string) {
 		return
 	}
 	log := os.Getenv("THESEUS_CRASH_LOG")
-	if log != "" && !first(log, name+":"+when) {
+	if log != "" && !recordCrash(log, name+":"+when) {
 		return
 	}
 	syscall.Kill(os.Getpid(), syscall.SIGKILL)
 	select {}
 }
 
-// first notes in path that this process dies at point. It answers false when an
-// earlier life already did: one kill is asked for, not one a life.
-func first(path, point string) bool {
+// recordCrash records the crash in path. It returns false if an earlier process already did, so that the
+// member crashes only once and not after every restart.
+func recordCrash(path, point string) bool {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if err != nil {
 		return false

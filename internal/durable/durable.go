@@ -12,10 +12,9 @@ import (
 	"path/filepath"
 )
 
-// Write makes path hold what fill writes. The temporary file lies beside it,
-// named ".<base>.tmp"; one that a crash left is written over. Of several that write at once each
-// waits for the one before it. A device or a pipe is
-// written to as it is: a file in the place of /dev/null would break the machine.
+// Write atomically replaces path with the output of fill. It uses the temporary file ".<base>.tmp" in the
+// same directory, and overwrites one left by a crash. Concurrent writers take turns. A device or pipe is
+// written to directly, because replacing /dev/null with a file would break the host.
 func Write(path string, mode fs.FileMode, fill func(io.Writer) error) error {
 	if special(path) {
 		return stream(path, fill)
@@ -30,14 +29,14 @@ func Write(path string, mode fs.FileMode, fill func(io.Writer) error) error {
 		return errors.Join(err, os.Remove(tmp))
 	}
 	err = Rename(tmp, path)
-	if errors.As(err, new(*os.LinkError)) { // it has its first name still
+	if errors.As(err, new(*os.LinkError)) { // the rename itself failed, so tmp still exists
 		err = errors.Join(err, os.Remove(tmp))
 	}
 	return err
 }
 
-// special reports whether path is no place for a file. Of what is in /dev nothing is: a link such as
-// /dev/stdout may lead to one.
+// special reports whether path is a device or pipe that must not be replaced. That includes every entry of
+// /dev, because a link such as /dev/stdout may point to a regular file.
 func special(path string) bool {
 	if whole, err := filepath.Abs(path); err == nil && filepath.Dir(whole) == "/dev" {
 		return true
@@ -54,7 +53,7 @@ func stream(path string, fill func(io.Writer) error) error {
 	return errors.Join(fill(f), f.Close())
 }
 
-// WriteBytes is Write of data.
+// WriteBytes is like Write for a byte slice.
 func WriteBytes(path string, mode fs.FileMode, data []byte) error {
 	return Write(path, mode, func(w io.Writer) error {
 		_, err := io.Copy(w, bytes.NewReader(data))
@@ -62,7 +61,7 @@ func WriteBytes(path string, mode fs.FileMode, data []byte) error {
 	})
 }
 
-// Create writes and syncs a file that nobody looks at before it has its name.
+// Create writes and syncs a file in place. It is not atomic: use it for a file that is renamed afterwards.
 func Create(path string, mode fs.FileMode, fill func(io.Writer) error) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
 	if err != nil {
@@ -70,7 +69,7 @@ func Create(path string, mode fs.FileMode, fill func(io.Writer) error) error {
 	}
 	err = fill(f)
 	if err == nil {
-		err = f.Chmod(mode) // a leftover keeps the mode it had
+		err = f.Chmod(mode) // an existing file would keep its old mode
 	}
 	if err == nil {
 		err = f.Sync()
@@ -78,7 +77,8 @@ func Create(path string, mode fs.FileMode, fill func(io.Writer) error) error {
 	return errors.Join(err, f.Close())
 }
 
-// Rename gives a file, or a directory that is synced, its name. It replaces no device.
+// Rename renames a file or a synced directory, and syncs the target's parent. It refuses to replace a device
+// or pipe.
 func Rename(from, to string) error {
 	if special(to) {
 		return fmt.Errorf("write %s: it is a device or a pipe, and not a file", to)
@@ -89,7 +89,7 @@ func Rename(from, to string) error {
 	return SyncDir(filepath.Dir(to))
 }
 
-// Remove removes path; that it is gone already is fine, also with its directory.
+// Remove removes path and syncs its directory. It is not an error if either does not exist.
 func Remove(path string) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -100,7 +100,7 @@ func Remove(path string) error {
 	return nil
 }
 
-// SyncDir makes what was created, renamed or removed in dir last.
+// SyncDir syncs dir, which makes creations, renames and removals in it durable.
 func SyncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/theseusd/theseus/internal/testrig/powercut"
 )
 
-func TestAFailedWriteLeavesTheOldFileAndNothingElse(t *testing.T) {
+func TestWrite_FailureKeepsOldFile(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "file")
 	if err := WriteBytes(path, 0o600, []byte("old")); err != nil {
@@ -40,8 +40,8 @@ func TestAFailedWriteLeavesTheOldFileAndNothingElse(t *testing.T) {
 	}
 }
 
-// As of a package that is built into a directory by mistake: it has many megabytes.
-func TestAFileThatCannotHaveItsNameIsRemoved(t *testing.T) {
+// For example, a large package whose output path is a directory by mistake.
+func TestWrite_RenameFails(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "directory")
 	if err := os.Mkdir(path, 0o700); err != nil {
 		t.Fatal(err)
@@ -52,7 +52,7 @@ func TestAFileThatCannotHaveItsNameIsRemoved(t *testing.T) {
 	}
 }
 
-func TestALeftoverOfACrashDoesNoHarm(t *testing.T) {
+func TestWrite_StaleTempFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(filepath.Join(filepath.Dir(path), ".file.tmp"), []byte("a longer half of something"), 0o644); err != nil {
 		t.Fatal(err)
@@ -67,8 +67,8 @@ func TestALeftoverOfACrashDoesNoHarm(t *testing.T) {
 	}
 }
 
-// Two runs of a command may have the same output.
-func TestThoseWhoWriteAtTheSameTimeMixNothing(t *testing.T) {
+// Two runs of a command may write the same output file.
+func TestWrite_Concurrent(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	var all sync.WaitGroup
 	for i := range 8 {
@@ -93,16 +93,16 @@ func TestThoseWhoWriteAtTheSameTimeMixNothing(t *testing.T) {
 	}
 }
 
-// On NFS a file that is open for reading cannot be locked, nor can one here that is open for nothing.
-func TestAFileThatCannotBeLockedForReadingIsOpenedForWriting(t *testing.T) {
+// On NFS a read-only file cannot be locked. O_PATH simulates that.
+func TestOpenLocked_FallsBackToWrite(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := locked(path, unix.O_PATH); !errors.Is(err, syscall.EBADF) {
-		t.Errorf("it can be locked in any way: %v", err)
+	if _, err := openLocked(path, unix.O_PATH); !errors.Is(err, syscall.EBADF) {
+		t.Errorf("lock with O_PATH: want EBADF, got: %v", err)
 	}
-	f, err := locked(path, unix.O_PATH, os.O_RDWR)
+	f, err := openLocked(path, unix.O_PATH, os.O_RDWR)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,11 +113,11 @@ func TestAFileThatCannotBeLockedForReadingIsOpenedForWriting(t *testing.T) {
 	}
 	defer other.Close()
 	if err := syscall.Flock(int(other.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); !errors.Is(err, syscall.EWOULDBLOCK) {
-		t.Errorf("it is not locked: %v", err)
+		t.Errorf("the file is not locked: %v", err)
 	}
 }
 
-func TestADeviceIsWrittenToAndNotReplaced(t *testing.T) {
+func TestWrite_Pipe(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "pipe")
 	if err := syscall.Mkfifo(path, 0o600); err != nil {
 		t.Fatal(err)
@@ -131,20 +131,20 @@ func TestADeviceIsWrittenToAndNotReplaced(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := <-read; got != "through it<nil>" {
-		t.Errorf("came out: %s", got)
+		t.Errorf("read from the pipe: %s", got)
 	}
 	file := filepath.Join(filepath.Dir(path), "file")
 	if err := errors.Join(os.WriteFile(file, nil, 0o600), Rename(file, path)); err == nil {
-		t.Errorf("a file took the place of a pipe")
+		t.Errorf("Rename replaced a pipe")
 	}
 }
 
-// /dev/stdout leads to a file then, and a file in its place would break the machine.
-func TestOutputThatGoesToAFileIsWrittenToAndNotReplaced(t *testing.T) {
+// With stdout redirected, /dev/stdout points to a regular file. It must still not be replaced.
+func TestWrite_RedirectedStdout(t *testing.T) {
 	const output, inside = "/dev/stdout", "THESEUS_TEST_OUTPUT"
 	if os.Getenv(inside) != "" {
 		if !special(output) {
-			t.Fatal("it would be replaced")
+			t.Fatal("/dev/stdout would be replaced")
 		}
 		if err := WriteBytes(output, 0o600, []byte("through it\n")); err != nil {
 			t.Fatal(err)
@@ -165,7 +165,7 @@ func TestOutputThatGoesToAFileIsWrittenToAndNotReplaced(t *testing.T) {
 	}
 }
 
-func TestWhatIsGoneCanBeRemoved(t *testing.T) {
+func TestRemove_Missing(t *testing.T) {
 	for _, gone := range []string{"nothing", "no directory/nothing"} {
 		if err := Remove(filepath.Join(t.TempDir(), gone)); err != nil {
 			t.Error(err)
@@ -173,7 +173,7 @@ func TestWhatIsGoneCanBeRemoved(t *testing.T) {
 	}
 }
 
-// step is a change that has been answered for, and what the file holds after it; "" is gone.
+// step is a change and the file's content after it; "" means that the file is absent.
 type step struct {
 	change func(path string) error
 	holds  string
@@ -187,7 +187,7 @@ func steps() []step {
 		{func(path string) error { return Rename(path, path+".renamed") }, ""}}
 }
 
-func TestAPowerCutLeavesTheOldFileOrTheNewOne(t *testing.T) {
+func TestWrite_PowerCut(t *testing.T) {
 	const at = "THESEUS_TEST_DURABLE"
 	if dir := os.Getenv(at); dir != "" {
 		for i, s := range steps() {
@@ -218,7 +218,7 @@ func TestAPowerCutLeavesTheOldFileOrTheNewOne(t *testing.T) {
 		}
 		left, _ := os.ReadFile(filepath.Join(disk, "file"))
 		if got := string(left); got != held[now].holds && got != held[min(now+1, len(held)-1)].holds {
-			t.Errorf("after step %d it holds %q", now, got)
+			t.Errorf("after step %d the file holds %q", now, got)
 		}
 		return nil
 	})

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Lock waits until no other process has locked f, for limit at most. The lock ends when f is closed.
+// Lock takes an exclusive lock on f, waiting at most limit. Closing f releases the lock.
 func Lock(f *os.File, limit time.Duration) error {
 	for end := time.Now().Add(limit); ; time.Sleep(5 * time.Millisecond) {
 		err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)

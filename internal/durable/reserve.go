@@ -7,31 +7,31 @@ import (
 	"time"
 )
 
-// reserveLimit is for how long others may write the same file.
-const reserveLimit = time.Minute
+// reserveTimeout is how long to wait for another writer of the same file.
+const reserveTimeout = time.Minute
 
-// reserve waits until nobody else writes the temporary file tmp, and keeps others from it.
+// reserve locks the temporary file tmp against other writers.
 func reserve(tmp string) (release func() error, err error) {
 	for {
-		f, err := locked(tmp, os.O_RDONLY, os.O_RDWR)
+		f, err := openLocked(tmp, os.O_RDONLY, os.O_RDWR)
 		if err != nil {
 			return nil, err
 		}
-		if named(f, tmp) {
+		if stillNamed(f, tmp) {
 			return f.Close, nil
 		}
 		f.Close()
 	}
 }
 
-// locked opens a file in the first of these ways in which it can be locked. For reading is best: a
-// program that is open for writing cannot be executed. On NFS it takes writing.
-func locked(name string, ways ...int) (f *os.File, err error) {
-	for _, way := range ways {
-		if f, err = os.OpenFile(name, way|os.O_CREATE, 0o600); err != nil {
+// openLocked opens and locks a file, trying each open mode in order. Read-only is preferred, because a binary
+// that is open for writing cannot be executed. NFS requires write access for the lock.
+func openLocked(name string, modes ...int) (f *os.File, err error) {
+	for _, mode := range modes {
+		if f, err = os.OpenFile(name, mode|os.O_CREATE, 0o600); err != nil {
 			return nil, err
 		}
-		if err = Lock(f, reserveLimit); err == nil {
+		if err = Lock(f, reserveTimeout); err == nil {
 			return f, nil
 		}
 		f.Close()
@@ -42,12 +42,12 @@ func locked(name string, ways ...int) (f *os.File, err error) {
 	return nil, err
 }
 
-// named reports whether f still has its name: who had it before may have finished, or given up.
-func named(f *os.File, name string) bool {
-	is, err := f.Stat()
+// stillNamed reports whether name still refers to f. The previous lock holder may have renamed or removed it.
+func stillNamed(f *os.File, name string) bool {
+	opened, err := f.Stat()
 	if err != nil {
 		return false
 	}
-	has, err := os.Stat(name)
-	return err == nil && os.SameFile(is, has)
+	current, err := os.Stat(name)
+	return err == nil && os.SameFile(opened, current)
 }

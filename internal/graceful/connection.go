@@ -10,51 +10,51 @@ import (
 	"time"
 )
 
-// partialLimit is how long a client without a login has, from its first byte, for all of a
-// handshake, a header or a body while the server leaves: it can be left to nobody else, but
-// whoever drips must not hold up a drain. As long has one that takes its answer slowly.
-const partialLimit = time.Second
+// anonymousTimeout is how long, during a drain, a client without a login has to finish a handshake, header or
+// body, counted from its first byte. Such a connection cannot be handed over, but a slow client must not
+// block the drain. The same timeout applies to reading a response.
+const anonymousTimeout = time.Second
 
-// knownLimit is the same for a body on a connection on which somebody has logged in, from when
-// the server began to leave. The handler has refused it by then, and the answer is out.
-const knownLimit = 3 * time.Second
+// loggedInTimeout is the same for the body of a logged-in client, counted from the start of the drain. By
+// then the handler has refused the request and sent its response.
+const loggedInTimeout = 3 * time.Second
 
-// connection is one that a client has made.
+// connection is a client connection with the state that a drain needs.
 type connection struct {
 	net.Conn
-	conns *connections
-	from  netip.Prefix
-	turn  bool          // to calculate; for the goroutine that serves it
-	gone  chan struct{} // closed when it was closed for another one
+	conns   *connections
+	from    netip.Prefix
+	turn    bool          // holds a handshake turn; used only by the serving goroutine
+	evicted chan struct{} // closed when the connection is evicted
 
-	// Held for what follows: conns.mu.
-	accepted time.Time
-	lastRead time.Time // of a byte
-	state    http.ConnState
-	since    time.Time     // of the state
-	loggedIn bool          // whoever sends is known
-	opening  time.Duration // how long the server waited for its handshake and first header
-	brisk    bool          // it did not rest before the request that is on it
+	// conns.mu guards the fields below.
+	accepted   time.Time
+	lastRead   time.Time // when the last byte arrived
+	state      http.ConnState
+	since      time.Time     // when state was entered
+	loggedIn   bool          // the client has authenticated
+	setupTime  time.Duration // how long the server waited for its handshake and first header
+	backToBack bool          // the current request quickly followed the previous one
 
-	reading bool
-	began   time.Time // the first byte since then, plus the time that the server has taken; zero: there was none
-	paused  time.Time // when the last read returned
-	owes    bool      // a request of which a part has yet to come
-	writing time.Time // since when the client is to take some bytes; zero: it has
-	limit   time.Time // for reading, as http.Server wants it
-	left    bool      // nothing was read from it, and nothing will be: it is for the next server
+	reading      bool
+	began        time.Time // first byte in this state, plus time spent in the server; zero if none
+	paused       time.Time // when the last read returned
+	bodyPending  bool      // part of the request body has not arrived yet
+	writing      time.Time // start of the pending write; zero if none
+	readDeadline time.Time // as set by http.Server
+	handedOver   bool      // unread, and reserved for the next server
 }
 
-// errLeft ends the handshake of a connection that is left to the next server.
-var errLeft = errors.New("it is for the next server")
+// errHandedOver ends the handshake of a connection that is handed to the next server.
+var errHandedOver = errors.New("the connection is handed over to the next server")
 
-// errCrowded ends the handshake of a connection that had no turn in time.
-var errCrowded = errors.New("too many others have begun a connection")
+// errCrowded ends the handshake of a connection that got no turn in time.
+var errCrowded = errors.New("too many concurrent handshakes")
 
 func (c *connection) Read(p []byte) (int, error) {
 	c.endTurn()
 	if !c.startRead() {
-		return 0, errLeft
+		return 0, errHandedOver
 	}
 	size, err := c.Conn.Read(p)
 	if c.endRead(size) && !c.takeTurn() {
@@ -63,7 +63,7 @@ func (c *connection) Read(p []byte) (int, error) {
 	return size, err
 }
 
-// endRead notes what has come, and reports whether a new connection is to be served by that.
+// endRead records a read of size bytes, and reports whether processing them needs a handshake turn.
 func (c *connection) endRead(size int) bool {
 	c.conns.mu.Lock()
 	defer c.conns.mu.Unlock()
@@ -73,29 +73,29 @@ func (c *connection) endRead(size int) bool {
 		if c.began.IsZero() {
 			c.began = c.lastRead
 		}
-		if c.left { // too late: it has begun to speak to this one
-			c.left = false
-			c.Conn.SetReadDeadline(c.limit)
+		if c.handedOver { // too late to hand over: this server has consumed bytes
+			c.handedOver = false
+			c.Conn.SetReadDeadline(c.readDeadline)
 		}
 	}
-	return size > 0 && c.begins()
+	return size > 0 && c.handshaking()
 }
 
-// startRead is false for one that must not be read from.
+// startRead records the start of a read. It returns false if the connection is handed over.
 func (c *connection) startRead() bool {
 	c.conns.mu.Lock()
 	defer c.conns.mu.Unlock()
 	if !c.began.IsZero() {
 		c.began = c.began.Add(time.Since(c.paused)) // a wait for a turn or a processor is not the client's time
 	}
-	c.reading = !c.left
+	c.reading = !c.handedOver
 	return c.reading
 }
 
 func (c *connection) Write(p []byte) (int, error) {
 	c.endTurn()
 	if !c.startWrite() {
-		return 0, errLeft
+		return 0, errHandedOver
 	}
 	size, err := c.Conn.Write(p)
 	c.conns.mu.Lock()
@@ -108,14 +108,15 @@ func (c *connection) startWrite() bool {
 	c.conns.mu.Lock()
 	defer c.conns.mu.Unlock()
 	c.writing = time.Now()
-	return !c.left
+	return !c.handedOver
 }
 
-// SetReadDeadline is not heeded for one that is left: its reading ends at once.
+// SetReadDeadline only records t for a connection that is handed over, so that its pending read still fails
+// at once.
 func (c *connection) SetReadDeadline(t time.Time) error {
 	c.conns.mu.Lock()
 	defer c.conns.mu.Unlock()
-	if c.limit = t; c.left {
+	if c.readDeadline = t; c.handedOver {
 		return nil
 	}
 	return c.Conn.SetReadDeadline(t)
@@ -125,62 +126,62 @@ func (c *connection) SetDeadline(t time.Time) error {
 	return errors.Join(c.SetReadDeadline(t), c.SetWriteDeadline(t))
 }
 
-// Close is called when all that was written is with the kernel. One that is left
-// stays open.
+// Close is called once the kernel has all written data. A connection that is handed over stays open.
 func (c *connection) Close() error {
 	c.conns.mu.Lock()
 	defer c.conns.mu.Unlock()
-	if c.left {
+	if c.handedOver {
 		return nil
 	}
 	delete(c.conns.all, c)
 	return c.Conn.Close()
 }
 
-// received reports whether a byte has come.
+// received reports whether any byte has arrived.
 func (c *connection) received() bool { return c.lastRead.After(c.accepted) }
 
 // receiving reports whether bytes came since the connection became idle.
 func (c *connection) receiving() bool { return c.state == http.StateIdle && c.lastRead.After(c.since) }
 
-// stalled reports whether all waits for a client that has had its time. Held: conns.mu.
+// stalled reports whether the server is waiting only for a client that has used up its time. The caller holds
+// conns.mu.
 func (c *connection) stalled(now time.Time) bool {
 	switch {
 	case c.loggedIn:
-		return c.overdue(now)
+		return c.stalledLoggedIn(now)
 	case !c.writing.IsZero():
-		return now.Sub(c.writing) >= partialLimit+c.conns.slack()
+		return now.Sub(c.writing) >= anonymousTimeout+c.conns.slack()
 	case c.state == http.StateActive:
-		return c.owes && c.reading && c.conns.late(c.since, now)
+		return c.bodyPending && c.reading && c.conns.late(c.since, now)
 	}
 	return c.reading && !c.began.IsZero() && c.conns.late(c.began, now)
 }
 
-// overdue is stalled for one on which somebody has logged in, who may take an answer slowly.
-// Held: conns.mu.
-func (c *connection) overdue(now time.Time) bool {
-	had := func(since time.Time, limit time.Duration) bool {
-		return now.Sub(since) >= limit && now.Sub(c.conns.lame) >= limit
+// stalledLoggedIn is stalled for a logged-in client, which may read a response slowly. The caller holds
+// conns.mu.
+func (c *connection) stalledLoggedIn(now time.Time) bool {
+	expired := func(since time.Time, limit time.Duration) bool {
+		return now.Sub(since) >= limit && now.Sub(c.conns.drainStart) >= limit
 	}
 	switch {
 	case !c.writing.IsZero():
 		return false
 	case c.state == http.StateActive:
-		return c.owes && c.reading && had(c.since, knownLimit)
+		return c.bodyPending && c.reading && expired(c.since, loggedInTimeout)
 	}
-	return c.reading && !c.began.IsZero() && had(c.began, partialLimit+c.conns.slack())
+	return c.reading && !c.began.IsZero() && expired(c.began, anonymousTimeout+c.conns.slack())
 }
 
-// senderKey is the connection that a request came on.
-type senderKey struct{}
+// connKey is the context key for a request's connection.
+type connKey struct{}
 
-// withSender is http.Server's hook: outer is the TLS connection around one of ours.
-func withSender(ctx context.Context, outer net.Conn) context.Context {
-	return context.WithValue(ctx, senderKey{}, inner(outer))
+// withConn is the ConnContext hook of http.Server. outer is the TLS connection that wraps a *connection.
+func withConn(ctx context.Context, outer net.Conn) context.Context {
+	return context.WithValue(ctx, connKey{}, unwrap(outer))
 }
 
-// inner is the connection of ours in a TLS connection, or nil.
-func inner(outer net.Conn) *connection {
+// unwrap returns the *connection inside a TLS connection, or nil.
+func unwrap(outer net.Conn) *connection {
 	around, ok := outer.(interface{ NetConn() net.Conn })
 	if !ok {
 		return nil
@@ -189,54 +190,55 @@ func inner(outer net.Conn) *connection {
 	return c
 }
 
-// LoggedIn is called by a handler that has found out who sent the request of ctx: their
-// connection is waited for in a drain, and stays when there are too many. A request that
-// came on no connection of a Server is fine.
+// LoggedIn marks the connection of the request in ctx as authenticated. A drain waits longer for such a
+// connection, and connection limits evict it last. LoggedIn does nothing for a request that did not come
+// through a Server.
 func LoggedIn(ctx context.Context) {
-	if c, _ := ctx.Value(senderKey{}).(*connection); c != nil {
+	if c, _ := ctx.Value(connKey{}).(*connection); c != nil {
 		c.conns.mu.Lock()
 		defer c.conns.mu.Unlock()
 		c.logIn()
 	}
 }
 
-// logIn marks c as known. During a drain its pace also shows how slow real clients are. Held: conns.mu.
+// logIn marks c as authenticated. During a drain it also records how slow real clients are. The caller holds
+// conns.mu.
 func (c *connection) logIn() {
-	if !c.loggedIn && !c.conns.lame.IsZero() {
-		c.conns.slowest = max(c.conns.slowest, c.opening)
+	if !c.loggedIn && !c.conns.drainStart.IsZero() {
+		c.conns.slowest = max(c.conns.slowest, c.setupTime)
 	}
 	c.loggedIn = true
 }
 
-// follow returns r with a body that has c know when all of it has come. http.Server looks at
-// its own request for a body that nobody has read: it then waits before it hangs up, so that
-// the client gets the answer.
-func (c *connection) follow(r *http.Request) *http.Request {
+// trackBody returns a copy of r whose body tells c when it has been read to the end. It must be a copy:
+// http.Server checks its own request for an unread body, and then delays the close so that the client
+// receives the response.
+func (c *connection) trackBody(r *http.Request) *http.Request {
 	if r.Body == nil || r.Body == http.NoBody {
 		return r
 	}
-	c.setOwes(true)
+	c.setBodyPending(true)
 	r = r.WithContext(r.Context())
-	r.Body = incoming{r.Body, c}
+	r.Body = trackedBody{r.Body, c}
 	return r
 }
 
-func (c *connection) setOwes(owes bool) {
+func (c *connection) setBodyPending(bodyPending bool) {
 	c.conns.mu.Lock()
 	defer c.conns.mu.Unlock()
-	c.owes = owes
+	c.bodyPending = bodyPending
 }
 
-// incoming is the body of a request on its way.
-type incoming struct {
+// trackedBody is a request body that clears bodyPending at EOF.
+type trackedBody struct {
 	io.ReadCloser
 	conn *connection
 }
 
-func (b incoming) Read(p []byte) (int, error) {
+func (b trackedBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	if errors.Is(err, io.EOF) {
-		b.conn.setOwes(false)
+		b.conn.setBodyPending(false)
 	}
 	return n, err
 }

@@ -8,44 +8,41 @@ import (
 )
 
 const (
-	busyWithin  = 2 * time.Second       // a connection idle for longer is not waited for
-	briskWithin = 25 * time.Millisecond // a client that rests no longer soon learns of a drain
-	justIdle    = 10 * time.Millisecond
-	silentLimit = 500 * time.Millisecond // a new connection that has sent nothing for so long sends nothing soon
+	busyWithin       = 2 * time.Second       // a connection idle for longer is not waited for
+	backToBackWithin = 25 * time.Millisecond // a client that pauses less than this learns of a drain quickly
+	justIdle         = 10 * time.Millisecond
+	silentTimeout    = 500 * time.Millisecond // a new connection that is silent for longer is not waited for
 )
 
-// connections are those that are open, from the moment they are accepted
-// until their last byte went to the kernel. Counting them here and not by
-// http.Server closes two gaps in its Shutdown: a connection that was accepted
-// and is not tracked yet, and a first request that arrives on a new connection
-// once it shuts down, which conn.serve drops without an answer (net/http, server.go).
+// connections tracks open connections from Accept until their last byte is written. This closes two gaps in
+// http.Server.Shutdown: it misses a connection that is accepted but not yet tracked, and it drops the first
+// request of a new connection without a response (conn.serve in net/http).
 type connections struct {
 	limits  limits
-	refused *tally // connections that were closed because there were too many
+	refused *tally // connections closed because of the limits
 	turns   *turns
 
-	mu      sync.Mutex // held for what follows, and for the states of each
-	all     map[*connection]bool
-	lame    time.Time     // since when clients are asked to come back; zero: they are not
-	parked  time.Time     // since when nothing is accepted any more; zero: it is
-	soon    bool          // the drain begins soon
-	grace   time.Duration // added to partialLimit and busyWithin, see Server.Tolerate
-	slowest time.Duration // the longest opening of a connection that has logged in during this drain
+	mu         sync.Mutex // guards the fields below and the state of each connection
+	all        map[*connection]bool
+	drainStart time.Time     // zero unless draining
+	parked     time.Time     // when accepting stopped; zero while accepting
+	drainSoon  bool          // a drain is about to start
+	grace      time.Duration // added to anonymousTimeout and busyWithin, see Server.Tolerate
+	slowest    time.Duration // the longest setupTime of a client that logged in during this drain
 }
 
-// slack is added to the time that a client is given. A crowd that reconnects at once may take seconds
-// for its handshakes. Only clients with a login count, so that strangers cannot prolong a drain. Held: mu.
+// slack returns the time added to client timeouts. When many clients reconnect at once, handshakes may take
+// seconds. Only logged-in clients count, so that anonymous ones cannot prolong a drain. The caller holds mu.
 func (s *connections) slack() time.Duration { return s.grace + 4*s.slowest }
 
 func newConnections(l limits, refused *tally) *connections {
 	return &connections{limits: l, refused: refused, turns: newTurns(), all: map[*connection]bool{}}
 }
 
-// add counts a connection. One too many costs another one, or itself: then it is closed
-// already.
+// add tracks a connection. If that exceeds a limit, it closes another connection, or the new one.
 func (s *connections) add(conn net.Conn) *connection {
 	now := time.Now()
-	c := &connection{Conn: conn, conns: s, from: networkOf(conn.RemoteAddr()), gone: make(chan struct{}), accepted: now, lastRead: now, state: http.StateNew, since: now}
+	c := &connection{Conn: conn, conns: s, from: networkOf(conn.RemoteAddr()), evicted: make(chan struct{}), accepted: now, lastRead: now, state: http.StateNew, since: now}
 	s.mu.Lock()
 	s.all[c] = true
 	excess := s.excess(c, now)
@@ -53,31 +50,31 @@ func (s *connections) add(conn net.Conn) *connection {
 	s.mu.Unlock()
 	if excess != nil {
 		excess.Conn.Close()
-		close(excess.gone)
+		close(excess.evicted)
 		s.refused.note(excess.from, now)
 	}
 	return c
 }
 
-// leave has no more read from the connections that nothing was read from yet: who
-// holds the listener next can serve them from their first byte on.
-func (s *connections) leave() {
+// handOver stops reading from connections that have sent nothing yet, so that the next server can serve them
+// from their first byte.
+func (s *connections) handOver() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for c := range s.all {
 		if c.state == http.StateNew && !c.received() {
-			c.left = true
+			c.handedOver = true
 			c.Conn.SetReadDeadline(time.Unix(1, 0))
 		}
 	}
 }
 
-// takeLeft are the connections that were left, and are not counted any more.
+// takeLeft returns the connections marked by handOver, and stops tracking them.
 func (s *connections) takeLeft() (conns []net.Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for c := range s.all {
-		if c.left && !c.reading {
+		if c.handedOver && !c.reading {
 			delete(s.all, c)
 			c.Conn.SetDeadline(time.Time{})
 			conns = append(conns, c.Conn)
@@ -86,9 +83,9 @@ func (s *connections) takeLeft() (conns []net.Conn) {
 	return conns
 }
 
-// follow is http.Server's hook: outer is the TLS connection around one of ours.
-func (s *connections) follow(outer net.Conn, state http.ConnState) {
-	c := inner(outer)
+// onStateChange is the ConnState hook of http.Server. outer is the TLS connection that wraps a *connection.
+func (s *connections) onStateChange(outer net.Conn, state http.ConnState) {
+	c := unwrap(outer)
 	if c == nil {
 		return
 	}
@@ -97,21 +94,22 @@ func (s *connections) follow(outer net.Conn, state http.ConnState) {
 	defer s.mu.Unlock()
 	now := time.Now()
 	if c.state == http.StateNew && !c.began.IsZero() {
-		c.opening = c.paused.Sub(c.began)
+		c.setupTime = c.paused.Sub(c.began)
 	}
-	c.brisk = c.state == http.StateIdle && now.Sub(c.since) < briskWithin
-	c.state, c.since, c.began, c.owes = state, now, time.Time{}, false
+	c.backToBack = c.state == http.StateIdle && now.Sub(c.since) < backToBackWithin
+	c.state, c.since, c.began, c.bodyPending = state, now, time.Time{}, false
 }
 
-func (s *connections) setLame(since time.Time) {
+func (s *connections) setDrainStart(since time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.lame.IsZero() || since.IsZero() {
-		s.lame, s.slowest = since, 0
+	if s.drainStart.IsZero() || since.IsZero() {
+		s.drainStart, s.slowest = since, 0
 	}
 }
 
-// setParked has clients without a login hurry: nothing is accepted since then. Zero: it is.
+// setParked records when accepting stopped, which shortens the timeouts of anonymous clients. The zero time
+// clears it.
 func (s *connections) setParked(since time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -120,35 +118,34 @@ func (s *connections) setParked(since time.Time) {
 	}
 }
 
-// late reports whether a client without a login has had its time for what it began. All share
-// one since the server was parked, but for what has begun just now: that may be here already.
-// Held: mu.
+// late reports whether an anonymous client that started sending at began has timed out. Once the server is
+// parked, all such clients share one timeout. A client that has only just started still gets a quarter of it,
+// because its data may already have arrived. The caller holds mu.
 func (s *connections) late(began, now time.Time) bool {
 	took := now.Sub(began) - s.slack()
-	return took >= partialLimit || took >= partialLimit/4 && !s.parked.IsZero() && now.Sub(s.parked) >= partialLimit
+	return took >= anonymousTimeout || took >= anonymousTimeout/4 && !s.parked.IsZero() && now.Sub(s.parked) >= anonymousTimeout
 }
 
-func (s *connections) setSoon(soon bool) {
+func (s *connections) setDrainSoon(drainSoon bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.soon = soon
+	s.drainSoon = drainSoon
 }
 
-// parts reports whether the answer to the request on c has to end c because a drain is near:
-// then it need not be waited for. Who comes again at once keeps its connection until the drain.
-func (s *connections) parts(c *connection) bool {
+// shouldClose reports whether the current response should close c because a drain is near, so that the drain
+// need not wait for c. A client that sends requests back to back keeps its connection until the drain.
+func (s *connections) shouldClose(c *connection) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.soon && !c.brisk
+	return s.drainSoon && !c.backToBack
 }
 
-// unaware counts the connections that were open when the drain began and may
-// still send a request in the belief that they can: each answer since then
-// says that it is the last.
-func (s *connections) unaware(now time.Time) int {
+// unnotified counts the connections that were open when the drain began and may still send a request. Every
+// response during a drain closes its connection.
+func (s *connections) unnotified(now time.Time) int {
 	return s.count(func(c *connection) bool {
-		if c.accepted.After(s.lame) || c.stalled(now) {
-			return false // the first answer to a new one will be its last
+		if c.accepted.After(s.drainStart) || c.stalled(now) {
+			return false // a new connection is closed by its first response
 		}
 		switch c.state {
 		case http.StateActive:
@@ -160,7 +157,7 @@ func (s *connections) unaware(now time.Time) int {
 	})
 }
 
-// inFlight counts the connections on which a request is, or is about to be.
+// inFlight counts the connections with a request in progress or about to arrive.
 func (s *connections) inFlight(now time.Time) int {
 	return s.count(func(c *connection) bool {
 		if c.stalled(now) {
@@ -170,21 +167,21 @@ func (s *connections) inFlight(now time.Time) int {
 		case http.StateActive:
 			return true
 		case http.StateNew:
-			if c.left {
-				return c.reading // for a moment yet
+			if c.handedOver {
+				return c.reading // until the interrupted read returns
 			}
-			return c.received() || now.Sub(c.accepted) < silentLimit
+			return c.received() || now.Sub(c.accepted) < silentTimeout
 		}
-		// A request that came right behind the last answer may lie in the TLS layer.
+		// A request that immediately followed the last response may be buffered in the TLS layer.
 		return c.receiving() || c.state == http.StateIdle && now.Sub(c.since) < justIdle
 	})
 }
 
-func (s *connections) count(is func(*connection) bool) (sum int) {
+func (s *connections) count(match func(*connection) bool) (sum int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for c := range s.all {
-		if is(c) {
+		if match(c) {
 			sum++
 		}
 	}

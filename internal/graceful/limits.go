@@ -13,29 +13,27 @@ import (
 )
 
 const (
-	mostConnections = 4096
-	// answerTime is how long a request without a login has before its connection may be
-	// closed for a new one.
-	answerTime = time.Second
+	maxConnections = 4096
+	// evictionGrace is how long an anonymous request may run before its connection can be evicted.
+	evictionGrace = time.Second
 )
 
-// limits are how many connections clients may hold open. One that is over a limit does
-// not keep others out: the oldest without a login is closed for it. So whoever fills the
-// server with silent connections can't lock anybody out who speaks at once and logs in,
-// not even behind the same address.
+// limits caps the number of client connections. When a limit is exceeded, the oldest anonymous connection is
+// evicted. Filling the server with silent connections therefore cannot lock out a client that logs in
+// promptly, even from the same address.
 type limits struct {
 	all       int
-	strangers int // without a login; the rest is a reserve for who has one
+	anonymous int // without a login; the rest is reserved for logged-in clients
 	address   int // without a login, from one address
 }
 
-// limitsFor leaves half of a process's descriptors to everything but its clients.
+// limitsFor gives clients at most half of the process's file descriptors.
 func limitsFor(descriptors uint64) limits {
-	all := int(min(descriptors/2, mostConnections))
-	return limits{all: all, strangers: all - all/4, address: all / 4}
+	all := int(min(descriptors/2, maxConnections))
+	return limits{all: all, anonymous: all - all/4, address: all / 4}
 }
 
-// descriptors is how many this process may have open.
+// descriptors returns the process's limit on open files.
 func descriptors() uint64 {
 	var l syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &l); err != nil {
@@ -44,15 +42,15 @@ func descriptors() uint64 {
 	return l.Cur
 }
 
-// Network is what counts as one address: an IPv6 customer has a whole /64. What is no
-// address is the same for all.
+// Network returns the prefix that counts as one client address: the address itself for IPv4, and the /64 for
+// IPv6. All invalid addresses map to the zero prefix.
 func Network(host string) netip.Prefix {
 	ip, err := netip.ParseAddr(host)
 	if err != nil {
 		return netip.Prefix{}
 	}
 	ip = ip.Unmap().WithZone("")
-	p, _ := ip.Prefix(min(ip.BitLen(), 64)) // bits fit, as they come from ip
+	p, _ := ip.Prefix(min(ip.BitLen(), 64)) // cannot fail: the length is valid for ip
 	return p
 }
 
@@ -64,12 +62,12 @@ func networkOf(a net.Addr) netip.Prefix {
 	return Network(host)
 }
 
-// excess is the connection to close since c has come, or nil. Held: mu.
+// excess returns the connection to evict now that c was added, or nil. The caller holds mu.
 func (s *connections) excess(c *connection, now time.Time) *connection {
-	strangers, from := 0, map[netip.Prefix]int{}
+	anonymous, from := 0, map[netip.Prefix]int{}
 	for other := range s.all {
 		if !other.loggedIn {
-			strangers++
+			anonymous++
 			from[other.from]++
 		}
 	}
@@ -77,10 +75,10 @@ func (s *connections) excess(c *connection, now time.Time) *connection {
 	switch {
 	case from[c.from] > s.limits.address:
 		return cmp.Or(s.oldest(c, func(o *connection) bool { return o.from == c.from && o.replaceable(now) }), c)
-	case full || strangers > s.limits.strangers:
-		crowd := slices.Max(slices.Collect(maps.Values(from))) // whoever has most gives way first
+	case full || anonymous > s.limits.anonymous:
+		most := slices.Max(slices.Collect(maps.Values(from))) // evict from the address with the most connections first
 		return cmp.Or(
-			s.oldest(c, func(o *connection) bool { return from[o.from] == crowd && o.replaceable(now) }),
+			s.oldest(c, func(o *connection) bool { return from[o.from] == most && o.replaceable(now) }),
 			s.oldest(c, func(o *connection) bool { return o.replaceable(now) }),
 			s.oldest(c, func(o *connection) bool { return full && o.state == http.StateIdle }),
 			c)
@@ -88,16 +86,16 @@ func (s *connections) excess(c *connection, now time.Time) *connection {
 	return nil
 }
 
-// replaceable reports whether c may be closed for a new connection: nobody has logged in on
-// it, and no request that has come whole is just being answered.
+// replaceable reports whether c may be evicted: it is anonymous, and has no complete request younger than
+// evictionGrace.
 func (c *connection) replaceable(now time.Time) bool {
-	return !c.loggedIn && (c.state != http.StateActive || c.owes || now.Sub(c.since) >= answerTime)
+	return !c.loggedIn && (c.state != http.StateActive || c.bodyPending || now.Sub(c.since) >= evictionGrace)
 }
 
-// oldest is the first connection that came before c and is so, or nil.
-func (s *connections) oldest(c *connection, is func(*connection) bool) (first *connection) {
+// oldest returns the oldest matching connection other than c, or nil.
+func (s *connections) oldest(c *connection, match func(*connection) bool) (first *connection) {
 	for o := range s.all {
-		if o != c && is(o) && (first == nil || o.accepted.Before(first.accepted)) {
+		if o != c && match(o) && (first == nil || o.accepted.Before(first.accepted)) {
 			first = o
 		}
 	}

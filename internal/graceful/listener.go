@@ -14,31 +14,30 @@ type deadliner interface {
 	SetDeadline(t time.Time) error
 }
 
-// listener accepts connections and can be parked: then nothing is accepted, but the
-// kernel goes on queueing for whoever holds the socket next. Closing it leaves the
-// socket open.
+// listener wraps a socket and can be parked. While it is parked nothing is accepted, but the kernel keeps
+// queueing connections for the socket's next user. Close leaves the socket open.
 type listener struct {
 	deadliner
 	conns *connections
 
-	mu      sync.Mutex // held for what follows
-	left    []net.Conn // by the server before
+	mu      sync.Mutex // guards the fields below
+	left    []net.Conn // handed over by the previous server
 	parked  bool
 	closed  bool
-	looped  bool          // Accept was called, so that there is a loop to wait for
+	looped  bool          // Accept was called, so park must wait for the accept loop
 	changed chan struct{} // closed when parked or closed changes
 	idle    chan struct{} // closed when the loop has stopped because of parked
 }
 
 func newListener(socket deadliner, left []net.Conn, conns *connections) (*listener, error) {
-	// A listener before this one may have left a deadline on it.
+	// The previous listener may have left a deadline on the socket.
 	if err := socket.SetDeadline(time.Time{}); err != nil {
 		return nil, err
 	}
 	return &listener{deadliner: socket, left: left, conns: conns, changed: make(chan struct{}), idle: make(chan struct{})}, nil
 }
 
-// Accept counts each connection before anyone else sees it.
+// Accept tracks each connection before returning it.
 func (l *listener) Accept() (net.Conn, error) {
 	for {
 		if !l.wait() {
@@ -57,7 +56,7 @@ func (l *listener) Accept() (net.Conn, error) {
 	}
 }
 
-// next is a connection that the server before has left, or nil.
+// next returns a connection handed over by the previous server, or nil.
 func (l *listener) next() (c net.Conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -67,14 +66,14 @@ func (l *listener) next() (c net.Conn) {
 	return c
 }
 
-// wait returns when the listener is not parked; false means that it is closed.
+// wait blocks while the listener is parked. It returns false if the listener is closed.
 func (l *listener) wait() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.looped = true
 	for l.parked && !l.closed {
 		changed := l.changed
-		l.stopped()
+		l.signalIdle()
 		l.mu.Unlock()
 		<-changed
 		l.mu.Lock()
@@ -82,8 +81,8 @@ func (l *listener) wait() bool {
 	return !l.closed
 }
 
-// stopped tells whoever parked the listener that nothing is being accepted. Held: mu.
-func (l *listener) stopped() {
+// signalIdle tells park that the accept loop has stopped. The caller holds mu.
+func (l *listener) signalIdle() {
 	select {
 	case <-l.idle:
 	default:
@@ -91,13 +90,13 @@ func (l *listener) stopped() {
 	}
 }
 
-// wake has the loop look at parked and closed again. Held: mu.
+// wake makes the accept loop recheck parked and closed. The caller holds mu.
 func (l *listener) wake() {
 	close(l.changed)
 	l.changed = make(chan struct{})
 }
 
-// park returns when nothing more will be accepted. It may be called again.
+// park stops accepting and waits for the accept loop to stop. It is idempotent.
 func (l *listener) park() error {
 	l.mu.Lock()
 	if !l.parked {
@@ -125,7 +124,7 @@ func (l *listener) unpark() error {
 	return l.SetDeadline(time.Time{})
 }
 
-// Close ends the loop; the socket stays open and belongs to its owner.
+// Close ends the accept loop. The socket stays open.
 func (l *listener) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -133,7 +132,7 @@ func (l *listener) Close() error {
 		return nil
 	}
 	l.closed = true
-	l.stopped()
+	l.signalIdle()
 	l.wake()
 	for _, c := range l.left {
 		c.Close()
@@ -141,7 +140,7 @@ func (l *listener) Close() error {
 	return l.SetDeadline(time.Unix(1, 0))
 }
 
-// takeLeft are the connections of the server before that nobody has accepted yet.
+// takeLeft removes and returns the previous server's connections that have not been accepted yet.
 func (l *listener) takeLeft() (left []net.Conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

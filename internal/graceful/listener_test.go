@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// slow is a listener that has one more connection after its deadline was set.
+// slow is a listener that accepts one more connection after its deadline is set.
 type slow struct {
 	net.Listener
-	asked    chan struct{} // once for each call of Accept
-	deadline chan struct{}
-	conns    chan net.Conn
+	accepting chan struct{} // once for each call of Accept
+	deadline  chan struct{}
+	conns     chan net.Conn
 }
 
 func (s *slow) SetDeadline(at time.Time) error {
@@ -23,15 +23,15 @@ func (s *slow) SetDeadline(at time.Time) error {
 }
 
 func (s *slow) Accept() (net.Conn, error) {
-	s.asked <- struct{}{}
+	s.accepting <- struct{}{}
 	if c, ok := <-s.conns; ok {
 		return c, nil
 	}
 	return nil, os.ErrDeadlineExceeded
 }
 
-func TestAParkedListenerHasCountedWhatItAcceptedBefore(t *testing.T) {
-	l := &slow{asked: make(chan struct{}), deadline: make(chan struct{}), conns: make(chan net.Conn)}
+func TestPark_TracksLateAccept(t *testing.T) {
+	l := &slow{accepting: make(chan struct{}), deadline: make(chan struct{}), conns: make(chan net.Conn)}
 	g := unlimited()
 	d, err := newListener(l, nil, g)
 	if err != nil {
@@ -44,19 +44,19 @@ func TestAParkedListenerHasCountedWhatItAcceptedBefore(t *testing.T) {
 			}
 		}
 	}()
-	<-l.asked
-	l.conns <- wire{}
-	<-l.asked // the loop accepts again
+	<-l.accepting
+	l.conns <- fakeConn{}
+	<-l.accepting // the loop accepts again
 	go func() {
 		<-l.deadline
-		l.conns <- wire{}
+		l.conns <- fakeConn{}
 		close(l.conns)
 	}()
 	if err := d.park(); err != nil {
 		t.Fatal(err)
 	}
 	if got := g.count(func(*connection) bool { return true }); got != 2 {
-		t.Errorf("%d were accepted before, want 2", got)
+		t.Errorf("%d connections tracked after park, want 2", got)
 	}
 	d.mu.Lock()
 	d.closed = true

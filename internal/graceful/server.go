@@ -13,25 +13,25 @@ import (
 )
 
 const (
-	headerLimit = 10 * time.Second // for a TLS handshake, and for a request's header
-	idleLimit   = 2 * time.Minute  // between two requests on a connection
-	headerSize  = 64 << 10         // bytes
-	lookEvery   = 2 * time.Millisecond
+	headerTimeout = 10 * time.Second // for a TLS handshake, and for a request's header
+	idleTimeout   = 2 * time.Minute  // between two requests on a connection
+	headerSize    = 64 << 10         // bytes
+	pollInterval  = 2 * time.Millisecond
 )
 
 // Handler answers the requests of a server.
 type Handler interface {
 	http.Handler
-	// SetDraining is called when the server is about to leave, and when it stays after
-	// all. While it drains, every answer has to end its connection.
+	// SetDraining is called when a drain starts and when it is cancelled. During a drain, every response must
+	// close its connection.
 	SetDraining(draining bool)
 }
 
-// Server is an HTTPS server around a handler and a listener that it does not own.
-// It speaks HTTP/1.1 only: HTTP/2 would hold a drain up.
+// Server is an HTTPS server on a listener that it does not own. It supports only HTTP/1.1, because HTTP/2
+// would delay a drain.
 //
-// It is left in this order, and no request is lost: LameDuck, Quiet, Park,
-// Leave or Shutdown. Until then all of it can be undone: Unpark, Recover.
+// To stop it without losing a request, call LameDuck, Quiet, Park, and then Leave or Shutdown. Before the
+// last step, Unpark and Recover undo the earlier ones.
 type Server struct {
 	handler  Handler
 	http     *http.Server
@@ -39,15 +39,14 @@ type Server struct {
 	conns    *connections
 }
 
-// NewServer makes a server on a listener, which may be inherited and stays the
-// caller's: it is never closed here. Left are the connections that the server
-// before has left: they are served first. conf needs a certificate.
+// NewServer returns a server for l, which may be inherited and is never closed by the server. The connections
+// in left, handed over by the previous server, are served first. conf needs a certificate.
 func NewServer(l net.Listener, left []net.Conn, conf *tls.Config, h Handler, log *slog.Logger) (*Server, error) {
 	tcp, ok := l.(deadliner)
 	if !ok {
 		return nil, fmt.Errorf("serve the API on %s: its Accept cannot be interrupted", l.Addr())
 	}
-	refused := &tally{log: log, say: "connections of clients were closed because there were too many; those with a login stay"}
+	refused := &tally{log: log, message: "connections of clients were closed because there were too many; those with a login stay"}
 	s := &Server{handler: h, conns: newConnections(limitsFor(descriptors()), refused)}
 	var err error
 	if s.listener, err = newListener(tcp, left, s.conns); err != nil {
@@ -56,24 +55,24 @@ func NewServer(l net.Listener, left []net.Conn, conf *tls.Config, h Handler, log
 	conf = conf.Clone()
 	conf.NextProtos = []string{"http/1.1"}
 	s.http = &http.Server{
-		Handler: http.HandlerFunc(s.serve), TLSConfig: conf, ConnState: s.conns.follow, ConnContext: withSender,
-		ReadHeaderTimeout: headerLimit, IdleTimeout: idleLimit, MaxHeaderBytes: headerSize,
+		Handler: http.HandlerFunc(s.serve), TLSConfig: conf, ConnState: s.conns.onStateChange, ConnContext: withConn,
+		ReadHeaderTimeout: headerTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: headerSize,
 		Protocols: new(http.Protocols),
-		ErrorLog:  slog.NewLogLogger(log.Handler(), slog.LevelDebug), // what clients do to us
+		ErrorLog:  slog.NewLogLogger(log.Handler(), slog.LevelDebug), // errors caused by clients
 	}
 	s.http.Protocols.SetHTTP1(true)
 	return s, nil
 }
 
-// Tolerate makes a drain wait longer for slow clients. It is for tests, whose clients may get
-// no processor for more than a second.
+// Tolerate makes a drain wait longer for slow clients. It is for tests, whose clients may be starved of CPU
+// for more than a second.
 func (s *Server) Tolerate(grace time.Duration) {
 	s.conns.mu.Lock()
 	defer s.conns.mu.Unlock()
 	s.conns.grace = grace
 }
 
-// Connections is how many clients have open.
+// Connections returns the number of open client connections.
 func (s *Server) Connections() int { return s.conns.count(func(*connection) bool { return true }) }
 
 // Serve accepts until Shutdown, and then returns nil.
@@ -85,48 +84,46 @@ func (s *Server) Serve() error {
 	return fmt.Errorf("serve the API: %w", err)
 }
 
-// serve has the connection know how much of the request has come.
+// serve tracks the request body and calls the handler.
 func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
-	if c, _ := r.Context().Value(senderKey{}).(*connection); c != nil {
-		r = c.follow(r)
-		if s.conns.parts(c) {
+	if c, _ := r.Context().Value(connKey{}).(*connection); c != nil {
+		r = c.trackBody(r)
+		if s.conns.shouldClose(c) {
 			w.Header().Set("Connection", "close")
 		}
 	}
 	s.handler.ServeHTTP(w, r)
 }
 
-// LeavingSoon says that a drain is near, or that it is not any more. Clients that rest between
-// their requests are asked to come back on new connections from now on, so that the drain has
-// few to wait for.
-func (s *Server) LeavingSoon(soon bool) { s.conns.setSoon(soon) }
+// LeavingSoon sets whether a drain is near. While it is, responses close the connections of clients that
+// pause between requests, so that the drain has fewer connections to wait for.
+func (s *Server) LeavingSoon(soon bool) { s.conns.setDrainSoon(soon) }
 
-// LameDuck keeps serving, but the handler ends each connection with its next
-// answer. It may be called again.
+// LameDuck starts a drain: the server keeps serving, but each response closes its connection. It is
+// idempotent.
 func (s *Server) LameDuck() {
 	s.handler.SetDraining(true)
-	s.conns.setLame(time.Now()) // after: what is not idle by then learns of it
+	s.conns.setDrainStart(time.Now()) // second, so that every connection that is not yet idle is notified
 }
 
 // Recover undoes LameDuck.
 func (s *Server) Recover() {
 	s.handler.SetDraining(false)
-	s.conns.setLame(time.Time{})
+	s.conns.setDrainStart(time.Time{})
 }
 
-// Quiet returns when every connection that was open at LameDuck has been told
-// to come back, or has been idle for so long that it is not waited for. Its
-// error, when ctx ends before, says how many had not.
+// Quiet waits until every connection that was open at LameDuck has been told to reconnect or has been idle
+// for long enough. If ctx ends first, the error gives the number of remaining connections.
 func (s *Server) Quiet(ctx context.Context) error {
-	left, err := settle(ctx, s.conns.unaware)
+	left, err := waitForZero(ctx, s.conns.unnotified)
 	if err != nil {
 		return fmt.Errorf("drain: %d connections have not been asked to reconnect: %w", left, err)
 	}
 	return nil
 }
 
-// Park stops accepting and returns when nothing more is accepted; the kernel
-// queues new connections. It may be called again.
+// Park stops accepting and waits for the accept loop to stop. The kernel queues new connections. It is
+// idempotent.
 func (s *Server) Park() error {
 	err := s.listener.park()
 	s.conns.setParked(time.Now())
@@ -139,28 +136,26 @@ func (s *Server) Unpark() error {
 	return s.listener.unpark()
 }
 
-// Shutdown parks, waits for every request in flight, those that are about to
-// arrive on connections just accepted included, and closes the connections. Its
-// error, when ctx ends before, says how many requests were cut. The listener
-// stays open.
+// Shutdown parks the server, waits for requests in flight, including the first requests of newly accepted
+// connections, and closes the connections. If ctx ends first, the error gives the number that were cut. The
+// listener stays open.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.LameDuck()
-	return s.end(ctx, s.Park())
+	return s.finishShutdown(ctx, s.Park())
 }
 
-// Leave is Shutdown for whoever serves on the listener next: connections from which
-// nothing was read are answered, for NewServer. They are waited for all the same: an
-// image of an earlier build does not know what to do with them. An error does not
-// make them worth less.
+// Leave is like Shutdown, but returns the connections that have sent nothing, to be passed to NewServer. It
+// still waits briefly for them first, because an older binary cannot take them over. The connections are
+// valid even if the error is not nil.
 func (s *Server) Leave(ctx context.Context) ([]net.Conn, error) {
 	s.LameDuck()
 	err := s.Park()
 	left := s.listener.takeLeft()
-	soon, cancel := context.WithTimeout(ctx, silentLimit)
+	soon, cancel := context.WithTimeout(ctx, silentTimeout)
 	defer cancel()
-	settle(soon, s.conns.inFlight) // end waits for what is left of them
-	s.conns.leave()
-	err = s.end(ctx, err)
+	waitForZero(soon, s.conns.inFlight) // finishShutdown waits for the rest
+	s.conns.handOver()
+	err = s.finishShutdown(ctx, err)
 	return append(left, s.conns.takeLeft()...), err
 }
 
@@ -186,21 +181,21 @@ func (s *Server) Progressing(ctx context.Context, pause time.Duration) (context.
 	return ctx, cancel
 }
 
-// end is all of Shutdown behind the parking, which ended with err.
-func (s *Server) end(ctx context.Context, err error) error {
-	left, late := settle(ctx, s.conns.inFlight)
+// finishShutdown is the part of Shutdown after Park, which returned err.
+func (s *Server) finishShutdown(ctx context.Context, err error) error {
+	left, late := waitForZero(ctx, s.conns.inFlight)
 	if late != nil {
 		late = fmt.Errorf("shut the API down: %d connections were cut: %w", left, late)
 	}
-	// http.Server closes the listener only if Serve got as far as telling it; were it
-	// left to Serve, it could happen when the socket serves somebody else.
+	// http.Server closes the listener only if Serve has registered it. Close it here, or a late Serve could
+	// close it while the next server uses the socket.
 	return errors.Join(err, late, s.http.Close(), s.listener.Close())
 }
 
-// settle waits until none are left to count. It looks more often at first: most requests end within
-// a millisecond or two, and new connections may be waiting.
-func settle(ctx context.Context, count func(time.Time) int) (left int, err error) {
-	for pause := lookEvery / 8; ; pause = min(pause+pause/4, lookEvery) {
+// waitForZero polls count until it returns 0. It polls faster at first, because most requests end within a
+// millisecond or two and new connections may be waiting.
+func waitForZero(ctx context.Context, count func(time.Time) int) (left int, err error) {
+	for pause := pollInterval / 8; ; pause = min(pause+pause/4, pollInterval) {
 		if left = count(time.Now()); left == 0 {
 			return 0, nil
 		}

@@ -16,12 +16,12 @@ import (
 	"github.com/theseusd/theseus/internal/testrig/gracefultest"
 )
 
-// answers is a handler that answers 200 to everything.
-type answers struct{ draining atomic.Bool }
+// okHandler responds 200 to every request.
+type okHandler struct{ draining atomic.Bool }
 
-func (a *answers) SetDraining(draining bool) { a.draining.Store(draining) }
+func (a *okHandler) SetDraining(draining bool) { a.draining.Store(draining) }
 
-func (a *answers) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
+func (a *okHandler) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	if a.draining.Load() {
 		w.Header().Set("Connection", "close")
 	}
@@ -38,20 +38,20 @@ func serve(t *testing.T, s *gracefultest.Site, h Handler, left ...net.Conn) *Ser
 	return srv
 }
 
-// waitForOne waits for the first connection that is like that, five minutes at most.
+// waitForOne waits up to five minutes for exactly one matching connection.
 func waitForOne(t *testing.T, srv *Server, is func(*connection) bool) {
 	t.Helper()
 	tick := time.Tick(time.Millisecond)
 	for end := time.Now().Add(5 * time.Minute); srv.conns.count(is) != 1; <-tick {
 		if time.Now().After(end) {
-			t.Fatal("waited for a connection to be accepted in vain")
+			t.Fatal("timed out waiting for a matching connection")
 		}
 	}
 }
 
-// However long a client takes to say its first word, the next server hears it.
-func TestAConnectionThatSaidNothingIsServedByTheNext(t *testing.T) {
-	h := &answers{}
+// A connection that has sent nothing is served by the next server, however long it stays silent.
+func TestLeave_HandsOverSilentConn(t *testing.T) {
+	h := &okHandler{}
 	s := gracefultest.New(t)
 	srv := serve(t, s, h)
 	tcp, err := net.Dial("tcp", s.Listener.Addr().String())
@@ -76,19 +76,19 @@ func TestAConnectionThatSaidNothingIsServedByTheNext(t *testing.T) {
 	s.FirstRequest(t, tcp)
 }
 
-func TestQuietWaitsForTheConnectionsThatMayStillBeUsed(t *testing.T) {
+func TestQuiet_WaitsForBusyConns(t *testing.T) {
 	now := time.Now()
 	g := unlimited()
-	g.setLame(now)
-	g.setLame(now.Add(time.Minute)) // the second call does not begin anew
+	g.setDrainStart(now)
+	g.setDrainStart(now.Add(time.Minute)) // a second call does not restart the drain
 	add := func(accepted time.Time, s http.ConnState, since, lastRead time.Time) func() {
-		n := g.add(wire{})
+		n := g.add(fakeConn{})
 		n.accepted, n.state, n.since, n.lastRead = accepted, s, since, lastRead
 		return func() { delete(g.all, n) }
 	}
 	before, long := now.Add(-time.Hour), now.Add(-time.Minute)
 	for _, row := range []struct {
-		what     string
+		name     string
 		accepted time.Time
 		state    http.ConnState
 		since    time.Time
@@ -101,24 +101,24 @@ func TestQuietWaitsForTheConnectionsThatMayStillBeUsed(t *testing.T) {
 		{"idle for long enough", before, http.StateIdle, now, now, busyWithin, 0},
 		{"idle for long", before, http.StateIdle, long, long, 0, 0},
 		{"idle for long, and sending now", before, http.StateIdle, long, now, time.Second, 1},
-		{"not one request yet", before, http.StateNew, long, long, 0, 0},
-		{"come since, in a request", now.Add(1), http.StateActive, now, now, time.Second, 0},
+		{"no request yet", before, http.StateNew, long, long, 0, 0},
+		{"accepted during the drain, in a request", now.Add(1), http.StateActive, now, now, time.Second, 0},
 	} {
 		remove := add(row.accepted, row.state, row.since, row.lastRead)
-		if got := g.unaware(now.Add(row.after)); got != row.want {
-			t.Errorf("%s: %d, want %d", row.what, got, row.want)
+		if got := g.unnotified(now.Add(row.after)); got != row.want {
+			t.Errorf("%s: %d, want %d", row.name, got, row.want)
 		}
 		remove()
 	}
 }
 
-// A drain cannot tell a client that rests to come back on another connection; an answer before
-// it can. Who hardly rests learns of the drain itself, and keeps its connection until then.
-func TestWhoRestsIsAskedToReconnectBeforeTheDrain(t *testing.T) {
+// A drain cannot notify an idle client, so the last response before the drain must. A client that sends
+// requests back to back keeps its connection until the drain.
+func TestLeavingSoon_ClosesIdleClients(t *testing.T) {
 	s := gracefultest.New(t)
-	srv := serve(t, s, &answers{})
+	srv := serve(t, s, &okHandler{})
 	c := s.MustDial(t)
-	ends := func() bool {
+	responseCloses := func() bool {
 		t.Helper()
 		err := c.Send(gracefultest.Request("POST", "/", "", "\r\n"))
 		answer, _, late := c.Receive("POST")
@@ -127,99 +127,99 @@ func TestWhoRestsIsAskedToReconnectBeforeTheDrain(t *testing.T) {
 		}
 		return answer.Close
 	}
-	rests := func(since time.Time) {
+	setIdleSince := func(since time.Time) {
 		t.Helper()
 		waitForOne(t, srv, func(c *connection) bool {
-			c.since = since // held: mu
+			c.since = since // mu is held
 			return c.state == http.StateIdle
 		})
 	}
-	if ends() {
-		t.Error("no drain is near, and the first answer ended its connection")
+	if responseCloses() {
+		t.Error("a response closed the connection without LeavingSoon")
 	}
 	srv.LeavingSoon(true)
-	rests(time.Now().Add(time.Hour))
-	if ends() {
-		t.Error("it did not rest, and lost its connection before the drain")
+	setIdleSince(time.Now().Add(time.Hour))
+	if responseCloses() {
+		t.Error("a busy client lost its connection before the drain")
 	}
 	srv.LeavingSoon(false)
-	rests(time.Now().Add(-time.Second))
-	if ends() {
-		t.Error("no drain is near any more, and an answer ended its connection")
+	setIdleSince(time.Now().Add(-time.Second))
+	if responseCloses() {
+		t.Error("a response closed the connection after LeavingSoon(false)")
 	}
 	srv.LeavingSoon(true)
-	rests(time.Now().Add(-time.Second))
-	if !ends() {
-		t.Error("it rested for a second, and its answer did not say that the connection ends")
+	setIdleSince(time.Now().Add(-time.Second))
+	if !responseCloses() {
+		t.Error("the response to a client that paused did not close the connection")
 	}
 }
 
-// Clients are waited for while bytes may be on their way, and no longer: not for a handshake, a
-// header or a body that drips. Only who has logged in is waited for to take an answer.
-func TestWhoDripsCannotHoldUpADrain(t *testing.T) {
-	came := time.Now()
-	long := came.Add(partialLimit)
+// A drain does not wait for a handshake, header or body that arrives too slowly. It waits for a slow reader
+// of a response only if that client has logged in.
+func TestDrain_SlowClient(t *testing.T) {
+	start := time.Now()
+	long := start.Add(anonymousTimeout)
 	for _, row := range []struct {
-		what  string
+		name  string
 		is    connection
-		after time.Duration // since it came
+		after time.Duration // since the connection was accepted
 		want  int
 	}{
-		{"said nothing yet", connection{lastRead: came}, silentLimit - 1, 1},
-		{"says nothing", connection{lastRead: came}, silentLimit, 0},
-		{"waits for us in the handshake", connection{lastRead: long, began: came.Add(1)}, time.Hour, 1},
-		{"is in the handshake", connection{lastRead: long, began: came.Add(1), reading: true}, partialLimit, 1},
-		{"drips a handshake", connection{lastRead: long, began: came.Add(1), reading: true}, partialLimit + 1, 0},
-		{"drips a second header", connection{state: http.StateIdle, since: came, lastRead: long, began: came.Add(1), reading: true}, partialLimit + 1, 0},
-		{"waits for an answer", connection{state: http.StateActive, since: came, reading: true}, time.Hour, 1},
-		{"is sending a body", connection{state: http.StateActive, since: came, owes: true, reading: true}, partialLimit - 1, 1},
-		{"drips a body", connection{state: http.StateActive, since: came, owes: true, reading: true}, partialLimit, 0},
-		{"has a body that the handler has yet to read", connection{state: http.StateActive, since: came, owes: true}, time.Hour, 1},
-		{"has logged in, and the handler has yet to read", connection{state: http.StateActive, since: came, owes: true, loggedIn: true}, time.Hour, 1},
-		{"takes no answer", connection{state: http.StateActive, since: came, writing: came}, partialLimit, 0},
-		{"has logged in, and is sending a body", connection{state: http.StateActive, since: came.Add(-time.Hour), owes: true, reading: true, loggedIn: true}, knownLimit - 1, 1},
-		{"has logged in, and drips a body", connection{state: http.StateActive, since: came, owes: true, reading: true, loggedIn: true}, knownLimit, 0},
-		{"has logged in, and drips a second header", connection{state: http.StateIdle, since: came, lastRead: long, began: came.Add(1), reading: true, loggedIn: true}, partialLimit + 1, 0},
-		{"has logged in, and waits for an answer", connection{state: http.StateActive, since: came, reading: true, loggedIn: true}, time.Hour, 1},
-		{"has logged in, and takes no answer", connection{state: http.StateActive, since: came, writing: came, loggedIn: true}, time.Hour, 1},
+		{"briefly silent", connection{lastRead: start}, silentTimeout - 1, 1},
+		{"silent for too long", connection{lastRead: start}, silentTimeout, 0},
+		{"waits for the server in the handshake", connection{lastRead: long, began: start.Add(1)}, time.Hour, 1},
+		{"is in the handshake", connection{lastRead: long, began: start.Add(1), reading: true}, anonymousTimeout, 1},
+		{"sends a handshake too slowly", connection{lastRead: long, began: start.Add(1), reading: true}, anonymousTimeout + 1, 0},
+		{"sends a second header too slowly", connection{state: http.StateIdle, since: start, lastRead: long, began: start.Add(1), reading: true}, anonymousTimeout + 1, 0},
+		{"waits for a response", connection{state: http.StateActive, since: start, reading: true}, time.Hour, 1},
+		{"is sending a body", connection{state: http.StateActive, since: start, bodyPending: true, reading: true}, anonymousTimeout - 1, 1},
+		{"sends a body too slowly", connection{state: http.StateActive, since: start, bodyPending: true, reading: true}, anonymousTimeout, 0},
+		{"has a body that the handler has yet to read", connection{state: http.StateActive, since: start, bodyPending: true}, time.Hour, 1},
+		{"has logged in, and the handler has yet to read", connection{state: http.StateActive, since: start, bodyPending: true, loggedIn: true}, time.Hour, 1},
+		{"does not read the response", connection{state: http.StateActive, since: start, writing: start}, anonymousTimeout, 0},
+		{"has logged in, and is sending a body", connection{state: http.StateActive, since: start.Add(-time.Hour), bodyPending: true, reading: true, loggedIn: true}, loggedInTimeout - 1, 1},
+		{"has logged in, and sends a body too slowly", connection{state: http.StateActive, since: start, bodyPending: true, reading: true, loggedIn: true}, loggedInTimeout, 0},
+		{"has logged in, and sends a second header too slowly", connection{state: http.StateIdle, since: start, lastRead: long, began: start.Add(1), reading: true, loggedIn: true}, anonymousTimeout + 1, 0},
+		{"has logged in, and waits for a response", connection{state: http.StateActive, since: start, reading: true, loggedIn: true}, time.Hour, 1},
+		{"has logged in, and does not read the response", connection{state: http.StateActive, since: start, writing: start, loggedIn: true}, time.Hour, 1},
 	} {
 		g := unlimited()
 		c := row.is
-		c.conns, c.accepted = g, came
+		c.conns, c.accepted = g, start
 		g.all[&c] = true
-		g.setLame(came)
-		if got := g.inFlight(came.Add(row.after)); got != row.want {
-			t.Errorf("%s: %d, want %d", row.what, got, row.want)
+		g.setDrainStart(start)
+		if got := g.inFlight(start.Add(row.after)); got != row.want {
+			t.Errorf("%s: %d, want %d", row.name, got, row.want)
 		}
-		if got := g.unaware(came.Add(row.after)); got > row.want {
-			t.Errorf("%s: the drain waits for it", row.what)
+		if got := g.unnotified(start.Add(row.after)); got > row.want {
+			t.Errorf("%s: the drain waits for it", row.name)
 		}
 	}
 }
 
-// Each of them would have a second for its handshake, and then another one for its request.
-func TestClientsWithoutALoginShareTheTimeOfAServerThatLeaves(t *testing.T) {
+// Otherwise each client would have one second for its handshake and another for its request.
+func TestPark_SharedAnonymousTimeout(t *testing.T) {
 	g, parked := unlimited(), time.Now()
-	later := parked.Add(partialLimit / 2)
+	later := parked.Add(anonymousTimeout / 2)
 	for _, c := range []connection{
 		{accepted: later, lastRead: later.Add(1), began: later, reading: true},
-		{state: http.StateActive, since: later, owes: true, reading: true},
-		{state: http.StateActive, since: later},                                                   // it came whole, and is being answered
-		{state: http.StateActive, since: parked.Add(partialLimit - 1), owes: true, reading: true}, // it began just now
+		{state: http.StateActive, since: later, bodyPending: true, reading: true},
+		{state: http.StateActive, since: later},                                                              // complete, and being handled
+		{state: http.StateActive, since: parked.Add(anonymousTimeout - 1), bodyPending: true, reading: true}, // it began just now
 	} {
 		c.conns = g
 		g.all[&c] = true
 	}
 	g.setParked(parked)
-	g.setParked(later) // it was before
-	end := parked.Add(partialLimit)
+	g.setParked(later) // ignored: already parked
+	end := parked.Add(anonymousTimeout)
 	if early, late := g.inFlight(end.Add(-1)), g.inFlight(end); early != 4 || late != 2 {
-		t.Errorf("%d are waited for, and then %d", early, late)
+		t.Errorf("in flight: %d before and %d after the timeout, want 4 and 2", early, late)
 	}
 }
 
-func TestShutdownWaitsForTheFirstRequestOfANewConnection(t *testing.T) {
-	h := &answers{}
+func TestShutdown_WaitsForNewConn(t *testing.T) {
+	h := &okHandler{}
 	s := gracefultest.New(t)
 	srv := serve(t, s, h)
 	tcp, err := net.Dial("tcp", s.Listener.Addr().String())
@@ -239,14 +239,14 @@ func TestShutdownWaitsForTheFirstRequestOfANewConnection(t *testing.T) {
 	}
 }
 
-func TestWhatComesWhileParkedIsServedByTheNext(t *testing.T) {
-	h := &answers{}
+func TestPark_QueuesConnections(t *testing.T) {
+	h := &okHandler{}
 	s := gracefultest.New(t)
 	srv := serve(t, s, h)
 	if err := errors.Join(srv.Park(), srv.Park()); err != nil {
 		t.Fatal(err)
 	}
-	asked := func() chan error {
+	request := func() chan error {
 		answer := make(chan error, 1)
 		go func() {
 			c := &gracefultest.Caller{Site: s, Fresh: true, Text: gracefultest.Request("GET", "/healthz", "", "\r\n")}
@@ -254,7 +254,7 @@ func TestWhatComesWhileParkedIsServedByTheNext(t *testing.T) {
 		}()
 		return answer
 	}
-	first := asked()
+	first := request()
 	if n := srv.conns.count(func(*connection) bool { return true }); n != 0 {
 		t.Errorf("parked, and %d connections were accepted", n)
 	}
@@ -264,7 +264,7 @@ func TestWhatComesWhileParkedIsServedByTheNext(t *testing.T) {
 	if err := srv.Park(); err != nil {
 		t.Fatal(err)
 	}
-	second := asked()
+	second := request()
 	if err := srv.Shutdown(context.Background()); err != nil {
 		t.Fatal(err)
 	}
@@ -275,8 +275,9 @@ func TestWhatComesWhileParkedIsServedByTheNext(t *testing.T) {
 	}
 }
 
-func TestAServerThatServesTooLateLeavesTheListenerAlone(t *testing.T) {
-	h := &answers{}
+// A late Serve must not disturb the next server's use of the socket.
+func TestServe_AfterShutdown(t *testing.T) {
+	h := &okHandler{}
 	s := gracefultest.New(t)
 	srv, err := NewServer(s.Listener, nil, s.TLS, h, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -296,9 +297,9 @@ func TestAServerThatServesTooLateLeavesTheListenerAlone(t *testing.T) {
 	}
 }
 
-func TestHTTP2IsNotSpoken(t *testing.T) {
+func TestServer_NoHTTP2(t *testing.T) {
 	s := gracefultest.New(t)
-	serve(t, s, &answers{})
+	serve(t, s, &okHandler{})
 	if got := s.MustDial(t).ConnectionState().NegotiatedProtocol; got != "http/1.1" {
 		t.Errorf("negotiated %q", got)
 	}
@@ -317,13 +318,13 @@ func TestDrain_HandshakeWaitedForItsTurn(t *testing.T) {
 			t.Fatal(err)
 		}
 		g.setParked(time.Now())
-		time.Sleep(2 * partialLimit)
+		time.Sleep(2 * anonymousTimeout)
 		g.turns.end()
 		synctest.Wait()
 		if g.inFlight(time.Now()) != 1 {
 			t.Error("the client has no time left, although only the server has taken any")
 		}
-		if g.inFlight(time.Now().Add(partialLimit)) != 0 {
+		if g.inFlight(time.Now().Add(anonymousTimeout)) != 0 {
 			t.Error("the client is waited for beyond its own time")
 		}
 	})
@@ -353,7 +354,7 @@ func TestDrain_SlowCrowd(t *testing.T) {
 	for loggedIn, want := range map[bool]int{true: 1, false: 0} {
 		synctest.Test(t, func(t *testing.T) {
 			g := unlimited()
-			g.setLame(time.Now())
+			g.setDrainStart(time.Now())
 			open := func() (net.Conn, *connection) {
 				client, server := net.Pipe()
 				t.Cleanup(func() { client.Close() })
@@ -369,12 +370,12 @@ func TestDrain_SlowCrowd(t *testing.T) {
 			io.WriteString(client, "request")
 			synctest.Wait()
 			outer := tls.Server(first, nil)
-			g.follow(outer, http.StateActive)
+			g.onStateChange(outer, http.StateActive)
 			if loggedIn {
-				LoggedIn(withSender(t.Context(), outer))
+				LoggedIn(withConn(t.Context(), outer))
 			}
 			first.Close()
-			if got := g.inFlight(time.Now().Add(partialLimit)); got != want {
+			if got := g.inFlight(time.Now().Add(anonymousTimeout)); got != want {
 				t.Errorf("a slow client has logged in: %t; %d connections are waited for, want %d", loggedIn, got, want)
 			}
 		})

@@ -8,24 +8,24 @@ import (
 )
 
 const (
-	tallyEvery = time.Minute
-	tallyKept  = 1024 // addresses that are told apart
+	tallyEvery        = time.Minute
+	maxTallyAddresses = 1024 // distinct addresses counted
 )
 
-// tally logs what clients do to us: the first time at once, and what follows within a minute
-// in one line. A crowd of them must not fill the log.
+// tally rate-limits a log message about clients. It logs the first event immediately, and then one summary
+// per minute.
 type tally struct {
-	log *slog.Logger
-	say string
+	log     *slog.Logger
+	message string
 
-	mu          sync.Mutex // held for what follows
-	open        bool       // a minute that began with a line
-	count       int        // since then
+	mu          sync.Mutex // guards the fields below
+	throttled   bool       // a line was logged within the last minute
+	count       int        // events since that line
 	first, last time.Time
 	from        map[netip.Prefix]int
 }
 
-// note counts one.
+// note counts one event.
 func (t *tally) note(from netip.Prefix, at time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -33,18 +33,17 @@ func (t *tally) note(from netip.Prefix, at time.Time) {
 		t.first, t.from = at, map[netip.Prefix]int{}
 	}
 	t.count, t.last = t.count+1, at
-	if _, known := t.from[from]; known || len(t.from) < tallyKept {
+	if _, known := t.from[from]; known || len(t.from) < maxTallyAddresses {
 		t.from[from]++
 	}
-	if !t.open {
-		t.tell()
+	if !t.throttled {
+		t.flush()
 	}
 }
 
-// tell logs what was counted, and has the next line follow in a minute, if there is one.
-// Held: mu.
-func (t *tally) tell() {
-	if t.open = t.count > 0; !t.open {
+// flush logs the counted events, if any, and schedules the next flush. The caller holds mu.
+func (t *tally) flush() {
+	if t.throttled = t.count > 0; !t.throttled {
 		return
 	}
 	var most netip.Prefix
@@ -53,11 +52,11 @@ func (t *tally) tell() {
 			most = network
 		}
 	}
-	t.log.Warn(t.say, "count", t.count, "first", t.first.UTC(), "last", t.last.UTC(), "addresses", len(t.from), "most-from", most)
+	t.log.Warn(t.message, "count", t.count, "first", t.first.UTC(), "last", t.last.UTC(), "addresses", len(t.from), "most-from", most)
 	t.count = 0
 	time.AfterFunc(tallyEvery, func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		t.tell()
+		t.flush()
 	})
 }

@@ -8,13 +8,14 @@ import (
 	"time"
 )
 
-// turns let so many new connections at once have their handshakes calculated. A crowd that
-// comes back when a server begins would have everything else in the process wait behind it,
-// at each of its steps. Who came last is next: in a crowd that never ends its handshakes
-// nobody else would have a turn soon, and who has begun one ends it. So that a crowd which keeps
-// reconnecting starves nobody, every second turn goes to the first waiter once it is overdue.
+// turns limits the number of concurrent TLS handshake computations. Without it, clients that all reconnect to
+// a new server would starve the rest of the process of CPU.
+//
+// The newest waiter goes first, so that a flood of unfinished handshakes cannot delay new clients, and
+// handshakes in progress finish. To prevent starvation, every second turn goes to the oldest waiter once it
+// is overdue.
 type turns struct {
-	mu      sync.Mutex // held for what follows
+	mu      sync.Mutex // guards the fields below
 	free    int
 	waiting []waiter
 	oldest  bool // the last turn went to an overdue waiter
@@ -28,12 +29,11 @@ type waiter struct {
 // overdueAfter is how long a connection may be passed over for later ones.
 const overdueAfter = time.Second
 
-// newTurns leaves half of the processors to the rest.
+// newTurns allows handshakes on half of the CPUs.
 func newTurns() *turns { return &turns{free: max(1, runtime.GOMAXPROCS(0)/2)} }
 
-// take reports whether there was a turn before gone was closed, and in the time that a client
-// has for its header.
-func (t *turns) take(gone <-chan struct{}) bool {
+// take waits for a turn. It returns false if evicted is closed or headerTimeout passes first.
+func (t *turns) take(evicted <-chan struct{}) bool {
 	t.mu.Lock()
 	if t.free > 0 {
 		t.free--
@@ -46,14 +46,14 @@ func (t *turns) take(gone <-chan struct{}) bool {
 	select {
 	case <-w.given:
 		return true
-	case <-gone:
-	case <-time.After(headerLimit):
+	case <-evicted:
+	case <-time.After(headerTimeout):
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	at := slices.Index(t.waiting, w)
 	if at < 0 {
-		return true // it was given just now
+		return true // granted concurrently
 	}
 	t.waiting = slices.Delete(t.waiting, at, at+1)
 	return false
@@ -74,15 +74,14 @@ func (t *turns) end() {
 	t.waiting = slices.Delete(t.waiting, next, next+1)
 }
 
-// takeTurn is called when bytes of a new connection have come. Its goroutine calculates until
-// it reads or writes again, or the connection has another state. It is false for one that is
-// given up: with a crowd it would wait for ever.
+// takeTurn waits for a turn after a new connection has received bytes. The turn lasts until the next read,
+// write or state change. It returns false if the wait was abandoned, since under load it could last forever.
 func (c *connection) takeTurn() bool {
-	c.turn = c.conns.turns.take(c.gone)
+	c.turn = c.conns.turns.take(c.evicted)
 	return c.turn
 }
 
-// endTurn may be called again.
+// endTurn releases the turn, if c holds one.
 func (c *connection) endTurn() {
 	if c.turn {
 		c.turn = false
@@ -90,5 +89,5 @@ func (c *connection) endTurn() {
 	}
 }
 
-// begins reports whether c is in its handshake, or in its first header. Held: mu.
-func (c *connection) begins() bool { return c.state == http.StateNew && !c.left }
+// handshaking reports whether c is in its handshake or first header. The caller holds conns.mu.
+func (c *connection) handshaking() bool { return c.state == http.StateNew && !c.handedOver }

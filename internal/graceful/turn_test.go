@@ -12,20 +12,20 @@ import (
 	"github.com/theseusd/theseus/internal/testrig/gracefultest"
 )
 
-func TestACrowdOfHandshakesLeavesProcessorsToTheRest(t *testing.T) {
+func TestTurns_LimitHandshakes(t *testing.T) {
 	s := gracefultest.New(t)
-	own, calculate := &s.TLS.Certificates[0], make(chan bool)
+	own, proceed := &s.TLS.Certificates[0], make(chan bool)
 	var now, most atomic.Int64
 	s.TLS = &tls.Config{GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 		most.Store(max(most.Load(), now.Add(1)))
 		defer now.Add(-1)
-		<-calculate
+		<-proceed
 		return own, nil
 	}}
-	srv := serve(t, s, &answers{})
-	may := srv.conns.turns.free
+	srv := serve(t, s, &okHandler{})
+	allowed := srv.conns.turns.free
 	var clients sync.WaitGroup
-	for range may + 5 {
+	for range allowed + 5 {
 		clients.Go(func() {
 			c, err := s.Dial()
 			if err != nil {
@@ -36,22 +36,22 @@ func TestACrowdOfHandshakesLeavesProcessorsToTheRest(t *testing.T) {
 		})
 	}
 	tick := time.Tick(time.Millisecond)
-	for srv.conns.count((*connection).received) < may+5 { // the limit is that of go test
+	for srv.conns.count((*connection).received) < allowed+5 { // bounded by the go test timeout
 		<-tick
 	}
-	close(calculate)
+	close(proceed)
 	clients.Wait()
-	if n := int(most.Load()); n > may {
-		t.Errorf("%d handshakes were calculated at once, and %d may be", n, may)
+	if n := int(most.Load()); n > allowed {
+		t.Errorf("%d concurrent handshakes, want at most %d", n, allowed)
 	}
 }
 
-// Behind a crowd a newcomer would wait the longest, and behind newcomers the first would starve.
+// The newest waiter goes first, but overdue waiters get every second turn.
 func TestTurns_Order(t *testing.T) {
 	for waited, want := range map[time.Duration][]int{0: {3, 2, 1, 0}, overdueAfter: {0, 3, 1, 2}} {
 		synctest.Test(t, func(t *testing.T) {
 			turns := &turns{}
-			var order []int // a turn protects it
+			var order []int // guarded by the turn
 			var done sync.WaitGroup
 			for i := range want {
 				done.Go(func() {
@@ -71,15 +71,15 @@ func TestTurns_Order(t *testing.T) {
 	}
 }
 
-// Behind those who come later it would wait for ever, and its goroutine with it.
-func TestAConnectionWaitsForItsTurnUntilItIsClosedOrLate(t *testing.T) {
+// Otherwise newer connections could keep it, and its goroutine, waiting forever.
+func TestTurns_EvictionOrTimeout(t *testing.T) {
 	closed := make(chan struct{})
 	close(closed)
-	for want, gone := range map[time.Duration]chan struct{}{0: closed, headerLimit: nil} {
+	for want, evicted := range map[time.Duration]chan struct{}{0: closed, headerTimeout: nil} {
 		synctest.Test(t, func(t *testing.T) {
 			turns, began := &turns{}, time.Now()
-			if turns.take(gone) || len(turns.waiting) > 0 || time.Since(began) != want {
-				t.Errorf("after %s, not %s, %d wait", time.Since(began), want, len(turns.waiting))
+			if turns.take(evicted) || len(turns.waiting) > 0 || time.Since(began) != want {
+				t.Errorf("returned after %s, want %s; %d waiters left", time.Since(began), want, len(turns.waiting))
 			}
 		})
 	}

@@ -1,5 +1,5 @@
-// Package hosttoken derives the token with which a user who can read a member's data directory may
-// read its status without a login. Such a user can read the records there anyway.
+// Package hosttoken derives a token from a member's data directory. It lets a local user read the member's
+// status without a login; a user who can read that directory can read the records anyway.
 package hosttoken
 
 import (
@@ -11,10 +11,10 @@ import (
 	"github.com/theseusd/theseus/internal/textfile"
 )
 
-// Prefix begins each such token, and none that the cluster issues.
+// Prefix starts every host token. Tokens issued by the cluster never have it.
 const Prefix = "host."
 
-// Of returns the token of the member with a data directory. It does not reveal the member's key.
+// Of returns the token for the member in dataDir. The token does not reveal the member's key.
 func Of(dataDir string) (string, error) {
 	key, err := textfile.ReadVerbatim(filepath.Join(dataDir, "tls", "member.key"), textfile.Limit)
 	if err != nil {

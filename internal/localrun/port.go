@@ -9,12 +9,11 @@ import (
 	"syscall"
 )
 
-// ReservePort keeps a free port on host for a member, whether that runs or not, until
-// the file is closed. Its name is host:port. The port is taken from below the range
-// that the kernel gives to outgoing connections (from 32768 by default).
+// ReservePort reserves a free port on host until the returned file is closed, even while the member is down.
+// The file's name is host:port. The port is below the kernel's ephemeral range (from 32768 by default).
 //
-// A socket is bound to it and does not listen. Who binds without SO_REUSEADDR, as
-// ReservePort does, is refused then; a listener of Go's, which has it, is not (socket(7)).
+// The reservation is a bound socket that does not listen. It blocks a bind without SO_REUSEADDR, such as
+// another ReservePort, but not a Go listener, which sets that option (socket(7)).
 func ReservePort(host string) (*os.File, error) {
 	ip, err := netip.ParseAddr(host)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestAPortIsKeptForTheMemberThatListensOnIt(t *testing.T) {
+func TestReservePort(t *testing.T) {
 	t.Parallel()
 	kept, err := ReservePort("127.0.0.1")
 	noError(t, err)
@@ -25,14 +25,14 @@ func TestAPortIsKeptForTheMemberThatListensOnIt(t *testing.T) {
 		return errors.Is(err, syscall.EADDRINUSE)
 	}
 	if !taken() {
-		t.Errorf("somebody else was given %s while its member listens", addr)
+		t.Errorf("%s could be reserved again while its member listens", addr)
 	}
 	noError(t, l.Close())
 	if !taken() {
-		t.Errorf("somebody else was given %s while its member is down", addr)
+		t.Errorf("%s could be reserved again while its member is down", addr)
 	}
 	noError(t, kept.Close())
-	// A process that another test starts has copies of its sockets for a moment.
+	// A process forked by a parallel test briefly holds copies of the sockets.
 	tick := time.Tick(10 * time.Millisecond)
 	for end := time.Now().Add(time.Minute); taken(); <-tick {
 		if time.Now().After(end) {

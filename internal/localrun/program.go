@@ -17,8 +17,8 @@ func CopyProgram(from, to string) error {
 	return WriteProgram(to, in)
 }
 
-// WriteProgram makes an executable of image. It keeps this process from forking until the file is closed:
-// a child that had it open for writing, if only until its own exec, would keep it from being executed.
+// WriteProgram writes image to a new executable file. It blocks forks until the file is closed: a child would
+// inherit the open file until its exec, and executing the file would fail with ETXTBSY.
 func WriteProgram(to string, image io.Reader) error {
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()

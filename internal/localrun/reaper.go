@@ -15,11 +15,11 @@ import (
 	"time"
 )
 
-// variable is set for the process that reaps.
-const variable = "THESEUS_REAPER"
+// reaperEnv is set in the environment of the reaper process.
+const reaperEnv = "THESEUS_REAPER"
 
-// patience is how long processes that were killed may take to end.
-const patience = time.Minute
+// killTimeout is how long killed processes may take to exit.
+const killTimeout = time.Minute
 
 // Reaper is a process that kills the processes of a harness, however the harness ends: normally, by
 // a signal, by a test timeout, or with its parent go command.
@@ -27,17 +27,16 @@ const patience = time.Minute
 // PR_SET_PDEATHSIG is not enough. The kernel clears it when a binary has capabilities or runs as
 // another user, and it does not cover the processes that members start.
 type Reaper struct {
-	Dir     string // everything temporary of the harness is below
+	Dir     string // holds all temporary files of the harness
 	cmd     *exec.Cmd
-	harness io.WriteCloser // its end is the harness's; a line is a directory
+	harness io.WriteCloser // one directory per line; EOF means that the harness has exited
 }
 
-// StartReaper makes the directory of a harness, whose name begins with name, has it used
-// for temporary files from now on, and starts this program once more, with the same
-// arguments, as its reaper. It is the first thing that a harness does: in the reaper it does
+// StartReaper creates a temporary directory with the prefix name, sets TMPDIR to it, and starts this binary
+// again, with the same arguments, as the reaper. A harness must call it first: in the reaper process it does
 // not return.
 func StartReaper(name string) (*Reaper, error) {
-	if os.Getenv(variable) != "" {
+	if os.Getenv(reaperEnv) != "" {
 		reap(os.Stdin)
 	}
 	dir, err := os.MkdirTemp("", name)
@@ -48,27 +47,27 @@ func StartReaper(name string) (*Reaper, error) {
 		return nil, err
 	}
 	r := &Reaper{Dir: dir, cmd: exec.Command("/proc/self/exe", os.Args[1:]...)}
-	r.cmd.Env = append(os.Environ(), variable+"=1")
+	r.cmd.Env = append(os.Environ(), reaperEnv+"=1")
 	r.cmd.Stderr = new(bytes.Buffer)
-	r.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // an interrupt that is typed is not for it
+	r.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // so that Ctrl-C does not reach it
 	if r.harness, err = r.cmd.StdinPipe(); err == nil {
 		err = r.cmd.Start()
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start the reaper: %w", err), os.Remove(dir))
 	}
-	go endWithGo(os.Getppid())
+	go exitWithGo(os.Getppid())
 	// Other users run executables from there.
 	return r, errors.Join(r.Include(dir), os.Chmod(dir, 0o755), os.Setenv("TMPDIR", dir))
 }
 
-// Include has a further directory reaped.
+// Include adds a directory for the reaper to clean up.
 func (r *Reaper) Include(dir string) error {
 	_, err := fmt.Fprintln(r.harness, dir)
 	return err
 }
 
-// End reaps: what still runs is killed, and the directories are removed.
+// End kills the remaining processes and removes the directories.
 func (r *Reaper) End() error {
 	err := errors.Join(r.harness.Close(), r.cmd.Wait())
 	if err != nil {
@@ -77,12 +76,11 @@ func (r *Reaper) End() error {
 	return nil
 }
 
-// Leave ends the reaper, and leaves everything as it is.
+// Leave stops the reaper without cleaning up.
 func (r *Reaper) Leave() error { return errors.Join(r.Include(""), r.cmd.Wait()) }
 
-// endWithGo ends this process once the go command that started it is gone: one
-// that is killed leaves its tests running.
-func endWithGo(parent int) {
+// exitWithGo exits when the parent go command is gone. A killed go command leaves its tests running.
+func exitWithGo(parent int) {
 	name, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", parent))
 	if err != nil || string(name) != "go\n" {
 		return
@@ -94,7 +92,7 @@ func endWithGo(parent int) {
 	}
 }
 
-// reap is what the reaper does.
+// reap is the main function of the reaper process.
 func reap(harness io.Reader) {
 	var dirs []string
 	for lines := bufio.NewScanner(harness); lines.Scan(); {
@@ -116,24 +114,23 @@ func reap(harness io.Reader) {
 	os.Exit(0)
 }
 
-// kill kills what runs in dir until there is nothing: some start others again.
+// kill kills the processes of dir. It repeats until none is left, because some restart others.
 func kill(dir string) error {
-	for late := time.Now().Add(patience); ; time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(killTimeout); ; time.Sleep(10 * time.Millisecond) {
 		pids := running(dir)
 		if len(pids) == 0 {
 			return nil
 		}
 		for _, pid := range pids {
-			syscall.Kill(pid, syscall.SIGKILL) // an error is that it ended, or shows below
+			syscall.Kill(pid, syscall.SIGKILL) // on failure the process has exited, or is reported below
 		}
-		if time.Now().After(late) {
+		if time.Now().After(deadline) {
 			return fmt.Errorf("processes %v of %s do not end", pids, dir)
 		}
 	}
 }
 
-// running are the processes whose executable is in dir, or that were started with
-// a path in it.
+// running returns the processes whose executable or arguments are paths in dir.
 func running(dir string) (pids []int) {
 	entries, _ := os.ReadDir("/proc")
 	for _, e := range entries {
@@ -150,7 +147,7 @@ func running(dir string) (pids []int) {
 	return pids
 }
 
-// unmount unmounts what is mounted in dir, the innermost first.
+// unmount removes the mounts below dir, innermost first.
 func unmount(dir string) {
 	mounts, _ := os.ReadFile("/proc/self/mountinfo")
 	lines := strings.Split(string(mounts), "\n")

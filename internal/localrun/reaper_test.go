@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// role is what this test binary plays: a harness, or the go command above one.
+// role is the variable that makes this test binary act as a harness or as its parent go command.
 const role = "REAPER_TEST_ROLE"
 
 func TestMain(m *testing.M) {
@@ -33,7 +33,7 @@ func check(err error) {
 	}
 }
 
-// playHarness starts a member, says where it is, and does what it is told.
+// playHarness starts a member, prints the pids and the directory, and reads "end" or "leave" from stdin.
 func playHarness() error {
 	r, err := StartReaper("theseus-reaper-")
 	if err != nil {
@@ -73,23 +73,23 @@ func playGo() error {
 	return cmd.Run()
 }
 
-// run is a harness at work.
+// run is a running harness.
 type run struct {
 	t               *testing.T
 	cmd             *exec.Cmd
-	tell            io.Writer
+	stdin           io.Writer
 	harness, member int
 	dir             string
 }
 
-func begin(t *testing.T, path, as string) *run {
+func startHarness(t *testing.T, path, as string) *run {
 	t.Helper()
 	r := &run{t: t, cmd: exec.Command(path)}
 	r.cmd.Env = append(os.Environ(), role+"="+as)
 	r.cmd.Stderr = t.Output()
-	tell, err := r.cmd.StdinPipe()
+	stdin, err := r.cmd.StdinPipe()
 	must(t, err)
-	r.tell = tell
+	r.stdin = stdin
 	out, err := r.cmd.StdoutPipe()
 	must(t, err)
 	must(t, r.cmd.Start())
@@ -112,16 +112,16 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// gone waits until nothing of the run is left.
-func (r *run) gone() {
+// waitGone waits until the run's processes and directory are gone.
+func (r *run) waitGone() {
 	r.t.Helper()
 	tick := time.Tick(10 * time.Millisecond)
-	for late := time.Now().Add(5 * time.Minute); ; <-tick {
+	for deadline := time.Now().Add(5 * time.Minute); ; <-tick {
 		_, err := os.Stat(r.dir)
 		if os.IsNotExist(err) && !runs(r.harness) && !runs(r.member) {
 			return
 		}
-		if time.Now().After(late) {
+		if time.Now().After(deadline) {
 			r.t.Fatalf("left: harness %v, member %v, directory %v", runs(r.harness), runs(r.member), err == nil)
 		}
 	}
@@ -132,50 +132,50 @@ func runs(pid int) bool {
 	return err == nil && exe != ""
 }
 
-func TestAHarnessThatDiesTakesAllAlong(t *testing.T) {
+func TestReaper_HarnessKilled(t *testing.T) {
 	for _, how := range []syscall.Signal{syscall.SIGKILL, syscall.SIGINT, syscall.SIGTERM} {
 		t.Run(how.String(), func(t *testing.T) {
-			r := begin(t, "/proc/self/exe", "harness")
+			r := startHarness(t, "/proc/self/exe", "harness")
 			must(t, r.cmd.Process.Signal(how))
 			r.cmd.Wait()
-			r.gone()
+			r.waitGone()
 		})
 	}
 }
 
-func TestAHarnessDiesWithTheGoCommandAboveIt(t *testing.T) {
+func TestReaper_GoCommandKilled(t *testing.T) {
 	self, err := os.Executable()
 	must(t, err)
-	path := filepath.Join(t.TempDir(), "go") // the kernel calls it that
+	path := filepath.Join(t.TempDir(), "go") // sets the process name in /proc/PID/comm
 	must(t, os.Symlink(self, path))
-	r := begin(t, path, "go")
+	r := startHarness(t, path, "go")
 	must(t, r.cmd.Process.Kill())
 	r.cmd.Wait()
-	r.gone()
+	r.waitGone()
 }
 
-func TestAHarnessThatEndsLeavesNothingUnlessItIsTold(t *testing.T) {
-	r := begin(t, "/proc/self/exe", "harness")
-	fmt.Fprintln(r.tell, "end")
+func TestReaper_EndAndLeave(t *testing.T) {
+	r := startHarness(t, "/proc/self/exe", "harness")
+	fmt.Fprintln(r.stdin, "end")
 	must(t, r.cmd.Wait())
-	r.gone()
+	r.waitGone()
 
-	r = begin(t, "/proc/self/exe", "harness")
-	fmt.Fprintln(r.tell, "leave")
+	r = startHarness(t, "/proc/self/exe", "harness")
+	fmt.Fprintln(r.stdin, "leave")
 	must(t, r.cmd.Wait())
 	if _, err := os.Stat(r.dir); err != nil || !runs(r.member) {
 		t.Errorf("the member runs: %v, its directory: %v", runs(r.member), err)
 	}
 }
 
-func TestItsDirectoryIsTheSameFromEverywhere(t *testing.T) {
+func TestReaper_AbsoluteDir(t *testing.T) {
 	t.Chdir("/")
 	t.Setenv("TMPDIR", "tmp")
-	r := begin(t, "/proc/self/exe", "harness")
+	r := startHarness(t, "/proc/self/exe", "harness")
 	if !filepath.IsAbs(r.dir) {
-		t.Errorf("it is %s", r.dir)
+		t.Errorf("directory %s is not absolute", r.dir)
 	}
 	must(t, r.cmd.Process.Kill())
 	r.cmd.Wait()
-	r.gone()
+	r.waitGone()
 }

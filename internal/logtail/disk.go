@@ -24,12 +24,12 @@ const (
 // disk copies the kept lines to a file, one JSON object per line. It writes in the background and
 // never syncs, so that a stalled disk does not block logging.
 type disk struct {
-	path    string
-	version string
-	wakeups chan struct{}
-	flushes chan chan struct{}
-	stalled atomic.Bool            // a Flush has timed out, and the write has not returned since
-	trouble atomic.Pointer[string] // the last failure to write
+	path      string
+	version   string
+	wakeups   chan struct{}
+	flushes   chan chan struct{}
+	stalled   atomic.Bool            // a Flush has timed out, and the write has not returned since
+	lastError atomic.Pointer[string] // the last write error
 
 	// Only run uses these.
 	file *os.File
@@ -73,7 +73,7 @@ func (t *Tail) Flush() {
 // End saves the error with which the process ends, if any, and flushes.
 func (t *Tail) End(err error) {
 	if err != nil {
-		t.kept.add(Line{Time: time.Now(), Level: "error", Message: "exiting", Data: []string{"error", cut(err.Error())}})
+		t.kept.add(Line{Time: time.Now(), Level: "error", Message: "exiting", Data: []string{"error", truncate(err.Error())}})
 	}
 	t.Flush()
 }
@@ -91,7 +91,7 @@ func (d *disk) wake() {
 	}
 }
 
-func (d *disk) run(k *kept) {
+func (d *disk) run(k *buffer) {
 	for {
 		done := make(chan struct{})
 		select {
@@ -112,7 +112,7 @@ func (d *disk) run(k *kept) {
 func (d *disk) report(err error) {
 	if err != nil {
 		text := fmt.Sprintf("at %s lines could not be saved: %v", model.Stamp(time.Now()), err)
-		d.trouble.Store(&text)
+		d.lastError.Store(&text)
 	}
 }
 

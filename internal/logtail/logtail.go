@@ -12,14 +12,14 @@ import (
 
 const (
 	linesKept = 1000
-	textLimit = 2048 // bytes of a message, or of a value in a line
+	textLimit = 2048 // maximum bytes of a message or a value
 )
 
-// MigrationOutput is the message of lines whose field "text" is a migration's own. That may quote
-// profiles, so it stays out of support bundles.
+// MigrationOutput is the message of lines whose field "text" holds a migration's output. The output may quote
+// profiles, so support bundles mask it.
 const MigrationOutput = "a migration says"
 
-// Line is one of a log, in the form that Digital Rebar's clients read.
+// Line is a log line in the format that Digital Rebar's clients read.
 type Line struct {
 	Group         int64
 	Seq           int64
@@ -30,30 +30,30 @@ type Line struct {
 	File          string
 	Line          int
 	Message       string
-	Data          []string // names and values, in turns
+	Data          []string // alternating names and values
 	IgnorePublish bool
 }
 
-// Tail is a handler that keeps what it passes on.
+// Tail is a slog.Handler that keeps the newest lines and forwards them to another handler.
 type Tail struct {
 	slog.Handler
-	kept  *kept
-	data  []string // of each line
-	group string   // before each name, with a dot
+	kept  *buffer
+	data  []string // attributes added to every line
+	group string   // prefix of attribute names, ending in a dot
 }
 
-type kept struct {
-	mu    sync.Mutex // held for what follows
-	lines []Line     // a ring once there are linesKept
+type buffer struct {
+	mu    sync.Mutex // guards the fields below
+	lines []Line     // a ring buffer of linesKept lines
 	seq   int64
 	last  time.Time // of the newest line
 	disk  *disk     // nil until Persist
 }
 
-// New keeps what goes to next.
-func New(next slog.Handler) *Tail { return &Tail{Handler: next, kept: &kept{}} }
+// New returns a Tail that forwards to next.
+func New(next slog.Handler) *Tail { return &Tail{Handler: next, kept: &buffer{}} }
 
-// Lines are those that are kept, the oldest first.
+// Lines returns the kept lines, oldest first.
 func (t *Tail) Lines() []Line {
 	t.kept.mu.Lock()
 	defer t.kept.mu.Unlock()
@@ -61,7 +61,7 @@ func (t *Tail) Lines() []Line {
 }
 
 // from returns the kept lines with Seq of at least seq. The caller holds mu.
-func (k *kept) from(seq int64) []Line {
+func (k *buffer) from(seq int64) []Line {
 	lines := []Line{}
 	for i := max(seq, k.seq-linesKept); i < k.seq; i++ {
 		lines = append(lines, k.lines[i%linesKept])
@@ -69,9 +69,9 @@ func (k *kept) from(seq int64) []Line {
 	return lines
 }
 
-// Handle keeps a line and passes it on.
+// Handle keeps a line and forwards it.
 func (t *Tail) Handle(ctx context.Context, r slog.Record) error {
-	l := Line{Time: r.Time, Service: "theseusd", Level: level(r.Level), Message: cut(r.Message), Data: append([]string{}, t.data...)}
+	l := Line{Time: r.Time, Service: "theseusd", Level: level(r.Level), Message: truncate(r.Message), Data: append([]string{}, t.data...)}
 	r.Attrs(func(a slog.Attr) bool {
 		l.Data = t.with(l.Data, a)
 		return true
@@ -84,7 +84,7 @@ func (t *Tail) Handle(ctx context.Context, r slog.Record) error {
 	return err
 }
 
-func (k *kept) add(l Line) {
+func (k *buffer) add(l Line) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	l.Seq = k.seq
@@ -103,7 +103,7 @@ func (k *kept) add(l Line) {
 	}
 }
 
-// WithAttrs is t with more in each line.
+// WithAttrs implements slog.Handler.
 func (t *Tail) WithAttrs(attrs []slog.Attr) slog.Handler {
 	with := *t
 	with.Handler, with.data = t.Handler.WithAttrs(attrs), slices.Clone(t.data)
@@ -113,7 +113,7 @@ func (t *Tail) WithAttrs(attrs []slog.Attr) slog.Handler {
 	return &with
 }
 
-// WithGroup is t with a name before those in each line.
+// WithGroup implements slog.Handler.
 func (t *Tail) WithGroup(name string) slog.Handler {
 	with := *t
 	with.Handler, with.group = t.Handler.WithGroup(name), t.group+name+"."
@@ -121,18 +121,18 @@ func (t *Tail) WithGroup(name string) slog.Handler {
 }
 
 func (t *Tail) with(data []string, a slog.Attr) []string {
-	return append(data, t.group+a.Key, cut(a.Value.Resolve().String()))
+	return append(data, t.group+a.Key, truncate(a.Value.Resolve().String()))
 }
 
-// cut bounds what a line takes in memory.
-func cut(text string) string {
+// truncate shortens text to textLimit bytes.
+func truncate(text string) string {
 	if len(text) > textLimit {
 		return text[:textLimit] + "…"
 	}
 	return text
 }
 
-// level is Digital Rebar's word.
+// level returns Digital Rebar's name for l.
 func level(l slog.Level) string {
 	switch {
 	case l < slog.LevelInfo:

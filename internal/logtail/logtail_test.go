@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestTheNewestLinesAreKeptAsTheyWereLogged(t *testing.T) {
+func TestTail_KeepsNewestLines(t *testing.T) {
 	tail := New(slog.NewTextHandler(io.Discard, nil))
 	log := slog.New(tail)
 	if len(tail.Lines()) != 0 || tail.Lines() == nil {

@@ -30,8 +30,8 @@ func (t *Tail) Recent(after time.Time) (lines []model.LogLine, note string) {
 	d, inMemory, version := t.saved(), t.Lines(), ""
 	if d != nil {
 		version = d.version
-		if trouble := d.trouble.Load(); trouble != nil {
-			note = *trouble
+		if lastError := d.lastError.Load(); lastError != nil {
+			note = *lastError
 		}
 	}
 	if d != nil && (len(inMemory) == 0 || inMemory[0].Time.After(after)) {
@@ -40,8 +40,8 @@ func (t *Tail) Recent(after time.Time) (lines []model.LogLine, note string) {
 			note = "the saved lines cannot be read: " + err.Error()
 		}
 		if i := slices.IndexFunc(lines, func(saved model.LogLine) bool {
-			_, both := slices.BinarySearchFunc(inMemory, saved.Time, func(l Line, at time.Time) int { return l.Time.Compare(at) })
-			return both
+			_, found := slices.BinarySearchFunc(inMemory, saved.Time, func(l Line, at time.Time) int { return l.Time.Compare(at) })
+			return found
 		}); i >= 0 {
 			lines = lines[:i]
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Text formats a line for people, without a line end. Control characters are escaped, except that a
-// value of several lines, such as a stack trace, follows in indented lines.
+// Text formats a line for display, without a newline. Control characters are escaped. A multi-line value,
+// such as a stack trace, follows on indented lines.
 func Text(l model.LogLine) string {
 	var text, below strings.Builder
 	fmt.Fprintf(&text, "%s %s %s %-5s %s", l.Time.UTC().Format("2006-01-02T15:04:05.000Z"),

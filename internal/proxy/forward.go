@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Cause returns the error of an HTTP request without the address that net/http adds, and with the
-// proxy of the environment if the request used one: a proxy's refusal reads only "Forbidden".
+// Cause returns the error of an HTTP request without the URL that net/http adds. If the request used a proxy
+// from the environment, Cause names it, because a proxy's refusal reads only "Forbidden".
 func Cause(err error) error {
 	failed, is := errors.AsType[*url.Error](err)
 	if !is {

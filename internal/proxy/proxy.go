@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Trusted are the networks of the proxies whose X-Forwarded-For header is believed.
+// Trusted lists the networks of the proxies whose X-Forwarded-For header is trusted.
 type Trusted []netip.Prefix
 
 // Parse reads addresses and networks such as 192.0.2.7 and 192.0.2.0/24.
@@ -37,9 +37,9 @@ func (t Trusted) contains(addr netip.Addr) bool {
 	return slices.ContainsFunc(t, func(network netip.Prefix) bool { return network.Contains(addr) })
 }
 
-// Client returns the address of the client of r, in the form of r.RemoteAddr. Each proxy
-// appends the address of its peer, so the header is read from the right, up to the first
-// address that is not trusted. Anything before that may be the client's invention.
+// Client returns the address of the client of r, in the form of r.RemoteAddr. Each proxy appends the address
+// of its peer, so the header is read from the right, up to the first address that is not trusted. The client
+// may have forged anything before that.
 func (t Trusted) Client(r *http.Request) string {
 	client := r.RemoteAddr
 	hops := strings.Split(strings.Join(r.Header.Values("X-Forwarded-For"), ","), ",")

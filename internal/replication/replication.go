@@ -1,21 +1,22 @@
-// Package replication defines the call that asks which members append the leader's entries right now.
+// Package replication defines the request that checks which members are currently replicating the leader's
+// log.
 package replication
 
 import "time"
 
-// Path is answered by every member; a follower asks its leader. Earlier releases answer NotFound.
+// Path is served by every member; a follower forwards to the leader. Earlier releases return NotFound.
 const Path = "/lagging"
 
-// Limit is how long the members may take to store the entry that the leader appends for the question.
+// Limit is how long members may take to store the probe entry that the leader appends.
 const Limit = 5 * time.Second
 
 // Question names the members to check.
 type Question struct {
-	Members   []string `json:"members"`             // ids
-	Forwarded bool     `json:"forwarded,omitempty"` // by a follower: it is not forwarded again
+	Members   []string `json:"members"`             // member IDs
+	Forwarded bool     `json:"forwarded,omitempty"` // set by a follower, to prevent a second forward
 }
 
-// Answer names those that did not store the entry within Limit.
+// Answer names the members that did not store the entry within Limit.
 type Answer struct {
 	Lagging []string `json:"lagging"`
 }

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// label matches the end of a name that announces a secret.
+	// label matches the suffix of a name that indicates a secret.
 	label = `(?:pass(?:word|wd|phrase)?|pwd|[_-]pw|secrets?|token|credentials?|authorization|auth|cookie|payload|(?:api|access|private|secret)key|[_-]key)`
 	// value matches a quoted or bare word.
 	value = `(?:\\"[^"]*"|"(?:[^"\\]|\\.)*"?|'[^']*'?|[^\s"']\S*)`
@@ -30,7 +30,7 @@ var rules = sync.OnceValue(func() []rule {
 	mask := func([]string) string { return Mask }
 	r := regexp.MustCompile
 	return []rule{
-		// Output is often cut, so either end of a key may be missing.
+		// Output is often truncated, so either end of a key may be missing.
 		{r(`(?s)-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:-----END [A-Z ]*-----|$)`), mask},
 		{r(`(?:[A-Za-z0-9+/=]+(?:\s+|\\n))+-----END [A-Z ]*PRIVATE KEY-----`), mask},
 		{r(`\$(?:argon2\w*|2[aby]|scrypt|[156y])\$\S+|SCRAM-SHA-256\$\S+|whsec_\S+|\bRW[\w+/]{100,}=*`), mask},
@@ -41,14 +41,14 @@ var rules = sync.OnceValue(func() []rule {
 		{r(`(?i)(` + label + `\\?["']?\s*[=:]\s*)` + value), keepFirst},
 		{r(`(?i)((?:^|\s)(?:--?[\w-]*` + label + `|requirepass|masterauth)\s+)` + value), keepFirst},
 		{r(`((?i:password)\s+)'[^']*'`), keepFirst},                                          // SQL
-		{r(`(redis-cli\s(?:.*?\s)?-a\s+)` + value), keepFirst},                               // its password
+		{r(`(redis-cli\s(?:.*?\s)?-a\s+)` + value), keepFirst},                               // the password option of redis-cli
 		{r(`((?:(?:^|\s)-u\s*|(?i:user|username|login)[=\s]+)["']?[^\s:]+:)\S+`), keepFirst}, // name:password
 		{r(`(^|[^\w-])[A-Z2-7]{26}\b`), keepFirst},                                           // rand.Text: join tokens and generated passwords
 		{r(`[\w+/-]{40,}={0,2}`), maskRandom},
 	}
 })
 
-func byForm(text string) string {
+func maskPatterns(text string) string {
 	if len(text) < len("pwd=x") {
 		return text
 	}
@@ -80,8 +80,7 @@ func maskURL(groups []string) string {
 	return scheme + login + host + path + rest[len(trimmed):]
 }
 
-// maskRandom masks a long word if its letters change case as often as in base64. Those of digests
-// and paths do not.
+// maskRandom masks a long word if its letters change case as often as in base64. Digests and paths do not.
 func maskRandom(groups []string) string {
 	changes, wasUpper := 0, false
 	for _, c := range groups[0] {

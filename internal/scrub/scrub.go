@@ -1,5 +1,5 @@
-// Package scrub masks secrets in free text: the values that the caller knows, and anything that has
-// the form or the label of a secret. It prefers masking too much.
+// Package scrub masks secrets in free text: the values that the caller knows, and anything that has the
+// format or the label of a secret. It errs on the side of masking too much.
 package scrub
 
 import (
@@ -15,12 +15,12 @@ import (
 	"sync"
 )
 
-// Mask stands in the place of a secret.
+// Mask replaces a secret.
 const Mask = "***"
 
-// shortest is the length below which a known value is not searched for. Masking every "true" or
-// "1" would ruin the text, and reveal the value.
-const shortest = 6
+// minSecretLen is the length below which a known value is not searched for. Masking every "true" or "1" would
+// ruin the text, and reveal the value.
+const minSecretLen = 6
 
 // Scrubber masks secrets. It is safe for concurrent use.
 type Scrubber struct{ known *strings.Replacer }
@@ -41,7 +41,7 @@ func New(known []string) *Scrubber {
 }
 
 func encodings(secret string) []string {
-	if len(secret) < shortest {
+	if len(secret) < minSecretLen {
 		return nil
 	}
 	quoted := strconv.Quote(secret)
@@ -53,14 +53,14 @@ func encodings(secret string) []string {
 		groups = groups[:len(groups)/3*3]
 		all = append(all, base64.StdEncoding.EncodeToString(groups), base64.URLEncoding.EncodeToString(groups))
 	}
-	return slices.DeleteFunc(all, func(s string) bool { return len(s) < shortest })
+	return slices.DeleteFunc(all, func(s string) bool { return len(s) < minSecretLen })
 }
 
 // OfURL returns the parts of a URL that may be secret: the login, and long path segments and query
 // values.
 func OfURL(text string) (secrets []string) {
 	if !strings.Contains(text, "://") {
-		text = "http://" + text // as proxies may be written
+		text = "http://" + text // proxy settings may omit the scheme
 	}
 	u, err := url.Parse(text)
 	if err != nil {
@@ -84,11 +84,11 @@ func OfURL(text string) (secrets []string) {
 func (s *Scrubber) Known(text string) string { return s.known.Replace(text) }
 
 // Text masks the secrets in text.
-func (s *Scrubber) Text(text string) string { return byForm(s.Known(text)) }
+func (s *Scrubber) Text(text string) string { return maskPatterns(s.Known(text)) }
 
-// Output masks a program's output by form and label alone. Call it before the output is shortened,
-// which may cut a label off.
-func Output(text string) string { return byForm(text) }
+// Output masks secrets in a program's output by pattern only. Call it before truncating the output, which may
+// cut off a label.
+func Output(text string) string { return maskPatterns(text) }
 
 // Field masks the value of a named field.
 func (s *Scrubber) Field(name, value string) string {

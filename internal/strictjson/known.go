@@ -7,15 +7,14 @@ import (
 	"sync"
 )
 
-// Known decodes one value that a program of ours has written. A field that v does not know is
-// refused, and so are bytes behind the value; a number stays as it was written. Whether a key is
-// there twice is not looked for: see Decode for what others send.
+// Known decodes one value written by Theseus itself. It rejects unknown fields and trailing bytes, and keeps
+// numbers as json.Number. It does not check for duplicate keys: use Decode for external input.
 func Known(data []byte, v any) error {
 	d := decoders.Get().(*decoder)
 	d.from.Reset(data)
 	begin := d.InputOffset()
 	if err := d.Decode(v); err != nil {
-		return err // d has read who knows how far
+		return err // d is at an unknown position, so it is not reused
 	}
 	switch rest := data[d.InputOffset()-begin:]; {
 	case len(bytes.Trim(rest, " \t\r\n")) > 0:
@@ -27,16 +26,16 @@ func Known(data []byte, v any) error {
 	return nil
 }
 
-// decoder reads one value after the other: to make one takes longer than to read a small value.
+// decoder is a reusable json.Decoder. Creating one costs more than decoding a small value.
 type decoder struct {
 	*json.Decoder
 	from bytes.Reader
 }
 
-// smallValue is up to how many bytes a value may have whose decoder is kept, with a buffer for them.
+// smallValue is the largest input after which a decoder, with its buffer, returns to the pool.
 const smallValue = 16 << 10
 
-// decoders are those that have read all that they were handed.
+// decoders pools decoders that have consumed all of their input.
 var decoders = sync.Pool{New: func() any {
 	d := &decoder{}
 	d.Decoder = json.NewDecoder(&d.from)

@@ -14,10 +14,10 @@ type known struct {
 	Any  any
 }
 
-// The same decoder reads what comes next: nothing of what it read before may show there.
-func TestAValueIsReadAsIfItWereTheOnlyOne(t *testing.T) {
+// Decoders are pooled, so no state may leak from one value to the next.
+func TestKnown_ReusedDecoder(t *testing.T) {
 	long := strings.Repeat("x", 2*smallValue)
-	texts := map[string]string{ // and the error
+	texts := map[string]string{ // input to expected error
 		`{"Text":"a","Raw":[1, 2],"Any":1.50}`: "",
 		" {\"Text\":\"b\"}\r\n\t ":             "",
 		`{"Text":"` + long + `"}`:              "",
@@ -37,7 +37,7 @@ func TestAValueIsReadAsIfItWereTheOnlyOne(t *testing.T) {
 		all.Go(func() {
 			read := map[string]known{}
 			for range 200 {
-				for text, want := range texts { // in another order each time
+				for text, want := range texts { // in random order
 					var v known
 					err := Known([]byte(text), &v)
 					if (err != nil) != (want != "") || err != nil && !strings.Contains(err.Error(), want) {

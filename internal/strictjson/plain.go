@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// plain says what is wrong in the words of JSON: whoever sent it knows no types of Go.
-func plain(err error) error {
+// inJSONTerms rewrites a decoding error with JSON types instead of Go types, which the sender does not know.
+func inJSONTerms(err error) error {
 	var wrong *json.UnmarshalTypeError
 	if !errors.As(err, &wrong) {
 		if text, ours := strings.CutPrefix(err.Error(), "json: "); ours {
@@ -30,13 +30,13 @@ func given(value string) string {
 		return "true or false"
 	case value == "array", value == "object":
 		return "an " + value
-	case strings.HasPrefix(value, "number "): // with its digits, where they are what is wrong
+	case strings.HasPrefix(value, "number "): // the value itself is the problem, so it is quoted
 		return fmt.Sprintf("the %.64s", value)
 	}
 	return "a " + value
 }
 
-// expected is what JSON has for a type.
+// expected describes the JSON type for t.
 func expected(t reflect.Type) string {
 	switch t.Kind() {
 	case reflect.Bool:

@@ -12,14 +12,13 @@ import (
 	"strings"
 )
 
-// Decode reads one value that is all of raw. A field that into does not have is an
-// error.
+// Decode decodes raw, which must hold exactly one value. Unknown fields and duplicate keys are errors.
 func Decode(raw []byte, into any) error { return decode(raw, into, true) }
 
-// DecodeLoose is Decode for values with fields that into does not have.
+// DecodeLoose is like Decode, but ignores unknown fields.
 func DecodeLoose(raw []byte, into any) error { return decode(raw, into, false) }
 
-// DecodeVersion is Decode for an object whose field "v" has to say version.
+// DecodeVersion is like Decode for an object whose field "v" must equal version.
 func DecodeVersion(raw []byte, version int, into any) error {
 	var head struct {
 		V int `json:"v"`
@@ -33,29 +32,28 @@ func DecodeVersion(raw []byte, version int, into any) error {
 	return Decode(raw, into)
 }
 
-func decode(raw []byte, into any, known bool) error {
+func decode(raw []byte, into any, strict bool) error {
 	d := json.NewDecoder(bytes.NewReader(raw))
-	d.UseNumber() // a number goes out as it came in
-	if known {
+	d.UseNumber() // keep numbers exactly as written
+	if strict {
 		d.DisallowUnknownFields()
 	}
 	if err := d.Decode(into); err != nil {
 		if len(raw) > 0 && !json.Valid(raw) {
 			return syntaxError(raw)
 		}
-		return plain(err)
+		return inJSONTerms(err)
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return syntaxError(raw)
 	}
-	// The value was decoded, so that it is valid and not nested too deep to recurse.
-	return once(json.NewDecoder(bytes.NewReader(raw)), reflect.Indirect(reflect.ValueOf(into)).Kind() == reflect.Struct)
+	// Decoding succeeded, so the value is valid and shallow enough for recursion.
+	return checkDuplicates(json.NewDecoder(bytes.NewReader(raw)), reflect.Indirect(reflect.ValueOf(into)).Kind() == reflect.Struct)
 }
 
-// once reads a value and returns an error if an object in it has a key twice. The
-// fields of a struct are matched in any case, and so are the keys of the outermost
-// object that becomes one.
-func once(d *json.Decoder, fields bool) error {
+// checkDuplicates reads a value and returns an error if any object in it has a duplicate key. With foldCase
+// the keys of the outermost object are compared case-insensitively, as struct fields are.
+func checkDuplicates(d *json.Decoder, foldCase bool) error {
 	t, err := d.Token()
 	if err != nil {
 		return err
@@ -67,11 +65,11 @@ func once(d *json.Decoder, fields bool) error {
 	seen := map[string]bool{}
 	for d.More() {
 		if open == '{' {
-			if err := unseen(d, seen, fields); err != nil {
+			if err := readKey(d, seen, foldCase); err != nil {
 				return err
 			}
 		}
-		if err := once(d, false); err != nil {
+		if err := checkDuplicates(d, false); err != nil {
 			return err
 		}
 	}
@@ -79,14 +77,14 @@ func once(d *json.Decoder, fields bool) error {
 	return err
 }
 
-// unseen reads a key.
-func unseen(d *json.Decoder, seen map[string]bool, fields bool) error {
+// readKey reads an object key, and returns an error if it is already in seen.
+func readKey(d *json.Decoder, seen map[string]bool, foldCase bool) error {
 	t, err := d.Token()
 	if err != nil {
 		return err
 	}
 	key := fmt.Sprint(t)
-	if fields {
+	if foldCase {
 		key = strings.ToLower(key)
 	}
 	if seen[key] {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestAKeyThatIsThereTwiceIsAnError(t *testing.T) {
+func TestDecode_DuplicateKeys(t *testing.T) {
 	for text, twice := range map[string]string{
 		`{"hold":true,"force":true}`:              "",
 		`{"hold":true,"hold":false}`:              `"hold"`,
@@ -26,7 +26,7 @@ func TestAKeyThatIsThereTwiceIsAnError(t *testing.T) {
 	}
 }
 
-func TestOneValueIsRead(t *testing.T) {
+func TestDecode_ExactlyOneValue(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"a":1}`: "", ` {} `: "", `{} {}`: "more bytes", `{"b":1}`: `unknown field "b"`, `{`: "unexpected EOF", ``: "EOF",
 		strings.Repeat("[", 100_000): "max depth",
@@ -43,7 +43,7 @@ func TestOneValueIsRead(t *testing.T) {
 	}
 }
 
-func TestAWrongTypeIsNamedInWordsOfJSON(t *testing.T) {
+func TestDecode_TypeErrors(t *testing.T) {
 	type inner struct{ Size uint }
 	var into struct {
 		Name   string

@@ -25,7 +25,8 @@ func Check(text []byte) error {
 	return nil
 }
 
-// syntaxError describes the first fault of invalid JSON. It quotes one character: the text may hold secrets.
+// syntaxError describes the first error in invalid JSON. It quotes only one character, because the text may
+// hold secrets.
 func syntaxError(text []byte) error {
 	var syntax *json.SyntaxError
 	err := json.NewDecoder(bytes.NewReader(text)).Decode(new(json.RawMessage))

@@ -21,10 +21,10 @@ import (
 // Folder is the directory in the archive that holds all files.
 const Folder = "theseus-support/"
 
-// atOnce limits how many parts are collected at a time.
-const atOnce = 64
+// maxParallel limits how many parts are collected at a time.
+const maxParallel = 64
 
-// Part is a file of the bundle. A bundle holds only the parts that are named to it.
+// Part is a file of the bundle. Only explicitly listed parts are included.
 type Part struct {
 	file, what string
 	read       func(context.Context) (content []byte, note string, err error)
@@ -46,7 +46,7 @@ func JSON[V any](file, what string, read func(context.Context) (V, error)) Part 
 	}}
 }
 
-// memberParts are each member's report and log, which the member itself has scrubbed.
+// memberParts returns the parts for each member's report and log, which that member has already scrubbed.
 func (c *Collector) memberParts(s *scrub.Scrubber) (parts []Part) {
 	all, err := c.members()
 	if err != nil {
@@ -58,10 +58,10 @@ func (c *Collector) memberParts(s *scrub.Scrubber) (parts []Part) {
 			dir = "members/" + m.ID + "/"
 		}
 		report := JSON(dir+"member", "version, issues, Raft state and settings of "+m.Name, func(ctx context.Context) (json.RawMessage, error) {
-			return ask[json.RawMessage](ctx, c.Cluster, m, pathReport, LogQuery{})
+			return callMember[json.RawMessage](ctx, c.Cluster, m, pathReport, LogQuery{})
 		})
 		parts = append(parts, report, Part{dir + "log.txt", "recent log of " + m.Name, func(ctx context.Context) ([]byte, string, error) {
-			log, err := c.askLog(ctx, m, LogQuery{}, s)
+			log, err := c.fetchLog(ctx, m, LogQuery{}, s)
 			var text bytes.Buffer
 			for _, l := range log.Lines {
 				text.WriteString(logtail.Text(l) + "\n")
@@ -83,8 +83,8 @@ type collected struct {
 	err     error
 }
 
-// collect reads a part. A panic only fails that part: the state of a broken cluster must not end
-// the member that is asked about it.
+// collect reads a part. A panic fails only that part, so that a broken cluster's state cannot crash the
+// collecting member.
 func (p Part) collect(ctx context.Context, index int) (got collected) {
 	got.index = index
 	defer func() {
@@ -132,7 +132,7 @@ func (c *Collector) Bundle(ctx context.Context, by string, within time.Duration,
 // its context.
 func collect(ctx context.Context, within time.Duration, parts []Part) <-chan collected {
 	ctx, cancel := context.WithTimeout(ctx, within)
-	results, inTime, slots := make(chan collected), make(chan collected), make(chan struct{}, atOnce)
+	results, inTime, slots := make(chan collected), make(chan collected), make(chan struct{}, maxParallel)
 	for i, p := range parts {
 		go func() {
 			select {

@@ -66,18 +66,18 @@ type RaftState struct {
 	Leader    string `json:"leader"` // ID; "" if it knows none
 }
 
-// Collector answers for this member, and asks the others.
+// Collector serves this member's log and report, and fetches those of other members.
 type Collector struct{ Config }
 
 // New registers the calls between members. Call it during startup.
 func New(config Config) *Collector {
 	c := &Collector{config}
-	c.Cluster.Handle(pathLog, c.answerLog)
-	c.Cluster.Handle(pathReport, c.answerReport)
+	c.Cluster.Handle(pathLog, c.handleLog)
+	c.Cluster.Handle(pathReport, c.handleReport)
 	return c
 }
 
-func (c *Collector) answerReport(context.Context, json.RawMessage) (any, error) {
+func (c *Collector) handleReport(context.Context, json.RawMessage) (any, error) {
 	raw, err := json.Marshal(c.Report())
 	return json.RawMessage(c.scrubber().JSON(raw)), err
 }
@@ -96,15 +96,15 @@ func (c *Collector) members() (all []model.Member, err error) {
 	return all, err
 }
 
-// unreachableError is the error of a call that got no answer.
+// unreachableError is the error of a call that got no response.
 type unreachableError interface {
 	error
 	Unreachable()
 	Unwrap() error
 }
 
-// ask calls a member, and explains a failure.
-func ask[Answer any](ctx context.Context, c Cluster, m model.Member, path string, q LogQuery) (a Answer, err error) {
+// callMember calls a member, and turns a failure into a problem with a remedy.
+func callMember[Answer any](ctx context.Context, c Cluster, m model.Member, path string, q LogQuery) (a Answer, err error) {
 	err = c.Call(ctx, m.ID, path, q, &a)
 	const journal = "read its log on its host: `journalctl -u theseusd`, or recent.log in its data directory"
 	silent, unreachable := errors.AsType[unreachableError](err)

@@ -12,15 +12,15 @@ import (
 )
 
 const (
-	logWithin = 5 * time.Second // for a member to send its log
-	logBytes  = 1 << 20         // of the lines in one answer; below port.Limit
+	logTimeout = 5 * time.Second // for a member to send its log
+	logBytes   = 1 << 20         // total size of the lines in one response; below port.Limit
 )
 
 // LogQuery selects log lines. The zero value selects all.
 type LogQuery struct {
 	After time.Time `json:"after"`
-	Level string    `json:"level"` // the lowest
-	Limit int       `json:"limit"` // of the newest lines
+	Level string    `json:"level"` // minimum level
+	Limit int       `json:"limit"` // return only this many of the newest lines
 }
 
 // Log returns the recent log of a member, given by name or ID.
@@ -33,15 +33,15 @@ func (c *Collector) Log(ctx context.Context, member string, q LogQuery) (model.M
 	if i < 0 {
 		return model.MemberLog{}, model.Problemf(model.NotFound, "there is no member %q: `theseus system ha peers` lists them", member).About("members", member)
 	}
-	ctx, cancel := context.WithTimeout(ctx, logWithin)
+	ctx, cancel := context.WithTimeout(ctx, logTimeout)
 	defer cancel()
-	return c.askLog(ctx, all[i], q, c.scrubber())
+	return c.fetchLog(ctx, all[i], q, c.scrubber())
 }
 
-// askLog also masks the secrets that this member knows. The other one may have lost part of its
-// environment when its watcher restarted it.
-func (c *Collector) askLog(ctx context.Context, m model.Member, q LogQuery, s *scrub.Scrubber) (model.MemberLog, error) {
-	log, err := ask[model.MemberLog](ctx, c.Cluster, m, pathLog, q)
+// fetchLog fetches a member's log, and masks the secrets that this member knows. The other member may have
+// lost part of its environment when its watcher restarted it.
+func (c *Collector) fetchLog(ctx context.Context, m model.Member, q LogQuery, s *scrub.Scrubber) (model.MemberLog, error) {
+	log, err := callMember[model.MemberLog](ctx, c.Cluster, m, pathLog, q)
 	for i := range log.Lines {
 		l := &log.Lines[i]
 		l.Message = s.Known(l.Message)
@@ -52,7 +52,7 @@ func (c *Collector) askLog(ctx context.Context, m model.Member, q LogQuery, s *s
 	return log, err
 }
 
-func (c *Collector) answerLog(_ context.Context, question json.RawMessage) (any, error) {
+func (c *Collector) handleLog(_ context.Context, question json.RawMessage) (any, error) {
 	var q LogQuery
 	if err := json.Unmarshal(question, &q); err != nil {
 		return nil, model.Problemf(model.Malformed, "read the query for log lines: %v", err)

@@ -12,13 +12,13 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// scrubber masks the secrets that this member knows, besides those recognized by their form.
+// scrubber returns a scrubber that also masks the secrets known to this member.
 func (c *Collector) scrubber() *scrub.Scrubber {
-	known := slices.Concat(c.Secrets(), ofEnvironment(os.Environ()))
+	known := slices.Concat(c.Secrets(), envSecrets(os.Environ()))
 	files, _ := filepath.Glob(filepath.Join(c.ServiceRoot, "/etc/theseus/services/*.env"))
 	for _, file := range files {
 		env, _ := shell.ReadEnv(file) // if only root may read it, the helper has masked its values
-		known = append(known, ofEnvironment(env)...)
+		known = append(known, envSecrets(env)...)
 	}
 	// Without the records, receivers' URLs and keys are still masked by their form.
 	c.Records.View(func(v *fsm.View) error {
@@ -31,8 +31,8 @@ func (c *Collector) scrubber() *scrub.Scrubber {
 	return scrub.New(known)
 }
 
-// ofEnvironment returns the secret values in a list of KEY=value.
-func ofEnvironment(env []string) []string {
+// envSecrets returns the secret values in a list of KEY=value.
+func envSecrets(env []string) []string {
 	secrets := slices.DeleteFunc(shell.Env(env).Secrets(), func(value string) bool {
 		_, err := os.Lstat(value)
 		return filepath.IsAbs(value) && err == nil // such as PWD, or the path of a key

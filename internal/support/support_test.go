@@ -21,19 +21,19 @@ type unreadable struct{}
 
 func (unreadable) View(func(*fsm.View) error) error { return errors.New("the store is closed") }
 
-// logged returns what a member with these log lines answers.
+// logged returns the log response of a member that has logged these lines.
 func logged(t *testing.T, write func(*slog.Logger)) model.MemberLog {
 	tail := logtail.New(slog.NewTextHandler(io.Discard, nil))
 	write(slog.New(tail))
 	c := Collector{Config{Records: unreadable{}, Tail: tail, Secrets: func() []string { return nil }}}
-	answer, err := c.answerLog(t.Context(), []byte("{}"))
+	answer, err := c.handleLog(t.Context(), []byte("{}"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	return answer.(model.MemberLog)
 }
 
-func TestAnswerLog_MasksFields(t *testing.T) {
+func TestHandleLog_MasksFields(t *testing.T) {
 	log := logged(t, func(log *slog.Logger) {
 		log.Info(logtail.MigrationOutput, "migration", "split", "text", "db has the value hunter2")
 		log.Info("login", "token", "hunter2")
@@ -43,7 +43,7 @@ func TestAnswerLog_MasksFields(t *testing.T) {
 	}
 }
 
-func TestAnswerLog_FitsInACall(t *testing.T) {
+func TestHandleLog_SizeLimit(t *testing.T) {
 	log := logged(t, func(log *slog.Logger) {
 		for range 500 {
 			log.Info(strings.Repeat("<", 1000)) // six bytes each in JSON

@@ -19,12 +19,12 @@ func Valid(name string) bool { return form.MatchString(name) }
 
 type key struct{}
 
-// With returns a context whose actions are meant for the upgrade with that name.
+// With returns a context whose actions apply only to the named upgrade.
 func With(ctx context.Context, name string) context.Context {
 	return context.WithValue(ctx, key{}, name)
 }
 
-// Check returns a conflict if ctx names another upgrade than the one to package a.
+// Check returns a conflict if ctx names an upgrade other than the one to package a.
 func Check(ctx context.Context, a model.Archive) error {
 	name, named := ctx.Value(key{}).(string)
 	if !named || name == "sha256:"+a.Digest {
@@ -33,7 +33,7 @@ func Check(ctx context.Context, a model.Archive) error {
 	return Mismatch(name, a.Version, "sha256:"+a.Digest)
 }
 
-// Mismatch is the error for a request for one upgrade while another is on record.
+// Mismatch returns the error for a request that names an upgrade other than the current one.
 func Mismatch(wanted, version, found string) error {
 	return model.Problemf(model.Conflict, "the request is for the upgrade to package %s, but the cluster now has %s (%s): nothing was changed; inspect it with `theseus system upgrade status`",
 		wanted, version, found)

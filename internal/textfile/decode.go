@@ -12,8 +12,8 @@ import (
 
 const byteOrderMark = "\ufeff"
 
-// Normalize returns raw in UTF-8, without a byte-order mark and with LF line ends.
-// Bytes that are not text stay as they are; Decode refuses them.
+// Normalize returns raw in UTF-8, without a byte-order mark and with LF line ends. It leaves invalid bytes
+// unchanged; Decode rejects them.
 func Normalize(raw []byte) []byte {
 	text := bytes.TrimPrefix(fromUTF16(raw), []byte(byteOrderMark))
 	if !bytes.Contains(text, []byte("\r")) {
@@ -32,7 +32,7 @@ func Normalize(raw []byte) []byte {
 	return out
 }
 
-// Decode is Normalize for input that must be text. Its error gives the first byte that is not.
+// Decode is like Normalize, but returns an error with the position of the first byte that is not text.
 func Decode(raw []byte) ([]byte, error) {
 	text := Normalize(raw)
 	switch at := firstInvalid(text); {
@@ -66,8 +66,8 @@ func firstInvalid(text []byte) int {
 	}
 }
 
-// utf16Order returns the byte order of UTF-16 text, or nil for other input. Without a byte-order
-// mark, UTF-16 shows by the NUL in its first character.
+// utf16Order returns the byte order of UTF-16 text, or nil for other input. Without a byte-order mark, UTF-16
+// is recognized by the NUL in its first character.
 func utf16Order(raw []byte) binary.ByteOrder {
 	switch {
 	case len(raw) < 2:

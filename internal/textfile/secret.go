@@ -35,8 +35,8 @@ func endsLine(line []byte) bool {
 	return len(line) > 0 && line[len(line)-1] == '\n'
 }
 
-// Secret decodes a password. Blanks belong to it; line ends after it do not.
-// The error quotes none of its bytes.
+// Secret decodes a password. It keeps spaces and strips trailing line ends. The error does not quote the
+// password.
 func Secret(raw []byte) (string, error) {
 	text := fromUTF16(raw)
 	if firstInvalid(text) >= 0 {
@@ -45,8 +45,8 @@ func Secret(raw []byte) (string, error) {
 	return strings.TrimRight(strings.TrimLeft(string(text), byteOrderMark), "\r\n"), nil
 }
 
-// Readings returns what an existing secret may have been set to from raw: the decoded text, then
-// the bytes themselves if they differ. Earlier releases did not decode.
+// Readings returns the values that a secret set from raw may have: the decoded text, then the raw bytes if
+// they differ. Earlier releases did not decode secrets.
 func Readings(raw []byte) []string {
 	verbatim := strings.TrimRight(string(raw), "\r\n")
 	if text, err := Secret(raw); err == nil && text != verbatim {

@@ -12,9 +12,9 @@ var (
 	longDay     = regexp.MustCompile(`(?i)\b(?:(mon|fri|sun)|(tue)s|(wed)nes|(thu)rs|(sat)ur)day\b`)
 )
 
-// Window rewrites windows, separated by semicolons, into the form that window.Parse of every
-// release reads: "Saturday, Sunday 2:00 - 4:00 utc" becomes "Sat,Sun 02:00-04:00 UTC". It fails only
-// for a zone; other faults are left for ParseWindow to report.
+// Window normalizes windows, separated by semicolons, to the form that window.Parse accepts in every release:
+// "Saturday, Sunday 2:00 - 4:00 utc" becomes "Sat,Sun 02:00-04:00 UTC". It fails only for an invalid zone,
+// and leaves other errors to window.Parse.
 func Window(text string) (string, error) {
 	windows := strings.Split(text, ";")
 	for i, w := range windows {

@@ -8,8 +8,7 @@ import (
 	_ "time/tzdata" // for hosts without a zone database
 )
 
-// hostZone matches names that some zone databases have beside the IANA's: another host reads
-// them differently, or not at all.
+// hostZone matches non-IANA names that some zone databases include. Their meaning varies between hosts.
 var hostZone = regexp.MustCompile(`(?i)^(|local|localtime|posixrules|(posix|right)/.*)$`)
 
 var zoneWord = regexp.MustCompile(`[A-Za-z]+`)

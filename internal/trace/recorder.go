@@ -6,19 +6,19 @@ import (
 	"math"
 )
 
-// sampled is the flag of the header by which all who take part record a trace.
+// sampled is the traceparent flag that tells every participant to record the trace.
 const sampled = 1
 
-// Recorder takes the spans of one process. The nil one takes none.
+// Recorder receives the spans of one process. A nil Recorder records nothing.
 type Recorder struct {
-	// Take is called when a span has ended, while somebody waits for an answer.
+	// Take is called with each finished span. It runs on the request's path, so it should be fast.
 	Take func(Span)
-	// Ratio is how many of the traces that begin here are recorded, from 0 to 1. Whoever passes a
-	// trace on decides for it.
+	// Ratio is the fraction of new traces that are recorded, from 0 to 1. An incoming trace keeps its
+	// caller's decision.
 	Ratio float64
 }
 
-// Begin is Begin, with what is done on behalf of the request recorded.
+// Begin is like the function Begin, but attaches r if the trace is sampled.
 func (r *Recorder) Begin(header string) Place {
 	p := Begin(header)
 	if r == nil {
@@ -33,19 +33,19 @@ func (r *Recorder) Begin(header string) Place {
 	return p
 }
 
-// samples decides by the id of the trace, as OpenTelemetry does.
+// samples reports whether to record a new trace. It decides by the trace ID, as OpenTelemetry does.
 func (r *Recorder) samples(p Place) bool {
 	return float64(binary.BigEndian.Uint64(p.trace[8:])>>1) < r.Ratio*math.MaxInt64
 }
 
-// Known is a place that is the same in every process which names it so: a part of something that
-// has no request, and outlives processes.
+// Known derives a Place from names, so that every process gets the same IDs. It is for work that has no
+// request and outlives processes. whole names the trace, and part the span.
 func (r *Recorder) Known(whole, part string) Place {
 	trace, span := sha256.Sum256([]byte(whole)), sha256.Sum256([]byte(whole+"\n"+part))
 	return Place{trace: [16]byte(trace[:]), span: [8]byte(span[:]), flags: sampled, recorder: r}
 }
 
-// Below is p as a part of another place of its trace.
+// Below returns p with other as its parent span.
 func (p Place) Below(other Place) Place {
 	p.parent = other.span
 	return p

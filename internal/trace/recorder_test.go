@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// Whoever passes a trace on has decided whether it is recorded.
-func TestWhoBeginsATraceDecidesWhetherItIsRecorded(t *testing.T) {
+// An incoming trace keeps its caller's sampling decision.
+func TestRecorder_Sampling(t *testing.T) {
 	all, none := &Recorder{Ratio: 1}, &Recorder{}
 	for _, c := range []struct {
 		by     *Recorder
@@ -29,12 +29,12 @@ func TestWhoBeginsATraceDecidesWhetherItIsRecorded(t *testing.T) {
 			took++
 		}
 	}
-	if took < 300 || took > 700 { // by chance: never
+	if took < 300 || took > 700 { // too wide to fail by chance
 		t.Errorf("of 1000 traces %d are recorded, not half", took)
 	}
 }
 
-func TestASpanIsAPartOfTheOneThatItBeganIn(t *testing.T) {
+func TestStart_NestsSpans(t *testing.T) {
 	var got []Span
 	r := &Recorder{Ratio: 1, Take: func(s Span) { got = append(got, s) }}
 	at := r.Begin(sent)
@@ -49,11 +49,11 @@ func TestASpanIsAPartOfTheOneThatItBeganIn(t *testing.T) {
 		t.Errorf("failures: %+v", got)
 	}
 	if p, _ := Of(Unrecorded(ctx)); p.Recorded() || !strings.HasSuffix(p.String(), "-00") || p.Trace() != trace {
-		t.Errorf("unrecorded is %s", p)
+		t.Errorf("Unrecorded returned %s", p)
 	}
 }
 
-func TestWithoutARecorderASpanCostsNothing(t *testing.T) {
+func TestStart_NoAllocsUnrecorded(t *testing.T) {
 	var none *Recorder
 	for name, ctx := range map[string]context.Context{"a request": With(t.Context(), none.Begin(sent)), "no request": t.Context()} {
 		if cost := testing.AllocsPerRun(100, func() {

@@ -6,17 +6,17 @@ import (
 	"time"
 )
 
-// Kind is the part that a process has in a span.
+// Kind is the role of a process in a span.
 type Kind int
 
 // The kinds of spans.
 const (
 	Internal Kind = iota
-	Server        // answers another process
-	Client        // asks another process
+	Server        // handles a request from another process
+	Client        // sends a request to another process
 )
 
-// Span is something that was done, and when. It holds no secret: neither queries nor headers.
+// Span is a timed operation. It holds no queries or headers, which may contain secrets.
 type Span struct {
 	Place
 	Kind       Kind
@@ -24,19 +24,19 @@ type Span struct {
 	Start, End time.Time
 	Attributes []Attribute
 	Failed     bool
-	Failure    string // why, if that is known
+	Failure    string // the error text, if known
 }
 
-// Attribute is what is known of a span beside.
+// Attribute is a key and value attached to a span.
 type Attribute struct {
 	Key   string
 	Value any // string or int
 }
 
-// Recorded reports whether somebody takes the spans of p.
+// Recorded reports whether p has a recorder.
 func (p Place) Recorded() bool { return p.recorder != nil }
 
-// Parent is the id of the span that this one is a part of, or "".
+// Parent returns the ID of the parent span, or "".
 func (p Place) Parent() string {
 	if p.parent == [8]byte{} {
 		return ""
@@ -44,42 +44,42 @@ func (p Place) Parent() string {
 	return hex.EncodeToString(p.parent[:])
 }
 
-// Record hands s over to who takes the spans of its place, if anybody does.
+// Record passes s to its recorder, if any.
 func (s Span) Record() {
 	if s.recorder != nil {
 		s.recorder.Take(s)
 	}
 }
 
-// Start begins a span on behalf of the request of ctx. Where none is recorded it returns ctx as it is, and
-// nil.
+// Start begins a child of the span in ctx. If that span is not recorded, it returns ctx and nil.
 func Start(ctx context.Context, kind Kind, name string) (context.Context, *Span) {
-	at, some := Of(ctx)
-	if !some || at.recorder == nil {
+	at, ok := Of(ctx)
+	if !ok || at.recorder == nil {
 		return ctx, nil
 	}
-	s := &Span{Place: at.part(), Kind: kind, Name: name, Start: time.Now()}
+	s := &Span{Place: at.child(), Kind: kind, Name: name, Start: time.Now()}
 	return With(ctx, s.Place), s
 }
 
-// Unrecorded is ctx for what is done so often that it would hide all else.
+// Unrecorded returns ctx with sampling turned off, for operations so frequent that they would swamp the
+// trace.
 func Unrecorded(ctx context.Context) context.Context {
-	at, some := Of(ctx)
-	if !some || at.flags&sampled == 0 {
+	at, ok := Of(ctx)
+	if !ok || at.flags&sampled == 0 {
 		return ctx
 	}
 	at.flags, at.recorder = at.flags&^sampled, nil
 	return With(ctx, at)
 }
 
-// Set notes what is known of s, which may be nil.
+// Set adds an attribute. s may be nil.
 func (s *Span) Set(key, value string) {
 	if s != nil {
 		s.Attributes = append(s.Attributes, Attribute{key, value})
 	}
 }
 
-// Done records s, which may be nil, with what came of it.
+// Done ends s with the outcome err, and records it. s may be nil.
 func (s *Span) Done(err error) {
 	if s == nil {
 		return

@@ -9,47 +9,48 @@ import (
 	"strings"
 )
 
-// Header is the one that passes a Place on.
+// Header is the HTTP header that propagates a Place.
 const Header = "Traceparent"
 
-// Place is that of a request in its trace.
+// Place is a span context: the position of an operation in its trace.
 type Place struct {
 	trace    [16]byte
 	span     [8]byte
-	parent   [8]byte // the span that this one is a part of; zero: none
+	parent   [8]byte // zero for a root span
 	flags    byte
 	recorder *Recorder // nil: nothing is recorded
 }
 
-// Begin is the place of a request that came with this header. Without a good one a trace begins.
+// Begin returns a new span below the one in a traceparent header. If the header is missing or invalid, it
+// starts a new trace.
 func Begin(header string) Place {
-	p, sent := read(header)
+	p, sent := parse(header)
 	if !sent {
-		rand.Read(p.trace[:]) // never fails, says crypto/rand
+		rand.Read(p.trace[:]) // never fails
 	}
-	return p.part()
+	return p.child()
 }
 
-// part is a place of its own below p.
-func (p Place) part() Place {
+// child returns a new span below p.
+func (p Place) child() Place {
 	p.parent = p.span
 	rand.Read(p.span[:])
 	return p
 }
 
-// Trace is the same for all that comes of one request.
+// Trace returns the trace ID in hex.
 func (p Place) Trace() string { return hex.EncodeToString(p.trace[:]) }
 
-// Span is this request's own.
+// Span returns the span ID in hex.
 func (p Place) Span() string { return hex.EncodeToString(p.span[:]) }
 
-// String is the header for what is asked on behalf of the request.
+// String returns the traceparent header for outgoing requests.
 func (p Place) String() string {
 	return "00-" + p.Trace() + "-" + p.Span() + "-" + hex.EncodeToString([]byte{p.flags})
 }
 
-// read takes what every version of the header begins with.
-func read(header string) (p Place, ok bool) {
+// parse parses the fields common to all versions of the traceparent header.
+func parse(header string) (p Place, ok bool) {
 	const length = len("00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01")
 	if len(header) < length || header != strings.ToLower(header) || header[:2] == "ff" {
 		return p, false
@@ -77,16 +78,16 @@ func read(header string) (p Place, ok bool) {
 	return p, true
 }
 
-// Key is that of a *Place in a context.
+// Key is the context key for a *Place.
 type Key struct{}
 
-// With is ctx on behalf of a request.
+// With returns a context that carries p.
 func With(ctx context.Context, p Place) context.Context { return context.WithValue(ctx, Key{}, &p) }
 
-// Of is the place of the request that ctx is on behalf of, if it is for one.
-func Of(ctx context.Context) (p Place, some bool) {
-	at, some := ctx.Value(Key{}).(*Place)
-	if !some {
+// Of returns the Place in ctx, if any.
+func Of(ctx context.Context) (p Place, ok bool) {
+	at, ok := ctx.Value(Key{}).(*Place)
+	if !ok {
 		return p, false
 	}
 	return *at, true

@@ -7,25 +7,23 @@ import (
 	"time"
 )
 
-// Window is the times at which members may go out of service. A window opens and
-// closes by the wall clock of its zone: a time that the clock skips in spring is
-// the moment of the skip, one that comes twice in autumn is the first of the two.
-// The zero Window is never open; make one with Parse.
+// Window is a set of weekly times at which members may go out of service. It follows the wall clock of its
+// zone: a time skipped in spring means the moment of the jump, and a time repeated in autumn means its first
+// occurrence. The zero Window is never open; use Parse.
 type Window struct{ parts []part }
 
-// part is one stretch of the clock, on some days of the week.
+// part is one time range on some days of the week.
 type part struct {
-	days     [7]bool // of the opening, by time.Weekday
-	from, to int     // seconds after the midnight before the opening
+	days     [7]bool // days on which it opens, by time.Weekday
+	from, to int     // seconds since midnight of the opening day
 	zone     *time.Location
 }
 
-// Parse reads windows separated by semicolons, each written
-// [DAYS ]HH:MM[:SS]-HH:MM[:SS][ ZONE]. DAYS are as in Mon-Fri or Sat,Sun and are
-// those of the opening; none is every day. A window may go over midnight. ZONE
-// is a name of the IANA time zone database; none is UTC.
+// Parse reads windows separated by semicolons, each written [DAYS ]HH:MM[:SS]-HH:MM[:SS][ ZONE]. DAYS, such
+// as Mon-Fri or Sat,Sun, are the days on which it opens; the default is every day. A window may cross
+// midnight. ZONE is an IANA time zone name; the default is UTC.
 //
-// This is the stored form, which members of earlier releases read too: it must not be extended.
+// Do not extend this syntax: it is stored, and members of earlier releases parse it too.
 func Parse(text string) (Window, error) {
 	var w Window
 	for _, one := range strings.Split(text, ";") {
@@ -92,11 +90,11 @@ func parseDay(text string) (time.Weekday, error) {
 }
 
 const (
-	day    = 24 * 60 * 60 // seconds on the clock
-	longer = 26 * time.Hour
+	day           = 24 * 60 * 60 // seconds on the clock
+	maxZoneOffset = 26 * time.Hour
 )
 
-// parseTimes answers an end after its beginning: one over midnight counts on.
+// parseTimes parses a time range. If it crosses midnight, to is increased by a day.
 func parseTimes(text string) (from, to int, err error) {
 	first, last, _ := strings.Cut(text, "-")
 	if from, err = parseClock(first); err != nil {
@@ -129,7 +127,7 @@ func parseClock(text string) (int, error) {
 	return 0, fmt.Errorf("%q is not a time of day", text)
 }
 
-// parseZone takes no "Local", which would be another one on every member.
+// parseZone loads a time zone. It rejects "Local", which may differ between members.
 func parseZone(name string) (*time.Location, error) {
 	zone, err := time.LoadLocation(name)
 	if err == nil && name == "Local" {
@@ -144,7 +142,7 @@ func parseZone(name string) (*time.Location, error) {
 // Open reports whether w is open at t.
 func (w Window) Open(t time.Time) bool { return !w.closes(t).IsZero() }
 
-// closes is the latest end of the parts that are open at t; zero: none is.
+// closes returns the latest end of the parts that are open at t, or the zero time if none is.
 func (w Window) closes(t time.Time) (end time.Time) {
 	for _, p := range w.parts {
 		for offset := -2; offset <= 1; offset++ {
@@ -157,18 +155,17 @@ func (w Window) closes(t time.Time) (end time.Time) {
 	return end
 }
 
-// ahead is how many days Next and Until look ahead: two weeks, for a window on
-// one day of the week that the clock skips once.
-const ahead = 15
+// lookaheadDays bounds the search of Next and Until. It exceeds two weeks, because a clock change may skip a
+// weekly window once.
+const lookaheadDays = 15
 
-// Next is when w is open next: t itself while it is. The zero Window answers the
-// zero Time.
+// Next returns when w next opens, or t if it is open. The zero Window returns the zero time.
 func (w Window) Next(t time.Time) (next time.Time) {
 	if w.Open(t) {
 		return t
 	}
 	for _, p := range w.parts {
-		for offset := -2; offset <= ahead; offset++ {
+		for offset := -2; offset <= lookaheadDays; offset++ {
 			from, _, opens := p.on(t, offset)
 			if opens && from.After(t) && (next.IsZero() || from.Before(next)) {
 				next = from
@@ -178,11 +175,10 @@ func (w Window) Next(t time.Time) (next time.Time) {
 	return next
 }
 
-// Until is when w, open at t, closes, with all parts that follow without a gap.
-// One that is open for longer than two weeks is said to close then; one that is
-// closed at t closes at t.
+// Until returns when w closes after t, merging adjacent parts. It returns t if w is closed, and stops
+// searching after lookaheadDays.
 func (w Window) Until(t time.Time) time.Time {
-	for limit := t.AddDate(0, 0, ahead); t.Before(limit); {
+	for limit := t.AddDate(0, 0, lookaheadDays); t.Before(limit); {
 		end := w.closes(t)
 		if end.IsZero() {
 			break
@@ -192,20 +188,20 @@ func (w Window) Until(t time.Time) time.Time {
 	return t
 }
 
-// on is when p opens and closes on the day that lies offset days after that of t;
-// opens is false when it does not open that day.
+// on returns when p opens and closes on the day offset days after t. opens is false if p does not open on
+// that day.
 func (p part) on(t time.Time, offset int) (from, to time.Time, opens bool) {
 	y, m, d := t.In(p.zone).Date()
-	midnight := time.Date(y, m, d+offset, 0, 0, 0, 0, time.UTC) // a calendar without skips
-	from = moment(midnight.Add(time.Duration(p.from)*time.Second), p.zone)
-	to = moment(midnight.Add(time.Duration(p.to)*time.Second), p.zone)
+	midnight := time.Date(y, m, d+offset, 0, 0, 0, 0, time.UTC) // UTC has no clock changes
+	from = wallTime(midnight.Add(time.Duration(p.from)*time.Second), p.zone)
+	to = wallTime(midnight.Add(time.Duration(p.to)*time.Second), p.zone)
 	return from, to, p.days[midnight.Weekday()] && from.Before(to)
 }
 
-// moment is when the clock of zone first shows what clock shows in UTC, or the
-// moment when it skips that. time.Date does not say which of two it answers.
-func moment(clock time.Time, zone *time.Location) time.Time {
-	for t := clock.Add(-longer).In(zone); ; {
+// wallTime returns the first instant at which zone's wall clock shows clock (given in UTC), or the moment of
+// the jump if that time is skipped. time.Date does not specify its result in these cases.
+func wallTime(clock time.Time, zone *time.Location) time.Time {
+	for t := clock.Add(-maxZoneOffset).In(zone); ; {
 		start, end := t.ZoneBounds()
 		_, offset := t.Zone()
 		at := clock.Add(-time.Duration(offset) * time.Second)

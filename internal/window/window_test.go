@@ -31,7 +31,7 @@ func at(t *testing.T, text string) time.Time {
 // (01:00Z) and back on 2026-10-25 at 03:00 (01:00Z).
 func TestWindows(t *testing.T) {
 	for _, c := range []struct {
-		window, at, next, until string // until "": closed
+		window, at, next, until string // until is "" if the window is closed
 	}{
 		{"22:00-04:00", "2026-11-21T21:59:59Z", "2026-11-21T22:00:00Z", ""},
 		{"22:00-04:00", "2026-11-21T22:00:00Z", "2026-11-21T22:00:00Z", "2026-11-22T04:00:00Z"},
@@ -40,7 +40,7 @@ func TestWindows(t *testing.T) {
 		{"10:00:05-10:00:10 UTC", "2026-11-21T10:00:04Z", "2026-11-21T10:00:05Z", ""},
 		{"10:00:05-10:00:10 UTC", "2026-11-21T10:00:09Z", "2026-11-21T10:00:09Z", "2026-11-21T10:00:10Z"},
 
-		{"Mon-Fri 22:00-04:00", "2026-11-21T03:00:00Z", "2026-11-21T03:00:00Z", "2026-11-21T04:00:00Z"}, // Friday's
+		{"Mon-Fri 22:00-04:00", "2026-11-21T03:00:00Z", "2026-11-21T03:00:00Z", "2026-11-21T04:00:00Z"}, // opened on Friday
 		{"Mon-Fri 22:00-04:00", "2026-11-21T22:00:00Z", "2026-11-23T22:00:00Z", ""},
 		{"fri-mon 01:00-02:00", "2026-11-24T01:30:00Z", "2026-11-27T01:00:00Z", ""},
 		{"Sat,Sun 01:00-02:00; Wed 12:00-13:00", "2026-11-22T03:00:00Z", "2026-11-25T12:00:00Z", ""},
@@ -53,17 +53,17 @@ func TestWindows(t *testing.T) {
 		{"22:00-04:00 Europe/Berlin", "2026-07-01T20:00:00Z", "2026-07-01T20:00:00Z", "2026-07-02T02:00:00Z"},
 		{"22:00-04:00 Europe/Berlin", "2026-03-28T22:00:00Z", "2026-03-28T22:00:00Z", "2026-03-29T02:00:00Z"}, // an hour less
 		{"22:00-04:00 Europe/Berlin", "2026-10-24T22:00:00Z", "2026-10-24T22:00:00Z", "2026-10-25T03:00:00Z"}, // an hour more
-		{"02:30-05:00 Europe/Berlin", "2026-03-29T00:00:00Z", "2026-03-29T01:00:00Z", ""},                     // opens at the skip
-		{"02:10-02:50 Europe/Berlin", "2026-03-29T00:59:00Z", "2026-03-30T00:10:00Z", ""},                     // is skipped whole
+		{"02:30-05:00 Europe/Berlin", "2026-03-29T00:00:00Z", "2026-03-29T01:00:00Z", ""},                     // opens at the jump
+		{"02:10-02:50 Europe/Berlin", "2026-03-29T00:59:00Z", "2026-03-30T00:10:00Z", ""},                     // skipped entirely
 		{"Sun 02:10-02:50 Europe/Berlin", "2026-03-28T12:00:00Z", "2026-04-05T00:10:00Z", ""},
 		{"02:30-02:45 Europe/Berlin", "2026-10-25T00:30:00Z", "2026-10-25T00:30:00Z", "2026-10-25T00:45:00Z"},
 		{"02:30-02:45 Europe/Berlin", "2026-10-25T01:30:00Z", "2026-10-26T01:30:00Z", ""},                          // the second 02:30
-		{"Fri-Sat 20:00-21:00 Pacific/Apia", "2011-12-30T09:00:00Z", "2011-12-31T06:00:00Z", ""},                   // had no 30 December
+		{"Fri-Sat 20:00-21:00 Pacific/Apia", "2011-12-30T09:00:00Z", "2011-12-31T06:00:00Z", ""},                   // Samoa skipped 30 December
 		{"00:00-01:00 America/Sao_Paulo", "2017-10-15T02:00:00Z", "2017-10-16T02:00:00Z", ""},                      // skips midnight
-		{"23:00-02:00 America/Sao_Paulo", "2017-10-15T02:30:00Z", "2017-10-15T02:30:00Z", "2017-10-15T04:00:00Z"},  // and so this is an hour less
-		{"00:00-24:00 Asia/Kathmandu", "2026-11-21T12:00:00Z", "2026-11-21T12:00:00Z", "2026-12-06T18:15:00Z"},     // two weeks are enough
+		{"23:00-02:00 America/Sao_Paulo", "2017-10-15T02:30:00Z", "2017-10-15T02:30:00Z", "2017-10-15T04:00:00Z"},  // an hour shorter
+		{"00:00-24:00 Asia/Kathmandu", "2026-11-21T12:00:00Z", "2026-11-21T12:00:00Z", "2026-12-06T18:15:00Z"},     // the search stops after two weeks
 		{"12:00-13:00 Pacific/Kiritimati", "2026-11-20T22:30:00Z", "2026-11-20T22:30:00Z", "2026-11-20T23:00:00Z"}, // +14
-		{"Fri 12:00-13:00 Pacific/Kiritimati", "2026-11-20T22:30:00Z", "2026-11-26T22:00:00Z", ""},                 // where it is Saturday
+		{"Fri 12:00-13:00 Pacific/Kiritimati", "2026-11-20T22:30:00Z", "2026-11-26T22:00:00Z", ""},                 // already Saturday there
 		{"Fri 22:00-23:00 Etc/GMT+12", "2026-11-21T10:30:00Z", "2026-11-21T10:30:00Z", "2026-11-21T11:00:00Z"},     // -12
 	} {
 		w, now := mustParse(t, c.window), at(t, c.at)
@@ -83,7 +83,7 @@ func TestWindows(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoWindow(t *testing.T) {
+func TestParse_Invalid(t *testing.T) {
 	for _, text := range []string{"", ";", "22:00", "22:00-", "-04:00", "22:00-22:00", "24:00-01:00", "22-04", "25:00-26:00", "22:00-04:60",
 		"1:00-2:00", "22:00-04:00;", "Mon", "Mon-Fri", "Monday 22:00-04:00", "Mon-Fry 22:00-04:00", "Mon- 22:00-04:00", "22:00-04:00 UTC x", ",Mon 22:00-04:00",
 		"22:00-04:00 Local", "22:00-04:00 Europe/Nowhere", "22:00-04:00 ../zone", "22:00-04:00 +01:00", "22:00 - 04:00", "22:00-04:00 Mon-Fri"} {
@@ -93,7 +93,7 @@ func TestWhatIsNoWindow(t *testing.T) {
 	}
 }
 
-func TestTheZeroWindowIsNeverOpen(t *testing.T) {
+func TestWindow_ZeroNeverOpen(t *testing.T) {
 	now := time.Now()
 	if w := (Window{}); w.Open(now) || !w.Next(now).IsZero() || !w.Until(now).Equal(now) {
 		t.Error("the zero Window opens")
@@ -120,7 +120,7 @@ func windows() *rapid.Generator[string] {
 	})
 }
 
-// moments lie around the changes of clocks often.
+// moments generates times, often near clock changes.
 func moments() *rapid.Generator[time.Time] {
 	return rapid.Custom(func(t *rapid.T) time.Time {
 		base := rapid.OneOf(
@@ -131,7 +131,7 @@ func moments() *rapid.Generator[time.Time] {
 	})
 }
 
-func TestAWindowOpensWhenItSaysAndNotBefore(t *testing.T) {
+func TestWindow_NextAndUntilMatchOpen(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text, now := windows().Draw(t, "window"), moments().Draw(t, "now")
 		w, err := Parse(text)
@@ -154,20 +154,20 @@ func TestAWindowOpensWhenItSaysAndNotBefore(t *testing.T) {
 			if while := between(t, now, until); !w.Open(while) {
 				t.Fatalf("%s is closed at %s, before it closes at %s", text, while.UTC(), until.UTC())
 			}
-			if w.Open(until) && until.Before(now.AddDate(0, 0, ahead)) {
+			if w.Open(until) && until.Before(now.AddDate(0, 0, lookaheadDays)) {
 				t.Fatalf("%s is open at %s, when it closes", text, until.UTC())
 			}
 		}
 	})
 }
 
-// between is a moment from a on and before b.
+// between draws a time in [a, b).
 func between(t *rapid.T, a, b time.Time) time.Time {
 	return a.Add(time.Duration(rapid.Int64Range(0, int64(b.Sub(a))-1).Draw(t, "between")))
 }
 
-// An ordinary day has no surprises: the clock decides.
-func TestInUTCAWindowIsWhatItsClockSays(t *testing.T) {
+// Without clock changes, Open depends only on the time of day.
+func TestOpen_UTC(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		from, to := rapid.IntRange(0, day-1).Draw(t, "from"), rapid.IntRange(0, day-1).Draw(t, "to")
 		if from == to {

@@ -22,7 +22,7 @@ import (
 	"time"
 )
 
-// certificate is one of its own making for 127.0.0.1, and who trusts it.
+// certificate returns a self-signed certificate for 127.0.0.1, and a pool that trusts it.
 func certificate(t testing.TB) (*tls.Config, *x509.CertPool) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -43,7 +43,7 @@ func certificate(t testing.TB) (*tls.Config, *x509.CertPool) {
 	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}}, pool
 }
 
-// Site is a listener, its certificate, and the server that is on it now.
+// Site is a listener with its certificate, shared by successive servers.
 type Site struct {
 	Listener net.Listener
 	TLS      *tls.Config // of the server
@@ -62,7 +62,7 @@ func New(t testing.TB) *Site {
 	return &Site{Listener: l, TLS: conf, trust: pool}
 }
 
-// Run serves until the end of the test at the latest, when it shuts srv down.
+// Run serves in the background, and shuts srv down when the test ends.
 func (s *Site) Run(t testing.TB, srv interface {
 	Serve() error
 	Shutdown(ctx context.Context) error
@@ -78,16 +78,16 @@ func (s *Site) Run(t testing.TB, srv interface {
 	})
 }
 
-// Conn is a connection on which a test writes the bytes itself.
+// Conn is a client connection on which a test writes raw bytes.
 type Conn struct {
 	*tls.Conn
 	In *bufio.Reader
 }
 
-// Dial connects.
+// Dial connects and completes the TLS handshake.
 func (s *Site) Dial() (*Conn, error) { return s.DialSilent(0) }
 
-// DialSilent is Dial by a client that sends nothing for so long.
+// DialSilent is like Dial, but waits for silent before it sends the first byte.
 func (s *Site) DialSilent(silent time.Duration) (*Conn, error) {
 	tcp, err := net.Dial("tcp", s.Listener.Addr().String())
 	if err != nil {
@@ -103,7 +103,7 @@ func (s *Site) DialSilent(silent time.Duration) (*Conn, error) {
 	return &Conn{Conn: c, In: bufio.NewReader(c)}, nil
 }
 
-// MustDial is Dial until the test ends.
+// MustDial dials or fails the test. The connection is closed when the test ends.
 func (s *Site) MustDial(t testing.TB) *Conn {
 	t.Helper()
 	c, err := s.Dial()
@@ -114,13 +114,13 @@ func (s *Site) MustDial(t testing.TB) *Conn {
 	return c
 }
 
-// Send writes text as it is.
+// Send writes text verbatim.
 func (c *Conn) Send(text string) error {
 	_, err := io.WriteString(c.Conn, text)
 	return err
 }
 
-// Receive reads one answer and its body.
+// Receive reads one response and its body.
 func (c *Conn) Receive(method string) (*http.Response, []byte, error) {
 	r, err := http.ReadResponse(c.In, &http.Request{Method: method})
 	if err != nil {
@@ -131,13 +131,12 @@ func (c *Conn) Receive(method string) (*http.Response, []byte, error) {
 	return r, body, err
 }
 
-// Request is the beginning of one; more is the end of its header, and its body.
+// Request returns the text of an HTTP request. more holds the rest of the header, and the body.
 func Request(method, path, auth, more string) string {
 	return method + " " + path + " HTTP/1.1\r\nHost: t\r\nAuthorization: " + auth + "\r\n" + more
 }
 
-// Leave takes a server off its listener in the order that loses nothing, and returns
-// the connections for the next one.
+// Leave stops a server without losing a request, and returns the connections for the next server.
 func Leave(t *testing.T, s interface {
 	LameDuck()
 	Quiet(ctx context.Context) error
@@ -156,19 +155,18 @@ func Leave(t *testing.T, s interface {
 	return left
 }
 
-// Caller asks one thing again and again, and never the same thing twice because
-// it got no answer. It makes a new connection only when it is of that kind or
-// was told that this one ends.
+// Caller sends the same request repeatedly, and never retries a failed one. It reconnects only if Fresh is
+// set or the server closes the connection.
 type Caller struct {
 	Site   *Site
 	Fresh  bool // makes a new connection each time
 	Text   string
 	Silent time.Duration // from connecting to the first byte
-	Count  atomic.Int64  // answers
+	Count  atomic.Int64  // responses received
 	conn   *Conn
 }
 
-// Once sends one request, and receives its answer.
+// Once sends one request and reads its response.
 func (c *Caller) Once() (err error) {
 	if c.conn == nil {
 		if c.conn, err = c.Site.DialSilent(c.Silent); err != nil {
@@ -193,7 +191,7 @@ func (c *Caller) Once() (err error) {
 	return nil
 }
 
-// FirstRequest sends the first bytes on a connection, and has to be answered.
+// FirstRequest sends a request on an unused connection, and fails the test unless the response is 200.
 func (s *Site) FirstRequest(t *testing.T, tcp net.Conn) {
 	t.Helper()
 	c := tls.Client(tcp, &tls.Config{RootCAs: s.trust, ServerName: "127.0.0.1"})

@@ -11,39 +11,39 @@ import (
 	"time"
 )
 
-// Disk is a disk with one file system. It is mounted again after a power cut.
+// Disk is a simulated disk with one file system. Mount it again after a power cut.
 type Disk struct {
-	// Forgets names files, as path.Match does, whose syncs do nothing, as if a program had left
-	// them out: for tests that want to see that this is found. It is set before the first mount.
+	// Forgets is a path.Match pattern of files whose syncs are ignored. Tests use it to check that a missing
+	// sync is detected. Set it before the first mount.
 	Forgets string
 
-	mu      sync.Mutex // held for what follows, and for every inode
-	dice    *rand.Rand
+	mu      sync.Mutex // guards the fields below and every inode
+	rng     *rand.Rand
 	inodes  map[uint64]*inode
 	last    uint64    // number of the last inode
-	changes []*change // of names, those that were not synced, in their order
-	on      *served   // nil while it has no power
+	changes []*change // unsynced directory changes, in order
+	on      *session  // nil while the disk has no power
 }
 
-const root = 1 // as FUSE numbers it
+const root = 1 // FUSE's root inode number
 
-// New makes an empty disk. What a power cut leaves is drawn from the seed.
+// New returns an empty disk. The seed determines which data survives a power cut.
 func New(seed uint64) *Disk {
-	d := &Disk{dice: rand.New(rand.NewPCG(seed, 0)), inodes: map[uint64]*inode{}}
+	d := &Disk{rng: rand.New(rand.NewPCG(seed, 0)), inodes: map[uint64]*inode{}}
 	d.add(&inode{now: state{mode: 0o755}, names: map[string]*inode{}})
 	return d
 }
 
 func (d *Disk) add(i *inode) *inode {
 	d.last++
-	i.number, i.dice, i.changed = d.last, d.dice, time.Now()
+	i.number, i.rng, i.changed = d.last, d.rng, time.Now()
 	i.synced = state{mode: i.now.mode, uid: i.now.uid, gid: i.now.gid}
 	d.inodes[i.number] = i
 	return i
 }
 
-// Cut cuts the power of disks at one moment. Whoever still works on them gets errors from
-// then on. Each disk draws how much of what was not synced it keeps: nothing, all, or some.
+// Cut cuts the power of all disks at once. Later operations on them fail. Each disk randomly keeps none, some
+// or all of its unsynced data.
 func Cut(disks ...*Disk) {
 	for _, d := range disks {
 		d.mu.Lock()
@@ -51,19 +51,19 @@ func Cut(disks ...*Disk) {
 	}
 	for _, d := range disks {
 		d.on = nil
-		d.lose([]float64{0, 1, d.dice.Float64()}[d.dice.IntN(3)])
+		d.lose([]float64{0, 1, d.rng.Float64()}[d.rng.IntN(3)])
 	}
 }
 
-// Disconnect is the end of all programs at one moment, while the disk keeps its power: what they
-// have written is there for the next ones. What they did not sync can still be lost.
+// Disconnect simulates all programs dying at once while the disk keeps power. The next mount sees everything
+// written, but a later Cut can still lose unsynced data.
 func (d *Disk) Disconnect() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.on = nil
 }
 
-// lose loses what was not synced, but for a part of it.
+// lose discards unsynced data, keeping each piece with probability keep.
 func (d *Disk) lose(keep float64) {
 	d.loseNames(keep)
 	left := map[uint64]*inode{}
@@ -83,7 +83,7 @@ func (d *Disk) lose(keep float64) {
 	d.inodes = left
 }
 
-// Settle takes everything that is there for synced.
+// Settle marks all data as synced.
 func (d *Disk) Settle() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -93,11 +93,11 @@ func (d *Disk) Settle() {
 	}
 }
 
-// A sync takes as long as that of a disk, so that programs do something meanwhile.
-const syncTakes = time.Millisecond
+// syncLatency lets programs make progress during a sync, as on a real disk.
+const syncLatency = time.Millisecond
 
-// sync makes what is in an inode last, as it is when the sync begins.
-func (s *served) sync(number uint64) error {
+// sync makes an inode durable in the state that it has when the sync begins.
+func (s *session) sync(number uint64) error {
 	i, err := s.find(number)
 	if err != nil {
 		return err
@@ -113,7 +113,7 @@ func (s *served) sync(number uint64) error {
 	names := s.disk.changesIn(i)
 	s.disk.mu.Unlock()
 
-	time.Sleep(syncTakes)
+	time.Sleep(syncLatency)
 
 	s.disk.mu.Lock()
 	defer s.disk.mu.Unlock()

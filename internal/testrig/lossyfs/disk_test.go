@@ -10,15 +10,14 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// program works on a disk as the kernel does for one: without the kernel, which not every
-// machine lets do so.
+// program calls a disk's FUSE methods directly, because not every host allows mounting.
 type program struct {
-	*served
+	*session
 	t *testing.T
 }
 
-func on(t *testing.T, d *Disk) program {
-	s := &served{disk: d}
+func newProgram(t *testing.T, d *Disk) program {
+	s := &session{disk: d}
 	d.on = s
 	return program{s, t}
 }
@@ -48,12 +47,12 @@ func (p program) fsync(node uint64) {
 	p.check(p.Fsync(nil, &fuse.FsyncIn{InHeader: fuse.InHeader{NodeId: node}}))
 }
 
-func TestOfEachPageAPowerCutLeavesWhatWasSyncedOrWrittenSince(t *testing.T) {
+func TestCut_FileContents(t *testing.T) {
 	const pages = 8
 	left := map[string]int{}
 	for seed := range uint64(200) {
 		d := New(seed)
-		p := on(t, d)
+		p := newProgram(t, d)
 		file := p.create("file")
 		p.fsync(root)
 		for _, with := range []byte("ab") {
@@ -76,15 +75,15 @@ func TestOfEachPageAPowerCutLeavesWhatWasSyncedOrWrittenSince(t *testing.T) {
 		}
 	}
 	if got := strings.Join(slices.Sorted(maps.Keys(left)), " "); got != "b c d" {
-		t.Errorf("sectors hold %s: want what was synced, and all that was written since", got)
+		t.Errorf("sectors hold %s: want b (synced), c and d (written since)", got)
 	}
 }
 
-func TestAPowerCutLeavesWhatWasSyncedOfADirectoryAndAnyPartOfTheRest(t *testing.T) {
+func TestCut_DirectoryEntries(t *testing.T) {
 	left := map[string]bool{}
 	for seed := range uint64(200) {
 		d := New(seed)
-		p := on(t, d)
+		p := newProgram(t, d)
 		p.create("synced")
 		p.create("old")
 		p.fsync(root)
@@ -104,16 +103,16 @@ func TestAPowerCutLeavesWhatWasSyncedOfADirectoryAndAnyPartOfTheRest(t *testing.
 	}
 	want := []string{"new", "new+synced", "old", "old+synced", "old+synced+tmp", "old+tmp"}
 	if got := slices.Sorted(maps.Keys(left)); !slices.Equal(got, want) {
-		t.Errorf("left are %v", got)
+		t.Errorf("surviving names: %v", got)
 	}
 }
 
-func TestASyncThatIsForgottenKeepsNothing(t *testing.T) {
+func TestForgets_IgnoresSync(t *testing.T) {
 	lost := false
 	for seed := range uint64(50) {
 		d := New(seed)
 		d.Forgets = "file"
-		p := on(t, d)
+		p := newProgram(t, d)
 		file := p.create("file")
 		p.fsync(root)
 		p.fill(file, 1, 'a')

@@ -8,12 +8,12 @@ import (
 
 const (
 	pageSize   = 4096
-	sectorSize = 512 // a disk writes it whole, or not at all
+	sectorSize = 512 // the unit of an atomic write
 )
 
 type page [pageSize]byte
 
-// state is what an inode has beside its content.
+// state is an inode's metadata.
 type state struct {
 	mode, uid, gid uint32
 	size           int64
@@ -22,30 +22,30 @@ type state struct {
 // inode is a file or a directory.
 type inode struct {
 	number  uint64
-	name    string // the last that it got
+	name    string // its most recent name
 	links   int
 	changed time.Time
-	names   map[string]*inode // what is in a directory; nil: it is a file
-	dice    *rand.Rand
-	syncing sync.Mutex // one sync after the other
+	names   map[string]*inode // directory entries; nil for a file
+	rng     *rand.Rand
+	syncing sync.Mutex // serializes syncs
 
 	now, synced state
-	pages       map[int64]*page // as programs see them; what is not there is zero
-	held        map[int64]*page // of pages that were written since the last sync: what the disk has of them
-	since       map[int64]*page // the same for a sync that is under way
+	pages       map[int64]*page // current content; missing pages are zero
+	held        map[int64]*page // on-disk content of the pages written since the last sync
+	since       map[int64]*page // the same, relative to the sync in progress
 }
 
 func (i *inode) isDir() bool { return i.names != nil }
 
-// put gives a file another page. Pages are never changed in their place.
+// put replaces a page of the file. Pages are immutable.
 func (i *inode) put(at int64, p *page) {
 	if i.pages == nil {
 		i.pages, i.held = map[int64]*page{}, map[int64]*page{}
 	}
 	old := i.pages[at]
 	for _, on := range []map[int64]*page{i.held, i.since} {
-		// A disk writes when it likes: now and then it has the version before this one.
-		if _, known := on[at]; on != nil && (!known || i.dice.IntN(4) == 0) {
+		// The kernel may write back at any time, so sometimes the previous version reaches the disk.
+		if _, known := on[at]; on != nil && (!known || i.rng.IntN(4) == 0) {
 			on[at] = old
 		}
 	}
@@ -90,7 +90,7 @@ func (i *inode) truncate(size int64) {
 	i.now.size, i.changed = size, time.Now()
 }
 
-// clearFrom makes everything from a place on zero.
+// clearFrom zeroes the content from offset size on.
 func (i *inode) clearFrom(size int64) {
 	for at := range i.pages {
 		if at*pageSize >= size {
@@ -104,18 +104,18 @@ func (i *inode) clearFrom(size int64) {
 	}
 }
 
-// lose loses what was not synced, but for a part of it.
+// lose discards unsynced data, keeping each piece with probability keep.
 func (i *inode) lose(keep float64) {
 	was := i.now
-	if i.dice.Float64() >= keep {
+	if i.rng.Float64() >= keep {
 		i.now = i.synced
 	}
 	for at, old := range i.held {
-		// What was cut off a file that has its old size again is there.
+		// If a truncation is lost, the truncated data comes back.
 		back := i.now.size > was.size && (at+1)*pageSize > was.size
-		if back || i.dice.Float64() >= keep {
+		if back || i.rng.Float64() >= keep {
 			i.pages[at] = old
-		} else if i.dice.IntN(8) == 0 {
+		} else if i.rng.IntN(8) == 0 {
 			i.pages[at] = i.torn(old, i.pages[at])
 		}
 		if i.pages[at] == nil {
@@ -128,11 +128,11 @@ func (i *inode) lose(keep float64) {
 	i.settle()
 }
 
-// torn is a page of which some sectors were written.
+// torn returns a partly written page: a random mix of old and new sectors.
 func (i *inode) torn(old, written *page) *page {
 	p := new(page)
 	for at := 0; at < pageSize; at += sectorSize {
-		if from := []*page{old, written}[i.dice.IntN(2)]; from != nil {
+		if from := []*page{old, written}[i.rng.IntN(2)]; from != nil {
 			copy(p[at:at+sectorSize], from[at:])
 		}
 	}

@@ -2,13 +2,12 @@ package lossyfs
 
 import "slices"
 
-// change is one of directories, which a disk has whole or not at all: of one name, or of
-// two when a file is renamed.
+// change is an atomic directory change: one entry, or two for a rename.
 type change []entry
 
 type entry struct {
 	place
-	was, is *inode // nil: none
+	was, is *inode // nil if the name does not exist
 }
 
 type place struct {
@@ -16,7 +15,7 @@ type place struct {
 	name string
 }
 
-// change changes names, now for programs and some time for the disk.
+// change applies a directory change, and records it as unsynced.
 func (d *Disk) change(c ...entry) {
 	for _, e := range c {
 		e.set(e.is)
@@ -39,7 +38,8 @@ func (p place) set(i *inode) {
 	}
 }
 
-// changesIn are those that a sync of dir makes last: its own, and what they rest on in others.
+// changesIn returns the changes that a sync of dir makes durable: its own, and the earlier ones that they
+// depend on.
 func (d *Disk) changesIn(dir *inode) (all []*change) {
 	needed := map[place]bool{}
 	for _, c := range slices.Backward(d.changes) {
@@ -59,13 +59,13 @@ func (d *Disk) syncNames(synced []*change) {
 	}
 }
 
-// loseNames takes changes back, but for a part of them. What came later to the same name
-// goes with them.
+// loseNames undoes unsynced directory changes, keeping each with probability keep. Later changes to the same
+// name are undone too.
 func (d *Disk) loseNames(keep float64) {
 	lost := map[place]bool{}
 	var back []*change
 	for _, c := range d.changes {
-		if d.dice.Float64() >= keep || slices.ContainsFunc(*c, func(e entry) bool { return lost[e.place] }) {
+		if d.rng.Float64() >= keep || slices.ContainsFunc(*c, func(e entry) bool { return lost[e.place] }) {
 			back = append(back, c)
 			for _, e := range *c {
 				lost[e.place] = true

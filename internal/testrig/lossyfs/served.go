@@ -12,34 +12,33 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// served is a disk from the moment that it gets power to the next cut.
-type served struct {
-	fuse.RawFileSystem // refuses what is not here
+// session serves a disk from one mount to the next power cut.
+type session struct {
+	fuse.RawFileSystem // rejects unimplemented operations
 	disk               *Disk
 }
 
-// Mount gives the disk power, and puts it on dir in the place of what was mounted there
-// before its last power cut.
+// Mount powers the disk on and mounts it on dir, replacing any mount from before the last power cut.
 func (d *Disk) Mount(dir string) error {
 	if err := Unmount(dir); err != nil {
 		return err
 	}
-	s := &served{RawFileSystem: fuse.NewDefaultRawFileSystem(), disk: d}
+	s := &session{RawFileSystem: fuse.NewDefaultRawFileSystem(), disk: d}
 	d.mu.Lock()
 	d.on = s
 	d.mu.Unlock()
-	// Not by the library: what this program starts meanwhile would inherit its device.
+	// Open the device here: if the library did, child processes started meanwhile would inherit it.
 	device, err := unix.Open("/dev/fuse", unix.O_RDWR|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return fmt.Errorf("open /dev/fuse: %w", err)
 	}
-	const most = 1 << 20 // of a request
-	options := fmt.Sprintf("fd=%d,rootmode=40000,user_id=0,group_id=0,allow_other,default_permissions,max_read=%d", device, most)
+	const maxRequest = 1 << 20 // bytes
+	options := fmt.Sprintf("fd=%d,rootmode=40000,user_id=0,group_id=0,allow_other,default_permissions,max_read=%d", device, maxRequest)
 	if err := unix.Mount("lossyfs", dir, "fuse.lossyfs", unix.MS_NODEV, options); err != nil {
 		return fmt.Errorf("mount a file system on %s: %w", dir, err)
 	}
 	server, err := fuse.NewServer(s, fmt.Sprintf("/dev/fd/%d", device), &fuse.MountOptions{
-		MaxWrite: most, DisableXAttrs: true, DisableReadDirPlus: true, ExplicitDataCacheControl: true})
+		MaxWrite: maxRequest, DisableXAttrs: true, DisableReadDirPlus: true, ExplicitDataCacheControl: true})
 	if err != nil {
 		return fmt.Errorf("serve %s: %w", dir, err)
 	}
@@ -47,9 +46,8 @@ func (d *Disk) Mount(dir string) error {
 	return refusePolls(dir)
 }
 
-// refusePolls has the kernel ask whether files can be polled while nothing else waits for
-// the answer: the Go runtime asks for each file that this program opens, and nobody may be
-// left to answer it (go-fuse, fuse/poll.go).
+// refusePolls triggers the kernel's first poll request at a safe time. The Go runtime polls each file that
+// this process opens, and could deadlock with no thread left to serve the request (go-fuse, fuse/poll.go).
 func refusePolls(dir string) error {
 	file, err := unix.Open(dir+"/.go-fuse-epoll-hack", unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	if err != nil {
@@ -60,25 +58,24 @@ func refusePolls(dir string) error {
 	return err
 }
 
-// Unmount takes away what was mounted on dir, if anything, also while programs have files
-// open there.
+// Unmount detaches any mount on dir, even if files are open.
 func Unmount(dir string) error {
 	err := unix.Unmount(dir, unix.MNT_DETACH)
-	if err != nil && !errors.Is(err, unix.EINVAL) { // it is no mount point
+	if err != nil && !errors.Is(err, unix.EINVAL) { // EINVAL: not a mount point
 		return fmt.Errorf("unmount %s: %w", dir, err)
 	}
 	return nil
 }
 
-// find is an inode, while there is power.
-func (s *served) find(number uint64) (*inode, error) {
+// find returns an inode, or EIO after a power cut.
+func (s *session) find(number uint64) (*inode, error) {
 	s.disk.mu.Lock()
 	defer s.disk.mu.Unlock()
-	return s.there(number)
+	return s.findLocked(number)
 }
 
-// there is find for who holds mu.
-func (s *served) there(number uint64) (*inode, error) {
+// findLocked is find for callers that hold mu.
+func (s *session) findLocked(number uint64) (*inode, error) {
 	i := s.disk.inodes[number]
 	if s.disk.on != s || i == nil {
 		return nil, syscall.EIO
@@ -86,18 +83,18 @@ func (s *served) there(number uint64) (*inode, error) {
 	return i, nil
 }
 
-// with calls f with an inode, while there is power and nothing else happens.
-func (s *served) with(number uint64, f func(*inode) fuse.Status) fuse.Status {
+// with calls f with an inode while holding mu. It returns EIO after a power cut.
+func (s *session) with(number uint64, f func(*inode) fuse.Status) fuse.Status {
 	s.disk.mu.Lock()
 	defer s.disk.mu.Unlock()
-	i, err := s.there(number)
+	i, err := s.findLocked(number)
 	if err != nil {
 		return fuse.EIO
 	}
 	return f(i)
 }
 
-// The kernel may keep what it has: nobody else changes anything.
+// forever is the kernel's cache timeout. All changes go through the kernel, so it can be long.
 const forever = time.Hour
 
 func (i *inode) describe(a *fuse.Attr) {
@@ -117,7 +114,7 @@ func (i *inode) enter(out *fuse.EntryOut) fuse.Status {
 	return fuse.OK
 }
 
-func (s *served) Lookup(_ <-chan struct{}, in *fuse.InHeader, name string, out *fuse.EntryOut) fuse.Status {
+func (s *session) Lookup(_ <-chan struct{}, in *fuse.InHeader, name string, out *fuse.EntryOut) fuse.Status {
 	return s.with(in.NodeId, func(dir *inode) fuse.Status {
 		if i := dir.names[name]; i != nil {
 			return i.enter(out)
@@ -126,14 +123,14 @@ func (s *served) Lookup(_ <-chan struct{}, in *fuse.InHeader, name string, out *
 	})
 }
 
-func (s *served) GetAttr(_ <-chan struct{}, in *fuse.GetAttrIn, out *fuse.AttrOut) fuse.Status {
+func (s *session) GetAttr(_ <-chan struct{}, in *fuse.GetAttrIn, out *fuse.AttrOut) fuse.Status {
 	return s.with(in.NodeId, func(i *inode) fuse.Status {
 		i.describe(&out.Attr)
-		return fuse.OK // and asked for again the next time: links change by the names of others
+		return fuse.OK // not cached: the link count changes through other names
 	})
 }
 
-func (s *served) SetAttr(_ <-chan struct{}, in *fuse.SetAttrIn, out *fuse.AttrOut) fuse.Status {
+func (s *session) SetAttr(_ <-chan struct{}, in *fuse.SetAttrIn, out *fuse.AttrOut) fuse.Status {
 	return s.with(in.NodeId, func(i *inode) fuse.Status {
 		if mode, set := in.GetMode(); set {
 			i.now.mode = mode
@@ -156,7 +153,7 @@ func (s *served) SetAttr(_ <-chan struct{}, in *fuse.SetAttrIn, out *fuse.AttrOu
 }
 
 // make adds a new inode under a name.
-func (s *served) make(in *fuse.InHeader, name string, i *inode, out *fuse.EntryOut) fuse.Status {
+func (s *session) make(in *fuse.InHeader, name string, i *inode, out *fuse.EntryOut) fuse.Status {
 	return s.with(in.NodeId, func(dir *inode) fuse.Status {
 		if dir.names[name] != nil {
 			return fuse.Status(syscall.EEXIST)
@@ -167,16 +164,16 @@ func (s *served) make(in *fuse.InHeader, name string, i *inode, out *fuse.EntryO
 	})
 }
 
-func (s *served) Mkdir(_ <-chan struct{}, in *fuse.MkdirIn, name string, out *fuse.EntryOut) fuse.Status {
+func (s *session) Mkdir(_ <-chan struct{}, in *fuse.MkdirIn, name string, out *fuse.EntryOut) fuse.Status {
 	return s.make(&in.InHeader, name, &inode{now: state{mode: in.Mode & 0o7777}, names: map[string]*inode{}}, out)
 }
 
-func (s *served) Create(_ <-chan struct{}, in *fuse.CreateIn, name string, out *fuse.CreateOut) fuse.Status {
+func (s *session) Create(_ <-chan struct{}, in *fuse.CreateIn, name string, out *fuse.CreateOut) fuse.Status {
 	out.OpenFlags = fuse.FOPEN_KEEP_CACHE
 	return s.make(&in.InHeader, name, &inode{now: state{mode: in.Mode & 0o7777}}, &out.EntryOut)
 }
 
-func (s *served) Link(_ <-chan struct{}, in *fuse.LinkIn, name string, out *fuse.EntryOut) fuse.Status {
+func (s *session) Link(_ <-chan struct{}, in *fuse.LinkIn, name string, out *fuse.EntryOut) fuse.Status {
 	return s.with(in.NodeId, func(dir *inode) fuse.Status {
 		i := s.disk.inodes[in.Oldnodeid]
 		if dir.names[name] != nil || i == nil {
@@ -187,7 +184,7 @@ func (s *served) Link(_ <-chan struct{}, in *fuse.LinkIn, name string, out *fuse
 	})
 }
 
-func (s *served) remove(in *fuse.InHeader, name string) fuse.Status {
+func (s *session) remove(in *fuse.InHeader, name string) fuse.Status {
 	return s.with(in.NodeId, func(dir *inode) fuse.Status {
 		i := dir.names[name]
 		if i == nil {
@@ -201,40 +198,40 @@ func (s *served) remove(in *fuse.InHeader, name string) fuse.Status {
 	})
 }
 
-func (s *served) Unlink(_ <-chan struct{}, in *fuse.InHeader, name string) fuse.Status {
+func (s *session) Unlink(_ <-chan struct{}, in *fuse.InHeader, name string) fuse.Status {
 	return s.remove(in, name)
 }
 
-func (s *served) Rmdir(_ <-chan struct{}, in *fuse.InHeader, name string) fuse.Status {
+func (s *session) Rmdir(_ <-chan struct{}, in *fuse.InHeader, name string) fuse.Status {
 	return s.remove(in, name)
 }
 
-func (s *served) Rename(_ <-chan struct{}, in *fuse.RenameIn, from, to string) fuse.Status {
+func (s *session) Rename(_ <-chan struct{}, in *fuse.RenameIn, from, to string) fuse.Status {
 	return s.with(in.NodeId, func(dir *inode) fuse.Status {
 		i, other := dir.names[from], s.disk.inodes[in.Newdir]
 		if i == nil || other == nil {
 			return fuse.ENOENT
 		}
-		there := other.names[to]
+		existing := other.names[to]
 		switch {
 		case in.Flags != 0:
 			return fuse.EINVAL
-		case there == i:
+		case existing == i:
 			return fuse.OK
-		case there != nil && len(there.names) > 0:
+		case existing != nil && len(existing.names) > 0:
 			return fuse.Status(syscall.ENOTEMPTY)
 		}
-		s.disk.change(entry{place: place{dir, from}, was: i}, entry{place: place{other, to}, was: there, is: i})
+		s.disk.change(entry{place: place{dir, from}, was: i}, entry{place: place{other, to}, was: existing, is: i})
 		return fuse.OK
 	})
 }
 
-func (s *served) Open(_ <-chan struct{}, in *fuse.OpenIn, out *fuse.OpenOut) fuse.Status {
+func (s *session) Open(_ <-chan struct{}, in *fuse.OpenIn, out *fuse.OpenOut) fuse.Status {
 	out.OpenFlags = fuse.FOPEN_KEEP_CACHE
 	return s.with(in.NodeId, func(*inode) fuse.Status { return fuse.OK })
 }
 
-func (s *served) Read(_ <-chan struct{}, in *fuse.ReadIn, into []byte) (fuse.ReadResult, fuse.Status) {
+func (s *session) Read(_ <-chan struct{}, in *fuse.ReadIn, into []byte) (fuse.ReadResult, fuse.Status) {
 	status := s.with(in.NodeId, func(i *inode) fuse.Status {
 		into = i.read(int64(in.Offset), into)
 		return fuse.OK
@@ -242,26 +239,25 @@ func (s *served) Read(_ <-chan struct{}, in *fuse.ReadIn, into []byte) (fuse.Rea
 	return fuse.ReadResultData(into), status
 }
 
-func (s *served) Write(_ <-chan struct{}, in *fuse.WriteIn, data []byte) (uint32, fuse.Status) {
+func (s *session) Write(_ <-chan struct{}, in *fuse.WriteIn, data []byte) (uint32, fuse.Status) {
 	return uint32(len(data)), s.with(in.NodeId, func(i *inode) fuse.Status {
 		i.write(int64(in.Offset), data)
 		return fuse.OK
 	})
 }
 
-func (s *served) Fsync(_ <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
+func (s *session) Fsync(_ <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
 	return fuse.ToStatus(s.sync(in.NodeId))
 }
 
-func (s *served) FsyncDir(_ <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
+func (s *session) FsyncDir(_ <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
 	return fuse.ToStatus(s.sync(in.NodeId))
 }
 
-func (s *served) Flush(<-chan struct{}, *fuse.FlushIn) fuse.Status { return fuse.OK }
+func (s *session) Flush(<-chan struct{}, *fuse.FlushIn) fuse.Status { return fuse.OK }
 
-// ReadDir begins after the name that it has reached, whatever was removed meanwhile: the
-// offset of an entry is the number of its inode.
-func (s *served) ReadDir(_ <-chan struct{}, in *fuse.ReadIn, out *fuse.DirEntryList) fuse.Status {
+// ReadDir uses inode numbers as offsets, so that it resumes correctly after entries are removed.
+func (s *session) ReadDir(_ <-chan struct{}, in *fuse.ReadIn, out *fuse.DirEntryList) fuse.Status {
 	return s.with(in.NodeId, func(dir *inode) fuse.Status {
 		var all []fuse.DirEntry
 		for name, i := range dir.names {
@@ -276,7 +272,7 @@ func (s *served) ReadDir(_ <-chan struct{}, in *fuse.ReadIn, out *fuse.DirEntryL
 			return strings.Compare(a.Name, b.Name)
 		})
 		for n, e := range all {
-			// Two names of one inode are read together, or the second again.
+			// If a batch ends between two names of one inode, the next batch must return the second.
 			if e.Off = e.Ino; n+1 < len(all) && all[n+1].Ino == e.Ino {
 				e.Off--
 			}
@@ -288,8 +284,8 @@ func (s *served) ReadDir(_ <-chan struct{}, in *fuse.ReadIn, out *fuse.DirEntryL
 	})
 }
 
-// StatFs tells of a disk that has room.
-func (s *served) StatFs(_ <-chan struct{}, _ *fuse.InHeader, out *fuse.StatfsOut) fuse.Status {
+// StatFs reports 64 GiB of free space.
+func (s *session) StatFs(_ <-chan struct{}, _ *fuse.InHeader, out *fuse.StatfsOut) fuse.Status {
 	const blocks = 64 << 30 / pageSize
 	*out = fuse.StatfsOut{Blocks: blocks, Bfree: blocks, Bavail: blocks, Files: blocks, Ffree: blocks, Bsize: pageSize, Frsize: pageSize, NameLen: 255}
 	return fuse.OK

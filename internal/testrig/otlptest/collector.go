@@ -1,4 +1,4 @@
-// Package otlptest is a collector that keeps spans, for tests.
+// Package otlptest provides an OTLP collector that records spans for tests.
 package otlptest
 
 import (
@@ -12,9 +12,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Span is one that was received.
+// Span is a received span.
 type Span struct {
-	Process           string // the name of its process, as service.instance.id
+	Process           string // the sender's service.instance.id
 	Trace, ID, Parent string
 	*spans.Span
 }
@@ -23,9 +23,9 @@ func (s Span) String() string {
 	return fmt.Sprintf("%s in %s of %s: %s below %s", s.Name, s.Trace, s.Process, s.ID, s.Parent)
 }
 
-// Collector answers who sends spans.
+// Collector is an OTLP/HTTP handler that records spans.
 type Collector struct {
-	mu  sync.Mutex // held for what follows
+	mu  sync.Mutex // guards all
 	all []Span
 }
 
@@ -56,7 +56,7 @@ func (c *Collector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// Spans are those that were received so far.
+// Spans returns the spans received so far.
 func (c *Collector) Spans() []Span {
 	c.mu.Lock()
 	defer c.mu.Unlock()

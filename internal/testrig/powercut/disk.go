@@ -11,14 +11,14 @@ import (
 	"syscall"
 )
 
-// Disk is what was synced of a directory.
+// Disk holds the synced state of a directory tree.
 type Disk struct {
 	dir   string
-	kept  string                            // a directory with the contents of files, by inode
-	names map[uint64]map[string]fs.FileInfo // what is in a directory, by its inode
+	kept  string                            // directory of synced file contents, named by inode
+	names map[uint64]map[string]fs.FileInfo // synced directory entries, by inode
 }
 
-// newDisk takes everything that is in dir for synced.
+// newDisk returns a Disk that treats the current contents of dir as synced.
 func newDisk(dir string) (*Disk, error) {
 	kept, err := os.MkdirTemp("", "powercut-")
 	if err != nil {
@@ -43,8 +43,8 @@ func (d *Disk) file(inode uint64) string {
 	return filepath.Join(d.kept, strconv.FormatUint(inode, 10))
 }
 
-// sync looks at a file or directory when a sync of it begins. What it returns is called
-// when the sync has ended.
+// sync captures a file or directory at the start of a sync. Call the returned function when the sync has
+// succeeded.
 func (d *Disk) sync(path string) (synced func() error, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -59,7 +59,7 @@ func (d *Disk) sync(path string) (synced func() error, err error) {
 	for _, e := range entries {
 		info, err := e.Info()
 		if errors.Is(err, fs.ErrNotExist) {
-			continue // another thread has removed it just now
+			continue // removed by another thread
 		}
 		if err != nil {
 			return nil, err
@@ -69,7 +69,7 @@ func (d *Disk) sync(path string) (synced func() error, err error) {
 	return func() error { d.names[inode(info)] = names; return nil }, err
 }
 
-// CopyTo makes a copy of the directory as a power cut leaves it.
+// CopyTo writes to dir the files that would survive a power cut.
 func (d *Disk) CopyTo(dir string) error {
 	info, err := os.Stat(d.dir)
 	if err != nil {
@@ -101,7 +101,7 @@ func (d *Disk) copyDir(from uint64, to string) error {
 	return nil
 }
 
-// copySparse leaves out what is zero.
+// copySparse copies a file, leaving holes for blocks of zeros.
 func copySparse(from, to string) error {
 	in, err := os.Open(from)
 	if err != nil {

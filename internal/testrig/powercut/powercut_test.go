@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// writer is the program that is followed.
+// writer is the traced program.
 func writer(dir string) error {
 	name := func(s string) string { return filepath.Join(dir, s) }
 	file, err := os.Create(name("file"))
@@ -30,7 +30,7 @@ func writer(dir string) error {
 		os.Remove(name("renamed")), os.Remove(name("before")))
 }
 
-func TestAPowerCutLeavesWhatWasSynced(t *testing.T) {
+func TestRun_KeepsOnlySyncedData(t *testing.T) {
 	const at = "THESEUS_TEST_WRITER"
 	if dir := os.Getenv(at); dir != "" {
 		if err := writer(dir); err != nil {

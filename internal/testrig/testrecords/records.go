@@ -11,8 +11,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Records are those of a cluster with the ID "c" at version 1.0.0. They are not safe for
-// concurrent use.
+// Records is the store of a cluster with the ID "c" at version 1.0.0. It is not safe for concurrent use.
 type Records struct {
 	*store.Store
 	Now    time.Time // the time of every command
@@ -54,7 +53,7 @@ func (r *Records) Do(op fsm.Op, body any) {
 	}
 }
 
-// Read returns what read finds in the records.
+// Read calls read on a view of the records and returns its result. An error fails the test.
 func Read[T any](r *Records, read func(*fsm.View) (T, error)) (found T) {
 	r.t.Helper()
 	err := r.View(func(v *fsm.View) (err error) {
