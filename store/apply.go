@@ -16,7 +16,7 @@ type Entry struct {
 	Config      []byte
 }
 
-// codeStopped is the answer code from the first entry that cannot be applied onwards.
+// codeStopped is the answer code for an entry that cannot be applied, and for all later ones.
 const codeStopped = "stopped"
 
 // Apply applies entries in order and returns their answers. It uses one transaction, split only at
@@ -29,7 +29,7 @@ func (s *Store) Apply(entries []Entry) []fsm.Answer {
 	for i, e := range entries {
 		answers[i].Index = e.Index
 	}
-	skip := appliedOf(entries, s.Applied())
+	skip := countApplied(entries, s.Applied())
 	if skip == len(entries) {
 		return answers
 	}
@@ -39,7 +39,7 @@ func (s *Store) Apply(entries []Entry) []fsm.Answer {
 		return answers
 	}
 	for len(rest) > 0 {
-		n, mark := upToMark(rest, s.digests.isWanted())
+		n, mark := upToMark(rest, s.digests.wantedIndex())
 		if done, err := s.applyAll(rest[:n], out[:n]); err != nil {
 			s.stopAt(rest, out, done, err)
 			return answers
@@ -52,8 +52,8 @@ func (s *Store) Apply(entries []Entry) []fsm.Answer {
 	return answers
 }
 
-// appliedOf counts the entries up to an index.
-func appliedOf(entries []Entry, at uint64) int {
+// countApplied returns the number of leading entries with an index of at most at.
+func countApplied(entries []Entry, at uint64) int {
 	for i, e := range entries {
 		if e.Index > at {
 			return i
@@ -68,7 +68,7 @@ func refuse(answers []fsm.Answer) {
 	}
 }
 
-// applyAll applies all entries or none. done is the number that could be applied.
+// applyAll applies all entries or none. On an error, done is the number that precede the failing entry.
 func (s *Store) applyAll(entries []Entry, out []fsm.Answer) (done int, err error) {
 	if len(entries) == 0 {
 		return 0, nil
@@ -81,7 +81,7 @@ func (s *Store) applyAll(entries []Entry, out []fsm.Answer) (done int, err error
 				return false, err
 			}
 			done = 0 // a failed commit keeps nothing
-			return s.forms.mayBeOwn(tx) && onlyOfUsers(out), fsm.PutPosition(tx, end)
+			return s.formats.refresh(tx) && onlyUserData(out), fsm.PutPosition(tx, end)
 		})
 	} else {
 		// Chunks change no record and are harmless to apply again, so storing their index can wait
@@ -89,18 +89,18 @@ func (s *Store) applyAll(entries []Entry, out []fsm.Answer) (done int, err error
 		done, err = checkChunks(entries)
 	}
 	if err == nil {
-		s.progress.move(end, records, records && !onlyOfUsers(out))
+		s.progress.move(end, records, records && !onlyUserData(out))
 	}
 	if err == nil {
-		s.forms.use()
+		s.formats.use()
 	}
 	return done, err
 }
 
-// onlyOfUsers reports whether the entries changed only user data. Such changes need no immediate
-// sync, since the log has them. State that members act on must be durable before it is visible, or
-// a crash could lose the reason for an action.
-func onlyOfUsers(answers []fsm.Answer) bool {
+// onlyUserData reports whether the entries changed only user data. Such changes need no immediate sync, since
+// the log has them. State that members act on must be durable before it is visible, or a crash could lose the
+// reason for an action.
+func onlyUserData(answers []fsm.Answer) bool {
 	for _, a := range answers {
 		if !a.Users {
 			return false
@@ -159,5 +159,5 @@ func (s *Store) stopAt(entries []Entry, out []fsm.Answer, done int, cause error)
 		out[done+i] = fsm.Answer{Index: entries[done+i].Index, Code: codeStopped}
 	}
 	at := entries[done].Index
-	s.stop(&StoppedError{Index: at, Reason: cause.Error(), Digest: digestAt(at, entries), disk: s.applies(entries[done:]) == nil, damaged: ofDamage(cause)})
+	s.stop(&StoppedError{Index: at, Reason: cause.Error(), Digest: digestAt(at, entries), disk: s.dryRun(entries[done:]) == nil, damaged: isDamage(cause)})
 }

@@ -40,9 +40,9 @@ func (s *member) want(applied uint64, profiles ...string) {
 	}
 }
 
-func TestWhatWasAppliedIsThereAfterARestart(t *testing.T) {
+func TestApply_SurvivesRestart(t *testing.T) {
 	s := newMember(t)
-	s.accepted(configAt(1, "n1"), commandAt(2, profile("a")), commandAt(3, profile("b")))
+	s.mustCommit(configAt(1, "n1"), commandAt(2, profile("a")), commandAt(3, profile("b")))
 	before := s.digest()
 	s.reopen()
 	s.want(3, "a", "b")
@@ -60,7 +60,7 @@ func TestWhatWasAppliedIsThereAfterARestart(t *testing.T) {
 	}
 }
 
-func TestAnEntryIsAppliedOnce(t *testing.T) {
+func TestApply_SkipsAppliedEntries(t *testing.T) {
 	s := newMember(t)
 	a, b := commandAt(1, profile("a")), commandAt(2, profile("a")) // two requests for one profile
 	want := []fsm.Answer{{Index: 1, Users: true}, {Index: 2, Code: "exists", Users: true}}
@@ -76,11 +76,11 @@ func TestAnEntryIsAppliedOnce(t *testing.T) {
 	s.want(3, "a", "c")
 }
 
-func TestChunksAloneWriteNoRecord(t *testing.T) {
+func TestApply_ChunksWriteNoRecord(t *testing.T) {
 	s, c := newMember(t), newArchive(2*fsm.ChunkSize, 1)
-	s.accepted(configAt(1, "n1"), commandAt(2, c.announced()))
+	s.mustCommit(configAt(1, "n1"), commandAt(2, c.announceCommand()))
 	changed := s.Changed()
-	s.accepted(c.logs(3)...)
+	s.mustCommit(c.logs(3)...)
 	s.want(4)
 	select {
 	case <-changed:
@@ -88,9 +88,9 @@ func TestChunksAloneWriteNoRecord(t *testing.T) {
 	default:
 	}
 	s.reopen()
-	s.want(2) // the log brings them again, and they change nothing
-	s.accepted(c.logs(3)...)
-	s.accepted(commandAt(5, profile("a")))
+	s.want(2) // replaying the chunks from the log changes nothing
+	s.mustCommit(c.logs(3)...)
+	s.mustCommit(commandAt(5, profile("a")))
 	s.reopen()
 	s.want(5, "a")
 	s.wantArchive(c)
@@ -100,13 +100,13 @@ func unknown(index uint64) *raft.Log {
 	return commandAt(index, fsm.New("from.the.future", struct{}{}))
 }
 
-func TestTheStoreStopsAtWhatItCannotRead(t *testing.T) {
+func TestApply_StopsAtUnreadableEntry(t *testing.T) {
 	for name, bad := range map[string]*raft.Log{
 		"an unknown command": unknown(3),
 		"an unknown field":   commandAt(3, fsm.New(fsm.OpProbe, map[string]int{"new": 1})),
 		"rubbish":            {Index: 3, Term: 1, Data: []byte("rubbish")},
-		"no proper chunk":    {Index: 3, Term: 1, Data: []byte{0x01, 1}},
-		"nothing":            {Index: 3, Term: 1},
+		"a malformed chunk":  {Index: 3, Term: 1, Data: []byte{0x01, 1}},
+		"no data":            {Index: 3, Term: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newMember(t)
@@ -144,10 +144,10 @@ func (s *member) wantStopped(index uint64) {
 	}
 }
 
-func TestAVersionThatCanReadItGoesOn(t *testing.T) {
+func TestApply_NewerVersionResumes(t *testing.T) {
 	s := newMember(t)
-	s.accepted(configAt(1, "n1"), commandAt(2, profile("a")))
-	s.table = fsm.Table{} // an older version, that does not know it
+	s.mustCommit(configAt(1, "n1"), commandAt(2, profile("a")))
+	s.table = fsm.Table{} // simulates an older version that lacks the command
 	s.commit(commandAt(3, profile("b")), commandAt(4, profile("c")))
 	s.wantStopped(3)
 	s.reopen()
@@ -155,34 +155,34 @@ func TestAVersionThatCanReadItGoesOn(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.want(2, "a")
-	s.accepted(commandAt(3, profile("b")), commandAt(4, profile("c")))
+	s.mustCommit(commandAt(3, profile("b")), commandAt(4, profile("c")))
 	s.reopen()
 	s.want(4, "a", "b", "c")
 }
 
-func TestARequestIsAnsweredOnceAcrossRestarts(t *testing.T) {
+func TestApply_DedupAcrossRestart(t *testing.T) {
 	s := newMember(t)
 	c := profile("a")
-	s.accepted(commandAt(1, c))
+	s.mustCommit(commandAt(1, c))
 	s.reopen()
 	if got := s.commit(commandAt(2, c))[0]; got.Err() != nil || got.Index != 1 {
 		t.Errorf("the same request again: %+v", got)
 	}
 }
 
-func TestWaitingEndsWhenTheEntryIsApplied(t *testing.T) {
+func TestWaitApplied_EntryApplied(t *testing.T) {
 	s := newMember(t)
 	changed := s.Changed()
 	done := make(chan error)
 	go func() { done <- s.WaitApplied(t.Context(), 1) }()
-	s.accepted(commandAt(1, profile("a")))
+	s.mustCommit(commandAt(1, profile("a")))
 	if err := <-done; err != nil {
 		t.Error(err)
 	}
 	<-changed
 }
 
-func TestWaitingEndsWithItsContextAndWithTheStore(t *testing.T) {
+func TestWaitApplied_CancelAndClose(t *testing.T) {
 	s := newMember(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -197,11 +197,11 @@ func TestWaitingEndsWithItsContextAndWithTheStore(t *testing.T) {
 	}
 }
 
-func TestAViewSeesOneMoment(t *testing.T) {
+func TestView_Isolation(t *testing.T) {
 	s := newMember(t)
-	s.accepted(commandAt(1, profile("a")))
+	s.mustCommit(commandAt(1, profile("a")))
 	err := s.View(func(v *fsm.View) error {
-		s.accepted(commandAt(2, profile("b")))
+		s.mustCommit(commandAt(2, profile("b")))
 		_, err := v.Profile("b")
 		if v.Index() != 1 || !errors.Is(err, fsm.ErrNotFound) {
 			t.Errorf("index %d, %v", v.Index(), err)
@@ -214,28 +214,28 @@ func TestAViewSeesOneMoment(t *testing.T) {
 	s.want(2, "a", "b")
 }
 
-func TestTwoStoresThatAppliedTheSameHaveOneDigest(t *testing.T) {
+func TestDigest_SameEntries(t *testing.T) {
 	one, two, other := newMember(t), newMember(t), newMember(t)
 	logs := []*raft.Log{configAt(1, "n1"), commandAt(2, profile("a")), commandAt(3, profile("b"))}
-	one.accepted(logs...)
+	one.mustCommit(logs...)
 	for _, l := range logs {
-		two.accepted(l)
+		two.mustCommit(l)
 	}
-	two.accepted(configAt(4, "n1", "n2"))
-	other.accepted(commandAt(1, fsm.New(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: "b"}})))
+	two.mustCommit(configAt(4, "n1", "n2"))
+	other.mustCommit(commandAt(1, fsm.New(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: "b"}})))
 	if one.digest() != two.digest() {
 		t.Error("the digests differ")
 	}
 	if one.digest() == other.digest() {
-		t.Error("different records have one digest")
+		t.Error("different records have the same digest")
 	}
 }
 
-// A command that no person gives must not come in the name of one.
-func TestAnActOfAStrangeCommandStopsTheMember(t *testing.T) {
+// OpAct must not wrap an internal command.
+func TestApply_ActWithInternalOp(t *testing.T) {
 	s := newMember(t)
 	c := fsm.New(fsm.OpAct, fsm.Act{Actor: model.Actor{By: "admin", From: "192.0.2.1", Through: "n1"}, Op: fsm.OpClusterLevel, Body: fsm.New(fsm.OpClusterLevel, fsm.ClusterLevel{Level: 9}).Body})
 	if a := s.Apply([]Entry{{Index: 1, Term: 1, Data: c.Encode()}})[0]; a.Err() == nil || s.Fault() == nil {
-		t.Errorf("it was answered %+v", a)
+		t.Errorf("got the answer %+v, want a stop", a)
 	}
 }

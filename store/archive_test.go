@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func TestAnArchiveReadsBackAtAnyOffset(t *testing.T) {
+func TestArchive_ReadAt(t *testing.T) {
 	s, c := newMember(t), newArchive(2*fsm.ChunkSize+100, 1)
 	if err := s.current.PutChunks(c.Digest, c.Chunks()); err != nil {
 		t.Fatal(err)
@@ -31,7 +31,7 @@ func TestAnArchiveReadsBackAtAnyOffset(t *testing.T) {
 	}
 }
 
-func TestAMissingChunkIsAnErrorNotZeroes(t *testing.T) {
+func TestArchive_MissingChunk(t *testing.T) {
 	s, c := newMember(t), newArchive(3*fsm.ChunkSize, 1)
 	chunks := c.Chunks()
 	if err := s.current.PutChunks(c.Digest, []fsm.Chunk{chunks[0], chunks[2]}); err != nil {
@@ -47,7 +47,7 @@ func TestAMissingChunkIsAnErrorNotZeroes(t *testing.T) {
 	}
 }
 
-func TestAChunkIsNeverOverwrittenByOtherBytes(t *testing.T) {
+func TestPutChunks_RejectsOverwrite(t *testing.T) {
 	s, c, other := newMember(t), newArchive(100, 1), newArchive(100, 2)
 	if err := s.current.PutChunks(c.Digest, c.Chunks()); err != nil {
 		t.Fatal(err)
@@ -56,12 +56,12 @@ func TestAChunkIsNeverOverwrittenByOtherBytes(t *testing.T) {
 		t.Errorf("the same bytes again: %v", err)
 	}
 	if err := s.current.PutChunks(c.Digest, other.Chunks()); err == nil {
-		t.Error("other bytes were taken")
+		t.Error("a chunk with different bytes was accepted")
 	}
 	s.wantArchive(c)
 }
 
-func TestAChunkThatIsThereCostsNoWrite(t *testing.T) {
+func TestStoreLogs_SkipsStoredChunk(t *testing.T) {
 	s, c := newMember(t), newArchive(fsm.ChunkSize, 1)
 	if err := s.current.PutChunks(c.Digest, c.Chunks()); err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func TestAChunkThatIsThereCostsNoWrite(t *testing.T) {
 	}
 }
 
-// archiveTx counts the writes to an archive's file.
+// archiveTx returns the last transaction ID of a package file, which counts its writes.
 func (s *member) archiveTx(c archive) int {
 	s.t.Helper()
 	tx, err := s.current.ReadArchive(c.Digest)
@@ -86,7 +86,7 @@ func (s *member) archiveTx(c archive) int {
 	return tx.ID()
 }
 
-func TestAddingAChunkDoesNotWriteItsNeighboursAgain(t *testing.T) {
+func TestPutChunks_WriteAmplification(t *testing.T) {
 	s, c := newMember(t), newArchive(20*fsm.ChunkSize, 1)
 	for _, chunk := range c.Chunks() {
 		if err := s.current.PutChunks(c.Digest, []fsm.Chunk{chunk}); err != nil {
@@ -104,7 +104,7 @@ func TestAddingAChunkDoesNotWriteItsNeighboursAgain(t *testing.T) {
 	}
 }
 
-func TestOnlyADigestNamesAnArchive(t *testing.T) {
+func TestArchive_InvalidDigest(t *testing.T) {
 	s := newMember(t)
 	for _, digest := range []string{"", "..", "../records", strings.Repeat("A", 64), strings.Repeat("0", 63), strings.Repeat("0", 64)} {
 		if _, err := s.Archive(digest); !errors.Is(err, fsm.ErrNotFound) {
@@ -112,6 +112,6 @@ func TestOnlyADigestNamesAnArchive(t *testing.T) {
 		}
 	}
 	if err := s.DropArchive("../records"); err == nil {
-		t.Error("dropped a path")
+		t.Error("DropArchive accepted a path")
 	}
 }

@@ -9,12 +9,12 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func TestAnArchiveIsDroppedOnlyWhenTheLogHasLetGo(t *testing.T) {
+func TestDropArchive_WaitsForCompaction(t *testing.T) {
 	s, c := newMember(t), newArchive(fsm.ChunkSize, 1)
 	before := filesBelow(t, s.dir)
-	s.accepted(configAt(1, "n1"), commandAt(2, c.announced()))
-	s.accepted(c.logs(3)...)
-	s.accepted(commandAt(4, dropped()))
+	s.mustCommit(configAt(1, "n1"), commandAt(2, c.announceCommand()))
+	s.mustCommit(c.logs(3)...)
+	s.mustCommit(commandAt(4, dropCommand()))
 	if err := s.DropArchive(c.Digest); !errors.Is(err, ErrStubbed) {
 		t.Fatalf("with a stub in the log: %v", err)
 	}
@@ -27,15 +27,15 @@ func TestAnArchiveIsDroppedOnlyWhenTheLogHasLetGo(t *testing.T) {
 		t.Errorf("after it was dropped: %v", err)
 	}
 	if err := s.DropArchive(c.Digest); err != nil {
-		t.Errorf("again: %v", err)
+		t.Errorf("second drop: %v", err)
 	}
 	if diff := cmp.Diff(before, filesBelow(t, s.dir)); diff != "" {
 		t.Errorf("files: %s", diff)
 	}
 }
 
-func TestADroppedArchiveMayComeAgain(t *testing.T) {
-	s, c := laden(t, newArchive(10, 2)), newArchive(fsm.ChunkSize, 1)
+func TestDropArchive_ThenStoreAgain(t *testing.T) {
+	s, c := withArchive(t, newArchive(10, 2)), newArchive(fsm.ChunkSize, 1)
 	if err := s.upload(c).Keep(); err != nil {
 		t.Fatal(err)
 	}

@@ -14,14 +14,14 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// benchBatch is how many chunks Raft appends at once under load, and
-// benchArchive how many make an archive: 64 MiB.
+// benchBatch is the number of chunks that Raft appends at once under load. benchArchive is the number of
+// chunks in the package: 64 MiB.
 const (
 	benchBatch   = 8
 	benchArchive = 128
 )
 
-// The log's append of chunks beside a plain file that is synced as often.
+// BenchmarkAppendChunks compares the log with a plain file that is synced equally often.
 func BenchmarkAppendChunks(b *testing.B) {
 	c := newArchive(benchArchive*fsm.ChunkSize, 1)
 	b.Run("log", func(b *testing.B) {
@@ -106,8 +106,7 @@ func BenchmarkApplyCommands(b *testing.B) {
 	}
 }
 
-// BenchmarkActs compares the writes of a person with what they would cost without
-// the audit trail, at a trail that is full.
+// BenchmarkActs compares writes with and without an entry in a full audit trail.
 func BenchmarkActs(b *testing.B) {
 	s := newMember(b)
 	index := uint64(0)
@@ -121,7 +120,7 @@ func BenchmarkActs(b *testing.B) {
 	apply(b, fsm.New(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: "web"}}))
 	set := fsm.New(fsm.OpParamSet, fsm.ParamSet{Profile: "web", Key: "port", Value: "8080"})
 	var full []Entry
-	for range 10_000 { // what the trail holds
+	for range 10_000 { // fill the trail
 		index++
 		set.ID = rand.Text()
 		full = append(full, Entry{Index: index, Term: 1, Data: set.GivenBy(model.Actor{By: "admin", From: "192.0.2.1", Through: "n1"}, fsm.Level).Encode()})

@@ -42,13 +42,13 @@ func copyBriefly(tx *bolt.Tx, path string) error {
 }
 
 func copyRecords(tx *bolt.Tx, to io.Writer, sync bool) error {
-	_, err := tx.WriteTo(&pieces{to: to, sync: sync, began: time.Now()})
+	_, err := tx.WriteTo(&pacedWriter{to: to, sync: sync, began: time.Now()})
 	return err
 }
 
-// pieces writes a copy in pieces. With sync, it syncs each piece and then sleeps for as long as
-// that took, to leave the disk to the serving member.
-type pieces struct {
+// pacedWriter writes a copy in pieces. With sync, it syncs each piece and then sleeps for as long as that
+// took, to leave disk bandwidth to the running member.
+type pacedWriter struct {
 	to    io.Writer
 	sync  bool
 	piece int64     // bytes since the last pause
@@ -57,16 +57,16 @@ type pieces struct {
 
 const pieceSize = 4 << 20
 
-func (p *pieces) Write(b []byte) (int, error) {
+func (p *pacedWriter) Write(b []byte) (int, error) {
 	n, err := p.to.Write(b)
 	return n, errors.Join(err, p.pause(int64(n)))
 }
 
-func (p *pieces) pause(written int64) (err error) {
+func (p *pacedWriter) pause(written int64) (err error) {
 	if p.piece += written; !p.sync || p.piece < pieceSize {
 		return nil
 	}
-	if f, is := p.to.(*os.File); is {
+	if f, ok := p.to.(*os.File); ok {
 		err = f.Sync()
 	}
 	time.Sleep(time.Since(p.began))
@@ -76,10 +76,10 @@ func (p *pieces) pause(written int64) (err error) {
 
 // ReadFrom copies between files in the kernel, which shares blocks if the file system supports
 // that.
-func (p *pieces) ReadFrom(r io.Reader) (n int64, err error) {
-	to, is := p.to.(*os.File)
-	from, at, left := fileBehind(r)
-	for is && from != nil && left > 0 {
+func (p *pacedWriter) ReadFrom(r io.Reader) (n int64, err error) {
+	to, ok := p.to.(*os.File)
+	from, at, left := underlyingFile(r)
+	for ok && from != nil && left > 0 {
 		done, err := unix.CopyFileRange(int(from.Fd()), &at, int(to.Fd()), nil, int(min(left, pieceSize)), 0)
 		if errors.Is(err, unix.EINTR) {
 			continue
@@ -99,14 +99,14 @@ func (p *pieces) ReadFrom(r io.Reader) (n int64, err error) {
 	return n + rest, err
 }
 
-// fileBehind returns the file section that r reads, if r has the form that bbolt passes.
-func fileBehind(r io.Reader) (f *os.File, at, size int64) {
-	limited, is := r.(*io.LimitedReader)
-	if !is {
+// underlyingFile returns the file section that r reads, if r has the form that bbolt passes.
+func underlyingFile(r io.Reader) (f *os.File, at, size int64) {
+	limited, ok := r.(*io.LimitedReader)
+	if !ok {
 		return nil, 0, 0
 	}
-	section, is := limited.R.(*io.SectionReader)
-	if !is {
+	section, ok := limited.R.(*io.SectionReader)
+	if !ok {
 		return nil, 0, 0
 	}
 	outer, at, size := section.Outer()

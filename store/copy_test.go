@@ -41,8 +41,8 @@ func digestOf(t *testing.T, c *replay.Copy) (digest string) {
 	return digest
 }
 
-func TestACopyHasTheSameRecordsAndTryingChangesNone(t *testing.T) {
-	s := laden(t, newArchive(100, 1))
+func TestCopy_SameDigestAfterTry(t *testing.T) {
+	s := withArchive(t, newArchive(100, 1))
 	c := s.copied()
 	if err := c.Check(); err != nil {
 		t.Error(err)
@@ -55,8 +55,8 @@ func TestACopyHasTheSameRecordsAndTryingChangesNone(t *testing.T) {
 	}
 }
 
-func TestACopyOfALaterProtocolLevelFailsTheCheck(t *testing.T) {
-	s := laden(t, newArchive(100, 1))
+func TestCopy_LaterProtocolLevel(t *testing.T) {
+	s := withArchive(t, newArchive(100, 1))
 	for _, level := range []int{fsm.Level, fsm.Level + 1} {
 		err := s.current.update(func(tx *bolt.Tx) error {
 			return tx.Bucket([]byte("records")).Put([]byte("cluster"), fmt.Appendf(nil, `{"id":"c","version":"1.0.0","level":%d}`, level))
@@ -71,8 +71,8 @@ func TestACopyOfALaterProtocolLevelFailsTheCheck(t *testing.T) {
 	}
 }
 
-func TestACopyWithARecordThatCannotBeReadFailsTheCheck(t *testing.T) {
-	s := laden(t, newArchive(100, 1))
+func TestCopy_UnreadableRecord(t *testing.T) {
+	s := withArchive(t, newArchive(100, 1))
 	err := s.current.update(func(tx *bolt.Tx) error {
 		return tx.Bucket([]byte("records")).Put([]byte("upgrade"), []byte(`{"id":"u","later":true}`))
 	})
@@ -88,39 +88,39 @@ func TestACopyWithARecordThatCannotBeReadFailsTheCheck(t *testing.T) {
 	}
 }
 
-func TestThereIsNoCopyWhereThereIsNoFile(t *testing.T) {
+func TestReplayOpen_MissingFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "none.db")
 	if _, err := replay.Open(path); err == nil {
-		t.Error("it was made up")
+		t.Error("Open succeeded for a missing file")
 	}
 }
 
-func TestACopyHasTheSameBytesWhoeverCopiesThem(t *testing.T) {
-	s := laden(t, newArchive(100, 1))
+func TestCopy_AllMethodsMatch(t *testing.T) {
+	s := withArchive(t, newArchive(100, 1))
 	err := s.current.update(func(tx *bolt.Tx) error {
 		return tx.Bucket([]byte("profiles")).Put([]byte("large"), bytes.Repeat([]byte("0123456"), 2*pieceSize/7))
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	durable, shortly := filepath.Join(t.TempDir(), "durable"), filepath.Join(t.TempDir(), "shortly")
-	if err := errors.Join(s.Copy(durable, false), s.Copy(shortly, true)); err != nil {
+	durable, brief := filepath.Join(t.TempDir(), "durable"), filepath.Join(t.TempDir(), "shortly")
+	if err := errors.Join(s.Copy(durable, false), s.Copy(brief, true)); err != nil {
 		t.Fatal(err)
 	}
 	var want, through bytes.Buffer
 	err = s.view(func(tx *bolt.Tx) error {
 		_, err := tx.WriteTo(&want)
-		return errors.Join(err, copyRecords(tx, &through, true)) // to what is no file
+		return errors.Join(err, copyRecords(tx, &through, true)) // a writer that is not a file
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(through.Bytes(), want.Bytes()) {
-		t.Error("through memory they are others")
+		t.Error("the in-memory copy differs")
 	}
-	for _, path := range []string{durable, shortly} {
+	for _, path := range []string{durable, brief} {
 		if got, err := os.ReadFile(path); err != nil || !bytes.Equal(got, want.Bytes()) {
-			t.Errorf("%s has %d bytes, and not the same as the records of %d: %v", filepath.Base(path), len(got), want.Len(), err)
+			t.Errorf("%s (%d bytes) differs from the records (%d bytes): %v", filepath.Base(path), len(got), want.Len(), err)
 		}
 	}
 }

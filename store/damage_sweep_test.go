@@ -15,12 +15,13 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func TestGarbageInAPageOfAnyFileIsAnErrorWithFileAndRemedy(t *testing.T) {
+// A corrupt page in any file yields an error that names the file and the remedy.
+func TestOpen_CorruptPages(t *testing.T) {
 	s, c := newMember(t), newArchive(100, 1)
-	s.accepted(configAt(1, "n1"), founded(fsm.Level), commandAt(3, c.announced()))
-	s.accepted(c.logs(4)...)
+	s.mustCommit(configAt(1, "n1"), clusterInit(fsm.Level), commandAt(3, c.announceCommand()))
+	s.mustCommit(c.logs(4)...)
 	for i := range 30 {
-		s.accepted(commandAt(uint64(5+i), profile(strings.Repeat("p", 200)+fmt.Sprint(i))))
+		s.mustCommit(commandAt(uint64(5+i), profile(strings.Repeat("p", 200)+fmt.Sprint(i))))
 	}
 	s.close()
 	files := contentsBelow(t, s.dir)
@@ -37,11 +38,11 @@ func TestGarbageInAPageOfAnyFileIsAnErrorWithFileAndRemedy(t *testing.T) {
 			bad := contents{held: bytes.Clone(whole.held), size: whole.size}
 			copy(bad.held[at:], bytes.Repeat([]byte{[]byte{0x5a, 0xff, 0}[at/page%3]}, page))
 			bad.write(t, filepath.Join(dir, name))
-			var harm *boltfile.DamagedError
-			if err := used(dir); errors.As(err, &harm) {
+			var damage *boltfile.DamagedError
+			if err := exerciseStore(dir); errors.As(err, &damage) {
 				damaged++
-				if harm.Path != filepath.Join(dir, name) || !strings.Contains(harm.Error(), "--join") {
-					t.Errorf("%s, page %d: %v", name, at/page, harm)
+				if damage.Path != filepath.Join(dir, name) || !strings.Contains(damage.Error(), "--join") {
+					t.Errorf("%s, page %d: %v", name, at/page, damage)
 				}
 			}
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// used reads and writes all that a store holds, as a member does.
-func used(dir string) error {
+// exerciseStore opens a store, reads all of it, and writes to it.
+func exerciseStore(dir string) error {
 	s, err := Open(dir, Options{})
 	if err != nil {
 		return err
@@ -31,7 +31,7 @@ func used(dir string) error {
 	return errors.Join(errs...)
 }
 
-// contents are a file's, without the noughts at its end.
+// contents is a file's data without trailing zeros, and its full size.
 type contents struct {
 	held []byte
 	size int64

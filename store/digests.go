@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	digestsKept   = 8
-	digestsAtOnce = 2 // further marks are ignored; the requester marks again
+	digestsKept          = 8
+	maxConcurrentDigests = 2 // further marks are ignored; the requester marks again
 )
 
 // digests holds the records' digests at the latest marks.
@@ -82,7 +82,7 @@ func notPast(tx *bolt.Tx, index uint64) error {
 	return nil
 }
 
-// want also discards an earlier digest at that index, since the file may have changed.
+// want sets the wanted index. It discards an earlier digest at that index, since the file may have changed.
 func (d *digests) want(index uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -90,7 +90,7 @@ func (d *digests) want(index uint64) {
 	delete(d.known, index)
 }
 
-func (d *digests) isWanted() uint64 {
+func (d *digests) wantedIndex() uint64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.wanted
@@ -130,7 +130,7 @@ func (d *digests) take(tx *boltfile.Reader, index uint64) {
 func (d *digests) begin() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.ended || d.running == digestsAtOnce {
+	if d.ended || d.running == maxConcurrentDigests {
 		return false
 	}
 	d.running++

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// awaitDigest is the digest at a mark, as soon as it is taken.
+// awaitDigest waits for the digest at a mark and returns it.
 func (s *member) awaitDigest(index uint64) string {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), 5*time.Minute)
@@ -35,13 +35,13 @@ func markAt(index uint64) *raft.Log {
 	return commandAt(index, fsm.New(fsm.OpStateDigest, fsm.StateDigest{}))
 }
 
-// One batch or many, what comes after the mark is not in its digest.
-func TestMembersDigestAtTheMarkHoweverTheLogReachesThem(t *testing.T) {
+// Entries after a mark are not in its digest, however they are batched.
+func TestDigestAt_AnyBatching(t *testing.T) {
 	logs := []*raft.Log{commandAt(1, profile("a")), markAt(2), commandAt(3, profile("b")), markAt(4), commandAt(5, profile("c"))}
 	alone := newMember(t)
 	want := map[uint64]string{}
 	for _, l := range logs {
-		alone.accepted(l)
+		alone.mustCommit(l)
 		want[l.Index] = alone.digest()
 	}
 	for name, batches := range map[string][][]*raft.Log{
@@ -51,7 +51,7 @@ func TestMembersDigestAtTheMarkHoweverTheLogReachesThem(t *testing.T) {
 	} {
 		s := newMember(t)
 		for _, batch := range batches {
-			s.accepted(batch...)
+			s.mustCommit(batch...)
 		}
 		for _, index := range []uint64{2, 4} {
 			if got := s.awaitDigest(index); got != want[index] {
@@ -61,26 +61,26 @@ func TestMembersDigestAtTheMarkHoweverTheLogReachesThem(t *testing.T) {
 		s.want(5, "a", "b", "c")
 	}
 	if want[2] == want[4] || want[4] == want[5] {
-		t.Error("what is compared does not differ")
+		t.Error("the reference digests do not differ")
 	}
 }
 
-func TestOnlyAMarkIsOne(t *testing.T) {
+func TestUpToMark_IgnoresLookalikes(t *testing.T) {
 	s := newMember(t)
-	s.accepted(commandAt(1, profile("state.Digest")), commandAt(2, profile("b")))
+	s.mustCommit(commandAt(1, profile("state.Digest")), commandAt(2, profile("b")))
 	if _, mark := upToMark([]Entry{{Index: 1, Data: profile(`"op":"state.Digest"`).Encode()}, {Index: 2, Data: []byte("state.Digest")}}, 0); mark {
-		t.Error("it is no mark")
+		t.Error("an ordinary entry was treated as a mark")
 	}
 	if _, known := s.DigestAt(1); known {
-		t.Error("there was none")
+		t.Error("a digest exists without a mark")
 	}
 }
 
-func TestTheLastDigestsAreKept(t *testing.T) {
+func TestDigestAt_KeepsLatest(t *testing.T) {
 	s := newMember(t)
 	const marks = digestsKept + 2
 	for i := range uint64(marks) {
-		s.accepted(markAt(i + 1))
+		s.mustCommit(markAt(i + 1))
 		s.awaitDigest(i + 1)
 	}
 	for i := range uint64(marks) {
@@ -90,11 +90,11 @@ func TestTheLastDigestsAreKept(t *testing.T) {
 	}
 }
 
-// A member that leaves its turn to swap does not wait for a digest.
-func TestAClosedStoreDigestsNoMore(t *testing.T) {
+// Closing interrupts digests, so that they do not delay a restart.
+func TestDigests_StopOnClose(t *testing.T) {
 	s := newMember(t)
 	for i := range uint64(50) {
-		s.accepted(commandAt(i+1, profile(fmt.Sprint(i))))
+		s.mustCommit(commandAt(i+1, profile(fmt.Sprint(i))))
 	}
 	quit := make(chan struct{})
 	close(quit)
@@ -104,27 +104,27 @@ func TestAClosedStoreDigestsNoMore(t *testing.T) {
 	}
 	defer tx.End()
 	if _, err := fsm.NewView(tx.Tx).DigestUntil(quit); err != fsm.ErrInterrupted {
-		t.Errorf("it went on: %v", err)
+		t.Errorf("the digest was not interrupted: %v", err)
 	}
 	s.digests.close()
 	if s.digests.begin() {
-		t.Error("another one began")
+		t.Error("a digest started after close")
 	}
 }
 
-// Before it, at it or in the middle of a batch: the digest is of the records at that index.
-func TestADigestWithoutAMarkIsOfTheWantedIndex(t *testing.T) {
+// The digest is that of the wanted index, even in the middle of a batch.
+func TestWantDigest(t *testing.T) {
 	logs := []*raft.Log{commandAt(1, profile("a")), commandAt(2, profile("b")), commandAt(3, profile("c"))}
 	alone := newMember(t)
-	alone.accepted(logs[:2]...)
+	alone.mustCommit(logs[:2]...)
 	want := alone.digest()
 	for _, before := range []int{0, 1, 2} {
 		s := newMember(t)
-		s.accepted(logs[:before]...)
+		s.mustCommit(logs[:before]...)
 		if err := s.WantDigest(2); err != nil {
 			t.Fatal(err)
 		}
-		s.accepted(logs[before:]...)
+		s.mustCommit(logs[before:]...)
 		if got := s.awaitDigest(2); got != want {
 			t.Errorf("wanted at %d: digest %s, want %s", before, got, want)
 		}

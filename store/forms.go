@@ -16,28 +16,29 @@ const walLevel = 6
 // crcLevel is the protocol level from which every member can read stubs with a CRC.
 const crcLevel = 7
 
-// forms tracks which file formats may be used. Until the protocol level is raised, a rollback to a
+// formats tracks which file formats may be used. Until the protocol level is raised, a rollback to a
 // release without the new formats is possible.
-type forms struct {
+type formats struct {
 	log  *raftlog.Log
 	slog *slog.Logger
 
-	own   bool // this release's formats are allowed; used only by the applying goroutine
-	moved sync.Once
+	allowed bool // this release's formats are allowed; used only by the applying goroutine
+	moved   sync.Once
 }
 
-// mayBeOwn updates own from the protocol level. Unreadable records are reported elsewhere.
-func (f *forms) mayBeOwn(tx *bolt.Tx) bool {
+// refresh reads the protocol level, and reports whether the new formats are allowed. Unreadable records are
+// reported elsewhere.
+func (f *formats) refresh(tx *bolt.Tx) bool {
 	cluster, err := fsm.NewView(tx).Cluster()
-	f.own = err == nil && cluster.Level >= walLevel
+	f.allowed = err == nil && cluster.Level >= walLevel
 	f.log.UseCRC(err == nil && cluster.Level >= crcLevel)
-	return f.own
+	return f.allowed
 }
 
 // use moves the log to its own files once that is allowed. On failure the log keeps working where
 // it is.
-func (f *forms) use() {
-	if !f.own {
+func (f *formats) use() {
+	if !f.allowed {
 		return
 	}
 	f.moved.Do(func() {

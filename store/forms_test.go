@@ -8,8 +8,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// openedBefore opens the log as the release before does.
-func (s *member) openedBefore() error {
+// openAsOldRelease opens the log as the previous release does.
+func (s *member) openAsOldRelease() error {
 	s.t.Helper()
 	db, err := boltfile.Open(filepath.Join(s.dir, "raft.db"))
 	if err != nil {
@@ -19,25 +19,27 @@ func (s *member) openedBefore() error {
 	return boltfile.MakeBuckets(db, []byte("log"), []byte("stable"))
 }
 
-func TestTheReleaseBeforeReadsTheLogUntilItCannotBeRolledBackTo(t *testing.T) {
+// The previous release can read the log for as long as a rollback is possible.
+func TestFormats_OldLevelKeepsOldLog(t *testing.T) {
 	s := newMember(t)
-	s.accepted(commandAt(1, profile("a")), founded(fsm.FirstLevel))
-	s.accepted(commandAt(3, profile("b")))
+	s.mustCommit(commandAt(1, profile("a")), clusterInit(fsm.FirstLevel))
+	s.mustCommit(commandAt(3, profile("b")))
 	s.reopen()
 	s.close()
-	if err := s.openedBefore(); err != nil || s.hasFile("raft-wal") {
-		t.Errorf("before: %v", err)
+	if err := s.openAsOldRelease(); err != nil || s.hasFile("raft-wal") {
+		t.Errorf("the previous release cannot read the log: %v", err)
 	}
 }
 
-func TestTheReleaseBeforeNeverTakesTheLogForAnEmptyOne(t *testing.T) {
+// The previous release must fail on a migrated log, and not treat it as empty.
+func TestFormats_OldReleaseFailsOnWAL(t *testing.T) {
 	s := newMember(t)
-	s.accepted(commandAt(1, profile("a")), founded(fsm.Level))
-	s.accepted(commandAt(3, profile("b")))
+	s.mustCommit(commandAt(1, profile("a")), clusterInit(fsm.Level))
+	s.mustCommit(commandAt(3, profile("b")))
 	for range 2 {
 		s.close()
-		if err := s.openedBefore(); err == nil {
-			t.Error("it opens the log")
+		if err := s.openAsOldRelease(); err == nil {
+			t.Error("the previous release opened the migrated log")
 		}
 		s.reopen()
 		if first, last := ends(s.Log()); first != 1 || last != 3 {

@@ -17,7 +17,7 @@ import (
 	"github.com/theseusd/theseus/store/internal/storetest"
 )
 
-// member is a store in a directory of its own, closed and checked when the test ends.
+// member is a store in its own directory, closed and checked when the test ends.
 type member struct {
 	*Store
 	t   testing.TB
@@ -55,8 +55,7 @@ func (s *member) close() {
 	}
 }
 
-// checkFiles looks for pages that bbolt has lost or uses twice, and for
-// half-written files.
+// checkFiles checks for leaked or doubly used bbolt pages, and for leftover temporary files.
 func checkFiles(t testing.TB, dir string) {
 	t.Helper()
 	for _, path := range filesBelow(t, dir) {
@@ -102,12 +101,12 @@ func filesBelow(t testing.TB, dir string) []string {
 	return files
 }
 
-// archive is an archive, and the entries that bring it.
+// archive is a test package with helpers for its log entries.
 type archive struct{ storetest.Archive }
 
 func newArchive(size int, seed uint64) archive { return archive{storetest.NewArchive(size, seed)} }
 
-// logs are the entries of Raft's log from index on, one for each chunk.
+// logs returns one Raft entry per chunk, starting at index.
 func (c archive) logs(index uint64) []*raft.Log {
 	var all []*raft.Log
 	for i, chunk := range c.Chunks() {
@@ -116,13 +115,13 @@ func (c archive) logs(index uint64) []*raft.Log {
 	return all
 }
 
-// announced is the command that makes the records speak of c.
-func (c archive) announced() fsm.Command {
+// announceCommand returns the command that adds c to the records.
+func (c archive) announceCommand() fsm.Command {
 	return fsm.New(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{
 		ID: "s", Archive: model.Archive{Digest: c.Digest, Size: int64(len(c.Bytes))}}})
 }
 
-func dropped() fsm.Command { return fsm.New(fsm.OpStageDrop, fsm.StageRef{ID: "s"}) }
+func dropCommand() fsm.Command { return fsm.New(fsm.OpStageDrop, fsm.StageRef{ID: "s"}) }
 
 // commit puts entries into the log and applies them, as Raft would.
 func (s *member) commit(logs ...*raft.Log) []fsm.Answer {
@@ -142,8 +141,8 @@ func (s *member) commit(logs ...*raft.Log) []fsm.Answer {
 	return s.Apply(entries)
 }
 
-// accepted is commit for entries that must be answered with yes.
-func (s *member) accepted(logs ...*raft.Log) {
+// mustCommit is like commit, but fails the test if an entry is rejected.
+func (s *member) mustCommit(logs ...*raft.Log) {
 	s.t.Helper()
 	for _, a := range s.commit(logs...) {
 		if a.Err() != nil {
@@ -209,7 +208,7 @@ func (s *member) wantArchive(c archive) {
 	}
 	got := make([]byte, size)
 	if _, err := a.ReadAt(got, 0); err != nil || sha256.Sum256(got) != c.Sum {
-		s.t.Fatalf("archive reads back other bytes, %v", err)
+		s.t.Fatalf("archive reads back different bytes, %v", err)
 	}
 }
 

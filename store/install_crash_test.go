@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// TestMain lets the test binary play the member that dies.
+// TestMain lets the test binary act as the member that crashes.
 func TestMain(m *testing.M) {
 	if dir := os.Getenv("THESEUS_TEST_INSTALL"); dir != "" {
 		os.Exit(installIn(dir))
@@ -23,13 +23,13 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// installIn installs a snapshot of the store in dir/from in the one in dir/to.
+// installIn installs a snapshot of the store in dir/from into the store in dir/to.
 func installIn(dir string) int {
 	t := &testing.T{}
 	from, to := &member{t: t, dir: filepath.Join(dir, "from")}, &member{t: t, dir: filepath.Join(dir, "to")}
 	from.reopen()
 	to.reopen()
-	if err := to.install(from.taken()); err != nil {
+	if err := to.install(from.exportSnapshot()); err != nil {
 		println(err.Error())
 		return 1
 	}
@@ -64,23 +64,24 @@ func installPoints() []string {
 	return points
 }
 
-func TestAMemberKilledWhileASnapshotIsInstalledHasTheOldStateOrTheNew(t *testing.T) {
+// After a crash at any point, the member has either the old or the new state.
+func TestInstall_CrashPoints(t *testing.T) {
 	load := newArchive(2*fsm.ChunkSize, 1)
-	harbour := t.TempDir()
-	from := laden(t, load)
+	template := t.TempDir()
+	from := withArchive(t, load)
 	to := newMember(t)
-	to.accepted(configAt(1, "n2"), commandAt(2, profile("old")))
+	to.mustCommit(configAt(1, "n2"), commandAt(2, profile("old")))
 	from.close()
 	to.close()
 	for _, s := range []struct{ name, dir string }{{"from", from.dir}, {"to", to.dir}} {
-		if err := os.CopyFS(filepath.Join(harbour, s.name), os.DirFS(s.dir)); err != nil {
+		if err := os.CopyFS(filepath.Join(template, s.name), os.DirFS(s.dir)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for _, at := range installPoints() {
 		t.Run(at, func(t *testing.T) {
 			dir := t.TempDir()
-			if err := os.CopyFS(dir, os.DirFS(harbour)); err != nil {
+			if err := os.CopyFS(dir, os.DirFS(template)); err != nil {
 				t.Fatal(err)
 			}
 			if err := runInstall(dir, at); !killed(err) {
@@ -112,6 +113,6 @@ func (s *member) wantOneGeneration() {
 	s.t.Helper()
 	entries, err := os.ReadDir(s.state)
 	if err != nil || len(entries) != 2 {
-		s.t.Errorf("in state are %v, %v", entries, err)
+		s.t.Errorf("the state directory holds %v, %v", entries, err)
 	}
 }

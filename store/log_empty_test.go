@@ -9,9 +9,8 @@ import (
 	"github.com/theseusd/theseus/store/raftlog"
 )
 
-// A log of several leaves, emptied in one deletion, once made bbolt's cursor
-// run for ever.
-func TestALogOfManyLeavesCanBeEmptied(t *testing.T) {
+// Regression: deleting a log of several leaves at once made bbolt's cursor loop forever.
+func TestLog_DeleteManyLeaves(t *testing.T) {
 	s, err := Open(t.TempDir(), Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// sameLog compares what Raft can see of two logs.
+// sameLog compares two logs through Raft's interface.
 func sameLog(t interface{ Fatalf(string, ...any) }, want, got raft.LogStore) {
 	wantFirst, _ := want.FirstIndex()
 	wantLast, _ := want.LastIndex()
@@ -38,7 +38,7 @@ func sameEntry(a, b raft.Log) bool {
 		bytes.Equal(a.Data, b.Data) && bytes.Equal(a.Extensions, b.Extensions)
 }
 
-func TestANumberIsKeptAcrossARestart(t *testing.T) {
+func TestLog_Uint64SurvivesRestart(t *testing.T) {
 	s := newMember(t)
 	key := []byte("CurrentTerm")
 	if n, err := s.Log().GetUint64(key); n != 0 || err == nil || err.Error() != "not found" {
@@ -53,7 +53,7 @@ func TestANumberIsKeptAcrossARestart(t *testing.T) {
 	}
 }
 
-func TestAnEntryWhoseBytesAreGoneIsNotFound(t *testing.T) {
+func TestGetLog_MissingPayload(t *testing.T) {
 	s, c := newMember(t), newArchive(2*fsm.ChunkSize, 1)
 	if err := s.Log().StoreLogs(c.logs(1)); err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func TestAnEntryWhoseBytesAreGoneIsNotFound(t *testing.T) {
 	}
 }
 
-func TestBytesThatChangedOnDiskAreNotHandedOn(t *testing.T) {
+func TestGetLog_CorruptPayload(t *testing.T) {
 	s, c := newMember(t), newArchive(100, 1)
 	if err := s.Log().StoreLogs(c.logs(1)); err != nil {
 		t.Fatal(err)
@@ -97,7 +97,7 @@ func TestBytesThatChangedOnDiskAreNotHandedOn(t *testing.T) {
 	}
 }
 
-func TestALogWithoutEntriesInTheMiddleIsRefused(t *testing.T) {
+func TestStoreLog_RejectsGap(t *testing.T) {
 	s := newMember(t)
 	s.commit(commandAt(1, profile("a")))
 	if err := s.Log().StoreLog(commandAt(3, profile("b"))); err == nil {
@@ -105,7 +105,7 @@ func TestALogWithoutEntriesInTheMiddleIsRefused(t *testing.T) {
 	}
 }
 
-func TestDeletingEntriesKeepsThePayload(t *testing.T) {
+func TestDeleteRange_KeepsPayload(t *testing.T) {
 	s, c := newMember(t), newArchive(2*fsm.ChunkSize+7, 1)
 	if err := s.Log().StoreLogs(c.logs(1)); err != nil {
 		t.Fatal(err)

@@ -21,33 +21,33 @@ import (
 )
 
 const (
-	written = 50 // params, one after the other
-	begins  = 4  // the first entry that writes one
+	paramCount      = 50 // number of params, written in rotation
+	firstParamEntry = 4  // the first entry that writes a param
 )
 
-// entryAt is the same in each life of the store, so that its records can be told by their
-// last entry alone.
+// entryAt returns the entry for index i. It is the same in every process, so the last index determines the
+// expected records.
 func entryAt(i uint64, level int) *raft.Log {
 	switch {
 	case i == 1:
 		return configAt(1, "n1")
 	case i == 2:
-		return founded(level)
+		return clusterInit(level)
 	case i == 3:
 		return commandAt(i, profile("p"))
-	case i%97 == 0: // members go by it
+	case i%97 == 0: // an occasional command that is not a param write
 		return commandAt(i, fsm.New(fsm.OpProbe, fsm.Probe{Member: "n1"}))
 	}
 	return commandAt(i, fsm.New(fsm.OpParamSet, fsm.ParamSet{Profile: "p", Key: keyOf(i), Value: valueAt(i)}))
 }
 
-func keyOf(i uint64) string { return fmt.Sprint(i % written) }
+func keyOf(i uint64) string { return fmt.Sprint(i % paramCount) }
 
 func valueAt(i uint64) string { return fmt.Sprint(i, " ", strings.Repeat("x", int(i*i%3000))) }
 
-// life is the store between two power cuts: it must have what was answered for, and then
-// answers for more until it is ended. Without random it does nothing.
-func life(dir string, level int, was acked, random *rand.Rand) error {
+// runStore is the child process between two power cuts. It checks that the store has everything acknowledged
+// so far, and then acknowledges more writes until it is killed. With a nil random it writes nothing.
+func runStore(dir string, level int, was acked, random *rand.Rand) error {
 	s, err := Open(dir, Options{})
 	if err != nil {
 		return err
@@ -65,15 +65,15 @@ func life(dir string, level int, was acked, random *rand.Rand) error {
 		}
 		s.Apply([]Entry{entryOf(&l)})
 	}
-	if err := asWritten(s, last); err != nil {
+	if err := checkRecords(s, last); err != nil {
 		return err
 	}
 	for a := (acked{entries: last, vote: vote}); ; {
-		fmt.Println(a.entries, a.vote) // also what it has found: Raft does not ask for that again
+		fmt.Println(a.entries, a.vote) // recovered entries count as acknowledged: Raft does not resend them
 		if random == nil {
 			select {} // until it is killed
 		}
-		if err := a.more(s, level, random); err != nil {
+		if err := a.step(s, level, random); err != nil {
 			return err
 		}
 	}
@@ -87,16 +87,16 @@ func entryOf(l *raft.Log) Entry {
 	return e
 }
 
-// more is one step of Raft.
-func (a *acked) more(s *Store, level int, random *rand.Rand) error {
+// step simulates one Raft operation.
+func (a *acked) step(s *Store, level int, random *rand.Rand) error {
 	switch random.IntN(40) {
 	case 0:
 		a.vote++
 		return s.Log().SetUint64([]byte("vote"), a.vote)
 	case 1:
-		return compacted(s, a.entries)
+		return compactLog(s, a.entries)
 	case 2:
-		return installed(s)
+		return installOwnSnapshot(s)
 	}
 	var logs []*raft.Log
 	for range 1 + random.IntN(4) {
@@ -114,8 +114,8 @@ func (a *acked) more(s *Store, level int, random *rand.Rand) error {
 	return nil
 }
 
-// compacted takes a snapshot, and cuts the log behind it as Raft does.
-func compacted(s *Store, last uint64) error {
+// compactLog takes a snapshot and compacts the log, as Raft does.
+func compactLog(s *Store, last uint64) error {
 	if last < 20 {
 		return nil
 	}
@@ -133,8 +133,8 @@ func compacted(s *Store, last uint64) error {
 	return s.Log().DeleteRange(0, last-10)
 }
 
-// installed takes in a snapshot, of the store itself, and empties the log as Raft does.
-func installed(s *Store) error {
+// installOwnSnapshot installs a snapshot of the store itself and empties the log, as Raft does.
+func installOwnSnapshot(s *Store) error {
 	if s.Applied() == 0 {
 		return nil
 	}
@@ -160,9 +160,9 @@ func installed(s *Store) error {
 	return errors.Join(s.Restore(arrived), s.Log().DeleteRange(0, meta.Index))
 }
 
-// asWritten checks the records after entry last.
-func asWritten(s *Store, last uint64) error {
-	if last < begins {
+// checkRecords checks the records after entry last.
+func checkRecords(s *Store, last uint64) error {
+	if last < firstParamEntry {
 		return nil
 	}
 	err := s.view(func(tx *bolt.Tx) error {
@@ -179,7 +179,7 @@ func asWritten(s *Store, last uint64) error {
 		if err != nil {
 			return err
 		}
-		for i := last; i >= begins && i+written > last; i-- {
+		for i := last; i >= firstParamEntry && i+paramCount > last; i-- {
 			if got := p.Params[keyOf(i)]; i%97 != 0 && got != valueAt(i) {
 				return fmt.Errorf("param %s is %.20q after entry %d: entry %d wrote %.20q", keyOf(i), got, last, i, valueAt(i))
 			}
@@ -188,36 +188,36 @@ func asWritten(s *Store, last uint64) error {
 	})
 }
 
-// Power cuts at any moment, also while the store recovers from the one before, on a disk that
-// keeps any part of what was not synced. That a sync is missing is found.
-func TestAStoreOutlivesPowerCutsWithAllThatItAnsweredFor(t *testing.T) {
-	if told := os.Getenv(lifeIs); told != "" {
+// The power is cut at any moment, also during recovery, on a disk that keeps a random part of the unsynced
+// data. The cases that drop syncs check that the test detects a missing sync.
+func TestStore_RandomPowerCuts(t *testing.T) {
+	if args := os.Getenv(childEnv); args != "" {
 		var dir string
 		var level int
 		var a acked
 		var seed uint64
-		if _, err := fmt.Sscan(told, &dir, &level, &a.entries, &a.vote, &seed); err != nil {
+		if _, err := fmt.Sscan(args, &dir, &level, &a.entries, &a.vote, &seed); err != nil {
 			t.Fatal(err)
 		}
 		random := rand.New(rand.NewPCG(seed, 0))
 		if seed == 0 {
 			random = nil
 		}
-		t.Fatal(life(dir, level, a, random))
+		t.Fatal(runStore(dir, level, a, random))
 	}
 	for name, c := range map[string]struct {
 		level   int
 		forgets string
 	}{
-		"of a cluster that can be rolled back": {level: fsm.FirstLevel},
-		"whole":                                {level: fsm.Level},
-		"without syncs of the stable store":    {fsm.Level, "raft.db"},
-		"without syncs of the log":             {fsm.Level, "*.wal"},
-		"without syncs of the records":         {fsm.Level, "records.db"},
-		"without syncs of the checkpoint":      {fsm.Level, "records.db.checkpoint"},
+		"first protocol level":              {level: fsm.FirstLevel},
+		"current protocol level":            {level: fsm.Level},
+		"without syncs of the stable store": {fsm.Level, "raft.db"},
+		"without syncs of the log":          {fsm.Level, "*.wal"},
+		"without syncs of the records":      {fsm.Level, "records.db"},
+		"without syncs of the checkpoint":   {fsm.Level, "records.db.checkpoint"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel() // they wait for their disks
+			t.Parallel() // they mostly wait for their disks
 			seed := rand.Uint64()
 			disk, dir := lossyfs.New(seed), t.TempDir()
 			disk.Forgets = c.forgets
@@ -232,11 +232,11 @@ func TestAStoreOutlivesPowerCutsWithAllThatItAnsweredFor(t *testing.T) {
 }
 
 const (
-	lifeIs = "THESEUS_TEST_LIFE" // what the program of one life is told
-	cuts   = 40
+	childEnv = "THESEUS_TEST_OUTAGE" // passes the parameters to the child process
+	cuts     = 40
 )
 
-// outages cuts the power of a store again and again.
+// outages repeatedly cuts the power of a store.
 func outages(disk *lossyfs.Disk, dir, test string, level int, random *rand.Rand) (n int, err error) {
 	test, _, _ = strings.Cut(test, "/")
 	var a acked
@@ -244,23 +244,23 @@ func outages(disk *lossyfs.Disk, dir, test string, level int, random *rand.Rand)
 		if err := disk.Mount(dir); err != nil {
 			return n, err
 		}
-		// Every other life writes nothing: it answers for what it has found.
+		// Every other process writes nothing, and only acknowledges what it recovered.
 		steps, seed := 1, uint64(0)
 		if n%2 == 0 {
 			steps, seed = 1+random.IntN(300), random.Uint64()
 		}
 		cmd := exec.Command(os.Args[0], "-test.run=^"+test+"$")
-		cmd.Env = append(os.Environ(), fmt.Sprint(lifeIs, "=", dir, " ", level, " ", a.entries, " ", a.vote, " ", seed))
-		said, err := cmd.StdoutPipe()
+		cmd.Env = append(os.Environ(), fmt.Sprint(childEnv, "=", dir, " ", level, " ", a.entries, " ", a.vote, " ", seed))
+		stdout, err := cmd.StdoutPipe()
 		if err == nil {
 			err = cmd.Start()
 		}
 		if err != nil {
 			return n, err
 		}
-		lines := bufio.NewReader(said)
+		lines := bufio.NewReader(stdout)
 		for ; steps > 0 && err == nil; steps-- {
-			err = a.hear(lines)
+			err = a.readAck(lines)
 		}
 		if err != nil {
 			return n, err
@@ -271,20 +271,20 @@ func outages(disk *lossyfs.Disk, dir, test string, level int, random *rand.Rand)
 			disk.Disconnect()
 		}
 		_ = cmd.Process.Kill()
-		for a.hear(lines) == nil { // what it has said since rests on syncs before the cut
+		for a.readAck(lines) == nil { // later acknowledgements rely on syncs made before the cut
 		}
 		_ = cmd.Wait()
 	}
 	return n, nil
 }
 
-// hear reads what a life has answered for.
-func (a *acked) hear(lines *bufio.Reader) error {
+// readAck reads the child's next acknowledgement.
+func (a *acked) readAck(lines *bufio.Reader) error {
 	line, err := lines.ReadString('\n')
 	var next acked
 	if _, scan := fmt.Sscan(line, &next.entries, &next.vote); err != nil || scan != nil {
 		rest, _ := io.ReadAll(lines)
-		return fmt.Errorf("with %+v answered for: %s%s", *a, line, rest)
+		return fmt.Errorf("with %+v acknowledged: %s%s", *a, line, rest)
 	}
 	*a = next
 	return nil

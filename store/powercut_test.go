@@ -13,33 +13,32 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// acked is how much a store has answered for: what is on disk later must hold it.
+// acked holds the last entry and vote that a store has acknowledged. Both must survive a crash.
 type acked struct{ entries, vote uint64 }
 
-// answers puts entries, a vote and an archive into a store, and writes down after each
-// step what it has answered for.
-func answers(dir, told string) error {
+// writeAndAck writes entries, votes and a package to a store, and records each acknowledgement in ackFile.
+func writeAndAck(dir, ackFile string) error {
 	s, err := Open(dir, Options{})
 	if err != nil {
 		return err
 	}
 	var a acked
 	one := newArchive(2*fsm.ChunkSize+1, 1)
-	batches := [][]*raft.Log{{commandAt(1, profile("a")), founded(fsm.Level), commandAt(3, one.announced())}, one.logs(4),
-		{commandAt(7, profile("b"))}, {commandAt(8, profile("c"))}, {commandAt(9, dropped())}, {commandAt(10, profile("d"))}}
+	batches := [][]*raft.Log{{commandAt(1, profile("a")), clusterInit(fsm.Level), commandAt(3, one.announceCommand())}, one.logs(4),
+		{commandAt(7, profile("b"))}, {commandAt(8, profile("c"))}, {commandAt(9, dropCommand())}, {commandAt(10, profile("d"))}}
 	for _, batch := range batches {
 		a.vote++
 		if err := s.Log().SetUint64([]byte("vote"), a.vote); err != nil {
 			return err
 		}
-		if err := a.tell(told); err != nil {
+		if err := a.save(ackFile); err != nil {
 			return err
 		}
 		if err := s.Log().StoreLogs(batch); err != nil {
 			return err
 		}
 		a.entries = batch[len(batch)-1].Index
-		if err := a.tell(told); err != nil {
+		if err := a.save(ackFile); err != nil {
 			return err
 		}
 		for _, l := range batch {
@@ -49,11 +48,11 @@ func answers(dir, told string) error {
 	return s.Close()
 }
 
-func (a acked) tell(path string) error {
+func (a acked) save(path string) error {
 	return os.WriteFile(path, fmt.Appendf(nil, "%d %d", a.entries, a.vote), 0o600)
 }
 
-func ackedIn(path string) (a acked, err error) {
+func loadAcked(path string) (a acked, err error) {
 	raw, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
 		return a, nil
@@ -62,8 +61,8 @@ func ackedIn(path string) (a acked, err error) {
 	return a, err
 }
 
-// underPowerCuts runs play in a program of its own, which makes a store in dir/data, and
-// has check look at what each power cut leaves of that.
+// underPowerCuts runs play in a child process, which creates a store in dir/data. It calls check with the
+// files that would survive each possible power cut.
 func underPowerCuts(t *testing.T, play func(dir string) error, check func(disk, dir string) error) {
 	t.Helper()
 	const at = "THESEUS_TEST_STORE"
@@ -94,26 +93,27 @@ func underPowerCuts(t *testing.T, play func(dir string) error, check func(disk, 
 	}
 }
 
-// An acknowledgement rests on what was synced: files, their names, and the payload of a
-// chunk before the entry that stands for it.
-func TestAPowerCutTakesNothingThatWasAnsweredFor(t *testing.T) {
-	play := func(dir string) error { return answers(filepath.Join(dir, "data"), filepath.Join(dir, "acked")) }
+// Before an acknowledgement, files and directory entries must be synced, and a chunk's payload before its log
+// entry.
+func TestPowerCut_KeepsAckedWrites(t *testing.T) {
+	play := func(dir string) error { return writeAndAck(filepath.Join(dir, "data"), filepath.Join(dir, "acked")) }
 	underPowerCuts(t, play, func(disk, dir string) error {
-		a, err := ackedIn(filepath.Join(dir, "acked"))
+		a, err := loadAcked(filepath.Join(dir, "acked"))
 		if err == nil {
-			err = a.heldIn(disk)
+			err = a.checkIn(disk)
 		}
 		if err == nil {
-			err = a.heldAfterAKill(dir)
+			err = a.checkAfterKill(dir)
 		}
 		if err != nil {
-			return fmt.Errorf("with %+v answered for: %w", a, err)
+			return fmt.Errorf("with %+v acknowledged: %w", a, err)
 		}
 		return nil
 	})
 }
 
-func TestAPowerCutWhileASnapshotIsInstalledLeavesTheOldRecordsOrTheNew(t *testing.T) {
+// The store has either the old or the new records.
+func TestPowerCut_DuringInstall(t *testing.T) {
 	const before, after = 2, 9
 	load := newArchive(fsm.ChunkSize+1, 1)
 	installed := func(dir string) string { return filepath.Join(dir, "installed") }
@@ -121,12 +121,12 @@ func TestAPowerCutWhileASnapshotIsInstalledLeavesTheOldRecordsOrTheNew(t *testin
 		from, to := &member{t: t, dir: filepath.Join(dir, "from")}, &member{t: t, dir: filepath.Join(dir, "data")}
 		from.reopen()
 		to.reopen()
-		to.accepted(commandAt(1, profile("old")), commandAt(before, profile("older")))
-		from.accepted(append([]*raft.Log{commandAt(1, load.announced())}, load.logs(2)...)...)
+		to.mustCommit(commandAt(1, profile("old")), commandAt(before, profile("older")))
+		from.mustCommit(append([]*raft.Log{commandAt(1, load.announceCommand())}, load.logs(2)...)...)
 		for i := from.Applied() + 1; i <= after; i++ {
-			from.accepted(commandAt(i, profile(fmt.Sprint("new-", i))))
+			from.mustCommit(commandAt(i, profile(fmt.Sprint("new-", i))))
 		}
-		if err := errors.Join(to.install(from.taken()), os.WriteFile(installed(dir), nil, 0o600)); err != nil {
+		if err := errors.Join(to.install(from.exportSnapshot()), os.WriteFile(installed(dir), nil, 0o600)); err != nil {
 			return err
 		}
 		err := to.Log().SetUint64([]byte("rest"), 1) // the power is cut here too
@@ -143,7 +143,7 @@ func TestAPowerCutWhileASnapshotIsInstalledLeavesTheOldRecordsOrTheNew(t *testin
 		_, err = os.Stat(installed(dir))
 		switch at := s.Applied(); {
 		case err == nil && at != after:
-			return fmt.Errorf("it was installed, and the records are at %d", at)
+			return fmt.Errorf("the snapshot was installed, but the records are at %d", at)
 		case at == after:
 			archive, err := s.Archive(load.Digest)
 			if err == nil {
@@ -157,12 +157,12 @@ func TestAPowerCutWhileASnapshotIsInstalledLeavesTheOldRecordsOrTheNew(t *testin
 	})
 }
 
-// heldAfterAKill looks at the files as they are, synced or not.
-func (a acked) heldAfterAKill(dir string) error {
+// checkAfterKill checks the current files, whether synced or not.
+func (a acked) checkAfterKill(dir string) error {
 	killed := filepath.Join(dir, "killed")
 	err := os.CopyFS(killed, os.DirFS(filepath.Join(dir, "data")))
 	if err == nil {
-		err = a.heldIn(killed)
+		err = a.checkIn(killed)
 	}
 	if err != nil {
 		return fmt.Errorf("after a kill: %w", err)
@@ -170,7 +170,7 @@ func (a acked) heldAfterAKill(dir string) error {
 	return os.RemoveAll(killed)
 }
 
-func (a acked) heldIn(dir string) error {
+func (a acked) checkIn(dir string) error {
 	s, err := Open(dir, Options{})
 	if err != nil {
 		return err

@@ -102,9 +102,9 @@ func (p *progress) steer() <-chan struct{} {
 	return p.steered
 }
 
-// look reports whether index is applied. If not, it returns a channel to wait on, or an error if it
+// poll reports whether index is applied. If not, it returns a channel to wait on, or an error if it
 // never will be.
-func (p *progress) look(index uint64) (reached bool, next <-chan struct{}, err error) {
+func (p *progress) poll(index uint64) (reached bool, next <-chan struct{}, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
@@ -120,7 +120,7 @@ func (p *progress) look(index uint64) (reached bool, next <-chan struct{}, err e
 
 func (p *progress) wait(ctx context.Context, index uint64) error {
 	for {
-		reached, next, err := p.look(index)
+		reached, next, err := p.poll(index)
 		if reached || err != nil {
 			return err
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// applier is all that has to stand between Raft and the store.
+// applier is a minimal raft.FSM adapter for the store.
 type applier struct{ *member }
 
 func (f applier) Apply(l *raft.Log) any { return f.ApplyBatch([]*raft.Log{l})[0] }
@@ -29,7 +29,7 @@ func (f applier) ApplyBatch(logs []*raft.Log) []any {
 	return answers
 }
 
-// raftCluster is a cluster of real Rafts on stores, connected in memory.
+// raftCluster is a cluster of real Raft instances on stores, connected in memory.
 type raftCluster struct {
 	t      *testing.T
 	net    map[string]*raft.InmemTransport
@@ -76,7 +76,7 @@ func configOf(name string) *raft.Config {
 	return c
 }
 
-// stop ends Raft and opens the store anew, as a restart does.
+// stop shuts Raft down and reopens the store, as a restart does.
 func (c *raftCluster) stop(name string) {
 	c.t.Helper()
 	r := c.raft[name]
@@ -123,19 +123,19 @@ func (c *raftCluster) propose(name string, data []byte) {
 	}
 }
 
-func (c *raftCluster) leads(name string) {
+func (c *raftCluster) awaitLeader(name string) {
 	c.t.Helper()
 	c.until(name+" leads", func() bool { return c.raft[name].State() == raft.Leader })
 }
 
-func TestRaftRunsOnTheStoreThroughCompactionRestartAndJoin(t *testing.T) {
+func TestRaft_CompactRestartJoin(t *testing.T) {
 	c, load := newRaftCluster(t), newArchive(5*fsm.ChunkSize+9, 1)
 	c.start("n1")
 	c.must(c.raft["n1"].BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: "n1", Address: "n1"}}}))
-	c.leads("n1")
+	c.awaitLeader("n1")
 	c.member["n1"].retain(1 << 20)
 	start := c.member["n1"].copyAt("start")
-	c.propose("n1", load.announced().Encode())
+	c.propose("n1", load.announceCommand().Encode())
 	for _, chunk := range load.Chunks() {
 		c.propose("n1", fsm.EncodeChunk(chunk))
 	}
@@ -145,30 +145,30 @@ func TestRaftRunsOnTheStoreThroughCompactionRestartAndJoin(t *testing.T) {
 		t.Fatalf("after a snapshot the log has a stub: %v, %v", has, err)
 	}
 	if r := c.member["n1"].replayed(start); r.Count != 1 || r.Digest != c.member["n1"].digest() {
-		t.Errorf("of the commands before the snapshot %+v were replayed", r)
+		t.Errorf("replay of the commands before the snapshot: %+v", r)
 	}
 	c.stop("n1")
 	c.start("n1")
-	c.leads("n1")
+	c.awaitLeader("n1")
 	c.start("n2")
 	c.must(c.raft["n1"].AddVoter("n2", "n2", 0, 0))
 	c.propose("n1", profile("a").Encode())
-	c.same("n1", "n2")
+	c.awaitInSync("n1", "n2")
 	c.member["n2"].wantArchive(load)
 	if first, _ := c.member["n2"].Log().FirstIndex(); first <= uint64(len(load.Chunks())) {
 		t.Errorf("n2 has entry %d in its log: it was not sent a snapshot", first)
 	}
 }
 
-func (c *raftCluster) same(a, b string) {
+func (c *raftCluster) awaitInSync(a, b string) {
 	c.t.Helper()
-	c.until(b+" is where "+a+" is", func() bool {
+	c.until(b+" catches up with "+a, func() bool {
 		return c.raft[a].CommitIndex() == c.raft[a].LastIndex() && c.member[a].Applied() == c.member[b].Applied() &&
 			c.member[a].digest() == c.member[b].digest()
 	})
 }
 
-func TestAFollowerThatFellBehindTheLogGetsASnapshot(t *testing.T) {
+func TestRaft_LaggingFollowerSnapshot(t *testing.T) {
 	c := newRaftCluster(t)
 	names := []string{"n1", "n2", "n3"}
 	var all raft.Configuration
@@ -177,24 +177,24 @@ func TestAFollowerThatFellBehindTheLogGetsASnapshot(t *testing.T) {
 		all.Servers = append(all.Servers, raft.Server{ID: raft.ServerID(name), Address: raft.ServerAddress(name)})
 	}
 	c.must(c.raft["n1"].BootstrapCluster(all))
-	c.until("somebody leads", func() bool { return c.leader() != "" })
+	c.until("a leader is elected", func() bool { return c.leader() != "" })
 	leader := c.leader()
 	away := names[0]
 	if away == leader {
 		away = names[1]
 	}
 	c.propose(leader, profile("before").Encode())
-	c.same(leader, away)
+	c.awaitInSync(leader, away)
 	c.stop(away)
 	load := newArchive(3*fsm.ChunkSize, 1)
-	c.propose(leader, load.announced().Encode())
+	c.propose(leader, load.announceCommand().Encode())
 	for _, chunk := range load.Chunks() {
 		c.propose(leader, fsm.EncodeChunk(chunk))
 	}
 	c.must(c.raft[leader].Snapshot())
 	c.start(away)
 	c.propose(leader, profile("after").Encode())
-	c.same(leader, away)
+	c.awaitInSync(leader, away)
 	c.member[away].wantArchive(load)
 }
 

@@ -96,7 +96,7 @@ func adoptIn(tx *bolt.Tx, meta raft.SnapshotMeta) error {
 	if err := fsm.Meta(tx).Delete(keyStop); err != nil {
 		return err
 	}
-	if err := witnessIn(tx, meta); err != nil {
+	if err := recordSnapshotIn(tx, meta); err != nil {
 		return err
 	}
 	return fsm.NewView(tx).Check()

@@ -22,7 +22,7 @@ func (s *Store) recover(g *generation) error {
 		return nil
 	}
 	stubs, err := s.log.Stubs(math.MaxUint64)
-	if err == nil && len(others(stubs, known)) > 0 {
+	if err == nil && len(unreferenced(stubs, known)) > 0 {
 		if err = s.compact(at, known); err == nil {
 			stubs, err = s.log.Stubs(math.MaxUint64)
 		}
@@ -34,11 +34,11 @@ func (s *Store) recover(g *generation) error {
 	return g.archives.KeepOnly(known)
 }
 
-// others returns the digests in stubs that are not in known.
-func others(stubs, known map[string]bool) map[string]bool {
-	some := maps.Clone(stubs)
-	maps.DeleteFunc(some, func(digest string, _ bool) bool { return known[digest] })
-	return some
+// unreferenced returns the digests in stubs that are not in known.
+func unreferenced(stubs, known map[string]bool) map[string]bool {
+	rest := maps.Clone(stubs)
+	maps.DeleteFunc(rest, func(digest string, _ bool) bool { return known[digest] })
+	return rest
 }
 
 // knownArchives returns the packages that the records refer to.
@@ -60,7 +60,7 @@ func (s *Store) compact(at fsm.Position, known map[string]bool) error {
 	if err != nil {
 		return err
 	}
-	if len(others(stubs, known)) == 0 || s.view(configured) != nil {
+	if len(unreferenced(stubs, known)) == 0 || s.view(configured) != nil {
 		return nil
 	}
 	s.slog.Info("log is compacted for archives that are dropped", "through", at.Index)

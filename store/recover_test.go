@@ -16,15 +16,15 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// careless has the log take what an earlier build took: see raftlog.ErrReplaced.
-func (s *member) careless() {
+// disableGuard lets the log replace applied entries, as earlier builds did; see raftlog.ErrReplaced.
+func (s *member) disableGuard() {
 	s.Log().Guard(func() fsm.Position { return fsm.Position{} }, func(uint64) {})
 }
 
-func TestALogThatLeavesAGapIsRefused(t *testing.T) {
+func TestOpen_RejectsLogGap(t *testing.T) {
 	s := newMember(t)
-	s.accepted(configAt(1, "n1"), commandAt(2, profile("a")))
-	s.careless()
+	s.mustCommit(configAt(1, "n1"), commandAt(2, profile("a")))
+	s.disableGuard()
 	if err := s.Log().StoreLogs([]*raft.Log{{Index: 3}, {Index: 4}, {Index: 5}}); err != nil {
 		t.Fatal(err)
 	}
@@ -37,10 +37,10 @@ func TestALogThatLeavesAGapIsRefused(t *testing.T) {
 	}
 }
 
-func TestALogOfAnotherTermIsEmptied(t *testing.T) {
+func TestOpen_EmptiesLogOfOtherTerm(t *testing.T) {
 	s := newMember(t)
-	s.accepted(configAt(1, "n1"), commandAt(2, profile("a")))
-	s.careless()
+	s.mustCommit(configAt(1, "n1"), commandAt(2, profile("a")))
+	s.disableGuard()
 	if err := s.Log().StoreLogs([]*raft.Log{{Index: 2, Term: 7}, {Index: 3, Term: 7}}); err != nil {
 		t.Fatal(err)
 	}
@@ -51,9 +51,9 @@ func TestALogOfAnotherTermIsEmptied(t *testing.T) {
 	s.want(2, "a")
 }
 
-func TestRecordsThatAreGoneAreNotMadeUp(t *testing.T) {
+func TestOpen_MissingRecords(t *testing.T) {
 	s := newMember(t)
-	s.accepted(configAt(1, "n1"), commandAt(2, profile("a")))
+	s.mustCommit(configAt(1, "n1"), commandAt(2, profile("a")))
 	s.close()
 	if err := os.RemoveAll(filepath.Join(s.dir, "state")); err != nil {
 		t.Fatal(err)
@@ -63,10 +63,10 @@ func TestRecordsThatAreGoneAreNotMadeUp(t *testing.T) {
 	}
 }
 
-// Of a later version, for one: its member was started with this one by hand.
-func TestALogWithAnEntryThatCannotBeReadIsNotEmptied(t *testing.T) {
+// For example, an older version is started by hand on a newer version's log.
+func TestOpen_KeepsUnreadableLog(t *testing.T) {
 	s := newMember(t)
-	s.accepted(configAt(1, "n1"), commandAt(2, profile("a")))
+	s.mustCommit(configAt(1, "n1"), commandAt(2, profile("a")))
 	if err := s.Log().StoreLog(commandAt(3, profile("not applied yet"))); err != nil {
 		t.Fatal(err)
 	}
@@ -91,7 +91,7 @@ func TestALogWithAnEntryThatCannotBeReadIsNotEmptied(t *testing.T) {
 	}
 	change(version(2))
 	if _, err := Open(s.dir, Options{}); err == nil || !strings.Contains(err.Error(), "does not know its version 2") {
-		t.Errorf("it is opened: %v", err)
+		t.Errorf("Open: got %v, want an error about the version", err)
 	}
 	change(version(1))
 	s.reopen()
@@ -100,9 +100,9 @@ func TestALogWithAnEntryThatCannotBeReadIsNotEmptied(t *testing.T) {
 	}
 }
 
-func TestAtOpenArchivesThatNobodyKnowsAreRemoved(t *testing.T) {
+func TestOpen_RemovesOrphanArchives(t *testing.T) {
 	s, known, stubbed, orphan := newMember(t), newArchive(100, 1), newArchive(100, 2), newArchive(100, 3)
-	s.accepted(configAt(1, "n1"), commandAt(2, known.announced()))
+	s.mustCommit(configAt(1, "n1"), commandAt(2, known.announceCommand()))
 	if err := errors.Join(s.upload(known).Keep(), s.upload(orphan).Keep(), s.Log().StoreLogs(stubbed.logs(3))); err != nil {
 		t.Fatal(err)
 	}
@@ -114,12 +114,12 @@ func TestAtOpenArchivesThatNobodyKnowsAreRemoved(t *testing.T) {
 	}
 }
 
-// A member that was down while an archive was unstaged returns its disk too.
-func TestAtOpenTheLogLetsGoOfADroppedArchive(t *testing.T) {
+// A member that was down during an unstage frees the disk space too.
+func TestOpen_CompactsDroppedArchive(t *testing.T) {
 	s, c := newMember(t), newArchive(fsm.ChunkSize, 1)
-	s.accepted(configAt(1, "n1"), commandAt(2, c.announced()))
-	s.accepted(c.logs(3)...)
-	s.accepted(commandAt(4, dropped()))
+	s.mustCommit(configAt(1, "n1"), commandAt(2, c.announceCommand()))
+	s.mustCommit(c.logs(3)...)
+	s.mustCommit(commandAt(4, dropCommand()))
 	if err := s.Log().StoreLog(commandAt(5, profile("not applied yet"))); err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/store/replay"
 )
 
-// copyAt is a copy of the records as they are, to be replayed to later.
+// copyAt copies the current records for a later replay, and returns the path.
 func (s *member) copyAt(name string) string {
 	s.t.Helper()
 	path := filepath.Join(s.t.TempDir(), name)
@@ -25,8 +25,7 @@ func (s *member) copyAt(name string) string {
 	return path
 }
 
-// replayed brings the copy at path to the index that s is at, through a file of
-// commands.
+// replayed replays the commands up to the current index on the copy at path, by way of a commands file.
 func (s *member) replayed(path string) replay.Replayed {
 	s.t.Helper()
 	c, err := replay.Open(path)
@@ -57,7 +56,7 @@ func (s *member) replayed(path string) replay.Replayed {
 	return r
 }
 
-// scenario is the life of a cluster, as its commands are in the log.
+// scenario returns the encoded commands of replay.Scenario.
 func scenario() (all [][]byte) {
 	c := replay.Scenario(model.Cluster{Version: "1.0.0", Level: fsm.Level})
 	for i := range c.Count() {
@@ -66,9 +65,8 @@ func scenario() (all [][]byte) {
 	return all
 }
 
-// lived is the scenario as the log of a member holds it, chunks and what is Raft's own in
-// between.
-func lived() (logs []*raft.Log) {
+// scenarioLog returns the scenario as a Raft log, mixed with chunks and Raft's internal entries.
+func scenarioLog() (logs []*raft.Log) {
 	for i, data := range scenario() {
 		next := func() uint64 { return uint64(len(logs) + 1) }
 		switch i % 7 {
@@ -84,11 +82,11 @@ func lived() (logs []*raft.Log) {
 	return logs
 }
 
-func TestSamplesAreToldApartFromWhatWasInTheLog(t *testing.T) {
+func TestReplay_SamplesCountedApart(t *testing.T) {
 	s := newMember(t)
-	s.accepted(commandAt(1, profile("a")))
+	s.mustCommit(commandAt(1, profile("a")))
 	start := s.copyAt("start")
-	s.accepted(commandAt(2, profile("b")))
+	s.mustCommit(commandAt(2, profile("b")))
 	since, err := replay.Since(s.Log(), 1, 2, 1<<20)
 	if err != nil {
 		t.Fatal(err)
@@ -104,10 +102,10 @@ func TestSamplesAreToldApartFromWhatWasInTheLog(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeReplayedSaysWhy(t *testing.T) {
+func TestReplay_Errors(t *testing.T) {
 	s := newMember(t)
 	for i := range uint64(5) {
-		s.accepted(commandAt(i+1, profile(fmt.Sprint(i))))
+		s.mustCommit(commandAt(i+1, profile(fmt.Sprint(i))))
 	}
 	if _, err := replay.Since(s.Log(), 0, 5, 100); !errors.Is(err, raftlog.ErrTooMuch) {
 		t.Errorf("more bytes than asked for: %v", err)

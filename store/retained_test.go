@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/store/replay"
 )
 
-// cut removes what is applied from the log, as Raft does after a snapshot.
+// cut compacts the applied entries, as Raft does after a snapshot.
 func (s *member) cut(trailing uint64) {
 	s.t.Helper()
 	if err := s.Log().DeleteRange(0, s.Applied()-trailing); err != nil {
@@ -26,7 +26,7 @@ func (s *member) retain(limit int) {
 	}
 }
 
-// write applies n commands, with a chunk and what is Raft's own in between.
+// write applies n commands, mixed with chunks and no-op entries.
 func (s *member) write(n int) {
 	s.t.Helper()
 	for range n {
@@ -35,11 +35,11 @@ func (s *member) write(n int) {
 			s.commit(append(newArchive(10, next).logs(next), &raft.Log{Index: next + 1, Term: 1, Type: raft.LogNoop})...)
 			next += 2
 		}
-		s.accepted(commandAt(next, profile(fmt.Sprint(next))))
+		s.mustCommit(commandAt(next, profile(fmt.Sprint(next))))
 	}
 }
 
-func TestRetainedCommandsAreReplayedAfterTheLogWasCut(t *testing.T) {
+func TestRetain_ReplayAfterCompaction(t *testing.T) {
 	s := newMember(t)
 	s.write(7)
 	s.retain(1 << 20)
@@ -64,7 +64,7 @@ func TestRetainedCommandsAreReplayedAfterTheLogWasCut(t *testing.T) {
 	}
 }
 
-func TestNoMoreIsRetainedThanTheLimit(t *testing.T) {
+func TestRetain_Limit(t *testing.T) {
 	s := newMember(t)
 	s.write(3)
 	after := s.Applied()
@@ -93,8 +93,8 @@ func TestNoMoreIsRetainedThanTheLimit(t *testing.T) {
 	}
 }
 
-// A leader's entries that were never committed go from the end of the log.
-func TestOnlyWhatIsAppliedIsRetained(t *testing.T) {
+// Uncommitted entries that are truncated from the log must not be retained.
+func TestRetain_OnlyApplied(t *testing.T) {
 	s := newMember(t)
 	s.write(1)
 	s.retain(1 << 20)
@@ -103,7 +103,7 @@ func TestOnlyWhatIsAppliedIsRetained(t *testing.T) {
 	if err := errors.Join(s.Log().StoreLog(lost), s.Log().DeleteRange(2, 2)); err != nil {
 		t.Fatal(err)
 	}
-	s.accepted(kept)
+	s.mustCommit(kept)
 	s.cut(0)
 	c, err := replay.Since(s.Log(), 1, 2, 1<<20)
 	if err != nil || c.Count() != 1 || string(c.Data(0)) != string(kept.Data) {

@@ -53,7 +53,7 @@ func (n Snapshots) load(o *outgoing) (*raft.SnapshotMeta, error) {
 	var digests []string
 	err = tx.Look(func(tx *bolt.Tx) (err error) {
 		meta = metaIn(tx)
-		digests, err = n.belonging(tx)
+		digests, err = n.referencedArchives(tx)
 		return err
 	})
 	if err != nil {
@@ -74,8 +74,8 @@ func (n Snapshots) load(o *outgoing) (*raft.SnapshotMeta, error) {
 	return meta, nil
 }
 
-// belonging returns the packages that the records, or the log up to their index, refer to.
-func (n Snapshots) belonging(tx *bolt.Tx) ([]string, error) {
+// referencedArchives returns the packages that the records, or the log up to their index, refer to.
+func (n Snapshots) referencedArchives(tx *bolt.Tx) ([]string, error) {
 	digests, err := n.store.log.Stubs(fsm.PositionIn(tx).Index)
 	if err != nil {
 		return nil, err

@@ -44,7 +44,7 @@ func (k *sink) Close() error {
 	k.closed = true
 	switch {
 	case k.local:
-		return Snapshots{k.store}.witness(k.meta)
+		return Snapshots{k.store}.recordSnapshot(k.meta)
 	case k.incoming == nil:
 		return errNoContent
 	}

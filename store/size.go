@@ -32,12 +32,12 @@ func SizeOf(home string) (size Size, err error) {
 	}
 	err = filepath.WalkDir(filepath.Join(home, stateDir), func(path string, e fs.DirEntry, err error) error {
 		if err != nil || !e.Type().IsRegular() {
-			return gone(err)
+			return ignoreNotExist(err)
 		}
 		info, err := e.Info()
 		switch {
 		case err != nil:
-			return gone(err)
+			return ignoreNotExist(err)
 		case e.Name() == recordsFile:
 			size.Records += info.Size()
 		case e.Name() != currentFile:
@@ -51,8 +51,8 @@ func SizeOf(home string) (size Size, err error) {
 	return size, nil
 }
 
-// gone ignores the error for a file that was deleted while its directory was read.
-func gone(err error) error {
+// ignoreNotExist ignores the error for a file that was deleted while its directory was read.
+func ignoreNotExist(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

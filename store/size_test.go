@@ -8,8 +8,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func TestTheSizeOfAStoreIsThatOfItsFiles(t *testing.T) {
-	s := laden(t, newArchive(2*fsm.ChunkSize, 1))
+func TestSizeOf(t *testing.T) {
+	s := withArchive(t, newArchive(2*fsm.ChunkSize, 1))
 	if err := s.Log().UseFiles(); err != nil {
 		t.Fatal(err)
 	}
@@ -33,9 +33,9 @@ func TestTheSizeOfAStoreIsThatOfItsFiles(t *testing.T) {
 	}
 	want := Size{Records: sum("state/g*/records.db"), Log: sum("raft.db") + sum("raft-wal/*"), Archives: sum("state/g*/archives/*"), Free: got.Free, Disk: got.Disk}
 	if got != want {
-		t.Errorf("it says %+v, want %+v", got, want)
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 	if got.Archives < 2*fsm.ChunkSize || got.Free <= 0 || got.Free > got.Disk {
-		t.Errorf("it says %+v", got)
+		t.Errorf("got %+v", got)
 	}
 }

@@ -98,11 +98,11 @@ func (inPlace) Persist(to raft.SnapshotSink) error {
 // Release does nothing.
 func (inPlace) Release() {}
 
-// witness advances the records' position and configuration to Raft's. Entries that the store never
+// recordSnapshot advances the records' position and configuration to Raft's. Entries that the store never
 // sees, such as no-ops, count too, and may be compacted next.
-func (n Snapshots) witness(meta raft.SnapshotMeta) error {
+func (n Snapshots) recordSnapshot(meta raft.SnapshotMeta) error {
 	to := fsm.Position{Index: meta.Index, Term: meta.Term}
-	err := n.store.current.update(func(tx *bolt.Tx) error { return witnessIn(tx, meta) })
+	err := n.store.current.update(func(tx *bolt.Tx) error { return recordSnapshotIn(tx, meta) })
 	if err != nil {
 		return fmt.Errorf("note snapshot at %d: %w", meta.Index, err)
 	}
@@ -110,7 +110,7 @@ func (n Snapshots) witness(meta raft.SnapshotMeta) error {
 	return nil
 }
 
-func witnessIn(tx *bolt.Tx, meta raft.SnapshotMeta) error {
+func recordSnapshotIn(tx *bolt.Tx, meta raft.SnapshotMeta) error {
 	encoded := raft.EncodeConfiguration(meta.Configuration)
 	if err := putConfiguration(tx, meta.ConfigurationIndex, encoded); err != nil {
 		return err

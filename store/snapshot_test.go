@@ -16,8 +16,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// taken is a snapshot of s as it goes over the wire.
-func (s *member) taken() (raft.SnapshotMeta, []byte) {
+// exportSnapshot returns a snapshot of s in its wire format.
+func (s *member) exportSnapshot() (raft.SnapshotMeta, []byte) {
 	s.t.Helper()
 	list, err := s.Snapshots().List()
 	if err != nil || len(list) != 1 {
@@ -35,7 +35,7 @@ func (s *member) taken() (raft.SnapshotMeta, []byte) {
 	return *meta, content
 }
 
-// install does what Raft does with a snapshot from the leader, up to the log.
+// install installs a snapshot as Raft does, but does not empty the log.
 func (s *member) install(meta raft.SnapshotMeta, content []byte) error {
 	s.t.Helper()
 	sink, err := s.receiveAll(meta, content)
@@ -61,26 +61,26 @@ func (s *member) receiveAll(meta raft.SnapshotMeta, content []byte) (raft.Snapsh
 	return sink, sink.Close()
 }
 
-// wrapped is how Raft hands a snapshot to Restore.
+// wrapped mimics the wrapper in which Raft passes a snapshot to Restore.
 type wrapped struct{ io.ReadCloser }
 
 func (w wrapped) WrappedReadCloser() io.ReadCloser { return w.ReadCloser }
 
-// laden is a store with a staged archive, three entries after which are chunks.
-func laden(t testing.TB, c archive) *member {
+// withArchive returns a store with the profiles a and b, and the package c, whose chunks start at entry 4.
+func withArchive(t testing.TB, c archive) *member {
 	s := newMember(t)
-	s.accepted(configAt(1, "n1", "n2"), commandAt(2, profile("a")), commandAt(3, c.announced()))
-	s.accepted(c.logs(4)...)
-	s.accepted(commandAt(4+uint64(len(c.Chunks())), profile("b")))
+	s.mustCommit(configAt(1, "n1", "n2"), commandAt(2, profile("a")), commandAt(3, c.announceCommand()))
+	s.mustCommit(c.logs(4)...)
+	s.mustCommit(commandAt(4+uint64(len(c.Chunks())), profile("b")))
 	return s
 }
 
-func TestASnapshotMakesAnotherMemberTheSame(t *testing.T) {
+func TestSnapshot_Install(t *testing.T) {
 	c := newArchive(3*fsm.ChunkSize+5, 1)
-	from, to := laden(t, c), newMember(t)
-	to.accepted(commandAt(1, profile("old")))
+	from, to := withArchive(t, c), newMember(t)
+	to.mustCommit(commandAt(1, profile("old")))
 	old := to.live()
-	if err := to.install(from.taken()); err != nil {
+	if err := to.install(from.exportSnapshot()); err != nil {
 		t.Fatal(err)
 	}
 	check := func() {
@@ -104,10 +104,10 @@ func TestASnapshotMakesAnotherMemberTheSame(t *testing.T) {
 	check()
 }
 
-func TestAfterASnapshotTheLogGoesOnEvenIfItWasNotEmptied(t *testing.T) {
+func TestSnapshot_StaleLogAfterCrash(t *testing.T) {
 	c := newArchive(fsm.ChunkSize, 1)
-	from, to := laden(t, c), newMember(t)
-	// More entries than the snapshot covers, and stubs whose bytes go with the old generation.
+	from, to := withArchive(t, c), newMember(t)
+	// The log extends beyond the snapshot, and has stubs whose payloads are in the old generation.
 	for i := uint64(1); i < 9; i++ {
 		if err := to.Log().StoreLog(commandAt(i, profile("x"))); err != nil {
 			t.Fatal(err)
@@ -116,14 +116,14 @@ func TestAfterASnapshotTheLogGoesOnEvenIfItWasNotEmptied(t *testing.T) {
 	if err := to.Log().StoreLogs(newArchive(fsm.ChunkSize, 2).logs(9)); err != nil {
 		t.Fatal(err)
 	}
-	if err := to.install(from.taken()); err != nil {
+	if err := to.install(from.exportSnapshot()); err != nil {
 		t.Fatal(err)
 	}
-	to.reopen() // died before Raft emptied the log
+	to.reopen() // a crash before Raft emptied the log
 	if last, _ := to.Log().LastIndex(); last != 0 {
 		t.Errorf("the log ends at %d", last)
 	}
-	to.accepted(commandAt(6, profile("c")))
+	to.mustCommit(commandAt(6, profile("c")))
 	to.reopen()
 	to.want(6, "a", "b", "c")
 	if last, _ := to.Log().LastIndex(); last != 6 {
@@ -131,22 +131,22 @@ func TestAfterASnapshotTheLogGoesOnEvenIfItWasNotEmptied(t *testing.T) {
 	}
 }
 
-func TestWhatRaftFailedToEmptyIsDroppedByTheNextEntry(t *testing.T) {
-	from, to := laden(t, newArchive(10, 1)), newMember(t)
+func TestSnapshot_StaleLogOnAppend(t *testing.T) {
+	from, to := withArchive(t, newArchive(10, 1)), newMember(t)
 	to.commit(commandAt(1, profile("x")), commandAt(2, profile("y")))
-	if err := to.install(from.taken()); err != nil {
+	if err := to.install(from.exportSnapshot()); err != nil {
 		t.Fatal(err)
 	}
-	to.accepted(commandAt(6, profile("c")))
+	to.mustCommit(commandAt(6, profile("c")))
 	if first, _ := to.Log().FirstIndex(); first != 6 {
 		t.Errorf("the log begins at %d", first)
 	}
 }
 
-func TestASnapshotThatIsNotWholeChangesNothing(t *testing.T) {
-	from, to := laden(t, newArchive(fsm.ChunkSize+1, 1)), newMember(t)
-	to.accepted(configAt(1, "n2"), commandAt(2, profile("mine")))
-	meta, content := from.taken()
+func TestSnapshot_RejectsCorrupt(t *testing.T) {
+	from, to := withArchive(t, newArchive(fsm.ChunkSize+1, 1)), newMember(t)
+	to.mustCommit(configAt(1, "n2"), commandAt(2, profile("mine")))
+	meta, content := from.exportSnapshot()
 	flipped := bytes.Clone(content)
 	flipped[len(flipped)/2] ^= 1
 	later := meta
@@ -155,18 +155,18 @@ func TestASnapshotThatIsNotWholeChangesNothing(t *testing.T) {
 		meta    raft.SnapshotMeta
 		content []byte
 	}{
-		"empty":             {meta, nil},
-		"cut in its header": {meta, content[:20]},
-		"cut in a file":     {meta, content[:len(content)/2]},
-		"cut in its sum":    {meta, content[:len(content)-1]},
-		"with a bit turned": {meta, flipped},
-		"too long":          {meta, append(bytes.Clone(content), 0)},
-		"of another entry":  {later, content},
+		"empty":              {meta, nil},
+		"cut in its header":  {meta, content[:20]},
+		"cut in a file":      {meta, content[:len(content)/2]},
+		"cut in its sum":     {meta, content[:len(content)-1]},
+		"with a flipped bit": {meta, flipped},
+		"too long":           {meta, append(bytes.Clone(content), 0)},
+		"of another entry":   {later, content},
 	} {
 		t.Run(name, func(t *testing.T) {
 			before, digest := filesBelow(t, to.dir), to.digest()
 			if err := to.install(try.meta, try.content); err == nil {
-				t.Error("it was installed")
+				t.Error("the snapshot was installed")
 			}
 			if diff := cmp.Diff(before, filesBelow(t, to.dir)); diff != "" {
 				t.Errorf("files: %s", diff)
@@ -179,12 +179,12 @@ func TestASnapshotThatIsNotWholeChangesNothing(t *testing.T) {
 	}
 }
 
-// The leader sends another one, and a disk that is nearly full has no room for both.
-func TestASnapshotThatCannotTakeItsPlaceIsRemoved(t *testing.T) {
-	from := laden(t, newArchive(fsm.ChunkSize, 1))
-	meta, content := from.taken()
+// The leader will send another snapshot, and a nearly full disk cannot hold both.
+func TestSnapshot_RemovedIfRestoreFails(t *testing.T) {
+	from := withArchive(t, newArchive(fsm.ChunkSize, 1))
+	meta, content := from.exportSnapshot()
 	s := newMember(t)
-	s.accepted(configAt(1, "n1"))
+	s.mustCommit(configAt(1, "n1"))
 	state := filepath.Join(s.dir, stateDir)
 	inTheWay := filepath.Join(state, "."+currentFile+".tmp")
 	if err := os.Mkdir(inTheWay, 0o700); err != nil {
@@ -192,7 +192,7 @@ func TestASnapshotThatCannotTakeItsPlaceIsRemoved(t *testing.T) {
 	}
 	before, _ := os.ReadDir(state)
 	if err := s.install(meta, content); err == nil {
-		t.Fatal("it was restored")
+		t.Fatal("the snapshot was restored")
 	}
 	if after, err := os.ReadDir(state); err != nil || len(after) != len(before) {
 		t.Errorf("%v, left: %v", err, after)
@@ -205,16 +205,16 @@ func TestASnapshotThatCannotTakeItsPlaceIsRemoved(t *testing.T) {
 	}
 }
 
-func TestTheStoreStopsAtASnapshotOfRecordsThatThisVersionCannotRead(t *testing.T) {
+func TestSnapshot_UnreadableStopsStore(t *testing.T) {
 	from, to := newMember(t), newMember(t)
-	from.accepted(configAt(1, "n1"), commandAt(2, profile("a")))
+	from.mustCommit(configAt(1, "n1"), commandAt(2, profile("a")))
 	err := from.current.update(func(tx *bolt.Tx) error {
 		return tx.Bucket([]byte("profiles")).Put([]byte("b"), []byte(`{"Name":"b","FromTheFuture":1}`))
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := to.install(from.taken()); err == nil || !strings.Contains(err.Error(), "FromTheFuture") {
+	if err := to.install(from.exportSnapshot()); err == nil || !strings.Contains(err.Error(), "FromTheFuture") {
 		t.Errorf("got %v", err)
 	}
 	to.want(0)
@@ -222,14 +222,14 @@ func TestTheStoreStopsAtASnapshotOfRecordsThatThisVersionCannotRead(t *testing.T
 	select {
 	case <-to.Stopped():
 	default:
-		t.Error("nobody is told that it stopped")
+		t.Error("the Stopped channel is not closed")
 	}
 }
 
-func TestAnInterruptedSnapshotIsTidiedUp(t *testing.T) {
-	from, to := laden(t, newArchive(fsm.ChunkSize, 1)), newMember(t)
+func TestSnapshot_InterruptedCleanup(t *testing.T) {
+	from, to := withArchive(t, newArchive(fsm.ChunkSize, 1)), newMember(t)
 	before := filesBelow(t, to.dir)
-	meta, content := from.taken()
+	meta, content := from.exportSnapshot()
 	sink, err := to.Snapshots().Create(1, meta.Index, meta.Term, meta.Configuration, meta.ConfigurationIndex, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -246,21 +246,21 @@ func TestAnInterruptedSnapshotIsTidiedUp(t *testing.T) {
 	if _, err := to.receiveAll(meta, content); err != nil {
 		t.Fatal(err)
 	}
-	to.reopen() // died before Restore
+	to.reopen() // a crash before Restore
 	if diff := cmp.Diff(before, filesBelow(t, to.dir)); diff != "" {
 		t.Errorf("after a crash: %s", diff)
 	}
 }
 
-func TestReadersAndSendersFinishOnTheOldState(t *testing.T) {
+func TestSnapshot_ReadersKeepOldState(t *testing.T) {
 	c := newArchive(2*fsm.ChunkSize, 1)
-	from, to := laden(t, newArchive(100, 2)), laden(t, c)
+	from, to := withArchive(t, newArchive(100, 2)), withArchive(t, c)
 	meta, r, err := to.Snapshots().Open("any")
 	if err != nil {
 		t.Fatal(err)
 	}
 	err = to.View(func(v *fsm.View) error {
-		if err := to.install(from.taken()); err != nil {
+		if err := to.install(from.exportSnapshot()); err != nil {
 			return err
 		}
 		_, err := v.Profile("b")
@@ -283,8 +283,8 @@ func TestReadersAndSendersFinishOnTheOldState(t *testing.T) {
 	third.wantArchive(c)
 }
 
-func TestASenderThatGivesUpHoldsNothing(t *testing.T) {
-	s := laden(t, newArchive(3*fsm.ChunkSize, 1))
+func TestSnapshot_AbortedSend(t *testing.T) {
+	s := withArchive(t, newArchive(3*fsm.ChunkSize, 1))
 	_, r, err := s.Snapshots().Open("any")
 	if err != nil {
 		t.Fatal(err)
@@ -295,17 +295,17 @@ func TestASenderThatGivesUpHoldsNothing(t *testing.T) {
 	if err := r.Close(); err != nil {
 		t.Fatal(err)
 	}
-	s.reopen() // would wait for the read transactions
+	s.reopen() // would block if the read transactions were still open
 }
 
-func TestWhileASnapshotIsSentItsMomentStays(t *testing.T) {
+func TestSnapshot_SendIsConsistent(t *testing.T) {
 	c, next := newArchive(fsm.ChunkSize, 1), newMember(t)
-	s := laden(t, c)
+	s := withArchive(t, c)
 	meta, r, err := s.Snapshots().Open("any")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.accepted(commandAt(6, profile("later")), commandAt(7, dropped()))
+	s.mustCommit(commandAt(6, profile("later")), commandAt(7, dropCommand()))
 	if err := s.Log().DeleteRange(1, 7); err != nil {
 		t.Fatal(err)
 	}
@@ -324,7 +324,7 @@ func TestWhileASnapshotIsSentItsMomentStays(t *testing.T) {
 	next.wantArchive(c)
 }
 
-// takeLocal does what Raft does for a snapshot of its own, with nothing left in the log.
+// takeLocal takes a local snapshot as Raft does, and compacts the whole log.
 func (s *member) takeLocal(index, term uint64, servers ...string) {
 	s.t.Helper()
 	snapshot, err := s.Snapshot()
@@ -341,9 +341,9 @@ func (s *member) takeLocal(index, term uint64, servers ...string) {
 	snapshot.Release()
 }
 
-func TestALocalSnapshotCountsEntriesThatAreNoneOfTheStoresBusiness(t *testing.T) {
+func TestSnapshot_LocalCountsNoops(t *testing.T) {
 	s := newMember(t)
-	s.accepted(configAt(1, "n1"), commandAt(2, profile("a")))
+	s.mustCommit(configAt(1, "n1"), commandAt(2, profile("a")))
 	noop := &raft.Log{Index: 3, Term: 2, Type: raft.LogNoop}
 	s.commit(noop)
 	s.want(2, "a")

@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// upload spools c in pieces that fit no chunk.
+// upload spools c in writes that are not aligned to chunks.
 func (s *member) upload(c archive) *blob.Spool {
 	s.t.Helper()
 	p, err := s.Uploads().Spool()
@@ -31,7 +31,7 @@ func (s *member) upload(c archive) *blob.Spool {
 	return p
 }
 
-func TestAnUploadReadsBackBeforeItIsKept(t *testing.T) {
+func TestSpool_ReadBeforeKeep(t *testing.T) {
 	for _, size := range []int{0, 1, fsm.ChunkSize, fsm.ChunkSize + 1, batch, batch + fsm.ChunkSize + 1} {
 		s, c := newMember(t), newArchive(size, 1)
 		p := s.upload(c)
@@ -40,7 +40,7 @@ func TestAnUploadReadsBackBeforeItIsKept(t *testing.T) {
 			t.Errorf("%d bytes: read %d, %v", size, n, err)
 		}
 		if !bytes.Equal(sum.Sum(nil), c.Sum[:]) {
-			t.Errorf("%d bytes: others read back", size)
+			t.Errorf("%d bytes: the content differs", size)
 		}
 		if err := p.Drop(); err != nil {
 			t.Error(err)
@@ -48,7 +48,7 @@ func TestAnUploadReadsBackBeforeItIsKept(t *testing.T) {
 	}
 }
 
-func TestAKeptUploadIsTheArchiveAndTheLogAddsNothing(t *testing.T) {
+func TestSpool_KeepAvoidsSecondWrite(t *testing.T) {
 	s, c := newMember(t), newArchive(batch+fsm.ChunkSize+3, 1)
 	p := s.upload(c)
 	if err := p.Keep(); err != nil {
@@ -59,8 +59,8 @@ func TestAKeptUploadIsTheArchiveAndTheLogAddsNothing(t *testing.T) {
 	}
 	s.wantArchive(c)
 	before := s.archiveTx(c)
-	s.accepted(configAt(1, "n1"), commandAt(2, c.announced()))
-	s.accepted(c.logs(3)...)
+	s.mustCommit(configAt(1, "n1"), commandAt(2, c.announceCommand()))
+	s.mustCommit(c.logs(3)...)
 	if after := s.archiveTx(c); after != before {
 		t.Errorf("the archive was written: transaction %d, was %d", after, before)
 	}
@@ -68,7 +68,7 @@ func TestAKeptUploadIsTheArchiveAndTheLogAddsNothing(t *testing.T) {
 	s.wantArchive(c)
 }
 
-func TestAnUploadAddsWhatTheLogHasNotBrought(t *testing.T) {
+func TestSpool_KeepMergesChunks(t *testing.T) {
 	s, c := newMember(t), newArchive(batch+2*fsm.ChunkSize+3, 1)
 	for _, l := range []int{0, 3} {
 		if err := s.Log().StoreLog(c.logs(1)[l]); err != nil {
@@ -88,7 +88,7 @@ func TestAnUploadAddsWhatTheLogHasNotBrought(t *testing.T) {
 	}
 }
 
-func TestAnUploadThatIsDroppedOrForgottenLeavesNothing(t *testing.T) {
+func TestSpool_DropAndCrashCleanup(t *testing.T) {
 	s := newMember(t)
 	before := filesBelow(t, s.dir)
 	p := s.upload(newArchive(fsm.ChunkSize, 1))
@@ -105,10 +105,10 @@ func TestAnUploadThatIsDroppedOrForgottenLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestAnUploadOutlivesASnapshotThatIsInstalledMeanwhile(t *testing.T) {
-	from, s, c := laden(t, newArchive(10, 2)), newMember(t), newArchive(fsm.ChunkSize, 1)
+func TestSpool_SurvivesSnapshot(t *testing.T) {
+	from, s, c := withArchive(t, newArchive(10, 2)), newMember(t), newArchive(fsm.ChunkSize, 1)
 	p := s.upload(c)
-	if err := s.install(from.taken()); err != nil {
+	if err := s.install(from.exportSnapshot()); err != nil {
 		t.Fatal(err)
 	}
 	if err := p.Keep(); err != nil {
@@ -117,19 +117,19 @@ func TestAnUploadOutlivesASnapshotThatIsInstalledMeanwhile(t *testing.T) {
 	s.wantArchive(c)
 }
 
-func TestAnUploadThatHasNotEndedIsNotKept(t *testing.T) {
+func TestSpool_KeepNeedsFinish(t *testing.T) {
 	p, err := newMember(t).Uploads().Spool()
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := p.Keep(); err == nil {
-		t.Error("it was kept")
+		t.Error("Keep succeeded before Finish")
 	}
 	if _, _, err := p.Finish(); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := p.Write([]byte{1}); err == nil {
-		t.Error("bytes were taken after the end")
+		t.Error("Write succeeded after Finish")
 	}
 	if err := p.Drop(); err != nil {
 		t.Error(err)

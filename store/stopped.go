@@ -55,7 +55,7 @@ func (e *StoppedError) Remedy() string {
 	return remedy
 }
 
-func ofDamage(err error) bool { return errors.As(err, new(*boltfile.DamagedError)) }
+func isDamage(err error) bool { return errors.As(err, new(*boltfile.DamagedError)) }
 
 // Fault returns a *StoppedError once the store has stopped, and nil before.
 func (s *Store) Fault() error { return s.progress.fault() }
@@ -88,26 +88,26 @@ func (s *Store) DiskRecovered() error {
 	return errors.Join(durable.WriteBytes(other, 0o600, make([]byte, os.Getpagesize())), durable.Remove(other))
 }
 
-// applies returns nil if entries can be applied, and discards their effect.
-func (s *Store) applies(entries []Entry) error {
+// dryRun returns nil if entries can be applied, and discards their effect.
+func (s *Store) dryRun(entries []Entry) error {
 	err := s.current.change(func(tx *bolt.Tx) (bool, error) {
 		if err := applyIn(tx, s.table, entries, make([]fsm.Answer, len(entries)), new(int)); err != nil {
 			return false, err
 		}
-		return false, errJustTrying
+		return false, errDryRun
 	})
-	if errors.Is(err, errJustTrying) {
+	if errors.Is(err, errDryRun) {
 		return nil
 	}
 	return err
 }
 
-// errJustTrying rolls a transaction back.
-var errJustTrying = errors.New("just trying")
+// errDryRun rolls a transaction back.
+var errDryRun = errors.New("just trying")
 
-// tryAgain checks whether a store that stopped in an earlier process can continue. A newer version
+// retryStopped checks whether a store that stopped in an earlier process can continue. A newer version
 // may be able to read the entry.
-func (s *Store) tryAgain() error {
+func (s *Store) retryStopped() error {
 	var stop *StoppedError
 	err := s.view(func(tx *bolt.Tx) (err error) {
 		stop, err = stopIn(tx)
@@ -118,10 +118,10 @@ func (s *Store) tryAgain() error {
 	}
 	entries, err := pendingIn(s.log, s.Applied(), stop.Index)
 	if err == nil {
-		err = s.applies(entries)
+		err = s.dryRun(entries)
 	}
 	if err != nil {
-		still := &StoppedError{Index: stop.Index, Reason: err.Error(), Digest: digestAt(stop.Index, entries), damaged: ofDamage(err)}
+		still := &StoppedError{Index: stop.Index, Reason: err.Error(), Digest: digestAt(stop.Index, entries), damaged: isDamage(err)}
 		s.slog.Error("store is still stopped", "index", still.Index, "reason", err, "remedy", still.Remedy())
 		s.progress.halt(still)
 		return nil
@@ -189,7 +189,7 @@ func (s *Store) haltReplaced(index uint64) {
 // them before each write, would refuse every write and keep leading. During Open, the damage fails
 // Open instead.
 func (s *Store) haltDamaged(err error) {
-	if !ofDamage(err) || s.progress == nil || s.Fault() != nil {
+	if !isDamage(err) || s.progress == nil || s.Fault() != nil {
 		return
 	}
 	s.slog.Error("store stopped", "reason", err)

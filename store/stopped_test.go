@@ -17,32 +17,32 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// What only a later version reads is not mended by a disk that works.
-func TestAStoreThatStoppedAtACommandIsNotRecoveredByItsDisk(t *testing.T) {
+// A working disk does not help with an entry that only a later version can read.
+func TestDiskRecovered_UnknownCommand(t *testing.T) {
 	s := newMember(t)
 	s.Apply([]Entry{{Index: 1, Term: 1, Data: fsm.New("of.tomorrow", nil).Encode()}})
 	if s.Fault() == nil {
-		t.Fatal("the store goes on")
+		t.Fatal("the store did not stop")
 	}
 	if s.DiskRecovered() == nil {
-		t.Error("it calls itself mended")
+		t.Error("DiskRecovered returned nil")
 	}
 }
 
-func TestAStoreWhoseDiskFailedIsRecoveredWhenItKeepsAgain(t *testing.T) {
+func TestDiskRecovered_AfterDiskFull(t *testing.T) {
 	s := newMember(t)
-	disk := s.applies([]Entry{{Index: 1, Term: 1, Data: fsm.New(fsm.OpProbe, fsm.Probe{}).Encode()}}) == nil
+	disk := s.dryRun([]Entry{{Index: 1, Term: 1, Data: fsm.New(fsm.OpProbe, fsm.Probe{}).Encode()}}) == nil
 	s.stop(&StoppedError{Index: 1, Reason: "no space left on device", disk: disk})
 	if err := s.DiskRecovered(); err != nil {
-		t.Errorf("the disk works, and it says %v", err)
+		t.Errorf("DiskRecovered on a working disk: %v", err)
 	}
 	s.reopen()
 	if err := s.Fault(); err != nil {
-		t.Errorf("in its next life it says %v", err)
+		t.Errorf("Fault after a restart: %v", err)
 	}
 }
 
-// unsyncable has the records be in a file that loses what is written, and cannot be synced, while do runs.
+// unsyncable redirects the records file to /dev/null while do runs, so that writes are lost and syncs fail.
 func (s *member) unsyncable(do func()) {
 	s.t.Helper()
 	null, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
@@ -51,20 +51,20 @@ func (s *member) unsyncable(do func()) {
 	}
 	defer null.Close()
 	path := filepath.Join(s.dir, stateDir, s.live(), recordsFile)
-	for own := range 1000 {
-		flags, err := unix.FcntlInt(uintptr(own), unix.F_GETFL, 0)
-		if name, _ := os.Readlink(fmt.Sprint("/proc/self/fd/", own)); err != nil || name != path || flags&unix.O_ACCMODE != unix.O_RDWR {
+	for fd := range 1000 {
+		flags, err := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0)
+		if name, _ := os.Readlink(fmt.Sprint("/proc/self/fd/", fd)); err != nil || name != path || flags&unix.O_ACCMODE != unix.O_RDWR {
 			continue
 		}
-		kept, err := unix.Dup(own)
+		saved, err := unix.Dup(fd)
 		if err == nil {
-			err = unix.Dup3(int(null.Fd()), own, unix.O_CLOEXEC)
+			err = unix.Dup3(int(null.Fd()), fd, unix.O_CLOEXEC)
 		}
 		if err != nil {
 			s.t.Fatal(err)
 		}
 		do()
-		if err := errors.Join(unix.Dup3(kept, own, unix.O_CLOEXEC), unix.Close(kept)); err != nil {
+		if err := errors.Join(unix.Dup3(saved, fd, unix.O_CLOEXEC), unix.Close(saved)); err != nil {
 			s.t.Fatal(err)
 		}
 		return
@@ -72,32 +72,32 @@ func (s *member) unsyncable(do func()) {
 	s.t.Fatal("the records are not open")
 }
 
-func TestAStoreWhoseRecordsCouldNotBeSyncedGoesOnWithAllThatTheLogHas(t *testing.T) {
+func TestStore_ReplaysAfterFailedSync(t *testing.T) {
 	s := newMember(t)
 	large := fsm.New(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: "s", Uploader: strings.Repeat("x", 100<<10)}})
-	s.accepted(configAt(1, "n1"), founded(fsm.Level))
-	s.accepted(commandAt(3, large))
-	s.accepted(commandAt(4, dropped())) // there is room in the file then, and it need not grow
-	logs := []*raft.Log{commandAt(5, profile("a")), commandAt(6, newArchive(1, 1).announced())}
-	s.accepted(logs[0])
+	s.mustCommit(configAt(1, "n1"), clusterInit(fsm.Level))
+	s.mustCommit(commandAt(3, large))
+	s.mustCommit(commandAt(4, dropCommand())) // frees pages, so the file need not grow
+	logs := []*raft.Log{commandAt(5, profile("a")), commandAt(6, newArchive(1, 1).announceCommand())}
+	s.mustCommit(logs[0])
 	s.unsyncable(func() { s.commit(logs[1]) })
 	stop, is := s.Fault().(*StoppedError)
 	if !is || !strings.Contains(stop.Reason, "sync") || !strings.Contains(stop.Remedy(), "when its disk accepts writes again") {
-		t.Fatalf("it goes on, or does not wait for its disk: %v", s.Fault())
+		t.Fatalf("want a stop that waits for the disk, got: %v", s.Fault())
 	}
 	if err := s.DiskRecovered(); err != nil {
-		t.Errorf("the disk works, and it says %v", err)
+		t.Errorf("DiskRecovered on a working disk: %v", err)
 	}
 	s.reopen()
 	if s.Applied() != 4 || s.Fault() != nil {
 		t.Errorf("the records are at %d, %v", s.Applied(), s.Fault())
 	}
-	s.accepted(logs...)
+	s.mustCommit(logs...)
 	s.want(6, "a")
 }
 
-// No version reads what a damaged disk gives back.
-func TestAStoreWhoseRecordsAreDamagedWaitsForAPersonAndNotForAnotherVersion(t *testing.T) {
+// No other version could read damaged records, so the remedy must not suggest one.
+func TestStop_DamageNeedsOperator(t *testing.T) {
 	s := newMember(t)
 	entries := []Entry{{Index: 1, Term: 1, Data: fsm.New(fsm.OpProbe, fsm.Probe{}).Encode()}}
 	s.stopAt(entries, make([]fsm.Answer, 1), 0, fmt.Errorf("apply probe: %w", &boltfile.DamagedError{Path: "records.db"}))
@@ -106,11 +106,11 @@ func TestAStoreWhoseRecordsAreDamagedWaitsForAPersonAndNotForAnotherVersion(t *t
 		t.Fatalf("%v; %s", s.Fault(), stop.Remedy())
 	}
 	if !s.AwaitsPerson() {
-		t.Error("it looks for another version")
+		t.Error("AwaitsPerson is false")
 	}
 }
 
-func TestAStoreStopsWhenItReadsDamagedRecords(t *testing.T) {
+func TestView_DamageStopsStore(t *testing.T) {
 	dir := t.TempDir()
 	s, err := Open(dir, Options{})
 	if err != nil {
@@ -130,6 +130,6 @@ func TestAStoreStopsWhenItReadsDamagedRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := s.View(func(*fsm.View) error { return nil }); err == nil || s.Fault() == nil || !s.AwaitsPerson() {
-		t.Errorf("a read ends with %v, and the store with %v", err, s.Fault())
+		t.Errorf("View returned %v, Fault %v", err, s.Fault())
 	}
 }

@@ -29,7 +29,7 @@ type Store struct {
 	current  *current
 	uploads  *blob.Uploads
 	log      *raftlog.Log
-	forms    *forms
+	formats  *formats
 	progress *progress
 	digests  *digests
 	arrived  arrivals
@@ -82,13 +82,13 @@ func (s *Store) open(dir string) (err error) {
 	if err := s.recover(gen); err != nil {
 		return err
 	}
-	s.forms = &forms{log: s.log, slog: s.slog}
-	_ = s.view(func(tx *bolt.Tx) error { s.forms.mayBeOwn(tx); return nil })
-	s.forms.use()
+	s.formats = &formats{log: s.log, slog: s.slog}
+	_ = s.view(func(tx *bolt.Tx) error { s.formats.refresh(tx); return nil })
+	s.formats.use()
 	if err := fault.Serve(s.current.update); err != nil {
 		return err
 	}
-	return s.tryAgain()
+	return s.retryStopped()
 }
 
 // Close waits for readers and outgoing snapshots, and closes the store. Shut Raft down first. Close

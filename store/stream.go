@@ -147,7 +147,7 @@ func unpackFile(r io.Reader, dir string, f streamFile) error {
 	return crash.Point(point, func() error {
 		return durable.Create(path, 0o600, func(w io.Writer) error {
 			_, err := io.CopyN(w, r, f.Size)
-			return early(err)
+			return noEOF(err)
 		})
 	})
 }
@@ -155,7 +155,7 @@ func unpackFile(r io.Reader, dir string, f streamFile) error {
 func checkEnd(r io.Reader, sum uint32) error {
 	var end [4]byte
 	if _, err := io.ReadFull(r, end[:]); err != nil {
-		return fmt.Errorf("read its sum: %w", early(err))
+		return fmt.Errorf("read its sum: %w", noEOF(err))
 	}
 	if binary.BigEndian.Uint32(end[:]) != sum {
 		return errors.New("its sum does not fit its content")
@@ -166,8 +166,8 @@ func checkEnd(r io.Reader, sum uint32) error {
 	return nil
 }
 
-// early turns io.EOF into io.ErrUnexpectedEOF.
-func early(err error) error {
+// noEOF turns io.EOF into io.ErrUnexpectedEOF.
+func noEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/store/blob"
 )
 
-// A header is the same when it is written again, and names nothing but files of a generation.
+// A valid header survives a round trip, and names only files of a generation.
 func FuzzStreamHeader(f *testing.F) {
 	sum := newArchive(1, 1)
 	f.Add(streamHeader{Format: 1, Index: 7, Term: 2, Files: []streamFile{{recordsFile, 3}, {sum.Digest, 2}}}.encode())
@@ -37,7 +37,7 @@ func FuzzStreamHeader(f *testing.F) {
 	})
 }
 
-// Whatever comes, it makes the files of a generation or none.
+// No input may create files other than those of a generation.
 func FuzzUnpack(f *testing.F) {
 	sum := newArchive(1, 1)
 	stream := func(h streamHeader, body string) []byte {

@@ -15,10 +15,10 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func TestEveryTypeOfCommandReplaysToTheSameRecordsFromAnyPoint(t *testing.T) {
+func TestReplay_EveryCommandType(t *testing.T) {
 	s := newMember(t)
 	copies := []string{s.copyAt("0")}
-	for i, l := range lived() {
+	for i, l := range scenarioLog() {
 		s.commit(l)
 		if i%9 == 0 {
 			copies = append(copies, s.copyAt(fmt.Sprint(i)))
@@ -32,10 +32,10 @@ func TestEveryTypeOfCommandReplaysToTheSameRecordsFromAnyPoint(t *testing.T) {
 	}
 }
 
-func TestAnyCommandsReplayToTheSameRecordsFromAnyPoint(t *testing.T) {
+func TestReplay_RandomCommands(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		s := newMember(t)
-		life := scenario()
+		commands := scenario()
 		n := rapid.IntRange(1, 40).Draw(rt, "commands")
 		from := rapid.IntRange(0, n).Draw(rt, "copy after")
 		path := s.copyAt("copy")
@@ -43,9 +43,9 @@ func TestAnyCommandsReplayToTheSameRecordsFromAnyPoint(t *testing.T) {
 			if i == from {
 				path = s.copyAt("copy")
 			}
-			// Out of their order, and some twice: most are answered with a conflict.
+			// Commands come out of order and some twice, so most get a conflict.
 			var command fsm.Command
-			if err := json.Unmarshal(rapid.SampledFrom(life).Draw(rt, "command"), &command); err != nil {
+			if err := json.Unmarshal(rapid.SampledFrom(commands).Draw(rt, "command"), &command); err != nil {
 				rt.Fatal(err)
 			}
 			if rapid.Bool().Draw(rt, "afresh") {
@@ -54,14 +54,14 @@ func TestAnyCommandsReplayToTheSameRecordsFromAnyPoint(t *testing.T) {
 			s.commit(commandAt(uint64(i+1), command))
 		}
 		if r := s.replayed(path); r.Digest != s.digest() {
-			rt.Errorf("%d commands make other records", r.Count)
+			rt.Errorf("%d commands replayed to different records", r.Count)
 		}
 		s.close()
 		s.Store = nil
 	})
 }
 
-// twoLogs is one run of random operations on both logs.
+// twoLogs applies the same random operations to the store's log and to Raft's in-memory log.
 type twoLogs struct {
 	own    *member
 	model  *raft.InmemStore
@@ -101,7 +101,7 @@ func (s *twoLogs) delete(t *rapid.T, from, to uint64) {
 	}
 }
 
-// compact removes the beginning, after a snapshot of what it held.
+// compact takes a snapshot and removes the entries that it covers.
 func (s *twoLogs) compact(t *rapid.T) {
 	first, _ := s.model.FirstIndex()
 	last, _ := s.model.LastIndex()
@@ -112,13 +112,13 @@ func (s *twoLogs) compact(t *rapid.T) {
 	if err := s.model.GetLog(rapid.Uint64Range(first, last).Draw(t, "through"), &at); err != nil {
 		t.Fatal(err)
 	}
-	if err := (Snapshots{s.own.Store}).witness(raft.SnapshotMeta{Index: at.Index, Term: at.Term}); err != nil {
+	if err := (Snapshots{s.own.Store}).recordSnapshot(raft.SnapshotMeta{Index: at.Index, Term: at.Term}); err != nil {
 		t.Fatal(err)
 	}
 	s.delete(t, first, at.Index)
 }
 
-// truncate removes the end, which Raft never does to what was applied.
+// truncate removes unapplied entries from the end.
 func (s *twoLogs) truncate(t *rapid.T) {
 	last, _ := s.model.LastIndex()
 	if last <= s.own.Applied() {
@@ -128,7 +128,7 @@ func (s *twoLogs) truncate(t *rapid.T) {
 	s.delete(t, s.next, last)
 }
 
-// toFiles has the entries move, now and then: for the rest of the run they are there.
+// toFiles occasionally moves the entries to WAL files for the rest of the run.
 func (s *twoLogs) toFiles(t *rapid.T) {
 	if rapid.IntRange(0, 4).Draw(t, "now") > 0 {
 		return
@@ -138,7 +138,7 @@ func (s *twoLogs) toFiles(t *rapid.T) {
 	}
 }
 
-func TestTheLogBehavesLikeRaftsOwn(t *testing.T) {
+func TestLog_MatchesInmemStore(t *testing.T) {
 	all := []fsm.Chunk{
 		{Digest: [32]byte{1}, Number: 0, Payload: newArchive(20_000, 1).Bytes}, // more than a page
 		{Digest: [32]byte{1}, Number: 1, Payload: []byte("last")},
@@ -160,7 +160,7 @@ func TestTheLogBehavesLikeRaftsOwn(t *testing.T) {
 	})
 }
 
-func TestTheStableStoreBehavesLikeRaftsOwn(t *testing.T) {
+func TestStableStore_MatchesInmem(t *testing.T) {
 	outer := t
 	rapid.Check(t, func(t *rapid.T) {
 		s := &member{t: outer, dir: outer.TempDir()}

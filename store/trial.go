@@ -59,11 +59,11 @@ func (t *trials) run() {
 			all[0].ended <- nil
 			all = all[1:]
 		}
-		return false, errJustTrying
+		return false, errDryRun
 	}
 	for all == nil || len(all) > 0 {
 		err := t.current.change(try)
-		if errors.Is(err, errJustTrying) {
+		if errors.Is(err, errDryRun) {
 			return
 		}
 		if all == nil { // the records cannot be written at all
@@ -73,7 +73,7 @@ func (t *trials) run() {
 			return
 		}
 		// The rollback discarded its effects. The remaining entries get a new transaction.
-		if !ofDamage(err) {
+		if !isDamage(err) {
 			err = fmt.Errorf("%w: %w", ErrUnfit, err)
 		}
 		all[0].ended <- err

@@ -13,7 +13,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// take opens the upload of c.
+// take resumes or begins the upload of c.
 func (s *member) take(c archive) *blob.Spool {
 	s.t.Helper()
 	p, err := s.Uploads().Resume(c.Digest, int64(len(c.Bytes)))
@@ -31,7 +31,7 @@ func (s *member) wantPartial(c archive, size int) {
 	}
 	read := make([]byte, size)
 	if n, err := s.Uploads().ReadPartial(c.Digest, read, 0); n != size || err != nil && err != io.EOF || !bytes.Equal(read, c.Bytes[:size]) {
-		s.t.Fatalf("read %d bytes, %v; or they are others", n, err)
+		s.t.Fatalf("read %d bytes, %v; or the content differs", n, err)
 	}
 }
 
@@ -42,7 +42,7 @@ func fill(t *testing.T, p *blob.Spool, b []byte) {
 	}
 }
 
-func TestAnUploadThatIsCutGoesOnWhereItWasAndIsKept(t *testing.T) {
+func TestUpload_SuspendAndResume(t *testing.T) {
 	size := 2*batch + fsm.ChunkSize + 7
 	for _, cuts := range [][]int{{1}, {fsm.ChunkSize}, {fsm.ChunkSize + 1, fsm.ChunkSize + 2}, {batch}, {batch - 1, batch + 1, 2*batch + fsm.ChunkSize + 6}, {size}} {
 		s, c := newMember(t), newArchive(size, 1)
@@ -50,7 +50,7 @@ func TestAnUploadThatIsCutGoesOnWhereItWasAndIsKept(t *testing.T) {
 		for _, cut := range cuts {
 			p := s.take(c)
 			if p.Size() != int64(at) {
-				t.Fatalf("%v: goes on from %d, not %d", cuts, p.Size(), at)
+				t.Fatalf("%v: resumes at %d, want %d", cuts, p.Size(), at)
 			}
 			fill(t, p, c.Bytes[at:cut])
 			if err := errors.Join(p.Suspend(), p.Suspend(), p.Drop()); err != nil {
@@ -73,39 +73,39 @@ func TestAnUploadThatIsCutGoesOnWhereItWasAndIsKept(t *testing.T) {
 		if left, err := s.Uploads().Partials(); err != nil || len(left) > 0 {
 			t.Errorf("%v: left %v, %v", cuts, left, err)
 		}
-		s.accepted(configAt(1, "n1"), commandAt(2, c.announced()))
+		s.mustCommit(configAt(1, "n1"), commandAt(2, c.announceCommand()))
 		s.reopen()
 		s.wantArchive(c)
 	}
 }
 
-func TestACleanEndPutsWhatIsUnderWayAside(t *testing.T) {
+func TestUpload_SuspendedOnClose(t *testing.T) {
 	s, c := newMember(t), newArchive(batch, 1)
 	p := s.take(c)
 	fill(t, p, c.Bytes[:batch-3])
 	s.reopen()
 	if _, err := p.Write([]byte{1}); err == nil {
-		t.Error("bytes were taken after the end")
+		t.Error("Write succeeded after Close")
 	}
 	s.wantPartial(c, batch-3)
 }
 
-func TestOneAtATimeAddsToAnUploadAndOthersRead(t *testing.T) {
+func TestUpload_SingleWriter(t *testing.T) {
 	s, c := newMember(t), newArchive(batch+5, 1)
 	p := s.take(c)
 	fill(t, p, c.Bytes)
 	if _, err := s.Uploads().Resume(c.Digest, 0); !errors.Is(err, blob.ErrBusy) {
-		t.Errorf("a second one: %v", err)
+		t.Errorf("second Resume: %v", err)
 	}
 	if err := s.Uploads().DropPartial(c.Digest); !errors.Is(err, blob.ErrBusy) {
-		t.Errorf("dropped under way: %v", err)
+		t.Errorf("DropPartial of an active upload: %v", err)
 	}
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(time.Millisecond) { // the batch is stored in the background
 		if got, _ := s.Uploads().Partial(c.Digest); got.Size > 0 {
 			break
 		}
 	}
-	s.wantPartial(c, batch) // what is synced
+	s.wantPartial(c, batch) // only the synced part
 	if err := p.Suspend(); err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +118,7 @@ func TestOneAtATimeAddsToAnUploadAndOthersRead(t *testing.T) {
 	}
 }
 
-func TestUploadsAreListedOldestFirst(t *testing.T) {
+func TestPartials_OldestFirst(t *testing.T) {
 	s := newMember(t)
 	a, b := newArchive(3, 1), newArchive(4, 2)
 	for _, c := range []archive{a, b} {
@@ -138,7 +138,7 @@ func TestUploadsAreListedOldestFirst(t *testing.T) {
 	}
 	for _, bad := range []string{"", "..", a.Digest[1:]} {
 		if _, err := s.Uploads().Resume(bad, 1); err == nil {
-			t.Errorf("%q was taken for a digest", bad)
+			t.Errorf("%q was accepted as a digest", bad)
 		}
 	}
 }

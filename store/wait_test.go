@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// killed is a member as the end of the process leaves this one: with no file closed.
+// killed opens a copy of the store's files as a killed process would leave them.
 func (s *member) killed() *member {
 	s.t.Helper()
 	left := &member{t: s.t, dir: s.t.TempDir()}
@@ -23,18 +23,18 @@ func (s *member) killed() *member {
 	return left
 }
 
-func founded(level int) *raft.Log {
+func clusterInit(level int) *raft.Log {
 	return commandAt(2, fsm.New(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: level},
 		Admin: model.User{Name: "admin"}}))
 }
 
-// What users write is synced with the log, and again with the records only now and then.
-func TestWhatUsersWroteComesAgainFromTheLog(t *testing.T) {
+// User data is synced in the log, but only occasionally in the records.
+func TestApply_UserDataReplayedFromLog(t *testing.T) {
 	s := newMember(t)
-	s.accepted(configAt(1, "n1"), founded(fsm.Level))
+	s.mustCommit(configAt(1, "n1"), clusterInit(fsm.Level))
 	const last = 20
 	for i := uint64(3); i <= last; i++ {
-		s.accepted(commandAt(i, profile(fmt.Sprint("p", i))))
+		s.mustCommit(commandAt(i, profile(fmt.Sprint("p", i))))
 	}
 	left := s.killed()
 	if at := left.Applied(); at != 2 {
@@ -46,37 +46,37 @@ func TestWhatUsersWroteComesAgainFromTheLog(t *testing.T) {
 	}
 	left.Apply(again)
 	if left.Applied() != last || left.digest() != s.digest() {
-		t.Errorf("the log brings the records to entry %d, and they differ", left.Applied())
+		t.Errorf("after replay the records are at entry %d, or their digest differs", left.Applied())
 	}
 }
 
-// A member must not forget what it has acted upon, nor have the release before meet a
-// file that only this one can recover.
-func TestWhatMembersGoByIsSyncedWithTheRecords(t *testing.T) {
+// State that members act on is synced at once. At the first protocol level everything is, because the
+// previous release cannot recover a checkpoint.
+func TestApply_ControlStateSynced(t *testing.T) {
 	for _, level := range []int{fsm.FirstLevel, fsm.Level} {
 		s := newMember(t)
-		s.accepted(configAt(1, "n1"), founded(level), commandAt(3, profile("a")))
+		s.mustCommit(configAt(1, "n1"), clusterInit(level), commandAt(3, profile("a")))
 		if at := s.killed().Applied(); level == fsm.FirstLevel && at != 3 {
 			t.Errorf("in a cluster at level %d the records are at entry %d", level, at)
 		}
-		s.accepted(commandAt(4, newArchive(1, 1).announced()))
+		s.mustCommit(commandAt(4, newArchive(1, 1).announceCommand()))
 		if at := s.killed().Applied(); at != 4 {
 			t.Errorf("at level %d an archive was announced in entry 4, and the records are at %d", level, at)
 		}
 	}
 }
 
-func TestWhatUsersWriteDoesNotWakeWhoOnlyHeedsWhatMembersGoBy(t *testing.T) {
+func TestSteered_IgnoresUserData(t *testing.T) {
 	s := newMember(t)
-	s.accepted(configAt(1, "n1"), founded(fsm.Level))
+	s.mustCommit(configAt(1, "n1"), clusterInit(fsm.Level))
 	for i, c := range []struct {
 		command fsm.Command
 		steers  bool
-	}{{profile("a"), false}, {fsm.New(fsm.OpProbe, fsm.Probe{Member: "n1"}), false}, {newArchive(1, 1).announced(), true}} {
+	}{{profile("a"), false}, {fsm.New(fsm.OpProbe, fsm.Probe{Member: "n1"}), false}, {newArchive(1, 1).announceCommand(), true}} {
 		changed, steered := s.Changed(), s.Steered()
-		s.accepted(commandAt(uint64(3+i), c.command))
+		s.mustCommit(commandAt(uint64(3+i), c.command))
 		if !isClosed(changed) || isClosed(steered) != c.steers {
-			t.Errorf("%s: who heeds all changes was woken: %v; who heeds what members go by: %v", c.command.Op, isClosed(changed), isClosed(steered))
+			t.Errorf("%s: Changed fired: %v, Steered fired: %v", c.command.Op, isClosed(changed), isClosed(steered))
 		}
 	}
 }

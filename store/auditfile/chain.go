@@ -18,19 +18,19 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Kept is how many lines of each class there are at most: the oldest go first. Members have to
-// agree on it, so it stays.
+// Kept is the maximum number of lines per class; the oldest are dropped first. All members must agree on it,
+// so it cannot change.
 const Kept = 10_000
 
-// Digest names a line, which has no end of line, in the one that follows.
+// Digest returns the hash of a line without its newline. The next line of the chain records it.
 func Digest(line []byte) string {
 	sum := sha256.Sum256(line)
 	return hex.EncodeToString(sum[:])
 }
 
-// Trail are the lines of an audit trail, each in its chain.
+// Trail is a parsed audit trail, with one hash chain per class.
 type Trail struct {
-	Unchained int // lines from before there were chains, which are in none yet
+	Unchained int // lines written before chains were introduced
 	chains    map[model.AuditClass]*chain
 }
 
@@ -44,11 +44,11 @@ func (c *chain) last() (model.Act, string) {
 	return c.acts[n], c.digests[n]
 }
 
-// Read reads lines, the oldest first, and checks that each follows from the one before. What
-// came while they were collected has to be there: as many of the oldest may have gone.
+// Read parses lines, oldest first, and verifies each chain. lines must include those added during the export,
+// since each of them may have displaced an old one.
 func Read(lines [][]byte) (*Trail, error) {
 	t := &Trail{chains: map[model.AuditClass]*chain{}}
-	broken := map[model.AuditClass]error{} // one for each is enough
+	broken := map[model.AuditClass]error{} // one error per class is enough
 	for i, line := range lines {
 		var a model.Act
 		if err := json.Unmarshal(line, &a); err != nil {
@@ -63,14 +63,14 @@ func Read(lines [][]byte) (*Trail, error) {
 		}
 	}
 	for class, c := range t.chains {
-		if first := c.acts[0].Seq; first > 1 && len(c.acts) < Kept { // a line goes only when a class is full
+		if first := c.acts[0].Seq; first > 1 && len(c.acts) < Kept { // lines are dropped only when a class is full
 			broken[class] = errors.Join(broken[class], fmt.Errorf("class %s: it begins with line %d and has only %d: older ones were deleted", class, first, len(c.acts)))
 		}
 	}
-	return t, joined(broken)
+	return t, joinByClass(broken)
 }
 
-func joined(broken map[model.AuditClass]error) error {
+func joinByClass(broken map[model.AuditClass]error) error {
 	var all []error
 	for _, class := range slices.Sorted(maps.Keys(broken)) {
 		all = append(all, broken[class])
@@ -92,17 +92,17 @@ func (t *Trail) add(a model.Act, digest string) (err error) {
 	return err
 }
 
-// Summary is what there is of one class.
+// Summary describes the lines of one class.
 type Summary struct {
 	Class model.AuditClass
 	Lines int
-	First string // when
+	First string // time of the first line
 	Last  string
-	Taken uint64 // the index from which on changes show, where lines are older than that
-	Same  int    // lines that an earlier trail has too
+	Taken uint64 // the index at which older lines were chained; tampering is detectable from then on
+	Same  int    // lines that the earlier trail also has
 }
 
-// Summaries are those of all classes, by name. earlier may be nil.
+// Summaries returns a summary of each class, sorted by name. earlier may be nil.
 func (t *Trail) Summaries(earlier *Trail) (all []Summary) {
 	for _, class := range slices.Sorted(maps.Keys(t.chains)) {
 		c := t.chains[class]
@@ -116,8 +116,8 @@ func (t *Trail) Summaries(earlier *Trail) (all []Summary) {
 	return all
 }
 
-// Continues reports whether t is what an earlier trail has become: all that both have is the
-// same, and nothing is missing between them.
+// Continues returns an error unless t extends an earlier trail: their common lines are identical, and no
+// lines are missing between them.
 func (t *Trail) Continues(earlier *Trail) error {
 	broken := map[model.AuditClass]error{}
 	for class, before := range earlier.chains {
@@ -130,7 +130,7 @@ func (t *Trail) Continues(earlier *Trail) error {
 			broken[class] = fmt.Errorf("class %s: %w", class, err)
 		}
 	}
-	return joined(broken)
+	return joinByClass(broken)
 }
 
 func (c *chain) continues(before *chain) error {
@@ -152,13 +152,13 @@ func (c *chain) continues(before *chain) error {
 	return nil
 }
 
-// shared are the places in before of the lines that after has too.
-func shared(before, after *chain) (places []int) {
+// shared returns the positions in before of the lines that after also has.
+func shared(before, after *chain) (positions []int) {
 	first := after.acts[0].Seq
 	for i, a := range before.acts {
 		if a.Seq >= first && a.Seq-first < uint64(len(after.acts)) {
-			places = append(places, i)
+			positions = append(positions, i)
 		}
 	}
-	return places
+	return positions
 }

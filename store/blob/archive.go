@@ -9,15 +9,14 @@ import (
 	"github.com/theseusd/theseus/store/boltfile"
 )
 
-// Source is where the archives are: in the generation that is live now.
+// Source provides the packages of the live generation.
 type Source interface {
-	// ReadArchive begins to read an archive's file; the caller ends it. ErrNotFound when
-	// there is none.
+	// ReadArchive begins a read of a package, or returns ErrNotFound. The caller ends it.
 	ReadArchive(digest string) (*boltfile.Reader, error)
 }
 
-// Archive reads the bytes that a member holds of one archive. Safe for
-// concurrent use; it stays good when a snapshot takes the place of the files.
+// Archive reads the stored bytes of one package. It is safe for concurrent use, and stays valid when a
+// snapshot replaces the files.
 type Archive struct {
 	from   Source
 	digest string
@@ -25,8 +24,7 @@ type Archive struct {
 
 var _ io.ReaderAt = (*Archive)(nil)
 
-// Open gives access to an archive by its digest in hex; ErrNotFound when this member
-// holds nothing of it.
+// Open opens a package by its hex digest. It returns ErrNotFound if this member has no part of it.
 func Open(from Source, digest string) (*Archive, error) {
 	a := &Archive{from: from, digest: digest}
 	tx, err := a.begin()
@@ -45,7 +43,7 @@ func (a *Archive) begin() (*boltfile.Reader, error) {
 	return tx, nil
 }
 
-// ReadAt reads what is there; a chunk that has not come yet is an error.
+// ReadAt implements io.ReaderAt. A missing chunk is an error.
 func (a *Archive) ReadAt(p []byte, off int64) (int, error) {
 	tx, err := a.begin()
 	if err != nil {
@@ -63,7 +61,7 @@ func (a *Archive) ReadAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-// Size counts up to the last chunk that is there, in bytes.
+// Size returns the offset of the end of the last stored chunk.
 func (a *Archive) Size() (size int64, err error) {
 	tx, err := a.begin()
 	if err != nil {
@@ -77,6 +75,5 @@ func (a *Archive) Size() (size int64, err error) {
 	return size, err
 }
 
-// Close ends the use of a. The file is the store's and stays open: others may
-// be reading it.
+// Close does nothing. The store owns the file, which may have other readers.
 func (a *Archive) Close() error { return nil }

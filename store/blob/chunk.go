@@ -14,16 +14,15 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// A chunk has a sub-bucket of its own. bbolt does not split a leaf of four keys
-// or fewer (node.go, MinKeysPerPage), so that payloads side by side in one leaf
-// would all be written again for each one added.
+// Each chunk has its own sub-bucket. bbolt does not split a leaf with four keys or fewer (node.go,
+// MinKeysPerPage), so payloads that shared a leaf would all be rewritten whenever one is added.
 var (
 	bucketChunks = []byte("chunks")
 	keyPayload   = []byte("payload")
 )
 
-// putChunks adds chunks to an archive's file, durably. A chunk that is there
-// already costs nothing; other bytes in its place are refused.
+// putChunks durably adds chunks to a package file. It skips identical chunks, and refuses to overwrite a
+// chunk with different bytes.
 func putChunks(db *boltfile.File, chunks []fsm.Chunk) error {
 	known := false
 	err := db.View(func(tx *bolt.Tx) error {
@@ -53,8 +52,8 @@ func hasChunks(tx *bolt.Tx, chunks []fsm.Chunk) bool {
 }
 
 func putChunk(tx *bolt.Tx, c fsm.Chunk) error {
-	if there := Payload(tx, c.Number); there != nil {
-		if !bytes.Equal(there, c.Payload) {
+	if existing := Payload(tx, c.Number); existing != nil {
+		if !bytes.Equal(existing, c.Payload) {
 			return fmt.Errorf("chunk %d of archive %x is there with other bytes", c.Number, c.Digest)
 		}
 		return nil
@@ -63,27 +62,27 @@ func putChunk(tx *bolt.Tx, c fsm.Chunk) error {
 	if err != nil {
 		return err
 	}
-	all.FillPercent = 1 // chunks come in order
-	own, err := all.CreateBucket(chunkKey(c.Number))
+	all.FillPercent = 1 // chunks arrive in order
+	sub, err := all.CreateBucket(chunkKey(c.Number))
 	if err != nil {
 		return err
 	}
-	return own.Put(keyPayload, c.Payload)
+	return sub.Put(keyPayload, c.Payload)
 }
 
 func chunkKey(number uint32) []byte { return binary.BigEndian.AppendUint32(nil, number) }
 
-// Payload is a chunk's bytes, good until tx ends, or nil.
+// Payload returns a chunk's bytes, or nil. They are valid until tx ends.
 func Payload(tx *bolt.Tx, number uint32) []byte {
 	all := tx.Bucket(bucketChunks)
 	if all == nil {
 		return nil
 	}
-	own := all.Bucket(chunkKey(number))
-	if own == nil {
+	sub := all.Bucket(chunkKey(number))
+	if sub == nil {
 		return nil
 	}
-	return own.Get(keyPayload)
+	return sub.Get(keyPayload)
 }
 
 func chunksSize(tx *bolt.Tx) int64 {
@@ -99,7 +98,7 @@ func chunksSize(tx *bolt.Tx) int64 {
 	return int64(number)*fsm.ChunkSize + int64(len(Payload(tx, number)))
 }
 
-// copier copies values of a transaction.
+// copier copies a value out of a transaction; see boltfile.File.Copy.
 type copier interface {
 	Copy(to, value []byte) (int, error)
 }
@@ -128,7 +127,7 @@ func readChunks(tx *bolt.Tx, by copier, p []byte, off int64) (n int, err error) 
 	return n, err
 }
 
-// ValidDigest keeps anything but 64 lower-case hex digits out of file names.
+// ValidDigest reports whether digest is 64 lower-case hex digits, and so is safe as a file name.
 func ValidDigest(digest string) bool {
 	raw, err := hex.DecodeString(digest)
 	return err == nil && len(raw) == 32 && hex.EncodeToString(raw) == digest

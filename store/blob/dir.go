@@ -15,23 +15,23 @@ import (
 
 const fileSuffix = ".db"
 
-// FileName is the name of an archive's file, below its directory.
+// FileName returns the base name of a package's file.
 func FileName(digest string) string { return digest + fileSuffix }
 
-// Dir is a directory of archives. A file is opened at its first use and then stays open.
+// Dir is a directory of packages. Each file is opened on first use and stays open.
 type Dir struct {
 	path string
 
-	mu    sync.Mutex // guards files, and is held while one comes or goes
+	mu    sync.Mutex // guards files; held while a file is added or removed
 	files map[string]*boltfile.Shared
 }
 
-// NewDir is the archives in a directory that is there.
+// NewDir returns a Dir for an existing directory.
 func NewDir(path string) *Dir { return &Dir{path: path, files: map[string]*boltfile.Shared{}} }
 
 func (d *Dir) file(digest string) string { return filepath.Join(d.path, FileName(digest)) }
 
-// open returns ErrNotFound when there is no file and it shall not be made.
+// open returns a package's file. It returns ErrNotFound if the file is missing and create is false.
 func (d *Dir) open(digest string, create bool) (*boltfile.Shared, error) {
 	if !ValidDigest(digest) {
 		return nil, fsm.ErrNotFound
@@ -60,7 +60,7 @@ func openArchive(path string, create bool) (*boltfile.File, error) {
 	return boltfile.Open(path)
 }
 
-// Read begins to read an archive; the caller ends it. ErrNotFound when there is none.
+// Read begins a read of a package, or returns ErrNotFound. The caller ends it.
 func (d *Dir) Read(digest string) (*boltfile.Reader, error) {
 	f, err := d.open(digest, false)
 	if err != nil {
@@ -69,7 +69,7 @@ func (d *Dir) Read(digest string) (*boltfile.Reader, error) {
 	return f.Read()
 }
 
-// Put adds chunks to an archive, which is made if need be.
+// Put adds chunks to a package, creating it if necessary.
 func (d *Dir) Put(digest string, chunks []fsm.Chunk) error {
 	f, err := d.open(digest, true)
 	if err != nil {
@@ -78,7 +78,7 @@ func (d *Dir) Put(digest string, chunks []fsm.Chunk) error {
 	return putChunks(f.File, chunks)
 }
 
-// Place gives a file its name among the archives, unless there is one already.
+// Place moves a file into place as a package, unless that package exists.
 func (d *Dir) Place(path, digest string) (placed bool, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -89,8 +89,8 @@ func (d *Dir) Place(path, digest string) (placed bool, err error) {
 	return true, durable.Rename(path, to)
 }
 
-// Drop removes an archive. The caller closes what was open, which waits for its readers;
-// nil: nothing was. Nobody may Put meanwhile.
+// Drop deletes a package. If its file was open, Drop returns it for the caller to close, which waits for its
+// readers. Put must not run concurrently.
 func (d *Dir) Drop(digest string) (open *boltfile.Shared, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -102,18 +102,18 @@ func (d *Dir) Drop(digest string) (open *boltfile.Shared, err error) {
 	return open, durable.SyncDir(d.path)
 }
 
-// Digests are those of all archives that have a file.
+// Digests returns the digests of all packages on disk.
 func (d *Dir) Digests() (digests []string, err error) {
 	entries, err := os.ReadDir(d.path)
 	for _, e := range entries {
-		if digest, whole := strings.CutSuffix(e.Name(), fileSuffix); whole { // not one that is being made
+		if digest, whole := strings.CutSuffix(e.Name(), fileSuffix); whole { // skips temporary files
 			digests = append(digests, digest)
 		}
 	}
 	return digests, err
 }
 
-// KeepOnly removes every file that is not of an archive in keep. None may be open.
+// KeepOnly removes all files except those of the packages in keep. No file may be open.
 func (d *Dir) KeepOnly(keep map[string]bool) error {
 	entries, err := os.ReadDir(d.path)
 	if err != nil {

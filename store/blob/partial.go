@@ -12,29 +12,28 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// A partial is what has come of an upload that can be resumed. It is named by
-// the digest that its client says it will have; nobody has checked that yet.
-// Its file holds whole chunks and, beside them, the beginning of the next one.
+// A partial is the received part of a resumable upload. It is named by the digest that the client claims,
+// which is not verified yet. Its file holds whole chunks, and the start of the next chunk as the tail.
 
 var (
 	bucketPartial = []byte("partial")
-	keyTotal      = []byte("total") // 8 bytes, big-endian; 0: not known
-	keyTail       = []byte("tail")  // the number of the chunk that it begins, 4 bytes, big-endian; then its bytes
+	keyTotal      = []byte("total") // 8 bytes, big-endian; 0 if unknown
+	keyTail       = []byte("tail")  // the chunk number (4 bytes, big-endian), then the bytes
 )
 
-// Partial says how far an upload has come.
+// Partial describes the progress of a resumable upload.
 type Partial struct {
-	Digest  string    // as its client says
-	Size    int64     // bytes on disk, from the beginning
-	Total   int64     // as its client says; 0: not known
-	Touched time.Time // when bytes came last
+	Digest  string    // as claimed by the client
+	Size    int64     // bytes on disk
+	Total   int64     // as claimed by the client; 0 if unknown
+	Touched time.Time // time of the last write
 }
 
 func putTail(tx *bolt.Tx, number uint32, bytes []byte) error {
 	return tx.Bucket(bucketPartial).Put(keyTail, append(chunkKey(number), bytes...))
 }
 
-// tail is the beginning of the chunk after those that are whole, good until tx ends.
+// tail returns the bytes after the last whole chunk. They are valid until tx ends.
 func tail(tx *bolt.Tx) []byte {
 	about := tx.Bucket(bucketPartial)
 	if about == nil {
@@ -42,7 +41,7 @@ func tail(tx *bolt.Tx) []byte {
 	}
 	raw := about.Get(keyTail)
 	if len(raw) < 4 || int64(binary.BigEndian.Uint32(raw))*fsm.ChunkSize != chunksSize(tx) {
-		return nil // the chunk has come since
+		return nil // stale: that chunk has since been completed
 	}
 	return raw[4:]
 }
@@ -81,9 +80,9 @@ func readPartial(tx *bolt.Tx, by copier, b []byte, off int64) (n int, err error)
 	return n, nil
 }
 
-// begin readies a partial's file for more: a last chunk that is not whole, left
-// by an upload that had all its bytes, becomes the tail again.
-func begin(tx *bolt.Tx, total int64) error {
+// prepareResume prepares a partial's file for more data. A short last chunk, left by a finished upload,
+// becomes the tail again.
+func prepareResume(tx *bolt.Tx, total int64) error {
 	about, err := tx.CreateBucketIfNotExists(bucketPartial)
 	if err != nil {
 		return err
@@ -105,7 +104,7 @@ func begin(tx *bolt.Tx, total int64) error {
 	return putTail(tx, number, last)
 }
 
-// forgetPartial takes out of a file what an archive does not have.
+// forgetPartial deletes the upload's metadata, which a package file does not have.
 func forgetPartial(tx *bolt.Tx) error {
 	if tx.Bucket(bucketPartial) == nil {
 		return nil
@@ -117,7 +116,7 @@ const partialPrefix = "partial-"
 
 func partialName(digest string) string { return partialPrefix + digest + fileSuffix }
 
-// PartialNamed is the digest that the name of a partial's file says.
+// PartialNamed returns the digest in the file name of a partial, and whether path is such a name.
 func PartialNamed(path string) (digest string, ok bool) {
 	digest, prefixed := strings.CutPrefix(filepath.Base(path), partialPrefix)
 	digest, suffixed := strings.CutSuffix(digest, fileSuffix)

@@ -22,11 +22,11 @@ import (
 
 func spoolName() string { return "spool-" + rand.Text() + fileSuffix }
 
-// Archives is where an upload is kept.
+// Archives stores finished uploads as packages.
 type Archives interface {
-	// PlaceArchive gives a file its name among the archives, unless there is one already.
+	// PlaceArchive moves a file into place as a package, unless that package exists.
 	PlaceArchive(path, digest string) (placed bool, err error)
-	// PutChunks adds chunks to an archive, which is made if need be.
+	// PutChunks adds chunks to a package, creating it if necessary.
 	PutChunks(digest string, chunks []fsm.Chunk) error
 }
 
@@ -34,24 +34,23 @@ type Archives interface {
 // the previous one is stored, so a crash loses at most two.
 const spoolBatch = 8 * fsm.ChunkSize
 
-// Spool takes an upload in, straight into the file that Keep makes the
-// archive's own, so that the receiving member writes its bytes once. For one
-// goroutine, except ReadAt after Finish.
+// Spool receives an upload into a file that Keep turns into the package's file, so the receiving member
+// writes the bytes only once. It is not safe for concurrent use, except for ReadAt after Finish.
 type Spool struct {
 	to      Archives
-	uploads *Uploads // nil for an upload that can't be resumed, and once it is none of them
-	name    string   // the digest that it can be resumed by
+	uploads *Uploads // nil if the upload is not resumable, or no longer active
+	name    string   // the digest under which it can be resumed
 	path    string
 
-	mu      sync.Mutex     // held for what follows: Close of the store suspends an upload under way
+	mu      sync.Mutex     // guards the fields below, since closing the store suspends active uploads
 	db      *boltfile.File // nil after Keep, Drop or Suspend
-	hash    hash.Hash      // nil when part of it came in earlier: Finish reads it all then
-	buf     []byte         // what is not in the file yet, beginning at a chunk's beginning
-	written uint32         // chunks in the file, or on their way there
-	storing chan error     // gets the result of the batch that is on its way; nil if there is none
+	hash    hash.Hash      // nil for a resumed upload, which Finish hashes from disk
+	buf     []byte         // unwritten bytes, starting at a chunk boundary
+	written uint32         // chunks written or being written
+	storing chan error     // receives the result of the batch being written; nil if there is none
 	spare   []byte         // holds that batch, and becomes the next buf
 	digest  string         // after Finish
-	err     error          // the first; the spool is good for nothing but Drop then
+	err     error          // the first error; only Drop works afterwards
 }
 
 var (
@@ -59,7 +58,7 @@ var (
 	_ io.ReaderAt = (*Spool)(nil)
 )
 
-// Write takes the next bytes. They are on disk after Finish or Suspend.
+// Write appends bytes. They are durable after Finish or Suspend.
 func (p *Spool) Write(b []byte) (n int, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -74,9 +73,9 @@ func (p *Spool) Write(b []byte) (n int, err error) {
 	return n, p.err
 }
 
-// flush starts to store and hash the first size bytes of buf, after the batch before them.
+// flush waits for the previous batch, and starts to store and hash the first size bytes of buf.
 func (p *Spool) flush(size int) {
-	if p.settle(); p.err != nil {
+	if p.awaitBatch(); p.err != nil {
 		return
 	}
 	out := p.buf[:size]
@@ -99,8 +98,8 @@ func (p *Spool) flush(size int) {
 	p.buf, p.spare = append(slices.Grow(p.spare[:0], spoolBatch), p.buf[size:]...), p.buf
 }
 
-// settle waits until the batch that is on its way is on disk.
-func (p *Spool) settle() {
+// awaitBatch waits until the batch being written is on disk.
+func (p *Spool) awaitBatch() {
 	if p.storing == nil {
 		return
 	}
@@ -110,15 +109,14 @@ func (p *Spool) settle() {
 	p.storing = nil
 }
 
-// Finish ends the upload: all of it is on disk, and ReadAt reads it. It returns
-// the SHA-256 of the bytes in hex and how many they are. Write is over then.
+// Finish syncs the upload and returns its hex SHA-256 and size. Afterwards ReadAt works and Write fails.
 func (p *Spool) Finish() (digest string, size int64, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.err == nil && len(p.buf) > 0 {
 		p.flush(len(p.buf))
 	}
-	if p.settle(); p.err != nil {
+	if p.awaitBatch(); p.err != nil {
 		return "", 0, p.err
 	}
 	p.buf, p.spare, p.err = nil, nil, errors.New("spool upload: it has ended")
@@ -136,10 +134,10 @@ func (p *Spool) Finish() (digest string, size int64, err error) {
 	return p.digest, size, nil
 }
 
-// rehash reads back all that came in, at whatever time and from wherever.
+// rehash computes the hash from the file.
 func (p *Spool) rehash(size int64) error {
 	sum := sha256.New()
-	all := io.NewSectionReader(chunksOf{p.db}, 0, size)
+	all := io.NewSectionReader(chunkReader{p.db}, 0, size)
 	if _, err := io.CopyBuffer(sum, struct{ io.Reader }{all}, make([]byte, fsm.ChunkSize)); err != nil {
 		return err
 	}
@@ -147,7 +145,7 @@ func (p *Spool) rehash(size int64) error {
 	return nil
 }
 
-// ReadAt reads what was uploaded, after Finish and before Keep.
+// ReadAt reads the upload. It is valid between Finish and Keep.
 func (p *Spool) ReadAt(b []byte, off int64) (n int, err error) {
 	p.mu.Lock()
 	db := p.db
@@ -155,13 +153,13 @@ func (p *Spool) ReadAt(b []byte, off int64) (n int, err error) {
 	if db == nil {
 		return 0, fmt.Errorf("read upload: %w", boltfile.ErrClosed)
 	}
-	return chunksOf{db}.ReadAt(b, off)
+	return chunkReader{db}.ReadAt(b, off)
 }
 
-// chunksOf reads the chunks in a file.
-type chunksOf struct{ db *boltfile.File }
+// chunkReader is an io.ReaderAt over the chunks in a file.
+type chunkReader struct{ db *boltfile.File }
 
-func (c chunksOf) ReadAt(b []byte, off int64) (n int, err error) {
+func (c chunkReader) ReadAt(b []byte, off int64) (n int, err error) {
 	tx, err := c.db.Begin(false)
 	if err != nil {
 		return 0, fmt.Errorf("read upload: %w", err)
@@ -170,8 +168,8 @@ func (c chunksOf) ReadAt(b []byte, off int64) (n int, err error) {
 	return readChunks(tx, c.db, b, off)
 }
 
-// Keep makes the upload, after Finish, this member's archive of its digest. If
-// chunks of it have come through the log before, what they lack is added.
+// Keep stores a finished upload as a package. If some of its chunks have already arrived through the log,
+// Keep adds the missing ones.
 func (p *Spool) Keep() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -184,9 +182,9 @@ func (p *Spool) Keep() error {
 		}
 	}
 	placed := false
-	err := p.leave(func() (err error) {
+	err := p.closeFile(func() (err error) {
 		if placed, err = p.to.PlaceArchive(p.path, p.digest); err == nil && !placed {
-			err = p.unname()
+			err = p.renameToSpool()
 		}
 		return err
 	})
@@ -199,18 +197,18 @@ func (p *Spool) Keep() error {
 	return nil
 }
 
-// leave closes the file and then has its name changed or taken by then.
-func (p *Spool) leave(then func() error) error {
-	db, on := p.db, p.uploads
+// closeFile closes the file and calls then, which renames or removes it.
+func (p *Spool) closeFile(then func() error) error {
+	db, uploads := p.db, p.uploads
 	p.db, p.uploads = nil, nil
-	if on != nil {
-		return on.remove(p.name, then)
+	if uploads != nil {
+		return uploads.remove(p.name, then)
 	}
 	return errors.Join(db.Close(), then())
 }
 
-// unname gives the file a name that is nobody's but this spool's.
-func (p *Spool) unname() error {
+// renameToSpool gives the file a unique spool name, so that it can no longer be resumed.
+func (p *Spool) renameToSpool() error {
 	to := filepath.Join(filepath.Dir(p.path), spoolName())
 	if err := durable.Rename(p.path, to); err != nil {
 		return err
@@ -219,7 +217,7 @@ func (p *Spool) unname() error {
 	return nil
 }
 
-// merge fills the archive that is there from the spool, and drops the spool.
+// merge copies the spool's chunks into the existing package, and drops the spool.
 func (p *Spool) merge() error {
 	db, err := boltfile.Open(p.path)
 	if err != nil {
@@ -246,8 +244,7 @@ func (p *Spool) copyChunks(from, to uint32) error {
 	})
 }
 
-// Drop removes the upload. May be called again, and after Keep or Suspend, where
-// it has nothing left to remove.
+// Drop removes the upload. It is idempotent, and does nothing after Keep or Suspend.
 func (p *Spool) Drop() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -258,19 +255,19 @@ func (p *Spool) drop() error {
 	if p.db == nil {
 		return nil
 	}
-	p.settle()
-	return p.leave(func() error { return os.Remove(p.path) })
+	p.awaitBatch()
+	return p.closeFile(func() error { return os.Remove(p.path) })
 }
 
-// Size is how many bytes have come, from the beginning.
+// Size returns the number of bytes received, including those before a resume.
 func (p *Spool) Size() int64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return int64(p.written)*fsm.ChunkSize + int64(len(p.buf))
 }
 
-// Suspend writes all that has come to disk, for Resume. May be called again, and
-// after Keep or Drop, where it does nothing.
+// Suspend writes all received bytes to disk, for Resume. It is idempotent, and does nothing after Keep or
+// Drop.
 func (p *Spool) Suspend() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -280,17 +277,17 @@ func (p *Spool) Suspend() error {
 	if p.err == nil {
 		p.flush(len(p.buf) / fsm.ChunkSize * fsm.ChunkSize)
 	}
-	p.settle()
+	p.awaitBatch()
 	err := p.err
 	if p.digest != "" {
-		err = nil // it has ended, and is on disk
+		err = nil // finished, so already on disk
 	}
 	if err == nil && len(p.buf) > 0 {
 		err = p.db.Update(func(tx *bolt.Tx) error { return putTail(tx, p.written, p.buf) })
 	}
-	on := p.uploads
+	uploads := p.uploads
 	p.db, p.uploads, p.err = nil, nil, errors.Join(p.err, errors.New("spool upload: it was suspended"))
-	on.suspended(p.name)
+	uploads.markSuspended(p.name)
 	if err != nil {
 		return fmt.Errorf("suspend upload %s: %w", p.name, err)
 	}

@@ -17,33 +17,34 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// ErrBusy is returned for a partial that is being added to already.
+// ErrBusy is returned for a resumable upload that another request is writing to.
 var ErrBusy = errors.New("it is being uploaded already")
 
-// Uploads takes archives in. Those that can be resumed are each in a file of its own that
-// is opened at its first use and stays open.
+// Uploads receives packages. Each resumable upload has its own file, which is opened on first use and stays
+// open.
 type Uploads struct {
 	dir string
 	to  Archives
 
-	mu     sync.Mutex // held for what follows, and while a file comes or goes
+	mu     sync.Mutex // guards the fields below; held while a file is added or removed
 	files  map[string]*partialFile
 	closed bool
 }
 
 type partialFile struct {
 	*boltfile.Shared
-	spool *Spool // that adds to it; nil: none
+	spool *Spool // the active writer, or nil
 }
 
-// NewUploads has files in dir, which is there, and keeps uploads in to.
+// NewUploads returns an Uploads that spools in the existing directory dir, and stores finished uploads in to.
 func NewUploads(dir string, to Archives) *Uploads {
 	return &Uploads{dir: dir, to: to, files: map[string]*partialFile{}}
 }
 
 func (u *Uploads) path(digest string) string { return filepath.Join(u.dir, partialName(digest)) }
 
-// Spool begins an upload. It ends with Keep or Drop, or is removed at the next start.
+// Spool begins an upload that cannot be resumed. End it with Keep or Drop; otherwise the next start removes
+// it.
 func (u *Uploads) Spool() (*Spool, error) {
 	path := filepath.Join(u.dir, spoolName())
 	db, err := boltfile.OpenOrCreate(path)
@@ -53,9 +54,8 @@ func (u *Uploads) Spool() (*Spool, error) {
 	return &Spool{to: u.to, path: path, db: db, hash: sha256.New(), buf: make([]byte, 0, spoolBatch)}, nil
 }
 
-// Resume goes on with the upload of a digest, or begins it. ErrBusy when
-// somebody else does. The spool ends with Keep, Drop or Suspend; whatever has
-// been synced by then outlives the process that did none of them.
+// Resume continues or begins the upload of a digest. It returns ErrBusy if that upload is active. End the
+// spool with Keep, Drop or Suspend. After a crash, the synced part can be resumed.
 func (u *Uploads) Resume(digest string, total int64) (*Spool, error) {
 	p, err := u.take(digest, total)
 	if err != nil {
@@ -64,8 +64,7 @@ func (u *Uploads) Resume(digest string, total int64) (*Spool, error) {
 	return p, nil
 }
 
-// Partial says how far the upload of a digest has come here; ErrNotFound when
-// there is nothing of it.
+// Partial returns the progress of an upload on this member, or ErrNotFound.
 func (u *Uploads) Partial(digest string) (p Partial, err error) {
 	err = u.view(digest, func(tx *bolt.Tx, _ copier) error {
 		p = Partial{Digest: digest, Size: partialSize(tx), Total: partialTotal(tx)}
@@ -82,8 +81,7 @@ func (u *Uploads) Partial(digest string) (p Partial, err error) {
 	return p, nil
 }
 
-// Partials are the digests of all uploads that can be resumed here, those that
-// bytes came of longest ago first, with nothing but digest and time.
+// Partials lists the resumable uploads, least recently written first. Only Digest and Touched are set.
 func (u *Uploads) Partials() ([]Partial, error) {
 	all, err := u.list()
 	if err != nil {
@@ -92,7 +90,7 @@ func (u *Uploads) Partials() ([]Partial, error) {
 	return all, nil
 }
 
-// ReadPartial reads what has come of an upload, also while more comes.
+// ReadPartial reads the stored part of an upload, which may be active.
 func (u *Uploads) ReadPartial(digest string, b []byte, off int64) (n int, err error) {
 	err = u.view(digest, func(tx *bolt.Tx, by copier) error {
 		n, err = readPartial(tx, by, b, off)
@@ -104,8 +102,7 @@ func (u *Uploads) ReadPartial(digest string, b []byte, off int64) (n int, err er
 	return n, err
 }
 
-// DropPartial removes what has come of an upload. One that is not here is
-// dropped already; ErrBusy while it is being added to.
+// DropPartial removes a resumable upload, if it exists. It returns ErrBusy if the upload is active.
 func (u *Uploads) DropPartial(digest string) error {
 	if err := u.drop(digest); err != nil {
 		return fmt.Errorf("drop upload %s: %w", digest, err)
@@ -113,7 +110,7 @@ func (u *Uploads) DropPartial(digest string) error {
 	return nil
 }
 
-// take hands out a spool that goes on where the file of digest ends.
+// take returns a spool that appends to the file of digest.
 func (u *Uploads) take(digest string, total int64) (*Spool, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -126,7 +123,7 @@ func (u *Uploads) take(digest string, total int64) (*Spool, error) {
 	}
 	p := &Spool{to: u.to, uploads: u, name: digest, path: u.path(digest), db: f.File, buf: make([]byte, 0, spoolBatch)}
 	err = f.Update(func(tx *bolt.Tx) error {
-		if err := begin(tx, total); err != nil {
+		if err := prepareResume(tx, total); err != nil {
 			return err
 		}
 		p.written = uint32(chunksSize(tx) / fsm.ChunkSize)
@@ -143,8 +140,7 @@ func (u *Uploads) take(digest string, total int64) (*Spool, error) {
 	return p, nil
 }
 
-// open is called with mu held. ErrNotFound when there is no file and it shall
-// not be made.
+// open returns an upload's file, or ErrNotFound if it is missing and create is false. The caller holds mu.
 func (u *Uploads) open(digest string, create bool) (*partialFile, error) {
 	if u.closed {
 		return nil, boltfile.ErrClosed
@@ -167,7 +163,7 @@ func (u *Uploads) open(digest string, create bool) (*partialFile, error) {
 	return f, nil
 }
 
-// view reads from the file of digest, which may be added to meanwhile.
+// view reads the file of digest, which may be written concurrently.
 func (u *Uploads) view(digest string, read func(*bolt.Tx, copier) error) error {
 	u.mu.Lock()
 	f, err := u.open(digest, false)
@@ -183,8 +179,8 @@ func (u *Uploads) view(digest string, read func(*bolt.Tx, copier) error) error {
 	return tx.Look(func(in *bolt.Tx) error { return read(in, tx) })
 }
 
-// suspended notes that nobody adds to a file any more.
-func (u *Uploads) suspended(digest string) {
+// markSuspended records that a file has no active writer.
+func (u *Uploads) markSuspended(digest string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if f := u.files[digest]; f != nil {
@@ -192,8 +188,7 @@ func (u *Uploads) suspended(digest string) {
 	}
 }
 
-// remove closes the file of digest, when its readers are done, and then has its
-// name changed or taken by then.
+// remove closes the file of digest after its last reader, and calls then, which renames or removes it.
 func (u *Uploads) remove(digest string, then func() error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -225,7 +220,7 @@ func (u *Uploads) drop(digest string) error {
 	return durable.Remove(u.path(digest))
 }
 
-// list is every partial on disk, the one that was touched longest ago first.
+// list returns the partials on disk, least recently written first.
 func (u *Uploads) list() ([]Partial, error) {
 	entries, err := os.ReadDir(u.dir)
 	if err != nil {
@@ -250,10 +245,10 @@ func (u *Uploads) list() ([]Partial, error) {
 	return all, nil
 }
 
-// Close suspends every upload under way, and closes the files.
+// Close suspends all active uploads and closes the files.
 func (u *Uploads) Close() error {
 	var errs []error
-	for _, p := range u.busy() {
+	for _, p := range u.markClosed() {
 		errs = append(errs, p.Suspend())
 	}
 	u.mu.Lock()
@@ -265,8 +260,8 @@ func (u *Uploads) Close() error {
 	return errors.Join(errs...)
 }
 
-// busy are the spools that are being added to; there will be no more.
-func (u *Uploads) busy() (all []*Spool) {
+// markClosed prevents new resumable uploads, and returns the active spools.
+func (u *Uploads) markClosed() (all []*Spool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.closed = true

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/store/internal/storetest"
 )
 
-// member keeps archives and uploads in a directory, without records or a log.
+// member stores packages and uploads in a directory, without records or a log.
 type member struct {
 	*Uploads
 	t        *testing.T
@@ -53,7 +53,7 @@ func (m *member) PutChunks(digest string, chunks []fsm.Chunk) error {
 	return m.archives.Put(digest, chunks)
 }
 
-// take opens the upload of c.
+// take resumes or begins the upload of c.
 func (m *member) take(c storetest.Archive) *Spool {
 	m.t.Helper()
 	p, err := m.Resume(c.Digest, int64(len(c.Bytes)))
@@ -71,7 +71,7 @@ func (s *member) wantPartial(c storetest.Archive, size int) {
 	}
 	read := make([]byte, size)
 	if n, err := s.ReadPartial(c.Digest, read, 0); n != size || err != nil && err != io.EOF || !bytes.Equal(read, c.Bytes[:size]) {
-		s.t.Fatalf("read %d bytes, %v; or they are others", n, err)
+		s.t.Fatalf("read %d bytes, %v; or the content differs", n, err)
 	}
 }
 
@@ -86,14 +86,14 @@ func TestUpload_CrashKeepsStoredBatches(t *testing.T) {
 	s, c := newMember(t), storetest.NewArchive(3*spoolBatch+5, 1)
 	p := s.take(c)
 	fill(t, p, c.Bytes[:2*spoolBatch-1])
-	p.settle()
-	s.files[c.Digest].spool = nil // so that Close does not put it aside, as the death of the process does not
+	p.awaitBatch()
+	s.files[c.Digest].spool = nil // simulates a crash: Close will not suspend it
 	s.reopen()
 	s.wantPartial(c, spoolBatch)
 
 	p = s.take(c)
 	fill(t, p, c.Bytes[spoolBatch:])
-	if _, _, err := p.Finish(); err != nil { // and dies before it is kept
+	if _, _, err := p.Finish(); err != nil { // then crash before Keep
 		t.Fatal(err)
 	}
 	s.files[c.Digest].spool = nil
@@ -101,7 +101,7 @@ func TestUpload_CrashKeepsStoredBatches(t *testing.T) {
 	s.wantPartial(c, len(c.Bytes))
 	p = s.take(c)
 	if p.Size() != int64(len(c.Bytes)) {
-		t.Errorf("goes on from %d of %d", p.Size(), len(c.Bytes))
+		t.Errorf("resumes at %d of %d", p.Size(), len(c.Bytes))
 	}
 	if digest, _, err := p.Finish(); digest != c.Digest || err != nil {
 		t.Errorf("%s, %v", digest, err)

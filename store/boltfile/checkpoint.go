@@ -15,46 +15,44 @@ import (
 	"github.com/theseusd/theseus/internal/durable"
 )
 
-// A checkpoint is the version of a file that a power cut leaves, while commits are made that
-// are not synced. Two things keep that version whole: a read transaction, without which bbolt
-// would write over its pages, and a copy of its meta page in a file beside the database, since
-// bbolt writes over the page itself at the second commit after it.
+// A checkpoint is the version of a file that survives a power cut while commits are not synced. Two things
+// protect it. An open read transaction keeps bbolt from reusing its pages. A copy of its meta page is kept in
+// a separate file, because bbolt overwrites that page two commits later.
 type checkpoint struct {
-	db     *os.File // the database, read past bbolt
-	copies *os.File // of meta pages: two, written in turns
-	next   int64    // the place of the next one in there, 0 or 1
-	kept   *bolt.Tx
-	since  int   // commits that were not synced
-	lost   error // why a sync has failed, see sync
+	db       *os.File // the database file, read directly
+	copies   *os.File // two slots for meta pages, written alternately
+	next     int64    // the next slot, 0 or 1
+	kept     *bolt.Tx
+	unsynced int   // unsynced commits
+	lost     error // the error of a failed sync; see sync
 }
 
-// ErrLost is returned for a sync that has failed, and for every change from then on. Who opens the file
-// next has it as of its last sync.
+// ErrLost is returned for a failed sync and for every later change. The next Open restores the file to its
+// last successful sync.
 var ErrLost = errors.New("what that may have lost is applied again at the next start")
 
 const (
 	checkpointSuffix = ".checkpoint"
-	copySize         = 4096 // a place of its own for each: a write that is cut must not harm the other
+	copySize         = 4096 // one block per slot, so that a torn write cannot damage the other
 
-	// Commits that are not synced are made again from the log after the end of the process: so
-	// many are quickly done. The pages that each of them frees stay in use until the checkpoint
-	// moves, and bbolt sorts and writes the list of all of them at every commit: with 512 that
-	// took a quarter of the CPU time of a write.
+	// maxUnsynced bounds the commits that must be replayed from the log after a crash. It also bounds the
+	// freed pages that the checkpoint pins, whose list bbolt sorts and writes at every commit. With 512, that
+	// took a quarter of a write's CPU time.
 	maxUnsynced = 128
-	// Above this size a file may have to be mapped again, which waits for all readers, and
-	// so for the one of the checkpoint.
-	maxKept = mapped / 2
+	// Above maxKept bytes bbolt may have to remap the file. That waits for all readers, including the
+	// checkpoint's.
+	maxKept = mmapSize / 2
 )
 
-// UpdateLater is Update, but where f returns that its change can wait, that may be lost with the
-// process, together with every later one of the kind. The next change that cannot wait has all before
-// it last. Only what can be made again from the log may wait.
+// UpdateLater is like Update, but defers the sync if f returns canWait. A crash may then lose this change and
+// later deferred ones. The next change that cannot wait makes them all durable. Defer only changes that can
+// be replayed from the log.
 func (b *File) UpdateLater(f func(*bolt.Tx) (canWait bool, err error)) error {
 	return b.guard(func() error {
 		b.writing.Lock()
 		defer b.writing.Unlock()
 		if b.point != nil && b.point.lost == nil && b.size >= maxKept {
-			if err := b.settle(); err != nil {
+			if err := b.endCheckpoint(); err != nil {
 				return err
 			}
 		}
@@ -70,21 +68,21 @@ func (b *File) UpdateLater(f func(*bolt.Tx) (canWait bool, err error)) error {
 			if canWait && b.point == nil && b.size < maxKept {
 				b.point, err = newCheckpoint(b.DB)
 			}
-			b.NoSync = b.scratch || b.point != nil // bbolt looks at it in the commit
+			b.NoSync = b.scratch || b.point != nil // bbolt reads it during the commit
 			return err
 		})
 		if err != nil || b.point == nil {
 			return err
 		}
-		if b.point.since++; canWait && b.point.since < maxUnsynced {
+		if b.point.unsynced++; canWait && b.point.unsynced < maxUnsynced {
 			return nil
 		}
 		return b.point.move(b.DB)
 	})
 }
 
-// settle makes all commits last, and ends the checkpoint.
-func (b *File) settle() error {
+// endCheckpoint makes all commits durable and removes the checkpoint.
+func (b *File) endCheckpoint() error {
 	if err := b.point.sync(b.DB); err != nil {
 		return err
 	}
@@ -96,14 +94,14 @@ func (b *File) settle() error {
 	return point.end()
 }
 
-// newCheckpoint begins with the file as it is: every commit so far was synced.
+// newCheckpoint creates a checkpoint at the last commit, which must be synced.
 func newCheckpoint(db *bolt.DB) (p *checkpoint, err error) {
 	p = &checkpoint{next: 1}
 	if p.db, err = os.Open(db.Path()); err != nil {
 		return nil, err
 	}
 	var meta []byte
-	if p.kept, meta, err = p.keep(db); err == nil {
+	if p.kept, meta, err = p.pin(db); err == nil {
 		err = durable.WriteBytes(db.Path()+checkpointSuffix, 0o600, meta)
 	}
 	if err == nil {
@@ -115,8 +113,9 @@ func newCheckpoint(db *bolt.DB) (p *checkpoint, err error) {
 	return p, nil
 }
 
-// keep begins to keep the last commit, and returns its meta page. Nobody may commit meanwhile.
-func (p *checkpoint) keep(db *bolt.DB) (*bolt.Tx, []byte, error) {
+// pin opens a read transaction on the last commit and returns it with its meta page. No commit may run
+// concurrently.
+func (p *checkpoint) pin(db *bolt.DB) (*bolt.Tx, []byte, error) {
 	tx, err := db.Begin(false)
 	if err != nil {
 		return nil, nil, err
@@ -134,7 +133,7 @@ func (p *checkpoint) keep(db *bolt.DB) (*bolt.Tx, []byte, error) {
 
 // move makes the last commit the checkpoint.
 func (p *checkpoint) move(db *bolt.DB) error {
-	tx, meta, err := p.keep(db)
+	tx, meta, err := p.pin(db)
 	if err != nil {
 		return err
 	}
@@ -149,12 +148,12 @@ func (p *checkpoint) move(db *bolt.DB) error {
 		return errors.Join(fmt.Errorf("sync %s: %w", db.Path(), err), tx.Rollback())
 	}
 	old := p.kept
-	p.kept, p.next, p.since = tx, 1-p.next, 0
+	p.kept, p.next, p.unsynced = tx, 1-p.next, 0
 	return old.Rollback()
 }
 
-// sync makes all commits last. Once that has failed it is never tried again: the kernel reports once what
-// it could not write, and takes it for written from then on.
+// sync makes all commits durable. A failed sync is never retried: the kernel reports a write error only once,
+// and then treats the pages as written.
 func (p *checkpoint) sync(db *bolt.DB) error {
 	if p.lost == nil {
 		if err := db.Sync(); err != nil {
@@ -177,8 +176,8 @@ func (p *checkpoint) end() error {
 	return errors.Join(errs...)
 }
 
-// recoverCheckpoint takes a file back to its checkpoint, if there is one: the process that wrote it did
-// not close it. Which of its later pages are on disk nobody knows after a power cut.
+// recoverCheckpoint rolls a file back to its checkpoint, if a crashed process left one. After a power cut,
+// any of the later pages may be missing.
 func recoverCheckpoint(path string) error {
 	copies, err := os.ReadFile(path + checkpointSuffix)
 	if errors.Is(err, os.ErrNotExist) {
@@ -199,7 +198,7 @@ func recoverCheckpoint(path string) error {
 	if err := lock(db); err != nil {
 		return err
 	}
-	for page := range 2 { // the other one may be of a later commit
+	for page := range 2 { // the other meta page may belong to a later commit
 		binary.NativeEndian.PutUint64(meta, uint64(page))
 		if _, err := db.WriteAt(meta, int64(page)*pageSizeOf(meta)); err != nil {
 			return err
@@ -211,7 +210,7 @@ func recoverCheckpoint(path string) error {
 	return durable.Remove(path + checkpointSuffix)
 }
 
-// lock waits for the lock that bbolt has on a file (bbolt, flock in bolt_unix.go). It ends when f is closed.
+// lock waits for the file lock that bbolt uses (flock in bolt_unix.go). Closing f releases it.
 func lock(f *os.File) error {
 	for end := time.Now().Add(lockWait); ; time.Sleep(50 * time.Millisecond) {
 		err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
@@ -224,9 +223,9 @@ func lock(f *os.File) error {
 	}
 }
 
-// A meta page of bbolt, as far as it is used (bbolt, internal/common: Page, Meta): the page's
-// number, its other header, the meta with the size of all pages in it and the number of the
-// transaction at its end, and a sum of the meta.
+// The layout of a bbolt meta page (Page and Meta in bbolt's internal/common): the page header, which starts
+// with the page number; the meta, which includes the page size and ends with the transaction ID; and the
+// meta's checksum.
 const (
 	headerSize = 16
 	pageSizeAt = headerSize + 8
@@ -248,7 +247,7 @@ func isMeta(page []byte) bool {
 	return sum.Sum64() == binary.NativeEndian.Uint64(page[sumAt:])
 }
 
-// latestMeta is the copy of the later commit that is whole, nil if none is.
+// latestMeta returns the intact copy with the highest transaction ID, or nil.
 func latestMeta(copies []byte) (latest []byte) {
 	for at := 0; at < len(copies); at += copySize {
 		page := copies[at:]

@@ -15,7 +15,7 @@ import (
 
 var bucketTest = []byte("test")
 
-// contents is all that the test's bucket holds.
+// contents returns the keys and values of the test bucket.
 func contents(t *testing.T, f *File) map[string]string {
 	all := map[string]string{}
 	err := f.View(func(tx *bolt.Tx) error {
@@ -33,8 +33,7 @@ func contents(t *testing.T, f *File) map[string]string {
 	return all
 }
 
-// disk is what a power cut leaves of a file whose pages were written and not synced: of each
-// page any version since the last sync.
+// disk simulates a power cut: each page of the file may hold any version written since the last sync.
 type disk struct {
 	path     string
 	versions [][]byte
@@ -42,7 +41,7 @@ type disk struct {
 
 const page = 4096
 
-func (d *disk) look(t *testing.T) {
+func (d *disk) capture(t *testing.T) {
 	raw, err := os.ReadFile(d.path)
 	if err != nil {
 		t.Fatal(err)
@@ -61,14 +60,14 @@ func (d *disk) cut(random *rand.Rand) []byte {
 	return left
 }
 
-// Of what was not synced anything may be on disk. The file is as of the last Update, whole, all the same.
-func TestAPowerCutLeavesTheLastCommitThatWasSynced(t *testing.T) {
+// Any unsynced page may be on disk. The file must still open intact, as of the last Update.
+func TestCheckpoint_PowerCut(t *testing.T) {
 	dir := t.TempDir()
 	for seed := range uint64(20) {
 		path := filepath.Join(dir, fmt.Sprint(seed, ".db"))
 		f, err := OpenOrCreate(path)
 		if err == nil {
-			f.AllocSize = page // all of it is read after each commit
+			f.AllocSize = page // keep the file small: it is read after each commit
 			err = MakeBuckets(f, bucketTest)
 		}
 		if err != nil {
@@ -89,26 +88,26 @@ func TestAPowerCutLeavesTheLastCommitThatWasSynced(t *testing.T) {
 			}
 			return nil
 		}
-		on, synced := disk{path: path}, contents(t, f)
-		on.look(t)
+		d, synced := disk{path: path}, contents(t, f)
+		d.capture(t)
 		for range 40 {
 			if random.IntN(8) == 0 {
 				err = f.Update(change)
-				on.versions, synced = nil, contents(t, f)
+				d.versions, synced = nil, contents(t, f)
 			} else {
 				err = f.UpdateLater(func(tx *bolt.Tx) (bool, error) { return true, change(tx) })
 			}
 			if err != nil {
 				t.Fatal(err)
 			}
-			on.look(t)
+			d.capture(t)
 		}
 		left := filepath.Join(dir, fmt.Sprint(seed, "-left.db"))
 		point, err := os.ReadFile(path + checkpointSuffix)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := errors.Join(os.WriteFile(left, on.cut(random), 0o600), os.WriteFile(left+checkpointSuffix, point, 0o600)); err != nil {
+		if err := errors.Join(os.WriteFile(left, d.cut(random), 0o600), os.WriteFile(left+checkpointSuffix, point, 0o600)); err != nil {
 			t.Fatal(err)
 		}
 		again, err := Open(left)
@@ -124,11 +123,11 @@ func TestAPowerCutLeavesTheLastCommitThatWasSynced(t *testing.T) {
 	}
 }
 
-// unsyncable has a file be one that cannot be synced while do runs.
+// unsyncable makes syncs of f fail while do runs.
 func unsyncable(t *testing.T, f *File, do func()) {
 	t.Helper()
-	own := int(f.file.Fd())
-	kept, err := unix.Dup(own)
+	fd := int(f.file.Fd())
+	saved, err := unix.Dup(fd)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,17 +135,17 @@ func unsyncable(t *testing.T, f *File, do func()) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = unix.Dup3(int(null.Fd()), own, unix.O_CLOEXEC)
+	err = unix.Dup3(int(null.Fd()), fd, unix.O_CLOEXEC)
 	if err == nil {
 		do()
 	}
-	if err := errors.Join(err, unix.Dup3(kept, own, unix.O_CLOEXEC), unix.Close(kept), null.Close()); err != nil {
+	if err := errors.Join(err, unix.Dup3(saved, fd, unix.O_CLOEXEC), unix.Close(saved), null.Close()); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// The next sync would succeed: the kernel has forgotten the pages that it could not write.
-func TestAfterASyncThatFailedTheFileIsAsOfTheOneBefore(t *testing.T) {
+// A retried sync would succeed, because the kernel discards the pages that it could not write.
+func TestCheckpoint_FailedSync(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "records.db")
 	f, err := OpenOrCreate(path)
 	if err == nil {

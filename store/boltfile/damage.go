@@ -14,7 +14,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// DamagedError says that a file of the store holds what is no page of it.
+// DamagedError reports that a file of the store is corrupt.
 type DamagedError struct {
 	Path  string
 	cause any
@@ -25,40 +25,40 @@ func (e *DamagedError) Error() string {
 		e.Path, e.cause, "raft.db", "raft-wal", "state")
 }
 
-// Damaged is a DamagedError for a file of another form than bbolt's.
+// Damaged returns a DamagedError, also for files that are not bbolt's.
 func Damaged(path string, cause any) error {
 	return &DamagedError{Path: filepath.Clean(path), cause: cause}
 }
 
-// File is a bbolt file that fails where bbolt panics: at a page that is none,
-// or when one leads out of the file, which bbolt reads as memory.
+// File is a bbolt file that returns an error where bbolt would panic: on an invalid page, or on a memory
+// fault from a reference beyond the end of the file.
 type File struct {
 	*bolt.DB
-	file *os.File // bbolt's
+	file *os.File // the descriptor that bbolt uses
 
-	harm atomic.Pointer[DamagedError] // from the first one on nothing is tried any more
+	damage atomic.Pointer[DamagedError] // once set, every operation fails with it
 
-	// begin is held while a read begins: one that panics leaves bbolt locked, and whoever
-	// is next must know of the damage before it waits for that lock.
+	// begin is held while a read transaction starts. A panic there leaves bbolt locked, so the next reader
+	// must see the damage before it waits for that lock.
 	begin sync.Mutex
 
-	writing sync.Mutex  // held by who changes the file, and for what follows
-	point   *checkpoint // while there may be commits that are not synced
+	writing sync.Mutex  // held by the writer; guards the fields below
+	point   *checkpoint // set while there may be unsynced commits
 	size    int64       // of the file, at the last change
-	scratch bool        // nothing is ever synced
+	scratch bool        // never sync
 }
 
-// View is bolt's.
+// View is bolt.DB.View with damage detection.
 func (b *File) View(f func(*bolt.Tx) error) error {
 	return b.guard(func() error { return b.DB.View(f) })
 }
 
-// Update is bolt's: what f changes lasts when it returns.
+// Update is bolt.DB.Update with damage detection. The change is durable when it returns.
 func (b *File) Update(f func(*bolt.Tx) error) error {
 	return b.UpdateLater(func(tx *bolt.Tx) (bool, error) { return false, f(tx) })
 }
 
-// Begin is bolt's.
+// Begin is bolt.DB.Begin with damage detection.
 func (b *File) Begin(writable bool) (tx *bolt.Tx, err error) {
 	if !writable {
 		b.begin.Lock()
@@ -71,10 +71,10 @@ func (b *File) Begin(writable bool) (tx *bolt.Tx, err error) {
 	return tx, err
 }
 
-// Close is bolt's. A damaged file is left to the end of the process: bbolt may wait
-// for ever for a transaction that ended in a panic.
+// Close syncs deferred commits and closes the file. A damaged file stays open until the process exits,
+// because bbolt could wait forever for a transaction that panicked.
 func (b *File) Close() error {
-	if b.harm.Load() != nil {
+	if b.damage.Load() != nil {
 		return nil
 	}
 	return b.guard(func() error {
@@ -85,9 +85,9 @@ func (b *File) Close() error {
 		}
 		var err error
 		if b.point.lost == nil {
-			err = b.settle()
+			err = b.endCheckpoint()
 		}
-		if b.point != nil { // bbolt waits for its transaction; whoever opens the file next rolls it back
+		if b.point != nil { // release its transaction, which bbolt waits for; the next Open rolls back
 			err = errors.Join(err, b.point.end())
 		}
 		return errors.Join(err, b.DB.Close())
@@ -95,37 +95,37 @@ func (b *File) Close() error {
 }
 
 func (b *File) guard(f func() error) error {
-	if harm := b.harm.Load(); harm != nil {
-		return harm
+	if damage := b.damage.Load(); damage != nil {
+		return damage
 	}
-	err := unharmed(b.Path(), f)
-	var harm *DamagedError
-	if errors.As(err, &harm) {
-		b.harm.CompareAndSwap(nil, harm)
+	err := catchDamage(b.Path(), f)
+	var damage *DamagedError
+	if errors.As(err, &damage) {
+		b.damage.CompareAndSwap(nil, damage)
 	}
 	return err
 }
 
-// unharmed runs f, and returns a *DamagedError if it meets garbage in a bbolt file.
-func unharmed(path string, f func() error) (err error) {
+// catchDamage runs f, and turns a panic caused by a corrupt file into a *DamagedError.
+func catchDamage(path string, f func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
-		what := recover()
-		if what == nil {
+		cause := recover()
+		if cause == nil {
 			return
 		}
-		if !ofGarbage(what) {
-			panic(what)
+		if !isDamagePanic(cause) {
+			panic(cause)
 		}
-		err = &DamagedError{Path: filepath.Clean(path), cause: what}
+		err = &DamagedError{Path: filepath.Clean(path), cause: cause}
 	}()
 	return f()
 }
 
-// ofGarbage tells what bbolt panics with, or a read outside of a file, from a
-// mistake of ours. It is called while the panic is under way.
-func ofGarbage(what any) bool {
-	if fault, is := what.(interface{ Addr() uintptr }); is && fault.Addr() != 0 {
+// isDamagePanic reports whether a panic came from bbolt or from a memory fault in the mapped file, and not
+// from a bug of ours. It must be called during the panic.
+func isDamagePanic(cause any) bool {
+	if fault, is := cause.(interface{ Addr() uintptr }); is && fault.Addr() != 0 {
 		return true
 	}
 	pcs := make([]uintptr, 32)

@@ -11,8 +11,8 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// The process would end otherwise: bbolt panics where a transaction begins.
-func TestAFileThatIsDamagedWhileItIsOpenFailsToBeRead(t *testing.T) {
+// bbolt panics when it begins a transaction on such a file, which would end the process.
+func TestRead_DamagedWhileOpen(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "records.db")
 	if db, err := bolt.Open(path, 0o600, nil); err != nil || db.Close() != nil {
 		t.Fatal(err)
@@ -35,7 +35,7 @@ func TestAFileThatIsDamagedWhileItIsOpenFailsToBeRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	var readers sync.WaitGroup
-	for range 100 { // none waits for a lock that the first one has left behind
+	for range 100 { // none may block on a lock that the first reader left held
 		readers.Go(func() {
 			if _, err := shared.Read(); !errors.As(err, new(*DamagedError)) {
 				t.Errorf("got %v", err)

@@ -15,14 +15,13 @@ import (
 const (
 	// lockWait bounds the wait for a bbolt file that another process still holds.
 	lockWait = 5 * time.Second
-	// mapped is address space, not memory: while a file fits in it, a long read
-	// does not hold up its growth (bbolt, Options.InitialMmapSize).
-	mapped = 1 << 30
+	// mmapSize reserves address space, not memory. While the file fits, a long read does not block its growth
+	// (bbolt's Options.InitialMmapSize).
+	mmapSize = 1 << 30
 )
 
-// Open opens a file that is there or makes one. It returns a *DamagedError for what is no
-// file of bbolt. What is read from it lasts: a process that was killed may have left a commit
-// that is in memory only, and nobody would sync it any more.
+// Open opens or creates a file. It returns a *DamagedError if the file is not a valid bbolt file. It syncs
+// the file, because a killed process may have left a commit that is only in the page cache.
 func Open(path string) (*File, error) {
 	f, err := open(path)
 	if err != nil {
@@ -37,17 +36,17 @@ func Open(path string) (*File, error) {
 func open(path string) (*File, error) {
 	var db *bolt.DB
 	var file *os.File
-	err := unharmed(path, func() (err error) {
+	err := catchDamage(path, func() (err error) {
 		if err := recoverCheckpoint(path); err != nil {
 			return err
 		}
 		db, err = bolt.Open(path, 0o600, &bolt.Options{
 			Timeout:         lockWait,
 			FreelistType:    bolt.FreelistMapType,
-			InitialMmapSize: mapped,
+			InitialMmapSize: mmapSize,
 			OpenFile: func(path string, flag int, mode os.FileMode) (*os.File, error) {
 				f, err := os.OpenFile(path, flag, mode)
-				if file == nil { // bbolt opens it again to copy all of it
+				if file == nil { // bbolt opens the file again for a full copy
 					file = f
 				}
 				return f, err
@@ -67,8 +66,7 @@ func open(path string) (*File, error) {
 	return &File{DB: db, file: file}, nil
 }
 
-// OpenScratch is Open for a file that need not outlive a crash of the machine: what is changed
-// in it is not synced.
+// OpenScratch is like Open, but never syncs. It is for files that need not survive a host crash.
 func OpenScratch(path string) (*File, error) {
 	f, err := open(path)
 	if err == nil {
@@ -77,8 +75,8 @@ func OpenScratch(path string) (*File, error) {
 	return f, err
 }
 
-// OpenOrCreate opens a bbolt file. A new one gets its name only when it is whole:
-// bbolt cannot open a file that a crash left half made.
+// OpenOrCreate is like Open, but creates a missing file atomically, because bbolt cannot open one that a
+// crash left half written.
 func OpenOrCreate(path string) (*File, error) {
 	_, err := os.Stat(path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -90,7 +88,7 @@ func OpenOrCreate(path string) (*File, error) {
 	return Open(path)
 }
 
-// Create makes an empty file, in the place of one that was left half made.
+// Create atomically creates an empty bbolt file, discarding a temporary file left by a crash.
 func Create(path string) error {
 	tmp := path + ".tmp"
 	if err := os.RemoveAll(tmp); err != nil {
@@ -106,7 +104,7 @@ func Create(path string) error {
 	return durable.Rename(tmp, path)
 }
 
-// MakeBuckets makes the top-level buckets that are not there yet.
+// MakeBuckets creates the missing top-level buckets.
 func MakeBuckets(db *File, names ...[]byte) error {
 	if hasBuckets(db, names) {
 		return nil
@@ -121,7 +119,7 @@ func MakeBuckets(db *File, names ...[]byte) error {
 	})
 }
 
-// hasBuckets saves an open that has nothing to add its write.
+// hasBuckets reports whether all buckets exist, which lets MakeBuckets skip a write.
 func hasBuckets(db *File, names [][]byte) bool {
 	missing := errors.New("missing")
 	return db.View(func(tx *bolt.Tx) error {

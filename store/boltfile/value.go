@@ -6,15 +6,14 @@ import (
 	"reflect"
 )
 
-// large is from how many bytes on a value is read from the file, and not from memory.
-const large = 16 << 10
+// largeValue is the size from which Copy reads a value from the file and not from the mapping.
+const largeValue = 16 << 10
 
-// Copy copies the beginning of value into to, as copy does. It must be one of an open read transaction.
-// bbolt hands out memory that the file is mapped to, and to touch a page of it for the first time is a fault:
-// a large value takes many times as long that way as by a read of the file.
+// Copy is like the built-in copy, for a value of an open read transaction. It reads large values from the
+// file, which is many times faster than taking a page fault for each page of bbolt's mapping.
 func (b *File) Copy(to, value []byte) (int, error) {
 	size := min(len(to), len(value))
-	if size < large {
+	if size < largeValue {
 		return copy(to, value), nil
 	}
 	n, err := b.file.ReadAt(to[:size], int64(reflect.ValueOf(value).Pointer()-b.Info().Data))

@@ -10,7 +10,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// filled is a file with a value for each key, of its byte.
+// filled returns a file with one value per byte of keys: that byte, repeated size times.
 func filled(t testing.TB, size int, keys string) *File {
 	t.Helper()
 	f, err := OpenOrCreate(filepath.Join(t.TempDir(), "values.db"))
@@ -33,8 +33,8 @@ func filled(t testing.TB, size int, keys string) *File {
 	return f
 }
 
-func TestValuesAreCopiedFromTheFileAsTheyAre(t *testing.T) {
-	for _, size := range []int{1, large - 1, large, 10 * large} {
+func TestCopy_SmallAndLargeValues(t *testing.T) {
+	for _, size := range []int{1, largeValue - 1, largeValue, 10 * largeValue} {
 		f := filled(t, size, "ab")
 		defer f.Close()
 		for _, key := range []byte("ab") {
@@ -45,18 +45,18 @@ func TestValuesAreCopiedFromTheFileAsTheyAre(t *testing.T) {
 				return err
 			})
 			if err != nil || !bytes.Equal(into, bytes.Repeat([]byte{key}, size)) {
-				t.Errorf("%d bytes of %c: %d came, %v", size, key, len(into), err)
+				t.Errorf("%d bytes of %c: got %d, %v", size, key, len(into), err)
 			}
 		}
 	}
 }
 
-func TestAFileThatEndsWithinAValueIsDamaged(t *testing.T) {
-	f := filled(t, 100*large, "a")
+func TestCopy_TruncatedFile(t *testing.T) {
+	f := filled(t, 100*largeValue, "a")
 	defer f.Close()
 	err := f.View(func(tx *bolt.Tx) error {
 		value := tx.Bucket(bucketTest).Get([]byte("a"))
-		if err := os.Truncate(f.Path(), tx.Size()-50*large); err != nil {
+		if err := os.Truncate(f.Path(), tx.Size()-50*largeValue); err != nil {
 			return err
 		}
 		_, err := f.Copy(make([]byte, len(value)), value)
@@ -68,7 +68,7 @@ func TestAFileThatEndsWithinAValueIsDamaged(t *testing.T) {
 	}
 }
 
-// BenchmarkLargeValues reads values of a file that was just opened: from memory, and by Copy.
+// BenchmarkLargeValues compares the mapping with Copy on a freshly opened file.
 func BenchmarkLargeValues(b *testing.B) {
 	const keys = "abcdefghijklmnopqrstuvwxyz"
 	into := make([]byte, 512<<10)

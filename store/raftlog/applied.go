@@ -9,15 +9,13 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// ErrReplaced is returned when the others would replace an entry that is applied here. It
-// was committed, so that no leader may: one that does has lost it, together with the
-// members that elected it.
+// ErrReplaced is returned when a leader tries to replace an entry that this member has applied. That entry
+// was committed, so the leader and the majority that elected it must have lost it.
 var ErrReplaced = errors.New("the other members have replaced an entry that this one has applied: an older copy of their disks was restored, or of this member's")
 
-// keepsApplied refuses the removal of entries whose place others are to take.
-// Entries that go because the records stand for them go from the first one on;
-// and those of a generation before are of no account.
-func (l *Log) keepsApplied(min, max uint64) error {
+// checkDelete refuses to truncate the log at an applied entry. It allows compaction, which deletes from the
+// first entry on, and any deletion in the log of an earlier generation.
+func (l *Log) checkDelete(min, max uint64) error {
 	at := l.applied()
 	if first, _ := l.at.ends(); at.Index == 0 || min > at.Index || min <= first && max <= at.Index {
 		return nil
@@ -33,8 +31,8 @@ func (l *Log) keepsApplied(min, max uint64) error {
 	return l.refuse(min)
 }
 
-// fitsApplied refuses entries that differ from those that are applied.
-func (l *Log) fitsApplied(logs []*raft.Log) error {
+// checkAppend refuses entries whose term differs from that of the applied entry at the same index.
+func (l *Log) checkAppend(logs []*raft.Log) error {
 	at := l.applied()
 	for _, log := range logs {
 		if log.Index > at.Index {
@@ -44,7 +42,7 @@ func (l *Log) fitsApplied(logs []*raft.Log) error {
 		if log.Index < at.Index {
 			var old raft.Log
 			if _, err := l.entry(log.Index, &old); err != nil {
-				continue // it is gone from the log: the records stand for it
+				continue // compacted, so there is nothing to compare
 			}
 			known = old.Term
 		}
@@ -60,8 +58,8 @@ func (l *Log) refuse(index uint64) error {
 	return fmt.Errorf("replace log entry %d: %w", index, ErrReplaced)
 }
 
-// Fit empties the log if the records have gone another way: after a snapshot
-// was installed and before Raft emptied the log.
+// Fit empties the log if it does not match the records. That happens after a crash between installing a
+// snapshot and Raft emptying the log.
 func (l *Log) Fit(home string, at fsm.Position) error {
 	if _, last := l.at.ends(); last == 0 {
 		return nil
@@ -75,7 +73,7 @@ func (l *Log) Fit(home string, at fsm.Position) error {
 	return l.empty(home)
 }
 
-// follows reports whether the log goes on where the records are, or before.
+// follows reports whether the log continues the records at position at.
 func (l *Log) follows(home string, at fsm.Position) (bool, error) {
 	now, err := l.at.entries.Home()
 	if err != nil || now != home {
@@ -91,7 +89,7 @@ func (l *Log) follows(home string, at fsm.Position) (bool, error) {
 	return l.agrees(at)
 }
 
-// agrees reports whether the entry at that index, if the log has it, has that term.
+// agrees reports whether the log has the same term at at.Index, or no entry there.
 func (l *Log) agrees(at fsm.Position) (bool, error) {
 	var entry raft.Log
 	_, err := l.entry(at.Index, &entry)
@@ -101,8 +99,8 @@ func (l *Log) agrees(at fsm.Position) (bool, error) {
 	return entry.Term == at.Term, err
 }
 
-// Pending are the entries after an index, up to another, with data of their own. It ends
-// before one that is gone from the log: that will come again.
+// Pending returns the commands in (after, through], without chunks. It stops at the first missing entry,
+// which the leader will send again.
 func (l *Log) Pending(after, through uint64) ([]raft.Log, error) {
 	var entries []raft.Log
 	for i := after + 1; i <= through; i++ {

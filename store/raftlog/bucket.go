@@ -13,43 +13,43 @@ import (
 	"github.com/theseusd/theseus/store/wal"
 )
 
-// entries are where the log has its entries: in a bucket of raft.db, or in files of their own. One
-// goroutine at a time changes them.
+// entries is the storage of the log's entries: a bucket in raft.db, or WAL files. Only one goroutine may
+// change it at a time.
 type entries interface {
-	// Home is what the entries continue, "" if there never was one.
+	// Home returns the generation that the entries belong to, or "" if none was ever set.
 	Home() (string, error)
 	Ends() (first, last uint64)
-	// Get is an entry, nil if it is not there.
+	// Get returns an entry, or nil if it does not exist.
 	Get(index uint64) ([]byte, error)
-	// All hands out every entry in order; each must not keep the data, nor change the log.
+	// All calls each for every entry in order. each must not retain the data or change the log.
 	All(each func(wal.Entry) error) error
 	Append(entries []wal.Entry) error
 	Cut(from, to uint64) error
-	// Begin empties the log, and notes what comes next continues.
+	// Begin empties the log and sets its generation.
 	Begin(home string) error
 }
 
-// bucket is how every release reads the log.
+// bucket stores entries in raft.db, the format that every release can read.
 type bucket struct {
 	db          *boltfile.File
 	first, last atomic.Uint64
 }
 
-// errMoved is returned once the entries are in files: the log is to be opened again.
+// errMoved is returned once the entries have moved to WAL files. The log must be reopened.
 var errMoved = errors.New("the entries of the log are in another place: restart this member")
 
 func openBucket(db *boltfile.File) (*bucket, error) {
 	b := &bucket{db: db}
 	err := boltfile.MakeBuckets(db, bucketLog)
 	if err == nil {
-		err = b.measure()
+		err = b.loadEnds()
 	}
 	return b, err
 }
 
-// measure reads the ends after a change: within a transaction that has emptied several leaves,
-// bbolt's Cursor.Last looks for a fuller one for ever (cursor.go, prev).
-func (b *bucket) measure() error {
+// loadEnds reads the first and last index after a change. It needs its own transaction: in one that has
+// emptied several leaves, bbolt's Cursor.Last loops forever (prev in cursor.go).
+func (b *bucket) loadEnds() error {
 	return b.view(func(in *bolt.Bucket) error {
 		first, last := ends(in)
 		b.first.Store(first)
@@ -71,7 +71,7 @@ func (b *bucket) change(f func(*bolt.Bucket) error) error {
 	if err := b.db.Update(inLog(f)); err != nil {
 		return err
 	}
-	return b.measure()
+	return b.loadEnds()
 }
 
 func inLog(f func(*bolt.Bucket) error) func(*bolt.Tx) error {
@@ -110,7 +110,7 @@ func (b *bucket) All(each func(wal.Entry) error) error {
 
 func (b *bucket) Append(entries []wal.Entry) error {
 	return b.change(func(in *bolt.Bucket) error {
-		in.FillPercent = 1 // entries come in order
+		in.FillPercent = 1 // entries arrive in order
 		_, end := ends(in)
 		for _, e := range entries {
 			if end != 0 && e.Index > end+1 {
@@ -127,7 +127,7 @@ func (b *bucket) Append(entries []wal.Entry) error {
 
 func (b *bucket) Cut(from, to uint64) error {
 	return b.change(func(in *bolt.Bucket) error {
-		var keys [][]byte // first, since a deletion moves what a cursor stands on
+		var keys [][]byte // collect first, since deleting moves the cursor
 		c := in.Cursor()
 		for k, _ := c.Seek(indexKey(from)); k != nil && indexOf(k) <= to; k, _ = c.Next() {
 			keys = append(keys, bytes.Clone(k))
@@ -154,7 +154,7 @@ func (b *bucket) Begin(home string) error {
 	if err != nil {
 		return err
 	}
-	return b.measure()
+	return b.loadEnds()
 }
 
 func indexKey(index uint64) []byte { return binary.BigEndian.AppendUint64(nil, index) }

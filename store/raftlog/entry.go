@@ -18,8 +18,8 @@ import (
 //	version 1 | form 1 | index 8 | term 8 | type 1 | seconds 8 | nanoseconds 4 |
 //	length 4, extensions | length 4, data
 //
-// The form says what data is: the entry's own, or a stub of a chunk whose
-// payload lies in its archive's file. The time is raft.Log.AppendedAt.
+// The form tells whether data is the entry's data, or a stub for a chunk whose
+// payload is in the package's file. The time is raft.Log.AppendedAt.
 const (
 	entryVersion = 1
 	entryHeader  = 1 + 1 + 8 + 8 + 1 + 8 + 4
@@ -31,10 +31,9 @@ const (
 
 var errEntry = errors.New("not an entry of the log")
 
-// stub stands for a chunk's payload: number, length and sum must fit what the
-// archive's file holds.
+// stub replaces a chunk's payload in the log. Its number, length and sum must match the package file.
 type stub struct {
-	digest [32]byte // of the archive
+	digest [32]byte // of the package
 	number uint32
 	length uint32
 	sum    [32]byte // of the payload; see sumOf
@@ -43,8 +42,8 @@ type stub struct {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// sumOf returns the checksum in a stub, which detects a payload that has changed on disk. A CRC-32C
-// is enough for that, at a tenth of the cost; zeroes follow it.
+// sumOf returns a stub's checksum, which detects a payload corrupted on disk. formCRC uses a zero-padded
+// CRC-32C, which suffices and costs a tenth of SHA-256.
 func sumOf(form byte, payload []byte) (sum [32]byte) {
 	if form == formStub {
 		return sha256.Sum256(payload)
@@ -55,8 +54,8 @@ func sumOf(form byte, payload []byte) (sum [32]byte) {
 
 const stubSize = 32 + 4 + 4 + 32
 
-// chunkOf is the chunk that an entry carries, if it carries one that belongs
-// into an archive. What is no proper chunk stays in the log as it is.
+// chunkOf returns the chunk in an entry, if it has a valid one. A malformed chunk is stored in the log
+// unchanged.
 func chunkOf(l *raft.Log) (fsm.Chunk, bool) {
 	if l.Type != raft.LogCommand || !fsm.IsChunk(l.Data) {
 		return fsm.Chunk{}, false
@@ -65,7 +64,7 @@ func chunkOf(l *raft.Log) (fsm.Chunk, bool) {
 	return c, err == nil
 }
 
-// encodeEntry is the form on disk: with a stub of the given form when the entry carries a chunk.
+// encodeEntry returns the on-disk form of an entry. A chunk becomes a stub of the given form.
 func encodeEntry(l *raft.Log, stubForm byte) []byte {
 	if c, ok := chunkOf(l); ok {
 		return appendEntry(l, stubForm, appendStub(nil, stubForm, c))
@@ -96,9 +95,8 @@ func appendStub(b []byte, form byte, c fsm.Chunk) []byte {
 	return append(b, sum[:]...)
 }
 
-// decodeEntry reads what encodeEntry wrote. The stub is nil for an entry with
-// data of its own; otherwise l.Data is still to be filled. Nothing in l shares
-// raw's memory.
+// decodeEntry is the inverse of encodeEntry. For a chunk it returns the stub and leaves l.Data empty;
+// otherwise the stub is nil. l shares no memory with raw.
 func decodeEntry(raw []byte, l *raft.Log) (*stub, error) {
 	if len(raw) < entryHeader {
 		return nil, fmt.Errorf("%w: %d bytes are too few", errEntry, len(raw))
@@ -165,7 +163,7 @@ func cutSized(b []byte) (data, rest []byte, err error) {
 	return b[:n], b[n:], nil
 }
 
-// clone copies, and keeps nothing nil, as Raft's own entries have it.
+// clone copies b, and returns nil if it is empty, as in Raft's own entries.
 func clone(b []byte) []byte {
 	if len(b) == 0 {
 		return nil

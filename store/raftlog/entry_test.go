@@ -16,14 +16,14 @@ import (
 	"github.com/theseusd/theseus/store/internal/storetest"
 )
 
-func TestAnEntryReadsBackAsItWasWritten(t *testing.T) {
+func TestEntry_RoundTrip(t *testing.T) {
 	entries := []raft.Log{
 		{},
 		{Index: 1, Term: 2, Type: raft.LogNoop, AppendedAt: time.Unix(1, 2).UTC()},
 		{Index: math.MaxUint64, Term: math.MaxUint64, Type: raft.LogConfiguration, Data: []byte("servers")},
 		{Index: 3, Data: []byte(`{}`), Extensions: []byte{0, 1}, AppendedAt: time.Unix(-1, 999999999).UTC()},
 		{Index: 4, Type: raft.LogConfiguration, Data: []byte{0x01, 1, 2}},
-		{Index: 5, Data: []byte{0x01}}, // no proper chunk: it must not get lost
+		{Index: 5, Data: []byte{0x01}}, // a malformed chunk must be kept as it is
 	}
 	for _, want := range entries {
 		var got raft.Log
@@ -37,7 +37,7 @@ func TestAnEntryReadsBackAsItWasWritten(t *testing.T) {
 	}
 }
 
-func TestAChunkIsAStubOnDisk(t *testing.T) {
+func TestEntry_ChunkBecomesStub(t *testing.T) {
 	c := storetest.NewArchive(1000, 1)
 	raw := encodeEntry(&raft.Log{Index: 7, Term: 1, Type: raft.LogCommand, Data: fsm.EncodeChunk(c.Chunks()[0])}, formStub)
 	if bytes.Contains(raw, c.Bytes) {
@@ -76,7 +76,7 @@ func TestStub_ChangedPayload(t *testing.T) {
 	}
 }
 
-// What decodes must encode to the same bytes again: no two forms of one entry.
+// Any entry that decodes must survive a round trip.
 func FuzzDecodeEntry(f *testing.F) {
 	f.Add(encodeEntry(&raft.Log{Index: 1, Term: 2, Data: []byte("{}"), Extensions: []byte("x")}, formStub))
 	f.Add(encodeEntry(&raft.Log{Index: 1, Term: 1, Type: raft.LogCommand, Data: fsm.EncodeChunk(storetest.NewArchive(10, 1).Chunks()[0])}, formCRC))

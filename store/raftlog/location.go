@@ -15,16 +15,15 @@ import (
 	"github.com/theseusd/theseus/store/wal"
 )
 
-// The entries are in a bucket until every member reads them in files of their own, and move once.
-// raft.db decides which of the two counts, in one transaction; what a crash has left of the other is
-// removed. From then on there is a plain value under the bucket's name: an earlier release that is
-// started by hand ends there, and cannot take the log for an empty one.
+// Entries stay in a bucket until every member can read WAL files, and then move there once. A single
+// transaction in raft.db switches over, and a copy left by a crash is removed. The bucket is replaced by a
+// plain value, so that an earlier release started by hand fails instead of seeing an empty log.
 const (
 	dbFile = "raft.db"
 	walDir = "raft-wal"
 )
 
-// SizeOf is how many bytes the log in a data directory takes. It reads none of them.
+// SizeOf returns the size in bytes of the log in a data directory, without reading it.
 func SizeOf(dir string) (size int64, err error) {
 	segments, err := os.ReadDir(filepath.Join(dir, walDir))
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -48,19 +47,18 @@ func SizeOf(dir string) (size int64, err error) {
 
 func moved(tx *bolt.Tx) bool {
 	key, value := tx.Cursor().Seek(bucketLog)
-	return bytes.Equal(key, bucketLog) && value != nil // nil is a bucket
+	return bytes.Equal(key, bucketLog) && value != nil // a bucket has a nil value
 }
 
-// location is where the entries are.
+// location tracks which storage holds the entries.
 type location struct {
 	db  *boltfile.File
-	dir string // of the files
+	dir string // the WAL directory
 
-	// mu is held while entries move to another place, be it the files or those that are
-	// retained, and for reading by those who read them.
+	// mu is write-locked while entries move to the WAL or to the retained bucket, and read-locked by readers.
 	mu      sync.RWMutex
 	entries entries
-	files   *wal.Log // the same, once they are in files
+	files   *wal.Log // the same as entries after the move; nil before
 }
 
 func (l *location) open() (err error) {
@@ -102,7 +100,7 @@ func (l *location) close() error {
 	return l.files.Close()
 }
 
-// move has the entries in files. Nobody may change the log meanwhile.
+// move migrates the entries to WAL files. The log must not change meanwhile.
 func (l *location) move() error {
 	if l.files != nil {
 		return nil
@@ -126,10 +124,10 @@ func (l *location) move() error {
 	return nil
 }
 
-// batched is how much is copied with one sync.
-const batched = 1 << 20
+// copyBatchSize is the number of bytes copied per sync.
+const copyBatchSize = 1 << 20
 
-// copy makes files of what is in the bucket. Nobody looks at them yet.
+// copy writes the bucket's entries to new WAL files, which are not in use yet.
 func (l *location) copy() (*wal.Log, error) {
 	home, err := l.entries.Home()
 	if err != nil {
@@ -155,7 +153,7 @@ func (l *location) copy() (*wal.Log, error) {
 	}
 	err = l.entries.All(func(e wal.Entry) error {
 		batch = append(batch, wal.Entry{Index: e.Index, Data: bytes.Clone(e.Data)})
-		if size += len(e.Data); size < batched {
+		if size += len(e.Data); size < copyBatchSize {
 			return nil
 		}
 		return flush()

@@ -19,31 +19,30 @@ var (
 	bucketLog    = []byte("log")
 	bucketStable = []byte("stable")
 	bucketAbout  = []byte("about")
-	keyHome      = []byte("generation") // in bucketAbout: the generation that the entries in bucketLog continue
+	keyHome      = []byte("generation") // in bucketAbout: the generation of the entries in bucketLog
 )
 
-// Home is what the log belongs to: the records of one generation, and the archives that
-// the payloads of its chunks are in.
+// Home is the state that the log belongs to: one generation of records, and the packages that hold the
+// chunks' payloads.
 type Home interface {
-	// Generation is the name of the records that the log drives. It changes when a
-	// snapshot is installed.
+	// Generation returns the name of the live generation. It changes when a snapshot is installed.
 	Generation() (string, error)
-	// PutChunks adds chunks to an archive, durably.
+	// PutChunks durably adds chunks to a package.
 	PutChunks(digest string, chunks []fsm.Chunk) error
-	// ReadChunk hands out the payload of a chunk, nil when it is not there. ErrNotFound
-	// when there is no such archive.
+	// ReadChunk passes a chunk's payload to read, or nil if the chunk is missing. It returns ErrNotFound if
+	// there is no such package.
 	ReadChunk(digest string, number uint32, read func(payload []byte) error) error
 }
 
-// Log is Raft's log and stable store. The payload of a chunk goes to its
-// archive's file, where it is synced before the log says that it is there.
+// Log is Raft's log and stable store. A chunk's payload is synced to its package's file before the entry is
+// appended.
 type Log struct {
 	db   *boltfile.File
 	at   *location
 	home Home
 
-	applied  func() fsm.Position // how far the records are
-	replaced func(index uint64)  // told of an applied entry that others would replace
+	applied  func() fsm.Position // the position of the records
+	replaced func(index uint64)  // called when a leader tries to replace an applied entry
 
 	crc atomic.Bool // see UseCRC
 
@@ -56,8 +55,7 @@ var (
 	_ raft.StableStore       = (*Log)(nil)
 )
 
-// Open opens the log in a data directory, and makes it where there is none. One Raft may use
-// it at a time.
+// Open opens or creates the log in a data directory. Only one Raft instance may use it at a time.
 func Open(dir string, home Home) (*Log, error) {
 	db, err := boltfile.OpenOrCreate(filepath.Join(dir, dbFile))
 	if err != nil {
@@ -75,24 +73,23 @@ func Open(dir string, home Home) (*Log, error) {
 	return l, nil
 }
 
-// FirstIndex is the lowest index in the log, 0 when it is empty.
+// FirstIndex returns the lowest index, or 0 if the log is empty.
 func (l *Log) FirstIndex() (uint64, error) {
 	first, _ := l.at.ends()
 	return first, nil
 }
 
-// LastIndex is the highest index in the log, 0 when it is empty.
+// LastIndex returns the highest index, or 0 if the log is empty.
 func (l *Log) LastIndex() (uint64, error) {
 	_, last := l.at.ends()
 	return last, nil
 }
 
-// IsMonotonic makes Raft empty the log when a snapshot was installed.
+// IsMonotonic returns true, which makes Raft empty the log after it installs a snapshot.
 func (l *Log) IsMonotonic() bool { return true }
 
-// GetLog reads one entry, with the payload back in it. What is not here, be it
-// the entry or the payload, is a bare raft.ErrLogNotFound: Raft compares, and
-// then sends a snapshot.
+// GetLog reads one entry and restores its payload. If either is missing, it returns raft.ErrLogNotFound
+// unwrapped, because Raft compares the error and then sends a snapshot.
 func (l *Log) GetLog(index uint64, out *raft.Log) error {
 	s, err := l.entry(index, out)
 	if err != nil || s == nil {
@@ -128,15 +125,14 @@ func entryIn(in entries, index uint64, out *raft.Log) (*stub, error) {
 	return s, nil
 }
 
-// StoreLog is StoreLogs of one.
+// StoreLog appends one entry.
 func (l *Log) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log{log}) }
 
-// StoreLogs appends entries durably: payloads first, then the entries. It may
-// be called again with the same entries.
+// StoreLogs appends entries durably: payloads first, then the entries. It is idempotent.
 func (l *Log) StoreLogs(logs []*raft.Log) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err := l.fitsApplied(logs); err != nil {
+	if err := l.checkAppend(logs); err != nil {
 		return err
 	}
 	for digest, chunks := range chunksIn(logs) {
@@ -148,7 +144,7 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 	if err != nil {
 		return err
 	}
-	if err := l.settle(home); err != nil {
+	if err := l.ensureHome(home); err != nil {
 		return err
 	}
 	added := make([]wal.Entry, len(logs))
@@ -162,10 +158,9 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 	return l.at.entries.Append(added)
 }
 
-// settle notes which generation the entries continue, and drops those that
-// continue another: Raft empties the log when a snapshot was installed, but a
-// crash or an error may have come between.
-func (l *Log) settle(home string) error {
+// ensureHome empties the log if it belongs to another generation. Raft empties the log after installing a
+// snapshot, but a crash or an error may have prevented that.
+func (l *Log) ensureHome(home string) error {
 	now, err := l.at.entries.Home()
 	if err != nil || now == home {
 		return err
@@ -173,7 +168,7 @@ func (l *Log) settle(home string) error {
 	return l.empty(home)
 }
 
-// empty is called with mu held.
+// empty removes all entries and sets the generation. The caller holds mu.
 func (l *Log) empty(home string) error {
 	if err := l.release(); err != nil {
 		return err
@@ -181,7 +176,7 @@ func (l *Log) empty(home string) error {
 	return l.at.entries.Begin(home)
 }
 
-// Used reports whether the log ever had an entry: records must be there then.
+// Used reports whether the log ever had an entry, in which case the records must exist.
 func (l *Log) Used() (used bool, err error) {
 	err = l.at.read(func(in entries) error {
 		home, err := in.Home()
@@ -191,12 +186,12 @@ func (l *Log) Used() (used bool, err error) {
 	return used, err
 }
 
-// DeleteRange removes entries from one index to another, both included. Payloads stay:
-// they are the archive's; and so do commands that are retained.
+// DeleteRange removes the entries in [from, to]. It keeps chunk payloads, which belong to their package, and
+// retained commands.
 func (l *Log) DeleteRange(from, to uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err := l.keepsApplied(from, to); err != nil {
+	if err := l.checkDelete(from, to); err != nil {
 		return err
 	}
 	home, err := l.home.Generation()
@@ -212,8 +207,8 @@ func (l *Log) DeleteRange(from, to uint64) error {
 	return l.at.entries.Cut(from, to)
 }
 
-// UseFiles moves the entries into files of their own, where an append is synced once. Earlier
-// releases cannot read the log then. It may be called again, and at any time.
+// UseFiles moves the entries to WAL files, where an append needs only one sync. Earlier releases cannot read
+// the log afterwards. It is idempotent, and safe to call at any time.
 func (l *Log) UseFiles() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -224,18 +219,18 @@ func (l *Log) UseFiles() error {
 // cannot read those.
 func (l *Log) UseCRC(on bool) { l.crc.Store(on) }
 
-// Close closes the log; Raft must be shut down before.
+// Close closes the log. Shut Raft down first.
 func (l *Log) Close() error {
 	return errors.Join(l.at.close(), l.db.Close())
 }
 
-// Guard has the log refuse what would replace entries that are applied, and tell
-// replaced of it. Without it nothing is known to be applied.
+// Guard makes the log refuse to replace applied entries, and call replaced on such an attempt. Without it no
+// entry counts as applied.
 func (l *Log) Guard(applied func() fsm.Position, replaced func(index uint64)) {
 	l.applied, l.replaced = applied, replaced
 }
 
-// Hold runs f while no entry comes or goes.
+// Hold runs f while the log cannot change.
 func (l *Log) Hold(f func() error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

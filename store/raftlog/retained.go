@@ -12,34 +12,34 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// Raft cuts its log after each snapshot, and the trial runs of an upgrade replay the
-// commands since it was staged. While commands are retained, those that are to be cut from the
-// log are copied to a bucket beside it first. Raft never reads them there.
+// Raft compacts its log after each snapshot, but an upgrade's trial runs replay all commands since staging.
+// While retention is on, commands are therefore copied to a separate bucket before they are deleted. Raft
+// never reads that bucket.
 var (
 	bucketRetained = []byte("retained")  // commands by index, as in the log
 	keyRetention   = []byte("retention") // in bucketAbout
 )
 
-// retention is which commands are retained.
+// retention describes the range of retained commands.
 type retention struct {
-	After   uint64 `json:"after"`   // the index that they follow
-	Through uint64 `json:"through"` // up to here they are in their bucket, then in the log
-	Size    int    `json:"size"`    // of those in the bucket, in bytes
-	Limit   int    `json:"limit"`   // what Size may come to
-	Over    bool   `json:"over"`    // it came to more: none are left
+	After   uint64 `json:"after"`   // retention starts after this index
+	Through uint64 `json:"through"` // commands up to here are in the bucket, later ones in the log
+	Size    int    `json:"size"`    // bytes in the bucket
+	Limit   int    `json:"limit"`   // maximum Size
+	Over    bool   `json:"over"`    // the limit was exceeded, and the bucket was cleared
 }
 
-// Retain keeps the commands that are applied from now on, for Commands, until Release or
-// until they are more than limit bytes.
+// Retain keeps the commands applied from now on available to Commands, until Release is called or they exceed
+// limit bytes.
 func (l *Log) Retain(limit int) error {
 	at := l.applied().Index
 	return l.retainFrom(&retention{After: at, Through: at, Limit: limit})
 }
 
-// Release ends what Retain began. It may be called at any time.
+// Release ends retention. It is safe to call at any time.
 func (l *Log) Release() error { return l.retainFrom(nil) }
 
-// Retained is how many entries of the log there are since Retain, or 0.
+// Retained returns the number of entries applied since Retain, or 0 if retention is off or over its limit.
 func (l *Log) Retained() uint64 {
 	r, on, err := l.retention()
 	if err != nil || !on || r.Over {
@@ -88,7 +88,7 @@ func (l *Log) retainFrom(r *retention) error {
 	return nil
 }
 
-// release writes only if commands are retained. It is called with mu held.
+// release ends retention, and writes nothing if it is off. The caller holds mu.
 func (l *Log) release() error {
 	if _, on, err := l.retention(); !on {
 		return err
@@ -114,8 +114,8 @@ func clearRetained(tx *bolt.Tx) error {
 	return err
 }
 
-// retain copies the commands up to an index to their bucket before they are deleted, if
-// the log still is of the records at home. It is called while no entry is read.
+// retain copies the commands up to through into the retained bucket before they are deleted, provided that
+// the log belongs to generation home. The caller has locked out readers.
 func (l *Log) retain(home string, through uint64) error {
 	r, on, err := l.retention()
 	if err != nil || !on || r.Over || through <= r.Through {
@@ -155,12 +155,12 @@ func (r *retention) add(tx *bolt.Tx, index uint64, data []byte) error {
 		return nil
 	}
 	b := tx.Bucket(bucketRetained)
-	b.FillPercent = 1 // they come in order
+	b.FillPercent = 1 // commands arrive in order
 	return b.Put(indexKey(index), data)
 }
 
-// commandIn is the command at an index of the log, nil where there is none: chunks
-// and what is Raft's own change no record.
+// commandIn returns the command at index. It returns nil for chunks and Raft's internal entries, which change
+// no record.
 func commandIn(in entries, index uint64) ([]byte, error) {
 	var l raft.Log
 	s, err := entryIn(in, index, &l)
@@ -170,13 +170,13 @@ func commandIn(in entries, index uint64) ([]byte, error) {
 	return l.Data, nil
 }
 
-// Why the log cannot hand out the commands after an index.
+// Errors returned by Commands.
 var (
 	ErrCompacted = errors.New("the log does not reach back that far")
 	ErrTooMuch   = errors.New("there are more than can be replayed")
 )
 
-// Commands hands out the commands after an index, up to another, in their order.
+// Commands calls each for the commands in (after, through], in order.
 func (l *Log) Commands(after, through uint64, each func(index uint64, data []byte) error) error {
 	return l.at.read(func(in entries) error {
 		from, tooMuch, err := l.retained(after, through, each)
@@ -197,8 +197,8 @@ func (l *Log) Commands(after, through uint64, each func(index uint64, data []byt
 	})
 }
 
-// retained hands out those that were cut from the log, and says from where on it has them;
-// tooMuch is that they were more than the limit.
+// retained calls each for the commands in the retained bucket, and returns the index after which the log
+// continues. tooMuch reports that the limit was exceeded.
 func (l *Log) retained(after, through uint64, each func(index uint64, data []byte) error) (from uint64, tooMuch bool, err error) {
 	from = after
 	err = l.db.View(func(tx *bolt.Tx) error {

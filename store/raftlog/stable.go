@@ -9,13 +9,13 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Set keeps a value durably.
+// Set stores a value durably.
 func (l *Log) Set(key, value []byte) error {
 	return l.db.Update(func(tx *bolt.Tx) error { return tx.Bucket(bucketStable).Put(key, value) })
 }
 
-// Get is the value of key, or ErrNotFound: Raft compares its text (api.go,
-// HasExistingState), so it is returned bare.
+// Get returns the value of key, or ErrNotFound. That error is not wrapped, because Raft compares its text
+// (HasExistingState in api.go).
 func (l *Log) Get(key []byte) (value []byte, err error) {
 	err = l.db.View(func(tx *bolt.Tx) error {
 		raw := tx.Bucket(bucketStable).Get(key)
@@ -28,12 +28,12 @@ func (l *Log) Get(key []byte) (value []byte, err error) {
 	return value, err
 }
 
-// SetUint64 keeps a number durably.
+// SetUint64 stores a number durably.
 func (l *Log) SetUint64(key []byte, value uint64) error {
 	return l.Set(key, binary.BigEndian.AppendUint64(nil, value))
 }
 
-// GetUint64 is the number kept under key, or 0 and ErrNotFound.
+// GetUint64 returns the number stored under key, or 0 and ErrNotFound.
 func (l *Log) GetUint64(key []byte) (uint64, error) {
 	raw, err := l.Get(key)
 	if err != nil {

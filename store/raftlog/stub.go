@@ -33,24 +33,24 @@ func (l *Log) rehydrate(s *stub) (chunk []byte, err error) {
 	return chunk, err
 }
 
-// fill puts a chunk together again.
-func (s *stub) fill(held []byte) ([]byte, error) {
-	if held == nil {
+// fill verifies a payload against s and returns the encoded chunk.
+func (s *stub) fill(payload []byte) ([]byte, error) {
+	if payload == nil {
 		return nil, raft.ErrLogNotFound
 	}
-	if len(held) != int(s.length) || sumOf(s.form, held) != s.sum {
+	if len(payload) != int(s.length) || sumOf(s.form, payload) != s.sum {
 		return nil, fmt.Errorf("chunk %d of archive %x has changed since it came", s.number, s.digest)
 	}
-	return fsm.EncodeChunk(fsm.Chunk{Digest: s.digest, Number: s.number, Payload: held}), nil
+	return fsm.EncodeChunk(fsm.Chunk{Digest: s.digest, Number: s.number, Payload: payload}), nil
 }
 
-// HasStub reports whether the log still refers to an archive.
+// HasStub reports whether the log still refers to a package.
 func (l *Log) HasStub(digest string) (bool, error) {
 	found, err := l.Stubs(math.MaxUint64)
 	return found[digest], err
 }
 
-// Stubs are the archives that entries up to an index refer to.
+// Stubs returns the digests of the packages that entries up to through refer to.
 func (l *Log) Stubs(through uint64) (map[string]bool, error) {
 	found := map[string]bool{}
 	err := l.at.read(func(in entries) error {

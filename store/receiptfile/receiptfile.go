@@ -22,10 +22,10 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Purpose is the URI in the certificate of a key that signs receipts, and nothing else.
+// Purpose is the URI that marks a certificate as being only for signing receipts.
 const Purpose = "theseus:receipt"
 
-// Sign signs a receipt. The chain begins with the certificate of the key.
+// Sign signs a receipt. chain starts with the certificate of key.
 func Sign(r model.Receipt, key crypto.Signer, chain []*x509.Certificate) (s model.SignedReceipt, err error) {
 	var certificates []string
 	for _, c := range chain {
@@ -47,13 +47,13 @@ func Sign(r model.Receipt, key crypto.Signer, chain []*x509.Certificate) (s mode
 	return s, json.Unmarshal([]byte(signed.FullSerialize()), &s)
 }
 
-// Digest names a receipt in the one that follows.
+// Digest returns the hash of a receipt, which the next receipt records.
 func Digest(s model.SignedReceipt) string {
 	sum := sha256.Sum256([]byte(s.Protected + "." + s.Payload + "." + s.Signature))
 	return "sha256:" + hex.EncodeToString(sum[:])
 }
 
-// Read reads a receipt from a file. Nothing of it is verified yet.
+// Read parses a receipt without verifying its signature.
 func Read(raw []byte) (s model.SignedReceipt, err error) {
 	if err := strictjson.Decode(raw, &s); err != nil {
 		return s, fmt.Errorf("this is no receipt: %w", err)
@@ -63,7 +63,7 @@ func Read(raw []byte) (s model.SignedReceipt, err error) {
 		return s, fmt.Errorf("this is no receipt: %w", err)
 	}
 	again, err := json.Marshal(s)
-	if err == nil && !bytes.Equal(given.Bytes(), again) { // a name in other letters, say
+	if err == nil && !bytes.Equal(given.Bytes(), again) { // for example, a field name in a different case
 		err = errors.New("it is not as a cluster writes it")
 	}
 	for _, part := range []string{s.Protected, s.Payload, s.Signature} {
@@ -77,14 +77,14 @@ func Read(raw []byte) (s model.SignedReceipt, err error) {
 	return s, nil
 }
 
-// UnknownCAError is of a receipt that none of the given CAs has certified.
+// UnknownCAError is returned for a receipt whose key is not certified by any of the given CAs.
 type UnknownCAError struct{ Reason string }
 
 func (e *UnknownCAError) Error() string {
 	return "the receipt is signed for another CA than these, or was changed: " + e.Reason
 }
 
-// Verify returns what a receipt says, if it is as the cluster of one of these CAs (PEM) has signed it.
+// Verify checks a receipt's signature against the CA certificates (PEM) in cas, and returns its content.
 func Verify(s model.SignedReceipt, cas []byte) (r model.Receipt, err error) {
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(cas) {
@@ -115,7 +115,7 @@ func Verify(s model.SignedReceipt, cas []byte) (r model.Receipt, err error) {
 	return r, nil
 }
 
-// signerOf is the key that a CA has certified for receipts, as of the time at which it was used.
+// signerOf returns the signing key, if a CA had certified it for receipts at the time of signing.
 func signerOf(h jose.Header, roots *x509.CertPool, at time.Time) (crypto.PublicKey, error) {
 	chains, err := h.Certificates(x509.VerifyOptions{Roots: roots, CurrentTime: at, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 	if err != nil {
@@ -136,8 +136,8 @@ type link struct {
 	digest  string
 }
 
-// Chain checks that receipts which follow each other by their numbers do so by their digests.
-// It returns how many of them do.
+// Chain checks that each receipt records the digest of its predecessor, where both are in all. It returns the
+// number of such links. all is keyed by digest.
 func Chain(all map[string]model.Receipt) (linked int, err error) {
 	var links []link
 	for digest, r := range all {

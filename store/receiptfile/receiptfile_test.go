@@ -21,7 +21,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// authority is a CA as a cluster has one.
+// authority is a stand-in for a cluster's CA.
 type authority struct {
 	t    *testing.T
 	cert *x509.Certificate
@@ -87,7 +87,7 @@ func read(t *testing.T, raw []byte, a authority) (r model.Receipt, err error) {
 	return Verify(s, a.pem())
 }
 
-func TestAReceiptIsVerifiedWithTheCAAlone(t *testing.T) {
+func TestVerify_WithCAOnly(t *testing.T) {
 	a := newAuthority(t)
 	want := receipt(1, "")
 	raw, err := json.MarshalIndent(a.sign(want, "receipt"), "", "  ")
@@ -106,24 +106,24 @@ func TestAReceiptIsVerifiedWithTheCAAlone(t *testing.T) {
 	}
 }
 
-func TestAnyByteThatWasFlippedIsFound(t *testing.T) {
+func TestVerify_DetectsFlippedBits(t *testing.T) {
 	a := newAuthority(t)
 	raw, err := json.MarshalIndent(a.sign(receipt(1, ""), "receipt"), "", "  ")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i := range raw {
-		for _, bit := range []byte{1, 0x20} { // the second one changes a letter from small to capital
+		for _, bit := range []byte{1, 0x20} { // 0x20 flips the case of a letter
 			raw[i] ^= bit
 			if _, err := read(t, raw, a); err == nil {
-				t.Errorf("byte %d was %q, is %q, and nothing was found", i, raw[i]^bit, raw[i])
+				t.Errorf("byte %d changed from %q to %q without an error", i, raw[i]^bit, raw[i])
 			}
 			raw[i] ^= bit
 		}
 	}
 }
 
-func TestAReceiptThatWasReplacedIsFoundByTheNext(t *testing.T) {
+func TestChain_ReplacedReceipt(t *testing.T) {
 	a := newAuthority(t)
 	first := a.sign(receipt(1, ""), "receipt")
 	second, fourth := receipt(2, Digest(first)), receipt(4, "sha256:of the third")
@@ -131,13 +131,13 @@ func TestAReceiptThatWasReplacedIsFoundByTheNext(t *testing.T) {
 	if linked, err := Chain(all); linked != 1 || err != nil {
 		t.Errorf("%d are linked: %v", linked, err)
 	}
-	other := a.sign(receipt(1, ""), "receipt") // which says the same
+	other := a.sign(receipt(1, ""), "receipt") // same content, different signature
 	if _, err := Chain(map[string]model.Receipt{Digest(other): receipt(1, ""), "b": second}); err == nil || !strings.Contains(err.Error(), "replaced") {
-		t.Errorf("another one in its place: %v", err)
+		t.Errorf("replaced receipt: %v", err)
 	}
 	foreign := second
 	foreign.Cluster = "another"
 	if _, err := Chain(map[string]model.Receipt{"a": receipt(1, ""), "b": foreign}); err == nil {
-		t.Error("receipts of two clusters are taken for a chain")
+		t.Error("receipts of two clusters are accepted as a chain")
 	}
 }

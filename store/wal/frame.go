@@ -6,24 +6,24 @@ import (
 	"hash/crc32"
 )
 
-// A frame is what one write adds to a segment, and begins at a multiple of 16. Numbers are
+// Each write adds one frame to a segment, at an offset that is a multiple of 16. Numbers are
 // big-endian:
 //
-//	length of the payload 4 | its sum 4 | the sum of these eight bytes 4 | mark 4 |
+//	payload length 4 | payload checksum 4 | checksum of these eight bytes 4 | mark 4 |
 //	payload | 1 to 16 bytes of 0xff
 //
-// Behind the last frame all is zero, and a disk writes a sector or leaves it: so a write that a
-// crash has cut has a sector that is zero, or its last byte. The sums begin with the salt of the
-// segment, so that nobody can have an entry that looks like a frame.
+// The file is zero after the last frame, and sector writes are atomic. A torn write therefore has
+// an all-zero sector or a zero last byte. The checksums are seeded with the segment's salt, so that
+// the data of an entry cannot be made to look like a frame.
 const (
-	step     = 16
-	headSize = 16
-	sector   = 512
+	alignment = 16
+	headSize  = 16
+	sector    = 512
 )
 
 var (
 	mark       = []byte{'w', 'a', 'l', 0xff}
-	filling    = bytes.Repeat([]byte{0xff}, step)
+	padding    = bytes.Repeat([]byte{0xff}, alignment)
 	castagnoli = crc32.MakeTable(crc32.Castagnoli)
 )
 
@@ -33,24 +33,27 @@ func sum(data []byte) uint32 { return crc32.Checksum(data, castagnoli) }
 
 func (s salt) sum(data []byte) uint32 { return crc32.Update(sum(s[:]), castagnoli, data) }
 
-func frameSize(payload int) int { return (headSize + payload + 1 + step - 1) / step * step }
+func frameSize(payload int) int {
+	return (headSize + payload + 1 + alignment - 1) / alignment * alignment
+}
 
-// frame puts the head before a payload that has room for it, and the end behind it.
+// frame completes a frame: b holds headSize reserved bytes and the payload. It fills in the header and
+// appends the padding.
 func (s salt) frame(b []byte) []byte {
 	payload := b[headSize:]
 	binary.BigEndian.PutUint32(b, uint32(len(payload)))
 	binary.BigEndian.PutUint32(b[4:], s.sum(payload))
 	binary.BigEndian.PutUint32(b[8:], s.sum(b[:8]))
 	copy(b[12:], mark)
-	return append(b, filling[:frameSize(len(payload))-len(b)]...)
+	return append(b, padding[:frameSize(len(payload))-len(b)]...)
 }
 
-// isHead reports whether a frame begins here, whole or not.
+// isHead reports whether data starts with a valid frame header.
 func (s salt) isHead(data []byte) bool {
 	return len(data) >= headSize && bytes.Equal(data[12:headSize], mark) && binary.BigEndian.Uint32(data[8:]) == s.sum(data[:8])
 }
 
-// payload is that of the frame that data begins with, nil if there is no whole one.
+// payload returns the payload of the frame at the start of data, or nil if that frame is not intact.
 func (s salt) payload(data []byte) []byte {
 	if !s.isHead(data) {
 		return nil
@@ -61,18 +64,18 @@ func (s salt) payload(data []byte) []byte {
 		return nil
 	}
 	payload, filled := data[headSize:headSize+n], data[headSize+n:size]
-	if binary.BigEndian.Uint32(data[4:]) != s.sum(payload) || !bytes.Equal(filled, filling[:len(filled)]) {
+	if binary.BigEndian.Uint32(data[4:]) != s.sum(payload) || !bytes.Equal(filled, padding[:len(filled)]) {
 		return nil
 	}
 	return payload
 }
 
-// isCut reports whether data, which begins with no whole frame, is what a crash leaves of the last
-// write. at is where data is in the file.
-func (s salt) isCut(data []byte, at int) bool {
-	for next := step; next < len(data); next += step {
+// isTorn reports whether data, which does not start with an intact frame, looks like a final write torn by a
+// crash. at is its offset in the file.
+func (s salt) isTorn(data []byte, at int) bool {
+	for next := alignment; next < len(data); next += alignment {
 		if s.payload(data[next:]) != nil {
-			return false // it was synced before that one began
+			return false // a later frame exists, so this one had been synced
 		}
 	}
 	if len(data) < headSize || data[headSize-1] == 0 {

@@ -11,26 +11,26 @@ import (
 	"github.com/theseusd/theseus/store/boltfile"
 )
 
-// Log is the entries of one member. One goroutine at a time may change it; any may read.
+// Log is a write-ahead log. It allows one writer at a time, and concurrent readers.
 type Log struct {
 	dir string
-	// suspect is that the last write failed, or that a crash has cut it: nothing is written behind
-	// it. Only who changes the log looks at it.
-	suspect bool
+	// mustRotate is set if the last write failed or was torn by a crash, so that nothing is appended after
+	// it. Only the writer uses it.
+	mustRotate bool
 
-	mu          sync.RWMutex // held while what follows changes, and by those who read
+	mu          sync.RWMutex // guards the fields below
 	segments    []*segment   // oldest first
 	places      map[uint64]place
-	first, last uint64 // 0 when there is none
+	first, last uint64 // 0 if the log is empty
 }
 
-// Entry is one of the log.
+// Entry is a numbered log entry.
 type Entry struct {
 	Index uint64
 	Data  []byte
 }
 
-// place is where an entry is on disk.
+// place is the location of an entry on disk.
 type place struct {
 	in   *segment
 	at   int64
@@ -38,7 +38,7 @@ type place struct {
 	sum  uint32
 }
 
-// The first byte of a frame's payload says what it is, after the frame that begins a segment.
+// Frame kinds: the first byte of every payload except the segment header.
 const (
 	kindEntries = 'e' // index 8 | length 4 | data, for each
 	kindCut     = 'c' // from 8 | to 8
@@ -46,26 +46,26 @@ const (
 	entryHead = 8 + 4
 )
 
-// Home is what the entries continue, as Begin was told.
+// Home returns the name that was passed to Create or Begin.
 func (l *Log) Home() (string, error) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return l.tail().begin.Home, nil
 }
 
-// Ends are the lowest and the highest index, 0 when there is none.
+// Ends returns the lowest and highest index, or zeros if the log is empty.
 func (l *Log) Ends() (first, last uint64) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return l.first, l.last
 }
 
-// Get is an entry's data, nil if it is not there.
+// Get returns an entry's data, or nil if it does not exist.
 func (l *Log) Get(index uint64) ([]byte, error) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
-	p, there := l.places[index]
-	if !there {
+	p, ok := l.places[index]
+	if !ok {
 		return nil, nil
 	}
 	data := make([]byte, p.size)
@@ -82,8 +82,8 @@ func (p place) check(index uint64, data []byte) error {
 	return nil
 }
 
-// All hands out every entry in order. It reads whole segments; each must not keep the data, nor
-// call the log.
+// All calls each for every entry in order. It reads whole segments. each must not retain the data or call the
+// log.
 func (l *Log) All(each func(Entry) error) error {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -108,7 +108,7 @@ func (l *Log) All(each func(Entry) error) error {
 	return nil
 }
 
-// Append adds entries durably, all or none. One that has the index of an entry takes its place.
+// Append adds entries durably and atomically. An entry replaces an existing one with the same index.
 func (l *Log) Append(entries []Entry) error {
 	size := 1
 	next := l.last + 1
@@ -130,8 +130,7 @@ func (l *Log) Append(entries []Entry) error {
 	return l.write(b)
 }
 
-// Cut removes the entries from one index to another, both included, which are at one end of the
-// log or all of it.
+// Cut removes the entries in [from, to]. The range must include one end of the log.
 func (l *Log) Cut(from, to uint64) error {
 	from, to = max(from, l.first), min(to, l.last)
 	if from > to || l.last == 0 {
@@ -148,9 +147,9 @@ func (l *Log) Cut(from, to uint64) error {
 	return l.trim()
 }
 
-// Begin empties the log; the entries that follow continue home.
+// Begin empties the log and sets its home.
 func (l *Log) Begin(home string) error {
-	if err := l.rotate(beginning{Home: home}); err != nil {
+	if err := l.rotate(segmentHeader{Home: home}); err != nil {
 		return err
 	}
 	l.mu.Lock()
@@ -162,7 +161,7 @@ func (l *Log) Begin(home string) error {
 	return l.trim()
 }
 
-// Close closes the files. It may be called again.
+// Close closes the files. It is idempotent.
 func (l *Log) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -177,43 +176,43 @@ func (l *Log) Close() error {
 
 func (l *Log) tail() *segment { return l.segments[len(l.segments)-1] }
 
-// write adds a frame durably, and then takes up what it says. b has room for the head.
+// write appends a frame durably and applies it to the index. b starts with space for the frame header.
 func (l *Log) write(b []byte) error {
-	if s := l.tail(); l.suspect || s.size >= segmentSize {
-		if err := l.rotate(beginning{Home: s.begin.Home, Before: s.size}); err != nil {
+	if s := l.tail(); l.mustRotate || s.size >= segmentSize {
+		if err := l.rotate(segmentHeader{Home: s.begin.Home, Before: s.size}); err != nil {
 			return err
 		}
 	}
 	s := l.tail()
 	at, payload := s.size+headSize, b[headSize:]
-	l.suspect = true
+	l.mustRotate = true
 	frame := s.salt.frame(b)
 	if err := s.write(frame); err != nil {
 		return err
 	}
-	l.suspect = false
+	l.mustRotate = false
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	s.size += int64(len(frame))
-	return l.take(s, payload, at)
+	return l.applyFrame(s, payload, at)
 }
 
-// rotate makes another segment the last one. Where that fails it may be on disk all the same, and
-// is replaced before anything else is written.
-func (l *Log) rotate(begin beginning) error {
-	l.suspect = true
+// rotate starts a new segment. After a failure the file may exist anyway, so the next write rotates again and
+// replaces it.
+func (l *Log) rotate(begin segmentHeader) error {
+	l.mustRotate = true
 	next, err := createSegment(l.dir, l.tail().number+1, begin)
 	if err != nil {
 		return err
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.segments, l.suspect = append(l.segments, next), false
+	l.segments, l.mustRotate = append(l.segments, next), false
 	return nil
 }
 
-// trim removes the oldest segments, up to the first one with an entry that counts. Each is gone for
-// good before the next: a log with a segment missing in between is damaged.
+// trim removes the oldest segments, up to the first with a live entry. Each removal is synced before the
+// next, because a gap between segments counts as damage.
 func (l *Log) trim() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

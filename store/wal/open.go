@@ -10,17 +10,16 @@ import (
 	"github.com/theseusd/theseus/store/boltfile"
 )
 
-// Create makes an empty log in a directory that is there and empty.
+// Create creates an empty log in an existing, empty directory.
 func Create(dir, home string) (*Log, error) {
-	s, err := createSegment(dir, 1, beginning{Home: home})
+	s, err := createSegment(dir, 1, segmentHeader{Home: home})
 	if err != nil {
 		return nil, err
 	}
 	return &Log{dir: dir, segments: []*segment{s}, places: map[uint64]place{}}, nil
 }
 
-// Open opens the log in a directory. It returns a *boltfile.DamagedError where that holds something
-// else than was written.
+// Open opens the log in dir. It returns a *boltfile.DamagedError if the log is corrupt.
 func Open(dir string) (l *Log, err error) {
 	l = &Log{dir: dir, places: map[uint64]place{}}
 	if err := l.open(); err != nil {
@@ -30,7 +29,7 @@ func Open(dir string) (l *Log, err error) {
 }
 
 func (l *Log) open() error {
-	numbers, err := segmentsIn(l.dir)
+	numbers, err := segmentNumbers(l.dir)
 	if err != nil {
 		return err
 	}
@@ -40,7 +39,7 @@ func (l *Log) open() error {
 			return err
 		}
 		if l.segments = append(l.segments, s); s.begin.Before == 0 {
-			if err := l.trim(); err != nil { // no entry is known yet: all that is older goes
+			if err := l.trim(); err != nil { // no entry is loaded yet, so this removes all older segments
 				return err
 			}
 		}
@@ -51,16 +50,16 @@ func (l *Log) open() error {
 	if err := l.read(); err != nil {
 		return err
 	}
-	// A process that was killed may have left entries that are in memory only, and Raft takes what
-	// is read for durable.
+	// A killed process may have left entries only in the page cache, and Raft assumes that all entries are
+	// durable.
 	if err := l.tail().sync(); err != nil {
 		return err
 	}
 	return l.trim()
 }
 
-// segmentsIn are the numbers of the segments in a directory, in order.
-func segmentsIn(dir string) (numbers []int, err error) {
+// segmentNumbers returns the numbers of the segments in dir, in order.
+func segmentNumbers(dir string) (numbers []int, err error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, boltfile.Damaged(dir, "it is missing")
@@ -74,7 +73,7 @@ func segmentsIn(dir string) (numbers []int, err error) {
 	return numbers, err
 }
 
-// read takes up the entries of all segments.
+// read indexes the entries of all segments.
 func (l *Log) read() error {
 	for i, s := range l.segments {
 		limit := int64(0)
@@ -85,9 +84,9 @@ func (l *Log) read() error {
 			}
 			limit = next.begin.Before
 		}
-		data, err := s.written()
+		data, err := s.readData()
 		if err == nil {
-			l.suspect, err = s.scan(data, limit, func(payload []byte, at int64) error { return l.take(s, payload, at) })
+			l.mustRotate, err = s.scan(data, limit, func(payload []byte, at int64) error { return l.applyFrame(s, payload, at) })
 		}
 		if err != nil {
 			return err
@@ -107,9 +106,9 @@ func (l *Log) read() error {
 
 var errFrame = errors.New("a record that this version does not know")
 
-// take takes up what a frame in s says; at is where its payload is. When the log is opened, entries
-// may be missing that a later frame removes: they were in segments that are deleted.
-func (l *Log) take(s *segment, payload []byte, at int64) error {
+// applyFrame updates the index from a frame in s whose payload is at offset at. During Open, a cut may refer
+// to missing entries, whose segments were already deleted.
+func (l *Log) applyFrame(s *segment, payload []byte, at int64) error {
 	if len(payload) == 17 && payload[0] == kindCut {
 		l.forget(binary.BigEndian.Uint64(payload[1:]), binary.BigEndian.Uint64(payload[9:]))
 		return nil
@@ -133,7 +132,7 @@ func (l *Log) take(s *segment, payload []byte, at int64) error {
 }
 
 func (l *Log) place(index uint64, p place) {
-	if old, there := l.places[index]; there {
+	if old, ok := l.places[index]; ok {
 		old.in.live--
 	}
 	p.in.live++
@@ -145,7 +144,7 @@ func (l *Log) place(index uint64, p place) {
 
 func (l *Log) forget(from, to uint64) {
 	for i := from; i <= to; i++ {
-		if p, there := l.places[i]; there {
+		if p, ok := l.places[i]; ok {
 			p.in.live--
 			delete(l.places, i)
 		}

@@ -16,22 +16,22 @@ import (
 	"github.com/theseusd/theseus/store/boltfile"
 )
 
-// A segment is one file of the log: "theseus1", a salt of 8 bytes, and frames. The first frame has
-// what begins with it.
+// A segment is one file of the log: "theseus1", an 8-byte salt, and frames. The first frame holds the
+// segmentHeader.
 type segment struct {
 	path   string
 	file   *os.File
 	number int
 	salt   salt
-	begin  beginning
+	begin  segmentHeader
 	size   int64 // up to the end of the last frame
-	live   int   // entries in it that count
+	live   int   // entries that are not cut or replaced
 }
 
-type beginning struct {
+type segmentHeader struct {
 	Home string `json:"home"`
-	// Before is the size of the segment before this one: what else there is in it is what
-	// is left of a write that was never acknowledged. 0 is that nothing before it counts.
+	// Before is the valid size of the previous segment. Any bytes beyond it are from an unacknowledged write.
+	// 0 means that all earlier segments are obsolete.
 	Before int64 `json:"before"`
 }
 
@@ -40,8 +40,8 @@ const (
 	firstAt   = len(magic) + len(salt{})
 	tmpSuffix = ".tmp"
 
-	// segmentSize is allocated at once, so that an append need not change the file's size, and is
-	// where the next segment begins: the disk of what is cut from the log is free again by segments.
+	// segmentSize is preallocated, so that an append need not change the file's size. A new segment starts
+	// once this size is reached, and disk space is freed by whole segments.
 	segmentSize = 4 << 20
 )
 
@@ -49,8 +49,8 @@ func segmentPath(dir string, number int) string {
 	return filepath.Join(dir, fmt.Sprintf("%010d.wal", number))
 }
 
-// createSegment makes a segment, in the place of one that nothing came of.
-func createSegment(dir string, number int, begin beginning) (s *segment, err error) {
+// createSegment creates a segment, replacing one left by a failed attempt.
+func createSegment(dir string, number int, begin segmentHeader) (s *segment, err error) {
 	path := segmentPath(dir, number)
 	s = &segment{path: path, number: number, begin: begin}
 	rand.Read(s.salt[:]) // never fails
@@ -79,7 +79,7 @@ func createSegment(dir string, number int, begin beginning) (s *segment, err err
 	return s, nil
 }
 
-// allocate is left out where the file system cannot: the file grows with each append then.
+// allocate preallocates a segment. If the file system does not support that, the file grows with each append.
 func allocate(f *os.File) error {
 	err := syscall.Fallocate(int(f.Fd()), 0, 0, segmentSize)
 	if errors.Is(err, syscall.EOPNOTSUPP) || errors.Is(err, syscall.ENOSYS) {
@@ -91,7 +91,7 @@ func allocate(f *os.File) error {
 	return nil
 }
 
-// openSegment reads how a segment begins; its entries are read later.
+// openSegment opens a segment and reads only its header.
 func openSegment(dir string, number int) (*segment, error) {
 	path := segmentPath(dir, number)
 	file, err := os.OpenFile(path, os.O_RDWR, 0)
@@ -117,10 +117,10 @@ func openSegment(dir string, number int) (*segment, error) {
 	return s, nil
 }
 
-// written is the file up to its last data. What is allocated behind that, and zero, is not read: for a
-// member that restarts this took longer than to read its entries.
-func (s *segment) written() ([]byte, error) {
-	size, err := dataIn(s.file)
+// readData returns the file's content without the preallocated zeros at its end. Reading those would take
+// longer than reading the entries, and would slow a restart.
+func (s *segment) readData() ([]byte, error) {
+	size, err := dataEnd(s.file)
 	if err != nil {
 		return nil, err
 	}
@@ -129,10 +129,10 @@ func (s *segment) written() ([]byte, error) {
 	return data, err
 }
 
-// dataIn is where the last data in a file ends. Of file systems that do not know, or are not known to
-// know, that is the end of the file: ZFS has called what was just written a hole (openzfs/zfs#15526), and
-// the log would end there.
-func dataIn(f *os.File) (end int64, err error) {
+// dataEnd returns the offset at which a file's data ends. It trusts SEEK_HOLE only on ext4 and XFS, and
+// otherwise returns the file's size: ZFS has reported fresh data as a hole (openzfs/zfs#15526), which would
+// truncate the log.
+func dataEnd(f *os.File) (end int64, err error) {
 	info, err := f.Stat()
 	if err != nil {
 		return 0, err
@@ -156,10 +156,10 @@ func dataIn(f *os.File) (end int64, err error) {
 	return end, nil
 }
 
-// scan hands out what was written behind the beginning, with its place in the file, which holds data.
-// limit is how much of the file counts, 0 if nobody knows: it is the last segment then, and cut reports
-// that behind its last frame is what a crash has left.
-func (s *segment) scan(data []byte, limit int64, each func(payload []byte, at int64) error) (cut bool, err error) {
+// scan calls each with the payload and offset of every frame after the header. data is the file's content.
+// limit is its valid size, or 0 for the last segment, where torn reports that a torn write follows the last
+// frame.
+func (s *segment) scan(data []byte, limit int64, each func(payload []byte, at int64) error) (torn bool, err error) {
 	if limit > 0 && limit <= int64(len(data)) {
 		data = data[:limit]
 	}
@@ -167,7 +167,7 @@ func (s *segment) scan(data []byte, limit int64, each func(payload []byte, at in
 		rest := data[min(s.size, int64(len(data))):]
 		payload := s.salt.payload(rest)
 		if payload == nil {
-			return s.ends(limit, rest)
+			return s.checkTail(limit, rest)
 		}
 		if err := each(payload, s.size+headSize); err != nil {
 			return false, boltfile.Damaged(s.path, err)
@@ -176,18 +176,18 @@ func (s *segment) scan(data []byte, limit int64, each func(payload []byte, at in
 	}
 }
 
-// ends holds what is behind the last whole frame to what may be there.
-func (s *segment) ends(limit int64, rest []byte) (cut bool, err error) {
+// checkTail checks the bytes after the last intact frame.
+func (s *segment) checkTail(limit int64, rest []byte) (torn bool, err error) {
 	if limit == 0 && isZero(rest) || limit > 0 && s.size == limit {
 		return false, nil
 	}
-	if limit == 0 && s.salt.isCut(rest, int(s.size)) {
+	if limit == 0 && s.salt.isTorn(rest, int(s.size)) {
 		return true, nil
 	}
 	return false, boltfile.Damaged(s.path, fmt.Sprintf("the entries at byte %d are not what was written", s.size))
 }
 
-// write writes a frame behind the last one, durably.
+// write appends a frame durably.
 func (s *segment) write(frame []byte) error {
 	if _, err := s.file.WriteAt(frame, s.size); err != nil {
 		return err

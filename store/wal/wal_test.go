@@ -30,7 +30,7 @@ func created(t *testing.T, entries ...Entry) *Log {
 	return l
 }
 
-// written is what the last segment holds up to its end.
+// written returns the path and the valid content of the last segment.
 func (l *Log) written(t *testing.T) (path string, data []byte) {
 	t.Helper()
 	s := l.tail()
@@ -41,24 +41,24 @@ func (l *Log) written(t *testing.T) (path string, data []byte) {
 	return s.path, data[:s.size]
 }
 
-// found is where the log ends of which the last segment holds data.
-func (l *Log) found(data []byte) (last uint64, err error) {
+// scanTail scans data as if it were the last segment, and returns the last index.
+func (l *Log) scanTail(data []byte) (last uint64, err error) {
 	s := &segment{path: "it", salt: l.tail().salt}
 	s.size = int64(firstAt + frameSize(len(s.salt.payload(data[firstAt:]))))
 	other := &Log{places: map[uint64]place{}}
-	_, err = s.scan(data, 0, func(payload []byte, at int64) error { return other.take(s, payload, at) })
+	_, err = s.scan(data, 0, func(payload []byte, at int64) error { return other.applyFrame(s, payload, at) })
 	return other.last, err
 }
 
-// without is data with nothing written from one byte to another, and nothing behind it.
+// without returns a copy of data with [from, to) zeroed, followed by zeros.
 func without(data []byte, from, to int) []byte {
 	data = append(bytes.Clone(data), make([]byte, 2*sector)...)
 	clear(data[from:to])
 	return data
 }
 
-// A disk writes a sector or leaves it, and some file systems cut anywhere.
-func TestAWriteThatWasCutAnywhereIsDroppedAndNothingElse(t *testing.T) {
+// A disk may lose whole sectors, and some file systems truncate at any byte.
+func TestScan_DropsTornWrite(t *testing.T) {
 	l := created(t, entry(1, 100), entry(2, 200))
 	_, before := l.written(t)
 	if err := l.Append([]Entry{entry(3, 300), entry(4, 700), entry(5, 1)}); err != nil {
@@ -67,25 +67,25 @@ func TestAWriteThatWasCutAnywhereIsDroppedAndNothingElse(t *testing.T) {
 	_, after := l.written(t)
 	for n := len(before); n < len(after); n++ {
 		for _, data := range [][]byte{after[:n], without(after, n, len(after))} {
-			if last, err := l.found(data); last != 2 || err != nil {
-				t.Errorf("cut at byte %d of %d: it ends at %d, %v", n, len(after), last, err)
+			if last, err := l.scanTail(data); last != 2 || err != nil {
+				t.Errorf("cut at byte %d of %d: the log ends at %d, %v", n, len(after), last, err)
 			}
 		}
 	}
 	for at := len(before) / sector * sector; at < len(after); at += sector {
-		if last, err := l.found(without(after, max(at, len(before)), min(at+sector, len(after)))); last != 2 || err != nil {
-			t.Errorf("the sector at byte %d is lost: it ends at %d, %v", at, last, err)
+		if last, err := l.scanTail(without(after, max(at, len(before)), min(at+sector, len(after)))); last != 2 || err != nil {
+			t.Errorf("the sector at byte %d is lost: the log ends at %d, %v", at, last, err)
 		}
 	}
 }
 
-func TestGarbageIsADamagedFileAndNoWriteThatWasCut(t *testing.T) {
+func TestScan_DetectsCorruption(t *testing.T) {
 	l := created(t, entry(1, 300), entry(2, 900), entry(3, 700))
 	_, whole := l.written(t)
 	begun := int(l.places[1].at) - headSize - 1 - entryHead
 	last := int(l.places[3].at) - headSize - 1 - entryHead
 	refused := func(what string, data []byte) {
-		if _, err := l.found(data); !errors.As(err, new(*boltfile.DamagedError)) {
+		if _, err := l.scanTail(data); !errors.As(err, new(*boltfile.DamagedError)) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
@@ -128,7 +128,7 @@ func (l *Log) want(t *testing.T, first, last uint64) {
 	}
 }
 
-func TestWhatACrashHasLeftIsNeverWrittenBehind(t *testing.T) {
+func TestAppend_RotatesAfterTornWrite(t *testing.T) {
 	l := created(t, entry(1, 300))
 	_, before := l.written(t)
 	if err := l.Append([]Entry{entry(2, 9000)}); err != nil {
@@ -150,7 +150,7 @@ func TestWhatACrashHasLeftIsNeverWrittenBehind(t *testing.T) {
 	}
 }
 
-func TestWhatIsCutReturnsItsDisk(t *testing.T) {
+func TestCut_FreesSegments(t *testing.T) {
 	l := created(t)
 	const size = segmentSize / 4
 	for i := range uint64(14) {
@@ -185,13 +185,13 @@ func TestWhatIsCutReturnsItsDisk(t *testing.T) {
 	}
 }
 
-func TestALogIsNotOpenedWithoutAllOfIt(t *testing.T) {
+func TestOpen_IncompleteLog(t *testing.T) {
 	for name, spoil := range map[string]func(dir string) error{
-		"a segment is missing":  func(dir string) error { return os.Remove(segmentPath(dir, 2)) },
-		"a segment is shorter":  func(dir string) error { return os.Truncate(segmentPath(dir, 2), segmentSize/2) },
-		"all of it is missing":  os.RemoveAll,
-		"one begins otherwise":  func(dir string) error { return os.WriteFile(segmentPath(dir, 2), []byte("theseus1"), 0o600) },
-		"the last one is empty": func(dir string) error { return os.Truncate(segmentPath(dir, 4), 0) },
+		"a segment is missing":     func(dir string) error { return os.Remove(segmentPath(dir, 2)) },
+		"a segment is shorter":     func(dir string) error { return os.Truncate(segmentPath(dir, 2), segmentSize/2) },
+		"the directory is missing": os.RemoveAll,
+		"a header is invalid":      func(dir string) error { return os.WriteFile(segmentPath(dir, 2), []byte("theseus1"), 0o600) },
+		"the last one is empty":    func(dir string) error { return os.Truncate(segmentPath(dir, 4), 0) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := created(t)
@@ -210,8 +210,8 @@ func TestALogIsNotOpenedWithoutAllOfIt(t *testing.T) {
 	}
 }
 
-// Who reads all of the log does so while entries come. The race detector looks at it.
-func TestTheLogIsReadWhileItGrows(t *testing.T) {
+// This test is for the race detector.
+func TestAll_ConcurrentAppend(t *testing.T) {
 	l := created(t, entry(1, 100))
 	ended := make(chan error)
 	go func() {

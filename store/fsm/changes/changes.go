@@ -17,7 +17,7 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 )
 
-// Action is what became of an object.
+// Action is the kind of change to an object.
 type Action string
 
 const (
@@ -26,24 +26,24 @@ const (
 	Delete Action = "delete"
 )
 
-// Change is one object that changed.
+// Change describes one changed object.
 type Change struct {
-	Kind   string          `json:"kind"` // as the API calls it, such as profiles
+	Kind   string          `json:"kind"` // the API's name, such as profiles
 	Action Action          `json:"action"`
 	Key    string          `json:"key"`
-	Detail json.RawMessage `json:"detail,omitempty"` // of what is on record nowhere else
+	Detail json.RawMessage `json:"detail,omitempty"` // data that is not stored elsewhere
 }
 
-// Entry is what one entry of the log changed.
+// Entry lists the changes of one log entry.
 type Entry struct {
 	Index   uint64   `json:"-"`
 	At      string   `json:"at"`           // the proposer's wall clock
-	By      string   `json:"by,omitempty"` // the user; "": a member by itself
+	By      string   `json:"by,omitempty"` // the user; "" for a member's own action
 	Changes []Change `json:"changes"`
 }
 
-// Note adds a change to those of the same entry. An object is named once, with what became of
-// it in all.
+// Note adds a change to e. Changes to the same object are merged into their net effect, unless they have a
+// Detail.
 func (e *Entry) Note(c Change) {
 	i := slices.IndexFunc(e.Changes, func(o Change) bool { return o.Kind == c.Kind && o.Key == c.Key && o.Detail == nil })
 	if i < 0 || c.Detail != nil {
@@ -62,8 +62,8 @@ func (e *Entry) Note(c Change) {
 }
 
 const (
-	kept     = 1 << 15 // changes; the oldest go first
-	trimStep = 1 << 10 // so many more before they go: each time costs a page more
+	kept     = 1 << 15 // changes retained; the oldest are dropped first
+	trimStep = 1 << 10 // trim only after this many new changes, since each trim writes an extra page
 )
 
 var (
@@ -71,16 +71,16 @@ var (
 	keyFeed   = []byte("changes")
 )
 
-// Feed is the changes that are kept in a bucket. Position is where in the log the records are,
-// as it is kept: whoever moves it without the feed has changed records that are not in it.
+// Feed is the change feed in a bucket. Position is the records' stored log position. If it moves without a
+// call to Move, the feed has missed changes and starts over.
 type Feed struct {
 	Bucket   *bolt.Bucket
-	Position []byte // its index first
+	Position []byte // starts with the index
 }
 
-// extent is what a feed has.
+// extent is the range that a feed covers.
 type extent struct {
-	since uint64 // all that the entries after this index changed is here
+	since uint64 // the feed is complete for entries after this index
 	total uint64 // changes since the feed began
 }
 
@@ -89,7 +89,7 @@ func (e extent) bytes(position []byte) []byte {
 	return append(binary.BigEndian.AppendUint64(raw, e.total), position...)
 }
 
-// extent reports broken for a feed that misses changes: it has to begin anew.
+// extent returns the feed's range. broken means that it has missed changes and must start over.
 func (f Feed) extent() (e extent, broken bool) {
 	raw := f.Bucket.Get(keyExtent)
 	if len(raw) < 16 || !bytes.Equal(raw[16:], f.Position) {
@@ -98,7 +98,7 @@ func (f Feed) extent() (e extent, broken bool) {
 	return extent{since: binary.BigEndian.Uint64(raw), total: binary.BigEndian.Uint64(raw[8:])}, false
 }
 
-// indexOf is the index that a position, or a key, begins with.
+// indexOf returns the index at the start of a position or key.
 func indexOf(raw []byte) uint64 {
 	if len(raw) < 8 {
 		return 0
@@ -106,7 +106,7 @@ func indexOf(raw []byte) uint64 {
 	return binary.BigEndian.Uint64(raw)
 }
 
-// open is the bucket of the changes, which is emptied if the feed is broken.
+// open returns the feed's bucket and range. It empties a broken feed first.
 func (f Feed) open() (*bolt.Bucket, extent, error) {
 	e, broken := f.extent()
 	if broken {
@@ -126,9 +126,9 @@ func (f Feed) empty() error {
 	return nil
 }
 
-// Add adds what an entry changed.
+// Add appends the changes of one entry.
 func (f Feed) Add(e Entry) error {
-	b, has, err := f.open()
+	b, covered, err := f.open()
 	if err != nil {
 		return err
 	}
@@ -136,28 +136,28 @@ func (f Feed) Add(e Entry) error {
 	if err != nil {
 		return fmt.Errorf("write changes: %w", err)
 	}
-	before := has.total / trimStep
-	has.total += uint64(len(e.Changes))
-	b.FillPercent = 1 // they come in order
-	if err := b.Put(key(e.Index), append(key(has.total), raw...)); err != nil {
+	before := covered.total / trimStep
+	covered.total += uint64(len(e.Changes))
+	b.FillPercent = 1 // entries arrive in order
+	if err := b.Put(key(e.Index), append(key(covered.total), raw...)); err != nil {
 		return err
 	}
-	if has.total/trimStep > before {
-		if has.since, err = trim(b, has); err != nil {
+	if covered.total/trimStep > before {
+		if covered.since, err = trim(b, covered); err != nil {
 			return err
 		}
 	}
-	return f.Bucket.Put(keyExtent, has.bytes(f.Position))
+	return f.Bucket.Put(keyExtent, covered.bytes(f.Position))
 }
 
 func key(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
-// trim forgets the oldest, and returns the last index that it has forgotten.
-func trim(b *bolt.Bucket, has extent) (since uint64, err error) {
-	since = has.since
+// trim deletes the oldest entries, and returns the index of the last one deleted.
+func trim(b *bolt.Bucket, covered extent) (since uint64, err error) {
+	since = covered.since
 	var old [][]byte
 	c := b.Cursor()
-	for k, raw := c.First(); k != nil && has.total-indexOf(raw) >= kept; k, raw = c.Next() {
+	for k, raw := c.First(); k != nil && covered.total-indexOf(raw) >= kept; k, raw = c.Next() {
 		old = append(old, bytes.Clone(k))
 	}
 	for _, k := range old {
@@ -169,16 +169,16 @@ func trim(b *bolt.Bucket, has extent) (since uint64, err error) {
 	return since, nil
 }
 
-// Move notes that the records are at another position. Call it before that changes.
+// Move records the records' new position. Call it before that position changes.
 func (f Feed) Move(to []byte) error {
-	_, has, err := f.open()
+	_, covered, err := f.open()
 	if err != nil {
 		return err
 	}
-	return f.Bucket.Put(keyExtent, has.bytes(to))
+	return f.Bucket.Put(keyExtent, covered.bytes(to))
 }
 
-// Forget has the feed begin anew behind an index.
+// Forget empties the feed, which starts over after index.
 func (f Feed) Forget(index uint64) error {
 	if err := f.empty(); err != nil {
 		return err
@@ -186,14 +186,13 @@ func (f Feed) Forget(index uint64) error {
 	return f.Bucket.Put(keyExtent, extent{since: index}.bytes(f.Position))
 }
 
-// ErrForgotten is returned for changes that are not kept any more.
+// ErrForgotten is returned for changes that are no longer retained.
 var ErrForgotten = errors.New("these changes are not kept any more")
 
-// After is what the entries after an index changed, the oldest first: as many as have limit
-// changes, and one at least.
+// After returns the entries after index, oldest first. It stops once they hold at least limit changes.
 func (f Feed) After(index uint64, limit int) (all []Entry, err error) {
-	has, broken := f.extent()
-	if index < has.since {
+	covered, broken := f.extent()
+	if index < covered.since {
 		return nil, ErrForgotten
 	}
 	b := f.Bucket.Bucket(keyFeed)
@@ -203,7 +202,7 @@ func (f Feed) After(index uint64, limit int) (all []Entry, err error) {
 	c, n := b.Cursor(), 0
 	for k, raw := c.Seek(key(index + 1)); k != nil && n < limit; k, raw = c.Next() {
 		e := Entry{Index: indexOf(k)}
-		// A later version may say more, which is left out.
+		// Ignore fields that a later version has added.
 		if err := json.Unmarshal(raw[8:], &e); err != nil {
 			return nil, fmt.Errorf("read the changes of entry %d: %w", e.Index, err)
 		}

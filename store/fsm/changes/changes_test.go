@@ -9,7 +9,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// records are a bucket with a feed, at some position.
+// records is a bucket with a feed and a position.
 type records struct {
 	t  *testing.T
 	db *bolt.DB
@@ -42,7 +42,7 @@ func (r *records) do(f func(Feed) error) {
 	}
 }
 
-// apply has entries change so many objects each, from an index on.
+// apply adds the entries from..to, each with the given number of changes.
 func (r *records) apply(from, to uint64, objects int) {
 	r.t.Helper()
 	r.do(func(f Feed) error {
@@ -56,7 +56,7 @@ func (r *records) apply(from, to uint64, objects int) {
 	r.at = position(to)
 }
 
-// after are the indexes of what follows an index.
+// after returns the indexes of the entries that Feed.After returns.
 func (r *records) after(index uint64, limit int) (all []uint64, err error) {
 	r.t.Helper()
 	r.do(func(f Feed) error {
@@ -78,7 +78,7 @@ func (r *records) expect(after uint64, limit int, want []uint64, wantErr error) 
 	}
 }
 
-func TestWhoeverGoesOnBehindAnIndexGetsWhatFollowsIt(t *testing.T) {
+func TestFeed_After(t *testing.T) {
 	r := newRecords(t)
 	r.expect(0, 10, nil, nil)
 	r.apply(3, 6, 2)
@@ -89,7 +89,7 @@ func TestWhoeverGoesOnBehindAnIndexGetsWhatFollowsIt(t *testing.T) {
 	r.expect(99, 3, nil, nil)
 }
 
-func TestTheOldestChangesGoAndThatIsSaid(t *testing.T) {
+func TestFeed_TrimsOldest(t *testing.T) {
 	r := newRecords(t)
 	const each = trimStep / 2
 	last := uint64(kept/each + 10)
@@ -100,8 +100,8 @@ func TestTheOldestChangesGoAndThatIsSaid(t *testing.T) {
 	r.expect(last-1, 1, []uint64{last}, nil)
 }
 
-// A release that keeps no changes may have run in between: what it applied is in no feed.
-func TestAFeedThatMissesChangesBeginsAnew(t *testing.T) {
+// A release without the feed may have applied entries in between.
+func TestFeed_RestartsAfterGap(t *testing.T) {
 	r := newRecords(t)
 	r.apply(1, 5, 1)
 	r.at = position(8)
@@ -112,7 +112,7 @@ func TestAFeedThatMissesChangesBeginsAnew(t *testing.T) {
 	r.expect(8, 9, []uint64{9}, nil)
 }
 
-func TestAnObjectIsNamedOnceWithWhatBecameOfIt(t *testing.T) {
+func TestNote_MergesActions(t *testing.T) {
 	for _, c := range []struct {
 		did  []Action
 		want []Action

@@ -9,23 +9,23 @@ import (
 	"github.com/theseusd/theseus/internal/fault"
 )
 
-// foreign is a field that a build with FAULT=oneway alone overlooks.
-const foreign = `,"fault":"oneway"}`
+// extraField is the field that only a build with FAULT=oneway can read.
+const extraField = `,"fault":"oneway"}`
 
-// Read is a record of a bucket as this build reads it.
+// Read applies this build's fault to a record that is being read.
 func Read(bucket, raw []byte) ([]byte, error) {
 	if fault.Is("badstate") && string(bucket) == "members" {
 		return nil, errors.New("this build was made with FAULT=badstate and cannot read members")
 	}
 	if fault.Is("oneway") {
-		if rest, marked := bytes.CutSuffix(raw, []byte(foreign)); marked {
+		if rest, marked := bytes.CutSuffix(raw, []byte(extraField)); marked {
 			return append(bytes.Clone(rest), '}'), nil
 		}
 	}
 	return raw, nil
 }
 
-// Param is the value that a param is set to.
+// Param applies this build's fault to a param value that is being set.
 func Param(value any) any {
 	if fault.Is("badreplay") {
 		return "FAULT=badreplay"
@@ -33,7 +33,7 @@ func Param(value any) any {
 	return value
 }
 
-// Serve changes the records when they are opened to serve.
+// Serve applies this build's fault to records that are opened for serving.
 func Serve(update func(func(*bolt.Tx) error) error) error {
 	if !fault.Is("oneway") {
 		return nil
@@ -41,9 +41,9 @@ func Serve(update func(func(*bolt.Tx) error) error) error {
 	return update(func(tx *bolt.Tx) error {
 		b, key := tx.Bucket([]byte("records")), []byte("cluster")
 		raw := bytes.Clone(b.Get(key))
-		if raw == nil || bytes.HasSuffix(raw, []byte(foreign)) {
+		if raw == nil || bytes.HasSuffix(raw, []byte(extraField)) {
 			return nil
 		}
-		return b.Put(key, append(raw[:len(raw)-1], foreign...))
+		return b.Put(key, append(raw[:len(raw)-1], extraField...))
 	})
 }

@@ -11,19 +11,19 @@ import (
 )
 
 const (
-	// ReceiversMost is how many receivers there can be.
+	// ReceiversMost is the maximum number of receivers.
 	ReceiversMost = 32
-	waitingMost   = 100 // messages that are not received yet: the oldest are given up
-	kept          = 200 // about upgrades, so that none is made again; and as many about troubles
+	maxPending    = 100 // undelivered messages; beyond this the oldest are abandoned
+	kept          = 200 // messages retained about upgrades, to prevent duplicates, and as many about troubles
 )
 
-// Box is the record.
+// Box is the outbox record.
 type Box struct {
-	Receivers []model.Receiver `json:"receivers,omitempty"` // by name
-	Notices   []model.Notice   `json:"notices,omitempty"`   // the oldest first
+	Receivers []model.Receiver `json:"receivers,omitempty"` // sorted by name
+	Notices   []model.Notice   `json:"notices,omitempty"`   // oldest first
 }
 
-// Receiver is one by name, or nil.
+// Receiver returns the receiver with that name, or nil.
 func (b *Box) Receiver(name string) *model.Receiver {
 	i := slices.IndexFunc(b.Receivers, func(r model.Receiver) bool { return r.Name == name })
 	if i < 0 {
@@ -32,8 +32,8 @@ func (b *Box) Receiver(name string) *model.Receiver {
 	return &b.Receivers[i]
 }
 
-// Put adds a receiver, or has it take the place of the one of its name, with what waits for that.
-// It reports whether there was room.
+// Put adds a receiver, or replaces the one with the same name and keeps its pending messages. It returns
+// false if there are too many receivers.
 func (b *Box) Put(r model.Receiver) bool {
 	if old := b.Receiver(r.Name); old != nil {
 		*old = r
@@ -47,7 +47,7 @@ func (b *Box) Put(r model.Receiver) bool {
 	return true
 }
 
-// Delete removes a receiver, and gives up what waits for it. It reports whether there was one.
+// Delete removes a receiver and abandons its pending messages. It reports whether the receiver existed.
 func (b *Box) Delete(name string) bool {
 	had := b.Receiver(name) != nil
 	b.Receivers = slices.DeleteFunc(b.Receivers, func(r model.Receiver) bool { return r.Name == name })
@@ -65,12 +65,12 @@ func giveUp(n *model.Notice, why string, which func(model.Delivery) bool) {
 	}
 }
 
-// Has reports whether a message is on record.
+// Has reports whether a message with that ID exists.
 func (b *Box) Has(id string) bool {
 	return slices.ContainsFunc(b.Notices, func(n model.Notice) bool { return n.ID == id })
 }
 
-// Add has a message go to every receiver that wants its type, unless it is on record.
+// Add queues a message for every receiver that subscribes to its type. It returns false for a duplicate ID.
 func (b *Box) Add(n model.Notice) bool {
 	if b.Has(n.ID) {
 		return false
@@ -82,23 +82,23 @@ func (b *Box) Add(n model.Notice) bool {
 		}
 	}
 	b.Notices = append(b.Notices, n)
-	b.bound()
+	b.trim()
 	return true
 }
 
-// bound gives up the oldest messages where too many wait, and forgets the oldest of each class.
-// Troubles must not displace the messages about upgrades, which would then be made again.
-func (b *Box) bound() {
+// trim abandons the oldest pending messages beyond maxPending, and deletes the oldest messages of each class
+// beyond kept. Troubles must not displace messages about upgrades, which would then be sent again.
+func (b *Box) trim() {
 	waiting := 0
 	for i := len(b.Notices) - 1; i >= 0; i-- {
 		if !slices.ContainsFunc(b.Notices[i].Deliveries, func(d model.Delivery) bool { return !d.Over }) {
 			continue
 		}
-		if waiting++; waiting > waitingMost {
+		if waiting++; waiting > maxPending {
 			giveUp(&b.Notices[i], "too many newer messages wait", func(model.Delivery) bool { return true })
 		}
 	}
-	left := map[bool]int{} // by whether they are about a trouble
+	left := map[bool]int{} // keyed by whether the message is about a trouble
 	for _, n := range b.Notices {
 		left[n.About.Trouble != ""]++
 	}
@@ -108,7 +108,7 @@ func (b *Box) bound() {
 	})
 }
 
-// delivery is the one of a message to a receiver that is not over, or nil.
+// delivery returns the pending delivery of a message to a receiver, or nil.
 func (b *Box) delivery(id, to string) *model.Delivery {
 	for i := range b.Notices {
 		if b.Notices[i].ID != id {
@@ -127,11 +127,11 @@ func (b *Box) delivery(id, to string) *model.Delivery {
 type Attempt struct {
 	ID     string `json:"id"` // of the message
 	To     string `json:"to"`
-	Number int    `json:"number"` // from 1 on
+	Number int    `json:"number"` // starts at 1
 	Member string `json:"member"`
 }
 
-// Claim begins an attempt, if it is the next one.
+// Claim begins an attempt. It returns false unless that is the next attempt of a pending delivery.
 func (b *Box) Claim(a Attempt, at string) bool {
 	d := b.delivery(a.ID, a.To)
 	if d == nil || d.Attempts != a.Number-1 {
@@ -141,8 +141,8 @@ func (b *Box) Claim(a Attempt, at string) bool {
 	return true
 }
 
-// End is how an attempt has ended, if nobody has begun another since: with an error it failed,
-// and is the last one or not.
+// End records the result of an attempt. why is the error, or "" on success, and last means that there is no
+// retry. It returns false if the attempt is not the current one.
 func (b *Box) End(a Attempt, at, why string, last bool) bool {
 	d := b.delivery(a.ID, a.To)
 	if d == nil || d.Attempts != a.Number || d.Claimed != a.Member {

@@ -15,32 +15,32 @@ func boxFor(names ...string) *Box {
 	return b
 }
 
-func of(id string) model.Notice { return model.Notice{ID: id, Type: model.NoticeFailed} }
+func notice(id string) model.Notice { return model.Notice{ID: id, Type: model.NoticeFailed} }
 
-// A leader that was cut off may send on, and whoever follows it too: one of them has the attempt.
-func TestAnAttemptIsOnesAlone(t *testing.T) {
+// A partitioned leader and its successor may both try to send. Only one can claim each attempt.
+func TestClaim_OneMemberPerAttempt(t *testing.T) {
 	b := boxFor("ops")
-	if !b.Add(of("a")) || b.Add(of("a")) {
-		t.Fatal("a message is not there once")
+	if !b.Add(notice("a")) || b.Add(notice("a")) {
+		t.Fatal("Add must accept a message exactly once")
 	}
 	first, second := Attempt{"a", "ops", 1, "n1"}, Attempt{"a", "ops", 2, "n2"}
 	if !b.Claim(first, "") || b.Claim(Attempt{"a", "ops", 1, "n2"}, "") {
-		t.Error("two members have the first attempt")
+		t.Error("two members claimed the first attempt")
 	}
 	if b.End(second, "", "", false) || !b.Claim(second, "") || b.End(first, "", "", false) {
-		t.Error("an attempt that another has followed ended the message")
+		t.Error("only the current attempt may end the delivery")
 	}
 	if !b.End(second, "", "", false) || !b.Notices[0].Deliveries[0].Over {
-		t.Errorf("it was received, and is %+v", b.Notices[0])
+		t.Errorf("the delivery is not over after a success: %+v", b.Notices[0])
 	}
 	if b.Claim(Attempt{"a", "ops", 3, "n1"}, "") {
-		t.Error("it is sent again")
+		t.Error("a delivered message was claimed again")
 	}
 }
 
-func TestAFailedAttemptIsFollowedByAnotherUntilTheLast(t *testing.T) {
+func TestEnd_RetriesUntilLast(t *testing.T) {
 	b := boxFor("ops")
-	b.Add(of("a"))
+	b.Add(notice("a"))
 	for n, last := range []bool{false, true} {
 		a := Attempt{"a", "ops", n + 1, "n1"}
 		if !b.Claim(a, "") || !b.End(a, "", "refused", last) {
@@ -48,15 +48,15 @@ func TestAFailedAttemptIsFollowedByAnotherUntilTheLast(t *testing.T) {
 		}
 	}
 	if d := b.Notices[0].Deliveries[0]; !d.Over || d.Error != "refused" {
-		t.Errorf("it was given up, and is %+v", d)
+		t.Errorf("delivery after the last attempt: %+v", d)
 	}
 }
 
-func TestWhatWaitsAndWhatIsKeptIsBounded(t *testing.T) {
+func TestAdd_BoundsMessages(t *testing.T) {
 	b := boxFor("down", "other")
 	b.Receiver("other").Events = []string{model.NoticeWaiting}
 	for i := range 2 * kept {
-		b.Add(of(fmt.Sprint(i)))
+		b.Add(notice(fmt.Sprint(i)))
 	}
 	waiting := 0
 	for _, n := range b.Notices {
@@ -66,18 +66,18 @@ func TestWhatWaitsAndWhatIsKeptIsBounded(t *testing.T) {
 		if !n.Deliveries[0].Over {
 			waiting++
 		} else if n.Deliveries[0].Error == "" {
-			t.Errorf("%s was given up without a word", n.ID)
+			t.Errorf("%s was abandoned without an error", n.ID)
 		}
 	}
-	if waiting != waitingMost || len(b.Notices) != kept || b.Notices[kept-1].Deliveries[0].Over {
-		t.Errorf("%d of %d wait", waiting, len(b.Notices))
+	if waiting != maxPending || len(b.Notices) != kept || b.Notices[kept-1].Deliveries[0].Over {
+		t.Errorf("%d of %d messages are pending", waiting, len(b.Notices))
 	}
 	if !b.Delete("down") || b.Delete("down") || b.delivery(fmt.Sprint(2*kept-1), "down") != nil {
 		t.Error("messages wait for a receiver that was deleted")
 	}
 }
 
-// A new leader makes the messages about the last upgrade again unless they are on record.
+// A new leader recreates the messages about the last upgrade unless they are still in the outbox.
 func TestAdd_TroublesKeepUpgradeMessages(t *testing.T) {
 	var b Box
 	b.Add(model.Notice{ID: "finished"})

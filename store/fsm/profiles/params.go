@@ -7,10 +7,10 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// Params are those of a profile that is split.
+// Params holds the params of a split profile, one record each.
 type Params struct{ bucket *bolt.Bucket }
 
-// Params are those of a profile, nil if they are in its record or there is no such profile.
+// Params returns the params of a split profile, or nil if the profile is missing or not split.
 func (t Table) Params(name []byte) *Params {
 	if b := t.params.Bucket(name); b != nil {
 		return &Params{b}
@@ -18,10 +18,10 @@ func (t Table) Params(name []byte) *Params {
 	return nil
 }
 
-// Takes reports whether a param of that key can be a record.
+// Takes reports whether a param with that key can be stored as its own record.
 func (p *Params) Takes(key string) bool { return canBeRecord(key) }
 
-// Get is the value of a param as JSON, nil if there is none.
+// Get returns a param's value as JSON, or nil.
 func (p *Params) Get(key string) []byte { return p.bucket.Get([]byte(key)) }
 
 // Put sets the value of a param.
@@ -36,7 +36,7 @@ func (p *Params) Put(key string, value any) error {
 	return p.bucket.Put([]byte(key), raw)
 }
 
-// Delete removes a param, if it is there.
+// Delete removes a param, if it exists.
 func (p *Params) Delete(key string) error {
 	if err := p.resize(key, p.Get(key), nil); err != nil {
 		return err
@@ -44,11 +44,11 @@ func (p *Params) Delete(key string) error {
 	return p.bucket.Delete([]byte(key))
 }
 
-func (p *Params) resize(key string, was, is []byte) error {
-	return p.bucket.SetSequence(p.bucket.Sequence() - sizeOf(key, was) + sizeOf(key, is))
+func (p *Params) resize(key string, before, after []byte) error {
+	return p.bucket.SetSequence(p.bucket.Sequence() - sizeOf(key, before) + sizeOf(key, after))
 }
 
-// sizeOf is how much a param takes in a record, with the comma behind it. There is none without a value.
+// sizeOf returns the length of a param in a JSON object, including its comma, or 0 for a nil value.
 func sizeOf(key string, value []byte) uint64 {
 	if value == nil {
 		return 0
@@ -57,18 +57,18 @@ func sizeOf(key string, value []byte) uint64 {
 }
 
 func appendParam(to, key, value []byte) []byte {
-	quoted, _ := json.Marshal(string(key)) // of a string there is no error
+	quoted, _ := json.Marshal(string(key)) // a string always encodes
 	return append(append(append(append(to, quoted...), ':'), value...), ',')
 }
 
-// size is how long they are as one object.
+// size returns the length of the params as one JSON object.
 func (p *Params) size() int { return max(len("{}"), int(p.bucket.Sequence())+1) }
 
-// appendTo appends them as one object, as package json writes it.
+// appendTo appends the params as one object, exactly as encoding/json would.
 func (p *Params) appendTo(to []byte) []byte {
 	to = append(to, '{')
 	empty := len(to)
-	_ = p.bucket.ForEach(func(key, value []byte) error { // no error comes of it
+	_ = p.bucket.ForEach(func(key, value []byte) error { // cannot fail
 		to = appendParam(to, key, value)
 		return nil
 	})

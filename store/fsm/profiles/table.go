@@ -9,25 +9,25 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// The buckets that profiles are in.
+// The buckets that hold profiles.
 var (
 	Bucket = []byte("profiles")
-	// ParamsBucket has a bucket for each profile that is split, with its params by their keys. The
-	// sequence of that one is how many bytes they take as JSON, with a comma behind each.
+	// ParamsBucket has a sub-bucket for each split profile, with its params by key. The sub-bucket's sequence
+	// holds their total size as JSON, counting a comma after each.
 	ParamsBucket = []byte("params")
 )
 
-// Whole is up to how many bytes as JSON a profile is best one record: a disk writes no less than
-// a page.
+// Whole is the JSON size up to which a profile is best stored as one record, since a disk writes at least a
+// page.
 const Whole = 4096
 
-// keyLimit bounds the keys of params that are records, far below what bbolt takes.
+// keyLimit is the longest key of a separately stored param, far below bbolt's limit.
 const keyLimit = 1024
 
-// Table is the profiles as a transaction has them.
+// Table accesses the profiles in a transaction.
 type Table struct{ profiles, params *bolt.Bucket }
 
-// In is the table of tx.
+// In returns the Table for tx.
 func In(tx *bolt.Tx) Table {
 	return Table{profiles: tx.Bucket(Bucket), params: tx.Bucket(ParamsBucket)}
 }
@@ -35,15 +35,15 @@ func In(tx *bolt.Tx) Table {
 // Has reports whether there is a profile of that name.
 func (t Table) Has(name []byte) bool { return t.profiles.Get(name) != nil }
 
-// Get is a profile as one record, nil if there is none. It is good as long as the transaction.
+// Get returns a profile as one record, or nil. The result is valid until the transaction ends.
 func (t Table) Get(name []byte) []byte { return t.join(name, t.profiles.Get(name)) }
 
-// Size is how long a profile is as one record, 0 if there is none.
+// Size returns the length of a profile as one record, or 0 if it does not exist.
 func (t Table) Size(name []byte) int {
 	return Entry{Name: name, table: t, record: t.profiles.Get(name)}.Size()
 }
 
-// Put keeps a profile as one record.
+// Put stores a profile as one record.
 func (t Table) Put(name, record []byte) error {
 	if err := t.unsplit(name); err != nil {
 		return err
@@ -51,8 +51,8 @@ func (t Table) Put(name, record []byte) error {
 	return t.profiles.Put(name, record)
 }
 
-// PutSplit keeps a profile whose params are to be records. It reports whether they can be: if
-// not, nothing has changed.
+// PutSplit stores a profile with one record per param. If a key is unsuitable for that, it changes nothing
+// and returns false.
 func (t Table) PutSplit(p model.Profile) (bool, error) {
 	for key := range p.Params {
 		if !canBeRecord(key) {
@@ -82,7 +82,7 @@ func (t Table) PutSplit(p model.Profile) (bool, error) {
 
 func canBeRecord(key string) bool { return key != "" && len(key) <= keyLimit }
 
-// Delete removes a profile, if it is there.
+// Delete removes a profile, if it exists.
 func (t Table) Delete(name []byte) error {
 	if err := t.unsplit(name); err != nil {
 		return err
@@ -97,7 +97,7 @@ func (t Table) unsplit(name []byte) error {
 	return t.params.DeleteBucket(name)
 }
 
-// Each hands out the profiles behind a name, in the order of their names, while do returns true.
+// Each calls do for the profiles whose names sort after after, in order, while do returns true.
 func (t Table) Each(after []byte, do func(Entry) (more bool, err error)) error {
 	c := t.profiles.Cursor()
 	k, record := c.Seek(after)
@@ -112,17 +112,17 @@ func (t Table) Each(after []byte, do func(Entry) (more bool, err error)) error {
 	return nil
 }
 
-// Entry is a profile that is read only if somebody asks for it.
+// Entry is a profile whose record is assembled on demand.
 type Entry struct {
 	Name   []byte
 	table  Table
 	record []byte
 }
 
-// Record is Table.Get of it.
+// Record returns the profile as Table.Get does.
 func (e Entry) Record() []byte { return e.table.join(e.Name, e.record) }
 
-// Size is how long its record is.
+// Size returns the length of Record's result.
 func (e Entry) Size() int {
 	params := e.table.Params(e.Name)
 	if params == nil {
@@ -131,8 +131,8 @@ func (e Entry) Size() int {
 	return len(e.record) - len("null") + params.size()
 }
 
-// noParams is what the record of a profile that is split has in the place of them. In a text the
-// quotes would be escaped, and no other object in a profile has anything but texts.
+// noParams is the placeholder in the record of a split profile. It cannot occur elsewhere: in a string the
+// quotes would be escaped, and the profile's other objects hold only strings.
 var noParams = []byte(`"Params":null`)
 
 func (t Table) join(name, record []byte) []byte {

@@ -8,8 +8,8 @@ import (
 	"reflect"
 )
 
-// Form is what a record of one type looks like: its fields by name, as far as they are of a
-// type that can be recognized by its first bytes.
+// Form maps the field names of a record type to their kinds. It includes only fields whose type can be
+// recognized from the first bytes of a value.
 type Form map[string]kind
 
 type kind int
@@ -17,19 +17,19 @@ type kind int
 const (
 	boolean kind = iota + 1
 	text
-	texts   // a list of them
-	textual // an object of them
-	object  // with any values
+	stringList // []string
+	stringMap  // map[string]string
+	object     // map[string]any
 )
 
-// Of is the form of a type. A field that has a tag, or is of another type, is not in it.
+// Of returns the Form of R. It omits fields with a tag or an unsupported type.
 func Of[R any]() Form {
 	t, form := reflect.TypeFor[R](), Form{}
 	if t.Kind() != reflect.Struct || reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]()) {
 		return form
 	}
 	kinds := map[reflect.Type]kind{reflect.TypeFor[bool](): boolean, reflect.TypeFor[string](): text,
-		reflect.TypeFor[[]string](): texts, reflect.TypeFor[map[string]string](): textual, reflect.TypeFor[map[string]any](): object}
+		reflect.TypeFor[[]string](): stringList, reflect.TypeFor[map[string]string](): stringMap, reflect.TypeFor[map[string]any](): object}
 	for i := range t.NumField() {
 		if f := t.Field(i); f.IsExported() && !f.Anonymous && f.Tag == "" && kinds[f.Type] != 0 {
 			form[f.Name] = kinds[f.Type]
@@ -38,8 +38,8 @@ func Of[R any]() Form {
 	return form
 }
 
-// Fits reports whether raw is certainly a record of this form: one that a decoder reads which
-// refuses fields that it does not know. That it is not certain says nothing.
+// Fits reports whether a strict decoder would certainly accept raw. False means only that a full decode is
+// needed.
 func (f Form) Fits(raw []byte) bool {
 	if len(raw) < 2 || raw[0] != '{' || !json.Valid(raw) {
 		return false
@@ -56,28 +56,27 @@ func (k kind) fits(value []byte) bool {
 		return first == '"'
 	case object:
 		return first == '{'
-	case textual:
+	case stringMap:
 		return first == '{' && members(value, func(_, v []byte) bool { return v[0] == '"' })
-	case texts:
+	case stringList:
 		return first == '[' && elements(value, func(v []byte) bool { return v[0] == '"' })
 	}
 	return false
 }
 
-// members goes through the members of an object while they are good. It and what it calls
-// take JSON that is valid and has no blanks between its parts, which is how records are
-// written; they return false where there is one.
+// members reports whether good holds for every member of an object. It and its helpers expect valid, compact
+// JSON, as records are written, and return false on whitespace.
 func members(raw []byte, good func(name, value []byte) bool) bool {
 	if raw[1] == '}' {
 		return true
 	}
 	for at := 1; ; {
-		name := next(raw[at:])
+		name := valueLen(raw[at:])
 		if name < 2 || raw[at] != '"' || raw[at+name] != ':' {
 			return false
 		}
 		from := at + name + 1
-		value := next(raw[from:])
+		value := valueLen(raw[from:])
 		if value == 0 || !good(raw[at+1:at+name-1], raw[from:from+value]) {
 			return false
 		}
@@ -97,7 +96,7 @@ func elements(raw []byte, good func(value []byte) bool) bool {
 		return true
 	}
 	for at := 1; ; {
-		value := next(raw[at:])
+		value := valueLen(raw[at:])
 		if value == 0 || !good(raw[at:at+value]) {
 			return false
 		}
@@ -112,20 +111,20 @@ func elements(raw []byte, good func(value []byte) bool) bool {
 	}
 }
 
-// next is how long the value is that raw begins with; 0: it begins with a blank.
-func next(raw []byte) int {
+// valueLen returns the length of the value at the start of raw, or 0 if raw starts with whitespace.
+func valueLen(raw []byte) int {
 	switch raw[0] {
 	case ' ', '\t', '\r', '\n':
 		return 0
 	case '"':
-		return quoted(raw)
+		return stringLen(raw)
 	case '{', '[':
-		return nested(raw)
+		return nestedLen(raw)
 	}
-	return bytes.IndexAny(raw, ",}] \t\r\n") // a number or a word is never the last of a record
+	return bytes.IndexAny(raw, ",}] \t\r\n") // a delimiter always follows a number or literal
 }
 
-func quoted(raw []byte) int {
+func stringLen(raw []byte) int {
 	for at := 1; ; at++ {
 		at += bytes.IndexByte(raw[at:], '"')
 		escapes := 0
@@ -138,12 +137,12 @@ func quoted(raw []byte) int {
 	}
 }
 
-func nested(raw []byte) int {
+func nestedLen(raw []byte) int {
 	depth := 0
 	for at := 0; ; at++ {
 		switch raw[at] {
 		case '"':
-			at += quoted(raw[at:]) - 1
+			at += stringLen(raw[at:]) - 1
 		case '{', '[':
 			depth++
 		case '}', ']':

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestWhatIsWrittenFitsAndWhatCannotBeReadDoesNot(t *testing.T) {
+func TestForm_Fits(t *testing.T) {
 	form := Of[model.Profile]()
 	full := model.Profile{Name: "a \"quoted\\\" name\\", Errors: []string{"one", "t,w]o"}, Meta: map[string]string{"a": "}", "b": ""},
 		Params: map[string]any{"deep": []any{map[string]any{"x": "]}"}, 1.5, nil, true}, "n": 7}}
@@ -22,22 +22,22 @@ func TestWhatIsWrittenFitsAndWhatCannotBeReadDoesNot(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !form.Fits(raw) {
-			t.Errorf("it is read in full, for no reason: %s", raw)
+			t.Errorf("a valid record does not fit: %s", raw)
 		}
 	}
 	for _, raw := range []string{``, `{`, `{}{}`, `{"Name":1}`, `{"Name":"a","Later":1}`, `{"Name":"a"}x`, `{"Errors":["a",1]}`, `{"Errors":{}}`,
 		`{"Meta":{"a":1}}`, `{"Params":[]}`, `{"Params":{"a":}}`, `{"Validated":"true"}`, `["Name"]`, `"Name"`} {
 		if err := strictjson.Known([]byte(raw), &model.Profile{}); err == nil {
-			t.Errorf("%s can be read: it is no example", raw)
+			t.Errorf("bad test case: %s is decodable", raw)
 		}
 		if form.Fits([]byte(raw)) {
-			t.Errorf("%s fits, and cannot be read", raw)
+			t.Errorf("%s fits, but cannot be decoded", raw)
 		}
 	}
 }
 
-// A type that reads itself may refuse anything.
-func TestOnlyTypesThatAreReadFieldByFieldHaveAForm(t *testing.T) {
+// A type with its own UnmarshalJSON may reject anything.
+func TestOf_UnsupportedTypes(t *testing.T) {
 	type named string
 	type other struct {
 		Name   named
@@ -45,21 +45,21 @@ func TestOnlyTypesThatAreReadFieldByFieldHaveAForm(t *testing.T) {
 		Number int
 	}
 	if form := Of[other](); len(form) > 0 {
-		t.Errorf("its form is %v", form)
+		t.Errorf("got the form %v, want an empty one", form)
 	}
 	if form := Of[json.RawMessage](); len(form) > 0 {
-		t.Errorf("its form is %v", form)
+		t.Errorf("got the form %v, want an empty one", form)
 	}
-	if form := Of[own](); len(form) > 0 {
-		t.Errorf("its form is %v", form)
+	if form := Of[customDecoder](); len(form) > 0 {
+		t.Errorf("got the form %v, want an empty one", form)
 	}
 }
 
-type own struct{ Name string }
+type customDecoder struct{ Name string }
 
-func (*own) UnmarshalJSON([]byte) error { return errors.New("never") }
+func (*customDecoder) UnmarshalJSON([]byte) error { return errors.New("never") }
 
-func FuzzWhatFitsCanBeRead(f *testing.F) {
+func FuzzFits(f *testing.F) {
 	for _, seed := range []string{`{"Name":"a"}`, `{"Errors":["a","b\\"],"Meta":{"a":"\""},"Params":{"a":[1,{"b":null}]},"Partial":true}`,
 		`{"name":"a", "Params" : {}}`, "{\"Name\":\"\\u0022\\ud800\xff\"}", `{"Name":"a","Name":"b"}`, `{"Validated":truth}`} {
 		f.Add([]byte(seed))
@@ -70,7 +70,7 @@ func FuzzWhatFitsCanBeRead(f *testing.F) {
 			return
 		}
 		if err := strictjson.Known(raw, &model.Profile{}); err != nil {
-			t.Errorf("%q fits, and cannot be read: %v", raw, err)
+			t.Errorf("%q fits, but cannot be decoded: %v", raw, err)
 		}
 	})
 }

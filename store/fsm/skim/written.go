@@ -5,15 +5,14 @@ import (
 	"reflect"
 )
 
-// Written is a struct as package json writes it: its fields in their order, and of some the
-// value that each has.
+// Written describes how encoding/json writes a struct: the field order, and the required values of some
+// fields.
 type Written struct {
 	fields []string
-	values map[string]string // how the value of a field begins
+	values map[string]string // required prefix of a field's value
 }
 
-// WrittenAs is how values of a type are written whose fields begin as in values. No field may
-// have a tag.
+// WrittenAs returns the Written for R, with values as the required prefixes. R's fields must have no tags.
 func WrittenAs[R any](values map[string]string) Written {
 	w := Written{values: values}
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[R]()) {
@@ -22,8 +21,8 @@ func WrittenAs[R any](values map[string]string) Written {
 	return w
 }
 
-// Is reports whether raw, which fits the form of the struct, is certainly written byte by byte
-// as it would be after it was read. That it is not certain says nothing.
+// Is reports whether decoding and re-encoding raw would certainly produce the same bytes. raw must fit the
+// struct's Form. False means only that this is not certain.
 func (w Written) Is(raw []byte) bool {
 	if bytes.ContainsFunc(raw, rewritten) {
 		return false
@@ -36,15 +35,15 @@ func (w Written) Is(raw []byte) bool {
 	return same && at == len(w.fields)
 }
 
-// rewritten are the characters that there are two ways to write, or which stand for others.
+// rewritten reports whether re-encoding might write r differently, or r starts an escape.
 func rewritten(r rune) bool {
 	return r < ' ' || r > '~' || r == '\\' || r == '<' || r == '>' || r == '&'
 }
 
-// depthLimit bounds how deep ordered looks: it goes through a value once for each level.
+// depthLimit bounds the recursion of ordered, which scans a value once per level.
 const depthLimit = 8
 
-// ordered reports whether the names in each object of a value come in their order, and once.
+// ordered reports whether the keys of every object in value are sorted and unique.
 func ordered(value []byte, depth int) bool {
 	inside := func(value []byte) bool { return depth > 0 && ordered(value, depth-1) }
 	switch value[0] {

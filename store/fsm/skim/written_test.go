@@ -14,8 +14,8 @@ func written() Written {
 		"Errors": "[", "Meta": "{", "Params": "{", "Profiles": "["})
 }
 
-// again is a profile as the API answers it.
-func again(raw []byte) ([]byte, error) {
+// reencode decodes a profile and encodes it as the API would.
+func reencode(raw []byte) ([]byte, error) {
 	var p model.Profile
 	if err := strictjson.Known(raw, &p); err != nil {
 		return nil, err
@@ -24,27 +24,27 @@ func again(raw []byte) ([]byte, error) {
 	return json.Marshal(p)
 }
 
-func TestAPlainProfileIsWrittenAsItWouldBeAgain(t *testing.T) {
-	raw, err := again([]byte(`{"Name":"a","Errors":["e"],"Meta":{"b":"1","a":"2"},"Params":{"y":{"b":1.50,"a":[{}]},"x":null}}`))
+func TestWritten_Is(t *testing.T) {
+	raw, err := reencode([]byte(`{"Name":"a","Errors":["e"],"Meta":{"b":"1","a":"2"},"Params":{"y":{"b":1.50,"a":[{}]},"x":null}}`))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !written().Is(raw) {
-		t.Errorf("it is read and written again, for no reason: %s", raw)
+		t.Errorf("a canonical record is not recognized: %s", raw)
 	}
 	for _, change := range [][2]string{{`"Validated":true`, `"Validated":false`}, {`{"a":"2","b":"1"}`, `{"b":"1","a":"2"}`},
 		{`{"a":[{}],"b":1.50}`, `{"b":1.50,"a":[{}]}`}, {`"e"`, `"\u0065"`}, {`"e"`, `"<"`}, {`"e"`, `"é"`}, {`"e"`, ` "e"`}, {`"Profiles":[]`, `"Profiles":null`},
 		{`,"Profiles":[]`, ``}} {
 		other := bytes.Replace(raw, []byte(change[0]), []byte(change[1]), 1)
 		if bytes.Equal(other, raw) || Of[model.Profile]().Fits(other) && written().Is(other) {
-			t.Errorf("%s is taken as it is", other)
+			t.Errorf("%s is treated as canonical", other)
 		}
 	}
 }
 
-func FuzzWhatIsTakenAsItIsWouldBeWrittenTheSame(f *testing.F) {
+func FuzzWrittenIs(f *testing.F) {
 	for _, seed := range []string{`{"Name":"a"}`, `{"Name":"a","Meta":{"a":"b c"},"Params":{"a":{"b":[1e5,-0,{"c":null}]},"b":"\u007f"}}`} {
-		raw, err := again([]byte(seed))
+		raw, err := reencode([]byte(seed))
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -55,7 +55,7 @@ func FuzzWhatIsTakenAsItIsWouldBeWrittenTheSame(f *testing.F) {
 		if !form.Fits(raw) || !like.Is(raw) {
 			return
 		}
-		if got, err := again(raw); err != nil || !bytes.Equal(got, raw) {
+		if got, err := reencode(raw); err != nil || !bytes.Equal(got, raw) {
 			t.Errorf("%s would be written %s, %v", raw, got, err)
 		}
 	})

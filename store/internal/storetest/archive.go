@@ -9,14 +9,14 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Archive is an archive's bytes.
+// Archive is the content of a test package.
 type Archive struct {
 	Bytes  []byte
 	Sum    [32]byte
 	Digest string
 }
 
-// NewArchive has the same bytes for the same size and seed.
+// NewArchive returns pseudo-random content determined by size and seed.
 func NewArchive(size int, seed uint64) Archive {
 	b := make([]byte, size)
 	r := rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8)})
@@ -25,7 +25,7 @@ func NewArchive(size int, seed uint64) Archive {
 	return Archive{Bytes: b, Sum: sum, Digest: hex.EncodeToString(sum[:])}
 }
 
-// Chunks are the chunks that bring it.
+// Chunks splits the content into log chunks.
 func (a Archive) Chunks() []fsm.Chunk {
 	var all []fsm.Chunk
 	for rest := a.Bytes; len(rest) > 0; {
