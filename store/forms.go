@@ -43,7 +43,7 @@ func (f *formats) use() {
 	}
 	f.moved.Do(func() {
 		if err := f.log.UseFiles(); err != nil {
-			f.slog.Warn("the log of Raft stays in raft.db until the next start, and writes take longer", "error", err)
+			f.slog.Warn("could not move the Raft log out of raft.db; writes are slower until the next start", "error", err)
 		}
 	})
 }

@@ -63,7 +63,7 @@ func (r *incoming) finish() (*arrival, error) {
 
 func (r *incoming) adopt() error {
 	if r.header.Index != r.meta.Index || r.header.Term != r.meta.Term {
-		return fmt.Errorf("it is of entry %d in term %d, entry %d in term %d was promised",
+		return fmt.Errorf("it is at entry %d in term %d, expected entry %d in term %d",
 			r.header.Index, r.header.Term, r.meta.Index, r.meta.Term)
 	}
 	if err := adoptRecords(r.dir(), r.meta); err != nil {

@@ -63,7 +63,7 @@ func (s *Store) compact(at fsm.Position, known map[string]bool) error {
 	if len(unreferenced(stubs, known)) == 0 || s.view(configured) != nil {
 		return nil
 	}
-	s.slog.Info("log is compacted for archives that are dropped", "through", at.Index)
+	s.slog.Info("compacting the log to free dropped archives", "through", at.Index)
 	return s.log.DeleteRange(0, at.Index)
 }
 

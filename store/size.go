@@ -24,11 +24,11 @@ type Size struct {
 func SizeOf(home string) (size Size, err error) {
 	var at unix.Statfs_t
 	if err := unix.Statfs(home, &at); err != nil {
-		return size, fmt.Errorf("look at the file system of %s: %w", home, err)
+		return size, fmt.Errorf("inspect the file system of %s: %w", home, err)
 	}
 	size.Free, size.Disk = int64(at.Bavail)*at.Bsize, int64(at.Blocks)*at.Bsize
 	if size.Log, err = raftlog.SizeOf(home); err != nil {
-		return size, fmt.Errorf("look at the log: %w", err)
+		return size, fmt.Errorf("measure the log: %w", err)
 	}
 	err = filepath.WalkDir(filepath.Join(home, stateDir), func(path string, e fs.DirEntry, err error) error {
 		if err != nil || !e.Type().IsRegular() {
@@ -46,7 +46,7 @@ func SizeOf(home string) (size Size, err error) {
 		return nil
 	})
 	if err != nil {
-		return size, fmt.Errorf("look at the records and archives: %w", err)
+		return size, fmt.Errorf("measure the records and archives: %w", err)
 	}
 	return size, nil
 }

@@ -155,10 +155,10 @@ func unpackFile(r io.Reader, dir string, f streamFile) error {
 func checkEnd(r io.Reader, sum uint32) error {
 	var end [4]byte
 	if _, err := io.ReadFull(r, end[:]); err != nil {
-		return fmt.Errorf("read its sum: %w", noEOF(err))
+		return fmt.Errorf("read its checksum: %w", noEOF(err))
 	}
 	if binary.BigEndian.Uint32(end[:]) != sum {
-		return errors.New("its sum does not fit its content")
+		return errors.New("its checksum does not match its content")
 	}
 	if n, _ := r.Read(end[:1]); n > 0 {
 		return errors.New("there are bytes after its end")

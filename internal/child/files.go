@@ -30,27 +30,27 @@ func System() []string {
 // restrict applies the restrictions to the calling thread and its future children.
 func (f Files) restrict() error {
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
-		return fmt.Errorf("take privileges from it: %w", err)
+		return fmt.Errorf("set no_new_privs for the command: %w", err)
 	}
 	// On exec, root regains the capabilities of the bounding set, and other users those of the ambient set.
 	for c := uintptr(0); unix.Prctl(unix.PR_CAPBSET_DROP, c, 0, 0, 0) == nil; c++ {
 		continue
 	}
 	if err := unix.Prctl(unix.PR_CAP_AMBIENT, unix.PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0); err != nil {
-		return fmt.Errorf("take capabilities from it: %w", err)
+		return fmt.Errorf("drop the command's capabilities: %w", err)
 	}
 	conf := landlock.V6
 	conf.HandledAccessNet = 0 // do not restrict the network
 	rules, flags, err := conf.BestEffort().NewRulesetFD(f.rules()...)
 	if err != nil {
-		return fmt.Errorf("restrict its files: %w", err)
+		return fmt.Errorf("restrict the command's file access: %w", err)
 	}
 	if rules < 0 {
 		return nil // the kernel has no Landlock
 	}
 	defer unix.Close(rules)
 	if err := ll.LandlockRestrictSelf(rules, flags); err != nil {
-		return fmt.Errorf("restrict its files: %w", err)
+		return fmt.Errorf("restrict the command's file access: %w", err)
 	}
 	return nil
 }

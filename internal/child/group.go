@@ -62,7 +62,7 @@ func delegated(path string) error {
 		_, err = unix.Getxattr(path, "trusted.delegate", nil)
 	}
 	if err != nil {
-		return fmt.Errorf("the control group %s is not this member's own (systemd: Delegate=yes): %w", path, err)
+		return fmt.Errorf("the control group %s is not delegated to this member (systemd: Delegate=yes): %w", path, err)
 	}
 	return nil
 }

@@ -81,7 +81,7 @@ func Create(path string, mode fs.FileMode, fill func(io.Writer) error) error {
 // or pipe.
 func Rename(from, to string) error {
 	if special(to) {
-		return fmt.Errorf("write %s: it is a device or a pipe, and not a file", to)
+		return fmt.Errorf("write %s: it is a device or a pipe, not a regular file", to)
 	}
 	if err := os.Rename(from, to); err != nil {
 		return err

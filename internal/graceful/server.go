@@ -46,7 +46,7 @@ func NewServer(l net.Listener, left []net.Conn, conf *tls.Config, h Handler, log
 	if !ok {
 		return nil, fmt.Errorf("serve the API on %s: its Accept cannot be interrupted", l.Addr())
 	}
-	refused := &tally{log: log, message: "connections of clients were closed because there were too many; those with a login stay"}
+	refused := &tally{log: log, message: "client connections were closed because there were too many; logged-in clients are closed last"}
 	s := &Server{handler: h, conns: newConnections(limitsFor(descriptors()), refused)}
 	var err error
 	if s.listener, err = newListener(tcp, left, s.conns); err != nil {

@@ -21,7 +21,7 @@ func Parse(texts []string) (trusted Trusted, err error) {
 			network, err = addr.Prefix(addr.BitLen())
 		}
 		if err != nil || network.Bits() == 0 {
-			return nil, fmt.Errorf("%q: expected the address of a proxy such as 192.0.2.7, or its network such as 192.0.2.0/24; with all addresses, any client could name its own", text)
+			return nil, fmt.Errorf("%q: expected the address of a proxy such as 192.0.2.7, or its network such as 192.0.2.0/24; trusting all addresses would let any client forge its address", text)
 		}
 		trusted = append(trusted, network)
 	}

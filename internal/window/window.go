@@ -90,8 +90,8 @@ func parseDay(text string) (time.Weekday, error) {
 }
 
 const (
-	day           = 24 * 60 * 60 // seconds on the clock
-	maxZoneOffset = 26 * time.Hour
+	day           = 24 * 60 * 60   // seconds on the clock
+	maxZoneOffset = 26 * time.Hour // exceeds every zone's offset from UTC
 )
 
 // parseTimes parses a time range. If it crosses midnight, to is increased by a day.

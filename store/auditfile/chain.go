@@ -84,9 +84,9 @@ func (t *Trail) add(a model.Act, digest string) (err error) {
 		c = &chain{}
 		t.chains[a.Class] = c
 	} else if before, known := c.last(); a.Seq != before.Seq+1 {
-		err = fmt.Errorf("class %s: line %d (index %d) comes after line %d (index %d): lines are missing, or in another order", a.Class, a.Seq, a.Index, before.Seq, before.Index)
+		err = fmt.Errorf("class %s: line %d (index %d) comes after line %d (index %d): lines are missing or out of order", a.Class, a.Seq, a.Index, before.Seq, before.Index)
 	} else if a.Previous != known {
-		err = fmt.Errorf("class %s: line %d (index %d, %s) was changed: line %d has another digest of it", a.Class, before.Seq, before.Index, before.At, a.Seq)
+		err = fmt.Errorf("class %s: line %d (index %d, %s) was changed: line %d records a different digest for it", a.Class, before.Seq, before.Index, before.At, a.Seq)
 	}
 	c.acts, c.digests = append(c.acts, a), append(c.digests, digest)
 	return err
@@ -140,7 +140,7 @@ func (c *chain) continues(before *chain) error {
 	case newest.Seq < last.Seq:
 		return fmt.Errorf("the cluster ends with line %d (%s), the export with line %d (%s): the newest lines were deleted", newest.Seq, newest.At, last.Seq, last.At)
 	case first.Seq > last.Seq+1:
-		return fmt.Errorf("the export ends with line %d, and the oldest that the cluster still has is line %d: nothing shows what was between; export more often", last.Seq, first.Seq)
+		return fmt.Errorf("the export ends with line %d, and the oldest that the cluster still has is line %d: the lines between them cannot be verified; export more often", last.Seq, first.Seq)
 	case first.Seq == last.Seq+1 && first.Previous != digest:
 		return fmt.Errorf("line %d (index %d, %s) is not the one that the cluster had: the trail was written again", last.Seq, last.Index, last.At)
 	}

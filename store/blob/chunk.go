@@ -54,7 +54,7 @@ func hasChunks(tx *bolt.Tx, chunks []fsm.Chunk) bool {
 func putChunk(tx *bolt.Tx, c fsm.Chunk) error {
 	if existing := Payload(tx, c.Number); existing != nil {
 		if !bytes.Equal(existing, c.Payload) {
-			return fmt.Errorf("chunk %d of archive %x is there with other bytes", c.Number, c.Digest)
+			return fmt.Errorf("chunk %d of archive %x already exists with different bytes", c.Number, c.Digest)
 		}
 		return nil
 	}

@@ -119,7 +119,7 @@ func (p *Spool) Finish() (digest string, size int64, err error) {
 	if p.awaitBatch(); p.err != nil {
 		return "", 0, p.err
 	}
-	p.buf, p.spare, p.err = nil, nil, errors.New("spool upload: it has ended")
+	p.buf, p.spare, p.err = nil, nil, errors.New("spool upload: already finished")
 	err = p.db.View(func(tx *bolt.Tx) error {
 		size = chunksSize(tx)
 		return nil
@@ -174,7 +174,7 @@ func (p *Spool) Keep() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.digest == "" || p.db == nil {
-		return errors.New("keep upload: it has not ended, or was dropped")
+		return errors.New("keep upload: it is not finished, or was dropped")
 	}
 	if p.uploads != nil {
 		if err := p.db.Update(forgetPartial); err != nil {

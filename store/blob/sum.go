@@ -11,10 +11,10 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Sum computes the SHA-256 of an archive from its file, and can do so while chunks arrive, since a
-// stored chunk never changes. The zero value is ready. It is not safe for concurrent use.
+// Sum computes the SHA-256 of a package from its file, and can do so while chunks arrive, since a stored
+// chunk never changes. The zero value is ready. It is not safe for concurrent use.
 type Sum struct {
-	file   *bolt.DB // that the bytes were read from
+	file   *bolt.DB // the file being hashed
 	hash   hash.Hash
 	hashed int64
 	buf    []byte

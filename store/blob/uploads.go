@@ -71,11 +71,11 @@ func (u *Uploads) Partial(digest string) (p Partial, err error) {
 		return nil
 	})
 	if err != nil {
-		return p, fmt.Errorf("look at upload %s: %w", digest, err)
+		return p, fmt.Errorf("inspect upload %s: %w", digest, err)
 	}
 	info, err := os.Stat(u.path(digest))
 	if err != nil {
-		return p, fmt.Errorf("look at upload %s: %w", digest, err)
+		return p, fmt.Errorf("inspect upload %s: %w", digest, err)
 	}
 	p.Touched = info.ModTime()
 	return p, nil

@@ -120,7 +120,7 @@ func TestUpload_LastBatchFails(t *testing.T) {
 			t.Fatal(err)
 		}
 		fill(t, p, c.Bytes)
-		if err := end(p); err == nil || !strings.Contains(err.Error(), "other bytes") {
+		if err := end(p); err == nil || !strings.Contains(err.Error(), "different bytes") {
 			t.Errorf("%s: got %v, want the error of the batch", name, err)
 		}
 		if err := p.Drop(); err != nil {

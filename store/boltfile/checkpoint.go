@@ -188,7 +188,7 @@ func recoverCheckpoint(path string) error {
 	}
 	meta := latestMeta(copies)
 	if meta == nil {
-		return &DamagedError{Path: path + checkpointSuffix, cause: "no copy of a meta page is whole"}
+		return &DamagedError{Path: path + checkpointSuffix, cause: "no intact copy of a meta page"}
 	}
 	db, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {

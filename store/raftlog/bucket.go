@@ -36,7 +36,7 @@ type bucket struct {
 }
 
 // errMoved is returned once the entries have moved to WAL files. The log must be reopened.
-var errMoved = errors.New("the entries of the log are in another place: restart this member")
+var errMoved = errors.New("the log's entries have moved: restart this member")
 
 func openBucket(db *boltfile.File) (*bucket, error) {
 	b := &bucket{db: db}

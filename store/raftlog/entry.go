@@ -99,7 +99,7 @@ func appendStub(b []byte, form byte, c fsm.Chunk) []byte {
 // otherwise the stub is nil. l shares no memory with raw.
 func decodeEntry(raw []byte, l *raft.Log) (*stub, error) {
 	if len(raw) < entryHeader {
-		return nil, fmt.Errorf("%w: %d bytes are too few", errEntry, len(raw))
+		return nil, fmt.Errorf("%w: too short (%d bytes)", errEntry, len(raw))
 	}
 	if raw[0] != entryVersion {
 		return nil, fmt.Errorf("%w: this version does not know its version %d", errEntry, raw[0])
@@ -113,7 +113,7 @@ func decodeEntry(raw []byte, l *raft.Log) (*stub, error) {
 		return nil, err
 	}
 	if len(rest) > 0 {
-		return nil, fmt.Errorf("%w: %d bytes more than it says", errEntry, len(rest))
+		return nil, fmt.Errorf("%w: %d trailing bytes", errEntry, len(rest))
 	}
 	decodeHeader(raw, l)
 	l.Extensions = clone(extensions)
@@ -153,7 +153,7 @@ func decodeStub(form byte, data []byte) (*stub, error) {
 
 func cutSized(b []byte) (data, rest []byte, err error) {
 	if len(b) < 4 {
-		return nil, nil, fmt.Errorf("%w: it ends in a length", errEntry)
+		return nil, nil, fmt.Errorf("%w: truncated length field", errEntry)
 	}
 	n := binary.BigEndian.Uint32(b)
 	b = b[4:]

@@ -40,7 +40,7 @@ func (l *Log) GetUint64(key []byte) (uint64, error) {
 		return 0, err
 	}
 	if len(raw) != 8 {
-		return 0, fmt.Errorf("read %s: %d bytes are no number", key, len(raw))
+		return 0, fmt.Errorf("read %s: got %d bytes, expected an 8-byte number", key, len(raw))
 	}
 	return binary.BigEndian.Uint64(raw), nil
 }

@@ -39,7 +39,7 @@ func (s *stub) fill(payload []byte) ([]byte, error) {
 		return nil, raft.ErrLogNotFound
 	}
 	if len(payload) != int(s.length) || sumOf(s.form, payload) != s.sum {
-		return nil, fmt.Errorf("chunk %d of archive %x has changed since it came", s.number, s.digest)
+		return nil, fmt.Errorf("chunk %d of archive %x does not match its checksum", s.number, s.digest)
 	}
 	return fsm.EncodeChunk(fsm.Chunk{Digest: s.digest, Number: s.number, Payload: payload}), nil
 }

@@ -56,15 +56,15 @@ func Digest(s model.SignedReceipt) string {
 // Read parses a receipt without verifying its signature.
 func Read(raw []byte) (s model.SignedReceipt, err error) {
 	if err := strictjson.Decode(raw, &s); err != nil {
-		return s, fmt.Errorf("this is no receipt: %w", err)
+		return s, fmt.Errorf("this is not a receipt: %w", err)
 	}
 	var given bytes.Buffer
 	if err := json.Compact(&given, raw); err != nil {
-		return s, fmt.Errorf("this is no receipt: %w", err)
+		return s, fmt.Errorf("this is not a receipt: %w", err)
 	}
 	again, err := json.Marshal(s)
 	if err == nil && !bytes.Equal(given.Bytes(), again) { // for example, a field name in a different case
-		err = errors.New("it is not as a cluster writes it")
+		err = errors.New("its JSON differs from the form that a cluster writes")
 	}
 	for _, part := range []string{s.Protected, s.Payload, s.Signature} {
 		if _, wrong := base64.RawURLEncoding.Strict().DecodeString(part); err == nil {
@@ -110,7 +110,7 @@ func Verify(s model.SignedReceipt, cas []byte) (r model.Receipt, err error) {
 		return model.Receipt{}, err
 	}
 	if _, err := signed.Verify(key); err != nil {
-		return model.Receipt{}, errors.New("the receipt was changed: its signature does not fit")
+		return model.Receipt{}, errors.New("the receipt was changed: its signature does not match")
 	}
 	return r, nil
 }
@@ -148,7 +148,7 @@ func Chain(all map[string]model.Receipt) (linked int, err error) {
 		before := links[i]
 		switch {
 		case before.receipt.Cluster != next.receipt.Cluster:
-			return 0, errors.New("the receipts are of two clusters")
+			return 0, errors.New("the receipts are from different clusters")
 		case before.receipt.Number == next.receipt.Number:
 			return 0, fmt.Errorf("there are two receipts with the number %d", next.receipt.Number)
 		case before.receipt.Number+1 != next.receipt.Number:

@@ -108,7 +108,7 @@ func openSegment(dir string, number int) (*segment, error) {
 		first = s.salt.payload(head[firstAt:])
 	}
 	if first == nil {
-		return nil, errors.Join(boltfile.Damaged(path, "it does not begin as a segment of the log"), file.Close())
+		return nil, errors.Join(boltfile.Damaged(path, "invalid segment header"), file.Close())
 	}
 	if err := strictjson.Decode(first, &s.begin); err != nil {
 		return nil, errors.Join(boltfile.Damaged(path, err), file.Close())
