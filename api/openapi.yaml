@@ -284,6 +284,7 @@ components:
         total: {type: integer}
         checkpoint: {type: string, description: where the next attempt continues}
         log: {type: array, items: {type: string}}
+        ignore-quorum: {type: boolean, description: a rolling restart may take out a voter that the quorum needs}
         migration:
           type: object
           description: only of a job that migrates data
@@ -294,6 +295,7 @@ components:
             rate: {type: integer, description: "items a second at most; 0: no limit"}
             gentle: {type: boolean, description: it rests as long as it works}
             paused: {type: string, description: 'who has it paused; "": it continues'}
+            paused-at: {type: string, description: when it was paused}
             began: {type: string, description: "of the present attempt, as from and told"}
             from: {type: integer, description: how much was done when it began}
             told: {type: string, description: when it last said how far it is}
@@ -777,6 +779,7 @@ components:
         step: {type: string, description: "of the member that the line is about. It holds until its next line with another, or until a run (phase `checking`) or a rollback (`reverting`) begins"}
         leader: {type: string, description: "name, by the hand-overs of the run; absent where they do not say: elections are not in the transcript"}
         took: {type: string, description: how long a hand-over took, example: 15ms}
+        completed: {type: boolean, description: the line records the completion}
         service: {type: string, description: "of the member's step, in an upgrade of services"}
     PastUpgrade:
       allOf:

@@ -88,7 +88,7 @@ func putBack(t *testing.T, c *lab.Cluster, end lab.Status, reason string) {
 			t.Errorf("the end is %q, and says nothing of %s and %q", end.Final, n.Name, reason)
 		}
 	}
-	t.Logf("%s after it left, that is put back", moment(t, end, ": reverted").Sub(moment(t, end, ": leaving")))
+	t.Logf("%s after it left, that is put back", moment(t, end, ": reverted").Sub(moment(t, end, ": restarting (")))
 	for _, m := range c.Members {
 		check(t, m.AwaitReady(ctx))
 		check(t, c.CreateProfile(ctx, m, "after-"+m.Name))

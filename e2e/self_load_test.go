@@ -138,7 +138,7 @@ func drainsWereShort(t *testing.T, s lab.Status) {
 		switch {
 		case step == "draining":
 			began[name] = when
-		case strings.HasPrefix(step, "leaving"):
+		case strings.HasPrefix(step, "restarting"):
 			drains++
 			if took := when.Sub(began[name]); took > longDrain {
 				t.Errorf("%s was draining for %s", name, took)

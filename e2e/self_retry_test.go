@@ -36,7 +36,7 @@ func TestAFailedUpgradeGoesOnWhereItStopped(t *testing.T) {
 	check(t, last.Signal(syscall.SIGCONT))
 	check(t, last.AwaitReady(ctx))
 	scrapes = append(scrapes, monitored(t, c, failed, c.Members...)...)
-	sawOutage(t, must[scraped](t)(scrape(ctx, c, first)), moment(t, failed, first.Name+": leaving"), <-back)
+	sawOutage(t, must[scraped](t)(scrape(ctx, c, first)), moment(t, failed, first.Name+": restarting ("), <-back)
 	middle := must[lab.Snapshot](t)(c.Look(ctx))
 	check(t, c.Run(ctx, through, quick))
 	end := followed(t, c)

@@ -55,6 +55,9 @@ type Member struct {
 
 	// Issues describes problems with the member's binary and process.
 	Issues []string `json:"issues,omitempty"`
+	// LostBinary is the entry of Issues, if any, which says that the binary for a rollback is
+	// missing. It exists from protocol level 8 on.
+	LostBinary string `json:"lost-binary,omitempty"`
 
 	// Verdict is set by a member that was reverted to its previous binary.
 	Verdict *Verdict `json:"verdict,omitempty"`

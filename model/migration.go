@@ -70,6 +70,9 @@ type JobMigration struct {
 	Gentle  bool           `json:"gentle"` // it sleeps for as long as it works
 	Paused  string         `json:"paused"` // who paused it; "" if not paused
 
+	// PausedAt is when Paused was set, from protocol level 8 on.
+	PausedAt string `json:"paused-at,omitempty"`
+
 	// Began and From are the current attempt's start time and initial progress, and Told is the
 	// time of its last checkpoint. They serve to display the rate. Times are RFC 3339.
 	Began string `json:"began"`

@@ -192,6 +192,12 @@ type Schedule struct {
 	By      string  `json:"by"`
 }
 
+// ScheduleState is the state of an upgrade's last schedule. It outlasts the schedule.
+type ScheduleState struct {
+	Made   string   `json:"made"`             // when the start was scheduled, RFC 3339
+	Issues []string `json:"issues,omitempty"` // why the start was refused, or the schedule dropped
+}
+
 // Upgrade is the replicated record that holds the whole state of an upgrade.
 type Upgrade struct {
 	ID      string  `json:"id"`
@@ -216,6 +222,9 @@ type Upgrade struct {
 	Started  string    `json:"started,omitempty"`  // start of the current run; at older protocol levels, of the first
 	Ended    string    `json:"ended,omitempty"`    // end of the last run
 	Schedule *Schedule `json:"schedule,omitempty"` // only in PhaseStaged
+
+	// ScheduleState is set once a start was scheduled, from protocol level 8 on.
+	ScheduleState *ScheduleState `json:"schedule-state,omitempty"`
 
 	Paused   *Pause `json:"paused,omitempty"`   // if set, no new turn begins
 	Held     int    `json:"held,omitempty"`     // the run in which HoldAfter has already paused
@@ -352,6 +361,9 @@ type Wait struct {
 	Passed time.Duration `json:"passed"`
 	Why    string        `json:"why,omitempty"` // the obstacle; for display only
 	At     string        `json:"at,omitempty"`  // when this was recorded, RFC 3339; for display only
+
+	// Unanswered is set if Why is that an awaited member failed the leader's ping, from protocol level 8 on.
+	Unanswered bool `json:"unanswered,omitempty"`
 }
 
 // RunID returns the ID of the current run. The first run has the upgrade's ID.

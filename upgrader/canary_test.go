@@ -102,7 +102,7 @@ func TestWhatTwoLeadersHaveProvedIsToldOnce(t *testing.T) {
 		}
 	}
 	up := c.look("n1").Upgrade
-	if told := strings.Count(strings.Join(up.Transcript, "\n"), "name-of-n1: wrote"); up.Proof == nil || told != 1 {
+	if told := strings.Count(strings.Join(up.Transcript, "\n"), "name-of-n1: canary passed"); up.Proof == nil || told != 1 {
 		t.Errorf("it is told %d times: %q", told, up.Transcript)
 	}
 }

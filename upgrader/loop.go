@@ -143,7 +143,13 @@ func (u *Upgrader) report(ctx context.Context, p ledger.Picture) (acted bool, er
 // reverted.
 func (u *Upgrader) self(ctx context.Context, p ledger.Picture) model.Member {
 	self := u.Self
-	self.Issues = append(u.Own.Issues(), u.unkept(p)...)
+	self.Issues = u.Own.Issues()
+	if issue := u.lostBinary(p); issue != "" {
+		self.Issues = append(self.Issues, issue)
+		if fsm.TypedState(p.Cluster) {
+			self.LostBinary = issue
+		}
+	}
 	self.Issues = append(self.Issues, u.Keys.Issues()...)
 	self.Issues = append(self.Issues, u.keyRelay.Issues()...)
 	if u.Troubles != nil {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/staging"
@@ -77,16 +78,16 @@ func (u *Upgrader) readiness() readiness.Config {
 		Restarting: u.restarting}
 }
 
-// unkept returns an issue if this member has lost the binary that a rollback would restore.
-func (u *Upgrader) unkept(p ledger.Picture) []string {
+// lostBinary returns an issue if this member has lost the binary that a rollback would restore, or "".
+func (u *Upgrader) lostBinary(p ledger.Picture) string {
 	image := rollout.RevertsTo(p.Upgrade, u.Self)
 	if image == "" {
-		return nil
+		return ""
 	}
 	if _, err := u.Own.Kept(image); err != nil {
-		return []string{rollout.Unkept(err)}
+		return strings.ToValidUTF8(rollout.Unkept(err), "\uFFFD")
 	}
-	return nil
+	return ""
 }
 
 func (u *Upgrader) answerStanding(ctx context.Context, _ json.RawMessage) (any, error) {

@@ -489,7 +489,7 @@ func (p place) Do(_ context.Context, on ledger.Picture, a rollout.Action) error 
 		w.arm(m, up)
 	case rollout.Drain:
 		w.must(fsm.OpTurnStep, fsm.TurnStep{ID: up.ID, Member: m.id, Attempt: up.Turn.Attempt,
-			From: model.StepDraining, To: model.StepLeaving, Boot: m.boot, Note: m.id + ": leaving, back within 1h"})
+			From: model.StepDraining, To: model.StepLeaving, Boot: m.boot, Note: m.id + ": restarting (timeout 1h)"})
 	case rollout.Swap:
 		w.swap(m)
 	case rollout.Prove:

@@ -32,7 +32,7 @@ func TestTheClusterStallsOnlyWhileNobodyIsAcknowledged(t *testing.T) {
 
 func TestMomentsComeFromTheTranscript(t *testing.T) {
 	transcript := []string{
-		"2026-01-02T03:04:05.5Z n1: its turn, attempt 1",
+		"2026-01-02T03:04:05.5Z n1: turn granted, attempt 1",
 		"2026-01-02T03:04:06.25Z n1: claimed",
 		"2026-01-02T03:04:07Z n2: claimed",
 	}

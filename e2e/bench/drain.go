@@ -67,7 +67,7 @@ func drainsBeside(ctx context.Context, c *lab.Cluster, archive string, pace time
 		return nil, nil, err
 	}
 	began, err := momentsOf(end.Transcript, ": draining")
-	left, err2 := momentsOf(end.Transcript, ": leaving")
+	left, err2 := momentsOf(end.Transcript, ": restarting (")
 	if err := errors.Join(err, err2); err != nil {
 		return nil, nil, err
 	}

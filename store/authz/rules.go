@@ -112,7 +112,7 @@ func ofUpgrade() map[fsm.Op]rule {
 		fsm.OpUpgradeMove:     onlyBy(leader()),
 		fsm.OpUpgradeElapsed:  onlyBy(leader()),
 		fsm.OpUpgradeWait:     by(holder()),
-		fsm.OpUpgradeNote:     by(speaker()), // of its post hook
+		fsm.OpUpgradeNote:     by(author()), // of its post hook
 		fsm.OpUpgradeEvent:    by(itself(func(c fsm.UpgradeEvent) string { return c.Member })),
 		fsm.OpUpgradeBackup:   onlyBy(leader()),
 		fsm.OpUpgradeProof:    onlyBy(leader()),

@@ -4,8 +4,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 
+	"github.com/theseusd/theseus/internal/legacy"
+	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 )
 
@@ -86,10 +87,11 @@ func holder() who {
 	})}
 }
 
-// speaker is a member whose name the line in the transcript begins with.
-func speaker() who {
-	return who{"the member that the line is of", about(func(c claim, body fsm.UpgradeRef) (bool, error) {
-		return strings.HasPrefix(body.Note, c.by.Name+": "), nil
+// author is the member that a note is about, while the cluster cannot read upgrade.event.
+func author() who {
+	return who{"the member that it is about, below protocol level 7", about(func(c claim, body fsm.UpgradeRef) (bool, error) {
+		r, err := c.on.Recorded("")
+		return fsm.Gate(fsm.OpUpgradeEvent, model.Cluster{Level: r.Level}) != nil && legacy.IsAbout(body.Note, c.by.Name), err
 	})}
 }
 

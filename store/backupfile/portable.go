@@ -22,7 +22,7 @@ const newerFields = "fields of a later release: "
 
 // atLevel3 returns u without the fields that were added after protocol level 3.
 func atLevel3(u model.Upgrade) model.Upgrade {
-	u.Moved, u.Impact = nil, nil
+	u.Moved, u.Impact, u.ScheduleState, u.Wait.Unanswered = nil, nil, nil, false
 	u.Soaked, u.SoakedAt, u.Asked, u.Wait.At = 0, "", "", ""
 	u.Options.Soak, u.Options.Stall, u.Options.More = 0, 0, nil
 	u.Events, u.Pass, u.NoReturn, u.Approved, u.ServiceBackups = nil, "", nil, "", nil

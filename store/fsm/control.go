@@ -29,6 +29,7 @@ type UpgradeSchedule struct {
 	Before   *model.Schedule `json:"before,omitempty"`
 	Schedule *model.Schedule `json:"schedule,omitempty"`
 	Note     string          `json:"note"`
+	Dropped  bool            `json:"dropped,omitempty"` // the start was missed; Note says why
 }
 
 // ScheduleDue starts an upgrade as its schedule says, if that still stands.
@@ -98,11 +99,23 @@ func abortUpgrade(e entry, c UpgradeAbort) error {
 }
 
 func scheduleUpgrade(e entry, c UpgradeSchedule) error {
+	b, err := behaviourIn(e.tx)
+	if err != nil {
+		return err
+	}
 	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
 		if u.Phase != model.PhaseStaged && u.Phase != model.PhaseFailed || !reflect.DeepEqual(u.Schedule, c.Before) {
 			return ErrConflict
 		}
 		u.Schedule = c.Schedule
+		switch {
+		case c.Schedule != nil && b.typedState:
+			u.ScheduleState = &model.ScheduleState{Made: e.at}
+		case c.Dropped:
+			setScheduleIssues(u, c.Note)
+		default:
+			setScheduleIssues(u)
+		}
 		return nil
 	})
 }
@@ -120,4 +133,11 @@ func startScheduled(e entry, c ScheduleDue) error {
 		return err
 	}
 	return startUpgrade(e, UpgradeStart{ID: c.ID, Options: c.Schedule.Options, Members: c.Members, Note: c.Note})
+}
+
+// setScheduleIssues changes nothing for a schedule from an earlier level, whose transcript has its issues.
+func setScheduleIssues(u *model.Upgrade, issues ...string) {
+	if u.ScheduleState != nil {
+		u.ScheduleState = &model.ScheduleState{Made: u.ScheduleState.Made, Issues: issues}
+	}
 }

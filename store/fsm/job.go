@@ -25,6 +25,8 @@ type JobMake struct {
 	Action string `json:"action"`
 	By     string `json:"by"`
 	Reason string `json:"reason"`
+
+	IgnoreQuorum bool `json:"ignore-quorum,omitempty"`
 }
 
 // JobTake gives a job to a runner, if nobody took it since the epoch before.
@@ -87,7 +89,7 @@ func makeJob(e entry, c JobMake) error {
 		return err
 	}
 	return e.put(bucketJobs, []byte(c.ID), model.Job{
-		ID: c.ID, Number: e.index, Action: c.Action, State: model.JobWaiting, By: c.By, Reason: c.Reason, Made: e.at})
+		ID: c.ID, Number: e.index, Action: c.Action, State: model.JobWaiting, By: c.By, Reason: c.Reason, Made: e.at, IgnoreQuorum: c.IgnoreQuorum})
 }
 
 // forgetJobs leaves room for one more; all is in their order.

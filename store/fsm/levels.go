@@ -50,6 +50,9 @@ type behaviour struct {
 
 	// From level 7.
 	typedLines bool // each line of a transcript has an event
+
+	// From level 8.
+	typedState bool // an upgrade has its ScheduleState, and a paused migration its PausedAt
 }
 
 func behaviourAt(level int) behaviour {
@@ -59,7 +62,22 @@ func behaviourAt(level int) behaviour {
 		historyPerRun: five, stampsWaits: five, keepsRate: five, transcribesJob: five,
 		chainsAudit: six, splitsProfiles: six, restoresAnyKey: six,
 		typedLines: level >= 7,
+		typedState: level >= typedStateLevel,
 	}
+}
+
+const typedStateLevel = 8
+
+// TypedState reports whether a cluster's records may have the fields for the state that package
+// legacy otherwise recovers from text.
+func TypedState(cluster model.Cluster) bool { return cluster.Level >= typedStateLevel }
+
+// gateTyped refuses such a field, if it is set, in a cluster at an earlier level.
+func gateTyped(set bool, field string, cluster model.Cluster) error {
+	if !set {
+		return nil
+	}
+	return op{level: typedStateLevel}.gate("the field "+field, cluster)
 }
 
 // behaviourIn returns the behaviour at the level on record.
@@ -87,7 +105,19 @@ func (c UpgradeSchedule) gate(cluster model.Cluster) error {
 			return err
 		}
 	}
-	return nil
+	return gateTyped(c.Dropped, "dropped", cluster)
+}
+
+func (c UpgradeEvent) gate(cluster model.Cluster) error {
+	return gateTyped(c.Refusal != "", "refusal", cluster)
+}
+
+func (c UpgradeWait) gate(cluster model.Cluster) error {
+	return gateTyped(c.Wait.Unanswered, "unanswered", cluster)
+}
+
+func (c JobMake) gate(cluster model.Cluster) error {
+	return gateTyped(c.IgnoreQuorum, "ignore-quorum", cluster)
 }
 
 // optionLevels holds the protocol level of each option in Options.More.
@@ -151,8 +181,8 @@ func (c NoticePut) gate(cluster model.Cluster) error {
 }
 
 func (c MemberReport) gate(cluster model.Cluster) error {
-	if len(c.Member.Services) == 0 {
-		return nil
+	if err := gateTyped(c.Member.LostBinary != "", "lost-binary", cluster); err != nil || len(c.Member.Services) == 0 {
+		return err
 	}
 	if slices.ContainsFunc(c.Member.Services, func(in model.Instance) bool { return in.DebVersion != "" }) {
 		return GateDebVersions(cluster)

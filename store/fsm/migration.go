@@ -108,10 +108,19 @@ func minus(names []string, name string) []string {
 }
 
 func paceJob(e entry, c JobPace) error {
+	b, err := behaviourIn(e.tx)
+	if err != nil {
+		return err
+	}
 	var paced model.Job
-	err := changeJob(e, c.ID, func(j *model.Job) error {
+	err = changeJob(e, c.ID, func(j *model.Job) error {
 		if j.Migration == nil || j.State.Over() {
 			return ErrConflict
+		}
+		if c.Paused == "" {
+			j.Migration.PausedAt = ""
+		} else if c.Paused != j.Migration.Paused && b.typedState {
+			j.Migration.PausedAt = e.at
 		}
 		j.Migration.Rate, j.Migration.Paused, j.Migration.Recent = c.Rate, c.Paused, nil
 		logJob(e, j, c.Note)

@@ -13,10 +13,11 @@ import (
 
 // migrating is an upgrade "u" in its phase migrating, whose package brings two
 // migrations, and a profile of one parameter.
-func migrating(t *testing.T) *commands {
+func migrating(t *testing.T) *commands { return migratingAt(t, Level) }
+
+func migratingAt(t *testing.T, level int) *commands {
 	t.Helper()
-	c := newCommands(t)
-	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}})
+	c := newCommands(t).atLevel(level)
 	c.must(OpProfileCreate, ProfileCreate{Profile: model.Profile{Name: "data", Params: map[string]any{"k": 1}}})
 	archive := model.Archive{Digest: "u", Version: "1.1.0", Migrations: []model.Migration{
 		{Name: "first", Phase: model.Migrate, Images: map[string]string{}}, {Name: "second", Phase: model.Migrate, Images: map[string]string{}}}}

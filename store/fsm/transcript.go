@@ -1,6 +1,10 @@
 package fsm
 
-import "github.com/theseusd/theseus/model"
+import (
+	"slices"
+
+	"github.com/theseusd/theseus/model"
+)
 
 // Line is a line that the transcript of an upgrade got, with what it is about.
 type Line struct {
@@ -46,6 +50,8 @@ type UpgradeEvent struct {
 	Leader string `json:"leader,omitempty"` // name of the new leader
 	Took   string `json:"took,omitempty"`
 	Note   string `json:"note"`
+	// Refusal is why a scheduled start was refused. Member is then empty.
+	Refusal string `json:"refusal,omitempty"`
 }
 
 // Command returns the event as a command for a cluster. Below protocol level 7 that is a note
@@ -61,7 +67,12 @@ func noteEvent(e entry, c UpgradeEvent) error {
 	if c.Leader != "" {
 		e.event = model.LineEvent{Kind: model.LineHandOver, Leader: c.Leader, Took: c.Took}
 	}
-	return changeUpgradeOf(e, c.ID, c.Member, c.Note, func(*model.Upgrade) error { return nil })
+	return changeUpgradeOf(e, c.ID, c.Member, c.Note, func(u *model.Upgrade) error {
+		if s := u.ScheduleState; s != nil && c.Refusal != "" {
+			setScheduleIssues(u, append(slices.Clone(s.Issues), c.Refusal)...)
+		}
+		return nil
+	})
 }
 
 // about returns e for a command whose line is of a kind that the change of the record does not show.

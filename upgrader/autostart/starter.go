@@ -66,7 +66,7 @@ func (a *Starter) StartDue(ctx context.Context, p ledger.Picture) (acted bool, e
 		a.tried = now
 		return a.begin(ctx, p)
 	case noteWindow:
-		return a.note(ctx, p.Upgrade, schedule.NoteWindow+schedule.WindowText(p.Upgrade.Options.Window, now))
+		return a.note(ctx, p.Upgrade, schedule.NoteWindow+schedule.WindowText(p.Upgrade.Options.Window, now), "")
 	}
 	return false, nil
 }
@@ -95,7 +95,7 @@ func (a *Starter) begin(ctx context.Context, p ledger.Picture) (acted bool, err 
 		return false, err
 	}
 	if refusal := preflight.Refuse(found); refusal != nil {
-		return a.note(ctx, up, schedule.NoteRefused+refusal.Error())
+		return a.note(ctx, up, schedule.NoteRefused+refusal.Error(), refusal.Error())
 	}
 	return true, a.propose(ctx, fsm.OpScheduleDue, fsm.ScheduleDue{
 		ID: up.ID, Schedule: *up.Schedule, Members: start.Rows(p, up, options.Exclude),
@@ -105,14 +105,17 @@ func (a *Starter) begin(ctx context.Context, p ledger.Picture) (acted bool, err 
 
 // drop takes the schedule away that up shows, and no other.
 func (a *Starter) drop(ctx context.Context, up *model.Upgrade, note string) error {
-	return a.propose(ctx, fsm.OpUpgradeSchedule, fsm.UpgradeSchedule{ID: up.ID, Before: up.Schedule, Note: note})
+	return a.propose(ctx, fsm.OpUpgradeSchedule, fsm.UpgradeSchedule{ID: up.ID, Before: up.Schedule, Note: note, Dropped: up.ScheduleState != nil})
 }
 
-// note adds a line to the transcript, if it does not stand there already since
-// the start was scheduled.
-func (a *Starter) note(ctx context.Context, up *model.Upgrade, note string) (acted bool, err error) {
+// note adds a line to the transcript, unless it was added since the start was scheduled. refusal is
+// set if the line is about a refused start.
+func (a *Starter) note(ctx context.Context, up *model.Upgrade, note, refusal string) (acted bool, err error) {
 	if slices.Contains(schedule.Lines(up), note) || len(schedule.Issues(up)) >= notesKept {
 		return false, nil
+	}
+	if refusal != "" && up.ScheduleState != nil {
+		return true, a.propose(ctx, fsm.OpUpgradeEvent, fsm.UpgradeEvent{ID: up.ID, Note: note, Refusal: refusal})
 	}
 	return true, a.propose(ctx, fsm.OpUpgradeNote, fsm.UpgradeRef{ID: up.ID, Note: note})
 }

@@ -85,14 +85,14 @@ func (p *Prover) readElsewhere(ctx context.Context, on ledger.Picture, canary st
 
 // works says of a canary for which nothing was found what it did; compared is whether its API was.
 func works(on ledger.Picture, canary string, compared bool) string {
-	read := "was read through another member"
+	passed := on.Members[canary].Name + ": canary passed: write, remote read"
 	if readers(on, canary)[0] == canary {
-		read = "read that back"
+		passed = on.Members[canary].Name + ": canary passed: write, read"
 	}
 	if !compared {
-		return fmt.Sprintf("%s: wrote and %s; its API was not compared, since no member runs the version before", on.Members[canary].Name, read)
+		return passed + "; its API was not compared, since no member runs the previous version"
 	}
-	return fmt.Sprintf("%s: wrote, %s and kept the API", on.Members[canary].Name, read)
+	return passed + ", API compatibility"
 }
 
 // readers are the members to read through: all that take part but the canary,

@@ -28,11 +28,11 @@ func TestTheCanaryIsReadThroughAnotherIfThereIsOne(t *testing.T) {
 func TestAClusterOfOneHasNobodyElseToReadThrough(t *testing.T) {
 	p := ledger.Picture{Members: map[string]model.Member{"1": {Name: "n1"}, "2": {Name: "n2"}},
 		Upgrade: &model.Upgrade{Members: []model.Progress{{ID: "1", Step: model.StepDone}}}}
-	if got := works(p, "1", false); got != "n1: wrote and read that back; its API was not compared, since no member runs the version before" {
+	if got := works(p, "1", false); got != "n1: canary passed: write, read; its API was not compared, since no member runs the previous version" {
 		t.Error(got)
 	}
 	p.Upgrade.Members = append(p.Upgrade.Members, model.Progress{ID: "2", Step: model.StepWaiting})
-	if got := works(p, "1", true); got != "n1: wrote, was read through another member and kept the API" {
+	if got := works(p, "1", true); got != "n1: canary passed: write, remote read, API compatibility" {
 		t.Error(got)
 	}
 }

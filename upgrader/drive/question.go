@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/legacy"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/peer"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -155,34 +157,22 @@ func (d *Driver) missed(ctx context.Context, p ledger.Picture) (told bool, err e
 	switch {
 	case len(gone) == 0:
 		d.misses = 0
-		if !saysUnhealthy(p.Members, p.Upgrade.Wait.Why) {
+		if w := p.Upgrade.Wait; !w.Unanswered && (fsm.TypedState(p.Cluster) || !legacy.Unanswered(w, p.Members)) {
 			return false, nil // keep an obstacle that the member reported itself
 		}
-		return d.record(ctx, p, "")
+		return d.record(ctx, p, model.Wait{})
 	case d.misses == 0: // one miss may be just a restart
 		d.misses++
 		return false, nil
 	}
-	return d.record(ctx, p, strings.Join(gone, "; "))
-}
-
-const notHealthy, noAnswer = " is not healthy: ", " does not answer: "
-
-// saysUnhealthy reports whether why was produced by unhealthy for one of the members.
-func saysUnhealthy(members map[string]model.Member, why string) bool {
-	for _, m := range members {
-		if strings.HasPrefix(why, m.Name+notHealthy) || strings.HasPrefix(why, m.Name+noAnswer) {
-			return true
-		}
-	}
-	return false
+	return d.record(ctx, p, model.Wait{Why: strings.Join(gone, "; "), Unanswered: fsm.TypedState(p.Cluster)})
 }
 
 // unhealthy describes the problem of an awaited member. A silent one must be started or removed,
 // since it is too late to exclude it.
 func unhealthy(m model.Member, err error) string {
 	if peer.IsAnswer(err) {
-		return fmt.Sprintf("%s%s%v", m.Name, notHealthy, err)
+		return fmt.Sprintf("%s%s%v", m.Name, legacy.NotHealthy, err)
 	}
-	return fmt.Sprintf("%s%sstart it, or remove it with `theseus system ha remove %s` (%v)", m.Name, noAnswer, m.Name, peer.Silence(err))
+	return fmt.Sprintf("%s%sstart it, or remove it with `theseus system ha remove %s` (%v)", m.Name, legacy.NoAnswer, m.Name, peer.Silence(err))
 }

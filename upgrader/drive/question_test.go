@@ -212,3 +212,39 @@ func TestAMemberIsToldThatItsTurnIsNotNearAnyMore(t *testing.T) {
 		t.Errorf("told %v, want %v", told, want)
 	}
 }
+
+// pingable is a cluster whose members all answer. It counts the proposals.
+type pingable struct {
+	others
+	proposals *int
+}
+
+func (pingable) Ping(context.Context, string) error { return nil }
+
+func (c pingable) Propose(context.Context, fsm.Command) (fsm.Answer, error) {
+	*c.proposals++
+	return fsm.Answer{}, nil
+}
+
+// An answered ping clears only the obstacle that a failed ping has set.
+func TestPing_ClearsOwnObstacle(t *testing.T) {
+	for name, c := range map[string]struct {
+		level   int
+		wait    model.Wait
+		cleared bool
+	}{
+		"flag":              {8, model.Wait{Why: "any text", Unanswered: true}, true},
+		"text alone":        {8, model.Wait{Why: "n2 does not answer: start it"}, false},
+		"text at level 7":   {7, model.Wait{Why: "n2 does not answer: start it"}, true},
+		"holder's obstacle": {7, model.Wait{Why: "its disk is full"}, false},
+	} {
+		up := sample.Turn(sample.Rollout(), "n2", model.StepLeaving)
+		up.Wait = c.wait
+		up.Wait.For = rollout.WaitKey(up, true)
+		p := ledger.Picture{Cluster: model.Cluster{Level: c.level}, Upgrade: up, Members: map[string]model.Member{"n2": {ID: "n2", Name: "n2"}}}
+		proposals := 0
+		if _, err := newDriver(pingable{proposals: &proposals}).missed(t.Context(), p); err != nil || (proposals == 1) != c.cleared {
+			t.Errorf("%s: %d proposals, %v", name, proposals, err)
+		}
+	}
+}

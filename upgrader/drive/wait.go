@@ -33,7 +33,7 @@ func (d *Driver) tell(ctx context.Context, p ledger.Picture) (bool, error) {
 // elapsed records a wait's elapsed time and keeps its obstacle.
 func (d *Driver) elapsed(ctx context.Context, p ledger.Picture, key string, passed time.Duration) error {
 	if w := p.Upgrade.Wait; w.For == key && w.Why != "" {
-		return d.propose(ctx, fsm.OpUpgradeWait, fsm.UpgradeWait{ID: p.Upgrade.ID, Wait: model.Wait{For: key, Passed: passed, Why: w.Why}})
+		return d.propose(ctx, fsm.OpUpgradeWait, fsm.UpgradeWait{ID: p.Upgrade.ID, Wait: model.Wait{For: key, Passed: passed, Why: w.Why, Unanswered: w.Unanswered}})
 	}
 	return d.propose(ctx, fsm.OpUpgradeElapsed, fsm.UpgradeElapsed{ID: p.Upgrade.ID, For: key, Passed: passed})
 }
@@ -43,17 +43,17 @@ func (d *Driver) explain(ctx context.Context, p ledger.Picture, cause error) err
 	if cause == nil || !d.Cluster.Leading() || !rollout.UnderWay(p.Upgrade) {
 		return nil
 	}
-	_, err := d.record(ctx, p, ledger.Brief(cause))
+	_, err := d.record(ctx, p, model.Wait{Why: ledger.Brief(cause)})
 	return err
 }
 
-// record sets the current wait's obstacle, or clears it if why is "". It reports whether that was a
-// change.
-func (d *Driver) record(ctx context.Context, p ledger.Picture, why string) (told bool, err error) {
-	key := rollout.WaitKey(p.Upgrade, d.open(p.Upgrade))
-	if w := p.Upgrade.Wait; w.For == key && w.Why == why || w.For != key && why == "" {
+// record sets the current wait's obstacle to that of next, or clears it. It reports whether that was
+// a change.
+func (d *Driver) record(ctx context.Context, p ledger.Picture, next model.Wait) (changed bool, err error) {
+	next.For = rollout.WaitKey(p.Upgrade, d.open(p.Upgrade))
+	if w := p.Upgrade.Wait; w.For == next.For && w.Why == next.Why || w.For != next.For && next.Why == "" {
 		return false, nil
 	}
-	passed := d.clock.Passed(p.Upgrade.Wait, key, d.Now())
-	return true, ledger.IgnoreConflict(d.propose(ctx, fsm.OpUpgradeWait, fsm.UpgradeWait{ID: p.Upgrade.ID, Wait: model.Wait{For: key, Passed: passed, Why: why}}))
+	next.Passed = d.clock.Passed(p.Upgrade.Wait, next.For, d.Now())
+	return true, ledger.IgnoreConflict(d.propose(ctx, fsm.OpUpgradeWait, fsm.UpgradeWait{ID: p.Upgrade.ID, Wait: next}))
 }

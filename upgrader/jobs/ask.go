@@ -35,9 +35,15 @@ func (r *Runner) Trigger(ctx context.Context, action, by, reason string) (j mode
 	if _, known := r.Actions[action]; !known {
 		return r.carried(ctx, action, by, reason)
 	}
-	id := strings.ToLower(rand.Text())
-	err = r.propose(ctx, fsm.OpJobMake, fsm.JobMake{ID: id, Action: action, By: by, Reason: reason})
-	return r.answer(id, true, err)
+	j, err = r.Create(ctx, fsm.JobMake{Action: action, By: by, Reason: reason})
+	return j, err == nil, err
+}
+
+// Create adds a job with a new ID. It fails while another job of that action is not over.
+func (r *Runner) Create(ctx context.Context, c fsm.JobMake) (model.Job, error) {
+	c.ID = strings.ToLower(rand.Text())
+	j, _, err := r.answer(c.ID, true, r.propose(ctx, fsm.OpJobMake, c))
+	return j, err
 }
 
 // Known are the actions that there are, by name, without the migrations of packages.

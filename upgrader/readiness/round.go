@@ -151,7 +151,10 @@ func (r *round) forStage() bool { return r.Upgrade != nil && r.Upgrade.ID == "" 
 
 // known is what the records say of a member.
 func (r *round) known(m model.Member) (found []model.Finding) {
-	for _, issue := range slices.DeleteFunc(slices.Clone(m.Issues), rollout.IsUnkept) { // an upgrade needs no previous binary
+	for _, issue := range m.Issues {
+		if issue == rollout.LostBinary(m) {
+			continue // an upgrade needs no previous binary
+		}
 		found = append(found, model.Finding{Name: preflight.Issues, Severity: model.Soft, What: issue, Remedy: "fix the cause"})
 	}
 	if r.Upgrade == nil || m.Version == r.Upgrade.Archive.Version || m.Image == r.Upgrade.Archive.Images[m.Platform] {

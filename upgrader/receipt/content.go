@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/internal/service/pass"
@@ -103,11 +102,8 @@ func approvalOf(v *fsm.View, u model.Upgrade) (model.Approval, error) {
 	if err != nil {
 		return model.Approval{}, err
 	}
-	for _, is := range []func(model.Act) bool{
-		func(a model.Act) bool { return a.At == u.Started },
-		func(a model.Act) bool { return a.At < u.Started && strings.HasPrefix(a.What, schedule.NoteScheduled) },
-	} {
-		if i := slices.IndexFunc(acts, is); i >= 0 {
+	for _, at := range []string{u.Started, schedule.State(&u).Made} {
+		if i := slices.IndexFunc(acts, func(a model.Act) bool { return a.At == at }); i >= 0 {
 			return model.Approval{Actor: acts[i].Actor, At: acts[i].At, Index: acts[i].Index}, nil
 		}
 	}

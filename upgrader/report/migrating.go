@@ -1,11 +1,12 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/legacy"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/ledger"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -69,14 +70,9 @@ func jobText(j *model.Job, name string) string {
 	return "runs" + how
 }
 
-// pausedAt is when a job was paused last, or the other time if its log has lost that.
-func pausedAt(j *model.Job, other string) string {
-	for _, line := range slices.Backward(j.Log) {
-		if stamp, what, _ := strings.Cut(line, " "); strings.HasPrefix(what, "paused ") {
-			return stamp
-		}
-	}
-	return other
+// pausedAt returns when a migration was paused, or fallback if that is unknown.
+func pausedAt(j *model.Job, fallback string) string {
+	return cmp.Or(j.Migration.PausedAt, legacy.PausedAt(j), fallback)
 }
 
 // stallsAt is when a job that holds writes is paused if it makes no progress, for people.

@@ -249,7 +249,7 @@ func back(v Situation) Action {
 func grant(v Situation) Action {
 	p := v.next()
 	return Action{Op: fsm.OpTurnGrant, Body: fsm.TurnRef{
-		ID: v.U.ID, Member: p.ID, Attempt: p.Attempt + 1, Note: fmt.Sprintf("%s: its turn, attempt %d", v.name(p.ID), p.Attempt+1-p.Before)}}
+		ID: v.U.ID, Member: p.ID, Attempt: p.Attempt + 1, Note: fmt.Sprintf("%s: turn granted, attempt %d", v.name(p.ID), p.Attempt+1-p.Before)}}
 }
 
 func grantBack(v Situation) Action {

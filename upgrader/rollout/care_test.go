@@ -1,7 +1,6 @@
 package rollout
 
 import (
-	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -21,7 +20,7 @@ func careful(me string) Observed {
 // unkeeping has a member that has lost its previous binary.
 func unkeeping(s Observed, id string) Observed {
 	m := s.Members[id]
-	m.Issues = []string{Unkept(errors.New("it is missing"))}
+	m.LostBinary = "it is missing"
 	s.Members[id] = m
 	return s
 }

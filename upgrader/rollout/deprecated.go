@@ -4,6 +4,7 @@ import (
 	"github.com/theseusd/theseus/internal/kind/self"
 	"github.com/theseusd/theseus/internal/kind/servicerestart"
 	"github.com/theseusd/theseus/internal/kind/serviceupgrade"
+	"github.com/theseusd/theseus/internal/legacy"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -23,3 +24,8 @@ func EveryHost(but []string, a model.Archive) string {
 	}
 	return serviceupgrade.Kind.Finished(a, but)
 }
+
+// IsUnkept reports whether an issue was made by Unkept.
+//
+// Deprecated: use LostBinary.
+func IsUnkept(issue string) bool { return legacy.LostBinary([]string{issue}) != "" }

@@ -1,18 +1,15 @@
 package rollout
 
 import (
-	"slices"
-	"strings"
+	"cmp"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/legacy"
 	"github.com/theseusd/theseus/model"
 )
 
 // Each member keeps its previous binary for a rollback, and checks continually that it is still
-// there. It reports a loss as an issue, because every release can read issues.
-
-// unkept is the prefix of that issue.
-const unkept = "cannot be rolled back: "
+// there. It reports a loss in Member.LostBinary, and as an issue.
 
 // RevertsTo returns the image that a rollback would restore on m. It returns "" if there is nothing
 // to revert, or if m has the turn.
@@ -48,11 +45,11 @@ func backByItself(v Situation) bool {
 
 // Unkept returns the issue that a member reports when it has lost its previous binary.
 func Unkept(why error) string {
-	return unkept + why.Error() + ": restore that file, which other members of its platform have too"
+	return legacy.NoPreviousBinary + why.Error() + ": restore that file, which other members of its platform have too"
 }
 
-// IsUnkept reports whether an issue was made by Unkept.
-func IsUnkept(issue string) bool { return strings.HasPrefix(issue, unkept) }
+// LostBinary returns the issue by which m has reported the loss of its previous binary, or "".
+func LostBinary(m model.Member) string { return cmp.Or(m.LostBinary, legacy.LostBinary(m.Issues)) }
 
 // KeepsNone reports whether m has reported the loss of its previous binary.
-func KeepsNone(m model.Member) bool { return slices.ContainsFunc(m.Issues, IsUnkept) }
+func KeepsNone(m model.Member) bool { return LostBinary(m) != "" }

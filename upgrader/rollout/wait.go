@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/legacy"
 	"github.com/theseusd/theseus/internal/timetext"
 	"github.com/theseusd/theseus/model"
 )
@@ -131,13 +132,13 @@ func (c *Clock) Due(passed, limit time.Duration) bool { return passed-c.Told >= 
 // Span formats a duration without trailing zero units: 1h instead of 1h0m0s.
 func Span(d time.Duration) string { return timetext.Span(d) }
 
-// Fragments of transcript lines that package transcript parses.
+// Fragments of transcript lines, which are fixed for clusters below protocol level 7.
 const (
-	PausedBy   = "paused by "
-	HandedOver = "handed leadership to "     // starts the line of a handover
-	BackOn     = "back on "                  // starts the line of a member that is back on the previous version, and waits
-	ItsTurn    = "its turn to be reverted"   // the line of a turn that reverts
-	Unfit      = "there, and it is reverted" // ends the line of a canary that does not work
+	PausedBy   = legacy.PausedBy
+	HandedOver = legacy.HandedOver
+	BackOn     = legacy.BackOn
+	ItsTurn    = legacy.ItsTurn
+	Unfit      = legacy.Unfit
 )
 
 // ByItself is the author recorded for automatic actions.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/theseusd/theseus/internal/legacy"
 	"github.com/theseusd/theseus/internal/window"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/upgrader/rollout"
@@ -13,13 +14,13 @@ import (
 // Grace is how late a start without a window may be.
 const Grace = 15 * time.Minute
 
-// What the lines of the transcript that tell of a schedule begin with.
+// Prefixes of the transcript lines about a schedule.
 const (
-	NoteScheduled = "scheduled by "
-	NoteCancelled = "schedule cancelled by "
-	NoteRefused   = "scheduled start, not yet: "
-	NoteDropped   = "schedule dropped: "
-	NoteStarted   = "started"
+	NoteScheduled = legacy.Scheduled
+	NoteCancelled = legacy.Cancelled
+	NoteRefused   = legacy.Refused
+	NoteDropped   = legacy.Dropped
+	NoteStarted   = legacy.Started
 	NoteWindow    = "waits: "
 )
 
@@ -64,43 +65,34 @@ func latest(a, b time.Time) time.Time {
 	return b
 }
 
-// Lines are the lines of the transcript, without their stamps, since
-// the last start that was scheduled.
+// State returns the state of an upgrade's last schedule, or the zero value if it has had none.
+func State(up *model.Upgrade) model.ScheduleState {
+	if up.ScheduleState != nil {
+		return *up.ScheduleState
+	}
+	return legacy.ScheduleState(up.Transcript)
+}
+
+// Lines returns the transcript since the start was last scheduled, without the times.
 func Lines(up *model.Upgrade) (lines []string) {
+	made := State(up).Made
 	for _, line := range up.Transcript {
-		text := told(line)
-		if strings.HasPrefix(text, NoteScheduled) {
-			lines = nil
+		at, text, _ := strings.Cut(line, " ")
+		if at == made {
+			lines, made = nil, ""
 		}
 		lines = append(lines, text)
 	}
 	return lines
 }
 
-// told is a line of the transcript without its stamp.
-func told(line string) string {
-	_, text, _ := strings.Cut(line, " ")
-	return text
-}
-
-// Issues are why the schedule of up has not led to a start, or was
-// dropped; of one that was cancelled or has started there are none.
-func Issues(up *model.Upgrade) (issues []string) {
+// Issues returns why a schedule has not led to a start, or was dropped. A schedule that was
+// cancelled or has started has none.
+func Issues(up *model.Upgrade) []string {
 	if up.Phase != model.PhaseStaged && up.Phase != model.PhaseFailed {
 		return nil
 	}
-	for _, text := range Lines(up) {
-		refusal, refused := strings.CutPrefix(text, NoteRefused)
-		switch {
-		case refused:
-			issues = append(issues, refusal)
-		case strings.HasPrefix(text, NoteDropped):
-			issues = []string{text}
-		case strings.HasPrefix(text, NoteCancelled), strings.HasPrefix(text, NoteStarted):
-			issues = nil
-		}
-	}
-	return issues
+	return State(up).Issues
 }
 
 // Open is open for a run with these options. A window that this version

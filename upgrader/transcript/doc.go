@@ -1,4 +1,3 @@
-// Package transcript parses an upgrade's transcript into events (step, leader and phase changes)
-// and the cluster's state at each. The lines are stored as text and are never reworded. This is the
-// only package that parses them.
+// Package transcript joins an upgrade's transcript with its events (step, leader and phase changes),
+// and adds the cluster's state at each line.
 package transcript

@@ -3,6 +3,7 @@ package transcript
 import (
 	"strings"
 
+	"github.com/theseusd/theseus/internal/legacy"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -31,40 +32,49 @@ type Line struct {
 
 	Service string `json:"service,omitempty"` // of the member's step, in an upgrade of services
 
-	pauses, completes bool
+	Completed bool `json:"completed,omitempty"` // the line records the completion
+
+	pauses bool
 }
 
 // Completes reports whether the upgrade was completed with a line.
-func (l Line) Completes() bool { return l.completes }
+func (l Line) Completes() bool { return l.Completed }
 
 // Begins reports whether a run or a rollback begins with a line.
 func (l Line) Begins() bool {
 	return l.Kind == KindPhase && (l.Phase == model.PhaseChecking || l.Phase == model.PhaseReverting)
 }
 
-// Read is the transcript of an upgrade, the oldest line first. Members are known by their names,
-// and those that have left by their steps.
+// Read returns the transcript of an upgrade, oldest line first. names are those of the current
+// members, by which notes without an event are attributed.
 func Read(up *model.Upgrade, names []string) []Line {
-	lines := make([]Line, 0, len(up.Transcript))
-	for i, text := range up.Transcript {
-		if event, typed := up.Event(i); typed {
-			lines = append(lines, lineOf(text, event))
-		} else {
-			lines = append(lines, read(text, up.Archive.Migrations))
+	lines, known := make([]Line, len(up.Transcript)), map[string]bool{}
+	for _, name := range names {
+		known[name] = true
+	}
+	for i, line := range up.Transcript {
+		at, text, _ := strings.Cut(line, " ")
+		event, typed := up.Event(i)
+		if !typed {
+			event = legacy.LineEvent(text, up.Archive.Migrations)
+			known[event.Member] = event.Member != ""
+		}
+		lines[i] = lineOf(at, text, event)
+	}
+	for i := range len(lines) - len(up.Events) {
+		if name := legacy.Subject(lines[i].Text); lines[i].Kind == KindNote && known[name] {
+			lines[i].Member = name
 		}
 	}
-	attribute(lines[:max(0, len(lines)-len(up.Events))], names)
 	standing(lines)
 	lead(lines)
 	return lines
 }
 
-// lineOf returns a line that has an event.
-func lineOf(text string, e model.LineEvent) Line {
-	l := Line{Kind: Kind(e.Kind), Member: e.Member, Service: e.Service, Phase: e.Phase, Step: e.Step, Leader: e.Leader, Took: e.Took,
-		pauses: e.Kind == model.LinePause, completes: e.Kind == model.LineComplete}
-	l.At, l.Text, _ = strings.Cut(text, " ")
-	if l.pauses || l.completes {
+func lineOf(at, text string, e model.LineEvent) Line {
+	l := Line{At: at, Text: text, Kind: Kind(e.Kind), Member: e.Member, Service: e.Service, Phase: e.Phase, Step: e.Step, Leader: e.Leader, Took: e.Took,
+		pauses: e.Kind == model.LinePause, Completed: e.Kind == model.LineComplete}
+	if l.pauses || l.Completed {
 		l.Kind = KindNote
 	}
 	return l

@@ -47,7 +47,7 @@ func (s *Screen) tick() {
 func (s *Screen) See(u client.Upgrade, fresh []string, facts []Fact) {
 	s.change(func() {
 		s.scene.upgrade, s.scene.facts, s.scene.silent, s.seen = u, facts, time.Time{}, true
-		s.scene.lines = append(s.scene.lines, reworded(fresh)...)
+		s.scene.lines = append(s.scene.lines, fresh...)
 	})
 }
 

@@ -92,16 +92,16 @@ func (r *run) save(ctx context.Context) error {
 }
 
 func (r *run) all(ctx context.Context) error {
+	p, err := r.Records.Look()
+	if err != nil {
+		return err
+	}
 	if r.at.last == "" {
-		if err := r.check(ctx, ignoresQuorum(r.progress.Job())); err != nil {
+		if err := r.check(ctx, ignoresQuorum(r.progress.Job(), p.Cluster)); err != nil {
 			return err
 		}
 		r.progress.Log("the settings of every member are valid")
 		r.at.last = r.Self.ID
-	}
-	p, err := r.Records.Look()
-	if err != nil {
-		return err
 	}
 	members := order(p.Members, r.at.last)
 	first := slices.IndexFunc(members, func(m model.Member) bool { return r.at.member == "" || m.ID == r.at.member })

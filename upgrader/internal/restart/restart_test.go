@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/theseusd/theseus/internal/legacy"
 	"github.com/theseusd/theseus/model"
 	"github.com/theseusd/theseus/store/fsm"
 	"github.com/theseusd/theseus/upgrader/jobs"
@@ -146,7 +147,13 @@ func TestRun(t *testing.T) {
 		"older protocol":               {func(w *world, _ *node) { w.picture.Cluster.Level = 6 }, "", "level 7"},
 		"upgrade runs":                 {func(w *world, _ *node) { w.picture.Upgrade = upgrade }, "", "in progress"},
 		"two voters":                   {func(w *world, _ *node) { w.voters = w.voters[:2] }, "", "--ignore quorum"},
-		"two voters, accepted":         {func(w *world, _ *node) { w.voters, w.job.Reason = w.voters[:2], withoutQuorum }, "d b c a", ""},
+		"two voters, accepted":         {func(w *world, _ *node) { w.voters, w.job.IgnoreQuorum = w.voters[:2], true }, "d b c a", ""},
+		"accepted at level 7": {func(w *world, _ *node) {
+			w.voters, w.job.Reason, w.picture.Cluster.Level = w.voters[:2], legacy.WithoutQuorum, 7
+		}, "d b c a", ""},
+		"a reason accepts nothing": {func(w *world, _ *node) {
+			w.voters, w.job.Reason, w.picture.Cluster.Level = w.voters[:2], legacy.WithoutQuorum, 8
+		}, "", "--ignore quorum"},
 		"does not start":               {func(_ *world, b *node) { b.dies = true }, "d b", "b is not back after 5m"},
 		"hook fails":                   {func(_ *world, b *node) { b.hook = func() error { return errors.New("hook") } }, "d", "keeps serving: hook"},
 		"other member dies":            {func(w *world, b *node) { during(w.nodes["d"], func() { w.nodes["c"].down = true }) }, "d", "c: does not answer"},

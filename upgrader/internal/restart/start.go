@@ -2,21 +2,21 @@ package restart
 
 import (
 	"context"
-	"strings"
 
+	"github.com/theseusd/theseus/internal/legacy"
 	"github.com/theseusd/theseus/model"
+	"github.com/theseusd/theseus/store/fsm"
 )
 
 // Jobs creates and cancels jobs.
 type Jobs interface {
-	Trigger(ctx context.Context, action, by, reason string) (j model.Job, made bool, err error)
+	Create(ctx context.Context, c fsm.JobMake) (model.Job, error)
 	Cancel(ctx context.Context, id, by string) (model.Job, error)
 }
 
-// withoutQuorum begins the reason of a job whose creator accepts a short loss of the quorum.
-const withoutQuorum = "ignoring the quorum, "
-
-func ignoresQuorum(j model.Job) bool { return strings.HasPrefix(j.Reason, withoutQuorum) }
+func ignoresQuorum(j model.Job, cluster model.Cluster) bool {
+	return j.IgnoreQuorum || !fsm.TypedState(cluster) && legacy.IgnoresQuorum(j)
+}
 
 // Start checks every member and creates the job, in place of an earlier one that failed.
 func (r *Restarter) Start(ctx context.Context, jobs Jobs, by string, ignoreQuorum bool) (model.Job, error) {
@@ -38,10 +38,13 @@ func (r *Restarter) Start(ctx context.Context, jobs Jobs, by string, ignoreQuoru
 			return model.Job{}, err
 		}
 	}
-	reason := "asked for by " + by
-	if ignoreQuorum {
-		reason = withoutQuorum + reason
+	p, err := r.Records.Look()
+	if err != nil {
+		return model.Job{}, err
 	}
-	j, _, err := jobs.Trigger(ctx, Action, by, reason)
-	return j, err
+	c := fsm.JobMake{Action: Action, By: by, Reason: "asked for by " + by, IgnoreQuorum: ignoreQuorum && fsm.TypedState(p.Cluster)}
+	if ignoreQuorum {
+		c.Reason = legacy.WithoutQuorum + c.Reason
+	}
+	return jobs.Create(ctx, c)
 }

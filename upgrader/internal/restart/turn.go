@@ -124,7 +124,7 @@ func (r *Restarter) mayLeave(ctx context.Context, a attempt) error {
 		return err
 	case j == nil || attemptOf(*j) != a:
 		return errors.New("its turn was withdrawn")
-	case len(r.Cluster.Voters()) < 3 && !ignoresQuorum(*j):
+	case len(r.Cluster.Voters()) < 3 && !ignoresQuorum(*j, p.Cluster):
 		return errors.New("the cluster has fewer than three voters now")
 	}
 	if problems := r.Daemon.Check(); len(problems) > 0 {

@@ -75,9 +75,10 @@ func (a *attempt) Save(ctx context.Context, done, total int64, checkpoint string
 	return err
 }
 
-func (p *process) Trigger(_ context.Context, action, by, reason string) (model.Job, bool, error) {
+func (p *process) Create(_ context.Context, c fsm.JobMake) (model.Job, error) {
 	all, _ := p.Jobs()
-	return model.Job{}, true, p.propose(fsm.OpJobMake, fsm.JobMake{ID: fmt.Sprint("job", len(all)), Action: action, By: by, Reason: reason})
+	c.ID = fmt.Sprint("job", len(all))
+	return model.Job{}, p.propose(fsm.OpJobMake, c)
 }
 
 func (p *process) Cancel(_ context.Context, id, _ string) (model.Job, error) {

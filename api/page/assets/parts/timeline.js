@@ -18,7 +18,7 @@ export function Timeline({ past, lines }) {
 
 // Soaked is how long the upgrade could still be rolled back: often a hundred times as long as the rest.
 function Soaked({ past, lines }) {
-  const end = past.completed && lines.findLast(({ text }) => /^completed.*: cluster version /.test(text));
+  const end = past.completed && lines.findLast((line) => line.completed);
   return end && html`<li>then soaked for ${span(new Date(end.at) - new Date(past.ended))}, and was completed at <${Moment} at=${end.at} /></li>`;
 }
 

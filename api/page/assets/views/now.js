@@ -40,8 +40,13 @@ export function Now({ seen, session, uploads }) {
         ${!upgrade && services?.length > 0 && html`<${Panel} title="Services"><${ServiceSummary} services=${services} /><//>`}
         ${members.some((member) => member.impact) && html`<${Panel} title="Impact on clients" aside="by requests that members send through each other"><${Impact} members=${members} /><//>`}
       </div>
-      ${upgrade && html`<${Panel} title="Transcript" aside="the last lines"><${Transcript} lines=${upgrade.transcript.slice(-shown)} /><//>`}
+      ${upgrade && html`<${Panel} title="Transcript" aside="the last lines"><${LastLines} session=${session} news=${upgrade.transcript.at(-1)} /><//>`}
     </div>`;
+}
+
+function LastLines({ session, news }) {
+  const { data: lines } = useRead(session, "system/upgrade/transcript", 30000, news);
+  return html`<${Transcript} lines=${lines?.slice(-shown) ?? []} />`;
 }
 
 const Issues = ({ issues, session }) => html`<ul class="issues">

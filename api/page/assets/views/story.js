@@ -48,7 +48,7 @@ function Past({ id, session, news }) {
       </div>
       <${Panel} title="Transcript" aside=${html`<${Export} past=${past} session=${session} />`}>
         <input type="search" placeholder="Filter, such as n2" aria-label="Filter the transcript" onInput=${(event) => setOnly(event.target.value)} />
-        <${Transcript} lines=${past.transcript.filter((line) => line.includes(only))} />
+        <${Transcript} lines=${lines.filter((line) => `${line.at} ${line.text}`.includes(only))} />
       <//>
     </div>`;
 }

@@ -1,0 +1,159 @@
+// Package legacy recovers state from the text of records that were written at an earlier protocol
+// level, which has no field for it. Callers prefer the field. The texts here are frozen: members
+// write them for as long as their cluster is at such a level.
+package legacy
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/theseusd/theseus/model"
+)
+
+// Below level 7, a transcript line has no event. These fragments identify its kind.
+const (
+	Started    = "started"
+	PausedBy   = "paused by "
+	HandedOver = "handed leadership to "
+	BackOn     = "back on "                  // a member is back on the previous version, and waits
+	ItsTurn    = "its turn to be reverted"   // a turn of a rollback was granted
+	Unfit      = "there, and it is reverted" // ends the line of a canary that does not work
+	Restarting = "restarting (timeout "      // the step leaving
+)
+
+// LineEvent returns the event of a transcript line, given without its time. It names a member only
+// for a step or a hand-over.
+func LineEvent(text string, migrations []model.Migration) model.LineEvent {
+	subject, what, _ := strings.Cut(text, ": ")
+	rest, handedOver := strings.CutPrefix(what, HandedOver)
+	switch phase, step := phaseIn(text), stepIn(what); {
+	case slices.ContainsFunc(migrations, func(m model.Migration) bool { return m.Name == subject }):
+		return model.LineEvent{Kind: model.LineMigration}
+	case phase != "":
+		return model.LineEvent{Kind: model.LinePhase, Phase: phase}
+	case step != "":
+		return model.LineEvent{Kind: model.LineStep, Member: subject, Step: step}
+	case handedOver:
+		leader, took, _ := strings.Cut(rest, " in ")
+		return model.LineEvent{Kind: model.LineHandOver, Member: subject, Leader: leader, Took: took}
+	case strings.HasPrefix(text, PausedBy):
+		return model.LineEvent{Kind: model.LinePause}
+	case strings.HasPrefix(text, "completed") && strings.Contains(text, ": cluster version "):
+		return model.LineEvent{Kind: model.LineComplete}
+	}
+	return model.LineEvent{Kind: model.LineNote}
+}
+
+// phaseIn returns the phase that begins with a line, or "".
+func phaseIn(text string) model.Phase {
+	word, _, _ := strings.Cut(text, ": ")
+	switch phase := model.Phase(word); {
+	case slices.Contains([]model.Phase{model.PhaseRolling, model.PhaseVerifying, model.PhaseMigrating, model.PhaseFinished, model.PhaseFailed}, phase):
+		return phase
+	case strings.HasPrefix(text, Started+" "):
+		return model.PhaseChecking
+	case strings.HasPrefix(text, "rolling back to "):
+		return model.PhaseReverting
+	case strings.HasPrefix(text, "rolled back to "):
+		return model.PhaseFailed
+	case strings.HasPrefix(text, "staged "):
+		return model.PhaseStaged
+	}
+	return ""
+}
+
+// stepIn returns the step that begins with a line, given the text after the member's name, or "".
+func stepIn(what string) model.Step {
+	switch word := model.Step(what[:strings.IndexAny(what+":", ":,")]); {
+	case slices.Contains([]model.Step{model.StepWaiting, model.StepClaimed, model.StepDraining, model.StepLeaving, model.StepProbation, model.StepDone,
+		model.StepSkipped, model.StepFailed, model.StepReverting, model.StepReverted}, word):
+		return word
+	case strings.HasPrefix(what, Restarting):
+		return model.StepLeaving
+	case strings.HasPrefix(what, BackOn):
+		return model.StepWaiting
+	case what == ItsTurn || strings.HasSuffix(what, Unfit):
+		return model.StepReverting
+	}
+	return ""
+}
+
+// Subject returns the member's name with which a note begins. The result may be any text if the
+// note is not about a member.
+func Subject(note string) string {
+	name, _, _ := strings.Cut(note, ": ")
+	return name
+}
+
+// IsAbout reports whether a note is about the member with that name.
+func IsAbout(note, name string) bool { return strings.HasPrefix(note, name+": ") }
+
+// The rest is for records below level 8.
+
+// Prefixes of the transcript lines about a schedule.
+const (
+	Scheduled = "scheduled by "
+	Cancelled = "schedule cancelled by "
+	Refused   = "scheduled start, not yet: "
+	Dropped   = "schedule dropped: "
+)
+
+// ScheduleState returns Upgrade.ScheduleState from a transcript.
+func ScheduleState(transcript []string) (s model.ScheduleState) {
+	for _, line := range transcript {
+		at, text, _ := strings.Cut(line, " ")
+		switch refusal, refused := strings.CutPrefix(text, Refused); {
+		case strings.HasPrefix(text, Scheduled):
+			s = model.ScheduleState{Made: at}
+		case refused:
+			s.Issues = append(s.Issues, refusal)
+		case strings.HasPrefix(text, Dropped):
+			s.Issues = []string{text}
+		case strings.HasPrefix(text, Cancelled), strings.HasPrefix(text, Started):
+			s.Issues = nil
+		}
+	}
+	return s
+}
+
+// WithoutQuorum begins the reason of a restart job with IgnoreQuorum.
+const WithoutQuorum = "ignoring the quorum, "
+
+// IgnoresQuorum returns Job.IgnoreQuorum.
+func IgnoresQuorum(j model.Job) bool { return strings.HasPrefix(j.Reason, WithoutQuorum) }
+
+// NoPreviousBinary begins the issue of a member that has lost its previous binary.
+const NoPreviousBinary = "cannot be rolled back: "
+
+// LostBinary returns Member.LostBinary from a member's issues.
+func LostBinary(issues []string) string {
+	for _, issue := range issues {
+		if strings.HasPrefix(issue, NoPreviousBinary) {
+			return issue
+		}
+	}
+	return ""
+}
+
+// NotHealthy and NoAnswer follow a member's name in the obstacle of a wait with Unanswered.
+const NotHealthy, NoAnswer = " is not healthy: ", " does not answer: "
+
+// Unanswered returns Wait.Unanswered.
+func Unanswered(w model.Wait, members map[string]model.Member) bool {
+	for _, m := range members {
+		if strings.HasPrefix(w.Why, m.Name+NotHealthy) || strings.HasPrefix(w.Why, m.Name+NoAnswer) {
+			return true
+		}
+	}
+	return false
+}
+
+// PausedAt returns JobMigration.PausedAt, or "" if the job's log no longer has it.
+func PausedAt(j *model.Job) string {
+	for _, line := range slices.Backward(j.Log) {
+		if at, text, _ := strings.Cut(line, " "); strings.HasPrefix(text, "paused ") {
+			return at
+		}
+	}
+	return ""
+}
