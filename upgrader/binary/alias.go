@@ -66,7 +66,7 @@ func (o *Own) aliasFindings() []Finding {
 	if o.aliased(link) {
 		return nil
 	}
-	if err := rehearse(link); err != nil {
+	if err := tryReplace(link); err != nil {
 		return []Finding{{name, link.Executable, "the supervisor starts this symlink, and would not find the previous binary beside it: " + err.Error(),
 			fmt.Sprintf("run `ln -sf %s %s` once, or let the supervisor start %s", o.Previous(), link.Previous(), o.Path)}}
 	}

@@ -20,28 +20,27 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/watcher"
 )
 
-// Plan is what an attempt at the next executable needs to know.
+// Plan holds the parameters of one attempt to run the next binary.
 type Plan struct {
 	Upgrade  string
 	Member   string
 	Attempt  int
-	DataDir  string        // whose lock tells who the daemon is
-	Image    string        // sha256:<hex>, extracted before
+	DataDir  string        // its lock identifies the daemon's process
+	Image    string        // sha256:<hex>; must be extracted already
 	Deadline time.Duration // of the member's turn
 	Start    launch.Start  // how the watcher starts the daemon again
 }
 
-// Arm makes everything ready for Swap while the daemon serves: it hashes the
-// next executable, if that has changed since it was tried, keeps the running one
-// as Previous, writes the attempt down and starts the watcher. From then until
-// Close the watcher starts the daemon again when it dies. An attempt that was open before is superseded. May be
-// called again; if it fails, nothing is armed.
+// Arm prepares for Swap while the daemon is still serving. It hashes the next binary if that changed since
+// the trial run, keeps the running one as Previous, records the attempt and starts the watcher. From then
+// until Close, the watcher restarts the daemon if it dies. Any earlier attempt is superseded. Arm is
+// idempotent; if it fails, nothing is armed.
 func (o *Own) Arm(p Plan) error {
 	a, err := o.attempt(p)
 	if err != nil {
 		return fmt.Errorf("arm: %w", err)
 	}
-	if err := crash.Point("prepare-link", o.keep); err != nil {
+	if err := crash.Point("prepare-link", o.keepPrevious); err != nil {
 		return fmt.Errorf("arm: keep the running executable: %w", err)
 	}
 	if err := o.makeAlias(); err != nil {
@@ -57,33 +56,34 @@ func (o *Own) Arm(p Plan) error {
 	return nil
 }
 
-// Near has a watcher stand by while Arm may be called within moments, which need not start one then.
-// Without it Arm does the same, and takes longer. Who calls it calls Arm too, or nobody does meanwhile.
+// Near starts a standby watcher if near is true, and stops it otherwise. A standby only makes the next Arm
+// faster. Near must not be called concurrently with Arm.
 func (o *Own) Near(near bool, start launch.Start) {
 	if near && o.standby == nil {
-		o.standby = watcher.StandBy(o.Path, o.kept(start))
+		o.standby = watcher.StandBy(o.Path, o.watcherSockets(start))
 	} else if !near && o.standby != nil {
 		o.standby.End()
 		o.standby = nil
 	}
 }
 
-// watch has a watcher follow this process through the attempt that is open.
+// watch makes a watcher monitor this process for the open attempt.
 func (o *Own) watch(a attempt.Attempt) error {
 	if ready := o.standby; ready != nil {
 		o.standby = nil
 		if ready.Follow() == nil {
 			return nil
 		}
-	} // else it has ended, or cannot follow: another one says why
-	return watcher.Start(o.Path, digest.Self, o.kept(a.Start))
+	} // the standby failed; a new watcher will report the cause
+	return watcher.Start(o.Path, digest.Self, o.watcherSockets(a.Start))
 }
 
 // supervised reports whether something else starts the daemon when it dies.
 func (o *Own) supervised() bool { return o.Supervised || launch.Supervised() }
 
-// kept are the sockets that the watcher keeps open. A supervisor starts a daemon that opens its own.
-func (o *Own) kept(start launch.Start) map[string]syscall.Conn {
+// watcherSockets returns the sockets that the watcher keeps open: none under a supervisor, where the
+// restarted daemon opens its own.
+func (o *Own) watcherSockets(start launch.Start) map[string]syscall.Conn {
 	if o.supervised() {
 		return nil
 	}
@@ -91,7 +91,7 @@ func (o *Own) kept(start launch.Start) map[string]syscall.Conn {
 }
 
 func (o *Own) attempt(p Plan) (attempt.Attempt, error) {
-	next, err := o.prove(p.Image)
+	next, err := o.verifyNext(p.Image)
 	if err != nil {
 		return attempt.Attempt{}, err
 	}
@@ -111,9 +111,8 @@ func (o *Own) attempt(p Plan) (attempt.Attempt, error) {
 	}, err
 }
 
-// prove hashes the open next executable and compares its owner, mode and
-// capabilities with those of the own one.
-func (o *Own) prove(image string) (digest.FileID, error) {
+// verifyNext hashes the next binary and compares its owner, mode and capabilities with the installed one's.
+func (o *Own) verifyNext(image string) (digest.FileID, error) {
 	next := o.Next(image)
 	fd, err := unix.Open(next, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
 	if err != nil {
@@ -125,14 +124,14 @@ func (o *Own) prove(image string) (digest.FileID, error) {
 	if err != nil {
 		return before, fmt.Errorf("read the next executable: %w", err)
 	}
-	got, err := o.seen.OfFile(f)
+	got, err := o.digests.OfFile(f)
 	if err == nil && got != image {
 		err = fmt.Errorf("%s is %s, not %s", next, got, image)
 	}
 	if err != nil {
 		return before, err
 	}
-	if err := o.compareLooks(next); err != nil {
+	if err := o.compareAttributes(next); err != nil {
 		return before, err
 	}
 	after, err := digest.Identify(fd)
@@ -142,7 +141,7 @@ func (o *Own) prove(image string) (digest.FileID, error) {
 	return before, err
 }
 
-func (o *Own) compareLooks(path string) error {
+func (o *Own) compareAttributes(path string) error {
 	want, err := fileattr.Of(o.Path)
 	if err != nil {
 		return err
@@ -154,39 +153,39 @@ func (o *Own) compareLooks(path string) error {
 	return err
 }
 
-// keep gives the running executable its second name. The path is linked only if
-// it still holds the image that runs; else that is copied out of the kernel.
-func (o *Own) keep() error {
-	return o.beside().Locked(func() error {
-		if kept, err := o.seen.Of(o.Previous()); err == nil && kept == o.Image && o.compareLooks(o.Previous()) == nil {
+// keepPrevious saves the running binary as Previous. It uses a hard link if the installed file is still the
+// running image, and otherwise copies /proc/self/exe.
+func (o *Own) keepPrevious() error {
+	return o.sidecars().Locked(func() error {
+		if kept, err := o.digests.Of(o.Previous()); err == nil && kept == o.Image && o.compareAttributes(o.Previous()) == nil {
 			return nil
 		}
-		tmp := o.beside().Path("part-previous")
+		tmp := o.sidecars().Path("part-previous")
 		if err := os.Remove(tmp); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
 		defer os.Remove(tmp)
-		if err := o.second(tmp); err != nil {
+		if err := o.linkOrCopyRunning(tmp); err != nil {
 			return err
 		}
 		if err := os.Rename(tmp, o.Previous()); err != nil {
 			return err
 		}
-		return durable.SyncDir(o.beside().Dir())
+		return durable.SyncDir(o.sidecars().Dir())
 	})
 }
 
-// unreplaced reports whether the path still holds the image that runs.
+// unreplaced reports whether the installed file still has the running image.
 func (o *Own) unreplaced() bool {
-	if o.undisturbed() {
+	if o.runsInstalledFile() {
 		return true
 	}
-	at, err := o.seen.Of(o.Path)
+	at, err := o.digests.Of(o.Path)
 	return err == nil && at == o.Image
 }
 
-// second makes tmp the running executable: by link, else by copy.
-func (o *Own) second(tmp string) error {
+// linkOrCopyRunning creates tmp as a hard link to the running binary, or else as a copy.
+func (o *Own) linkOrCopyRunning(tmp string) error {
 	if o.unreplaced() && os.Link(o.Path, tmp) == nil {
 		return nil
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// What was hashed for an attempt is not read again when it runs, and anything else is.
-func TestAnImageThatTakesOverIsReadUnlessItIsWhatWasHashed(t *testing.T) {
+// Arrived skips hashing only for the file that was hashed for the attempt.
+func TestArrived_SkipsKnownFile(t *testing.T) {
 	own, err := Locate()
 	if err != nil {
 		t.Fatal(err)
@@ -41,8 +41,8 @@ func TestAnImageThatTakesOverIsReadUnlessItIsWhatWasHashed(t *testing.T) {
 		next digest.FileID
 		want string
 	}{
-		{"it is the one", hashed, stated},
-		{"it was written since", written, own.Image},
+		{"same file", hashed, stated},
+		{"modified since", written, own.Image},
 		{"another file was hashed", other, own.Image},
 	} {
 		if err := own.Records().Begin(attempt.Attempt{V: sidecar.Version, Upgrade: "u", Number: 1, NewImage: stated, Next: one.next}); err != nil {

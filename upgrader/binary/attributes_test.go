@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/fileattr"
 )
 
-// acl is u::rwx,u:uid:r-x,g::r-x,m::r-x,o::r-x as the kernel has it.
+// acl returns u::rwx,u:uid:r-x,g::r-x,m::r-x,o::r-x in the kernel's encoding.
 func acl(uid uint32) []byte {
 	raw := binary.LittleEndian.AppendUint32(nil, 2)
 	for _, e := range []struct {
@@ -25,8 +25,8 @@ func acl(uid uint32) []byte {
 	return raw
 }
 
-func TestTheNextExecutableAndTheKeptOneHaveTheACLAndAttributesOfThisOne(t *testing.T) {
-	p := newPlace(t, os.Geteuid())
+func TestExtract_KeepsACLAndXattrs(t *testing.T) {
+	p := newTestDirs(t, os.Geteuid())
 	path := p.put(t, "theseusd", "good 1", "")
 	for name, value := range map[string][]byte{"system.posix_acl_access": acl(nobody), "user.inventory": []byte("42")} {
 		if err := unix.Setxattr(path, name, value, 0); err != nil {

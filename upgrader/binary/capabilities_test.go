@@ -6,13 +6,13 @@ import (
 	"testing"
 )
 
-func TestAnOrdinaryUserKeepsCapabilitiesOverASwap(t *testing.T) {
+func TestSwap_KeepsCapabilities(t *testing.T) {
 	m := newMember(t, nobody, bothCaps)
-	pid, _, before := m.who()
+	pid, _, before := m.identity()
 	next := m.extract("good 2")
 	m.arm(1, next)
 	m.swap("swap")
-	got, after := m.becomes(next)
+	got, after := m.awaitImage(next)
 	if got != pid || after != before {
 		t.Errorf("pid %d, CapEff %s; before %d, %s", got, after, pid, before)
 	}
@@ -21,10 +21,10 @@ func TestAnOrdinaryUserKeepsCapabilitiesOverASwap(t *testing.T) {
 	}
 }
 
-// sudo is a program that has what setcap takes, and gives it to setcap.
-func TestAnOrdinaryUserWithoutSetfcapRestoresThemBySudo(t *testing.T) {
+// The fake sudo has CAP_SETFCAP and passes it on to setcap.
+func TestExtract_SetcapThroughSudo(t *testing.T) {
 	const caps = "cap_net_bind_service=ep"
-	p := newPlace(t, nobody)
+	p := newTestDirs(t, nobody)
 	path := p.put(t, "theseusd", "good 1", caps)
 	from := p.put(t, "from", "good 2", "")
 	p.put(t, "sudo", "", "cap_setfcap=ep")
@@ -39,8 +39,8 @@ func TestAnOrdinaryUserWithoutSetfcapRestoresThemBySudo(t *testing.T) {
 	}
 }
 
-func TestWithoutAWayToRestoreCapabilitiesAPrerequisiteSaysWhatToDo(t *testing.T) {
-	p := newPlace(t, nobody)
+func TestPrerequisites_CannotSetcap(t *testing.T) {
+	p := newTestDirs(t, nobody)
 	path := p.put(t, "theseusd", "good 1", "cap_net_bind_service=ep")
 	found := p.prerequisites(t, path)
 	if len(found) != 1 || found[0].Name != "capabilities restorable" {
@@ -51,12 +51,12 @@ func TestWithoutAWayToRestoreCapabilitiesAPrerequisiteSaysWhatToDo(t *testing.T)
 			t.Errorf("the remedy does not say %q: %s", want, found[0].Remedy)
 		}
 	}
-	if left := listing(t, p.bin); len(left) != 2 { // the executable and whose it is
-		t.Errorf("it left %v", left)
+	if left := listing(t, p.bin); len(left) != 2 { // the binary and its owner record
+		t.Errorf("leftover files: %v", left)
 	}
 }
 
-func (p place) prerequisites(t *testing.T, path string) (found []Finding) {
+func (p testDirs) prerequisites(t *testing.T, path string) (found []Finding) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(p.output(t, path, "prerequisites", p.data)), &found); err != nil {
 		t.Fatal(err)
@@ -64,9 +64,9 @@ func (p place) prerequisites(t *testing.T, path string) (found []Finding) {
 	return found
 }
 
-// With file capabilities Go hides what a panic has to say.
-func TestACappedProgramPrintsItsPanic(t *testing.T) {
-	p := newPlace(t, nobody)
+// By default, Go prints no traceback in a program with file capabilities.
+func TestTraceback_WithCapabilities(t *testing.T) {
+	p := newTestDirs(t, nobody)
 	path := p.put(t, "theseusd", "", "cap_net_bind_service=ep")
 	for _, one := range []struct {
 		arg   string

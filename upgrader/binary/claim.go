@@ -11,22 +11,22 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// ownership is what lies beside the executable for another member to find.
+// ownership is the record, stored beside the binary, of the member that uses it.
 type ownership struct {
 	V       int    `json:"v"`
 	DataDir string `json:"data-dir"`
 }
 
-// Claim notes beside the executable whose it is. It fails if a daemon runs with
-// another data directory that has claimed it: replacing the executable would replace
-// it under that member too. May be called again.
+// Claim records that the binary belongs to the member with this data directory. It fails if a running daemon
+// with another data directory has claimed it, because a swap would replace that member's binary too. It is
+// idempotent.
 func (o *Own) Claim(dataDir string) error {
 	mine, err := resolved(dataDir)
 	if err != nil {
 		return fmt.Errorf("claim the executable: %w", err)
 	}
 	var there ownership
-	found, err := o.beside().Read("owner", &there)
+	found, err := o.sidecars().Read("owner", &there)
 	if there.DataDir = sidecar.Unescape(there.DataDir); err != nil || found && there.DataDir == mine {
 		return err
 	}
@@ -34,17 +34,17 @@ func (o *Own) Claim(dataDir string) error {
 		pid, held, err := filelock.Holder(there.DataDir)
 		if err != nil {
 			return fmt.Errorf("check whether the member with data directory %s runs, which has claimed %s (remove %s if that member does not exist any more): %w",
-				there.DataDir, o.Path, o.beside().Path("owner"), err)
+				there.DataDir, o.Path, o.sidecars().Path("owner"), err)
 		}
 		if held {
 			return model.Problemf(model.Refused, "the member with data directory %s, process %d, runs the same executable", there.DataDir, pid)
 		}
 	}
-	return o.beside().Write("owner", ownership{sidecar.Version, sidecar.Escape(mine)})
+	return o.sidecars().Write("owner", ownership{sidecar.Version, sidecar.Escape(mine)})
 }
 
-// ClaimedFor reports whether the executable of this process belongs to the member with
-// this data directory, which need not exist, and the file that says so.
+// ClaimedFor reports whether the running binary belongs to the member with this data directory, which need
+// not exist. It also returns the path of the ownership record.
 func ClaimedFor(dataDir string) (claimed bool, file string, err error) {
 	files, err := sidecar.OfRunning()
 	if err != nil {
@@ -59,7 +59,7 @@ func ClaimedFor(dataDir string) (claimed bool, file string, err error) {
 	return found && sidecar.Unescape(there.DataDir) == mine, files.Path("owner"), err
 }
 
-// resolved is a path without symlinks, as far as it exists.
+// resolved returns path made absolute, with the symlinks in its existing part resolved.
 func resolved(path string) (string, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {

@@ -14,55 +14,51 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// CLI is the executable of the command line that goes with the daemon's. It has
-// no part in the swap: nobody's life hangs on it, so it is made to match
-// afterwards. The files beside it are named as those beside the daemon's are.
-// Its methods are for one goroutine.
+// CLI manages the command-line binary installed with the daemon. The daemon does not depend on it, so it is
+// updated after the swap. Its sidecar files are named like the daemon's. It is not safe for concurrent use.
 type CLI struct {
 	at      sidecar.Files
-	seen    digest.Cache
-	trouble error     // what the last try ended in
-	again   time.Time // when to try again after that
+	digests digest.Cache
+	lastErr error     // result of the last update
+	retryAt time.Time // when to retry after an error
 }
 
-// NewCLI is the CLI at an absolute path. Nothing needs to be there.
+// NewCLI returns the CLI at an absolute path. The file need not exist.
 func NewCLI(path string) *CLI { return &CLI{at: sidecar.Files{Executable: path}} }
 
-// cliRetry is how long a CLI that could not be replaced is left alone.
+// cliRetry is the delay before a failed replacement is retried.
 const cliRetry = 10 * time.Second
 
-// Due reports whether it is worth looking now: not shortly after something failed.
-func (c *CLI) Due() bool { return c.trouble == nil || time.Now().After(c.again) }
+// Due reports whether the CLI should be checked now. It is false during the retry delay.
+func (c *CLI) Due() bool { return c.lastErr == nil || time.Now().After(c.retryAt) }
 
-// Settle keeps what a look at the CLI ended in for Issues, and reports whether that
-// is an error which is not known already.
-func (c *CLI) Settle(err error) (news bool) {
-	news = err != nil && (c.trouble == nil || c.trouble.Error() != err.Error())
-	c.trouble, c.again = err, time.Now().Add(cliRetry)
-	return news
+// Settle records the result of an update for Issues, and reports whether it is a new error.
+func (c *CLI) Settle(err error) (isNew bool) {
+	isNew = err != nil && (c.lastErr == nil || c.lastErr.Error() != err.Error())
+	c.lastErr, c.retryAt = err, time.Now().Add(cliRetry)
+	return isNew
 }
 
-// replacement is written beside the CLI before it is replaced.
+// replacement is the record written beside the CLI before it is replaced.
 type replacement struct {
 	V       int    `json:"v"`
 	Upgrade string `json:"upgrade"`
-	From    string `json:"from"` // sha256:<hex>; empty: nothing was there
+	From    string `json:"from"` // sha256:<hex>; empty if there was no file
 	To      string `json:"to"`
 }
 
-// image is what is at the path, "" for nothing.
+// image returns the image of the installed CLI, or "" if there is none.
 func (c *CLI) image() (string, error) {
-	at, err := c.seen.Of(c.at.Executable)
+	at, err := c.digests.Of(c.at.Executable)
 	if errors.Is(err, os.ErrNotExist) {
 		return "", nil
 	}
 	return at, err
 }
 
-// Replace makes the CLI be image (sha256:<hex>), read from what open answers,
-// with the owner, mode and capabilities of the one that is there, which is kept
-// as ".<base>.previous". One that is right already is left alone, and open is not
-// called. May be called again after an error.
+// Replace installs the CLI with this image (sha256:<hex>), read from open. The new file gets the old one's
+// owner, mode and capabilities, and the old one is kept as ".<base>.previous". If the image is installed
+// already, open is not called. Replace may be retried after an error.
 func (c *CLI) Replace(ctx context.Context, image, upgrade string, open func() (io.ReadCloser, error)) error {
 	from, err := c.image()
 	if err == nil && from != image {
@@ -75,13 +71,13 @@ func (c *CLI) Replace(ctx context.Context, image, upgrade string, open func() (i
 }
 
 func (c *CLI) replace(ctx context.Context, r replacement, read func() (io.ReadCloser, error)) error {
-	if err := c.plain(); err != nil {
+	if err := c.checkRegularFile(); err != nil {
 		return err
 	}
-	if err := c.at.Sweep("part-*", nil); err != nil { // of a life that was killed
+	if err := c.at.Sweep("part-*", nil); err != nil { // left by a killed process
 		return err
 	}
-	next, err := c.lay(ctx, r, read)
+	next, err := c.writeNext(ctx, r, read)
 	if err != nil {
 		return err
 	}
@@ -90,9 +86,9 @@ func (c *CLI) replace(ctx context.Context, r replacement, read func() (io.ReadCl
 	if err != nil {
 		return err
 	}
-	if open && before.To == r.From { // what was there first is kept
+	if open && before.To == r.From { // keep the original CLI across repeated replacements
 		r.From = before.From
-	} else if err := c.keep(r); err != nil {
+	} else if err := c.keepPrevious(r); err != nil {
 		return err
 	}
 	if err := c.at.Write("replaced", r); err != nil {
@@ -101,8 +97,8 @@ func (c *CLI) replace(ctx context.Context, r replacement, read func() (io.ReadCl
 	return durable.Rename(next, c.at.Executable)
 }
 
-// lay puts the next CLI beside the one that is there.
-func (c *CLI) lay(ctx context.Context, r replacement, open func() (io.ReadCloser, error)) (path string, err error) {
+// writeNext writes the new CLI to a temporary file beside the installed one.
+func (c *CLI) writeNext(ctx context.Context, r replacement, open func() (io.ReadCloser, error)) (path string, err error) {
 	want := fileattr.Plain(0o755)
 	if r.From != "" {
 		if want, err = fileattr.Of(c.at.Executable); err != nil {
@@ -114,7 +110,7 @@ func (c *CLI) lay(ctx context.Context, r replacement, open func() (io.ReadCloser
 		return "", err
 	}
 	defer in.Close()
-	part, err := fill(ctx, c.at, in, r.To)
+	part, err := writePart(ctx, c.at, in, r.To)
 	if err != nil {
 		return "", err
 	}
@@ -124,8 +120,8 @@ func (c *CLI) lay(ctx context.Context, r replacement, open func() (io.ReadCloser
 	return part, fileattr.Sync(part)
 }
 
-// keep gives the CLI that is there its second name.
-func (c *CLI) keep(r replacement) error {
+// keepPrevious saves the installed CLI as ".<base>.previous".
+func (c *CLI) keepPrevious(r replacement) error {
 	if r.From == "" {
 		return c.at.Drop("previous")
 	}
@@ -139,12 +135,12 @@ func (c *CLI) keep(r replacement) error {
 			return err
 		}
 	}
-	defer os.Remove(tmp) // it stays if both are names of the same file already
+	defer os.Remove(tmp) // rename leaves it if both names link to the same file
 	return durable.Rename(tmp, c.at.Previous())
 }
 
-// PutBack makes the CLI what it was before this upgrade replaced it, or, for "", before any
-// that is not forgotten did; if nobody replaced it since. May be called again.
+// PutBack restores the CLI that this upgrade replaced, or that any recorded upgrade replaced if upgrade is
+// "". It leaves a CLI that has been replaced externally since. It is idempotent.
 func (c *CLI) PutBack(upgrade string) error {
 	r, open, err := c.replaced()
 	if err != nil || !open || upgrade != "" && r.Upgrade != upgrade {
@@ -152,7 +148,7 @@ func (c *CLI) PutBack(upgrade string) error {
 	}
 	at, err := c.image()
 	if err == nil && at == r.To {
-		err = c.back(r)
+		err = c.restore(r)
 	}
 	if err == nil {
 		err = c.Forget()
@@ -168,7 +164,7 @@ func (c *CLI) replaced() (r replacement, found bool, err error) {
 	return r, found, err
 }
 
-func (c *CLI) back(r replacement) error {
+func (c *CLI) restore(r replacement) error {
 	if r.From == "" {
 		return durable.Remove(c.at.Executable)
 	}
@@ -182,10 +178,10 @@ func (c *CLI) back(r replacement) error {
 	return durable.Rename(c.at.Previous(), c.at.Executable)
 }
 
-// Complete ends that the CLI can be reverted, and leaves the previous one there for people. May be called again.
+// Complete makes the replacement permanent, but leaves the previous CLI for manual use. It is idempotent.
 func (c *CLI) Complete() error { return c.at.Drop("replaced") }
 
-// Forget ends that the CLI can be reverted, and removes the previous one. May be called again.
+// Forget makes the replacement permanent and removes the previous CLI. It is idempotent.
 func (c *CLI) Forget() error {
 	return errors.Join(c.at.Drop("previous"), c.at.Drop("replaced"))
 }

@@ -15,10 +15,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// Extract lays the executable with this image (sha256:<hex>) beside the own one,
-// with the same owner, mode and capabilities, synced, and answers its path. One
-// that is there already and right is kept, and r is not read. May be called
-// again; bytes that are not the image leave nothing behind.
+// Extract writes the binary with this image (sha256:<hex>) beside the installed one, with the same owner,
+// mode and capabilities, syncs it and returns its path. If a correct file is there already, r is not read. If
+// the bytes do not match image, no file is left behind. It is idempotent.
 func (o *Own) Extract(ctx context.Context, r io.Reader, image string) (string, error) {
 	o.files.Lock()
 	defer o.files.Unlock()
@@ -27,10 +26,10 @@ func (o *Own) Extract(ctx context.Context, r io.Reader, image string) (string, e
 		return "", err
 	}
 	next := o.Next(image)
-	if o.whole(next, image, want) {
+	if o.isExtracted(next, image, want) {
 		return next, nil
 	}
-	part, err := fill(ctx, o.beside(), r, image)
+	part, err := writePart(ctx, o.sidecars(), r, image)
 	if err != nil {
 		return "", fmt.Errorf("extract the next executable: %w", err)
 	}
@@ -44,20 +43,20 @@ func (o *Own) Extract(ctx context.Context, r io.Reader, image string) (string, e
 	if err := os.Rename(part, next); err != nil {
 		return "", fmt.Errorf("extract the next executable: %w", err)
 	}
-	return next, durable.SyncDir(o.beside().Dir())
+	return next, durable.SyncDir(o.sidecars().Dir())
 }
 
-func (o *Own) whole(path, image string, want fileattr.Attributes) bool {
+func (o *Own) isExtracted(path, image string, want fileattr.Attributes) bool {
 	has, err := fileattr.Of(path)
 	if err != nil || has != want {
 		return false
 	}
-	got, err := o.seen.Of(path)
+	got, err := o.digests.Of(path)
 	return err == nil && got == image
 }
 
-// fill writes r into a file among files while hashing it.
-func fill(ctx context.Context, files sidecar.Files, r io.Reader, image string) (path string, err error) {
+// writePart copies r to a new temporary sidecar file and verifies its image.
+func writePart(ctx context.Context, files sidecar.Files, r io.Reader, image string) (path string, err error) {
 	f, err := files.Part()
 	if err != nil {
 		return "", err

@@ -16,12 +16,12 @@ import (
 type unreadable struct{ t *testing.T }
 
 func (u unreadable) Read([]byte) (int, error) {
-	u.t.Error("it was read")
+	u.t.Error("Extract read the source again")
 	return 0, errors.New("unreadable")
 }
 
-func TestExtractKeepsWhatIsThereAndRight(t *testing.T) {
-	p := newPlace(t, nobody)
+func TestExtract_ReusesCorrectFile(t *testing.T) {
+	p := newTestDirs(t, nobody)
 	o := &Own{Path: p.put(t, "theseusd", "good 1", bothCaps)}
 	chmod(t, o.Path, 0o750)
 	setcap(t, bothCaps, o.Path)
@@ -33,7 +33,7 @@ func TestExtractKeepsWhatIsThereAndRight(t *testing.T) {
 	if next != o.Next(want) || image(t, next) != want {
 		t.Errorf("extracted to %s", next)
 	}
-	if err := o.compareLooks(next); err != nil {
+	if err := o.compareAttributes(next); err != nil {
 		t.Error(err)
 	}
 	if _, err := o.Extract(context.Background(), unreadable{t}, want); err != nil {
@@ -46,12 +46,12 @@ func TestExtractKeepsWhatIsThereAndRight(t *testing.T) {
 		t.Fatal(err)
 	}
 	if image(t, next) != want || getcap(t, next) != bothCaps {
-		t.Errorf("what was spoilt is %s, capabilities %q", image(t, next), getcap(t, next))
+		t.Errorf("the corrupted file is now %s, capabilities %q", image(t, next), getcap(t, next))
 	}
 }
 
-func TestExtractLeavesNothingOfWrongBytes(t *testing.T) {
-	p := newPlace(t, os.Geteuid())
+func TestExtract_WrongDigest(t *testing.T) {
+	p := newTestDirs(t, os.Geteuid())
 	o := &Own{Path: p.put(t, "theseusd", "good 1", "")}
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()

@@ -12,201 +12,200 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/selfcheck"
 )
 
-// What a watcher and a daemon go by (S6).
+// The timings of the watcher and the daemon (rule S6).
 const (
-	silenceLimit = 5 * time.Second // without a heartbeat: the daemon hangs
-	beatEvery    = time.Second     // a heartbeat
-	lookEvery    = 200 * time.Millisecond
+	silenceLimit = 5 * time.Second // without a heartbeat for this long, the daemon is hung
+	beatInterval = time.Second
+	pollInterval = 200 * time.Millisecond
 )
 
-// runs has a member become this variant, which passed a trial run in no time.
-func (m *member) runs(variant string, deadline time.Duration) (next string) {
+// swapTo swaps the member to variant, after recording a trial run of zero duration.
+func (m *member) swapTo(variant string, deadline time.Duration) (next string) {
 	m.t.Helper()
 	next = m.extract(variant)
 	if err := m.own.Records().Tried(selfcheck.Report{V: selfcheck.Version, Image: next}); err != nil {
 		m.t.Fatal(err)
 	}
-	m.place.own(m.t, m.own.beside().Path("tried"))
+	m.testDirs.own(m.t, m.own.sidecars().Path("tried"))
 	m.armFor(deadline, 1, next)
 	m.swap("swap")
 	return next
 }
 
-// replaced waits until the old executable serves again, in another process than
-// the one that hung.
-func (m *member) replaced(hung int, reason string) {
+// awaitReverted waits until the old binary serves again, in a process other than the hung one.
+func (m *member) awaitReverted(hung int, reason string) {
 	m.t.Helper()
 	attempt := m.attempt()
-	if pid, _ := m.becomes(m.own.Image); pid == hung {
+	if pid, _ := m.awaitImage(m.own.Image); pid == hung {
 		m.t.Errorf("process %d hung, and answers", pid)
 	}
 	m.must("close")
-	m.unwatched(attempt)
+	m.awaitWatcherExit(attempt)
 	v, err := m.verdict()
 	if err != nil || !v.PutBack || v.Deaths != 0 || !strings.Contains(v.Reason, reason) {
 		m.t.Errorf("the verdict is %+v, %v; want one that says %q", v, err, reason)
 	}
 	if got := image(m.t, m.path); got != m.own.Image {
-		m.t.Errorf("at the path is %s", got)
+		m.t.Errorf("the installed binary is %s", got)
 	}
 	if got := image(m.t, m.own.Previous()); got != m.own.Image {
-		m.t.Errorf("kept is %s", got)
+		m.t.Errorf("the previous binary is %s", got)
 	}
 }
 
-// judged is a member whose new build is not to be reverted.
-func (m *member) judged() {
+// wantNoRevert checks that no death and no revert has been recorded.
+func (m *member) wantNoRevert() {
 	m.t.Helper()
 	if v, err := m.verdict(); err != nil || v.PutBack || v.Deaths != 0 {
 		m.t.Errorf("the verdict is %+v, %v\n%s", v, err, m.log)
 	}
 }
 
-// open waits until the member says that it is.
-func (m *member) open() {
+// awaitServing waits until the member's heartbeat reports StageServing.
+func (m *member) awaitServing() {
 	m.t.Helper()
-	until(m.t, "the start is over", func() error {
+	until(m.t, "the daemon is serving", func() error {
 		b, _, err := m.own.Records().LastBeat()
 		if err == nil && b.Stage != attempt.StageServing {
-			err = fmt.Errorf("the last sign of life is %+v", b)
+			err = fmt.Errorf("the last heartbeat is %+v", b)
 		}
 		return err
 	})
 }
 
-// heard waits until n more beats lie beside the executable.
-func (m *member) heard(n uint64) {
+// awaitBeats waits for n more heartbeats.
+func (m *member) awaitBeats(n uint64) {
 	m.t.Helper()
 	first, _, err := m.own.Records().LastBeat()
-	until(m.t, "more signs of life", func() error {
+	until(m.t, "more heartbeats", func() error {
 		var b attempt.Beat
 		if b, _, err = m.own.Records().LastBeat(); err == nil && b.Number < first.Number+n {
-			err = fmt.Errorf("the last is %+v", b)
+			err = fmt.Errorf("the last heartbeat is %+v", b)
 		}
 		return err
 	})
 }
 
-func TestS6ABuildThatNeverGivesASignOfLifeIsPutBack(t *testing.T) {
+func TestS6_RevertsWithoutHeartbeat(t *testing.T) {
 	t.Parallel()
 	m := newMember(t, nobody, bothCaps)
-	hung, _, capEff := m.who()
-	m.runs("silent", time.Minute)
-	m.replaced(hung, "no heartbeat after its start")
+	hung, _, capEff := m.identity()
+	m.swapTo("silent", time.Minute)
+	m.awaitReverted(hung, "no heartbeat after its start")
 	if got := getcap(t, m.path); got != bothCaps {
 		t.Errorf("capabilities are %q, want %q", got, bothCaps)
 	}
-	if _, _, got := m.who(); got != capEff {
+	if _, _, got := m.identity(); got != capEff {
 		t.Errorf("CapEff is %s, it was %s", got, capEff)
 	}
 }
 
-func TestS6ABuildWhoseMainLoopHangsIsPutBack(t *testing.T) {
+func TestS6_RevertsHungMainLoop(t *testing.T) {
 	t.Parallel()
 	m := newMember(t, nobody, bothCaps)
-	next := m.runs("good 2", time.Minute)
-	hung, _ := m.becomes(next)
-	m.open()
+	next := m.swapTo("good 2", time.Minute)
+	hung, _ := m.awaitImage(next)
+	m.awaitServing()
 	m.must("hang")
-	if _, got, _ := m.who(); got != next {
-		t.Errorf("%s answers: its sockets are to stay open", got)
+	if _, got, _ := m.identity(); got != next {
+		t.Errorf("image %s answered; the hung daemon's sockets should stay open", got)
 	}
-	m.replaced(hung, "stopped sending heartbeats while serving")
+	m.awaitReverted(hung, "stopped sending heartbeats while serving")
 	if got := getcap(t, m.path); got != bothCaps {
 		t.Errorf("capabilities are %q, want %q", got, bothCaps)
 	}
 }
 
-// Nobody can tell it from a build that hangs.
-func TestS6ABuildThatIsStoppedIsPutBack(t *testing.T) {
+// A stopped process cannot be told from a hung one.
+func TestS6_RevertsStoppedProcess(t *testing.T) {
 	t.Parallel()
 	m := newMember(t, os.Geteuid(), "")
-	next := m.runs("good 2", time.Minute)
-	hung, _ := m.becomes(next)
-	m.open()
+	next := m.swapTo("good 2", time.Minute)
+	hung, _ := m.awaitImage(next)
+	m.awaitServing()
 	syscall.Kill(hung, syscall.SIGSTOP)
-	m.replaced(hung, "stopped sending heartbeats while serving")
+	m.awaitReverted(hung, "stopped sending heartbeats while serving")
 }
 
-func TestS6ALongStartThatGivesSignsOfLifeIsWaitedFor(t *testing.T) {
+func TestS6_ToleratesSlowStart(t *testing.T) {
 	t.Parallel()
 	m := newMember(t, os.Geteuid(), "")
-	next := m.runs("slow", time.Minute)
-	m.becomes(next)
-	m.heard(2)
-	m.judged()
+	next := m.swapTo("slow", time.Minute)
+	m.awaitImage(next)
+	m.awaitBeats(2)
+	m.wantNoRevert()
 }
 
-func TestS6ABuildThatSeesNoQuorumHasItsDeadline(t *testing.T) {
+func TestS6_NoQuorumUntilDeadline(t *testing.T) {
 	t.Parallel()
 	m := newMember(t, os.Geteuid(), "")
-	next := m.runs("alone", 8*time.Second)
-	hung, _ := m.becomes(next)
-	m.heard(silent)
-	m.judged()
-	m.replaced(hung, "saw no quorum for 8s")
+	next := m.swapTo("alone", 8*time.Second)
+	hung, _ := m.awaitImage(next)
+	m.awaitBeats(beatsPastLimit)
+	m.wantNoRevert()
+	m.awaitReverted(hung, "saw no quorum for 8s")
 }
 
-// silent is as many beats as fit into the time after which a silent one hangs.
-const silent = uint64(silenceLimit/beatEvery) + 1
+// beatsPastLimit is a number of heartbeats that takes longer than silenceLimit.
+const beatsPastLimit = uint64(silenceLimit/beatInterval) + 1
 
-// The old image is being watched already, and no build is to blame.
-func TestS6TheOldImageThatHangsIsLeftAlone(t *testing.T) {
+// The watcher already runs before the swap, but a hang then is not the new build's fault.
+func TestS6_IgnoresHungOldBinary(t *testing.T) {
 	t.Parallel()
 	m := newMember(t, os.Geteuid(), "")
 	m.arm(1, m.extract("good 2"))
-	m.open()
+	m.awaitServing()
 	m.must("hang")
-	pid := m.serving()
-	waited(silenceLimit)
-	if now := m.serving(); now != pid {
+	pid := m.daemonPID()
+	sleepPast(silenceLimit)
+	if now := m.daemonPID(); now != pid {
 		t.Errorf("process %d was replaced by %d", pid, now)
 	}
-	m.judged()
+	m.wantNoRevert()
 }
 
-// A machine that is suspended stops both; the watcher may be the first to wake.
-func TestS6AWatcherThatWasStoppedWithItsDaemonIsNotHastyWhenItWakes(t *testing.T) {
+// Suspending the host stops both processes, and the watcher may resume first.
+func TestS6_ToleratesSuspend(t *testing.T) {
 	t.Parallel()
 	m := newMember(t, os.Geteuid(), "")
-	next := m.runs("good 2", time.Minute)
-	pid, _ := m.becomes(next)
-	m.heard(1)
+	next := m.swapTo("good 2", time.Minute)
+	pid, _ := m.awaitImage(next)
+	m.awaitBeats(1)
 	watchers := m.processes("watch")
 	if len(watchers) != 1 {
 		t.Fatalf("watchers: %v", watchers)
 	}
 	syscall.Kill(watchers[0], syscall.SIGSTOP)
 	syscall.Kill(pid, syscall.SIGSTOP)
-	waited(silenceLimit)
+	sleepPast(silenceLimit)
 	syscall.Kill(watchers[0], syscall.SIGCONT)
-	waited(2 * lookEvery)
+	sleepPast(2 * pollInterval)
 	syscall.Kill(pid, syscall.SIGCONT)
-	m.heard(2)
-	m.judged()
-	if now := m.serving(); now != pid {
+	m.awaitBeats(2)
+	m.wantNoRevert()
+	if now := m.daemonPID(); now != pid {
 		t.Errorf("process %d was replaced by %d", pid, now)
 	}
 }
 
-// waited lets more than d pass: what is tested is that nothing comes of it.
-func waited(d time.Duration) { <-time.After(d + beatEvery) }
+// sleepPast sleeps for longer than d, for tests that check that nothing happens.
+func sleepPast(d time.Duration) { <-time.After(d + beatInterval) }
 
-func TestS24ABuildThatLostItsModeIsPutBackAtOnce(t *testing.T) {
+func TestS24_RevertsUnexecutable(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
 	next := m.extract("good 2")
 	m.arm(1, next)
 	m.swap("swap")
-	pid, _ := m.becomes(next)
+	pid, _ := m.awaitImage(next)
 	attempt := m.attempt()
-	// The kept executable is another file: it keeps its mode.
+	// The previous binary is a separate file and keeps its mode.
 	if err := os.Chmod(m.path, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	syscall.Kill(pid, syscall.SIGKILL)
-	m.becomes(m.own.Image)
+	m.awaitImage(m.own.Image)
 	m.must("close")
-	m.unwatched(attempt)
+	m.awaitWatcherExit(attempt)
 	v, err := m.verdict()
 	if err != nil || !v.PutBack || v.Deaths != 1 || !strings.Contains(v.Reason, "it cannot be executed") {
 		t.Errorf("the verdict is %+v, %v", v, err)

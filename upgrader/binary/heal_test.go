@@ -13,9 +13,8 @@ import (
 
 const bothCaps = "cap_net_bind_service,cap_setfcap=ep"
 
-// A build that fails is replaced by the old one, with its capabilities,
-// which runs then.
-func TestABuildThatDiesThreeTimesIsPutBack(t *testing.T) {
+// The old binary is restored with its capabilities, and restarted.
+func TestWatcher_RevertsAfterThreeDeaths(t *testing.T) {
 	for _, bad := range []struct{ variant, how string }{
 		{"exit", "exit status 3"},
 		{"segv", ""},
@@ -23,22 +22,22 @@ func TestABuildThatDiesThreeTimesIsPutBack(t *testing.T) {
 		t.Run(bad.variant, func(t *testing.T) {
 			t.Parallel()
 			m := newMember(t, nobody, bothCaps)
-			_, _, capEff := m.who()
+			_, _, capEff := m.identity()
 			next := m.extract(bad.variant)
 			m.arm(1, next)
 			attempt := m.attempt()
 			m.swap("swap")
-			if _, got := m.becomes(m.own.Image); got != capEff {
+			if _, got := m.awaitImage(m.own.Image); got != capEff {
 				t.Errorf("CapEff is %s, it was %s", got, capEff)
 			}
 			m.must("close")
-			m.unwatched(attempt)
+			m.awaitWatcherExit(attempt)
 			v, err := m.verdict()
 			if err != nil || !v.PutBack || v.Deaths != 3 || v.Upgrade != "u1" || v.Attempt != 1 || !strings.Contains(v.Reason, bad.how) {
 				t.Errorf("the verdict is %+v, %v", v, err)
 			}
 			if at := image(t, m.path); at != m.own.Image {
-				t.Errorf("at the path is %s", at)
+				t.Errorf("the installed binary is %s", at)
 			}
 			if got := getcap(t, m.path); got != bothCaps {
 				t.Errorf("capabilities are %q, want %q", got, bothCaps)
@@ -47,8 +46,8 @@ func TestABuildThatDiesThreeTimesIsPutBack(t *testing.T) {
 	}
 }
 
-// The watcher keeps the socket open: who connects while a bad build dies waits for the old one.
-func TestNobodyIsRefusedWhileABuildDiesAndIsPutBack(t *testing.T) {
+// The watcher keeps the listener open, so clients wait for the old binary while a bad build dies.
+func TestWatcher_KeepsListenerOpen(t *testing.T) {
 	m := newMember(t, nobody, "")
 	m.arm(1, m.extract("exit"))
 	attempt := m.attempt()
@@ -61,13 +60,13 @@ func TestNobodyIsRefusedWhileABuildDiesAndIsPutBack(t *testing.T) {
 			break
 		}
 	}
-	m.becomes(m.own.Image)
+	m.awaitImage(m.own.Image)
 	m.must("close")
-	m.unwatched(attempt)
+	m.awaitWatcherExit(attempt)
 }
 
-// What was kept is hashed before it is restored, and the watcher is the old image.
-func TestADamagedKeptExecutableIsReplacedByTheWatchersOwnImage(t *testing.T) {
+// The previous binary is hashed before it is restored. If it is damaged, the watcher copies its own image.
+func TestWatcher_DamagedPrevious(t *testing.T) {
 	for name, damage := range map[string]func(m *member) error{
 		"gone": func(m *member) error { return os.Remove(m.own.Previous()) },
 		"truncated": func(m *member) error {
@@ -79,50 +78,50 @@ func TestADamagedKeptExecutableIsReplacedByTheWatchersOwnImage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			m := newMember(t, nobody, bothCaps)
-			_, _, capEff := m.who()
+			_, _, capEff := m.identity()
 			m.arm(1, m.extract("exit"))
 			attempt := m.attempt()
 			if err := damage(m); err != nil {
 				t.Fatal(err)
 			}
 			m.swap("swap")
-			if _, got := m.becomes(m.own.Image); got != capEff {
+			if _, got := m.awaitImage(m.own.Image); got != capEff {
 				t.Errorf("CapEff is %s, it was %s", got, capEff)
 			}
 			if kept := image(t, m.own.Previous()); kept != m.own.Image {
-				t.Errorf("kept is %s", kept)
+				t.Errorf("the previous binary is %s", kept)
 			}
 			m.must("close")
-			m.unwatched(attempt)
+			m.awaitWatcherExit(attempt)
 		})
 	}
 }
 
-// Here the daemon cannot heal itself any more: the watcher does, at the first death.
-func TestABuildThatCannotBeExecutedIsPutBackAtOnce(t *testing.T) {
+// The daemon exits after the failed exec, so the watcher reverts, at the first death.
+func TestWatcher_RevertsExecFailure(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
 	next := m.extractBytes("not an executable")
 	m.arm(1, next)
 	attempt := m.attempt()
 	m.swap("swap-or-die")
-	m.becomes(m.own.Image)
+	m.awaitImage(m.own.Image)
 	m.must("close")
-	m.unwatched(attempt)
+	m.awaitWatcherExit(attempt)
 	v, err := m.verdict()
 	if err != nil || !v.PutBack || v.Deaths != 1 || !strings.Contains(v.Reason, "exec format error") {
 		t.Errorf("the verdict is %+v, %v", v, err)
 	}
 }
 
-func TestOneKillOfAGoodBuildIsNoVerdict(t *testing.T) {
+func TestWatcher_OneKillDoesNotRevert(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
 	next := m.extract("good 2")
 	m.arm(1, next)
 	m.swap("swap")
-	pid, _ := m.becomes(next)
+	pid, _ := m.awaitImage(next)
 	syscall.Kill(pid, syscall.SIGKILL)
 	<-m.died
-	if again, _ := m.becomes(next); again == pid {
+	if again, _ := m.awaitImage(next); again == pid {
 		t.Errorf("process %d was killed and answers", pid)
 	}
 	v, err := m.verdict()
@@ -131,16 +130,16 @@ func TestOneKillOfAGoodBuildIsNoVerdict(t *testing.T) {
 	}
 }
 
-func TestACleanStopIsNotHealed(t *testing.T) {
+func TestWatcher_IgnoresCleanStop(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
 	next := m.extract("good 2")
 	m.arm(1, next)
 	attempt := m.attempt()
 	m.swap("swap")
-	pid, _ := m.becomes(next)
+	pid, _ := m.awaitImage(next)
 	syscall.Kill(pid, syscall.SIGTERM)
 	<-m.died
-	m.unwatched(attempt)
+	m.awaitWatcherExit(attempt)
 	if _, held, err := filelock.Holder(m.data); held || err != nil {
 		t.Errorf("a daemon runs: %v, %v", held, err)
 	}
@@ -149,21 +148,21 @@ func TestACleanStopIsNotHealed(t *testing.T) {
 	}
 }
 
-// Started by hand, with the attempt open, it is watched again, by the old code.
-func TestADaemonThatStartsInAnOpenAttemptIsWatchedAgain(t *testing.T) {
+// A daemon started by hand during an open attempt gets a new watcher, run from the old binary.
+func TestWatcher_ResumedOnStart(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
 	next := m.extract("good 2")
 	m.arm(1, next)
 	attempt := m.attempt()
 	m.swap("swap")
-	pid, _ := m.becomes(next)
+	pid, _ := m.awaitImage(next)
 	syscall.Kill(pid, syscall.SIGTERM)
 	<-m.died
-	m.unwatched(attempt)
+	m.awaitWatcherExit(attempt)
 	attempt.Close()
 
 	m.start()
-	pid = m.serving()
+	pid = m.daemonPID()
 	watchers := m.processes("watch")
 	if len(watchers) != 1 {
 		t.Fatalf("watchers: %v", watchers)
@@ -173,18 +172,18 @@ func TestADaemonThatStartsInAnOpenAttemptIsWatchedAgain(t *testing.T) {
 	}
 	syscall.Kill(pid, syscall.SIGKILL)
 	<-m.died
-	m.becomes(next)
+	m.awaitImage(next)
 }
 
-// What a supervisor starts, the watcher only follows, and counts.
-func TestASupervisedDaemonIsNotStartedByTheWatcher(t *testing.T) {
+// Under a supervisor the watcher counts deaths but does not restart the daemon.
+func TestWatcher_Supervised(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "", "INVOCATION_ID=1")
 	next := m.extract("good 2")
 	m.arm(1, next)
 	m.swap("swap")
-	m.becomes(next)
+	m.awaitImage(next)
 	for n := 1; n <= 2; n++ {
-		pid := m.serving()
+		pid := m.daemonPID()
 		syscall.Kill(pid, syscall.SIGKILL)
 		<-m.died
 		until(t, "the death is counted", func() error {
@@ -203,7 +202,7 @@ func TestASupervisedDaemonIsNotStartedByTheWatcher(t *testing.T) {
 			}
 			return nil
 		})
-		until(t, "one watcher watches", func() error { // the daemon asked for one more, which leaves again
+		until(t, "one watcher watches", func() error { // the daemon starts a second watcher, which exits
 			if watchers := m.processes("watch"); len(watchers) != 1 {
 				return fmt.Errorf("watchers: %v", watchers)
 			}
@@ -211,21 +210,21 @@ func TestASupervisedDaemonIsNotStartedByTheWatcher(t *testing.T) {
 		})
 	}
 	attempt := m.attempt()
-	syscall.Kill(m.serving(), syscall.SIGKILL)
-	m.unwatched(attempt)
+	syscall.Kill(m.daemonPID(), syscall.SIGKILL)
+	m.awaitWatcherExit(attempt)
 	if at := image(t, m.path); at != m.own.Image {
-		t.Errorf("after the third death, at the path is %s", at)
+		t.Errorf("after the third death, the installed binary is %s", at)
 	}
 }
 
-// Three deaths of the old executable before it was ever replaced blame no build.
-func TestTheOldExecutableIsNeverPutBackOverItself(t *testing.T) {
+// Three deaths of the old binary before the swap cause no revert.
+func TestWatcher_OldBinaryDies(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
 	next := m.extract("good 2")
 	m.arm(1, next)
 	attempt := m.attempt()
 	for range 3 {
-		pid := m.serving()
+		pid := m.daemonPID()
 		syscall.Kill(pid, syscall.SIGKILL)
 		until(t, "it is gone", func() error {
 			if err := syscall.Kill(pid, 0); !errors.Is(err, syscall.ESRCH) {
@@ -234,25 +233,25 @@ func TestTheOldExecutableIsNeverPutBackOverItself(t *testing.T) {
 			return nil
 		})
 	}
-	m.unwatched(attempt)
+	m.awaitWatcherExit(attempt)
 	if v, err := m.verdict(); err != nil || v.PutBack || v.Deaths != 3 {
 		t.Errorf("the verdict is %+v, %v", v, err)
 	}
 }
 
-func TestANewAttemptHasAWatcherOfItsOwn(t *testing.T) {
+func TestWatcher_OnePerAttempt(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
 	next := m.extract("good 2")
 	m.arm(1, next)
 	first := m.attempt()
 	m.arm(2, next)
-	m.unwatched(first)
+	m.awaitWatcherExit(first)
 	if watchers := m.processes("watch"); len(watchers) != 1 {
 		t.Errorf("watchers: %v", watchers)
 	}
-	syscall.Kill(m.serving(), syscall.SIGKILL)
+	syscall.Kill(m.daemonPID(), syscall.SIGKILL)
 	<-m.died
-	m.serving()
+	m.daemonPID()
 	if v, err := m.verdict(); err != nil || v.Deaths != 1 || v.Attempt != 2 {
 		t.Errorf("the verdict is %+v, %v", v, err)
 	}

@@ -14,12 +14,12 @@ import (
 
 // healable tries the facilities that the watcher and `heal` need, and reports those that fail.
 func (o *Own) healable() (found []Finding) {
-	dir := o.beside().Dir()
+	dir := o.sidecars().Dir()
 	if child.Noexec(dir) {
 		found = append(found, Finding{"binary executable", dir, child.ErrNoexec.Error(),
 			"remount it with exec, or move the binary to another file system"})
 	} else if err := unix.Faccessat(unix.AT_FDCWD, o.Path, unix.X_OK, unix.AT_EACCESS); errors.Is(err, unix.EACCES) {
-		found = append(found, Finding{"binary executable", o.Path, "this process may not execute it any more", allow(err, "execute it (chmod u+x)")})
+		found = append(found, Finding{"binary executable", o.Path, "this process may not execute it any more", permissionRemedy(err, "execute it (chmod u+x)")})
 	}
 	if err := tryPidfd(); err != nil {
 		found = append(found, Finding{"watcher possible", o.Path, "no watcher could follow the new binary: " + err.Error(),

@@ -19,7 +19,7 @@ import (
 // would, and returns the symlink.
 func (m *member) startThrough(dirMode os.FileMode) (link string) {
 	m.t.Helper()
-	syscall.Kill(m.serving(), syscall.SIGKILL)
+	syscall.Kill(m.daemonPID(), syscall.SIGKILL)
 	<-m.died
 	dir := filepath.Join(filepath.Dir(m.bin), "links")
 	link = filepath.Join(dir, "theseusd")
@@ -38,49 +38,49 @@ func (m *member) startThrough(dirMode os.FileMode) (link string) {
 func TestHeal_Symlink(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "", "THESEUS_TEST_RESTART=exit")
 	link := m.startThrough(0o755)
-	if found := m.asked(); len(found) != 0 {
+	if found := m.findings(); len(found) != 0 {
 		t.Fatalf("findings: %v", found)
 	}
 	next := m.extract("exit")
 	m.arm(1, next)
-	m.endAll()
-	m.place.rename(t, m.own.Next(next), m.path)
-	for range 3 { // the line of the unit, which knows only the symlink
-		m.at(next)
+	m.killAll()
+	m.testDirs.rename(t, m.own.Next(next), m.path)
+	for range 3 { // the unit's command, which knows only the symlink
+		m.wantInstalled(next)
 		m.output(t, filepath.Join(filepath.Dir(link), ".theseusd.previous"), "heal", "--binary", link)
 	}
-	m.at(m.own.Image)
+	m.wantInstalled(m.own.Image)
 	if info, err := os.Lstat(link); err != nil || info.Mode()&os.ModeSymlink == 0 {
 		t.Errorf("the symlink was replaced: %v", err)
 	}
 }
 
-func TestPrerequisites_SymlinkInForeignDirectory(t *testing.T) {
+func TestPrerequisites_SymlinkInRootDir(t *testing.T) {
 	m := newMember(t, nobody, "", "THESEUS_TEST_RESTART=exit")
-	link := m.startThrough(0o755) // in a directory of root
+	link := m.startThrough(0o755) // in a directory owned by root
 	alias := filepath.Join(filepath.Dir(link), ".theseusd.previous")
-	found := m.asked()
+	found := m.findings()
 	if len(found) != 1 || !strings.Contains(found[0].Remedy, "ln -sf "+m.own.Previous()+" "+alias) {
 		t.Fatalf("findings: %v", found)
 	}
 	if err := os.Symlink(m.own.Previous(), alias); err != nil {
 		t.Fatal(err)
 	}
-	if found := m.asked(); len(found) != 0 {
+	if found := m.findings(); len(found) != 0 {
 		t.Errorf("findings after the remedy: %v", found)
 	}
 	m.arm(1, m.extract("good 2"))
 }
 
-// smallDiskMember is a member whose binary is on a file system of its own.
+// smallDiskMember returns a member whose binary is on a small file system of its own.
 func smallDiskMember(t *testing.T, env ...string) *member {
 	t.Helper()
-	p := newPlace(t, os.Geteuid())
+	p := newTestDirs(t, os.Geteuid())
 	if err := unix.Mount("tmpfs", p.bin, "tmpfs", 0, fmt.Sprintf("size=%d,nr_inodes=64,mode=755", 4*len(built))); err != nil {
 		t.Fatalf("this test needs root and mount: %v", err)
 	}
 	t.Cleanup(func() { unix.Unmount(p.bin, unix.MNT_DETACH) })
-	m := &member{place: p, t: t, path: p.put(t, "theseusd", "good 1", ""), addr: freeAddr(t), env: env, log: &buffer{}}
+	m := &member{testDirs: p, t: t, path: p.put(t, "theseusd", "good 1", ""), addr: freeAddr(t), env: env, log: &buffer{}}
 	m.own = &Own{Path: m.path, Image: image(t, m.path)}
 	t.Cleanup(m.cleanUp)
 	m.start()
@@ -108,9 +108,9 @@ func TestWatcher_FullDisk(t *testing.T) {
 	attempt := m.attempt()
 	m.fillDisk()
 	m.swap("swap")
-	m.unwatched(attempt)
-	m.deaths(3, true)
-	m.becomes(m.own.Image)
+	m.awaitWatcherExit(attempt)
+	m.wantDeaths(3, true)
+	m.awaitImage(m.own.Image)
 }
 
 func TestWatcher_HangOnFullDisk(t *testing.T) {
@@ -120,32 +120,32 @@ func TestWatcher_HangOnFullDisk(t *testing.T) {
 	attempt := m.attempt()
 	m.fillDisk()
 	m.swap("swap")
-	m.open()
+	m.awaitServing()
 	m.ask("hang") // fails only if the watcher has killed the daemon already
-	m.unwatched(attempt)
-	m.becomes(m.own.Image)
-	m.deaths(0, true)
+	m.awaitWatcherExit(attempt)
+	m.awaitImage(m.own.Image)
+	m.wantDeaths(0, true)
 }
 
 func TestHeal_FullDisk(t *testing.T) {
 	m := smallDiskMember(t, "THESEUS_TEST_RESTART=exit")
 	next := m.extract("exit")
 	m.arm(1, next)
-	m.endAll()
-	m.place.rename(t, m.own.Next(next), m.path)
+	m.killAll()
+	m.testDirs.rename(t, m.own.Next(next), m.path)
 	m.fillDisk()
 	for n := 1; n <= 3; n++ {
-		m.at(next)
+		m.wantInstalled(next)
 		m.heal()
-		m.deaths(n, n == 3)
+		m.wantDeaths(n, n == 3)
 	}
-	m.at(m.own.Image)
+	m.wantInstalled(m.own.Image)
 }
 
 // blockRecords makes every write of a death or a verdict fail, as a copy-on-write file system may when it is full.
 func (m *member) blockRecords() {
 	m.t.Helper()
-	if err := os.Mkdir(m.own.beside().Path("ends"), 0o700); err != nil {
+	if err := os.Mkdir(m.own.sidecars().Path("ends"), 0o700); err != nil {
 		m.t.Fatal(err)
 	}
 }
@@ -156,23 +156,23 @@ func TestWatcher_UnwritableRecords(t *testing.T) {
 	attempt := m.attempt()
 	m.blockRecords()
 	m.swap("swap")
-	m.unwatched(attempt)
-	m.becomes(m.own.Image)
+	m.awaitWatcherExit(attempt)
+	m.awaitImage(m.own.Image)
 }
 
 func TestHeal_UnwritableRecords(t *testing.T) {
 	m, _ := supervised(t, "exit")
 	m.blockRecords()
 	m.command(m.own.Previous(), "heal", "--binary", m.path).Run() // fails, since the verdict cannot be written either
-	m.at(m.own.Image)
+	m.wantInstalled(m.own.Image)
 }
 
 func TestWatcher_AfterReboot(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
 	next := m.extract("good 2")
 	m.arm(1, next)
-	m.endAll()
-	m.place.rename(t, m.own.Next(next), m.path)
+	m.killAll()
+	m.testDirs.rename(t, m.own.Next(next), m.path)
 	a, _, err := m.own.Records().Attempt()
 	if err != nil {
 		t.Fatal(err)
@@ -191,7 +191,7 @@ func TestWatcher_AfterReboot(t *testing.T) {
 		t.Errorf("the attempt is of boot %q, %v", a.Kernel, err)
 	}
 	for range 3 {
-		pid, _ := m.becomes(next)
+		pid, _ := m.awaitImage(next)
 		syscall.Kill(pid, syscall.SIGKILL)
 		until(t, "the daemon is gone", func() error {
 			if syscall.Kill(pid, 0) == nil {
@@ -200,7 +200,7 @@ func TestWatcher_AfterReboot(t *testing.T) {
 			return nil
 		})
 	}
-	m.becomes(m.own.Image)
+	m.awaitImage(m.own.Image)
 }
 
 // withoutSyscall runs do on a thread for which a system call does not exist.
@@ -228,7 +228,7 @@ func withoutSyscall(t *testing.T, number uint32, do func()) {
 }
 
 func TestPrerequisites_MissingSyscall(t *testing.T) {
-	p := newPlace(t, os.Geteuid())
+	p := newTestDirs(t, os.Geteuid())
 	own := &Own{Path: p.put(t, "theseusd", "good 1", "")}
 	for name, number := range map[string]uint32{"pidfd_open": unix.SYS_PIDFD_OPEN, "pidfd_send_signal": unix.SYS_PIDFD_SEND_SIGNAL, "flock": unix.SYS_FLOCK} {
 		var found []Finding
@@ -242,7 +242,7 @@ func TestPrerequisites_MissingSyscall(t *testing.T) {
 func TestPrerequisites_Noexec(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
 	bind(t, m.bin, m.bin, "remount,bind,noexec")
-	found := m.asked()
+	found := m.findings()
 	if len(found) != 1 || !strings.Contains(found[0].What, "noexec") {
 		t.Errorf("findings: %v", found)
 	}
@@ -277,7 +277,7 @@ func TestPrerequisites_MovedSymlink(t *testing.T) {
 	if err := errors.Join(os.WriteFile(other, nil, 0o755), os.Remove(link), os.Symlink(other, link)); err != nil {
 		t.Fatal(err)
 	}
-	if found := m.asked(); len(found) != 1 || found[0].Name != "symlink healable" || !strings.Contains(found[0].What, "now leads to "+other) {
+	if found := m.findings(); len(found) != 1 || found[0].Name != "symlink healable" || !strings.Contains(found[0].What, "now leads to "+other) {
 		t.Errorf("findings: %v", found)
 	}
 }

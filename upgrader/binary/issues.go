@@ -8,26 +8,25 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 )
 
-// Issues are what people should know of the executable while it runs: another
-// file lies at its path, or none, and what is the matter with the CLI that goes
-// with it. Nil is nothing. A file is hashed only when it has changed: the daemon's
-// loop may call it at every pass, from one goroutine.
+// Issues returns warnings for the operator: the binary was replaced or deleted while running, or the CLI
+// could not be updated. It hashes a file only after a change, so the daemon's loop may call it on every pass,
+// from one goroutine.
 func (o *Own) Issues() []string {
 	var issues []string
-	if said := o.changed(); said != "" {
-		issues = append(issues, said)
+	if issue := o.binaryIssue(); issue != "" {
+		issues = append(issues, issue)
 	}
-	if o.CLI != nil && o.CLI.trouble != nil {
-		issues = append(issues, o.CLI.trouble.Error())
+	if o.CLI != nil && o.CLI.lastErr != nil {
+		issues = append(issues, o.CLI.lastErr.Error())
 	}
 	return issues
 }
 
-func (o *Own) changed() string {
-	if o.undisturbed() {
+func (o *Own) binaryIssue() string {
+	if o.runsInstalledFile() {
 		return ""
 	}
-	at, err := o.seen.Of(o.Path)
+	at, err := o.digests.Of(o.Path)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		return fmt.Sprintf("its executable %s was deleted while it runs: restore it, or this member cannot start again", o.Path)
@@ -40,9 +39,9 @@ func (o *Own) changed() string {
 	return ""
 }
 
-// undisturbed says that the file at the path is the very one that runs: it cannot
-// be written while it does, so that nothing need be read.
-func (o *Own) undisturbed() bool {
+// runsInstalledFile reports whether the installed file is the running one. The kernel forbids writes to a
+// running binary, so it need not be hashed.
+func (o *Own) runsInstalledFile() bool {
 	runs, err := os.Stat(digest.Self)
 	if err != nil {
 		return false

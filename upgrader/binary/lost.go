@@ -7,9 +7,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/fileattr"
 )
 
-// LostCapabilities are those of the kept executable that the running one has not,
-// as setcap reads them; "" is none. Without a kept executable nothing is known
-// to be lost.
+// LostCapabilities returns the capabilities that the previous binary has and the running one lacks, in setcap
+// syntax. It returns "" if there are none, or if there is no previous binary.
 func (o *Own) LostCapabilities() (string, error) {
 	before, err := fileattr.CapabilitiesOf(o.Previous())
 	if errors.Is(err, os.ErrNotExist) {
@@ -25,7 +24,7 @@ func (o *Own) LostCapabilities() (string, error) {
 	return before.Without(now).String(), nil
 }
 
-// Capabilities are the file capabilities of the image that runs, as getcap prints them; "" is none.
+// Capabilities returns the running binary's file capabilities in getcap syntax, or "" if it has none.
 func (o *Own) Capabilities() (string, error) {
 	now, err := fileattr.RunningCapabilities()
 	return now.String(), err

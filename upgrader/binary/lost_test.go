@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-func TestCapabilitiesThatTheKeptExecutableHasAreMissed(t *testing.T) {
-	p := newPlace(t, os.Geteuid())
-	own := &Own{Path: p.put(t, "theseusd", "", "")} // the image that runs is this test, which has none
+func TestLostCapabilities(t *testing.T) {
+	p := newTestDirs(t, os.Geteuid())
+	own := &Own{Path: p.put(t, "theseusd", "", "")} // the running image is the test binary, which has no capabilities
 	if lost, err := own.LostCapabilities(); err != nil || lost != "" {
 		t.Errorf("nothing is kept: lost %q, %v", lost, err)
 	}

@@ -15,11 +15,11 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 )
 
-// built is the daemon that the tests swap, without a variant.
+// built is the test daemon's binary, without a variant suffix.
 var built []byte
 
 func TestMain(m *testing.M) {
-	if dir := os.Getenv(swapsIn); dir != "" {
+	if dir := os.Getenv(swapDirEnv); dir != "" {
 		if err := playSwaps(dir); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
@@ -47,29 +47,28 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// variantBytes is an executable that behaves as named: what follows the last "#"
-// of the file, behind what the kernel looks at.
+// variantBytes returns the test daemon with "#variant" appended, which selects its behaviour. The kernel
+// ignores the suffix.
 func variantBytes(variant string) []byte {
 	return append(bytes.Clone(built), "#"+variant...)
 }
 
 const nobody = 65534
 
-// place is a directory that every user can reach, with room for an executable
-// and a data directory in it.
-type place struct {
+// testDirs is a binary directory and a data directory that every user can reach.
+type testDirs struct {
 	bin, data string
 	uid       int
 }
 
-func newPlace(t *testing.T, uid int) place {
+func newTestDirs(t *testing.T, uid int) testDirs {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "theseus-binary-")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
-	p := place{filepath.Join(dir, "bin"), filepath.Join(dir, "data"), uid}
+	p := testDirs{filepath.Join(dir, "bin"), filepath.Join(dir, "data"), uid}
 	for _, d := range []string{dir, p.bin, p.data} {
 		if err := os.MkdirAll(d, 0o755); err != nil {
 			t.Fatal(err)
@@ -82,7 +81,7 @@ func newPlace(t *testing.T, uid int) place {
 	return p
 }
 
-func (p place) own(t *testing.T, path string) {
+func (p testDirs) own(t *testing.T, path string) {
 	t.Helper()
 	if os.Geteuid() == p.uid {
 		return
@@ -92,15 +91,15 @@ func (p place) own(t *testing.T, path string) {
 	}
 }
 
-// put writes an executable of this variant; caps is what setcap sets, if anything.
-func (p place) put(t *testing.T, name, variant, caps string) string {
+// put writes a binary of this variant, and runs setcap on it unless caps is empty.
+func (p testDirs) put(t *testing.T, name, variant, caps string) string {
 	t.Helper()
 	path := p.write(t, name, variant)
 	setcap(t, caps, path)
 	return path
 }
 
-func (p place) write(t *testing.T, name, variant string) string {
+func (p testDirs) write(t *testing.T, name, variant string) string {
 	t.Helper()
 	path := filepath.Join(p.bin, name)
 	// A child forked by another test meanwhile would hold the file open for
@@ -133,8 +132,8 @@ func getcap(t *testing.T, path string) string {
 	return strings.TrimSpace(strings.TrimPrefix(string(out), path))
 }
 
-// command runs path as the place's user.
-func (p place) command(path string, args ...string) *exec.Cmd {
+// command returns a command that runs path as the directories' owner.
+func (p testDirs) command(path string, args ...string) *exec.Cmd {
 	cmd := exec.Command(path, args...)
 	cmd.Dir = "/"
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH")}
@@ -144,8 +143,8 @@ func (p place) command(path string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// output runs path as the place's user to its end.
-func (p place) output(t *testing.T, path string, args ...string) string {
+// output runs path as the directories' owner and returns its standard output.
+func (p testDirs) output(t *testing.T, path string, args ...string) string {
 	t.Helper()
 	cmd := p.command(path, args...)
 	var stderr bytes.Buffer
@@ -166,7 +165,7 @@ func image(t *testing.T, path string) string {
 	return got
 }
 
-// until waits for a condition and fails with what it last said.
+// until polls holds until it returns nil, and fails with its last error after a timeout.
 func until(t *testing.T, what string, holds func() error) {
 	t.Helper()
 	deadline := time.After(5 * time.Minute)

@@ -22,25 +22,24 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/filelock"
 )
 
-// member is a daemon of the tests with its own executable and data directory.
+// member is a test daemon with its own binary and data directory.
 type member struct {
-	place
+	testDirs
 	t    *testing.T
 	path string
 	addr string
-	own  *Own // seen from outside
+	own  *Own // the test's view of the daemon's binary
 	env  []string
 	cmd  *exec.Cmd
 	log  *buffer
 	died chan struct{}
 }
 
-// newMember starts the variant "good 1"; everything it leaves running is ended
-// with the test.
+// newMember starts the variant "good 1". Its processes are killed when the test ends.
 func newMember(t *testing.T, uid int, caps string, env ...string) *member {
 	t.Helper()
-	p := newPlace(t, uid)
-	m := &member{place: p, t: t, path: p.put(t, "theseusd", "good 1", caps), addr: freeAddr(t), env: env, log: &buffer{}}
+	p := newTestDirs(t, uid)
+	m := &member{testDirs: p, t: t, path: p.put(t, "theseusd", "good 1", caps), addr: freeAddr(t), env: env, log: &buffer{}}
 	m.own = &Own{Path: m.path, Image: image(t, m.path)}
 	t.Cleanup(m.cleanUp)
 	m.start()
@@ -73,10 +72,10 @@ func (m *member) start() {
 	cmd, died := m.cmd, make(chan struct{})
 	m.died = died
 	go func() { cmd.Wait(); close(died) }()
-	m.serving()
+	m.daemonPID()
 }
 
-// ask sends one line and answers the one that comes back.
+// ask sends one line to the daemon and returns the response line.
 func (m *member) ask(line string) (string, error) {
 	c, err := net.Dial("tcp", m.addr)
 	if err != nil {
@@ -102,8 +101,8 @@ func (m *member) must(line string) string {
 	return answer
 }
 
-// who waits until the member answers, with its pid, image and CapEff.
-func (m *member) who() (pid int, image, caps string) {
+// identity waits until the member responds, and returns its pid, image and CapEff.
+func (m *member) identity() (pid int, image, caps string) {
 	m.t.Helper()
 	until(m.t, "the member answers", func() error {
 		answer, err := m.ask("who")
@@ -116,27 +115,27 @@ func (m *member) who() (pid int, image, caps string) {
 	return pid, image, caps
 }
 
-func (m *member) serving() int {
+func (m *member) daemonPID() int {
 	m.t.Helper()
-	pid, _, _ := m.who()
+	pid, _, _ := m.identity()
 	return pid
 }
 
-// becomes waits until the member answers with this image.
-func (m *member) becomes(want string) (pid int, caps string) {
+// awaitImage waits until the member runs this image.
+func (m *member) awaitImage(want string) (pid int, caps string) {
 	m.t.Helper()
 	until(m.t, "the member becomes "+want, func() error {
 		var got string
-		pid, got, caps = m.who()
+		pid, got, caps = m.identity()
 		if got != want {
-			return fmt.Errorf("it is %s\n%s", got, m.log)
+			return fmt.Errorf("its image is %s\n%s", got, m.log)
 		}
 		return nil
 	})
 	return pid, caps
 }
 
-// extract lays this variant beside the executable, as the daemon's user would.
+// extract has the daemon's user extract this variant beside the binary.
 func (m *member) extract(variant string) (image string) {
 	m.t.Helper()
 	from := m.put(m.t, "from", variant, "")
@@ -159,7 +158,7 @@ func (m *member) armFor(deadline time.Duration, number int, image string) {
 	m.must(fmt.Sprintf("arm %d %s %s", number, image, deadline))
 }
 
-// swap does not wait: the connection ends with the image.
+// swap ignores the response, because the exec closes the connection.
 func (m *member) swap(how string) { m.ask(how) }
 
 func (m *member) verdict() (attempt.Verdict, error) {
@@ -169,7 +168,7 @@ func (m *member) verdict() (attempt.Verdict, error) {
 
 func (m *member) attempt() *os.File {
 	m.t.Helper()
-	f, err := os.Open(m.own.beside().Path("attempt"))
+	f, err := os.Open(m.own.sidecars().Path("attempt"))
 	if err != nil {
 		m.t.Fatal(err)
 	}
@@ -177,8 +176,8 @@ func (m *member) attempt() *os.File {
 	return f
 }
 
-// unwatched waits until the watcher of this attempt has ended.
-func (m *member) unwatched(attempt *os.File) {
+// awaitWatcherExit waits until the watcher of this attempt has exited.
+func (m *member) awaitWatcherExit(attempt *os.File) {
 	m.t.Helper()
 	until(m.t, "the watcher ends", func() error {
 		if err := filelock.Take(attempt, syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
@@ -188,7 +187,7 @@ func (m *member) unwatched(attempt *os.File) {
 	})
 }
 
-// processes are those that run below this member's directory, watchers included.
+// processes returns the pids of this member's processes with the subcommand word, or of all if word is "".
 func (m *member) processes(word string) (pids []int) {
 	all, _ := filepath.Glob("/proc/[0-9]*/cmdline")
 	for _, path := range all {
@@ -204,8 +203,7 @@ func (m *member) processes(word string) (pids []int) {
 	return pids
 }
 
-// cleanUp ends what this test started: first the watchers, who would start the
-// daemon again.
+// cleanUp kills the member's processes, watchers first because they would restart the daemon.
 func (m *member) cleanUp() {
 	for _, word := range []string{"watch", ""} {
 		for _, pid := range m.processes(word) {

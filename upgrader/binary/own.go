@@ -13,27 +13,26 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/watcher"
 )
 
-// Own is the executable of this member on disk. Its methods work on the file at
-// Path and on the files beside it, which are named ".<base>.<what>".
+// Own manages this member's binary: the file at Path and its sidecar files, named ".<base>.<kind>".
 type Own struct {
 	Path  string // absolute, symlinks resolved
-	Image string // sha256:<hex> of the image that runs, whatever lies at Path now
+	Image string // sha256:<hex> of the running image, which may differ from the file at Path
 
-	CLI *CLI // that goes with it; nil: none
+	CLI *CLI // the CLI installed with it, or nil
 
-	// Supervised means that something else starts the daemon again whenever it
-	// ends, even if Supervised, the function, cannot tell.
+	// Supervised declares that a supervisor restarts the daemon whenever it exits, even if launch.Supervised
+	// cannot detect one.
 	Supervised bool
 
-	seen digest.Cache // the images of Path and of what lies beside it
+	digests digest.Cache // of Path and the sidecar files
 
-	standby *watcher.Standby // for the next Arm; nil: none
+	standby *watcher.Standby // for the next Arm, or nil
 
-	files sync.Mutex // held while files come and go beside the executable
+	files sync.Mutex // held while sidecar files are created or removed
 }
 
-// Locate finds the executable that this process runs. The file may have been
-// replaced or removed since: Present tells.
+// Locate finds the binary that this process runs. The file may have been replaced or removed since; see
+// Present.
 func Locate() (*Own, error) {
 	files, err := sidecar.OfRunning()
 	if err != nil {
@@ -46,8 +45,8 @@ func Locate() (*Own, error) {
 	return &Own{Path: files.Executable, Image: image}, nil
 }
 
-// Arrived is Locate for an image that takes over a process whose clients wait: where it is the
-// very file that was hashed for the open attempt, it is not read again.
+// Arrived is a faster Locate for use after an exec, while clients are waiting. It skips hashing if the
+// running file is the one that was hashed for the open attempt.
 func Arrived() (*Own, error) {
 	files, err := sidecar.OfRunning()
 	if err != nil {
@@ -55,15 +54,15 @@ func Arrived() (*Own, error) {
 	}
 	o := &Own{Path: files.Executable}
 	a, open, err := o.Records().Attempt()
-	if err != nil || !open || !runs(a.Next) {
+	if err != nil || !open || !runsFile(a.Next) {
 		return Locate()
 	}
 	o.Image = a.NewImage
 	return o, nil
 }
 
-// Succeeds is given the executable that this process ran before its exec. If the open attempt has
-// replaced that file and kept it unwritten, Kept need not hash it while the other members wait.
+// Succeeds takes the binary that this process ran before its exec. If the open attempt replaced that file and
+// kept it unmodified, its image is cached, so that Kept need not hash it while the other members wait.
 func (o *Own) Succeeds(before *os.File) {
 	a, open, err := o.Records().Attempt()
 	if err != nil || !open || o.Image != a.NewImage {
@@ -73,14 +72,14 @@ func (o *Own) Succeeds(before *os.File) {
 	if err != nil || id.Inode == a.Next.Inode { // the new binary has restarted itself
 		return
 	}
-	old := digest.FileID{Inode: id.Inode, Size: id.Size, Changed: a.Next.Changed} // it ran when the next one was hashed
-	if unwritten, err := old.Holds(int(before.Fd())); err == nil && unwritten && runs(a.Next) {
-		o.seen.Learn(id, a.OldImage)
+	old := digest.FileID{Inode: id.Inode, Size: id.Size, Changed: a.Next.Changed} // it was running when the next binary was hashed
+	if unwritten, err := old.Holds(int(before.Fd())); err == nil && unwritten && runsFile(a.Next) {
+		o.digests.Learn(id, a.OldImage)
 	}
 }
 
-// runs reports whether this process runs the file that had this id before it was renamed.
-func runs(next digest.FileID) bool {
+// runsFile reports whether this process runs the file that had this id before it was renamed.
+func runsFile(next digest.FileID) bool {
 	f, err := os.Open(digest.Self)
 	if err != nil {
 		return false
@@ -90,13 +89,12 @@ func runs(next digest.FileID) bool {
 	return err == nil && same
 }
 
-// beside are the files beside the executable.
-func (o *Own) beside() sidecar.Files { return sidecar.Files{Executable: o.Path} }
+func (o *Own) sidecars() sidecar.Files { return sidecar.Files{Executable: o.Path} }
 
-// Records are what is written down of attempts at replacing the executable.
+// Records returns the on-disk records of attempts to replace the binary.
 func (o *Own) Records() attempt.Records { return attempt.Beside(o.Path) }
 
-// Present fails when no regular file is at the path any more.
+// Present returns an error if Path is no longer a regular file.
 func (o *Own) Present() error {
 	info, err := os.Lstat(o.Path)
 	switch {
@@ -111,16 +109,15 @@ func (o *Own) Present() error {
 	return nil
 }
 
-// Previous is the path of the previous executable.
-func (o *Own) Previous() string { return o.beside().Previous() }
+// Previous returns the path of the previous binary.
+func (o *Own) Previous() string { return o.sidecars().Previous() }
 
-// Next is where Extract lays the executable with this image (sha256:<hex>).
-func (o *Own) Next(image string) string { return o.beside().Next(image) }
+// Next returns the path at which Extract writes the binary with this image (sha256:<hex>).
+func (o *Own) Next(image string) string { return o.sidecars().Next(image) }
 
-// Sweep removes what earlier upgrades left beside the executable, but for the
-// paths in keep; name Previous() there if it can still be reverted. While an attempt is
-// open, its record and the previous executable stay in any case. May be called again, and
-// not while Arm runs; Extract and Prerequisites wait for it.
+// Sweep removes the sidecar files of earlier upgrades, except the paths in keep. Include Previous() while a
+// rollback is possible. An open attempt's record and previous binary are always kept. Sweep is idempotent. It
+// must not run concurrently with Arm; Extract and Prerequisites wait for it.
 func (o *Own) Sweep(keep ...string) error {
 	o.files.Lock()
 	defer o.files.Unlock()
@@ -136,7 +133,7 @@ func (o *Own) Sweep(keep ...string) error {
 	}
 	var errs []error
 	for _, pattern := range patterns {
-		errs = append(errs, o.beside().Sweep(pattern, append(spares, keep...)))
+		errs = append(errs, o.sidecars().Sweep(pattern, append(spares, keep...)))
 	}
 	return errors.Join(errs...)
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/fileattr"
 )
 
-// alone is the finding that this process is the first of its PID namespace. When
-// it dies everything in there dies with it, the watcher too.
-func alone(path string, pid int) []Finding {
+// checkPID1 returns a finding if the process is the first of its PID namespace. When that process dies, the
+// kernel kills the watcher too.
+func checkPID1(path string, pid int) []Finding {
 	if pid != 1 {
 		return nil
 	}
@@ -24,10 +24,9 @@ func alone(path string, pid int) []Finding {
 			"when all run it, `theseus system upgrade` the same archive (docs/manual-upgrade.md)"}}
 }
 
-// mounted fails when the file at path is itself the root of a mount, as one file
-// bound into a container is: nothing can be renamed over it. Before Linux 5.8 the
-// kernel does not say, and the rename fails.
-func mounted(path string) error {
+// checkNotMountPoint returns an error if the file is a mount point, such as a single file bound into a
+// container, which cannot be renamed over. Kernels before 5.8 do not report this; the rename fails later.
+func checkNotMountPoint(path string) error {
 	var st unix.Statx_t
 	if err := unix.Statx(unix.AT_FDCWD, path, unix.AT_SYMLINK_NOFOLLOW, unix.STATX_TYPE, &st); err != nil {
 		return fmt.Errorf("check whether it is a mount point: %w", err)
@@ -38,9 +37,9 @@ func mounted(path string) error {
 	return nil
 }
 
-// altered fails when the executable was replaced by one with another owner, mode
-// or capabilities, as package managers do: the next one would get those.
-func (o *Own) altered() error {
+// checkAttributes returns an error if the installed file's owner, mode or capabilities differ from the
+// running binary's, as after a package manager replaced it. The next binary would inherit them.
+func (o *Own) checkAttributes() error {
 	now, err := fileattr.Of(o.Path)
 	if err != nil {
 		return err
@@ -52,27 +51,27 @@ func (o *Own) altered() error {
 	return err
 }
 
-// replaceable is what stands against replacing the CLI of the daemon at own.
+// replaceable returns the findings that prevent replacing the CLI. own is the path of the daemon's binary.
 func (c *CLI) replaceable(ctx context.Context, own string) []Finding {
-	err := c.apart(own)
+	err := c.checkNotDaemon(own)
 	if err == nil {
-		err = c.plain()
+		err = c.checkRegularFile()
 	}
 	if err == nil {
-		err = c.rehearse(ctx)
+		err = c.tryReplace(ctx)
 	}
 	if err != nil {
 		return []Finding{{"CLI replaceable", c.at.Executable, err.Error(),
-			allow(err, "replace it there, or start the daemon with another --cli-path or none")}}
+			permissionRemedy(err, "replace it there, or start the daemon with another --cli-path or none")}}
 	}
-	if f := Room(c.at.Dir(), twice(c.at.Executable)); f != nil {
+	if f := Room(c.at.Dir(), spaceNeeded(c.at.Executable)); f != nil {
 		return []Finding{*f}
 	}
 	return nil
 }
 
-// apart fails when the CLI is the daemon's own executable.
-func (c *CLI) apart(own string) error {
+// checkNotDaemon returns an error if the CLI is the daemon's binary.
+func (c *CLI) checkNotDaemon(own string) error {
 	cli, err := os.Stat(c.at.Executable)
 	daemon, ownErr := os.Stat(own)
 	if c.at.Executable == own || err == nil && ownErr == nil && os.SameFile(cli, daemon) {
@@ -81,9 +80,8 @@ func (c *CLI) apart(own string) error {
 	return nil
 }
 
-// plain fails when something is at the path that a file cannot be renamed over,
-// or not so that people get what they expect.
-func (c *CLI) plain() error {
+// checkRegularFile returns an error if the path exists and is a symlink, a mount point or not a regular file.
+func (c *CLI) checkRegularFile() error {
 	info, err := os.Lstat(c.at.Executable)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
@@ -99,11 +97,11 @@ func (c *CLI) plain() error {
 	case !info.Mode().IsRegular():
 		return errors.New("it is not a regular file")
 	}
-	return mounted(c.at.Executable)
+	return checkNotMountPoint(c.at.Executable)
 }
 
-// rehearse tries, on a file of its own, what replacing the CLI does.
-func (c *CLI) rehearse(ctx context.Context) error {
+// tryReplace tests the steps of a replacement on a temporary file.
+func (c *CLI) tryReplace(ctx context.Context) error {
 	if _, err := os.Lstat(c.at.Executable); errors.Is(err, os.ErrNotExist) {
 		tmp, err := c.at.Temp(nil)
 		if err == nil {
@@ -114,8 +112,8 @@ func (c *CLI) rehearse(ctx context.Context) error {
 	if err := writable(c.at.Executable); err != nil {
 		return err
 	}
-	if err := rehearse(c.at); err != nil {
+	if err := tryReplace(c.at); err != nil {
 		return err
 	}
-	return rehearseAttributes(ctx, c.at)
+	return tryAttributes(ctx, c.at)
 }

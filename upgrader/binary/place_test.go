@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// bind mounts from at to until the test ends, with these mount options.
+// bind bind-mounts from at to with these options until the test ends.
 func bind(t *testing.T, from, to string, options ...string) {
 	t.Helper()
 	for _, o := range append([]string{"bind"}, options...) {
@@ -22,8 +22,8 @@ func bind(t *testing.T, from, to string, options ...string) {
 	}
 }
 
-// asked is what a daemon that serves finds of its own executable.
-func (m *member) asked() (found []Finding) {
+// findings returns the running daemon's prerequisite findings.
+func (m *member) findings() (found []Finding) {
 	m.t.Helper()
 	if err := json.Unmarshal([]byte(m.must("prerequisites")), &found); err != nil {
 		m.t.Fatal(err)
@@ -31,8 +31,8 @@ func (m *member) asked() (found []Finding) {
 	return found
 }
 
-func TestAReadOnlyFileSystemIsSaidToBeOne(t *testing.T) {
-	p := newPlace(t, nobody)
+func TestPrerequisites_ReadOnlyMount(t *testing.T) {
+	p := newTestDirs(t, nobody)
 	path := p.put(t, "theseusd", "good 1", "")
 	bind(t, p.bin, p.bin, "remount,bind,ro")
 	found := p.prerequisites(t, path)
@@ -41,29 +41,29 @@ func TestAReadOnlyFileSystemIsSaidToBeOne(t *testing.T) {
 	}
 	for _, f := range found {
 		if !strings.Contains(f.What, "read-only") || !strings.Contains(f.Remedy, "mount the file system writable") {
-			t.Errorf("it says %v", f)
+			t.Errorf("finding = %v", f)
 		}
 	}
 }
 
-func TestAnExecutableThatIsGoneIsAFindingAndAnIssue(t *testing.T) {
+func TestIssues_BinaryDeleted(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
-	if found, issues := m.asked(), m.must("issues"); len(found) != 0 || issues != "null" {
-		t.Fatalf("with nothing wrong it found %v and says %s", found, issues)
+	if found, issues := m.findings(), m.must("issues"); len(found) != 0 || issues != "null" {
+		t.Fatalf("healthy member has findings %v, issues %s", found, issues)
 	}
 	if err := os.Remove(m.path); err != nil {
 		t.Fatal(err)
 	}
-	if found := m.asked(); len(found) != 1 || found[0].Name != "own binary found" || found[0].Remedy == "" {
+	if found := m.findings(); len(found) != 1 || found[0].Name != "own binary found" || found[0].Remedy == "" {
 		t.Errorf("found %v", found)
 	}
 	if issues := m.must("issues"); !strings.Contains(issues, m.path+" was deleted") {
-		t.Errorf("it says %s", issues)
+		t.Errorf("issues = %s", issues)
 	}
 }
 
-// A package manager does not know of capabilities.
-func TestAnExecutableReplacedByHandIsAnIssueAndItsLostCapabilitiesAFinding(t *testing.T) {
+// A package manager replaces the file without its capabilities.
+func TestIssues_BinaryReplaced(t *testing.T) {
 	m := newMember(t, os.Geteuid(), bothCaps)
 	replace := func(variant, caps string) string {
 		t.Helper()
@@ -73,35 +73,35 @@ func TestAnExecutableReplacedByHandIsAnIssueAndItsLostCapabilitiesAFinding(t *te
 		}
 		return image(t, m.path)
 	}
-	says := func(want ...string) {
+	wantIssues := func(want ...string) {
 		t.Helper()
 		issues := m.must("issues")
 		for _, w := range want {
 			if !strings.Contains(issues, w) {
-				t.Errorf("it says %s, and not %q", issues, w)
+				t.Errorf("issues = %s, want %q", issues, w)
 			}
 		}
 	}
-	says("null")
+	wantIssues("null")
 
 	other := replace("good 2", bothCaps)
-	says("was replaced while it runs", other, m.own.Image)
-	if found := m.asked(); len(found) != 0 {
+	wantIssues("was replaced while it runs", other, m.own.Image)
+	if found := m.findings(); len(found) != 0 {
 		t.Errorf("with the same capabilities it found %v", found)
 	}
 
 	replace("good 3", "")
-	found := m.asked()
+	found := m.findings()
 	if len(found) != 1 || found[0].Name != "binary as it runs" || !strings.Contains(found[0].What, `capabilities ""`) {
 		t.Errorf("without capabilities it found %v", found)
 	}
 
 	replace("good 1", bothCaps)
-	says("null")
+	wantIssues("null")
 }
 
-func TestASymlinkToTheExecutableIsNoObstacle(t *testing.T) {
-	p := newPlace(t, nobody)
+func TestPrerequisites_Symlink(t *testing.T) {
+	p := newTestDirs(t, nobody)
 	p.put(t, "theseusd-1.0.0", "good 1", bothCaps)
 	link := filepath.Join(p.bin, "theseusd")
 	if err := os.Symlink("theseusd-1.0.0", link); err != nil {
@@ -112,12 +112,12 @@ func TestASymlinkToTheExecutableIsNoObstacle(t *testing.T) {
 	}
 }
 
-func TestTheFirstProcessOfAContainerIsRefused(t *testing.T) {
-	found := alone("/theseusd", 1)
+func TestPrerequisites_PID1(t *testing.T) {
+	found := checkPID1("/theseusd", 1)
 	if len(found) != 1 || !strings.Contains(found[0].Remedy, "one member at a time") {
 		t.Errorf("found %v", found)
 	}
-	if found := alone("/theseusd", 2); len(found) != 0 {
+	if found := checkPID1("/theseusd", 2); len(found) != 0 {
 		t.Errorf("found %v", found)
 	}
 }

@@ -15,13 +15,13 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/fileattr"
 )
 
-// swapsIn names the directory in which this program exchanges an executable, step by step.
-const swapsIn = "THESEUS_TEST_SWAPS"
+// swapDirEnv names the directory in which the child process runs the steps of a swap.
+const swapDirEnv = "THESEUS_TEST_SWAPS"
 
 var swaps = []struct {
 	name string
 	do   func(o *Own, next string) error
-	at   string // what is at the path then
+	at   string // content of the installed binary after the step
 	has  []string
 }{
 	{"extract", func(o *Own, next string) error {
@@ -30,7 +30,7 @@ var swaps = []struct {
 	}, "old", []string{"next"}},
 	{"arm", func(o *Own, next string) error { // without a watcher
 		a, err := o.attempt(Plan{Upgrade: "u", Attempt: 1, DataDir: "/", Image: next, Deadline: time.Hour})
-		return errors.Join(err, o.keep(), o.Records().Begin(a))
+		return errors.Join(err, o.keepPrevious(), o.Records().Begin(a))
 	}, "old", []string{"next", "attempt", "previous"}},
 	{"swap", func(o *Own, _ string) error { return o.Swap() }, "new", []string{"attempt", "previous"}},
 	{"restore", func(o *Own, _ string) error { return o.Restore() }, "old", []string{"attempt", "previous"}},
@@ -53,7 +53,7 @@ func playSwaps(dir string) error {
 		if err := os.WriteFile(filepath.Join(dir, "done"), []byte{byte(i + 1)}, 0o600); err != nil {
 			return err
 		}
-		// Here the power is cut once, with nothing under way.
+		// This sync gives the test one power cut between two steps.
 		if err := fileattr.Sync(filepath.Join(dir, "bin", "other")); err != nil {
 			return err
 		}
@@ -61,9 +61,8 @@ func playSwaps(dir string) error {
 	return nil
 }
 
-// After each step its outcome is on the disk; in between there is always a whole
-// executable at the path.
-func TestAPowerCutLeavesAnExecutableAndWhatItTakesToGoBack(t *testing.T) {
+// Each step is durable once it returns, and a complete binary is installed at every moment.
+func TestSwap_PowerCut(t *testing.T) {
 	dir := t.TempDir()
 	bin := filepath.Join(dir, "bin")
 	if err := os.Mkdir(bin, 0o755); err != nil {
@@ -74,35 +73,35 @@ func TestAPowerCutLeavesAnExecutableAndWhatItTakesToGoBack(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	rests, last := 0, 0
-	err := powercut.Run([]string{os.Args[0]}, append(os.Environ(), swapsIn+"="+dir), bin, func(d *powercut.Disk) error {
+	checked, last := 0, 0
+	err := powercut.Run([]string{os.Args[0]}, append(os.Environ(), swapDirEnv+"="+dir), bin, func(d *powercut.Disk) error {
 		disk := t.TempDir()
 		if err := d.CopyTo(disk); err != nil {
 			return err
 		}
 		at, err := os.ReadFile(filepath.Join(disk, "theseusd"))
 		if string(at) != "old" && string(at) != "new" {
-			t.Errorf("at the path is %q, %v", at, err)
+			t.Errorf("the installed binary is %q, %v", at, err)
 		}
 		done, err := os.ReadFile(filepath.Join(dir, "done"))
 		if err != nil || int(done[0]) == last {
 			return nil // a step is under way
 		}
 		last = int(done[0])
-		rests++
+		checked++
 		s := swaps[last-1]
 		if string(at) != s.at {
-			t.Errorf("after %s there is %q at the path", s.name, at)
+			t.Errorf("after %s the installed binary is %q", s.name, at)
 		}
-		wantBeside(t, disk, filepath.Join(dir, "next"), s.name, s.has)
+		wantSidecars(t, disk, filepath.Join(dir, "next"), s.name, s.has)
 		return nil
 	})
-	if err != nil || rests != len(swaps) {
-		t.Errorf("%d of %d steps: %v", rests, len(swaps), err)
+	if err != nil || checked != len(swaps) {
+		t.Errorf("%d of %d steps: %v", checked, len(swaps), err)
 	}
 }
 
-func wantBeside(t *testing.T, disk, next, after string, has []string) {
+func wantSidecars(t *testing.T, disk, next, after string, has []string) {
 	t.Helper()
 	o := &Own{Path: filepath.Join(disk, "theseusd")}
 	for _, what := range has {

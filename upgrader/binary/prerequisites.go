@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// Finding is one prerequisite that does not hold, for the operator.
+// Finding describes a failed prerequisite to the operator.
 type Finding struct {
 	Name   string // which prerequisite, such as "binary writable"
 	Path   string
@@ -24,15 +24,13 @@ func (f Finding) String() string {
 	return fmt.Sprintf("%s: %s: %s: %s", f.Name, f.Path, f.What, f.Remedy)
 }
 
-// Prerequisites looks at what must hold for the executable to be replaced, for
-// the member with this data directory. The next executable may take room bytes,
-// or twice what this one takes, whichever is more. It really tries what a swap
-// does, on a file of its own, and leaves nothing behind. What it says of the CLI
-// comes last. May be called at any time and again.
+// Prerequisites checks that the member with this data directory can replace its binary. It requires room
+// bytes of disk space, or twice the binary's size if that is more. It tries the steps of a swap on a
+// temporary file, which it removes. Findings about the CLI come last. It may be called at any time.
 func (o *Own) Prerequisites(ctx context.Context, dataDir string, room uint64) []Finding {
 	o.files.Lock()
 	defer o.files.Unlock()
-	found := alone(o.Path, os.Getpid())
+	found := checkPID1(o.Path, os.Getpid())
 	if err := o.Present(); err != nil {
 		found = append(found, Finding{"own binary found", o.Path, err.Error(), "put the executable there, then stage again"})
 	} else {
@@ -45,46 +43,46 @@ func (o *Own) Prerequisites(ctx context.Context, dataDir string, room uint64) []
 	return found
 }
 
-// replaceable is what stands against replacing an executable that is there.
+// replaceable returns the findings that prevent replacing an existing binary.
 func (o *Own) replaceable(ctx context.Context, dataDir string, room uint64) []Finding {
 	var found []Finding
 	if err := writable(o.Path); err != nil {
 		found = append(found, Finding{"binary writable", o.Path, err.Error(),
-			allow(err, "write it (chown, chmod u+w, chattr -i)")})
+			permissionRemedy(err, "write it (chown, chmod u+w, chattr -i)")})
 	}
-	if err := o.altered(); err != nil {
+	if err := o.checkAttributes(); err != nil {
 		found = append(found, Finding{"binary as it runs", o.Path, err.Error(),
 			"give it what the running one has (chown, chmod, setcap), or restart this member on it"})
 	}
-	if err := mounted(o.Path); err != nil {
+	if err := checkNotMountPoint(o.Path); err != nil {
 		found = append(found, Finding{"binary no mount point", o.Path, err.Error(), "mount its directory in place of the file"})
 	}
-	if err := rehearse(o.beside()); err != nil {
-		return append(found, Finding{"directory writable", o.beside().Dir(), err.Error(), allow(err, "create and rename files in it")})
+	if err := tryReplace(o.sidecars()); err != nil {
+		return append(found, Finding{"directory writable", o.sidecars().Dir(), err.Error(), permissionRemedy(err, "create and rename files in it")})
 	}
-	if err := rehearseAttributes(ctx, o.beside()); err != nil {
+	if err := tryAttributes(ctx, o.sidecars()); err != nil {
 		found = append(found, o.unrestorable(err))
 	}
 	if err := o.Claim(dataDir); err != nil {
 		found = append(found, Finding{"binary its own", o.Path, err.Error(), "give each member an executable of its own"})
 	}
-	if f := Room(o.beside().Dir(), max(room, twice(o.Path))); f != nil {
+	if f := Room(o.sidecars().Dir(), max(room, spaceNeeded(o.Path))); f != nil {
 		found = append(found, *f)
 	}
 	return found
 }
 
-// allow is the remedy for what this process may not do.
-func allow(err error, what string) string {
+// permissionRemedy returns the remedy for an action that was denied with err.
+func permissionRemedy(err error, what string) string {
 	if errors.Is(err, unix.EROFS) {
 		return "mount the file system writable, or move the executable to one that is"
 	}
 	return fmt.Sprintf("let the user with uid %d %s", os.Geteuid(), what)
 }
 
-// twice is room for the next executable and for a copy of this one, which is
-// only made where linking cannot be.
-func twice(path string) uint64 {
+// spaceNeeded returns twice the binary's size: for the next binary, and for a copy of this one if hard links
+// fail.
+func spaceNeeded(path string) uint64 {
 	info, err := os.Stat(path)
 	if err != nil {
 		return 0
@@ -92,8 +90,7 @@ func twice(path string) uint64 {
 	return 2 * uint64(info.Size())
 }
 
-// Room finds out whether bytes more fit into dir's file system, for a process
-// without the right to the reserve; nil means yes.
+// Room returns a finding unless dir's file system has bytes free, not counting root's reserve.
 func Room(dir string, bytes uint64) *Finding {
 	const remedy = "free or add disk space there"
 	var st unix.Statfs_t
@@ -103,7 +100,7 @@ func Room(dir string, bytes uint64) *Finding {
 	if free := st.Bavail * uint64(st.Bsize); free < bytes {
 		return &Finding{"disk room", dir, fmt.Sprintf("%d MiB are needed, %d MiB are free", mib(bytes), free>>20), remedy}
 	}
-	const names = 16 // temp files, records and kept executables of one upgrade
+	const names = 16 // inodes for one upgrade's temporary files, records and binaries
 	if st.Files > 0 && st.Ffree < names {
 		return &Finding{"disk room", dir, fmt.Sprintf("%d inodes are needed, %d are free", names, st.Ffree), "remove files there"}
 	}
@@ -112,11 +109,11 @@ func Room(dir string, bytes uint64) *Finding {
 
 func mib(bytes uint64) uint64 { return (bytes + 1<<20 - 1) >> 20 }
 
-// writable asks the kernel: opening a running executable for writing would say
-// "text file busy" whatever the permissions are.
+// writable checks write permission with access(2). Opening a running binary for writing would always fail
+// with "text file busy".
 func writable(path string) error {
 	err := unix.Access(path, unix.W_OK)
-	if errors.Is(err, unix.EACCES) { // for the real user; the effective one may do more
+	if errors.Is(err, unix.EACCES) { // access checks the real user; the effective user may have more rights
 		err = unix.Faccessat(unix.AT_FDCWD, path, unix.W_OK, unix.AT_EACCESS)
 	}
 	if err != nil {
@@ -125,9 +122,9 @@ func writable(path string) error {
 	return nil
 }
 
-// rehearse creates and removes a file in the directory, and finds out whether
-// the executable may be renamed over there.
-func rehearse(files sidecar.Files) error {
+// tryReplace creates and removes a file in the binary's directory, and checks that the binary may be renamed
+// over.
+func tryReplace(files sidecar.Files) error {
 	f, err := files.Part()
 	if err != nil {
 		return err
@@ -135,11 +132,11 @@ func rehearse(files sidecar.Files) error {
 	if err := errors.Join(f.Close(), os.Remove(f.Name())); err != nil {
 		return err
 	}
-	return sticky(files)
+	return checkSticky(files)
 }
 
-// sticky fails where only the owner of a file may rename over it.
-func sticky(files sidecar.Files) error {
+// checkSticky returns an error if the directory's sticky bit forbids renaming over the binary.
+func checkSticky(files sidecar.Files) error {
 	var dir, file unix.Stat_t
 	if err := errors.Join(unix.Stat(files.Dir(), &dir), unix.Lstat(files.Executable, &file)); err != nil {
 		return err
@@ -151,19 +148,18 @@ func sticky(files sidecar.Files) error {
 	return nil
 }
 
-// rehearseAttributes gives a file in the directory what the next executable will get:
-// owner, mode and capabilities.
-func rehearseAttributes(ctx context.Context, files sidecar.Files) error {
+// tryAttributes applies the binary's owner, mode and capabilities to a temporary file.
+func tryAttributes(ctx context.Context, files sidecar.Files) error {
 	tmp, err := files.Temp(nil)
 	if err != nil {
 		return err
 	}
 	defer os.Remove(tmp)
-	looks, err := fileattr.Of(files.Executable)
+	attrs, err := fileattr.Of(files.Executable)
 	if err != nil {
 		return err
 	}
-	return looks.Apply(ctx, tmp)
+	return attrs.Apply(ctx, tmp)
 }
 
 func (o *Own) unrestorable(err error) Finding {

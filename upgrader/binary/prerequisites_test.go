@@ -14,8 +14,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/filelock"
 )
 
-func TestPrerequisitesThatHoldLeaveNothingBehind(t *testing.T) {
-	p := newPlace(t, nobody)
+func TestPrerequisites_LeavesNoTempFiles(t *testing.T) {
+	p := newTestDirs(t, nobody)
 	path := p.put(t, "theseusd", "good 1", bothCaps)
 	if found := p.prerequisites(t, path); len(found) != 0 {
 		t.Errorf("found %v", found)
@@ -25,15 +25,15 @@ func TestPrerequisitesThatHoldLeaveNothingBehind(t *testing.T) {
 	}
 }
 
-func TestEachPrerequisiteIsAFindingOfItsOwn(t *testing.T) {
+func TestPrerequisites_EachFinding(t *testing.T) {
 	for _, one := range []struct {
-		name, say string
-		spoil     func(t *testing.T, p place, path string)
+		name, want string
+		breakIt    func(t *testing.T, p testDirs, path string)
 	}{
-		{"binary writable", "permission denied", func(t *testing.T, p place, path string) { chmod(t, path, 0o555) }},
+		{"binary writable", "permission denied", func(t *testing.T, p testDirs, path string) { chmod(t, path, 0o555) }},
 		{"binary writable", "operation not permitted", immutable},
-		{"directory writable", "permission denied", func(t *testing.T, p place, _ string) { chmod(t, p.bin, 0o555) }},
-		{"directory writable", "sticky", func(t *testing.T, p place, path string) {
+		{"directory writable", "permission denied", func(t *testing.T, p testDirs, _ string) { chmod(t, p.bin, 0o555) }},
+		{"directory writable", "sticky", func(t *testing.T, p testDirs, path string) {
 			for _, root := range []string{p.bin, path} {
 				if err := os.Chown(root, 0, 0); err != nil {
 					t.Fatal(err)
@@ -42,35 +42,35 @@ func TestEachPrerequisiteIsAFindingOfItsOwn(t *testing.T) {
 			chmod(t, path, 0o777)
 			chmod(t, p.bin, 0o777|os.ModeSticky)
 		}},
-		{"binary no mount point", "cannot be renamed over", func(t *testing.T, _ place, path string) { bind(t, path, path) }},
-		{"owner and mode restorable", "operation not permitted", func(t *testing.T, p place, path string) {
+		{"binary no mount point", "cannot be renamed over", func(t *testing.T, _ testDirs, path string) { bind(t, path, path) }},
+		{"owner and mode restorable", "operation not permitted", func(t *testing.T, p testDirs, path string) {
 			if err := os.Chown(path, 0, 0); err != nil {
 				t.Fatal(err)
 			}
 			chmod(t, path, 0o777)
 		}},
-		{"binary its own", "other", func(t *testing.T, p place, path string) {
+		{"binary its own", "other", func(t *testing.T, p testDirs, path string) {
 			if err := (&Own{Path: path}).Claim(locked(t)); err != nil {
 				t.Fatal(err)
 			}
-			chmod(t, (&Own{Path: path}).beside().Path("owner"), 0o644)
+			chmod(t, (&Own{Path: path}).sidecars().Path("owner"), 0o644)
 		}},
 	} {
-		t.Run(one.name+" "+one.say, func(t *testing.T) {
-			p := newPlace(t, nobody)
+		t.Run(one.name+" "+one.want, func(t *testing.T) {
+			p := newTestDirs(t, nobody)
 			path := p.put(t, "theseusd", "good 1", "")
-			one.spoil(t, p, path)
+			one.breakIt(t, p, path)
 			before := listing(t, p.bin)
 			found := p.prerequisites(t, path)
 			if len(found) != 1 || found[0].Name != one.name || found[0].Remedy == "" || found[0].Path == "" {
 				t.Fatalf("found %v", found)
 			}
-			if one.say != "other" && !strings.Contains(found[0].What, one.say) {
-				t.Errorf("it says %q, not %q", found[0].What, one.say)
+			if one.want != "other" && !strings.Contains(found[0].What, one.want) {
+				t.Errorf("finding = %q, want %q", found[0].What, one.want)
 			}
 			before = append(before, ".theseusd.owner")
 			if left := listing(t, p.bin); len(left) > len(before) {
-				t.Errorf("it left %v", left)
+				t.Errorf("leftover files: %v", left)
 			}
 		})
 	}
@@ -83,7 +83,7 @@ func chmod(t *testing.T, path string, mode os.FileMode) {
 	}
 }
 
-func immutable(t *testing.T, _ place, path string) {
+func immutable(t *testing.T, _ testDirs, path string) {
 	t.Helper()
 	if out, err := exec.Command("chattr", "+i", path).CombinedOutput(); err != nil {
 		t.Fatalf("this test needs root and chattr: %v: %s", err, out)
@@ -91,7 +91,7 @@ func immutable(t *testing.T, _ place, path string) {
 	t.Cleanup(func() { exec.Command("chattr", "-i", path).Run() })
 }
 
-func TestRoomIsAFindingThatSaysHowMuch(t *testing.T) {
+func TestRoom_ReportsSize(t *testing.T) {
 	if f := Room(t.TempDir(), 1); f != nil {
 		t.Errorf("no room for a byte: %v", f)
 	}
@@ -101,8 +101,8 @@ func TestRoomIsAFindingThatSaysHowMuch(t *testing.T) {
 	}
 }
 
-func TestAnExecutableBelongsToOneDataDirectory(t *testing.T) {
-	p := newPlace(t, os.Geteuid())
+func TestClaim_OneDataDirectory(t *testing.T) {
+	p := newTestDirs(t, os.Geteuid())
 	o := &Own{Path: p.put(t, "theseusd", "", "")}
 	other := t.TempDir()
 	lock, err := filelock.DataDir(other)
@@ -121,11 +121,11 @@ func TestAnExecutableBelongsToOneDataDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := o.Claim(p.data); err != nil {
-		t.Errorf("no daemon runs for the other member, and yet: %v", err)
+		t.Errorf("Claim after the other member stopped: %v", err)
 	}
 }
 
-// locked is a data directory that a daemon has.
+// locked returns a data directory that is locked as if by a daemon.
 func locked(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -137,8 +137,8 @@ func locked(t *testing.T) string {
 	return dir
 }
 
-// locate asks a process where it runs from after meanwhile happened.
-func (p place) locate(t *testing.T, path string, meanwhile func()) (where, running, gone string) {
+// locate starts a process, calls meanwhile, and returns the process's results of Locate and Present.
+func (p testDirs) locate(t *testing.T, path string, meanwhile func()) (where, running, gone string) {
 	t.Helper()
 	cmd := p.command(path, "locate")
 	in, err := cmd.StdinPipe()
@@ -164,8 +164,8 @@ func (p place) locate(t *testing.T, path string, meanwhile func()) (where, runni
 	return got[0], got[1], got[2]
 }
 
-func TestTheOwnExecutableIsFoundWhateverBecameOfItsName(t *testing.T) {
-	p := newPlace(t, nobody)
+func TestLocate_FileMovedOrDeleted(t *testing.T) {
+	p := newTestDirs(t, nobody)
 	path := p.put(t, "theseusd", "good 1", "cap_net_bind_service=ep")
 	want := image(t, path)
 	link := filepath.Join(p.bin, "link")

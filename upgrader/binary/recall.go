@@ -9,9 +9,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/fileattr"
 )
 
-// NotKeptError says that the executable to be rolled back to is not there any more.
+// NotKeptError reports that the binary needed for a rollback is missing or has changed.
 type NotKeptError struct {
-	Path, Want, Got string // Got is "" when nothing is there
+	Path, Want, Got string // Got is "" if the file is missing
 }
 
 func (e *NotKeptError) Error() string {
@@ -21,15 +21,13 @@ func (e *NotKeptError) Error() string {
 	return fmt.Sprintf("the previous executable %s is %s, not %s", e.Path, e.Got, e.Want)
 }
 
-// Kept is the path of the executable with this image (sha256:<hex>) that was kept
-// to be rolled back to, or a *NotKeptError. A file is hashed only when it has changed: the
-// daemon's loop may call it at every pass.
+// Kept returns the path of the binary with this image (sha256:<hex>) that was kept for a rollback, or a
+// *NotKeptError. It hashes a file only after a change, so the daemon's loop may call it on every pass.
 func (o *Own) Kept(image string) (path string, err error) {
 	lost := &NotKeptError{Path: o.Previous(), Want: image}
-	// A rollback that was given up has laid it out, and kept the
-	// executable that runs in its place.
+	// After an abandoned rollback the old binary is at Next, and Previous is the running one.
 	for _, path := range []string{o.Next(image), o.Previous()} {
-		got, err := o.seen.Of(path)
+		got, err := o.digests.Of(path)
 		switch {
 		case errors.Is(err, os.ErrNotExist):
 			continue
@@ -43,8 +41,8 @@ func (o *Own) Kept(image string) (path string, err error) {
 	return "", lost
 }
 
-// Recall puts the kept executable with this image where Arm expects the next one: a
-// rollback takes the same steps as an upgrade. May be called again.
+// Recall copies the kept binary with this image to Next, so that a rollback can take the same steps as an
+// upgrade. It is idempotent.
 func (o *Own) Recall(image string) error {
 	next := o.Next(image)
 	kept, err := o.Kept(image)
@@ -61,17 +59,17 @@ func (o *Own) Recall(image string) error {
 	}
 	want, err := fileattr.Of(kept)
 	if err == nil {
-		// A copy: a second name would change with the first, and be hashed again
-		// while this member is out.
+		// Not a hard link: its ctime would change with the original's, forcing another hash while this member
+		// is down.
 		err = fileattr.Copy(kept, next, want)
 	}
 	if err != nil {
 		return fmt.Errorf("revert: install the previous executable: %w", err)
 	}
-	return durable.SyncDir(o.beside().Dir())
+	return durable.SyncDir(o.sidecars().Dir())
 }
 
-// Has reports whether something lies where the executable with this image is expected.
+// Has reports whether a file exists at Next(image).
 func (o *Own) Has(image string) bool {
 	_, err := os.Lstat(o.Next(image))
 	return err == nil

@@ -12,9 +12,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// Seed puts a copy of this process' executable at path for a member to begin with, unless a
-// member has run from the one that is there. That one is replaced by upgrades alone: what a
-// package manager installs may be older than what the cluster runs, and newer than it takes.
+// Seed installs a copy of the running binary at path for a new member, unless a member has already run from
+// the file there. Only upgrades replace such a file, because a package manager's version may be older than
+// the cluster's, or newer than the cluster accepts.
 func Seed(path string) error {
 	at, err := resolved(path)
 	if err != nil {
@@ -22,7 +22,7 @@ func Seed(path string) error {
 	}
 	files := sidecar.Files{Executable: at}
 	err = files.Locked(func() error {
-		due, err := unused(files)
+		due, err := needsSeed(files)
 		if err != nil || !due {
 			return err
 		}
@@ -34,9 +34,8 @@ func Seed(path string) error {
 	return nil
 }
 
-// unused reports whether no member is known to have run from the executable, and another one
-// than that of this process is there, or none.
-func unused(files sidecar.Files) (bool, error) {
+// needsSeed reports whether the binary is missing, or is unclaimed and differs from the running one.
+func needsSeed(files sidecar.Files) (bool, error) {
 	there, err := digest.Of(files.Executable)
 	if errors.Is(err, fs.ErrNotExist) {
 		return true, nil
@@ -44,7 +43,7 @@ func unused(files sidecar.Files) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	_, err = os.Lstat(files.Path("owner")) // that it is there is enough, whatever it says
+	_, err = os.Lstat(files.Path("owner")) // only its existence matters
 	if !errors.Is(err, fs.ErrNotExist) {
 		return false, err
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-func TestAMemberKeepsTheExecutableThatItHasRunFrom(t *testing.T) {
+func TestSeed_KeepsClaimedBinary(t *testing.T) {
 	own, err := digest.Running()
 	if err != nil {
 		t.Fatal(err)
@@ -19,10 +19,10 @@ func TestAMemberKeepsTheExecutableThatItHasRunFrom(t *testing.T) {
 		there, owned bool
 		kept         bool
 	}{
-		{"none is there", false, false, false},
-		{"one that no member has run from", true, false, false},
-		{"one that a member runs from", true, true, true},
-		{"the one that a member ran from was deleted", false, true, false},
+		{"missing", false, false, false},
+		{"unclaimed", true, false, false},
+		{"claimed", true, true, true},
+		{"claimed but deleted", false, true, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			files := sidecar.Files{Executable: filepath.Join(t.TempDir(), "theseusd")}
@@ -52,8 +52,8 @@ func TestAMemberKeepsTheExecutableThatItHasRunFrom(t *testing.T) {
 	}
 }
 
-func TestAnExecutableIsNotInstalledWhereItCannotBe(t *testing.T) {
+func TestSeed_MissingDirectory(t *testing.T) {
 	if err := Seed(filepath.Join(t.TempDir(), "none", "theseusd")); err == nil {
-		t.Error("there is no such directory, and it was installed")
+		t.Error("Seed succeeded in a missing directory")
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/selfcheck"
 )
 
-// hangUp sends SIGHUP to every process of m, and most of all to the daemon, until
-// stop is called. sent is how many arrived.
+// hangUp keeps sending SIGHUP to all of m's processes, most often to the daemon, until stop is called. stop
+// returns the number of signals delivered.
 func (m *member) hangUp(daemon int) (stop func() (sent int)) {
 	over, ended := make(chan struct{}), make(chan int)
 	go func() {
@@ -34,12 +34,12 @@ func (m *member) hangUp(daemon int) (stop func() (sent int)) {
 	return func() int { close(over); return <-ended }
 }
 
-func TestHangupsEndNeitherADaemonNorItsWatcherNorATrialRun(t *testing.T) {
+func TestSIGHUP_DuringUpgrade(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
-	pid := m.serving()
+	pid := m.daemonPID()
 	var images []string
 	for n := range 5 {
-		images = append(images, m.extract("good "+strconv.Itoa(n+2))) // by a process of the test's, which may be hit
+		images = append(images, m.extract("good "+strconv.Itoa(n+2))) // before the signals start, because they could kill the extracting process
 	}
 	stop := m.hangUp(pid)
 	for i, next := range images {
@@ -49,7 +49,7 @@ func TestHangupsEndNeitherADaemonNorItsWatcherNorATrialRun(t *testing.T) {
 		}
 		m.arm(n, next)
 		m.swap("swap")
-		if got, _ := m.becomes(next); got != pid {
+		if got, _ := m.awaitImage(next); got != pid {
 			t.Errorf("swap %d: the pid is %d, it was %d\n%s", n, got, pid, m.log)
 		}
 		if v, err := m.verdict(); v.Deaths != 0 || err != nil {
@@ -57,27 +57,27 @@ func TestHangupsEndNeitherADaemonNorItsWatcherNorATrialRun(t *testing.T) {
 		}
 	}
 	if len(m.processes("watch")) == 0 {
-		t.Error("nobody watches the attempt")
+		t.Error("the attempt has no watcher")
 	}
 	if sent := stop(); sent < 2*len(images) {
 		t.Errorf("only %d hangups were sent", sent)
 	}
 }
 
-// The daemon that a watcher starts is the first to be hit.
-func TestADaemonThatItsWatcherStartsIgnoresHangupsFromTheBeginning(t *testing.T) {
+// A daemon that the watcher restarts must survive SIGHUP from its first moment.
+func TestSIGHUP_DuringRestart(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
 	next := m.extract("good 2")
 	m.arm(1, next)
 	m.swap("swap")
-	pid, _ := m.becomes(next)
+	pid, _ := m.awaitImage(next)
 	stop := m.hangUp(pid)
 	defer stop()
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
 	<-m.died
-	m.becomes(next)
+	m.awaitImage(next)
 	if v, err := m.verdict(); v.Deaths != 1 || err != nil {
 		t.Errorf("the verdict is %+v, %v\n%s", v, err, m.log)
 	}

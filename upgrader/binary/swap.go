@@ -13,9 +13,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/fileattr"
 )
 
-// Swap renames the next executable over the own one, as the open attempt says.
-// Call it when nothing else is left to do but Exec. If it fails, the old
-// executable is at the path.
+// Swap renames the open attempt's next binary over the installed one. Call it immediately before Exec. If it
+// fails, the old binary is installed.
 func (o *Own) Swap() error {
 	a, open, err := o.Records().Attempt()
 	if err != nil {
@@ -27,12 +26,12 @@ func (o *Own) Swap() error {
 	if err := o.unchanged(a); err != nil {
 		return fmt.Errorf("swap: %w", err)
 	}
-	err = o.beside().Locked(func() error {
+	err = o.sidecars().Locked(func() error {
 		err := crash.Point("rename", func() error { return os.Rename(o.Next(a.NewImage), o.Path) })
 		if err != nil {
 			return err
 		}
-		return crash.Point("rename-sync", func() error { return durable.SyncDir(o.beside().Dir()) })
+		return crash.Point("rename-sync", func() error { return durable.SyncDir(o.sidecars().Dir()) })
 	})
 	if err != nil {
 		return errors.Join(fmt.Errorf("swap: %w", err), o.Restore())
@@ -40,32 +39,31 @@ func (o *Own) Swap() error {
 	return nil
 }
 
-// unchanged makes sure that the next executable is the file that was hashed; a
-// file that was touched since is hashed again.
+// unchanged verifies that the next binary is the file that was hashed, and hashes it again if it was touched.
 func (o *Own) unchanged(a attempt.Attempt) error {
 	now, regular, err := digest.IdentifyPath(o.Next(a.NewImage))
 	if err != nil || regular && now == a.Next {
 		return err
 	}
-	_, err = o.prove(a.NewImage)
+	_, err = o.verifyNext(a.NewImage)
 	return err
 }
 
-// Restore puts the kept executable back at the path and keeps it as Previous
-// too, unless the disk is too full for that. One that is damaged or gone is replaced by the image that this process runs,
-// if that is the same. May be called again.
+// Restore reinstalls the previous binary, and also keeps it as Previous unless the disk is too full. If
+// Previous is damaged or missing and this process runs the old image, Restore copies that instead. It is
+// idempotent.
 func (o *Own) Restore() error {
-	err := o.beside().Locked(func() error {
+	err := o.sidecars().Locked(func() error {
 		if err := o.repair(); err != nil {
 			return err
 		}
-		tmp := o.beside().Path("part-restore")
+		tmp := o.sidecars().Path("part-restore")
 		if err := os.Remove(tmp); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
-		defer os.Remove(tmp) // it stays if the path is a name of the same file already
+		defer os.Remove(tmp) // rename leaves it if both names link to the same file
 		from := tmp
-		if err := o.again(tmp); errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+		if err := o.linkOrCopyPrevious(tmp); errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 			from = o.Previous() // a rename over an existing name needs no space
 		} else if err != nil {
 			return err
@@ -73,7 +71,7 @@ func (o *Own) Restore() error {
 		if err := os.Rename(from, o.Path); err != nil {
 			return err
 		}
-		return durable.SyncDir(o.beside().Dir())
+		return durable.SyncDir(o.sidecars().Dir())
 	})
 	if err != nil {
 		return fmt.Errorf("restore the previous executable: %w", err)
@@ -81,7 +79,7 @@ func (o *Own) Restore() error {
 	return nil
 }
 
-// repair makes sure that Previous is the image that the open attempt began with.
+// repair ensures that Previous has the open attempt's old image.
 func (o *Own) repair() error {
 	a, open, err := o.Records().Attempt()
 	if err != nil || !open {
@@ -95,7 +93,7 @@ func (o *Own) repair() error {
 	if runs, err := digest.Running(); err != nil || runs != a.OldImage {
 		return errors.Join(lost, err)
 	}
-	tmp := o.beside().Path("part-previous")
+	tmp := o.sidecars().Path("part-previous")
 	if err := os.Remove(tmp); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
@@ -106,8 +104,8 @@ func (o *Own) repair() error {
 	return durable.Rename(tmp, o.Previous())
 }
 
-// again makes tmp the kept executable: by link, where that cannot be by copy.
-func (o *Own) again(tmp string) error {
+// linkOrCopyPrevious creates tmp as a hard link to Previous, or else as a copy.
+func (o *Own) linkOrCopyPrevious(tmp string) error {
 	if os.Link(o.Previous(), tmp) == nil {
 		return nil
 	}
@@ -118,9 +116,8 @@ func (o *Own) again(tmp string) error {
 	return fileattr.Copy(o.Previous(), tmp, want)
 }
 
-// PutBack is the verdict: the open attempt's executable does not work. It restores
-// the kept one and writes down why. Only old code may call it: the watcher,
-// or the daemon whose Exec of the new one failed. May be called again.
+// PutBack restores the previous binary and records the reason as the open attempt's verdict. Only old code
+// may call it: the watcher, or the daemon whose Exec of the new binary failed. It is idempotent.
 func (o *Own) PutBack(reason string) error {
 	a, open, err := o.Records().Attempt()
 	if err != nil {
@@ -135,12 +132,12 @@ func (o *Own) PutBack(reason string) error {
 	return o.Records().PutBack(a, reason)
 }
 
-// PutBack is Own.PutBack of the executable at path, for a watcher of it.
+// PutBack calls Own.PutBack for the binary at path. The watcher uses it.
 func PutBack(path, reason string) error { return (&Own{Path: path}).PutBack(reason) }
 
-// Expelled fails when this process runs an executable that was restored within
-// the open attempt: it was started too quickly, and must go. The daemon asks at
-// its start, once it has the data directory.
+// Expelled returns an error if this process runs a binary that the open attempt has already reverted; the
+// process must then exit. This happens if it started just before the restore. The daemon calls Expelled at
+// startup, after locking the data directory.
 func (o *Own) Expelled() error {
 	a, open, err := o.Records().Attempt()
 	if err != nil || !open || o.Image != a.NewImage {

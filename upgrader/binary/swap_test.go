@@ -13,15 +13,15 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/filelock"
 )
 
-func TestSwapKeepsProcessSocketAndLock(t *testing.T) {
+func TestSwap_KeepsPIDSocketAndLock(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
-	pid := m.serving()
+	pid := m.daemonPID()
 	next := m.extract("good 2")
 	m.arm(1, next)
 	attempt := m.attempt()
 	m.swap("swap")
 
-	if got, _ := m.becomes(next); got != pid {
+	if got, _ := m.awaitImage(next); got != pid {
 		t.Errorf("the pid is %d, it was %d", got, pid)
 	}
 	var held *filelock.HeldError
@@ -29,17 +29,17 @@ func TestSwapKeepsProcessSocketAndLock(t *testing.T) {
 		t.Errorf("the data directory is not locked by process %d: %v", pid, err)
 	}
 	if got := image(t, m.own.Previous()); got != m.own.Image {
-		t.Errorf("the way back is %s, want %s", got, m.own.Image)
+		t.Errorf("the previous binary is %s, want %s", got, m.own.Image)
 	}
 	m.must("close")
-	m.unwatched(attempt)
-	if zombies := m.zombies(pid); zombies != "" {
-		t.Errorf("the new image has children it knows nothing of: %s", zombies)
+	m.awaitWatcherExit(attempt)
+	if children := m.children(pid); children != "" {
+		t.Errorf("the new image has unexpected children: %s", children)
 	}
 }
 
-// zombies are the children of pid.
-func (m *member) zombies(pid int) string {
+// children returns the child pids of pid.
+func (m *member) children(pid int) string {
 	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%d/children", pid, pid))
 	if err != nil {
 		m.t.Fatal(err)
@@ -49,7 +49,7 @@ func (m *member) zombies(pid int) string {
 
 // The kernel keeps queueing connections on an inherited socket while nobody
 // accepts: none is refused.
-func TestNoConnectionIsRefusedDuringExec(t *testing.T) {
+func TestSwap_RefusesNoConnection(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
 	next := m.extract("good 2")
 	m.arm(1, next)
@@ -60,15 +60,15 @@ func TestNoConnectionIsRefusedDuringExec(t *testing.T) {
 		if errors.Is(err, syscall.ECONNREFUSED) {
 			t.Fatal(err)
 		}
-		_, image, _ := m.who()
+		_, image, _ := m.identity()
 		done = image == next
 	}
 	<-swapped
 }
 
-// Whatever point the daemon is killed at: what is at the path runs, is the old
-// executable or the new one, and the upgrade can be done.
-func TestKilledAtEveryPointLeavesABinaryThatRuns(t *testing.T) {
+// Wherever the daemon is killed, the installed binary is the old or the new one, it runs, and the upgrade can
+// finish.
+func TestSwap_KilledAtEveryPoint(t *testing.T) {
 	for _, point := range []string{"prepare-link", "prepare-attempt", "prepare-watcher", "rename", "rename-sync"} {
 		for _, when := range []string{"before", "after"} {
 			t.Run(point+" "+when, func(t *testing.T) {
@@ -92,30 +92,29 @@ func killedAt(t *testing.T, point, when string) {
 	}
 	got := strings.TrimSpace(m.output(t, m.path, "image"))
 	if got != m.own.Image && got != next {
-		t.Fatalf("at the path runs %s", got)
+		t.Fatalf("the installed binary runs as %s", got)
 	}
 	if a, open, err := m.own.Records().Attempt(); open && a.Number == 1 && strings.HasPrefix(point, "rename") {
-		m.serving() // the watcher starts it again
+		m.daemonPID() // the watcher starts it again
 	} else if err != nil {
 		t.Fatal(err)
 	} else if len(m.processes("watch")) == 0 {
 		m.start()
 	}
-	if _, now, _ := m.who(); now == m.own.Image {
+	if _, now, _ := m.identity(); now == m.own.Image {
 		m.extract("good 2")
 		m.arm(2, next)
 		m.swap("swap")
 	}
-	m.becomes(next)
+	m.awaitImage(next)
 }
 
-// A file that is still open for writing cannot be executed: the old image goes
-// on in the same process, and the verdict says why.
-func TestAFileThatCannotBeExecutedIsPutBackByTheDaemonItself(t *testing.T) {
+// If the exec fails, the old image continues in the same process and the verdict gives the reason.
+func TestSwap_ExecFailureReverts(t *testing.T) {
 	for _, bad := range []string{"text file busy", "exec format error"} {
 		t.Run(bad, func(t *testing.T) {
 			m := newMember(t, os.Geteuid(), "")
-			pid := m.serving()
+			pid := m.daemonPID()
 			var next string
 			if bad == "text file busy" {
 				next = m.extract("good 2")
@@ -131,7 +130,7 @@ func TestAFileThatCannotBeExecutedIsPutBackByTheDaemonItself(t *testing.T) {
 				defer w.Close()
 			}
 			m.swap("swap")
-			if got, _ := m.becomes(m.own.Image); got != pid {
+			if got, _ := m.awaitImage(m.own.Image); got != pid {
 				t.Errorf("the pid is %d, it was %d", got, pid)
 			}
 			v, err := m.verdict()
@@ -139,13 +138,13 @@ func TestAFileThatCannotBeExecutedIsPutBackByTheDaemonItself(t *testing.T) {
 				t.Errorf("the verdict is %+v, %v", v, err)
 			}
 			if at := image(t, m.path); at != m.own.Image {
-				t.Errorf("at the path is %s", at)
+				t.Errorf("the installed binary is %s", at)
 			}
 		})
 	}
 }
 
-// extractBytes lays a file beside the executable that is no executable.
+// extractBytes extracts arbitrary text as the next binary.
 func (m *member) extractBytes(text string) (image string) {
 	m.t.Helper()
 	from := filepath.Join(m.bin, "from")
@@ -161,7 +160,7 @@ func (m *member) extractBytes(text string) (image string) {
 	return image
 }
 
-func TestSwapRefusesAFileThatChangedAfterItWasHashed(t *testing.T) {
+func TestSwap_FileChangedAfterHash(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
 	next := m.extract("good 2")
 	m.arm(1, next)
@@ -169,28 +168,28 @@ func TestSwapRefusesAFileThatChangedAfterItWasHashed(t *testing.T) {
 		t.Fatal(err)
 	}
 	if answer, err := m.ask("swap"); err == nil || !strings.Contains(answer, "not "+next) {
-		t.Errorf("it swapped: %q, %v", answer, err)
+		t.Errorf("Swap response: %q, %v", answer, err)
 	}
 	if at := image(t, m.path); at != m.own.Image {
-		t.Errorf("at the path is %s", at)
+		t.Errorf("the installed binary is %s", at)
 	}
 }
 
-func TestArmRefusesANextExecutableWithOtherCapabilities(t *testing.T) {
+func TestArm_CapabilitiesDiffer(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
 	next := m.extract("good 2")
 	setcap(t, "cap_net_bind_service=ep", m.own.Next(next))
 	if _, err := m.ask("arm 1 " + next); err == nil {
-		t.Error("it armed")
+		t.Error("Arm succeeded")
 	}
 	if _, open, err := m.own.Records().Attempt(); open || err != nil {
 		t.Errorf("an attempt is open: %v, %v", open, err)
 	}
 }
 
-// A package manager may have put another file at the path: the way back is the
-// image that runs, with its capabilities, not that file.
-func TestTheKeptExecutableIsTheRunningImageWhateverIsAtThePath(t *testing.T) {
+// If a package manager has replaced the installed file, Previous must be the running image with its
+// capabilities.
+func TestArm_KeepsRunningImage(t *testing.T) {
 	const caps = "cap_net_bind_service,cap_setfcap=ep"
 	m := newMember(t, os.Geteuid(), caps)
 	other := m.put(t, "other", "good 3", caps)
@@ -200,18 +199,18 @@ func TestTheKeptExecutableIsTheRunningImageWhateverIsAtThePath(t *testing.T) {
 	next := m.extract("good 2")
 	m.arm(1, next)
 	if got := image(t, m.own.Previous()); got != m.own.Image {
-		t.Errorf("kept is %s, the running image is %s", got, m.own.Image)
+		t.Errorf("the previous binary is %s, the running image is %s", got, m.own.Image)
 	}
 	if got := getcap(t, m.own.Previous()); got != caps {
 		t.Errorf("kept with capabilities %q, want %q", got, caps)
 	}
 }
 
-func TestRestoreMayBeCalledAgainAndAfterAKill(t *testing.T) {
-	p := newPlace(t, os.Geteuid())
+func TestRestore_Idempotent(t *testing.T) {
+	p := newTestDirs(t, os.Geteuid())
 	o := &Own{Path: p.put(t, "theseusd", "new", "")}
 	old := variantBytes("old")
-	for _, path := range []string{o.Previous(), o.beside().Path("part-restore")} {
+	for _, path := range []string{o.Previous(), o.sidecars().Path("part-restore")} {
 		if err := os.WriteFile(path, old, 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -222,18 +221,18 @@ func TestRestoreMayBeCalledAgainAndAfterAKill(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := image(t, o.Path); got != want {
-			t.Errorf("at the path is %s, want %s", got, want)
+			t.Errorf("the installed binary is %s, want %s", got, want)
 		}
 		if got := image(t, o.Previous()); got != want {
-			t.Errorf("the way back is %s, want %s", got, want)
+			t.Errorf("the previous binary is %s, want %s", got, want)
 		}
 	}
 	if left := listing(t, p.bin); len(left) != 2 {
-		t.Errorf("it left %v", left)
+		t.Errorf("leftover files: %v", left)
 	}
 }
 
-func TestSweepLeavesTheWayBackOfAnOpenAttempt(t *testing.T) {
+func TestSweep_OpenAttemptKeepsPrevious(t *testing.T) {
 	m := newMember(t, os.Geteuid(), "")
 	next := m.extract("good 2")
 	m.arm(1, next)
@@ -241,7 +240,7 @@ func TestSweepLeavesTheWayBackOfAnOpenAttempt(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := image(t, m.own.Previous()); got != m.own.Image {
-		t.Errorf("the way back is %s", got)
+		t.Errorf("the previous binary is %s", got)
 	}
 	if _, err := os.Stat(m.own.Next(next)); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the next executable is there still: %v", err)
@@ -251,6 +250,6 @@ func TestSweepLeavesTheWayBackOfAnOpenAttempt(t *testing.T) {
 		t.Fatal(err)
 	}
 	if left := listing(t, m.bin); len(left) != 1 {
-		t.Errorf("it left %v", left)
+		t.Errorf("leftover files: %v", left)
 	}
 }

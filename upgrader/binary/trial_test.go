@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/selfcheck"
 )
 
-// try is a trial run with one report.
+// try does a trial run and returns its only report.
 func try(t *testing.T, path string, limit time.Duration) (r selfcheck.Report, err error) {
 	t.Helper()
 	all, err := selfcheck.Run(t.Context(), path, nil, limit)
@@ -22,8 +22,8 @@ func try(t *testing.T, path string, limit time.Duration) (r selfcheck.Report, er
 	return all[0], nil
 }
 
-func TestATrialRunAnswersWithTheReport(t *testing.T) {
-	p := newPlace(t, os.Geteuid())
+func TestSelfCheck_ReturnsReport(t *testing.T) {
+	p := newTestDirs(t, os.Geteuid())
 	path := p.put(t, "next", "good 2", "")
 	r, err := try(t, path, time.Minute)
 	if err != nil || r.Version != "good 2" || r.Image != image(t, path) || r.Platform != "linux/test" || r.Took <= 0 {
@@ -31,8 +31,8 @@ func TestATrialRunAnswersWithTheReport(t *testing.T) {
 	}
 }
 
-func TestATrialRunThatGoesWrongSaysHow(t *testing.T) {
-	p := newPlace(t, os.Geteuid())
+func TestSelfCheck_Failures(t *testing.T) {
+	p := newTestDirs(t, os.Geteuid())
 	for variant, want := range map[string]string{
 		"exit":   "exit status 1: daemon: this build cannot start",
 		"killed": "signal: killed",
@@ -52,11 +52,11 @@ func TestATrialRunThatGoesWrongSaysHow(t *testing.T) {
 		}
 	}
 	if _, err := try(t, p.bin+"/none", time.Minute); err == nil {
-		t.Error("ran what is not there")
+		t.Error("no error for a missing binary")
 	}
 }
 
-func TestATrialRunGetsNothingThatBelongsToTheDaemonAlone(t *testing.T) {
+func TestSelfCheck_FiltersEnvironment(t *testing.T) {
 	for name, value := range map[string]string{
 		"NOTIFY_SOCKET": "/run/x", "WATCHDOG_PID": "1", "INVOCATION_ID": "1", "THESEUS_INHERIT": "{}",
 		"THESEUS_ADMIN_PASSWORD": "secret", "GOTRACEBACK": "none", "AWS_SECRET": "secret",
@@ -64,7 +64,7 @@ func TestATrialRunGetsNothingThatBelongsToTheDaemonAlone(t *testing.T) {
 		t.Setenv(name, value)
 	}
 	t.Setenv("THESEUS_LOG_LEVEL", "debug")
-	p := newPlace(t, os.Geteuid())
+	p := newTestDirs(t, os.Geteuid())
 	r, err := try(t, p.put(t, "next", "environment", ""), time.Minute)
 	if err != nil {
 		t.Fatal(err)
@@ -72,16 +72,16 @@ func TestATrialRunGetsNothingThatBelongsToTheDaemonAlone(t *testing.T) {
 	got := "\n" + strings.Join(r.Findings, "\n")
 	for _, name := range []string{"NOTIFY_SOCKET", "WATCHDOG_PID", "INVOCATION_ID", "THESEUS_INHERIT", "THESEUS_ADMIN_PASSWORD", "GOTRACEBACK", "AWS_SECRET"} {
 		if strings.Contains(got, "\n"+name+"=") {
-			t.Errorf("it got %s", name)
+			t.Errorf("the trial run inherited %s", name)
 		}
 	}
 	if !strings.Contains(got, "\nTHESEUS_LOG_LEVEL=debug") {
-		t.Error("it did not get its settings")
+		t.Error("the trial run did not inherit THESEUS_LOG_LEVEL")
 	}
 }
 
-func TestATrialRunReadsTheReportOfAnEarlierVersionAndSaysThatItCannotReplay(t *testing.T) {
-	p := newPlace(t, os.Geteuid())
+func TestSelfCheck_OldReportVersion(t *testing.T) {
+	p := newTestDirs(t, os.Geteuid())
 	for variant, replays := range map[string]bool{"ancient": false, "good 2": true} {
 		r, err := try(t, p.put(t, "next", variant, ""), time.Minute)
 		if err != nil || r.Version != variant || r.Replays() != replays {

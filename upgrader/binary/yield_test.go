@@ -10,16 +10,15 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/filelock"
 )
 
-// yielding is a member that swaps its executable and ends, for its supervisor to
-// start the next.
-func yielding(t *testing.T, variant string) (m *member, next string) {
+// exitAfterSwap returns a member that has swapped its binary and exited, for its supervisor to restart it.
+func exitAfterSwap(t *testing.T, variant string) (m *member, next string) {
 	t.Helper()
 	m = newMember(t, os.Geteuid(), "", "THESEUS_TEST_RESTART=exit")
 	next = m.extract(variant)
 	m.arm(1, next)
 	m.swap("yield")
 	<-m.died
-	until(t, "the watcher has read the last word", func() error {
+	until(t, "the watcher has read the stop notice", func() error {
 		if !strings.Contains(m.log.String(), "exited, for its supervisor") {
 			return fmt.Errorf("not yet\n%s", m.log)
 		}
@@ -31,7 +30,7 @@ func yielding(t *testing.T, variant string) (m *member, next string) {
 	return m, next
 }
 
-func (m *member) followed() {
+func (m *member) awaitWatched() {
 	m.t.Helper()
 	until(m.t, "the watcher follows", func() error {
 		if want := fmt.Sprintf("attempt=1 pid=%d", m.cmd.Process.Pid); !strings.Contains(m.log.String(), "was started\" upgrade=u1 "+want) {
@@ -41,35 +40,35 @@ func (m *member) followed() {
 	})
 }
 
-func TestEndingForTheSupervisorIsNoDeath(t *testing.T) {
-	m, next := yielding(t, "good 2")
+func TestYield_NotCountedAsDeath(t *testing.T) {
+	m, next := exitAfterSwap(t, "good 2")
 	m.start() // as the supervisor would
-	m.becomes(next)
-	m.followed()
+	m.awaitImage(next)
+	m.awaitWatched()
 	if v, err := m.verdict(); err != nil || v.Deaths != 0 {
 		t.Errorf("the verdict is %+v, %v", v, err)
 	}
 
 	attempt := m.attempt()
 	m.must("close")
-	m.unwatched(attempt)
-	syscall.Kill(m.serving(), syscall.SIGTERM) // with no attempt open, a stop is a stop
+	m.awaitWatcherExit(attempt)
+	syscall.Kill(m.daemonPID(), syscall.SIGTERM) // no attempt is open, so nothing restarts it
 	<-m.died
 	if left := m.processes(""); len(left) != 0 {
 		t.Errorf("processes %v run", left)
 	}
 }
 
-func TestABuildThatDiesUnderASupervisorIsPutBackAtItsThirdDeath(t *testing.T) {
-	m, next := yielding(t, "good 2")
+func TestYield_RevertsAfterThreeDeaths(t *testing.T) {
+	m, next := exitAfterSwap(t, "good 2")
 	attempt := m.attempt()
 	for n := 1; n <= 3; n++ {
 		if at := image(t, m.path); at != next {
-			t.Fatalf("at the path is %s", at)
+			t.Fatalf("the installed binary is %s", at)
 		}
 		m.start()
-		m.followed()
-		syscall.Kill(m.serving(), syscall.SIGKILL)
+		m.awaitWatched()
+		syscall.Kill(m.daemonPID(), syscall.SIGKILL)
 		<-m.died
 		until(t, "the death is counted", func() error {
 			if v, err := m.verdict(); err != nil || v.Deaths != n {
@@ -78,23 +77,23 @@ func TestABuildThatDiesUnderASupervisorIsPutBackAtItsThirdDeath(t *testing.T) {
 			return nil
 		})
 	}
-	m.unwatched(attempt)
+	m.awaitWatcherExit(attempt)
 	if v, err := m.verdict(); err != nil || !v.PutBack || v.Deaths != 3 {
 		t.Errorf("the verdict is %+v, %v", v, err)
 	}
 	m.start()
-	m.becomes(m.own.Image)
+	m.awaitImage(m.own.Image)
 }
 
-// The supervisor may start the bad build once more before the old one is back.
-func TestADaemonStartedTooQuicklyIsEnded(t *testing.T) {
-	m, next := yielding(t, "good 2")
+// The supervisor may start the bad build once more before the old one is restored.
+func TestExpelled_StartedBeforeRestore(t *testing.T) {
+	m, next := exitAfterSwap(t, "good 2")
 	m.start()
-	m.followed()
+	m.awaitWatched()
 	if err := m.own.PutBack("it is bad"); err != nil {
 		t.Fatal(err)
 	}
-	syscall.Kill(m.serving(), syscall.SIGKILL) // as the watcher does
+	syscall.Kill(m.daemonPID(), syscall.SIGKILL) // as the watcher does
 	<-m.died
 	until(t, "its end is counted", func() error {
 		if v, err := m.verdict(); err != nil || v.Deaths != 1 || !v.PutBack || v.Reason != "it is bad" {
@@ -105,11 +104,11 @@ func TestADaemonStartedTooQuicklyIsEnded(t *testing.T) {
 
 	late := &Own{Path: m.path, Image: next}
 	if err := late.Expelled(); err == nil || !strings.Contains(err.Error(), "it is bad") {
-		t.Errorf("one that is later still may stay: %v", err)
+		t.Errorf("Expelled for the reverted binary = %v, want the revert reason", err)
 	}
 	if err := m.own.Expelled(); err != nil {
-		t.Errorf("the old executable may not stay: %v", err)
+		t.Errorf("Expelled for the old binary: %v", err)
 	}
 	m.start()
-	m.becomes(m.own.Image)
+	m.awaitImage(m.own.Image)
 }

@@ -9,16 +9,15 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// Records are those of the attempts at replacing one executable.
+// Records reads and writes the attempt records of one binary.
 type Records struct {
 	files sidecar.Files
 }
 
-// Beside are the records of the attempts at replacing the executable at this path.
+// Beside returns the records stored beside the binary at this path.
 func Beside(executable string) Records { return Records{sidecar.Files{Executable: executable}} }
 
-// Attempt is what is written down before a swap, so that whoever comes after a
-// crash knows what was meant. It lies beside the executable from Arm until Close.
+// Attempt is the record written before a swap, for recovery after a crash. It exists from Arm until Close.
 type Attempt struct {
 	V          int           `json:"v"`
 	Upgrade    string        `json:"upgrade"`
@@ -28,12 +27,12 @@ type Attempt struct {
 	Binary     string        `json:"binary"`    // the path that is swapped
 	OldImage   string        `json:"old-image"` // sha256:<hex>
 	NewImage   string        `json:"new-image"`
-	Next       digest.FileID `json:"next"`     // of the file that was hashed
-	Deadline   string        `json:"deadline"` // of the member's turn, for people and later healers
+	Next       digest.FileID `json:"next"`     // identity of the next binary when it was hashed
+	Deadline   string        `json:"deadline"` // time limit of the member's turn
 	Start      launch.Start  `json:"start"`
 	Supervised bool          `json:"supervised"` // something else starts the daemon when it dies
 	Kernel     string        `json:"kernel"`     // boot id at Arm, or when the new binary was started after a reboot
-	Started    string        `json:"started"`    // RFC 3339, for people
+	Started    string        `json:"started"`    // RFC 3339; informational
 }
 
 // Attempt reads the record of the open attempt; open is false when there is none.
@@ -54,7 +53,7 @@ func (a Attempt) converted(convert func(string) string) Attempt {
 	return a
 }
 
-// Begin records a in the place of the attempt before, and reserves disk space for its other records.
+// Begin records a, replacing any earlier attempt, and reserves disk space for its other records.
 func (r Records) Begin(a Attempt) error {
 	if err := r.allocateSpares(); err != nil {
 		return err
@@ -62,9 +61,8 @@ func (r Records) Begin(a Attempt) error {
 	return r.files.Write("attempt", a.converted(sidecar.Escape))
 }
 
-// Path is where the attempt is written down: each is a file of its own.
+// Path returns the path of the attempt record. Each attempt creates a new file there.
 func (r Records) Path() string { return r.files.Path("attempt") }
 
-// Close ends the attempt, if one is open: its watcher goes away and the daemon
-// is on its own again. May be called again.
+// Close ends the open attempt, if any, which makes its watcher exit. It is idempotent.
 func (r Records) Close() error { return errors.Join(r.removeSpares(), r.files.Drop("attempt")) }

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-func TestRecordsAreReadStrictly(t *testing.T) {
+func TestRecords_StrictParsing(t *testing.T) {
 	r := Beside(t.TempDir() + "/theseusd")
 	want := Attempt{V: sidecar.Version, Upgrade: "u1", Member: "m1", Number: 2, Binary: r.files.Executable,
 		Start: launch.Start{Argv: []string{"theseusd"}, Env: []string{"A=1"}, Dir: "/"}}
@@ -25,7 +25,7 @@ func TestRecordsAreReadStrictly(t *testing.T) {
 	if info, err := os.Stat(r.Path()); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("its mode is %v, %v", info.Mode(), err)
 	}
-	for text, say := range map[string]string{
+	for text, wantErr := range map[string]string{
 		`{"v":2,"upgrade":"u1"}`: "it has version 2, this program reads version 1",
 		`{"v":1,"later":true}`:   "later",
 		`{"v":1} {"v":1}`:        "",
@@ -35,7 +35,7 @@ func TestRecordsAreReadStrictly(t *testing.T) {
 		if err := os.WriteFile(r.Path(), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if a, _, err := r.Attempt(); err == nil || !strings.Contains(err.Error(), say) {
+		if a, _, err := r.Attempt(); err == nil || !strings.Contains(err.Error(), wantErr) {
 			t.Errorf("%q was read: %+v, %v", text, a, err)
 		}
 	}

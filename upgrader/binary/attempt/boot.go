@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Boot is the id of this boot of the kernel.
+// Boot returns the kernel's boot id.
 func Boot() (string, error) {
 	raw, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {

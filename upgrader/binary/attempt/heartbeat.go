@@ -13,42 +13,40 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// Contact is what a daemon sees of the cluster.
+// Contact describes a daemon's connection to the cluster.
 type Contact string
 
 const (
-	Led   Contact = "led"   // somebody leads it, or it leads itself
-	Apart Contact = "apart" // the others have a leader, and it has none
-	Alone Contact = "alone" // nobody in sight has a leader
+	Led   Contact = "led"   // the daemon has a leader, or is the leader
+	Apart Contact = "apart" // other members have a leader, but this daemon has none
+	Alone Contact = "alone" // no reachable member has a leader
 )
 
-// The stages of a daemon that the watcher tells apart.
+// The daemon stages that the watcher distinguishes.
 const (
-	StageOpening = "opening" // has a limit as a whole
+	StageOpening = "opening" // starting up; has an overall timeout
 	StageServing = "serving"
-	StageLeaving = "leaving" // for the next image to come
+	StageLeaving = "leaving" // about to exec the next binary
 )
 
-// Beat is a heartbeat of the daemon's main loop. It lies beside the
-// executable, synced, as long as an attempt is open, and is all that the watcher
-// knows of a process that does not end.
+// Beat is a heartbeat of the daemon's main loop, synced to a sidecar file while an attempt is open. It is the
+// watcher's only information about a running process.
 //
-// New code writes it and old code reads it: what is here keeps its meaning, and
-// what a later version adds is not read.
+// New code writes it and old code reads it, so fields must keep their meaning and unknown fields are ignored.
 type Beat struct {
 	V       int           `json:"v"`
 	Upgrade string        `json:"upgrade"`
 	Attempt int           `json:"attempt"`
 	PID     int           `json:"pid"`
-	Image   string        `json:"image"` // "" as long as the process has not found out
+	Image   string        `json:"image"` // "" until the process knows its image
 	Number  uint64        `json:"number"`
-	Stage   string        `json:"stage"` // for people
+	Stage   string        `json:"stage"` // one of the Stage constants
 	Contact Contact       `json:"contact"`
-	Quiet   time.Duration `json:"quiet"` // how much longer than the watcher's limit the next beat may take
+	Quiet   time.Duration `json:"quiet"` // extra time allowed before the next beat
 }
 
-// LastBeat is what lies beside the executable, and when the daemon last touched
-// it: only whether that changes has a meaning.
+// LastBeat returns the latest heartbeat and the file's modification time. Only a change of that time is
+// meaningful.
 func (r Records) LastBeat() (b Beat, at time.Time, err error) {
 	info, err := os.Stat(r.files.Path("beat"))
 	if errors.Is(err, os.ErrNotExist) {
@@ -67,26 +65,25 @@ func (r Records) LastBeat() (b Beat, at time.Time, err error) {
 	return b, info.ModTime(), nil
 }
 
-const beatEvery = time.Second
+const beatInterval = time.Second
 
-// Heartbeat is that of this process.
+// Heartbeat writes the heartbeats of this process.
 type Heartbeat struct {
 	records Records
 	log     *slog.Logger
 
-	disk    sync.Mutex // held while a beat is written, which may take long; before mu
-	trouble string     // what went wrong last, so that it is logged once
+	disk    sync.Mutex // held during a write, which may be slow; lock before mu
+	lastErr string     // so that a repeated error is logged once
 
-	mu      sync.Mutex // held for what follows
+	mu      sync.Mutex // guards the fields below
 	stage   string
 	contact Contact
-	until   time.Time // the main loop is not silent before
+	until   time.Time // the main loop counts as alive until then
 	number  uint64
 	image   string
 }
 
-// NewHeartbeat is the heartbeat of the executable that this process runs. It says
-// nothing before the first Beat.
+// NewHeartbeat returns the Heartbeat for the running binary. It writes nothing before the first call of Beat.
 func NewHeartbeat(log *slog.Logger) (*Heartbeat, error) {
 	files, err := sidecar.OfRunning()
 	if err != nil {
@@ -95,38 +92,38 @@ func NewHeartbeat(log *slog.Logger) (*Heartbeat, error) {
 	return &Heartbeat{records: Records{files}, log: log, contact: Alone}, nil
 }
 
-// Beat is the main loop's word that it goes on, and that it may be busy for so
-// long before its next. Call it as often as you like.
+// Beat records that the main loop is alive, and may be busy for the given time before its next call. It may
+// be called at any rate.
 func (h *Heartbeat) Beat(stage string, busy time.Duration) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.stage, h.until = stage, time.Now().Add(busy+2*beatEvery)
+	h.stage, h.until = stage, time.Now().Add(busy+2*beatInterval)
 }
 
-// Stopping is Records.Stopping, for a process that has not found out its image yet.
+// Stopping calls Records.Stopping, for a process that does not know its image yet.
 func (h *Heartbeat) Stopping() error { return h.records.Stopping() }
 
-// Starting is Records.Starting.
+// Starting calls Records.Starting.
 func (h *Heartbeat) Starting() error { return h.records.Starting() }
 
-// Runs notes which image this process runs.
+// Runs sets the image reported in heartbeats.
 func (h *Heartbeat) Runs(image string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.image = image
 }
 
-// See notes what this process sees of the cluster.
+// See sets the cluster contact reported in heartbeats.
 func (h *Heartbeat) See(c Contact) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.contact = c
 }
 
-// Run writes a beat every second while an attempt is open and the main loop is
-// not silent, until ctx is over. A disk that is slow or full is no silence.
+// Run writes a heartbeat every second while an attempt is open and the main loop is alive, until ctx is done.
+// If the disk is slow or full, it touches the file instead.
 func (h *Heartbeat) Run(ctx context.Context) {
-	tick := time.NewTicker(beatEvery)
+	tick := time.NewTicker(beatInterval)
 	defer tick.Stop()
 	writing := make(chan struct{}, 1)
 	for {
@@ -157,42 +154,42 @@ func (h *Heartbeat) write() {
 		}
 	}
 	if err == nil {
-		h.trouble = ""
+		h.lastErr = ""
 		return
 	}
 	h.touch()
-	if err.Error() != h.trouble {
+	if err.Error() != h.lastErr {
 		h.log.Warn("could not write a heartbeat", "error", err)
 	}
-	h.trouble = err.Error()
+	h.lastErr = err.Error()
 }
 
-// next is the next beat; alive is false while the main loop is silent.
+// next returns the next heartbeat. alive is false if the main loop has stopped calling Beat.
 func (h *Heartbeat) next(a Attempt) (b Beat, alive bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.beat(a), time.Now().Before(h.until)
 }
 
-// touch is a heartbeat that takes no room on the disk and waits for no sync.
+// touch updates the heartbeat file's modification time, which needs no disk space and no sync.
 func (h *Heartbeat) touch() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if now := time.Now(); now.Before(h.until) {
-		os.Chtimes(h.records.files.Path("beat"), now, now) // if it is not there, nobody has heard of this process yet
+		os.Chtimes(h.records.files.Path("beat"), now, now) // the file is missing before the first heartbeat
 	}
 }
 
-// beat is made with mu held.
+// beat builds a heartbeat. The caller holds mu.
 func (h *Heartbeat) beat(a Attempt) Beat {
 	h.number++
 	return Beat{V: sidecar.Version, Upgrade: a.Upgrade, Attempt: a.Number, PID: os.Getpid(), Image: h.image,
 		Number: h.number, Stage: h.stage, Contact: h.contact}
 }
 
-// Leaving is the last beat before a swap: from here on the watcher waits for
-// those of the next image. Call it while serving still; quiet is how long the
-// rest may take. It does nothing when no attempt is open.
+// Leaving writes the last heartbeat before a swap; the watcher then expects those of the next image. Call it
+// while still serving. quiet is the time allowed for the rest of the restart. It does nothing if no attempt
+// is open.
 func (h *Heartbeat) Leaving(quiet time.Duration) error {
 	h.disk.Lock()
 	defer h.disk.Unlock()
@@ -206,7 +203,7 @@ func (h *Heartbeat) Leaving(quiet time.Duration) error {
 func (h *Heartbeat) last(a Attempt, quiet time.Duration) Beat {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.until = time.Time{} // no beat of this image comes after
+	h.until = time.Time{} // this image writes no more heartbeats
 	b := h.beat(a)
 	b.Stage, b.Quiet = StageLeaving, quiet
 	return b

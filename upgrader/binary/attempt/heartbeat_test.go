@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-func TestABeatOfALaterVersionIsRead(t *testing.T) {
+func TestLastBeat_NewerVersion(t *testing.T) {
 	r := Beside(t.TempDir() + "/theseusd")
 	if b, at, err := r.LastBeat(); err != nil || b != (Beat{}) || !at.IsZero() {
 		t.Errorf("of no file: %+v, %v, %v", b, at, err)
@@ -27,8 +27,8 @@ func TestABeatOfALaterVersionIsRead(t *testing.T) {
 	}
 }
 
-// Records are fixed: a watcher of an earlier version reads them.
-func TestTheFormOfABeat(t *testing.T) {
+// The format is fixed, because older watchers read it.
+func TestBeat_WireFormat(t *testing.T) {
 	raw, err := json.Marshal(Beat{V: 1, Upgrade: "u", Attempt: 1, PID: 2, Image: "i", Number: 3, Stage: StageOpening, Contact: Apart, Quiet: 4})
 	want := `{"v":1,"upgrade":"u","attempt":1,"pid":2,"image":"i","number":3,"stage":"opening","contact":"apart","quiet":4}`
 	if err != nil || string(raw) != want {
@@ -36,9 +36,9 @@ func TestTheFormOfABeat(t *testing.T) {
 	}
 }
 
-func TestTheLongestTrialRunSaysHowLongAStartMayTake(t *testing.T) {
+func TestStartOf_LongestTrialRun(t *testing.T) {
 	r := Beside(t.TempDir() + "/theseusd")
-	tell := func(v int, image string, took time.Duration) {
+	recordTrial := func(v int, image string, took time.Duration) {
 		t.Helper()
 		if err := r.Tried(selfcheck.Report{V: v, Image: image, Took: took}); err != nil {
 			t.Fatal(err)
@@ -51,18 +51,18 @@ func TestTheLongestTrialRunSaysHowLongAStartMayTake(t *testing.T) {
 		}
 	}
 	want("a", 0)
-	tell(selfcheck.Version, "a", time.Minute)
-	tell(selfcheck.Version, "a", time.Millisecond)
+	recordTrial(selfcheck.Version, "a", time.Minute)
+	recordTrial(selfcheck.Version, "a", time.Millisecond)
 	want("a", startFactor*time.Minute)
 	want("b", 0)
-	tell(selfcheck.Version, "b", time.Millisecond)
+	recordTrial(selfcheck.Version, "b", time.Millisecond)
 	want("b", shortestStart)
 	want("a", 0)
-	tell(2, "c", time.Minute) // replays, and is from before daemons sent heartbeats
+	recordTrial(2, "c", time.Minute) // report version 2 predates heartbeats
 	want("c", 0)
 }
 
-// heartbeat is one of this process, for an executable in a directory of the test.
+// heartbeat returns a Heartbeat that writes to a temporary directory.
 func heartbeat(t *testing.T) *Heartbeat {
 	t.Helper()
 	h := &Heartbeat{records: Beside(t.TempDir() + "/theseusd"), log: slog.New(slog.DiscardHandler), contact: Alone}
@@ -70,14 +70,14 @@ func heartbeat(t *testing.T) *Heartbeat {
 	return h
 }
 
-func armed(t *testing.T, h *Heartbeat) {
+func beginAttempt(t *testing.T, h *Heartbeat) {
 	t.Helper()
 	if err := h.records.Begin(Attempt{V: sidecar.Version, Upgrade: "u1", Number: 1}); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func TestNothingIsWrittenWithoutAnAttempt(t *testing.T) {
+func TestHeartbeat_NoAttempt(t *testing.T) {
 	h := heartbeat(t)
 	h.write()
 	h.touch()
@@ -85,19 +85,19 @@ func TestNothingIsWrittenWithoutAnAttempt(t *testing.T) {
 		t.Error(err)
 	}
 	if got, err := os.ReadDir(h.records.files.Dir()); len(got) != 0 || err != nil {
-		t.Errorf("there are %v, %v", got, err)
+		t.Errorf("unexpected files: %v, %v", got, err)
 	}
 }
 
-func TestABeatThatCannotBeWrittenTouchesTheLast(t *testing.T) {
+func TestHeartbeat_TouchesIfWriteFails(t *testing.T) {
 	h := heartbeat(t)
-	armed(t, h)
+	beginAttempt(t, h)
 	// A directory is in the way: it cannot be replaced, and can be touched.
 	if err := os.Mkdir(h.records.files.Path("beat"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	old := time.Now().Add(-time.Hour)
-	aged := func() {
+	backdate := func() {
 		t.Helper()
 		if err := os.Chtimes(h.records.files.Path("beat"), old, old); err != nil {
 			t.Fatal(err)
@@ -110,18 +110,18 @@ func TestABeatThatCannotBeWrittenTouchesTheLast(t *testing.T) {
 			t.Errorf("touched at %v, %v; want %v", info.ModTime(), err, want)
 		}
 	}
-	aged()
+	backdate()
 	h.write()
 	touched(true)
-	aged()
-	h.until = time.Now() // the main loop falls silent
+	backdate()
+	h.until = time.Now() // the main loop stalls
 	h.write()
 	touched(false)
 }
 
-func TestAnImageThatLeavesGivesNoMoreSignsOfLife(t *testing.T) {
+func TestHeartbeat_StopsAfterLeaving(t *testing.T) {
 	h := heartbeat(t)
-	armed(t, h)
+	beginAttempt(t, h)
 	h.write()
 	if err := h.Leaving(time.Second); err != nil {
 		t.Fatal(err)
@@ -129,6 +129,6 @@ func TestAnImageThatLeavesGivesNoMoreSignsOfLife(t *testing.T) {
 	h.write()
 	b, _, err := h.records.LastBeat()
 	if err != nil || b.Stage != StageLeaving || b.Quiet != time.Second || b.Number != 2 || b.PID != os.Getpid() {
-		t.Errorf("the last is %+v, %v", b, err)
+		t.Errorf("the last heartbeat is %+v, %v", b, err)
 	}
 }

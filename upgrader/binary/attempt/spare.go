@@ -18,7 +18,7 @@ import (
 // spareSize is one block, and more than any of these records takes.
 const spareSize = 4096
 
-func (r Records) spare(what string) string { return r.files.Path("part-spare-" + what) }
+func (r Records) spare(kind string) string { return r.files.Path("part-spare-" + kind) }
 
 // Spares returns the paths of the spare files, which must stay while an attempt is open.
 func (r Records) Spares() []string {
@@ -47,8 +47,8 @@ func (r Records) removeSpares() error {
 
 // write replaces a record. On a full disk it uses blocks that are allocated already: those of the
 // spare file, which is renamed, and after that those of the record itself.
-func (r Records) write(what string, record any) error {
-	full := r.files.Write(what, record)
+func (r Records) write(kind string, record any) error {
+	full := r.files.Write(kind, record)
 	if !errors.Is(full, syscall.ENOSPC) && !errors.Is(full, syscall.EDQUOT) {
 		return full
 	}
@@ -56,14 +56,14 @@ func (r Records) write(what string, record any) error {
 	if err != nil {
 		return err
 	}
-	err = overwrite(r.spare(what), 0, raw, true)
+	err = overwrite(r.spare(kind), 0, raw, true)
 	if errors.Is(err, fs.ErrNotExist) {
-		err = overwrite(r.files.Path(what), 0, raw, true)
+		err = overwrite(r.files.Path(kind), 0, raw, true)
 	} else if err == nil {
-		err = durable.Rename(r.spare(what), r.files.Path(what))
+		err = durable.Rename(r.spare(kind), r.files.Path(kind))
 	}
 	if err != nil {
-		return full // the cause, whatever the fallback met
+		return full // report the original error, not the fallback's
 	}
 	return nil
 }

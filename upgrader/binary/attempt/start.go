@@ -9,31 +9,31 @@ import (
 
 const (
 	shortestStart = 30 * time.Second
-	startFactor   = 10 // times what its trial run took
+	startFactor   = 10 // startup timeout as a multiple of the trial run's duration
 )
 
-// tried is what the last trial run told of an executable, for the next start.
-type tried struct {
+// trialRecord stores the results of a binary's trial runs that the watcher needs.
+type trialRecord struct {
 	V     int           `json:"v"`
 	Image string        `json:"image"`
 	Beats bool          `json:"beats"`
 	Took  time.Duration `json:"took"`
 }
 
-// Tried keeps what a trial run told of the executable that may be next. Of
-// several runs of one executable the longest counts.
+// Tried records a trial run of a candidate binary. For several runs of one binary, it keeps the longest
+// duration.
 func (r Records) Tried(report selfcheck.Report) error {
-	t := tried{V: sidecar.Version, Image: report.Image, Beats: report.Beats(), Took: report.Took}
-	var before tried
+	t := trialRecord{V: sidecar.Version, Image: report.Image, Beats: report.Beats(), Took: report.Took}
+	var before trialRecord
 	if found, err := r.files.Read("tried", &before); err == nil && found && before.Image == t.Image {
 		t.Took = max(t.Took, before.Took)
 	}
 	return r.files.Write("tried", t)
 }
 
-// StartOf is how long an image may be opening; 0: it is not known to beat at all.
+// StartOf returns the startup timeout for an image, or 0 if the image is not known to send heartbeats.
 func (r Records) StartOf(image string) time.Duration {
-	var t tried
+	var t trialRecord
 	found, err := r.files.Read("tried", &t)
 	if err != nil || !found || t.Image != image || !t.Beats {
 		return 0

@@ -6,30 +6,29 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// stopping is the daemon's word that it ends on purpose.
+// stopping is the daemon's notice that it is exiting on purpose.
 type stopping struct {
 	V       int    `json:"v"`
 	Upgrade string `json:"upgrade"`
 	Attempt int    `json:"attempt"`
 	PID     int    `json:"pid"`
-	Next    bool   `json:"next"` // the supervisor is to start what is at the path
+	Next    bool   `json:"next"` // the supervisor should start the installed binary
 }
 
-// Stopping tells the watcher that the end of this process is wanted: nobody is
-// to start it again. Call it first thing on SIGTERM; it does nothing when no
-// attempt is open.
+// Stopping tells the watcher that this process is exiting on purpose and must not be restarted. Call it first
+// on SIGTERM. It does nothing if no attempt is open.
 func (r Records) Stopping() error { return r.stopping(false) }
 
-// Yielding tells the watcher that this process ends for its supervisor to start
-// what is at the path now: that is no death, and the watcher follows the next.
-// Call it after Swap, in the place of Exec; it does nothing when no attempt is open.
+// Yielding tells the watcher that this process is exiting so that its supervisor starts the installed binary.
+// The exit does not count as a death, and the watcher monitors the next process. Call it after Swap, instead
+// of Exec. It does nothing if no attempt is open.
 func (r Records) Yielding() error { return r.stopping(true) }
 
-// Starting removes what an earlier process with the pid of this one has said, as in a container that
-// was restarted: it would hold for this one. That of another pid may have to be read yet.
+// Starting removes a stop notice left by an earlier process with the same pid, as in a restarted container,
+// because it would apply to this process. A notice from another pid stays: the watcher may not have read it.
 func (r Records) Starting() error {
 	a, open, err := r.Attempt()
-	if _, said := r.LastWord(a, os.Getpid()); err != nil || !open || !said {
+	if _, announced := r.LastWord(a, os.Getpid()); err != nil || !open || !announced {
 		return err
 	}
 	return r.files.Drop("stopped")
@@ -43,16 +42,16 @@ func (r Records) stopping(next bool) error {
 	return r.write("stopped", stopping{sidecar.Version, a.Upgrade, a.Number, os.Getpid(), next})
 }
 
-// LastWord is what process pid said within a before it ended: that the next one is to be
-// started, or that none is. said is false if it ended without.
-func (r Records) LastWord(a Attempt, pid int) (next, said bool) {
+// LastWord returns the stop notice of process pid within a. announced reports whether there is one, and next
+// whether the supervisor should start another daemon.
+func (r Records) LastWord(a Attempt, pid int) (next, announced bool) {
 	var s stopping
 	found, err := r.files.Read("stopped", &s)
 	return s.Next, err == nil && found && s.Upgrade == a.Upgrade && s.Attempt == a.Number && s.PID == pid
 }
 
-// ended reports whether the last daemon of a ended on purpose.
-func (r Records) ended(a Attempt) bool {
+// stoppedOnPurpose reports whether the last daemon of a left a stop notice.
+func (r Records) stoppedOnPurpose(a Attempt) bool {
 	var s stopping
 	found, err := r.files.Read("stopped", &s)
 	return err == nil && found && s.Upgrade == a.Upgrade && s.Attempt == a.Number

@@ -6,25 +6,26 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// Verdict is what the healer, always old code, wrote of an attempt.
+// Verdict is the outcome of an attempt so far. Only old code writes it: the watcher, Heal or the daemon
+// before its exec.
 type Verdict struct {
 	V       int    `json:"v"`
 	Upgrade string `json:"upgrade"`
 	Attempt int    `json:"attempt"`
-	Deaths  int    `json:"deaths"`   // unclean ends of the daemon within the attempt
-	PutBack bool   `json:"put-back"` // the old executable is at the path again
-	Reason  string `json:"reason"`   // of the last death or of putting back
+	Deaths  int    `json:"deaths"`   // unclean exits of the daemon within the attempt
+	PutBack bool   `json:"put-back"` // the old binary has been restored
+	Reason  string `json:"reason"`   // cause of the last death or of the revert
 }
 
-// Verdict reads what the healer last wrote; found is false when there is
-// nothing. It may be of an earlier attempt: compare.
+// Verdict reads the latest verdict, if any. It may belong to an earlier attempt, so check Upgrade and
+// Attempt.
 func (r Records) Verdict() (v Verdict, found bool, err error) {
 	found, err = r.files.Read("verdict", &v)
 	return v, found, err
 }
 
-// VerdictOn is the verdict on a so far. A death is in ends before it is in the
-// verdict, and whoever wrote it down may have been killed in between.
+// VerdictOn returns the current verdict on a. It also reads the exit log, in case the writer was killed
+// between the two files.
 func (r Records) VerdictOn(a Attempt) (Verdict, error) {
 	v, found, err := r.Verdict()
 	if err != nil {
@@ -33,7 +34,7 @@ func (r Records) VerdictOn(a Attempt) (Verdict, error) {
 	if !found || v.Upgrade != a.Upgrade || v.Attempt != a.Number {
 		v = Verdict{V: sidecar.Version, Upgrade: a.Upgrade, Attempt: a.Number}
 	}
-	e, _, err := r.endsOf(a)
+	e, _, err := r.readExits(a)
 	if err == nil && e.Deaths > v.Deaths {
 		v.Deaths = e.Deaths
 		if !v.PutBack {
@@ -43,7 +44,7 @@ func (r Records) VerdictOn(a Attempt) (Verdict, error) {
 	return v, err
 }
 
-// PutBack is the verdict on a that the old executable is at the path again.
+// PutBack records in the verdict on a that the old binary has been restored.
 func (r Records) PutBack(a Attempt, reason string) error {
 	return r.files.Locked(func() error {
 		v, err := r.VerdictOn(a)

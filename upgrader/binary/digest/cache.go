@@ -6,18 +6,17 @@ import (
 	"sync"
 )
 
-// Cache remembers the images of a few files until they change, under whatever names. It may be
-// used at any time, and the zero value is empty.
+// Cache remembers the images of a few files, by FileID, until they change. It is safe for concurrent use, and
+// the zero value is empty.
 type Cache struct {
-	mu     sync.Mutex // held for images
+	mu     sync.Mutex // guards images
 	images map[FileID]string
 }
 
-// cacheSize is how many files a Cache remembers: what lies beside an executable, and some that
-// were replaced.
+// cacheSize is enough for a binary, its sidecar files and a few replaced ones.
 const cacheSize = 16
 
-// Of is the image of the regular file at path.
+// Of returns the image of the regular file at path.
 func (c *Cache) Of(path string) (string, error) {
 	id, regular, err := IdentifyPath(path)
 	if err != nil {
@@ -29,7 +28,7 @@ func (c *Cache) Of(path string) (string, error) {
 	return c.of(id, func() (string, error) { return Of(path) })
 }
 
-// OfFile is the image of an open file, read from where it stands if it has to be read.
+// OfFile returns the image of an open file. On a cache miss it reads from the current offset.
 func (c *Cache) OfFile(f *os.File) (string, error) {
 	id, err := Identify(int(f.Fd()))
 	if err != nil {
@@ -38,14 +37,14 @@ func (c *Cache) OfFile(f *os.File) (string, error) {
 	return c.of(id, func() (string, error) { return OfFile(f) })
 }
 
-// Learn records the image of a file that need not be read, because it is known otherwise.
+// Learn caches an image that the caller already knows.
 func (c *Cache) Learn(id FileID, image string) {
 	c.of(id, func() (string, error) { return image, nil })
 }
 
 func (c *Cache) of(id FileID, hash func() (string, error)) (string, error) {
 	c.mu.Lock()
-	defer c.mu.Unlock() // who wants the same file waits, and need not read it
+	defer c.mu.Unlock() // held while hashing, so that concurrent callers hash a file once
 	if of, known := c.images[id]; known {
 		return of, nil
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestACacheHashesAgainWhatHasChanged(t *testing.T) {
+func TestCache_RehashesChangedFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	var c Cache
 	for _, text := range []string{"one", "two", "another"} {
@@ -33,8 +33,8 @@ func TestACacheHashesAgainWhatHasChanged(t *testing.T) {
 	}
 }
 
-// A swap renames what was hashed: that is no other file, and one that was written since is.
-func TestAFileHoldsWhatItHeldUntilItIsWritten(t *testing.T) {
+// A rename, as in a swap, keeps a file's identity; a write does not.
+func TestFileID_Holds(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "next")
 	if err := os.WriteFile(path, []byte("new"), 0o700); err != nil {
 		t.Fatal(err)
@@ -62,9 +62,9 @@ func TestAFileHoldsWhatItHeldUntilItIsWritten(t *testing.T) {
 	}
 	path = renamed
 	if !holds() {
-		t.Error("a file that was renamed is said to hold something else")
+		t.Error("Holds = false after a rename")
 	}
-	for written := int64(0); written <= hashed.Changed; { // the clock of files is coarse
+	for written := int64(0); written <= hashed.Changed; { // file timestamps are coarse
 		if err := os.WriteFile(path, []byte("bad"), 0o700); err != nil {
 			t.Fatal(err)
 		}
@@ -75,6 +75,6 @@ func TestAFileHoldsWhatItHeldUntilItIsWritten(t *testing.T) {
 		written = info.ModTime().UnixNano()
 	}
 	if holds() {
-		t.Error("a file that was written is said to hold what it held")
+		t.Error("Holds = true after a write")
 	}
 }

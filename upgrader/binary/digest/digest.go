@@ -10,18 +10,17 @@ import (
 )
 
 const (
-	// Prefix is what every image begins with.
+	// Prefix starts every image string.
 	Prefix = "sha256:"
 
-	// Self leads to the image that this process runs, replaced or not.
+	// Self is a path to the running binary that works even after the file is replaced.
 	Self = "/proc/self/exe"
 )
 
-// Running is the image of the executable that this process runs, even if its file was
-// replaced or removed since.
+// Running returns the image of the running binary, even if its file was replaced or removed.
 func Running() (string, error) { return Of(Self) }
 
-// Of is the image of the file at path.
+// Of returns the image of the file at path.
 func Of(path string) (string, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -31,7 +30,7 @@ func Of(path string) (string, error) {
 	return OfFile(f)
 }
 
-// OfFile is the image of an open file, read from where it stands.
+// OfFile returns the image of an open file, reading from the current offset.
 func OfFile(f *os.File) (string, error) {
 	h := sha256.New()
 	if _, err := io.Copy(h, f); err != nil {

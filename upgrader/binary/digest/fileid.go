@@ -6,31 +6,29 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// FileID tells a file from another and from itself after a change. The device is
-// left out: its number may change with a reboot.
+// FileID identifies one version of a file. It omits the device number, which may change with a reboot.
 type FileID struct {
 	Inode   uint64 `json:"inode"`
 	Size    int64  `json:"size"`
-	Changed int64  `json:"changed"` // ctime in nanoseconds: moves with bytes, owner, mode and capabilities
+	Changed int64  `json:"changed"` // ctime in nanoseconds; changes with content, owner, mode and capabilities
 }
 
-// Identify is the file behind an open descriptor.
+// Identify returns the FileID of an open descriptor.
 func Identify(fd int) (FileID, error) {
 	var st unix.Stat_t
 	err := unix.Fstat(fd, &st)
 	return FileID{st.Ino, st.Size, st.Ctim.Nano()}, err
 }
 
-// Holds reports whether an open file is the one with this id, and has the bytes that it had: it may have
-// been renamed since, which moves Changed, but not written. Of one that runs the kernel lets nobody
-// change a byte, so that this stays true.
+// Holds reports whether an open file has this id and unchanged content. A rename, which updates the ctime, is
+// allowed. For a running binary the result stays true, because the kernel forbids writes to it.
 func (id FileID) Holds(fd int) (bool, error) {
 	var st unix.Stat_t
 	err := unix.Fstat(fd, &st)
 	return err == nil && st.Ino == id.Inode && st.Size == id.Size && st.Mtim.Nano() <= id.Changed, err
 }
 
-// IdentifyPath is the file at path, a symlink too; regular reports whether it is one.
+// IdentifyPath returns the FileID of path without following a symlink, and whether it is a regular file.
 func IdentifyPath(path string) (id FileID, regular bool, err error) {
 	var st unix.Stat_t
 	if err := unix.Lstat(path, &st); err != nil {

@@ -10,28 +10,28 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 )
 
-// Attributes are what an executable has beside its bytes. Two are alike if equal.
+// Attributes are a binary's owner, mode, capabilities and extended attributes. They are comparable with ==.
 type Attributes struct {
 	uid, gid uint32
 	mode     uint32 // permission bits, setuid and the like included
 	caps     Capabilities
-	more     extended
+	xattrs   extended
 }
 
 func (a Attributes) String() string {
 	text := fmt.Sprintf("owner %d:%d, mode %#o, capabilities %q", a.uid, a.gid, a.mode, a.caps)
-	if a.more != "" {
-		text += ", attributes " + a.more.String()
+	if a.xattrs != "" {
+		text += ", attributes " + a.xattrs.String()
 	}
 	return text
 }
 
-// Plain are those of a file that this process makes.
+// Plain returns the attributes of a file that this process creates with mode.
 func Plain(mode uint32) Attributes {
 	return Attributes{uid: uint32(os.Geteuid()), gid: uint32(os.Getegid()), mode: mode}
 }
 
-// OfRunning are those of the image that runs, replaced or not.
+// OfRunning returns the attributes of the running binary, even if its file was replaced.
 func OfRunning() (Attributes, error) {
 	var st unix.Stat_t
 	if err := unix.Stat(digest.Self, &st); err != nil {
@@ -41,11 +41,11 @@ func OfRunning() (Attributes, error) {
 	if err != nil {
 		return Attributes{}, err
 	}
-	more, err := extendedOf(digest.Self)
-	return Attributes{st.Uid, st.Gid, st.Mode & 0o7777, caps, more}, err
+	xattrs, err := extendedOf(digest.Self)
+	return Attributes{st.Uid, st.Gid, st.Mode & 0o7777, caps, xattrs}, err
 }
 
-// Of are those of what is at path, a symlink too.
+// Of returns the attributes of the file at path, without following a symlink.
 func Of(path string) (Attributes, error) {
 	var st unix.Stat_t
 	if err := unix.Lstat(path, &st); err != nil {
@@ -55,12 +55,12 @@ func Of(path string) (Attributes, error) {
 	if err != nil {
 		return Attributes{}, err
 	}
-	more, err := extendedOf(path)
-	return Attributes{st.Uid, st.Gid, st.Mode & 0o7777, caps, more}, err
+	xattrs, err := extendedOf(path)
+	return Attributes{st.Uid, st.Gid, st.Mode & 0o7777, caps, xattrs}, err
 }
 
-// Apply gives path these attributes. The order counts: the kernel drops setuid at a
-// change of owner, and capabilities at that and at every write.
+// Apply sets these attributes on path. The order matters: the kernel clears setuid on a change of owner, and
+// capabilities on a change of owner or a write.
 func (a Attributes) Apply(ctx context.Context, path string) error {
 	has, err := Of(path)
 	if err != nil {
@@ -74,7 +74,7 @@ func (a Attributes) Apply(ctx context.Context, path string) error {
 	if err := unix.Chmod(path, a.mode); err != nil {
 		return fmt.Errorf("give an executable the mode %#o: %w", a.mode, err)
 	}
-	if err := a.more.apply(path, has.more); err != nil {
+	if err := a.xattrs.apply(path, has.xattrs); err != nil {
 		return err
 	}
 	return a.caps.apply(ctx, path)

@@ -27,8 +27,7 @@ type Capabilities struct {
 // None reports whether the file has no capabilities.
 func (c Capabilities) None() bool { return c.Permitted|c.Inheritable == 0 }
 
-// String is the form that setcap reads and getcap prints, such as
-// cap_net_bind_service,cap_setfcap=ep.
+// String returns the syntax of setcap and getcap, such as cap_net_bind_service,cap_setfcap=ep.
 func (c Capabilities) String() string {
 	e := ""
 	if c.Effective {
@@ -64,21 +63,19 @@ func names(set uint64) string {
 	return strings.Join(all, ",")
 }
 
-// CapabilitiesOf reads the file at path, which must not be a symlink. A file
-// system that cannot hold capabilities has none; capabilities that are there and
-// cannot be read are an error.
+// CapabilitiesOf returns the capabilities of the file at path, which must not be a symlink. It returns none
+// if the file system does not support them, and an error if they exist but cannot be read.
 func CapabilitiesOf(path string) (Capabilities, error) {
 	return withInode(path, unix.O_NOFOLLOW, loadCapabilities)
 }
 
-// RunningCapabilities reads those of the image that runs, replaced or not.
+// RunningCapabilities returns the file capabilities of the running binary, even if its file was replaced.
 func RunningCapabilities() (Capabilities, error) {
 	return withInode(digest.Self, 0, loadCapabilities)
 }
 
-// withInode opens what is at path, without reading it, and calls f with a name
-// that leads to this inode and nowhere else: the library takes names only and
-// would follow a symlink put there in between.
+// withInode opens path with O_PATH and calls f with a /proc name for that inode. The library accepts only
+// names, and would follow a symlink created in the meantime.
 func withInode(path string, flags int, f func(name string) (Capabilities, error)) (Capabilities, error) {
 	fd, err := unix.Open(path, unix.O_PATH|unix.O_CLOEXEC|flags, 0)
 	if err != nil {
@@ -105,8 +102,8 @@ func loadCapabilities(name string) (c Capabilities, err error) {
 		err = file.Load()
 	}
 	if errors.Is(err, unix.EINVAL) {
-		// gocapability answers EINVAL for every failure (capability_linux.go,
-		// getVfsCap); the kernel says which one it was.
+		// gocapability returns EINVAL for every failure (capability_linux.go, getVfsCap), so ask the kernel
+		// for the cause.
 		_, cause := unix.Getxattr(name, "security.capability", nil)
 		if errors.Is(cause, unix.ENOTSUP) {
 			return c, nil
@@ -129,9 +126,8 @@ func loadCapabilities(name string) (c Capabilities, err error) {
 	return c, nil
 }
 
-// apply sets c on the file at path: by itself, else through sudo; then it looks.
-// Setting none is leaving the file alone: an empty set would leave an empty
-// attribute behind.
+// apply sets c on the file at path, directly or else through sudo, and verifies the result. It does not set
+// an empty c, which would leave an empty attribute behind.
 func (c Capabilities) apply(ctx context.Context, path string) error {
 	if !c.None() {
 		if err := c.set(path); err != nil {
@@ -151,7 +147,7 @@ func (c Capabilities) set(path string) error {
 	_, err := withInode(path, unix.O_NOFOLLOW, func(name string) (Capabilities, error) {
 		file, err := capability.NewFile2(name)
 		if err == nil {
-			err = file.Load() // also settles the version to write
+			err = file.Load() // also selects the format version to write
 		}
 		if err != nil {
 			return c, err
@@ -165,7 +161,7 @@ func (c Capabilities) set(path string) error {
 	return err
 }
 
-// kinds are the sets that capability n stands in.
+// kinds returns the sets that contain capability n.
 func (c Capabilities) kinds(n int) (k capability.CapType) {
 	if c.Permitted&(1<<n) != 0 {
 		k |= capability.PERMITTED
@@ -193,8 +189,8 @@ func (c Capabilities) setBySudo(ctx context.Context, path string) error {
 	return nil
 }
 
-// Without is what c has and other has not. Where other only permits what c
-// raises at exec, all of it is lost.
+// Without returns the capabilities in c that other lacks. If c is effective and other is not, it returns all
+// of c.
 func (c Capabilities) Without(other Capabilities) Capabilities {
 	if c.Effective && !other.Effective {
 		return c
@@ -204,7 +200,7 @@ func (c Capabilities) Without(other Capabilities) Capabilities {
 	return c
 }
 
-// EffectiveCapabilities are those that this process has; bit n is number n.
+// EffectiveCapabilities returns this process's effective set. Bit n is capability n.
 func EffectiveCapabilities() (uint64, error) {
 	head := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
 	var halves [2]unix.CapUserData
@@ -214,5 +210,5 @@ func EffectiveCapabilities() (uint64, error) {
 	return uint64(halves[0].Effective) | uint64(halves[1].Effective)<<32, nil
 }
 
-// CapabilityNames are the names of a set, as setcap reads them.
+// CapabilityNames formats a set in setcap syntax.
 func CapabilityNames(set uint64) string { return names(set) }

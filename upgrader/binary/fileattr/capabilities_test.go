@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestOnlyWhatIsGoneIsLost(t *testing.T) {
+func TestCapabilities_Without(t *testing.T) {
 	const bind, chown = 1 << unix.CAP_NET_BIND_SERVICE, 1 << unix.CAP_CHOWN
 	for name, one := range map[string]struct{ before, now, want Capabilities }{
 		"the same":           {Capabilities{bind, 0, true}, Capabilities{bind, 0, true}, Capabilities{0, 0, true}},
@@ -27,7 +27,7 @@ func TestOnlyWhatIsGoneIsLost(t *testing.T) {
 	}
 }
 
-func TestCapabilitiesAreReadAndPrintedAsGetcapDoes(t *testing.T) {
+func TestCapabilities_MatchGetcap(t *testing.T) {
 	dir := t.TempDir()
 	for _, caps := range []string{
 		"cap_net_bind_service=ep", "cap_net_bind_service=p", "cap_net_bind_service=ei",
@@ -52,7 +52,7 @@ func TestCapabilitiesAreReadAndPrintedAsGetcapDoes(t *testing.T) {
 	}
 }
 
-func TestMixedCapabilitiesSurviveSetcap(t *testing.T) {
+func TestCapabilities_MixedSets(t *testing.T) {
 	dir := t.TempDir()
 	path := file(t, dir, "capped", "")
 	want := Capabilities{Permitted: 1<<unix.CAP_NET_BIND_SERVICE | 1<<unix.CAP_SETFCAP,
@@ -64,7 +64,7 @@ func TestMixedCapabilitiesSurviveSetcap(t *testing.T) {
 }
 
 // An empty attribute is not the same as none: getcap shows it.
-func TestGivingNoCapabilitiesLeavesNoAttribute(t *testing.T) {
+func TestCapabilities_ApplyNone(t *testing.T) {
 	dir := t.TempDir()
 	path := file(t, dir, "plain", "")
 	if err := (Capabilities{}).apply(context.Background(), path); err != nil {
@@ -75,7 +75,7 @@ func TestGivingNoCapabilitiesLeavesNoAttribute(t *testing.T) {
 	}
 }
 
-func TestCapabilitiesAreNotReadThroughASymlink(t *testing.T) {
+func TestCapabilities_RejectSymlink(t *testing.T) {
 	dir := t.TempDir()
 	link := filepath.Join(dir, "link")
 	if err := os.Symlink(file(t, dir, "capped", "cap_net_bind_service=ep"), link); err != nil {
@@ -85,12 +85,12 @@ func TestCapabilitiesAreNotReadThroughASymlink(t *testing.T) {
 		t.Errorf("read %q", c)
 	}
 	if err := (Capabilities{Permitted: 1 << unix.CAP_NET_RAW}).set(link); err == nil {
-		t.Error("set")
+		t.Error("set followed the symlink")
 	}
 }
 
-// gocapability cannot read a namespaced attribute; that is not "none".
-func TestCapabilitiesThatCannotBeReadAreAnError(t *testing.T) {
+// gocapability cannot read a namespaced attribute, which must not be reported as "none".
+func TestCapabilities_Unreadable(t *testing.T) {
 	dir := t.TempDir()
 	path := file(t, dir, "capped", "")
 	const version3, effective, owner = 0x03000000, 1, 1000
@@ -106,7 +106,7 @@ func TestCapabilitiesThatCannotBeReadAreAnError(t *testing.T) {
 	}
 }
 
-// file is one with these capabilities, as setcap reads them, if any.
+// file creates a file with these capabilities, given in setcap syntax.
 func file(t *testing.T, dir, name, caps string) string {
 	t.Helper()
 	path := filepath.Join(dir, name)

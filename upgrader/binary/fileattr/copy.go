@@ -22,8 +22,7 @@ func Sync(path string) error {
 	return nil
 }
 
-// CopyRunning is Copy of the image that runs, with its attributes. It keeps working when
-// the file of that image is gone.
+// CopyRunning copies the running binary with its attributes, even if its file was removed.
 func CopyRunning(to string) error {
 	want, err := OfRunning()
 	if err != nil {
@@ -32,7 +31,7 @@ func CopyRunning(to string) error {
 	return Copy(digest.Self, to, want)
 }
 
-// Copy makes a synced file of these bytes and attributes; nothing may be at to.
+// Copy copies a file, applies want and syncs the copy. The destination must not exist.
 func Copy(from, to string, want Attributes) error {
 	in, err := os.Open(from)
 	if err != nil {

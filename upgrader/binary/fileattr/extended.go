@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// extended are what people gave an executable beyond owner, mode and capabilities: its
-// ACL, and extended attributes of the class user. "" is none; two are alike if equal.
+// extended is a file's ACL and user.* extended attributes, encoded as JSON so that it is comparable. "" means
+// none.
 type extended string
 
 const accessList = "system.posix_acl_access"
@@ -18,7 +18,7 @@ const accessList = "system.posix_acl_access"
 func (a extended) all() map[string][]byte {
 	all := map[string][]byte{}
 	if a != "" {
-		json.Unmarshal([]byte(a), &all) // extendedOf has written it
+		json.Unmarshal([]byte(a), &all) // extendedOf wrote valid JSON
 	}
 	return all
 }
@@ -32,7 +32,7 @@ func (a extended) String() string {
 }
 
 func extendedOf(path string) (extended, error) {
-	names, err := sized(func(buf []byte) (int, error) { return unix.Listxattr(path, buf) })
+	names, err := readXattr(func(buf []byte) (int, error) { return unix.Listxattr(path, buf) })
 	if errors.Is(err, unix.ENOTSUP) {
 		return "", nil
 	}
@@ -44,7 +44,7 @@ func extendedOf(path string) (extended, error) {
 		if name != accessList && !strings.HasPrefix(name, "user.") {
 			continue
 		}
-		value, err := sized(func(buf []byte) (int, error) { return unix.Getxattr(path, name, buf) })
+		value, err := readXattr(func(buf []byte) (int, error) { return unix.Getxattr(path, name, buf) })
 		if err != nil {
 			return "", fmt.Errorf("read attribute %s of %s: %w", name, path, err)
 		}
@@ -57,8 +57,8 @@ func extendedOf(path string) (extended, error) {
 	return extended(raw), err
 }
 
-// sized reads what may be of any size, and may grow meanwhile.
-func sized(read func(buf []byte) (int, error)) ([]byte, error) {
+// readXattr calls read to get the size and then the data, and retries if the data grew in between.
+func readXattr(read func(buf []byte) (int, error)) ([]byte, error) {
 	for {
 		size, err := read(nil)
 		if err != nil || size == 0 {
@@ -72,7 +72,7 @@ func sized(read func(buf []byte) (int, error)) ([]byte, error) {
 	}
 }
 
-// apply gives path these attributes and no others; has are those that it has.
+// apply replaces the extended attributes of path, currently has, with a.
 func (a extended) apply(path string, has extended) error {
 	if a == has {
 		return nil

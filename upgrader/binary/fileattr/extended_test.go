@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestAFileThatHadOtherAttributesHasThoseThatItIsGiven(t *testing.T) {
+func TestApply_ReplacesXattrs(t *testing.T) {
 	dir := t.TempDir()
 	one, other := file(t, dir, "one", ""), file(t, dir, "other", "")
 	for path, name := range map[string]string{one: "user.inventory", other: "user.other"} {
@@ -21,7 +21,7 @@ func TestAFileThatHadOtherAttributesHasThoseThatItIsGiven(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := Of(other); got != want || err != nil || want.more == "" {
-		t.Errorf("it has %s, %v; want %s", got, err, want)
+	if got, err := Of(other); got != want || err != nil || want.xattrs == "" {
+		t.Errorf("attributes = %s, %v; want %s", got, err, want)
 	}
 }

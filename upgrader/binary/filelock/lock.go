@@ -14,19 +14,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// HeldError says that another daemon has the data directory.
+// HeldError reports that another daemon has locked the data directory.
 type HeldError struct {
 	Dir string
-	PID int // of the holder; 0 when it has not said yet
+	PID int // of the holder; 0 if not written yet
 }
 
 func (e *HeldError) Error() string {
 	return fmt.Sprintf("data directory %s is in use by process %d", e.Dir, e.PID)
 }
 
-// DataDir takes the data directory for this process, or fails with a
-// *HeldError. The lock ends with the last descriptor of the file: keep it open,
-// and hand it over at Exec.
+// DataDir locks the data directory, or returns a *HeldError. The lock is released when the file's last
+// descriptor is closed, so keep it open and pass it on at Exec.
 func DataDir(dir string) (*os.File, error) {
 	f, err := os.OpenFile(lockPath(dir), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -45,10 +44,10 @@ func DataDir(dir string) (*os.File, error) {
 
 func lockPath(dir string) string { return filepath.Join(dir, "lock") }
 
-// tryLock bears with a watcher that looks for a moment whether the lock is free:
-// then no living process stands in the file.
+// tryLock retries while the file names no live process, because a watcher may hold the lock briefly to probe
+// it.
 func tryLock(f *os.File, dir string) error {
-	const looks, pause = 400, 25 * time.Millisecond // 10 s: the watcher may wait for a processor meanwhile
+	const maxTries, pause = 400, 25 * time.Millisecond // 10 s: the watcher may be descheduled while it holds the lock
 	for n := 0; ; n++ {
 		err := Take(f, unix.LOCK_EX|unix.LOCK_NB)
 		if err == nil {
@@ -58,15 +57,15 @@ func tryLock(f *os.File, dir string) error {
 			return fmt.Errorf("lock data directory %s: %w", dir, err)
 		}
 		pid := readPID(f)
-		if Alive(pid) || n == looks {
+		if Alive(pid) || n == maxTries {
 			return &HeldError{Dir: dir, PID: pid}
 		}
 		time.Sleep(pause)
 	}
 }
 
-// Holder is the process that has the data directory; held without a pid means
-// that it has not written it yet.
+// Holder returns the process that has locked the data directory. pid is 0 if the holder has not written it
+// yet.
 func Holder(dir string) (pid int, held bool, err error) {
 	f, err := os.Open(lockPath(dir))
 	if errors.Is(err, os.ErrNotExist) {
@@ -76,7 +75,7 @@ func Holder(dir string) (pid int, held bool, err error) {
 		return 0, false, fmt.Errorf("look at the lock of the data directory: %w", err)
 	}
 	defer f.Close()
-	// A shared lock is enough to see an exclusive one, and is gone with f.
+	// A shared lock detects an exclusive one, and is released when f is closed.
 	err = Take(f, unix.LOCK_SH|unix.LOCK_NB)
 	if errors.Is(err, unix.EWOULDBLOCK) {
 		return readPID(f), true, nil
@@ -111,7 +110,7 @@ func Alive(pid int) bool {
 	return pid > 0 && !errors.Is(unix.Kill(pid, 0), unix.ESRCH)
 }
 
-// Take locks an open file, as flock(2) says.
+// Take calls flock(2) on f.
 func Take(f *os.File, how int) error {
 	raw, err := f.SyscallConn()
 	if err != nil {

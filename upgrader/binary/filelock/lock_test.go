@@ -10,9 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A watcher that looks at the lock may have to wait for a processor while it holds it. A
-// start that gives way to it would count as a death of the new build.
-func TestAWatcherThatLooksAtTheLockForLongRefusesNoStart(t *testing.T) {
+// A watcher may be descheduled while it probes the lock. A start that failed for that reason would count as a
+// death of the new build.
+func TestDataDir_WaitsForSlowProbe(t *testing.T) {
 	dir := t.TempDir()
 	watcher, err := os.Create(lockPath(dir))
 	if err != nil {
@@ -32,7 +32,7 @@ func TestAWatcherThatLooksAtTheLockForLongRefusesNoStart(t *testing.T) {
 	}
 }
 
-func TestTheLockOfADataDirectoryNamesItsHolder(t *testing.T) {
+func TestDataDir_ReportsHolder(t *testing.T) {
 	dir := t.TempDir()
 	f, err := DataDir(dir)
 	if err != nil {
@@ -47,7 +47,7 @@ func TestTheLockOfADataDirectoryNamesItsHolder(t *testing.T) {
 	}
 	f.Close()
 	if _, locked, err := Holder(dir); locked || err != nil {
-		t.Errorf("it is held by nobody: %v, %v", locked, err)
+		t.Errorf("Holder after Close: %v, %v", locked, err)
 	}
 	if f, err = DataDir(dir); err != nil {
 		t.Fatal(err)
@@ -55,17 +55,17 @@ func TestTheLockOfADataDirectoryNamesItsHolder(t *testing.T) {
 	f.Close()
 }
 
-// A watcher that looks holds the lock for a moment; a start must bear with it.
-func TestALookAtTheLockDoesNotRefuseAStart(t *testing.T) {
+// A start must wait for a watcher that briefly probes the lock.
+func TestDataDir_WaitsForProbe(t *testing.T) {
 	dir := t.TempDir()
-	look, err := os.Create(lockPath(dir))
+	probe, err := os.Create(lockPath(dir))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := Take(look, syscall.LOCK_SH); err != nil {
+	if err := Take(probe, syscall.LOCK_SH); err != nil {
 		t.Fatal(err)
 	}
-	time.AfterFunc(50*time.Millisecond, func() { look.Close() })
+	time.AfterFunc(50*time.Millisecond, func() { probe.Close() })
 	f, err := DataDir(dir)
 	if err != nil {
 		t.Fatal(err)

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Copies are second descriptors of sockets, for Entrust. The caller closes them.
+// Copies duplicates the descriptors of sockets for Entrust. The caller closes them.
 func Copies(sockets map[string]syscall.Conn) (files map[string]*os.File, err error) {
 	files = map[string]*os.File{}
 	for name, c := range sockets {
@@ -24,14 +24,14 @@ func Copies(sockets map[string]syscall.Conn) (files map[string]*os.File, err err
 	return files, nil
 }
 
-// Close closes files that were to be entrusted. An error would change nothing.
+// Close closes the files returned by Copies, ignoring errors.
 func Close(files map[string]*os.File) {
 	for _, f := range files {
 		f.Close()
 	}
 }
 
-// Entrust has a process that is about to be started inherit files by name. It calls Inherited.
+// Entrust makes cmd inherit the named files. The child retrieves them with Inherited.
 func Entrust(cmd *exec.Cmd, files map[string]*os.File) error {
 	if len(files) == 0 {
 		return nil

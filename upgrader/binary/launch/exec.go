@@ -19,25 +19,24 @@ const (
 	inheritVersion  = 1
 )
 
-// Handover is what an image passes on to the next one in the same process.
+// Handover is the state passed to the next binary across an exec.
 type Handover struct {
-	Files   map[string]syscall.Conn // listeners, the lock: by the name the next image asks for
-	Attempt string                  // for people; empty outside an attempt
-	Leader  string                  // id of the member that leads, as far as known
+	Files   map[string]syscall.Conn // listeners and the lock, by name
+	Attempt string                  // informational; empty outside an attempt
+	Leader  string                  // id of the leader, if known
 }
 
-// inheritance is its form in the environment.
+// inheritance is the encoding of a Handover in the environment.
 type inheritance struct {
 	V       int            `json:"v"`
 	Fds     map[string]int `json:"fds"`
 	Attempt string         `json:"attempt,omitempty"`
 	Leader  string         `json:"leader,omitempty"`
-	Restart bool           `json:"restart,omitempty"` // to a process of its own
+	Restart bool           `json:"restart,omitempty"` // passed to a new process, not across an exec
 }
 
-// Exec makes this process the image at path, with its arguments, environment and
-// pid, and with the files of h open. It comes back only with an error; the
-// process is then as it was, but that it ignores SIGHUP.
+// Exec replaces this process with the binary at path, keeping its arguments, environment, pid and the files
+// of h. It returns only on failure; the process is then unchanged, except that it ignores SIGHUP.
 func Exec(path string, h Handover) error {
 	// No child may be forked while descriptors are open across exec.
 	syscall.ForkLock.RLock()
@@ -60,15 +59,14 @@ func Exec(path string, h Handover) error {
 		return fmt.Errorf("execute %s: %w", path, err)
 	}
 	env := append(daemonEnv(os.Environ()), inheritVariable+"="+string(raw))
-	signal.Ignore(unix.SIGHUP) // stays so until the next image asks for it
+	signal.Ignore(unix.SIGHUP) // stays ignored until the next binary installs a handler
 	return fmt.Errorf("execute %s: %w", path, execBusy(path, env))
 }
 
-// execBusyLimit is long: a build that cannot be executed is reverted for good.
+// execBusyLimit is generous, because a build that cannot be executed is reverted permanently.
 const execBusyLimit = 10 * time.Second
 
-// execBusy bears with a file that is still open for writing in a child that was
-// forked before and has not reached its own exec.
+// execBusy retries on ETXTBSY: a forked child may still have the file open for writing until its own exec.
 func execBusy(path string, env []string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), execBusyLimit)
 	defer cancel()
@@ -80,22 +78,21 @@ func execBusy(path string, env []string) error {
 	}
 }
 
-// daemonEnv is all of the environment but what this image inherited itself, secrets of
-// a first start, and what Go put there because of file capabilities. What the
-// supervisor gave this process stays: it is the same process.
+// daemonEnv returns env without the inheritance variable, first-start secrets, and the GOTRACEBACK=none that
+// Go sets under file capabilities. The supervisor's variables stay, because the process is the same.
 func daemonEnv(env []string) []string {
 	var kept []string
 	for _, entry := range env {
 		name, _, _ := strings.Cut(entry, "=")
-		if name != inheritVariable && !ofFirstStart(name) && entry != "GOTRACEBACK=none" {
+		if name != inheritVariable && !isFirstStartSecret(name) && entry != "GOTRACEBACK=none" {
 			kept = append(kept, entry)
 		}
 	}
 	return kept
 }
 
-// dup is a second descriptor, made by one of the two calls that do so. File().Fd() would do as
-// well but for making the socket, shared with the first, a blocking one.
+// dup duplicates a descriptor with F_DUPFD or F_DUPFD_CLOEXEC. File().Fd() would put the shared socket into
+// blocking mode.
 func dup(c syscall.Conn, how int) (fd int, err error) {
 	raw, err := c.SyscallConn()
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// What the image before passes on is taken over once, and nothing that this process has anyway.
+// Inherited descriptors must be distinct, and none may be standard input, output or error.
 func FuzzInheritance(f *testing.F) {
 	f.Add([]byte(`{"v":1,"fds":{"api":3,"raft":4,"lock":5,"left-0":6},"attempt":"u/1","leader":"n1"}`))
 	f.Add([]byte(`{"v":1,"fds":{"api":3,"raft":3}}`))

@@ -12,17 +12,17 @@ import (
 	"github.com/theseusd/theseus/internal/strictjson"
 )
 
-// Inheritance is what the image before this one left open. The zero value is
-// nothing: a first start.
+// Inheritance holds the files that the previous binary or process left open. The zero value means a fresh
+// start.
 type Inheritance struct {
 	Attempt string
-	Leader  string // who led when the previous image ended
-	Again   bool   // this process was another image before; else another process had the files
+	Leader  string // the leader when the previous binary exited
+	Again   bool   // true after an exec; false if another process passed the files
 	files   map[string]*os.File
 }
 
-// Inherited takes over what the image before passed on, once: the environment
-// variable is gone afterwards, and no child gets the descriptors.
+// Inherited returns the inherited files. It works once: it unsets the environment variable, and marks the
+// descriptors close-on-exec.
 func Inherited() (*Inheritance, error) {
 	raw, there := os.LookupEnv(inheritVariable)
 	if !there {
@@ -51,7 +51,7 @@ func readInheritance(raw []byte) (in inheritance, err error) {
 	}
 	taken := map[int]bool{}
 	for name, fd := range in.Fds {
-		if fd < 3 || taken[fd] { // who closes one must not close another
+		if fd < 3 || taken[fd] { // closing one file must not close another
 			return in, fmt.Errorf("%q cannot be descriptor %d", name, fd)
 		}
 		taken[fd] = true
@@ -59,7 +59,7 @@ func readInheritance(raw []byte) (in inheritance, err error) {
 	return in, nil
 }
 
-// Listener is the inherited listener of this name, or nil. It can be taken once.
+// Listener takes the inherited listener with this name, or returns nil.
 func (i *Inheritance) Listener(name string) (net.Listener, error) {
 	f := i.File(name)
 	if f == nil {
@@ -73,8 +73,8 @@ func (i *Inheritance) Listener(name string) (net.Listener, error) {
 	return l, nil
 }
 
-// Conns are the inherited connections whose names begin with prefix. They can be
-// taken once. One that cannot be taken over is closed, and does not keep the others.
+// Conns takes the inherited connections whose names start with prefix. An unusable one is closed and reported
+// in err; the others are still returned.
 func (i *Inheritance) Conns(prefix string) (conns []net.Conn, err error) {
 	for name := range i.files {
 		if !strings.HasPrefix(name, prefix) {
@@ -91,21 +91,21 @@ func (i *Inheritance) Conns(prefix string) (conns []net.Conn, err error) {
 	return conns, err
 }
 
-// File is the inherited file of this name, or nil. It can be taken once.
+// File takes the inherited file with this name. It returns nil if there is none or it was already taken.
 func (i *Inheritance) File(name string) *os.File {
 	f := i.files[name]
 	delete(i.files, name)
 	return f
 }
 
-// Rest is what nobody took, by name. It can be taken once.
+// Rest takes all remaining files, by name.
 func (i *Inheritance) Rest() map[string]*os.File {
 	rest := i.files
 	i.files = nil
 	return rest
 }
 
-// Close closes what nobody took.
+// Close closes the files that were not taken.
 func (i *Inheritance) Close() error {
 	var errs []error
 	for name := range i.files {

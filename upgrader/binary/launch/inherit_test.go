@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestWhatIsInheritedIsReadStrictly(t *testing.T) {
+func TestInherited_StrictParsing(t *testing.T) {
 	for _, text := range []string{
 		`{"v":2,"fds":{}}`, `{"v":1,"fds":{},"later":1}`, `{"v":1,"fds":{"api":1}}`, `{"v":1,"fds":{"api":-1}}`, `x`, ``,
 		`{"v":1,"fds":{"api":1000000}}`,

@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-const tailLimit = 2 << 10 // of its stderr in an error
+const tailLimit = 2 << 10 // bytes of output quoted in an error
 
-// OutputDelay is how long the output of a program that has ended may take to be read: what
-// is cut off would be held against the program.
+// OutputDelay is the time allowed for reading a program's output after it exits. It is long because truncated
+// output would count as the program's failure.
 const OutputDelay = 10 * time.Second
 
-// Tail is the end of a program's output, to be put behind an error.
+// Tail formats the end of a program's output as a suffix for an error message.
 func Tail(out []byte) string {
 	text := strings.TrimSpace(string(bytes.ToValidUTF8(out, []byte("?"))))
 	if text == "" {

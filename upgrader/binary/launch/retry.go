@@ -13,7 +13,7 @@ import (
 
 const BusyPause = 10 * time.Millisecond
 
-// Pause answers false when ctx ended meanwhile.
+// Pause sleeps for d. It returns false if ctx is done first.
 func Pause(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():
@@ -23,9 +23,9 @@ func Pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// Interrupted reports whether a theseusd that this process started was ended by a signal
-// that it takes itself once its main has begun. It had done nothing yet, and may be
-// started again. A blocked signal would be no help: Go unblocks it when it starts.
+// Interrupted reports whether a theseusd child was killed by a signal before main installed its handlers.
+// Such a child has done nothing yet and may be restarted. Blocking the signal would not help, because Go
+// unblocks it at startup.
 func Interrupted(err error) bool {
 	var ended *exec.ExitError
 	if !errors.As(err, &ended) {
@@ -35,7 +35,7 @@ func Interrupted(err error) bool {
 	return ok && status.Signaled() && slices.Contains([]syscall.Signal{unix.SIGHUP, unix.SIGINT, unix.SIGTERM}, status.Signal())
 }
 
-// Passing reports whether a start failed because the machine is short of something for a moment.
+// Passing reports whether a start failed because of a transient resource shortage.
 func Passing(err error) bool {
 	for _, e := range []error{unix.EAGAIN, unix.ENOMEM, unix.EMFILE, unix.ENFILE, unix.ETXTBSY} {
 		if errors.Is(err, e) {

@@ -8,10 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// SurviveHangups keeps this process running when its terminal is closed, when
-// whoever reads its output is gone, and when SIGHUP is sent to every theseusd there
-// is. Call it first in main. What this process starts gets the defaults:
-// signal.Ignore would be inherited.
+// SurviveHangups keeps this process running on SIGHUP and SIGPIPE: when its terminal closes, its output has
+// no reader, or every theseusd is signalled. Call it first in main. It avoids signal.Ignore, which children
+// would inherit.
 func SurviveHangups() {
 	signal.Notify(make(chan os.Signal, 1), unix.SIGHUP, unix.SIGPIPE)
 }

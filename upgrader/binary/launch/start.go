@@ -8,19 +8,19 @@ import (
 	"syscall"
 )
 
-// Start is how to start the daemon again as it was started.
+// Start describes how to restart the daemon with its original command line.
 type Start struct {
 	Argv []string `json:"argv"`
 	Env  []string `json:"env"`
 	Dir  string   `json:"dir"`
 
-	// Open are sockets that stay open while there is no daemon, and that it gets again by these
-	// names: who connects meanwhile waits, and is not refused.
+	// Open holds the sockets that stay open between two daemons, by name, so that clients wait instead of
+	// being refused.
 	Open map[string]syscall.Conn `json:"-"`
 }
 
-// CurrentStart is how this process was started. Of the environment it keeps what
-// the daemon reads, not what may be a stranger's secret: it is written to disk.
+// CurrentStart returns this process's Start. It keeps only the variables that the daemon reads, because the
+// result is written to disk and others may hold secrets.
 func CurrentStart() (Start, error) {
 	dir, err := os.Getwd()
 	if err != nil {
@@ -29,29 +29,26 @@ func CurrentStart() (Start, error) {
 	return Start{Argv: slices.Clone(os.Args), Env: Env(os.Environ()), Dir: dir}, nil
 }
 
-// Env is the part of env that a daemon, a watcher or a trial run needs.
-// Left out besides what is unknown: what belongs to one process alone
-// (NOTIFY_SOCKET, WATCHDOG_*, INVOCATION_ID, inherited descriptors) and secrets
-// that are of use on a member's first start only.
+// Env returns the variables that a daemon, watcher or trial run needs. It drops unknown variables,
+// per-process ones (NOTIFY_SOCKET, WATCHDOG_*, INVOCATION_ID, inherited descriptors) and first-start secrets.
 func Env(env []string) []string {
 	var kept []string
 	for _, entry := range env {
 		name, value, _ := strings.Cut(entry, "=")
-		if wanted(name) && (name != "GOTRACEBACK" || value != "none") {
+		if isPassedOn(name) && (name != "GOTRACEBACK" || value != "none") {
 			kept = append(kept, entry)
 		}
 	}
 	return kept
 }
 
-// ofFirstStart are the variables with secrets that are of no use to a member that has
-// its data.
-func ofFirstStart(name string) bool {
+// isFirstStartSecret reports whether a variable holds a secret that only a member's first start needs.
+func isFirstStartSecret(name string) bool {
 	return name == "THESEUS_ADMIN_PASSWORD" || name == "THESEUS_JOIN_TOKEN"
 }
 
-func wanted(name string) bool {
-	if name == inheritVariable || ofFirstStart(name) {
+func isPassedOn(name string) bool {
+	if name == inheritVariable || isFirstStartSecret(name) {
 		return false
 	}
 	switch name {

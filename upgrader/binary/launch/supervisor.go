@@ -11,9 +11,8 @@ import (
 // Supervised reports whether something else starts this process again when it dies.
 func Supervised() bool { return bySystemd() || parentSupervises() }
 
-// bySystemd: systemd names the process it started in SYSTEMD_EXEC_PID.
-// INVOCATION_ID alone is handed on to everything started below a service, a
-// terminal for example.
+// bySystemd reports whether systemd started this process. It prefers SYSTEMD_EXEC_PID, because every
+// descendant of a service, such as a terminal, inherits INVOCATION_ID.
 func bySystemd() bool {
 	if pid, there := os.LookupEnv("SYSTEMD_EXEC_PID"); there {
 		return pid == strconv.Itoa(os.Getpid())
@@ -22,8 +21,7 @@ func bySystemd() bool {
 	return there
 }
 
-// parentSupervises knows the supervisors whose run script becomes the daemon:
-// runit, s6 and daemontools.
+// parentSupervises reports whether the parent is runit, s6 or daemontools, whose run scripts exec the daemon.
 func parentSupervises() bool {
 	name, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", os.Getppid()))
 	return err == nil && slices.Contains([]string{"runsv", "s6-supervise", "supervise"}, strings.TrimSpace(string(name)))

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestASupervisedProcessIsTheOneThatSystemdStarted(t *testing.T) {
+func TestSupervised_Systemd(t *testing.T) {
 	t.Setenv("INVOCATION_ID", "1")
 	if !Supervised() {
 		t.Error("not supervised with an invocation id")

@@ -20,35 +20,33 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
 
-// Version is the latest version of the self-check report that this program
-// writes; it reads every one up to it. Since 2 a self-check also replays commands;
-// since 3 the daemon gives heartbeats while an attempt is open; since 4 one process
-// tries several copies, and writes a report of each.
+// Version is the newest report version that this program writes and reads. Version 2 adds the replay of
+// commands. Version 3 means that the daemon sends heartbeats during an attempt. Version 4 checks several
+// copies in one process, with a report for each.
 const Version = 4
 
-// Report is what a new executable's self-check prints as JSON on its standard
-// output: what it is and what it found wrong. No findings means that it can
-// take over.
+// Report is the JSON that a new binary's self-check prints on standard output. No findings means that the
+// binary can take over.
 type Report struct {
 	V        int      `json:"v"`
 	Version  string   `json:"version"`
 	Image    string   `json:"image"` // sha256:<hex> of its running image
 	Platform string   `json:"platform"`
-	Digest   string   `json:"digest"` // of the state as it read it
+	Digest   string   `json:"digest"` // of the state that it read
 	Findings []string `json:"findings"`
 
 	// Since version 2.
 	Replayed     int      `json:"replayed,omitempty"`     // commands applied to the copy before Digest was taken
 	Tried        string   `json:"tried,omitempty"`        // the digest after the samples that followed
-	Steps        []string `json:"steps,omitempty"`        // the beginnings of those after each command, if asked for
-	Capabilities uint64   `json:"capabilities,omitempty"` // effective ones of its process
+	Steps        []string `json:"steps,omitempty"`        // digest prefixes after each command, if requested
+	Capabilities uint64   `json:"capabilities,omitempty"` // effective set of the process
 
-	Took time.Duration `json:"-"` // measured by the caller, start of the process included
+	Took time.Duration `json:"-"` // measured by the caller, including process startup
 }
 
-const outputLimit = 64 << 10 // of a self-check, stdout and stderr each
+const outputLimit = 64 << 10 // for each of a self-check's stdout and stderr
 
-// As is r in the version that the caller reads, which may be an earlier one.
+// As converts r to the report version that the caller reads, which may be older.
 func (r Report) As(version int) Report {
 	r.V = max(1, min(version, Version))
 	if r.V < 2 {
@@ -60,17 +58,16 @@ func (r Report) As(version int) Report {
 // Replays reports whether the self-check that wrote r can replay commands.
 func (r Report) Replays() bool { return r.V >= 2 }
 
-// Tries reports whether a self-check that is asked for a report of a version tries all copies
-// that are named to it, and not the last one only.
+// Tries reports whether, at this report version, a self-check checks all copies passed to it and not only the
+// last.
 func Tries(version int) bool { return version >= 4 }
 
-// Beats reports whether the daemon that goes with r gives heartbeats.
+// Beats reports whether the binary that wrote r sends heartbeats.
 func (r Report) Beats() bool { return r.V >= 3 }
 
-// Run runs `next self-check --report=N args…` for at most limit, and returns its report of each
-// copy, or that of the last one; what it answers may be of an earlier version than N. The error
-// says in words why there is none: it could not be executed, it exited
-// badly, was killed, said nothing in time or something else than reports.
+// Run runs `next self-check --report=N args…` with a timeout of limit. It returns a report for each copy, or
+// only for the last if the binary uses an older report version. It fails if the binary cannot be executed,
+// exits with an error, is killed, times out or prints anything but reports.
 func Run(ctx context.Context, next string, args []string, limit time.Duration) ([]Report, error) {
 	return RunHashed(ctx, next, "", args, limit)
 }
@@ -79,7 +76,7 @@ func Run(ctx context.Context, next string, args []string, limit time.Duration) (
 // that does not know it hashes itself.
 const imageVariable = "SELF_CHECK_IMAGE"
 
-// Image is that of the running self-check: as its caller has hashed it, or else hashed now.
+// Image returns the image of the running self-check. It uses the caller's hash if one was passed.
 func Image() (string, error) {
 	if image := os.Getenv(imageVariable); image != "" {
 		return image, nil
@@ -87,8 +84,8 @@ func Image() (string, error) {
 	return digest.Running()
 }
 
-// RunHashed is Run for an executable whose image the caller has verified, which then need not hash
-// itself. An empty image is not known.
+// RunHashed is like Run, but passes an image that the caller has verified, so that the binary need not hash
+// itself. image may be empty.
 func RunHashed(ctx context.Context, next, image string, args []string, limit time.Duration) ([]Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -117,7 +114,7 @@ func readReports(stdout []byte) (all []Report, err error) {
 	for rest := json.NewDecoder(bytes.NewReader(stdout)); len(all) == 0 || rest.More(); {
 		var one json.RawMessage
 		if rest.Decode(&one) != nil {
-			one = stdout // which readReport says what is wrong with
+			one = stdout // let readReport produce the error
 		}
 		r, err := readReport(one)
 		if err != nil {
@@ -133,7 +130,7 @@ func readReport(stdout []byte) (r Report, err error) {
 		V int `json:"v"`
 	}
 	if json.Unmarshal(stdout, &head) != nil || head.V < 1 || head.V > Version {
-		head.V = Version // what decode says it wants
+		head.V = Version // the version that the decoder's error will name
 	}
 	if err := strictjson.DecodeVersion(stdout, head.V, &r); err != nil {
 		return r, fmt.Errorf("what it printed is not a report of version 1 to %d: %w%s", Version, err, launch.Tail(stdout))
@@ -166,8 +163,7 @@ func runTrial(ctx context.Context, next, image string, args []string) (stdout, s
 	}
 }
 
-// bounded keeps one byte more than limit, so that too much can be told, and
-// swallows the rest.
+// bounded stores up to limit+1 bytes, so that an overflow can be detected, and discards the rest.
 type bounded struct {
 	bytes.Buffer
 	limit int

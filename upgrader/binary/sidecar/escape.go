@@ -5,7 +5,7 @@ import (
 	"unicode/utf8"
 )
 
-// Paths, arguments and the environment may hold any bytes, and JSON only UTF-8. A record has such a
+// Paths, arguments and the environment may hold any bytes, but JSON only UTF-8. A record stores an invalid
 // byte as the private-use character escapeBase+byte, which earlier releases read as ordinary text.
 const escapeBase = 0x10ff00
 

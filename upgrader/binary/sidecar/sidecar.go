@@ -18,19 +18,19 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 )
 
-// Version is of every record that is written beside an executable.
+// Version is the format version of every sidecar record.
 const Version = 1
 
-// Files are those beside one executable.
+// Files gives access to the sidecar files of one binary.
 type Files struct {
 	Executable string // its absolute path, symlinks resolved
 }
 
-// OfRunning are the files beside the executable that this process runs, which may have
-// been replaced or removed since.
+// OfRunning returns the Files of the running binary, which may have been replaced or removed since it
+// started.
 func OfRunning() (Files, error) {
-	// The kernel names the resolved file; os.Executable cuts " (deleted)" off,
-	// which the kernel appends once another file was renamed over it.
+	// os.Executable strips the " (deleted)" that the kernel appends after another file is renamed over the
+	// binary.
 	path, err := os.Executable()
 	if err != nil {
 		return Files{}, fmt.Errorf("find the running executable: %w", err)
@@ -41,29 +41,29 @@ func OfRunning() (Files, error) {
 	return Files{path}, nil
 }
 
-// Dir is where they are.
+// Dir returns the binary's directory.
 func (f Files) Dir() string { return filepath.Dir(f.Executable) }
 
-// Path is where this one is.
-func (f Files) Path(what string) string {
-	return filepath.Join(f.Dir(), "."+filepath.Base(f.Executable)+"."+what)
+// Path returns the path of the sidecar file of this kind.
+func (f Files) Path(kind string) string {
+	return filepath.Join(f.Dir(), "."+filepath.Base(f.Executable)+"."+kind)
 }
 
-// Previous is the path of the kept executable, which a rollback restores.
+// Previous returns the path of the previous binary, which a rollback restores.
 func (f Files) Previous() string { return f.Path("previous") }
 
-// Next is where the executable with this image (sha256:<hex>) is laid before it is swapped in.
+// Next returns the path at which the binary with this image (sha256:<hex>) waits for the swap.
 func (f Files) Next(image string) string {
 	short := strings.TrimPrefix(image, digest.Prefix)
 	return f.Path("next-" + short[:min(12, len(short))])
 }
 
-// Part is a new file, to be renamed when it is whole.
+// Part creates a temporary file, to be renamed once complete.
 func (f Files) Part() (*os.File, error) {
 	return os.CreateTemp(f.Dir(), filepath.Base(f.Path("part-*")))
 }
 
-// Temp is a synced file with these bytes, to be renamed.
+// Temp writes raw to a synced temporary file and returns its path.
 func (f Files) Temp(raw []byte) (path string, err error) {
 	part, err := f.Part()
 	if err != nil {
@@ -76,28 +76,27 @@ func (f Files) Temp(raw []byte) (path string, err error) {
 	return part.Name(), err
 }
 
-// Write puts record into a file, so that a reader finds the old file or the new one and
-// never a part. Only the owner may read it.
-func (f Files) Write(what string, record any) error {
+// Write atomically replaces the file of this kind with record. Only the owner may read it.
+func (f Files) Write(kind string, record any) error {
 	raw, err := json.MarshalIndent(record, "", "  ")
 	if err != nil {
-		return fmt.Errorf("write %s: %w", f.Path(what), err)
+		return fmt.Errorf("write %s: %w", f.Path(kind), err)
 	}
 	tmp, err := f.Temp(append(raw, '\n'))
 	if err != nil {
-		return fmt.Errorf("write %s: %w", f.Path(what), err)
+		return fmt.Errorf("write %s: %w", f.Path(kind), err)
 	}
-	if err := os.Rename(tmp, f.Path(what)); err != nil {
+	if err := os.Rename(tmp, f.Path(kind)); err != nil {
 		os.Remove(tmp)
-		return fmt.Errorf("write %s: %w", f.Path(what), err)
+		return fmt.Errorf("write %s: %w", f.Path(kind), err)
 	}
 	return durable.SyncDir(f.Dir())
 }
 
-// Read fills record from a file; found is false when there is none. Another version, an
-// unknown field or a tail is an error: what cannot be read whole is not acted upon.
-func (f Files) Read(what string, record any) (found bool, err error) {
-	raw, err := os.ReadFile(f.Path(what))
+// Read decodes the file of this kind into record; found is false if there is none. Another version, an
+// unknown field or trailing data is an error, so that a partly understood record is never acted on.
+func (f Files) Read(kind string, record any) (found bool, err error) {
+	raw, err := os.ReadFile(f.Path(kind))
 	if errors.Is(err, os.ErrNotExist) {
 		return false, nil
 	}
@@ -105,26 +104,25 @@ func (f Files) Read(what string, record any) (found bool, err error) {
 		err = strictjson.DecodeVersion(raw, Version, record)
 	}
 	if err != nil {
-		return false, fmt.Errorf("read %s: %w", f.Path(what), err)
+		return false, fmt.Errorf("read %s: %w", f.Path(kind), err)
 	}
 	return true, nil
 }
 
 // Drop removes one file, if it is there.
-func (f Files) Drop(what string) error {
-	err := os.Remove(f.Path(what))
+func (f Files) Drop(kind string) error {
+	err := os.Remove(f.Path(kind))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("remove %s: %w", f.Path(what), err)
+		return fmt.Errorf("remove %s: %w", f.Path(kind), err)
 	}
 	return durable.SyncDir(f.Dir())
 }
 
-// Sweep removes the files of this name, or with this beginning if it ends in "*", but for
-// the paths in keep. It does not match by filepath.Glob: the directory's name may hold
-// characters that a pattern would read.
+// Sweep removes the files that match pattern (a kind, or a prefix followed by "*"), except the paths in keep.
+// It avoids filepath.Glob because the directory's name may contain metacharacters.
 func (f Files) Sweep(pattern string, keep []string) error {
 	entries, err := os.ReadDir(f.Dir())
 	if err != nil {
@@ -150,11 +148,11 @@ func (f Files) Sweep(pattern string, keep []string) error {
 	return errors.Join(errs...)
 }
 
-// lockLimit is longer than it takes to copy an executable. Every user who can read the directory
-// can lock it, and a member may be out of service while it waits.
+// lockLimit is longer than copying a binary takes. The wait must be bounded: any user who can read the
+// directory can lock it, and the member may be out of service meanwhile.
 const lockLimit = 30 * time.Second
 
-// Locked runs do while no other process changes what is in this directory.
+// Locked runs do while holding the lock on the directory.
 func (f Files) Locked(do func() error) error {
 	d, err := os.Open(f.Dir())
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Whoever can read the directory can lock it, and a member that swaps its executable is out of service.
-func TestADirectoryThatSomebodyKeepsLockedIsNotWaitedForForGood(t *testing.T) {
+// Any user who can read the directory can lock it, and a member is out of service during a swap.
+func TestLocked_TimesOut(t *testing.T) {
 	files := Files{Executable: filepath.Join(t.TempDir(), "theseusd")}
 	other, err := os.Open(files.Dir())
 	if err != nil {
@@ -23,7 +23,7 @@ func TestADirectoryThatSomebodyKeepsLockedIsNotWaitedForForGood(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		err := files.Locked(func() error {
-			t.Error("two change the files at the same time")
+			t.Error("the callback ran without the lock")
 			return nil
 		})
 		if err == nil || !strings.Contains(err.Error(), files.Dir()+": another process has had it for 30s") {

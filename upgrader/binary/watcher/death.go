@@ -13,23 +13,23 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
 
-// maxDeaths within one attempt are a verdict on a build. One is not: somebody
-// may have killed a good one.
+// maxDeaths is the number of deaths in one attempt that causes a revert. One is not enough: a good build may
+// be killed externally.
 const maxDeaths = 3
 
-// died decides what comes after a daemon's death; nil is nothing more to follow.
-func (w *watcher) died(ctx context.Context, daemon *process) (*process, error) {
+// handleDeath handles the exit of a daemon. It returns the next process to monitor, or nil if there is none.
+func (w *watcher) handleDeath(ctx context.Context, daemon *process) (*process, error) {
 	how, clean := daemon.end()
-	if next, said := w.records.LastWord(w.attempt, daemon.pid); said && next {
+	if next, announced := w.records.LastWord(w.attempt, daemon.pid); announced && next {
 		w.log.Info("the daemon exited, for its supervisor to restart it", "pid", daemon.pid)
 		return w.await(ctx)
-	} else if said {
+	} else if announced {
 		w.log.Info("the daemon was stopped; it is not restarted", "pid", daemon.pid)
 		return nil, nil
 	}
-	other, err := w.present()
+	other, err := w.runningDaemon()
 	if err != nil || other != nil && clean {
-		return other, err // ours found another one serving, and left
+		return other, err // our daemon found another one serving, and exited
 	}
 	v, judged, err := w.records.Judge(w.attempt, daemon.number, how)
 	if err != nil {
@@ -39,14 +39,14 @@ func (w *watcher) died(ctx context.Context, daemon *process) (*process, error) {
 		return nil, nil
 	}
 	if !judged {
-		return w.await(ctx) // Heal has judged it, or is about to
+		return w.await(ctx) // Heal has counted the death, or is about to
 	}
 	w.deaths = max(w.deaths+1, v.Deaths)
 	w.log.Warn("the daemon died", "pid", daemon.pid, "how", how, "deaths", w.deaths)
 	return w.afterDeath(ctx, other, how)
 }
 
-// afterDeath follows the daemon that was started meanwhile, restores the previous binary, or restarts.
+// afterDeath monitors the daemon that was started meanwhile, restores the previous binary, or restarts.
 func (w *watcher) afterDeath(ctx context.Context, other *process, how string) (*process, error) {
 	if other != nil {
 		return other, nil
@@ -64,8 +64,8 @@ func (w *watcher) unrecorded(ctx context.Context, other *process, how string, er
 	return w.afterDeath(ctx, other, how)
 }
 
-// restore puts the previous binary back. A verdict that cannot be written is only logged: the
-// daemon must be started all the same.
+// restore reinstalls the previous binary. A failure to write the verdict is only logged, because the daemon
+// must still be started.
 func (w *watcher) restore(reason string) error {
 	err := w.putBack(w.path, reason)
 	if err == nil {
@@ -78,8 +78,8 @@ func (w *watcher) restore(reason string) error {
 	return nil
 }
 
-// present is the daemon that somebody else started meanwhile, or nil.
-func (w *watcher) present() (*process, error) {
+// runningDaemon returns the process that holds the data directory's lock, or nil.
+func (w *watcher) runningDaemon() (*process, error) {
 	for range 100 {
 		pid, held, err := filelock.Holder(w.attempt.DataDir)
 		if err != nil || !held {
@@ -93,12 +93,12 @@ func (w *watcher) present() (*process, error) {
 	return nil, fmt.Errorf("data directory %s is in use by an unknown process", w.attempt.DataDir)
 }
 
-// resume starts what is at the path. What cannot be executed is replaced by the old one at once.
+// resume starts the installed binary, and reverts at once if it cannot be executed.
 func (w *watcher) resume(ctx context.Context) (*process, error) {
 	if w.attempt.Supervised {
 		return w.await(ctx)
 	}
-	p, err := w.startPatiently(ctx)
+	p, err := w.startWithRetry(ctx)
 	if err != nil {
 		return w.giveUp(ctx, fmt.Sprintf("it cannot be executed: %v", err))
 	}
@@ -106,23 +106,23 @@ func (w *watcher) resume(ctx context.Context) (*process, error) {
 	return p, nil
 }
 
-// startPatiently gives a machine that is short of something for a moment some time.
-func (w *watcher) startPatiently(ctx context.Context) (*process, error) {
+// startWithRetry starts the daemon, retrying transient failures for up to 10 seconds.
+func (w *watcher) startWithRetry(ctx context.Context) (*process, error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	for {
 		p, err := w.start()
-		if err == nil || !launch.Passing(err) || !launch.Pause(ctx, lookEvery) {
+		if err == nil || !launch.Passing(err) || !launch.Pause(ctx, pollInterval) {
 			return p, err
 		}
 	}
 }
 
-// await follows whatever daemon the supervisor starts. One that dies before it
-// is seen here is counted by Heal only.
+// await waits for the supervisor to start a daemon. Only Heal counts a daemon that dies before it is seen
+// here.
 func (w *watcher) await(ctx context.Context) (*process, error) {
-	for w.open() {
-		p, err := w.present()
+	for w.attemptOpen() {
+		p, err := w.runningDaemon()
 		if p != nil {
 			w.log.Info("watching the daemon that was started", "pid", p.pid)
 		}
@@ -133,9 +133,8 @@ func (w *watcher) await(ctx context.Context) (*process, error) {
 	return nil, nil
 }
 
-// giveUp ends the attempt at the new executable: the old one is restored and
-// started. If the old one is at the path, no build is to blame and starting it
-// once more would be no help.
+// giveUp restores and starts the old binary. It returns an error if that is installed already: the new build
+// is not the cause, and another start would not help.
 func (w *watcher) giveUp(ctx context.Context, reason string) (*process, error) {
 	if at, err := digest.Of(w.path); err == nil && at == w.attempt.OldImage {
 		return nil, fmt.Errorf("the previous executable is installed, and it fails too: %s", reason)
@@ -147,7 +146,7 @@ func (w *watcher) giveUp(ctx context.Context, reason string) (*process, error) {
 	if w.attempt.Supervised {
 		return nil, w.evict()
 	}
-	p, err := w.startPatiently(ctx)
+	p, err := w.startWithRetry(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("start the previous executable: %w", err)
 	}
@@ -155,10 +154,10 @@ func (w *watcher) giveUp(ctx context.Context, reason string) (*process, error) {
 	return nil, nil
 }
 
-// evict ends a daemon that the supervisor was so quick to start that it runs what
-// was restored since. One that has not come to the lock yet is told by Expelled.
+// evict kills a daemon that the supervisor started from the new binary just before the restore. A daemon that
+// has not taken the lock yet exits because of Own.Expelled.
 func (w *watcher) evict() error {
-	p, err := w.present()
+	p, err := w.runningDaemon()
 	if err != nil || p == nil {
 		return err
 	}

@@ -19,11 +19,11 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// holds names the data directory that this program has, in place of a daemon.
-const holds = "THESEUS_TEST_HOLDS"
+// lockDirEnv names a data directory that the child process locks, in place of a daemon.
+const lockDirEnv = "THESEUS_TEST_HOLDS"
 
 func TestMain(m *testing.M) {
-	dir := os.Getenv(holds)
+	dir := os.Getenv(lockDirEnv)
 	if dir == "" {
 		os.Exit(m.Run())
 	}
@@ -37,19 +37,19 @@ func TestMain(m *testing.M) {
 	os.Stdin.Read(make([]byte, 1)) // until the test ends
 }
 
-// The supervisor may start the bad build once more before the old one is back.
-func TestADaemonThatWasStartedBeforeTheOldExecutableWasBackIsEnded(t *testing.T) {
+// The supervisor may start the bad build once more before the old one is restored.
+func TestGiveUp_KillsEarlyDaemon(t *testing.T) {
 	dir := t.TempDir()
 	daemon := exec.Command(os.Args[0])
-	daemon.Env = append(os.Environ(), holds+"="+dir)
+	daemon.Env = append(os.Environ(), lockDirEnv+"="+dir)
 	in, inErr := daemon.StdinPipe()
 	out, outErr := daemon.StdoutPipe()
 	if err := errors.Join(inErr, outErr, daemon.Start()); err != nil {
 		t.Fatal(err)
 	}
 	defer in.Close()
-	if said, err := bufio.NewReader(out).ReadString('\n'); err != nil {
-		t.Fatalf("it says %q, %v", said, err)
+	if announced, err := bufio.NewReader(out).ReadString('\n'); err != nil {
+		t.Fatalf("child printed %q, %v", announced, err)
 	}
 
 	path, why := filepath.Join(dir, "theseusd"), ""
@@ -59,16 +59,16 @@ func TestADaemonThatWasStartedBeforeTheOldExecutableWasBackIsEnded(t *testing.T)
 	if _, err := w.giveUp(t.Context(), "it is bad"); err != nil || why != path+": it is bad" {
 		t.Errorf("put back %q, %v", why, err)
 	}
-	var ended *exec.ExitError
-	if err := daemon.Wait(); !errors.As(err, &ended) || ended.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL {
-		t.Errorf("it ended with %v", err)
+	var waitOrKill *exec.ExitError
+	if err := daemon.Wait(); !errors.As(err, &waitOrKill) || waitOrKill.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL {
+		t.Errorf("the daemon exited with %v", err)
 	}
 }
 
-func TestADaemonWhoseDeathCannotBeWrittenDownIsStartedAgain(t *testing.T) {
+func TestDeath_UnwritableRecords(t *testing.T) {
 	dir := t.TempDir()
 	records := attempt.Beside(filepath.Join(dir, "theseusd"))
-	if err := os.Mkdir(filepath.Join(dir, ".theseusd.ends"), 0o700); err != nil { // in the way, as a full disk is
+	if err := os.Mkdir(filepath.Join(dir, ".theseusd.ends"), 0o700); err != nil { // makes writes fail, as a full disk would
 		t.Fatal(err)
 	}
 	died := exec.Command(os.Args[0], "-test.run=^$")
@@ -76,16 +76,16 @@ func TestADaemonWhoseDeathCannotBeWrittenDownIsStartedAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := &watcher{path: os.Args[0], records: records, log: slog.New(slog.DiscardHandler), attempt: attempt.Attempt{DataDir: dir,
-		Start: launch.Start{Argv: []string{"theseusd"}, Env: []string{holds + "=" + dir}, Dir: dir}}}
-	next, err := w.died(t.Context(), &process{cmd: died})
+		Start: launch.Start{Argv: []string{"theseusd"}, Env: []string{lockDirEnv + "=" + dir}, Dir: dir}}}
+	next, err := w.handleDeath(t.Context(), &process{cmd: died})
 	if err != nil || next == nil {
-		t.Fatalf("nothing comes after it: %v", err)
+		t.Fatalf("the daemon was not restarted: %v", err)
 	}
 	next.end()
 }
 
-// Clients that connect between two daemons wait there, also after a second try.
-func TestAWatcherThatHasToTryAgainKeepsItsSockets(t *testing.T) {
+// Clients wait on these sockets between two daemons, so a retry must not close them.
+func TestRun_RetryKeepsSockets(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "theseusd")
 	a := attempt.Attempt{V: sidecar.Version, Upgrade: "u", Number: 1, Deadline: "1m"}
 	w := &watcher{path: path, records: attempt.Beside(path), log: slog.New(slog.DiscardHandler), attempt: a,
@@ -106,6 +106,6 @@ func TestAWatcherThatHasToTryAgainKeepsItsSockets(t *testing.T) {
 	}
 	defer daemon.fd.Close()
 	if err := w.run(ctx, daemon); err != nil || ctx.Err() == nil || len(w.held) != 1 {
-		t.Errorf("it has %d sockets, %v", len(w.held), errors.Join(err, ctx.Err()))
+		t.Errorf("the watcher holds %d sockets, %v", len(w.held), errors.Join(err, ctx.Err()))
 	}
 }

@@ -17,14 +17,12 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// Heal is all of `theseusd heal`, which a supervisor runs before each start of
-// the daemon, from the kept executable: old code. A supervisor such as systemd
-// ends the watcher together with the daemon that died, so that nobody else is
-// left to count. While an attempt is open, it counts the end of the daemon before
-// this start, unless the watcher has, and restores the old executable when the
-// new one cannot be executed or has died for the third time.
+// Heal implements `theseusd heal`, which a supervisor runs from the previous binary before each start of the
+// daemon. It is needed because a supervisor such as systemd kills the watcher together with the daemon. While
+// an attempt is open, Heal counts the previous daemon's death unless the watcher has. It restores the old
+// binary if the new one cannot be executed or has died three times.
 //
-// Units and run scripts outlive versions: args is --binary and a path, and stays so.
+// Units and run scripts outlive versions, so the arguments (--binary PATH) must not change.
 func Heal(args []string, putBack PutBack, log *slog.Logger) error {
 	f := flag.NewFlagSet("heal", flag.ContinueOnError)
 	f.SetOutput(io.Discard)
@@ -69,9 +67,9 @@ func followLinks(path string) string {
 	return path
 }
 
-// healer decides before a start by a supervisor.
+// healer decides, before a supervised start, whether to restore the previous binary.
 type healer struct {
-	path    string // of the executable
+	path    string // of the binary
 	records attempt.Records
 	putBack PutBack
 	log     *slog.Logger
@@ -79,7 +77,7 @@ type healer struct {
 
 func (h *healer) decide(a attempt.Attempt) error {
 	if _, held, err := filelock.Holder(a.DataDir); err != nil || held {
-		return err // a daemon serves: this start is a second one, and gives way
+		return err // a daemon is already running; this second start will exit
 	}
 	at, err := digest.Of(h.path)
 	if err == nil && at != a.OldImage && at != a.NewImage {
@@ -92,11 +90,11 @@ func (h *healer) decide(a attempt.Attempt) error {
 		h.log.Error("restoring the previous binary", "reason", reason)
 		return h.putBack(h.path, reason)
 	}
-	if err != nil || v.PutBack || at == a.OldImage && !h.unsaid(a, v) {
+	if err != nil || v.PutBack || at == a.OldImage && !h.restoredWithoutVerdict(a, v) {
 		return err
 	}
 	reason := ""
-	if err := executable(h.path); err != nil {
+	if err := checkExecutable(h.path); err != nil {
 		reason = fmt.Sprintf("it cannot be executed: %v", err)
 	} else if v.Deaths >= maxDeaths {
 		reason = fmt.Sprintf("theseusd died %d times in this attempt; the last time: %s", v.Deaths, v.Reason)
@@ -108,26 +106,26 @@ func (h *healer) decide(a attempt.Attempt) error {
 	return h.putBack(h.path, reason)
 }
 
-// unsaid is true when the old executable at the path was restored by somebody who
-// was ended before the verdict: the new one died often enough, and has been there.
-func (h *healer) unsaid(a attempt.Attempt, v attempt.Verdict) bool {
+// restoredWithoutVerdict reports whether a process restored the old binary but was killed before writing the
+// verdict: the new binary was swapped in and has died maxDeaths times.
+func (h *healer) restoredWithoutVerdict(a attempt.Attempt, v attempt.Verdict) bool {
 	_, err := os.Lstat(sidecar.Files{Executable: h.path}.Next(a.NewImage))
 	return v.Deaths >= maxDeaths && errors.Is(err, os.ErrNotExist)
 }
 
-// executable fails when the kernel cannot start what is at path. It starts it, as
-// nothing else tells for certain, and ends it at once.
-func executable(path string) error {
+// checkExecutable returns an error if the kernel cannot start the file. The only reliable test is to start
+// it; it is killed at once.
+func checkExecutable(path string) error {
 	cmd := exec.Command(path, "--version")
 	cmd.Env = launch.Env(os.Environ())
 	err := cmd.Start()
 	if err != nil && launch.Passing(err) {
-		return nil // the machine is short of something; the start itself will tell
+		return nil // transient; the real start will show whether it works
 	}
 	if err != nil {
 		return err
 	}
 	cmd.Process.Kill()
-	cmd.Wait() // how it ended is of no interest
+	cmd.Wait() // the exit status does not matter
 	return nil
 }

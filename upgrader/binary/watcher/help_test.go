@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestWhoAsksForHelpIsToldWhatIsNeeded(t *testing.T) {
+func TestHelp_NamesRequiredFlags(t *testing.T) {
 	log := slog.New(slog.DiscardHandler)
 	for _, args := range [][]string{{"--help"}, {"--binary", "/theseusd", "-h"}} {
 		for name, err := range map[string]error{"heal": Heal(args, nil, log), "watch": Watch(context.Background(), args, nil, log)} {

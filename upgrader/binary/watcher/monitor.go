@@ -14,42 +14,42 @@ import (
 )
 
 const (
-	silenceLimit = 5 * time.Second // then a daemon that has beaten hangs
-	startQuiet   = 5 * time.Second // more, before the first beat of a process
-	apartLimit   = 2 * time.Minute // then one cannot rejoin
+	silenceLimit = 5 * time.Second // without a heartbeat for this long, the daemon is hung
+	startQuiet   = 5 * time.Second // extra time before a process's first heartbeat
+	apartLimit   = 2 * time.Minute // time allowed for rejoining a cluster that has a leader
 )
 
-// monitor is what the watcher knows of the daemon, measured in time that
-// the watcher itself was awake.
+// monitor tracks the daemon's heartbeats. Its durations count only time in which the watcher itself was
+// running.
 type monitor struct {
-	last   attempt.Beat
-	at     time.Time // of last, by the daemon's clock
-	looked time.Time
+	last     attempt.Beat
+	at       time.Time // modification time of last, by the daemon's clock
+	lastPoll time.Time
 
 	silent  time.Duration // since the last beat
 	isNew   bool          // the new image runs
-	fresh   bool          // and has not beaten yet
-	opening time.Duration // and has beaten
-	apart   time.Duration // on end
-	alone   time.Duration // on end
+	fresh   bool          // no heartbeat from the new process yet
+	opening time.Duration // time in StageOpening
+	apart   time.Duration // continuous time in contact state Apart
+	alone   time.Duration // continuous time in contact state Alone
 }
 
-// hangs says why the daemon that is followed does not work, though its process, pid,
-// lives; "" is: it works, or nothing is known. The old image is not judged, nor one that ends on
-// purpose: it sends no heartbeats any more, and may have clients to answer.
-func (w *watcher) hangs(pid int) string {
+// failureReason returns why the live process pid counts as failed, or "" if it does not. The old image is
+// exempt. So is a process that is stopping on purpose: it sends no heartbeats, and may still be serving
+// clients.
+func (w *watcher) failureReason(pid int) string {
 	s := &w.monitor
 	passed := s.tick(time.Now())
 	b, at, err := w.records.LastBeat()
 	if err == nil && b.Upgrade == w.attempt.Upgrade && b.Attempt == w.attempt.Number {
-		s.hear(b, at, w.attempt.NewImage)
+		s.observe(b, at, w.attempt.NewImage)
 	}
 	s.add(passed)
 	deadline, err := time.ParseDuration(w.attempt.Deadline)
 	if err != nil {
 		return ""
 	}
-	why := s.verdict(w.begins, deadline)
+	why := s.verdict(w.startTimeout, deadline)
 	if why != "" {
 		if _, ends := w.records.LastWord(w.attempt, pid); ends {
 			return ""
@@ -58,20 +58,20 @@ func (w *watcher) hangs(pid int) string {
 	return why
 }
 
-// tick is how long the watcher was awake since the last look: it may have been
-// stopped, and the machine with it. Where it waits for a processor, the daemon does too.
+// tick returns the time since the last poll, capped at two intervals. If the watcher was suspended or starved
+// of CPU, the daemon probably was too.
 func (s *monitor) tick(now time.Time) time.Duration {
-	passed := now.Sub(s.looked)
-	s.looked = now
-	return min(passed, 2*lookEvery)
+	passed := now.Sub(s.lastPoll)
+	s.lastPoll = now
+	return min(passed, 2*pollInterval)
 }
 
-func (s *monitor) hear(b attempt.Beat, at time.Time, image string) {
+func (s *monitor) observe(b attempt.Beat, at time.Time, image string) {
 	if at.Equal(s.at) && b.PID == s.last.PID && b.Number == s.last.Number && b.Stage == s.last.Stage {
 		return
 	}
-	// A watcher may miss the last beat of the old image, and the first of the new
-	// one does not know its image. If it is the old one that starts, replace sees it.
+	// The watcher may miss the old image's last heartbeat, and the new image's first one has no Image. If it
+	// is the old binary that is starting, replace detects that.
 	s.isNew = s.isNew || b.Stage == attempt.StageLeaving || b.Stage == attempt.StageOpening || b.Image == image
 	s.fresh = b.Stage == attempt.StageLeaving
 	s.last, s.at, s.silent = b, at, 0
@@ -79,57 +79,56 @@ func (s *monitor) hear(b attempt.Beat, at time.Time, image string) {
 
 func (s *monitor) add(passed time.Duration) {
 	s.silent += passed
-	s.opening = longer(s.opening, passed, !s.fresh && s.last.Stage == attempt.StageOpening)
-	s.apart = longer(s.apart, passed, !s.fresh && s.last.Contact == attempt.Apart)
-	s.alone = longer(s.alone, passed, !s.fresh && s.last.Contact == attempt.Alone)
+	s.opening = extend(s.opening, passed, !s.fresh && s.last.Stage == attempt.StageOpening)
+	s.apart = extend(s.apart, passed, !s.fresh && s.last.Contact == attempt.Apart)
+	s.alone = extend(s.alone, passed, !s.fresh && s.last.Contact == attempt.Alone)
 }
 
-// longer is how long something has lasted on end.
-func longer(so, passed time.Duration, still bool) time.Duration {
+// extend returns so+passed while a condition still holds, and 0 otherwise.
+func extend(total, passed time.Duration, still bool) time.Duration {
 	if !still {
 		return 0
 	}
-	return so + passed
+	return total + passed
 }
 
-// verdict is why the new image does not work, as hangs; start is how long it may
-// be opening, 0 that it is not known to beat before it has.
+// verdict returns why the new image counts as failed, or "". start is its startup timeout; 0 means that it is
+// not known to send heartbeats, so none is expected before the first.
 func (s *monitor) verdict(start, deadline time.Duration) string {
-	patience := silenceLimit + s.last.Quiet
+	timeout := silenceLimit + s.last.Quiet
 	switch {
 	case !s.isNew:
-	case s.fresh && start > 0 && s.silent > patience:
-		return fmt.Sprintf("it sent no heartbeat after its start: none for %s", patience)
+	case s.fresh && start > 0 && s.silent > timeout:
+		return fmt.Sprintf("it sent no heartbeat after its start: none for %s", timeout)
 	case s.fresh:
-	case s.silent > patience:
-		return fmt.Sprintf("it stopped sending heartbeats while %s: none for %s", s.last.Stage, patience)
+	case s.silent > timeout:
+		return fmt.Sprintf("it stopped sending heartbeats while %s: none for %s", s.last.Stage, timeout)
 	case start > 0 && s.opening > start:
 		return fmt.Sprintf("it did not open its store within %s of its start", start)
 	case s.apart > apartLimit:
 		return fmt.Sprintf("it could not rejoin for %s, though the others have a leader", apartLimit)
-	case s.alone > max(deadline, silenceLimit): // the daemon looks once a second, and begins alone
+	case s.alone > max(deadline, silenceLimit): // the daemon starts as Alone and checks once a second
 		return fmt.Sprintf("it saw no quorum for %s", max(deadline, silenceLimit))
 	}
 	return ""
 }
 
-// restarted: another process begins, with a start of its own.
+// restarted resets the timers for a new process.
 func (s *monitor) restarted() {
-	*s = monitor{last: s.last, at: s.at, isNew: s.isNew, fresh: true, looked: time.Now()}
+	*s = monitor{last: s.last, at: s.at, isNew: s.isNew, fresh: true, lastPoll: time.Now()}
 	s.last.Quiet = startQuiet
 }
 
-// replace puts the old executable back in the place of one that hangs, and then
-// ends the process: in this order, so that whoever starts the daemon next starts
-// the old one.
+// replace restores the old binary and then kills the hung process. The order ensures that the next start runs
+// the old binary.
 func (w *watcher) replace(ctx context.Context, daemon *process, reason string) (*process, error) {
-	if at, err := digest.Of(w.path); err == nil && at == w.attempt.OldImage && !w.condemned {
+	if at, err := digest.Of(w.path); err == nil && at == w.attempt.OldImage && !w.reverting {
 		w.log.Error("the daemon is failing, but not because of a new binary", "pid", daemon.pid, "reason", reason)
-		w.monitor = monitor{looked: time.Now()}
+		w.monitor = monitor{lastPoll: time.Now()}
 		return daemon, nil
 	}
 	w.log.Error("restoring the previous binary and stopping the daemon", "pid", daemon.pid, "reason", reason)
-	w.condemned = true
+	w.reverting = true
 	if err := w.restore(reason); err != nil {
 		w.log.Error("could not restore the previous binary; retrying", "error", err)
 		launch.Pause(ctx, silenceLimit)
@@ -139,12 +138,12 @@ func (w *watcher) replace(ctx context.Context, daemon *process, reason string) (
 	if err != nil && !errors.Is(err, unix.ESRCH) {
 		return nil, fmt.Errorf("end process %d: %w", daemon.pid, err)
 	}
-	daemon.follow(ctx, w.open)
+	daemon.follow(ctx, w.attemptOpen)
 	daemon.end()
 	if w.attempt.Supervised {
 		return nil, nil
 	}
-	p, err := w.startPatiently(ctx)
+	p, err := w.startWithRetry(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("start the previous executable: %w", err)
 	}

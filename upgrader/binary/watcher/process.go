@@ -15,21 +15,20 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
 
-// lookEvery is how often a watcher looks whether its attempt is open still; a
-// death it sees at once.
-const lookEvery = 200 * time.Millisecond
+// pollInterval is how often the watcher checks that its attempt is still open. It detects a death at once.
+const pollInterval = 200 * time.Millisecond
 
-// process is a daemon that is followed. A pidfd means one process from birth to
-// end, whatever becomes of the number, and needs no right to look into it.
+// process is a monitored daemon. Its pidfd is immune to pid reuse and needs no permission to inspect the
+// process.
 type process struct {
 	pid int
 	fd  *os.File
 	cmd *exec.Cmd // if the watcher started it
 
-	number int // of the attempt's daemons, see attempt.Records.Judge
+	number int // index among the attempt's daemons; see attempt.Records.Judge
 }
 
-// find opens a process that someone else started; nil when it is gone.
+// find opens a process that the watcher did not start. It returns nil if the process is gone.
 func find(pid int) (*process, error) {
 	fd, err := unix.PidfdOpen(pid, 0)
 	if errors.Is(err, unix.ESRCH) {
@@ -41,8 +40,8 @@ func find(pid int) (*process, error) {
 	return &process{pid: pid, fd: os.NewFile(uintptr(fd), "pidfd")}, nil
 }
 
-// start starts the daemon of the attempt from the executable at its path, in a
-// session of its own so that it outlives the watcher, with the watcher's output.
+// start starts the installed binary as the attempt's daemon. The daemon shares the watcher's output, and gets
+// its own session so that it outlives the watcher.
 func (w *watcher) start() (*process, error) {
 	a := w.attempt
 	cmd := exec.Command(w.path)
@@ -51,7 +50,7 @@ func (w *watcher) start() (*process, error) {
 		return nil, err
 	}
 	if _, err := os.Stat(cmd.Dir); err != nil {
-		cmd.Dir = "/" // gone; the daemon's paths may well be absolute
+		cmd.Dir = "/" // the directory is gone; the daemon's paths may be absolute
 	}
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	cmd.SysProcAttr = &unix.SysProcAttr{Setsid: true}
@@ -66,12 +65,12 @@ func (w *watcher) start() (*process, error) {
 	return p, nil
 }
 
-// follow returns true when the process has died while it was wanted, false when
-// wanted says no or ctx ends.
+// follow waits for the process to exit and returns true. It returns false if wanted returns false or ctx is
+// done.
 func (p *process) follow(ctx context.Context, wanted func() bool) bool {
 	fds := []unix.PollFd{{Fd: int32(p.fd.Fd()), Events: unix.POLLIN}}
 	for ctx.Err() == nil && wanted() {
-		n, err := unix.Poll(fds, int(lookEvery.Milliseconds()))
+		n, err := unix.Poll(fds, int(pollInterval.Milliseconds()))
 		if err == nil && n > 0 {
 			return wanted()
 		}
@@ -79,8 +78,7 @@ func (p *process) follow(ctx context.Context, wanted func() bool) bool {
 	return false
 }
 
-// end reaps a dead process and says how it died, as far as anyone can know; ok
-// is true when it left by itself without complaint.
+// end reaps a dead process and describes its exit, if known. ok reports whether the exit status was 0.
 func (p *process) end() (how string, ok bool) {
 	p.fd.Close()
 	if p.cmd == nil {
@@ -93,8 +91,8 @@ func (p *process) end() (how string, ok bool) {
 	return p.cmd.ProcessState.String(), p.cmd.ProcessState.Success()
 }
 
-// number is which daemon of the attempt this process is. It is the last one that
-// was announced, if it lives: the next is not announced before it is dead.
+// number returns p's index among the attempt's daemons. A live process is the last one announced, because the
+// next is announced only after its death.
 func (w *watcher) number(p *process) int {
 	last, err := w.records.Starts(w.attempt)
 	if err != nil || p.dead() {
@@ -103,7 +101,7 @@ func (w *watcher) number(p *process) int {
 	return last
 }
 
-// dead looks whether p has ended, and does not wait.
+// dead reports whether p has exited, without blocking.
 func (p *process) dead() bool {
 	n, err := unix.Poll([]unix.PollFd{{Fd: int32(p.fd.Fd()), Events: unix.POLLIN}}, 0)
 	return err == nil && n > 0

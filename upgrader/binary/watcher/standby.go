@@ -10,59 +10,58 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/digest"
 )
 
-// Standby is a watcher that was started before there is an attempt: two processes take a tenth of a
-// second, for which a turn would wait. It follows nobody and reads nothing until it is told to, and
-// ends with this process, or with this image.
+// Standby is a watcher started ahead of an attempt, because starting one would delay the turn by about 100
+// ms. It is idle until Follow is called, and exits when this process exits or calls exec.
 type Standby struct {
-	started chan struct{} // closed when what follows is set
-	line    *os.File      // to it
-	err     error         // why there is none
+	started chan struct{} // closed once the fields below are set
+	conn    *os.File      // socket to the watcher
+	err     error         // why the watcher could not be started
 }
 
-// standbyFlag is for an executable that starts itself, and for no other version.
+// standbyFlag is passed only to the same binary, never to another version.
 const standbyFlag = "--standby"
 
-// StandBy starts one, and does not wait for it; see Start. The caller ends it, or has it follow.
+// StandBy starts a standby watcher in the background; see Start. The caller must call End or Follow.
 func StandBy(path string, sockets map[string]syscall.Conn) *Standby {
 	s := &Standby{started: make(chan struct{})}
 	go func() {
 		defer close(s.started)
-		s.line, s.err = start(path, digest.Self, sockets, standbyFlag)
+		s.conn, s.err = start(path, digest.Self, sockets, standbyFlag)
 	}()
 	return s
 }
 
-// Follow has it watch this process for the attempt that is open now, and returns when it does. It can
+// Follow makes the standby monitor this process for the open attempt, and waits for its confirmation. It can
 // be called once.
 func (s *Standby) Follow() error {
 	<-s.started
 	err := s.err
 	if err == nil {
-		if _, err = s.line.WriteString(begin); err == nil {
-			return awaitReady(s.line)
+		if _, err = s.conn.WriteString(begin); err == nil {
+			return awaitReady(s.conn)
 		}
-		s.line.Close()
+		s.conn.Close()
 	}
 	return fmt.Errorf("have the watcher that stands by follow: %w", err)
 }
 
-// End ends it. It does not wait for that.
+// End stops the standby without waiting for it.
 func (s *Standby) End() {
 	go func() {
 		if <-s.started; s.err == nil {
-			s.line.Close()
+			s.conn.Close()
 		}
 	}()
 }
 
-const begin = "f" // what it is told when it is to follow
+const begin = "f" // tells a standby to start monitoring
 
-// told waits for that. False is that nothing comes any more, or that ctx is over.
-func told(ctx context.Context, line io.Reader) bool {
+// awaitBegin waits for the begin message. It returns false if the socket is closed or ctx is done.
+func awaitBegin(ctx context.Context, conn io.Reader) bool {
 	heard := make(chan bool, 1)
 	go func() {
 		word := make([]byte, len(begin))
-		_, err := io.ReadFull(line, word)
+		_, err := io.ReadFull(conn, word)
 		heard <- err == nil && string(word) == begin
 	}()
 	select {

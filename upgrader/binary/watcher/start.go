@@ -19,10 +19,10 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// What a watcher finds open: standard output and error of the daemon, and these.
+// The descriptors that a watcher inherits, besides the daemon's standard output and error.
 const (
-	pidfdFD = 3 // the daemon, from its birth
-	readyFD = 4 // one line: the watcher follows, or why it need not; to one that stands by, when to
+	pidfdFD = 3 // pidfd of the daemon
+	readyFD = 4 // socket for the watcher's ready message, and for a standby's begin message
 )
 
 const (
@@ -31,16 +31,15 @@ const (
 	readyBusy    = "watched already" // by another watcher of the same attempt
 )
 
-// Resume starts a watcher again if an attempt at replacing the executable at path is open
-// and none is alive. The daemon calls it at its start: the kept executable, old code, does
-// the watching.
+// Resume starts a watcher from the previous binary if an attempt is open and has none. The daemon calls it at
+// startup.
 func Resume(path string) error {
 	a, open, err := attempt.Beside(path).Attempt()
 	if err != nil || !open || watched(path) {
 		return err
 	}
 	adopted := adopt(path, a)
-	return errors.Join(adopted, Start(path, sidecar.Files{Executable: path}.Previous(), nil)) // which may not know what to do with sockets
+	return errors.Join(adopted, Start(path, sidecar.Files{Executable: path}.Previous(), nil)) // no sockets: an older binary may not support them
 }
 
 // adopt moves an attempt from before a reboot into the current boot, if the new binary is
@@ -60,25 +59,24 @@ func adopt(path string, a attempt.Attempt) error {
 	return nil
 }
 
-// watched reports whether a watcher lives for the attempt at path. The next image goes on
-// under that of the image before: to start two processes that only find this out would keep
-// it from its work.
+// watched reports whether the attempt has a live watcher, as is normal after an exec. The check spares the
+// startup two needless processes.
 func watched(path string) bool {
 	record, err := os.Open(attempt.Beside(path).Path())
 	if err != nil {
 		return false
 	}
 	defer record.Close()
-	// A shared lock is enough to see the watcher's, and is gone with the file.
+	// A shared lock detects the watcher's exclusive one, and is released when the file is closed.
 	return errors.Is(filelock.Take(record, unix.LOCK_SH|unix.LOCK_NB), unix.EWOULDBLOCK)
 }
 
-// Start has code, an executable, watch this process, which runs the one at path. It returns when
-// the watcher follows. The watcher keeps sockets open for each daemon that it starts.
+// Start runs the binary code as a watcher of this process, whose own binary is at path. It returns once the
+// watcher is monitoring. The watcher keeps sockets open for each daemon that it starts.
 func Start(path, code string, sockets map[string]syscall.Conn) error {
-	line, err := start(path, code, sockets)
+	conn, err := start(path, code, sockets)
 	if err == nil {
-		err = awaitReady(line)
+		err = awaitReady(conn)
 	}
 	if err != nil {
 		return fmt.Errorf("start the watcher: %w", err)
@@ -86,9 +84,9 @@ func Start(path, code string, sockets map[string]syscall.Conn) error {
 	return nil
 }
 
-// start starts a watcher, and returns the line to it. It goes through a process in between that
-// ends at once: the watcher must not become a zombie that the next image knows nothing of.
-func start(path, code string, sockets map[string]syscall.Conn, flags ...string) (line *os.File, err error) {
+// start starts a watcher and returns the socket to it. It forks through a short-lived intermediate process,
+// so that the watcher cannot become a zombie child of the next image.
+func start(path, code string, sockets map[string]syscall.Conn, flags ...string) (conn *os.File, err error) {
 	fd, err := unix.PidfdOpen(os.Getpid(), 0)
 	if err != nil {
 		return nil, fmt.Errorf("open the own process: %w", err)
@@ -101,15 +99,15 @@ func start(path, code string, sockets map[string]syscall.Conn, flags ...string) 
 	}
 	defer launch.Close(held)
 	flags = append(flags, "--detach")
-	for line, err = detach(path, code, self, held, flags); launch.Interrupted(err); {
-		line, err = detach(path, code, self, held, flags)
+	for conn, err = detach(path, code, self, held, flags); launch.Interrupted(err); {
+		conn, err = detach(path, code, self, held, flags)
 	}
-	return line, err
+	return conn, err
 }
 
-// detach starts the process in between, and waits for its end.
+// detach starts the intermediate process and waits for it to exit.
 func detach(path, code string, self *os.File, held map[string]*os.File, flags []string) (*os.File, error) {
-	line, theirs, err := pair()
+	conn, theirs, err := socketPair()
 	if err != nil {
 		return nil, err
 	}
@@ -120,17 +118,17 @@ func detach(path, code string, self *os.File, held map[string]*os.File, flags []
 	}
 	theirs.Close()
 	if err == nil {
-		err = ended(cmd, readyLimit)
+		err = waitOrKill(cmd, readyLimit)
 	}
 	if err != nil {
-		line.Close()
+		conn.Close()
 		return nil, err
 	}
-	return line, nil
+	return conn, nil
 }
 
-// ended waits for the end of a process, and kills one that takes longer than limit.
-func ended(cmd *exec.Cmd, limit time.Duration) error {
+// waitOrKill waits for a process to exit, and kills it after limit.
+func waitOrKill(cmd *exec.Cmd, limit time.Duration) error {
 	late := time.AfterFunc(limit, func() { cmd.Process.Kill() })
 	err := cmd.Wait()
 	if !late.Stop() && err != nil {
@@ -139,8 +137,8 @@ func ended(cmd *exec.Cmd, limit time.Duration) error {
 	return err
 }
 
-// pair is a line between two processes: when one of them ends, the other one learns of it.
-func pair() (mine, theirs *os.File, err error) {
+// socketPair returns two connected sockets. Each process sees EOF when the other exits.
+func socketPair() (mine, theirs *os.File, err error) {
 	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
 		return nil, nil, err
@@ -148,7 +146,7 @@ func pair() (mine, theirs *os.File, err error) {
 	return os.NewFile(uintptr(fds[0]), "watcher"), os.NewFile(uintptr(fds[1]), "ready"), nil
 }
 
-// command is code as the watcher of process pid.
+// command returns the command that runs code as the watcher of process pid.
 func command(path, code string, pid int, self, ready *os.File, held map[string]*os.File) (*exec.Cmd, error) {
 	cmd := exec.Command(code, "watch", "--binary", path, "--pid", strconv.Itoa(pid))
 	cmd.Args[0] = path
@@ -159,13 +157,13 @@ func command(path, code string, pid int, self, ready *os.File, held map[string]*
 	return cmd, launch.Entrust(cmd, held)
 }
 
-// awaitReady returns when the watcher follows, and closes the line.
-func awaitReady(line *os.File) error {
-	defer line.Close()
-	if err := line.SetReadDeadline(time.Now().Add(readyLimit)); err != nil {
+// awaitReady waits for the watcher's ready message and closes conn.
+func awaitReady(conn *os.File) error {
+	defer conn.Close()
+	if err := conn.SetReadDeadline(time.Now().Add(readyLimit)); err != nil {
 		return err
 	}
-	word, err := bufio.NewReader(line).ReadString('\n')
+	word, err := bufio.NewReader(conn).ReadString('\n')
 	switch word {
 	case readyWatches + "\n", readyBusy + "\n":
 		return nil

@@ -16,17 +16,17 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// A start after a swap would begin with two processes that find out that nothing is to do.
-func TestTheNextImageStartsAWatcherOnlyWhereNoneLives(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "theseusd") // with no kept executable, so that a start fails
+// Resume must not delay the start after a swap with a second watcher.
+func TestResume_OnlyWithoutWatcher(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "theseusd") // there is no previous binary, so starting a watcher fails
 	records := attempt.Beside(path)
 	if err := records.Begin(attempt.Attempt{V: sidecar.Version, Upgrade: "u", Number: 1}); err != nil {
 		t.Fatal(err)
 	}
 	if err := Resume(path); err == nil {
-		t.Error("nobody watches, and no watcher was started")
+		t.Error("Resume did not start the missing watcher")
 	}
-	record, err := os.Open(records.Path()) // as a watcher has it
+	record, err := os.Open(records.Path()) // locked below, as a watcher would
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,21 +35,21 @@ func TestTheNextImageStartsAWatcherOnlyWhereNoneLives(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := Resume(path); err != nil {
-		t.Errorf("a watcher lives, and another one was started: %v", err)
+		t.Errorf("Resume started a second watcher: %v", err)
 	}
 }
 
-// The member's main loop waits for it, and would do so for good.
-func TestAProcessInBetweenThatDoesNotEndIsKilled(t *testing.T) {
+// Otherwise the member's main loop would wait forever for the intermediate process.
+func TestWaitOrKill_Timeout(t *testing.T) {
 	between := exec.Command(os.Args[0])
-	between.Env = append(os.Environ(), holds+"="+t.TempDir())
+	between.Env = append(os.Environ(), lockDirEnv+"="+t.TempDir())
 	if err := between.Start(); err != nil {
 		t.Fatal(err)
 	}
 	if err := syscall.Kill(between.Process.Pid, syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
-	if err := ended(between, time.Millisecond); err == nil || !strings.Contains(err.Error(), "did not end within 1ms: signal: killed") {
-		t.Errorf("it ended with %v", err)
+	if err := waitOrKill(between, time.Millisecond); err == nil || !strings.Contains(err.Error(), "did not end within 1ms: signal: killed") {
+		t.Errorf("waitOrKill = %v", err)
 	}
 }

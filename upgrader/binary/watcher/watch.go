@@ -19,18 +19,15 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
 
-// PutBack restores the kept executable at path, and writes down why. It may be called again.
+// PutBack restores the previous binary at path and records the reason. It must be idempotent.
 type PutBack func(path, reason string) error
 
-// Watch is all of `theseusd watch`, which the daemon starts on itself when it
-// arms; args is what follows the word. It follows the daemon while the attempt
-// is open, starts it again when it dies, and restores the old executable when
-// the new one cannot be executed or dies for the third time. It ends with the
-// attempt, with ctx, or when its work is done.
+// Watch implements `theseusd watch`, which the daemon starts in Arm; args are the subcommand's arguments.
+// While the attempt is open, Watch monitors the daemon and restarts it when it dies. It restores the old
+// binary if the new one cannot be executed, hangs or dies three times. It returns when the attempt is closed,
+// ctx is done, or nothing is left to monitor.
 //
-// It learns from synced files only, and holds no store: whatever the new code does, this code
-// is another process and another file. The socket that clients connect to it keeps open, for
-// them to wait while there is no daemon.
+// It keeps the client listener open, so that clients wait while there is no daemon.
 func Watch(ctx context.Context, args []string, putBack PutBack, log *slog.Logger) error {
 	var path string
 	var pid int
@@ -40,16 +37,15 @@ func Watch(ctx context.Context, args []string, putBack PutBack, log *slog.Logger
 	f.StringVar(&path, "binary", "", "path of the executable whose attempt is open")
 	f.IntVar(&pid, "pid", 0, "the daemon, whose pidfd is descriptor 3")
 	f.BoolVar(&detach, "detach", false, "continue in another process, and exit")
-	f.BoolVar(&standby, "standby", false, "do nothing until descriptor 4 says so, and exit when it ends")
+	f.BoolVar(&standby, "standby", false, "wait for the begin message on descriptor 4, and exit if it is closed")
 	err := f.Parse(args)
 	if errors.Is(err, flag.ErrHelp) || err == nil && (path == "" || pid <= 0 || f.NArg() > 0) {
-		return errors.New("watch: --binary and --pid are needed and nothing else: the daemon calls this, not people")
+		return errors.New("watch: --binary and --pid are needed and nothing else: this command is for the daemon's internal use")
 	}
 	if err != nil {
 		return fmt.Errorf("watch: %w", err)
 	}
-	// What a watcher starts is a theseusd, which no hangup is to end before it asks
-	// for them: ignored signals are inherited.
+	// Children inherit ignored signals, so a restarted daemon survives SIGHUP until it installs its handler.
 	signal.Ignore(unix.SIGHUP)
 	self, ready := os.NewFile(pidfdFD, "pidfd"), os.NewFile(readyFD, "ready")
 	inherited, err := launch.Inherited()
@@ -67,7 +63,7 @@ func Watch(ctx context.Context, args []string, putBack PutBack, log *slog.Logger
 		}
 		return cmd.Start()
 	}
-	if standby && !told(ctx, ready) {
+	if standby && !awaitBegin(ctx, ready) {
 		return nil
 	}
 	w := &watcher{path: path, records: attempt.Beside(path), putBack: putBack, log: log, held: held}
@@ -77,47 +73,47 @@ func Watch(ctx context.Context, args []string, putBack PutBack, log *slog.Logger
 func (w *watcher) watch(ctx context.Context, daemon *process, ready *os.File) error {
 	unix.CloseOnExec(pidfdFD)
 	unix.CloseOnExec(readyFD)
-	held, err := w.hold()
+	held, err := w.lockAttempt()
 	if err != nil {
-		return errors.Join(err, ready.Close()) // without a word: nobody watches
+		return errors.Join(err, ready.Close()) // no ready message, so the daemon sees the failure
 	}
 	if !held {
-		return say(ready, readyBusy)
+		return sendReady(ready, readyBusy)
 	}
 	defer w.record.Close()
 	w.log = w.log.With("upgrade", w.attempt.Upgrade, "attempt", w.attempt.Number)
 	daemon.number = w.number(daemon)
-	if err := say(ready, readyWatches); err != nil {
+	if err := sendReady(ready, readyWatches); err != nil {
 		return fmt.Errorf("watch: %w", err)
 	}
 	return w.run(ctx, daemon)
 }
 
-func say(ready *os.File, word string) error {
+func sendReady(ready *os.File, word string) error {
 	_, err := ready.WriteString(word + "\n")
 	return errors.Join(err, ready.Close())
 }
 
-// watcher follows the daemon through one attempt.
+// watcher monitors the daemon during one attempt.
 type watcher struct {
-	path    string // of the executable
+	path    string // of the binary
 	records attempt.Records
 	putBack PutBack
 	log     *slog.Logger
 
 	attempt attempt.Attempt
-	record  *os.File            // of the attempt, locked: one attempt, one watcher
+	record  *os.File            // the attempt record, locked so that it has only one watcher
 	held    map[string]*os.File // sockets, for each daemon that this watcher starts
 
-	deaths    int // in this attempt, including those that could not be recorded
-	monitor   monitor
-	begins    time.Duration // the new image may be opening; 0: it is not known to beat
-	condemned bool          // the new image hangs, and is to be reverted
+	deaths       int // in this attempt, including those that could not be recorded
+	monitor      monitor
+	startTimeout time.Duration // of the new image; 0 if it is not known to send heartbeats
+	reverting    bool          // the new image is hung and must be reverted
 }
 
-// hold makes this process the watcher of the open attempt; held is false when there is
-// none, or when it is watched already.
-func (w *watcher) hold() (held bool, err error) {
+// lockAttempt makes this process the watcher of the open attempt. held is false if there is no attempt or it
+// already has a watcher.
+func (w *watcher) lockAttempt() (held bool, err error) {
 	w.record, err = os.Open(w.records.Path())
 	if errors.Is(err, os.ErrNotExist) {
 		return false, nil
@@ -127,10 +123,10 @@ func (w *watcher) hold() (held bool, err error) {
 	}
 	var open bool
 	w.attempt, open, err = w.records.Attempt()
-	if err == nil && open && w.open() {
+	if err == nil && open && w.attemptOpen() {
 		err = filelock.Take(w.record, unix.LOCK_EX|unix.LOCK_NB)
 		if err == nil {
-			w.begins = w.records.StartOf(w.attempt.NewImage)
+			w.startTimeout = w.records.StartOf(w.attempt.NewImage)
 			return true, nil
 		}
 	}
@@ -141,9 +137,9 @@ func (w *watcher) hold() (held bool, err error) {
 	return false, err
 }
 
-// open reports whether the attempt that is watched is the one on record still: each
-// record is a file of its own.
-func (w *watcher) open() bool {
+// attemptOpen reports whether the watched attempt is still the recorded one. Each attempt has a new record
+// file.
+func (w *watcher) attemptOpen() bool {
 	mine, err := w.record.Stat()
 	if err != nil {
 		return false
@@ -152,16 +148,16 @@ func (w *watcher) open() bool {
 	return err == nil && os.SameFile(mine, there)
 }
 
-// run follows one process after the other until there is none to follow.
+// run monitors successive daemon processes until none is left.
 func (w *watcher) run(ctx context.Context, daemon *process) error {
-	w.monitor.looked = time.Now()
+	w.monitor.lastPoll = time.Now()
 	for daemon != nil {
 		reason := ""
 		died := daemon.follow(ctx, func() bool {
-			reason = w.hangs(daemon.pid)
-			return reason == "" && w.open()
+			reason = w.failureReason(daemon.pid)
+			return reason == "" && w.attemptOpen()
 		})
-		if !died && (reason == "" || ctx.Err() != nil || !w.open()) {
+		if !died && (reason == "" || ctx.Err() != nil || !w.attemptOpen()) {
 			return nil
 		}
 		next, err := w.next(ctx, daemon, reason)
@@ -181,16 +177,16 @@ func (w *watcher) run(ctx context.Context, daemon *process) error {
 	return nil
 }
 
-// release closes the sockets, when somebody else has started a daemon: it opens its own.
+// release closes the sockets. A daemon that the watcher did not start opens its own.
 func (w *watcher) release() {
 	launch.Close(w.held)
 	w.held = nil
 }
 
-// next is what comes after a daemon that died, or that hangs for a reason.
+// next handles a daemon that died, or that failed for reason, and returns the next process to monitor.
 func (w *watcher) next(ctx context.Context, daemon *process, reason string) (*process, error) {
 	if reason != "" {
 		return w.replace(ctx, daemon, reason)
 	}
-	return w.died(ctx, daemon)
+	return w.handleDeath(ctx, daemon)
 }

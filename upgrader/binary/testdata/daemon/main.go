@@ -71,10 +71,10 @@ func run(ctx context.Context, what string, args []string) error {
 		cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 		return cmd.Run()
 	}
-	return errors.New("what?")
+	return errors.New("unknown command")
 }
 
-// variant is the text behind the last "#" of this executable.
+// variant returns the text after the last "#" in this binary.
 func variant() string {
 	raw, err := os.ReadFile("/proc/self/exe")
 	if err != nil {
@@ -125,7 +125,7 @@ func printImage() error {
 	return err
 }
 
-// locate tells where it runs from, once its input says go.
+// locate waits for a line of input, then prints the results of Locate and Present.
 func locate() error {
 	bufio.NewReader(os.Stdin).ReadString('\n')
 	own, err := binary.Locate()
@@ -167,12 +167,12 @@ func extract(ctx context.Context, from string) error {
 
 // daemon answers one line for each line on its socket.
 type daemon struct {
-	own    *binary.Own
-	data   string
-	listen net.Listener
-	lock   *os.File
-	pulse  *attempt.Heartbeat
-	hangs  atomic.Bool // its main loop does
+	own       *binary.Own
+	data      string
+	listen    net.Listener
+	lock      *os.File
+	heartbeat *attempt.Heartbeat
+	hangs     atomic.Bool // makes the main loop hang
 }
 
 func serve(ctx context.Context, data, addr string) error {
@@ -194,12 +194,12 @@ func serve(ctx context.Context, data, addr string) error {
 		select {}
 	}
 	d := &daemon{own: own, data: data, lock: inherited.File("lock")}
-	if d.pulse, err = attempt.NewHeartbeat(slog.New(slog.NewTextHandler(os.Stderr, nil))); err != nil {
+	if d.heartbeat, err = attempt.NewHeartbeat(slog.New(slog.NewTextHandler(os.Stderr, nil))); err != nil {
 		return err
 	}
-	d.pulse.Runs(own.Image)
-	d.pulse.Beat(attempt.StageOpening, time.Hour)
-	go d.pulse.Run(ctx)
+	d.heartbeat.Runs(own.Image)
+	d.heartbeat.Beat(attempt.StageOpening, time.Hour)
+	go d.heartbeat.Run(ctx)
 	if variant() == "slow" {
 		time.Sleep(slowStart)
 	}
@@ -233,18 +233,18 @@ func serve(ctx context.Context, data, addr string) error {
 	return own.Records().Stopping()
 }
 
-// slowStart is more than a daemon that does not beat is given.
+// slowStart is longer than the timeout for a daemon without heartbeats.
 const slowStart = 13 * time.Second
 
-// run is the main loop: it gives heartbeats until ctx is over or it hangs.
+// run is the main loop. It sends heartbeats until ctx is done or it is told to hang.
 func (d *daemon) run(ctx context.Context) {
 	if variant() != "alone" {
-		d.pulse.See(attempt.Led)
+		d.heartbeat.See(attempt.Led)
 	}
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for !d.hangs.Load() {
-		d.pulse.Beat(attempt.StageServing, 0)
+		d.heartbeat.Beat(attempt.StageServing, 0)
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -289,10 +289,10 @@ func (d *daemon) do(word string, args []string) (string, error) {
 		d.hangs.Store(true)
 		return "hangs", nil
 	case "swap":
-		if err := errors.Join(d.pulse.Leaving(5*time.Second), d.own.Swap()); err != nil {
+		if err := errors.Join(d.heartbeat.Leaving(5*time.Second), d.own.Swap()); err != nil {
 			return "", err
 		}
-		return "", d.become()
+		return "", d.execOrRevert()
 	case "swap-or-die":
 		if err := d.own.Swap(); err != nil {
 			return "", err
@@ -321,10 +321,10 @@ func (d *daemon) do(word string, args []string) (string, error) {
 		raw, err := json.Marshal(d.own.Prerequisites(context.Background(), d.data, 0))
 		return string(raw), err
 	}
-	return "", errors.New("what?")
+	return "", errors.New("unknown command")
 }
 
-// arm has the number of the attempt, the image, and a deadline or none.
+// arm takes the attempt number, the image and an optional deadline.
 func (d *daemon) arm(args []string) error {
 	n, err := strconv.Atoi(args[0])
 	if err != nil {
@@ -350,13 +350,13 @@ func (d *daemon) exec() error {
 		"api": d.listen.(syscall.Conn), "lock": d.lock}})
 }
 
-// become is the new image, or the old one again.
-func (d *daemon) become() error {
+// execOrRevert executes the new binary, or restores and executes the old one if that fails.
+func (d *daemon) execOrRevert() error {
 	err := d.exec()
 	return errors.Join(err, d.own.PutBack(err.Error()), d.exec())
 }
 
-// effective is CapEff of this process.
+// effective returns this process's CapEff.
 func effective() string {
 	raw, _ := os.ReadFile("/proc/self/status")
 	_, rest, _ := strings.Cut(string(raw), "CapEff:")
