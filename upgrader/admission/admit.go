@@ -44,7 +44,7 @@ type Control struct{ Config }
 // New returns a Control.
 func New(c Config) *Control { return &Control{c} }
 
-func (c *Control) look() (ledger.Picture, error) {
+func (c *Control) snapshot() (ledger.Picture, error) {
 	records := ledger.Ledger{Records: c.Records}
 	p, err := records.Look()
 	if err != nil {
@@ -68,17 +68,17 @@ func (c *Control) Admit(ctx context.Context, spool *blob.Spool, a model.Archive,
 	if err != nil {
 		return a, err
 	}
-	p, err := c.look()
+	p, err := c.snapshot()
 	if err != nil {
 		return a, err
 	}
 	if err := readableByAll(p, pkg.Folder()); err != nil {
 		return a, err
 	}
-	a = stated(a, facts)
+	a = withFacts(a, facts)
 	a.Migrations = compat.Migrations(a, p.Cluster.Version)
 	p = p.Without(exclude...)
-	if err := fits(p, a); err != nil {
+	if err := checkCompatible(p, a); err != nil {
 		return a, err
 	}
 	if fsm.GateDebVersions(p.Cluster) != nil {
@@ -101,16 +101,16 @@ func readableByAll(p ledger.Picture, folder string) error {
 		folder, strings.Join(slices.Sorted(maps.Keys(versions)), ", "))
 }
 
-// stated returns a with the details from its verified package.
-func stated(a model.Archive, facts staging.Facts) model.Archive {
+// withFacts returns a with the details from its verified package.
+func withFacts(a model.Archive, facts staging.Facts) model.Archive {
 	a.Version, a.Images, a.CLIs = facts.Version, facts.Images, facts.CLIs
 	a.Rules, a.Migrations = facts.Rules, facts.Migrations
 	a.Service, a.Services = facts.Service, facts.Services
 	return a
 }
 
-// fits refuses a package that the members may not be upgraded to.
-func fits(p ledger.Picture, a model.Archive) error {
+// checkCompatible refuses a package that the members may not be upgraded to.
+func checkCompatible(p ledger.Picture, a model.Archive) error {
 	if a.OfServices() && fsm.Gate(fsm.OpUpgradePass, p.Cluster) != nil {
 		return model.Problemf(model.Refused, "%s is a package of services, which protocol level %d of this cluster does not have: first complete an upgrade of theseusd to this release", a.Title(), p.Cluster.Level)
 	}

@@ -23,13 +23,13 @@ import (
 
 func platform() string { return runtime.GOOS + "/" + runtime.GOARCH }
 
-// spacious are members that can take any archive.
+// spacious is a set of members that can take any package.
 type spacious struct{}
 
 func (spacious) CanTake(context.Context, ledger.Picture, model.Archive) error { return nil }
 
-// anybody may sign, and so may nobody.
-func anybody() (staging.Trust, error) { return staging.Trust{AllowUnsigned: true}, nil }
+// trustAll accepts unsigned packages.
+func trustAll() (staging.Trust, error) { return staging.Trust{AllowUnsigned: true}, nil }
 
 const everyPhase = `migrations:
   - {name: tidy, phase: task}
@@ -38,9 +38,9 @@ const everyPhase = `migrations:
   - {name: widen, phase: expand}
 `
 
-// migrating is a package of 1.1.5 with extra fields in its manifest, and a program
-// for each migration that there may be.
-func migrating(t *testing.T, extra string) []byte {
+// buildPackage builds a package of 1.1.5 with extra manifest fields and a program for each possible
+// migration.
+func buildPackage(t *testing.T, extra string) []byte {
 	t.Helper()
 	dir := t.TempDir()
 	for _, name := range []string{"theseusd", "widen", "move", "drop", "tidy"} {
@@ -59,8 +59,8 @@ func migrating(t *testing.T, extra string) []byte {
 	return archive.Bytes()
 }
 
-// admitted is what a cluster of one at a version says to a package. others are further members.
-func admitted(t *testing.T, version string, archive []byte, others ...model.Member) (model.Archive, error) {
+// admit submits a package to a cluster at this version, made of one member plus others.
+func admit(t *testing.T, version string, archive []byte, others ...model.Member) (model.Archive, error) {
 	t.Helper()
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
@@ -95,12 +95,12 @@ func admitted(t *testing.T, version string, archive []byte, others ...model.Memb
 	if err != nil {
 		t.Fatal(err)
 	}
-	control := New(Config{Records: s, Members: spacious{}, Limits: archivefile.DefaultLimits(), Trust: anybody})
+	control := New(Config{Records: s, Members: spacious{}, Limits: archivefile.DefaultLimits(), Trust: trustAll})
 	return control.Admit(t.Context(), spool, model.Archive{Digest: digest, Size: size}, nil)
 }
 
 func TestAdmit_TopFolder(t *testing.T) {
-	flat := migrating(t, "")
+	flat := buildPackage(t, "")
 	in, err := zip.NewReader(bytes.NewReader(flat), int64(len(flat)))
 	if err != nil {
 		t.Fatal(err)
@@ -117,25 +117,26 @@ func TestAdmit_TopFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	other := model.Member{ID: "2", Name: "n2", Version: "1.1.1", Platform: platform()}
-	if _, err := admitted(t, "1.1.1", inFolder.Bytes(), other); err != nil {
+	if _, err := admit(t, "1.1.1", inFolder.Bytes(), other); err != nil {
 		t.Errorf("members of one version: %v", err)
 	}
 	other.Version = "1.1.0"
-	if _, err := admitted(t, "1.1.1", inFolder.Bytes(), other); model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "folder release/") {
+	if _, err := admit(t, "1.1.1", inFolder.Bytes(), other); model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "folder release/") {
 		t.Errorf("members of two versions: %v", err)
 	}
-	if _, err := admitted(t, "1.1.1", flat, other); err != nil {
+	if _, err := admit(t, "1.1.1", flat, other); err != nil {
 		t.Errorf("members of two versions, no folder: %v", err)
 	}
 }
 
-func TestMigrationsRunOnlyOnTheWayToAnotherReleaseLine(t *testing.T) {
+// Within a release line only tasks run, not data migrations.
+func TestAdmit_MigrationsByReleaseLine(t *testing.T) {
 	const all = "widen move drop tidy"
-	archive := migrating(t, everyPhase)
+	archive := buildPackage(t, everyPhase)
 	for version, want := range map[string]string{
 		"1.0.0": all, "1.0.9": all, "1.1.0": "tidy", "1.1.4": "tidy", "1.1.5-rc.1": "tidy",
 	} {
-		a, err := admitted(t, version, archive)
+		a, err := admit(t, version, archive)
 		if err != nil {
 			t.Errorf("from %s: %v", version, err)
 		}
@@ -149,16 +150,16 @@ func TestMigrationsRunOnlyOnTheWayToAnotherReleaseLine(t *testing.T) {
 	}
 }
 
-func TestAnUpgradeAcrossLinesThatThePackageAllowsMigrates(t *testing.T) {
-	a, err := admitted(t, "0.6.0", migrating(t, "reachable: {skips: [0.6]}\n"+everyPhase))
+func TestAdmit_SkippedLineMigrates(t *testing.T) {
+	a, err := admit(t, "0.6.0", buildPackage(t, "reachable: {skips: [0.6]}\n"+everyPhase))
 	if err != nil || len(a.Migrations) != 4 || a.Rules == nil {
 		t.Errorf("%+v, %v", a, err)
 	}
 }
 
-func TestTheRecordNamesWhatAMigrationRuns(t *testing.T) {
-	archive := migrating(t, everyPhase)
-	a, err := admitted(t, "1.0.0", archive)
+func TestAdmit_RecordsMigrations(t *testing.T) {
+	archive := buildPackage(t, everyPhase)
+	a, err := admit(t, "1.0.0", archive)
 	if err != nil {
 		t.Fatal(err)
 	}

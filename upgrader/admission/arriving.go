@@ -26,25 +26,25 @@ func (c *Control) Arriving(exclude []string) io.Writer {
 
 func (a *arriving) Write(b []byte) (int, error) {
 	if proof, found := a.opening.Add(b); found {
-		if err := a.control.foresee(proof, a.exclude); err != nil {
+		if err := a.control.checkEarly(proof, a.exclude); err != nil {
 			return 0, err
 		}
 	}
 	return len(b), nil
 }
 
-// foresee checks a package by its proof. It skips conditions that may change during the upload:
-// members' availability, disk space, and an upgrade in progress.
-func (c *Control) foresee(proof staging.Proof, exclude []string) error {
+// checkEarly checks a package by its signed manifest and sums. It skips conditions that may change during the
+// upload: members' availability, disk space, and an upgrade in progress.
+func (c *Control) checkEarly(proof staging.Proof, exclude []string) error {
 	facts, err := proof.Verify(staging.Trust{AllowUnsigned: true})
 	if err != nil {
 		return err
 	}
-	p, err := c.look()
+	p, err := c.snapshot()
 	if err != nil || recorded(p, facts) {
 		return err
 	}
-	if proof.Signature != nil { // otherwise it may follow the binaries
+	if proof.Signature != nil { // a missing signature may still arrive, after the binaries
 		trust, err := c.Trust()
 		if err != nil {
 			return err
@@ -53,10 +53,10 @@ func (c *Control) foresee(proof staging.Proof, exclude []string) error {
 			return err
 		}
 	}
-	if moving(p) {
+	if upgradePending(p) {
 		return nil
 	}
-	return fits(p.Without(exclude...), stated(model.Archive{}, facts))
+	return checkCompatible(p.Without(exclude...), withFacts(model.Archive{}, facts))
 }
 
 // recorded reports whether the package may be the one on record, which is not an error.
@@ -64,8 +64,8 @@ func recorded(p ledger.Picture, facts staging.Facts) bool {
 	return p.Upgrade != nil && maps.Equal(p.Upgrade.Archive.Images, facts.Images) && pass.SameBuilds(p.Upgrade.Archive.Services, facts.Services)
 }
 
-// moving reports whether an uncompleted upgrade may still change the cluster version.
-func moving(p ledger.Picture) bool {
+// upgradePending reports whether an uncompleted upgrade may still change the cluster version.
+func upgradePending(p ledger.Picture) bool {
 	unfinished := func(up *model.Upgrade) bool { return up != nil && !up.Completed }
 	return unfinished(p.Upgrade) || unfinished(p.Release)
 }

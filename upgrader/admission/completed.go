@@ -18,7 +18,7 @@ func (c *Control) Completed(ctx context.Context) error {
 	defer cancel()
 	for {
 		changed := c.Records.Changed()
-		p, err := c.look()
+		p, err := c.snapshot()
 		if err != nil {
 			return err
 		}

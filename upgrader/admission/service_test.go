@@ -9,7 +9,7 @@ import (
 )
 
 // Members of level 7 cannot read such a manifest.
-func TestFits_WideVersions(t *testing.T) {
+func TestCheckCompatible_WideVersions(t *testing.T) {
 	for _, c := range []struct {
 		version, from string
 		opens         int
@@ -17,7 +17,7 @@ func TestFits_WideVersions(t *testing.T) {
 		a := model.Archive{Service: "app", Version: c.version, Services: []model.ServiceBuild{{Name: "app", Version: c.version, From: c.from, Image: "new"}}}
 		for _, level := range []int{7, 8} {
 			p := ledger.Picture{Cluster: model.Cluster{Level: level}, Members: map[string]model.Member{"1": {Services: []model.Instance{{Service: "app", Version: "9.2"}}}}}
-			if err := fits(p, a); (err == nil) != (level >= c.opens) || err != nil && !strings.Contains(err.Error(), "protocol level 7") {
+			if err := checkCompatible(p, a); (err == nil) != (level >= c.opens) || err != nil && !strings.Contains(err.Error(), "protocol level 7") {
 				t.Errorf("%+v at level %d: %v", c, level, err)
 			}
 		}

@@ -12,12 +12,12 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// trailing is how many entries stay in the log for members that are a little behind.
+// trailing is the number of log entries kept for slightly lagging members.
 const trailing = 64
 
-// cleanLog compacts the log once the chunks of an archive are where they belong, and drops
-// archives that the record does not speak of. Nothing is collected while data is migrated, nor
-// while members restart: each begins with this, and the others wait for it.
+// cleanLog compacts the log once a package's chunks are stored, and deletes packages that the record no
+// longer refers to. It does nothing during a data migration or while members restart: each would run it at
+// startup and delay the others.
 func (c *Cleaner) cleanLog(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	if migrating(p) || restarting(p.Upgrade) {
 		return false, nil
@@ -32,12 +32,12 @@ func (c *Cleaner) cleanLog(ctx context.Context, p ledger.Picture) (acted bool, e
 	return c.dropArchives(ctx, p)
 }
 
-// restarting reports whether the members of an upgrade have their turns.
+// restarting reports whether members are being restarted for an upgrade or rollback.
 func restarting(up *model.Upgrade) bool {
 	return up != nil && (up.Turn != nil || slices.Contains([]model.Phase{model.PhaseRolling, model.PhaseVerifying, model.PhaseReverting}, up.Phase))
 }
 
-// migrating reports whether a migration of data is at work.
+// migrating reports whether a data migration is in progress.
 func migrating(p ledger.Picture) bool {
 	return p.Job != nil && p.Job.State != model.JobFailed && p.Job.Migration.Phase != model.Task
 }
@@ -48,7 +48,7 @@ func (c *Cleaner) dropArchives(ctx context.Context, p ledger.Picture) (bool, err
 		return false, err
 	}
 	for _, digest := range present {
-		if c.wanted(p, digest) {
+		if c.inUse(p, digest) {
 			continue
 		}
 		err := c.Store.DropArchive(digest)
@@ -63,7 +63,7 @@ func (c *Cleaner) dropArchives(ctx context.Context, p ledger.Picture) (bool, err
 	return false, nil
 }
 
-func (c *Cleaner) wanted(p ledger.Picture, digest string) bool {
+func (c *Cleaner) inUse(p ledger.Picture, digest string) bool {
 	return c.Receiving(digest) ||
 		slices.ContainsFunc(p.Parked, func(up model.Upgrade) bool { return up.Archive.Digest == digest }) ||
 		p.Staging != nil && p.Staging.Archive.Digest == digest ||
@@ -73,16 +73,15 @@ func (c *Cleaner) wanted(p ledger.Picture, digest string) bool {
 
 const (
 	droppedLimit = 10 * time.Second
-	lookEvery    = 5 * time.Millisecond
+	pollInterval = 5 * time.Millisecond
 )
 
-// Dropped returns when this member's disk holds no archive any more that the record does not
-// speak of.
+// Dropped waits until this member has deleted every package that the record no longer refers to.
 func (c *Cleaner) Dropped(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, droppedLimit)
 	defer cancel()
-	for tick := time.Tick(lookEvery); ; {
-		p, err := c.look()
+	for tick := time.Tick(pollInterval); ; {
+		p, err := c.snapshot()
 		if err != nil {
 			return err
 		}
@@ -90,7 +89,7 @@ func (c *Cleaner) Dropped(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if !slices.ContainsFunc(present, func(d string) bool { return !c.wanted(p, d) }) {
+		if !slices.ContainsFunc(present, func(d string) bool { return !c.inUse(p, d) }) {
 			return nil
 		}
 		select {

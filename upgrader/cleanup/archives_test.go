@@ -9,9 +9,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/upload"
 )
 
-// While the next upgrade is staged, the archive of the last one stays as long as
-// a migration of it may have to run, and no longer.
-func TestTheArchiveOfTheLastUpgradeStaysWhileAMigrationOfItMayRun(t *testing.T) {
+// When the next upgrade is staged, the previous package stays only while one of its migrations may still run.
+func TestInUse_PendingMigration(t *testing.T) {
 	move, drop := model.Migration{Name: "move", Phase: model.Migrate}, model.Migration{Name: "drop", Phase: model.Contract}
 	for name, one := range map[string]struct {
 		brings    []model.Migration
@@ -19,12 +18,12 @@ func TestTheArchiveOfTheLastUpgradeStaysWhileAMigrationOfItMayRun(t *testing.T) 
 		completed bool
 		stays     bool
 	}{
-		"it brings none":                            {},
-		"data is not migrated":                      {brings: []model.Migration{move}, stays: true},
-		"data was migrated, it is not completed":    {brings: []model.Migration{move}, migrated: []string{"move"}, stays: true},
-		"it is completed":                           {brings: []model.Migration{move}, migrated: []string{"move"}, completed: true},
-		"it is completed, the old form is to go":    {brings: []model.Migration{move, drop}, migrated: []string{"move"}, completed: true, stays: true},
-		"it is completed, and the old form is gone": {brings: []model.Migration{move, drop}, migrated: []string{"move", "drop"}, completed: true},
+		"no migrations":                          {},
+		"data is not migrated":                   {brings: []model.Migration{move}, stays: true},
+		"data was migrated, it is not completed": {brings: []model.Migration{move}, migrated: []string{"move"}, stays: true},
+		"it is completed":                        {brings: []model.Migration{move}, migrated: []string{"move"}, completed: true},
+		"completed, contract pending":            {brings: []model.Migration{move, drop}, migrated: []string{"move"}, completed: true, stays: true},
+		"completed, contract done":               {brings: []model.Migration{move, drop}, migrated: []string{"move", "drop"}, completed: true},
 	} {
 		c := &Cleaner{Config: Config{Receiving: new(upload.Receiver).Holds}}
 		p := ledger.Picture{
@@ -32,7 +31,7 @@ func TestTheArchiveOfTheLastUpgradeStaysWhileAMigrationOfItMayRun(t *testing.T) 
 			Release: &model.Upgrade{ID: "last", Phase: model.PhaseFinished, Completed: one.completed, Migrated: one.migrated,
 				Archive: model.Archive{Digest: "last", Migrations: one.brings}},
 		}
-		if got := c.wanted(p, "last"); got != one.stays {
+		if got := c.inUse(p, "last"); got != one.stays {
 			t.Errorf("%s: its archive stays: %t", name, got)
 		}
 		if p.ByID("last") != p.Release || p.ByID("next") != p.Upgrade || p.ByID("other") != nil {
@@ -41,7 +40,7 @@ func TestTheArchiveOfTheLastUpgradeStaysWhileAMigrationOfItMayRun(t *testing.T) 
 	}
 }
 
-// compacts notes that the log was compacted.
+// compacts records whether Compact was called.
 type compacts struct {
 	Cluster
 	done bool
@@ -49,8 +48,8 @@ type compacts struct {
 
 func (c *compacts) Compact(context.Context, uint64) error { c.done = true; return nil }
 
-// What a member does first after its restart keeps the next one from its turn.
-func TestTheLogIsNotCompactedWhileMembersRestart(t *testing.T) {
+// Compacting right after a restart would delay the next member's turn.
+func TestCleanLog_NotDuringRestarts(t *testing.T) {
 	for _, one := range []struct {
 		up   model.Upgrade
 		want bool
@@ -60,7 +59,7 @@ func TestTheLogIsNotCompactedWhileMembersRestart(t *testing.T) {
 		{model.Upgrade{Phase: model.PhaseVerifying}, false},
 		{model.Upgrade{Phase: model.PhaseReverting}, false},
 		{model.Upgrade{Phase: model.PhaseFinished}, true},
-		{model.Upgrade{Phase: model.PhaseFinished, Turn: &model.Turn{}}, false}, // of one that was down
+		{model.Upgrade{Phase: model.PhaseFinished, Turn: &model.Turn{}}, false}, // the turn of a member that was down
 		{model.Upgrade{Phase: model.PhaseFailed}, true},
 	} {
 		one.up.ID = "u"
@@ -72,7 +71,7 @@ func TestTheLogIsNotCompactedWhileMembersRestart(t *testing.T) {
 	}
 }
 
-func TestNothingIsCollectedWhileDataMoves(t *testing.T) {
+func TestMigrating(t *testing.T) {
 	job := func(state model.JobState, phase model.MigrationPhase) ledger.Picture {
 		return ledger.Picture{Job: &model.Job{State: state, Migration: &model.JobMigration{Phase: phase}}}
 	}

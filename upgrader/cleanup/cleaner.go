@@ -12,66 +12,63 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// Store is that of this member.
+// Store is this member's store.
 type Store interface {
 	ledger.Records
 	Archives() (digests []string, err error)
 	DropArchive(digest string) error
 }
 
-// Cluster is what a Cleaner asks of the member's place in the cluster.
+// Cluster is the cluster access that a Cleaner needs.
 type Cluster interface {
-	// ReadIndex returns when the local store is as new as the cluster was at the call.
+	// ReadIndex waits until the local store has every write committed before the call.
 	ReadIndex(ctx context.Context) error
-	// Compact drops the log but for its last entries, and with it the stubs of archives.
+	// Compact drops all but the last log entries, including the stubs of package chunks.
 	Compact(ctx context.Context, trailing uint64) error
 }
 
-// Process is the daemon around.
+// Process is the daemon's process.
 type Process interface {
-	// Recover has it serve as ever, after a drain.
+	// Recover resumes normal service after a drain.
 	Recover()
 }
 
-// Chore brings one thing in line with the record. It may be done again, and does nothing
-// when there is nothing to do.
+// Chore reconciles one resource with the record. It must be idempotent.
 type Chore func(context.Context, ledger.Picture) error
 
-// Config is what a Cleaner is made of.
+// Config holds a Cleaner's dependencies.
 type Config struct {
 	Self    model.Member
-	Own     *binary.Own // this member's executable on disk
+	Own     *binary.Own // this member's binary
 	Store   Store
 	Cluster Cluster
 	Process Process
 
-	// Others are the chores of those that keep files of their own.
+	// Others are the chores of other packages that keep files.
 	Others []Chore
-	// Receiving reports whether an archive is on its way in here.
+	// Receiving reports whether this member is receiving the package.
 	Receiving func(digest string) bool
-	// Package opens this member's own copy of an archive.
+	// Package opens this member's copy of a package.
 	Package func(context.Context, model.Archive) (*staging.Package, error)
-	// Busy receives how long what follows may take.
+	// Busy is told how long the next step may take.
 	Busy func(time.Duration)
 	Log  *slog.Logger
 }
 
-// Cleaner does the chores of one member. Dropped may be called at any time, all else by one
-// goroutine.
+// Cleaner runs one member's chores. Only Dropped is safe for concurrent use.
 type Cleaner struct {
 	Config
 	compacted string // the upgrade whose chunks were compacted away
-	swept     string // for which records the directory of the binary was swept
+	swept     string // the state of the records at the last sweep
 }
 
-// New makes a Cleaner.
+// New returns a Cleaner.
 func New(c Config) *Cleaner { return &Cleaner{Config: c} }
 
-// diskLimit is how long the chores may take: a disk may be slow.
+// diskLimit is the time allowed for the chores; a disk may be slow.
 const diskLimit = 5 * time.Minute
 
-// Clean does the chores. It acted if the log was compacted: then the record is looked at
-// again before anything else.
+// Clean runs the chores. acted reports that the log was compacted; the caller must then reread the record.
 func (c *Cleaner) Clean(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	c.Busy(diskLimit)
 	defer c.Busy(0)

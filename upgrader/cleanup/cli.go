@@ -11,15 +11,14 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// matchCLI makes the CLI beside this daemon be that of the release which the
-// daemon runs, or what it was before if the member was reverted. What goes wrong is
-// an issue and is tried again, never an end of the upgrade: it returns nil.
+// matchCLI installs the CLI of the running release, or restores the previous CLI if the member was reverted.
+// It always returns nil: a failure is reported as an issue and retried, and never fails the upgrade.
 func (c *Cleaner) matchCLI(ctx context.Context, p ledger.Picture) error {
 	cli := c.Own.CLI
 	if cli == nil || !cli.Due() {
 		return nil
 	}
-	err := c.fitCLI(ctx, p)
+	err := c.updateCLI(ctx, p)
 	switch {
 	case err != nil || c.revertible(p):
 	case p.Upgrade == nil:
@@ -28,13 +27,13 @@ func (c *Cleaner) matchCLI(ctx context.Context, p ledger.Picture) error {
 		err = cli.Complete()
 	}
 	if cli.Settle(err) {
-		c.Log.Warn("the CLI is not of this release", "error", err)
+		c.Log.Warn("could not update the CLI to this release", "error", err)
 	}
 	return nil
 }
 
-// revertible reports whether a rollback may still revert this member: one that is above the
-// cluster, also where the upgrade that brought it there was unstaged.
+// revertible reports whether a rollback may still revert this member. That includes a member above the
+// cluster version whose upgrade was unstaged.
 func (c *Cleaner) revertible(p ledger.Picture) bool {
 	up := p.Upgrade
 	if up == nil || up.Completed {
@@ -43,10 +42,10 @@ func (c *Cleaner) revertible(p ledger.Picture) bool {
 	return p.Above(c.Self) || up.Archive.RunsOn(c.Self) || up.Turn != nil && up.Turn.Member == c.Self.ID
 }
 
-func (c *Cleaner) fitCLI(ctx context.Context, p ledger.Picture) error {
+func (c *Cleaner) updateCLI(ctx context.Context, p ledger.Picture) error {
 	up := p.Record()
 	if up == nil || up.Turn != nil && up.Turn.Member == c.Self.ID {
-		return nil // its turn may end in the old image still
+		return nil // the turn may still end in a revert
 	}
 	image, brought := up.Archive.CLIs[c.Self.Platform]
 	switch {
@@ -54,15 +53,15 @@ func (c *Cleaner) fitCLI(ctx context.Context, p ledger.Picture) error {
 		return nil
 	case up.Archive.Images[c.Self.Platform] == c.Self.Image:
 	case reverted(up, c.Self):
-		return c.Own.CLI.PutBack("") // an upgrade before this one may have replaced it
+		return c.Own.CLI.PutBack("") // an earlier, uncompleted upgrade may have replaced it
 	default:
 		return c.Own.CLI.PutBack(up.ID)
 	}
 	return c.Own.CLI.Replace(ctx, image, up.ID, func() (io.ReadCloser, error) { return c.openCLI(ctx, up.Archive) })
 }
 
-// reverted reports whether a member is at what it ran before this upgrade, and before those that
-// were not completed.
+// reverted reports whether a member is back on the binary that it ran before this upgrade and any uncompleted
+// ones.
 func reverted(up *model.Upgrade, m model.Member) bool {
 	row := up.Member(m.ID)
 	return row != nil && row.Step == model.StepReverted && row.Image == m.Image

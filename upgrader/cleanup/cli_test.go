@@ -17,9 +17,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-// A member that was rolled back has its CLI back, once its turn is over; one whose
-// upgrade was unstaged keeps the new one.
-func TestTheCLIGoesBackWithTheDaemon(t *testing.T) {
+// A rolled-back member gets its old CLI once its turn is over. Unstaging keeps the new CLI.
+func TestMatchCLI_Rollback(t *testing.T) {
 	const old, fresh = "the old CLI", "the new CLI"
 	sum := sha256.Sum256([]byte(fresh))
 	image := "sha256:" + hex.EncodeToString(sum[:])
@@ -29,8 +28,8 @@ func TestTheCLIGoesBackWithTheDaemon(t *testing.T) {
 		want   string
 	}{
 		{"it runs the target", func(c *Cleaner, p *ledger.Picture) { c.Self.Image = p.Upgrade.Archive.Images[c.Self.Platform] }, fresh},
-		{"it went back", func(*Cleaner, *ledger.Picture) {}, old},
-		{"it went back, its turn is not over", func(c *Cleaner, p *ledger.Picture) {
+		{"reverted", func(*Cleaner, *ledger.Picture) {}, old},
+		{"reverted, its turn is not over", func(c *Cleaner, p *ledger.Picture) {
 			p.Upgrade = sample.Turn(p.Upgrade, c.Self.ID, model.StepProbation)
 		}, fresh},
 		{"another member's turn", func(_ *Cleaner, p *ledger.Picture) { p.Upgrade = sample.Turn(p.Upgrade, "n2", model.StepProbation) }, old},
@@ -57,16 +56,16 @@ func TestTheCLIGoesBackWithTheDaemon(t *testing.T) {
 			if raw, err := os.ReadFile(path); string(raw) != one.want {
 				t.Errorf("the CLI is %q, want %q: %v", raw, one.want, err)
 			}
-			if said := c.Own.CLI.Due(); !said {
-				t.Error("it failed")
+			if due := c.Own.CLI.Due(); !due {
+				t.Error("the CLI update failed")
 			}
 		})
 	}
 }
 
-// An upgrade that is unstaged in the middle leaves members on the new version. The next one may
-// be rolled back, and takes them to what they ran before both.
-func TestTheCLIGoesBackOverUpgradesThatWereNotCompleted(t *testing.T) {
+// Unstaging in mid-upgrade leaves members on the new version. A rollback of the next upgrade restores the CLI
+// from before both.
+func TestMatchCLI_RollbackOfTwoUpgrades(t *testing.T) {
 	for _, next := range []string{"the new CLI", "a newer CLI"} {
 		path := filepath.Join(t.TempDir(), "theseus")
 		if err := os.WriteFile(path, []byte("the old CLI"), 0o755); err != nil {
@@ -78,7 +77,7 @@ func TestTheCLIGoesBackOverUpgradesThatWereNotCompleted(t *testing.T) {
 		match := func() {
 			t.Helper()
 			if err := c.matchCLI(t.Context(), p); err != nil || !c.Own.CLI.Due() {
-				t.Errorf("it failed: %v", err)
+				t.Errorf("the CLI update failed: %v", err)
 			}
 		}
 		upgraded := func(id, cli, version string) {
@@ -103,13 +102,13 @@ func TestTheCLIGoesBackOverUpgradesThatWereNotCompleted(t *testing.T) {
 			t.Errorf("after %q the CLI is %q: %v", next, raw, err)
 		}
 		if left, _ := os.ReadDir(filepath.Dir(path)); len(left) != 1 {
-			t.Errorf("it leaves %v", left)
+			t.Errorf("leftover files: %v", left)
 		}
 	}
 }
 
-// People may want the previous one until the upgrade is deleted; no later rollback does.
-func TestTheCLIBeforeACompletedUpgradeStaysBesideTheNewOne(t *testing.T) {
+// After completion the previous CLI stays for manual use until the upgrade is deleted.
+func TestMatchCLI_KeepsPrevious(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "theseus")
 	if err := os.WriteFile(path, []byte("the old CLI"), 0o755); err != nil {
 		t.Fatal(err)
@@ -129,7 +128,7 @@ func TestTheCLIBeforeACompletedUpgradeStaysBesideTheNewOne(t *testing.T) {
 			t.Fatal(err)
 		}
 		if left, _ := os.ReadDir(filepath.Dir(path)); len(left) != want {
-			t.Errorf("there are %v, want %d", left, want)
+			t.Errorf("files = %v, want %d", left, want)
 		}
 		p.Upgrade = nil
 	}

@@ -9,34 +9,34 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// disarm closes the attempt record when the turn that it was made for is over,
-// and ends the lame duck of a turn that was given back.
+// disarm closes the attempt record once its turn is over, and resumes service if the turn was given up after
+// a drain.
 func (c *Cleaner) disarm(ctx context.Context, p ledger.Picture) error {
 	a, open, err := c.Own.Records().Attempt()
 	if err != nil || !open || c.hasTurn(p, a) {
 		return err
 	}
-	// After a long absence the turn that it was made for may not be here yet.
+	// After a long downtime the local records may not show the attempt's turn yet.
 	if err := c.Cluster.ReadIndex(ctx); err != nil {
 		return fmt.Errorf("close an attempt that seems to have ended: %w", err)
 	}
-	if p, err = c.look(); err != nil || c.hasTurn(p, a) {
+	if p, err = c.snapshot(); err != nil || c.hasTurn(p, a) {
 		return err
 	}
 	c.Process.Recover()
 	return c.Own.Records().Close()
 }
 
-// hasTurn reports whether this member has the turn that the attempt was made for.
+// hasTurn reports whether this member still has the attempt's turn.
 func (c *Cleaner) hasTurn(p ledger.Picture, a attempt.Attempt) bool {
 	up := p.Record()
 	return up != nil && up.ID == a.Upgrade && up.Turn != nil && up.Turn.Member == c.Self.ID && up.Turn.Attempt == a.Number
 }
 
-func (c *Cleaner) look() (ledger.Picture, error) { return ledger.Ledger{Records: c.Store}.Look() }
+func (c *Cleaner) snapshot() (ledger.Picture, error) { return ledger.Ledger{Records: c.Store}.Look() }
 
-// Sweep removes what lies beside the binary and is of no upgrade on record, once
-// for each upgrade and staging: between two of them nothing new appears there.
+// Sweep removes the sidecar files that no recorded upgrade needs. It runs once per upgrade and staging,
+// because no files appear in between.
 func (c *Cleaner) Sweep(_ context.Context, p ledger.Picture) error {
 	var keep []string
 	now := "swept"
@@ -48,7 +48,7 @@ func (c *Cleaner) Sweep(_ context.Context, p ledger.Picture) error {
 		now += " with its previous binary"
 		keep = append(keep, c.Own.Previous())
 		if row := p.Upgrade.Member(c.Self.ID); row != nil {
-			keep = append(keep, c.Own.Next(row.Image)) // laid out to be rolled back
+			keep = append(keep, c.Own.Next(row.Image)) // prepared for a rollback
 		}
 	}
 	if p.Staging != nil {
@@ -63,7 +63,7 @@ func (c *Cleaner) Sweep(_ context.Context, p ledger.Picture) error {
 		return nil
 	}
 	if above {
-		kept, err := c.keptWithout(p)
+		kept, err := c.rollbackBinaries(p)
 		if err != nil {
 			return err
 		}
@@ -76,11 +76,10 @@ func (c *Cleaner) Sweep(_ context.Context, p ledger.Picture) error {
 	return nil
 }
 
-// keptWithout are the executables that this member keeps while it is above the cluster and
-// no upgrade is on record. One that was unstaged in the middle leaves members so: they keep
-// what they ran before until the cluster is there too, and the next upgrade knows of it, for
-// a rollback takes every member to the cluster's version.
-func (c *Cleaner) keptWithout(p ledger.Picture) ([]string, error) {
+// rollbackBinaries returns the binaries to keep while this member is above the cluster version and no upgrade
+// is on record, as after unstaging in mid-upgrade. A rollback of the next upgrade needs them to return the
+// member to the cluster version.
+func (c *Cleaner) rollbackBinaries(p ledger.Picture) ([]string, error) {
 	p, err := ledger.Ledger{Records: c.Store}.WithPast(p, func(m model.Member) bool { return m.ID == c.Self.ID })
 	if err != nil {
 		return nil, err

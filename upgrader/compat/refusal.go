@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,7 +13,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Refusals are why members may not go to this archive, by name. p needs Past if a member is above the cluster.
+// Refusals returns the reasons, sorted by member name, why members may not be upgraded to this package. p
+// needs Past if a member is above the cluster version.
 func Refusals(p ledger.Picture, a model.Archive) []string {
 	if a.OfServices() {
 		return pass.Refusals(a, p.Members)
@@ -23,8 +25,8 @@ func Refusals(p ledger.Picture, a model.Archive) []string {
 		if a.RunsOn(m) {
 			ahead++
 		}
-		if why := refusal(p, m, a); why != "" {
-			reasons = append(reasons, m.Name+": "+why)
+		if err := checkMember(p, m, a); err != nil {
+			reasons = append(reasons, m.Name+": "+err.Error())
 		}
 	}
 	if ahead == len(p.Members) && p.Cluster.Version == a.Version {
@@ -34,41 +36,39 @@ func Refusals(p ledger.Picture, a model.Archive) []string {
 	return reasons
 }
 
-// refusal is why a member may not go to this archive, or "". One that was brought
-// there by hand opens no way that the cluster could not go.
-func refusal(p ledger.Picture, m model.Member, a model.Archive) string {
+// checkMember returns an error if a member may not be upgraded to this package. For a member that was
+// upgraded by hand, the rules are checked from the cluster version.
+func checkMember(p ledger.Picture, m model.Member, a model.Archive) error {
 	cluster := p.Cluster.Version
 	if _, there := a.Images[m.Platform]; !there {
-		return fmt.Sprintf("the archive holds no binary for %s: build it with --bin %s=DIR", m.Platform, m.Platform)
+		return fmt.Errorf("the archive holds no binary for %s: build it with --bin %s=DIR", m.Platform, m.Platform)
 	}
 	from, ahead := m.Version, ""
 	switch {
 	case a.MislabelledOn(m):
-		return rollout.Mislabel(m, a)
+		return errors.New(rollout.Mislabel(m, a))
 	case a.RunsOn(m) && cluster == a.Version:
-		return ""
+		return nil
 	case a.RunsOn(m):
 		from, ahead = cluster, "it runs this build already, but the cluster cannot be upgraded to it: "
 	case policy.Same(m.Version, a.Version) && (ownBuild(p, a) || policy.Decide(cluster, a.Version, Rules(a)).Allowed):
-		return "" // somebody put it on another build: it comes to the one of the others
+		return nil // a member on another build of this version returns to the others' build
 	case p.RolledBack(m):
 		var image string
 		if from, image = p.Origin(m); image == a.Images[m.Platform] {
-			return "" // the cluster's own package reverts it again
+			return nil // the cluster's own package reverts it again
 		}
 	}
 	if v := policy.Decide(from, a.Version, Rules(a)); !v.Allowed {
-		return ahead + v.Reason
+		return errors.New(ahead + v.Reason)
 	}
-	return ""
+	return nil
 }
 
-// ownBuild reports whether an archive holds the build that the cluster is at: the last
-// upgrade brought it, or at least half of the members run it. Any other build of the same
-// version is a rebuilt package.
+// ownBuild reports whether a package holds the cluster's current build: the last upgrade installed it, or at
+// least half of the members run it. Any other build of the same version is a rebuilt package.
 //
-// A member whose binary was replaced by hand may run another build of the version that the
-// others run. The package of that version brings it back to theirs, and moves nobody else.
+// The cluster's own package may be staged again, to repair a member whose binary was replaced by hand.
 func ownBuild(p ledger.Picture, a model.Archive) bool {
 	if !policy.Same(p.Cluster.Version, a.Version) {
 		return false

@@ -9,10 +9,10 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-// replaced is what a member runs.
-type replaced struct{ version, image string }
+// build is the version and image that a member runs.
+type build struct{ version, image string }
 
-func clusterOf(version string, all ...replaced) ledger.Picture {
+func clusterOf(version string, all ...build) ledger.Picture {
 	p := ledger.Picture{Cluster: model.Cluster{Version: version}, Members: map[string]model.Member{}}
 	for i, r := range all {
 		id := []string{"n1", "n2", "n3"}[i]
@@ -21,25 +21,24 @@ func clusterOf(version string, all ...replaced) ledger.Picture {
 	return p
 }
 
-// The package that the others run is accepted for a member on another build of the same
-// version; no other package of that version is.
-func TestOnlyTheClustersOwnBuildIsStagedAgain(t *testing.T) {
-	official, other, before := replaced{"1.1.0", sample.NewImage}, replaced{"1.1.0", "sha256:other"}, replaced{"1.0.0", sample.OldImage}
+// For a member on another build of the same version, only the package that the others run is accepted.
+func TestRefusals_SameVersion(t *testing.T) {
+	official, other, before := build{"1.1.0", sample.NewImage}, build{"1.1.0", "sha256:other"}, build{"1.0.0", sample.OldImage}
 	for _, c := range []struct {
 		what    string
 		p       ledger.Picture
-		brought bool // by the last upgrade
+		brought bool // the last upgrade installed this package
 		want    string
 	}{
 		{"one was replaced", clusterOf("1.1.0", official, official, other), false, ""},
-		{"one of two was", clusterOf("1.1.0", official, other), false, ""},
-		{"most were, of what an upgrade brought", clusterOf("1.1.0", official, other, other), true, ""},
+		{"one of two was replaced", clusterOf("1.1.0", official, other), false, ""},
+		{"most were replaced after an upgrade", clusterOf("1.1.0", official, other, other), true, ""},
 		{"one is ahead on another build", clusterOf("1.0.0", before, before, other), false, ""},
-		{"nobody was: a rebuilt package", clusterOf("1.1.0", other, other, other), false, "same version from another build"},
+		{"a rebuilt package", clusterOf("1.1.0", other, other, other), false, "same version from another build"},
 		{"one tries a rebuilt package", clusterOf("1.1.0", other, other, official), false, "same version from another build"},
-		{"none was", clusterOf("1.1.0", official, official, official), true, "every member runs this build"},
+		{"none was replaced", clusterOf("1.1.0", official, official, official), true, "every member runs this build"},
 		{"one is ahead by two versions", clusterOf("0.9.0", before, before, other), false, "same version from another build"},
-		{"one is above it", clusterOf("1.1.0", official, official, replaced{"1.1.7", "sha256:later"}), true, "n3: 1.1.7"},
+		{"one is above it", clusterOf("1.1.0", official, official, build{"1.1.7", "sha256:later"}), true, "n3: 1.1.7"},
 	} {
 		a := sample.Rollout().Archive
 		if c.brought {
@@ -51,9 +50,8 @@ func TestOnlyTheClustersOwnBuildIsStagedAgain(t *testing.T) {
 	}
 }
 
-// A member that somebody brought ahead by hand, or a label, opens no way that the
-// version table and the package's own rules do not.
-func TestWhatAPackageIsCalledOpensNoWay(t *testing.T) {
+// Neither a manual upgrade of a member nor a false version label bypasses the version rules.
+func TestRefusals_NoBypass(t *testing.T) {
 	for _, row := range []struct {
 		what, cluster, runs, image, label, lowest, want string
 	}{
@@ -62,8 +60,8 @@ func TestWhatAPackageIsCalledOpensNoWay(t *testing.T) {
 		{"ahead by two minor versions", "1.0.0", "1.2.0", sample.NewImage, "1.2.0", "", "upgrade to 1.1.x first"},
 		{"ahead past a barrier", "1.0.0", "1.1.0", sample.NewImage, "1.1.0", "1.0.5", "1.0.5"},
 		{"ahead, and the label is below the cluster", "1.2.0", "1.1.0", sample.NewImage, "1.1.0", "", "1.2.0"},
-		{"there, and so is the cluster", "1.1.0", "1.1.0", sample.NewImage, "1.1.0", "", "already"},
-		{"not there yet", "1.0.0", "1.0.0", sample.OldImage, "1.1.0", "", ""},
+		{"member and cluster already upgraded", "1.1.0", "1.1.0", sample.NewImage, "1.1.0", "", "already"},
+		{"not upgraded yet", "1.0.0", "1.0.0", sample.OldImage, "1.1.0", "", ""},
 	} {
 		p := ledger.Picture{Cluster: model.Cluster{Version: row.cluster},
 			Members: map[string]model.Member{"n1": {ID: "n1", Name: "n1", Version: row.runs, Image: row.image, Platform: "linux/amd64"}}}

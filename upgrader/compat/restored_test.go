@@ -10,7 +10,7 @@ import (
 
 // n3 was restored from a snapshot of its host, and runs 1.1.0, which the cluster rolled back.
 func TestRefusals_MemberOnRolledBackBuild(t *testing.T) {
-	old, restored := replaced{"1.0.0", sample.OldImage}, replaced{"1.1.0", sample.NewImage}
+	old, restored := build{"1.0.0", sample.OldImage}, build{"1.1.0", sample.NewImage}
 	for _, c := range []struct {
 		version, image string
 		step           model.Step // of n3 at the end of the upgrade to 1.1.0

@@ -7,7 +7,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/policy"
 )
 
-// Rules are those of the package itself, for a verdict of the version rules.
+// Rules returns the package's own version rules.
 func Rules(a model.Archive) policy.Options {
 	if a.Rules == nil {
 		return policy.Options{}
@@ -15,8 +15,8 @@ func Rules(a model.Archive) policy.Options {
 	return policy.Options{Lowest: a.Rules.Lowest, Skips: a.Rules.Skips}
 }
 
-// Migrations are those of a package that are to run on the way to it from a version.
-// Within a release line the form of the data stays, and only tasks are.
+// Migrations returns the package's migrations that run in an upgrade from this version. Within a release line
+// the data format does not change, so only tasks run.
 func Migrations(a model.Archive, from string) []model.Migration {
 	switch policy.Decide(from, a.Version, policy.Options{}).Rule {
 	case policy.Unreadable, policy.Downgrade, policy.Equal, policy.Patch:

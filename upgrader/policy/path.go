@@ -8,41 +8,40 @@ import (
 	"github.com/Masterminds/semver/v3"
 )
 
-// Release is a version that is known to exist, and what its package asks for.
+// Release is a known version with its package's rules.
 type Release struct {
 	Version string
 	Lowest  string   // as in Options
 	Skips   []string // as in Options
-	Source  string   // where it is known from
+	Source  string   // where the version was found
 }
 
 // Hop is one step of a Way.
 type Hop struct {
-	From, To string // versions, or release lines such as 3.1.x where none is known
+	From, To string // versions, or release lines such as 3.1.x if no version is known
 	Rule     string // as in Verdict
 	Reason   string
-	Source   string // of the release that To is; "" if that is not a known one
+	Source   string // of the release To; "" if that is not known
 }
 
-// Way is how to get from one version to another.
+// Way is an upgrade path from one version to another.
 type Way struct {
 	Hops []Hop
-	Warn []string // what is recommended
+	Warn []string // recommendations
 }
 
-// NoWay is why there is no way, by one of the rules.
+// NoWay is the error for a missing upgrade path. Rule names the rule that prevents one.
 type NoWay struct{ Rule, Reason string }
 
 func (n *NoWay) Error() string { return n.Reason }
 
-// farthest is how many release lines a way may lead over.
-const farthest = 100
+// maxLines is the maximum number of release lines that a path may cross.
+const maxLines = 100
 
-// Path is the way of the fewest hops. Of those to be had it takes at each hop the
-// one to the latest version that is known, and a release line where none is.
-// Every hop is one that Decide allows.
+// Path returns the upgrade path with the fewest hops. At each hop it prefers the latest known version, and
+// names a release line if none is known. Decide allows every hop.
 func Path(from, to string, known []Release) (Way, error) {
-	m, err := draw(from, to, known)
+	m, err := newGraph(from, to, known)
 	if err != nil {
 		return Way{}, err
 	}
@@ -50,32 +49,32 @@ func Path(from, to string, known []Release) (Way, error) {
 	return m.walk()
 }
 
-// node is a version on the map.
+// node is a version in the graph.
 type node struct {
 	point
 	release Release
 	known   bool
-	left    int // hops to the target; unreached: there is no way from here
+	left    int // hops to the target, or unreached
 }
 
 const unreached = math.MaxInt
 
-// chart is what lies between two versions, from the one to the other in order.
-type chart struct {
-	nodes  []node
-	exists []string // the versions that are known, for warnings
-	some   bool     // something beside the target is known
+// graph holds the candidate versions from the start to the target, in order.
+type graph struct {
+	nodes    []node
+	exists   []string // known versions, for warnings
+	hasKnown bool     // a known release lies between the start and the target
 }
 
-// draw puts on the map the versions that are known, those that their packages
-// ask for, and the lines between of which there is none.
-func draw(from, to string, known []Release) (chart, error) {
+// newGraph builds the graph from the known versions, the versions that their packages require, and the
+// release lines in between that have neither.
+func newGraph(from, to string, known []Release) (graph, error) {
 	if v := Decide(from, to, Options{}); v.Rule == Unreadable || v.Rule == Downgrade || v.Rule == Equal {
-		return chart{}, &NoWay{Rule: v.Rule, Reason: v.Reason}
+		return graph{}, &NoWay{Rule: v.Rule, Reason: v.Reason}
 	}
-	a, _ := parse(from) // Decide has read both
+	a, _ := parse(from) // Decide has parsed both
 	b, _ := parse(to)
-	var c chart
+	var c graph
 	c.nodes = []node{{point: point{Version: a}}, {point: point{Version: b}}}
 	for _, r := range known {
 		c.add(a, b, r)
@@ -84,15 +83,14 @@ func draw(from, to string, known []Release) (chart, error) {
 		c.addLowest(a, n)
 	}
 	if err := c.addLines(a, b); err != nil {
-		return chart{}, err
+		return graph{}, err
 	}
 	slices.SortStableFunc(c.nodes, func(x, y node) int { return x.Compare(y.Version) })
 	return c, nil
 }
 
-// add puts a release on the map if it can be on the way; only the target may be
-// a pre-release.
-func (c *chart) add(a, b *semver.Version, r Release) {
+// add adds a release if it lies between a and b. Only the target may be a pre-release.
+func (c *graph) add(a, b *semver.Version, r Release) {
 	v, err := parse(r.Version)
 	if err != nil {
 		return
@@ -106,12 +104,12 @@ func (c *chart) add(a, b *semver.Version, r Release) {
 		n.point = c.nodes[at].point
 		c.nodes[at] = n
 	case at < 0 && v.Prerelease() == "":
-		c.nodes, c.some = append(c.nodes, n), true
+		c.nodes, c.hasKnown = append(c.nodes, n), true
 	}
 }
 
-// addLowest puts the version on the map that the package of a release asks for.
-func (c *chart) addLowest(a *semver.Version, of node) {
+// addLowest adds the minimum version that a release's package requires.
+func (c *graph) addLowest(a *semver.Version, of node) {
 	v, err := parse(of.release.Lowest)
 	if err != nil || !v.GreaterThan(a) || !v.LessThan(of.Version) || slices.ContainsFunc(c.nodes, func(n node) bool { return n.Equal(v) }) {
 		return
@@ -119,11 +117,10 @@ func (c *chart) addLowest(a *semver.Version, of node) {
 	c.nodes = append(c.nodes, node{point: point{Version: v}})
 }
 
-// addLines puts the lines on the map that have to be gone through and of which
-// nothing is there: the minor versions up to the last that is needed of each
-// major version.
-func (c *chart) addLines(a, b *semver.Version) error {
-	if b.Major()-a.Major() > farthest {
+// addLines adds the release lines that a path must cross and that have no node yet: in each major version,
+// the minor versions up to the last one needed.
+func (c *graph) addLines(a, b *semver.Version) error {
+	if b.Major()-a.Major() > maxLines {
 		return tooFar(a, b)
 	}
 	for major := a.Major(); ; major++ {
@@ -132,7 +129,7 @@ func (c *chart) addLines(a, b *semver.Version) error {
 			first = a.Minor()
 		}
 		last := c.lastMinor(b, major, first)
-		if last-first > farthest {
+		if last-first > maxLines {
 			return tooFar(a, b)
 		}
 		for i := range last - first + 1 {
@@ -145,12 +142,12 @@ func (c *chart) addLines(a, b *semver.Version) error {
 }
 
 func tooFar(a, b *semver.Version) error {
-	return &NoWay{Rule: SkipsMinor, Reason: fmt.Sprintf("%s → %s crosses more than %d release lines: plan to a closer version", a, b, farthest)}
+	return &NoWay{Rule: SkipsMinor, Reason: fmt.Sprintf("%s → %s crosses more than %d release lines: plan to a closer version", a, b, maxLines)}
 }
 
-// lastMinor is the highest minor version of a major version that is asked for, by
-// the target or a package, but at least least.
-func (c *chart) lastMinor(b *semver.Version, major, least uint64) uint64 {
+// lastMinor returns the highest minor version of major that the target or a package requires, or least if
+// that is higher.
+func (c *graph) lastMinor(b *semver.Version, major, least uint64) uint64 {
 	needed := []*semver.Version{b}
 	for _, n := range c.nodes {
 		if v, err := parse(n.release.Lowest); err == nil && v.LessThan(n.Version) {
@@ -165,21 +162,21 @@ func (c *chart) lastMinor(b *semver.Version, major, least uint64) uint64 {
 	return least
 }
 
-func (c *chart) addLine(major, minor uint64) {
+func (c *graph) addLine(major, minor uint64) {
 	if slices.ContainsFunc(c.nodes, func(n node) bool { return n.Major() == major && n.Minor() == minor }) {
 		return
 	}
 	c.nodes = append(c.nodes, node{point: point{Version: semver.New(major, minor, 0, "", ""), line: true}})
 }
 
-// options are the rules of the package that n is.
-func (c *chart) options(n node) Options {
+// options returns the rules of n's package.
+func (c *graph) options(n node) Options {
 	return Options{Lowest: n.release.Lowest, Skips: n.release.Skips, Known: c.exists}
 }
 
-// measure counts the hops from each node to the target, the last one first:
-// every hop leads up.
-func (c *chart) measure() {
+// measure computes each node's distance to the target. It goes backwards, because every hop leads to a higher
+// version.
+func (c *graph) measure() {
 	last := len(c.nodes) - 1
 	for i := last - 1; i >= 0; i-- {
 		c.nodes[i].left = unreached
@@ -191,11 +188,11 @@ func (c *chart) measure() {
 	}
 }
 
-// walk goes from the first node to the target.
-func (c *chart) walk() (w Way, err error) {
+// walk builds the path from the first node to the target.
+func (c *graph) walk() (w Way, err error) {
 	at := c.nodes[0]
 	if at.left == unreached {
-		return w, c.stuck()
+		return w, c.noPathError()
 	}
 	for at.left > 0 {
 		next := c.next(at)
@@ -204,7 +201,7 @@ func (c *chart) walk() (w Way, err error) {
 		if v.Warn != "" {
 			w.Warn = append(w.Warn, v.Warn)
 		}
-		if c.some && next.left > 0 && !next.known {
+		if c.hasKnown && next.left > 0 && !next.known {
 			w.Warn = append(w.Warn, fmt.Sprintf("no package of %s is known here: get one before you start", next))
 		}
 		at = next
@@ -212,9 +209,9 @@ func (c *chart) walk() (w Way, err error) {
 	return w, nil
 }
 
-// next is the best of the nodes that are one hop nearer to the target: one that
-// is known rather than not, and the latest of them.
-func (c *chart) next(at node) (best node) {
+// next returns the best node that is one hop closer to the target, preferring known releases and then later
+// ones.
+func (c *graph) next(at node) (best node) {
 	for _, n := range c.nodes {
 		if n.left != at.left-1 || !n.GreaterThan(at.Version) || !decide(at.point, n.point, c.options(n)).Allowed {
 			continue
@@ -226,8 +223,8 @@ func (c *chart) next(at node) (best node) {
 	return best
 }
 
-// stuck says why no way leads to the target.
-func (c *chart) stuck() error {
+// noPathError explains why the target is unreachable.
+func (c *graph) noPathError() error {
 	first, last := c.nodes[0], c.nodes[len(c.nodes)-1]
 	v := decide(first.point, last.point, c.options(last))
 	return &NoWay{Rule: v.Rule, Reason: fmt.Sprintf("there is no upgrade path from %s to %s with the known versions: %s", first, last, v.Reason)}

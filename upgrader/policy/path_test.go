@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// named are releases of which nothing but the version is known.
+// named returns releases with these versions and no rules.
 func named(versions ...string) (all []Release) {
 	for _, v := range versions {
 		all = append(all, Release{Version: v, Source: "named"})
@@ -26,7 +26,7 @@ func TestPaths(t *testing.T) {
 	for _, c := range []struct {
 		what, from, to string
 		known          []Release
-		want           string // the hops, and in brackets the rule where it is not minor
+		want           string // the hops, each with its rule in brackets unless that is Minor
 	}{
 		{"Quay's hops", "3.0.5", "3.4.1", quay, "3.1.3 3.2.2 3.3.4 3.4.1"},
 		{"from a version that is not known", "3.0.9", "3.2.2", quay, "3.1.3 3.2.2"},
@@ -38,7 +38,7 @@ func TestPaths(t *testing.T) {
 		{"nothing known", "3.0.5", "3.4.1", nil, "3.1.x 3.2.x 3.3.x 3.4.1"},
 		{"nothing known, over majors", "1.4.2", "3.1.0", nil, "2.0.x[major] 3.0.x[major] 3.1.0"},
 		{"one line is not known", "3.0.5", "3.4.1", named("3.1.3", "3.3.4"), "3.1.3 3.2.x 3.3.4 3.4.1"},
-		{"what cannot be read is nothing", "3.0.5", "3.2.0", named("3.1", "3.1.3"), "3.1.3 3.2.0"},
+		{"an invalid version is ignored", "3.0.5", "3.2.0", named("3.1", "3.1.3"), "3.1.3 3.2.0"},
 		{"with v", "v3.0.5", "v3.2.0", named("v3.1.3"), "3.1.3 3.2.0"},
 		{"an exception", "3.2.2", "3.6.0", append(quay, six), "3.3.4 3.6.0[exception]"},
 		{"straight by an exception", "3.4.1", "3.6.0", append(quay, six), "3.6.0[exception]"},
@@ -49,7 +49,7 @@ func TestPaths(t *testing.T) {
 		{"a later release than the barrier is known", "2.8.0", "3.0.5", append(named("2.9.7"), three), "2.9.7 3.0.5[major]"},
 		{"an earlier release than the barrier is known", "2.8.0", "3.0.5", append(named("2.9.4"), three), "2.9.5 3.0.5[major]"},
 		{"past the barrier", "2.9.6", "3.0.5", append(named("2.9.7"), three), "3.0.5[major]"},
-		{"round a release behind a barrier", "3.0.5", "3.2.0", append(named("3.1.3"), Release{Version: "3.1.9", Lowest: "3.0.7"}), "3.1.3 3.2.0"},
+		{"around a release behind a barrier", "3.0.5", "3.2.0", append(named("3.1.3"), Release{Version: "3.1.9", Lowest: "3.0.7"}), "3.1.3 3.2.0"},
 		{"no barrier where none is needed", "3.0.5", "3.2.0", append(named("3.1.3"), Release{Version: "3.1.9", Lowest: "3.0.2"}), "3.1.9 3.2.0"},
 		{"a known release rather than one that another hop asks for", "3.0.5", "3.3.0", append(named("3.1.3", "3.2.2"), Release{Version: "3.3.0", Lowest: "3.1.5"}), "3.1.3 3.2.2 3.3.0"},
 		{"no pre-release on the way", "3.4.1", "3.6.0", quay, "3.5.x 3.6.0"},
@@ -58,13 +58,13 @@ func TestPaths(t *testing.T) {
 		{"an old major with a far line", "1.0.0", "2.0.1", named("1.5000.0"), "2.0.1[major]"},
 	} {
 		w, err := Path(c.from, c.to, c.known)
-		if got := spelled(w); err != nil || got != c.want {
+		if got := formatWay(w); err != nil || got != c.want {
 			t.Errorf("%s: %s → %s: got %q, want %q, %v", c.what, c.from, c.to, got, c.want, err)
 		}
 	}
 }
 
-func spelled(w Way) string {
+func formatWay(w Way) string {
 	var all []string
 	for _, h := range w.Hops {
 		text := h.To
@@ -76,7 +76,7 @@ func spelled(w Way) string {
 	return strings.Join(all, " ")
 }
 
-func TestAHopSaysWhyAndWhereItIsKnownFrom(t *testing.T) {
+func TestPath_HopReasonAndSource(t *testing.T) {
 	got, err := Path("2.9.5", "3.1.2", named("3.1.2", "2.10.0"))
 	want := Way{
 		Hops: []Hop{
@@ -93,10 +93,10 @@ func TestAHopSaysWhyAndWhereItIsKnownFrom(t *testing.T) {
 	}
 }
 
-func TestWhereNoWayLeads(t *testing.T) {
+func TestPath_NoWay(t *testing.T) {
 	for _, c := range []struct {
-		from, to, rule, says string
-		known                []Release
+		from, to, rule, wantText string
+		known                    []Release
 	}{
 		{"1.2.0", "1.1.0", Downgrade, "is a downgrade", nil},
 		{"1.2.0", "1.2.0", Equal, "the same version", nil},
@@ -110,7 +110,7 @@ func TestWhereNoWayLeads(t *testing.T) {
 	} {
 		w, err := Path(c.from, c.to, c.known)
 		var none *NoWay
-		if !errors.As(err, &none) || none.Rule != c.rule || !strings.Contains(none.Reason, c.says) {
+		if !errors.As(err, &none) || none.Rule != c.rule || !strings.Contains(none.Reason, c.wantText) {
 			t.Errorf("%s → %s: %+v, %v", c.from, c.to, w, err)
 		}
 	}
@@ -133,8 +133,8 @@ func releases() *rapid.Generator[Release] {
 	})
 }
 
-// A line stands for one of its versions: any that fits the hops around it.
-func TestEveryHopOfAPathIsAllowed(t *testing.T) {
+// A release line is checked as its .0 version.
+func TestPath_EveryHopAllowed(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		known := rapid.SliceOfN(releases(), 0, 8).Draw(t, "known")
 		from, to := releases().Draw(t, "from").Version, releases().Draw(t, "to").Version
@@ -153,7 +153,7 @@ func TestEveryHopOfAPathIsAllowed(t *testing.T) {
 				t.Fatalf("%s → %s: hop from %s at %s: %+v", from, to, h.From, at, w)
 			}
 			if !strings.HasPrefix(h.Reason, h.From+" → "+h.To+" ") {
-				t.Fatalf("the reason of %+v speaks of another hop", h)
+				t.Fatalf("the reason of %+v names another hop", h)
 			}
 			v := Decide(strings.ReplaceAll(h.From, "x", "0"), strings.ReplaceAll(h.To, "x", "0"), o)
 			if !v.Allowed || v.Rule != h.Rule {
@@ -167,8 +167,8 @@ func TestEveryHopOfAPathIsAllowed(t *testing.T) {
 	})
 }
 
-// checkNoWay: from a lower version there is always a way, unless a package asks
-// for what is not to be had.
+// checkNoWay checks a failure of Path. A higher version is always reachable, unless a package requires an
+// impossible version.
 func checkNoWay(t *rapid.T, from, to string, known []Release, err error) {
 	for _, r := range known {
 		if r.Lowest != "" && !Older(r.Lowest, r.Version) {

@@ -10,10 +10,10 @@ import (
 	"github.com/theseusd/theseus/internal/buildstamp"
 )
 
-// The rules by name. They are stable: plans and tests speak of them.
+// The names of the rules. They are stable, because plans and tests refer to them.
 const (
-	Unreadable      = "unreadable"        // one of the two is not a semantic version, or a build has none
-	SameImage       = "same-image"        // runs the target already: skipped
+	Unreadable      = "unreadable"        // a version is not semantic, or a build has none
+	SameImage       = "same-image"        // the member already runs the target and is skipped
 	Patch           = "patch"             // x.y.z to x.y.z', patches may be skipped
 	Minor           = "minor"             // x.y to x.(y+1), any patch to any patch
 	SkipsMinor      = "skips-minor"       // x.y to x.(y+2) or more
@@ -22,41 +22,39 @@ const (
 	SkipsMajor      = "skips-major"       // x to x+2 or more
 	Downgrade       = "downgrade"         // anything lower
 	Equal           = "equal"             // the same version from another build
-	Again           = "again"             // the same, going on with a failed run
-	Rebuilt         = "rebuilt"           // the same, forced
-	Barrier         = "barrier"           // the package asks for a later version to start from
+	Again           = "again"             // the same version, continuing a failed run
+	Rebuilt         = "rebuilt"           // the same version, forced
+	Barrier         = "barrier"           // the package requires a later starting version
 	Exception       = "exception"         // a skip that the package allows
 )
 
-// Options are the facts beside the two versions.
+// Options are the inputs to a decision besides the two versions.
 type Options struct {
-	SameImage bool // the member runs the very image it would go to
-	Again     bool // the run goes on with one that failed
+	SameImage bool // the member already runs the target image
+	Again     bool // the run continues a failed one
 	Force     bool // the operator insists on a rebuilt package of the same version
 
-	// Lowest is the version that the package asks for at least; "" is any. Skips are
-	// the release lines, such as 3.3, from which it may be reached though the table
-	// says no.
+	// Lowest is the minimum starting version that the package requires, or "". Skips are the release lines,
+	// such as 3.3, from which the package allows an upgrade that the rules would refuse.
 	Lowest string
 	Skips  []string
 
-	// Known are the versions known to exist, in any order; they only make warnings.
+	// Known are the versions known to exist, in any order. They only affect warnings.
 	Known []string
 }
 
-// Verdict is what the rules say about one step.
+// Verdict is the decision on one upgrade step.
 type Verdict struct {
 	Allowed bool
 	Skip    bool   // allowed, and there is nothing to do
-	Rule    string // the constant of the rule that decided
-	Reason  string // for people; a refusal says what to do instead
-	Hop     string // of a refusal: the release line to go to first ("1.1.x"), if one helps
-	Warn    string // of an allowed step: what is recommended, or ""
+	Rule    string // the rule that decided
+	Reason  string // human-readable; a refusal includes a remedy
+	Hop     string // for a refusal: the release line to install first ("1.1.x"), if any
+	Warn    string // for an allowed step: a recommendation, or ""
 }
 
-// Decide judges the step of one member from the version it runs to another.
-// Both are read with or without a leading v. Build metadata does not count and
-// pre-releases order as semantic versioning says.
+// Decide reports whether a member may go from one version to another. A leading v is optional. Build metadata
+// is ignored, and pre-releases are ordered as in semantic versioning.
 func Decide(from, to string, o Options) Verdict {
 	a, err := parse(from)
 	if err != nil {
@@ -78,11 +76,11 @@ func Decide(from, to string, o Options) Verdict {
 	return decide(point{Version: a}, point{Version: b}, o)
 }
 
-// unversioned reports whether v is what a build without a version calls itself. Such a build is
-// neither older nor newer than a release.
+// unversioned reports whether v is the placeholder of a build without a version. Such a build is neither
+// older nor newer than a release.
 func unversioned(v *semver.Version) bool { return v.String() == buildstamp.None }
 
-// point is a version, or the release line that it begins where none of it is known.
+// point is a version or, if line is set, the release line that starts with it.
 type point struct {
 	*semver.Version
 	line bool
@@ -116,8 +114,7 @@ func decide(a, b point, o Options) Verdict {
 	return v
 }
 
-// barrier refuses a step from below the version that the package asks for, and
-// says how to get there.
+// barrier refuses a step from below the package's minimum version, and names the versions to install first.
 func barrier(a, b point, lowest string) (v Verdict, barred bool) {
 	if lowest == "" {
 		return v, false
@@ -136,7 +133,7 @@ func barrier(a, b point, lowest string) (v Verdict, barred bool) {
 	return refuse(Barrier, there.Hop, "%s → %s: the package requires %s at least: upgrade to %s first, then to %s", a, b, least, there.Hop, least), true
 }
 
-// table judges a step up by the two versions alone.
+// table decides an upgrade by the two version numbers alone.
 func table(a, b point, o Options) Verdict {
 	if b.Major() != a.Major() {
 		return major(a, b, o)
@@ -144,18 +141,17 @@ func table(a, b point, o Options) Verdict {
 	return minor(a, b)
 }
 
-// Older reports whether version a comes before version b; of one that cannot be read
-// it is not known.
+// Older reports whether version a precedes version b. It is false if either is invalid or unversioned.
 func Older(a, b string) bool {
 	x, errX := parse(a)
 	y, errY := parse(b)
 	return errX == nil && errY == nil && !unversioned(x) && !unversioned(y) && x.LessThan(y)
 }
 
-// Same reports whether two versions are the same but for their build metadata.
+// Same reports whether two versions are equal, ignoring build metadata.
 func Same(a, b string) bool { return Decide(a, b, Options{}).Rule == Equal }
 
-// Readable reports whether a version is one, with or without a leading v.
+// Readable reports whether version is a semantic version, with or without a leading v.
 func Readable(version string) bool {
 	_, err := parse(version)
 	return err == nil
@@ -176,7 +172,7 @@ func equal(a, b point, o Options) Verdict {
 	return refuse(Equal, "", "%s → %s is the same version from another build (build metadata does not count): build the package with a higher version", a, b)
 }
 
-// minor judges a step up within one major version.
+// minor decides an upgrade within one major version.
 func minor(a, b point) Verdict {
 	switch b.Minor() - a.Minor() {
 	case 0:
@@ -188,7 +184,7 @@ func minor(a, b point) Verdict {
 	return refuse(SkipsMinor, hop, "%s → %s skips a minor version: upgrade to %s first", a, b, hop)
 }
 
-// major judges a step up to another major version.
+// major decides an upgrade to another major version.
 func major(a, b point, o Options) Verdict {
 	hop := line(a.Major()+1, 0)
 	switch {
@@ -202,7 +198,7 @@ func major(a, b point, o Options) Verdict {
 	return v
 }
 
-// warning tells of a later release of the major version that is left.
+// warning recommends a later release of the old major version before a major upgrade.
 func warning(a, b point, o Options) string {
 	last := latest(a.Version, o.Known)
 	if last == nil || a.Major() == b.Major() {
@@ -211,8 +207,8 @@ func warning(a, b point, o Options) string {
 	return fmt.Sprintf("%s is a later release of major version %d: upgrade to it first (recommended)", last, a.Major())
 }
 
-// latest is the highest release of a's major version above a among known, or
-// nil. Pre-releases are nothing to advise, what cannot be read is passed over.
+// latest returns the highest known release of a's major version above a, or nil. It ignores pre-releases and
+// invalid versions.
 func latest(a *semver.Version, known []string) *semver.Version {
 	best := a
 	for _, text := range known {

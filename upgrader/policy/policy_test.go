@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// The rows of the version tables that the rules were taken from, and of our own.
-func TestEveryRowOfTheVersionTables(t *testing.T) {
+// The rows of the published version tables that the rules follow, plus our own.
+func TestDecide_VersionTables(t *testing.T) {
 	rows := []struct {
 		what, from, to string
 		options        Options
@@ -49,11 +49,11 @@ func TestEveryRowOfTheVersionTables(t *testing.T) {
 		{"a pre-release of the barrier", "2.9.5-rc.1", "3.0.5", Options{Lowest: "2.9.5"}, false, Barrier, "2.9.5"},
 		{"at the barrier", "2.9.5", "3.0.5", Options{Lowest: "2.9.5"}, true, Major, ""},
 		{"past the barrier", "2.9.6", "3.0.5", Options{Lowest: "v2.9.5"}, true, Major, ""},
-		{"a barrier opens nothing", "2.9.5", "3.1.0", Options{Lowest: "2.9.5"}, false, MajorSkipsMinor, "3.0.x"},
+		{"meeting a barrier allows no skip", "2.9.5", "3.1.0", Options{Lowest: "2.9.5"}, false, MajorSkipsMinor, "3.0.x"},
 		{"a barrier among patches", "1.1.0", "1.1.4", Options{Lowest: "1.1.3"}, false, Barrier, "1.1.3"},
 		{"a barrier in the major before the last", "1.9.0", "3.0.0", Options{Lowest: "2.0.3"}, false, Barrier, "2.0.3"},
 		{"a barrier that cannot be read", "1.1.0", "1.1.4", Options{Lowest: "1.1"}, false, Unreadable, ""},
-		{"a barrier does not stop what is there", "1.1.0", "1.1.0", Options{Lowest: "1.2.0", SameImage: true}, true, SameImage, ""},
+		{"a barrier does not apply to the same image", "1.1.0", "1.1.0", Options{Lowest: "1.2.0", SameImage: true}, true, SameImage, ""},
 		{"a barrier is not forced", "1.1.0", "1.1.4", Options{Lowest: "1.1.3", Force: true, Again: true}, false, Barrier, "1.1.3"},
 
 		// Exceptions.
@@ -64,18 +64,18 @@ func TestEveryRowOfTheVersionTables(t *testing.T) {
 		{"an exception over a major", "2.9.5", "3.1.0", Options{Skips: []string{"2.9"}}, true, Exception, ""},
 		{"an exception over two majors", "1.9.5", "3.1.0", Options{Skips: []string{"1.9"}}, true, Exception, ""},
 		{"an exception does not go down", "3.6.0", "3.3.0", Options{Skips: []string{"3.6"}}, false, Downgrade, ""},
-		{"a line that begins alike", "3.30.0", "3.36.0", Options{Skips: []string{"3.3"}}, false, SkipsMinor, "3.31.x"},
+		{"a line with the same prefix", "3.30.0", "3.36.0", Options{Skips: []string{"3.3"}}, false, SkipsMinor, "3.31.x"},
 		{"a barrier within an exception", "3.3.3", "3.6.0", Options{Skips: []string{"3.3"}, Lowest: "3.3.4"}, false, Barrier, "3.3.4"},
 		{"past the barrier, by the exception", "3.3.4", "3.6.0", Options{Skips: []string{"3.3"}, Lowest: "3.3.4"}, true, Exception, ""},
 
 		// The same version.
 		{"equal, another image", "1.1.0", "1.1.0", Options{}, false, Equal, ""},
 		{"equal, the same image", "1.1.0", "1.1.0", Options{SameImage: true}, true, SameImage, ""},
-		{"equal, going on with a failed run", "1.1.0", "1.1.0", Options{Again: true}, true, Again, ""},
+		{"equal, continuing a failed run", "1.1.0", "1.1.0", Options{Again: true}, true, Again, ""},
 		{"equal, forced", "1.1.0", "1.1.0", Options{Force: true}, true, Rebuilt, ""},
 		{"build metadata does not count", "1.1.0+a", "1.1.0+b", Options{}, false, Equal, ""},
 		{"build metadata makes no higher version", "1.1.0", "1.1.0+later", Options{}, false, Equal, ""},
-		{"force opens only the equal row", "1.1.0", "1.3.0", Options{Force: true, Again: true}, false, SkipsMinor, "1.2.x"},
+		{"force applies only to equal versions", "1.1.0", "1.3.0", Options{Force: true, Again: true}, false, SkipsMinor, "1.2.x"},
 		{"force does not go down", "1.1.0", "1.0.9", Options{Force: true, Again: true}, false, Downgrade, ""},
 
 		// Pre-releases order as semantic versioning says.
@@ -112,21 +112,21 @@ func TestEveryRowOfTheVersionTables(t *testing.T) {
 	}
 }
 
-func TestARefusalSaysWhichHopToTakeFirst(t *testing.T) {
+func TestDecide_RefusalNamesHop(t *testing.T) {
 	got := Decide("1.0.0", "1.2.0", Options{}).Reason
 	if want := "1.0.0 → 1.2.0 skips a minor version: upgrade to 1.1.x first"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-func TestABarrierSaysHowToGetThere(t *testing.T) {
+func TestDecide_BarrierNamesHops(t *testing.T) {
 	got := Decide("2.7.8", "3.0.5", Options{Lowest: "2.9.5"}).Reason
 	if want := "2.7.8 → 3.0.5: the package requires 2.9.5 at least: upgrade to 2.8.x first, then to 2.9.5"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-func TestAMajorUpgradeWarnsOfALaterReleaseOfTheOldMajor(t *testing.T) {
+func TestDecide_MajorUpgradeWarning(t *testing.T) {
 	rows := []struct {
 		known []string
 		want  string

@@ -9,8 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// versions are small, so that two of them are often neighbours, and now and
-// then as large as they can be.
+// versions generates mostly small versions, so that two are often adjacent, and sometimes maximal ones.
 func versions() *rapid.Generator[string] {
 	return rapid.Custom(func(t *rapid.T) string {
 		number := rapid.OneOf(rapid.Uint64Range(0, 3), rapid.SampledFrom([]uint64{9, 10, 1<<64 - 2, 1<<64 - 1}))
@@ -26,7 +25,7 @@ func options() *rapid.Generator[Options] {
 	})
 }
 
-func TestNothingAllowedGoesDownOrSkips(t *testing.T) {
+func TestDecide_NeverDowngradesOrSkips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		from, to := versions().Draw(t, "from"), versions().Draw(t, "to")
 		o := options().Draw(t, "options")
@@ -49,7 +48,7 @@ func TestNothingAllowedGoesDownOrSkips(t *testing.T) {
 	})
 }
 
-func TestWhatIsAllowedOneWayIsNotAllowedBack(t *testing.T) {
+func TestDecide_Antisymmetric(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		from, to := versions().Draw(t, "from"), versions().Draw(t, "to")
 		if Decide(from, to, Options{}).Allowed && Decide(to, from, Options{}).Allowed {
@@ -58,9 +57,8 @@ func TestWhatIsAllowedOneWayIsNotAllowedBack(t *testing.T) {
 	})
 }
 
-// The advice is good: the hop named is itself allowed, and taking hop after hop
-// arrives, unless the way is down or nowhere.
-func TestTheHopsNamedLeadToTheTarget(t *testing.T) {
+// Each suggested hop is allowed, and following the suggestions reaches any higher target.
+func TestDecide_HopsReachTarget(t *testing.T) {
 	small := rapid.Custom(func(t *rapid.T) string {
 		n := rapid.Uint64Range(0, 4)
 		return fmt.Sprintf("%d.%d.%d", n.Draw(t, "major"), n.Draw(t, "minor"), n.Draw(t, "patch"))

@@ -16,28 +16,28 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// Config is what Keys are made of.
+// Config holds the dependencies of Keys.
 type Config struct {
-	Own     staging.Trust // what the machine says: --trusted-key and --allow-unsigned
+	Own     staging.Trust // local configuration: --trusted-key and --allow-unsigned
 	Records ledger.Records
-	// Package opens this member's own copy of an archive.
+	// Package opens this member's copy of a package.
 	Package func(context.Context, model.Archive) (*staging.Package, error)
 }
 
-// Keys are those that this member trusts. They may be asked at any time.
+// Keys tracks the keys that this member trusts. It is safe for concurrent use.
 type Keys struct {
 	Config
 
-	mu    sync.Mutex // held for what follows
+	mu    sync.Mutex // guards the fields below
 	seen  []model.KeyList
-	chain keylist.Chain // that follows from seen
-	last  stated        // of the last package
+	chain keylist.Chain // derived from seen
+	last  packageInfo   // cache for the last package opened
 }
 
-// New makes Keys.
+// New returns a Keys.
 func New(c Config) *Keys { return &Keys{Config: c} }
 
-// follow is the chain of lists that counts here, and how many are on record.
+// follow returns the chain of key lists that this member accepts, and the number of lists on record.
 func (k *Keys) follow() (c keylist.Chain, have int, err error) {
 	var lists []model.KeyList
 	err = k.Records.View(func(v *fsm.View) (err error) {
@@ -52,7 +52,7 @@ func (k *Keys) follow() (c keylist.Chain, have int, err error) {
 	return k.chain, len(lists), err
 }
 
-// Now is whose packages are accepted.
+// Now returns the currently trusted keys.
 func (k *Keys) Now() (staging.Trust, error) {
 	c, _, err := k.follow()
 	if err != nil || c.Last.Number == 0 {
@@ -63,7 +63,7 @@ func (k *Keys) Now() (staging.Trust, error) {
 	return t, err
 }
 
-// Next returns how many lists are on record, if one more would count here.
+// Next checks that this member would accept l as the next list, and returns the number of lists on record.
 func (k *Keys) Next(l model.KeyList) (have int, err error) {
 	c, have, err := k.follow()
 	if err == nil {
@@ -72,7 +72,7 @@ func (k *Keys) Next(l model.KeyList) (have int, err error) {
 	return have, err
 }
 
-// Trusted is what people see of it.
+// Trusted returns the trusted keys for display.
 func (k *Keys) Trusted() (model.TrustedKeys, error) {
 	c, have, err := k.follow()
 	if err != nil {
@@ -88,7 +88,7 @@ func (k *Keys) Trusted() (model.TrustedKeys, error) {
 	return t, nil
 }
 
-// Issues are why this member does not go by the lists that the others may go by.
+// Issues returns the reasons why this member may trust other keys than the rest of the cluster.
 func (k *Keys) Issues() []string {
 	c, have, err := k.follow()
 	if err != nil {
@@ -114,42 +114,42 @@ func (k *Keys) issue(c keylist.Chain, have int) string {
 	return ""
 }
 
-// Vouch holds a package on record, open, to the keys that are trusted now, and the record to what
-// they have signed.
+// Vouch verifies an open package against the currently trusted keys, and checks that its record matches the
+// signed content.
 func (k *Keys) Vouch(pkg *staging.Package, a model.Archive) error {
-	v, err := k.remember(pkg, a)
+	v, err := k.cacheInfo(pkg, a)
 	if err != nil {
 		return err
 	}
-	return k.judge(v.proof, a)
+	return k.verify(v.proof, a)
 }
 
-// Check is Vouch for this member's own copy. One that is here no more is not held to anything.
+// Check is Vouch for this member's own copy of a package. It returns nil if there is no copy.
 func (k *Keys) Check(ctx context.Context, a model.Archive) error {
-	v, err := k.recall(ctx, a)
+	v, err := k.loadInfo(ctx, a)
 	if errors.Is(err, fsm.ErrNotFound) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	return k.judge(v.proof, a)
+	return k.verify(v.proof, a)
 }
 
-func (k *Keys) judge(p staging.Proof, a model.Archive) error {
+func (k *Keys) verify(p staging.Proof, a model.Archive) error {
 	t, err := k.Now()
 	if err != nil {
 		return err
 	}
 	facts, err := p.Verify(t)
-	if err == nil && !states(a, facts) {
+	if err == nil && !matchesSigned(a, facts) {
 		err = model.Problemf(model.Refused, "the package is for other programs than the record of the upgrade states: unstage it, and stage it again")
 	}
 	return err
 }
 
-// states reports whether a record has the programs that were signed. It may leave migrations out.
-func states(a model.Archive, signed staging.Facts) bool {
+// matchesSigned reports whether a record lists the programs that were signed. It may omit migrations.
+func matchesSigned(a model.Archive, signed staging.Facts) bool {
 	for _, m := range a.Migrations {
 		if !slices.ContainsFunc(signed.Migrations, func(s model.Migration) bool {
 			return s.Name == m.Name && s.Phase == m.Phase && maps.Equal(s.Images, m.Images)

@@ -21,12 +21,12 @@ import (
 
 const platform = "linux/amd64"
 
-// cluster has lists of keys on record, and one package.
+// cluster is a store with key lists, and one package.
 type cluster struct {
 	*testing.T
 	*store.Store
 	index uint64
-	pkg   []byte // nil: it is here no more
+	pkg   []byte // nil if the package is missing
 }
 
 func newCluster(t *testing.T) *cluster {
@@ -55,7 +55,7 @@ func (c *cluster) key() staging.Key {
 	return key
 }
 
-// member is one whose machine has a key.
+// member returns the Keys of a member that is configured with this key.
 func (c *cluster) member(own staging.Key) *Keys {
 	c.Helper()
 	t, err := staging.LoadTrust([]string{own.Public()}, false)
@@ -70,7 +70,7 @@ func (c *cluster) member(own staging.Key) *Keys {
 	}})
 }
 
-// put has a list on record, without asking anybody.
+// put records a key list without validation.
 func (c *cluster) put(l keylist.List, signer staging.Key) string {
 	c.Helper()
 	text, err := l.Text()
@@ -85,7 +85,7 @@ func (c *cluster) put(l keylist.List, signer staging.Key) string {
 	return text
 }
 
-// stage has a package on record that key has signed.
+// stage builds a package signed by key and returns its record.
 func (c *cluster) stage(key staging.Key) model.Archive {
 	c.Helper()
 	dir := c.TempDir()
@@ -112,7 +112,7 @@ func named(name string, key staging.Key) model.TrustedKey {
 	return model.TrustedKey{Name: name, Key: key.Public()}
 }
 
-func TestAKeyThatIsRevokedSignsNothingThatIsStaged(t *testing.T) {
+func TestCheck_RevokedKey(t *testing.T) {
 	c := newCluster(t)
 	root, build, next := c.key(), c.key(), c.key()
 	m := c.member(root)
@@ -127,16 +127,16 @@ func TestAKeyThatIsRevokedSignsNothingThatIsStaged(t *testing.T) {
 	}
 	l.Keys, l.Revoked = l.Keys[1:], l.Keys[:1]
 	c.put(l, next)
-	for range 2 { // the first time from what it remembers, then as a new process
+	for range 2 { // first from the cache, then as a new process
 		err = m.Check(t.Context(), a)
 		if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "not in list 2 of trusted keys") {
-			t.Errorf("it is accepted: %v", err)
+			t.Errorf("Check with a revoked key = %v", err)
 		}
 		m = c.member(root)
 	}
 }
 
-func TestAPackageIsDescribedWithTheKeysThatAreTrustedNow(t *testing.T) {
+func TestDescribe_UsesCurrentKeys(t *testing.T) {
 	c := newCluster(t)
 	root, build := c.key(), c.key()
 	m := c.member(root)
@@ -160,7 +160,7 @@ func TestAPackageIsDescribedWithTheKeysThatAreTrustedNow(t *testing.T) {
 	}
 }
 
-func TestARecordThatSaysOtherwiseThanThePackageIsRefused(t *testing.T) {
+func TestCheck_RecordMismatch(t *testing.T) {
 	c := newCluster(t)
 	key := c.key()
 	other := map[string]string{platform: "sha256:other"}
@@ -178,37 +178,37 @@ func TestARecordThatSaysOtherwiseThanThePackageIsRefused(t *testing.T) {
 	}
 }
 
-func TestAMemberWhoseKeyBeginsNoListGoesByItsOwnAndSaysSo(t *testing.T) {
+func TestIssues_LocalKeyOutsideChain(t *testing.T) {
 	c := newCluster(t)
 	root, build, other := c.key(), c.key(), c.key()
-	apart := c.member(other)
-	if found := apart.Issues(); len(found) > 0 {
+	outsider := c.member(other)
+	if found := outsider.Issues(); len(found) > 0 {
 		t.Errorf("without any list: %q", found)
 	}
 	c.put(keylist.List{Number: 1, Threshold: 1, Keys: []model.TrustedKey{named("build", build)}}, root)
 	if found := c.member(root).Issues(); len(found) > 0 {
-		t.Errorf("it follows: %q", found)
+		t.Errorf("member in the chain has issues: %q", found)
 	}
-	if found := apart.Issues(); len(found) != 1 || !strings.Contains(found[0], "--trusted-key") {
-		t.Errorf("it says %q", found)
+	if found := outsider.Issues(); len(found) != 1 || !strings.Contains(found[0], "--trusted-key") {
+		t.Errorf("issues = %q", found)
 	}
-	if err := apart.Check(t.Context(), c.stage(build)); err == nil {
-		t.Error("it accepts a key that nobody whom it trusts has named")
+	if err := outsider.Check(t.Context(), c.stage(build)); err == nil {
+		t.Error("a key from an untrusted list was accepted")
 	}
 	if err := c.member(other).Check(t.Context(), c.stage(other)); err != nil {
-		t.Errorf("its own key: %v", err)
+		t.Errorf("Check with the local key: %v", err)
 	}
-	// Root has changed the key on the other machines, and not on this one.
+	// An administrator has changed the key on the other hosts, but not on this one.
 	c.put(keylist.List{Number: 1, Threshold: 1, Keys: []model.TrustedKey{named("build", build)}}, other)
 	if found := c.member(root).Issues(); len(found) != 1 || !strings.Contains(found[0], "another list") {
-		t.Errorf("it goes by the list before, and says %q", found)
+		t.Errorf("member on the old list: issues = %q", found)
 	}
-	if found := apart.Issues(); len(found) > 0 {
-		t.Errorf("it goes by the new one, and says %q", found)
+	if found := outsider.Issues(); len(found) > 0 {
+		t.Errorf("member on the new list: issues = %q", found)
 	}
 	open := c.member(root)
 	open.Own.AllowUnsigned = true
 	if found := open.Issues(); len(found) != 1 || !strings.Contains(found[0], "--allow-unsigned") {
-		t.Errorf("one that takes anything says %q", found)
+		t.Errorf("with AllowUnsigned: issues = %q", found)
 	}
 }

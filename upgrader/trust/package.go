@@ -12,15 +12,15 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// stated is the small part of a package that says what it is.
-type stated struct {
+// packageInfo is a package's signed metadata and release notes.
+type packageInfo struct {
 	digest string // of the archive
 	proof  staging.Proof
 	notes  string
 }
 
-// remember keeps what an open package says, so that it need not be opened again.
-func (k *Keys) remember(pkg *staging.Package, a model.Archive) (v stated, err error) {
+// cacheInfo reads and caches an open package's metadata.
+func (k *Keys) cacheInfo(pkg *staging.Package, a model.Archive) (v packageInfo, err error) {
 	v.digest = a.Digest
 	if v.proof, err = pkg.Proof(); err != nil {
 		return v, err
@@ -34,8 +34,8 @@ func (k *Keys) remember(pkg *staging.Package, a model.Archive) (v stated, err er
 	return v, nil
 }
 
-// recall is what remember kept, or what this member's own copy says.
-func (k *Keys) recall(ctx context.Context, a model.Archive) (stated, error) {
+// loadInfo returns a package's metadata from the cache, or from this member's copy.
+func (k *Keys) loadInfo(ctx context.Context, a model.Archive) (packageInfo, error) {
 	k.mu.Lock()
 	last := k.last
 	k.mu.Unlock()
@@ -44,18 +44,17 @@ func (k *Keys) recall(ctx context.Context, a model.Archive) (stated, error) {
 	}
 	pkg, err := k.Package(ctx, a)
 	if err != nil {
-		return stated{}, err
+		return packageInfo{}, err
 	}
-	return k.remember(pkg, a)
+	return k.cacheInfo(pkg, a)
 }
 
-// Describe is what a package on record is, and who has signed it, for operators. One whose keys are
-// trusted no more is described, too.
+// Describe returns a recorded package's details and signer, even if its keys are no longer trusted.
 func (k *Keys) Describe(ctx context.Context, a model.Archive) (model.Package, error) {
 	if !kind.OfArchive(a).HasPackage {
 		return model.Package{}, model.Problemf(model.NotFound, "the restart of %s has no package", a.Service)
 	}
-	v, err := k.recall(ctx, a)
+	v, err := k.loadInfo(ctx, a)
 	if errors.Is(err, fsm.ErrNotFound) {
 		return model.Package{}, model.Problemf(model.NotFound, "this member has no copy of the package of %s: ask another member", a.Version)
 	}
@@ -95,7 +94,7 @@ func platformsOf(builds []model.ServiceBuild) []string {
 	return slices.Compact(all)
 }
 
-// named are trusted keys with the names that they have here.
+// named returns the trusted keys among keys, with their names.
 func (k *Keys) named(keys []string) ([]model.TrustedKey, error) {
 	t, err := k.Trusted()
 	return slices.DeleteFunc(t.Keys, func(key model.TrustedKey) bool { return !slices.Contains(keys, key.Key) }), err

@@ -41,14 +41,14 @@ func (d *distributor) distribute(ctx context.Context, a model.Archive, by string
 	}
 	stop := d.renew(ctx, s.ID)
 	defer stop()
-	err := d.bring(ctx, s)
+	err := d.replicate(ctx, s)
 	if err != nil {
 		d.drop(context.WithoutCancel(ctx), s.ID)
 	}
 	return err
 }
 
-func (d *distributor) bring(ctx context.Context, s model.Staging) error {
+func (d *distributor) replicate(ctx context.Context, s model.Staging) error {
 	if err := d.awaitVotes(ctx, s.ID, answerLimit, "report free space for the package",
 		func(s *model.Staging) map[string]model.Vote { return s.Answers }); err != nil {
 		return err
@@ -81,11 +81,10 @@ func (d *distributor) seal(ctx context.Context, id string) (index uint64, err er
 	return a.Index, a.Err()
 }
 
-// orDropped returns err, or the staging's outcome if it has ended, since members then refuse its
-// chunks.
+// orDropped returns err, or the staging's outcome if it has ended, since members then refuse its chunks.
 func (d *distributor) orDropped(id string, err error) error {
-	p, unread := d.ledger.Look()
-	if unread != nil || p.Staging != nil && p.Staging.ID == id {
+	p, lookErr := d.ledger.Look()
+	if lookErr != nil || p.Staging != nil && p.Staging.ID == id {
 		return err
 	}
 	return outcome(p, id)

@@ -12,10 +12,10 @@ import (
 // Limits per user and per member. An upload over a limit is refused; it never evicts another user's
 // upload.
 const (
-	takenAtOnce = 4 // uploads in progress
-	takenInAll  = 8
-	keptOfOne   = 2 // interrupted uploads kept for resuming
-	keptInAll   = 8
+	maxActivePerUser   = 4 // uploads in progress
+	maxActive          = 8
+	maxPartialsPerUser = 2 // interrupted uploads kept for resuming
+	maxPartials        = 8
 )
 
 // ownerDigits is the length of the prefix of an upload's name that identifies its user. The rest
@@ -35,8 +35,8 @@ func (in Request) name() string { return nameOf(in.By, in.Digest) }
 // isOf reports whether the named upload is of the given digest, for any user.
 func isOf(name, digest string) bool { return strings.HasPrefix(digest, name[ownerDigits:]) }
 
-// inTurn calls receive, unless too many uploads are in progress.
-func (r *Receiver) inTurn(by string, receive func() error) error {
+// withSlot calls receive, unless too many uploads are in progress.
+func (r *Receiver) withSlot(by string, receive func() error) error {
 	if err := r.begin(by); err != nil {
 		return err
 	}
@@ -48,28 +48,28 @@ func (r *Receiver) begin(by string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	all := 0
-	for _, n := range r.taking {
+	for _, n := range r.active {
 		all += n
 	}
 	switch {
-	case r.taking[by] >= takenAtOnce:
-		return model.Problemf(model.Conflict, "%s is receiving %d uploads of %s, the limit for one user: wait until one has ended", r.Self.Name, r.taking[by], by)
-	case all >= takenInAll:
+	case r.active[by] >= maxActivePerUser:
+		return model.Problemf(model.Conflict, "%s is receiving %d uploads of %s, the limit for one user: wait until one has ended", r.Self.Name, r.active[by], by)
+	case all >= maxActive:
 		return model.Problemf(model.Conflict, "%s is receiving %d uploads, the limit: wait until one has ended, or use another member", r.Self.Name, all)
 	}
-	r.taking[by]++
+	r.active[by]++
 	return nil
 }
 
 func (r *Receiver) end(by string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.taking[by]--; r.taking[by] == 0 {
-		delete(r.taking, by)
+	if r.active[by]--; r.active[by] == 0 {
+		delete(r.active, by)
 	}
 }
 
-// makeRoomFor drops the user's oldest uploads so that at most keptOfOne remain, including this one.
+// makeRoomFor drops the user's oldest uploads so that at most maxPartialsPerUser remain, including this one.
 // It fails if other users fill all the slots.
 func (r *Receiver) makeRoomFor(name string) error {
 	all, err := r.Records.Uploads().Partials()
@@ -88,12 +88,12 @@ func (r *Receiver) makeRoomFor(name string) error {
 			others++
 		}
 	}
-	for ; len(own) >= keptOfOne; own = own[1:] {
+	for ; len(own) >= maxPartialsPerUser; own = own[1:] {
 		if err := r.dropPartial(own[0], "a newer one was started"); err != nil {
 			return err
 		}
 	}
-	if others+len(own) >= keptInAll {
+	if others+len(own) >= maxPartials {
 		return model.Problemf(model.Conflict, "%s keeps %d uploads of others that were interrupted, the limit: use another member, or wait: each is deleted a day after its last byte", r.Self.Name, others)
 	}
 	return nil

@@ -23,7 +23,7 @@ const (
 	pathPart    = "/upgrade/part"
 )
 
-const partialLife = 24 * time.Hour // since the last byte
+const partialTTL = 24 * time.Hour // since the last byte
 
 // Received is an upload's progress on the member that has the most of it.
 type Received struct {
@@ -46,7 +46,7 @@ func (r *Receiver) Received(ctx context.Context, by, digest string) (Received, e
 			return got, nil
 		}
 	}
-	most, err := r.mostOf(ctx, nameOf(by, digest))
+	most, err := r.largestPartial(ctx, nameOf(by, digest))
 	if err == nil && most.Size == 0 {
 		err = model.Problemf(model.NotFound, "no member has any of the upload sha256:%s", digest).About("uploads", digest)
 	}
@@ -65,19 +65,19 @@ func archivesOf(p ledger.Picture) (all []model.Archive) {
 	return all
 }
 
-// partialQuestion asks a member for the size of its part of an upload, or to drop it.
-type partialQuestion struct {
+// partialRequest asks a member for the size of its part of an upload, or to drop it.
+type partialRequest struct {
 	Digest string `json:"digest"` // the name of the upload, see nameOf
 	Drop   bool   `json:"drop,omitempty"`
 }
 
-type partialAnswer struct {
+type partialResponse struct {
 	Size  int64 `json:"size"`
 	Total int64 `json:"total"`
 }
 
-func (r *Receiver) answerPartial(_ context.Context, in json.RawMessage) (any, error) {
-	var q partialQuestion
+func (r *Receiver) handlePartial(_ context.Context, in json.RawMessage) (any, error) {
+	var q partialRequest
 	if err := json.Unmarshal(in, &q); err != nil {
 		return nil, model.Problemf(model.Malformed, "read the question: %v", err)
 	}
@@ -85,24 +85,24 @@ func (r *Receiver) answerPartial(_ context.Context, in json.RawMessage) (any, er
 		if err := r.Records.Uploads().DropPartial(q.Digest); err != nil && !errors.Is(err, blob.ErrBusy) {
 			return nil, err
 		}
-		return partialAnswer{}, nil
+		return partialResponse{}, nil
 	}
 	p, err := r.Records.Uploads().Partial(q.Digest)
 	if errors.Is(err, fsm.ErrNotFound) {
-		return partialAnswer{}, nil
+		return partialResponse{}, nil
 	}
-	return partialAnswer{Size: p.Size, Total: p.Total}, err
+	return partialResponse{Size: p.Size, Total: p.Total}, err
 }
 
-// partQuestion requests the byte range [From, Until) of an upload.
-type partQuestion struct {
+// rangeRequest requests the byte range [From, Until) of an upload.
+type rangeRequest struct {
 	Digest string `json:"digest"` // the name of the upload, see nameOf
 	From   int64  `json:"from"`
 	Until  int64  `json:"until"`
 }
 
-func (r *Receiver) answerPart(_ context.Context, in json.RawMessage) (io.ReadCloser, int64, error) {
-	var q partQuestion
+func (r *Receiver) handleRange(_ context.Context, in json.RawMessage) (io.ReadCloser, int64, error) {
+	var q rangeRequest
 	if err := json.Unmarshal(in, &q); err != nil {
 		return nil, 0, model.Problemf(model.Malformed, "read the question: %v", err)
 	}
@@ -130,21 +130,21 @@ func (p partialReader) ReadAt(b []byte, off int64) (int, error) {
 
 // holding is one member's part of an upload.
 type holding struct {
-	partialAnswer
+	partialResponse
 	member, name string
 }
 
-// mostOf returns the member with the largest part of an upload. Members that do not answer are
+// largestPartial returns the member with the largest part of an upload. Members that do not respond are
 // ignored.
-func (r *Receiver) mostOf(ctx context.Context, digest string) (most holding, err error) {
+func (r *Receiver) largestPartial(ctx context.Context, digest string) (most holding, err error) {
 	p, err := r.ledger.Look()
 	if err != nil {
 		return most, err
 	}
 	var mu sync.Mutex // guards most
 	peer.Everyone(ctx, p.Members, func(ctx context.Context, m model.Member) []string {
-		var a partialAnswer
-		if err := r.Peers.Call(ctx, m.ID, pathPartial, partialQuestion{Digest: digest}, &a); err != nil {
+		var a partialResponse
+		if err := r.Peers.Call(ctx, m.ID, pathPartial, partialRequest{Digest: digest}, &a); err != nil {
 			r.Log.Debug("ask for the progress of an upload", "member", m.Name, "error", err)
 			return nil
 		}
@@ -158,15 +158,15 @@ func (r *Receiver) mostOf(ctx context.Context, digest string) (most holding, err
 	return most, nil
 }
 
-// forget asks all members to drop an upload whose content did not match its digest.
-func (r *Receiver) forget(ctx context.Context, digest string) {
+// dropEverywhere asks all members to drop an upload whose content did not match its digest.
+func (r *Receiver) dropEverywhere(ctx context.Context, digest string) {
 	p, err := r.ledger.Look()
 	if err != nil {
 		r.Log.Warn("could not drop an upload on another member", "error", err)
 		return
 	}
 	peer.Everyone(ctx, p.Members, func(ctx context.Context, m model.Member) []string {
-		if err := r.Peers.Call(ctx, m.ID, pathPartial, partialQuestion{Digest: digest, Drop: true}, &partialAnswer{}); err != nil {
+		if err := r.Peers.Call(ctx, m.ID, pathPartial, partialRequest{Digest: digest, Drop: true}, &partialResponse{}); err != nil {
 			r.Log.Warn("could not drop an upload on another member", "member", m.Name, "error", err)
 		}
 		return nil
@@ -184,7 +184,7 @@ func (r *Receiver) Sweep(_ context.Context, p ledger.Picture) error {
 		if p.Upgrade != nil && isOf(one.Digest, p.Upgrade.Archive.Digest) {
 			why = "it is staged"
 		}
-		if time.Since(one.Touched) > partialLife {
+		if time.Since(one.Touched) > partialTTL {
 			why = "no data for a day"
 		}
 		if why == "" {

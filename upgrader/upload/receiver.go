@@ -74,15 +74,15 @@ type Receiver struct {
 
 	mu     sync.Mutex      // guards the fields below
 	held   map[string]bool // digests of packages about to be announced
-	taking map[string]int  // uploads in progress, by user
+	active map[string]int  // uploads in progress, by user
 }
 
 // New returns a Receiver and registers its handlers for calls from other members.
 func New(c Config) *Receiver {
 	l := ledger.Ledger{Records: c.Records, Proposer: c.Cluster}
-	r := &Receiver{Config: c, ledger: l, distributor: distributor{Config: c, ledger: l}, held: map[string]bool{}, taking: map[string]int{}}
-	c.Peers.Handle(pathPartial, r.answerPartial)
-	c.Peers.HandleStream(pathPart, r.answerPart)
+	r := &Receiver{Config: c, ledger: l, distributor: distributor{Config: c, ledger: l}, held: map[string]bool{}, active: map[string]int{}}
+	c.Peers.Handle(pathPartial, r.handlePartial)
+	c.Peers.HandleStream(pathPart, r.handleRange)
 	return r
 }
 
@@ -92,12 +92,12 @@ func New(c Config) *Receiver {
 // After the last byte is read, staging continues even if the client disconnects. A repeated upload
 // of the same package attaches to it.
 func (r *Receiver) Stage(ctx context.Context, in Request) (model.BlobInfo, Outcome, error) {
-	exclude, err := r.leaveOut(in.Exclude)
+	exclude, err := r.resolveExcluded(in.Exclude)
 	if err != nil {
 		return model.BlobInfo{}, 0, err
 	}
 	if in.Digest != "" {
-		return r.stageNamed(ctx, in, exclude)
+		return r.stageResumable(ctx, in, exclude)
 	}
 	if in.Total > r.Limit {
 		return model.BlobInfo{}, 0, tooLarge(r.Limit)
@@ -107,18 +107,18 @@ func (r *Receiver) Stage(ctx context.Context, in Request) (model.BlobInfo, Outco
 		return model.BlobInfo{}, 0, fmt.Errorf("stage: %w", err)
 	}
 	defer spool.Drop()
-	if err := r.inTurn(in.By, func() error { return r.receive(spool, in.Body, exclude) }); err != nil {
+	if err := r.withSlot(in.By, func() error { return r.receive(spool, in.Body, exclude) }); err != nil {
 		return model.BlobInfo{}, 0, err
 	}
 	digest, size, err := spool.Finish()
 	if err != nil {
 		return model.BlobInfo{}, 0, err
 	}
-	return r.spread(ctx, spool, model.Archive{Digest: digest, Size: size}, in.By, exclude)
+	return r.admitAndDistribute(ctx, spool, model.Archive{Digest: digest, Size: size}, in.By, exclude)
 }
 
-// spread verifies a spooled package and replicates it.
-func (r *Receiver) spread(ctx context.Context, spool *blob.Spool, a model.Archive, by string, exclude []string) (model.BlobInfo, Outcome, error) {
+// admitAndDistribute verifies a spooled package and replicates it.
+func (r *Receiver) admitAndDistribute(ctx context.Context, spool *blob.Spool, a model.Archive, by string, exclude []string) (model.BlobInfo, Outcome, error) {
 	ctx = context.WithoutCancel(ctx)
 	info := model.BlobInfo{Path: "sha256:" + a.Digest, Size: a.Size}
 	if there, err := r.attach(ctx, a.Digest); there || err != nil {
@@ -137,8 +137,8 @@ func (r *Receiver) spread(ctx context.Context, spool *blob.Spool, a model.Archiv
 	return info, NewlyStaged, r.distributor.distribute(ctx, a, by, exclude)
 }
 
-// leaveOut resolves the excluded members to IDs.
-func (r *Receiver) leaveOut(named []string) (ids []string, err error) {
+// resolveExcluded resolves the excluded members to IDs.
+func (r *Receiver) resolveExcluded(named []string) (ids []string, err error) {
 	if len(named) == 0 {
 		return nil, nil
 	}
@@ -182,7 +182,7 @@ func (r *Receiver) hold(digest string, on bool) {
 func (r *Receiver) receive(spool *blob.Spool, body io.Reader, exclude []string) error {
 	n, err := io.Copy(io.MultiWriter(spool, r.Arriving(exclude)), io.LimitReader(body, r.Limit+1))
 	if err != nil {
-		return cut(n, err)
+		return truncatedError(n, err)
 	}
 	if n > r.Limit {
 		return tooLarge(r.Limit)
@@ -194,8 +194,8 @@ func tooLarge(limit int64) error {
 	return model.Problemf(model.TooLarge, "the package is larger than %d bytes, the limit", limit)
 }
 
-// cut wraps the error of a truncated body, unless it is already a Problem.
-func cut(n int64, err error) error {
+// truncatedError wraps the error of a truncated body, unless it is already a Problem.
+func truncatedError(n int64, err error) error {
 	var p *model.Problem
 	if errors.As(err, &p) {
 		return p
@@ -245,13 +245,13 @@ func (r *Receiver) attach(ctx context.Context, digest string) (there bool, err e
 	case up.Archive.Digest == digest && !pass.MissesHosts(up, p.Members):
 		return true, nil
 	case up.Phase != model.PhaseFinished:
-		return false, taken(up)
+		return false, unfinishedError(up)
 	}
 	return false, r.Completed(ctx)
 }
 
-// taken refuses a new package while another upgrade is unfinished.
-func taken(up *model.Upgrade) error {
+// unfinishedError refuses a new package while another upgrade is unfinished.
+func unfinishedError(up *model.Upgrade) error {
 	const unstage = "unstage it first with `theseus system upgrade unstage` (DELETE /api/v3/system/upgrade/stage)"
 	switch up.Status() {
 	case "working":

@@ -17,42 +17,42 @@ import (
 // Received bytes are kept, and a member that lacks some fetches them from the member that has the
 // most. No source is trusted: the whole package is hashed before it is announced.
 
-// stageNamed is Stage for an upload that states its digest.
-func (r *Receiver) stageNamed(ctx context.Context, in Request, exclude []string) (info model.BlobInfo, came Outcome, err error) {
+// stageResumable is Stage for an upload that states its digest.
+func (r *Receiver) stageResumable(ctx context.Context, in Request, exclude []string) (info model.BlobInfo, result Outcome, err error) {
 	info.Path = "sha256:" + in.Digest
-	if size, there, err := r.already(ctx, in.Digest); there || err != nil {
+	if size, there, err := r.alreadyStaged(ctx, in.Digest); there || err != nil {
 		info.Size = size
 		return info, AlreadyStaged, err
 	}
-	spool, err := r.reach(ctx, in)
+	spool, err := r.openSpool(ctx, in)
 	if err != nil {
 		return info, 0, err
 	}
 	defer spool.Drop()
-	if err := r.inTurn(in.By, func() error { return r.takeIn(spool, in, exclude) }); err != nil {
+	if err := r.withSlot(in.By, func() error { return r.spoolBody(spool, in, exclude) }); err != nil {
 		if kind := model.KindOf(err); kind == model.Refused || kind == model.TooLarge { // must not be resumed
 			return info, 0, errors.Join(err, spool.Drop())
 		}
-		return info, 0, errors.Join(err, putAside(spool))
+		return info, 0, errors.Join(err, suspend(spool))
 	}
 	if info.Size = spool.Size(); in.Part != nil && info.Size < in.Total {
-		return info, PartTaken, putAside(spool)
+		return info, PartTaken, suspend(spool)
 	}
 	digest, size, err := spool.Finish()
 	if err != nil {
 		return info, 0, err
 	}
 	if digest != in.Digest {
-		r.forget(context.WithoutCancel(ctx), in.name())
+		r.dropEverywhere(context.WithoutCancel(ctx), in.name())
 		return info, 0, model.Problemf(model.Refused,
 			"the upload has %d bytes of sha256:%s, not sha256:%s: all of it was dropped; send it again from the beginning", size, digest, in.Digest)
 	}
-	return r.spread(ctx, spool, model.Archive{Digest: digest, Size: size}, in.By, exclude)
+	return r.admitAndDistribute(ctx, spool, model.Archive{Digest: digest, Size: size}, in.By, exclude)
 }
 
-// already reports whether the package is staged, without reading the body. It waits for a staging
-// in progress; if that fails, the upload is accepted again.
-func (r *Receiver) already(ctx context.Context, digest string) (size int64, there bool, err error) {
+// alreadyStaged reports whether the package is staged, without reading the body. It waits for a staging in
+// progress; if that fails, the upload is accepted again.
+func (r *Receiver) alreadyStaged(ctx context.Context, digest string) (size int64, there bool, err error) {
 	p, err := r.ledger.Look()
 	if err != nil {
 		return 0, false, err
@@ -71,9 +71,9 @@ func (r *Receiver) already(ctx context.Context, digest string) (size int64, ther
 	return size, true, err
 }
 
-// reach opens an upload's spool at the offset where the body starts.
-func (r *Receiver) reach(ctx context.Context, in Request) (*blob.Spool, error) {
-	if err := r.fits(in); err != nil {
+// openSpool opens an upload's spool at the offset where the body starts.
+func (r *Receiver) openSpool(ctx context.Context, in Request) (*blob.Spool, error) {
+	if err := r.checkSize(in); err != nil {
 		return nil, err
 	}
 	if in.Part == nil { // start over
@@ -89,16 +89,15 @@ func (r *Receiver) reach(ctx context.Context, in Request) (*blob.Spool, error) {
 		return nil, busy(in.Digest, err)
 	}
 	if in.Part != nil {
-		if err := r.catch(ctx, spool, in); err != nil {
-			return nil, errors.Join(err, putAside(spool))
+		if err := r.fillGap(ctx, spool, in); err != nil {
+			return nil, errors.Join(err, suspend(spool))
 		}
 	}
 	return spool, nil
 }
 
-// fits refuses an upload that exceeds the size limit or the free space, or whose total size has
-// changed.
-func (r *Receiver) fits(in Request) error {
+// checkSize refuses an upload that exceeds the size limit or the free space, or whose total size has changed.
+func (r *Receiver) checkSize(in Request) error {
 	if in.Total > r.Limit {
 		return tooLarge(r.Limit)
 	}
@@ -135,16 +134,16 @@ func busy(digest string, err error) error {
 	return err
 }
 
-// putAside keeps a spool for resuming, unless it is empty.
-func putAside(spool *blob.Spool) error {
+// suspend keeps a spool for resuming, unless it is empty.
+func suspend(spool *blob.Spool) error {
 	if spool.Size() == 0 {
 		return spool.Drop()
 	}
 	return spool.Suspend()
 }
 
-// catch fills a spool up to the start of the body, with bytes from another member.
-func (r *Receiver) catch(ctx context.Context, spool *blob.Spool, in Request) error {
+// fillGap fills a spool up to the start of the body, with bytes from another member.
+func (r *Receiver) fillGap(ctx context.Context, spool *blob.Spool, in Request) error {
 	size, from := spool.Size(), in.Part.From
 	if from > size || from == NoBytes && size < in.Total {
 		if err := r.fetchMissing(ctx, spool, in); err != nil {
@@ -158,12 +157,12 @@ func (r *Receiver) catch(ctx context.Context, spool *blob.Spool, in Request) err
 	return nil
 }
 
-// fetchPause is the idle timeout for fetching part of an upload from another member.
-const fetchPause = 2 * peer.Limit
+// fetchIdleTimeout limits stalls while part of an upload is fetched from another member.
+const fetchIdleTimeout = 2 * peer.Limit
 
 // fetchMissing appends the bytes that the spool lacks, from the member that has the most.
 func (r *Receiver) fetchMissing(ctx context.Context, spool *blob.Spool, in Request) error {
-	most, err := r.mostOf(ctx, in.name())
+	most, err := r.largestPartial(ctx, in.name())
 	if err != nil {
 		return err
 	}
@@ -177,9 +176,9 @@ func (r *Receiver) fetchMissing(ctx context.Context, spool *blob.Spool, in Reque
 	if most.Size < until || until <= size {
 		return &Gap{From: in.Part.From, Size: max(size, most.Size)}
 	}
-	ctx, deadline := progress.Within(ctx, fetchPause)
+	ctx, deadline := progress.Within(ctx, fetchIdleTimeout)
 	defer deadline.Stop()
-	body, n, err := r.Peers.Fetch(ctx, most.member, pathPart, partQuestion{Digest: in.name(), From: size, Until: until})
+	body, n, err := r.Peers.Fetch(ctx, most.member, pathPart, rangeRequest{Digest: in.name(), From: size, Until: until})
 	if err == nil {
 		defer body.Close()
 		_, err = io.CopyN(spool, deadline.Reader(body), n)
@@ -191,8 +190,8 @@ func (r *Receiver) fetchMissing(ctx context.Context, spool *blob.Spool, in Reque
 	return nil
 }
 
-// takeIn spools the body.
-func (r *Receiver) takeIn(spool *blob.Spool, in Request, exclude []string) error {
+// spoolBody appends the request body to the spool.
+func (r *Receiver) spoolBody(spool *blob.Spool, in Request, exclude []string) error {
 	if in.Part == nil {
 		return r.receive(spool, in.Body, exclude)
 	}
@@ -201,14 +200,14 @@ func (r *Receiver) takeIn(spool *blob.Spool, in Request, exclude []string) error
 	}
 	n, err := io.CopyN(spool, in.Body, in.Part.Until-in.Part.From)
 	if err != nil {
-		return cut(n, err)
+		return truncatedError(n, err)
 	}
 	more, err := io.CopyN(io.Discard, in.Body, 1)
 	if more > 0 {
 		return model.Problemf(model.Malformed, "Content-Range: the body is longer than the range")
 	}
 	if !errors.Is(err, io.EOF) { // the login may have expired meanwhile
-		return cut(n, err)
+		return truncatedError(n, err)
 	}
 	return nil
 }

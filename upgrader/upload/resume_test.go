@@ -12,21 +12,21 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// An upload that says its digest, and not its size, is over the limit only when all of that is here.
-func TestNothingIsKeptOfAnUploadThatIsOverTheLimit(t *testing.T) {
+// An upload with a digest but no size exceeds the limit only after its bytes have arrived. None may be kept.
+func TestStage_OverLimitLeavesNothing(t *testing.T) {
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { s.Close() })
-	l := &lone{store: s}
+	l := &singleNode{store: s}
 	if a, err := l.Propose(t.Context(), fsm.New(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}})); err != nil || a.Err() != nil {
 		t.Fatal(err, a.Err())
 	}
-	r := &Receiver{ledger: ledger.Ledger{Records: s, Proposer: l}, taking: map[string]int{}, Config: Config{Records: s, Cluster: l, Limit: 4,
+	r := &Receiver{ledger: ledger.Ledger{Records: s, Proposer: l}, active: map[string]int{}, Config: Config{Records: s, Cluster: l, Limit: 4,
 		Arriving: func([]string) io.Writer { return io.Discard }, Completed: func(context.Context) error { return nil }}}
 	_, _, err = r.Stage(t.Context(), Request{Body: strings.NewReader("too much"), By: "ann", Digest: strings.Repeat("ab", 32)})
 	if left, _ := s.Uploads().Partials(); model.KindOf(err) != model.TooLarge || len(left) > 0 {
-		t.Errorf("%v, and it leaves %+v", err, left)
+		t.Errorf("error = %v, partials = %+v", err, left)
 	}
 }

@@ -39,7 +39,7 @@ func TestWindow_FollowsTheLink(t *testing.T) {
 	}
 }
 
-// behind are members whose applied index is a function of time.
+// behind simulates peers whose applied index is a function of time.
 type behind struct {
 	Peers
 	applied func() uint64
@@ -50,14 +50,14 @@ func (b behind) Call(_ context.Context, _, _ string, _, out any) error {
 	return nil
 }
 
-func TestAwaitAttests_WaitsWhileAMemberReceives(t *testing.T) {
+func TestAwaitAttests_SlowMember(t *testing.T) {
 	const sealed = 20
 	for name, c := range map[string]struct {
 		upTo  uint64 // the member applies one entry a minute, up to this one
 		after time.Duration
 	}{
-		"it stalls":                   {3, 3*time.Minute + attest.Limit},
-		"it has all, and never votes": {1000, sealed*time.Minute + attest.Limit},
+		"it stalls":                     {3, 3*time.Minute + attest.Limit},
+		"it catches up but never votes": {1000, sealed*time.Minute + attest.Limit},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s, err := store.Open(t.TempDir(), store.Options{})
@@ -65,7 +65,7 @@ func TestAwaitAttests_WaitsWhileAMemberReceives(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer s.Close()
-			l := &lone{store: s}
+			l := &singleNode{store: s}
 			for _, c := range []fsm.Command{
 				fsm.New(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0"}, Admin: model.User{Name: "admin"}}),
 				fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: "1", Name: "n1"}}),

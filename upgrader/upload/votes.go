@@ -14,8 +14,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
-// lookEvery is the polling interval for members that cannot vote, which is not in the records.
-const lookEvery = 100 * time.Millisecond
+// pollInterval is how often to check for members that cannot vote, which the records do not show.
+const pollInterval = 100 * time.Millisecond
 
 // awaitVotes waits until every member that can vote has done so. If any refuses or cannot vote, the
 // error lists all their reasons.
@@ -64,14 +64,14 @@ func (d *distributor) collectVotes(ctx context.Context, id string, limit time.Du
 			return outcome(p, id)
 		}
 		votes := of(p.Staging)
-		late, reasons := d.unableAmong(p, silent(p.Staging, votes, p.Members))
+		late, reasons := d.unableAmong(p, notVoted(p.Staging, votes, p.Members))
 		reasons = append(refusals(votes, p.Members), reasons...)
 		if len(late) == 0 {
 			return verdict(reasons)
 		}
 		select {
 		case <-changed:
-		case <-time.After(lookEvery):
+		case <-time.After(pollInterval):
 		case <-ctx.Done():
 			for _, name := range late {
 				reasons = append(reasons, fmt.Sprintf("%s: did not %s within %s: is it up? start it; or leave it out with --exclude %s; or remove it with `theseus system ha remove %s`", name, what, limit, name, name))
@@ -116,7 +116,7 @@ func (d *distributor) await(ctx context.Context, id string) error {
 		case <-changed:
 		case <-ctx.Done():
 			return model.Problemf(model.Unavailable, "the package was not staged in time; still waiting for: %s",
-				strings.Join(silent(p.Staging, p.Staging.Attests, p.Members), ", "))
+				strings.Join(notVoted(p.Staging, p.Staging.Attests, p.Members), ", "))
 		}
 	}
 }
@@ -141,8 +141,8 @@ func refusals(votes map[string]model.Vote, members map[string]model.Member) []st
 	return all
 }
 
-// silent returns the names of the awaited members that have not voted.
-func silent(s *model.Staging, votes map[string]model.Vote, members map[string]model.Member) []string {
+// notVoted returns the names of the awaited members that have not voted.
+func notVoted(s *model.Staging, votes map[string]model.Vote, members map[string]model.Member) []string {
 	var names []string
 	for id, m := range members {
 		if _, voted := votes[id]; !voted && s.Awaits(id) {

@@ -12,32 +12,33 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// lone is a cluster of one: what is proposed is applied to its store.
-type lone struct {
+// singleNode is a one-member cluster that applies proposals directly to its store.
+type singleNode struct {
 	Cluster
 	store  *store.Store
 	index  uint64
-	unable map[string]string // what members say
+	unable map[string]string // the result of Unable
 }
 
-func (l *lone) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
+func (l *singleNode) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
 	l.index++
 	return l.store.Apply([]store.Entry{{Index: l.index, Term: 1, Data: c.Encode()}})[0], l.store.Fault()
 }
 
-func (l *lone) Unable() map[string]string { return l.unable }
+func (l *singleNode) Unable() map[string]string { return l.unable }
 
 func distributorOf(s *store.Store, c Cluster) *distributor {
 	return &distributor{Config: Config{Records: s, Cluster: c}, ledger: ledger.Ledger{Records: s, Proposer: c}}
 }
 
-func TestAStageNamesTheMemberThatCannotAppendAndDoesNotWaitForIt(t *testing.T) {
+// A member that cannot append is named in the error, and not waited for.
+func TestAwaitVotes_UnableMember(t *testing.T) {
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { s.Close() })
-	l := &lone{store: s}
+	l := &singleNode{store: s}
 	for _, c := range []fsm.Command{
 		fsm.New(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}}),
 		fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: "1", Name: "n1"}}),
@@ -59,14 +60,13 @@ func TestAStageNamesTheMemberThatCannotAppendAndDoesNotWaitForIt(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	if waited := time.Since(began); waited > time.Minute {
-		t.Errorf("it took %s", waited)
+		t.Errorf("awaitVotes took %s", waited)
 	}
 }
 
-// voting has a member vote when it is asked who is unable, so that the vote comes
-// after the records were read.
+// voting casts a vote during the call of Unable, that is, after the records were read.
 type voting struct {
-	*lone
+	*singleNode
 	vote func()
 }
 
@@ -75,16 +75,16 @@ func (v *voting) Unable() map[string]string {
 		v.vote()
 		v.vote = nil
 	}
-	return v.lone.Unable()
+	return v.singleNode.Unable()
 }
 
-func TestARefusedStageNamesEveryMemberThatRefuses(t *testing.T) {
+func TestAwaitVotes_ListsAllRefusals(t *testing.T) {
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { s.Close() })
-	l := &lone{store: s, unable: map[string]string{"2": "cannot write to its log"}}
+	l := &singleNode{store: s, unable: map[string]string{"2": "cannot write to its log"}}
 	done := func(op fsm.Op, body any) {
 		t.Helper()
 		if a, err := l.Propose(t.Context(), fsm.New(op, body)); err != nil || a.Err() != nil {
@@ -100,7 +100,7 @@ func TestARefusedStageNamesEveryMemberThatRefuses(t *testing.T) {
 	}
 	done(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: "s", Archive: model.Archive{Digest: "ab"}}})
 	refuse("1")
-	d := distributorOf(s, &voting{lone: l, vote: func() { refuse("3") }})
+	d := distributorOf(s, &voting{singleNode: l, vote: func() { refuse("3") }})
 
 	err = d.awaitVotes(t.Context(), "s", time.Hour, "make room", func(s *model.Staging) map[string]model.Vote { return s.Answers })
 	for _, want := range []string{"n1: no room", "n2: cannot write to its log", "n3: no room"} {
@@ -110,15 +110,15 @@ func TestARefusedStageNamesEveryMemberThatRefuses(t *testing.T) {
 	}
 }
 
-// Whoever unstages an upgrade at work and stages its archive again, as the advice for that
-// says, must not be told that it is staged: it is deleted a moment later.
-func TestAnArchiveThatIsBeingDeletedIsNotStagedAlready(t *testing.T) {
+// If a running upgrade is unstaged and its package staged again at once, the response must not be "already
+// staged": the package is about to be deleted.
+func TestAttach_PackageBeingDeleted(t *testing.T) {
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { s.Close() })
-	l, archive := &lone{store: s}, model.Archive{Digest: "ab", Version: "1.1.0"}
+	l, archive := &singleNode{store: s}, model.Archive{Digest: "ab", Version: "1.1.0"}
 	for _, c := range []fsm.Command{
 		fsm.New(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}}),
 		fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: "1", Name: "n1"}}),
@@ -132,9 +132,9 @@ func TestAnArchiveThatIsBeingDeletedIsNotStagedAlready(t *testing.T) {
 		}
 	}
 	r := &Receiver{Config: Config{Records: s, Cluster: l}, ledger: ledger.Ledger{Records: s, Proposer: l}}
-	impatient, cancel := context.WithCancel(t.Context())
+	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
-	if there, err := r.attach(impatient, "ab"); there || model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "being deleted") {
-		t.Errorf("it is there: %t, %v", there, err)
+	if there, err := r.attach(canceled, "ab"); there || model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "being deleted") {
+		t.Errorf("attach = %t, %v", there, err)
 	}
 }

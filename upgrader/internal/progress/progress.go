@@ -1,5 +1,5 @@
-// Package progress limits a transfer by its pauses instead of its duration, so that a slow link is
-// enough and a dead one is noticed.
+// Package progress limits a transfer's idle time instead of its total duration, so that a slow link works and
+// a dead one is detected.
 package progress
 
 import (
@@ -30,7 +30,7 @@ func (d *Deadline) Stop() {
 	d.timer.Stop()
 }
 
-// Poll asks advanced, several times in each limit and in the background, whether there was progress.
+// Poll calls advanced in the background, ten times per limit, and extends the deadline when it returns true.
 func (d *Deadline) Poll(advanced func(context.Context) bool) {
 	go func() {
 		for tick := time.Tick(d.limit / 10); ; {

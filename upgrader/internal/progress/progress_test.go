@@ -19,7 +19,7 @@ func TestReader_ExtendsDeadline(t *testing.T) {
 		}
 		<-ctx.Done()
 		if got := time.Since(began); got != 37*time.Second {
-			t.Errorf("it ended after %s", got)
+			t.Errorf("the context ended after %s", got)
 		}
 	})
 }
