@@ -9,30 +9,30 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// What members ask each other of their backups.
+// The paths of member-to-member backup requests.
 const (
 	pathList = "/backups"
 	pathFile = "/backups/file"
 	pathDrop = "/backups/drop"
-	pathKeep = "/backups/keep" // fetch and keep one that another member has made
+	pathKeep = "/backups/keep" // fetch and store a copy of another member's backup
 )
 
-// listLimit is how long one member may take to say which backups it has.
+// listLimit is the timeout for a member to list its backups.
 const listLimit = 5 * time.Second
 
-// question names a backup.
-type question struct {
+// nameRequest names a backup.
+type nameRequest struct {
 	Name string `json:"name"`
 }
 
-// keepQuestion names a backup, who has it, and its digest.
-type keepQuestion struct {
+// keepRequest names a backup, the member that has it, and its digest.
+type keepRequest struct {
 	Name   string `json:"name"`
 	Member string `json:"member"`
 	SHA256 string `json:"sha256"`
 }
 
-func (k *Keeper) answerList(context.Context, json.RawMessage) (any, error) {
+func (k *Keeper) handleList(context.Context, json.RawMessage) (any, error) {
 	all, err := k.files.list()
 	if err != nil {
 		return nil, model.Problemf(model.Conflict, "%v: make that directory readable for theseusd", err)
@@ -43,24 +43,24 @@ func (k *Keeper) answerList(context.Context, json.RawMessage) (any, error) {
 	return all, nil
 }
 
-func (k *Keeper) answerFile(_ context.Context, in json.RawMessage) (io.ReadCloser, int64, error) {
-	var q question
+func (k *Keeper) handleFile(_ context.Context, in json.RawMessage) (io.ReadCloser, int64, error) {
+	var q nameRequest
 	if err := json.Unmarshal(in, &q); err != nil {
-		return nil, 0, model.Problemf(model.Malformed, "read which backup is asked for: %v", err)
+		return nil, 0, model.Problemf(model.Malformed, "decode the backup download request: %v", err)
 	}
 	return k.files.open(q.Name)
 }
 
-func (k *Keeper) answerDrop(_ context.Context, in json.RawMessage) (any, error) {
-	var q question
+func (k *Keeper) handleDrop(_ context.Context, in json.RawMessage) (any, error) {
+	var q nameRequest
 	if err := json.Unmarshal(in, &q); err != nil {
-		return nil, model.Problemf(model.Malformed, "read which backup is to be removed: %v", err)
+		return nil, model.Problemf(model.Malformed, "decode the backup removal request: %v", err)
 	}
 	return struct{}{}, k.files.drop(q.Name)
 }
 
-func (k *Keeper) answerKeep(ctx context.Context, in json.RawMessage) (any, error) {
-	var q keepQuestion
+func (k *Keeper) handleKeep(ctx context.Context, in json.RawMessage) (any, error) {
+	var q keepRequest
 	if err := json.Unmarshal(in, &q); err != nil || !isBackup(q.Name) {
 		return nil, model.Problemf(model.Malformed, "read which backup is to be kept: %q, %v", q.Name, err)
 	}

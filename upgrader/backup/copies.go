@@ -17,16 +17,16 @@ import (
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
-// A backup lies on two members where there are two: whoever made it has another member
-// fetch it. Each copy is read to its end before it has its name, and before it is sent.
+// Each backup is stored on two members if possible: its creator asks another member to fetch it. A copy is
+// verified in full before it gets its final name, and again before it is sent.
 
-// copy has one other member keep a backup of this one, and completes where it lies.
+// copy asks one other member to store a copy of b, and records the locations in b.
 func (k *Keeper) copy(ctx context.Context, p ledger.Picture, b *model.Backup) {
 	b.Copies = []string{k.Self.Name}
 	var failed []string
 	others := k.others(p)
 	for i, id := range others {
-		err := k.haveKept(ctx, id, *b, i == len(others)-1)
+		err := k.requestCopy(ctx, id, *b, i == len(others)-1)
 		if err == nil {
 			b.Copies = append(b.Copies, p.Members[id].Name)
 			return
@@ -36,9 +36,9 @@ func (k *Keeper) copy(ctx context.Context, p ledger.Picture, b *model.Backup) {
 	b.Alone = strings.Join(failed, "; ")
 }
 
-// haveKept has a member keep a backup of this one, at 1 MiB a second or faster. The last candidate
-// may be as slow as 16 KiB a second, as long as it reports good health.
-func (k *Keeper) haveKept(ctx context.Context, id string, b model.Backup, last bool) error {
+// requestCopy asks a member to fetch a backup, at 1 MiB/s or faster. The last candidate may be as slow as 16
+// KiB/s, as long as it reports good health.
+func (k *Keeper) requestCopy(ctx context.Context, id string, b model.Backup, last bool) error {
 	ctx, cancel := context.WithTimeout(ctx, callLimit+time.Duration(b.Size>>14)*time.Second)
 	defer cancel()
 	ctx, deadline := progress.Within(ctx, callLimit+time.Duration(b.Size>>20)*time.Second)
@@ -49,12 +49,12 @@ func (k *Keeper) haveKept(ctx context.Context, id string, b model.Backup, last b
 			return err == nil
 		})
 	}
-	return k.Peers.Call(ctx, id, pathKeep, keepQuestion{Name: b.Name, Member: k.Self.ID, SHA256: b.SHA256}, nil)
+	return k.Peers.Call(ctx, id, pathKeep, keepRequest{Name: b.Name, Member: k.Self.ID, SHA256: b.SHA256}, nil)
 }
 
-// keep fetches a backup. Nothing has its name before all of it is there and right.
-func (k *Keeper) keep(ctx context.Context, q keepQuestion) error {
-	body, _, err := k.Peers.Fetch(ctx, q.Member, pathFile, question{Name: q.Name})
+// keep fetches a backup, and stores it under its name only after verifying it.
+func (k *Keeper) keep(ctx context.Context, q keepRequest) error {
+	body, _, err := k.Peers.Fetch(ctx, q.Member, pathFile, nameRequest{Name: q.Name})
 	if err != nil {
 		return fmt.Errorf("fetch the backup %s: %w", q.Name, err)
 	}
@@ -72,8 +72,8 @@ func (k *Keeper) keep(ctx context.Context, q keepQuestion) error {
 	return nil
 }
 
-// liesOn says behind the name of a backup where it lies.
-func liesOn(b model.Backup) string {
+// locationText returns the text that follows a backup's name to say where it is stored.
+func locationText(b model.Backup) string {
 	text := ", on " + strings.Join(b.Copies, " and ")
 	if b.Alone != "" {
 		text += " alone: no other member keeps a copy (" + b.Alone + ")"
@@ -81,7 +81,7 @@ func liesOn(b model.Backup) string {
 	return text
 }
 
-// others are the ids of the other members, beginning with the one after this.
+// others returns the ids of the other members in ring order, starting after this one.
 func (k *Keeper) others(p ledger.Picture) []string {
 	var before, behind []string
 	for id := range p.Members {
@@ -106,17 +106,17 @@ func (k *Keeper) List(ctx context.Context) (model.BackupList, error) {
 	ctx, cancel := context.WithTimeout(ctx, listLimit)
 	defer cancel()
 	var all []model.Backup
-	silent, failed := []string{}, map[string]string{}
+	unanswered, failed := []string{}, map[string]string{}
 	var wg sync.WaitGroup
-	var mu sync.Mutex // held for all, silent and failed
+	var mu sync.Mutex // guards all, unanswered and failed
 	for _, m := range p.Members {
 		wg.Go(func() {
 			var theirs []model.Backup
 			err := k.Peers.Call(ctx, m.ID, pathList, struct{}{}, &theirs)
 			mu.Lock()
 			defer mu.Unlock()
-			if err != nil && model.KindOf(err) != model.NotFound { // an earlier build has none
-				silent = append(silent, m.Name)
+			if err != nil && model.KindOf(err) != model.NotFound { // NotFound: an older build without backups
+				unanswered = append(unanswered, m.Name)
 				if peer.IsAnswer(err) {
 					failed[m.Name] = err.Error()
 				}
@@ -126,21 +126,21 @@ func (k *Keeper) List(ctx context.Context) (model.BackupList, error) {
 		})
 	}
 	wg.Wait()
-	slices.Sort(silent)
-	if len(failed) > 0 && len(silent) == len(p.Members) {
+	slices.Sort(unanswered)
+	if len(failed) > 0 && len(unanswered) == len(p.Members) {
 		problem := model.Problemf(model.Conflict, "no member could list its backups")
-		for _, name := range silent {
+		for _, name := range unanswered {
 			problem.Messages = append(problem.Messages, name+": "+cmp.Or(failed[name], "did not answer"))
 		}
 		return model.BackupList{}, problem
 	}
 	all = joinCopies(all, func(id string) string { return p.Members[id].Name })
 	slices.SortFunc(all, func(a, b model.Backup) int { return strings.Compare(b.Made+b.Name, a.Made+a.Name) })
-	return model.BackupList{Backups: all, Silent: silent, Errors: failed}, nil
+	return model.BackupList{Backups: all, Silent: unanswered, Errors: failed}, nil
 }
 
-// joinCopies has each backup once in a list, with the names of all members that it lies
-// on. One that differs from the others of its name stays by itself.
+// joinCopies merges the copies of each backup into one entry that names all their members. Copies with the
+// same name but different digests stay separate.
 func joinCopies(all []model.Backup, name func(id string) string) []model.Backup {
 	joined := []model.Backup{}
 	for _, b := range all {
@@ -156,8 +156,7 @@ func joinCopies(all []model.Backup, name func(id string) string) []model.Backup 
 	return joined
 }
 
-// Open opens a backup for reading, through whichever member has it whole, this one first.
-// The caller closes it.
+// Open opens a backup from any member that has an intact copy, trying this one first. The caller closes it.
 func (k *Keeper) Open(ctx context.Context, name string) (body io.ReadCloser, size int64, err error) {
 	p, err := k.ledger.Look()
 	if err != nil {
@@ -166,7 +165,7 @@ func (k *Keeper) Open(ctx context.Context, name string) (body io.ReadCloser, siz
 	if !isBackup(name) {
 		return nil, 0, noBackup(name, nil)
 	}
-	var silent []string
+	var unanswered []string
 	for _, id := range append([]string{k.Self.ID}, k.others(p)...) {
 		body, size, err := k.openOn(ctx, id, name)
 		switch {
@@ -174,18 +173,18 @@ func (k *Keeper) Open(ctx context.Context, name string) (body io.ReadCloser, siz
 			return body, size, nil
 		case model.KindOf(err) == model.NotFound:
 		default:
-			silent = append(silent, fmt.Sprintf("%s could not send it (%v)", p.Members[id].Name, err))
+			unanswered = append(unanswered, fmt.Sprintf("%s could not send it (%v)", p.Members[id].Name, err))
 		}
 	}
-	slices.Sort(silent)
-	return nil, 0, noBackup(name, silent)
+	slices.Sort(unanswered)
+	return nil, 0, noBackup(name, unanswered)
 }
 
 func (k *Keeper) openOn(ctx context.Context, id, name string) (io.ReadCloser, int64, error) {
 	if id == k.Self.ID {
 		return k.files.open(name)
 	}
-	return k.Peers.Fetch(ctx, id, pathFile, question{Name: name})
+	return k.Peers.Fetch(ctx, id, pathFile, nameRequest{Name: name})
 }
 
 // Drop removes a backup on every member that has it.
@@ -200,22 +199,22 @@ func (k *Keeper) Drop(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	var removed, silent []string
+	var removed, unanswered []string
 	for _, id := range append([]string{k.Self.ID}, k.others(p)...) {
 		err := k.dropOn(ctx, id, name)
 		switch {
 		case err == nil:
 			removed = append(removed, p.Members[id].Name)
 		case model.KindOf(err) != model.NotFound:
-			silent = append(silent, fmt.Sprintf("%s (%v)", p.Members[id].Name, err))
+			unanswered = append(unanswered, fmt.Sprintf("%s (%v)", p.Members[id].Name, err))
 		}
 	}
 	switch {
-	case len(silent) > 0 && len(removed) > 0:
+	case len(unanswered) > 0 && len(removed) > 0:
 		return model.Problemf(model.Unavailable, "the backup %s is removed on %s, and may be left on %s: remove it again when that answers",
-			name, strings.Join(removed, ", "), strings.Join(silent, ", ")).About("backups", name)
+			name, strings.Join(removed, ", "), strings.Join(unanswered, ", ")).About("backups", name)
 	case len(removed) == 0:
-		return noBackup(name, silent)
+		return noBackup(name, unanswered)
 	}
 	return nil
 }
@@ -226,5 +225,5 @@ func (k *Keeper) dropOn(ctx context.Context, id, name string) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, callLimit)
 	defer cancel()
-	return k.Peers.Call(ctx, id, pathDrop, question{Name: name}, nil)
+	return k.Peers.Call(ctx, id, pathDrop, nameRequest{Name: name}, nil)
 }

@@ -17,17 +17,17 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// backupOn is the file of a backup on a member.
-func (c *fleet) backupOn(id, name string) string {
+// backupOn returns the path of a backup on a member.
+func (c *testCluster) backupOn(id, name string) string {
 	return c.members[id].keeper.files.path(name)
 }
 
-func TestABackupLiesOnTwoMembersAndOneOfThemMayBeLost(t *testing.T) {
-	for lost, harm := range map[string]func(string) error{
+func TestBackup_SurvivesLostCopy(t *testing.T) {
+	for lost, damage := range map[string]func(string) error{
 		"damaged": func(path string) error { return os.WriteFile(path, []byte("garbage"), 0o600) },
 		"gone":    os.Remove,
 	} {
-		c := newFleet(t, "n1", "n2", "n3")
+		c := newTestCluster(t, "n1", "n2", "n3")
 		b, err := c.members["n2"].keeper.Make(t.Context(), "", "admin")
 		if err != nil || strings.Join(b.Copies, " ") != "name-of-n2 name-of-n3" || b.Alone != "" {
 			t.Fatalf("made %+v: %v", b, err)
@@ -38,7 +38,7 @@ func TestABackupLiesOnTwoMembersAndOneOfThemMayBeLost(t *testing.T) {
 		if err != nil || len(list.Backups) != 1 || strings.Join(list.Backups[0].Copies, " ") != "name-of-n2 name-of-n3" {
 			t.Errorf("listed %+v: %v", list, err)
 		}
-		c.do(harm(c.backupOn("n2", b.Name)))
+		c.do(damage(c.backupOn("n2", b.Name)))
 		for _, through := range c.ids() {
 			body, _, err := c.members[through].keeper.Open(t.Context(), b.Name)
 			if err != nil {
@@ -54,14 +54,14 @@ func TestABackupLiesOnTwoMembersAndOneOfThemMayBeLost(t *testing.T) {
 		}
 		c.do(c.members["n1"].keeper.Drop(t.Context(), b.Name))
 		if _, _, err := c.members["n1"].keeper.Open(t.Context(), b.Name); model.KindOf(err) != model.NotFound {
-			t.Errorf("removed, and it is sent: %v", err)
+			t.Errorf("Open after Drop: %v", err)
 		}
 	}
 }
 
-// A clock that was set back has the newest backup look like the oldest.
-func TestTheBackupOfAnUpgradeStaysWhenTheClockWasSetBack(t *testing.T) {
-	c := newFleet(t, "n1", "n2")
+// After the clock is set back, the newest backup looks like the oldest. It must not be pruned.
+func TestPrune_ClockSetBack(t *testing.T) {
+	c := newTestCluster(t, "n1", "n2")
 	for _, id := range c.ids() {
 		c.do(os.MkdirAll(c.backupOn(id, ""), 0o700))
 		for i := range automaticKept {
@@ -79,10 +79,10 @@ func TestTheBackupOfAnUpgradeStaysWhenTheClockWasSetBack(t *testing.T) {
 	}
 }
 
-// Members that were left out may hang: each of them is waited for until all the time is gone.
-func TestMembersThatHangDoNotKeepAnUpgradeFromItsBackup(t *testing.T) {
+// Excluded members may hang and use up the copy's whole timeout. The backup must still be recorded.
+func TestMakeFor_HungMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newFleet(t, "n1", "n2", "n3", "n4", "n5", "n6", "n7", "n8")
+		c := newTestCluster(t, "n1", "n2", "n3", "n4", "n5", "n6", "n7", "n8")
 		for _, m := range c.members {
 			m.hangs = true
 		}
@@ -101,16 +101,17 @@ func TestMembersThatHangDoNotKeepAnUpgradeFromItsBackup(t *testing.T) {
 	})
 }
 
-// The member that leads is cut off while another one fetches its backup, which leads next and makes its own.
-func TestABackupIsMadeWhileAnotherIsFetchedFromAMemberThatHangs(t *testing.T) {
-	c := newFleet(t, "n1", "n2")
+// The leader is cut off while another member fetches its backup. That member becomes leader and makes its
+// own.
+func TestWrite_DuringHungFetch(t *testing.T) {
+	c := newTestCluster(t, "n1", "n2")
 	body, in := io.Pipe()
 	c.members["n1"].streams[pathFile] = func(context.Context, json.RawMessage) (io.ReadCloser, int64, error) { return body, 1, nil }
 	fetched, made := make(chan error), make(chan error)
 	go func() {
-		fetched <- c.members["n2"].keeper.keep(t.Context(), keepQuestion{Name: automatic + "1" + suffix, Member: "n1"})
+		fetched <- c.members["n2"].keeper.keep(t.Context(), keepRequest{Name: automatic + "1" + suffix, Member: "n1"})
 	}()
-	_, err := in.Write([]byte("{")) // returns when it is being fetched
+	_, err := in.Write([]byte("{")) // returns once the fetch is in progress
 	c.do(err)
 	go func() {
 		_, err := c.members["n2"].keeper.write(manual, "", "admin")
@@ -120,7 +121,7 @@ func TestABackupIsMadeWhileAnotherIsFetchedFromAMemberThatHangs(t *testing.T) {
 	case err := <-made:
 		c.do(err)
 	case <-time.After(5 * time.Minute):
-		t.Error("it waits for the other one")
+		t.Error("the write is blocked by the fetch")
 		defer func() { <-made }()
 	}
 	c.do(in.Close())
@@ -129,8 +130,8 @@ func TestABackupIsMadeWhileAnotherIsFetchedFromAMemberThatHangs(t *testing.T) {
 	}
 }
 
-func TestABackupThatNoOtherMemberKeepsSaysSo(t *testing.T) {
-	c := newFleet(t, "n1", "n2", "n3")
+func TestMake_NoSecondCopy(t *testing.T) {
+	c := newTestCluster(t, "n1", "n2", "n3")
 	c.members["n2"].down = true
 	b, err := c.members["n1"].keeper.Make(t.Context(), "", "admin")
 	if err != nil || strings.Join(b.Copies, " ") != "name-of-n1 name-of-n3" {
@@ -138,32 +139,32 @@ func TestABackupThatNoOtherMemberKeepsSaysSo(t *testing.T) {
 	}
 	c.members["n3"].down = true
 	b, err = c.members["n1"].keeper.Make(t.Context(), "", "admin")
-	if err != nil || len(b.Copies) != 1 || !strings.Contains(liesOn(b), "on name-of-n1 alone: no other member keeps a copy (name-of-n2: ") {
+	if err != nil || len(b.Copies) != 1 || !strings.Contains(locationText(b), "on name-of-n1 alone: no other member keeps a copy (name-of-n2: ") {
 		t.Errorf("with both down, made %+v: %v", b, err)
 	}
 	c.members["n3"].down = false
 	if err := c.members["n1"].keeper.Drop(t.Context(), b.Name); model.KindOf(err) != model.Unavailable || !strings.Contains(err.Error(), "name-of-n2") {
 		t.Errorf("removed with n2 down: %v", err)
 	}
-	alone := newFleet(t, "n1")
-	if b, err := alone.members["n1"].keeper.Make(t.Context(), "", "admin"); err != nil || b.Alone != "" || liesOn(b) != ", on name-of-n1" {
+	alone := newTestCluster(t, "n1")
+	if b, err := alone.members["n1"].keeper.Make(t.Context(), "", "admin"); err != nil || b.Alone != "" || locationText(b) != ", on name-of-n1" {
 		t.Errorf("where there is one member, made %+v: %v", b, err)
 	}
 }
 
-func TestACopyOfABackupIsKeptOnlyIfItIsRight(t *testing.T) {
-	c := newFleet(t, "n1", "n2")
+func TestKeep_WrongDigest(t *testing.T) {
+	c := newTestCluster(t, "n1", "n2")
 	b, err := c.members["n1"].keeper.Make(t.Context(), "", "admin")
 	c.do(err)
 	c.do(os.Remove(c.backupOn("n2", b.Name)))
-	err = c.members["n2"].keeper.keep(t.Context(), keepQuestion{Name: b.Name, Member: "n1", SHA256: strings.Repeat("0", 64)})
+	err = c.members["n2"].keeper.keep(t.Context(), keepRequest{Name: b.Name, Member: "n1", SHA256: strings.Repeat("0", 64)})
 	if _, gone := os.Stat(c.backupOn("n2", b.Name)); err == nil || gone == nil {
-		t.Errorf("one of another digest is kept: %v", err)
+		t.Errorf("a copy with the wrong digest was stored: %v", err)
 	}
 }
 
 func TestList_UnreadableDirectory(t *testing.T) {
-	c := newFleet(t, "n1", "n2", "n3")
+	c := newTestCluster(t, "n1", "n2", "n3")
 	c.members["n3"].down = true
 	block := func(id string) { c.do(os.WriteFile(filepath.Clean(c.backupOn(id, "")), nil, 0o600)) } // unlike a mode, a file also stops root
 	block("n2")

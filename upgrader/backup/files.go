@@ -18,31 +18,30 @@ import (
 const (
 	directory = "backups" // in the data directory
 	suffix    = ".backup"
-	manual    = "manual-" // what the names of backups begin with, by who asked
+	manual    = "manual-" // name prefixes, by what triggered the backup
 	automatic = "auto-"
 	scheduled = "scheduled-"
-	// automaticKept is how many backups that nobody asked for a member keeps.
+	// automaticKept is the number of automatic backups that a member retains.
 	automaticKept = 10
 )
 
-// isBackup reports whether a name is one that a backup may have, which is no way out of the
-// directory either.
+// isBackup reports whether name is a valid backup name. A valid name cannot escape the directory.
 func isBackup(name string) bool {
 	known := strings.HasPrefix(name, manual) || strings.HasPrefix(name, automatic) || strings.HasPrefix(name, scheduled)
 	return known && strings.HasSuffix(name, suffix) && filepath.Base(name) == name
 }
 
-// files are the backups on this member.
+// files stores the backups on this member.
 type files struct {
 	dataDir string
 
-	mu    sync.Mutex // held for what follows, and never while one is written: it may come from another member
-	clean bool       // nothing is left of a crash
+	mu    sync.Mutex // guards clean; never held during a write, which may be a slow fetch
+	clean bool       // temporary files from a crash have been removed
 }
 
 func (f *files) path(name string) string { return filepath.Join(f.dataDir, directory, name) }
 
-// write has a backup there whole or not at all, and removes what is kept no longer.
+// write stores a backup atomically, and prunes old ones.
 func (f *files) write(name string, fill func(io.Writer) error) (size int64, err error) {
 	if err := f.ready(); err != nil {
 		return 0, err
@@ -57,8 +56,8 @@ func (f *files) write(name string, fill func(io.Writer) error) (size int64, err 
 	return info.Size(), f.prune(name)
 }
 
-// ready makes the directory, and removes what a crash left in it: only before the first one is
-// written, since several may be at a time.
+// ready creates the directory. The first call also removes temporary files left by a crash; later calls must
+// not, because other writes may be in progress.
 func (f *files) ready() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -87,8 +86,8 @@ func (f *files) ready() error {
 	return nil
 }
 
-// prune removes the oldest of those that nobody asked for, but never the one that was written just
-// now: the clock may have been set back.
+// prune removes the oldest automatic backups, but never the one just written: the clock may have been set
+// back.
 func (f *files) prune(written string) error {
 	names, err := f.names()
 	if err != nil {
@@ -106,7 +105,7 @@ func (f *files) prune(written string) error {
 	return nil
 }
 
-// names are those of all backups, the oldest of each kind first.
+// names returns the names of all backups, oldest first within each kind.
 func (f *files) names() (names []string, err error) {
 	all, err := os.ReadDir(f.path(""))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -120,8 +119,7 @@ func (f *files) names() (names []string, err error) {
 	return names, err
 }
 
-// list is what the backups say of themselves. One that cannot be read is listed without
-// that, and with the reason.
+// list returns each backup's metadata. An unreadable backup is listed with its name and the error.
 func (f *files) list() ([]model.Backup, error) {
 	names, err := f.names()
 	all := []model.Backup{}
@@ -153,12 +151,12 @@ func peek(path string) (b model.Backup, err error) {
 	return model.Backup{Made: h.Made, By: h.By, Version: h.Version, Index: h.Index, Size: info.Size(), SHA256: sum, Reason: h.Reason}, err
 }
 
-// open opens a backup that is as it was written.
+// open opens a backup after verifying it.
 func (f *files) open(name string) (io.ReadCloser, int64, error) {
 	if !isBackup(name) {
 		return nil, 0, noBackup(name, nil)
 	}
-	file, err := openWhole(f.path(name))
+	file, err := openVerified(f.path(name))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, 0, noBackup(name, nil)
 	}
@@ -172,8 +170,8 @@ func (f *files) open(name string) (io.ReadCloser, int64, error) {
 	return file, info.Size(), nil
 }
 
-// openWhole reads a file to its end first.
-func openWhole(path string) (*os.File, error) {
+// openVerified opens a backup file, verifies all of it, and rewinds it.
+func openVerified(path string) (*os.File, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -195,9 +193,9 @@ func (f *files) drop(name string) error {
 	return durable.Remove(f.path(name))
 }
 
-func noBackup(name string, silent []string) error {
-	if len(silent) > 0 {
-		return model.Problemf(model.Unavailable, "no member that answers has the backup %q: %s", name, strings.Join(silent, "; ")).About("backups", name)
+func noBackup(name string, unanswered []string) error {
+	if len(unanswered) > 0 {
+		return model.Problemf(model.Unavailable, "no member that answers has the backup %q: %s", name, strings.Join(unanswered, "; ")).About("backups", name)
 	}
 	return model.Problemf(model.NotFound, "there is no backup %q: `theseus backup list` names all", name).About("backups", name)
 }

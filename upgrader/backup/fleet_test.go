@@ -15,31 +15,31 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// fleet is members whose calls and commands need no network.
-type fleet struct {
+// testCluster is an in-memory cluster.
+type testCluster struct {
 	t       *testing.T
-	mu      sync.Mutex // held for index
+	mu      sync.Mutex // guards index
 	index   uint64
-	members map[string]*station
+	members map[string]*testMember
 }
 
-// station is one member's place in it.
-type station struct {
-	fleet   *fleet
-	keeper  *Keeper
-	store   *store.Store
-	down    bool
-	hangs   bool // it answers nobody
-	answers map[string]func(context.Context, json.RawMessage) (any, error)
-	streams map[string]func(context.Context, json.RawMessage) (io.ReadCloser, int64, error)
+// testMember is one member of a testCluster.
+type testMember struct {
+	testCluster *testCluster
+	keeper      *Keeper
+	store       *store.Store
+	down        bool
+	hangs       bool // calls to it never return
+	answers     map[string]func(context.Context, json.RawMessage) (any, error)
+	streams     map[string]func(context.Context, json.RawMessage) (io.ReadCloser, int64, error)
 }
 
-// newFleet is a cluster at version 1.0.0.
-func newFleet(t *testing.T, ids ...string) *fleet {
+// newTestCluster returns a cluster at version 1.0.0.
+func newTestCluster(t *testing.T, ids ...string) *testCluster {
 	t.Helper()
-	c := &fleet{t: t, members: map[string]*station{}}
+	c := &testCluster{t: t, members: map[string]*testMember{}}
 	for _, id := range ids {
-		c.members[id] = c.enlist(id)
+		c.members[id] = c.addMember(id)
 	}
 	c.done(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}})
 	for _, id := range ids {
@@ -48,7 +48,7 @@ func newFleet(t *testing.T, ids ...string) *fleet {
 	return c
 }
 
-func (c *fleet) enlist(id string) *station {
+func (c *testCluster) addMember(id string) *testMember {
 	c.t.Helper()
 	dir := c.t.TempDir()
 	s, err := store.Open(dir, store.Options{})
@@ -58,26 +58,26 @@ func (c *fleet) enlist(id string) *station {
 			c.t.Error(err)
 		}
 	})
-	m := &station{fleet: c, store: s, answers: map[string]func(context.Context, json.RawMessage) (any, error){},
+	m := &testMember{testCluster: c, store: s, answers: map[string]func(context.Context, json.RawMessage) (any, error){},
 		streams: map[string]func(context.Context, json.RawMessage) (io.ReadCloser, int64, error){}}
 	m.keeper = New(Config{Records: s, Cluster: m, Peers: m, DataDir: dir, Log: slog.New(slog.DiscardHandler),
 		Self: model.Member{ID: id, Name: "name-of-" + id, Version: "1.0.0"}})
 	return m
 }
 
-func (c *fleet) do(err error) {
+func (c *testCluster) do(err error) {
 	c.t.Helper()
 	if err != nil {
 		c.t.Fatal(err)
 	}
 }
 
-func (c *fleet) done(op fsm.Op, body any) {
+func (c *testCluster) done(op fsm.Op, body any) {
 	c.t.Helper()
 	c.do(c.apply(fsm.New(op, body)).Err())
 }
 
-func (c *fleet) apply(command fsm.Command) (a fsm.Answer) {
+func (c *testCluster) apply(command fsm.Command) (a fsm.Answer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.index++
@@ -87,7 +87,7 @@ func (c *fleet) apply(command fsm.Command) (a fsm.Answer) {
 	return a
 }
 
-func (c *fleet) ids() (ids []string) {
+func (c *testCluster) ids() (ids []string) {
 	for id := range c.members {
 		ids = append(ids, id)
 	}
@@ -95,24 +95,24 @@ func (c *fleet) ids() (ids []string) {
 	return ids
 }
 
-func (s *station) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
-	return s.fleet.apply(c), nil
+func (s *testMember) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
+	return s.testCluster.apply(c), nil
 }
 
-func (s *station) ReadIndex(context.Context) error { return nil }
+func (s *testMember) ReadIndex(context.Context) error { return nil }
 
-func (s *station) Note(context.Context, model.AuditClass, string) error { return nil }
+func (s *testMember) Note(context.Context, model.AuditClass, string) error { return nil }
 
-func (s *station) Handle(path string, answer func(context.Context, json.RawMessage) (any, error)) {
+func (s *testMember) Handle(path string, answer func(context.Context, json.RawMessage) (any, error)) {
 	s.answers[path] = answer
 }
 
-func (s *station) HandleStream(path string, answer func(context.Context, json.RawMessage) (io.ReadCloser, int64, error)) {
+func (s *testMember) HandleStream(path string, answer func(context.Context, json.RawMessage) (io.ReadCloser, int64, error)) {
 	s.streams[path] = answer
 }
 
-func (s *station) Call(ctx context.Context, member, path string, in, out any) error {
-	to := s.fleet.members[member]
+func (s *testMember) Call(ctx context.Context, member, path string, in, out any) error {
+	to := s.testCluster.members[member]
 	if to.down {
 		return errors.New("connection refused")
 	}
@@ -120,11 +120,11 @@ func (s *station) Call(ctx context.Context, member, path string, in, out any) er
 		<-ctx.Done()
 		return ctx.Err()
 	}
-	question, err := json.Marshal(in)
+	request, err := json.Marshal(in)
 	if err != nil {
 		return err
 	}
-	answer, err := to.answers[path](ctx, question)
+	answer, err := to.answers[path](ctx, request)
 	if err != nil || out == nil {
 		return err
 	}
@@ -135,10 +135,10 @@ func (s *station) Call(ctx context.Context, member, path string, in, out any) er
 	return json.Unmarshal(raw, out)
 }
 
-func (s *station) Fetch(ctx context.Context, member, path string, in any) (io.ReadCloser, int64, error) {
-	question, err := json.Marshal(in)
+func (s *testMember) Fetch(ctx context.Context, member, path string, in any) (io.ReadCloser, int64, error) {
+	request, err := json.Marshal(in)
 	if err != nil {
 		return nil, 0, err
 	}
-	return s.fleet.members[member].streams[path](ctx, question)
+	return s.testCluster.members[member].streams[path](ctx, request)
 }

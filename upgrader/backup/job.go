@@ -6,10 +6,10 @@ import (
 	"github.com/theseusd/theseus/upgrader/jobs"
 )
 
-// Action is the job that makes a backup, on the member that leads.
+// Action names the job that makes a backup on the leader.
 const Action = "backup"
 
-// Job does it.
+// Job runs the backup job.
 func (k *Keeper) Job(ctx context.Context, a *jobs.Attempt) error {
 	b, err := k.Make(ctx, "job "+a.Job().ID, a.Job().By)
 	if err != nil {

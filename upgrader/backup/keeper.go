@@ -19,31 +19,31 @@ import (
 )
 
 const (
-	// Limit is how long the backup of an upgrade may take.
+	// Limit is the timeout for the backup before an upgrade.
 	Limit = time.Minute
-	// callLimit is how long another member may take for a short piece of work.
+	// callLimit is the timeout for a short request to another member.
 	callLimit = 10 * time.Second
 )
 
-// Cluster is what a Keeper asks of the member's place in the cluster.
+// Cluster is the cluster access that a Keeper needs.
 type Cluster interface {
 	ledger.Proposer
-	// ReadIndex returns when the local store is as new as the cluster was at the call.
+	// ReadIndex waits until the local store has every write committed before the call.
 	ReadIndex(ctx context.Context) error
-	// Note puts a line into the audit trail for what a person has done without a command.
+	// Note adds an audit entry for a user action that has no log command.
 	Note(ctx context.Context, class model.AuditClass, what string) error
 }
 
-// Peers are the members, over the member-to-member port.
+// Peers sends and handles member-to-member requests.
 type Peers interface {
 	Call(ctx context.Context, member, path string, in, out any) error
-	// Fetch asks for what is too large for an answer. The caller closes the body.
+	// Fetch requests a streamed response. The caller closes the body.
 	Fetch(ctx context.Context, member, path string, in any) (body io.ReadCloser, size int64, err error)
 	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
 	HandleStream(path string, answer func(context.Context, json.RawMessage) (io.ReadCloser, int64, error))
 }
 
-// Config is what a Keeper is made of.
+// Config holds a Keeper's dependencies.
 type Config struct {
 	Records ledger.Records
 	Cluster Cluster
@@ -60,32 +60,31 @@ type Keeper struct {
 	files  files
 }
 
-// New makes a Keeper and registers what it answers to other members.
+// New returns a Keeper and registers its member-to-member handlers.
 func New(c Config) *Keeper {
 	k := &Keeper{Config: c, ledger: ledger.Ledger{Records: c.Records, Proposer: c.Cluster}, files: files{dataDir: c.DataDir}}
-	c.Peers.Handle(pathList, k.answerList)
-	c.Peers.HandleStream(pathFile, k.answerFile)
-	c.Peers.Handle(pathDrop, k.answerDrop)
-	c.Peers.Handle(pathKeep, k.answerKeep)
+	c.Peers.Handle(pathList, k.handleList)
+	c.Peers.HandleStream(pathFile, k.handleFile)
+	c.Peers.Handle(pathDrop, k.handleDrop)
+	c.Peers.Handle(pathKeep, k.handleKeep)
 	return k
 }
 
-// Make makes a backup of the records on this member, as of now or later. It stays until
-// somebody removes it.
+// Make backs up the current records on this member. The backup stays until an operator removes it.
 func (k *Keeper) Make(ctx context.Context, reason, by string) (model.Backup, error) {
 	return k.make(ctx, manual, reason, by)
 }
 
-// MakeFor makes the backup of a run of an upgrade, and notes it.
+// MakeFor makes the backup for a run of an upgrade, and records it.
 func (k *Keeper) MakeFor(ctx context.Context, up *model.Upgrade) error {
-	limited, cancel := context.WithTimeout(ctx, Limit) // a copy may take all of it, and the backup is there
+	limited, cancel := context.WithTimeout(ctx, Limit) // copying may use up this timeout; the backup must still be recorded
 	defer cancel()
 	b, err := k.make(limited, automatic, "before the upgrade to "+up.Archive.Version, rollout.ByItself)
 	if err != nil {
 		return err
 	}
 	err = k.ledger.Propose(ctx, fsm.OpUpgradeBackup, fsm.UpgradeBackup{
-		ID: up.ID, Run: up.Runs, Backup: b.Name, Note: k.Self.Name + ": made the backup " + b.Name + liesOn(b)})
+		ID: up.ID, Run: up.Runs, Backup: b.Name, Note: k.Self.Name + ": made the backup " + b.Name + locationText(b)})
 	if errors.Is(err, fsm.ErrConflict) {
 		return nil // the upgrade has moved on
 	}
@@ -121,7 +120,7 @@ func (k *Keeper) write(kind, reason, by string) (model.Backup, error) {
 	return b, err
 }
 
-// fill writes the records of v, and completes what is said of them.
+// fill writes the records of v to w, and sets b's version, index and digest.
 func (k *Keeper) fill(v *fsm.View, w io.Writer, b *model.Backup) error {
 	c, err := v.Cluster()
 	if err != nil {

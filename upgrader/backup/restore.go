@@ -16,21 +16,20 @@ import (
 )
 
 const (
-	// restoreLimit bounds a backup that is sent to be restored.
+	// restoreLimit is the maximum size of an uploaded backup.
 	restoreLimit = 4 << 30
-	// A command of a restore holds so many bytes of records, or a larger one alone.
+	// restoreBatch is the number of record bytes per restore command. A larger record is sent alone.
 	restoreBatch = 256 << 10
 )
 
-// Restore brings the records of a backup into this cluster, which has to be new.
-// Until all are there the cluster keeps its own; then they take their place on
-// every member at once, the users too, and every login ends.
+// Restore loads a backup into this cluster, which must be new. The cluster keeps its own records until all
+// have arrived. They are then replaced on every member at once, users included, and all logins end.
 func (k *Keeper) Restore(ctx context.Context, body io.Reader, by string) (model.Restored, error) {
 	var r model.Restored
 	if err := k.restorable(ctx); err != nil { // before the first byte is read
 		return r, err
 	}
-	f, err := k.keepRestore(body)
+	f, err := k.spoolRestore(body)
 	if err != nil {
 		return r, err
 	}
@@ -39,7 +38,7 @@ func (k *Keeper) Restore(ctx context.Context, body io.Reader, by string) (model.
 	if err != nil {
 		return r, model.Problemf(model.Refused, "%v", err)
 	}
-	if err := k.suits(found); err != nil {
+	if err := k.checkCompatible(found); err != nil {
 		return r, err
 	}
 	r = model.Restored{BackupContents: found, Cluster: newClusterID()}
@@ -50,8 +49,8 @@ func (k *Keeper) Restore(ctx context.Context, body io.Reader, by string) (model.
 	return r, err
 }
 
-// keepRestore keeps what is sent in a file that has no name.
-func (k *Keeper) keepRestore(body io.Reader) (*os.File, error) {
+// spoolRestore copies the upload to an unlinked temporary file.
+func (k *Keeper) spoolRestore(body io.Reader) (*os.File, error) {
 	f, err := os.CreateTemp(k.DataDir, ".restore-*")
 	if err != nil {
 		return nil, fmt.Errorf("keep the backup: %w", err)
@@ -60,9 +59,9 @@ func (k *Keeper) keepRestore(body io.Reader) (*os.File, error) {
 		return nil, errors.Join(err, f.Close())
 	}
 	n, err := io.Copy(f, io.LimitReader(body, restoreLimit+1))
-	var said *model.Problem
+	var problem *model.Problem
 	switch {
-	case errors.As(err, &said): // who sent it may not any more, for one
+	case errors.As(err, &problem): // for example, the sender lost its authorization
 	case err != nil:
 		err = model.Problemf(model.Malformed, "receive the backup: %v", err)
 	case n > restoreLimit:
@@ -76,7 +75,7 @@ func (k *Keeper) keepRestore(body io.Reader) (*os.File, error) {
 	return f, nil
 }
 
-// restorable says why nothing can be restored into this cluster.
+// restorable returns an error unless the cluster is new.
 func (k *Keeper) restorable(ctx context.Context) error {
 	if err := k.Cluster.ReadIndex(ctx); err != nil {
 		return err
@@ -84,18 +83,18 @@ func (k *Keeper) restorable(ctx context.Context) error {
 	return k.Records.View(func(v *fsm.View) error {
 		is, err := v.Untouched()
 		if err == nil && !is {
-			err = used()
+			err = errInUse()
 		}
 		return err
 	})
 }
 
-func used() error {
+func errInUse() error {
 	return model.Problemf(model.Conflict, "this cluster is in use: a backup is restored only into a new one, that has no profiles, no users but its first and no upgrades: start theseusd on empty data directories")
 }
 
-// suits says why a backup that is whole cannot be restored here.
-func (k *Keeper) suits(found model.BackupContents) error {
+// checkCompatible returns an error if an intact backup cannot be restored into this cluster.
+func (k *Keeper) checkCompatible(found model.BackupContents) error {
 	p, err := k.ledger.Look()
 	if err != nil {
 		return err
@@ -116,11 +115,11 @@ func (k *Keeper) suits(found model.BackupContents) error {
 	return nil
 }
 
-// restoreFrom sends the records of a backup that was verified through the log.
+// restoreFrom sends the records of a verified backup through the log.
 func (k *Keeper) restoreFrom(ctx context.Context, f *os.File, r model.Restored, by string) error {
 	id := strings.ToLower(rand.Text())
 	err := k.sendRestore(ctx, f, id, r, by)
-	if err == nil || k.cameThrough(ctx, r.Cluster) {
+	if err == nil || k.committed(ctx, r.Cluster) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), callLimit)
@@ -133,8 +132,8 @@ func (k *Keeper) restoreFrom(ctx context.Context, f *os.File, r model.Restored, 
 	return fmt.Errorf("restore the backup: %w", err)
 }
 
-// cameThrough reports whether a commit took effect whose answer was lost.
-func (k *Keeper) cameThrough(ctx context.Context, id string) bool {
+// committed reports whether the restore was committed although its response was lost.
+func (k *Keeper) committed(ctx context.Context, id string) bool {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), callLimit)
 	defer cancel()
 	if k.Cluster.ReadIndex(ctx) != nil {
@@ -186,7 +185,8 @@ func (b *batch) flush() error {
 	}
 	err := b.send(b.put)
 	if model.KindOf(err) == model.TooLarge {
-		// Protocol level 3 had no limit on a profile, and a follower cannot forward one of any size.
+		// Protocol level 3 did not limit the size of a profile, so one may be too large for a follower to
+		// forward.
 		r := b.put.Records[0]
 		err = model.Problemf(model.TooLarge, "record %s/%s has %d bytes, more than a follower can forward: nothing was restored: send the backup to the leader, which `theseus system ha leader` names",
 			r.Bucket, r.Key, len(r.Value))

@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func TestTheRecordsOfABackupTakeThePlaceOfANewClustersAndOfNoOthers(t *testing.T) {
-	old := newFleet(t, "n1", "n2")
+func TestRestore_OnlyIntoNewCluster(t *testing.T) {
+	old := newTestCluster(t, "n1", "n2")
 	old.done(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: "p"}})
 	made, err := old.members["n1"].keeper.Make(t.Context(), "", "admin")
 	old.do(err)
@@ -23,7 +23,7 @@ func TestTheRecordsOfABackupTakeThePlaceOfANewClustersAndOfNoOthers(t *testing.T
 	if _, err := old.members["n1"].keeper.Restore(t.Context(), strings.NewReader(string(raw)), "admin"); model.KindOf(err) != model.Conflict {
 		t.Errorf("restored into a cluster in use: %v", err)
 	}
-	fresh := newFleet(t, "m1", "m2", "m3")
+	fresh := newTestCluster(t, "m1", "m2", "m3")
 	if _, err := fresh.members["m1"].keeper.Restore(t.Context(), strings.NewReader(string(raw[:len(raw)/2])), "admin"); model.KindOf(err) != model.Refused {
 		t.Errorf("restored half a backup: %v", err)
 	}

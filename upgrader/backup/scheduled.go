@@ -16,8 +16,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// MakeScheduled makes and verifies a backup for the schedule, and has a second member copy it. The
-// caller records it, apart from the other backups, which it must not displace.
+// MakeScheduled makes and verifies a scheduled backup, and has a second member copy it. The caller records it
+// separately from the other backups, so that it does not displace them.
 func (k *Keeper) MakeScheduled(ctx context.Context) (model.Backup, error) {
 	if err := k.Cluster.ReadIndex(ctx); err != nil {
 		return model.Backup{}, err
@@ -30,11 +30,11 @@ func (k *Keeper) MakeScheduled(ctx context.Context) (model.Backup, error) {
 	if err != nil {
 		return b, fmt.Errorf("make a backup: %w", err)
 	}
-	f, err := openWhole(k.files.path(b.Name))
+	f, err := openVerified(k.files.path(b.Name))
 	if err != nil {
 		return b, errors.Join(fmt.Errorf("verify the new backup: %w", err), k.files.drop(b.Name))
 	}
-	f.Close() // only read
+	f.Close() // read-only, so the error does not matter
 	k.copy(ctx, p, &b)
 	return b, nil
 }

@@ -11,7 +11,7 @@ import (
 )
 
 func TestPruneScheduled(t *testing.T) {
-	c := newFleet(t, "a", "b", "c")
+	c := newTestCluster(t, "a", "b", "c")
 	c.done(fsm.OpBackupSchedule, fsm.BackupSchedule{Schedule: model.BackupSchedule{Every: "1d", Keep: 2}})
 	made := func(b model.Backup, err error) model.Backup {
 		t.Helper()
@@ -53,10 +53,10 @@ func TestPruneScheduled(t *testing.T) {
 	}
 }
 
-// otherCluster returns the Keeper of a cluster with another ID than newFleet's.
+// otherCluster returns the Keeper of a cluster whose ID differs from newTestCluster's.
 func otherCluster(t *testing.T) *Keeper {
-	c := &fleet{t: t, members: map[string]*station{}}
-	c.members["x"] = c.enlist("x")
+	c := &testCluster{t: t, members: map[string]*testMember{}}
+	c.members["x"] = c.addMember("x")
 	c.done(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "other", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}})
 	return c.members["x"].keeper
 }

@@ -14,7 +14,7 @@ import (
 func TestCopy_SlowLink(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const size, rate = 30_000_000, 300_000
-		c := newFleet(t, "n1", "n2")
+		c := newTestCluster(t, "n1", "n2")
 		c.members["n2"].Handle(peer.PathHealth, func(context.Context, json.RawMessage) (any, error) { return peer.Health{}, nil })
 		c.members["n2"].Handle(pathKeep, func(ctx context.Context, _ json.RawMessage) (any, error) {
 			select {
@@ -27,7 +27,7 @@ func TestCopy_SlowLink(t *testing.T) {
 		p, err := k.ledger.Look()
 		c.do(err)
 		if k.copy(t.Context(), p, &b); len(b.Copies) != 2 {
-			t.Errorf("it is stored on %v: %s", b.Copies, b.Alone)
+			t.Errorf("the backup is stored on %v: %s", b.Copies, b.Alone)
 		}
 	})
 }

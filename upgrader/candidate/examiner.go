@@ -13,30 +13,30 @@ import (
 	"github.com/theseusd/theseus/upgrader/trial"
 )
 
-// Config is what an Examiner is made of.
+// Config holds an Examiner's dependencies.
 type Config struct {
 	Self    model.Member
 	DataDir string
-	Own     *binary.Own // the executable that runs
+	Own     *binary.Own // the running binary
 	Trials  *trial.Runner
 	Cluster ledger.Proposer
 
-	// Package opens this member's own copy of an archive.
+	// Package opens this member's copy of a package.
 	Package func(context.Context, model.Archive) (*staging.Package, error)
-	// Vouch holds a package to the keys that are trusted now.
+	// Vouch verifies a package against the currently trusted keys.
 	Vouch func(*staging.Package, model.Archive) error
-	// Fetch takes an executable from a member that runs it.
+	// Fetch downloads a binary from a member that runs it.
 	Fetch func(ctx context.Context, image string) (path string, err error)
 }
 
-// Examiner looks at executables that are to take the place of the one that runs.
+// Examiner extracts and tests the binary that will replace the running one.
 type Examiner struct{ Config }
 
-// New makes an Examiner.
+// New returns an Examiner.
 func New(c Config) *Examiner { return &Examiner{c} }
 
-// KeepCopy has the trial runs of an upgrade begin at the records as of its staging: they are
-// copied when it is first seen, and the copy goes with the upgrade or its completion.
+// KeepCopy keeps a copy of the records as of an upgrade's staging, as the starting point of its trial runs.
+// The copy is removed when the upgrade is completed or deleted.
 func (e *Examiner) KeepCopy(_ context.Context, p ledger.Picture) error {
 	up := p.Upgrade
 	if up == nil || up.Completed {
@@ -45,13 +45,12 @@ func (e *Examiner) KeepCopy(_ context.Context, p ledger.Picture) error {
 	return e.Trials.KeepCopy(up.ID, up.Phase == model.PhaseStaged || up.Phase == model.PhaseChecking)
 }
 
-// Check is this member's part in checking: it tries what the upgrade brings, and records what
-// came of it. Everything slow and everything that can go wrong is done there, on every member,
-// before the first one changes anything.
+// Check does this member's trial run for the checking phase and records the result. All slow or risky
+// preparation happens in that phase, before any member changes.
 func (e *Examiner) Check(ctx context.Context, up *model.Upgrade) error {
 	t := e.Try(ctx, up)
 	if t.Outgrown() {
-		e.Trials.Copy(up.ID) // so that the proof of the rollback has commands to replay
+		e.Trials.Copy(up.ID) // gives the rollback's trial run commands to replay
 	} else if e.untouched(up) {
 		e.Trials.Advance(up.ID, t)
 	}
@@ -63,26 +62,26 @@ func (e *Examiner) Check(ctx context.Context, up *model.Upgrade) error {
 		ID: up.ID, Run: up.Runs, Member: e.Self.ID, Findings: t.Findings, Note: note})
 }
 
-// untouched reports whether the binary that a rollback would restore has itself applied the commands
-// since the staging. Its proof then need not replay them.
+// untouched reports whether the binary that a rollback would restore has itself applied the commands since
+// the staging. Its trial run then need not replay them.
 func (e *Examiner) untouched(up *model.Upgrade) bool {
 	row := up.Member(e.Self.ID)
 	return up.Runs == 1 && row != nil && row.Image == e.Self.Image
 }
 
-// Try makes the trial run of what an upgrade brings for this member, and records nothing.
+// Try does the trial run of an upgrade's binary on this member, without recording the result.
 func (e *Examiner) Try(ctx context.Context, up *model.Upgrade) trial.Result {
 	if up.Archive.MislabelledOn(e.Self) {
 		return trial.Result{Findings: []string{rollout.Mislabel(e.Self, up.Archive)}}
 	}
 	if up.Archive.RunsOn(e.Self) {
-		return trial.Result{Note: "it runs this version already"} // nothing of it will change
+		return trial.Result{Note: "it runs this version already"}
 	}
 	return e.TryExecutable(ctx, up.Archive.Version, up.ID, func() (string, error) { return e.Extract(ctx, up.Archive) })
 }
 
-// TryExecutable makes the trial run of any executable, of a version. It is laid out when the
-// prerequisites hold.
+// TryExecutable checks the prerequisites, calls layOut to put a binary of this version on disk, and does its
+// trial run.
 func (e *Examiner) TryExecutable(ctx context.Context, version, upgrade string, layOut func() (path string, err error)) trial.Result {
 	if found := e.Prerequisites(ctx); len(found) > 0 {
 		return trial.Result{Findings: found}
@@ -98,7 +97,7 @@ func (e *Examiner) TryExecutable(ctx context.Context, version, upgrade string, l
 	return t
 }
 
-// Prerequisites are those of a swap that do not hold here.
+// Prerequisites returns the swap prerequisites that fail on this member.
 func (e *Examiner) Prerequisites(ctx context.Context) (found []string) {
 	for _, f := range e.Own.Prerequisites(ctx, e.DataDir, 0) {
 		found = append(found, f.String())

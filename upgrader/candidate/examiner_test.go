@@ -16,7 +16,7 @@ func TestUntouched(t *testing.T) {
 		"first run":              {1, model.Progress{ID: "n1", Image: "old"}, true},
 		"later run":              {2, model.Progress{ID: "n1", Image: "old"}, false},
 		"another binary is kept": {1, model.Progress{ID: "n1", Image: "older"}, false},
-		"no part":                {1, model.Progress{ID: "n2", Image: "old"}, false},
+		"not in the upgrade":     {1, model.Progress{ID: "n2", Image: "old"}, false},
 	} {
 		if got := e.untouched(&model.Upgrade{Runs: one.runs, Members: []model.Progress{one.row}}); got != one.want {
 			t.Errorf("%s: %v", name, got)

@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Unpack checks the prerequisites and unpacks what this member will run; nothing
-// found means that it can.
+// Unpack checks the prerequisites and extracts this member's new binary. It returns the problems found, if
+// any.
 func (e *Examiner) Unpack(ctx context.Context, a model.Archive) []string {
 	if found := e.Prerequisites(ctx); len(found) > 0 {
 		return found
@@ -21,8 +21,8 @@ func (e *Examiner) Unpack(ctx context.Context, a model.Archive) []string {
 	return nil
 }
 
-// Extract unpacks this member's new binary beside the old one. When the archive
-// was unstaged meanwhile, a peer's own executable does as well.
+// Extract extracts this member's new binary beside the old one. If the package has been unstaged, it fetches
+// the binary from a peer that runs it.
 func (e *Examiner) Extract(ctx context.Context, a model.Archive) (path string, err error) {
 	pkg, err := e.Package(ctx, a)
 	if errors.Is(err, fsm.ErrNotFound) {

@@ -13,14 +13,14 @@ import (
 	"github.com/theseusd/theseus/upgrader/policy"
 )
 
-// askLimit is how long one member may take to answer a question.
+// askLimit is the timeout for a request to another member.
 const askLimit = 5 * time.Second
 
-// claimLimit is longer than a write is held up while the leadership moves.
+// claimLimit is longer than a leadership change delays a write.
 const claimLimit = 30 * time.Second
 
-// Claim has a member claim the turn of this one, which cannot write it down. It returns
-// the attempt, and may be called again.
+// Claim asks another member to claim the turn for this one, which cannot write to the log. It returns the
+// attempt number and is idempotent.
 func (r *Releases) Claim(ctx context.Context, member string, o Offer) (attempt int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, claimLimit)
 	defer cancel()
@@ -29,8 +29,7 @@ func (r *Releases) Claim(ctx context.Context, member string, o Offer) (attempt i
 	return turn.Attempt, err
 }
 
-// Find asks the other members for a release that is newer than what runs
-// here and signed by someone trusted here.
+// Find asks the other members for a release that is newer than the running one and signed by a trusted key.
 func (r *Releases) Find(ctx context.Context, p ledger.Picture) (peer string, o Offer, err error) {
 	var errs []error
 	for _, id := range slices.Sorted(maps.Keys(p.Without(r.Self.ID).Members)) {
@@ -72,12 +71,12 @@ func (r *Releases) ask(ctx context.Context, member string) (o Offer, err error) 
 	return o, nil
 }
 
-// takePause is how long a peer that sends its executable may send nothing.
-const takePause = 2 * time.Minute
+// downloadIdleLimit is how long a binary's download may stall.
+const downloadIdleLimit = 2 * time.Minute
 
-// Take fetches a peer's executable and lays it beside the own one.
+// Take downloads a peer's binary and writes it beside the installed one.
 func (r *Releases) Take(ctx context.Context, peer, image string) (path string, err error) {
-	ctx, deadline := progress.Within(ctx, takePause)
+	ctx, deadline := progress.Within(ctx, downloadIdleLimit)
 	defer deadline.Stop()
 	body, _, err := r.Peers.Fetch(ctx, peer, pathBinary, struct{}{})
 	if err != nil {
@@ -87,7 +86,7 @@ func (r *Releases) Take(ctx context.Context, peer, image string) (path string, e
 	return r.Extract(ctx, deadline.Reader(body), image)
 }
 
-// Fetch takes an image that the record speaks of from whichever peer runs it.
+// Fetch downloads the binary with this image from a peer that runs it.
 func (r *Releases) Fetch(ctx context.Context, image string) (path string, err error) {
 	p, err := r.Ledger.Look()
 	if err != nil {

@@ -17,13 +17,13 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// fellows are other members, and what each of them says that it runs.
-type fellows struct {
+// offeringPeers are other members, each with the release that it offers.
+type offeringPeers struct {
 	Peers
 	offers map[string]Offer
 }
 
-func (f fellows) Call(_ context.Context, member, path string, _, out any) error {
+func (f offeringPeers) Call(_ context.Context, member, path string, _, out any) error {
 	o, there := f.offers[member]
 	if path != pathRelease || !there {
 		return model.Problemf(model.NotFound, "no release")
@@ -32,9 +32,8 @@ func (f fellows) Call(_ context.Context, member, path string, _, out any) error 
 	return nil
 }
 
-// proven is a release of a version with a daemon for linux/amd64, signed by key
-// unless that is "".
-func proven(t *testing.T, version, key string) Offer {
+// newOffer builds a release of this version for linux/amd64, signed by key unless key is "".
+func newOffer(t *testing.T, version, key string) Offer {
 	t.Helper()
 	bin := t.TempDir()
 	if err := os.WriteFile(filepath.Join(bin, "theseusd"), []byte(buildstamp.Text("theseusd", version)), 0o755); err != nil {
@@ -76,46 +75,45 @@ func newKey(t *testing.T) (path string) {
 	return path
 }
 
-// A peer's word is worth what the signature is worth: whoever can pass a binary on
-// could run anything here.
-func TestS12OnlyAReleaseThatSomebodyTrustedSignedIsTaken(t *testing.T) {
+// Only the signature can be trusted: otherwise any peer could make this member run arbitrary code.
+func TestS12_FindRequiresTrustedKey(t *testing.T) {
 	ours, theirs := newKey(t), newKey(t)
 	trust, err := staging.LoadTrust([]string{ours + ".pub"}, false)
 	if err != nil {
 		t.Fatal(err)
 	}
-	good := proven(t, "1.1.0", ours)
+	good := newOffer(t, "1.1.0", ours)
 	with := func(change func(*Offer)) Offer { o := good; change(&o); return o }
 	for name, c := range map[string]struct {
 		offer Offer
 		word  string
 	}{
-		"unsigned":                      {proven(t, "1.1.0", ""), "not signed"},
-		"signed by a stranger":          {proven(t, "1.1.0", theirs), "not trusted here"},
+		"unsigned":                      {newOffer(t, "1.1.0", ""), "not signed"},
+		"signed by an unknown key":      {newOffer(t, "1.1.0", theirs), "not trusted here"},
 		"with sums that were changed":   {with(func(o *Offer) { o.Proof.Sums = append([]byte("\n"), o.Proof.Sums...) }), "does not match"},
-		"with another manifest":         {with(func(o *Offer) { o.Proof.Manifest = proven(t, "9.9.9", "").Proof.Manifest }), "manifest"},
+		"with another manifest":         {with(func(o *Offer) { o.Proof.Manifest = newOffer(t, "9.9.9", "").Proof.Manifest }), "manifest"},
 		"with another image":            {with(func(o *Offer) { o.Image = "sha256:other" }), "its signature is for 1.1.0"},
 		"with another version":          {with(func(o *Offer) { o.Version = "1.2.0" }), "its signature is for 1.1.0"},
 		"for another platform":          {with(func(o *Offer) { o.Platform = "linux/arm64" }), "not on linux/amd64"},
-		"of the version that runs here": {proven(t, "1.0.0", ours), "not newer"},
-		"of a version from before":      {proven(t, "0.9.0", ours), "not newer"},
-		"that says nothing":             {Offer{}, "not on linux/amd64"},
+		"of the version that runs here": {newOffer(t, "1.0.0", ours), "not newer"},
+		"of a version from before":      {newOffer(t, "0.9.0", ours), "not newer"},
+		"that is empty":                 {Offer{}, "not on linux/amd64"},
 	} {
 		r := &Releases{Config: Config{Trust: func() (staging.Trust, error) { return trust, nil }, Self: model.Member{ID: "me", Version: "1.0.0", Platform: "linux/amd64"},
-			Peers: fellows{offers: map[string]Offer{"a": c.offer}}}}
+			Peers: offeringPeers{offers: map[string]Offer{"a": c.offer}}}}
 		members := map[string]model.Member{"me": {ID: "me"}, "a": {ID: "a", Name: "a"}}
 		if _, _, err := r.Find(t.Context(), ledger.Picture{Members: members}); err == nil || !strings.Contains(err.Error(), c.word) {
-			t.Errorf("one %s: %v, which does not say %q", name, err, c.word)
+			t.Errorf("offer %s: error = %v, want %q", name, err, c.word)
 		}
-		r.Peers = fellows{offers: map[string]Offer{"a": c.offer, "b": good}}
+		r.Peers = offeringPeers{offers: map[string]Offer{"a": c.offer, "b": good}}
 		members["b"] = model.Member{ID: "b", Name: "b"}
 		if peer, o, err := r.Find(t.Context(), ledger.Picture{Members: members}); err != nil || peer != "b" || o.Image != good.Image {
-			t.Errorf("one %s hides a good one: %s, %v", name, peer, err)
+			t.Errorf("an offer %s hides a valid one: %s, %v", name, peer, err)
 		}
 	}
 }
 
-func TestWhoIsAloneHasNobodyToTakeAReleaseFrom(t *testing.T) {
+func TestFind_NoOtherMember(t *testing.T) {
 	r := &Releases{Config: Config{Self: model.Member{ID: "n1"}}}
 	_, _, err := r.Find(t.Context(), ledger.Picture{Members: map[string]model.Member{"n1": {}}})
 	if err == nil || err.Error() != "there is no other member to copy a release from" {
@@ -123,18 +121,18 @@ func TestWhoIsAloneHasNobodyToTakeAReleaseFrom(t *testing.T) {
 	}
 }
 
-// silentOne takes questions, as a member does whose process is stopped, and answers none.
-type silentOne struct{ Peers }
+// hungPeer accepts requests and never responds, like a stopped process.
+type hungPeer struct{ Peers }
 
-func (silentOne) Call(ctx context.Context, _, _ string, _, _ any) error {
+func (hungPeer) Call(ctx context.Context, _, _ string, _, _ any) error {
 	<-ctx.Done()
 	return ctx.Err()
 }
 
-// The main loop of the member that lags behind waits for it.
-func TestAClaimThatIsNotAnsweredIsGivenUp(t *testing.T) {
+// The lagging member's main loop waits for Claim, so it needs a timeout.
+func TestClaim_TimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &Releases{Config: Config{Peers: silentOne{}}}
+		r := &Releases{Config: Config{Peers: hungPeer{}}}
 		if _, err := r.Claim(t.Context(), "n2", Offer{}); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got %v", err)
 		}

@@ -13,72 +13,72 @@ import (
 	"github.com/theseusd/theseus/upgrader/trial"
 )
 
-// Store is that of this member, which has stopped.
+// Store is this member's stopped store.
 type Store interface {
-	// Replaced reports whether the records of the others count and its own do not.
+	// Replaced reports whether the member must discard its records and copy the others'.
 	Replaced() bool
-	// AwaitsPerson reports whether nothing that this member can do has it go on.
+	// AwaitsPerson reports whether only an operator can recover the member.
 	AwaitsPerson() bool
-	// DiskRecovered returns nil if it was the disk, and that takes writes again.
+	// DiskRecovered returns nil if a disk error stopped the store and the disk accepts writes again.
 	DiskRecovered() error
 }
 
-// Exchange is how this process becomes another one. What succeeds does not come back.
+// Exchange restarts this process or swaps its binary. Restart and Swap return only on failure.
 type Exchange interface {
 	Restart(ctx context.Context) error
-	// Arm makes the executable with an image ready for Swap, which lies beside the one that runs.
+	// Arm prepares Swap for the extracted binary with this image.
 	Arm(upgrade string, attempt int, image string, deadline time.Duration) error
 	Swap(ctx context.Context) error
-	// PutBack returns why this member was reverted from an upgrade by its watcher, if it was.
+	// PutBack reports whether the watcher reverted this upgrade on this member, and why.
 	PutBack(upgrade string) (reason string, was bool)
 }
 
-// Follower has a member go on whose store has stopped. One goroutine calls it.
+// Follower recovers a member whose store has stopped. It is not safe for concurrent use.
 type Follower struct {
 	Store    Store
 	Releases *Releases
 	Exchange Exchange
-	// SkipWithOthers has the next start skip the entry at which the store has stopped, if a
-	// majority of the others has.
+	// SkipWithOthers makes the next start skip the entry that stopped the store, if a majority of the others
+	// has skipped it.
 	SkipWithOthers func(context.Context) (bool, error)
-	// TryExecutable makes the trial run of the executable of a version, which is laid out for it.
+	// TryExecutable calls layOut to put a binary of this version on disk, and does its trial run.
 	TryExecutable func(ctx context.Context, version, upgrade string, layOut func() (path string, err error)) trial.Result
-	// Busy is called before what may take as long as a fetch and a trial run.
+	// Busy is called before a slow step: a download and a trial run.
 	Busy func()
 	Log  *slog.Logger
 
-	tested tested // the last release
+	trialResult trialResult // of the last release tested
 }
 
-// tested is what came of the trial run of a release. A store that has stopped holds the same records
-// the next time.
-type tested struct {
+// trialResult caches a release's trial run. A stopped store's records do not change, so the result stays
+// valid.
+type trialResult struct {
 	image    string
 	findings []string
-	again    time.Time // when one that has failed is tested again: what this machine lacked may be there
+	retryAt  time.Time // when to repeat a failed run, whose cause may be temporary
 }
 
-// This machine does other work: the rest after a test that failed is so much longer than that, up to a
-// limit, since a connection that was lost fails it too.
+// The delay before a failed trial run is repeated is retryFactor times its duration, to limit the load on the
+// host. It is capped because a lost connection also fails the run.
 const (
-	restFactor  = 20
-	longestRest = 5 * time.Minute
+	retryFactor   = 20
+	maxRetryDelay = 5 * time.Minute
 )
 
-// GoOn does what this member can do by itself. It comes back only when that is nothing, or
-// has failed: then it is called again some seconds later.
+// GoOn tries to recover the member. It returns only if there is nothing to do or the recovery failed; the
+// caller retries a few seconds later.
 func (f *Follower) GoOn(ctx context.Context, p ledger.Picture) error {
-	s, err := f.look(ctx)
+	s, err := f.observe(ctx)
 	if err != nil {
 		return err
 	}
 	switch table.Decide(rows(), s) {
-	case takeRecords:
+	case resync:
 		f.Log.Warn("starting again with the records of the other members")
 		return f.Exchange.Restart(ctx)
-	case waitForRoom:
+	case waitForSpace:
 		return fmt.Errorf("continue after the disk failed: %s", s.full)
-	case beginAnew:
+	case restart:
 		f.Log.Info("the disk that stopped the store accepts writes again: restarting")
 		return f.Exchange.Restart(ctx)
 	case skipToo:
@@ -90,25 +90,23 @@ func (f *Follower) GoOn(ctx context.Context, p ledger.Picture) error {
 	return nil
 }
 
-// roomToGoOn is how many bytes must be free before a member whose disk was full
-// begins anew.
-const roomToGoOn = 16 << 20
+// minFreeSpace is the number of bytes that must be free before a member restarts after a full disk.
+const minFreeSpace = 16 << 20
 
-func (f *Follower) look(ctx context.Context) (s situation, err error) {
-	s = situation{replaced: f.Store.Replaced(), person: f.Store.AwaitsPerson(), disk: f.Store.DiskRecovered() == nil}
-	if found := binary.Room(f.Releases.DataDir, roomToGoOn); found != nil {
+func (f *Follower) observe(ctx context.Context) (s situation, err error) {
+	s = situation{replaced: f.Store.Replaced(), operator: f.Store.AwaitsPerson(), disk: f.Store.DiskRecovered() == nil}
+	if found := binary.Room(f.Releases.DataDir, minFreeSpace); found != nil {
 		s.full = found.String()
 	}
-	if !s.replaced && !s.person && !s.disk {
+	if !s.replaced && !s.operator && !s.disk {
 		s.skipped, err = f.SkipWithOthers(ctx)
 	}
 	return s, err
 }
 
-// takeRelease is what a member does that met what only a later version reads: take the
-// release that its peers run, have the turn claimed, swap, and go on in a version that can
-// read what this one cannot. It is not judged by the version rules: of its records nothing
-// outlives the cluster's.
+// takeRelease recovers a member that met data which only a later version can read. It downloads the release
+// that its peers run, has the turn claimed, and swaps. The version rules do not apply, because the cluster's
+// records supersede the member's own.
 func (f *Follower) takeRelease(ctx context.Context, p ledger.Picture) error {
 	f.Busy()
 	peer, o, err := f.Releases.Find(ctx, p)
@@ -118,34 +116,34 @@ func (f *Follower) takeRelease(ctx context.Context, p ledger.Picture) error {
 	if reason, was := f.Exchange.PutBack(o.Upgrade); was {
 		return fmt.Errorf("%s was reverted on this member (%s): replace the binary by hand", o.Version, reason)
 	}
-	if f.tested.image != o.Image || len(f.tested.findings) > 0 && time.Now().After(f.tested.again) {
-		f.tested = f.test(ctx, peer, o)
+	if f.trialResult.image != o.Image || len(f.trialResult.findings) > 0 && time.Now().After(f.trialResult.retryAt) {
+		f.trialResult = f.test(ctx, peer, o)
 	}
-	if len(f.tested.findings) > 0 {
-		return &model.Problem{Kind: model.Conflict, Messages: f.tested.findings}
+	if len(f.trialResult.findings) > 0 {
+		return &model.Problem{Kind: model.Conflict, Messages: f.trialResult.findings}
 	}
 	return f.swap(ctx, peer, o)
 }
 
-func (f *Follower) test(ctx context.Context, peer string, o Offer) tested {
+func (f *Follower) test(ctx context.Context, peer string, o Offer) trialResult {
 	began := time.Now()
 	t := f.TryExecutable(ctx, o.Version, o.Upgrade, func() (string, error) { return f.Releases.Take(ctx, peer, o.Image) })
-	return tested{o.Image, t.Findings, time.Now().Add(min(restFactor*time.Since(began), longestRest))}
+	return trialResult{o.Image, t.Findings, time.Now().Add(min(retryFactor*time.Since(began), maxRetryDelay))}
 }
 
-// swap has the turn of this member claimed, and takes it.
+// swap has a peer claim this member's turn, and swaps the binary.
 func (f *Follower) swap(ctx context.Context, peer string, o Offer) error {
 	attempt, err := f.Releases.Claim(ctx, peer, o)
 	if err != nil {
 		return err
 	}
 	if err := f.Exchange.Arm(o.Upgrade, attempt, o.Image, o.Deadline); err != nil {
-		f.tested = tested{} // it may be damaged, or gone
+		f.trialResult = trialResult{} // the downloaded binary may be damaged or missing
 		return err
 	}
 	f.Log.Info("catching up with the cluster", "version", o.Version, "image", o.Image, "from", peer)
 	if err := f.Releases.Keep(o); err != nil {
-		f.Log.Warn("could not keep the signature of the release", "error", err)
+		f.Log.Warn("could not save the signature of the release", "error", err)
 	}
 	return f.Exchange.Swap(ctx)
 }

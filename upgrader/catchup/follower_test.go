@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/trial"
 )
 
-// stopped is the store of a member that met what only a later version reads.
+// stopped is a store that met data which only a later version can read.
 type stopped struct{ Store }
 
 func (stopped) Replaced() bool       { return false }
@@ -25,13 +25,13 @@ type exchange struct{ Exchange }
 
 func (exchange) PutBack(string) (string, bool) { return "", false }
 
-// Who cannot go on asks again every few seconds, for as long as that lasts.
-func TestAReleaseIsNotTestedAgainAndAgain(t *testing.T) {
-	good := proven(t, "1.1.0", "")
+// GoOn is called every few seconds while the store is stopped, and must not repeat the trial run each time.
+func TestGoOn_CachesTrialRun(t *testing.T) {
+	good := newOffer(t, "1.1.0", "")
 	members := map[string]model.Member{"me": {ID: "me"}, "a": {ID: "a", Name: "a"}}
 	for name, one := range map[string]struct {
-		finds, says string
-		again       bool // after an hour
+		finding, wantErr string
+		retested         bool // tested again after an hour
 	}{
 		"it passed, and another member has the turn": {"", "no release", false},
 		"it does not read the records":               {"it cannot read them", "it cannot read them", true},
@@ -40,31 +40,31 @@ func TestAReleaseIsNotTestedAgainAndAgain(t *testing.T) {
 			tests := 0
 			f := &Follower{Store: stopped{}, Exchange: exchange{}, Log: slog.New(slog.DiscardHandler), Busy: func() {},
 				SkipWithOthers: func(context.Context) (bool, error) { return false, nil },
-				Releases: &Releases{Config: Config{Self: model.Member{ID: "me", Version: "1.0.0", Platform: "linux/amd64"}, Peers: fellows{offers: map[string]Offer{"a": good}},
+				Releases: &Releases{Config: Config{Self: model.Member{ID: "me", Version: "1.0.0", Platform: "linux/amd64"}, Peers: offeringPeers{offers: map[string]Offer{"a": good}},
 					Trust: func() (staging.Trust, error) { return staging.Trust{AllowUnsigned: true}, nil }}},
 				TryExecutable: func(context.Context, string, string, func() (string, error)) (r trial.Result) {
 					tests++
 					<-time.After(time.Minute)
-					if one.finds != "" {
-						r.Findings = []string{one.finds}
+					if one.finding != "" {
+						r.Findings = []string{one.finding}
 					}
 					return r
 				}}
-			goOn := func() {
+			callGoOn := func() {
 				t.Helper()
-				if err := f.GoOn(t.Context(), ledger.Picture{Members: members}); err == nil || !strings.Contains(err.Error(), one.says) {
+				if err := f.GoOn(t.Context(), ledger.Picture{Members: members}); err == nil || !strings.Contains(err.Error(), one.wantErr) {
 					t.Errorf("%s: %v", name, err)
 				}
 			}
-			goOn()
+			callGoOn()
 			<-time.After(5 * time.Second)
-			goOn()
+			callGoOn()
 			if tests != 1 {
 				t.Errorf("%s: it was tested %d times", name, tests)
 			}
 			<-time.After(time.Hour)
-			goOn()
-			if again := tests > 1; again != one.again {
+			callGoOn()
+			if retested := tests > 1; retested != one.retested {
 				t.Errorf("%s: after an hour it was tested %d times", name, tests)
 			}
 		})

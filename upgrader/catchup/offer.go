@@ -20,9 +20,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// What a member does for one that lags behind: it passes on the release that it
-// runs, its own executable and the small part of the package that vouches for
-// it, and has the turn claimed for who cannot write any more.
+// The requests that a member serves for a lagging peer: its running release with the signature, its binary,
+// and a claim of the turn for a peer that cannot write to the log.
 
 const (
 	pathRelease = "/upgrade/release"
@@ -30,7 +29,7 @@ const (
 	pathLate    = "/upgrade/late"
 )
 
-// proofFile keeps, in the data directory, what vouches for the image that runs.
+// proofFile is the file in the data directory that holds the running release's signed manifest and sums.
 const proofFile = "release.json"
 
 // Offer is the release that a member runs.
@@ -39,61 +38,61 @@ type Offer struct {
 	Version  string        `json:"version"`
 	Platform string        `json:"platform"`
 	Image    string        `json:"image"`
-	Deadline time.Duration `json:"deadline"` // for a member's turn
+	Deadline time.Duration `json:"deadline"` // time limit of a member's turn
 	Proof    staging.Proof `json:"proof"`
 }
 
-// Peers are the members, over the member-to-member port.
+// Peers sends and handles member-to-member requests.
 type Peers interface {
 	Call(ctx context.Context, member, path string, in, out any) error
-	// Fetch asks for what is too large for an answer. The caller closes the body.
+	// Fetch requests a streamed response. The caller closes the body.
 	Fetch(ctx context.Context, member, path string, in any) (body io.ReadCloser, size int64, err error)
 	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
 	HandleStream(path string, answer func(context.Context, json.RawMessage) (io.ReadCloser, int64, error))
 }
 
-// Config is what Releases are made of.
+// Config holds the dependencies of Releases.
 type Config struct {
 	Ledger  ledger.Ledger
 	Peers   Peers
 	Self    model.Member
-	Trust   func() (staging.Trust, error) // who may sign releases now
+	Trust   func() (staging.Trust, error) // the currently trusted keys
 	DataDir string
-	// Package opens this member's own copy of an archive.
+	// Package opens this member's copy of a package.
 	Package func(context.Context, model.Archive) (*staging.Package, error)
-	// Extract lays an executable beside the one that runs, if it is that image.
+	// Extract writes a binary beside the running one and verifies its image.
 	Extract func(ctx context.Context, from io.Reader, image string) (path string, err error)
 }
 
-// Releases are those that members pass on to each other.
+// Releases exchanges releases between members.
 type Releases struct {
 	Config
-	proven bool // what vouches for the running image is kept
+	proofSaved bool // proofFile matches the running image
 }
 
-// New answers the questions of other members from now on.
+// New returns a Releases and registers its member-to-member handlers.
 func New(c Config) *Releases {
 	r := &Releases{Config: c}
-	c.Peers.Handle(pathRelease, r.answerRelease)
-	c.Peers.HandleStream(pathBinary, r.answerBinary)
-	c.Peers.Handle(pathLate, r.answerLate)
+	c.Peers.Handle(pathRelease, r.handleRelease)
+	c.Peers.HandleStream(pathBinary, r.handleBinary)
+	c.Peers.Handle(pathLate, r.handleLateClaim)
 	return r
 }
 
-// KeepRunning writes down what vouches for the running image while its package is
-// here: the package goes when it is unstaged, and the image stays.
+// KeepRunning saves the running release's signature while its package is still here. Unstaging deletes the
+// package, but the binary stays in use.
 func (r *Releases) KeepRunning(ctx context.Context, p ledger.Picture) error {
-	if r.proven || p.Upgrade == nil || p.Upgrade.Archive.Images[r.Self.Platform] != r.Self.Image {
+	if r.proofSaved || p.Upgrade == nil || p.Upgrade.Archive.Images[r.Self.Platform] != r.Self.Image {
 		return nil
 	}
-	kept, err := r.kept()
+	kept, err := r.savedOffer()
 	if err != nil || kept.Image == r.Self.Image {
-		r.proven = err == nil
+		r.proofSaved = err == nil
 		return err
 	}
 	pkg, err := r.Package(ctx, p.Upgrade.Archive)
 	if errors.Is(err, fsm.ErrNotFound) {
-		return nil // this member was brought here without it
+		return nil // this member was upgraded without the package
 	}
 	if err != nil {
 		return err
@@ -105,7 +104,7 @@ func (r *Releases) KeepRunning(ctx context.Context, p ledger.Picture) error {
 	return r.Keep(Offer{Version: p.Upgrade.Archive.Version, Platform: r.Self.Platform, Image: r.Self.Image, Proof: proof})
 }
 
-// Keep writes down what vouches for the image that runs, or is about to.
+// Keep saves the signature of the release that is running or about to run.
 func (r *Releases) Keep(o Offer) error {
 	raw, err := json.Marshal(o)
 	if err != nil {
@@ -114,8 +113,8 @@ func (r *Releases) Keep(o Offer) error {
 	return durable.WriteBytes(filepath.Join(r.DataDir, proofFile), 0o644, raw)
 }
 
-// kept is what was kept; nothing is the zero value.
-func (r *Releases) kept() (o Offer, err error) {
+// savedOffer reads proofFile. It returns the zero Offer if there is none.
+func (r *Releases) savedOffer() (o Offer, err error) {
 	raw, err := os.ReadFile(filepath.Join(r.DataDir, proofFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return o, nil
@@ -129,13 +128,13 @@ func (r *Releases) kept() (o Offer, err error) {
 	return o, nil
 }
 
-// answerRelease offers what this member runs, if the cluster went there.
-func (r *Releases) answerRelease(context.Context, json.RawMessage) (any, error) {
+// handleRelease offers the running release if the cluster has finished upgrading to it.
+func (r *Releases) handleRelease(context.Context, json.RawMessage) (any, error) {
 	p, err := r.Ledger.Look()
 	if err != nil {
 		return nil, err
 	}
-	o, err := r.kept()
+	o, err := r.savedOffer()
 	if err != nil {
 		return nil, err
 	}
@@ -147,9 +146,8 @@ func (r *Releases) answerRelease(context.Context, json.RawMessage) (any, error) 
 	return o, nil
 }
 
-// answerBinary sends the executable that this process runs, whatever lies at its
-// path by now.
-func (r *Releases) answerBinary(context.Context, json.RawMessage) (io.ReadCloser, int64, error) {
+// handleBinary sends the running binary, even if its file has been replaced.
+func (r *Releases) handleBinary(context.Context, json.RawMessage) (io.ReadCloser, int64, error) {
 	f, err := os.Open("/proc/self/exe")
 	if err != nil {
 		return nil, 0, fmt.Errorf("open the running executable: %w", err)
@@ -161,36 +159,38 @@ func (r *Releases) answerBinary(context.Context, json.RawMessage) (io.ReadCloser
 	return f, info.Size(), nil
 }
 
-// lateClaim is a member's wish to go, which it cannot write down for itself.
+// lateClaim asks a peer to claim the turn for a member that cannot write to the log.
 type lateClaim struct {
 	Upgrade string `json:"upgrade"`
 	Member  string `json:"member"`
 	Boot    string `json:"boot"`
 }
 
-// lateTurn is the attempt that was claimed for it.
+// lateTurn is the response to a lateClaim.
 type lateTurn struct {
 	Attempt int `json:"attempt"`
 }
 
-func tooOften(p *model.Progress) bool { return p != nil && p.Attempt-p.Before >= rollout.Attempts }
+func attemptsExhausted(p *model.Progress) bool {
+	return p != nil && p.Attempt-p.Before >= rollout.Attempts
+}
 
-// answerLate claims the turn for a member whose store has stopped: it is out
-// already. It may be asked again.
-func (r *Releases) answerLate(ctx context.Context, in json.RawMessage) (any, error) {
+// handleLateClaim claims the turn for a member whose store has stopped and that is thus already out of
+// service. It is idempotent.
+func (r *Releases) handleLateClaim(ctx context.Context, in json.RawMessage) (any, error) {
 	var c lateClaim
 	if err := json.Unmarshal(in, &c); err != nil {
-		return nil, model.Problemf(model.Malformed, "read who asks for its turn: %v", err)
+		return nil, model.Problemf(model.Malformed, "decode the turn claim: %v", err)
 	}
 	p, err := r.Ledger.Look()
 	if err != nil {
 		return nil, err
 	}
 	name := p.Members[c.Member].Name
-	if up := p.Daemon().Record(); up != nil && up.ID == c.Upgrade && tooOften(up.Member(c.Member)) {
+	if up := p.Daemon().Record(); up != nil && up.ID == c.Upgrade && attemptsExhausted(up.Member(c.Member)) {
 		return nil, model.Problemf(model.Conflict, "%s has tried %d times: replace its binary by hand", name, rollout.Attempts)
 	}
-	if up := p.Upgrade; !kind.Of(up).MovesCluster && up.Completed && up.Turn == nil { // it hides the release; a conflict shows below
+	if up := p.Upgrade; !kind.Of(up).MovesCluster && up.Completed && up.Turn == nil { // this record hides the release's; a conflict is reported below
 		if err := ledger.IgnoreConflict(r.Ledger.Propose(ctx, fsm.OpUpgradeRecall, fsm.UpgradeMember{ID: c.Upgrade, Member: c.Member})); err != nil {
 			return nil, err
 		}

@@ -2,52 +2,51 @@ package catchup
 
 import "github.com/theseusd/theseus/upgrader/table"
 
-// situation is why the store of this member has stopped.
+// situation describes why this member's store has stopped.
 type situation struct {
-	replaced bool   // the records of the others count, and its own do not
-	person   bool   // only an operator can repair it
-	disk     bool   // it was the disk, which takes writes again
-	skipped  bool   // the others have skipped the entry where it stopped, and its next start does
-	full     string // why that has too little room to go on, or ""
+	replaced bool   // the member must discard its records and copy the others'
+	operator bool   // only an operator can repair it
+	disk     bool   // a disk error stopped it, and the disk accepts writes again
+	skipped  bool   // the others skipped the entry that stopped it; its next start will too
+	full     string // describes a lack of disk space, or ""
 }
 
-// action is what a member does whose store has stopped.
+// action is a recovery step for a stopped store.
 type action string
 
 const (
-	takeRecords action = "start again, and copy the records of the others"
-	leaveIt     action = "leave it as it is"
-	waitForRoom action = "wait for room"
-	beginAnew   action = "start again"
-	skipToo     action = "start again, and skip that entry too"
-	takeRelease action = "copy the release that another member runs, test it, and switch to it"
+	resync          action = "start again, and copy the records of the others"
+	waitForOperator action = "leave it as it is"
+	waitForSpace    action = "wait for room"
+	restart         action = "start again"
+	skipToo         action = "start again, and skip that entry too"
+	takeRelease     action = "copy the release that another member runs, test it, and switch to it"
 )
 
 func rows() []table.Row[situation, action] {
 	return []table.Row[situation, action]{
-		table.When("every member", "the others have replaced what it had, or outvoted it", outvoted, takeRecords),
-		table.When("every member", "its records are damaged, or those of the others have not helped", helpless, leaveIt),
-		table.When("every member", "it was the disk, which takes writes again, and less than 16 MiB are free", crammed, waitForRoom),
-		table.When("every member", "it was the disk, which takes writes again", recovered, beginAnew),
+		table.When("every member", "the others have replaced what it had, or outvoted it", outvoted, resync),
+		table.When("every member", "its records are damaged, or those of the others have not helped", needsOperator, waitForOperator),
+		table.When("every member", "it was the disk, which takes writes again, and less than 16 MiB are free", diskStillFull, waitForSpace),
+		table.When("every member", "it was the disk, which takes writes again", recovered, restart),
 		table.When("every member", "a majority of the other voters has skipped the log entry at which it stopped", skipped, skipToo),
 		table.When("every member", "it was anything else, such as what only a later version reads", otherwise, takeRelease),
 	}
 }
 
-// outvoted: what it has is no part of the cluster's history.
+// outvoted: the member's records have diverged from the cluster's history.
 func outvoted(s situation) bool { return s.replaced }
 
-// helpless: another try would end in the same way, whatever version makes it. Its issues say
-// what a person can do.
-func helpless(s situation) bool { return s.person }
+// needsOperator: a retry would fail the same way in any version. The member's issues give the remedy.
+func needsOperator(s situation) bool { return s.operator }
 
-// crammed: a member that begins anew on a full disk stops again at once.
-func crammed(s situation) bool { return s.disk && s.full != "" }
+// diskStillFull: a member that restarts on a full disk stops again at once.
+func diskStillFull(s situation) bool { return s.disk && s.full != "" }
 
-// recovered: the entry that could not be written is applied again.
+// recovered: the restart reapplies the entry that could not be written.
 func recovered(s situation) bool { return s.disk }
 
-// skipped: an operator has decided for all members that this entry does not count.
+// skipped: an operator has told the cluster to skip this entry.
 func skipped(s situation) bool { return s.skipped }
 
 // otherwise: the others have continued, so they run a version that can read it.

@@ -7,22 +7,22 @@ import (
 	"github.com/theseusd/theseus/upgrader/table/drawn"
 )
 
-func TestTheTableInTheDocsIsTheOneOfAStoppedStore(t *testing.T) {
+func TestTable_MatchesDocs(t *testing.T) {
 	drawn.Check(t, "../../docs/dev/state-machine.md", "upgrader/catchup", table.Markdown(rows()))
 }
 
-func TestWhatAMemberDoesWhoseStoreHasStopped(t *testing.T) {
+func TestTable_Decisions(t *testing.T) {
 	for s, want := range map[situation]action{
 		{}:                              takeRelease,
 		{full: "too full"}:              takeRelease,
 		{skipped: true}:                 skipToo,
-		{skipped: true, person: true}:   leaveIt,
-		{disk: true}:                    beginAnew,
-		{disk: true, full: "too full"}:  waitForRoom,
-		{person: true}:                  leaveIt,
-		{person: true, disk: true}:      leaveIt,
-		{replaced: true}:                takeRecords,
-		{replaced: true, full: "a bit"}: takeRecords,
+		{skipped: true, operator: true}: waitForOperator,
+		{disk: true}:                    restart,
+		{disk: true, full: "too full"}:  waitForSpace,
+		{operator: true}:                waitForOperator,
+		{operator: true, disk: true}:    waitForOperator,
+		{replaced: true}:                resync,
+		{replaced: true, full: "a bit"}: resync,
 	} {
 		if got := table.Decide(rows(), s); got != want {
 			t.Errorf("%+v: %q, want %q", s, got, want)

@@ -14,35 +14,35 @@ import (
 	"github.com/theseusd/theseus/upgrader/table"
 )
 
-// batch is how many records are converted by one command.
+// batch is the number of records converted per command.
 const batch = 500
 
-// Cluster is what a Converter asks of the member's place in the cluster.
+// Cluster is the cluster access that a Converter needs.
 type Cluster interface {
 	ledger.Proposer
 	Leading() bool
 }
 
-// Config is what a Converter is made of.
+// Config holds a Converter's dependencies.
 type Config struct {
 	Self    model.Member
 	Records ledger.Log
 	Cluster Cluster
 }
 
-// Converter brings its cluster to the form of this version, while its member leads.
+// Converter updates the cluster's protocol level and record formats while this member is the leader.
 type Converter struct{ Config }
 
-// New makes a Converter.
+// New returns a Converter.
 func New(c Config) *Converter { return &Converter{c} }
 
-// Convert does what is due, if anything is.
+// Convert performs the next conversion step, if one is due.
 func (c *Converter) Convert(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	p = p.Daemon()
 	if acted, err := c.mark(ctx, p); acted || err != nil {
 		return acted, err
 	}
-	s, err := c.look(p)
+	s, err := c.observe(p)
 	if err != nil {
 		return false, err
 	}
@@ -55,8 +55,8 @@ func (c *Converter) Convert(ctx context.Context, p ledger.Picture) (acted bool, 
 	return false, nil
 }
 
-// look reads no more than the rows need: it is called at each change of the records.
-func (c *Converter) look(p ledger.Picture) (s situation, err error) {
+// observe reads only what the table needs, because it runs on every change of the records.
+func (c *Converter) observe(p ledger.Picture) (s situation, err error) {
 	if s.leading = c.Cluster.Leading(); !s.leading {
 		return s, nil
 	}
@@ -73,8 +73,8 @@ func (c *Converter) look(p ledger.Picture) (s situation, err error) {
 	return s, err
 }
 
-// uniform reports whether every member runs this build: the one that a completed
-// upgrade brought to its platform, or the very image that runs here.
+// uniform reports whether every member runs this build: either this member's image, or the one that a
+// completed upgrade installed for its platform.
 func (c *Converter) uniform(p ledger.Picture) bool {
 	up := p.Record()
 	for _, m := range p.Members {
@@ -95,8 +95,7 @@ func (c *Converter) makeJob(ctx context.Context, p ledger.Picture) error {
 	return err
 }
 
-// Job converts batch after batch. The record of how far that is stands beside the
-// records, so that each is converted once.
+// Job converts the records in batches. The progress is stored with the records, so each is converted once.
 func (c *Converter) Job(ctx context.Context, a *jobs.Attempt) error {
 	for {
 		left, total, err := c.left()
@@ -115,8 +114,7 @@ func (c *Converter) Job(ctx context.Context, a *jobs.Attempt) error {
 	}
 }
 
-// left are the conversions that may run and are not done, and of the first how many records
-// there are.
+// left returns the pending conversions, and the number of records in the first.
 func (c *Converter) left() (left []fsm.Converted, total int64, err error) {
 	err = c.Records.View(func(v *fsm.View) error {
 		cluster, err := v.Cluster()

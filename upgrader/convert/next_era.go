@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// mark uses the command that builds with the tag era have besides, as soon as
-// completion has opened it: they stand for a next version in tests.
+// mark proposes the extra command of builds with the era tag, once a completion has enabled it. Such builds
+// stand in for a future version in tests.
 func (c *Converter) mark(ctx context.Context, p ledger.Picture) (bool, error) {
 	if !c.Cluster.Leading() || p.Cluster.Era != nil || fsm.Gate(fsm.OpEraMark, p.Cluster) != nil {
 		return false, nil

@@ -8,5 +8,5 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// mark is where a next version uses what completion opened.
+// mark does nothing without the era tag; see next_era.go.
 func (c *Converter) mark(context.Context, ledger.Picture) (bool, error) { return false, nil }

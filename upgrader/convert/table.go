@@ -5,16 +5,16 @@ import (
 	"github.com/theseusd/theseus/upgrader/table"
 )
 
-// situation is how far the cluster is from the form of this version.
+// situation describes which conversions the cluster still needs.
 type situation struct {
 	leading bool
 	level   int  // the protocol level on record
-	uniform bool // every member runs this build, whose version the cluster is at
-	left    int  // conversions of records that a completion has opened, and that are not done
-	job     bool // one for them is on record, and not over
+	uniform bool // every member runs this build, and the cluster is at its version
+	left    int  // pending conversions that a completion has enabled
+	job     bool // an unfinished conversion job exists
 }
 
-// action is what whoever leads does about it.
+// action is the leader's next conversion step.
 type action string
 
 const (
@@ -29,9 +29,8 @@ func rows() []table.Row[situation, action] {
 	}
 }
 
-// levelDue: the cluster was begun by an earlier build, and every member reads what this
-// one writes.
+// levelDue: an earlier build created the cluster, and every member can now read this build's commands.
 func levelDue(s situation) bool { return s.leading && s.level < fsm.Level && s.uniform }
 
-// jobDue: one that failed waits for a person, as any job does.
+// jobDue: a failed job is not replaced; like any job, it waits for an operator.
 func jobDue(s situation) bool { return s.leading && s.left > 0 && !s.job }

@@ -10,11 +10,11 @@ import (
 	"github.com/theseusd/theseus/upgrader/table/drawn"
 )
 
-func TestTheTableInTheDocsIsTheOneOfConversions(t *testing.T) {
+func TestTable_MatchesDocs(t *testing.T) {
 	drawn.Check(t, "../../docs/dev/state-machine.md", "upgrader/convert", table.Markdown(rows()))
 }
 
-func TestWhatIsDoneAfterACompletion(t *testing.T) {
+func TestTable_Decisions(t *testing.T) {
 	for name, one := range map[string]struct {
 		s    situation
 		want action
@@ -26,7 +26,7 @@ func TestWhatIsDoneAfterACompletion(t *testing.T) {
 		"records in an earlier form":          {situation{leading: true, level: fsm.Level, left: 1}, makeJob},
 		"the same, another leads":             {situation{level: fsm.Level, left: 1}, ""},
 		"the same, and a job is on record":    {situation{leading: true, level: fsm.Level, left: 1, job: true}, ""},
-		"both: what all members read first":   {situation{leading: true, level: fsm.Level - 1, uniform: true, left: 1}, raiseLevel},
+		"both due: the level comes first":     {situation{leading: true, level: fsm.Level - 1, uniform: true, left: 1}, raiseLevel},
 		"a job is on record, and all is done": {situation{leading: true, level: fsm.Level, job: true}, ""},
 	} {
 		if got := table.Decide(rows(), one.s); got != one.want {
@@ -35,7 +35,7 @@ func TestWhatIsDoneAfterACompletion(t *testing.T) {
 	}
 }
 
-func TestABuildIsEverywhereWhenEachMemberRunsItsImage(t *testing.T) {
+func TestUniform(t *testing.T) {
 	c := New(Config{Self: model.Member{Version: "1.1.0", Image: "sha256:amd"}})
 	brought := &model.Upgrade{Completed: true, Archive: model.Archive{Images: map[string]string{"linux/arm64": "sha256:arm"}}}
 	member := func(image string) model.Member { return model.Member{Platform: "linux/arm64", Image: image} }
@@ -46,8 +46,8 @@ func TestABuildIsEverywhereWhenEachMemberRunsItsImage(t *testing.T) {
 	}{
 		"the same image":                        {nil, "sha256:amd", true},
 		"another image":                         {nil, "sha256:arm", false},
-		"that of its platform":                  {brought, "sha256:arm", true},
-		"that of its platform, not completed":   {&model.Upgrade{Archive: brought.Archive}, "sha256:arm", false},
+		"its platform's image":                  {brought, "sha256:arm", true},
+		"its platform's image, not completed":   {&model.Upgrade{Archive: brought.Archive}, "sha256:arm", false},
 		"neither, and an upgrade was completed": {brought, "sha256:old", false},
 	} {
 		p := ledger.Picture{Upgrade: one.up, Members: map[string]model.Member{"n1": {Image: "sha256:amd"}, "n2": member(one.other)}}

@@ -13,7 +13,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/preflight"
 )
 
-// Check finds hooks that could not be run.
+// Check returns a finding for each hook that cannot be executed.
 func (p Paths) Check() (found []model.Finding) {
 	for _, one := range []struct{ name, path string }{{"drain hook", p.Drain}, {"post hook", p.Post}} {
 		if one.path == "" {

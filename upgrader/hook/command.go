@@ -14,22 +14,22 @@ import (
 )
 
 const (
-	// limit is how long a hook may take.
+	// limit is the timeout for a hook.
 	limit = time.Minute
-	// grace is how long what a hook has started may hold its output open.
+	// grace is how long a hook's children may keep its output open.
 	grace = time.Second
-	// kept is how much of a hook's output is told, in bytes, of its beginning and its end.
-	kept = 1 << 10
+	// outputLimit is the number of bytes reported from the start and from the end of a hook's output.
+	outputLimit = 1 << 10
 )
 
-// run runs a hook to its end. What it has started is gone then.
+// run runs a hook to completion, and kills any processes that it left.
 func (r *Runner) run(ctx context.Context, which, path string, t turn) error {
 	r.Busy(limit + 2*grace)
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	said := child.Keep(kept)
+	output := child.Keep(outputLimit)
 	cmd := exec.CommandContext(ctx, path)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = "/", said, said
+	cmd.Dir, cmd.Stdout, cmd.Stderr = "/", output, output
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "THESEUS_HOOK=" + which, "THESEUS_MEMBER=" + r.Self.Name,
 		"THESEUS_FROM=" + t.From, "THESEUS_TO=" + t.To}
 	end, err := child.Start(cmd, child.Bounds{Grace: grace})
@@ -43,5 +43,5 @@ func (r *Runner) run(ctx context.Context, which, path string, t turn) error {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		err = fmt.Errorf("no end within %s", rollout.Span(limit))
 	}
-	return fmt.Errorf("%s hook %s: %w%s", which, path, err, scrub.Output(said.String()))
+	return fmt.Errorf("%s hook %s: %w%s", which, path, err, scrub.Output(output.String()))
 }

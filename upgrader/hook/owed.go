@@ -13,10 +13,10 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// owedFile says, in the data directory, which turn the post hook is owed for.
-const owedFile = "post-hook.json"
+// pendingFile is the file in the data directory that names the turn whose post hook is pending.
+const pendingFile = "post-hook.json"
 
-// turn is one turn of this member, as a hook is told of it.
+// turn describes one of this member's turns to a hook.
 type turn struct {
 	Upgrade string `json:"upgrade"`
 	Attempt int    `json:"attempt"`
@@ -24,7 +24,7 @@ type turn struct {
 	To      string `json:"to"`
 }
 
-// turnOf is the turn that this member has.
+// turnOf returns this member's current turn.
 func (r *Runner) turnOf(up *model.Upgrade) turn {
 	t := turn{Upgrade: up.ID, Attempt: up.Turn.Attempt, From: r.Self.Version, To: up.Archive.Version}
 	if row := up.Member(r.Self.ID); up.Turn.Back && row != nil {
@@ -33,13 +33,13 @@ func (r *Runner) turnOf(up *model.Upgrade) turn {
 	return t
 }
 
-// isOf reports whether a member still has this turn.
-func (t turn) isOf(p ledger.Picture, member string) bool {
+// heldBy reports whether a member still has this turn.
+func (t turn) heldBy(p ledger.Picture, member string) bool {
 	up := p.Record()
 	return up != nil && up.ID == t.Upgrade && up.Turn != nil && up.Turn.Member == member && up.Turn.Attempt == t.Attempt
 }
 
-func (r *Runner) owe(t turn) error {
+func (r *Runner) markPending(t turn) error {
 	if r.Post == "" {
 		return nil
 	}
@@ -47,15 +47,15 @@ func (r *Runner) owe(t turn) error {
 	if err != nil {
 		return err
 	}
-	return durable.WriteBytes(filepath.Join(r.DataDir, owedFile), 0o600, raw)
+	return durable.WriteBytes(filepath.Join(r.DataDir, pendingFile), 0o600, raw)
 }
 
-// owed is the turn that the post hook is owed for, if there is one.
-func (r *Runner) owed() (t turn, owed bool, err error) {
+// pending returns the turn whose post hook is pending, if any.
+func (r *Runner) pending() (t turn, pending bool, err error) {
 	if r.Post == "" {
 		return t, false, nil
 	}
-	raw, err := os.ReadFile(filepath.Join(r.DataDir, owedFile))
+	raw, err := os.ReadFile(filepath.Join(r.DataDir, pendingFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return t, false, nil
 	}
@@ -63,10 +63,10 @@ func (r *Runner) owed() (t turn, owed bool, err error) {
 		err = json.Unmarshal(raw, &t)
 	}
 	if err != nil {
-		return t, false, fmt.Errorf("read for which turn the post hook has to run: %w", err)
+		return t, false, fmt.Errorf("read the pending post hook's turn: %w", err)
 	}
 	return t, true, nil
 }
 
-// settle notes that nothing is owed any more.
-func (r *Runner) settle() error { return durable.Remove(filepath.Join(r.DataDir, owedFile)) }
+// clearPending records that the post hook has run.
+func (r *Runner) clearPending() error { return durable.Remove(filepath.Join(r.DataDir, pendingFile)) }

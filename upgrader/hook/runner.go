@@ -14,72 +14,69 @@ import (
 	"github.com/theseusd/theseus/upgrader/table"
 )
 
-// Paths are the executables. "" is none.
+// Paths are the hook executables. "" disables a hook.
 type Paths struct {
-	Drain string // before it stops taking new connections
-	Post  string // when its turn is over, however it ended
+	Drain string // runs before the member stops accepting connections
+	Post  string // runs when the turn is over, however it ended
 }
 
-// Cluster is what a Runner asks of the member's place in the cluster.
+// Cluster is the cluster access that a Runner needs.
 type Cluster interface {
 	ledger.Proposer
-	// ReadIndex returns when the local store is as new as the cluster was at the call.
+	// ReadIndex waits until the local store has every write committed before the call.
 	ReadIndex(ctx context.Context) error
 }
 
-// Config is what a Runner is made of.
+// Config holds a Runner's dependencies.
 type Config struct {
 	Paths
 	Records ledger.Records
 	Cluster Cluster
 	Self    model.Member
 	DataDir string
-	// Rest is how long a member waits, in a turn of its own, before it tries the drain
-	// hook again that failed so many times.
+	// Rest returns the delay before the drain hook is retried in a new turn, after this many failures.
 	Rest func(failures int) time.Duration
-	// Busy receives how long what follows may take.
+	// Busy is told how long the next step may take.
 	Busy func(time.Duration)
 	Log  *slog.Logger
 }
 
-// Runner runs the hooks of one member. Posted may be called at any time, all else by one
-// goroutine.
+// Runner runs one member's hooks. Only Posted is safe for concurrent use.
 type Runner struct {
 	Config
 	ledger  ledger.Ledger
-	drained turn   // what the drain hook has run for
-	trouble string // what went wrong last, so that it is logged once
+	drained turn   // the last turn for which the drain hook ran
+	lastErr string // so that a repeated error is logged once
 }
 
-// New makes a Runner.
+// New returns a Runner.
 func New(c Config) *Runner {
 	return &Runner{Config: c, ledger: ledger.Ledger{Records: c.Records, Proposer: c.Cluster}}
 }
 
-// FailedError is that of a hook which did not end well, in one line.
+// FailedError reports a hook's failure on one line.
 type FailedError struct{ cause error }
 
 func (e *FailedError) Error() string { return strings.Join(strings.Fields(e.cause.Error()), " ") }
 
 func (e *FailedError) Unwrap() error { return e.cause }
 
-// BeforeDrain runs the drain hook once in a turn, and notes that the post hook is
-// owed: whatever becomes of the turn, who was taken out is put in again. ran says that
-// time has gone by, so that the record is to be looked at again. A hook that fails
-// is a FailedError.
+// BeforeDrain runs the drain hook once per turn. It first marks the post hook as pending, so that it runs
+// however the turn ends. ran means that time has passed and the caller must reread the record. A hook failure
+// is a *FailedError.
 func (r *Runner) BeforeDrain(ctx context.Context, up *model.Upgrade) (ran bool, err error) {
 	t := r.turnOf(up)
 	if r.drained == t {
 		return false, nil
 	}
-	if err := r.owe(t); err != nil {
+	if err := r.markPending(t); err != nil {
 		return false, fmt.Errorf("record that the post hook has to run: %w", err)
 	}
 	if r.Drain == "" {
 		r.drained = t
 		return false, nil
 	}
-	if err = r.restBefore(ctx, up); err == nil {
+	if err = r.backoff(ctx, up); err == nil {
 		err = r.run(ctx, "drain", r.Drain, t)
 	}
 	if ctx.Err() != nil {
@@ -93,12 +90,12 @@ func (r *Runner) BeforeDrain(ctx context.Context, up *model.Upgrade) (ran bool, 
 	return true, nil
 }
 
-// restMargin is how long a member may take beside its rest.
-const restMargin = 10 * time.Second
+// backoffMargin is added to the retry delay that is reported to Busy.
+const backoffMargin = 10 * time.Second
 
-// restBefore waits before another attempt: what the drain hook asks may be back by
-// then. Nothing of the drain has begun, so that the member serves as ever meanwhile.
-func (r *Runner) restBefore(ctx context.Context, up *model.Upgrade) error {
+// backoff waits before a retry, so that the drain hook's dependencies can recover. The drain has not begun,
+// so the member serves normally meanwhile.
+func (r *Runner) backoff(ctx context.Context, up *model.Upgrade) error {
 	failures := 0
 	if row := up.Member(r.Self.ID); row != nil {
 		failures = row.Attempt - row.Before - 1
@@ -107,7 +104,7 @@ func (r *Runner) restBefore(ctx context.Context, up *model.Upgrade) error {
 		return nil
 	}
 	wait := r.Rest(failures)
-	r.Busy(wait + restMargin)
+	r.Busy(wait + backoffMargin)
 	r.Log.Info("waiting before the drain hook is retried", "rest", wait)
 	select {
 	case <-ctx.Done():
@@ -117,27 +114,26 @@ func (r *Runner) restBefore(ctx context.Context, up *model.Upgrade) error {
 	}
 }
 
-// AfterTurn does what this member owes its operator when its turn is over. A crash before
-// that is written down has it done again.
+// AfterTurn runs the pending post hook once the turn is over. After a crash the hook may run twice.
 func (r *Runner) AfterTurn(ctx context.Context, p ledger.Picture) (acted bool, err error) {
-	t, owed, err := r.owed()
-	if r.note(err); err != nil {
-		return false, nil // nothing waits for it
+	t, pending, err := r.pending()
+	if r.logOnce(err); err != nil {
+		return false, nil // an unreadable file must not block the loop
 	}
-	if table.Decide(rows(), situation{owed: owed, hasYet: t.isOf(p, r.Self.ID)}) == runPost {
+	if table.Decide(rows(), situation{pending: pending, hasTurn: t.heldBy(p, r.Self.ID)}) == runPost {
 		return true, r.afterTurn(ctx, p.Cluster, t)
 	}
 	return false, nil
 }
 
-// afterTurn runs the post hook. That it fails changes nothing, and is noted.
+// afterTurn runs the post hook. A failure is recorded but has no other effect.
 func (r *Runner) afterTurn(ctx context.Context, cluster model.Cluster, t turn) error {
 	failure := r.run(ctx, "post", r.Post, t)
 	if ctx.Err() != nil {
-		return ctx.Err() // the next life runs it again
+		return ctx.Err() // the next process runs it again
 	}
-	if err := r.settle(); err != nil {
-		return fmt.Errorf("note that the post hook has run: %w", err)
+	if err := r.clearPending(); err != nil {
+		return fmt.Errorf("record that the post hook has run: %w", err)
 	}
 	if failure == nil {
 		r.Log.Info("the post hook has run", "hook", r.Post, "upgrade", t.Upgrade, "attempt", t.Attempt)
@@ -153,32 +149,30 @@ func (r *Runner) afterTurn(ctx context.Context, cluster model.Cluster, t turn) e
 	return err
 }
 
-// note logs an error, once as long as it stays the same, and again when it is back. nil is that
-// nothing went wrong.
-func (r *Runner) note(err error) {
+// logOnce logs an error unless it equals the previous one. A nil error resets that.
+func (r *Runner) logOnce(err error) {
 	text := ""
 	if err != nil {
 		text = err.Error()
 	}
-	if text != "" && text != r.trouble {
+	if text != "" && text != r.lastErr {
 		r.Log.Warn("an upgrade task failed", "error", err)
 	}
-	r.trouble = text
+	r.lastErr = text
 }
 
-// Posted fails as long as the post hook is owed for a turn that is over: the next
-// member does not go before. What is here may lag behind, so it is read as new as
-// the cluster is.
+// Posted returns an error while the post hook of a finished turn is pending, which holds back the next
+// member. It does a consistent read, because the local records may lag.
 func (r *Runner) Posted(ctx context.Context) error {
-	t, owed, err := r.owed()
-	if err != nil || !owed {
+	t, pending, err := r.pending()
+	if err != nil || !pending {
 		return nil
 	}
 	if err := r.Cluster.ReadIndex(ctx); err != nil {
 		return fmt.Errorf("check whether the turn has ended: %w", err)
 	}
 	p, err := r.ledger.Look()
-	if err != nil || t.isOf(p, r.Self.ID) {
+	if err != nil || t.heldBy(p, r.Self.ID) {
 		return err
 	}
 	return model.Problemf(model.Unavailable, "the post hook of %s has not run yet", r.Self.Name)

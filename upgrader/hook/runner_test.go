@@ -35,22 +35,22 @@ func linesOf(t *testing.T, file string) []string {
 	return strings.Split(strings.TrimSpace(string(raw)), "\n")
 }
 
-// newRunner is one of n1 that has no cluster.
+// newRunner returns a Runner for n1, without a cluster.
 func newRunner(t *testing.T) *Runner {
 	return New(Config{DataDir: t.TempDir(), Self: model.Member{ID: "n1", Version: "1.1.0"},
 		Busy: func(time.Duration) {}, Log: slog.New(slog.DiscardHandler)})
 }
 
-func TestOnTheWayBackAHookIsToldTheVersionsTheOtherWayRound(t *testing.T) {
+func TestTurnOf_RollbackSwapsVersions(t *testing.T) {
 	up := &model.Upgrade{ID: "u", Archive: model.Archive{Version: "1.1.0"}, Turn: &model.Turn{Member: "n1", Attempt: 1, Back: true},
 		Members: []model.Progress{{ID: "n1", From: "1.0.0"}}}
 	want := turn{Upgrade: "u", Attempt: 1, From: "1.1.0", To: "1.0.0"}
 	if got := newRunner(t).turnOf(up); got != want {
-		t.Errorf("it is told %+v", got)
+		t.Errorf("turnOf = %+v", got)
 	}
 }
 
-func TestAHookIsGoneWithItsChildrenWhenItsTimeIsOver(t *testing.T) {
+func TestRun_KillsChildren(t *testing.T) {
 	r := newRunner(t)
 	file := filepath.Join(t.TempDir(), "pid")
 	ctx, cancel := context.WithCancel(t.Context())
@@ -61,48 +61,48 @@ func TestAHookIsGoneWithItsChildrenWhenItsTimeIsOver(t *testing.T) {
 	for late := time.After(5 * time.Minute); pid == ""; {
 		select {
 		case err := <-ended:
-			t.Fatalf("it ended by itself: %v", err)
+			t.Fatalf("the hook exited early: %v", err)
 		case <-late:
-			t.Fatal("it did not begin")
+			t.Fatal("the hook did not start")
 		default:
 			pid = linesOf(t, file)[0]
 		}
 	}
 	cancel()
 	if err := <-ended; err == nil {
-		t.Error("it ended well")
+		t.Error("a canceled hook succeeded")
 	}
 	awaitEnd(t, "its child", pid)
-	// What is left behind by a hook that ends well goes too, and is no failure.
+	// A successful hook's leftover children are killed too, without failing the hook.
 	os.Remove(file)
 	hook = script(t, "sleep 600 & echo $! >"+file)
 	if err := r.run(t.Context(), "drain", hook, turn{}); err != nil {
 		t.Error(err)
 	}
-	awaitEnd(t, "what it left behind", linesOf(t, file)[0])
+	awaitEnd(t, "the leftover child", linesOf(t, file)[0])
 }
 
 // awaitEnd waits for a process that was killed.
 func awaitEnd(t *testing.T, what, pid string) {
 	t.Helper()
-	for late := time.After(5 * time.Minute); runs(pid); {
+	for late := time.After(5 * time.Minute); alive(pid); {
 		select {
 		case <-late:
-			t.Fatalf("%s runs on", what)
+			t.Fatalf("%s is still running", what)
 		default:
 			runtime.Gosched()
 		}
 	}
 }
 
-// runs reports whether a process does more than wait for its parent to look at it.
-func runs(pid string) bool {
+// alive reports whether a process exists and is not a zombie.
+func alive(pid string) bool {
 	raw, err := os.ReadFile("/proc/" + pid + "/stat")
 	_, state, _ := strings.Cut(string(raw), ") ")
 	return err == nil && !strings.HasPrefix(state, "Z")
 }
 
-func TestWhatAHookSaysFirstAndLastIsKept(t *testing.T) {
+func TestRun_KeepsHeadAndTail(t *testing.T) {
 	err := newRunner(t).run(t.Context(), "post",
 		script(t, `i=0; while [ $i -lt 1000 ]; do echo "line $i"; i=$((i+1)); done; exit 1`), turn{})
 	if err == nil || !strings.HasSuffix(err.Error(), "line 999") || !strings.Contains(err.Error(), ": line 0") || strings.Contains(err.Error(), "line 500\n") || len(err.Error()) > 3000 {
@@ -110,7 +110,7 @@ func TestWhatAHookSaysFirstAndLastIsKept(t *testing.T) {
 	}
 }
 
-func TestAHookThatCannotBeRunIsFoundBeforehand(t *testing.T) {
+func TestCheck_UnrunnableHook(t *testing.T) {
 	good := script(t, "true")
 	plain := filepath.Join(t.TempDir(), "plain")
 	if err := os.WriteFile(plain, nil, 0o644); err != nil {
@@ -137,10 +137,10 @@ func TestAHookThatCannotBeRunIsFoundBeforehand(t *testing.T) {
 	}
 }
 
-func TestANoteOfWhatWasOwedThatCannotBeReadHoldsNothingUp(t *testing.T) {
+func TestAfterTurn_CorruptPendingFile(t *testing.T) {
 	r := newRunner(t)
 	r.Post = script(t, "exit 1")
-	if err := os.WriteFile(filepath.Join(r.DataDir, owedFile), []byte("{"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(r.DataDir, pendingFile), []byte("{"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if acted, err := r.AfterTurn(t.Context(), ledger.Picture{}); acted || err != nil {
@@ -151,11 +151,11 @@ func TestANoteOfWhatWasOwedThatCannotBeReadHoldsNothingUp(t *testing.T) {
 	}
 }
 
-func TestAFileThatCannotBeReadIsLoggedOnceAndAgainWhenThatIsBack(t *testing.T) {
+func TestAfterTurn_LogsErrorOnce(t *testing.T) {
 	r := newRunner(t)
 	var log strings.Builder
 	r.Post, r.Log = "hook", slog.New(slog.NewTextHandler(&log, nil))
-	file := filepath.Join(r.DataDir, owedFile)
+	file := filepath.Join(r.DataDir, pendingFile)
 	for pass, want := range []int{1, 1, 1, 2} {
 		err := os.WriteFile(file, []byte("damaged"), 0o600)
 		if pass == 2 {

@@ -2,23 +2,22 @@ package hook
 
 import "github.com/theseusd/theseus/upgrader/table"
 
-// situation is what this member owes its operator.
+// situation is the state of the post hook.
 type situation struct {
-	owed   bool // the post hook, for a turn that this member has or had
-	hasYet bool // that turn
+	pending bool // the post hook has not run for the current or last turn
+	hasTurn bool // the member still has that turn
 }
 
-// action is what a member does for that beside its turn.
+// action is a member's next hook step.
 type action string
 
 const runPost action = "run the post hook, and note it if that fails"
 
 func rows() []table.Row[situation, action] {
 	return []table.Row[situation, action]{
-		table.When("every member", "its turn is over, however that ended, and the post hook has not run since", owing, runPost),
+		table.When("every member", "its turn is over, however that ended, and the post hook has not run since", postDue, runPost),
 	}
 }
 
-// owing: who was taken out of a load balancer is put in again, also after a crash and in
-// another version.
-func owing(s situation) bool { return s.owed && !s.hasYet }
+// postDue: a member taken out of a load balancer is put back, even after a crash or a change of version.
+func postDue(s situation) bool { return s.pending && !s.hasTurn }

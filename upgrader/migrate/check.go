@@ -23,26 +23,25 @@ const (
 	Limit = checkLimit + 20*time.Second
 )
 
-// Estimate has a migration of an upgrade say how much it has to do. It may read, and write
-// nothing.
+// Estimate asks a migration how much work it has. The migration has read-only access.
 func (r *Runner) Estimate(ctx context.Context, up *model.Upgrade, m model.Migration) (program.Estimate, error) {
-	return r.try(ctx, up, m, verbEstimate)
+	return r.runReadOnly(ctx, up, m, verbEstimate)
 }
 
-// try asks a migration something, on this member: it may read, and write nothing.
-func (r *Runner) try(ctx context.Context, up *model.Upgrade, m model.Migration, verb string) (e program.Estimate, err error) {
+// runReadOnly runs a migration's program on this member with read-only access.
+func (r *Runner) runReadOnly(ctx context.Context, up *model.Upgrade, m model.Migration, verb string) (e program.Estimate, err error) {
 	err = r.launch(ctx, up, m, verb, model.Pass{Action: m.Name, Reads: true}, func(one *program.Program) error {
 		one.Log = func(text string) {
 			r.Log.Debug(logtail.MigrationOutput, "migration", m.Name, "verb", verb, "text", text)
 		}
-		one.Estimate = func(told program.Estimate) { e = told }
+		one.Estimate = func(got program.Estimate) { e = got }
 		return one.Run(ctx, "")
 	})
 	return e, err
 }
 
-// Complete completes by itself an upgrade that migrated data, once the data was looked at.
-// What is left over is migrated first.
+// Complete automatically completes an upgrade that migrated data, if the final check passes. Otherwise it
+// schedules the migrations to run again.
 func (r *Runner) Complete(ctx context.Context, p ledger.Picture) error {
 	left, err := r.finalCheck(ctx, p.Upgrade, func() { r.Busy(Limit) })
 	if err != nil {
@@ -55,9 +54,8 @@ func (r *Runner) Complete(ctx context.Context, p ledger.Picture) error {
 	return r.record(ctx, a.Op, a.Body)
 }
 
-// Ready returns why an upgrade cannot be completed for its data: some has yet to
-// be migrated, or this member's final check found some left over, which is then
-// migrated first.
+// Ready returns an error if the upgrade's data prevents completion: a migration is unfinished, or the final
+// check finds unmigrated data. In the second case the migration is scheduled again.
 func (r *Runner) Ready(ctx context.Context, p ledger.Picture) error {
 	up := p.Upgrade
 	if names := rollout.Unfinished(up, model.Expand, model.Migrate); len(names) > 0 {
@@ -73,9 +71,8 @@ func (r *Runner) Ready(ctx context.Context, p ledger.Picture) error {
 	return &model.Problem{Kind: model.Conflict, Messages: leftText(left, up.Again+1)}
 }
 
-// finalCheck has every migration that was done say that nothing is left to do. What
-// is left is returned by name; its migration is then to run again.
-// It calls before ahead of each.
+// finalCheck runs each data migration's check, and returns the failures by migration name. It calls before
+// ahead of each check.
 func (r *Runner) finalCheck(ctx context.Context, up *model.Upgrade, before func()) (left map[string]string, err error) {
 	if err := r.Cluster.ReadIndex(ctx); err != nil {
 		return nil, err
@@ -99,29 +96,30 @@ func (r *Runner) finalCheck(ctx context.Context, up *model.Upgrade, before func(
 func (r *Runner) check(ctx context.Context, up *model.Upgrade, m model.Migration) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, checkLimit, fmt.Errorf("it took longer than %s", rollout.Span(checkLimit)))
 	defer cancel()
-	_, err := r.try(ctx, up, m, verbCheck)
+	_, err := r.runReadOnly(ctx, up, m, verbCheck)
 	return err
 }
 
-// remigrate records what the final check found: those migrations are not done.
+// remigrate records that the migrations in left must run again.
 func (r *Runner) remigrate(ctx context.Context, up *model.Upgrade, left map[string]string) error {
-	var names, said []string
+	var names, reasons []string
 	for _, m := range up.Archive.Migrations {
 		if why, some := left[m.Name]; some {
 			names = append(names, m.Name)
-			said = append(said, m.Name+": "+why)
+			reasons = append(reasons, m.Name+": "+why)
 		}
 	}
 	return r.record(ctx, fsm.OpUpgradeRemigrate, fsm.UpgradeRemigrate{
-		ID: up.ID, Names: names, Note: "the final check found unmigrated data: " + strings.Join(said, "; ")})
+		ID: up.ID, Names: names, Note: "the final check found unmigrated data: " + strings.Join(reasons, "; ")})
 }
 
-// record proposes what is no longer wanted when the upgrade has moved on.
+// record proposes a command, ignoring the conflict that means that the upgrade has moved on.
 func (r *Runner) record(ctx context.Context, op fsm.Op, body any) error {
 	return ledger.IgnoreConflict(r.ledger.Propose(ctx, op, body))
 }
 
-// leftText is what the final check found, for the time given, and what comes of it.
+// leftText describes the final check's failures and the next step. times is the number of failed checks so
+// far.
 func leftText(left map[string]string, times int) (all []string) {
 	for name, why := range left {
 		next := "it runs again: complete when it is done: `theseus system upgrade progress`"

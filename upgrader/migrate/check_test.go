@@ -16,13 +16,13 @@ const (
 	dirty = "echo 5 items are old >&2; exit 1"
 )
 
-func TestAnUpgradeThatMigratedDataIsCompletedWhenNothingIsLeftOver(t *testing.T) {
+func TestComplete_CleanCheck(t *testing.T) {
 	p, r := finished(t, map[string]string{sample.Form: clean, sample.Index: clean})
 	if err := r.Ready(t.Context(), p.look()); err != nil {
-		t.Errorf("a person completes it: %v", err)
+		t.Errorf("Ready: %v", err)
 	}
 	if p.busy != 0 {
-		t.Errorf("the loop is said to be busy for %s while a person completes", p.busy)
+		t.Errorf("Ready marked the loop busy for %s", p.busy)
 	}
 	p.do(r.Complete(t.Context(), p.look()))
 	if now := p.look(); !now.Upgrade.Completed || now.Cluster.Version != "1.1.0" || p.busy != 2*Limit {
@@ -33,13 +33,13 @@ func TestAnUpgradeThatMigratedDataIsCompletedWhenNothingIsLeftOver(t *testing.T)
 	}
 }
 
-func TestWhatIsLeftOverIsMigratedBeforeTheCompletion(t *testing.T) {
+func TestComplete_LeftoverDataRemigrates(t *testing.T) {
 	for _, byItself := range []bool{true, false} {
 		p, r := finished(t, map[string]string{sample.Form: clean, sample.Index: dirty})
 		if byItself {
 			p.do(r.Complete(t.Context(), p.look()))
 		} else if err := r.Ready(t.Context(), p.look()); model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "the final check of "+sample.Index+": exit status 1: 5 items are old; it runs again") {
-			t.Errorf("a person is told %v", err)
+			t.Errorf("Ready = %v", err)
 		}
 		up := p.look().Upgrade
 		if up.Completed || !slices.Equal(up.Migrated, []string{sample.Form}) || !strings.Contains(up.Transcript[len(up.Transcript)-1], "the final check found unmigrated data: "+sample.Index) {
@@ -51,7 +51,7 @@ func TestWhatIsLeftOverIsMigratedBeforeTheCompletion(t *testing.T) {
 	}
 }
 
-func TestWhatTheFinalCheckFindsAgainAndAgainWaitsForAPerson(t *testing.T) {
+func TestLeftText_RetryLimit(t *testing.T) {
 	for times, want := range map[int]string{1: "it runs again: complete when it is done", rollout.Attempts - 1: "it runs again", rollout.Attempts: "`theseus jobs run " + sample.Form + "`, and complete"} {
 		if got := leftText(map[string]string{sample.Form: "5 items are old"}, times); !strings.Contains(got[0], "5 items are old") || !strings.Contains(got[0], want) {
 			t.Errorf("time %d: %q, want %q", times, got, want)
@@ -59,18 +59,18 @@ func TestWhatTheFinalCheckFindsAgainAndAgainWaitsForAPerson(t *testing.T) {
 	}
 }
 
-func TestAPassIsGoodUntilItIsGivenBack(t *testing.T) {
+func TestPass_ValidUntilRevoked(t *testing.T) {
 	var r Runner
 	want := model.Pass{Job: "j", Epoch: 2, Action: sample.Form}
-	secret, giveBack := r.passes.issue(want)
+	secret, revoke := r.passes.issue(want)
 	if got, good := r.Pass(secret); !good || got != want {
-		t.Errorf("it is %+v, %t", got, good)
+		t.Errorf("Pass = %+v, %t", got, good)
 	}
 	if _, good := r.Pass("another"); good {
-		t.Error("another secret is good too")
+		t.Error("an unknown secret is valid")
 	}
-	giveBack()
+	revoke()
 	if _, good := r.Pass(secret); good {
-		t.Error("it is good after it was given back")
+		t.Error("the pass is valid after revocation")
 	}
 }

@@ -22,8 +22,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// place is a member alone in its cluster.
-type place struct {
+// testMember is a single-member cluster.
+type testMember struct {
 	t       *testing.T
 	store   *store.Store
 	index   uint64
@@ -31,14 +31,14 @@ type place struct {
 	busy    time.Duration
 }
 
-func (p *place) ReadIndex(context.Context) error { return nil }
+func (p *testMember) ReadIndex(context.Context) error { return nil }
 
-func (p *place) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
+func (p *testMember) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
 	p.index++
 	return p.store.Apply([]store.Entry{{Index: p.index, Term: 1, Data: c.Encode()}})[0], p.store.Fault()
 }
 
-func (p *place) done(op fsm.Op, body any) fsm.Answer {
+func (p *testMember) done(op fsm.Op, body any) fsm.Answer {
 	p.t.Helper()
 	a, err := p.Propose(p.t.Context(), fsm.New(op, body))
 	if err != nil || a.Err() != nil {
@@ -47,25 +47,25 @@ func (p *place) done(op fsm.Op, body any) fsm.Answer {
 	return a
 }
 
-func (p *place) do(err error) {
+func (p *testMember) do(err error) {
 	p.t.Helper()
 	if err != nil {
 		p.t.Fatal(err)
 	}
 }
 
-func (p *place) look() ledger.Picture {
+func (p *testMember) look() ledger.Picture {
 	p.t.Helper()
 	seen, err := ledger.Ledger{Records: p.store}.Look()
 	p.do(err)
 	return seen
 }
 
-// upgradeID is that of the upgrade on record.
+// upgradeID is the ID of the test's upgrade.
 const upgradeID = "data"
 
-// newPlace has an upgrade staged that brings these migrations.
-func newPlace(t *testing.T, migrations ...model.Migration) *place {
+// newTestMember returns a member with a staged upgrade that has these migrations.
+func newTestMember(t *testing.T, migrations ...model.Migration) *testMember {
 	t.Helper()
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
@@ -76,7 +76,7 @@ func newPlace(t *testing.T, migrations ...model.Migration) *place {
 			t.Error(err)
 		}
 	})
-	p := &place{t: t, store: s}
+	p := &testMember{t: t, store: s}
 	a := model.Archive{Digest: "cd", Version: "1.1.0", Images: map[string]string{platform(): "sha256:new"}, Migrations: migrations}
 	p.done(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}})
 	p.done(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: upgradeID, Archive: a}})
@@ -86,9 +86,9 @@ func newPlace(t *testing.T, migrations ...model.Migration) *place {
 
 func platform() string { return runtime.GOOS + "/" + runtime.GOARCH }
 
-// finished is a member on which an upgrade has finished and done its migrations, each a
-// shell script, by name; and what runs them.
-func finished(t *testing.T, scripts map[string]string) (*place, *Runner) {
+// finished returns a member whose upgrade and migrations have finished, and its Runner. scripts holds each
+// migration's shell script, by name.
+func finished(t *testing.T, scripts map[string]string) (*testMember, *Runner) {
 	t.Helper()
 	dir, extra := t.TempDir(), "migrations:\n"
 	var all []model.Migration
@@ -105,7 +105,7 @@ func finished(t *testing.T, scripts map[string]string) (*place, *Runner) {
 		all = append(all, model.Migration{Name: name, Phase: model.Migrate, Images: map[string]string{platform(): "sha256:" + hex.EncodeToString(sum[:])}})
 		extra += "  - {name: " + name + ", phase: migrate}\n"
 	}
-	p := newPlace(t, all...)
+	p := newTestMember(t, all...)
 	p.do(os.WriteFile(filepath.Join(dir, "theseusd"), []byte(buildstamp.Text("theseusd", "1.1.0")), 0o755))
 	var archive bytes.Buffer
 	bins := map[string]string{platform(): dir}

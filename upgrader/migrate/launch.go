@@ -16,19 +16,19 @@ import (
 	"github.com/theseusd/theseus/upgrader/migrate/program"
 )
 
-// What a migration's program is asked for, as its one argument.
+// The verbs passed to a migration's program as its only argument.
 const (
 	verbRun      = "run"
-	verbEstimate = "estimate" // how much there is to do; it may only read
-	verbCheck    = "check"    // whether nothing is left; it may only read
-	verbUndo     = "undo"     // move back what was moved
+	verbEstimate = "estimate" // report the amount of work; read-only
+	verbCheck    = "check"    // verify that nothing is left; read-only
+	verbUndo     = "undo"     // reverse the migration
 )
 
-// settings is where members are configured, perhaps with a join token.
+// settings is the members' configuration directory, which may hold a join token.
 const settings = "/etc/theseus"
 
-// launch unpacks a migration's program, with a pass of its own, and has f run it. Nothing of
-// both is left afterwards.
+// launch extracts a migration's program, issues an API pass for it, and calls f to run it. It removes both
+// afterwards.
 func (r *Runner) launch(ctx context.Context, up *model.Upgrade, m model.Migration, verb string, pass model.Pass, f func(*program.Program) error) error {
 	dir, path, err := r.unpack(ctx, up.Archive, m)
 	if err != nil {
@@ -45,14 +45,12 @@ func (r *Runner) launch(ctx context.Context, up *model.Upgrade, m model.Migratio
 	return errors.Join(err, os.RemoveAll(dir))
 }
 
-// files are those that a migration may reach: its own, and no other of this member's but
-// the CA that its API is known by.
+// files returns a migration's file access: its own directory, system files and the API's CA certificate.
 func (r *Runner) files(dir string) *child.Files {
 	return &child.Files{Own: dir, Read: append(child.System(), r.CACert), Hidden: append([]string{r.DataDir, settings}, r.Hidden...)}
 }
 
-// unpack puts the program of a migration into a directory of its own. It runs only if it is
-// the one that the members attested.
+// unpack extracts a migration's program into a new directory, and verifies it against the attested digest.
 func (r *Runner) unpack(ctx context.Context, a model.Archive, m model.Migration) (dir, path string, err error) {
 	want := m.Images[r.Self.Platform]
 	pkg, err := r.Package(ctx, a)
@@ -80,10 +78,10 @@ func (r *Runner) unpack(ctx context.Context, a model.Archive, m model.Migration)
 	return dir, path, nil
 }
 
-// writeExecutable is not synced: after a crash it is unpacked anew.
+// writeExecutable writes and verifies a program. It does not sync, because the program is extracted again
+// after a crash.
 func writeExecutable(path string, from io.Reader, want string) error {
-	// A child that is forked meanwhile would have it open for writing until its own
-	// exec, and nobody could execute it.
+	// A child forked now would hold the file open for writing until its own exec, causing ETXTBSY.
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
 	to, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o700)
@@ -101,9 +99,8 @@ func writeExecutable(path string, from io.Reader, want string) error {
 	return nil
 }
 
-// directory holds the programs of migrations at work.
+// directory returns the parent directory of extracted programs.
 func (r *Runner) directory() string { return filepath.Join(r.DataDir, "migrations") }
 
-// Clean removes what a process that died has left of migrations. It is called before jobs
-// run.
+// Clean removes the programs left by a crashed process. Call it before jobs run.
 func (r *Runner) Clean() error { return os.RemoveAll(r.directory()) }

@@ -8,28 +8,28 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// pace slows a migration down at its checkpoints, as the record of its job says.
-type pace struct {
+// throttle delays a migration at its checkpoints, according to its job record.
+type throttle struct {
 	records Records
 	job     string
-	since   time.Time // when it went on last
-	done    int64     // and how far it was then
+	since   time.Time // when the migration last resumed
+	done    int64     // its progress at that time
 }
 
-func newPace(records Records, j model.Job) *pace {
-	return &pace{records: records, job: j.ID, since: time.Now(), done: j.Done}
+func newThrottle(records Records, j model.Job) *throttle {
+	return &throttle{records: records, job: j.ID, since: time.Now(), done: j.Done}
 }
 
-// wait returns when the migration may go on. What people change meanwhile counts.
-func (p *pace) wait(ctx context.Context, done int64) error {
+// wait blocks until the migration may continue. Changes to the job take effect during the wait.
+func (p *throttle) wait(ctx context.Context, done int64) error {
 	worked, moved := time.Since(p.since), done-p.done
 	for {
 		changed := p.records.Changed()
-		rest, err := p.rest(worked, moved)
+		delay, err := p.delay(worked, moved)
 		if err != nil {
 			return err
 		}
-		if rest <= 0 {
+		if delay <= 0 {
 			p.since, p.done = time.Now(), done
 			return nil
 		}
@@ -37,18 +37,18 @@ func (p *pace) wait(ctx context.Context, done int64) error {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-changed:
-		case <-time.After(rest):
+		case <-time.After(delay):
 		}
 	}
 }
 
-// rest is how much longer it has to rest after a piece of work.
-func (p *pace) rest(worked time.Duration, moved int64) (time.Duration, error) {
+// delay returns the remaining wait after a batch of work.
+func (p *throttle) delay(worked time.Duration, moved int64) (time.Duration, error) {
 	var j model.Job
-	var rests bool
+	var paused bool
 	err := p.records.View(func(v *fsm.View) (err error) {
 		if j, err = v.Job(p.job); err == nil {
-			rests, err = v.Resting(j)
+			paused, err = v.Resting(j)
 		}
 		return err
 	})
@@ -58,7 +58,7 @@ func (p *pace) rest(worked time.Duration, moved int64) (time.Duration, error) {
 	m := j.Migration
 	due := worked
 	switch {
-	case rests:
+	case paused:
 		return time.Hour, nil // or until the record changes
 	case m.Rate > 0:
 		due = time.Duration(float64(moved) / float64(m.Rate) * float64(time.Second))

@@ -8,34 +8,33 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// passes are what migrations at work on this member may do at its API.
+// passes holds the API permissions of the migrations running on this member.
 type passes struct {
-	mu   sync.Mutex                       // held for lent
-	lent map[[sha256.Size]byte]model.Pass // by the digest of their secret
+	mu     sync.Mutex                       // guards issued
+	issued map[[sha256.Size]byte]model.Pass // by the digest of their secret
 }
 
-// issue gives out a pass. It is good on this member until it is given back.
-func (p *passes) issue(pass model.Pass) (secret string, giveBack func()) {
+// issue creates a pass that is valid on this member until revoke is called.
+func (p *passes) issue(pass model.Pass) (secret string, revoke func()) {
 	secret = rand.Text()
 	key := sha256.Sum256([]byte(secret))
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.lent == nil {
-		p.lent = map[[sha256.Size]byte]model.Pass{}
+	if p.issued == nil {
+		p.issued = map[[sha256.Size]byte]model.Pass{}
 	}
-	p.lent[key] = pass
+	p.issued[key] = pass
 	return secret, func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		delete(p.lent, key)
+		delete(p.issued, key)
 	}
 }
 
-// Pass is what a migration at work on this member may do, by its secret. The API
-// asks, at every request.
+// Pass returns the permissions of the running migration with this secret. The API calls it for each request.
 func (r *Runner) Pass(secret string) (model.Pass, bool) {
 	r.passes.mu.Lock()
 	defer r.passes.mu.Unlock()
-	pass, good := r.passes.lent[sha256.Sum256([]byte(secret))]
+	pass, good := r.passes.issued[sha256.Sum256([]byte(secret))]
 	return pass, good
 }

@@ -18,37 +18,37 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Records are the cluster's records, as this member has them.
+// Records is this member's copy of the cluster's records.
 type Records interface {
 	ledger.Records
 	// Changed is closed when the records change.
 	Changed() <-chan struct{}
 }
 
-// Cluster is what a Runner asks of the member's place in the cluster.
+// Cluster is the cluster access that a Runner needs.
 type Cluster interface {
 	ledger.Proposer
-	// ReadIndex returns when the local records are as new as the cluster was at the call.
+	// ReadIndex waits until the local records have every write committed before the call.
 	ReadIndex(ctx context.Context) error
 }
 
-// Access is how migrations speak to this member's API.
+// Access describes how migrations reach this member's API.
 type Access struct {
-	Endpoint string   // its URL, as this machine reaches it
-	CACert   string   // file with the CA that the certificate there is of
-	Hidden   []string // secrets of the API that lie outside the data directory
+	Endpoint string   // the API's URL, as seen from this host
+	CACert   string   // path of the CA certificate that verifies the API
+	Hidden   []string // paths of API secrets outside the data directory
 }
 
-// Config is what a Runner is made of.
+// Config holds a Runner's dependencies.
 type Config struct {
 	Self    model.Member
 	Records Records
 	Cluster Cluster
 	DataDir string
 	Access
-	// Package opens this member's own copy of an archive.
+	// Package opens this member's copy of a package.
 	Package func(context.Context, model.Archive) (*staging.Package, error)
-	// Busy is told, by Complete, how long what follows may take.
+	// Busy is told by Complete how long the next step may take.
 	Busy func(time.Duration)
 	Log  *slog.Logger
 }
@@ -60,13 +60,12 @@ type Runner struct {
 	passes passes
 }
 
-// New makes a Runner.
+// New returns a Runner.
 func New(c Config) *Runner {
 	return &Runner{Config: c, ledger: ledger.Ledger{Records: c.Records, Proposer: c.Cluster}}
 }
 
-// Migrate does the job of a migration that a package has brought, from its
-// checkpoint on.
+// Migrate runs a migration job, resuming at its checkpoint.
 func (r *Runner) Migrate(ctx context.Context, a *jobs.Attempt) error {
 	j := a.Job()
 	p, err := r.ledger.Look()
@@ -78,11 +77,11 @@ func (r *Runner) Migrate(ctx context.Context, a *jobs.Attempt) error {
 		return errors.New("the upgrade of this migration is not on record any more")
 	}
 	m := *up.Archive.Migration(j.Action)
-	pace := newPace(r.Records, j)
-	if err := pace.wait(ctx, j.Done); err != nil { // it may be paused
+	throttle := newThrottle(r.Records, j)
+	if err := throttle.wait(ctx, j.Done); err != nil { // it may be paused
 		return err
 	}
-	ctx, end := r.untilStalled(ctx, j)
+	ctx, end := r.cancelOnStall(ctx, j)
 	defer end()
 	verb := verbRun
 	if j.Migration.Undo {
@@ -100,7 +99,7 @@ func (r *Runner) Migrate(ctx context.Context, a *jobs.Attempt) error {
 			if err := a.Save(ctx, c.Done, c.Total, c.Token); err != nil {
 				return err
 			}
-			return pace.wait(ctx, c.Done)
+			return throttle.wait(ctx, c.Done)
 		}
 		return one.Run(ctx, a.Checkpoint())
 	})
@@ -110,13 +109,14 @@ func (r *Runner) Migrate(ctx context.Context, a *jobs.Attempt) error {
 	return err
 }
 
-// stallEvery is how often a job is looked at that others wait for: they write a lot.
+// stallEvery is the polling interval for a job that blocks other writes. Such a job writes too often to check
+// on each change.
 const stallEvery = time.Second
 
-// untilStalled is a context for an attempt at a job that ends when the job is paused
-// because it made no progress while others waited: what hangs is not waited for. The next
-// attempt begins when the job is resumed. Call end when the attempt is over.
-func (r *Runner) untilStalled(ctx context.Context, job model.Job) (_ context.Context, end func()) {
+// cancelOnStall returns a context that is canceled if the job blocks other writes and gets paused for lack of
+// progress. That kills a hung program; the next attempt starts when the job is resumed. Call end when the
+// attempt is over.
+func (r *Runner) cancelOnStall(ctx context.Context, job model.Job) (_ context.Context, end func()) {
 	if !job.Migration.Holds {
 		return ctx, func() {}
 	}
@@ -145,8 +145,8 @@ func (r *Runner) untilStalled(ctx context.Context, job model.Job) (_ context.Con
 	}
 }
 
-// Carried is the job that runs a migration of the upgrade on record, for a person
-// who asks for it by its name, and none if it is no such name.
+// Carried returns the command that runs the named migration of the current upgrade at an operator's request.
+// known is false if there is no such migration.
 func (r *Runner) Carried(name string) (c fsm.JobMigrate, known bool, err error) {
 	p, err := r.ledger.Look()
 	if err != nil {
@@ -156,8 +156,8 @@ func (r *Runner) Carried(name string) (c fsm.JobMigrate, known bool, err error) 
 	if up == nil || up.Archive.Migration(name) == nil {
 		return c, false, nil
 	}
-	c, ripe := rollout.MigrationNow(up, rollout.Observed{Members: p.Members}, name)
-	if !ripe {
+	c, due := rollout.MigrationNow(up, rollout.Observed{Members: p.Members}, name)
+	if !due {
 		return c, true, model.Problemf(model.Conflict, "%s is a migration of the upgrade to %s, and runs automatically %s: `theseus system upgrade progress` shows how far it is",
 			name, up.Archive.Version, report.Ripeness(up.Archive.Migration(name).Phase))
 	}

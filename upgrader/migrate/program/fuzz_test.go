@@ -9,19 +9,19 @@ import (
 	"testing"
 )
 
-type typed struct{ bytes.Buffer }
+type fakeStdin struct{ bytes.Buffer }
 
-func (*typed) Close() error { return nil }
+func (*fakeStdin) Close() error { return nil }
 
-// Whatever a migration writes: what is passed on keeps the rules, is as long as a line at most,
-// and each checkpoint is answered once.
+// For any output, the values passed on are valid and at most a line long, and each checkpoint is acknowledged
+// once.
 func FuzzLines(f *testing.F) {
 	f.Add([]byte("log begins\ncheckpoint 1 2 a b\ncheckpoint 2 2 end\n"))
 	f.Add([]byte("estimate 5 3\r\nlog"))
 	f.Add([]byte("checkpoint 2 1 x\n"))
 	f.Add([]byte(strings.Repeat("x", lineLimit+1)))
 	f.Fuzz(func(t *testing.T, out []byte) {
-		var in typed
+		var in fakeStdin
 		kept := 0
 		short := func(text string) {
 			if len(text) > lineLimit {
@@ -44,7 +44,7 @@ func FuzzLines(f *testing.F) {
 					t.Errorf("written again, %+v is %+v: %v", e, again, err)
 				}
 			}}
-		if err := p.converse(t.Context(), &deadline{}, bytes.NewReader(out), &in); err != nil && len(err.Error()) > 1000 {
+		if err := p.serveProtocol(t.Context(), &deadline{}, bytes.NewReader(out), &in); err != nil && len(err.Error()) > 1000 {
 			t.Errorf("an error of %d bytes", len(err.Error()))
 		}
 		if got, _ := io.ReadAll(&in); string(got) != strings.Repeat("go\n", kept) {

@@ -29,14 +29,14 @@ import (
 )
 
 const (
-	lineLimit = 4 << 10         // bytes of a line
-	saidLimit = 1 << 10         // of what it wrote on its standard error first, and last
-	stopLimit = 2 * time.Second // from SIGTERM to SIGKILL
-	niceness  = 10
-	openFiles = 1024
+	lineLimit   = 4 << 10         // bytes of a line
+	stderrLimit = 1 << 10         // bytes kept from the start and from the end of standard error
+	stopLimit   = 2 * time.Second // from SIGTERM to SIGKILL
+	niceness    = 10
+	openFiles   = 1024
 )
 
-// Checkpoint is how far a migration is.
+// Checkpoint is a migration's progress.
 type Checkpoint struct {
 	Done, Total int64
 	Token       string // where the next attempt begins
@@ -46,17 +46,17 @@ type Checkpoint struct {
 type Program struct {
 	Path string
 	Args []string
-	Env  []string // all of its environment but THESEUS_CHECKPOINT
+	Env  []string // the whole environment except THESEUS_CHECKPOINT
 	Dir  string
 
-	Files    *child.Files  // that it may reach; nil: those that this process may
-	Polite   bool          // it runs with lower priority: nobody waits for it
-	Memory   int64         // bytes of data it may have; 0: no limit
-	Deadline time.Duration // for this run, but for the time that Keep takes; 0: none
+	Files    *child.Files  // file access; nil means that of this process
+	Polite   bool          // run at a lower priority
+	Memory   int64         // data size limit in bytes; 0 means none
+	Deadline time.Duration // timeout of this run, excluding time in Keep; 0 means none
 
-	// Log, Keep and Estimate are called one after the other. Keep returns when the
-	// checkpoint is kept and the migration may go on; its error ends the run. What
-	// is nil the migration must not say.
+	// Log, Keep and Estimate are called sequentially. Keep returns once the checkpoint is stored and the
+	// migration may continue; an error ends the run. If a callback is nil, the corresponding line is a
+	// protocol error.
 	Log      func(text string)
 	Keep     func(ctx context.Context, c Checkpoint) error
 	Estimate func(e Estimate)
@@ -65,8 +65,8 @@ type Program struct {
 // Estimate is how much a migration has to do.
 type Estimate struct{ Items, Commits int64 }
 
-// Run runs the migration from a token on. It and whatever it has started are gone
-// when Run returns, and also when this process ends, however it does.
+// Run runs the migration from the checkpoint token from. The migration and its children are killed when Run
+// returns, or when this process exits for any reason.
 func (p Program) Run(ctx context.Context, from string) error {
 	ctx, limit := p.limited(ctx)
 	defer limit.stop()
@@ -95,14 +95,14 @@ func (p Program) limited(ctx context.Context) (context.Context, *deadline) {
 	return ctx, d
 }
 
-// rest stops the clock until go on is called.
-func (d *deadline) rest() {
+// pause stops the clock until resume is called.
+func (d *deadline) pause() {
 	if d.timer != nil && d.timer.Stop() {
 		d.left -= time.Since(d.since)
 	}
 }
 
-func (d *deadline) goOn() {
+func (d *deadline) resume() {
 	if d.timer != nil {
 		d.since = time.Now()
 		d.timer.Reset(max(d.left, 0))
@@ -119,9 +119,9 @@ func (d *deadline) stop() {
 func (p Program) run(ctx context.Context, limit *deadline, from string) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	said := child.Keep(saidLimit)
+	stderr := child.Keep(stderrLimit)
 	cmd := exec.CommandContext(ctx, p.Path, p.Args...)
-	cmd.Env, cmd.Dir, cmd.Stderr = append(p.Env, "THESEUS_CHECKPOINT="+from), p.Dir, said
+	cmd.Env, cmd.Dir, cmd.Stderr = append(p.Env, "THESEUS_CHECKPOINT="+from), p.Dir, stderr
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		return err
@@ -135,11 +135,11 @@ func (p Program) run(ctx context.Context, limit *deadline, from string) error {
 		return fmt.Errorf("start it: %w", err)
 	}
 	defer end()
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(2*stopLimit, func() { out.Close() }) })() // who has left the group may keep it open for ever
-	if err := p.bound(cmd.Process.Pid); err != nil {
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(2*stopLimit, func() { out.Close() }) })() // a child that left the process group may keep the pipe open forever
+	if err := p.setLimits(cmd.Process.Pid); err != nil {
 		cancel(err)
 	}
-	if err := p.converse(ctx, limit, out, in); err != nil {
+	if err := p.serveProtocol(ctx, limit, out, in); err != nil {
 		cancel(err)
 	}
 	err = cmd.Wait()
@@ -147,13 +147,13 @@ func (p Program) run(ctx context.Context, limit *deadline, from string) error {
 		return cause
 	}
 	if err != nil {
-		return fmt.Errorf("%w%s", err, scrub.Output(said.String()))
+		return fmt.Errorf("%w%s", err, scrub.Output(stderr.String()))
 	}
 	return nil
 }
 
-// bound sets the limits of a process that has just begun.
-func (p Program) bound(pid int) error {
+// setLimits sets the resource limits and priority of a newly started process.
+func (p Program) setLimits(pid int) error {
 	limits := map[int]uint64{unix.RLIMIT_NOFILE: openFiles, unix.RLIMIT_CORE: 0}
 	if p.Memory > 0 {
 		limits[unix.RLIMIT_DATA] = uint64(p.Memory)
@@ -172,8 +172,8 @@ func (p Program) bound(pid int) error {
 	return nil
 }
 
-// converse reads what it says to the end, and answers.
-func (p Program) converse(ctx context.Context, limit *deadline, out io.Reader, in io.WriteCloser) error {
+// serveProtocol reads the migration's output until EOF, and acknowledges its checkpoints.
+func (p Program) serveProtocol(ctx context.Context, limit *deadline, out io.Reader, in io.WriteCloser) error {
 	defer in.Close()
 	lines := bufio.NewScanner(out)
 	lines.Buffer(nil, lineLimit)
@@ -193,13 +193,13 @@ func (p Program) converse(ctx context.Context, limit *deadline, out io.Reader, i
 			if err != nil {
 				return err
 			}
-			limit.rest()
+			limit.pause()
 			if err := p.Keep(ctx, c); err != nil {
 				return err
 			}
-			limit.goOn()
+			limit.resume()
 			if _, err := io.WriteString(in, "go\n"); err != nil {
-				return nil // it did not wait: how it ended says why
+				return nil // it did not wait; its exit status will say why
 			}
 		default:
 			return fmt.Errorf("it wrote %q, which is not allowed now", brief(lines.Text()))
@@ -208,7 +208,7 @@ func (p Program) converse(ctx context.Context, limit *deadline, out io.Reader, i
 	if errors.Is(lines.Err(), bufio.ErrTooLong) {
 		return fmt.Errorf("it wrote a line of more than %d bytes", lineLimit)
 	}
-	return nil // it has closed its output: how it ends says the rest
+	return nil // it closed its output; its exit status decides the result
 }
 
 func parseCheckpoint(text string) (c Checkpoint, err error) {

@@ -17,12 +17,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The test binary is the migration when this variable says which one.
+// If this variable is set, the test binary acts as the migration that it names.
 const role = "MIGRATE_TEST_ROLE"
 
 func TestMain(m *testing.M) {
 	if r := os.Getenv(role); r != "" {
-		play(r)
+		runRole(r)
 		return
 	}
 	os.Exit(m.Run())
@@ -30,8 +30,8 @@ func TestMain(m *testing.M) {
 
 const items = 20
 
-// play is one migration.
-func play(r string) {
+// runRole acts as the migration r.
+func runRole(r string) {
 	answers := bufio.NewScanner(os.Stdin)
 	switch r {
 	case "count":
@@ -56,12 +56,12 @@ func play(r string) {
 		unix.Getrlimit(unix.RLIMIT_NOFILE, &l)
 		nice, _ := unix.Getpriority(unix.PRIO_PROCESS, 0)
 		fmt.Printf("log files %d, nice %d\n", l.Cur, 20-nice)
-	case "stubborn": // with a child of its own, and both do not end
+	case "stubborn": // starts a child that ignores SIGTERM, and waits for it
 		child := exec.Command("/bin/sh", "-c", "trap '' TERM; echo $$ > "+os.Getenv("PIDS")+"; echo log began; while :; do sleep 1; done")
 		child.Stdout = os.Stdout
 		fmt.Fprintln(os.Stderr, child.Run())
 		os.Exit(1)
-	case "elsewhere": // in a session of its own, with the output in its hands
+	case "elsewhere": // starts a child in a new session that keeps the output open
 		child := exec.Command("/bin/sh", "-c", "trap '' TERM; echo $$ > "+os.Getenv("PIDS")+"; echo log began; while :; do sleep 1; done")
 		child.Stdout, child.SysProcAttr = os.Stdout, &syscall.SysProcAttr{Setsid: true}
 		fmt.Fprintln(os.Stderr, child.Run())
@@ -79,13 +79,13 @@ func process(r string, env ...string) Program {
 		Keep: func(context.Context, Checkpoint) error { return nil }}
 }
 
-func within(t *testing.T) context.Context {
+func testContext(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-func TestAMigrationGoesOnFromItsCheckpoint(t *testing.T) {
+func TestRun_ResumesAtCheckpoint(t *testing.T) {
 	var kept []Checkpoint
 	var log []string
 	keep := func(p Program) Program {
@@ -96,15 +96,15 @@ func TestAMigrationGoesOnFromItsCheckpoint(t *testing.T) {
 		}
 		return p
 	}
-	err := keep(process("count", "FAIL_AT=7")).Run(within(t), "")
+	err := keep(process("count", "FAIL_AT=7")).Run(testContext(t), "")
 	if err == nil || !strings.Contains(err.Error(), "exit status 3: item 7 is broken") {
-		t.Errorf("it failed with %v", err)
+		t.Errorf("Run = %v", err)
 	}
 	last := kept[len(kept)-1]
 	if last != (Checkpoint{7, items, "7"}) {
-		t.Errorf("it came to %+v", last)
+		t.Errorf("last checkpoint = %+v", last)
 	}
-	if err := keep(process("count")).Run(within(t), last.Token); err != nil {
+	if err := keep(process("count")).Run(testContext(t), last.Token); err != nil {
 		t.Fatal(err)
 	}
 	for n := range items {
@@ -114,7 +114,7 @@ func TestAMigrationGoesOnFromItsCheckpoint(t *testing.T) {
 	}
 }
 
-func TestAMigrationWaitsUntilItsCheckpointIsKept(t *testing.T) {
+func TestRun_WaitsForKeep(t *testing.T) {
 	refused := errors.New("the job has another runner")
 	calls := 0
 	p := process("count")
@@ -124,12 +124,12 @@ func TestAMigrationWaitsUntilItsCheckpointIsKept(t *testing.T) {
 		}
 		return refused
 	}
-	if err := p.Run(within(t), ""); !errors.Is(err, refused) || calls != 3 {
+	if err := p.Run(testContext(t), ""); !errors.Is(err, refused) || calls != 3 {
 		t.Errorf("after %d checkpoints it ended with %v", calls, err)
 	}
 }
 
-func TestAMigrationThatDoesNotSpeakTheProtocolFails(t *testing.T) {
+func TestRun_ProtocolErrors(t *testing.T) {
 	for say, want := range map[string]string{
 		"hello":                            `it wrote "hello"`,
 		"checkpoint":                       "expected checkpoint DONE TOTAL TOKEN",
@@ -139,42 +139,42 @@ func TestAMigrationThatDoesNotSpeakTheProtocolFails(t *testing.T) {
 		"checkpoint one 2 x":               "expected checkpoint DONE TOTAL TOKEN",
 		"log " + strings.Repeat("x", 5000): "a line of more than 4096 bytes",
 	} {
-		if err := process("say", "SAY="+say).Run(within(t), ""); err == nil || !strings.Contains(err.Error(), want) {
+		if err := process("say", "SAY="+say).Run(testContext(t), ""); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.20q: %v, want %q", say, err, want)
 		}
 	}
 }
 
-func TestAMigrationIsBound(t *testing.T) {
+func TestRun_ResourceLimits(t *testing.T) {
 	p := process("")
 	p.Path, p.Args = "/bin/sh", []string{"-c", "echo checkpoint 0 1 x; read go; head -c 1G /dev/zero | tail >/dev/null"}
 	p.Env, p.Memory = []string{"PATH=/usr/bin:/bin"}, 64<<20
-	if err := p.Run(within(t), ""); err == nil || !strings.Contains(err.Error(), "memory exhausted") {
-		t.Errorf("what keeps a line of 1 GiB in memory had enough: %v", err)
+	if err := p.Run(testContext(t), ""); err == nil || !strings.Contains(err.Error(), "memory exhausted") {
+		t.Errorf("the memory limit did not stop a 1 GiB allocation: %v", err)
 	}
-	told := ""
+	logged := ""
 	p = process("limits")
-	p.Log = func(text string) { told = text }
-	prio, err := syscall.Getpriority(syscall.PRIO_PROCESS, 0) // 20 less the nice value (getpriority(2))
+	p.Log = func(text string) { logged = text }
+	prio, err := syscall.Getpriority(syscall.PRIO_PROCESS, 0) // 20 minus the nice value (getpriority(2))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for polite, want := range map[bool]string{true: "files 1024, nice 10", false: fmt.Sprint("files 1024, nice ", 20-prio)} {
-		if p.Polite = polite; p.Run(within(t), "") != nil || told != want {
-			t.Errorf("polite %t: %q, want %q", polite, told, want)
+		if p.Polite = polite; p.Run(testContext(t), "") != nil || logged != want {
+			t.Errorf("polite %t: %q, want %q", polite, logged, want)
 		}
 	}
 }
 
-func TestThePausesOfAMigrationDoNotCountForItsDeadline(t *testing.T) {
+func TestDeadline_ExcludesPauses(t *testing.T) {
 	p := process("count")
 	p.Deadline = 10 * time.Second
 	keep := func(d time.Duration) error {
-		ctx, limit := p.limited(within(t))
-		limit.left = d // as if the rest had been worked through
+		ctx, limit := p.limited(testContext(t))
+		limit.left = d // as if only d of the deadline were left
 		limit.timer.Reset(time.Hour)
-		limit.rest()
-		limit.goOn()
+		limit.pause()
+		limit.resume()
 		defer limit.stop()
 		if err := p.run(ctx, limit, ""); ctx.Err() == nil {
 			return err
@@ -185,56 +185,56 @@ func TestThePausesOfAMigrationDoNotCountForItsDeadline(t *testing.T) {
 		t.Error(err)
 	}
 	if err := keep(0); err == nil || !strings.Contains(err.Error(), "deadline of 10s") {
-		t.Errorf("its time was used up, and it ended with %v", err)
+		t.Errorf("after the deadline, run = %v", err)
 	}
-	ctx, limit := p.limited(within(t))
+	ctx, limit := p.limited(testContext(t))
 	defer limit.stop()
-	limit.rest()
+	limit.pause()
 	if limit.timer.Stop() || ctx.Err() != nil {
-		t.Error("the clock runs on while it rests")
+		t.Error("the deadline keeps running during a pause")
 	}
 }
 
-func TestAMigrationSaysHowMuchThereIs(t *testing.T) {
-	var said []Estimate
+func TestRun_Estimate(t *testing.T) {
+	var estimates []Estimate
 	p := process("tell", "SAY=estimate 100000 100")
-	p.Estimate = func(e Estimate) { said = append(said, e) }
-	if err := p.Run(within(t), ""); err != nil || len(said) != 1 || said[0] != (Estimate{100000, 100}) {
-		t.Errorf("it said %v, and ended with %v", said, err)
+	p.Estimate = func(e Estimate) { estimates = append(estimates, e) }
+	if err := p.Run(testContext(t), ""); err != nil || len(estimates) != 1 || estimates[0] != (Estimate{100000, 100}) {
+		t.Errorf("estimates = %v, error = %v", estimates, err)
 	}
 	for _, wrong := range []string{"estimate", "estimate 1", "estimate x 1", "estimate 1 -1"} {
 		p.Env = process("tell", "SAY="+wrong).Env
-		if err := p.Run(within(t), ""); err == nil || !strings.Contains(err.Error(), "expected estimate ITEMS COMMITS") {
+		if err := p.Run(testContext(t), ""); err == nil || !strings.Contains(err.Error(), "expected estimate ITEMS COMMITS") {
 			t.Errorf("%q: %v", wrong, err)
 		}
 	}
-	p = process("tell", "SAY=estimate 1 1") // while it runs
-	if err := p.Run(within(t), ""); err == nil || !strings.Contains(err.Error(), "not allowed now") {
-		t.Errorf("it ended with %v", err)
+	p = process("tell", "SAY=estimate 1 1") // Estimate is nil, as in a normal run
+	if err := p.Run(testContext(t), ""); err == nil || !strings.Contains(err.Error(), "not allowed now") {
+		t.Errorf("Run = %v", err)
 	}
 }
 
-func TestAMigrationEndsAtItsDeadlineWithAllThatItStarted(t *testing.T) {
+func TestDeadline_KillsChildren(t *testing.T) {
 	pids := filepath.Join(t.TempDir(), "pids")
 	p := process("stubborn", "PIDS="+pids)
 	p.Deadline = time.Hour
-	ctx, limit := p.limited(within(t))
+	ctx, limit := p.limited(testContext(t))
 	defer limit.stop()
-	p.Log = func(string) { limit.timer.Reset(0) } // it has begun, and the hour is over
+	p.Log = func(string) { limit.timer.Reset(0) } // expire the deadline once it has started
 	if err := p.run(ctx, limit, ""); err == nil || !strings.Contains(context.Cause(ctx).Error(), "deadline of 1h") {
-		t.Errorf("it ended with %v", err)
+		t.Errorf("Run = %v", err)
 	}
 	awaitGone(t, pids)
 }
 
-// Where there is no control group to kill, nobody waits for who has left the process group.
-func TestAMigrationEndsThoughWhatItStartedKeepsItsOutput(t *testing.T) {
+// Without a control group to kill, Run must not wait for a child that left the process group.
+func TestRun_ChildHoldsOutput(t *testing.T) {
 	pids := filepath.Join(t.TempDir(), "pids")
 	p := process("elsewhere", "PIDS="+pids)
-	ctx, cancel := context.WithCancel(within(t))
+	ctx, cancel := context.WithCancel(testContext(t))
 	p.Log = func(string) { cancel() }
 	if err := p.Run(ctx, ""); !errors.Is(err, context.Canceled) {
-		t.Errorf("it ended with %v", err)
+		t.Errorf("Run = %v", err)
 	}
 	raw, err := os.ReadFile(pids)
 	if err != nil {
@@ -245,7 +245,7 @@ func TestAMigrationEndsThoughWhatItStartedKeepsItsOutput(t *testing.T) {
 	}
 }
 
-func TestAMigrationDiesWithItsParent(t *testing.T) {
+func TestRun_DiesWithParent(t *testing.T) {
 	pids := filepath.Join(t.TempDir(), "pids")
 	parent := exec.Command("/proc/self/exe")
 	parent.Env = []string{role + "=parent", "PIDS=" + pids}
@@ -257,7 +257,7 @@ func TestAMigrationDiesWithItsParent(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !bufio.NewScanner(out).Scan() {
-		t.Fatal("it did not begin")
+		t.Fatal("the migration did not start")
 	}
 	children := childrenOf(t, parent.Process.Pid)
 	if err := parent.Process.Kill(); err != nil {
@@ -267,7 +267,7 @@ func TestAMigrationDiesWithItsParent(t *testing.T) {
 	for _, pid := range children {
 		awaitDead(t, pid)
 	}
-	if raw, err := os.ReadFile(pids); err == nil { // a grandchild is not told: the next attempt is refused by its epoch
+	if raw, err := os.ReadFile(pids); err == nil { // a grandchild survives, but its requests are refused by the job's epoch
 		if pid, err := strconv.Atoi(strings.TrimSpace(string(raw))); err == nil {
 			unix.Kill(pid, unix.SIGKILL)
 		}
@@ -312,7 +312,7 @@ func awaitGone(t *testing.T, file string) {
 	awaitDead(t, pid)
 }
 
-// awaitDead waits until a process is gone, or has ended and nobody has asked how.
+// awaitDead waits until a process is gone or a zombie.
 func awaitDead(t *testing.T, pid int) {
 	t.Helper()
 	limit, tick := time.Now().Add(5*time.Minute), time.Tick(10*time.Millisecond)
