@@ -13,29 +13,28 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Cluster is this member's place in the cluster.
+// Cluster is the cluster access that a Judge needs.
 type Cluster interface {
 	peer.Caller
 	Voters() []string
 }
 
-// Judge answers for the whole cluster, as this member sees it. It may be asked at any time.
+// Judge decides whether members are safe to stop, from this member's view. It is safe for concurrent use.
 type Judge struct {
 	Records ledger.Records
 	Cluster Cluster
-	// Services is asked too; nil: no host has any.
+	// Services is nil if no host has services.
 	Services Services
 }
 
 // Services are the adopted services of the members' hosts.
 type Services interface {
-	// Spared returns why they cannot spare the host of a member now; nothing means that they can.
+	// Spared returns the reasons why the services cannot do without the member's host now, if any.
 	Spared(ctx context.Context, p ledger.Picture, m model.Member) []string
 }
 
-// MayStop is what is left of the cluster without a member, by id or name. It is a Conflict
-// problem, with the reason and with what to wait for, when the others could not write, or when
-// the member is in the middle of an upgrade.
+// MayStop returns the state of the cluster without a member, given by id or name. It returns a Conflict
+// problem with a reason and remedy if the others would lose quorum or the member is being upgraded.
 func (j *Judge) MayStop(ctx context.Context, name string) (model.Absence, error) {
 	p, err := ledger.Ledger{Records: j.Records}.Look()
 	if err != nil {
@@ -49,7 +48,7 @@ func (j *Judge) judge(ctx context.Context, p ledger.Picture, name string) (model
 	if !known {
 		return model.Absence{}, model.Problemf(model.NotFound, "there is no member %q", name).About("members", name)
 	}
-	away := awayFor(p)
+	away := turnHolder(p)
 	if up := p.Record(); up != nil && up.TurnOf(m.ID) != nil {
 		return model.Absence{}, model.Problemf(model.Conflict,
 			"%s is being upgraded and restarts automatically: wait until it is done (theseus system upgrade status)", m.Name).About("members", m.Name)
@@ -59,9 +58,9 @@ func (j *Judge) judge(ctx context.Context, p ledger.Picture, name string) (model
 			return model.Absence{}, model.Problemf(model.Conflict, "%s is being restarted on %s: wait until that is done (theseus system upgrade status)",
 				up.Pass, p.Members[away].Name).About("members", m.Name)
 		}
-		away = "" // its member keeps running
+		away = "" // a service upgrade leaves the member running
 	}
-	left, err := j.without(ctx, p, m, away)
+	left, err := j.checkQuorumWithout(ctx, p, m, away)
 	if err != nil || j.Services == nil {
 		return left, err
 	}
@@ -80,17 +79,17 @@ func find(members map[string]model.Member, name string) (model.Member, bool) {
 	return model.Member{}, false
 }
 
-// awayFor is the member that an upgrade has out, or will in a moment; "" is none.
-func awayFor(p ledger.Picture) string {
+// turnHolder returns the id of the member that has the upgrade turn, or "".
+func turnHolder(p ledger.Picture) string {
 	if up := p.Record(); up != nil && up.Turn != nil {
 		return up.Turn.Member
 	}
 	return ""
 }
 
-// without asks the other voters whether they are healthy, and the leader whether they append. A
-// member that is away for its upgrade counts as missing, whatever it answers now.
-func (j *Judge) without(ctx context.Context, p ledger.Picture, m model.Member, away string) (model.Absence, error) {
+// checkQuorumWithout checks the other voters' health, and asks the leader whether they replicate. The member
+// away, which has the upgrade turn, always counts as missing.
+func (j *Judge) checkQuorumWithout(ctx context.Context, p ledger.Picture, m model.Member, away string) (model.Absence, error) {
 	voters := j.Cluster.Voters()
 	others := slices.DeleteFunc(slices.Clone(voters), func(id string) bool { return id == m.ID || id == away })
 	var lacking rollout.Lacking
@@ -120,12 +119,12 @@ func (j *Judge) without(ctx context.Context, p ledger.Picture, m model.Member, a
 	return left, refusal(m, lacking, lacking.Missing(len(voters), m.Name))
 }
 
-// lagging returns those of ids that do not append a new entry of the leader. A leader of an earlier
-// release cannot tell: then the members' own reports are all there is.
+// lagging returns the members in ids that do not append a new entry from the leader. A leader of an earlier
+// release cannot tell; then only the members' health reports count.
 func (j *Judge) lagging(ctx context.Context, ids []string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*replication.Limit)
 	defer cancel()
-	for _, id := range ids { // any member of this release asks the leader
+	for _, id := range ids { // any member of this release forwards the request to the leader
 		var a replication.Answer
 		err := j.Cluster.Call(ctx, id, replication.Path, replication.Question{Members: ids}, &a)
 		if model.KindOf(err) != model.NotFound {
@@ -143,7 +142,7 @@ func refusal(m model.Member, lacking rollout.Lacking, short string) error {
 	return model.Problemf(model.Conflict, "%s: %s", short, help).About("members", m.Name)
 }
 
-// notes are what a stop of m sets back, and does not lose.
+// notes lists the work that stopping m would delay.
 func notes(p ledger.Picture, m model.Member) []string {
 	notes := []string{}
 	if p.Job != nil && p.Job.State == model.JobRunning && p.Job.Runner == m.ID {

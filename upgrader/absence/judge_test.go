@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// members answer by what is wrong with them: nil is healthy.
+// members maps member ids to their health errors; nil is healthy.
 type members map[string]error
 
 func (m members) Voters() (ids []string) {
@@ -34,7 +34,7 @@ func pictureOf(m members) ledger.Picture {
 	return p
 }
 
-func TestAMemberMayBeStoppedIfTheOthersCanWriteWithoutIt(t *testing.T) {
+func TestMayStop_Quorum(t *testing.T) {
 	down, unready := errors.New("no route to host"), model.Problemf(model.Unavailable, "it starts")
 	turn := func(id string) *model.Upgrade { return &model.Upgrade{Turn: &model.Turn{Member: id}} }
 	for _, c := range []struct {
@@ -50,7 +50,7 @@ func TestAMemberMayBeStoppedIfTheOthersCanWriteWithoutIt(t *testing.T) {
 		{"three", members{"1": nil, "2": nil, "3": nil}, nil, "n1", 2, ""},
 		{"by id", members{"1": nil, "2": nil, "3": nil}, nil, "2", 2, ""},
 		{"one of three is down", members{"1": nil, "2": nil, "3": down}, nil, "n1", 0, "1 of 3 voters would be left, and a quorum is 2: n3 is down: start n3"},
-		{"it is the one that is down", members{"1": nil, "2": nil, "3": down}, nil, "n3", 2, ""},
+		{"stop the member that is down", members{"1": nil, "2": nil, "3": down}, nil, "n3", 2, ""},
 		{"one of three starts", members{"1": nil, "2": nil, "3": unready}, nil, "n1", 0, "n3 is up, but not ready yet: wait until n3 is ready"},
 		{"one of five is down", members{"1": nil, "2": nil, "3": nil, "4": nil, "5": down}, nil, "n1", 3, ""},
 		{"two of five are down", members{"1": nil, "2": nil, "3": nil, "4": down, "5": down}, nil, "n1", 0, "2 of 5 voters would be left"},
@@ -77,7 +77,7 @@ func TestAMemberMayBeStoppedIfTheOthersCanWriteWithoutIt(t *testing.T) {
 	}
 }
 
-func TestAStrangerIsNotFoundAndAJobIsNoted(t *testing.T) {
+func TestMayStop_UnknownMemberAndJobNote(t *testing.T) {
 	cluster := members{"1": nil, "2": nil, "3": nil}
 	p := pictureOf(cluster)
 	p.Job = &model.Job{ID: "J7", State: model.JobRunning, Runner: "2"}

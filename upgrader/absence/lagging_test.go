@@ -10,11 +10,11 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// replicating are members that all report good health, under a leader that knows better.
+// replicating is a cluster whose members all report good health, although the leader may see some lag.
 type replicating struct {
 	members
 	lagging []string
-	errs    map[string]error // the answer of a member that is asked who lags
+	errs    map[string]error // each member's error for a replication request
 }
 
 func (r replicating) Call(_ context.Context, member, path string, _, out any) error {

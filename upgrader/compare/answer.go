@@ -11,35 +11,35 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// What members ask each other.
+// The paths of member-to-member requests.
 const (
 	pathDigest   = "/upgrade/digest"
 	pathRecords  = "/records/digest"
 	pathCompared = "/records/compared"
 )
 
-// recordsDigest is that of a member's records at an index. Only digests of one scheme
-// and one build are compared: another build may keep the same in another form.
+// recordsDigest is the digest of a member's records at an index. Only digests of the same scheme and build
+// are compared, because another build may encode the same data differently.
 type recordsDigest struct {
 	Digest string `json:"digest"`
 	Scheme int    `json:"scheme"`
 	Image  string `json:"image"`
 }
 
-// recordsQuestion asks for the digest of the records at an index; marked: there is a
-// mark in the log.
-type recordsQuestion struct {
+// recordsRequest asks for the digest of the records at an index. Marked means that the log has a digest mark
+// there.
+type recordsRequest struct {
 	Index  uint64 `json:"index"`
 	Marked bool   `json:"marked"`
 }
 
-// comparedAnswer reports whether the member has left service for it.
-type comparedAnswer struct {
+// resultResponse reports whether the member left service because of the result.
+type resultResponse struct {
 	Out bool `json:"out"`
 }
 
-func (c *Comparer) answerRecords(ctx context.Context, in json.RawMessage) (any, error) {
-	var q recordsQuestion
+func (c *Comparer) handleRecords(ctx context.Context, in json.RawMessage) (any, error) {
+	var q recordsRequest
 	if err := json.Unmarshal(in, &q); err != nil {
 		return nil, model.Problemf(model.Malformed, "read the question: %v", err)
 	}
@@ -60,40 +60,40 @@ func (c *Comparer) answerRecords(ctx context.Context, in json.RawMessage) (any, 
 	return recordsDigest{Digest: digest, Scheme: fsm.DigestScheme, Image: c.Self.Image}, nil
 }
 
-func (c *Comparer) answerCompared(_ context.Context, in json.RawMessage) (any, error) {
+func (c *Comparer) handleResult(_ context.Context, in json.RawMessage) (any, error) {
 	var r compared
 	if err := json.Unmarshal(in, &r); err != nil {
 		return nil, model.Problemf(model.Malformed, "read the result of the comparison: %v", err)
 	}
-	return comparedAnswer{Out: c.heed(r)}, nil
+	return resultResponse{Out: c.applyResult(r)}, nil
 }
 
-// heed keeps what came of a comparison for people, and stops this member's store if its
-// records are those that differ from the majority's.
-func (c *Comparer) heed(r compared) (out bool) {
+// applyResult stores a comparison's result for operators, and stops this member's store if its records differ
+// from the majority's.
+func (c *Comparer) applyResult(r compared) (out bool) {
 	c.mu.Lock()
 	c.differ = r.Differ
 	c.mu.Unlock()
-	again, meant := r.Outvoted[c.Self.ID]
+	again, listed := r.Outvoted[c.Self.ID]
 	digest, known := c.Records.DigestAt(r.Index)
-	if !meant || !known || slices.Contains(r.Majority, digest) || c.Service.Fault() != nil {
+	if !listed || !known || slices.Contains(r.Majority, digest) || c.Service.Fault() != nil {
 		return false
 	}
 	c.Service.Outvoted(r.Index, again)
 	return true
 }
 
-type digestQuestion struct {
+type digestRequest struct {
 	Index uint64 `json:"index"`
 }
 
-type digestAnswer struct {
+type digestResponse struct {
 	Digest string `json:"digest"`
 }
 
-// answerDigest waits for as long as the asker does.
-func (c *Comparer) answerDigest(ctx context.Context, in json.RawMessage) (any, error) {
-	var q digestQuestion
+// handleDigest waits for the digest until the caller gives up.
+func (c *Comparer) handleDigest(ctx context.Context, in json.RawMessage) (any, error) {
+	var q digestRequest
 	if err := json.Unmarshal(in, &q); err != nil {
 		return nil, model.Problemf(model.Malformed, "read the question: %v", err)
 	}
@@ -101,19 +101,19 @@ func (c *Comparer) answerDigest(ctx context.Context, in json.RawMessage) (any, e
 	if err != nil {
 		return nil, model.Problemf(model.Unavailable, "%v", err)
 	}
-	return digestAnswer{Digest: digest}, nil
+	return digestResponse{Digest: digest}, nil
 }
 
-// digestedEvery is the longest time between looks whether a digest has been taken. The first looks come
-// sooner, since small records take a millisecond.
-const digestedEvery = 5 * time.Millisecond
+// maxDigestPoll caps the interval for polling a digest. Polling starts faster, because a small store takes a
+// millisecond.
+const maxDigestPoll = 5 * time.Millisecond
 
-// digestAt waits until the records are at an index and their digest is taken.
+// digestAt waits for the digest of the records at an index.
 func (c *Comparer) digestAt(ctx context.Context, index uint64) (string, error) {
 	if err := c.Records.WaitApplied(ctx, index); err != nil {
 		return "", err
 	}
-	for pause := time.Millisecond; ; pause = min(pause+pause/4, digestedEvery) {
+	for pause := time.Millisecond; ; pause = min(pause+pause/4, maxDigestPoll) {
 		if digest, known := c.Records.DigestAt(index); known {
 			return digest, nil
 		}

@@ -13,72 +13,71 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Records are this member's.
+// Records gives access to this member's records.
 type Records interface {
-	// Applied returns the index of the log that the records are at.
+	// Applied returns the last applied log index.
 	Applied() uint64
 	WaitApplied(ctx context.Context, index uint64) error
-	// WantDigest has the records digested when they come to an index, without a mark in the log.
+	// WantDigest requests a digest when the records reach index, without a mark in the log.
 	WantDigest(index uint64) error
 	DigestAt(index uint64) (digest string, known bool)
 }
 
-// Service is this member's.
+// Service controls whether this member serves.
 type Service interface {
 	// Fault returns why the member is out of service, or nil.
 	Fault() error
-	// Outvoted ends its service: a majority has other records at an index. Again: it has taken
-	// theirs often enough, and waits for a person.
+	// Outvoted takes the member out of service because a majority has different records at index. again means
+	// that it has resynced too often and must wait for an operator.
 	Outvoted(index uint64, again bool)
 }
 
-// Cluster is what a Comparer asks of the member's place in the cluster.
+// Cluster is the cluster access that a Comparer needs.
 type Cluster interface {
 	Leading() bool
 	Voters() []string
 	// Propose commits a command and returns when it is applied here.
 	Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error)
-	// Call asks another member, or this one.
+	// Call sends a request to any member, including this one.
 	Call(ctx context.Context, member, path string, in, out any) error
-	// Handle answers such calls.
+	// Handle registers a handler for such requests.
 	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
 }
 
-// Config is what a Comparer is made of.
+// Config holds a Comparer's dependencies.
 type Config struct {
 	Self    model.Member
 	Records Records
 	Service Service
 	Cluster Cluster
-	Look    func() (ledger.Picture, error) // at the records as of now
+	Look    func() (ledger.Picture, error) // reads the current records
 	Log     *slog.Logger
 }
 
-// Comparer compares the members' records: all the time while this member leads, not only in
-// upgrades and by verify (S30). Nothing of that goes into the log, except where the members
-// cannot find a common index without.
+// Comparer compares the members' records. The leader does so periodically, not only during upgrades and
+// verification (rule S30). It writes to the log only when the members cannot otherwise agree on an index.
 type Comparer struct {
 	Config
-	pace      pace
-	unmatched int // comparisons in succession without a common index
+	schedule  schedule
+	unmatched int // consecutive comparisons without a common index
 	outvoted  map[string]outvotes
 
-	mu     sync.Mutex        // held for differ
+	mu     sync.Mutex        // guards differ
 	differ map[string]string // see Differ
 }
 
-// New makes a Comparer, and registers what it answers to other members.
+// New returns a Comparer and registers its member-to-member handlers.
 func New(config Config) *Comparer {
 	c := &Comparer{Config: config, outvoted: map[string]outvotes{}}
-	c.Cluster.Handle(pathDigest, c.answerDigest)
-	c.Cluster.Handle(pathRecords, c.answerRecords)
-	c.Cluster.Handle(pathCompared, c.answerCompared)
+	c.Cluster.Handle(pathDigest, c.handleDigest)
+	c.Cluster.Handle(pathRecords, c.handleRecords)
+	c.Cluster.Handle(pathCompared, c.handleResult)
 	return c
 }
 
-// Run compares the members' records for as long as ctx lasts.
+// Run compares the members' records periodically until ctx is done.
 func (c *Comparer) Run(ctx context.Context) error {
-	for tick := time.Tick(lookEvery); ; {
+	for tick := time.Tick(pollInterval); ; {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -90,25 +89,25 @@ func (c *Comparer) Run(ctx context.Context) error {
 	}
 }
 
-// Differ returns whose records differ from the others', as last compared, by id, with what to
-// do; "" is all of them.
+// Differ returns the findings of the last comparison, with remedies, by member id. The key "" concerns the
+// whole cluster.
 func (c *Comparer) Differ() map[string]string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.differ
 }
 
-// Attend compares if it is time to.
+// Attend runs a comparison if one is due.
 func (c *Comparer) Attend(ctx context.Context, now time.Time) error {
 	if !c.Cluster.Leading() {
-		c.pace, c.unmatched = pace{}, 0
+		c.schedule, c.unmatched = schedule{}, 0
 		return nil
 	}
 	p, err := c.Look()
 	if err != nil || p.Staging != nil || rolling(p) {
-		return err // an upgrade compares by itself before each next member
+		return err // an upgrade does its own comparison before each turn
 	}
-	index, due := c.pace.due(c.Records.Applied(), now)
+	index, due := c.schedule.due(c.Records.Applied(), now)
 	if !due {
 		return nil
 	}
@@ -116,44 +115,44 @@ func (c *Comparer) Attend(ctx context.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	c.pace.done(r.Index, now, took, len(r.Differ) > 0 || c.unmatched > 0)
-	c.tell(ctx, p, r)
+	c.schedule.done(r.Index, now, took, len(r.Differ) > 0 || c.unmatched > 0)
+	c.broadcast(ctx, p, r)
 	return nil
 }
 
-// rolling reports whether an upgrade goes on and nobody has stopped it for now.
+// rolling reports whether an upgrade is in progress and not paused between turns.
 func rolling(p ledger.Picture) bool {
 	up := p.Record()
 	return up != nil && rollout.UnderWay(up) && (up.Turn != nil || up.Paused == nil)
 }
 
-// unmatchedLimit is how often the members may have no common index before a mark in the
-// log gives them one. A snapshot counts entries that change no record, so that one
-// member may be ahead of the others until the next write.
+// unmatchedLimit is the number of comparisons without a common index after which a mark is written to the
+// log. A snapshot counts entries that change no record, so a member may be ahead of the others until the next
+// write.
 const unmatchedLimit = 2
 
-// compare has the records compared at an index; took is how long this member worked on it.
+// compare compares the records at an index. took is the time that this member's digest took.
 func (c *Comparer) compare(ctx context.Context, p ledger.Picture, index uint64) (r compared, took time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, Limit+askLimit)
 	defer cancel()
-	q := recordsQuestion{Index: index, Marked: c.unmatched >= unmatchedLimit}
+	q := recordsRequest{Index: index, Marked: c.unmatched >= unmatchedLimit}
 	if q.Marked {
 		if q.Index, err = c.Mark(ctx); err != nil {
 			return r, 0, err
 		}
 	}
-	digests, took, unmatched := c.ask(ctx, p, q)
+	digests, took, unmatched := c.collectDigests(ctx, p, q)
 	if c.unmatched++; !unmatched {
 		c.unmatched = 0
 	}
 	r = c.judge(p, q.Index, digests)
-	c.remember(&r, p, digests)
+	c.keepOldFindings(&r, p, digests)
 	return r, took, nil
 }
 
-// remember keeps what people were told of a member that does not answer: it may have left
-// service for it.
-func (c *Comparer) remember(r *compared, p ledger.Picture, digests map[string]recordsDigest) {
+// keepOldFindings carries over the findings about members that did not respond: they may have left service
+// because of them.
+func (c *Comparer) keepOldFindings(r *compared, p ledger.Picture, digests map[string]recordsDigest) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for id, what := range c.differ {
@@ -164,12 +163,12 @@ func (c *Comparer) remember(r *compared, p ledger.Picture, digests map[string]re
 	}
 }
 
-// ask asks all members. One that does not answer is not compared; unmatched reports
-// whether one had no digest at that index.
-func (c *Comparer) ask(ctx context.Context, p ledger.Picture, q recordsQuestion) (digests map[string]recordsDigest, took time.Duration, unmatched bool) {
+// collectDigests asks all members for their digests, and omits those that do not respond. unmatched reports
+// whether a member had no digest at that index.
+func (c *Comparer) collectDigests(ctx context.Context, p ledger.Picture, q recordsRequest) (digests map[string]recordsDigest, took time.Duration, unmatched bool) {
 	digests = map[string]recordsDigest{}
 	began := time.Now()
-	var mu sync.Mutex // held for the results
+	var mu sync.Mutex // guards the results
 	var wg sync.WaitGroup
 	for id := range p.Members {
 		wg.Go(func() {
@@ -190,29 +189,29 @@ func (c *Comparer) ask(ctx context.Context, p ledger.Picture, q recordsQuestion)
 	return digests, took, unmatched
 }
 
-// tell tells all members, this one last: it may be the one that is outvoted.
-func (c *Comparer) tell(ctx context.Context, p ledger.Picture, r compared) {
+// broadcast sends the result to all members. This member applies it last, because it may be outvoted itself.
+func (c *Comparer) broadcast(ctx context.Context, p ledger.Picture, r compared) {
 	for id, what := range r.Differ {
 		c.Log.Error("the members' records differ", "index", r.Index, "member", p.Members[id].Name, "finding", what)
 	}
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
-	var mu sync.Mutex // held for outvoted
+	var mu sync.Mutex // guards outvoted
 	var wg sync.WaitGroup
 	for id := range p.Members {
 		if id == c.Self.ID {
 			continue
 		}
 		wg.Go(func() {
-			var a comparedAnswer
+			var a resultResponse
 			if err := c.Cluster.Call(ctx, id, pathCompared, r, &a); err != nil || !a.Out {
-				return // one that is down is told the next time
+				return // a member that is down gets the next result
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			c.outvoted[id] = outvotes{times: c.outvoted[id].lately() + 1, last: time.Now()}
+			c.outvoted[id] = outvotes{times: c.outvoted[id].recent() + 1, last: time.Now()}
 		})
 	}
 	wg.Wait()
-	c.heed(r)
+	c.applyResult(r)
 }

@@ -17,15 +17,14 @@ import (
 )
 
 const (
-	// Limit is how long members may take to digest their records.
+	// Limit is the timeout for members to digest their records.
 	Limit = 30 * time.Second
-	// askLimit is how long one member may take to answer another question.
+	// askLimit is the timeout for other requests.
 	askLimit = 5 * time.Second
 )
 
-// Apart has every member that takes part digest its records at one index of
-// the log. The error says that one could not tell in time; findings that they
-// have come apart.
+// Apart compares the records of the upgrade's members at one log index. It returns findings if they differ,
+// and an error if a member did not respond in time.
 func (c *Comparer) Apart(ctx context.Context, p ledger.Picture) (findings []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, Limit)
 	defer cancel()
@@ -33,17 +32,17 @@ func (c *Comparer) Apart(ctx context.Context, p ledger.Picture) (findings []stri
 	if err != nil {
 		return nil, err
 	}
-	var taking []model.Member
+	var included []model.Member
 	for _, m := range p.Members {
 		if row := p.Upgrade.Member(m.ID); row != nil && rollout.Included(*row) {
-			taking = append(taking, m)
+			included = append(included, m)
 		}
 	}
-	digests, err := c.Digests(ctx, taking, index)
+	digests, err := c.Digests(ctx, included, index)
 	if err != nil {
 		return nil, err
 	}
-	return apart(p, index, digests), nil
+	return divergence(p, index, digests), nil
 }
 
 // Mark has every member digest its records at one index of the log.
@@ -58,32 +57,31 @@ func (c *Comparer) Mark(ctx context.Context) (index uint64, err error) {
 	return mark.Index, nil
 }
 
-// Digests are those of some members at a mark, by id; the error is of those that
-// did not tell theirs.
+// Digests returns the members' digests at a mark, by id. The error lists the members that failed.
 func (c *Comparer) Digests(ctx context.Context, members []model.Member, index uint64) (map[string]string, error) {
-	var mu sync.Mutex // held for what follows
-	digests, silent := map[string]string{}, []error{}
+	var mu sync.Mutex // guards digests and errs
+	digests, errs := map[string]string{}, []error{}
 	var wg sync.WaitGroup
 	for _, m := range members {
 		wg.Go(func() {
-			var a digestAnswer
-			err := c.Cluster.Call(ctx, m.ID, pathDigest, digestQuestion{Index: index}, &a)
+			var a digestResponse
+			err := c.Cluster.Call(ctx, m.ID, pathDigest, digestRequest{Index: index}, &a)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				silent = append(silent, fmt.Errorf("%s: digest of its records at index %d: %w", m.Name, index, err))
+				errs = append(errs, fmt.Errorf("%s: digest of its records at index %d: %w", m.Name, index, err))
 				return
 			}
 			digests[m.ID] = a.Digest
 		})
 	}
 	wg.Wait()
-	slices.SortFunc(silent, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
-	return digests, errors.Join(silent...)
+	slices.SortFunc(errs, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
+	return digests, errors.Join(errs...)
 }
 
-// apart says who has which records, unless all have the same.
-func apart(p ledger.Picture, index uint64, digests map[string]string) (findings []string) {
+// divergence returns a finding that lists the members by digest, unless all digests are equal.
+func divergence(p ledger.Picture, index uint64, digests map[string]string) (findings []string) {
 	having := map[string][]string{}
 	for id, digest := range digests {
 		m := p.Members[id]

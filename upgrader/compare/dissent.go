@@ -9,9 +9,9 @@ import (
 	"github.com/theseusd/theseus/store"
 )
 
-// Findings are about those whose digests are not the same.
+// Findings returns findings about the members whose digests differ.
 func (c *Comparer) Findings(members map[string]model.Member, digests map[string]string) (found []model.Finding) {
-	d := dissentAmong(c.Cluster.Voters(), digests)
+	d := tallyDigests(c.Cluster.Voters(), digests)
 	if d.majority == "" && len(d.sides) > 1 {
 		found = append(found, undecided(members, d))
 	}
@@ -23,17 +23,17 @@ func (c *Comparer) Findings(members map[string]model.Member, digests map[string]
 	return found
 }
 
-// dissent is who has which records at one index.
-type dissent struct {
+// tally groups the members by their digests at one index.
+type tally struct {
 	sides    map[string][]string // members by digest
 	majority string              // the digest that more than half of all voters have, or ""
-	minority []string            // who has another one, if there is a majority
+	minority []string            // members with another digest, if there is a majority
 }
 
-// dissentAmong counts a voter that is silent as one that may have any records: where no
-// majority of all has the same, nobody can tell who is right.
-func dissentAmong(voters []string, digests map[string]string) dissent {
-	d := dissent{sides: map[string][]string{}}
+// tallyDigests requires a majority of all voters, including those that did not respond, because their records
+// are unknown.
+func tallyDigests(voters []string, digests map[string]string) tally {
+	d := tally{sides: map[string][]string{}}
 	votes := map[string]int{}
 	for _, id := range slices.Sorted(maps.Keys(digests)) {
 		digest := digests[id]
@@ -61,7 +61,7 @@ func outvoted() model.Finding {
 		What: "its records differ from those of the majority", Remedy: store.ResyncHint}
 }
 
-func undecided(members map[string]model.Member, d dissent) model.Finding {
+func undecided(members map[string]model.Member, d tally) model.Finding {
 	var sides []string
 	for _, ids := range d.sides {
 		names := []string{}

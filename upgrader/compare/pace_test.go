@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-func TestRecordsAreComparedSoonAfterTheyChangedAndElseHourly(t *testing.T) {
+func TestSchedule_Frequency(t *testing.T) {
 	const seconds = uint64(time.Second)
 	for _, one := range []struct {
 		name     string
-		entries  func(elapsed time.Duration) uint64 // how many there are by then
+		entries  func(elapsed time.Duration) uint64 // total log entries by then
 		took     time.Duration
 		differ   bool
 		min, max int // comparisons within ten hours
@@ -21,9 +21,9 @@ func TestRecordsAreComparedSoonAfterTheyChangedAndElseHourly(t *testing.T) {
 		{"large records", func(d time.Duration) uint64 { return uint64(d) / seconds * 1000 }, time.Minute, false, 20, 30},
 	} {
 		t.Run(one.name, func(t *testing.T) {
-			var p pace
+			var p schedule
 			start, comparisons := time.Now(), 0
-			for d := time.Duration(0); d < 10*time.Hour; d += lookEvery {
+			for d := time.Duration(0); d < 10*time.Hour; d += pollInterval {
 				index, due := p.due(one.entries(d), start.Add(d))
 				if !due {
 					continue
@@ -39,10 +39,10 @@ func TestRecordsAreComparedSoonAfterTheyChangedAndElseHourly(t *testing.T) {
 			}
 		})
 	}
-	var p pace
+	var p schedule
 	now := time.Now()
 	p.due(7, now)
-	if _, due := p.due(7, now.Add(lookEvery)); !due || 2*lookEvery > time.Minute {
+	if _, due := p.due(7, now.Add(pollInterval)); !due || 2*pollInterval > time.Minute {
 		t.Error("a change is not compared within a minute of quiet")
 	}
 }

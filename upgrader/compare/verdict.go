@@ -12,29 +12,28 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// outvotes are how often a member has left service to take the records of the others. One
-// that has done so Attempts times, and differs again within a day, waits for a person: it
-// is not the records that are at fault.
+// outvotes counts a member's resyncs. After rollout.Attempts of them, a member that differs again within a
+// day waits for an operator, because the fault is not in the records.
 type outvotes struct {
 	times int
 	last  time.Time
 }
 
-func (o outvotes) lately() int {
+func (o outvotes) recent() int {
 	if time.Since(o.last) > 24*time.Hour {
 		return 0
 	}
 	return o.times
 }
 
-// judge says who differs from whom, and who is to take the records of the others:
-// nobody while an upgrade is stopped, since nobody can join then (S21).
+// judge determines which members differ and which must resync. None resyncs during an unfinished upgrade,
+// because no member can join then (rule S21).
 func (c *Comparer) judge(p ledger.Picture, index uint64, digests map[string]recordsDigest) compared {
 	r := compared{Index: index, Outvoted: map[string]bool{}, Differ: map[string]string{}}
 	up := p.Record()
 	frozen := up != nil && rollout.UnderWay(up)
-	for _, group := range byForm(p, digests) {
-		d := dissentAmong(c.Cluster.Voters(), group)
+	for _, group := range groupByFormat(p, digests) {
+		d := tallyDigests(c.Cluster.Voters(), group)
 		if d.majority == "" && len(d.sides) > 1 {
 			r.Differ[""] = undecided(p.Members, d).String()
 		}
@@ -52,17 +51,17 @@ func (c *Comparer) judge(p ledger.Picture, index uint64, digests map[string]reco
 	return r
 }
 
-// outvote returns what is to become of a member that differs from the majority.
+// outvote marks a member that differs from the majority, and returns the remedy to show.
 func (c *Comparer) outvote(r *compared, id string) (remedy string) {
-	r.Outvoted[id] = c.outvoted[id].lately() >= rollout.Attempts
+	r.Outvoted[id] = c.outvoted[id].recent() >= rollout.Attempts
 	if r.Outvoted[id] {
 		return "it has copied theirs " + model.Counted(rollout.Attempts, "time") + " lately, and differs again: test its memory and its disk; then " + store.ResyncHint
 	}
 	return "it is out of service, and copies theirs automatically"
 }
 
-// byForm are the digests by member, in groups that can be compared.
-func byForm(p ledger.Picture, digests map[string]recordsDigest) []map[string]string {
+// groupByFormat splits the digests into comparable groups, each keyed by member.
+func groupByFormat(p ledger.Picture, digests map[string]recordsDigest) []map[string]string {
 	kinds := map[string]map[string]string{}
 	for id, d := range digests {
 		kind := fmt.Sprint(d.Scheme, " ", releaseOf(p, p.Members[id].Platform, d.Image))
@@ -74,7 +73,7 @@ func byForm(p ledger.Picture, digests map[string]recordsDigest) []map[string]str
 	return slices.Collect(maps.Values(kinds))
 }
 
-// releaseOf is what the images of one release for several platforms have in common.
+// releaseOf returns a key that is the same for the images of one release on all platforms.
 func releaseOf(p ledger.Picture, platform, image string) string {
 	for _, up := range []*model.Upgrade{p.Upgrade, p.Release} {
 		if up != nil && up.Archive.Images[platform] == image {
@@ -84,10 +83,10 @@ func releaseOf(p ledger.Picture, platform, image string) string {
 	return image
 }
 
-// compared is what came of a comparison.
+// compared is the result of a comparison.
 type compared struct {
 	Index    uint64            `json:"index"`
-	Majority []string          `json:"majority"` // the digests of those who are right
-	Outvoted map[string]bool   `json:"outvoted"` // who is not; true: too often, it waits for a person
-	Differ   map[string]string `json:"differ"`   // what to tell people, by member; "" is all of them
+	Majority []string          `json:"majority"` // the majority digests
+	Outvoted map[string]bool   `json:"outvoted"` // minority members; true if one must wait for an operator
+	Differ   map[string]string `json:"differ"`   // findings by member; "" concerns the whole cluster
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// electorate is a cluster that is asked for its voters only.
+// electorate is a Cluster that implements only Voters.
 type electorate struct {
 	Cluster
 	voters []string
@@ -19,8 +19,8 @@ type electorate struct {
 
 func (e electorate) Voters() []string { return e.voters }
 
-// Whoever differs: a majority of the voters stays in service, all of one opinion.
-func TestNeverMoreThanAMinorityIsOutvoted(t *testing.T) {
+// Whatever the digests are, a majority of the voters stays in service and agrees.
+func TestJudge_OutvotesOnlyMinority(t *testing.T) {
 	for seed := range uint64(5000) {
 		roll := rand.New(rand.NewPCG(seed, 0))
 		p := ledger.Picture{Members: map[string]model.Member{}}

@@ -11,42 +11,41 @@ import (
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
-// Store is that of this member.
+// Store is this member's store.
 type Store interface {
-	Fault() error    // why it has stopped
-	Applied() uint64 // the index of the log that it is at
+	Fault() error    // why the store has stopped, or nil
+	Applied() uint64 // the last applied log index
 }
 
-// Cluster is this member's place in the cluster.
+// Cluster is the cluster access that a Member needs.
 type Cluster interface {
-	// Unable are the members that cannot do their part in the cluster, by id, with
-	// the reason and what to do.
+	// Unable returns the impaired members by id, each with a reason and remedy.
 	Unable() map[string]string
-	// Handle answers the calls of other members.
+	// Handle registers a member-to-member handler.
 	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
 }
 
-// Config is what a Member is made of.
+// Config holds a Member's dependencies.
 type Config struct {
 	Self    model.Member
 	Store   Store
 	Cluster Cluster
 	Loop    *Loop
-	// Posted fails as long as this member owes something for its last turn.
+	// Posted returns an error while the post hook of this member's last turn is pending.
 	Posted func(context.Context) error
 }
 
-// Member is this one as far as its health goes. It may be asked at any time.
+// Member reports this member's health. It is safe for concurrent use.
 type Member struct{ Config }
 
-// New makes a Member, and registers what it answers to other members.
+// New returns a Member and registers its member-to-member handler.
 func New(c Config) *Member {
 	m := &Member{c}
 	c.Cluster.Handle(peer.PathHealth, func(ctx context.Context, _ json.RawMessage) (any, error) { return m.Health(ctx) })
 	return m
 }
 
-// Able returns why this member can take no part in an upgrade now.
+// Able returns an error if this member cannot take part in an upgrade now.
 func (m *Member) Able() error {
 	var stopped *store.StoppedError
 	if errors.As(m.Store.Fault(), &stopped) {
@@ -64,14 +63,14 @@ func (m *Member) Able() error {
 // answerLimit is how long the main loop may take to begin another pass.
 const answerLimit = 4 * time.Second
 
-// Health returns the health of this member, or why it is not healthy. It lets the main loop answer.
+// Health returns this member's health, or an error if it is unhealthy. It checks that the main loop responds.
 func (m *Member) Health(ctx context.Context) (h peer.Health, err error) {
 	if err := m.Able(); err != nil {
 		return h, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
-	if !m.Loop.goesOn(ctx) {
+	if !m.Loop.responds(ctx) {
 		if err := m.Able(); err != nil {
 			return h, err
 		}

@@ -9,29 +9,28 @@ import (
 
 // Listener receives the heartbeats of the main loop.
 type Listener interface {
-	// Beat is called at each pass of the loop, and before it does something that
-	// may take so long.
+	// Beat is called on each pass of the loop, and before a step that may take up to busy.
 	Beat(busy time.Duration)
 }
 
-// Loop is the main loop as others see it. The loop itself calls Pass and Busy; all else may
-// be called at any time.
+// Loop tracks the liveness of the main loop. Only the loop calls Pass and Busy; the other methods are safe
+// for concurrent use.
 type Loop struct {
-	listener Listener // nil: nobody listens
-	born     time.Time
-	until    atomic.Int64  // it is not silent before; nanoseconds since born
-	wake     chan struct{} // has it pass once more
+	listener Listener // may be nil
+	created  time.Time
+	until    atomic.Int64  // stall deadline, in nanoseconds since created
+	wake     chan struct{} // requests another pass
 
 	mu   sync.Mutex    // guards next
 	next chan struct{} // closed when the next pass begins
 }
 
-// NewLoop is one that has not begun.
+// NewLoop returns a Loop that has not started.
 func NewLoop(l Listener) *Loop {
-	return &Loop{listener: l, born: time.Now(), wake: make(chan struct{}, 1), next: make(chan struct{})}
+	return &Loop{listener: l, created: time.Now(), wake: make(chan struct{}, 1), next: make(chan struct{})}
 }
 
-// SilentLimit is how long the loop may be silent beyond what it said.
+// SilentLimit is how long the loop may overrun the time that it announced with Busy.
 const SilentLimit = 5 * time.Second
 
 // Pass is called when another pass begins.
@@ -42,26 +41,25 @@ func (l *Loop) Pass() {
 	l.next = make(chan struct{})
 }
 
-// Busy says that the loop goes on, and that what it does now may take so long. Only the loop
-// may say so: others may go on without it.
+// Busy records that the loop is alive and that its current step may take up to busy. Only the loop may call
+// it, because other goroutines keep running when it hangs.
 func (l *Loop) Busy(busy time.Duration) {
-	l.until.Store(int64(time.Since(l.born) + busy + SilentLimit))
+	l.until.Store(int64(time.Since(l.created) + busy + SilentLimit))
 	if l.listener != nil {
 		l.listener.Beat(busy)
 	}
 }
 
-// Stalled reports whether the loop hangs. The member may serve all the same, but takes
-// no part in an upgrade.
+// Stalled reports whether the loop is hung. The member may still serve, but cannot take part in an upgrade.
 func (l *Loop) Stalled() bool {
 	until := time.Duration(l.until.Load())
-	return until != 0 && time.Since(l.born) > until
+	return until != 0 && time.Since(l.created) > until
 }
 
-// Woken is what the loop waits for beside its own events: somebody asks whether it goes on.
+// Woken returns a channel that the loop must wait on with its other events. It receives a value after Wake.
 func (l *Loop) Woken() <-chan struct{} { return l.wake }
 
-// Wake has the loop make another pass.
+// Wake makes the loop run another pass.
 func (l *Loop) Wake() {
 	select {
 	case l.wake <- struct{}{}:
@@ -69,8 +67,8 @@ func (l *Loop) Wake() {
 	}
 }
 
-// goesOn reports whether the loop begins another pass before ctx is over.
-func (l *Loop) goesOn(ctx context.Context) bool {
+// responds reports whether the loop starts another pass before ctx is done.
+func (l *Loop) responds(ctx context.Context) bool {
 	l.mu.Lock()
 	next := l.next
 	l.mu.Unlock()

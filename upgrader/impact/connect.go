@@ -10,10 +10,11 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Connector is a Config.Connect, by what a member knows the API of another one with.
-func Connector(known func() (*tls.Config, error)) func(context.Context, model.Member) error {
+// Connector returns a Config.Connect that verifies other members' APIs with the TLS configuration from
+// tlsConfig.
+func Connector(tlsConfig func() (*tls.Config, error)) func(context.Context, model.Member) error {
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
-		c, err := known()
+		c, err := tlsConfig()
 		if err != nil {
 			return nil, err
 		}
@@ -25,13 +26,13 @@ func Connector(known func() (*tls.Config, error)) func(context.Context, model.Me
 		if err != nil {
 			return fmt.Errorf("ask the API of %s: %w", m.Name, err)
 		}
-		answer, err := client.Do(r)
+		resp, err := client.Do(r)
 		if err != nil {
 			return fmt.Errorf("ask the API of %s: %w", m.Name, err)
 		}
-		answer.Body.Close()
-		if answer.StatusCode != http.StatusOK {
-			return fmt.Errorf("ask the API of %s: it answers %s", m.Name, answer.Status)
+		resp.Body.Close()
+		if resp.StatusCode != http.StatusOK {
+			return fmt.Errorf("ask the API of %s: it answers %s", m.Name, resp.Status)
 		}
 		return nil
 	}

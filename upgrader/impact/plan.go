@@ -11,47 +11,47 @@ import (
 )
 
 const (
-	often   = 200 * time.Millisecond // between two rounds of probes through a member, by one other
-	few     = 3                      // members: more are probed as often as these all together, see shared
-	closely = 50 * time.Millisecond  // between new connections to a member that is about to be out: it may be back soon
-	calm    = 5                      // times as long while no member is upgraded
-	probers = 2                      // of each member: one may be out itself
+	baseInterval = 200 * time.Millisecond // between rounds of probes from one member to another
+	baseSize     = 3                      // larger clusters keep the total probe rate of this many members; see scaled
+	fastInterval = 50 * time.Millisecond  // between connections to a restarting member, which may be back quickly
+	idleFactor   = 5                      // slowdown while no member is being upgraded
+	probers      = 2                      // per member, because one of them may be down itself
 )
 
-// plan is whom this member probes for a run of an upgrade.
+// plan lists the members that this member probes during a run of an upgrade.
 type plan struct {
 	upgrade string
 	run     int
-	every   time.Duration // 0: nobody now
+	every   time.Duration // 0 disables probing
 	report  time.Duration // between two reports
-	leaving string        // id of one of the members that is about to be out, which is probed closely
-	ownTurn bool          // the turn is this member's
+	leaving string        // id of a target that is about to restart and is probed more often
+	ownTurn bool          // this member has the turn
 	members []model.Member
 }
 
-// tick is how often there is one to be probed.
+// tick returns the interval between probe rounds.
 func (p plan) tick() time.Duration {
 	if p.leaving != "" {
-		return closely
+		return fastInterval
 	}
 	return p.every
 }
 
 func (p plan) sameRun(q plan) bool { return p.upgrade == q.upgrade && p.run == q.run }
 
-// planOf is for member self; open is whether members may be upgraded now, by the window of the run.
+// planOf returns the plan for member self. open reports whether the run's window is open.
 func planOf(p ledger.Picture, self string, open bool) plan {
 	up := p.Record()
 	if up == nil || up.Member(self) == nil || fsm.Gate(fsm.OpUpgradeProbed, p.Cluster) != nil {
 		return plan{}
 	}
-	made := plan{upgrade: up.ID, run: up.Runs, every: pace(up, open), report: shared(reportEvery, up)}
+	made := plan{upgrade: up.ID, run: up.Runs, every: probeInterval(up, open), report: scaled(reportEvery, up)}
 	if made.every == 0 {
 		return made
 	}
 	turn := rollout.TurnOf(up)
 	made.ownTurn = turn != nil && turn.ID == self
-	for _, id := range next(up, self) {
+	for _, id := range ringSuccessors(up, self) {
 		if turn != nil && turn.ID == id && turn.Step == model.StepLeaving {
 			made.leaving = id
 		}
@@ -62,10 +62,10 @@ func planOf(p ledger.Picture, self string, open bool) plan {
 	return made
 }
 
-// pace is how often each member is probed by one other; 0 is never: nothing is changed, or
-// the upgrade waits for a person or for its window.
-func pace(up *model.Upgrade, open bool) time.Duration {
-	every := shared(often, up)
+// probeInterval returns the interval between probes of one target. It is 0 (never) if no upgrade is running,
+// or it is paused or outside its window.
+func probeInterval(up *model.Upgrade, open bool) time.Duration {
+	every := scaled(baseInterval, up)
 	rolls := up.Phase == model.PhaseRolling || up.Phase == model.PhaseReverting
 	switch {
 	case up.Turn != nil:
@@ -75,17 +75,17 @@ func pace(up *model.Upgrade, open bool) time.Duration {
 	case rolls:
 		return every
 	}
-	return calm * every
+	return idleFactor * every
 }
 
-// shared is how often each member does what few do every d. Every write is applied by every member:
-// what the members of a large cluster do together must not be more.
-func shared(d time.Duration, up *model.Upgrade) time.Duration {
-	return d * time.Duration(max(len(up.Members), few)) / few
+// scaled lengthens the interval d for clusters above baseSize. Every member applies every write, so the total
+// rate must not grow with the cluster.
+func scaled(d time.Duration, up *model.Upgrade) time.Duration {
+	return d * time.Duration(max(len(up.Members), baseSize)) / baseSize
 }
 
-// next are the members that follow self in a ring of all that take part.
-func next(up *model.Upgrade, self string) []string {
+// ringSuccessors returns the members that follow self in the ring of participants.
+func ringSuccessors(up *model.Upgrade, self string) []string {
 	var ring []string
 	for _, row := range up.Members {
 		if rollout.Included(row) {

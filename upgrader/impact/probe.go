@@ -12,45 +12,44 @@ import (
 )
 
 const (
-	// limit is how long a probe waits: members hold a request for as long while leadership moves.
+	// limit is the timeout of a probe. Members hold a request this long during a leadership change.
 	limit = 10 * time.Second
-	// again is the pause before a member is asked again whose process was replaced meanwhile. One
-	// that is down for longer is asked less often: how long it was out is known to a twentieth.
-	again  = 5 * time.Millisecond
-	within = 20
+	// The delay before a retry is at least minRetryDelay and grows with the outage, so that the measured
+	// downtime is accurate to 1/retryDivisor.
+	minRetryDelay = 5 * time.Millisecond
+	retryDivisor  = 20
 )
 
-// question is a way to ask a member. How long it was waited for counts from when it was first
-// asked in vain.
-type question func(ctx context.Context, m model.Member, began time.Time) (seen model.Probes, err error)
+// probeFunc sends one kind of probe. began is the start of the wait, including earlier failed probes.
+type probeFunc func(ctx context.Context, m model.Member, began time.Time) (seen model.Probes, err error)
 
-// probe asks a member, and adds what came of it to what is seen.
-func (p *Prober) probe(ctx context.Context, m model.Member, t *target, l *lane, ask question) {
+// probe probes a member and adds the result to t.seen.
+func (p *Prober) probe(ctx context.Context, m model.Member, t *target, l *lane, ask probeFunc) {
 	p.mu.Lock()
 	began := time.Now()
-	if !l.silent.IsZero() {
-		began = l.silent
+	if !l.failingSince.IsZero() {
+		began = l.failingSince
 	}
 	p.mu.Unlock()
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	seen, err := ask(limited, m, began)
 	if ctx.Err() != nil {
-		return // it says nothing of the member
+		return // shutting down; the result says nothing about the member
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	l.probing, l.silent = false, time.Time{}
-	if p.stopped.After(began) || p.stoodStill(time.Now()) {
+	l.probing, l.failingSince = false, time.Time{}
+	if p.stopped.After(began) || p.wasSuspended(time.Now()) {
 		return
 	}
 	if err != nil {
-		l.silent = began
+		l.failingSince = began
 	}
 	t.seen.Add(seen)
 }
 
-// counted is one request.
+// counted returns the counts for one request.
 func counted(err error) model.Probes {
 	if err != nil {
 		return model.Probes{Sent: 1, Failed: 1}
@@ -58,20 +57,21 @@ func counted(err error) model.Probes {
 	return model.Probes{Sent: 1}
 }
 
-// served asks on a new connection. The process may answer before the member does.
-func (p *Prober) served(ctx context.Context, m model.Member, began time.Time) (seen model.Probes, err error) {
+// probeConnect opens a new API connection. It also sends a member-to-member request, because the process may
+// respond before the member is serving.
+func (p *Prober) probeConnect(ctx context.Context, m model.Member, began time.Time) (seen model.Probes, err error) {
 	if err = p.Connect(ctx, m); err == nil {
-		err = p.ask(ctx, m, work{})
+		err = p.ask(ctx, m, probeRequest{})
 	}
 	seen = counted(err)
 	seen.Out = time.Since(began)
 	return seen, err
 }
 
-// done has the member write, and then read consistently. One that is down fails nothing here:
-// clients fail to connect, and do not come as far.
-func (p *Prober) done(ctx context.Context, m model.Member, began time.Time) (seen model.Probes, err error) {
-	for _, w := range []work{{Write: true}, {Read: true}} {
+// probeReadWrite has the member do a write and then a consistent read. A member that is down counts no
+// failure here, because clients would already fail to connect.
+func (p *Prober) probeReadWrite(ctx context.Context, m model.Member, began time.Time) (seen model.Probes, err error) {
+	for _, w := range []probeRequest{{Write: true}, {Read: true}} {
 		err = p.ask(ctx, m, w)
 		if err != nil && !peer.IsAnswer(err) {
 			seen.Stall = max(seen.Stall, time.Since(began))
@@ -89,15 +89,15 @@ const (
 	pathProbed = "/upgrade/probed"
 )
 
-// work is to write or to read consistently; neither: to answer.
-type work struct {
+// probeRequest asks for a write or a consistent read. If neither is set, it is a ping.
+type probeRequest struct {
 	Write bool `json:"write,omitempty"`
 	Read  bool `json:"read,omitempty"`
 }
 
-// ask asks until there is an answer. The port between members, unlike that of clients, ends
-// connections when a process is replaced.
-func (p *Prober) ask(ctx context.Context, m model.Member, w work) error {
+// ask retries the request until it succeeds or ctx is done. Unlike the client port, the member port drops its
+// connections when the process is replaced.
+func (p *Prober) ask(ctx context.Context, m model.Member, w probeRequest) error {
 	for began := time.Now(); ; {
 		err := p.Cluster.Call(ctx, m.ID, pathProbe, w, nil)
 		if err == nil {
@@ -106,13 +106,13 @@ func (p *Prober) ask(ctx context.Context, m model.Member, w work) error {
 		select {
 		case <-ctx.Done():
 			return err
-		case <-time.After(max(again, time.Since(began)/within)):
+		case <-time.After(max(minRetryDelay, time.Since(began)/retryDivisor)):
 		}
 	}
 }
 
-func (p *Prober) answerProbe(ctx context.Context, in json.RawMessage) (any, error) {
-	var w work
+func (p *Prober) handleProbe(ctx context.Context, in json.RawMessage) (any, error) {
+	var w probeRequest
 	if err := json.Unmarshal(in, &w); err != nil {
 		return nil, model.Problemf(model.Malformed, "read the question: %v", err)
 	}

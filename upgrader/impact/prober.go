@@ -12,65 +12,65 @@ import (
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
-// Cluster is what a Prober asks of the member's place in the cluster.
+// Cluster is the cluster access that a Prober needs.
 type Cluster interface {
 	ledger.Proposer
 	peer.Caller
-	// ReadIndex returns when the local store is as new as the cluster was at the call.
+	// ReadIndex waits until the local store has every write committed before the call.
 	ReadIndex(ctx context.Context) error
-	// Handle answers the calls of other members.
+	// Handle registers a member-to-member handler.
 	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
 }
 
-// Config is what a Prober is made of.
+// Config holds a Prober's dependencies.
 type Config struct {
 	Self    model.Member
 	Cluster Cluster
-	// Connect has the API of a member answer a request on a new connection.
+	// Connect sends a request to a member's API on a new connection.
 	Connect func(ctx context.Context, m model.Member) error
-	// Capabilities returns those of the executable that runs, in words.
+	// Capabilities returns the running binary's capabilities as text.
 	Capabilities func() string
 	Log          *slog.Logger
 }
 
-// Prober probes other members for this one, and has on record what came of it.
+// Prober probes other members and writes the results to the upgrade record.
 type Prober struct {
 	Config
-	reporting sync.Mutex // held by who proposes a report
+	reporting sync.Mutex // held while a report is proposed
 
-	mu      sync.Mutex // held for what follows
-	plan    plan
-	changed chan struct{} // closed when there is another plan
-	told    plan          // the run in which this process has reported what it runs
-	heeded  time.Time     // when this process learned of the run
-	targets map[string]*target
-	tick    time.Time // the last round began; zero: nobody is probed
-	stopped time.Time // a round began late last: this process had been stopped
+	mu        sync.Mutex // guards the fields below
+	plan      plan
+	changed   chan struct{} // closed when the plan changes
+	reported  plan          // the run for which this process has reported its binary
+	planSince time.Time     // when this process learned of the run
+	targets   map[string]*target
+	tick      time.Time // start of the last round; zero while not probing
+	stopped   time.Time // when a late round last showed that this process had been suspended
 }
 
-// target is a member that is probed. Whether it serves new connections is found out beside
-// what it does for others: a write may wait for as long as it is out.
+// target is a probed member. Connections and writes are probed independently, because a write may block for
+// the member's whole downtime.
 type target struct {
-	seen         model.Probes // since the last report
-	serves, does lane
+	seen               model.Probes // since the last report
+	connect, readWrite lane
 }
 
-// lane are probes of a member, one after the other.
+// lane is a sequence of probes of one kind, sent one at a time.
 type lane struct {
-	probing bool      // one is under way
-	due     time.Time // when the next one is
-	silent  time.Time // since when there was no answer; zero: there was
+	probing      bool      // a probe is in flight
+	due          time.Time // time of the next probe
+	failingSince time.Time // zero if the last probe succeeded
 }
 
-// New makes a Prober, and registers what it answers to other members.
+// New returns a Prober and registers its member-to-member handlers.
 func New(c Config) *Prober {
 	p := &Prober{Config: c, changed: make(chan struct{}), targets: map[string]*target{}}
-	c.Cluster.Handle(pathProbe, p.answerProbe)
-	c.Cluster.Handle(pathProbed, p.answerProbed)
+	c.Cluster.Handle(pathProbe, p.handleProbe)
+	c.Cluster.Handle(pathProbed, p.handleReportNow)
 	return p
 }
 
-// Heed has members probed as the records ask for; open is whether they may be upgraded now.
+// Heed updates the probe plan from the records. open reports whether the upgrade's window is open.
 func (p *Prober) Heed(on ledger.Picture, open bool) {
 	made := planOf(on, p.Self.ID, open)
 	p.mu.Lock()
@@ -80,23 +80,24 @@ func (p *Prober) Heed(on ledger.Picture, open bool) {
 		return
 	}
 	if !made.sameRun(before) {
-		p.heeded, p.targets = time.Now(), map[string]*target{}
+		p.planSince, p.targets = time.Now(), map[string]*target{}
 	}
 	if t := p.targets[made.leaving]; t != nil {
-		t.serves.due = time.Time{}
+		t.connect.due = time.Time{}
 	}
 	close(p.changed)
 	p.changed = make(chan struct{})
 }
 
-// late is when a round begins too late to be trusted: this process was stopped, and not the others.
-const late = 500 * time.Millisecond
+// suspendThreshold is the extra delay of a round that shows that this process was suspended. Its measurements
+// are then discarded.
+const suspendThreshold = 500 * time.Millisecond
 
-// Run probes for as long as ctx lasts.
+// Run probes until ctx is done.
 func (p *Prober) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
-	running.Go(func() { p.keepReporting(ctx) })
+	running.Go(func() { p.reportLoop(ctx) })
 	for {
 		every, changed := p.round(ctx, &running)
 		if !wait(ctx, every, changed) {
@@ -105,7 +106,7 @@ func (p *Prober) Run(ctx context.Context) error {
 	}
 }
 
-// wait returns false when ctx is over. 0 is for as long as nothing changes.
+// wait waits for d or a change; d == 0 means no timeout. It returns false if ctx is done.
 func wait(ctx context.Context, d time.Duration, changed <-chan struct{}) bool {
 	var passed <-chan time.Time
 	if d > 0 {
@@ -120,12 +121,12 @@ func wait(ctx context.Context, d time.Duration, changed <-chan struct{}) bool {
 	return true
 }
 
-// round begins the probes of each member that are due, but where the last one is under way.
+// round starts the probes that are due, except in lanes with a probe in flight.
 func (p *Prober) round(ctx context.Context, running *sync.WaitGroup) (tick time.Duration, changed <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now, plan := time.Now(), p.plan
-	if p.stoodStill(now) {
+	if p.wasSuspended(now) {
 		p.stopped = now
 	}
 	if p.tick = now; plan.every == 0 {
@@ -137,20 +138,20 @@ func (p *Prober) round(ctx context.Context, running *sync.WaitGroup) (tick time.
 			t = &target{}
 			p.targets[m.ID] = t
 			if plan.ownTurn { // it has just restarted: the probes' handshakes would delay its waiting clients
-				t.serves.due = now.Add(plan.every)
-				t.does.due = t.serves.due
+				t.connect.due = now.Add(plan.every)
+				t.readWrite.due = t.connect.due
 			}
 		}
-		for l, ask := range map[*lane]question{&t.serves: p.served, &t.does: p.done} {
+		for l, ask := range map[*lane]probeFunc{&t.connect: p.probeConnect, &t.readWrite: p.probeReadWrite} {
 			if l.probing || now.Before(l.due) {
 				continue
 			}
 			next := plan.every
 			if m.ID == plan.leaving {
-				next = often
+				next = baseInterval
 			}
-			if m.ID == plan.leaving && l == &t.serves && l.silent.IsZero() {
-				next = closely
+			if m.ID == plan.leaving && l == &t.connect && l.failingSince.IsZero() {
+				next = fastInterval
 			}
 			l.probing, l.due = true, now.Add(next-plan.tick()/2) // a tick may come a little early
 			running.Go(func() { p.probe(ctx, m, t, l, ask) })
@@ -159,7 +160,7 @@ func (p *Prober) round(ctx context.Context, running *sync.WaitGroup) (tick time.
 	return plan.tick(), p.changed
 }
 
-// stoodStill is called with mu held.
-func (p *Prober) stoodStill(now time.Time) bool {
-	return !p.tick.IsZero() && now.Sub(p.tick) > calm*p.plan.every+late
+// wasSuspended reports whether the last round is overdue by more than suspendThreshold. The caller holds mu.
+func (p *Prober) wasSuspended(now time.Time) bool {
+	return !p.tick.IsZero() && now.Sub(p.tick) > idleFactor*p.plan.every+suspendThreshold
 }

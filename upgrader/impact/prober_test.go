@@ -17,19 +17,19 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-// others are the members beside n1, and the records: what n1 proposes is in reports.
-type others struct {
+// fakePeers simulates the members other than n1, and collects n1's proposals in reports.
+type fakePeers struct {
 	mu      sync.Mutex
-	refuses error                    // of every new connection
+	refuses error                    // error for every new connection
 	hangs   map[string]time.Duration // how long a new connection to a member waits
 	stalls  time.Duration            // how long a write takes
-	breaks  int                      // connections of members that end without an answer
-	lost    bool                     // no proposal is answered
-	takes   time.Duration            // how long a proposal does
+	breaks  int                      // number of member-to-member calls still to fail
+	lost    bool                     // proposals fail
+	takes   time.Duration            // duration of a proposal
 	reports []fsm.UpgradeProbed
 }
 
-func (o *others) connect(ctx context.Context, m model.Member) error {
+func (o *fakePeers) connect(ctx context.Context, m model.Member) error {
 	o.mu.Lock()
 	err, wait := o.refuses, o.hangs[m.ID]
 	o.mu.Unlock()
@@ -44,7 +44,7 @@ func (o *others) connect(ctx context.Context, m model.Member) error {
 	}
 }
 
-func (o *others) Call(_ context.Context, _, _ string, in, _ any) error {
+func (o *fakePeers) Call(_ context.Context, _, _ string, in, _ any) error {
 	o.mu.Lock()
 	broken, stall := o.breaks > 0, o.stalls
 	o.breaks = max(0, o.breaks-1)
@@ -52,13 +52,13 @@ func (o *others) Call(_ context.Context, _, _ string, in, _ any) error {
 	if broken {
 		return errors.New("the connection ended")
 	}
-	if in.(work).Write {
+	if in.(probeRequest).Write {
 		<-time.After(stall)
 	}
 	return nil
 }
 
-func (o *others) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
+func (o *fakePeers) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
 	o.mu.Lock()
 	takes := o.takes
 	o.mu.Unlock()
@@ -74,18 +74,18 @@ func (o *others) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
 	return fsm.Answer{}, err
 }
 
-func (o *others) ReadIndex(context.Context) error                                    { return nil }
-func (o *others) Handle(string, func(context.Context, json.RawMessage) (any, error)) {}
+func (o *fakePeers) ReadIndex(context.Context) error                                    { return nil }
+func (o *fakePeers) Handle(string, func(context.Context, json.RawMessage) (any, error)) {}
 
-// set changes how they are from now on.
-func (o *others) set(change func()) {
+// set runs change under the lock.
+func (o *fakePeers) set(change func()) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	change()
 }
 
-// sum is what was reported of a member.
-func (o *others) sum(of string) (all model.Probes) {
+// sum returns the total reported for a member.
+func (o *fakePeers) sum(of string) (all model.Probes) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, r := range o.reports {
@@ -98,10 +98,10 @@ func picture(up *model.Upgrade) ledger.Picture {
 	return ledger.Picture{Upgrade: up, Members: sample.Members(), Cluster: model.Cluster{Version: "1.0.0", Level: fsm.Level}}
 }
 
-// probing is n1 in time that passes by itself, while n2 is being upgraded.
-func probing(t *testing.T, f func(*others, *Prober)) {
+// withProber runs f with n1's Prober on a fake clock, while n2 is being upgraded.
+func withProber(t *testing.T, f func(*fakePeers, *Prober)) {
 	synctest.Test(t, func(t *testing.T) {
-		o := &others{hangs: map[string]time.Duration{}}
+		o := &fakePeers{hangs: map[string]time.Duration{}}
 		p := New(Config{Self: sample.Members()["n1"], Cluster: o, Connect: o.connect, Capabilities: func() string { return "cap_chown=ep" }, Log: slog.New(slog.DiscardHandler)})
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error)
@@ -110,31 +110,31 @@ func probing(t *testing.T, f func(*others, *Prober)) {
 		f(o, p)
 		cancel()
 		if err := <-done; !errors.Is(err, context.Canceled) {
-			t.Errorf("it ended with %v", err)
+			t.Errorf("Run = %v", err)
 		}
 	})
 }
 
-// pass lets time go by.
-func pass(d time.Duration) { <-time.After(d) }
+// advance moves the fake clock.
+func advance(d time.Duration) { <-time.After(d) }
 
-func TestWhatClientsWaitForIsSeen(t *testing.T) {
-	probing(t, func(o *others, _ *Prober) {
-		pass(time.Second)
+func TestProber_MeasuresDelays(t *testing.T) {
+	withProber(t, func(o *fakePeers, _ *Prober) {
+		advance(time.Second)
 		o.set(func() { o.hangs["n2"] = 700 * time.Millisecond })
-		pass(time.Second)
+		advance(time.Second)
 		o.set(func() { o.hangs["n2"] = 0 })
-		pass(time.Second)
+		advance(time.Second)
 		o.set(func() { o.stalls = 300 * time.Millisecond })
-		pass(time.Second)
+		advance(time.Second)
 		o.set(func() { o.stalls = 0 })
-		pass(2 * reportEvery)
+		advance(2 * reportEvery)
 		two, three := o.sum("n2"), o.sum("n3")
 		if two.Out != 700*time.Millisecond || two.Stall != 300*time.Millisecond || two.Failed != 0 || two.Sent < 30 {
-			t.Errorf("of n2 was seen %+v", two)
+			t.Errorf("n2: probes = %+v", two)
 		}
 		if three.Out != 0 || three.Stall != 300*time.Millisecond || three.Failed != 0 {
-			t.Errorf("of n3 was seen %+v", three)
+			t.Errorf("n3: probes = %+v", three)
 		}
 		if r := o.reports[0]; r.Runs != (model.Executable{Version: "1.0.0", Image: sample.OldImage, Capabilities: "cap_chown=ep"}) || r.ID != "u1" || r.Run != 1 || r.Member != "n1" {
 			t.Errorf("the first report is %+v", r)
@@ -142,138 +142,138 @@ func TestWhatClientsWaitForIsSeen(t *testing.T) {
 	})
 }
 
-// It is back within less than the others are probed by.
-func TestAMemberThatIsAboutToBeOutIsProbedClosely(t *testing.T) {
-	probing(t, func(o *others, _ *Prober) {
-		pass(3 * time.Second)
-		pass(2 * reportEvery)
+// A restart may be shorter than the normal probe interval.
+func TestProber_ProbesLeavingMemberMore(t *testing.T) {
+	withProber(t, func(o *fakePeers, _ *Prober) {
+		advance(3 * time.Second)
+		advance(2 * reportEvery)
 		two, three := o.sum("n2").Sent, o.sum("n3").Sent
-		// A new connection, a write and a read each time; the first alone more often.
-		if want, got := float64(often/closely+2)/3, float64(two)/float64(three); got < want*0.9 || got > want*1.1 {
+		// Each round has a connection, a write and a read; only the connection is probed more often.
+		if want, got := float64(baseInterval/fastInterval+2)/3, float64(two)/float64(three); got < want*0.9 || got > want*1.1 {
 			t.Errorf("n2, which is leaving, was sent %d requests, and n3 %d", two, three)
 		}
 	})
 }
 
-// A write that waits for the member does not hide that new connections wait, too.
-func TestAWriteThatWaitsHidesNothing(t *testing.T) {
-	probing(t, func(o *others, _ *Prober) {
+// A blocked write must not hide delayed connections.
+func TestProber_IndependentLanes(t *testing.T) {
+	withProber(t, func(o *fakePeers, _ *Prober) {
 		o.set(func() { o.stalls = 2 * time.Second })
-		pass(time.Second)
+		advance(time.Second)
 		o.set(func() { o.hangs["n2"] = 600 * time.Millisecond })
-		pass(time.Second)
+		advance(time.Second)
 		o.set(func() { o.hangs["n2"], o.stalls = 0, 0 })
-		pass(2 * reportEvery)
+		advance(2 * reportEvery)
 		if got := o.sum("n2"); got.Out != 600*time.Millisecond || got.Stall != 2*time.Second {
-			t.Errorf("of n2 was seen %+v", got)
+			t.Errorf("n2: probes = %+v", got)
 		}
 	})
 }
 
-func TestAMemberThatIsDownIsOutForAsLongAsItIs(t *testing.T) {
-	probing(t, func(o *others, _ *Prober) {
-		pass(time.Second)
+func TestProber_MeasuresDowntime(t *testing.T) {
+	withProber(t, func(o *fakePeers, _ *Prober) {
+		advance(time.Second)
 		o.set(func() { o.refuses = errors.New("connection refused") })
-		pass(30 * time.Second)
+		advance(30 * time.Second)
 		o.set(func() { o.refuses = nil })
-		pass(2 * reportEvery)
+		advance(2 * reportEvery)
 		got := o.sum("n2")
-		if off := got.Out - 30*time.Second; off.Abs() > often {
-			t.Errorf("it was out for %s, and is said to have been for %s", 30*time.Second, got.Out)
+		if off := got.Out - 30*time.Second; off.Abs() > baseInterval {
+			t.Errorf("n2 was down for %s, and was measured as %s", 30*time.Second, got.Out)
 		}
-		if each := int(30 * time.Second / often); got.Failed < each-1 || got.Failed > each+1 {
+		if each := int(30 * time.Second / baseInterval); got.Failed < each-1 || got.Failed > each+1 {
 			t.Errorf("%d probes failed, and about %d were made", got.Failed, each)
 		}
 	})
 }
 
-func TestAConnectionBetweenMembersThatEndsIsNoFailure(t *testing.T) {
-	probing(t, func(o *others, _ *Prober) {
+func TestProber_RetriesDroppedCall(t *testing.T) {
+	withProber(t, func(o *fakePeers, _ *Prober) {
 		o.set(func() { o.breaks = 20 })
-		pass(2 * reportEvery)
+		advance(2 * reportEvery)
 		if got := o.sum("n2"); got.Failed != 0 || got.Out == 0 {
-			t.Errorf("seen was %+v", got)
+			t.Errorf("probes = %+v", got)
 		}
 	})
 }
 
-func TestAProcessThatStoodStillBlamesNobody(t *testing.T) {
-	probing(t, func(o *others, p *Prober) {
+func TestProber_IgnoresOwnSuspension(t *testing.T) {
+	withProber(t, func(o *fakePeers, p *Prober) {
 		o.set(func() { o.hangs["n2"] = 3 * time.Second })
-		pass(time.Second)
+		advance(time.Second)
 		p.mu.Lock()
-		p.tick = p.tick.Add(-time.Minute) // as if it were the last one before it stopped
+		p.tick = p.tick.Add(-time.Minute) // as if the process had been suspended since that round
 		p.mu.Unlock()
 		o.set(func() { o.hangs["n2"] = 0 })
-		pass(2*reportEvery + limit)
+		advance(2*reportEvery + limit)
 		if got := o.sum("n2"); got.Out != 0 || got.Sent == 0 {
-			t.Errorf("seen was %+v", got)
+			t.Errorf("probes = %+v", got)
 		}
 	})
 }
 
-func TestNothingIsLostWhileNobodyLeads(t *testing.T) {
-	probing(t, func(o *others, p *Prober) {
+func TestReport_RetriedWithoutLeader(t *testing.T) {
+	withProber(t, func(o *fakePeers, p *Prober) {
 		o.set(func() { o.lost, o.hangs["n3"] = true, 400*time.Millisecond })
-		pass(5 * time.Second)
+		advance(5 * time.Second)
 		if len(o.reports) != 0 {
 			t.Fatal("a report came through")
 		}
 		o.set(func() { o.lost, o.hangs["n3"] = false, 0 })
-		pass(2 * reportEvery)
+		advance(2 * reportEvery)
 		if got := o.sum("n3"); got.Out != 400*time.Millisecond {
-			t.Errorf("seen was %+v", got)
+			t.Errorf("probes = %+v", got)
 		}
 	})
 }
 
-// Each report is an entry of the log, and wakes every member.
-func TestTheStepsOfATurnAreNoReasonToReport(t *testing.T) {
-	probing(t, func(o *others, p *Prober) {
+// Each report is a log entry and wakes every member, so the steps of a turn must not trigger one.
+func TestReport_NotOnTurnSteps(t *testing.T) {
+	withProber(t, func(o *fakePeers, p *Prober) {
 		for _, step := range []model.Step{model.StepProbation, model.StepClaimed, model.StepLeaving, model.StepProbation} {
-			pass(often)
+			advance(baseInterval)
 			p.Heed(picture(sample.Turn(sample.Rollout(), "n3", step)), true)
 		}
-		pass(often)
+		advance(baseInterval)
 		o.mu.Lock()
 		defer o.mu.Unlock()
 		if len(o.reports) != 1 {
-			t.Errorf("%d reports within a second, not one of what runs here: %+v", len(o.reports), o.reports)
+			t.Errorf("%d reports within a second, want only the initial one: %+v", len(o.reports), o.reports)
 		}
 	})
 }
 
-// A member that was out is back when the upgrade fails, and answers while that is put on record.
-func TestWhatComesWhileTheLastReportIsMadeIsReportedToo(t *testing.T) {
-	probing(t, func(o *others, p *Prober) {
-		pass(time.Second)
+// A member comes back as the upgrade fails, and responds while the last report is being written.
+func TestReport_IncludesLateResults(t *testing.T) {
+	withProber(t, func(o *fakePeers, p *Prober) {
+		advance(time.Second)
 		o.set(func() { o.hangs["n2"], o.takes = 3*time.Second, time.Second })
-		pass(2500 * time.Millisecond)
+		advance(2500 * time.Millisecond)
 		p.Heed(picture(sample.FailedWith(model.StepFailed)), true)
-		pass(5 * time.Second)
+		advance(5 * time.Second)
 		if out := o.sum("n2").Out; out < 3*time.Second {
-			t.Errorf("n2 was out for 3s, and is said to have been for %s", out)
+			t.Errorf("n2 was out for 3s, and was measured as %s", out)
 		}
 	})
 }
 
-func TestProbesEndWithTheUpgrade(t *testing.T) {
-	probing(t, func(o *others, p *Prober) {
-		pass(5 * time.Second)
+func TestProber_StopsWithUpgrade(t *testing.T) {
+	withProber(t, func(o *fakePeers, p *Prober) {
+		advance(5 * time.Second)
 		ended := sample.Done(sample.Rollout(), "n1", "n2", "n3")
 		ended.Phase = model.PhaseFinished
 		p.Heed(picture(ended), true)
-		pass(limit)
+		advance(limit)
 		before := o.sum("n2")
 		reports := len(o.reports)
-		pass(time.Hour)
+		advance(time.Hour)
 		if after := o.sum("n2"); after != before || before.Sent == 0 || len(o.reports) != reports {
-			t.Errorf("seen was %+v, and an hour later %+v; %d reports, and then %d", before, after, reports, len(o.reports))
+			t.Errorf("probes = %+v, and an hour later %+v; %d reports, and then %d", before, after, reports, len(o.reports))
 		}
 	})
 }
 
-func TestEachMemberIsProbedByTwoOthers(t *testing.T) {
+func TestRing_TwoProbersPerMember(t *testing.T) {
 	up := sample.Rollout()
 	up.Members = nil
 	by := map[string]int{}
@@ -283,7 +283,7 @@ func TestEachMemberIsProbedByTwoOthers(t *testing.T) {
 	}
 	up.Member("f").Step = model.StepExcluded
 	for _, self := range all {
-		for _, id := range next(up, self) {
+		for _, id := range ringSuccessors(up, self) {
 			if by[id]++; id == self {
 				t.Errorf("%s probes itself", self)
 			}
@@ -295,15 +295,15 @@ func TestEachMemberIsProbedByTwoOthers(t *testing.T) {
 		}
 	}
 	if by["f"] != 0 {
-		t.Error("one that is left out is probed")
+		t.Error("an excluded member is probed")
 	}
 	up.Members = up.Members[:1]
-	if got := next(up, "a"); len(got) != 0 {
+	if got := ringSuccessors(up, "a"); len(got) != 0 {
 		t.Errorf("a cluster of one probes %v", got)
 	}
 }
 
-func TestWhenMembersAreProbed(t *testing.T) {
+func TestProbeInterval(t *testing.T) {
 	paused, checking, held := sample.Rollout(), sample.Rollout(), sample.Turn(sample.Rollout(), "n1", model.StepDraining)
 	paused.Paused, held.Paused, checking.Phase = &model.Pause{}, &model.Pause{}, model.PhaseChecking
 	many := sample.Rollout()
@@ -315,34 +315,34 @@ func TestWhenMembersAreProbed(t *testing.T) {
 		open bool
 		want time.Duration
 	}{
-		"it rolls":                    {sample.Rollout(), true, often},
+		"it rolls":                    {sample.Rollout(), true, baseInterval},
 		"its window is closed":        {sample.Rollout(), false, 0},
 		"it is paused":                {paused, true, 0},
-		"it is paused and one is out": {held, false, often},
-		"the new version is tried":    {checking, true, calm * often},
+		"it is paused and one is out": {held, false, baseInterval},
+		"the new version is tried":    {checking, true, idleFactor * baseInterval},
 		"it has failed":               {sample.FailedWith(model.StepFailed), true, 0},
-		"there are a hundred members": {many, true, often * 100 / few},
+		"there are a hundred members": {many, true, baseInterval * 100 / baseSize},
 	} {
-		if got := pace(c.up, c.open); got != c.want {
+		if got := probeInterval(c.up, c.open); got != c.want {
 			t.Errorf("%s: every %s, want %s", name, got, c.want)
 		}
 	}
-	if made := planOf(picture(many), "n1", true); made.report != reportEvery*100/few {
+	if made := planOf(picture(many), "n1", true); made.report != reportEvery*100/baseSize {
 		t.Errorf("a hundred members report every %s", made.report)
 	}
 	old := picture(sample.Rollout())
 	old.Cluster.Level = fsm.FirstLevel
 	if made := planOf(old, "n1", true); made.every != 0 || len(made.members) != 0 {
-		t.Errorf("what members cannot read yet is planned: %+v", made)
+		t.Errorf("probes are planned below their protocol level: %+v", made)
 	}
 }
 
-// Whoever is down for long must not keep the others busy.
-func TestAMemberThatIsDownIsAskedLessOften(t *testing.T) {
-	probing(t, func(o *others, _ *Prober) {
+// A long outage must not keep the other members busy.
+func TestProber_BacksOff(t *testing.T) {
+	withProber(t, func(o *fakePeers, _ *Prober) {
 		const many = 1 << 20
 		o.set(func() { o.breaks = many })
-		pass(10 * time.Second)
+		advance(10 * time.Second)
 		o.set(func() {
 			if asked := many - o.breaks; asked < 10 || asked > 1000 {
 				t.Errorf("asked %d times in 10 seconds", asked)
@@ -354,13 +354,13 @@ func TestAMemberThatIsDownIsAskedLessOften(t *testing.T) {
 func TestProber_SkipsFirstRoundAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var connects atomic.Int64
-		p := New(Config{Self: sample.Members()["n1"], Cluster: &others{}, Capabilities: func() string { return "" }, Log: slog.New(slog.DiscardHandler),
+		p := New(Config{Self: sample.Members()["n1"], Cluster: &fakePeers{}, Capabilities: func() string { return "" }, Log: slog.New(slog.DiscardHandler),
 			Connect: func(context.Context, model.Member) error { connects.Add(1); return nil }})
 		p.Heed(picture(sample.Turn(sample.Rollout(), "n1", model.StepLeaving)), true)
 		go p.Run(t.Context())
-		pass(often / 2)
+		advance(baseInterval / 2)
 		early := connects.Load()
-		pass(often)
+		advance(baseInterval)
 		if later := connects.Load(); early != 0 || later != probers {
 			t.Errorf("%d probes at the start and %d one round later, want 0 and %d", early, later, probers)
 		}
@@ -369,14 +369,14 @@ func TestProber_SkipsFirstRoundAfterRestart(t *testing.T) {
 
 func TestProber_DefersFirstReportAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o := &others{}
+		o := &fakePeers{}
 		p := New(Config{Self: sample.Members()["n1"], Cluster: o, Connect: o.connect, Capabilities: func() string { return "" }, Log: slog.New(slog.DiscardHandler)})
 		p.Heed(picture(sample.Turn(sample.Rollout(), "n1", model.StepLeaving)), true)
 		go p.Run(t.Context())
 		var early, later int
-		pass(often / 2)
+		advance(baseInterval / 2)
 		o.set(func() { early = len(o.reports) })
-		pass(often)
+		advance(baseInterval)
 		o.set(func() { later = len(o.reports) })
 		if early != 0 || later != 1 {
 			t.Errorf("%d reports at the start and %d one round later, want 0 and 1", early, later)

@@ -12,21 +12,21 @@ import (
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
-// reportEvery is how often what was seen goes on record in a small cluster.
+// reportEvery is the interval between reports in a small cluster.
 const reportEvery = 2 * time.Second
 
-// keepReporting reports for as long as ctx lasts.
-func (p *Prober) keepReporting(ctx context.Context) {
+// reportLoop sends reports until ctx is done.
+func (p *Prober) reportLoop(ctx context.Context) {
 	for last := (time.Time{}); ; {
 		next, changed := p.next(last)
 		if next <= 0 {
 			err := p.Report(ctx)
 			if err != nil && ctx.Err() == nil {
-				p.Log.Debug("put on record what was seen of other members; trying again", "error", err)
+				p.Log.Debug("could not record probe results; retrying", "error", err)
 			}
 			last, next = time.Now(), reportEvery
 			if err == nil {
-				next = p.rest()
+				next = p.nextDelay()
 			}
 		}
 		if !wait(ctx, next, changed) {
@@ -35,38 +35,38 @@ func (p *Prober) keepReporting(ctx context.Context) {
 	}
 }
 
-// next is how long the next report has time after the last one, if the plan does not change. A turn changes
-// it several times, and what was seen can wait: not so what this member runs, nor the end.
+// next returns the time until the next report under the current plan. Plan changes within a turn do not
+// advance it; only the first report of a run and the end of probing do.
 func (p *Prober) next(last time.Time) (in time.Duration, changed <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	untold := !p.plan.sameRun(p.told)
-	if untold && p.plan.ownTurn { // it has just restarted: its waiting clients go first
-		return time.Until(p.heeded.Add(often)), p.changed
+	unreported := !p.plan.sameRun(p.reported)
+	if unreported && p.plan.ownTurn { // it has just restarted: its waiting clients go first
+		return time.Until(p.planSince.Add(baseInterval)), p.changed
 	}
-	if p.plan.every == 0 || untold {
+	if p.plan.every == 0 || unreported {
 		return 0, p.changed
 	}
 	return time.Until(last.Add(p.plan.report)), p.changed
 }
 
-// rest is how long the next report has time after one that was made; 0: until there is another plan. When
-// nobody is to be probed any more, the last answers are still to come, or came while the report was made.
-func (p *Prober) rest() time.Duration {
+// nextDelay returns the delay after a successful report; 0 means until the plan changes. After probing stops,
+// it stays short while results are outstanding.
+func (p *Prober) nextDelay() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.plan.every > 0 {
 		return p.plan.report
 	}
 	for _, t := range p.targets {
-		if t.serves.probing || t.does.probing || t.seen != (model.Probes{}) {
-			return often
+		if t.connect.probing || t.readWrite.probing || t.seen != (model.Probes{}) {
+			return baseInterval
 		}
 	}
 	return 0
 }
 
-// Report puts on record what this member has seen since the last report, and what it runs.
+// Report records the probe results since the last report, and this member's running binary.
 func (p *Prober) Report(ctx context.Context) error {
 	p.reporting.Lock()
 	defer p.reporting.Unlock()
@@ -83,7 +83,7 @@ func (p *Prober) Report(ctx context.Context) error {
 	return err
 }
 
-// take returns what is to be reported, which the next report has no more; no upgrade: nothing is.
+// take removes and returns the unreported results. It returns the zero plan if there is nothing to report.
 func (p *Prober) take() (on plan, seen map[string]model.Probes) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -93,32 +93,32 @@ func (p *Prober) take() (on plan, seen map[string]model.Probes) {
 			seen[id], t.seen = t.seen, model.Probes{}
 		}
 	}
-	if len(seen) == 0 && (p.plan.every == 0 || p.plan.sameRun(p.told)) {
+	if len(seen) == 0 && (p.plan.every == 0 || p.plan.sameRun(p.reported)) {
 		return plan{}, nil
 	}
-	p.told = p.plan
+	p.reported = p.plan
 	return p.plan, seen
 }
 
-// putBack is for a report that could not be made.
+// putBack restores the results of a failed report.
 func (p *Prober) putBack(on plan, seen map[string]model.Probes) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !on.sameRun(p.plan) {
 		return
 	}
-	p.told = plan{}
+	p.reported = plan{}
 	for id, one := range seen {
 		p.targets[id].seen.Add(one)
 	}
 }
 
-// answerProbed reports at once, for a member that is about to add everything up.
-func (p *Prober) answerProbed(ctx context.Context, _ json.RawMessage) (any, error) {
+// handleReportNow reports immediately, for a member that is about to compute the totals.
+func (p *Prober) handleReportNow(ctx context.Context, _ json.RawMessage) (any, error) {
 	return struct{}{}, p.Report(ctx)
 }
 
-// Collect has members report at once what they have seen. Who does not answer cannot.
+// Collect asks all members to report their results now. Members that do not respond are skipped.
 func Collect(ctx context.Context, c peer.Caller, members map[string]model.Member) {
 	peer.Everyone(ctx, members, func(ctx context.Context, m model.Member) []string {
 		if err := c.Call(ctx, m.ID, pathProbed, struct{}{}, nil); err != nil {

@@ -14,14 +14,14 @@ import (
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
-// deliver begins an attempt for each receiver that something waits for, unless it is busy or is
-// left alone after a failure. nap is until the next one is due.
-func (s *Sender) deliver(ctx context.Context, box outbox.Box, now time.Time) (nap time.Duration) {
-	nap = time.Hour
+// deliver starts an attempt for each receiver with a pending message, unless it is busy or backing off. sleep
+// is the time until the next attempt is due.
+func (s *Sender) deliver(ctx context.Context, box outbox.Box, now time.Time) (sleep time.Duration) {
+	sleep = time.Hour
 	for _, r := range box.Receivers {
 		l := s.receivers[r.Name]
 		if l == nil {
-			l = &line{}
+			l = &receiverState{}
 			s.receivers[r.Name] = l
 		}
 		if l.busy {
@@ -33,24 +33,24 @@ func (s *Sender) deliver(ctx context.Context, box outbox.Box, now time.Time) (na
 			continue
 		}
 		due := l.until
-		if d.Claimed != "" { // by another leader, or by this one before it was started again
+		if d.Claimed != "" { // by another leader, or by this one before a restart
 			began := s.since(fmt.Sprint(n.ID, r.Name, d.Attempts), now)
 			due = began.Add(cmp.Or(s.Patience, post.LimitFor(r)+peer.Limit))
 		}
 		if left := due.Sub(now); left > 0 {
-			nap = min(nap, left)
+			sleep = min(sleep, left)
 			continue
 		}
 		l.busy = true
 		a := outbox.Attempt{ID: n.ID, To: r.Name, Number: d.Attempts + 1, Member: s.Self.ID}
 		go s.attempt(context.WithoutCancel(ctx), r, *n, a, l)
 	}
-	return nap
+	return sleep
 }
 
-// next is the message that is to go to a receiver next: the one that was tried least often, so that
-// one which it does not want keeps back no other. The end of a trouble never overtakes its start,
-// which would leave a pager's incident open.
+// next returns the receiver's pending message with the fewest attempts, so that a rejected message does not
+// block the others. A trouble's resolution never overtakes its start, which would leave a pager's incident
+// open.
 func (s *Sender) next(box outbox.Box, to string) (next *model.Notice, of model.Delivery) {
 	pending := map[string]bool{} // by ID
 	for i, n := range box.Notices {
@@ -67,12 +67,12 @@ func (s *Sender) next(box outbox.Box, to string) (next *model.Notice, of model.D
 	return next, of
 }
 
-// attempt sends a message and records how that ended, also when another member leads by then.
-func (s *Sender) attempt(ctx context.Context, r model.Receiver, n model.Notice, a outbox.Attempt, l *line) {
+// attempt sends a message and records the result, even if the leader has changed meanwhile.
+func (s *Sender) attempt(ctx context.Context, r model.Receiver, n model.Notice, a outbox.Attempt, l *receiverState) {
 	defer func() { s.ended <- r.Name }()
 	if err := s.ledger().Propose(ctx, fsm.OpNoticeClaim, a); err != nil {
 		l.until = time.Now().Add(errorDelay)
-		return // another has claimed it, or nobody leads
+		return // another member claimed it, or there is no leader
 	}
 	end := fsm.NoticeEnd{Attempt: a}
 	err := s.Poster.Send(ctx, r, n)
@@ -84,7 +84,7 @@ func (s *Sender) attempt(ctx context.Context, r model.Receiver, n model.Notice, 
 	} else {
 		l.failures, l.until = 0, time.Time{}
 	}
-	for range 3 { // leadership may move just now
+	for range 3 { // retry across a leadership change
 		if err = ledger.IgnoreConflict(s.ledger().Propose(ctx, fsm.OpNoticeEnd, end)); err == nil {
 			return
 		}
@@ -92,13 +92,13 @@ func (s *Sender) attempt(ctx context.Context, r model.Receiver, n model.Notice, 
 	s.Log.Warn("could not record that a notification was sent; it will be sent again", "receiver", r.Name, "message", n.ID, "error", err)
 }
 
-// retryDelay doubles with each failure, and is at least what the receiver has asked for.
+// retryDelay doubles with each failure, and is at least the receiver's Retry-After.
 func retryDelay(failures int, err error) time.Duration {
-	return max(min(restLeast<<min(failures, 16), restMost), min(post.RetryAfter(err), askedMost))
+	return max(min(minRetryDelay<<min(failures, 16), maxRetryDelay), min(post.RetryAfter(err), maxRetryAfter))
 }
 
-// expired reports whether a message is so old that a failed attempt is the last.
+// expired reports whether a message is too old to be retried.
 func expired(n model.Notice, now time.Time) bool {
 	at, err := time.Parse(time.RFC3339Nano, n.At)
-	return err == nil && now.Sub(at) > giveUpPast
+	return err == nil && now.Sub(at) > maxAge
 }

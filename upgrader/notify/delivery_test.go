@@ -12,7 +12,7 @@ import (
 )
 
 func TestRetryDelay_RetryAfter(t *testing.T) {
-	for header, want := range map[string]time.Duration{"": restLeast, "120": 2 * time.Minute, "999999": askedMost} {
+	for header, want := range map[string]time.Duration{"": minRetryDelay, "120": 2 * time.Minute, "999999": maxRetryAfter} {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Retry-After", header)
 			w.WriteHeader(http.StatusTooManyRequests)
@@ -26,10 +26,10 @@ func TestRetryDelay_RetryAfter(t *testing.T) {
 }
 
 func TestNext_EndOfTroubleWaitsForItsStart(t *testing.T) {
-	about := model.NoticeData{Trouble: "down"}
+	newNotice := model.NoticeData{Trouble: "down"}
 	box := outbox.Box{Notices: []model.Notice{
-		{ID: "down", About: about, Deliveries: []model.Delivery{{To: "pager", Attempts: 2}, {To: "chat", Attempts: 1, Over: true}}},
-		{ID: "up", About: about, Deliveries: []model.Delivery{{To: "pager"}, {To: "chat"}}},
+		{ID: "down", About: newNotice, Deliveries: []model.Delivery{{To: "pager", Attempts: 2}, {To: "chat", Attempts: 1, Over: true}}},
+		{ID: "up", About: newNotice, Deliveries: []model.Delivery{{To: "pager"}, {To: "chat"}}},
 	}}
 	for to, want := range map[string]string{"pager": "down", "chat": "up"} {
 		if n, _ := new(Sender).next(box, to); n == nil || n.ID != want {

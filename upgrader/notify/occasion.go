@@ -14,13 +14,13 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// stuck is how long something blocks an upgrade before an operator receives a message: most of it
-// passes.
-const stuck = 5 * time.Minute
+// blockedThreshold is how long an upgrade must be blocked before operators are notified. Most blocks clear
+// sooner.
+const blockedThreshold = 5 * time.Minute
 
-// occasions are the messages that are due by the records: the upgrade on record, and the one that
-// was put into the history last. Every member makes the same of the same records.
-func occasions(p ledger.Picture, past *model.Upgrade) (all []model.Notice) {
+// dueNotices returns the messages for the current upgrade and the newest one in the history. It is
+// deterministic, so all members derive the same messages.
+func dueNotices(p ledger.Picture, past *model.Upgrade) (all []model.Notice) {
 	for _, u := range []*model.Upgrade{past, p.Upgrade} {
 		if u != nil && u.Started != "" {
 			all = append(append(all, reverted(p, u)...), ended(p, u)...)
@@ -32,8 +32,8 @@ func occasions(p ledger.Picture, past *model.Upgrade) (all []model.Notice) {
 	return all
 }
 
-// about is a message about an upgrade; what makes it another one than the others is in the key.
-func about(p ledger.Picture, u *model.Upgrade, kind, key string) model.Notice {
+// newNotice returns a message about an upgrade. key distinguishes it from others of the same kind.
+func newNotice(p ledger.Picture, u *model.Upgrade, kind, key string) model.Notice {
 	sum := sha256.Sum256([]byte(strings.Join([]string{p.Cluster.ID, u.RunID(), kind, key}, "\x00")))
 	return model.Notice{ID: "msg_" + hex.EncodeToString(sum[:12]), Type: kind,
 		About: model.NoticeData{Cluster: p.Cluster.ID, Upgrade: u.RunID(), Service: u.Archive.Service, From: u.From, To: u.Archive.Version}}
@@ -44,10 +44,10 @@ func reverted(p ledger.Picture, u *model.Upgrade) (all []model.Notice) {
 		if row.Step != model.StepReverted || row.Attempt == row.Before {
 			continue
 		}
-		n := about(p, u, model.NoticeReverted, fmt.Sprint(row.Key(), " ", row.Attempt))
+		n := newNotice(p, u, model.NoticeReverted, fmt.Sprint(row.Key(), " ", row.Attempt))
 		n.About.Member, n.About.Reason = p.Members[row.ID].Name, row.Reason
 		if row.Reason == "" && (u.Phase == model.PhaseReverting || u.Back != "") {
-			n.About.Reason = whyBack(u)
+			n.About.Reason = rollbackReason(u)
 		}
 		if n.About.Member == "" {
 			n.About.Member = row.ID
@@ -66,27 +66,27 @@ func revertedText(u *model.Upgrade, row model.Progress, member string) string {
 	return kind.Of(u).Reverted(row, member, to, from)
 }
 
-// ended is one message for each way in which the upgrade has ended: one that has finished can be
-// rolled back later.
+// ended returns the message for the upgrade's outcome. Each outcome has its own, because a finished upgrade
+// can still be rolled back.
 func ended(p ledger.Picture, u *model.Upgrade) []model.Notice {
 	s := report.Summary(*u, p.Members)
 	var n model.Notice
 	switch {
 	case u.Phase == model.PhaseFinished:
-		n = about(p, u, model.NoticeFinished, "")
+		n = newNotice(p, u, model.NoticeFinished, "")
 		n.Text = fmt.Sprintf("%s has finished: %s", subject(u), s.Final)
 	case s.Outcome == model.OutcomeFailed:
-		n = about(p, u, model.NoticeFailed, string(s.Outcome))
+		n = newNotice(p, u, model.NoticeFailed, string(s.Outcome))
 		n.About.Reason = s.Final
 		n.Text = fmt.Sprintf("%s has failed", subject(u)) + because(s.Final)
 	case s.Outcome == model.OutcomeRolledBack:
-		// Released members call every rollback a failure. With their id, a change of leader
-		// between versions does not announce a rollback twice.
-		n = about(p, u, model.NoticeFailed, string(s.Outcome))
+		// Earlier releases report every rollback as a failure. Using their ID prevents a duplicate when the
+		// leader changes between versions.
+		n = newNotice(p, u, model.NoticeFailed, string(s.Outcome))
 		if u.Asked != "" {
 			n.Type = model.NoticeRolledBack
 		}
-		n.About.Reason = whyBack(u)
+		n.About.Reason = rollbackReason(u)
 		n.Text = fmt.Sprintf("%s was rolled back", subject(u)) + because(n.About.Reason)
 	default:
 		return nil
@@ -101,8 +101,8 @@ func subject(u *model.Upgrade) string {
 	return kind.Of(u).Subject(u.Archive, from, to)
 }
 
-// whyBack is why an upgrade is rolled back, or was.
-func whyBack(u *model.Upgrade) string {
+// rollbackReason returns why an upgrade is or was rolled back.
+func rollbackReason(u *model.Upgrade) string {
 	if u.Asked == "" {
 		return "the upgrade failed, and on-failure is " + model.OnFailureRollback
 	}
@@ -116,8 +116,7 @@ func because(reason string) string {
 	return ": " + reason
 }
 
-// waiting is the message that an upgrade which was started does not continue without an operator.
-// That it failed is said by another one.
+// waiting returns the message that a started upgrade needs an operator. Failures are reported by ended.
 func waiting(p ledger.Picture) []model.Notice {
 	u := p.Upgrade
 	if u.Phase == model.PhaseStaged || u.Phase == model.PhaseFailed {
@@ -127,14 +126,14 @@ func waiting(p ledger.Picture) []model.Notice {
 	if w == nil {
 		return nil
 	}
-	key := w.Since + commands(w) // since then it may have waited for more than one thing
+	key := w.Since + commands(w) // one wait may have several successive causes
 	if !w.ForOperator() {
-		if w.Why == "" || u.Wait.Passed < stuck {
+		if w.Why == "" || u.Wait.Passed < blockedThreshold {
 			return nil
 		}
 		key = u.Wait.For
 	}
-	n := about(p, u, model.NoticeWaiting, key)
+	n := newNotice(p, u, model.NoticeWaiting, key)
 	n.About.Reason, n.About.Choices = w.What, w.Choices
 	n.Text = fmt.Sprintf("%s waits for %s", subject(u), w.What)
 	for _, c := range w.Choices {
@@ -143,7 +142,7 @@ func waiting(p ledger.Picture) []model.Notice {
 	return []model.Notice{n}
 }
 
-// commands are those that an operator can choose from: the advice beside them changes while members follow.
+// commands returns only the commands among the choices, because the other advice changes as members catch up.
 func commands(w *report.WaitingFor) (all string) {
 	for _, c := range w.Choices {
 		if strings.HasPrefix(c, "theseus ") {

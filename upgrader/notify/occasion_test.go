@@ -14,22 +14,22 @@ import (
 
 func started(u *model.Upgrade) { u.Started = "2026-12-22T00:00:00Z" }
 
-func TestWhatOperatorsReceiveAMessageAbout(t *testing.T) {
+func TestDueNotices_ByState(t *testing.T) {
 	blocked := func(passed time.Duration) func(*model.Upgrade) {
 		return func(u *model.Upgrade) {
 			u.Wait = model.Wait{For: rollout.WaitKey(u, true), Why: "n3 is down", Passed: passed}
 		}
 	}
 	for _, c := range []struct {
-		name  string
-		u     *model.Upgrade
-		types []string
-		says  string
+		name     string
+		u        *model.Upgrade
+		types    []string
+		wantText string
 	}{
 		{"staged", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Phase, u.Started = model.PhaseStaged, "" }), nil, ""},
 		{"under way", sample.Rollout(), nil, ""},
 		{"blocked for a moment", sample.Asking(sample.Rollout(), blocked(time.Minute)), nil, ""},
-		{"blocked", sample.Asking(sample.Rollout(), blocked(stuck)), []string{model.NoticeWaiting}, "n3 is down"},
+		{"blocked", sample.Asking(sample.Rollout(), blocked(blockedThreshold)), []string{model.NoticeWaiting}, "n3 is down"},
 		{"paused", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Paused = &model.Pause{By: "admin", Since: "x"} }), []string{model.NoticeWaiting}, "theseus system upgrade resume"},
 		{"a member was reverted, and it failed", sample.Asking(sample.FailedWith(model.StepReverted), func(u *model.Upgrade) {
 			for i := range u.Members {
@@ -43,16 +43,16 @@ func TestWhatOperatorsReceiveAMessageAbout(t *testing.T) {
 			started(c.u)
 		}
 		p := ledger.Picture{Upgrade: c.u, Members: sample.Members(), Cluster: model.Cluster{ID: "c", Version: "1.0.0"}}
-		all := occasions(p, nil)
+		all := dueNotices(p, nil)
 		var types []string
 		text := ""
 		for _, n := range all {
 			types, text = append(types, n.Type), text+n.Text
 		}
-		if !slices.Equal(types, c.types) || !strings.Contains(text, c.says) {
+		if !slices.Equal(types, c.types) || !strings.Contains(text, c.wantText) {
 			t.Errorf("%s: %q: %s", c.name, types, text)
 		}
-		for i, n := range occasions(p, nil) {
+		for i, n := range dueNotices(p, nil) {
 			if n.ID != all[i].ID {
 				t.Errorf("%s: a message has two ids", c.name)
 			}
@@ -60,7 +60,7 @@ func TestWhatOperatorsReceiveAMessageAbout(t *testing.T) {
 	}
 }
 
-func TestAMessageAboutARollbackSaysWhoAskedForIt(t *testing.T) {
+func TestDueNotices_NamesRequester(t *testing.T) {
 	u := sample.Asking(sample.FailedWith(model.StepReverted), func(u *model.Upgrade) {
 		u.Back, u.Asked, u.Final = model.BackDone, "alice", "rolled back to "+u.From
 		for i := range u.Members {
@@ -68,7 +68,7 @@ func TestAMessageAboutARollbackSaysWhoAskedForIt(t *testing.T) {
 		}
 	})
 	started(u)
-	all := occasions(ledger.Picture{Upgrade: u, Members: sample.Members()}, nil)
+	all := dueNotices(ledger.Picture{Upgrade: u, Members: sample.Members()}, nil)
 	if len(all) != len(u.Members)+1 {
 		t.Fatalf("the messages are %+v", all)
 	}
@@ -79,24 +79,24 @@ func TestAMessageAboutARollbackSaysWhoAskedForIt(t *testing.T) {
 	}
 }
 
-// An upgrade that failed and was started again at once has its message all the same; the history has it.
-func TestAMessageIsNotLostWhenAnotherRunHasBegun(t *testing.T) {
+// A run that failed and was restarted at once still gets its message, from the history.
+func TestDueNotices_FromHistory(t *testing.T) {
 	past := sample.FailedWith(model.StepFailed)
 	started(past)
 	now := sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Runs = past.Runs + 1 })
 	started(now)
 	p := ledger.Picture{Upgrade: now, Members: sample.Members()}
-	if all := occasions(p, past); len(all) != 1 || all[0].Type != model.NoticeFailed {
+	if all := dueNotices(p, past); len(all) != 1 || all[0].Type != model.NoticeFailed {
 		t.Errorf("the messages are %+v", all)
 	}
 	now.Runs = past.Runs
-	if one, other := occasions(p, past), occasions(ledger.Picture{Upgrade: past, Members: p.Members}, nil); one[0].ID != other[0].ID {
-		t.Error("it is another message once it is in the history")
+	if one, other := dueNotices(p, past), dueNotices(ledger.Picture{Upgrade: past, Members: p.Members}, nil); one[0].ID != other[0].ID {
+		t.Error("the ID changed when the run entered the history")
 	}
 }
 
-// An upgrade that has finished may need an operator several times, and each time for something else.
-func TestEachTimeThatAnOperatorIsNeededIsAnotherMessage(t *testing.T) {
+// A finished upgrade may need an operator several times, each time for a different reason.
+func TestWaiting_NewIDPerReason(t *testing.T) {
 	u := sample.Done(sample.Rollout(), "n1", "n2", "n3")
 	u.Phase, u.Since, u.Options.Hold, u.Archive.Migrations = model.PhaseFinished, "2026-12-22T00:01:00Z", true, sample.Bringing("").Archive.Migrations
 	started(u)
@@ -108,7 +108,7 @@ func TestEachTimeThatAnOperatorIsNeededIsAnotherMessage(t *testing.T) {
 	seen := map[string]string{}
 	for _, c := range []struct {
 		name     string
-		on       []string // the new version
+		on       []string // members on the new version
 		job      *model.Job
 		migrated []string
 	}{
@@ -118,12 +118,12 @@ func TestEachTimeThatAnOperatorIsNeededIsAnotherMessage(t *testing.T) {
 		{"it can be completed", []string{"n1", "n2", "n3"}, nil, []string{sample.Form, sample.Index}},
 	} {
 		u.Migrated = c.migrated
-		for _, n := range occasions(ledger.Picture{Upgrade: u, Members: sample.Upgraded(c.on...), Job: c.job}, nil) {
+		for _, n := range dueNotices(ledger.Picture{Upgrade: u, Members: sample.Upgraded(c.on...), Job: c.job}, nil) {
 			if n.Type != model.NoticeWaiting {
 				continue
 			}
 			if before, some := seen[n.ID]; some {
-				t.Errorf("%s: it is the message that %s", c.name, before)
+				t.Errorf("%s: same ID as for %q", c.name, before)
 			}
 			seen[n.ID] = c.name
 		}
@@ -133,7 +133,7 @@ func TestEachTimeThatAnOperatorIsNeededIsAnotherMessage(t *testing.T) {
 	}
 }
 
-func TestAMemberThatFollowsIsNoOtherMessage(t *testing.T) {
+func TestWaiting_StableDuringCatchUp(t *testing.T) {
 	u := sample.At(sample.Done(sample.Rollout(), "n1", "n2"), model.StepExcluded, "n3")
 	u.Phase, u.Since, u.Member("n3").Boot = model.PhaseFinished, "2026-12-22T00:01:00Z", "n3-boot1"
 	started(u)
@@ -147,7 +147,7 @@ func TestAMemberThatFollowsIsNoOtherMessage(t *testing.T) {
 	}
 }
 
-func TestOccasions_RollbackType(t *testing.T) {
+func TestDueNotices_RollbackType(t *testing.T) {
 	for _, c := range []struct{ name, asked, back, want string }{
 		{"requested", "alice", model.BackDone, "upgrade.rolled-back"},
 		{"requested, and it failed", "alice", model.BackFailed, "upgrade.failed"},
@@ -157,10 +157,10 @@ func TestOccasions_RollbackType(t *testing.T) {
 		u.Phase, u.Asked, u.Back = model.PhaseFailed, c.asked, c.back
 		started(u)
 		p := ledger.Picture{Upgrade: u, Members: sample.Members()}
-		all := occasions(p, nil)
+		all := dueNotices(p, nil)
 		if len(all) != 1 || all[0].Type != c.want || !slices.Contains(model.NoticeTypes(), c.want) {
 			t.Errorf("%s: %+v, want one %s", c.name, all, c.want)
-		} else if released := about(p, u, "upgrade.failed", string(all[0].About.Outcome)); all[0].ID != released.ID {
+		} else if released := newNotice(p, u, "upgrade.failed", string(all[0].About.Outcome)); all[0].ID != released.ID {
 			t.Errorf("%s: the id differs from the one that a released leader records", c.name)
 		}
 	}

@@ -13,18 +13,18 @@ import (
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
-// Records are the cluster's records, as this member has them.
+// Records is this member's copy of the cluster's records.
 type Records interface {
 	ledger.Records
 	// Changed is closed at the next change of the records.
 	Changed() <-chan struct{}
 }
 
-// Cluster is what a Sender asks of the member's place in the cluster.
+// Cluster is the cluster access that a Sender needs.
 type Cluster interface {
 	ledger.Proposer
 	peer.Caller
-	// ReadIndex returns when the local store is as new as the cluster was at the call.
+	// ReadIndex waits until the local store has every write committed before the call.
 	ReadIndex(ctx context.Context) error
 	Leading() bool
 	// Leadership is closed at the next change of Leading.
@@ -36,51 +36,51 @@ type Poster interface {
 	Send(ctx context.Context, r model.Receiver, n model.Notice) error
 }
 
-// Config is what a Sender is made of.
+// Config holds a Sender's dependencies.
 type Config struct {
 	Self    model.Member
 	Records Records
 	Cluster Cluster
 	Poster  Poster
-	// Patience is how long an attempt may be without an end on record until another follows it;
-	// 0 is as long as one can take.
+	// Patience is how long to wait for a claimed attempt's result before retrying. 0 means the longest time
+	// that an attempt can take.
 	Patience time.Duration
 	Log      *slog.Logger
 }
 
 const (
-	stands     = 3 * time.Second        // that an upgrade waits, before it is a message
-	farewell   = 2 * time.Second        // for what is being sent when this member stops
-	restPause  = 200 * time.Millisecond // between two looks at least: most changes are none of an upgrade
-	errorDelay = time.Second            // before the next pass after an error
-	restLeast  = time.Second            // after the first failure; twice as long after each that follows
-	restMost   = 5 * time.Minute
-	askedMost  = time.Hour // the longest Retry-After that is honoured
-	giveUpPast = 24 * time.Hour
+	waitDebounce    = 3 * time.Second        // how long an upgrade must wait before that is announced
+	shutdownGrace   = 2 * time.Second        // for sends in flight when this member stops
+	minPassInterval = 200 * time.Millisecond // most changes of the records do not concern an upgrade
+	errorDelay      = time.Second            // before the next pass after an error
+	minRetryDelay   = time.Second            // after the first failure; doubles with each further one
+	maxRetryDelay   = 5 * time.Minute
+	maxRetryAfter   = time.Hour // the longest Retry-After that is honoured
+	maxAge          = 24 * time.Hour
 )
 
-// Sender sends messages while this member leads. One goroutine runs it.
+// Sender sends messages while this member is the leader.
 type Sender struct {
 	Config
-	past      *model.Upgrade       // the newest of the history
-	pastKey   string               // there
-	made      map[string]bool      // messages that were on record since this member leads, by id
-	seen      map[string]time.Time // since when something has stood
-	receivers map[string]*line     // by name
-	ended     chan string          // receivers to which an attempt has ended
+	past      *model.Upgrade            // the newest upgrade in the history
+	pastKey   string                    // its key in the history
+	made      map[string]bool           // IDs of the messages seen on record since this member became leader
+	seen      map[string]time.Time      // when a message or claim was first seen
+	receivers map[string]*receiverState // by name
+	ended     chan string               // receives a receiver's name when an attempt ends
 }
 
-// line is how this member stands with a receiver.
-type line struct {
+// receiverState is the delivery state of one receiver.
+type receiverState struct {
 	busy     bool
 	failures int
-	until    time.Time // that it is left alone
+	until    time.Time // end of the backoff
 }
 
-// New makes a Sender. Run it.
+// New returns a Sender. Call Run to start it.
 func New(c Config) *Sender {
 	s := &Sender{Config: c, ended: make(chan string, outbox.ReceiversMost)}
-	s.forget()
+	s.reset()
 	return s
 }
 
@@ -88,36 +88,36 @@ func (s *Sender) ledger() ledger.Ledger {
 	return ledger.Ledger{Records: s.Records, Proposer: s.Cluster}
 }
 
-// forget is for a member that does not lead, or not yet: others may do something else. Who is
-// being sent something stays.
-func (s *Sender) forget() {
+// reset clears the cached state while this member is not the leader, because another leader may change the
+// records. Receivers with a send in flight stay marked as busy.
+func (s *Sender) reset() {
 	s.past, s.pastKey, s.made, s.seen = nil, "", map[string]bool{}, map[string]time.Time{}
-	busy := map[string]*line{}
+	busy := map[string]*receiverState{}
 	for name, l := range s.receivers {
 		if l.busy {
-			busy[name] = &line{busy: true}
+			busy[name] = &receiverState{busy: true}
 		}
 	}
 	s.receivers = busy
 }
 
-// Run sends messages for as long as ctx lasts.
+// Run sends messages until ctx is done.
 func (s *Sender) Run(ctx context.Context) error {
-	for told := ""; ; {
+	for lastErr := ""; ; {
 		changed, led := s.Records.Changed(), s.Cluster.Leadership()
-		nap, err := s.attend(ctx, time.Now())
+		sleep, err := s.runPass(ctx, time.Now())
 		if err == nil {
-			told = ""
+			lastErr = ""
 		}
 		if err != nil && ctx.Err() == nil {
-			if err.Error() != told {
-				told = err.Error()
+			if err.Error() != lastErr {
+				lastErr = err.Error()
 				s.Log.Warn("could not send notifications; trying again", "error", err)
 			}
-			nap = errorDelay
+			sleep = errorDelay
 		}
 		if !s.Cluster.Leading() {
-			changed = nil // it has nothing to do before it leads: a write need not wake it
+			changed = nil // a follower need not wake up for writes
 		}
 		select {
 		case <-ctx.Done():
@@ -128,18 +128,18 @@ func (s *Sender) Run(ctx context.Context) error {
 		case name := <-s.ended:
 			s.receivers[name].busy = false
 			continue
-		case <-time.After(nap):
+		case <-time.After(sleep):
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(restPause):
+		case <-time.After(minPassInterval):
 		}
 	}
 }
 
-// wait has what is being sent end, for a moment: of what is cut nobody knows whether it arrived.
+// wait gives sends in flight a moment to finish, because the result of an interrupted send is unknown.
 func (s *Sender) wait() {
-	limit := time.After(farewell)
+	limit := time.After(shutdownGrace)
 	for _, l := range s.receivers {
 		if !l.busy {
 			continue
@@ -152,28 +152,28 @@ func (s *Sender) wait() {
 	}
 }
 
-// attend puts new messages on record, and begins the attempts that are due. nap is for how long
-// nothing else is, unless something changes.
-func (s *Sender) attend(ctx context.Context, now time.Time) (nap time.Duration, err error) {
+// runPass records new messages and starts the attempts that are due. sleep is the time until the next pass if
+// nothing changes.
+func (s *Sender) runPass(ctx context.Context, now time.Time) (sleep time.Duration, err error) {
 	const idle = time.Hour
 	if !s.Cluster.Leading() {
-		s.forget()
+		s.reset()
 		return idle, nil
 	}
-	p, box, err := s.look()
+	p, box, err := s.snapshot()
 	if errors.Is(err, fsm.ErrNotFound) || err == nil && fsm.Gate(fsm.OpNoticePut, p.Cluster) != nil {
 		return idle, nil // there are no records yet, or an older member could not read them
 	}
 	if err != nil {
 		return 0, err
 	}
-	soon, news := idle, false
-	for _, n := range occasions(p, s.past) {
+	soon, added := idle, false
+	for _, n := range dueNotices(p, s.past) {
 		if s.made[n.ID] || box.Has(n.ID) {
 			s.made[n.ID] = true
 			continue
 		}
-		if left := s.since(n.ID, now).Add(stands).Sub(now); n.Type == model.NoticeWaiting && left > 0 {
+		if left := s.since(n.ID, now).Add(waitDebounce).Sub(now); n.Type == model.NoticeWaiting && left > 0 {
 			soon = min(soon, left)
 			continue
 		}
@@ -181,17 +181,17 @@ func (s *Sender) attend(ctx context.Context, now time.Time) (nap time.Duration, 
 		if err != nil && !errors.Is(err, fsm.ErrExists) {
 			return 0, err
 		}
-		news = true
+		added = true
 	}
-	if news {
-		if _, box, err = s.look(); err != nil {
+	if added {
+		if _, box, err = s.snapshot(); err != nil {
 			return 0, err
 		}
 	}
 	return min(soon, s.deliver(ctx, box, now)), nil
 }
 
-// since is when something was seen first.
+// since returns the time at which a key was first seen.
 func (s *Sender) since(what string, now time.Time) time.Time {
 	if _, known := s.seen[what]; !known {
 		s.seen[what] = now
@@ -199,7 +199,7 @@ func (s *Sender) since(what string, now time.Time) time.Time {
 	return s.seen[what]
 }
 
-func (s *Sender) look() (p ledger.Picture, box outbox.Box, err error) {
+func (s *Sender) snapshot() (p ledger.Picture, box outbox.Box, err error) {
 	err = s.Records.View(func(v *fsm.View) error {
 		if p, err = ledger.Read(v); err != nil {
 			return err

@@ -20,10 +20,10 @@ import (
 	"github.com/theseusd/theseus/upgrader/notify/post"
 )
 
-// records are those of a cluster whose members all have the same.
+// records is one store shared by all members of a test cluster.
 type records struct {
 	*store.Store
-	mu    sync.Mutex // held for index, and while a command is applied
+	mu    sync.Mutex // guards index; held while a command is applied
 	index uint64
 }
 
@@ -34,17 +34,17 @@ func (r *records) propose(c fsm.Command) (fsm.Answer, error) {
 	return r.Apply([]store.Entry{{Index: r.index, Term: 1, Data: c.Encode()}})[0], r.Fault()
 }
 
-// place is that of one member.
-type place struct {
+// testMember is one member's view of the test cluster.
+type testMember struct {
 	*records
-	mu     sync.Mutex // held for what follows
+	mu     sync.Mutex // guards the fields below
 	leads  bool
 	change chan struct{}
-	cut    bool          // nothing that it proposes gets into the log
-	looks  chan struct{} // receives whoever waits for it to ask whether it leads
+	cut    bool          // its proposals fail
+	polled chan struct{} // signals each call of Leading to a waiting test
 }
 
-func (p *place) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
+func (p *testMember) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
 	p.mu.Lock()
 	cut := p.cut
 	p.mu.Unlock()
@@ -54,12 +54,12 @@ func (p *place) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
 	return p.propose(c)
 }
 
-func (p *place) Call(context.Context, string, string, any, any) error { return nil }
-func (p *place) ReadIndex(context.Context) error                      { return nil }
+func (p *testMember) Call(context.Context, string, string, any, any) error { return nil }
+func (p *testMember) ReadIndex(context.Context) error                      { return nil }
 
-func (p *place) Leading() bool {
+func (p *testMember) Leading() bool {
 	select {
-	case p.looks <- struct{}{}:
+	case p.polled <- struct{}{}:
 	default:
 	}
 	p.mu.Lock()
@@ -67,13 +67,13 @@ func (p *place) Leading() bool {
 	return p.leads
 }
 
-func (p *place) Leadership() <-chan struct{} {
+func (p *testMember) Leadership() <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.change
 }
 
-func (p *place) lead(leads bool) {
+func (p *testMember) lead(leads bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.leads = leads
@@ -84,16 +84,16 @@ func (p *place) lead(leads bool) {
 // hook is a webhook that can be down.
 type hook struct {
 	*httptest.Server
-	mu    sync.Mutex // held for what follows
-	down  bool
-	asked int
-	got   map[string]int    // how often a message was taken, by id
-	types map[string]string // by id
-	news  chan struct{}     // has room for one: it was asked
+	mu        sync.Mutex // guards the fields below
+	down      bool
+	asked     int
+	got       map[string]int    // deliveries by message id
+	types     map[string]string // by id
+	requested chan struct{}     // signals a request; capacity 1
 }
 
 func newHook(t *testing.T) *hook {
-	h := &hook{got: map[string]int{}, types: map[string]string{}, news: make(chan struct{}, 1)}
+	h := &hook{got: map[string]int{}, types: map[string]string{}, requested: make(chan struct{}, 1)}
 	h.Server = httptest.NewServer(h)
 	t.Cleanup(h.Close)
 	return h
@@ -113,12 +113,12 @@ func (h *hook) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.types[r.Header.Get("Webhook-Id")] = body.Type
 	}
 	select {
-	case h.news <- struct{}{}:
+	case h.requested <- struct{}{}:
 	default:
 	}
 }
 
-// until waits for the hook to have been asked so that a condition holds.
+// until waits until a condition holds, checking after each request.
 func (h *hook) until(t *testing.T, is func() bool) {
 	t.Helper()
 	for limit := time.After(5 * time.Minute); ; {
@@ -129,7 +129,7 @@ func (h *hook) until(t *testing.T, is func() bool) {
 			return
 		}
 		select {
-		case <-h.news:
+		case <-h.requested:
 		case <-limit:
 			t.Fatal("the webhook is not called")
 		}
@@ -167,10 +167,10 @@ func newRecords(t *testing.T) *records {
 	return r
 }
 
-// member runs a Sender until the test, or the function that it answers, ends it.
-func (r *records) member(t *testing.T, name string, patience time.Duration) (p *place, end func()) {
-	p = &place{records: r, change: make(chan struct{}), looks: make(chan struct{})}
-	s := New(Config{Self: model.Member{ID: name, Name: name}, Records: r, Cluster: p, Poster: post.New(), Patience: patience, Log: slog.New(slog.NewTextHandler(io.Discard, nil))})
+// member runs a Sender until end is called or the test ends.
+func (r *records) member(t *testing.T, name string, claimTimeout time.Duration) (p *testMember, end func()) {
+	p = &testMember{records: r, change: make(chan struct{}), polled: make(chan struct{})}
+	s := New(Config{Self: model.Member{ID: name, Name: name}, Records: r, Cluster: p, Poster: post.New(), Patience: claimTimeout, Log: slog.New(slog.NewTextHandler(io.Discard, nil))})
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	go func() { defer close(ended); _ = s.Run(ctx) }()
@@ -179,13 +179,13 @@ func (r *records) member(t *testing.T, name string, patience time.Duration) (p *
 	return p, end
 }
 
-// sent waits until nothing is left to be sent.
+// sent waits until no message is pending.
 func (r *records) sent(t *testing.T) {
 	t.Helper()
 	r.until(t, func(s model.ReceiverStatus) bool { return s.Waiting == 0 })
 }
 
-// until waits for the only receiver to be so, as the records have it.
+// until waits until the only receiver's recorded status satisfies is.
 func (r *records) until(t *testing.T, is func(model.ReceiverStatus) bool) {
 	t.Helper()
 	for limit := time.After(5 * time.Minute); ; {
@@ -200,7 +200,7 @@ func (r *records) until(t *testing.T, is func(model.ReceiverStatus) bool) {
 		select {
 		case <-changed:
 		case <-limit:
-			t.Fatalf("it stays %+v", all)
+			t.Fatalf("the status is still %+v", all)
 		}
 	}
 }
@@ -215,9 +215,9 @@ func runOf(move ...model.Phase) (all []fsm.Command) {
 	return all
 }
 
-// An upgrade fails, and finishes in its next run, while the webhook is down. Leadership moves
-// meanwhile, and the member that led before is started again.
-func TestAWebhookThatWasDownGetsEachMessageOnceWhoeverLeads(t *testing.T) {
+// While the webhook is down, an upgrade fails and then finishes in its next run. Meanwhile the leader changes
+// and the old leader restarts. Each message must arrive once.
+func TestSender_OnceAcrossLeaders(t *testing.T) {
 	r, h := newRecords(t), newHook(t)
 	h.set(true)
 	r.must(t, fsm.New(fsm.OpReceiverPut, fsm.ReceiverPut{Receiver: model.Receiver{Name: "ops", URL: h.URL, Secret: post.NewSecret()}}))
@@ -259,8 +259,8 @@ func TestAWebhookThatWasDownGetsEachMessageOnceWhoeverLeads(t *testing.T) {
 	}
 }
 
-// It had sent the message, and could not say so: the next one sends it again, with the same id.
-func TestWhatNobodyRecordedIsSentAgainUnderItsId(t *testing.T) {
+// The leader sent the message but could not record that, so the next leader resends it with the same id.
+func TestSender_ResendsUnrecorded(t *testing.T) {
 	r, h := newRecords(t), newHook(t)
 	r.must(t, fsm.New(fsm.OpReceiverPut, fsm.ReceiverPut{Receiver: model.Receiver{Name: "ops", URL: h.URL, Secret: post.NewSecret()}}))
 	r.must(t, runOf(model.PhaseFailed)...)
@@ -287,11 +287,11 @@ func TestWhatNobodyRecordedIsSentAgainUnderItsId(t *testing.T) {
 	}
 }
 
-func TestAMessageThatIsTooOldIsGivenUpAndSaidToBe(t *testing.T) {
+func TestSender_GivesUpOldMessage(t *testing.T) {
 	r, h := newRecords(t), newHook(t)
 	h.set(true)
 	old := fsm.New(fsm.OpNoticePut, fsm.NoticePut{Notice: model.Notice{ID: "old", Type: model.NoticeFailed}})
-	old.At = time.Now().Add(-giveUpPast - time.Minute).Format(time.RFC3339Nano)
+	old.At = time.Now().Add(-maxAge - time.Minute).Format(time.RFC3339Nano)
 	r.must(t, fsm.New(fsm.OpReceiverPut, fsm.ReceiverPut{Receiver: model.Receiver{Name: "ops", URL: h.URL, Secret: post.NewSecret()}}), old)
 	one, _ := r.member(t, "n1", time.Hour)
 	one.lead(true)
@@ -303,26 +303,26 @@ func TestAMessageThatIsTooOldIsGivenUpAndSaidToBe(t *testing.T) {
 	})
 }
 
-func TestAReceiverOutOfReachIsAnIssue(t *testing.T) {
+func TestIssue_UnreachableReceiver(t *testing.T) {
 	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
 	made := func(ago time.Duration) string { return now.Add(-ago).Format(time.RFC3339Nano) }
 	for _, c := range []struct {
-		s    model.ReceiverStatus
-		says string
+		s        model.ReceiverStatus
+		wantText string
 	}{
 		{model.ReceiverStatus{Name: "ops"}, ""},
 		{model.ReceiverStatus{Name: "ops", Waiting: 1, Since: made(time.Minute), Error: "refused"}, ""},
 		{model.ReceiverStatus{Name: "ops", Waiting: 2, Since: made(time.Hour), Error: "refused"}, "has not received 2 messages"},
 		{model.ReceiverStatus{Name: "ops", Error: "given up: refused"}, "did not get the last message"},
 	} {
-		if got := issueOf(c.s, now); (got == "") != (c.says == "") || !strings.Contains(got, c.says) {
-			t.Errorf("%+v: %q, want %q", c.s, got, c.says)
+		if got := issueOf(c.s, now); (got == "") != (c.wantText == "") || !strings.Contains(got, c.wantText) {
+			t.Errorf("%+v: %q, want %q", c.s, got, c.wantText)
 		}
 	}
 }
 
-// A chat refuses one message, which is too long for it, and takes the next.
-func TestAMessageThatIsRefusedIsAnIssueThoughAnotherArrived(t *testing.T) {
+// A chat rejects one message as too long, and accepts the next.
+func TestIssue_RejectedMessage(t *testing.T) {
 	box := outbox.Box{Receivers: []model.Receiver{{Name: "ops"}}}
 	for _, id := range []string{"long", "short"} {
 		box.Add(model.Notice{ID: id, At: "2026-12-22T00:00:00Z"})
@@ -336,18 +336,17 @@ func TestAMessageThatIsRefusedIsAnIssueThoughAnotherArrived(t *testing.T) {
 	}
 }
 
-// The leader that was deposed is sending still: the next one sends other messages, and leaves that
-// one to it.
-func TestALeaderLeavesAMessageToWhoIsSendingIt(t *testing.T) {
+// While the old leader is still sending a message, the new leader sends the others and leaves that one alone.
+func TestSender_RespectsOtherClaim(t *testing.T) {
 	r, h := newRecords(t), newHook(t)
 	r.must(t, fsm.New(fsm.OpReceiverPut, fsm.ReceiverPut{Receiver: model.Receiver{Name: "ops", URL: h.URL, Secret: post.NewSecret()}}))
 	one, _ := r.member(t, "n1", time.Hour)
 	two, _ := r.member(t, "n2", time.Hour)
-	slow, goOn := make(chan struct{}), make(chan struct{})
+	slow, proceed := make(chan struct{}), make(chan struct{})
 	h.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		if q.Header.Get("Webhook-Id") == "slow" && !two.Leading() {
 			close(slow)
-			<-goOn
+			<-proceed
 		}
 		h.ServeHTTP(w, q)
 	})
@@ -362,12 +361,12 @@ func TestALeaderLeavesAMessageToWhoIsSendingIt(t *testing.T) {
 	for _, id := range []string{"a", "b"} {
 		put(id)
 		r.until(t, func(s model.ReceiverStatus) bool { return s.Waiting == 1 })
-		for range 4 { // it looks again, and finds the slow one alone
+		for range 4 { // force passes in which only the slow message is pending
 			r.must(t, fsm.New(fsm.OpProbe, fsm.Probe{Member: "n1"}))
-			<-two.looks
+			<-two.polled
 		}
 	}
-	close(goOn)
+	close(proceed)
 	r.sent(t)
 	h.mu.Lock()
 	defer h.mu.Unlock()

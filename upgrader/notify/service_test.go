@@ -7,11 +7,11 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-func TestOccasions_NameTheService(t *testing.T) {
+func TestDueNotices_NameTheService(t *testing.T) {
 	u := &model.Upgrade{ID: "u", From: "7.0", Phase: model.PhaseFailed, Started: "2026-11-21T10:00:00Z", Final: "it exits",
 		Archive: model.Archive{Service: "redis", Version: "7.0", Services: []model.ServiceBuild{{Name: "sentinel", Version: "7.0", Image: "sha256:ff"}}},
 		Members: []model.Progress{{ID: "1", Service: "sentinel", Step: model.StepReverted, Attempt: 1, From: "7.0", Image: "sha256:aa"}}}
-	all := occasions(ledger.Picture{Upgrade: u, Members: map[string]model.Member{"1": {Name: "n1"}}}, nil)
+	all := dueNotices(ledger.Picture{Upgrade: u, Members: map[string]model.Member{"1": {Name: "n1"}}}, nil)
 	want := [][2]string{
 		{"sentinel", "sentinel on n1 was reverted from 7.0 (ff) to 7.0 (aa)"},
 		{"redis", "the upgrade of redis from 7.0 (aa) to 7.0 (ff) has failed: it exits"},

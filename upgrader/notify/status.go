@@ -11,10 +11,10 @@ import (
 	"github.com/theseusd/theseus/upgrader/notify/post"
 )
 
-// late is how long a message waits before that is an issue.
-const late = 10 * time.Minute
+// issueThreshold is how long a message may be pending before that is reported as an issue.
+const issueThreshold = 10 * time.Minute
 
-// Receivers are all receivers, and how messages reach them.
+// Receivers returns all receivers with their delivery status.
 func (s *Sender) Receivers() ([]model.ReceiverStatus, error) { return receivers(s.Records) }
 
 func receivers(records ledger.Records) (all []model.ReceiverStatus, err error) {
@@ -31,7 +31,7 @@ func receivers(records ledger.Records) (all []model.ReceiverStatus, err error) {
 
 func statusOf(box outbox.Box, r model.Receiver) model.ReceiverStatus {
 	s := model.ReceiverStatus{Name: r.Name, Place: post.Place(r), Events: append([]string{}, r.Events...), Signed: r.Secret != ""}
-	over := "" // why the last message that is over was given up
+	over := "" // why the last finished message was given up, if it was
 	for _, n := range box.Notices {
 		for _, d := range n.Deliveries {
 			switch {
@@ -54,8 +54,7 @@ func statusOf(box outbox.Box, r model.Receiver) model.ReceiverStatus {
 	return s
 }
 
-// Issues are the receivers that have been out of reach for long, and those that have missed the
-// last message.
+// Issues describes the receivers that have long been unreachable, or that missed the last message.
 func Issues(records ledger.Records) (issues []string, err error) {
 	all, err := receivers(records)
 	for _, r := range all {
@@ -77,7 +76,7 @@ func issueOf(r model.ReceiverStatus, now time.Time) string {
 		return ""
 	case r.Waiting == 0:
 		return fmt.Sprintf("notifications: %s did not get the last message, which was %s; `theseus notify test %s` tries it", r.Name, r.Error, r.Name)
-	case err == nil && now.Sub(made) > late:
+	case err == nil && now.Sub(made) > issueThreshold:
 		return fmt.Sprintf("notifications: %s has not received %s since %s: %s; `theseus notify test %s` tries it", r.Name, messages, r.Since, r.Error, r.Name)
 	}
 	return ""

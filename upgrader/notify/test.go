@@ -14,18 +14,18 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// PathTest has a member send a message that says that it is a test.
+// PathTest asks a member to send a test message.
 const PathTest = "/notify/test"
 
-// testLimit is shorter than the time that a client waits for the answer.
+// testLimit is shorter than the client's timeout.
 const testLimit = 25 * time.Second
 
-// testAsk names the receiver.
-type testAsk struct {
+// testRequest names the receiver.
+type testRequest struct {
 	Receiver string `json:"receiver"`
 }
 
-// Test has every member that may lead send a message to a receiver: each of them may have to.
+// Test has every voter send a test message to a receiver, because any of them may become the leader.
 func (s *Sender) Test(ctx context.Context, name string) ([]model.NotifyTest, error) {
 	if _, err := s.receiver(name); err != nil {
 		return nil, err
@@ -36,14 +36,14 @@ func (s *Sender) Test(ctx context.Context, name string) ([]model.NotifyTest, err
 	}
 	all := []model.NotifyTest{}
 	var wait sync.WaitGroup
-	var mu sync.Mutex // held for all
+	var mu sync.Mutex // guards all
 	for _, m := range p.Members {
 		if m.Observer {
 			continue
 		}
 		wait.Go(func() {
 			one := model.NotifyTest{Member: m.Name}
-			if err := s.Cluster.Call(ctx, m.ID, PathTest, testAsk{name}, &struct{}{}); err != nil {
+			if err := s.Cluster.Call(ctx, m.ID, PathTest, testRequest{name}, &struct{}{}); err != nil {
 				one.Error = err.Error()
 			}
 			mu.Lock()
@@ -56,7 +56,7 @@ func (s *Sender) Test(ctx context.Context, name string) ([]model.NotifyTest, err
 	return all, nil
 }
 
-// receiver is one by name, or a NotFound problem.
+// receiver returns the receiver with this name, or a NotFound problem.
 func (s *Sender) receiver(name string) (r model.Receiver, err error) {
 	err = s.Records.View(func(v *fsm.View) error {
 		box, err := fsm.Past{View: v}.Outbox()
@@ -73,9 +73,9 @@ func (s *Sender) receiver(name string) (r model.Receiver, err error) {
 	return r, err
 }
 
-// AnswerTest sends the message from this member.
+// AnswerTest handles PathTest by sending the test message from this member.
 func (s *Sender) AnswerTest(ctx context.Context, raw json.RawMessage) (any, error) {
-	var ask testAsk
+	var ask testRequest
 	if err := json.Unmarshal(raw, &ask); err != nil {
 		return nil, err
 	}

@@ -13,17 +13,16 @@ import (
 
 const agreementVersion = 1
 
-// agreement is that two executables have made the same records of a scenario. They do so again:
-// it begins with no records, and what comes of it depends on nothing else. Before a swap the old
-// version writes that down, and the new one, which proves that the old one can be returned to,
-// need not find it out again.
+// agreement records that two binaries produced the same records from a scenario. The result is reproducible,
+// because the scenario starts from an empty store. The old version saves it before the swap, so that the new
+// version can skip the scenario when it tests the rollback.
 type agreement struct {
 	V        int      `json:"v"`
-	Images   []string `json:"images"`   // of both, sorted
+	Images   []string `json:"images"`   // of both binaries, sorted
 	Scenario string   `json:"scenario"` // SHA-256 of its file, in hex
 }
 
-func (b *bench) agreementWith(image string) (a agreement, err error) {
+func (b *workspace) agreementWith(image string) (a agreement, err error) {
 	raw, err := os.ReadFile(b.path(fileScenario))
 	sum := sha256.Sum256(raw)
 	a = agreement{V: agreementVersion, Images: []string{b.Self.Image, image}, Scenario: hex.EncodeToString(sum[:])}
@@ -31,8 +30,8 @@ func (b *bench) agreementWith(image string) (a agreement, err error) {
 	return a, err
 }
 
-// agree keeps that this version and the executable, which has this image, have come to the same.
-func (b *bench) agree(image string) {
+// agree records that this version and the binary with this image produced the same results.
+func (b *workspace) agree(image string) {
 	if b.agreement == "" {
 		return
 	}
@@ -44,13 +43,13 @@ func (b *bench) agree(image string) {
 		}
 	}
 	if err != nil {
-		b.Log.Warn("could not save the result of a trial run", "error", err) // it is shown again
+		b.Log.Warn("could not save the result of a trial run", "error", err) // the scenario will run again
 	}
 }
 
-// agreed reports whether this version and the executable are known to come to the same in the
-// scenario that is laid out. Of one whose image is not known nothing is.
-func (b *bench) agreed() bool {
+// agreed reports whether this version and the binary are known to agree on the current scenario. It is false
+// if the binary's image is unknown.
+func (b *workspace) agreed() bool {
 	if b.image == "" {
 		return false
 	}
@@ -59,6 +58,6 @@ func (b *bench) agreed() bool {
 	if err == nil {
 		err = strictjson.DecodeVersion(raw, agreementVersion, &there)
 	}
-	here, unread := b.agreementWith(b.image)
-	return err == nil && unread == nil && there.Scenario == here.Scenario && slices.Equal(there.Images, here.Images)
+	here, hashErr := b.agreementWith(b.image)
+	return err == nil && hashErr == nil && there.Scenario == here.Scenario && slices.Equal(there.Images, here.Images)
 }

@@ -14,40 +14,40 @@ import (
 	"github.com/theseusd/theseus/store/replay"
 )
 
-// bench is what one trial run is made on.
-type bench struct {
+// workspace holds the files and expected results of one trial run.
+type workspace struct {
 	Config
 	dir        string
 	executable string
-	version    string        // that it has to have
-	image      string        // of it; "": not known
-	agreement  string        // the file that says what it has shown before
+	version    string        // the version that the binary must report
+	image      string        // of the binary; "" if unknown
+	agreement  string        // path of the agreement file
 	limit      time.Duration // for one self-check
 
 	cluster  model.Cluster
-	index    uint64 // of the records as they are now,
-	digest   string // and theirs
+	index    uint64 // of the current records
+	digest   string // of the current records
 	samples  []fsm.Command
-	sampled  string // the digest as it would be after the samples
+	sampled  string // the expected digest after the samples
 	commands *replay.Commands
-	note     string // why not everything since the staging is replayed
-	outgrown bool   // because it is too much
+	note     string // why the commands since the staging are not replayed
+	outgrown bool   // there are too many of them
 }
 
 // The files of a trial run.
 const (
-	fileNow      = "records.db"   // the records as they are
-	fileStaged   = "staged.db"    // as they were when the upgrade was staged
-	fileBlank    = "blank.db"     // none at all
-	fileCommands = "commands"     // from staged to now, and samples
-	fileScenario = "scenario"     // a cluster's life, from none at all
-	fileOwn      = "reference.db" // what this version makes of that
+	fileNow      = "records.db"   // the current records
+	fileStaged   = "staged.db"    // the records when the upgrade was staged
+	fileBlank    = "blank.db"     // an empty store
+	fileCommands = "commands"     // the commands since the staging, and samples
+	fileScenario = "scenario"     // a cluster's whole history, from an empty store
+	fileOwn      = "reference.db" // this version's result of the scenario
 )
 
-func (b *bench) path(file string) string { return filepath.Join(b.dir, file) }
+func (b *workspace) path(file string) string { return filepath.Join(b.dir, file) }
 
-// layOut makes the copies; staged is that of the records as of the staging.
-func (b *bench) layOut(staged string) error {
+// prepare creates the copies. staged is the path of the copy kept at the staging.
+func (b *workspace) prepare(staged string) error {
 	if err := b.Records.Copy(b.path(fileNow), true); err != nil {
 		return err
 	}
@@ -58,16 +58,16 @@ func (b *bench) layOut(staged string) error {
 	if err := b.readNow(); err != nil {
 		return err
 	}
-	b.note, err = b.layStaged(staged)
+	b.note, err = b.prepareStaged(staged)
 	if err == nil {
-		b.limit = selfCheckWithin(info.Size(), uint64(b.commands.Count()))
+		b.limit = selfCheckTimeout(info.Size(), uint64(b.commands.Count()))
 	}
 	return err
 }
 
-// readNow reads the copy of the records as they are, and what this version makes of the
-// samples there. It leaves the file as it is, for the executable.
-func (b *bench) readNow() error {
+// readNow digests the copy of the current records, before and after applying the samples. It leaves the file
+// unchanged for the other binary.
+func (b *workspace) readNow() error {
 	return onCopy(b.path(fileNow), func(c *replay.Copy) (err error) {
 		if b.digest, err = c.Digest(); err != nil {
 			return err
@@ -101,9 +101,9 @@ func onCopy(path string, do func(*replay.Copy) error) error {
 	return errors.Join(do(c), c.Close())
 }
 
-// layStaged lays out the copy that was kept when the upgrade was staged and the
-// commands since. Where that cannot be it is the records as they are, with none.
-func (b *bench) layStaged(staged string) (note string, err error) {
+// prepareStaged sets up the copy kept at the staging and the commands since. If that fails, it uses the
+// current records and no commands, and note says why.
+func (b *workspace) prepareStaged(staged string) (note string, err error) {
 	after, err := b.index, copyFile(staged, b.path(fileStaged))
 	if err == nil {
 		after, err = indexOf(b.path(fileStaged))

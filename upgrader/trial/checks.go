@@ -14,49 +14,48 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/selfcheck"
 )
 
-// check is what an executable is to read: a copy of the records, after commands if a file of
-// them is named.
+// check is one input of a self-check: a copy of the records, and optionally a file of commands to apply.
 type check struct{ records, commands string }
 
-// run has the executable read the records as they are, then apply what this
-// version applied since the staging, then live through a scenario, unless both have.
-func (b *bench) run(ctx context.Context) Result {
+// run has the binary read the current records, replay the commands since the staging, and run the scenario
+// unless the two versions already agree on it.
+func (b *workspace) run(ctx context.Context) Result {
 	if err := b.commands.Sampled(b.index, b.samples).WriteFile(b.path(fileCommands)); err != nil {
 		return Result{Findings: []string{err.Error()}}
 	}
-	life, err := b.layScenario()
+	scenario, err := b.prepareScenario()
 	if err != nil {
 		return Result{Findings: []string{err.Error()}}
 	}
 	asked := []check{{fileNow, ""}, {fileStaged, fileCommands}}
-	if life != nil {
+	if scenario != nil {
 		asked = append(asked, check{fileBlank, fileScenario})
 	}
 	var reports []selfcheck.Report
 	var want replay.Replayed
-	both, ctx := errgroup.WithContext(ctx) // the other is one process, most of the time
+	both, ctx := errgroup.WithContext(ctx) // in parallel, because the self-check is usually a single process
 	both.Go(func() (err error) {
 		reports, err = b.selfChecks(ctx, asked)
 		return err
 	})
 	both.Go(func() (err error) {
-		if life != nil {
-			want, err = b.reference(life)
+		if scenario != nil {
+			want, err = b.reference(scenario)
 		}
 		return err
 	})
 	if err := both.Wait(); err != nil {
 		return Result{Findings: []string{err.Error()}}
 	}
-	if found := b.reads(reports[0]); len(found) > 0 {
+	if found := b.readFindings(reports[0]); len(found) > 0 {
 		return Result{Findings: found}
 	}
 	if !reports[0].Replays() {
 		return Result{Note: fmt.Sprintf("records only, no replay: the self-check of %s is an earlier one", reports[0].Version)}
 	}
-	t := Result{Replayed: reports[1].Replayed, Note: b.note, Findings: b.replays(reports[1]), outgrown: b.outgrown}
-	if life != nil && len(t.Findings) == 0 {
-		t.Findings = b.lives(reports[2], life, want)
+	t := Result{Replayed: reports[1].Replayed, Note: b.note, Findings: b.replayFindings(reports[1]), outgrown: b.outgrown}
+	if scenario != nil && len(t.Findings) == 0 {
+		t.Findings = b.scenarioFindings(reports[2], scenario, want)
 		if len(t.Findings) == 0 {
 			b.agree(reports[2].Image)
 		}
@@ -64,13 +63,13 @@ func (b *bench) run(ctx context.Context) Result {
 	return t
 }
 
-// selfChecks has the executable make all checks, in one process if it can.
-func (b *bench) selfChecks(ctx context.Context, all []check) ([]selfcheck.Report, error) {
+// selfChecks has the binary run all checks, in one process if it supports that.
+func (b *workspace) selfChecks(ctx context.Context, all []check) ([]selfcheck.Report, error) {
 	last, err := b.selfCheck(ctx, all...)
 	if ended := new(exec.ExitError); len(last) == len(all) || err != nil && !errors.As(err, &ended) {
 		return last, err
 	}
-	// An earlier build makes the last one only, and the first ones knew no commands.
+	// An older build runs only the last check, and the oldest do not support commands.
 	reports, bad := b.selfCheck(ctx, all[0])
 	if bad != nil || !reports[0].Replays() {
 		return reports, bad
@@ -88,7 +87,7 @@ func (b *bench) selfChecks(ctx context.Context, all []check) ([]selfcheck.Report
 	return append(reports, last...), nil
 }
 
-func (b *bench) selfCheck(ctx context.Context, checks ...check) ([]selfcheck.Report, error) {
+func (b *workspace) selfCheck(ctx context.Context, checks ...check) ([]selfcheck.Report, error) {
 	var args []string
 	for _, c := range checks {
 		args = append(args, "--records", b.path(c.records))
@@ -104,17 +103,17 @@ func (b *bench) selfCheck(ctx context.Context, checks ...check) ([]selfcheck.Rep
 	return reports, b.Tried(reports[0])
 }
 
-// reads is what was found when the executable read the records as they are.
-func (b *bench) reads(r selfcheck.Report) []string {
-	found := append(r.Findings, b.unfit(r)...)
+// readFindings returns the problems in the binary's reading of the current records.
+func (b *workspace) readFindings(r selfcheck.Report) []string {
+	found := append(r.Findings, b.reportFindings(r)...)
 	if len(found) == 0 && r.Digest != b.digest {
 		found = append(found, fmt.Sprintf("%s reads other records than %s: %s, not %s", r.Version, b.Self.Version, r.Digest, b.digest))
 	}
 	return found
 }
 
-// unfit is what the executable lacks, by its own report.
-func (b *bench) unfit(r selfcheck.Report) (found []string) {
+// reportFindings checks the version, platform and capabilities that the binary reports.
+func (b *workspace) reportFindings(r selfcheck.Report) (found []string) {
 	if r.Version != b.version {
 		found = append(found, fmt.Sprintf("the executable says that it is version %s, not %s", r.Version, b.version))
 	}
@@ -134,10 +133,9 @@ func (b *bench) unfit(r selfcheck.Report) (found []string) {
 	return found
 }
 
-// replays compares the records that this member has now with what the executable
-// made of those at the staging and the log since, and then what both make of
-// one command of every type that may be in the log.
-func (b *bench) replays(r selfcheck.Report) []string {
+// replayFindings compares the binary's replay since the staging with the current records, and then both
+// versions' results for one command of every type.
+func (b *workspace) replayFindings(r selfcheck.Report) []string {
 	switch {
 	case len(r.Findings) > 0:
 		return r.Findings

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// The copy of the records as of the staging (or of Advance) is one file in the data directory, and what the
-// trial run of the same upgrade has shown is another.
+// The data directory holds two files per upgrade: the copy of the records as of the staging (or of Advance),
+// and the agreement from its trial run.
 const (
 	copyPrefix      = "staged-"
 	copySuffix      = ".db"
@@ -27,9 +27,9 @@ func (r *Runner) agreementOf(upgrade string) string {
 	return strings.TrimSuffix(r.copyOf(upgrade), copySuffix) + agreementSuffix
 }
 
-// KeepCopy keeps the copy for the runs of one upgrade and removes all others; with "" it also
-// ends that the log retains the commands since. When an upgrade is new to this process and has
-// no copy, one is made, if now is the time for that.
+// KeepCopy keeps one upgrade's copy and removes all others. With "" it also stops the log from retaining
+// commands. If this process sees the upgrade for the first time, it has no copy and now is true, KeepCopy
+// makes one.
 func (r *Runner) KeepCopy(upgrade string, now bool) error {
 	want := ""
 	if upgrade != "" {
@@ -58,8 +58,8 @@ func (r *Runner) KeepCopy(upgrade string, now bool) error {
 	return err
 }
 
-// Copy copies the records as of now for the runs of an upgrade. Without a copy these replay
-// less, and say so: that is no reason to stop.
+// Copy copies the current records for an upgrade's trial runs. A failure is only logged: the runs then replay
+// less, and report that.
 func (r *Runner) Copy(upgrade string) {
 	r.Busy(r.Limit())
 	if err := r.copy(upgrade); err != nil {
@@ -68,7 +68,7 @@ func (r *Runner) Copy(upgrade string) {
 }
 
 const (
-	// fewCommands are replayed in milliseconds.
+	// fewCommands is a number of commands that replays in milliseconds.
 	fewCommands = 256
 	// copiedPerCommand is how many bytes of records are copied in the time that one command is replayed.
 	copiedPerCommand = 16 << 10
@@ -91,9 +91,9 @@ func (r *Runner) Advance(upgrade string, run Result) {
 	}
 }
 
-// copy also has the log retain the commands from here.
+// copy copies the records, and makes the log retain later commands.
 func (r *Runner) copy(upgrade string) error {
-	if err := r.Records.Log().Retain(replayLimit); err != nil { // first: nothing is missing between the two then
+	if err := r.Records.Log().Retain(replayLimit); err != nil { // first, so that no command is missed
 		return err
 	}
 	return r.Records.Copy(r.copyOf(upgrade), false)
@@ -105,7 +105,7 @@ func (r *Runner) removeCopies(but string) error {
 		return fmt.Errorf("look for copies of the records: %w", err)
 	}
 	for _, e := range entries {
-		// One that a crash left half written has a dot before its name.
+		// A partial copy left by a crash starts with a dot.
 		mine := strings.HasPrefix(strings.TrimPrefix(e.Name(), "."), copyPrefix)
 		path := filepath.Join(r.DataDir, e.Name())
 		if !mine || but != "" && (path == but || path == strings.TrimSuffix(but, copySuffix)+agreementSuffix) {

@@ -5,20 +5,20 @@ import (
 	"time"
 )
 
-// Result is what became of a run on one member.
+// Result is the outcome of a trial run on one member.
 type Result struct {
-	Findings []string      `json:"findings"` // none: the executable can take over
+	Findings []string      `json:"findings"` // empty if the binary can take over
 	Replayed int           `json:"replayed"` // commands since the upgrade was staged
-	Note     string        `json:"note"`     // why not more was tried, or ""
+	Note     string        `json:"note"`     // why the run was limited, or ""
 	Took     time.Duration `json:"took"`
 
 	outgrown bool
 }
 
-// Outgrown reports whether more commands came since the staging than are replayed.
+// Outgrown reports whether there were too many commands since the staging to replay.
 func (r Result) Outgrown() bool { return r.outgrown }
 
-// Scope is what was tried beside reading the records.
+// Scope describes what the run tested besides reading the records.
 func (r Result) Scope() string {
 	text := fmt.Sprintf("commands replayed: %d", r.Replayed)
 	if r.Note != "" {

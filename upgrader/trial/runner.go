@@ -15,53 +15,52 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/selfcheck"
 )
 
-// Records are this member's, and the log that they come from.
+// Records gives access to this member's records and log.
 type Records interface {
-	// Copy writes the records as they are now to a file; one that is brief is removed soon.
+	// Copy writes the current records to a file. brief means that the file will be removed soon.
 	Copy(path string, brief bool) error
-	// RecordsSize returns how many bytes they are.
+	// RecordsSize returns the size of the records in bytes.
 	RecordsSize() (int64, error)
 	Log() *raftlog.Log
 }
 
-// Config is what a Runner is made of.
+// Config holds a Runner's dependencies.
 type Config struct {
 	Records Records
-	DataDir string       // where the copies lie
-	Self    model.Member // the version and the platform that others are compared with
-	Argv    []string     // how the daemon was started: the self-check gets its arguments
-	// Tried is given the report of every self-check that came to an end.
+	DataDir string       // where the copies are stored
+	Self    model.Member // supplies the version and platform to compare with
+	Argv    []string     // the daemon's command line, whose arguments the self-check gets
+	// Tried is called with the report of each completed self-check.
 	Tried func(selfcheck.Report) error
-	// Busy receives how long what follows may take.
+	// Busy is told how long the next step may take.
 	Busy func(time.Duration)
 	Log  *slog.Logger
 }
 
-// Runner tries out executables, one at a time.
+// Runner performs trial runs, one at a time.
 type Runner struct {
 	Config
-	running sync.Mutex // held for a run
-	kept    *string    // path of the copy that is kept, or ""; nil: not looked at yet
+	running sync.Mutex // held during a run
+	kept    *string    // path of the kept copy, or ""; nil before the first KeepCopy
 }
 
-// New makes a Runner.
+// New returns a Runner.
 func New(c Config) *Runner { return &Runner{Config: c} }
 
-// dirPrefix begins the name of the directory that a run works in.
+// dirPrefix starts the name of a run's working directory.
 const dirPrefix = "self-check-"
 
-// Executable is one to try.
+// Executable is a binary to test.
 type Executable struct {
 	Path    string
-	Version string // that it has to have
+	Version string // the version that it must report
 	// Image is the verified sha256:<hex> of a binary that has passed a trial run. Such a binary does
 	// not hash itself, and skips a scenario that it has passed. With "" every check is made.
 	Image string
 }
 
-// Run runs the self-check of an executable on copies of this member's records and
-// compares what it makes of them with what this version made. The error is of
-// this member: the executable could not be tried.
+// Run runs a binary's self-check on copies of this member's records, and compares the results with this
+// version's. An error means that this member could not perform the run; the binary's faults are findings.
 func (r *Runner) Run(ctx context.Context, x Executable, upgrade string) (result Result, err error) {
 	r.running.Lock()
 	defer r.running.Unlock()
@@ -71,8 +70,8 @@ func (r *Runner) Run(ctx context.Context, x Executable, upgrade string) (result 
 		return result, fmt.Errorf("make a directory for the trial run: %w", err)
 	}
 	defer os.RemoveAll(dir)
-	b := bench{Config: r.Config, dir: dir, executable: x.Path, version: x.Version, image: x.Image, agreement: r.agreementOf(upgrade)}
-	if err := b.layOut(r.copyOf(upgrade)); err != nil {
+	b := workspace{Config: r.Config, dir: dir, executable: x.Path, version: x.Version, image: x.Image, agreement: r.agreementOf(upgrade)}
+	if err := b.prepare(r.copyOf(upgrade)); err != nil {
 		return result, fmt.Errorf("prepare the trial run: %w", err)
 	}
 	result = b.run(ctx)
@@ -80,53 +79,53 @@ func (r *Runner) Run(ctx context.Context, x Executable, upgrade string) (result 
 	return result, ctx.Err()
 }
 
-// Clean removes what a run that was killed left behind.
+// Clean removes the directories left by killed runs.
 func (r *Runner) Clean() error {
 	entries, err := os.ReadDir(r.DataDir)
 	if err != nil {
-		return fmt.Errorf("look for what a trial run left: %w", err)
+		return fmt.Errorf("look for leftover trial run files: %w", err)
 	}
 	for _, e := range entries {
 		if !strings.HasPrefix(e.Name(), dirPrefix) {
 			continue
 		}
 		if err := os.RemoveAll(filepath.Join(r.DataDir, e.Name())); err != nil {
-			return fmt.Errorf("remove what a trial run left: %w", err)
+			return fmt.Errorf("remove leftover trial run files: %w", err)
 		}
 	}
 	return nil
 }
 
 const (
-	// selfCheckLimit is how long a self-check may take on little state, and
-	// checkedIn a second how many bytes of records are to be gone through.
+	// selfCheckLimit is the base timeout of a self-check. bytesPerSecond is the assumed speed of reading
+	// records.
 	selfCheckLimit = 60 * time.Second
-	checkedIn      = 4 << 20
-	// replayLimit bounds the commands that are replayed, in bytes: about 100,000 small
-	// ones. replayedIn a second is what a machine does that has much else to do.
-	replayLimit = 16 << 20
-	replayedIn  = 200
+	bytesPerSecond = 4 << 20
+	// replayLimit bounds the replayed commands in bytes: about 100,000 small ones. commandsPerSecond is the
+	// assumed replay speed on a busy host.
+	replayLimit       = 16 << 20
+	commandsPerSecond = 200
 )
 
-// selfCheckWithin grows with the state, and with the commands to replay.
-func selfCheckWithin(size int64, commands uint64) time.Duration {
-	return selfCheckLimit + time.Duration(size/checkedIn+int64(commands/replayedIn))*time.Second
+// selfCheckTimeout grows with the size of the records and the number of commands to replay.
+func selfCheckTimeout(size int64, commands uint64) time.Duration {
+	return selfCheckLimit + time.Duration(size/bytesPerSecond+int64(commands/commandsPerSecond))*time.Second
 }
 
-// Limit is how long a whole run may take: three self-checks, and making the copies.
+// Limit returns the timeout of a whole run: three self-checks, plus making the copies.
 func (r *Runner) Limit() time.Duration {
 	size, err := r.Records.RecordsSize()
 	if err != nil {
 		size = 0
 	}
-	return 4 * selfCheckWithin(size, r.Records.Log().Retained())
+	return 4 * selfCheckTimeout(size, r.Records.Log().Retained())
 }
 
-// Room is how many bytes the copy that is kept and those of a run take.
+// Room returns the disk space needed for the kept copy and the copies of one run.
 func (r *Runner) Room() uint64 {
 	size, err := r.Records.RecordsSize()
 	if err != nil {
-		return 0 // the store is closing, or finds out itself what is wrong
+		return 0 // the store is closing, or will report the fault itself
 	}
 	return 4 * uint64(size)
 }

@@ -22,8 +22,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/selfcheck"
 )
 
-// TestMain has this program be the other executable too. The last of the daemon's
-// arguments says what is wrong with it.
+// TestMain makes the test binary also act as the binary under trial. The daemon's last argument selects its
+// fault.
 func TestMain(m *testing.M) {
 	if len(os.Args) < 2 || os.Args[1] != "self-check" {
 		os.Exit(m.Run())
@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// reportAll makes the self-checks that are asked for. An earlier build makes the last one only.
+// reportAll runs the requested self-checks. An older build runs only the last.
 func reportAll(args []string, fault string) error {
 	var files []map[string]string
 	for i, arg := range args {
@@ -59,7 +59,7 @@ func reportAll(args []string, fault string) error {
 	return nil
 }
 
-// report is that of a self-check of these files.
+// report runs a self-check of these files.
 func report(files map[string]string, fault string) (r selfcheck.Report, err error) {
 	r = selfcheck.Report{V: selfcheck.Version, Version: "1.1.0", Image: "sha256:new", Platform: platform()}
 	if r.Capabilities, err = fileattr.EffectiveCapabilities(); err != nil {
@@ -88,7 +88,7 @@ func report(files map[string]string, fault string) (r selfcheck.Report, err erro
 		r.Digest = "another"
 	case fault == "samples":
 		r.Tried = "another"
-	case fault == "life" && r.Steps != nil:
+	case fault == "scenario" && r.Steps != nil:
 		r.Steps[1] = "another"
 	case fault == "finding":
 		r.Findings = []string{"a finding of its own"}
@@ -98,13 +98,13 @@ func report(files map[string]string, fault string) (r selfcheck.Report, err erro
 
 func platform() string { return runtime.GOOS + "/" + runtime.GOARCH }
 
-// member is one with records and a log.
+// member is a Runner with a store and a log.
 type member struct {
 	*Runner
 	t     *testing.T
 	store *store.Store
 	index uint64
-	tried int // reports
+	tried int // number of reports
 }
 
 func newMember(t *testing.T, fault string) *member {
@@ -144,7 +144,7 @@ func (m *member) profile(name string) {
 	m.apply(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: name}})
 }
 
-func TestAnExecutableIsHeldAgainstWhatThisVersionMakesOfTheSame(t *testing.T) {
+func TestRun_DetectsDifferences(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -158,7 +158,7 @@ func TestAnExecutableIsHeldAgainstWhatThisVersionMakesOfTheSame(t *testing.T) {
 		"reading":   "1.1.0 reads other records than 1.0.0",
 		"replaying": "makes other records than 1.0.0 from the commands from index 2 to 3",
 		"samples":   "of one command of every type",
-		"life":      "in a scenario of a cluster's life",
+		"scenario":  "in a scenario of a cluster's life",
 		"finding":   "a finding of its own",
 	} {
 		t.Run(fault, func(t *testing.T) {
@@ -181,8 +181,8 @@ func TestAnExecutableIsHeldAgainstWhatThisVersionMakesOfTheSame(t *testing.T) {
 	}
 }
 
-// The scenario begins with no records: two executables that have come to the same do so again.
-func TestWhatWasShownWithoutRecordsIsNotShownAgain(t *testing.T) {
+// The scenario starts from an empty store, so two binaries that agreed once need not run it again.
+func TestRun_SkipsAgreedScenario(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -192,13 +192,13 @@ func TestWhatWasShownWithoutRecordsIsNotShownAgain(t *testing.T) {
 		upgrade, fault, image string
 		found                 bool
 	}{
-		{"u", "life", "sha256:new", true}, // it has shown nothing yet
+		{"u", "scenario", "sha256:new", true}, // no agreement yet
 		{"u", "none", "", false},
-		{"u", "life", "sha256:new", false},
-		{"u", "life", "sha256:other", true},
-		{"u", "life", "", true},
-		{"u", "samples", "sha256:new", true}, // which depends on the records
-		{"v", "life", "sha256:new", true},
+		{"u", "scenario", "sha256:new", false},
+		{"u", "scenario", "sha256:other", true},
+		{"u", "scenario", "", true},
+		{"u", "samples", "sha256:new", true}, // the samples depend on the records and always run
+		{"v", "scenario", "sha256:new", true},
 	} {
 		m.Argv = []string{"theseusd", one.fault}
 		r, err := m.Run(t.Context(), Executable{Path: self, Version: "1.1.0", Image: one.image}, one.upgrade)
@@ -209,23 +209,23 @@ func TestWhatWasShownWithoutRecordsIsNotShownAgain(t *testing.T) {
 	}
 }
 
-func TestWhatAKilledRunLeftIsRemoved(t *testing.T) {
+func TestClean_RemovesLeftovers(t *testing.T) {
 	m := newMember(t, "none")
-	m.DataDir = filepath.Join(t.TempDir(), "srv[a") // is no pattern
+	m.DataDir = filepath.Join(t.TempDir(), "srv[a") // must not be treated as a glob
 	left := filepath.Join(m.DataDir, dirPrefix+"1")
 	m.must(os.MkdirAll(filepath.Join(left, "deep"), 0o700))
 	m.must(m.Clean())
 	if _, err := os.Stat(left); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("it is still there: %v", err)
+		t.Errorf("the leftover directory remains: %v", err)
 	}
 }
 
-func TestOneCopyIsKeptAndMadeWhenItsUpgradeIsNewOnly(t *testing.T) {
+func TestKeepCopy_OnlyCurrentUpgrade(t *testing.T) {
 	m := newMember(t, "none")
 	for i, one := range []struct {
 		upgrade string
 		now     bool
-		copied  bool // is there one then?
+		copied  bool // a copy exists afterwards
 	}{{"", true, false}, {"u", true, true}, {"u", true, true}, {"v", false, false}, {"v", true, false}, {"w", true, true}, {"", false, false}} {
 		m.must(m.KeepCopy(one.upgrade, one.now))
 		copies, err := filepath.Glob(filepath.Join(m.DataDir, copyPrefix+"*"))

@@ -9,11 +9,11 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/selfcheck"
 )
 
-// layScenario lays out a cluster's whole life, from no records at all, for both versions; nil
-// is that both have lived through it, and came to the same.
-func (b *bench) layScenario() (*replay.Commands, error) {
-	life := replay.Scenario(b.cluster)
-	if err := life.WriteFile(b.path(fileScenario)); err != nil {
+// prepareScenario writes the scenario, a cluster's whole history, and an empty store for each version. It
+// returns nil if the two versions already agree on it.
+func (b *workspace) prepareScenario() (*replay.Commands, error) {
+	scenario := replay.Scenario(b.cluster)
+	if err := scenario.WriteFile(b.path(fileScenario)); err != nil {
 		return nil, err
 	}
 	if b.agreed() {
@@ -24,7 +24,7 @@ func (b *bench) layScenario() (*replay.Commands, error) {
 			return nil, err
 		}
 	}
-	return life, nil
+	return scenario, nil
 }
 
 func blank(path string) error {
@@ -38,8 +38,8 @@ func blank(path string) error {
 	return c.Close()
 }
 
-// reference is what this version makes of commands.
-func (b *bench) reference(commands *replay.Commands) (r replay.Replayed, err error) {
+// reference returns this version's results for commands.
+func (b *workspace) reference(commands *replay.Commands) (r replay.Replayed, err error) {
 	err = onCopy(b.path(fileOwn), func(c *replay.Copy) error {
 		r, err = c.Replay(commands)
 		return err
@@ -47,15 +47,15 @@ func (b *bench) reference(commands *replay.Commands) (r replay.Replayed, err err
 	return r, ofThisVersion(err)
 }
 
-// lives compares what the executable made of each command of a life with what was wanted.
-func (b *bench) lives(r selfcheck.Report, life *replay.Commands, want replay.Replayed) []string {
+// scenarioFindings compares the binary's result after each command of the scenario with want.
+func (b *workspace) scenarioFindings(r selfcheck.Report, scenario *replay.Commands, want replay.Replayed) []string {
 	if len(r.Findings) > 0 {
 		return r.Findings
 	}
 	for i := range want.Steps {
 		if i >= len(r.Steps) || r.Steps[i] != want.Steps[i] {
 			return []string{fmt.Sprintf("%s makes other records than %s of %s, in a scenario of a cluster's life",
-				r.Version, b.Self.Version, life.Name(i))}
+				r.Version, b.Self.Version, scenario.Name(i))}
 		}
 	}
 	return nil

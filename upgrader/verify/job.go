@@ -11,7 +11,7 @@ import (
 // Action is the job that verifies every member.
 const Action = "verify"
 
-// Job does it: what Verify finds is in its log, and it fails.
+// Job runs Verify and logs the results. It fails if there are findings.
 func (v *Verifier) Job(ctx context.Context, a *jobs.Attempt) error {
 	r, err := v.Verify(ctx)
 	if err != nil {

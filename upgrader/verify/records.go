@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/compare"
 )
 
-// compareRecords has the members digest their records at one index of the log, and
-// compares those of one build: another build may keep the same in another form.
+// compareRecords compares the members' digests at one log index. It compares only members of the same build,
+// because another build may encode the same data differently.
 func (v *verification) compareRecords(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, compare.Limit)
 	defer cancel()
@@ -32,7 +32,7 @@ func (v *verification) compareRecords(ctx context.Context) {
 			v.report.Notes = append(v.report.Notes, fmt.Sprintf("not all members' records were compared: %v", err))
 		}
 		for _, f := range v.by.Comparer.Findings(v.Members, digests) {
-			v.find(f)
+			v.addFinding(f)
 		}
 	}
 }

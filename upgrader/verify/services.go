@@ -21,9 +21,9 @@ type Services interface {
 	Inspect(ctx context.Context, members map[string]model.Member, service string) (instances map[string]model.Instance, silent map[string]error)
 }
 
-// Hosts looks at how the hosts run a service.
+// Hosts inspects how the hosts run a service.
 type Hosts interface {
-	// Hazards finds what would keep an instance from being upgraded or started again.
+	// Hazards returns the conditions that would prevent an instance's upgrade or restart.
 	Hazards(ctx context.Context, members map[string]model.Member, service string) []model.Finding
 }
 
@@ -49,13 +49,13 @@ func (v *verification) verifyServices(ctx context.Context, current *model.Upgrad
 	for _, name := range slices.Sorted(maps.Keys(adopted)) {
 		instances, silent := v.by.Services.Inspect(ctx, v.Members, name)
 		for id, err := range silent {
-			v.find(model.Finding{Name: model.FindingAnswers, Member: v.Members[id].Name, Service: name,
+			v.addFinding(model.Finding{Name: model.FindingAnswers, Member: v.Members[id].Name, Service: name,
 				What: fmt.Sprintf("%s could not be probed: %v", name, peer.Silence(err)), Remedy: "check that theseusd runs there"})
 		}
 		if v.by.Hosts != nil {
 			for _, f := range v.by.Hosts.Hazards(ctx, v.Members, name) {
 				f.Service = name
-				v.find(f)
+				v.addFinding(f)
 			}
 		}
 		v.verifyService(expectedOf(name, instances, current, past), instances)
@@ -102,7 +102,7 @@ func (v *verification) verifyService(s model.VerifyService, instances map[string
 		name := v.Members[id].Name
 		for _, f := range instanceFindings(s, in) {
 			f.Member, f.Service = name, s.Name
-			v.find(f)
+			v.addFinding(f)
 		}
 		ok := !slices.ContainsFunc(v.report.Findings, func(f model.Finding) bool { return f.Member == name && f.Service == s.Name })
 		s.Hosts = append(s.Hosts, model.VerifyHost{Name: name, OK: ok, Version: in.Version, DebVersion: in.DebVersion, Image: in.Image, Healthy: in.Healthy, Leader: in.Leader})
@@ -111,7 +111,7 @@ func (v *verification) verifyService(s model.VerifyService, instances map[string
 		}
 	}
 	if slices.Sort(leaders); len(leaders) > 1 {
-		v.find(model.Finding{Name: model.FindingLeader, Service: s.Name, What: s.Name + " has more than one leader: " + strings.Join(leaders, ", "),
+		v.addFinding(model.Finding{Name: model.FindingLeader, Service: s.Name, What: s.Name + " has more than one leader: " + strings.Join(leaders, ", "),
 			Remedy: "repair the service, or the manifest's command leader"})
 	}
 	slices.SortFunc(s.Hosts, func(a, b model.VerifyHost) int { return cmp.Compare(a.Name, b.Name) })

@@ -23,14 +23,14 @@ func TestVerifyService(t *testing.T) {
 		{"all is well", leader, good, nil, nil},
 		{"a late host", good, model.Instance{Version: "1.0", Image: "old", Healthy: true}, nil, []string{"name-of-n2 version"}},
 		{"other files", good, model.Instance{Version: "1.1", Image: "bad", Healthy: true}, nil, []string{"name-of-n2 image"}},
-		{"sick, with drift", good, model.Instance{Version: "1.1", Image: "new", Issues: []string{"a link"}}, nil, []string{"name-of-n2 drift", "name-of-n2 unhealthy"}},
+		{"unhealthy, with drift", good, model.Instance{Version: "1.1", Image: "new", Issues: []string{"a link"}}, nil, []string{"name-of-n2 drift", "name-of-n2 unhealthy"}},
 		{"two leaders", leader, leader, nil, []string{" leader"}},
 		{"adopted again", readopted, readopted, nil, nil},
 		{"adopted with other files", readopted, model.Instance{Version: "2.0", Image: "z", Healthy: true}, nil, nil},
 		{"a patch that has left the history", readopted, model.Instance{Version: "2.0", Image: "z", Healthy: true, Packaged: true}, nil, []string{"name-of-n1 image"}},
 		{"no host runs the upgrade on record", readopted, readopted, &past[2], []string{"name-of-n1 version", "name-of-n2 version"}},
 	} {
-		v, instances := begin(&Verifier{}, rested("n1", "n2")), map[string]model.Instance{"n1": c.n1, "n2": c.n2}
+		v, instances := newVerification(&Verifier{}, idleCluster("n1", "n2")), map[string]model.Instance{"n1": c.n1, "n2": c.n2}
 		v.verifyService(expectedOf("kv", instances, c.current, past), instances)
 		var got []string
 		for _, f := range v.done().Findings {

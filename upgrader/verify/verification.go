@@ -15,20 +15,20 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// verification is a VerifyReport in the making.
+// verification collects the results for one VerifyReport.
 type verification struct {
 	by *Verifier
 	ledger.Picture
-	release *model.Upgrade // what runs, if an upgrade brought it
+	release *model.Upgrade // the upgrade that installed the current version, if any
 	rows    map[string]*model.VerifyMember
 
-	mu     sync.Mutex // held for report
+	mu     sync.Mutex // guards report
 	report model.VerifyReport
 }
 
-// begin is the report with what the records say alone.
-func begin(by *Verifier, p ledger.Picture) *verification {
-	v := &verification{by: by, Picture: p, release: running(p), rows: map[string]*model.VerifyMember{}}
+// newVerification starts a report from the records alone.
+func newVerification(by *Verifier, p ledger.Picture) *verification {
+	v := &verification{by: by, Picture: p, release: currentRelease(p), rows: map[string]*model.VerifyMember{}}
 	v.report = model.VerifyReport{Version: p.Cluster.Version, Cluster: p.Cluster.Version, Findings: []model.Finding{}, Notes: []string{}}
 	if v.release != nil {
 		v.report.Version, v.report.Archive = v.release.Archive.Version, "sha256:"+v.release.Archive.Digest
@@ -46,9 +46,9 @@ func begin(by *Verifier, p ledger.Picture) *verification {
 	return v
 }
 
-// running is the upgrade that brought what runs: the one on record if it has
-// finished, or the last one that did. It is none once the cluster is elsewhere.
-func running(p ledger.Picture) *model.Upgrade {
+// currentRelease returns the upgrade that installed the running version: the current one if it has finished,
+// or else the last one if the cluster is still at its version. It may return nil.
+func currentRelease(p ledger.Picture) *model.Upgrade {
 	if p.Upgrade != nil && p.Upgrade.Phase == model.PhaseFinished {
 		return p.Upgrade
 	}
@@ -58,24 +58,24 @@ func running(p ledger.Picture) *model.Upgrade {
 	return nil
 }
 
-func (v *verification) find(f model.Finding) {
+func (v *verification) addFinding(f model.Finding) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	f.Severity = model.Hard
 	v.report.Findings = append(v.report.Findings, f)
 }
 
-// askAll asks all members at once.
+// askAll queries all members concurrently.
 func (v *verification) askAll(ctx context.Context) {
 	var wg sync.WaitGroup
 	for _, m := range v.Members {
 		wg.Go(func() {
 			s, err := v.standingOf(ctx, m)
 			if err != nil {
-				v.find(peer.Finding(m, err))
+				v.addFinding(peer.Finding(m, err))
 				return
 			}
-			v.hold(m, s)
+			v.checkMember(m, s)
 		})
 	}
 	wg.Wait()
@@ -92,25 +92,25 @@ func (v *verification) standingOf(ctx context.Context, m model.Member) (s Standi
 	return s, err
 }
 
-// hold compares what a member says of itself with the records, and these with
-// what it should run. Who runs what no upgrade brought is in the issues.
-func (v *verification) hold(m model.Member, s Standing) {
+// checkMember compares a member's response with its record, and with the expected version. A member on a
+// binary that no upgrade installed is reported by addIssues.
+func (v *verification) checkMember(m model.Member, s Standing) {
 	row := v.rows[m.ID]
 	row.Version, row.Image, row.Applied, row.OK = s.Version, s.Image, s.Applied, true
 	if s.Image != m.Image || s.Version != m.Version {
-		v.find(model.Finding{Name: model.FindingRecord, Member: m.Name, What: "its version is not recorded",
+		v.addFinding(model.Finding{Name: model.FindingRecord, Member: m.Name, What: "its version is not recorded",
 			Measured: s.Version + " " + s.Image, Limit: m.Version + " " + m.Image, Remedy: "try again, it reports automatically; else restart it"})
 	}
 	if s.Lost != "" {
-		v.find(model.Finding{Name: model.FindingCapabilities, Member: m.Name, What: "its binary lacks capabilities that the previous one has",
+		v.addFinding(model.Finding{Name: model.FindingCapabilities, Member: m.Name, What: "its binary lacks capabilities that the previous one has",
 			Measured: "without " + s.Lost, Limit: "as before", Remedy: "set them with setcap and restart it"})
 	}
 	if len(report.Unexpected(v.Picture, m)) == 0 {
-		v.holdTo(m, s)
+		v.checkVersion(m, s)
 	}
 }
 
-func (v *verification) holdTo(m model.Member, s Standing) {
+func (v *verification) checkVersion(m model.Member, s Standing) {
 	on := v.Picture
 	on.Upgrade = on.Record()
 	remedy := report.RemedyUnexpected(on, m)
@@ -123,12 +123,12 @@ func (v *verification) holdTo(m model.Member, s Standing) {
 		}
 		want := v.release.Archive.Images[m.Platform]
 		if want != "" && s.Image != want && s.Version == v.report.Version {
-			v.find(model.Finding{Name: model.FindingImage, Member: m.Name, What: "runs another build of " + s.Version + " than the release on record",
+			v.addFinding(model.Finding{Name: model.FindingImage, Member: m.Name, What: "runs another build of " + s.Version + " than the release on record",
 				Measured: s.Image, Limit: want, Remedy: remedy})
 		}
 	}
 	if s.Version != v.report.Version {
-		v.find(model.Finding{Name: model.FindingVersion, Member: m.Name, What: "runs a different version than the cluster",
+		v.addFinding(model.Finding{Name: model.FindingVersion, Member: m.Name, What: "runs a different version than the cluster",
 			Measured: s.Version, Limit: v.report.Version, Remedy: remedy})
 	}
 }
@@ -143,13 +143,13 @@ func (v *verification) addIssues() error {
 			return f.Name == model.FindingDrift && f.Member == issue.Member && f.What == issue.What
 		}
 		if !slices.ContainsFunc(v.report.Findings, asDrift) {
-			v.find(issue)
+			v.addFinding(issue)
 		}
 	}
 	return err
 }
 
-// done sorts, and says of each member whether anything was found.
+// done sorts the report and marks each member without findings as OK.
 func (v *verification) done() model.VerifyReport {
 	slices.SortFunc(v.report.Findings, func(a, b model.Finding) int {
 		return strings.Compare(a.Member+" "+a.Name+" "+a.What, b.Member+" "+b.Name+" "+b.What)

@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
-// rested is a cluster at rest.
-func rested(ids ...string) ledger.Picture {
+// idleCluster returns a cluster with no upgrade.
+func idleCluster(ids ...string) ledger.Picture {
 	p := ledger.Picture{Cluster: model.Cluster{Version: "1.0.0"}, Members: map[string]model.Member{}}
 	for _, id := range ids {
 		p.Members[id] = model.Member{ID: id, Name: "name-of-" + id, Version: "1.0.0", Image: "sha256:new", Platform: "linux/amd64"}
@@ -18,20 +18,20 @@ func rested(ids ...string) ledger.Picture {
 	return p
 }
 
-func TestVerifyHoldsEachMemberToTheReleaseOnRecord(t *testing.T) {
-	p := rested("n1", "n2", "n3")
+func TestCheckVersion_AgainstRelease(t *testing.T) {
+	p := idleCluster("n1", "n2", "n3")
 	row := func(id string, step model.Step) model.Progress {
 		return model.Progress{ID: id, Step: step, Image: "sha256:old"}
 	}
 	p.Upgrade = &model.Upgrade{Phase: model.PhaseFinished, Archive: model.Archive{Digest: "ab", Version: "1.1.0",
 		Images: map[string]string{"linux/amd64": "sha256:new"}}, Members: []model.Progress{row("n1", model.StepDone), row("n2", model.StepDone), row("n3", model.StepExcluded)}}
-	v := begin(&Verifier{}, p)
+	v := newVerification(&Verifier{}, p)
 	for id, s := range map[string]Standing{
 		"n1": {Health: peer.Health{Image: "sha256:new"}, Version: "1.1.0"},
 		"n2": {Health: peer.Health{Image: "sha256:rebuilt"}, Version: "1.1.0"},
 		"n3": {Health: peer.Health{Image: "sha256:old"}, Version: "1.0.0"},
 	} {
-		v.holdTo(p.Members[id], s)
+		v.checkVersion(p.Members[id], s)
 	}
 	r := v.done()
 	if len(r.Findings) != 2 || r.Findings[0].Name != model.FindingImage || r.Findings[1].Name != model.FindingVersion ||

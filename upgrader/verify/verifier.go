@@ -9,16 +9,16 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// Cluster is what a Verifier asks of the member's place in the cluster.
+// Cluster is the cluster access that a Verifier needs.
 type Cluster interface {
 	peer.Caller
-	// ReadIndex returns when the local records are as new as the cluster was at the call.
+	// ReadIndex waits until the local records have every write committed before the call.
 	ReadIndex(ctx context.Context) error
-	// Unable are the members that cannot do their part in the cluster, by id, with the reason.
+	// Unable returns the impaired members by id, each with a reason.
 	Unable() map[string]string
 }
 
-// Canary is written through one member and read through others.
+// Canary writes a test record through one member and reads it through others.
 type Canary interface {
 	Write(ctx context.Context, member string, c model.Canary) error
 	Read(ctx context.Context, member string) (model.Canary, error)
@@ -31,32 +31,31 @@ type Comparer interface {
 	Findings(members map[string]model.Member, digests map[string]string) []model.Finding
 }
 
-// Config is what a Verifier is made of.
+// Config holds a Verifier's dependencies.
 type Config struct {
 	Cluster  Cluster
 	Records  ledger.Records
 	Canary   Canary
 	Comparer Comparer
-	Services Services // nil: services are not verified
-	Hosts    Hosts    // nil: their hosts are not
+	Services Services // nil skips the services
+	Hosts    Hosts    // nil skips the hosts
 }
 
 // Verifier verifies clusters.
 type Verifier struct{ Config }
 
-// PathStanding asks a member what it runs and whether it is well.
+// PathStanding asks a member for its version and health.
 const PathStanding = "/upgrade/standing"
 
-// Standing is a member's answer. A member of an earlier build answers to whether
-// it is well, and says no more.
+// Standing is the response to PathStanding. A member of an older build reports only its health.
 type Standing struct {
 	peer.Health
 	Version string `json:"version"`
-	Lost    string `json:"lost"` // capabilities that the kept executable has and the running one has not
+	Lost    string `json:"lost"` // capabilities that the previous binary has and the running one lacks
 }
 
-// Verify asks every member what it runs, observers too, and writes and reads
-// through each. It also probes every adopted service. Nothing is changed but the canary.
+// Verify checks the version of every member, including observers, and writes and reads through each. It also
+// probes every adopted service. It changes only the canary record.
 func (v *Verifier) Verify(ctx context.Context) (model.VerifyReport, error) {
 	if err := v.Cluster.ReadIndex(ctx); err != nil {
 		return model.VerifyReport{}, err
@@ -68,9 +67,9 @@ func (v *Verifier) Verify(ctx context.Context) (model.VerifyReport, error) {
 	if up := p.Record(); up != nil && up.Status() == "working" {
 		return model.VerifyReport{}, model.Problemf(model.Conflict, "the upgrade to %s is in progress, and verifies every member itself: %s", up.Archive.Title(), report.StatusHint)
 	}
-	on := begin(v, p.Daemon())
+	on := newVerification(v, p.Daemon())
 	on.askAll(ctx)
-	on.tryAll(ctx)
+	on.probeAll(ctx)
 	on.compareRecords(ctx)
 	if err := on.verifyServices(ctx, p.Upgrade); err != nil {
 		return model.VerifyReport{}, err

@@ -19,8 +19,8 @@ import (
 	"github.com/theseusd/theseus/internal/proxy"
 )
 
-// safe returns an error of an HTTP attempt in a form that may be logged, or nil.
-func safe(err error, began time.Time) error {
+// redact converts the error of an HTTP attempt into one that is safe to log.
+func redact(err error, began time.Time) error {
 	if r, is := errors.AsType[*rejection](err); is {
 		return r
 	}
@@ -30,10 +30,10 @@ func safe(err error, began time.Time) error {
 	return errors.New(cause(err, time.Since(began)) + proxy.Note(err))
 }
 
-// cause says in our own words why a message was not received. No text of the receiver, nor of the
-// libraries, is in it: they quote what was sent, with its secrets, in whichever form.
+// cause describes a failed delivery in fixed words. It never includes text from the receiver or a library,
+// which may quote the request with its secrets.
 func cause(err error, took time.Duration) string {
-	for _, text := range []string{answered(err), untrusted(err), unreached(err, took)} {
+	for _, text := range []string{responseCause(err), tlsCause(err), networkCause(err, took)} {
 		if text != "" {
 			return text
 		}
@@ -48,8 +48,8 @@ func (r refusal) Error() string { return fmt.Sprintf("the proxy answered %s", st
 
 func status(code int) string { return strings.TrimSpace(fmt.Sprint(code, " ", http.StatusText(code))) }
 
-// answered is the number that the receiver answered, or "".
-func answered(err error) string {
+// responseCause describes a proxy's or mail server's rejection or an invalid address, or returns "".
+func responseCause(err error) string {
 	var refused refusal
 	var mail *textproto.Error
 	switch {
@@ -63,8 +63,8 @@ func answered(err error) string {
 	return ""
 }
 
-// untrusted is what is wrong with TLS, or "".
-func untrusted(err error) string {
+// tlsCause describes a TLS failure, or returns "".
+func tlsCause(err error) string {
 	var ca x509.UnknownAuthorityError
 	var name x509.HostnameError
 	var invalid x509.CertificateInvalidError
@@ -88,15 +88,15 @@ func untrusted(err error) string {
 	return ""
 }
 
-// unreached is what is wrong with the connection, or "".
-func unreached(err error, took time.Duration) string {
+// networkCause describes a connection failure, or returns "".
+func networkCause(err error, took time.Duration) string {
 	var dns *net.DNSError
-	var late net.Error
+	var netErr net.Error
 	var system syscall.Errno
 	switch {
 	case errors.As(err, &dns):
 		return "the name of its host cannot be resolved"
-	case errors.As(err, &late) && late.Timeout():
+	case errors.As(err, &netErr) && netErr.Timeout():
 		return fmt.Sprintf("no answer within %s", took.Round(100*time.Millisecond))
 	case errors.Is(err, context.Canceled):
 		return "the request was canceled"

@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// quote is a mail server that refuses each command but the first, and quotes it.
+// quote is a mail server that rejects every command after EHLO, echoing it in the response.
 func quote(conn net.Conn) {
 	defer conn.Close()
 	fmt.Fprint(conn, "220 here\r\n")
@@ -27,7 +27,7 @@ func quote(conn net.Conn) {
 	}
 }
 
-func TestWhatAReceiverQuotesIsNotShown(t *testing.T) {
+func TestSend_HidesEchoedSecrets(t *testing.T) {
 	mail := listen(t, quote)
 	for _, how := range []string{"", "&auth=Plain", "&auth=OAuth2", "&auth=CRAMMD5"} {
 		err := New().Send(t.Context(), model.Receiver{URL: "smtp://ops:hunter2@" + mail + "/?from=a@example.com&to=b@example.com" + how}, message())
@@ -52,8 +52,8 @@ func TestWhatAReceiverQuotesIsNotShown(t *testing.T) {
 	}
 }
 
-// What is short in a URL, and in an error too, must not be taken out of the error.
-func TestAnErrorCanBeRead(t *testing.T) {
+// Short parts of a URL that also occur in an error must not be redacted from it.
+func TestSend_ReadableErrors(t *testing.T) {
 	ends := make(chan struct{})
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.URL.Path, "/500") {
@@ -93,7 +93,7 @@ func TestAnErrorCanBeRead(t *testing.T) {
 	}
 }
 
-func TestWhatIsWrongWithAURLIsNamed(t *testing.T) {
+func TestCheck_NamesURLProblem(t *testing.T) {
 	for url, want := range map[string]string{
 		"https://hooks.example.com:99999/":                                    "url: port: expected 1 to 65535",
 		"smtp://mail.example.com:99999/?from=a@example.com&to=b@example.com":  "url: port: expected 1 to 65535",
@@ -113,6 +113,6 @@ func TestWhatIsWrongWithAURLIsNamed(t *testing.T) {
 	}
 	err := Check(model.Receiver{URL: "smtp://u:hunter?2@x/&from=a@example.com&to=b@example.com&from=b"})
 	if err == nil || strings.Contains(err.Error(), "2@x") {
-		t.Errorf("a password that is taken for an option: %v", err)
+		t.Errorf("a password parsed as an option: %v", err)
 	}
 }

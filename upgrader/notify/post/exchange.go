@@ -18,9 +18,9 @@ func newClient(skipVerify bool) *http.Client {
 	return &http.Client{CheckRedirect: sameResource, Transport: &http.Transport{
 		Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true, IdleConnTimeout: time.Minute,
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: skipVerify},
-		OnProxyConnectResponse: func(_ context.Context, _ *url.URL, _ *http.Request, answer *http.Response) error {
-			if answer.StatusCode != http.StatusOK {
-				return refusal(answer.StatusCode)
+		OnProxyConnectResponse: func(_ context.Context, _ *url.URL, _ *http.Request, resp *http.Response) error {
+			if resp.StatusCode != http.StatusOK {
+				return refusal(resp.StatusCode)
 			}
 			return nil
 		}}}
@@ -36,8 +36,8 @@ func sameResource(next *http.Request, before []*http.Request) error {
 	return http.ErrUseLastResponse
 }
 
-// exchange carries the HTTP requests of one attempt, also those that the library makes. It
-// gives them the attempt's deadline, fails on every status outside 2xx, and keeps the failure.
+// exchange carries the HTTP requests of one attempt, including the library's. It applies the attempt's
+// deadline, fails on any status outside 2xx, and remembers the failure.
 type exchange struct {
 	ctx     context.Context
 	client  *http.Client
@@ -45,24 +45,24 @@ type exchange struct {
 }
 
 func (x *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
-	if x.failure != nil { // the sender repeats an attempt, not the library
+	if x.failure != nil { // retries are the Sender's job, not the library's
 		return nil, x.failure
 	}
-	answer, err := x.client.Do(r.WithContext(x.ctx))
-	if err == nil && answer.StatusCode/100 != 2 {
-		answer.Body.Close()
-		err = &rejection{status: answer.StatusCode, wait: retryAfter(answer.Header, time.Now())}
+	resp, err := x.client.Do(r.WithContext(x.ctx))
+	if err == nil && resp.StatusCode/100 != 2 {
+		resp.Body.Close()
+		err = &rejection{status: resp.StatusCode, wait: retryAfter(resp.Header, time.Now())}
 	}
 	if x.failure = err; err != nil {
 		return nil, err
 	}
-	return answer, nil
+	return resp, nil
 }
 
 // Sleep does not sleep: the library calls it between its own retries.
 func (x *exchange) Sleep(time.Duration) {}
 
-// post sends a JSON body and returns the beginning of the answer.
+// post sends a JSON body and returns the start of the response body.
 func (x *exchange) post(address string, header http.Header, body []byte) ([]byte, error) {
 	r, err := http.NewRequest(http.MethodPost, address, bytes.NewReader(body))
 	if err != nil {
@@ -71,13 +71,13 @@ func (x *exchange) post(address string, header http.Header, body []byte) ([]byte
 	r.Header = header
 	r.Header.Set("Content-Type", "application/json")
 	r.Header.Set("User-Agent", "theseusd")
-	answer, err := x.RoundTrip(r)
+	resp, err := x.RoundTrip(r)
 	if err != nil {
 		return nil, err
 	}
-	defer answer.Body.Close()
-	// The status has said that the message was received, even if the body then breaks off.
-	text, _ := io.ReadAll(io.LimitReader(answer.Body, 64<<10))
+	defer resp.Body.Close()
+	// The status has confirmed the delivery, even if reading the body fails.
+	text, _ := io.ReadAll(io.LimitReader(resp.Body, 64<<10))
 	return text, nil
 }
 
@@ -92,7 +92,7 @@ func postJSON[T any](x *exchange, address string, header http.Header, payload T)
 // rejection is an HTTP status outside 2xx.
 type rejection struct {
 	status int
-	wait   time.Duration // that the receiver asked for
+	wait   time.Duration // from Retry-After
 }
 
 func (r *rejection) Error() string { return "it answered " + status(r.status) }
@@ -108,8 +108,7 @@ func retryAfter(h http.Header, now time.Time) time.Duration {
 	return 0
 }
 
-// RetryAfter returns how long the receiver has asked to be left alone, by the error of Send;
-// 0 if it has not.
+// RetryAfter returns the delay that the receiver requested in an error from Send, or 0.
 func RetryAfter(err error) time.Duration {
 	if r, is := errors.AsType[*rejection](err); is {
 		return r.wait

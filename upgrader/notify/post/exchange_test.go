@@ -105,7 +105,7 @@ func TestSend_RetryAfter(t *testing.T) {
 	}
 }
 
-// TestMain sets a proxy that refuses everything.
+// TestMain sets a proxy that refuses every request.
 func TestSend_Proxy(t *testing.T) {
 	for _, url := range httpReceivers[1:] {
 		if err := New().Send(t.Context(), model.Receiver{URL: url}, message()); err == nil || !strings.Contains(err.Error(), "the proxy answered 403 Forbidden (through the proxy 127.0.0.1:") {

@@ -25,7 +25,7 @@ const subjectLimit = 150
 
 var errNoStartTLS = errors.New("no STARTTLS")
 
-// mailed is one recipient's copy of a message.
+// mailed identifies one recipient's copy of a message.
 type mailed struct{ notice, receiver, to string }
 
 // mail sends one copy to each recipient. A copy that the server has accepted is not sent
@@ -35,7 +35,7 @@ func (p *Poster) mail(ctx context.Context, config *mailurl.Config, receiver stri
 	began := time.Now()
 	failure := func(step string, err error) error {
 		if ctx.Err() != nil {
-			err = ctx.Err() // the connection was closed for it
+			err = ctx.Err() // the cancellation closed the connection
 		}
 		return errors.New(step + ": " + cause(err, time.Since(began)))
 	}
@@ -147,7 +147,7 @@ func sendCopy(client *smtp.Client, config *mailurl.Config, to string, n model.No
 
 var errAddress = errors.New("not a mail address")
 
-// withDomain makes a local name such as root fit for a header.
+// withDomain adds a domain to a local name such as root, for use in a header.
 func withDomain(address string) string {
 	if strings.Contains(address, "@") {
 		return address
@@ -155,7 +155,7 @@ func withDomain(address string) string {
 	return address + "@localhost"
 }
 
-// compose gives every attempt the same Message-ID, by which a mail store drops a duplicate.
+// compose builds the mail. Every attempt uses the same Message-ID, so that mail stores can drop duplicates.
 func compose(n model.Notice, withHTML bool) *mail.Msg {
 	m := mail.NewMsg()
 	m.SetMessageIDWithValue(n.ID + "@theseusd.invalid")
@@ -169,7 +169,7 @@ func compose(n model.Notice, withHTML bool) *mail.Msg {
 	return m
 }
 
-// headline is the first line of a text without control characters, cut to limit characters.
+// headline returns the first line of text without control characters, cut to limit characters.
 func headline(text string, limit int) string {
 	line, _, _ := strings.Cut(text, "\n")
 	chars := []rune(strings.Join(strings.FieldsFunc(line, func(r rune) bool { return unicode.IsControl(r) || unicode.IsSpace(r) }), " "))

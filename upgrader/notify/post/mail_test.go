@@ -112,8 +112,7 @@ func TestMail_OneRecipientRefused(t *testing.T) {
 	}
 }
 
-// An attempt that is given up closes its connection. It cannot deliver later, when the server
-// greets at last, and it holds nothing that other receivers need.
+// An abandoned attempt closes its connection, so it can neither deliver late nor block other receivers.
 func TestMail_SilentServer(t *testing.T) {
 	connected, closed := make(chan struct{}), make(chan struct{})
 	silent := model.Receiver{URL: "smtp://" + listen(t, func(conn net.Conn) {

@@ -21,13 +21,13 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Limit is how long a receiver may take, except a mail server.
+// Limit is the timeout for all receivers except mail servers.
 const Limit = 15 * time.Second
 
 // mailLimit is longer: mail servers delay their greeting on purpose, to deter spam.
 const mailLimit = time.Minute
 
-// LimitFor returns how long Send takes at most for a receiver.
+// LimitFor returns the timeout of Send for a receiver.
 func LimitFor(r model.Receiver) time.Duration {
 	if isMail(r) {
 		return mailLimit
@@ -38,17 +38,17 @@ func LimitFor(r model.Receiver) time.Duration {
 // Poster sends messages. It is safe for concurrent use, and no receiver can delay another.
 type Poster struct {
 	client     *http.Client
-	unverified *http.Client // for URLs that turn off the check of the certificate
+	unverified *http.Client // for URLs that disable certificate verification
 	mailed     *lru.Cache[mailed, struct{}]
 }
 
-// New makes a Poster.
+// New returns a Poster.
 func New() *Poster {
 	recent, _ := lru.New[mailed, struct{}](4096) // fails only for a size below 1
 	return &Poster{client: newClient(false), unverified: newClient(true), mailed: recent}
 }
 
-// Send returns nil when the receiver has said that it has the message. Nothing is sent after it returns.
+// Send returns nil once the receiver has acknowledged the message. Nothing is sent after it returns.
 func (p *Poster) Send(ctx context.Context, r model.Receiver, n model.Notice) error {
 	ctx, cancel := context.WithTimeout(ctx, LimitFor(r))
 	defer cancel()
@@ -65,7 +65,7 @@ func (p *Poster) send(ctx context.Context, r model.Receiver, n model.Notice) err
 		if err != nil {
 			return err
 		}
-		return safe(callWebhook(x, r.URL, key, n), began)
+		return redact(callWebhook(x, r.URL, key, n), began)
 	}
 	service, err := serviceOf(r)
 	if err != nil {
@@ -75,15 +75,15 @@ func (p *Poster) send(ctx context.Context, r model.Receiver, n model.Notice) err
 		return p.mail(ctx, server.Config, r.Name, n)
 	}
 	err = p.serve(x, service, n)
-	return safe(cmp.Or(x.failure, err), began)
+	return redact(cmp.Or(x.failure, err), began)
 }
 
-// textOf is the message as people read it. The id in its last line identifies a duplicate.
+// textOf returns the human-readable message. The id in its last line identifies duplicates.
 func textOf(n model.Notice) string { return n.Text + "\n\nmessage " + n.ID }
 
 var errURL = errors.New("url: expected one such as https://hooks.example.com/theseus or smtp://user:password@mail.example.com/?from=a@example.com&to=b@example.com")
 
-// Check returns what is wrong with a receiver, without its secrets.
+// Check validates a receiver. Its errors contain no secrets.
 func Check(r model.Receiver) error {
 	u, err := url.Parse(r.URL)
 	switch {
@@ -101,26 +101,26 @@ func Check(r model.Receiver) error {
 	return err
 }
 
-// isPort reports whether a port in a URL is one; none is the one of its scheme.
+// isPort reports whether text is a valid URL port, or empty.
 func isPort(text string) bool {
 	n, err := strconv.ParseUint(text, 10, 16)
 	return text == "" || err == nil && n > 0
 }
 
-// IsWebhook reports whether a receiver is called by us, and not by a service.
+// IsWebhook reports whether a receiver is a plain HTTP or HTTPS webhook.
 func IsWebhook(r model.Receiver) bool {
 	scheme, _, _ := strings.Cut(strings.ToLower(r.URL), ":")
 	return scheme == "http" || scheme == "https"
 }
 
-// showsHost reports whether the host in a URL is one: some services have a secret there.
+// showsHost reports whether the URL's host is safe to display. Some services put a secret there.
 func showsHost(r model.Receiver) bool {
 	return IsWebhook(r) || isMail(r)
 }
 
 func isMail(r model.Receiver) bool { return strings.HasPrefix(strings.ToLower(r.URL), "smtp:") }
 
-// Place is what may be shown of where a receiver is.
+// Place returns the part of a receiver's URL that is safe to display.
 func Place(r model.Receiver) string {
 	u, err := url.Parse(r.URL)
 	switch {

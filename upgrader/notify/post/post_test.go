@@ -18,8 +18,8 @@ func message() model.Notice {
 	return model.Notice{ID: "msg_1", Type: model.NoticeFailed, At: "2026-12-22T00:00:00Z", Text: "upgrade to 1.1.0 failed", About: model.NoticeData{Cluster: "c", To: "1.1.0"}}
 }
 
-// The numbers are those of an example in the specification of Standard Webhooks.
-func TestASignatureIsWhatOthersExpect(t *testing.T) {
+// The values come from an example in the Standard Webhooks specification.
+func TestSignature_SpecExample(t *testing.T) {
 	key, err := keyOf("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw")
 	if err != nil {
 		t.Fatal(err)
@@ -30,7 +30,7 @@ func TestASignatureIsWhatOthersExpect(t *testing.T) {
 	}
 }
 
-func TestAWebhookGetsASignedMessage(t *testing.T) {
+func TestWebhook_SignedMessage(t *testing.T) {
 	secret := NewSecret()
 	key, err := keyOf(secret)
 	if err != nil {
@@ -39,9 +39,9 @@ func TestAWebhookGetsASignedMessage(t *testing.T) {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		if want := signature(key, "msg_1", r.Header.Get("Webhook-Timestamp"), body); r.Header.Get("Webhook-Id") != "msg_1" || r.Header.Get("Webhook-Signature") != want {
-			t.Errorf("it came with %v", r.Header)
+			t.Errorf("headers = %v", r.Header)
 		}
-		var got call
+		var got webhookBody
 		if err := json.Unmarshal(body, &got); err != nil || got.Type != model.NoticeFailed || got.Data.To != "1.1.0" || got.Data.Text == "" {
 			t.Errorf("%s: %v", body, err)
 		}
@@ -53,7 +53,7 @@ func TestAWebhookGetsASignedMessage(t *testing.T) {
 	}
 }
 
-func TestWhatAWebhookAnswersIsTakenAsReceivedOnlyWithATwo(t *testing.T) {
+func TestWebhook_Requires2xx(t *testing.T) {
 	for _, status := range []int{302, 400, 500} {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Location", "/elsewhere")
@@ -67,7 +67,7 @@ func TestWhatAWebhookAnswersIsTakenAsReceivedOnlyWithATwo(t *testing.T) {
 	}
 }
 
-// TestMain has all that is not for this machine go to a proxy that refuses it, and quotes it.
+// TestMain routes all non-local requests to a proxy that refuses them and echoes their URL.
 func TestMain(m *testing.M) {
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "no way to "+r.Host+r.URL.String(), http.StatusForbidden)
@@ -79,7 +79,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-func TestNoErrorHasASecretInIt(t *testing.T) {
+func TestSend_NoSecretsInErrors(t *testing.T) {
 	secret := base64.StdEncoding.EncodeToString([]byte(strings.Repeat("k", 32)))
 	tried := map[string]bool{}
 	for _, u := range []string{
@@ -105,7 +105,7 @@ func TestNoErrorHasASecretInIt(t *testing.T) {
 		}
 		err := New().Send(t.Context(), r, message())
 		if err == nil {
-			t.Errorf("%s: nobody got the message, and it was sent", u)
+			t.Errorf("%s: Send succeeded without a reachable receiver", u)
 			continue
 		}
 		tried[strings.SplitN(u, ":", 2)[0]] = true
@@ -121,11 +121,11 @@ func TestNoErrorHasASecretInIt(t *testing.T) {
 	}
 }
 
-func TestAReceiverThatCannotWorkIsRefused(t *testing.T) {
+func TestCheck_InvalidReceivers(t *testing.T) {
 	for _, r := range []model.Receiver{{}, {URL: "hooks.example.com/x"}, {URL: "https:///x"}, {URL: "https://x/", Secret: "short"}, {URL: "telegram://x@telegram?chats=x"}, {URL: "slack://x"}, {URL: "https://[x"},
 		{URL: "slack://hook:T0SECRETT-B0SECRETB-XXXXXXXXXXXXXXXXXXSECRET@webhook", Secret: NewSecret()}} {
 		if Check(r) == nil {
-			t.Errorf("%+v is taken", r)
+			t.Errorf("%+v was accepted", r)
 		}
 	}
 }

@@ -28,7 +28,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// services are those of the library that report it when a message did not arrive; not all do.
+// services returns the library's services that report delivery failures; not all do.
 func services() map[string]func() types.Service {
 	return map[string]func() types.Service{
 		"discord":    func() types.Service { return &discord.Service{} },
@@ -44,7 +44,7 @@ func services() map[string]func() types.Service {
 	}
 }
 
-// serviceOf is the service that the URL of a receiver names.
+// serviceOf returns the service for a receiver's URL.
 func serviceOf(r model.Receiver) (types.Service, error) {
 	u, err := url.Parse(r.URL)
 	if err != nil {
@@ -56,7 +56,7 @@ func serviceOf(r model.Receiver) (types.Service, error) {
 	}
 	service := make()
 	if err := service.Initialize(u, nil); err != nil {
-		return nil, faultOf(u, err)
+		return nil, urlError(u, err)
 	}
 	return service, nil
 }
@@ -124,7 +124,7 @@ func sendOpsgenie(x *exchange, c *opsgenie.Config, n model.Notice) error {
 	}
 	_, err := postJSON(x, address.String(), header, opsgenie.AlertPayload{
 		Message: cmp.Or(c.Title, headline(n.Text, opsgenie.MaxMessageLength)), Description: strings.TrimSpace(textOf(n) + "\n" + c.Description),
-		Alias:      incidentKey(c.Alias, n), // Opsgenie's key against duplicates
+		Alias:      incidentKey(c.Alias, n), // Opsgenie's deduplication key
 		Responders: c.Responders, VisibleTo: c.VisibleTo, Actions: c.Actions, Tags: c.Tags, Details: c.Details,
 		Entity: c.Entity, Source: c.Source, Priority: c.Priority, User: c.User, Note: c.Note,
 	})
@@ -133,7 +133,7 @@ func sendOpsgenie(x *exchange, c *opsgenie.Config, n model.Notice) error {
 
 var errNotOK = errors.New("the answer is not ok")
 
-// sendSlack reads the answer too: Slack refuses some messages with status 200.
+// sendSlack also checks the response body, because Slack rejects some messages with status 200.
 func sendSlack(x *exchange, c *slack.Config, n model.Notice) error {
 	payload := slack.CreateJSONPayload(c, textOf(n))
 	if !c.Token.IsAPIToken() {
@@ -151,22 +151,21 @@ func sendSlack(x *exchange, c *slack.Config, n model.Notice) error {
 	return err
 }
 
-// faultOf says what is wrong with the URL of a service. It names options, and no value: the library
-// quotes them.
-func faultOf(u *url.URL, err error) error {
+// urlError explains an invalid service URL. It names options but no values, unlike the library's errors.
+func urlError(u *url.URL, err error) error {
 	switch {
 	case errors.Is(err, smtp.ErrFromAddressMissing):
 		return errors.New("url: from: it is missing")
 	case errors.Is(err, smtp.ErrToAddressMissing):
 		return errors.New("url: to: it is missing")
 	case u.Scheme == smtp.Scheme:
-		return mailFault(u.Query())
+		return mailOptionError(u.Query())
 	}
 	return fmt.Errorf("url: it is not what %s expects, see https://shoutrrr.nickfedor.com", u.Scheme)
 }
 
-// mailFault is the first option with a value that mail does not know.
-func mailFault(options url.Values) error {
+// mailOptionError returns an error for the first mail option with an invalid value.
+func mailOptionError(options url.Values) error {
 	config := &smtp.Config{}
 	known := format.NewPropKeyResolver(config)
 	for _, name := range slices.Sorted(maps.Keys(options)) {

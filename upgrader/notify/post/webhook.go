@@ -16,14 +16,14 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// A webhook is called as standardwebhooks.com has it, so that there are libraries which verify it.
+// Webhooks follow standardwebhooks.com, so that existing libraries can verify them.
 
 const (
 	secretPrefix = "whsec_"
 	secretBytes  = 32
 )
 
-// NewSecret makes a key that signs what a webhook gets.
+// NewSecret returns a new key for signing webhook requests.
 func NewSecret() string {
 	key := make([]byte, secretBytes)
 	rand.Read(key) // it never fails
@@ -38,8 +38,8 @@ func keyOf(secret string) ([]byte, error) {
 	return key, nil
 }
 
-// call is what a webhook gets.
-type call struct {
+// webhookBody is the JSON body of a webhook request.
+type webhookBody struct {
 	Type      string `json:"type"`
 	Timestamp string `json:"timestamp"`
 	Data      data   `json:"data"`
@@ -51,7 +51,7 @@ type data struct {
 }
 
 func callWebhook(x *exchange, address string, key []byte, n model.Notice) error {
-	body, err := json.Marshal(call{Type: n.Type, Timestamp: n.At, Data: data{n.Text, n.About}})
+	body, err := json.Marshal(webhookBody{Type: n.Type, Timestamp: n.At, Data: data{n.Text, n.About}})
 	if err != nil {
 		return err
 	}
