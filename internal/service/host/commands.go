@@ -49,17 +49,17 @@ func (r runner) run(ctx context.Context, m manifest.Service, c manifest.Command,
 	return shell.Run(ctx, shell.Command{Name: string(c), Line: m.Commands[c], Env: env, User: r.user, Timeout: limit})
 }
 
-// runningVersion returns the first line that running-version prints, or why there is none.
-func (r runner) runningVersion(ctx context.Context, m manifest.Service) (version, failure string) {
+// runningVersion returns the first line that running-version prints.
+func (r runner) runningVersion(ctx context.Context, m manifest.Service) (version string, err error) {
 	o := r.run(ctx, m, manifest.RunningVersion)
-	if o.Failure != "" {
-		return "", o.Failure
+	if err := o.Err(); err != nil {
+		return "", err
 	}
 	version, _, _ = strings.Cut(strings.TrimSpace(o.Stdout), "\n")
 	if version = strings.TrimSpace(version); !isVersion(version) {
 		version, _, _ = strings.Cut(strings.TrimSpace(r.env.Mask(o.Stdout)), "\n")
 	}
-	return shell.Excerpt(version), ""
+	return shell.Excerpt(version), nil
 }
 
 func isVersion(text string) bool { return manifest.SameVersion(text, text) }

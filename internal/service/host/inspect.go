@@ -43,8 +43,8 @@ func (l Local) Inspect(ctx context.Context, name, image string) (in Inspection, 
 	for _, missing := range r.missingPrograms(ctx, next.Manifest, s.treeDir(image)) {
 		in.add(pass.FindingCommands, model.Soft, missing, "install it, or correct the manifest")
 	}
-	if why := r.compareProbes(ctx, v.current.Manifest, next.Manifest); why != "" {
-		in.add(pass.FindingCommands, model.Soft, why, "correct the manifest, unless only the new version can answer it")
+	if err := r.compareProbes(ctx, v.current.Manifest, next.Manifest); err != nil {
+		in.add(pass.FindingCommands, model.Soft, err.Error(), "correct the manifest, unless only the new version can answer it")
 	}
 	return in, nil
 }
@@ -57,31 +57,31 @@ func (in *Inspection) addRecipe(m manifest.Service) {
 	}
 }
 
-// compareProbes runs the probes of the next manifest against the running instance, and returns
-// how their answers differ from those of the current one.
-func (r runner) compareProbes(ctx context.Context, current, next manifest.Service) (why string) {
+// compareProbes runs the probes of the next manifest against the running instance, and returns an
+// error if their results differ from those of the current manifest.
+func (r runner) compareProbes(ctx context.Context, current, next manifest.Service) (err error) {
 	if !slices.ContainsFunc(probes, func(c manifest.Command) bool { return current.Commands[c] != next.Commands[c] }) {
-		return ""
+		return nil
 	}
 	next.Version = current.Version // for THESEUS_VERSION
 	for range next.Threshold() {   // an election may come between the two
 		switch old, new := r.probe(ctx, current), r.probe(ctx, next); {
 		case !old.Healthy:
-			return ""
+			return nil
 		case !new.Healthy:
-			why = "the instance is healthy, but by the new manifest " + new.Reason
+			err = fmt.Errorf("the instance is healthy, but by the new manifest %s", new.Reason)
 		case new.NoVersion != "":
-			why = "by the new manifest " + new.NoVersion
+			err = fmt.Errorf("by the new manifest %s", new.NoVersion)
 		case old.Version != "" && !manifest.SameVersion(new.Version, old.Version):
-			why = fmt.Sprintf("the instance runs %s, but the new manifest's running-version prints %q", old.Version, new.Version)
+			err = fmt.Errorf("the instance runs %s, but the new manifest's running-version prints %q", old.Version, new.Version)
 		case new.Leader != old.Leader && current.Commands[manifest.Leader] != "" && next.Commands[manifest.Leader] != "":
-			why = fmt.Sprintf("the new manifest's command leader answers %t, and the current one %t", new.Leader, old.Leader)
+			err = fmt.Errorf("the new manifest's command leader answers %t, and the current one %t", new.Leader, old.Leader)
 		default:
-			return ""
+			return nil
 		}
 		if ctx.Err() != nil {
 			break
 		}
 	}
-	return why
+	return err
 }

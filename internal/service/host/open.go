@@ -2,6 +2,8 @@ package host
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"io"
 	"os"
 
@@ -44,23 +46,23 @@ type manager interface {
 
 func writable(dir string) bool { return unix.Access(dir, unix.W_OK|unix.X_OK) == nil }
 
-// needsHelper returns why this process cannot manage a service itself, or "".
-func (s service) needsHelper(a adoption) string {
+// checkDirectAccess returns an error if this process cannot manage a service without the root helper.
+func (s service) checkDirectAccess(a adoption) error {
 	user, err := shell.LookupUser(a.RunAs)
 	switch {
 	case a.Unit != "" && os.Geteuid() != 0:
-		return "it runs as the unit " + a.Unit
+		return fmt.Errorf("it runs as the unit %s", a.Unit)
 	case !writable(s.dir()):
-		return "theseusd cannot write to " + s.dir()
+		return fmt.Errorf("theseusd cannot write to %s", s.dir())
 	case err == nil && !user.Reachable():
-		return "its commands run as the user " + user.Name
+		return fmt.Errorf("its commands run as the user %s", user.Name)
 	}
-	return ""
+	return nil
 }
 
 func (r router) manager(name string) manager {
 	s := r.local.service(name)
-	if a, err := s.adopted(); err != nil || s.needsHelper(a) == "" {
+	if a, err := s.adopted(); err != nil || s.checkDirectAccess(a) == nil {
 		return r.local // which also reports the error
 	}
 	limit := installWait
@@ -75,32 +77,32 @@ func (r router) manager(name string) manager {
 func (r router) Services(ctx context.Context) ([]Service, error) {
 	all, err := r.local.Services(ctx)
 	for i := range all {
-		if issue := r.helperIssue(ctx, r.local.service(all[i].Name)); issue != "" {
-			all[i].Issues = append(all[i].Issues, issue)
+		if err := r.checkHelper(ctx, r.local.service(all[i].Name)); err != nil {
+			all[i].Issues = append(all[i].Issues, err.Error())
 		}
 	}
 	return all, err
 }
 
-// helperIssue returns why a service that needs the helper cannot be managed, or "".
-func (r router) helperIssue(ctx context.Context, s service) string {
+// checkHelper returns an error if a service needs the root helper and cannot be managed through it.
+func (r router) checkHelper(ctx context.Context, s service) error {
 	a, err := s.adopted()
 	if err != nil {
-		return ""
+		return nil
 	}
-	why := s.needsHelper(a)
-	if why == "" {
-		return ""
+	denied := s.checkDirectAccess(a)
+	if denied == nil {
+		return nil
 	}
 	conn, err := remote{config: r.local.config}.dial(ctx)
 	if err != nil {
-		return s.name + " needs the root helper, because " + why + "; " + err.Error()
+		return fmt.Errorf("%s needs the root helper, because %v; %w", s.name, denied, err)
 	}
 	conn.Close()
 	if len(a.Keys) == 0 {
-		return s.noKeys()
+		return errors.New(s.noKeys())
 	}
-	return ""
+	return nil
 }
 
 func (r router) Install(ctx context.Context, pkg io.ReaderAt, size int64, lists []model.KeyList) error {

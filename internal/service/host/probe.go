@@ -29,7 +29,10 @@ func (r runner) probe(ctx context.Context, m manifest.Service) (p Probe) {
 	var all sync.WaitGroup
 	var leader shell.Outcome
 	all.Go(func() { p.Reason = r.run(ctx, m, manifest.Healthy).Failure })
-	all.Go(func() { p.Version, p.NoVersion = r.runningVersion(ctx, m) })
+	all.Go(func() {
+		version, err := r.runningVersion(ctx, m)
+		p.Version, p.NoVersion = version, textOf(err)
+	})
 	all.Go(func() { leader = r.run(ctx, m, manifest.Leader) })
 	all.Wait()
 	if p.Leader = m.Commands[manifest.Leader] != "" && leader.Failure == ""; leader.NoAnswer {

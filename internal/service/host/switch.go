@@ -37,8 +37,8 @@ func (l Local) Switch(ctx context.Context, name, image string) (Result, error) {
 	if found := s.replacedLinks(v.Paths); len(found) > 0 && !in.Back && in.From != in.To {
 		return Result{}, refused("%s", found[0])
 	}
-	if failure := s.noteCompanions(ctx, &v, in); failure != "" {
-		return Result{Failure: failure}, nil
+	if err := s.noteCompanions(ctx, &v, in); err != nil {
+		return Result{Failure: err.Error()}, nil
 	}
 	interrupted := v.Intent != nil
 	v.Intent, v.Began, v.Boot, v.Killed = &in, time.Now(), bootID(), ""
@@ -81,8 +81,8 @@ func (s service) awaitSwitch(ctx context.Context) (before, now view, unlock func
 	return before, now, unlock, err
 }
 
-// carryOut records the intent of v, does what remains of it, and clears it. interrupted says that
-// an earlier switch may have stopped the service already.
+// carryOut records the intent of v, performs its remaining steps, and clears it. interrupted is true
+// if an earlier switch may have stopped the service already.
 func (s service) carryOut(ctx context.Context, v view, interrupted bool) (Result, error) {
 	r, err := s.runner(v.RunAs, v.Intent.Member)
 	if err != nil {
@@ -96,16 +96,17 @@ func (s service) carryOut(ctx context.Context, v view, interrupted bool) (Result
 		return Result{}, fmt.Errorf("record the switch of %s, which was not stopped: %w", s.name, err)
 	}
 	w := switcher{service: s, runner: r, from: v.current, to: to, companions: v.Companions, back: v.Intent.Back, mayBeDown: interrupted || v.Intent.Back}
-	ctx, failure := context.WithoutCancel(ctx), ""
+	ctx = context.WithoutCancel(ctx)
+	var failure error
 	swapped, restarted := v.current.Image != v.Intent.From, w.watchRestart()
 	if !swapped {
 		failure = w.stopAndSwap(ctx)
 		v.Killed = w.killed(ctx)
 	}
-	if failure == "" {
+	if failure == nil {
 		v.Began = time.Now() // so that the log of a failure has no lines of the version before
-		if failure = w.startNext(ctx, swapped); failure == "" && !restarted() {
-			failure = "stop and start succeeded, but no process of " + s.name + " has ended: correct the manifest's stop"
+		if failure = w.startNext(ctx, swapped); failure == nil && !restarted() {
+			failure = fmt.Errorf("stop and start succeeded, but no process of %s has ended: correct the manifest's stop", s.name)
 		}
 	}
 	now, err := s.readCurrent()
@@ -113,14 +114,14 @@ func (s service) carryOut(ctx context.Context, v view, interrupted bool) (Result
 		return Result{}, err
 	}
 	done := v.state.at(now.Image)
-	done.Intent, done.Failure = nil, failure
+	done.Intent, done.Failure = nil, textOf(failure)
 	if err := crash.Point("switch-done", func() error { return writeJSON(s.file(stateFile), done) }); err != nil {
-		return Result{Failure: failure}, fmt.Errorf("record the end of the switch of %s: %w", s.name, err)
+		return Result{Failure: done.Failure}, fmt.Errorf("record the end of the switch of %s: %w", s.name, err)
 	}
-	if failure == "" {
+	if failure == nil {
 		s.dropLeftovers(v.Paths)
 	}
-	return Result{Failure: failure}, nil
+	return Result{Failure: done.Failure}, nil
 }
 
 // switcher does the steps of one switch.
@@ -141,45 +142,45 @@ func (w switcher) newer() manifest.Service {
 	return w.to.Manifest
 }
 
-// stopAndSwap returns "" if the service is stopped and current leads to the next tree.
-func (w switcher) stopAndSwap(ctx context.Context) (failure string) {
+// stopAndSwap stops the service and points the link current at the next tree.
+func (w switcher) stopAndSwap(ctx context.Context) (err error) {
 	answersElsewhere := w.timeHealthy(ctx)
 	crash.Point("switch-stop", func() error {
-		failure = w.stop(ctx)
+		err = w.stop(ctx)
 		return nil
 	})
-	if failure != "" {
-		return w.giveUp(ctx, failure, "find out why it does not stop")
+	if err != nil {
+		return w.giveUp(ctx, err, "find out why it does not stop")
 	}
 	if answersElsewhere() {
-		return w.giveUp(ctx, "healthy succeeds while "+w.to.Manifest.Unit+" is stopped, so it does not ask this unit's instance",
+		return w.giveUp(ctx, fmt.Errorf("healthy succeeds while %s is stopped, so it does not ask this unit's instance", w.to.Manifest.Unit),
 			"correct that command or "+w.envFile())
 	}
 	if w.back {
-		if failure := w.run(ctx, w.newer(), manifest.BeforeRollback).Failure; failure != "" {
-			return w.giveUp(ctx, failure, "remove the cause")
+		if err := w.run(ctx, w.newer(), manifest.BeforeRollback).Err(); err != nil {
+			return w.giveUp(ctx, err, "remove the cause")
 		}
 	}
 	if w.from.Image == w.to.Image {
-		return ""
+		return nil
 	}
 	if err := crash.Point("switch-link", func() error { return w.setCurrent(w.to.Image) }); err != nil {
 		w.setCurrent(w.from.Image) // in case only the sync failed
-		return w.giveUp(ctx, "swap the link: "+err.Error(), "repair the file system")
+		return w.giveUp(ctx, fmt.Errorf("swap the link: %w", err), "repair the file system")
 	}
-	return ""
+	return nil
 }
 
-func (w switcher) stop(ctx context.Context) (failure string) {
+func (w switcher) stop(ctx context.Context) error {
 	m := w.newer()
 	if m.Unit != "" {
 		return w.stopUnit(ctx, m)
 	}
-	failure = w.run(ctx, m, manifest.Stop).Failure
-	if failure != "" && w.mayBeDown && w.down(ctx) {
-		return ""
+	err := w.run(ctx, m, manifest.Stop).Err()
+	if err != nil && w.mayBeDown && w.down(ctx) {
+		return nil
 	}
-	return failure
+	return err
 }
 
 // down reports whether nothing shows that the service runs: no process of its tree, and probes
@@ -213,40 +214,40 @@ func (w switcher) watchRestart() (restarted func() bool) {
 	}
 }
 
-func (w switcher) start(ctx context.Context, m manifest.Service) (failure string) {
+func (w switcher) start(ctx context.Context, m manifest.Service) error {
 	if m.Unit != "" {
 		return w.startUnit(ctx, m)
 	}
-	return w.run(ctx, m, manifest.Start).Failure
+	return w.run(ctx, m, manifest.Start).Err()
 }
 
-// startNext starts the tree that current leads to. resumed says that an earlier process swapped the link.
-func (w switcher) startNext(ctx context.Context, resumed bool) (failure string) {
+// startNext starts the tree that current points at. resumed is true if an earlier process swapped the link.
+func (w switcher) startNext(ctx context.Context, resumed bool) (err error) {
 	m := w.to.Manifest
 	if m.Unit != "" && !(resumed && w.startedWhole(ctx)) {
 		// Another unit's job may have started the service while the link led to the old tree.
-		if failure := w.stopUnit(ctx, m); failure != "" {
+		if err := w.stopUnit(ctx, m); err != nil {
 			w.startUnit(ctx, m) // for the companions
-			return failure
+			return err
 		}
 	}
 	crash.Point("switch-start", func() error {
-		failure = w.start(ctx, m)
+		err = w.start(ctx, m)
 		return nil
 	})
-	return failure
+	return err
 }
 
-// giveUp starts the version that ran before the switch, and returns the failure with what to do.
-func (w switcher) giveUp(ctx context.Context, failure, remedy string) string {
+// giveUp starts the version that ran before the switch, and returns cause with the remedy added.
+func (w switcher) giveUp(ctx context.Context, cause error, remedy string) error {
 	m := w.from.Manifest
-	again := w.start(ctx, m)
-	if again == "" {
-		return fmt.Sprintf("%s; the files of %s %s are unchanged, and it was started again: check that it runs, %s, and try again", failure, w.name, m.Version, remedy)
+	startErr := w.start(ctx, m)
+	if startErr == nil {
+		return fmt.Errorf("%w; the files of %s %s are unchanged, and it was started again: check that it runs, %s, and try again", cause, w.name, m.Version, remedy)
 	}
 	how := "end its processes and run the manifest's start command"
 	if m.Unit != "" {
 		how = fmt.Sprintf("run `systemctl kill --signal=KILL %s` and `systemctl start %[1]s`", m.Unit)
 	}
-	return fmt.Sprintf("%s; the files of %s %s are unchanged, but it may be down, because %s: on this host, %s", failure, w.name, m.Version, again, how)
+	return fmt.Errorf("%w; the files of %s %s are unchanged, but it may be down, because %v: on this host, %s", cause, w.name, m.Version, startErr, how)
 }

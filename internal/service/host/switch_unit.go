@@ -3,6 +3,7 @@ package host
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -17,42 +18,42 @@ import (
 
 func unitOf(m manifest.Service) unit.Unit { return unit.Unit{Name: m.Unit, Timeout: m.Timeout} }
 
-// noteCompanions sets the units that a switch will stop with the service, and has to start again.
-// It returns why the switch must not begin. A revert always may.
-func (s service) noteCompanions(ctx context.Context, v *view, in intent) (failure string) {
+// noteCompanions records in v the units that a switch stops with the service and must start again.
+// It returns an error if the switch must not begin. Hazards do not block a revert.
+func (s service) noteCompanions(ctx context.Context, v *view, in intent) error {
 	if v.Unit == "" {
-		return ""
+		return nil
 	}
 	u := unitOf(v.current.Manifest)
 	survey, err := u.Survey(ctx)
 	now, stateErr := u.State(ctx)
 	if err = errors.Join(err, stateErr); err != nil {
-		return s.name + " was not stopped: " + err.Error()
+		return fmt.Errorf("%s was not stopped: %w", s.name, err)
 	}
 	for _, h := range survey.Hazards {
 		if !h.Possible && !in.Back {
-			return s.name + " was not stopped, because " + h.String()
+			return fmt.Errorf("%s was not stopped, because %s", s.name, h.String())
 		}
 	}
 	// A version that has failed may have taken its dependents down.
 	if in.Back || v.Intent != nil || v.Failure != "" || !now.Active {
 		ended := func(c unit.Companion) bool { return c.Unsteady && v.Intent == nil } // a job, which is not repeated
 		if survey.Companions, err = u.Again(ctx, survey.Companions, slices.DeleteFunc(v.Companions, ended), v.Intent == nil && v.Boot != bootID()); err != nil {
-			return s.name + " was not stopped: " + err.Error()
+			return fmt.Errorf("%s was not stopped: %w", s.name, err)
 		}
 	}
 	v.Companions = survey.Companions
-	return ""
+	return nil
 }
 
-func (w switcher) stopUnit(ctx context.Context, m manifest.Service) (failure string) {
+func (w switcher) stopUnit(ctx context.Context, m manifest.Service) error {
 	u := unitOf(m)
 	err := u.Stop(ctx, w.companions)
 	if errors.Is(err, unit.ErrTimeout) && w.back {
 		u.Kill(ctx) // the next stop shows whether it has worked
 		err = u.Stop(ctx, w.companions)
 	}
-	return textOf(err)
+	return err
 }
 
 // killed says how the stop was cut short, or returns "". It is called before the start.
@@ -87,10 +88,10 @@ func (w switcher) timeHealthy(ctx context.Context) (succeeds func() bool) {
 // readyWait is how long the companions may wait for the service's health before their last start.
 const readyWait = time.Minute
 
-func (w switcher) startUnit(ctx context.Context, m manifest.Service) (failure string) {
+func (w switcher) startUnit(ctx context.Context, m manifest.Service) error {
 	u := unitOf(m)
 	if err := u.Start(ctx, w.companions); err != nil {
-		return err.Error() + w.leftStopped()
+		return fmt.Errorf("%w%s", err, w.leftStopped())
 	}
 	// systemd may call a service started before it serves, and a dependent may give up meanwhile.
 	needsService := func(c unit.Companion) bool { return strings.HasSuffix(c.Name, ".service") }
@@ -101,7 +102,7 @@ func (w switcher) startUnit(ctx context.Context, m manifest.Service) (failure st
 			}
 		}
 	}
-	return textOf(u.Revive(ctx, w.companions))
+	return u.Revive(ctx, w.companions)
 }
 
 // leftStopped names the companions after a failed start that no revert follows.

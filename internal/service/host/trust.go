@@ -100,15 +100,15 @@ func RelayKeys(ctx context.Context, c Config, lists []model.KeyList) (issues []s
 	}
 	for _, s := range all {
 		if a, err := s.adopted(); err == nil && len(a.Keys) > 0 { // Services reports the error
-			if issue := r.relayKeys(ctx, s, a, member, lists); issue != "" {
-				issues = append(issues, issue)
+			if err := r.relayKeys(ctx, s, a, member, lists); err != nil {
+				issues = append(issues, err.Error())
 			}
 		}
 	}
 	return issues, nil
 }
 
-func (r router) relayKeys(ctx context.Context, s service, a adoption, member staging.Trust, lists []model.KeyList) (issue string) {
+func (r router) relayKeys(ctx context.Context, s service, a adoption, member staging.Trust, lists []model.KeyList) error {
 	remedy := s.pinAgain()
 	p, news, err := s.keys(a, lists)
 	if err == nil && news {
@@ -118,14 +118,14 @@ func (r router) relayKeys(ctx context.Context, s service, a adoption, member sta
 		}
 	}
 	if err != nil {
-		return fmt.Sprintf("the keys of %s are not known: %v", s.name, err)
+		return fmt.Errorf("the keys of %s are not known: %v", s.name, err)
 	}
 	foreign := slices.DeleteFunc(slices.Clone(p.Keys), func(key string) bool { return slices.Contains(member.Keys(), key) })
 	switch {
 	case len(p.Keys) == 0:
-		return fmt.Sprintf("%s accepts no package on this host, because key lists have removed all its keys: %s", s.name, remedy)
+		return fmt.Errorf("%s accepts no package on this host, because key lists have removed all its keys: %s", s.name, remedy)
 	case len(foreign) > 0 && !member.AllowUnsigned:
-		return fmt.Sprintf("%s still trusts the key %s on this host, and this member does not: %s", s.name, strings.Join(foreign, ", "), remedy)
+		return fmt.Errorf("%s still trusts the key %s on this host, and this member does not: %s", s.name, strings.Join(foreign, ", "), remedy)
 	}
-	return ""
+	return nil
 }

@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -27,29 +28,29 @@ func (s *Service) set(f field) error {
 	if err != nil {
 		return err
 	}
-	if why := s.setText(f.name, text); why != "" {
-		return f.errorf("%s", why)
+	if err := s.setText(f.name, text); err != nil {
+		return f.errorf("%v", err)
 	}
 	return nil
 }
 
-// setText returns what is wrong with the value, or "".
-func (s *Service) setText(name, text string) string {
-	unless := func(ok bool, why string) string {
+// setText sets a field, and returns an error if the value is invalid.
+func (s *Service) setText(name, text string) error {
+	unless := func(ok bool, why string) error {
 		if ok {
-			return ""
+			return nil
 		}
-		return fmt.Sprintf("%q %s", text, why)
+		return fmt.Errorf("%q %s", text, why)
 	}
 	switch name {
 	case "name":
 		if s.Name = text; text == "theseus" || text == "theseusd" {
-			return text + " is reserved: choose another name, or build a package of Theseus itself with --bin"
+			return fmt.Errorf("%s is reserved: choose another name, or build a package of Theseus itself with --bin", text)
 		}
 		return unless(namePattern().MatchString(text), "is not a service name: use at most 63 lower-case letters and digits, with . _ or - between them")
 	case "version":
 		s.Version = text
-		return wrongVersion(text)
+		return checkVersion(text)
 	case "from":
 		s.From = text
 		return unless(CheckFrom(text) == nil, `is not a range of versions: write it as in ">= 3.3, < 3.5"`)
@@ -70,10 +71,13 @@ func (s *Service) setText(name, text string) string {
 		return unless(err == nil && n >= 1 && n <= 100, "is not a number of probes from 1 to 100: write it as in 3")
 	case "max-unavailable":
 		s.MaxUnavailable = text
-		return WrongUnavailable(text)
+		if why := WrongUnavailable(text); why != "" {
+			return errors.New(why)
+		}
+		return nil
 	case "unit":
 		if s.Unit = strings.TrimSuffix(text, ".service") + ".service"; s.Unit == "theseusd.service" {
-			return "Theseus upgrades itself from a package of its own: name the unit of the service"
+			return errors.New("Theseus upgrades itself from a package of its own: name the unit of the service")
 		}
 		return unless(unitPattern().MatchString(s.Unit) && !otherUnit.MatchString(text), "is not a systemd service: name one such as etcd.service or postgresql@15-main.service")
 	case "user":
@@ -84,14 +88,14 @@ func (s *Service) setText(name, text string) string {
 		return unless(platformPattern().MatchString(text), "is not a platform: write it as in linux/amd64")
 	}
 	s.Commands[Command(name)] = text
-	return ""
+	return nil
 }
 
-func wrongVersion(text string) string {
+func checkVersion(text string) error {
 	if _, ok := parseVersion(text); !ok || len(text) > 128 {
-		return fmt.Sprintf("%q is not a version: begin it with a number, as in 15.20, 3.4.23 or 9.2p1", text)
+		return fmt.Errorf("%q is not a version: begin it with a number, as in 15.20, 3.4.23 or 9.2p1", text)
 	}
-	return ""
+	return nil
 }
 
 var remedies = map[string]string{

@@ -1,7 +1,6 @@
 package manifest
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -34,14 +33,14 @@ func Parse(text []byte) (Manifest, error) {
 // ParseSource reads the manifest that a package is built from. A version other than ""
 // replaces that of the top level.
 func ParseSource(text []byte, version string) (Source, error) {
-	if why := wrongVersion(version); version != "" && why != "" {
-		return Source{}, errors.New(why)
+	if err := checkVersion(version); version != "" && err != nil {
+		return Source{}, err
 	}
 	return ParseChecked(text, version, nil)
 }
 
-// ParseChecked is ParseSource with a check of each command, which returns what is wrong or "".
-func ParseChecked(text []byte, version string, check func(command string) string) (Source, error) {
+// ParseChecked is ParseSource with an additional check of each command.
+func ParseChecked(text []byte, version string, check func(command string) error) (Source, error) {
 	return (&parser{check: check}).parse(text, version)
 }
 
@@ -54,7 +53,7 @@ func IsService(text []byte) bool {
 // parser reads either form of a manifest. The packed form has paths and platform in place of files.
 type parser struct {
 	packed bool
-	check  func(command string) string // may be nil
+	check  func(command string) error // may be nil
 	files  map[string][]Origin
 	claims []claim
 }
@@ -219,8 +218,8 @@ func (p *parser) service(b block, where string) (Service, error) {
 		if p.check == nil || s.Commands[c] == "" {
 			continue
 		}
-		if why := p.check(s.Commands[c]); why != "" {
-			return s, b[string(c)].errorf("%s", why)
+		if err := p.check(s.Commands[c]); err != nil {
+			return s, b[string(c)].errorf("%v", err)
 		}
 	}
 	slices.Sort(s.Paths)

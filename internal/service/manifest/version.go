@@ -60,11 +60,11 @@ func PointText(service, version string, rule model.RollbackRule) string {
 // CheckRelease returns why a manifest could not have this name or version.
 func CheckRelease(name, version string) error {
 	var s Service
-	if why := s.setText("name", name); why != "" {
-		return fmt.Errorf("name: %s", why)
+	if err := s.setText("name", name); err != nil {
+		return fmt.Errorf("name: %w", err)
 	}
-	if why := wrongVersion(version); why != "" {
-		return fmt.Errorf("version: %s", why)
+	if err := checkVersion(version); err != nil {
+		return fmt.Errorf("version: %w", err)
 	}
 	return nil
 }

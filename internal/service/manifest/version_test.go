@@ -67,8 +67,8 @@ func TestCompare_WideForms(t *testing.T) {
 	rising := []string{"1.1.1", "1.1.1a", "1.1.1w", "1.1.1za", "1.2", "1.2.0.4-rc.1", "1.2.0.4", "1.2.0.10", "1.2.1", "1.8.0_92", "1.8.0_392",
 		"9.2", "9.2p1", "9.2p2", "9.2p10", "9.3", "1:10.11.9", "1:10.11.18", "10.11.19", "17beta2", "17~beta10", "17rc1", "17.0", "42", "20240101"}
 	for i, a := range rising {
-		if why := wrongVersion(a); why != "" {
-			t.Error(why)
+		if err := checkVersion(a); err != nil {
+			t.Error(err)
 		}
 		for j, b := range rising {
 			if Lower(a, b) != (i < j) || SameVersion(a, b) != (i == j) {
@@ -80,7 +80,7 @@ func TestCompare_WideForms(t *testing.T) {
 		t.Error("an epoch must count only if both have one, and a trailing zero never")
 	}
 	for _, text := range []string{"", "latest", "3f2a9c1", "1..2", "1.2 ", "1.2/..", "1:", "404 Not Found", "1.2.3.99999999999999999999"} {
-		if wrongVersion(text) == "" {
+		if checkVersion(text) == nil {
 			t.Errorf("%q is accepted", text)
 		}
 	}

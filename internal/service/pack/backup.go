@@ -9,8 +9,8 @@ import (
 
 var pipe = regexp.MustCompile(`[^|]\|[^|]`)
 
-// hiddenFailure warns of a backup such as `dump | gzip`, which succeeds although the dump has failed.
-func hiddenFailure(s manifest.Service) string {
+// pipeWarning warns of a backup such as `dump | gzip`, which succeeds although the dump has failed.
+func pipeWarning(s manifest.Service) string {
 	if command := s.Commands[manifest.Backup]; pipe.MatchString(command) && !strings.Contains(command, "pipefail") {
 		return "the backup of " + s.Name + " has a pipe, and sh ignores a failure before its last command: write a file first, or use `bash -o pipefail -c '...'`"
 	}

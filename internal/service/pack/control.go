@@ -72,8 +72,8 @@ func debsOf(t *tree, all []*tree) manifest.Debs {
 	return d
 }
 
-// contradiction returns a warning if a service has Debian packages and none of its version, or "".
-func contradiction(s manifest.Service) string {
+// debVersionWarning returns a warning if a service has Debian packages and none of its version, or "".
+func debVersionWarning(s manifest.Service) string {
 	if len(s.Debs.Own) == 0 || s.Debs.Version(s.Version) != "" {
 		return ""
 	}

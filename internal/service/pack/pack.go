@@ -52,14 +52,14 @@ func BuildFile(ctx context.Context, out, manifestFile string, o Options) error {
 	return nil
 }
 
-// syntaxError has sh read a command without running it. A host would find the error only after
-// it has stopped the service.
-func syntaxError(command string) string {
+// checkSyntax has sh parse a command without running it. Otherwise a host would find a syntax error
+// only after it has stopped the service.
+func checkSyntax(command string) error {
 	out, err := exec.Command("/bin/sh", "-n", "-c", command).CombinedOutput()
 	if err == nil {
-		return ""
+		return nil
 	}
-	return fmt.Sprintf("sh cannot read it (%s): correct the command", cmp.Or(strings.Join(strings.Fields(string(out)), " "), err.Error()))
+	return fmt.Errorf("sh cannot read it (%s): correct the command", cmp.Or(strings.Join(strings.Fields(string(out)), " "), err.Error()))
 }
 
 func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
@@ -70,7 +70,7 @@ func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
 		}
 		o.Text = text
 	}
-	source, err := manifest.ParseChecked(o.Text, o.Version, syntaxError)
+	source, err := manifest.ParseChecked(o.Text, o.Version, checkSyntax)
 	if err != nil {
 		return fmt.Errorf("%s: %w", manifestFile, err)
 	}
@@ -90,7 +90,7 @@ func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
 	}
 	for i, t := range trees {
 		source.Services[i].Debs = debsOf(t, trees)
-		for _, text := range []string{contradiction(source.Services[i]), hiddenFailure(source.Services[i])} {
+		for _, text := range []string{debVersionWarning(source.Services[i]), pipeWarning(source.Services[i])} {
 			if text != "" && o.Warn != nil {
 				o.Warn(text)
 			}

@@ -39,6 +39,14 @@ type Outcome struct {
 	Stdout   string // its end, not masked
 }
 
+// Err returns Failure as an error, or nil if the command succeeded.
+func (o Outcome) Err() error {
+	if o.Failure == "" {
+		return nil
+	}
+	return errors.New(o.Failure)
+}
+
 // guarded runs $0 beside a process that kills the whole process group when descriptor 3 reaches
 // its end. That happens when this process dies, however it dies.
 const guarded = `( (trap '' TERM HUP INT; read -r _ <&3; kill -KILL 0) >/dev/null 2>&1 & ); exec /bin/sh -c "$0" sh "$@" 3<&-`
