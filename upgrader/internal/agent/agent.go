@@ -147,5 +147,5 @@ func (a *Agent) Survey(ctx context.Context, p ledger.Picture) (drive.Survey, err
 	return drive.Survey{}, a.retry(t)
 }
 
-// answerAge is how old a survey may be when the tables decide by it.
+// answerAge is the maximum age of a survey that the decision tables use.
 const answerAge = 2 * time.Second

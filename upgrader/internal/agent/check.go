@@ -17,9 +17,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// The effects outside of a turn: nothing is stopped in them.
+// The effects outside of a turn. None of them stops a service.
 
-// Unpack installs the trees of an archive for the services of this host, and returns why it cannot.
+// Unpack installs the trees of an archive for the services of this host, and returns the failures.
 func (a *Agent) Unpack(ctx context.Context, archive model.Archive) []string {
 	if err := a.install(ctx, archive); err != nil {
 		return []string{ledger.Brief(err)}
@@ -53,8 +53,8 @@ func (a *Agent) install(ctx context.Context, archive model.Archive) error {
 	return a.Host.Install(ctx, pkg, archive.Size, lists)
 }
 
-// Try returns what stands in the way of an upgrade on this host: it unpacks the package, looks
-// for drift, inspects each service, and runs its command check.
+// Try returns the obstacles to an upgrade on this host. It unpacks the package, looks for drift, inspects
+// each service, and runs its check command.
 func (a *Agent) Try(ctx context.Context, up *model.Upgrade) (findings []string) {
 	if findings = a.Unpack(ctx, up.Archive); len(findings) > 0 {
 		return findings
@@ -101,7 +101,7 @@ func (a *Agent) try(ctx context.Context, up *model.Upgrade, b model.ServiceBuild
 			return errors.New(f.String())
 		}
 	}
-	return failed(a.Host.Run(ctx, b.Name, image, manifest.Check))
+	return resultError(a.Host.Run(ctx, b.Name, image, manifest.Check))
 }
 
 func (a *Agent) check(ctx context.Context, t *task) error {
@@ -151,8 +151,8 @@ func (a *Agent) verify(ctx context.Context, t *task) error {
 		if err != nil {
 			return err
 		}
-		if why := r.fault(pass.Target(up, row)); why != "" {
-			return fmt.Errorf("%s on %s: %s", row.Service, a.Self.Name, why)
+		if err := r.check(pass.Target(up, row)); err != nil {
+			return fmt.Errorf("%s on %s: %v", row.Service, a.Self.Name, err)
 		}
 	}
 	t.outcome = rollout.Action{Op: fsm.OpUpgradeVerified, Body: fsm.UpgradeMember{ID: up.ID, Member: a.Self.ID, Note: a.Self.Name + ": verified"}}

@@ -14,7 +14,7 @@ func (m *member) crashAt(event string) {
 	m.at(m.name+" "+event, func() { m.crash(1500 * time.Millisecond) })
 }
 
-// expectUndrained wants an undrain after the host's last start, and no journal.
+// expectUndrained checks that an undrain followed the host's last start, and that no journal is left.
 func (m *member) expectUndrained() {
 	m.t.Helper()
 	m.wait(2 * time.Second)
@@ -68,7 +68,7 @@ func TestCrash_Revert(t *testing.T) {
 func TestCrash_FailedStart(t *testing.T) {
 	for name, c := range map[string]struct {
 		at      string
-		resumes int // that fail, so that the turn resumes the switch and not the monitor
+		resumes int // number of failing Resume calls, so that the turn resumes the switch before the monitor can
 	}{
 		"seen by the dead process": {"start:new", 0},
 		"seen by the monitor":      {"stop", 0},

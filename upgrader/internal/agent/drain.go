@@ -18,8 +18,8 @@ import (
 
 // The steps of a turn before the service is stopped.
 
-// prepare makes sure, before the claim, that the tree is there and that the service can spare
-// this instance. It waits for the latter until the deadline of the turn.
+// prepare checks, before the turn is claimed, that the tree is installed and that the instance is safe to
+// stop. The second check is retried until the turn's deadline.
 func (t *turn) prepare(ctx context.Context) error {
 	s, err := t.service(ctx, t.build.Name)
 	if err == nil && !t.Upgrade.Turn.Back {
@@ -40,10 +40,10 @@ func (t *turn) prepare(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if why, err := t.needed(ctx, own.Healthy || own.Serves && t.Upgrade.Turn.Back); err != nil {
+		if err := t.checkSafeToStop(ctx, own.Healthy || own.Serves && t.Upgrade.Turn.Back); isFailure(err) {
+			return fmt.Errorf("%s: %v", t.Self.Name, err) // not wrapped, so that it is retried
+		} else if err != nil {
 			return err
-		} else if why != "" {
-			return fmt.Errorf("%s: %s", t.Self.Name, why)
 		}
 	}
 	t.mu.Lock()
@@ -57,7 +57,7 @@ func (t *turn) prepare(ctx context.Context) error {
 func (t *turn) refuseDrift(ctx context.Context) error {
 	drift, err := t.Host.Drift(ctx, t.build.Name)
 	if err != nil || len(drift) == 0 {
-		return nil // a tree that cannot be read is a reason to leave it
+		return nil // an unreadable tree must not block the revert
 	}
 	if own, err := t.probe(ctx, t.build.Name); err != nil || !own.Healthy {
 		return err
@@ -65,16 +65,16 @@ func (t *turn) refuseDrift(ctx context.Context) error {
 	return model.Problemf(model.Refused, "was not reverted, because it is healthy and has drift (undo that and roll back again; to give up added files instead, stop the instance first): %s", drift[0])
 }
 
-// needed says why the service cannot spare this instance. An unhealthy one is not asked for.
-func (t *turn) needed(ctx context.Context, healthy bool) (why string, err error) {
+// checkSafeToStop runs safe-to-stop, unless the instance is unhealthy.
+func (t *turn) checkSafeToStop(ctx context.Context, healthy bool) error {
 	if !healthy {
-		return "", nil
+		return nil
 	}
-	failure, err := t.command(ctx, manifest.SafeToStop)
-	if failure != "" {
-		why = t.build.Name + " cannot spare this instance now: " + failure
+	err := t.command(ctx, manifest.SafeToStop)
+	if isFailure(err) {
+		return fmt.Errorf("%s cannot spare this instance now: %w", t.build.Name, err)
 	}
-	return why, err
+	return err
 }
 
 // drain asks all hosts again, drains the instance, hands its leadership over, and records the
@@ -86,17 +86,14 @@ func (t *turn) drain(ctx context.Context) error {
 	}
 	if own := now.of[t.Self.ID]; own.Running != "" && !own.Stale && !t.Upgrade.Turn.Back &&
 		manifest.SameVersion(own.Running, t.version()) && !manifest.SameVersion(own.Running, own.Version) {
-		return t.untouched(ctx, fmt.Sprintf("running-version prints %s while the files are %s, so it does not ask this host's instance: correct it or the env file", own.Running, own.Version))
+		return t.abort(ctx, failure(fmt.Sprintf("running-version prints %s while the files are %s, so it does not ask this host's instance: correct it or the env file", own.Running, own.Version)))
 	}
-	why := t.objection(now)
-	if why == "" {
-		var err error
-		if why, err = t.needed(ctx, now.Healthy[t.Self.ID]); err != nil {
-			return err
-		}
+	healthy := now.Healthy[t.Self.ID]
+	if err := t.checkSurvey(now); err != nil {
+		return t.giveBack(err)
 	}
-	if why != "" {
-		return t.end(rollout.GivenBack(t.Upgrade, t.Self.ID), why)
+	if err := t.checkSafeToStop(ctx, healthy); err != nil {
+		return t.giveBack(err)
 	}
 
 	if t.has(manifest.Drain) || t.has(manifest.Undrain) {
@@ -105,16 +102,9 @@ func (t *turn) drain(ctx context.Context) error {
 			return err
 		}
 	}
-	var failure string
-	err := crash.Point("service-drain", func() (err error) {
-		failure, err = t.command(ctx, manifest.Drain)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	if failure != "" && now.Healthy[t.Self.ID] { // an unhealthy instance may be unable to drain, and must still be replaced
-		return t.untouched(ctx, failure)
+	err := atCrashPoint("service-drain", func() error { return t.command(ctx, manifest.Drain) })
+	if retryable(err) || err != nil && healthy { // an unhealthy instance may be unable to drain, and must still be replaced
+		return t.abort(ctx, err)
 	}
 
 	if err := t.noteNeighbours(ctx); err != nil {
@@ -130,10 +120,8 @@ func (t *turn) drain(ctx context.Context) error {
 		point = ""
 	}
 	if leads && t.has(manifest.HandOver) && len(now.Healthy) > 1 {
-		if failure, err := t.handOver(ctx); err != nil {
-			return err
-		} else if failure != "" && now.Healthy[t.Self.ID] {
-			return t.untouched(ctx, failure)
+		if err := t.handOver(ctx); retryable(err) || err != nil && healthy {
+			return t.abort(ctx, err)
 		}
 	}
 	if passed, err := t.passPoint(ctx, point); !passed {
@@ -142,48 +130,60 @@ func (t *turn) drain(ctx context.Context) error {
 	return t.end(model.StepLeaving, "")
 }
 
-// objection says why this instance may not be stopped, by a survey. It notes when it had none.
-func (t *turn) objection(now answers) string {
+// checkSurvey returns a failure if a survey forbids stopping this instance. Otherwise it sets t.cleared.
+func (t *turn) checkSurvey(now answers) error {
 	why := rollout.Objection(t.Upgrade, rollout.Observed{Me: t.Self.ID, Members: t.Members, Answered: now.Healthy, Leaders: now.Leaders, Reasons: now.Reasons})
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.cleared = (time.Time{}); why == "" {
 		t.cleared = time.Now()
 	}
-	return why
+	return failureOf(why)
 }
 
-// stale says why the switch may not begin any more. A long drain, a crash or a lost quorum may
-// lie between the last survey and the switch, and then the hosts are asked again.
-func (t *turn) stale(ctx context.Context) (why string, err error) {
+// recheck returns a failure if the switch may no longer begin. It repeats the survey if the last
+// one is too old, as after a long drain, a crash or a lost quorum.
+func (t *turn) recheck(ctx context.Context) error {
 	s, err := t.service(ctx, t.build.Name)
 	t.mu.Lock()
 	fresh := time.Since(t.cleared) < answerAge
 	t.mu.Unlock()
 	begun := s.Switching || t.journal.Switched || s.Image == t.target && kind.Of(t.Upgrade).HasPackage
 	if err != nil || fresh || begun {
-		return "", err
+		return err
 	}
 	now := t.surveyHosts(ctx)
 	if slices.Contains(now.Leaders, t.Self.ID) && now.Healthy[t.Self.ID] && t.has(manifest.HandOver) && len(now.Healthy) > 1 {
-		return "it leads " + t.build.Name + " again", nil
+		return failure("it leads " + t.build.Name + " again")
 	}
-	return t.objection(now), nil
+	return t.checkSurvey(now)
 }
 
-// untouched fails a turn before the service was stopped.
-func (t *turn) untouched(ctx context.Context, failure string) error {
-	reason := fmt.Sprintf("%s; %s was not stopped", failure, t.build.Name)
-	if failure, err := t.undrain(ctx); err != nil {
+// giveBack gives the turn back if cause is a failure, and otherwise returns cause.
+func (t *turn) giveBack(cause error) error {
+	if !isFailure(cause) {
+		return cause
+	}
+	return t.end(rollout.GivenBack(t.Upgrade, t.Self.ID), cause.Error())
+}
+
+// abort undrains the instance and fails the turn before the service is stopped. If cause is not
+// a failure, it only returns cause.
+func (t *turn) abort(ctx context.Context, cause error) error {
+	if !isFailure(cause) {
+		return cause
+	}
+	reason := fmt.Sprintf("%v; %s was not stopped", cause, t.build.Name)
+	if err := t.undrain(ctx); isFailure(err) {
+		reason += ", and is still drained: " + err.Error()
+	} else if err != nil {
 		return err
-	} else if failure != "" {
-		reason += ", and is still drained: " + failure
 	}
 	return t.end(model.StepFailed, reason)
 }
 
-// passPoint records the point of no return for a reason, if there is one. If an operator has
-// asked for a stop or a rollback meanwhile, the turn is given back instead.
+// passPoint records the point of no return, unless reason is empty. If an operator has requested a stop or a
+// rollback meanwhile, it gives the turn back instead.
 func (t *turn) passPoint(ctx context.Context, reason string) (passed bool, err error) {
 	if reason == "" {
 		return true, nil
@@ -203,34 +203,32 @@ func (t *turn) passPoint(ctx context.Context, reason string) (passed bool, err e
 	return false, t.end(rollout.Yet(t.Upgrade.Turn), "a stop or a rollback was requested before the point of no return")
 }
 
-// handOver has another instance lead. It asks first whether this one still does, so that it
-// never causes a second failover.
-func (t *turn) handOver(ctx context.Context) (failure string, err error) {
+// handOver moves the service's leadership to another instance. It first checks that this one still
+// leads, so that it never causes a second failover.
+func (t *turn) handOver(ctx context.Context) error {
 	own, err := t.probe(ctx, t.build.Name)
 	if err != nil || !own.Leader {
-		return "", err
+		return err
 	}
 	began := time.Now()
-	err = crash.Point("service-hand-over", func() (err error) {
-		failure, err = t.command(ctx, manifest.HandOver)
+	if err := atCrashPoint("service-hand-over", func() error { return t.command(ctx, manifest.HandOver) }); err != nil {
 		return err
-	})
-	if failure != "" || err != nil {
-		return failure, err
 	}
 	var leader string
-	why, err := t.await(ctx, t.build.Timeout, "another instance to lead", func() (string, bool, error) {
+	err = t.await(ctx, t.build.Timeout, "another instance to lead", func() (bool, error) {
 		now := t.surveyHosts(ctx)
 		if len(now.Leaders) != 1 || now.Leaders[0] == t.Self.ID {
-			return "no other instance leads alone", false, nil
+			return false, failure("no other instance leads alone")
 		}
 		leader = t.Members[now.Leaders[0]].Name
-		return "", false, nil
+		return false, nil
 	})
-	if why != "" || err != nil {
-		return fmt.Sprintf("hand-over: %s after %s", why, rollout.Span(t.build.Timeout)), err
+	if isFailure(err) {
+		return fmt.Errorf("hand-over: %w after %s", err, rollout.Span(t.build.Timeout))
+	} else if err != nil {
+		return err
 	}
 	took := rollout.Span(time.Since(began).Round(time.Millisecond))
-	return "", ledger.IgnoreConflict(t.ledger.Propose(ctx, fsm.OpUpgradeEvent, fsm.UpgradeEvent{ID: t.Upgrade.ID, Member: t.Self.ID, Leader: leader, Took: took,
+	return ledger.IgnoreConflict(t.ledger.Propose(ctx, fsm.OpUpgradeEvent, fsm.UpgradeEvent{ID: t.Upgrade.ID, Member: t.Self.ID, Leader: leader, Took: took,
 		Note: fmt.Sprintf("%s: %s%s in %s", t.Self.Name, rollout.HandedOver, leader, took)}))
 }

@@ -111,7 +111,7 @@ func (h fakeHost) Probe(ctx context.Context, _ string) (host.Probe, error) {
 	return p, nil
 }
 
-// Run notes the image of a command unless it is the package's.
+// Run records the command as an event, with its image unless that is the package's.
 func (h fakeHost) Run(ctx context.Context, _, image string, c manifest.Command) (host.Result, error) {
 	defer h.lock()()
 	call := string(c)

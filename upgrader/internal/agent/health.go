@@ -12,34 +12,33 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// await calls ask until it has no objection, ask calls its objection final, or limit has passed,
-// and returns the last objection. A service is often ready within milliseconds, so the pause
-// between two calls starts short and grows.
-func (t *turn) await(ctx context.Context, limit time.Duration, what string, ask func() (why string, final bool, err error)) (string, error) {
+// await repeats try while it returns a failure that is not final, for at most limit, and returns its
+// last error. A service is often ready within milliseconds, so the pause starts short and grows.
+func (t *turn) await(ctx context.Context, limit time.Duration, what string, try func() (final bool, err error)) error {
 	began := time.Now()
-	defer t.say("")
-	for told := false; ; {
-		why, final, err := ask()
-		if err = cmp.Or(err, ctx.Err()); err != nil {
-			return "", err
+	defer t.setWaiting("")
+	for announced := false; ; {
+		final, err := try()
+		if retryable(err) {
+			return err
 		}
 		waited := time.Since(began)
-		if why == "" || final || waited >= limit {
-			return why, nil
+		if err == nil || final || waited >= limit || ctx.Err() != nil {
+			return cmp.Or(ctx.Err(), err)
 		}
-		if waited >= 3*t.Poll && !told {
-			t.say(fmt.Sprintf("%s waits up to %s for %s: %s", t.Self.Name, rollout.Span(limit), what, why))
-			told = true
+		if waited >= 3*t.Poll && !announced {
+			t.setWaiting(fmt.Sprintf("%s waits up to %s for %s: %v", t.Self.Name, rollout.Span(limit), what, err))
+			announced = true
 			t.Wake()
 		}
 		if err := sleep(ctx, min(max(waited/4, t.Poll/50), t.Poll, limit-waited)); err != nil {
-			return "", err
+			return err
 		}
 	}
 }
 
-// healthWait is how long an instance may take to become healthy. The run option does not
-// shorten that for a version that the host is reverted to.
+// healthWait returns how long an instance may take to become healthy. The run option does not apply to a
+// revert.
 func (t *turn) healthWait() time.Duration {
 	reverts := t.Upgrade.Turn.Back || t.journal.Failure != ""
 	if d, err := time.ParseDuration(t.Upgrade.Options.More[model.OptionHealthWait]); err == nil && !reverts {
@@ -48,88 +47,90 @@ func (t *turn) healthWait() time.Duration {
 	return t.build.Timeout
 }
 
-// look is the result of one probe in a turn.
-type look struct {
-	reading        // of this instance
-	why     string // the objection, or ""
-	own     bool   // the objection is to this instance
+// observation is the result of one health check in a turn.
+type observation struct {
+	reading      // of this instance
+	own     bool // a failure of the check is this instance's fault
 }
 
-// hopeless reports whether an instance that was started by a switch will not get well by waiting.
+// hopeless reports whether waiting is pointless for an instance that a switch has started.
 func (r reading) hopeless() bool { return r.Healthy && r.Mismatch != "" || r.Crashed || r.Down }
 
-// awaitGood waits for a look without an objection. With others set, that includes the instances on
-// other hosts.
-func (t *turn) awaitGood(ctx context.Context, image string, others bool) (l look, err error) {
-	_, err = t.await(ctx, t.healthWait(), t.build.Name+" to become healthy", func() (_ string, _ bool, err error) {
-		l, err = t.look(ctx, image, others)
-		return l.why, l.hopeless(), err
+// awaitHealthy waits until observe succeeds.
+func (t *turn) awaitHealthy(ctx context.Context, image string, others bool) (o observation, err error) {
+	err = t.await(ctx, t.healthWait(), t.build.Name+" to become healthy", func() (final bool, err error) {
+		o, err = t.observe(ctx, image, others)
+		return o.hopeless(), err
 	})
-	if l.why != "" && !l.hopeless() {
-		l.why = fmt.Sprintf("not healthy within %s: %s", rollout.Span(t.healthWait()), l.why)
+	if isFailure(err) && !o.hopeless() {
+		err = fmt.Errorf("not healthy within %s: %w", rollout.Span(t.healthWait()), err)
 	}
-	return l, err
+	return o, err
 }
 
-const sickInProbation = "became unhealthy during its probation: "
+func probationFailure(err error) error {
+	return fmt.Errorf("became unhealthy during its probation: %w", err)
+}
 
 // probation waits for good health, and then for the run's probation time, in which the instance
 // must stay healthy and be the same process. It begins again if the host starts to shut down.
-func (t *turn) probation(ctx context.Context, image string, others bool) (look, error) {
-	first, err := t.awaitGood(ctx, image, others)
-	if first.Crashed {
-		first.why = sickInProbation + first.why
+func (t *turn) probation(ctx context.Context, image string, others bool) (observation, error) {
+	first, err := t.awaitHealthy(ctx, image, others)
+	if isFailure(err) && first.Crashed {
+		err = probationFailure(err)
 	}
-	if first.why != "" || err != nil {
+	if err != nil {
 		return first, err
 	}
 	for end := time.Now().Add(t.Upgrade.Options.Probation); time.Now().Before(end); {
 		if err := sleep(ctx, min(t.Poll, time.Until(end))); err != nil {
-			return look{}, err
+			return observation{}, err
 		}
-		switch l, err := t.look(ctx, image, others); {
-		case cmp.Or(err, ctx.Err()) != nil:
-			return look{}, cmp.Or(err, ctx.Err())
-		case !l.Crashed && l.Process != "" && first.Process != "" && l.Process != first.Process:
-			return look{why: "was restarted during its probation", own: true}, nil
-		case l.Starting:
+		switch o, err := t.observe(ctx, image, others); {
+		case retryable(err):
+			return observation{}, err
+		case ctx.Err() != nil:
+			return observation{}, ctx.Err()
+		case !o.Crashed && o.Process != "" && first.Process != "" && o.Process != first.Process:
+			return observation{own: true}, failure("was restarted during its probation")
+		case o.Starting:
 			return t.probation(ctx, image, others)
-		case l.why != "":
-			l.why = sickInProbation + l.why
-			return l, nil
+		case err != nil:
+			return o, probationFailure(err)
 		}
 	}
-	return look{}, nil
+	return observation{}, nil
 }
 
-// look probes once. With others set, that includes the other instances and the neighbours.
-func (t *turn) look(ctx context.Context, image string, others bool) (look, error) {
-	l, err := t.lookAtService(ctx, image, others)
-	if others && l.why == "" && err == nil {
-		l.why, l.Starting = t.brokenNeighbour(ctx)
-		l.own = true
+// observe checks once that this instance is healthy and runs image. With others set, it also checks
+// the instances on other hosts and the neighbours.
+func (t *turn) observe(ctx context.Context, image string, others bool) (observation, error) {
+	o, err := t.observeService(ctx, image, others)
+	if others && err == nil {
+		o.Starting, err = t.checkNeighbours(ctx)
+		o.own = true
 	}
-	return l, err
+	return o, err
 }
 
-// lookAtService judges the other hosts of a wave by their reports, because a survey by every holder
-// would cost the square of the hosts.
-func (t *turn) lookAtService(ctx context.Context, image string, others bool) (look, error) {
+// observeService is observe without the neighbours. In a wave it uses the other hosts' recorded
+// reports, because a survey by every holder would take a quadratic number of requests.
+func (t *turn) observeService(ctx context.Context, image string, others bool) (observation, error) {
 	if others && t.Upgrade.Turn.Wave == 0 {
 		now := t.surveyHosts(ctx)
 		r := now.of[t.Self.ID].reading
-		if err := now.silent[t.Self.ID]; err != nil || r.fault(image) != "" {
-			return look{r, r.fault(image), true}, err
+		if err := cmp.Or(now.silent[t.Self.ID], r.check(image)); err != nil {
+			return observation{r, true}, err
 		}
-		return look{r, t.unhealthyOthers(t.Upgrade, now.Survey), false}, nil
+		return observation{reading: r}, t.checkOthers(t.Upgrade, now.Survey)
 	}
 	r, err := t.probe(ctx, t.build.Name)
-	if why := r.fault(image); why != "" || err != nil || !others {
-		return look{r, why, true}, err
+	if err = cmp.Or(err, r.check(image)); err != nil || !others {
+		return observation{r, true}, err
 	}
 	p, err := t.ledger.Look()
 	if err != nil || p.ByID(t.Upgrade.ID) == nil {
-		return look{reading: r}, err
+		return observation{reading: r}, err
 	}
 	reported := drive.Survey{Healthy: map[string]bool{}, Reasons: map[string]string{}}
 	for id, m := range p.Members {
@@ -137,13 +138,12 @@ func (t *turn) lookAtService(ctx context.Context, image string, others bool) (lo
 			reported.Healthy[id], reported.Reasons[id] = in.Healthy, in.Reason
 		}
 	}
-	return look{r, t.unhealthyOthers(p.ByID(t.Upgrade.ID), reported), false}, nil
+	return observation{reading: r}, t.checkOthers(p.ByID(t.Upgrade.ID), reported)
 }
 
-// unhealthyOthers names an unhealthy instance on a host without a turn, if such instances use up
-// max-unavailable and the run has not accepted them. A member that does not answer says nothing about
-// its instance; the next turn waits for it.
-func (t *turn) unhealthyOthers(up *model.Upgrade, now drive.Survey) string {
+// checkOthers returns a failure if unhealthy instances on hosts without a turn use up max-unavailable
+// and the run has not accepted them. Unreachable members do not count; the next turn waits for them.
+func (t *turn) checkOthers(up *model.Upgrade, now drive.Survey) error {
 	accepted := pass.AcceptsUnhealthy(up) || up.Phase == model.PhaseFinished
 	spare := pass.MaxUnavailable(up, t.build.Name)
 	for _, row := range up.Members {
@@ -153,8 +153,8 @@ func (t *turn) unhealthyOthers(up *model.Upgrade, now drive.Survey) string {
 			continue
 		}
 		if spare--; spare == 0 {
-			return fmt.Sprintf("%s is not healthy on %s: %s", t.build.Name, t.Members[row.ID].Name, now.Reasons[row.ID])
+			return failure(fmt.Sprintf("%s is not healthy on %s: %s", t.build.Name, t.Members[row.ID].Name, now.Reasons[row.ID]))
 		}
 	}
-	return ""
+	return nil
 }

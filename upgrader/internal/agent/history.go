@@ -12,16 +12,16 @@ const (
 	// crashMemory is how long an instance counts as unhealthy after it has died. A supervisor
 	// may restart it more quickly than a probe can notice.
 	crashMemory = 30 * time.Second
-	// Where the supervisor does not count deaths, loopStarts starts within loopWindow are one.
+	// If the supervisor does not count crashes, loopStarts starts within loopWindow count as a crash.
 	loopStarts = 3
 	loopWindow = 10 * time.Minute
 )
 
-// history is what the probes since the last switch tell about an instance, and a single one cannot.
+// history accumulates an instance's probes since the last switch, to detect crashes and restart loops.
 type history struct {
 	since time.Time // of that switch; earlier probes do not count
 
-	unit string // another adoption may name another one, or none
+	unit string // the systemd unit; a new adoption may change or remove it
 
 	process  string
 	restarts int
@@ -37,7 +37,7 @@ type history struct {
 	unwell time.Time // when the probes began to fail
 }
 
-// note adds a probe. It returns how the instance has died, if it has lately.
+// note adds a probe. It returns a description of the instance's recent crash, or "".
 func (h *history) note(now time.Time, got host.Probe) (crash string) {
 	replaced := got.Process != "" && h.process != "" && got.Process != h.process
 	if replaced && (h.proven || len(h.starts) > 0) {

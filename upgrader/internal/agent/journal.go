@@ -11,11 +11,11 @@ import (
 	"github.com/theseusd/theseus/internal/durable"
 )
 
-// journal is what a host must remember of a turn without the cluster. Each service has one file
-// in the data directory, from the drain until nothing is owed any more.
+// journal is the state of a turn that a host needs without the cluster. Each service has one file in the data
+// directory, from the drain until the turn is over and the instance is undrained.
 type journal struct {
 	Turn string `json:"turn"` // see turnKey
-	// Undrain is the image whose manifest has the command undrain that is owed; "" is none.
+	// Undrain is the image whose undrain command is still to run, or "".
 	Undrain  string `json:"undrain,omitempty"`
 	Begun    bool   `json:"begun,omitempty"`    // this turn has asked the host to switch
 	Switched bool   `json:"switched,omitempty"` // the service was started from the turn's tree
@@ -23,7 +23,7 @@ type journal struct {
 	Neighbours []string `json:"neighbours,omitempty"`
 	// Failure is why the turn has failed. Once it is set, the turn never goes forward again.
 	Failure string `json:"failure,omitempty"`
-	Blame   bool   `json:"blame,omitempty"` // the failure is that of the new version
+	Blame   bool   `json:"blame,omitempty"` // the new version caused the failure
 }
 
 func (a *Agent) journalPath(service string) string {

@@ -35,8 +35,8 @@ func (a *Agent) askList(ctx context.Context, id string) (all []model.Instance, e
 	return all, err
 }
 
-// List returns every adopted service of the cluster, by name, with the last probe of each
-// host. Nothing is said to be healthy on a member that does not answer.
+// List returns every adopted service of the cluster, by name, with the last probe of each host. Instances on
+// an unreachable member are never reported as healthy.
 func (a *Agent) List(ctx context.Context) ([]model.Service, error) {
 	p, err := a.ledger.Look()
 	if err != nil {

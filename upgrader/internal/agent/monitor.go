@@ -26,15 +26,15 @@ type instance struct {
 
 	// Guarded by Agent.mu.
 	state        model.Instance
-	latest       string    // the reason of the last probe; state keeps the first, so that the record rests
-	probed       time.Time // when the probe began that state is from
+	latest       string    // the reason from the last probe; state keeps the first reason, to avoid rewriting the record
+	probed       time.Time // start of the probe that produced state
 	expires      time.Time // when state is too old to count
 	history      history
-	onTrial      string // the image that an uncompleted run has brought; only then do its companions count
+	onTrial      string // the image installed by an uncompleted run; companions are checked only for this image
 	watching     bool   // a goroutine probes it
 	tidying      bool   // a goroutine tidies it
-	untidy       string // why that has failed
-	staysDrained bool   // that reason is errStaysDrained
+	untidy       string // the error of the last tidy
+	staysDrained bool   // that error is errStaysDrained
 }
 
 func newInstance() *instance {
@@ -96,8 +96,7 @@ func (a *Agent) instance(service string) *instance {
 	return a.instances[service]
 }
 
-// Run finds adopted services, probes them, and finishes what a crash has left, until ctx ends.
-// It needs no quorum for that.
+// Run finds adopted services, probes them, and finishes interrupted work, until ctx ends. It needs no quorum.
 func (a *Agent) Run(ctx context.Context) error {
 	return jobs.Poll(ctx, a.Poll, a.Log, "list the services of this host", a.poll)
 }
@@ -131,7 +130,7 @@ func (a *Agent) poll(ctx context.Context) error {
 		in.onTrial = a.onTrial(open, s.Name)
 		changed = changed || in.state.Healthy && in.expired()
 		if time.Since(in.probed) >= every-a.Poll/10 {
-			a.once(&in.watching, func() { _, _ = a.probe(ctx, s.Name) }) // the result is the state
+			a.once(&in.watching, func() { _, _ = a.probe(ctx, s.Name) }) // probe stores its result in the instance
 		}
 		a.once(&in.tidying, func() { a.tidy(ctx, in, s) })
 	}
@@ -154,7 +153,7 @@ func (a *Agent) onTrial(up *model.Upgrade, service string) string {
 	return ""
 }
 
-// once runs do in a goroutine unless the one before still runs. The caller holds a.mu.
+// once runs do in a goroutine unless the previous one is still running. The caller holds a.mu.
 func (a *Agent) once(running *bool, do func()) {
 	if *running {
 		return

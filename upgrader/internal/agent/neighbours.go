@@ -10,7 +10,8 @@ import (
 // A new version may pass its own probes and break another adopted service of its host, such as an
 // application behind it. So a turn also watches the neighbours that were healthy before the stop.
 
-// noteNeighbours saves them in the journal. It follows the drain, which may hide one from its probe.
+// noteNeighbours saves the healthy neighbours in the journal. It runs after the drain, which may make a
+// neighbour's probe fail.
 func (t *turn) noteNeighbours(ctx context.Context) error {
 	all, err := t.Host.Services(ctx)
 	if err != nil || len(all) < 2 || t.Upgrade.Turn.Back || pass.AcceptsUnhealthy(t.Upgrade) {
@@ -21,7 +22,7 @@ func (t *turn) noteNeighbours(ctx context.Context) error {
 		if s.Name == t.build.Name {
 			continue
 		}
-		if r, err := t.probe(ctx, s.Name); err == nil && r.Healthy { // an error is that it was released
+		if r, err := t.probe(ctx, s.Name); err == nil && r.Healthy { // an error means that it was released
 			t.journal.Neighbours = append(t.journal.Neighbours, s.Name)
 		}
 	}
@@ -31,13 +32,13 @@ func (t *turn) noteNeighbours(ctx context.Context) error {
 	return t.save()
 }
 
-// brokenNeighbour describes one of them that does not serve now, or returns "". A death does not
-// count, because it may have lost its connection in the restart.
-func (t *turn) brokenNeighbour(ctx context.Context) (why string, starting bool) {
+// checkNeighbours returns a failure if a saved neighbour does not serve now. A past crash does not
+// count, because the neighbour may have lost its connection in the restart.
+func (t *turn) checkNeighbours(ctx context.Context) (starting bool, err error) {
 	for _, name := range t.journal.Neighbours {
 		if r, err := t.probe(ctx, name); err == nil && !r.Healthy && !r.Serves {
-			return fmt.Sprintf("%s was healthy on this host before the restart of %s, and is not now: %s", name, t.build.Name, r.Reason), r.Starting
+			return r.Starting, failure(fmt.Sprintf("%s was healthy on this host before the restart of %s, and is not now: %s", name, t.build.Name, r.Reason))
 		}
 	}
-	return "", false
+	return false, nil
 }

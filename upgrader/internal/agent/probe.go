@@ -16,7 +16,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// reading is the state of an instance by a probe.
+// reading is the state of an instance according to one probe.
 type reading struct {
 	model.Instance
 	// Mismatch says that the process is not known to be of the current tree, or reports another version.
@@ -30,19 +30,19 @@ type reading struct {
 	// These qualify an unhealthy instance.
 	Starting bool `json:"starting,omitempty"` // it or its host is starting or shutting down, or it could not be probed
 	Crashed  bool `json:"crashed,omitempty"`  // it or a companion has died lately
-	Serves   bool `json:"serves,omitempty"`   // it has, and passes its probes again
-	Down     bool `json:"down,omitempty"`     // systemd has given it up
+	Serves   bool `json:"serves,omitempty"`   // it has crashed, but passes its probes again
+	Down     bool `json:"down,omitempty"`     // systemd has stopped restarting it
 }
 
-// fault says why an instance is not a healthy one of an image; "" is that it is.
-func (r reading) fault(image string) string {
+// check returns a failure unless the instance is healthy and runs image.
+func (r reading) check(image string) error {
 	switch {
 	case r.Image != image:
-		return "its link current leads to another tree"
+		return failure("its link current leads to another tree")
 	case !r.Healthy:
-		return r.Reason
+		return failureOf(r.Reason)
 	}
-	return cmp.Or(r.Mismatch, r.Defect)
+	return failureOf(cmp.Or(r.Mismatch, r.Defect))
 }
 
 // probe asks an instance for its state now, and keeps the answer for this member's report. A
@@ -80,8 +80,8 @@ func (a *Agent) probeOnce(ctx context.Context, name string) (s host.Service, got
 	return s, got, nil
 }
 
-// judge adds a probe to the history of its instance. The reading is final unless it shows a fault
-// that the next probe may not; last makes it final in any case.
+// judge adds a probe to the instance's history. The reading is final unless it shows a fault that may be
+// transient; last makes it final in any case.
 func (a *Agent) judge(began time.Time, s host.Service, got host.Probe, last bool) (r reading, final bool) {
 	r = a.read(s, got)
 	in, now := a.instance(s.Name), time.Now()
@@ -139,7 +139,7 @@ func (a *Agent) read(s host.Service, got host.Probe) reading {
 	return r
 }
 
-// forget begins the history of an instance anew, after a switch.
+// forget resets the history of an instance after a switch.
 func (a *Agent) forget(service string) {
 	in := a.instance(service)
 	a.mu.Lock()
@@ -148,14 +148,14 @@ func (a *Agent) forget(service string) {
 }
 
 // withLog adds the end of the service's log to a failure.
-func (a *Agent) withLog(ctx context.Context, service, failure string) string {
+func (a *Agent) withLog(ctx context.Context, service, reason string) string {
 	switch log, err := a.Host.Log(ctx, service); {
 	case err != nil:
 		a.Log.Warn("read the log of a service", "service", service, "error", err)
 	case log != "":
-		return failure + "; " + log
+		return reason + "; " + log
 	}
-	return failure
+	return reason
 }
 
 // debVersion returns the Debian version of a service if the cluster may record it.

@@ -52,7 +52,7 @@ func verdict(t *testing.T, a *Agent) string {
 		return "crashed"
 	case r.Starting:
 		return "starting"
-	case r.fault("tree") != "":
+	case r.check("tree") != nil:
 		return "bad"
 	}
 	return "good"
@@ -140,18 +140,18 @@ func TestInstances_OldAnswer(t *testing.T) {
 }
 
 func TestCulprit(t *testing.T) {
-	starting, sick, crashed := doubt{host: "starting", pending: true}, doubt{host: "sick"}, doubt{host: "crashed", crashed: true}
+	starting, sick, crashed := suspect{host: "starting", pending: true}, suspect{host: "sick"}, suspect{host: "crashed", crashed: true}
 	for _, c := range []struct {
-		doubts  []doubt
-		excused bool
-		want    string
+		suspects []suspect
+		excused  bool
+		want     string
 	}{
-		{[]doubt{starting}, false, ""},
-		{[]doubt{starting, sick}, true, ""},
-		{[]doubt{starting, sick}, false, "sick"},
-		{[]doubt{starting, sick, crashed}, true, "crashed"},
+		{[]suspect{starting}, false, ""},
+		{[]suspect{starting, sick}, true, ""},
+		{[]suspect{starting, sick}, false, "sick"},
+		{[]suspect{starting, sick, crashed}, true, "crashed"},
 	} {
-		if got, _ := culprit(c.doubts, func(model.Progress) bool { return c.excused }); got.host != c.want {
+		if got, _ := culprit(c.suspects, func(model.Progress) bool { return c.excused }); got.host != c.want {
 			t.Errorf("%+v: got %q", c, got.host)
 		}
 	}

@@ -25,8 +25,8 @@ const (
 	questionLimit = commandLimit + peer.Limit
 )
 
-// Findings returns what stands in the way of starting the upgrade of services in p, by a probe
-// of every instance, and what the operator should know before.
+// Findings probes every instance, and returns the obstacles and warnings for starting the service upgrade in
+// p.
 func (a *Agent) Findings(ctx context.Context, p ledger.Picture, o model.Options) (found []model.Finding) {
 	ctx, cancel := context.WithTimeout(ctx, questionLimit)
 	defer cancel()
@@ -82,7 +82,7 @@ func hostFindings(up *model.Upgrade, row model.Progress, m model.Member, now ans
 	}
 	if why := pass.Refusal(up.Archive, row.Service, m.Platform, answer.Instance); why != "" {
 		add(preflight.Version, model.Hard, why, "")
-		return found // and the host refuses every question about that tree
+		return found // the host would refuse any further request about that tree
 	}
 	for _, f := range answer.Findings {
 		add(f.Name, f.Severity, row.Service+": "+f.What, f.Remedy)
@@ -120,8 +120,8 @@ func (a *Agent) Companions(p ledger.Picture) (lines []string) {
 	return lines
 }
 
-// leaderless finds that no instance leads, although the manifest can tell. The command leader may
-// be wrong then, and the leader would be stopped as a follower.
+// leaderless detects that no instance leads, although the manifest has a leader command. That command may
+// then be wrong, and the leader would be stopped as a follower.
 func (a *Agent) leaderless(ctx context.Context, up *model.Upgrade, b model.ServiceBuild, members map[string]model.Member, now answers) []model.Finding {
 	for range 3 { // an election takes a moment
 		if len(now.Leaders) > 0 || len(now.of) == 0 || !now.allHealthy() {
@@ -168,8 +168,8 @@ func serviceFindings(up *model.Upgrade, b model.ServiceBuild, members map[string
 	return found
 }
 
-// Spared returns why the services on a member's host cannot spare it now; nothing means that
-// they can. It asks the manifest's safe-to-stop, and without one whether all others are healthy.
+// Spared returns the reasons why the services on a member's host cannot be stopped now, if any. It runs the
+// manifest's safe-to-stop; without one, it requires all other instances to be healthy.
 func (a *Agent) Spared(ctx context.Context, p ledger.Picture, m model.Member) (reasons []string) {
 	ctx, cancel := context.WithTimeout(ctx, questionLimit)
 	defer cancel()

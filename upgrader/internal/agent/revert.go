@@ -14,9 +14,12 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// fail notes on disk that the turn has failed, and recovers from that. own is whether this
-// instance is at fault, and not another one.
-func (t *turn) fail(ctx context.Context, failure string, own bool) error {
+// fail records in the journal that the turn has failed, and calls recover. own is true if this
+// instance is at fault. If cause is not a failure, fail only returns cause.
+func (t *turn) fail(ctx context.Context, cause error, own bool) error {
+	if !isFailure(cause) {
+		return cause
+	}
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -24,13 +27,13 @@ func (t *turn) fail(ctx context.Context, failure string, own bool) error {
 	if err != nil {
 		return err
 	}
-	up := t.Upgrade
+	up, reason := t.Upgrade, cause.Error()
 	if t.journal.Switched = s.Image == t.target; own && t.journal.Switched {
-		failure = t.withLog(ctx, s.Name, failure)
+		reason = t.withLog(ctx, s.Name, reason)
 	}
-	t.journal.Failure = failure
+	t.journal.Failure = reason
 	t.journal.Blame = own && t.journal.Switched && !up.Turn.Back && kind.Of(up).HasPackage
-	t.Log.Warn("the turn of a service has failed", "service", t.build.Name, "reason", failure)
+	t.Log.Warn("the turn of a service has failed", "service", t.build.Name, "reason", reason)
 	if err := crash.Point("service-fail", t.save); err != nil {
 		return err
 	}
@@ -40,49 +43,45 @@ func (t *turn) fail(ctx context.Context, failure string, own bool) error {
 // recover ends a turn that has failed. It reverts the host if the new tree was started and a
 // rollback is still possible.
 func (t *turn) recover(ctx context.Context) error {
-	failure := t.journal.Failure
+	reason := t.journal.Failure
 	switch up := t.Upgrade; {
 	case up.Turn.Back:
-		return t.failRevert(ctx, failure)
+		return t.failRevert(ctx, reason)
 	case !kind.Of(up).CanRevert, !t.journal.Switched:
-		return t.halt(ctx, failure)
+		return t.halt(ctx, reason)
 	}
 	if past, err := t.pastPoint(ctx); err != nil {
 		return err
 	} else if past {
-		return t.halt(ctx, failure)
+		return t.halt(ctx, reason)
 	}
-	again, err := t.switchTo(ctx, t.row.Image, false)
-	if again == "" && err == nil {
-		var l look
-		l, err = t.probation(ctx, t.row.Image, false)
-		again = l.why
+	err := t.switchTo(ctx, t.row.Image, false)
+	if err == nil {
+		_, err = t.probation(ctx, t.row.Image, false)
 	}
-	if again == "" && err == nil {
-		again, err = t.undrainInTime(ctx)
+	if err == nil {
+		err = t.awaitUndrain(ctx)
 	}
-	if err != nil {
+	if isFailure(err) {
+		return t.end(model.StepFailed, fmt.Sprintf("%s; the revert to %s failed too: %s", reason, t.row.From, t.withLog(ctx, t.build.Name, err.Error())))
+	} else if err != nil {
 		return err
 	}
-	if again != "" {
-		again = t.withLog(ctx, t.build.Name, again)
-		return t.end(model.StepFailed, fmt.Sprintf("%s; the revert to %s failed too: %s", failure, t.row.From, again))
-	}
-	return t.end(model.StepReverted, failure)
+	return t.end(model.StepReverted, reason)
 }
 
 // halt ends the turn and leaves the instance as it is. The monitor undrains it once it is healthy.
-func (t *turn) halt(ctx context.Context, failure string) error {
+func (t *turn) halt(ctx context.Context, reason string) error {
 	if _, err := t.probe(ctx, t.build.Name); err != nil {
 		return err
 	}
-	return t.end(model.StepFailed, failure)
+	return t.end(model.StepFailed, reason)
 }
 
 // failRevert ends a turn of a rollback whose instance is not healthy. A service that needs a
 // quorum cannot be healthy until enough of its hosts are reverted, so the rollback goes on while
 // another unhealthy host waits for its turn. The last one must become healthy.
-func (t *turn) failRevert(ctx context.Context, failure string) error {
+func (t *turn) failRevert(ctx context.Context, reason string) error {
 	now := t.surveyHosts(ctx)
 	waits := func(row model.Progress) bool {
 		healthy, answered := now.Healthy[row.ID]
@@ -91,7 +90,7 @@ func (t *turn) failRevert(ctx context.Context, failure string) error {
 	if t.journal.Switched && slices.ContainsFunc(t.Upgrade.Members, waits) {
 		return t.end(model.StepReverted, rollout.RevertedUnhealthy)
 	}
-	return t.end(model.StepFailed, "could not be reverted: "+failure)
+	return t.end(model.StepFailed, "could not be reverted: "+reason)
 }
 
 // pastPoint reports whether the upgrade has passed its point of no return. It asks the other
@@ -114,7 +113,7 @@ func (t *turn) pastPoint(ctx context.Context) (bool, error) {
 	return true, t.recordPoint(ctx, why)
 }
 
-// ledEarly is rollout.LedEarly by a survey instead of the members' reports.
+// ledEarly calls rollout.LedEarly with a fresh survey in place of the members' reports.
 func (t *turn) ledEarly(now answers) string {
 	members := maps.Clone(t.Members)
 	for id, answer := range now.of {

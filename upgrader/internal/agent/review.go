@@ -16,18 +16,18 @@ import (
 // The leader's review of the instances, during the soak and at its end. A report on record may be
 // old, and does not tell a bad version from a reboot, so only fresh answers fail or complete a run.
 
-// doubt is an instance that is not known to be well.
-type doubt struct {
+// suspect is an instance that is not known to be healthy.
+type suspect struct {
 	row       model.Progress
 	host, why string
 	pending   bool // it is starting, or its member does not answer
 	crashed   bool
 }
 
-func (d doubt) String() string { return fmt.Sprintf("%s on %s: %s", d.row.Service, d.host, d.why) }
+func (d suspect) String() string { return fmt.Sprintf("%s on %s: %s", d.row.Service, d.host, d.why) }
 
-// doubts probes the instances that must be healthy now.
-func (a *Agent) doubts(ctx context.Context, up *model.Upgrade, members map[string]model.Member, within time.Duration) (all []doubt) {
+// suspects probes the instances that must be healthy now, and returns those that are not.
+func (a *Agent) suspects(ctx context.Context, up *model.Upgrade, members map[string]model.Member, within time.Duration) (all []suspect) {
 	for _, b := range up.Archive.Services {
 		now := a.ask(ctx, members, b.Name, func(string) probeQuestion { return probeQuestion{Service: b.Name, Log: true, Within: within} })
 		for _, row := range up.Members {
@@ -35,12 +35,16 @@ func (a *Agent) doubts(ctx context.Context, up *model.Upgrade, members map[strin
 				continue
 			}
 			answer, answered := now.of[row.ID]
-			d := doubt{row: row, host: members[row.ID].Name, why: answer.Reason, pending: answer.Starting, crashed: answer.Crashed}
+			d := suspect{row: row, host: members[row.ID].Name, why: answer.Reason, pending: answer.Starting, crashed: answer.Crashed}
 			switch {
 			case !answered:
 				d.why, d.pending = "its member does not answer", true
 			case rollout.Finished(row):
-				d.why = answer.fault(pass.Target(up, row))
+				err := answer.check(pass.Target(up, row))
+				if err == nil {
+					continue
+				}
+				d.why = err.Error()
 			}
 			if d.why != "" {
 				all = append(all, d)
@@ -50,20 +54,20 @@ func (a *Agent) doubts(ctx context.Context, up *model.Upgrade, members map[strin
 	return all
 }
 
-// culprit returns the instance that fails the run, if one does. During a restart of one instance
-// others may be unhealthy through no fault of theirs, and excused says that this time has not passed.
-func culprit(doubts []doubt, excused func(model.Progress) bool) (doubt, bool) {
-	i := slices.IndexFunc(doubts, func(d doubt) bool { return d.crashed })
+// culprit returns the instance that fails the run, if any. While one instance restarts, others may be
+// unhealthy as a result; excused reports whether a row is still in that grace period.
+func culprit(suspects []suspect, excused func(model.Progress) bool) (suspect, bool) {
+	i := slices.IndexFunc(suspects, func(d suspect) bool { return d.crashed })
 	if i < 0 {
-		i = slices.IndexFunc(doubts, func(d doubt) bool { return !d.pending && !excused(d.row) })
+		i = slices.IndexFunc(suspects, func(d suspect) bool { return !d.pending && !excused(d.row) })
 	}
 	if i < 0 {
-		return doubt{}, false
+		return suspect{}, false
 	}
-	return doubts[i], true
+	return suspects[i], true
 }
 
-// review does the effects Recheck and Confirm.
+// review performs the effects Recheck and Confirm.
 func (a *Agent) review(ctx context.Context, p ledger.Picture, effect rollout.Effect) error {
 	t, err := a.run(ctx, p, effect, a.awaitVerdict)
 	if err != nil {
@@ -75,10 +79,10 @@ func (a *Agent) review(ctx context.Context, p ledger.Picture, effect rollout.Eff
 	return a.conclude(ctx, p, t)
 }
 
-// awaitVerdict probes until every instance is well, or one fails the run.
+// awaitVerdict probes until every instance is healthy, or one fails the run.
 func (a *Agent) awaitVerdict(ctx context.Context, t *task) error {
 	up, began := t.Upgrade, time.Now()
-	restarting := map[string]bool{} // the rows that were pending, and have had their own time
+	restarting := map[string]bool{} // rows that were seen pending; they get no further grace period
 	excused := func(row model.Progress) bool {
 		return len(restarting) > 0 && !restarting[row.Key()] && time.Since(began) < up.Archive.Build(row.Service).Timeout
 	}
@@ -87,27 +91,27 @@ func (a *Agent) awaitVerdict(ctx context.Context, t *task) error {
 		if err != nil {
 			return err
 		}
-		doubts := a.doubts(ctx, up, p.Members, 0)
+		suspects := a.suspects(ctx, up, p.Members, 0)
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if len(doubts) == 0 {
+		if len(suspects) == 0 {
 			if t.effect == rollout.Confirm {
 				t.outcome = rollout.Completion(up, rollout.Observed{Members: p.Members})
 			}
 			return nil
 		}
-		for _, d := range doubts {
+		for _, d := range suspects {
 			if d.pending {
 				restarting[d.row.Key()] = true
 			}
 		}
-		if d, found := culprit(doubts, excused); found {
+		if d, found := culprit(suspects, excused); found {
 			t.outcome = rollout.Sick(up, d.row, d.host, d.why)
 			return nil
 		}
 		if t.why.Load() == nil { // once, since a reason may differ in each probe
-			t.say(doubts[0].String())
+			t.setWaiting(suspects[0].String())
 			a.Wake()
 		}
 		if err := sleep(ctx, a.Poll); err != nil {
@@ -122,7 +126,7 @@ func (a *Agent) Unwell(ctx context.Context, p ledger.Picture) map[string]string 
 	ctx, cancel := context.WithTimeout(ctx, questionLimit)
 	defer cancel()
 	unwell := map[string]string{}
-	for _, d := range a.doubts(ctx, p.Upgrade, p.Members, commandLimit) {
+	for _, d := range a.suspects(ctx, p.Upgrade, p.Members, commandLimit) {
 		unwell[d.row.ID] = cmp.Or(unwell[d.row.ID], d.String())
 	}
 	return unwell

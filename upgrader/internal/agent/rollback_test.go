@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// rollBack upgrades all hosts, calls change, and rolls the upgrade back. The story is that of the rollback.
+// rollBack upgrades all hosts, calls change, and rolls the upgrade back. Only the rollback's events are kept.
 func (w *world) rollBack(change func()) {
 	w.t.Helper()
 	w.options.Hold = true
@@ -116,7 +116,7 @@ func TestRollback_UnhealthyWithReplacedLink(t *testing.T) {
 	})
 }
 
-// The link of n2 is back after the first rollback, and its instance is not.
+// The first rollback restores the link of n2, but leaves its instance unhealthy.
 func TestRollback_RepeatedRestartsFaulty(t *testing.T) {
 	for name, alter := range map[string]func(*host.Probe){
 		"down":        func(p *host.Probe) { p.Reason = "refused" },

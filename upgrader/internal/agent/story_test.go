@@ -56,7 +56,7 @@ func expect[T comparable](w *world, what string, got, want T) {
 	}
 }
 
-// expectText wants a text with a part. An empty part wants no text.
+// expectText checks that a text contains a substring. An empty substring requires an empty text.
 func (w *world) expectText(what, got, part string) {
 	w.t.Helper()
 	if !strings.Contains(got, part) || part == "" && got != "" {
@@ -105,7 +105,7 @@ func (w *world) expectBlame(want bool) {
 	expect(w, "package blamed", w.picture.Cluster.FailedBefore(w.upgrade().Archive) != "", want)
 }
 
-// expectSpan wants a duration of at least want, and less than one poll more.
+// expectSpan checks that a duration is at least want, and exceeds it by less than one poll.
 func (w *world) expectSpan(what string, got, want time.Duration) {
 	w.t.Helper()
 	if got < want || got >= want+time.Second {

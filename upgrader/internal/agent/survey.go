@@ -31,14 +31,15 @@ type probeQuestion struct {
 	Image   string `json:"image,omitempty"` // "" is the current one
 	// Log adds the end of the service's log to the reason of an unhealthy instance.
 	Log bool `json:"log,omitempty"`
-	// Within, unless it is 0, cuts the commands short, so that the answer says which one hangs.
+	// Within, unless it is 0, is a timeout for the commands, so that the response can name the one that
+	// hangs.
 	Within time.Duration `json:"within,omitempty"`
 }
 
 type probeAnswer struct {
 	reading
 	host.Inspection
-	// Drift holds the issues that a restart does not end.
+	// Drift holds the issues that a restart does not fix.
 	Drift  []string   `json:"drift,omitempty"`
 	Needed string     `json:"needed,omitempty"` // why safe-to-stop has failed
 	Place  host.Place `json:"place,omitzero"`
@@ -87,20 +88,19 @@ func (a *Agent) inspect(ctx context.Context, q probeQuestion) (answer probeAnswe
 		}
 	}
 	if q.Spare && answer.Healthy {
-		answer.Needed = a.needs(short, s, image)
+		if err := a.runSafeToStop(short, s, image); err != nil {
+			answer.Needed = ledger.Brief(err)
+		}
 	}
 	return answer, nil
 }
 
-// needs returns the failure of safe-to-stop, if it fails as often as the manifest's failure-threshold.
-func (a *Agent) needs(ctx context.Context, s host.Service, image string) string {
-	for failures := 1; ; failures++ {
-		err := failed(a.Host.Run(ctx, s.Name, image, manifest.SafeToStop))
-		if err == nil {
-			return ""
-		}
-		if failures >= s.Threshold || sleep(ctx, a.Poll) != nil {
-			return ledger.Brief(err)
+// runSafeToStop runs safe-to-stop until it succeeds, at most failure-threshold times.
+func (a *Agent) runSafeToStop(ctx context.Context, s host.Service, image string) error {
+	for tries := 1; ; tries++ {
+		err := resultError(a.Host.Run(ctx, s.Name, image, manifest.SafeToStop))
+		if err == nil || tries >= s.Threshold || sleep(ctx, a.Poll) != nil {
+			return err
 		}
 	}
 }
@@ -131,7 +131,7 @@ type sharedReading struct {
 	began time.Time
 }
 
-// answers are those of the hosts of one service.
+// answers holds the probe responses of one service's hosts.
 type answers struct {
 	drive.Survey
 	of     map[string]probeAnswer // by member id
@@ -147,8 +147,8 @@ func (a *Agent) survey(ctx context.Context, members map[string]model.Member, ser
 	return a.ask(ctx, members, service, func(string) probeQuestion { return probeQuestion{Service: service} })
 }
 
-// forRevert counts an instance as healthy that has died lately and serves again. A revert stops an
-// unhealthy instance whatever the others do, but this one may be part of the quorum.
+// forRevert counts an instance that crashed recently but serves again as healthy. A revert stops an unhealthy
+// instance regardless of the others, but this one may be part of the quorum.
 func (all answers) forRevert(reverts bool) answers {
 	for id, answer := range all.of {
 		all.Healthy[id] = answer.Healthy || reverts && answer.Serves
@@ -160,7 +160,7 @@ func (t *turn) surveyHosts(ctx context.Context) answers {
 	return t.Agent.survey(ctx, t.Members, t.build.Name).forRevert(t.Upgrade.Turn.Back)
 }
 
-// ask puts a question to every host of a service at once.
+// ask sends a probe request to all hosts of a service concurrently.
 func (a *Agent) ask(ctx context.Context, members map[string]model.Member, service string, question func(id string) probeQuestion) answers {
 	all := answers{Survey: drive.Survey{Healthy: map[string]bool{}, Reasons: map[string]string{}}, of: map[string]probeAnswer{}, silent: map[string]error{}}
 	var wg sync.WaitGroup
@@ -190,7 +190,7 @@ func (a *Agent) ask(ctx context.Context, members map[string]model.Member, servic
 	return all
 }
 
-// askLimit is the time for a question besides the manifest's timeout, which may be shorter than its probes.
+// askLimit is added to a request's timeout, because the manifest's timeout may be shorter than its probes.
 const askLimit = time.Minute
 
 // askHost waits as long as the commands may take, but not for a member that has gone silent.

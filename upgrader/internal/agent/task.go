@@ -19,13 +19,13 @@ import (
 
 // task is one effect that runs beside the main loop. There is at most one.
 type task struct {
-	ledger.Picture // when it began
+	ledger.Picture // the records at the task's start
 	effect         rollout.Effect
 	stage          string // see stageOf
 	cancel         context.CancelFunc
 	done           chan struct{}
 
-	why atomic.Pointer[string] // what it waits for, for the status
+	why atomic.Pointer[string] // the reason for waiting, shown in the status
 
 	// Valid once done is closed.
 	outcome rollout.Action // the command that ends the effect, if any
@@ -35,7 +35,8 @@ type task struct {
 	used    bool // the loop has seen the result
 }
 
-// stageOf names the state of the record that a task is for. The task is obsolete when it changes.
+// stageOf returns a key for the state of the record that a task belongs to. The task is obsolete when the key
+// changes.
 func (a *Agent) stageOf(up *model.Upgrade) string {
 	switch {
 	case !kind.Of(up).HasPasses:
@@ -58,8 +59,8 @@ func (t *task) running() bool {
 	}
 }
 
-// say sets what the task waits for; "" is nothing.
-func (t *task) say(why string) { t.why.Store(&why) }
+// setWaiting sets the task's reason for waiting; "" clears it.
+func (t *task) setWaiting(why string) { t.why.Store(&why) }
 
 // Tend cancels a task that the record no longer asks for. The main loop calls it in each pass.
 func (a *Agent) Tend(p ledger.Picture) {
@@ -123,8 +124,8 @@ func (a *Agent) retry(t *task) error {
 	return drive.ErrPending
 }
 
-// conclude proposes the outcome of a task. It waits until the record shows the instances as
-// they are now: the tables would take a finished host with its old image for one that went back.
+// conclude proposes the outcome of a task. It first waits until the record shows the current state of the
+// instances: the decision tables would treat a finished host with its old image as reverted.
 func (a *Agent) conclude(ctx context.Context, p ledger.Picture, t *task) error {
 	if t.outcome.Op == "" {
 		return nil
@@ -140,8 +141,8 @@ func (a *Agent) conclude(ctx context.Context, p ledger.Picture, t *task) error {
 	return propose()
 }
 
-// explain records what the turn of this member or the completion waits for, so that every member can
-// show it. The record holds one obstacle, so in a wave only the first holder records its own.
+// explain records why this member's turn or the completion is waiting, so that every member can show it. The
+// record holds one reason, so in a wave only the first holder records its own.
 func (a *Agent) explain(ctx context.Context, up *model.Upgrade, why string) {
 	key := rollout.WaitKey(up, true)
 	speaks := a.hasTurn(up) && up.Turn.Member == a.Self.ID || a.task.effect == rollout.Confirm

@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// tidy finishes what no turn is working on: an interrupted switch, an undrain that is owed,
-// and the removal of trees that are no longer needed.
+// tidy cleans up outside of a turn: it resumes an interrupted switch, runs a pending undrain, and removes
+// unused trees.
 func (a *Agent) tidy(ctx context.Context, in *instance, s host.Service) {
 	if !in.busy.TryLock() {
 		return
@@ -42,15 +42,7 @@ func (a *Agent) resume(ctx context.Context, s host.Service) error {
 		return nil
 	}
 	a.Log.Info("finish an interrupted switch", "service", s.Name)
-	return failed(a.Host.Resume(ctx, s.Name))
-}
-
-// failed turns the failure of a command into an error.
-func failed(r host.Result, err error) error {
-	if err == nil && r.Failure != "" {
-		return errors.New(r.Failure)
-	}
-	return err
+	return resultError(a.Host.Resume(ctx, s.Name))
 }
 
 var errStaysDrained = errors.New("stays drained until it is healthy")
@@ -71,7 +63,7 @@ func (a *Agent) settle(ctx context.Context, in *instance, service string) error 
 		if !healthy {
 			return fmt.Errorf("%s %w", service, errStaysDrained)
 		}
-		if err := failed(a.Host.Run(ctx, service, j.Undrain, manifest.Undrain)); err != nil {
+		if err := resultError(a.Host.Run(ctx, service, j.Undrain, manifest.Undrain)); err != nil {
 			return fmt.Errorf("%s is still drained, and undrain is retried: %w", service, err)
 		}
 	}
@@ -118,7 +110,7 @@ func (a *Agent) prune(ctx context.Context, s host.Service) error {
 		if b := up.Archive.Build(s.Name); b != nil {
 			keep = append(keep, b.Image)
 		}
-		for _, row := range up.Members { // the host keeps no tree after a switch to its kept one
+		for _, row := range up.Members { // after a switch to its kept tree, the host itself keeps no other
 			if row.ID == a.Self.ID && row.Service == s.Name && !up.Completed {
 				keep = append(keep, row.Image)
 			}

@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// issues returns those of the member's instance on record.
+// issues returns the recorded issues of the member's instance.
 func (m *member) issues() string {
 	return strings.Join(m.picture.Members[m.name].Instance("db").Issues, "; ")
 }

@@ -1,13 +1,12 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 
-	"github.com/theseusd/theseus/internal/crash"
 	"github.com/theseusd/theseus/internal/kind"
-	"github.com/theseusd/theseus/internal/service/host"
 	"github.com/theseusd/theseus/internal/service/manifest"
 	"github.com/theseusd/theseus/internal/service/pass"
 	"github.com/theseusd/theseus/model"
@@ -16,19 +15,19 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// turn is the turn of this host, for the time of one task. A step that returns an error is
-// tried again; a step that has come to an end sets the task's outcome.
+// turn is this host's turn, for the duration of one task. A step that returns an error is retried; a step
+// that finishes sets the task's outcome.
 type turn struct {
 	*Agent
 	*task
 	row     model.Progress
 	build   model.ServiceBuild
-	image   string // whose manifest has the commands of this turn: that of the package
-	target  string // the image that is to run after it
+	image   string // the package's image, whose manifest has the commands of this turn
+	target  string // the image to run after the turn
 	journal journal
 }
 
-// inTurn returns the work of a task that does one step of this host's turn.
+// inTurn returns a task function that runs one step of this host's turn.
 func (a *Agent) inTurn(step func(*turn, context.Context) error) func(context.Context, *task) error {
 	return func(ctx context.Context, of *task) error {
 		up := of.Upgrade
@@ -64,16 +63,13 @@ func (t *turn) save() error { return t.writeJournal(t.build.Name, t.journal) }
 
 func (t *turn) has(c manifest.Command) bool { return slices.Contains(t.build.Commands, string(c)) }
 
-// command runs a command of the package's manifest, and returns its failure.
-func (t *turn) command(ctx context.Context, c manifest.Command) (failure string, err error) {
+// command runs a command of the package's manifest, if it has one.
+func (t *turn) command(ctx context.Context, c manifest.Command) error {
 	if !t.has(c) {
-		return "", nil
+		return nil
 	}
 	r, err := t.Host.Run(ctx, t.build.Name, t.image, c)
-	if err == nil {
-		err = ctx.Err()
-	}
-	return r.Failure, err
+	return resultError(r, cmp.Or(err, ctx.Err()))
 }
 
 // end sets the next step of this host as the outcome.
@@ -94,50 +90,40 @@ func (t *turn) swap(ctx context.Context) error {
 	if t.journal.Failure != "" {
 		return t.recover(ctx)
 	}
-	if why, err := t.stale(ctx); err != nil {
-		return err
-	} else if why != "" {
-		return t.end(rollout.GivenBack(t.Upgrade, t.Self.ID), why)
+	if err := t.recheck(ctx); err != nil {
+		return t.giveBack(err)
 	}
-	failure, err := t.switchTo(ctx, t.target, !t.journal.Switched)
-	if err != nil {
-		return err
+	if err := t.switchTo(ctx, t.target, !t.journal.Switched); err != nil {
+		return t.fail(ctx, err, true)
 	}
-	if failure != "" {
-		return t.fail(ctx, failure, true)
-	}
-	if why, err := t.killed(ctx); err != nil {
-		return err
-	} else if why != "" {
-		return t.fail(ctx, why, false)
+	if err := t.checkCleanStop(ctx); err != nil {
+		return t.fail(ctx, err, false)
 	}
 	t.journal.Switched = true
 	if err := t.save(); err != nil {
 		return err
 	}
-	if l, err := t.awaitGood(ctx, t.target, false); err != nil {
-		return err
-	} else if l.why != "" {
-		return t.fail(ctx, l.why, true)
+	if _, err := t.awaitHealthy(ctx, t.target, false); err != nil {
+		return t.fail(ctx, err, true)
 	}
 	return t.end(model.StepProbation, "runs "+t.version())
 }
 
-// killed describes a stop that was cut short. That ends the run, or each host might lose data in turn.
-// An unhealthy instance may have to be killed.
-func (t *turn) killed(ctx context.Context) (why string, err error) {
+// checkCleanStop returns a failure if the service was killed during its stop. That ends the run, or
+// every host might lose data. Runs that may have to kill an unhealthy instance are exempt.
+func (t *turn) checkCleanStop(ctx context.Context) error {
 	up := t.Upgrade
 	if up.Turn.Back || up.Phase == model.PhaseFinished || pass.AcceptsUnhealthy(up) || slices.Contains(up.Options.Ignore, pass.FindingUnit) {
-		return "", nil
+		return nil
 	}
 	s, err := t.service(ctx, t.build.Name)
 	if s.Killed == "" {
-		return "", err
+		return err
 	}
-	return fmt.Sprintf("%s did not stop cleanly (%s), and may have lost data or requests: check it, remove the cause, and start again, or accept that with --ignore unit", s.Name, s.Killed), nil
+	return failure(fmt.Sprintf("%s did not stop cleanly (%s), and may have lost data or requests: check it, remove the cause, and start again, or accept that with --ignore unit", s.Name, s.Killed))
 }
 
-// version is the one that is to run after the turn.
+// version returns the version to run after the turn.
 func (t *turn) version() string {
 	if t.Upgrade.Turn.Back || !kind.Of(t.Upgrade).HasPackage {
 		return t.row.From
@@ -145,45 +131,41 @@ func (t *turn) version() string {
 	return t.build.Version
 }
 
-// switchTo has the service run an image. The link decides whether that was done before, except
-// in a restart, where again says whether it is still due. A rollback restarts an instance whose link is back
-// already, because only a faulty one gets that turn.
-func (t *turn) switchTo(ctx context.Context, image string, again bool) (failure string, err error) {
+// switchTo makes the service run an image, unless the link shows that it does already. In a restart
+// the link does not change, so restartDue decides. A rollback also restarts an instance whose link
+// is already restored, because only a faulty instance gets such a turn.
+func (t *turn) switchTo(ctx context.Context, image string, restartDue bool) error {
 	s, err := t.service(ctx, t.build.Name)
 	if err != nil {
-		return "", err
+		return err
 	}
-	var r host.Result
 	if s.Switching {
-		if r, err = t.Host.Resume(ctx, s.Name); err != nil || r.Failure != "" && t.journal.Failure == "" {
-			return r.Failure, err
+		if err := resultError(t.Host.Resume(ctx, s.Name)); retryable(err) || err != nil && t.journal.Failure == "" {
+			return err
 		}
 		if s, err = t.service(ctx, s.Name); err != nil {
-			return "", err
+			return err
 		}
 	}
-	restarts := again && (!kind.Of(t.Upgrade).HasPackage || t.Upgrade.Turn.Back && !t.journal.Begun)
+	restarts := restartDue && (!kind.Of(t.Upgrade).HasPackage || t.Upgrade.Turn.Back && !t.journal.Begun)
 	if s.Image == image && !restarts {
 		if t.journal.Begun && t.journal.Failure == "" {
-			return s.Failure, nil // the monitor, the root helper or an earlier process saw the switch end
+			return failureOf(s.Failure) // the monitor, the root helper or an earlier process saw the switch end
 		}
-		return "", nil
+		return nil
 	}
 	if t.journal.Failure == "" { // a revert must not depend on this write
 		t.journal.Begun = true
 		if err := t.save(); err != nil {
-			return "", err
+			return err
 		}
 	}
-	err = crash.Point("service-switch", func() (err error) {
-		r, err = t.Host.Switch(ctx, s.Name, image)
-		return err
-	})
+	err = atCrashPoint("service-switch", func() error { return resultError(t.Host.Switch(ctx, s.Name, image)) })
 	t.forget(s.Name)
 	if model.KindOf(err) == model.Refused {
-		return ledger.Brief(err), nil
+		return failure(ledger.Brief(err))
 	}
-	return r.Failure, err
+	return err
 }
 
 // watch holds the instance on probation, and undrains it.
@@ -195,45 +177,35 @@ func (t *turn) watch(ctx context.Context) error {
 	t.mu.Lock()
 	in.onTrial = t.onTrial(t.Upgrade, t.build.Name) // the monitor may be a second late
 	t.mu.Unlock()
-	l, err := t.probation(ctx, t.target, !t.Upgrade.Turn.Back)
-	if err != nil {
-		return err
-	}
-	failure := l.why
-	if failure == "" {
-		if failure, err = t.undrainInTime(ctx); err != nil {
-			return err
-		}
+	o, err := t.probation(ctx, t.target, !t.Upgrade.Turn.Back)
+	if err == nil {
+		err = t.awaitUndrain(ctx)
 	}
 	switch {
-	case failure != "":
-		return t.fail(ctx, failure, l.own)
+	case err != nil:
+		return t.fail(ctx, err, o.own)
 	case t.Upgrade.Turn.Back:
 		return t.end(model.StepReverted, "")
 	}
 	return t.end(model.StepDone, "")
 }
 
-// undrain runs the undrain that is owed, if any.
-func (t *turn) undrain(ctx context.Context) (failure string, err error) {
+// undrain runs the pending undrain command, if any.
+func (t *turn) undrain(ctx context.Context) error {
 	if t.journal.Undrain == "" {
-		return "", nil
+		return nil
 	}
-	var r host.Result
-	err = crash.Point("service-undrain", func() (err error) {
-		r, err = t.Host.Run(ctx, t.build.Name, t.journal.Undrain, manifest.Undrain)
-		return err
+	err := atCrashPoint("service-undrain", func() error {
+		return resultError(t.Host.Run(ctx, t.build.Name, t.journal.Undrain, manifest.Undrain))
 	})
-	if r.Failure != "" || err != nil {
-		return r.Failure, err
+	if err != nil {
+		return err
 	}
 	t.journal.Undrain = ""
-	return "", t.save()
+	return t.save()
 }
 
-func (t *turn) undrainInTime(ctx context.Context) (failure string, err error) {
-	return t.await(ctx, t.build.Timeout, "undrain to succeed", func() (string, bool, error) {
-		failure, err := t.undrain(ctx)
-		return failure, false, err
-	})
+// awaitUndrain repeats a failing undrain until the manifest's timeout.
+func (t *turn) awaitUndrain(ctx context.Context) error {
+	return t.await(ctx, t.build.Timeout, "undrain to succeed", func() (bool, error) { return false, t.undrain(ctx) })
 }

@@ -26,8 +26,8 @@ func (a *Agent) answerPresent(ctx context.Context, in json.RawMessage) (any, err
 	return a.Host.Present(ctx, at), nil
 }
 
-// unadopted finds the members whose hosts run a service without having adopted it. now holds the
-// answers of the hosts that have.
+// unadopted finds the members whose hosts run a service without having adopted it. now holds the responses of
+// the hosts that have adopted it.
 func (a *Agent) unadopted(ctx context.Context, service string, members map[string]model.Member, now answers) (found []model.Finding) {
 	if len(now.of) == 0 {
 		return nil

@@ -1,0 +1,46 @@
+package agent
+
+import (
+	"errors"
+
+	"github.com/theseusd/theseus/internal/crash"
+	"github.com/theseusd/theseus/internal/service/host"
+)
+
+// failure is the error of a command or check that ran and did not pass. It can end a turn. Any
+// other error means that the step could not be carried out, and is retried.
+type failure string
+
+func (f failure) Error() string { return string(f) }
+
+func isFailure(err error) bool { return errors.As(err, new(failure)) }
+
+// retryable reports whether err is an error other than a failure.
+func retryable(err error) bool { return err != nil && !isFailure(err) }
+
+// failureOf returns text as a failure, or nil if it is empty.
+func failureOf(text string) error {
+	if text == "" {
+		return nil
+	}
+	return failure(text)
+}
+
+// resultError returns the error of a call to the host, or else the failure in its result.
+func resultError(r host.Result, err error) error {
+	if err != nil {
+		return err
+	}
+	return failureOf(r.Failure)
+}
+
+// atCrashPoint is crash.Point, except that a failure also reaches the point after the effect.
+func atCrashPoint(name string, effect func() error) (err error) {
+	crash.Point(name, func() error {
+		if err = effect(); isFailure(err) {
+			return nil
+		}
+		return err
+	})
+	return err
+}
