@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// ChooseRollback offers the rollback.
+// ChooseRollback is the rollback command that a status offers.
 const ChooseRollback = "theseus system upgrade rollback: every member is reverted to its previous binary"
 
 // Kind is an upgrade of theseusd.

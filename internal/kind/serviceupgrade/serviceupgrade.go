@@ -64,7 +64,7 @@ func Instance(up *model.Upgrade, in *model.Instance, target string) spec.Unit {
 	return u
 }
 
-// EveryHost names all hosts but some.
+// EveryHost returns the phrase for all hosts except those in but.
 func EveryHost(but []string) string {
 	if len(but) == 0 {
 		return "every host"

@@ -3,7 +3,7 @@ package spec
 
 import "github.com/theseusd/theseus/model"
 
-// Kind is all that the tables, the reports and the state machine know about a kind of run.
+// Kind describes a kind of run to the decision tables, the reports and the state machine.
 type Kind struct {
 	Traits
 	// Unit returns the state of a row's unit by its member's last report.
@@ -61,7 +61,7 @@ type Words struct {
 	// Reverted says that a row's unit went back from one version to another.
 	Reverted func(row model.Progress, host, from, to string) string
 
-	// Step says what the holder of a turn does, after its name.
+	// Step describes the current step of the turn's holder. The text follows the holder's name.
 	Step func(up *model.Upgrade, row model.Progress, u Unit) string
 	// Turn says what the run waits for during a turn, and NextTurn between two turns.
 	Turn     func(up *model.Upgrade, row model.Progress, host string) string
@@ -71,7 +71,7 @@ type Words struct {
 	// Check and Checks name the test that each host makes before the first turn.
 	Check, Checks string
 
-	// Start and Complete give the effect of those operations, and Rollback of that one.
+	// Start, Complete and Rollback describe the effect of those operations.
 	Start, Complete func(a model.Archive) string
 	Rollback        string
 	// NoRollback is why a kind cannot be reverted, and AfterCompletion the remedy once it is too late.

@@ -31,7 +31,7 @@ type Progress interface {
 type checkpoint struct {
 	last   string // ID of the member that led at the start
 	member string // ID of the member that is next, or has the turn
-	boot   string // its process that has the turn; "" before the turn
+	boot   string // boot ID of the process that has the turn; "" before the turn
 }
 
 func (c checkpoint) String() string { return c.last + "/" + c.member + "/" + c.boot }
@@ -44,8 +44,8 @@ func parseCheckpoint(text string) (c checkpoint) {
 	return c
 }
 
-// order returns observers first and the member last at the end. Ties go by ID, since a restart may
-// change a name.
+// order sorts the members: observers first, and the member with the ID last at the end. Ties are broken by
+// ID, since a restart may change a name.
 func order(members map[string]model.Member, last string) []model.Member {
 	rank := func(m model.Member) int {
 		switch {
@@ -191,7 +191,7 @@ func (r *run) grant(ctx context.Context, m model.Member) error {
 	return r.save(ctx)
 }
 
-// awaitCaughtUp waits until m is healthy and has applied what the leader had when m returned.
+// awaitCaughtUp waits until m is healthy and has reached the leader's log index as of m's return.
 func (r *run) awaitCaughtUp(ctx context.Context, m model.Member) error {
 	needed := r.Records.Applied()
 	return retry(ctx, turnLimit, func(ctx context.Context) error {

@@ -46,7 +46,8 @@ type Records interface {
 
 // Daemon is this member's process.
 type Daemon interface {
-	// Check returns why the process would not start, or would not apply its settings, if it re-executed now.
+	// Check returns an error if the process would not start, or would not apply its settings, after a
+	// re-exec.
 	Check() []string
 	// Wake has the loop call Restarter.TakeTurn.
 	Wake()
@@ -54,7 +55,7 @@ type Daemon interface {
 	Busy(time.Duration)
 	// RunDrainHook runs the drain hook, and has the post hook run once the turn has ended.
 	RunDrainHook(ctx context.Context, job string, attempt int) error
-	// Spared returns why the other voters could not write without this member, or nil.
+	// Spared returns an error if the other voters could not write without this member.
 	Spared(ctx context.Context) error
 	// Drain asks clients to reconnect, and waits for open requests. Undrain undoes it.
 	Drain(ctx context.Context)
@@ -78,8 +79,8 @@ type Restarter struct {
 
 	mu      sync.Mutex
 	asked   bool    // the leader has announced a turn
-	failed  attempt // the last one in which this member gave up its turn,
-	failure string  // and why
+	failed  attempt // the last attempt in which this member gave up its turn
+	failure string  // the reason for that
 }
 
 // New returns a Restarter and registers its handlers for calls from other members.

@@ -81,7 +81,7 @@ func (r *Restarter) granted() (*model.Job, error) {
 	return j, nil
 }
 
-// reexec returns only with an error.
+// reexec returns only if it fails.
 func (r *Restarter) reexec(ctx context.Context, a attempt) error {
 	if err := r.mayLeave(ctx, a); err != nil {
 		return err

@@ -21,7 +21,8 @@ var (
 	errNoLeader = errors.New("no leader")
 )
 
-// pause orders a call into the world. It fails if the call is canceled or the process has exited.
+// pause gives a call into the world a deterministic order. It fails if the call is canceled or the process
+// has exited.
 func (p *process) pause(ctx context.Context, l lane) error {
 	if cmp.Or(ctx.Err(), p.ctx.Err()) == nil {
 		p.w.clock.pause(p.m.index, l)

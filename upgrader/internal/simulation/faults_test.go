@@ -10,7 +10,7 @@ import (
 func (o *operator) inject(event string) {
 	switch event {
 	case "crash", "outage", "reboot":
-		m, away := o.target(), time.Duration(1+o.dice.IntN(12))*tick
+		m, away := o.target(), time.Duration(1+o.rng.IntN(12))*tick
 		if event == "outage" {
 			away = 35 * time.Second // beyond the deadline of a turn
 		}
@@ -29,12 +29,12 @@ func (o *operator) inject(event string) {
 		o.stop(m, time.Second)
 		o.sicken(o.members[(m.index+1)%len(o.members)])
 	case "restore":
-		o.restore(pick(o.dice, o.members...))
+		o.restore(pick(o.rng, o.members...))
 	case "election":
 		o.elect()
 	case "failover":
 		for i := range o.services {
-			o.failOver(i, o.dice.IntN(len(o.members)))
+			o.failOver(i, o.rng.IntN(len(o.members)))
 		}
 	case "pause":
 		o.control("pause", (*control.Service).Pause)
@@ -58,7 +58,7 @@ func (o *operator) inject(event string) {
 func (w *world) sicken(m *member) {
 	if len(m.instances) > 0 {
 		w.note("fault sickness", m.id)
-		pick(w.dice, m.instances...).cured = time.Now().Add(15 * time.Second)
+		pick(w.rng, m.instances...).cured = time.Now().Add(15 * time.Second)
 	}
 }
 
@@ -83,7 +83,7 @@ func (w *world) restore(m *member) {
 
 // target picks a member, most often the leader or one with a turn.
 func (w *world) target() *member {
-	likely := []*member{pick(w.dice, w.members...)}
+	likely := []*member{pick(w.rng, w.members...)}
 	if w.leader != nil {
 		likely = append(likely, w.leader)
 	}
@@ -92,5 +92,5 @@ func (w *world) target() *member {
 			likely = append(likely, m, m)
 		}
 	}
-	return pick(w.dice, likely...)
+	return pick(w.rng, likely...)
 }

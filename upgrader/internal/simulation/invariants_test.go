@@ -10,7 +10,7 @@ import (
 
 // The invariants judge by the world's state and the records' fields, not by the engine's predicates.
 
-// lag is the age from which the engine must know of a fault or an election.
+// lag is the time after which the engine must know of a fault or an election.
 const lag = 3 * time.Second
 
 func kindOf(up *model.Upgrade) kind {

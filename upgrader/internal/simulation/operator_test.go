@@ -103,7 +103,7 @@ func (o *operator) options() []byte {
 	return raw
 }
 
-// decide does what a run that stands still waits for, if that is an operator.
+// decide takes the operator's action that a stalled run is waiting for, if any.
 func (o *operator) decide() {
 	up := o.Upgrade
 	if up == nil || up.Completed || up.Turn != nil || o.leader == nil {
@@ -117,11 +117,11 @@ func (o *operator) decide() {
 	switch patient := o.decisions < 4; {
 	case up.Paused != nil:
 		o.control("resume", (*control.Service).Resume)
-	case patient && up.Runs > 0 && up.Back == "" && oneIn(o.dice, 3):
+	case patient && up.Runs > 0 && up.Back == "" && oneIn(o.rng, 3):
 		o.control("rollback", (*control.Service).Rollback)
 	case held || up.Phase == model.PhaseFinished:
 		o.complete(held)
-	case patient && up.Runs < 2 && oneIn(o.dice, 2):
+	case patient && up.Runs < 2 && oneIn(o.rng, 2):
 		o.startUpgrade()
 	default:
 		o.unstage()

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	patience = 10 * time.Second // of the operator, with a run that stands still
-	runLimit = 15 * time.Minute
+	stallLimit = 10 * time.Second // how long the operator waits before acting on a stalled run
+	runLimit   = 15 * time.Minute
 )
 
 // TestMain avoids the two main costs: collections of a tiny heap, and syncs of the agents' journals.
@@ -35,8 +35,8 @@ func TestMain(m *testing.M) {
 
 // simulate plays the scenario of a seed, and returns its trace.
 func simulate(t *testing.T, first kind, seed int) []string {
-	dice := rand.New(rand.NewPCG(uint64(seed), uint64(slices.Index(kinds, first))))
-	w := &world{scenario: drawScenario(dice, first), dice: dice, clock: clock{taken: map[int64]ticket{}}, flaws: map[string]flaw{}}
+	rng := rand.New(rand.NewPCG(uint64(seed), uint64(slices.Index(kinds, first))))
+	w := &world{scenario: drawScenario(rng, first), rng: rng, clock: clock{taken: map[int64]ticket{}}, flaws: map[string]flaw{}}
 	for i := range w.voters + w.observers {
 		w.members = append(w.members, &member{id: fmt.Sprint("n", i+1), index: i, dir: t.TempDir(), image: imageOf("theseusd", "1.0.0")})
 	}
@@ -127,7 +127,7 @@ func (w *world) play(number int, r run) {
 		case still > 3*time.Minute && w.knownStall():
 			w.note("stalled")
 			o.unstage()
-		case !w.over() && still > patience:
+		case !w.over() && still > stallLimit:
 			o.decide()
 		}
 	}
@@ -153,7 +153,7 @@ func (w *world) over() bool {
 	return (up == nil || up.Completed && up.Turn == nil) && !restart.Active(&job)
 }
 
-// allUp reports whether every member runs that is not absent for good.
+// allUp reports whether all members are running, except those that are permanently absent.
 func (w *world) allUp() bool {
 	return w.leader != nil && !slices.ContainsFunc(w.members, func(m *member) bool {
 		return m.process == nil && time.Until(m.returns) < runLimit

@@ -26,7 +26,7 @@ type instance struct {
 	starts   int
 	started  time.Time // in the future while its host reboots
 	flaw     flaw      // of this process
-	cured    time.Time // the end of a sickness that no restart cures
+	cured    time.Time // the end of an unhealthy period that a restart does not fix
 	drained  bool
 	switches int // in the current run
 
@@ -81,7 +81,7 @@ func (w *world) stepService(service int) {
 		led = led || in.leads
 	}
 	if !led {
-		w.failOver(service, w.dice.IntN(len(w.members)))
+		w.failOver(service, w.rng.IntN(len(w.members)))
 	}
 }
 

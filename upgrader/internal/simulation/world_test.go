@@ -17,7 +17,7 @@ import (
 type world struct {
 	scenario
 	clock clock
-	dice  *rand.Rand // for the test's goroutine only
+	rng   *rand.Rand // for the test's goroutine only
 
 	mu      sync.Mutex // guards the fields below, and all members and instances
 	records *fsm.Rehearsal
@@ -121,7 +121,7 @@ func (w *world) step() {
 
 func (w *world) elect() {
 	if up := w.votersUp(w.leader); w.majority(len(w.votersUp(nil))) && len(up) > 0 {
-		w.leader = up[w.dice.IntN(len(up))]
+		w.leader = up[w.rng.IntN(len(up))]
 		w.note(w.leader.id, "is elected")
 	}
 }
