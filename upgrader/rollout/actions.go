@@ -20,9 +20,9 @@ func do(e Effect) func(Situation) Action {
 		case HandOver:
 			a.To = v.successor()
 		case StepAside:
-			a.To = v.better()
+			a.To = v.stepAsideTarget()
 		case Prove:
-			a.To = v.first()
+			a.To = v.canary()
 		case Survey:
 			a.To = v.waiting().ID
 		case AskHealth:
@@ -43,8 +43,8 @@ func (v Situation) moveTo(to model.Phase, final, note string) Action {
 		ID: v.U.ID, From: v.U.Phase, To: to, Final: final, Note: note}}
 }
 
-// end finishes the upgrade after verification or migration, and fails it in any other case.
-func end(v Situation) Action {
+// endRun finishes the upgrade after verification or migration, and fails it in any other case.
+func endRun(v Situation) Action {
 	to, final := model.PhaseFailed, v.failure()
 	if v.U.Phase == model.PhaseMigrating || v.U.Phase == model.PhaseVerifying && allVerified(v) {
 		to, final = model.PhaseFinished, v.kind().Finished(v.U.Archive, append(v.leftOut(), Unadopted(v.U)...))
@@ -90,22 +90,22 @@ func (v Situation) failure() string {
 	if expandFailed(v) {
 		why = append(why, v.Job.Action+": "+v.Job.Error)
 	}
-	if v.U.Phase == model.PhaseChecking && allChecked(v) && unbacked(v) {
-		why = append(why, "no backup could be made within "+Span(Limit(v.U))+v.inTheWay())
+	if v.U.Phase == model.PhaseChecking && allChecked(v) && needsBackup(v) {
+		why = append(why, "no backup could be made within "+Span(Limit(v.U))+v.obstacleSuffix())
 	}
-	if len(why) == 0 && unproven(v) {
-		why = append(why, "the check that "+v.name(v.first())+" works did not end within "+Span(Limit(v.U))+v.inTheWay())
+	if len(why) == 0 && canaryPending(v) {
+		why = append(why, "the check that "+v.name(v.canary())+" works did not end within "+Span(Limit(v.U))+v.obstacleSuffix())
 	}
 	if len(why) == 0 && v.waiting() == nil {
 		why = append(why, "leadership could not be handed over to an upgraded member within "+Span(Limit(v.U)))
 	}
 	if len(why) == 0 && v.Answered != nil {
-		why = v.missing()
+		why = v.grantBlockers()
 	}
 	if len(why) == 0 {
-		why = append(why, "no member could get the turn within "+Span(Limit(v.U))+v.inTheWay())
+		why = append(why, "no member could get the turn within "+Span(Limit(v.U))+v.obstacleSuffix())
 	}
-	if lost := cannotFollow(v); len(lost) > 0 && v.U.Options.OnFailure == model.OnFailureRollback {
+	if lost := unrevertable(v); len(lost) > 0 && v.U.Options.OnFailure == model.OnFailureRollback {
 		why = append(why, "not rolled back, because the previous binary is missing on "+strings.Join(lost, ", "))
 	}
 	if v.U.NoReturn != nil {
@@ -118,13 +118,13 @@ func (v Situation) failure() string {
 	return strings.Join(why, "; ") + changed
 }
 
-// missing describes the members whose silence blocked the next turn, or the lack of a quorum that
+// grantBlockers describes the members whose silence blocked the next turn, or the lack of a quorum that
 // would result.
-func (v Situation) missing() (why []string) {
+func (v Situation) grantBlockers() (why []string) {
 	if v.kind().HasPasses {
 		return []string{"no host could get the turn within " + Span(Limit(v.U)) + ": " + v.obstacle()}
 	}
-	if short := v.short(); short != "" {
+	if short := v.quorumShortfall(); short != "" {
 		return []string{short}
 	}
 	for _, id := range v.silent() {
@@ -133,8 +133,8 @@ func (v Situation) missing() (why []string) {
 	return why
 }
 
-// inTheWay returns the recorded obstacle of the current wait as a suffix for a sentence, or "".
-func (v Situation) inTheWay() string {
+// obstacleSuffix returns the recorded obstacle of the current wait as a suffix for a sentence, or "".
+func (v Situation) obstacleSuffix() string {
 	w := v.U.Wait
 	if w.Why == "" || w.For != WaitKey(v.U, v.Open) {
 		return ""
@@ -159,7 +159,7 @@ func complete(v Situation) Action {
 }
 
 func skip(v Situation) Action {
-	id := v.alreadyThere().ID
+	id := v.waitingAtTarget().ID
 	return Action{Op: fsm.OpUpgradeSkip, Body: fsm.UpgradeMember{
 		ID: v.U.ID, Member: id, Note: v.name(id) + ": skipped, it runs " + v.U.Archive.Version + " already"}}
 }
@@ -176,13 +176,13 @@ func TurnBack(v Situation) Action {
 	if !v.mayWrite(op) {
 		op = fsm.OpUpgradeRevert
 	}
-	return Action{Op: op, Body: fsm.UpgradeRevert{ID: v.U.ID, From: v.U.Phase, Going: v.ahead(), Note: note}}
+	return Action{Op: op, Body: fsm.UpgradeRevert{ID: v.U.ID, From: v.U.Phase, Going: v.rowsToRevert(), Note: note}}
 }
 
-// ahead returns the keys of the rows that no longer run their original image. It includes hosts
+// rowsToRevert returns the keys of the rows that no longer run their original image. It includes hosts
 // that have failed and are still faulty, and those that have recovered from a failed revert: the latter get
 // no turn, and lose the reason of that failure.
-func (v Situation) ahead() []string {
+func (v Situation) rowsToRevert() []string {
 	ids := []string{}
 	for _, p := range v.whole.Members {
 		u := v.unit(p)
@@ -193,9 +193,9 @@ func (v Situation) ahead() []string {
 	return ids
 }
 
-func endBack(v Situation) Action {
+func endRollback(v Situation) Action {
 	a := fsm.UpgradeReverted{ID: v.U.ID, Back: model.BackDone, Floor: v.U.From, Final: "rolled back to " + pass.Origin(v.whole)}
-	if !allBack(v) || v.U.NoReturn != nil {
+	if !allReverted(v) || v.U.NoReturn != nil {
 		a.Back, a.Final = model.BackFailed, "the rollback to "+pass.Origin(v.whole)+" failed: "+v.failure()
 	}
 	if a.Note = string(model.PhaseFailed) + ": " + a.Final; v.U.Asked != "" && a.Back == model.BackDone {
@@ -209,15 +209,15 @@ func hold(v Situation) Action {
 	return Action{Op: fsm.OpUpgradePause, Body: fsm.UpgradePause{ID: v.U.ID, By: by, Run: v.U.Runs, Note: PausedBy + by}}
 }
 
-// correct updates a member's recorded step to match the image that it runs. A member that keeps
+// correctStep updates a member's recorded step to match the image that it runs. A member that keeps
 // losing its image fails once its attempts are used up.
-func correct(v Situation) Action {
+func correctStep(v Situation) Action {
 	p, to, reason := v.contradictory(), model.StepWaiting, "runs the previous binary again"
-	if slices.Contains(backwards(), v.U.Phase) {
+	if slices.Contains(revertPhases(), v.U.Phase) {
 		to, reason = model.StepReverting, "runs the new binary again"
 	}
 	if p == nil {
-		p, to, reason = v.alreadyThere(), model.StepReverted, "runs the previous binary"
+		p, to, reason = v.waitingAtTarget(), model.StepReverted, "runs the previous binary"
 	} else if p.Attempt-p.Before >= Attempts {
 		to = model.StepFailed
 	}
@@ -228,9 +228,9 @@ func correct(v Situation) Action {
 	return Action{Op: fsm.OpUpgradeCorrect, Body: fsm.UpgradeCorrect{ID: v.U.ID, Member: p.ID, From: p.Step, To: to, Reason: reason, Note: note}}
 }
 
-// discredit reverts the canary and records its build as bad. If some members cannot read that
+// rejectCanary reverts the canary and records its build as bad. If some members cannot read that
 // command, it only marks the canary as failed.
-func discredit(v Situation) Action {
+func rejectCanary(v Situation) Action {
 	const reason = "does not work"
 	id := v.U.Proof.Member
 	if v.mayWrite(fsm.OpUpgradeUnfit) {
@@ -241,7 +241,7 @@ func discredit(v Situation) Action {
 		Reason: reason, Note: fmt.Sprintf("%s: %s: %s", v.name(id), model.StepFailed, reason)}}
 }
 
-func back(v Situation) Action {
+func rejoin(v Situation) Action {
 	return Action{Op: fsm.OpUpgradeBack, Body: fsm.UpgradeMember{
 		ID: v.U.ID, Member: v.Me, Note: v.name(v.Me) + ": " + BackOn + v.unitOn(v.Me).Version + ", waits for its turn"}}
 }
@@ -252,7 +252,7 @@ func grant(v Situation) Action {
 		ID: v.U.ID, Member: p.ID, Attempt: p.Attempt + 1, Note: fmt.Sprintf("%s: turn granted, attempt %d", v.name(p.ID), p.Attempt+1-p.Before)}}
 }
 
-func grantBack(v Situation) Action {
+func grantRevert(v Situation) Action {
 	p := v.next()
 	return Action{Op: fsm.OpTurnBack, Body: fsm.TurnRef{
 		ID: v.U.ID, Member: p.ID, Attempt: p.Attempt + 1, Note: v.name(p.ID) + ": " + ItsTurn}}
@@ -283,17 +283,17 @@ func (v Situation) stepTo(to model.Step, boot, reason string, failed bool) Actio
 		Boot: boot, Reason: reason, Note: note, Failed: failed}}
 }
 
-// release gives up the turn before the swap. The next grant is a new attempt.
-func release(v Situation) Action {
+// releaseTurn gives up the turn before the swap. The next grant is a new attempt.
+func releaseTurn(v Situation) Action {
 	reason := "restarted before the swap"
-	if elected(v) {
+	if electedAfterClaim(v) {
 		reason = "elected leader after its claim"
 	}
 	return v.stepTo(Yet(v.turn), v.Boot, reason, false)
 }
 
-// settle ends a successful turn.
-func settle(v Situation) Action {
+// finishTurn ends a successful turn.
+func finishTurn(v Situation) Action {
 	to := model.StepDone
 	if v.turn.Back {
 		to = model.StepReverted
@@ -301,7 +301,7 @@ func settle(v Situation) Action {
 	return v.stepTo(to, v.p.Boot, "", false)
 }
 
-func admit(v Situation) Action {
+func startProbation(v Situation) Action {
 	m := v.Members[v.turn.Member]
 	return v.stepTo(model.StepProbation, m.Boot, "runs "+m.Version, false)
 }
@@ -315,8 +315,8 @@ func revert(v Situation) Action {
 	return v.stepTo(model.StepReverted, v.Boot, v.Verdict.Reason, true)
 }
 
-// denounce fails the turn of a member whose package is mislabelled.
-func denounce(v Situation) Action {
+// failMislabelled fails the turn of a member whose package is mislabelled.
+func failMislabelled(v Situation) Action {
 	return v.stepTo(model.StepFailed, v.Boot, Mislabel(v.Members[v.Me], v.U.Archive), false)
 }
 
@@ -325,17 +325,17 @@ func Mislabel(m model.Member, a model.Archive) string {
 	return fmt.Sprintf("runs the build of this archive, which is version %s, not %s: unstage it, and build the package with the version of its programs", m.Version, a.Version)
 }
 
-func giveUp(v Situation) Action {
+func failTurn(v Situation) Action {
 	reason := "not back within " + Span(Limit(v.U))
 	switch {
-	case unfit(v):
+	case trialRunFailed(v):
 		reason = strings.Join(v.p.Findings, ", ")
-	case v.is(holder) && exhausted(v):
+	case v.is(holder) && swapAttemptsExhausted(v):
 		reason = fmt.Sprintf("restarted before the swap in %d attempts", Attempts)
 	case v.kind().AnyProcessResumes && v.turn.Claimed:
-		reason = fmt.Sprintf("its step %s did not end within %s%s", v.step, Span(Limit(v.U)), v.inTheWay())
+		reason = fmt.Sprintf("its step %s did not end within %s%s", v.step, Span(Limit(v.U)), v.obstacleSuffix())
 	case v.step == model.StepWaiting, v.step == model.StepReverting:
-		reason = "did not take its turn within " + Span(Limit(v.U)) + v.inTheWay()
+		reason = "did not take its turn within " + Span(Limit(v.U)) + v.obstacleSuffix()
 	}
 	return v.stepTo(model.StepFailed, v.p.Boot, reason, false)
 }

@@ -5,9 +5,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/policy"
 )
 
-// unbacked reports whether this run still needs a backup. A minor or major upgrade does, because it
+// needsBackup reports whether this run still needs a backup. A minor or major upgrade does, because it
 // cannot be rolled back after completion. For services, the manifest decides.
-func unbacked(v Situation) bool {
+func needsBackup(v Situation) bool {
 	if !v.kind().MovesCluster {
 		service, _ := BackupHost(v.whole, v.Members)
 		return service != ""
@@ -23,9 +23,9 @@ func unbacked(v Situation) bool {
 }
 
 // backupDue reports whether the checks have passed and the backup is missing.
-func backupDue(v Situation) bool { return allChecked(v) && unbacked(v) && !overdue(v) }
+func backupDue(v Situation) bool { return allChecked(v) && needsBackup(v) && !overdue(v) }
 
 // mayRoll reports whether checks, backup and expand migrations are all done.
 func mayRoll(v Situation) bool {
-	return allChecked(v) && !unbacked(v) && len(Unfinished(v.U, model.Expand)) == 0
+	return allChecked(v) && !needsBackup(v) && len(Unfinished(v.U, model.Expand)) == 0
 }

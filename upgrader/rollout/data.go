@@ -44,8 +44,8 @@ func (v Situation) due() string {
 	return v.nextMigration(model.Expand, model.Migrate)
 }
 
-func expandDue(v Situation) bool   { return allChecked(v) && !unbacked(v) && v.due() != "" }
-func migrateDue(v Situation) bool  { return !v.U.Completed && v.everyoneThere() && v.due() != "" }
+func expandDue(v Situation) bool   { return allChecked(v) && !needsBackup(v) && v.due() != "" }
+func migrateDue(v Situation) bool  { return !v.U.Completed && v.allAtTargetAndIdle() && v.due() != "" }
 func contractDue(v Situation) bool { return v.U.Completed && v.due() != "" }
 
 // expandFailed reports whether an expand migration failed. Only data has changed so far, and the
@@ -54,10 +54,10 @@ func expandFailed(v Situation) bool {
 	return v.U.Phase == model.PhaseChecking && v.Job != nil && v.Job.State == model.JobFailed
 }
 
-// dataFirst reports whether data must be migrated before the upgrade finishes. If a member is
+// mustMigrateFirst reports whether data must be migrated before the upgrade finishes. If a member is
 // excluded, migration waits until it has caught up.
-func dataFirst(v Situation) bool {
-	return allVerified(v) && v.everyoneAt() && v.U.Options.Mode != model.ModeBackground && len(Unfinished(v.U, model.Migrate)) > 0
+func mustMigrateFirst(v Situation) bool {
+	return allVerified(v) && v.allAtTarget() && v.U.Options.Mode != model.ModeBackground && len(Unfinished(v.U, model.Migrate)) > 0
 }
 
 func allMigrated(v Situation) bool {
@@ -70,14 +70,14 @@ func completableData(v Situation) bool {
 	return completable(v) && slices.ContainsFunc(v.U.Archive.Migrations, func(m model.Migration) bool { return m.Phase == model.Migrate })
 }
 
-// ripe reports whether a migration may run now, even if it has run before.
-func (v Situation) ripe(m model.Migration) bool {
+// mayRunMigration reports whether a migration may run now, even if it has run before.
+func (v Situation) mayRunMigration(m model.Migration) bool {
 	if Called(v) || v.turn != nil {
 		return false
 	}
 	switch m.Phase {
 	case model.Migrate:
-		return !v.U.Completed && v.U.Phase == model.PhaseFinished && v.everyoneThere()
+		return !v.U.Completed && v.U.Phase == model.PhaseFinished && v.allAtTargetAndIdle()
 	case model.Contract, model.Task:
 		return v.U.Completed
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-func TestAfterItsCompletionDataIsTidiedUntilTheNextUpgradeBegins(t *testing.T) {
+func TestLeftover_ContractMigration(t *testing.T) {
 	completed := sample.Bringing(model.PhaseFinished, sample.Form, sample.Index)
 	completed.Completed = true
 	checked := sample.Bringing(model.PhaseFinished, sample.Form, sample.Index)
@@ -21,12 +21,12 @@ func TestAfterItsCompletionDataIsTidiedUntilTheNextUpgradeBegins(t *testing.T) {
 		leading bool
 		want    fsm.Op
 	}{
-		"the next is staged":                          {completed, model.PhaseStaged, true, fsm.OpJobMigrate},
-		"the next is staged, another leads":           {completed, model.PhaseStaged, false, ""},
-		"the next has begun":                          {completed, model.PhaseChecking, true, ""},
-		"its data was found left over several times":  {checked, model.PhaseStaged, true, fsm.OpJobMigrate},
-		"it is done":                                  {tidied, model.PhaseStaged, true, ""},
-		"the one before still waits for a completion": {sample.Bringing(model.PhaseFinished, sample.Form, sample.Index), model.PhaseStaged, true, ""},
+		"next upgrade staged":                {completed, model.PhaseStaged, true, fsm.OpJobMigrate},
+		"next upgrade staged, on a follower": {completed, model.PhaseStaged, false, ""},
+		"next upgrade started":               {completed, model.PhaseChecking, true, ""},
+		"final check failed repeatedly":      {checked, model.PhaseStaged, true, fsm.OpJobMigrate},
+		"contract migration done":            {tidied, model.PhaseStaged, true, ""},
+		"previous upgrade not completed":     {sample.Bringing(model.PhaseFinished, sample.Form, sample.Index), model.PhaseStaged, true, ""},
 	} {
 		if a := Leftover(one.before, one.next, Observed{Leading: one.leading}); a.Op != one.want {
 			t.Errorf("%s: %+v", name, a)

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/table/drawn"
 )
 
-func TestDrawingInTheDocsIsTheMachine(t *testing.T) {
+func TestDrawing_MatchesDocs(t *testing.T) {
 	drawn.Check(t, "../../docs/dev/state-machine.md", "upgrader/rollout", drawing())
 }
 
@@ -39,7 +39,7 @@ func phaseEdges() []edge {
 	all := []edge{{"[*]", "staged"}, {"staged", "checking"}, {"failed", "checking"}}
 	for _, r := range phases() {
 		for _, in := range r.in {
-			all = append(all, edge{string(in), end2(string(r.to))})
+			all = append(all, edge{string(in), diagramState(string(r.to))})
 		}
 	}
 	return all
@@ -49,7 +49,7 @@ func stepEdges() []edge {
 	all := []edge{{"[*]", "waiting"}, {"done", "reverting"}}
 	for _, r := range steps() {
 		for _, at := range r.at {
-			all = append(all, edge{string(at), string(r.to)}, edge{string(at), string(goingBack(r))})
+			all = append(all, edge{string(at), string(r.to)}, edge{string(at), string(rollbackStep(r))})
 		}
 	}
 	return all
@@ -68,23 +68,23 @@ func drawEdges(b *strings.Builder, all []edge) {
 func drawPhases(b *strings.Builder, title string, rows []phaseRow) {
 	fmt.Fprintf(b, "\n### %s\n\n| phase | who | when | then |\n|---|---|---|---|\n", title)
 	for _, r := range rows {
-		fmt.Fprintf(b, "| %s | %s | %s | %s |\n", list(r.in), r.who, r.when, then(r.does, string(r.to)))
+		fmt.Fprintf(b, "| %s | %s | %s | %s |\n", list(r.in), r.who, r.when, describeAction(r.does, string(r.to)))
 	}
 }
 
 func drawSteps(b *strings.Builder, rows []stepRow) {
 	b.WriteString("\n| step of the turn | who | when | then |\n|---|---|---|---|\n")
 	for _, r := range rows {
-		words := then(r.does, string(r.to))
-		if to := goingBack(r); to != "" {
+		words := describeAction(r.does, string(r.to))
+		if to := rollbackStep(r); to != "" {
 			words += fmt.Sprintf(", in a rollback → %s", to)
 		}
 		fmt.Fprintf(b, "| %s | %s | %s | %s |\n", list(r.at), r.who, r.when, words)
 	}
 }
 
-// goingBack is where a row leads in a turn back, if that is elsewhere.
-func goingBack(r stepRow) model.Step {
+// rollbackStep returns a row's target step in a rollback, or "" if it is the same as in an upgrade.
+func rollbackStep(r stepRow) model.Step {
 	if s, is := r.does(exampleSituation(true)).Body.(fsm.TurnStep); is && r.to != "" && s.To != r.to {
 		return s.To
 	}
@@ -99,15 +99,15 @@ func list[W ~string](words []W) string {
 	return strings.Join(all, ", ")
 }
 
-func end2(state string) string {
+func diagramState(state string) string {
 	if state == string(cleared) {
 		return "[*]"
 	}
 	return state
 }
 
-// then says in words what a row does: the effect, the command, or where to.
-func then(does func(Situation) Action, to string) string {
+// describeAction describes a row's effect, command and target state.
+func describeAction(does func(Situation) Action, to string) string {
 	a := does(exampleSituation(false))
 	words := []string{}
 	if a.Do != "" {

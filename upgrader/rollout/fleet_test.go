@@ -23,7 +23,7 @@ type fleet struct {
 	members map[string]model.Member
 	limit   int
 
-	stopped, sick, silent map[string]bool // by a turn; by a failure of the instance; of the member
+	stopped, sick, silent map[string]bool // stopped by a turn; instance unhealthy; member down
 	armed                 map[string]int
 	bad                   string // the host on which the new version fails, or ""
 
@@ -41,7 +41,7 @@ func (f *fleet) apply(op fsm.Op, body any) {
 	f.commands++
 }
 
-// observed is what a member finds in a survey.
+// observed returns the result of a member's survey.
 func (f *fleet) observed(me string) Observed {
 	s := Observed{Me: me, Leading: me == "leader", Open: true, Level: fsm.Level, Members: f.members, Armed: f.armed[me], Answered: map[string]bool{}}
 	for id := range f.members {
@@ -106,7 +106,7 @@ func (f *fleet) disturb() {
 		f.silent[id] = true
 	case n < 4 || f.up.Turn == nil:
 		for _, failed := range []map[string]bool{f.sick, f.silent} {
-			for i := range len(f.members) { // not the map's order: the seed decides
+			for i := range len(f.members) { // in a fixed order, so that the seed determines the run
 				if failed[host(i+1)] {
 					delete(failed, host(i+1))
 					break

@@ -26,9 +26,9 @@ func RevertsTo(u *model.Upgrade, m model.Member) string {
 // Lost reports whether a rollback would need m's previous binary, and m has lost it.
 func Lost(u *model.Upgrade, m model.Member) bool { return KeepsNone(m) && RevertsTo(u, m) != "" }
 
-// cannotFollow returns the names of the members that a rollback could not revert, which would leave
+// unrevertable returns the names of the members that a rollback could not revert, which would leave
 // the cluster on two versions.
-func cannotFollow(v Situation) (names []string) {
+func unrevertable(v Situation) (names []string) {
 	for _, p := range v.U.Members {
 		if Lost(v.U, v.Members[p.ID]) {
 			names = append(names, v.name(p.ID))
@@ -37,10 +37,10 @@ func cannotFollow(v Situation) (names []string) {
 	return names
 }
 
-// backByItself reports whether a failure is to be rolled back automatically, and every member can
+// autoRollback reports whether a failure is to be rolled back automatically, and every member can
 // be reverted.
-func backByItself(v Situation) bool {
-	return v.U.Options.OnFailure == model.OnFailureRollback && v.U.NoReturn == nil && len(cannotFollow(v)) == 0
+func autoRollback(v Situation) bool {
+	return v.U.Options.OnFailure == model.OnFailureRollback && v.U.NoReturn == nil && len(unrevertable(v)) == 0
 }
 
 // Unkept returns the issue that a member reports when it has lost its previous binary.

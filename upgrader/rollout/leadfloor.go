@@ -13,9 +13,9 @@ import (
 // If no member takes over within a few tries, the leader carries on. That is safe, because the
 // cluster version limits it to commands that every member can read.
 
-// misplaced reports whether this leader is on the wrong side of the floor and can hand over.
-func misplaced(v Situation) bool {
-	return v.wrongSide(v.Version) && v.Tries < Attempts && v.better() != ""
+// shouldStepAside reports whether this leader is on the wrong side of the floor and can hand over.
+func shouldStepAside(v Situation) bool {
+	return v.wrongSide(v.Version) && v.Tries < Attempts && v.stepAsideTarget() != ""
 }
 
 // wrongSide reports whether a member of this version should not lead.
@@ -23,23 +23,23 @@ func (v Situation) wrongSide(version string) bool {
 	if v.Floor == "" {
 		return false
 	}
-	if v.turned() {
+	if v.rollingBack() {
 		return policy.Older(v.Floor, version)
 	}
 	return policy.Older(version, v.Floor)
 }
 
-// turned reports whether the older version should lead, as in a rollback.
-func (v Situation) turned() bool { return v.U != nil && v.U.Phase == model.PhaseReverting }
+// rollingBack reports whether the older version should lead, as in a rollback.
+func (v Situation) rollingBack() bool { return v.U != nil && v.U.Phase == model.PhaseReverting }
 
-// better returns a voter that has had its turn and is on the right side of the floor, or "".
-func (v Situation) better() string {
+// stepAsideTarget returns a voter that has had its turn and is on the right side of the floor, or "".
+func (v Situation) stepAsideTarget() string {
 	return v.oneOf(func(p model.Progress) bool {
-		through := Finished(p)
-		if v.turned() {
-			through = p.Step == model.StepReverted
+		finished := Finished(p)
+		if v.rollingBack() {
+			finished = p.Step == model.StepReverted
 		}
-		return through && !v.wrongSide(v.Members[p.ID].Version)
+		return finished && !v.wrongSide(v.Members[p.ID].Version)
 	})
 }
 
@@ -48,7 +48,7 @@ func aboveFloor(v Situation) bool {
 	if v.Version == v.Floor {
 		return false
 	}
-	if v.turned() {
+	if v.rollingBack() {
 		return v.Floor != "" && policy.Older(v.Version, v.Floor)
 	}
 	if v.U != nil && (v.U.Back == model.BackDone || policy.Older(v.U.Archive.Version, v.Version)) {
@@ -65,29 +65,29 @@ func moveFloor(v Situation) Action {
 // midway can leave records that the previous version cannot read.
 func idlePhases() []phaseRow {
 	return []phaseRow{
-		{in(none), leader, "it is below the minimum leader version, and another voter is not", sheltered, shelter, ""},
+		{in(none), leader, "it is below the minimum leader version, and another voter is not", leaderBelowFloor, handOverToFloor, ""},
 	}
 }
 
-// sheltered reports whether this leader is below the floor and another voter is not.
-func sheltered(v Situation) bool { return v.shelter() != "" }
+// leaderBelowFloor reports whether this leader is below the floor and another voter is not.
+func leaderBelowFloor(v Situation) bool { return v.voterAtFloor() != "" }
 
-func shelter(v Situation) Action { return Action{Do: HandOver, To: v.shelter()} }
+func handOverToFloor(v Situation) Action { return Action{Do: HandOver, To: v.voterAtFloor()} }
 
-// shelter returns a voter at or above the floor if this member is below it, or "".
-func (s Observed) shelter() string {
+// voterAtFloor returns a voter at or above the floor if this member is below it, or "".
+func (s Observed) voterAtFloor() string {
 	if s.Floor == "" || !policy.Older(s.Version, s.Floor) || s.Tries >= Attempts {
 		return ""
 	}
-	var heirs []string
+	var candidates []string
 	for _, id := range s.Voters {
 		if m := s.Members[id]; id != s.Me && m.Version != "" && !policy.Older(m.Version, s.Floor) {
-			heirs = append(heirs, id)
+			candidates = append(candidates, id)
 		}
 	}
-	if len(heirs) == 0 {
+	if len(candidates) == 0 {
 		return ""
 	}
-	slices.Sort(heirs)
-	return heirs[s.Tries%len(heirs)]
+	slices.Sort(candidates)
+	return candidates[s.Tries%len(candidates)]
 }

@@ -22,14 +22,14 @@ func (v Situation) YetToGo(p model.Progress) bool {
 	case model.PhaseReverting:
 		return p.Step == model.StepReverting
 	case model.PhaseFailed:
-		return v.onNewStill(p)
+		return v.needsRevert(p)
 	}
 	return p.Step == model.StepWaiting
 }
 
-// onNewStill reports whether a member must be reverted after a failure: it failed but runs the new
+// needsRevert reports whether a member must be reverted after a failure: it failed but runs the new
 // image, or its revert was interrupted (S5).
-func (v Situation) onNewStill(p model.Progress) bool {
+func (v Situation) needsRevert(p model.Progress) bool {
 	if v.U.NoReturn != nil || v.U.Back == model.BackFailed || p.Image == "" || p.Attempt-p.Before >= 2*Attempts {
 		return false
 	}
@@ -62,14 +62,14 @@ func (v Situation) selfWaiting() bool {
 	return p != nil && v.YetToGo(*p) && v.kind().RestartsMember
 }
 
-// free reports whether a turn may be granted now. Reverts ignore the maintenance window.
-func (v Situation) free() bool {
+// mayGrant reports whether a turn may be granted now. Reverts ignore the maintenance window.
+func (v Situation) mayGrant() bool {
 	open := v.Open || v.U.Phase == model.PhaseReverting || v.U.Phase == model.PhaseFailed
 	return v.turn == nil && !Called(v) && open && !HeldAtPoint(v.whole)
 }
 
-// near is how long before its turn a member starts closing keep-alive connections.
-const near = 10 * time.Second
+// nearLeadTime is how long before its turn a member starts closing keep-alive connections.
+const nearLeadTime = 10 * time.Second
 
 // Near reports whether this member's turn may be imminent, judging by the probations of the members
 // ahead of it.
@@ -88,14 +88,14 @@ func Near(u *model.Upgrade, s Observed) bool {
 			break
 		}
 	}
-	return time.Duration(before)*u.Options.Probation < near
+	return time.Duration(before)*u.Options.Probation < nearLeadTime
 }
 
-func otherWaits(v Situation) bool { return v.free() && v.waiting() != nil }
+func otherWaits(v Situation) bool { return v.mayGrant() && v.waiting() != nil }
 
-func selfWaits(v Situation) bool { return v.free() && v.waiting() == nil && v.selfWaiting() }
+func selfWaits(v Situation) bool { return v.mayGrant() && v.waiting() == nil && v.selfWaiting() }
 
-func aloneWaits(v Situation) bool { return selfWaits(v) && len(v.Voters) == 1 }
+func soleVoterWaits(v Situation) bool { return selfWaits(v) && len(v.Voters) == 1 }
 
 // otherMayGo reports whether the next member may restart: all participants are healthy, their
 // records agree, and the rest form a quorum. A member that is down blocks every turn, since it is
@@ -104,7 +104,7 @@ func otherMayGo(v Situation) bool {
 	if !v.kind().RestartsMember {
 		return otherWaits(v) && !v.inWaves() && v.obstacle() == ""
 	}
-	return otherWaits(v) && len(v.silent()) == 0 && len(v.Apart) == 0 && v.short() == ""
+	return otherWaits(v) && len(v.silent()) == 0 && len(v.Apart) == 0 && v.quorumShortfall() == ""
 }
 
 // silent returns the other participants that have not answered as healthy in this wait.
@@ -117,18 +117,18 @@ func (v Situation) silent() (ids []string) {
 	return ids
 }
 
-// short describes the lack of a quorum while the next member restarts. It returns "" if there is a
+// quorumShortfall describes the lack of a quorum while the next member restarts. It returns "" if there is a
 // quorum, if the operator accepts the loss, or with only one or two voters (S16).
-func (v Situation) short() string {
+func (v Situation) quorumShortfall() string {
 	next := v.waiting()
 	if next == nil || slices.Contains(v.U.Options.Ignore, model.IgnoreQuorum) || !slices.Contains(v.Voters, next.ID) {
 		return ""
 	}
-	return v.lacking(next.ID).Short(len(v.Voters), v.name(next.ID))
+	return v.unavailableVoters(next.ID).Short(len(v.Voters), v.name(next.ID))
 }
 
-// lacking returns the unavailable voters, other than this one and next.
-func (v Situation) lacking(next string) (l Lacking) {
+// unavailableVoters returns the unavailable voters, other than this one and next.
+func (v Situation) unavailableVoters(next string) (l Lacking) {
 	for _, id := range v.Voters {
 		if id != v.Me && id != next && !v.Answered[id] {
 			_, up := v.Answered[id]
@@ -218,16 +218,16 @@ func (v Situation) successor() string {
 	})
 }
 
-// oneOf returns another voter that fits, or "". It rotates through them with each try.
+// oneOf returns another voter that satisfies fits, or "". It rotates through them with each try.
 func (v Situation) oneOf(fits func(model.Progress) bool) string {
-	var heirs []string
+	var candidates []string
 	for _, p := range v.U.Members {
 		if fits(p) && p.ID != v.Me && slices.Contains(v.Voters, p.ID) {
-			heirs = append(heirs, p.ID)
+			candidates = append(candidates, p.ID)
 		}
 	}
-	if len(heirs) == 0 {
+	if len(candidates) == 0 {
 		return ""
 	}
-	return heirs[v.Tries%len(heirs)]
+	return candidates[v.Tries%len(candidates)]
 }

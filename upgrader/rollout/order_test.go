@@ -8,8 +8,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-// n1 leads, so that the turns go to n2, n3 and n1.
-func TestATurnIsNearWhenTheMembersBeforeItTakeMoments(t *testing.T) {
+// n1 leads, so the turns go to n2, n3 and n1.
+func TestNear(t *testing.T) {
 	probation := func(u *model.Upgrade, d time.Duration) *model.Upgrade { u.Options.Probation = d; return u }
 	in := func(u *model.Upgrade, p model.Phase) *model.Upgrade { u.Phase = p; return u }
 	second := sample.Turn(sample.Rollout(), "n2", model.StepProbation)
@@ -18,14 +18,14 @@ func TestATurnIsNearWhenTheMembersBeforeItTakeMoments(t *testing.T) {
 	stopped, called := probation(sample.Rollout(), 0), probation(sample.Rollout(), 0)
 	stopped.Stop, called.Rollback = true, "asked"
 	for name, c := range map[string]struct {
-		u    *model.Upgrade
-		near map[string]bool
+		u            *model.Upgrade
+		nearLeadTime map[string]bool
 	}{
 		"without probation, in the check": {in(probation(sample.Rollout(), 0), model.PhaseChecking), map[string]bool{"n1": true, "n2": true, "n3": true}},
 		"with probation":                  {probation(sample.Rollout(), time.Minute), map[string]bool{"n2": true}},
 		"while the second has its turn":   {probation(second, time.Minute), map[string]bool{"n3": true}},
 		"the leader alone is left":        {sample.Done(sample.Rollout(), "n2", "n3"), map[string]bool{"n1": true}},
-		"on the way back":                 {sample.Reverting("n2"), map[string]bool{"n2": true}},
+		"in a rollback":                   {sample.Reverting("n2"), map[string]bool{"n2": true}},
 		"in its turn":                     {probation(sample.Turn(sample.Rollout(), "n2", model.StepClaimed), time.Minute), map[string]bool{"n3": true}},
 		"paused":                          {paused, nil},
 		"to be unstaged":                  {stopped, nil},
@@ -34,9 +34,9 @@ func TestATurnIsNearWhenTheMembersBeforeItTakeMoments(t *testing.T) {
 		"finished":                        {in(sample.Done(sample.Rollout(), "n1", "n2", "n3"), model.PhaseFinished), nil},
 	} {
 		for _, id := range []string{"n1", "n2", "n3"} {
-			s := seenBy(id)
+			s := observedBy(id)
 			s.Leading = id == "n1"
-			if got := Near(c.u, s); got != c.near[id] {
+			if got := Near(c.u, s); got != c.nearLeadTime[id] {
 				t.Errorf("%s: %s is near: %t", name, id, got)
 			}
 		}

@@ -11,28 +11,28 @@ import (
 
 func ordinaryPhases() []phaseRow {
 	return []phaseRow{
-		{in(model.PhaseChecking), member, "its trial run is pending", unchecked, do(Check), ""},
+		{in(model.PhaseChecking), member, "its trial run is pending", trialRunPending, do(Check), ""},
 		{in(model.PhaseChecking), leader, "all checks passed, and this run has no backup", ifMovesCluster(backupDue), do(BackUp), ""},
-		{in(model.PhaseChecking), member, "service: all checks passed, and this host makes the backup", ifPasses(backsUp), do(BackUp), ""},
+		{in(model.PhaseChecking), member, "service: all checks passed, and this host makes the backup", ifPasses(makesBackup), do(BackUp), ""},
 		{in(model.PhaseChecking), leader, "all checks passed, and an expand migration is due", expandDue, migration, ""},
 		{in(model.PhaseChecking), leader, "all checks passed", mayRoll, move(model.PhaseRolling), model.PhaseRolling},
 
-		{in(model.PhaseRolling), leader, "the first member is done, and its canary test is pending", unproven, do(Prove), ""},
+		{in(model.PhaseRolling), leader, "the first member is done, and its canary test is pending", canaryPending, do(Prove), ""},
 		{in(model.PhaseRolling), leader, "the hold-after count is reached", holdDue, hold, ""},
 		{in(model.PhaseRolling), leader, "service: another 5% of the soak before the point of no return has passed", soakDue, recordSoak, ""},
 		{in(model.PhaseRolling), leader, "service: hosts wait, and max-unavailable allows a wave", waveMayGo, grantWave, ""},
 		{in(model.PhaseRolling), leader, "another member waits, all are healthy, and their records agree", otherMayGo, grant, ""},
 		{in(model.PhaseRolling), leader, "another member waits", otherWaits, do(Survey), ""},
-		{in(model.PhaseRolling), leader, "only the leader waits, and it is the only voter", aloneWaits, grant, ""},
+		{in(model.PhaseRolling), leader, "only the leader waits, and it is the only voter", soleVoterWaits, grant, ""},
 		{in(model.PhaseRolling), leader, "only the leader waits", selfWaits, do(HandOver), ""},
 		{in(model.PhaseRolling), leader, "all members are done", allDone, move(model.PhaseVerifying), model.PhaseVerifying},
 
 		{in(model.PhaseVerifying), member, "its test write and read are pending", unverified, do(Verify), ""},
-		{in(model.PhaseVerifying), leader, "all members are verified, and a migration is due", dataFirst, move(model.PhaseMigrating), model.PhaseMigrating},
-		{in(model.PhaseVerifying), leader, "all members are verified", allVerified, end, model.PhaseFinished},
+		{in(model.PhaseVerifying), leader, "all members are verified, and a migration is due", mustMigrateFirst, move(model.PhaseMigrating), model.PhaseMigrating},
+		{in(model.PhaseVerifying), leader, "all members are verified", allVerified, endRun, model.PhaseFinished},
 
 		{in(model.PhaseMigrating), leader, "a migration is due", migrateDue, migration, ""},
-		{in(model.PhaseMigrating), leader, "all migrations are done", allMigrated, end, model.PhaseFinished},
+		{in(model.PhaseMigrating), leader, "all migrations are done", allMigrated, endRun, model.PhaseFinished},
 
 		{in(model.PhaseFinished), leader, "a migration is due", migrateDue, migration, ""},
 		{in(model.PhaseFinished), leader, "another 5% of the soak has passed", soakDue, recordSoak, ""},
@@ -48,71 +48,73 @@ func ordinarySteps() []stepRow {
 	return []stepRow{
 		{granted, holder, "the swap is not prepared for this attempt", unarmed, do(Arm), ""},
 		{granted, holder, "the swap is prepared for this attempt", armed, claim, model.StepClaimed},
-		{on(model.StepClaimed), holder, "this process claimed the turn (service: any process)", same, step(model.StepDraining), model.StepDraining},
-		{on(model.StepDraining), holder, "this process claimed the turn (service: any process)", same, do(Drain), model.StepLeaving},
-		{on(model.StepLeaving), holder, "this process claimed the turn (service: any process)", same, do(Swap), ""},
-		{slices.Concat(granted, beforeSwap()), leader, "theseusd: the member reports its target binary", unlessResumed(arrived), admit, model.StepProbation},
-		{on(model.StepProbation), leader, "theseusd: probation is over, and the health check passed", unlessResumed(settled), settle, model.StepDone},
-		{on(model.StepProbation), leader, "theseusd: probation is over", unlessResumed(askable), do(AskHealth), ""},
+		{on(model.StepClaimed), holder, "this process claimed the turn (service: any process)", ownsClaim, step(model.StepDraining), model.StepDraining},
+		{on(model.StepDraining), holder, "this process claimed the turn (service: any process)", ownsClaim, do(Drain), model.StepLeaving},
+		{on(model.StepLeaving), holder, "this process claimed the turn (service: any process)", ownsClaim, do(Swap), ""},
+		{slices.Concat(granted, beforeSwap()), leader, "theseusd: the member reports its target binary", unlessResumed(arrived), startProbation, model.StepProbation},
+		{on(model.StepProbation), leader, "theseusd: probation is over, and the health check passed", unlessResumed(probationPassed), finishTurn, model.StepDone},
+		{on(model.StepProbation), leader, "theseusd: probation is over", unlessResumed(healthCheckDue), do(AskHealth), ""},
 		{on(model.StepProbation), holder, "service: always", ifResumed(always), do(Watch), model.StepDone},
 	}
 }
 
-// same reports whether this process claimed the turn. It also checks that the member is not at its
+// ownsClaim reports whether this process claimed the turn. It also checks that the member is not at its
 // target, because the image is more reliable than a random boot ID. Any process may resume a
 // service's turn, since the instance may be stopped.
-func same(v Situation) bool {
+func ownsClaim(v Situation) bool {
 	return v.turn.Claimed && (v.kind().AnyProcessResumes || v.turn.Boot == v.Boot && !v.atTarget(v.Me))
 }
 
-// wanted reports whether the turn's holder still needs a swap. After a slow swap it may already run
+// needsSwap reports whether the turn's holder still needs a swap. After a slow swap it may already run
 // its target, if the turn was granted before it could report that.
-func wanted(v Situation) bool { return !Called(v) && (v.kind().AnyProcessResumes || !v.atTarget(v.Me)) }
+func needsSwap(v Situation) bool {
+	return !Called(v) && (v.kind().AnyProcessResumes || !v.atTarget(v.Me))
+}
 
 // armed reports whether the next binary is prepared for this attempt.
-func armed(v Situation) bool { return wanted(v) && v.Armed == v.turn.Attempt }
+func armed(v Situation) bool { return needsSwap(v) && v.Armed == v.turn.Attempt }
 
-func unarmed(v Situation) bool { return wanted(v) && v.Armed != v.turn.Attempt }
+func unarmed(v Situation) bool { return needsSwap(v) && v.Armed != v.turn.Attempt }
 
 // arrived reports whether the holder has restarted into its target since its claim.
 func arrived(v Situation) bool {
 	return v.atTarget(v.turn.Member) && v.Members[v.turn.Member].Boot != v.turn.Boot
 }
 
-// seasoned reports whether the holder has run its target for the whole probation.
-func seasoned(v Situation) bool {
+// probationOver reports whether the holder has run its target for the whole probation.
+func probationOver(v Situation) bool {
 	return v.Waited >= v.U.Options.Probation && v.atTarget(v.turn.Member)
 }
 
-// settled reports whether probation is over and the process on probation has just passed a health
+// probationPassed reports whether probation is over and the process on probation has just passed a health
 // check.
-func settled(v Situation) bool {
-	return seasoned(v) && v.Healthy != nil && v.Healthy.Member == v.turn.Member && v.Healthy.Boot == v.p.Boot
+func probationPassed(v Situation) bool {
+	return probationOver(v) && v.Healthy != nil && v.Healthy.Member == v.turn.Member && v.Healthy.Boot == v.p.Boot
 }
 
-// unchecked reports whether this member still owes its trial run.
-func unchecked(v Situation) bool {
+// trialRunPending reports whether this member's trial run is pending.
+func trialRunPending(v Situation) bool {
 	p := v.U.Member(v.Me)
-	return p != nil && Included(*p) && p.Checked != v.U.Runs && !givesUp(v)
+	return p != nil && Included(*p) && p.Checked != v.U.Runs && !leaderTimedOut(v)
 }
 
-// givesUp reports whether this member leads and the time limit has passed. Its own work must not keep
+// leaderTimedOut reports whether this member leads and the time limit has passed. Its own work must not keep
 // it from failing the run.
-func givesUp(v Situation) bool { return v.Leading && overdue(v) }
+func leaderTimedOut(v Situation) bool { return v.Leading && overdue(v) }
 
 // allChecked reports whether every trial run has passed.
 func allChecked(v Situation) bool {
 	return v.all(func(p model.Progress) bool { return p.Checked == v.U.Runs && len(p.Findings) == 0 })
 }
 
-// unproven reports whether the canary test is due. Before a second member restarts, the first must
+// canaryPending reports whether the canary test is due. Before a second member restarts, the first must
 // show that the new version works and that the old one can read its records.
-func unproven(v Situation) bool {
-	return v.kind().MovesCluster && v.turn == nil && !Called(v) && v.first() != "" && (v.U.Proof == nil || v.U.Proof.Run != v.U.Runs)
+func canaryPending(v Situation) bool {
+	return v.kind().MovesCluster && v.turn == nil && !Called(v) && v.canary() != "" && (v.U.Proof == nil || v.U.Proof.Run != v.U.Runs)
 }
 
-// first returns the ID of the first member that is done, or "".
-func (v Situation) first() string {
+// canary returns the ID of the first member that is done, or "".
+func (v Situation) canary() string {
 	for _, p := range v.U.Members {
 		if p.Step == model.StepDone {
 			return p.ID
@@ -121,7 +123,7 @@ func (v Situation) first() string {
 	return ""
 }
 
-// upgraded counts the members that were upgraded in this run. The others say nothing about it.
+// upgraded counts the members that were upgraded in this run, not in an earlier one.
 func (v Situation) upgraded() (n int) {
 	for _, p := range v.U.Members {
 		if p.Step == model.StepDone && p.Attempt > p.Before {
@@ -144,7 +146,7 @@ func allDone(v Situation) bool { return v.turn == nil && v.all(Finished) }
 // itself.
 func unverified(v Situation) bool {
 	p := v.U.Member(v.Me)
-	return p != nil && Included(*p) && !p.Verified && v.atTarget(v.Me) && !givesUp(v)
+	return p != nil && Included(*p) && !p.Verified && v.atTarget(v.Me) && !leaderTimedOut(v)
 }
 
 // allVerified reports whether every participant is verified and still runs the target.
@@ -156,9 +158,9 @@ func allVerified(v Situation) bool {
 // mode, only an operator completes it.
 func completable(v Situation) bool {
 	return !v.U.Completed && !v.U.Options.Hold && !Soaking(v.U) && v.U.Options.Mode != model.ModeBackground &&
-		v.everyoneThere() && len(Unfinished(v.U, model.Expand, model.Migrate)) == 0 &&
+		v.allAtTargetAndIdle() && len(Unfinished(v.U, model.Expand, model.Migrate)) == 0 &&
 		(!v.kind().MovesCluster || !policy.Older(v.U.Archive.Version, v.Gate))
 }
 
-// askable reports whether only the final health check of the probation is missing.
-func askable(v Situation) bool { return seasoned(v) && !overdue(v) }
+// healthCheckDue reports whether only the final health check of the probation is missing.
+func healthCheckDue(v Situation) bool { return probationOver(v) && !overdue(v) }

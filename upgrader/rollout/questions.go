@@ -16,12 +16,12 @@ func TooFew(u *model.Upgrade, s Observed) string {
 	if !v.kind().RestartsMember && v.waiting() != nil {
 		return v.obstacle()
 	}
-	short := v.short()
+	short := v.quorumShortfall()
 	if short == "" {
 		return ""
 	}
-	text := short + ": " + v.lacking(v.waiting().ID).Help() + ", or remove it"
-	if slices.Contains(backwards(), u.Phase) { // a rollback takes no options
+	text := short + ": " + v.unavailableVoters(v.waiting().ID).Help() + ", or remove it"
+	if slices.Contains(revertPhases(), u.Phase) { // a rollback takes no options
 		return text
 	}
 	return text + ", or unstage the upgrade and start again with --ignore quorum"
@@ -31,7 +31,7 @@ func TooFew(u *model.Upgrade, s Observed) string {
 // whether they run different images. A revert skips the comparison, since it is the remedy for
 // diverged records.
 func Compares(u *model.Upgrade, mixed bool) bool {
-	return mixed && !slices.Contains(backwards(), u.Phase)
+	return mixed && !slices.Contains(revertPhases(), u.Phase)
 }
 
 // Completion returns the action that completes an upgrade, for use after the final check of its
@@ -51,24 +51,24 @@ func Leftover(before *model.Upgrade, next model.Phase, s Observed) Action {
 
 // MigrationNow returns the job for the named migration if it may run now, even if it has run
 // before.
-func MigrationNow(u *model.Upgrade, s Observed, name string) (job fsm.JobMigrate, ripe bool) {
+func MigrationNow(u *model.Upgrade, s Observed, name string) (job fsm.JobMigrate, ok bool) {
 	v := Look(u, s)
-	if !v.ripe(*u.Archive.Migration(name)) {
+	if !v.mayRunMigration(*u.Archive.Migration(name)) {
 		return job, false
 	}
 	return v.job(name), true
 }
 
 // NeedsBackup reports whether this run's backup is still missing.
-func NeedsBackup(u *model.Upgrade) bool { return unbacked(Look(u, Observed{})) }
+func NeedsBackup(u *model.Upgrade) bool { return needsBackup(Look(u, Observed{})) }
 
 // Resting reports whether a stop, pause or rollback was requested.
 func Resting(u *model.Upgrade) bool { return Called(Situation{U: u}) }
 
 // Proving returns the ID of the canary while its test is pending, or "".
 func Proving(u *model.Upgrade) string {
-	if v := Look(u, Observed{}); u.Phase == model.PhaseRolling && unproven(v) {
-		return v.first()
+	if v := Look(u, Observed{}); u.Phase == model.PhaseRolling && canaryPending(v) {
+		return v.canary()
 	}
 	return ""
 }

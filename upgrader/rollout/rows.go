@@ -20,7 +20,7 @@ func Rows(members map[string]model.Member, origin func(model.Member) (version, i
 			row.Step, row.Reason, row.Boot = model.StepExcluded, "left out by the operator", m.Boot
 		}
 		if before != nil {
-			goOn(&row, before.Member(id), before.Archive.RunsOn(m))
+			carryOver(&row, before.Member(id), before.Archive.RunsOn(m))
 		}
 		all = append(all, row)
 	}
@@ -42,7 +42,7 @@ func ServiceRows(a model.Archive, members map[string]model.Member, before *model
 			}
 			if before != nil {
 				if i := slices.IndexFunc(before.Members, func(p model.Progress) bool { return p.Key() == row.Key() }); i >= 0 {
-					goOn(&row, &before.Members[i], !kind.OfArchive(a).HasPackage || in.Image == b.Image)
+					carryOver(&row, &before.Members[i], !kind.OfArchive(a).HasPackage || in.Image == b.Image)
 				}
 			}
 			rows = append(rows, row)
@@ -59,8 +59,8 @@ func byName(rows []model.Progress, members map[string]model.Member) []model.Prog
 	return rows
 }
 
-// goOn carries a member's results from the previous run into row.
-func goOn(row, old *model.Progress, atTarget bool) {
+// carryOver carries a member's results from the previous run into row.
+func carryOver(row, old *model.Progress, atTarget bool) {
 	if old == nil {
 		return
 	}

@@ -24,7 +24,7 @@ func (v Situation) inPass(service string) Situation {
 // left, and in a rollback the last.
 func (v Situation) nextPass() string {
 	builds := slices.Clone(v.whole.Archive.Services)
-	if slices.Contains(backwards(), v.U.Phase) {
+	if slices.Contains(revertPhases(), v.U.Phase) {
 		slices.Reverse(builds)
 	}
 	for _, b := range builds {
@@ -35,7 +35,7 @@ func (v Situation) nextPass() string {
 	return ""
 }
 
-func passOver(v Situation) bool {
+func passChangeDue(v Situation) bool {
 	if v.turn != nil {
 		return false
 	}
@@ -75,7 +75,7 @@ func BackupHost(u *model.Upgrade, members map[string]model.Member) (service, mem
 	return "", ""
 }
 
-func backsUp(v Situation) bool {
+func makesBackup(v Situation) bool {
 	_, member := BackupHost(v.whole, v.Members)
 	return member == v.Me && allChecked(v)
 }
@@ -85,9 +85,9 @@ func Watched(u *model.Upgrade, p model.Progress) bool {
 	return Finished(p) || p.Step == model.StepWaiting && u.Phase == model.PhaseRolling && !slices.Contains(u.Options.Ignore, model.IgnoreUnhealthy)
 }
 
-// sickInSoak reports whether an instance reports bad health while the upgrade soaks, or is held. The
+// unhealthyInSoak reports whether an instance reports bad health while the upgrade soaks, or is held. The
 // report does not say whether its host is only rebooting.
-func sickInSoak(v Situation) bool {
+func unhealthyInSoak(v Situation) bool {
 	waits := v.U.Phase == model.PhaseFinished && !v.U.Completed || HeldAtPoint(v.whole) && v.anyRow(Finished)
 	return v.turn == nil && waits && !Called(v) && v.anyRow(func(p model.Progress) bool {
 		u := v.unit(p)
@@ -106,7 +106,8 @@ func Sick(u *model.Upgrade, p model.Progress, host, why string) Action {
 		Note: fmt.Sprintf("%s: %s: %s", host, model.StepFailed, reason)}}
 }
 
-// RevertedUnhealthy is the reason of a host that a rollback left unhealthy, to go on with the others.
+// RevertedUnhealthy is the reason recorded for a host that a rollback left unhealthy in order to continue
+// with the others.
 const RevertedUnhealthy = "runs the previous tree, and is not healthy while other hosts are not"
 
 // Recovered reports whether a host whose revert ended badly now runs its previous tree without a
@@ -116,8 +117,8 @@ func Recovered(u *model.Upgrade, p model.Progress, in *model.Instance) bool {
 	return endedBadly && in != nil && in.Image == p.Image && in.Healthy && len(in.Issues) == 0
 }
 
-// faulty reports whether an instance is unhealthy or has drift. Its link then says nothing about its
-// process, so a rollback gives it a turn, which restarts it and shows what runs.
+// faulty reports whether an instance is unhealthy or has drift. Its link then does not show which version its
+// process runs, so a rollback gives it a turn, which restarts it.
 func (v Situation) faulty(p model.Progress) bool {
 	u := v.unit(p)
 	return v.kind().HasPasses && !u.Released && (!u.Healthy || len(u.Issues) > 0)
@@ -158,7 +159,7 @@ func Recall(current, release *model.Upgrade, parked []model.Upgrade, s Observed)
 	recall := func(u *model.Upgrade) Action {
 		return Action{Op: fsm.OpUpgradeRecall, Body: fsm.UpgradeMember{ID: u.ID, Member: s.Me, Note: me.Name + ": back, waits for its turn"}}
 	}
-	if !kind.Of(current).MovesCluster && release != nil && (behind(Look(release, s)) || waits(release, s.Me)) {
+	if !kind.Of(current).MovesCluster && release != nil && (mustCatchUp(Look(release, s)) || waits(release, s.Me)) {
 		return recall(release)
 	}
 	for i := range parked {
@@ -173,8 +174,8 @@ func Recall(current, release *model.Upgrade, parked []model.Upgrade, s Observed)
 	return Action{}
 }
 
-// Unadopted returns a name that stands for the hosts that run a service without having
-// adopted it, if the run has accepted those.
+// Unadopted returns one placeholder name for the hosts that run a service without having adopted it, if the
+// run has accepted such hosts.
 func Unadopted(u *model.Upgrade) []string {
 	if kind.Of(u).HasPasses && slices.Contains(u.Options.Ignore, pass.FindingUnadopted) {
 		return []string{"those that have not adopted it"}

@@ -30,7 +30,7 @@ func (v Situation) hostsToGo() []*model.Progress {
 			others = append(others, p)
 		}
 	}
-	if slices.Contains(backwards(), v.U.Phase) {
+	if slices.Contains(revertPhases(), v.U.Phase) {
 		for _, group := range [][]*model.Progress{unhealthy, others, leaders} {
 			slices.SortStableFunc(group, func(a, b *model.Progress) int { return strings.Compare(b.Claimed, a.Claimed) })
 		}
@@ -46,23 +46,23 @@ func (v Situation) nextHost() *model.Progress {
 	return nil
 }
 
-// cures reports whether a host's instance is unhealthy, and its turn may be the cure.
-func (v Situation) cures(id string) bool {
+// turnMayRepair reports whether a host's instance is unhealthy and its turn may repair it.
+func (v Situation) turnMayRepair(id string) bool {
 	healthy, up := v.Answered[id]
 	return up && !healthy && (v.goesBack(id) || v.U.Phase == model.PhaseFinished || pass.AcceptsUnhealthy(v.U))
 }
 
-// objection returns why a host's instance may not be stopped now, or "". Stopping an already
-// unhealthy instance costs nothing, so the other hosts do not matter if the turn may cure it.
+// objection returns why a host's instance may not be stopped now, or "". Stopping an already unhealthy
+// instance costs nothing, so the other hosts do not matter if the turn may repair it.
 func (v Situation) objection(id string) string {
-	if v.cures(id) {
+	if v.turnMayRepair(id) {
 		return ""
 	}
 	var why []string
 	for _, p := range v.U.Members {
 		spared := !Included(p) && (pass.Has(v.U, v.U.Pass, manifest.SafeToStop) || slices.Contains(v.U.Options.Ignore, model.IgnoreQuorum))
 		if !v.Answered[p.ID] && !spared {
-			why = append(why, v.unwell(p.ID))
+			why = append(why, v.describeUnhealthy(p.ID))
 		}
 	}
 	if len(why) == 0 && len(v.Leaders) > 1 {
@@ -75,8 +75,8 @@ func (v Situation) objection(id string) string {
 	return strings.Join(why, "; ")
 }
 
-// unwell describes an unhealthy instance, or a member that does not answer.
-func (v Situation) unwell(id string) string {
+// describeUnhealthy describes an unhealthy instance, or a member that does not answer.
+func (v Situation) describeUnhealthy(id string) string {
 	if _, up := v.Answered[id]; up {
 		return fmt.Sprintf("%s is not healthy on %s: %s", v.U.Pass, v.name(id), v.Reasons[id])
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// kvUpgrade is an upgrade of three hosts in its pass, with their steps, as n1 sees it while it
-// leads the cluster. Every instance is healthy.
+// kvUpgrade returns an upgrade of kv on three healthy hosts at the given steps, and the observations of the
+// cluster's leader, n1.
 func kvUpgrade(rule model.RollbackRule, steps ...model.Step) (*model.Upgrade, Observed) {
 	u := &model.Upgrade{ID: "u", From: "1.0.0", Phase: model.PhaseRolling, Runs: 1, Pass: "kv", Options: model.Options{Deadline: time.Hour},
 		Archive: model.Archive{Service: "kv", Version: "1.1.0", Services: []model.ServiceBuild{{Name: "kv", Version: "1.1.0", Image: "new", Rollback: rule}}}}
@@ -47,8 +47,8 @@ func TestNext_Service(t *testing.T) {
 			s.Answered["n3"], u.Options.Ignore = false, []string{model.IgnoreUnhealthy}
 		}, "turn.grant n3"},
 		{"the soak comes before the point", "", last, func(u *model.Upgrade, _ *Observed) { u.Options.Soak = time.Hour }, ""},
-		{"no deadline ends that soak", "", last, func(u *model.Upgrade, s *Observed) { u.Options.Soak, s.Waited = 9*time.Hour, 2*time.Hour }, ""},
-		{"an approval ends it", "", last, func(u *model.Upgrade, _ *Observed) { u.Options.Soak, u.Approved = time.Hour, "admin" }, "turn.grant n3"},
+		{"the soak before the point has no deadline", "", last, func(u *model.Upgrade, s *Observed) { u.Options.Soak, s.Waited = 9*time.Hour, 2*time.Hour }, ""},
+		{"an approval ends the soak", "", last, func(u *model.Upgrade, _ *Observed) { u.Options.Soak, u.Approved = time.Hour, "admin" }, "turn.grant n3"},
 		{"never: a hold before the first host", model.RollbackNever, all, func(u *model.Upgrade, _ *Observed) { u.Options.Hold = true }, ""},
 		{"never: nothing to soak", model.RollbackNever, all, func(u *model.Upgrade, _ *Observed) { u.Options.Soak = time.Hour }, "turn.grant n1"},
 		{"unhealthy in the soak", "", last, func(u *model.Upgrade, s *Observed) {
@@ -73,7 +73,7 @@ func TestNext_Service(t *testing.T) {
 			u.NoReturn, s.Leaders, s.Answered["n3"] = &model.NoReturn{}, []string{"n2"}, false
 		}, "turn.grant n3"},
 		{"a rollback goes in reverse", model.RollbackAlways, back, func(u *model.Upgrade, _ *Observed) { u.Phase = model.PhaseReverting }, "turn.back n3"},
-		{"the old link is no revert while another process runs", model.RollbackAlways, back, func(u *model.Upgrade, s *Observed) {
+		{"a stale process behind the old link still gets a turn", model.RollbackAlways, back, func(u *model.Upgrade, s *Observed) {
 			u.Phase, s.Members["n3"].Services[0].Image, s.Members["n3"].Services[0].Issues = model.PhaseReverting, "old", []string{"restart it"}
 		}, "turn.back n3"},
 		{"dead instances do not block their revert", model.RollbackAlways, back, func(u *model.Upgrade, s *Observed) {

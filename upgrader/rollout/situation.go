@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Attempts limits a member's swaps in one run. More than one is allowed so that an unrelated crash
-// does not condemn a good build.
+// Attempts limits a member's swaps in one run. More than one is allowed so that an unrelated crash does not
+// mark a good build as bad.
 const Attempts = 3
 
 // Observed is a member's input to a decision, in addition to the upgrade record.
@@ -107,7 +107,7 @@ func (v Situation) goesBack(id string) bool {
 	if turn := v.U.TurnOf(id); turn != nil {
 		return turn.Back
 	}
-	return slices.Contains(backwards(), v.U.Phase)
+	return slices.Contains(revertPhases(), v.U.Phase)
 }
 
 // Aim returns a member's target image.
@@ -149,13 +149,13 @@ func overdue(v Situation) bool {
 	return v.Waited >= Limit(v.U) && (v.turn != nil || v.U.Paused == nil) && v.U.Job == "" && !HeldAtPoint(v.whole)
 }
 
-// everyoneThere reports whether every member runs the target, no turn is open (S13), and no stop,
+// allAtTargetAndIdle reports whether every member runs the target, no turn is open (S13), and no stop,
 // pause or rollback was requested.
-func (v Situation) everyoneThere() bool {
-	return !Called(v) && v.turn == nil && v.everyoneAt()
+func (v Situation) allAtTargetAndIdle() bool {
+	return !Called(v) && v.turn == nil && v.allAtTarget()
 }
 
-func (v Situation) everyoneAt() bool {
+func (v Situation) allAtTarget() bool {
 	if !v.kind().MovesCluster {
 		return !v.anyRow(func(p model.Progress) bool { return !Finished(p) })
 	}
@@ -170,7 +170,7 @@ func (v Situation) everyoneAt() bool {
 // Included reports whether a member takes part, that is, was not excluded.
 func Included(p model.Progress) bool { return p.Step != model.StepExcluded }
 
-// all reports whether there are participating rows and all of them fit, in every pass.
+// all reports whether there are participating rows and all of them satisfy fits, in every pass.
 func (v Situation) all(fits func(model.Progress) bool) bool {
 	some := false
 	for _, p := range v.whole.Members {
@@ -186,7 +186,7 @@ func (v Situation) any(fits func(model.Progress) bool) bool {
 	return slices.ContainsFunc(v.U.Members, fits)
 }
 
-// anyRow is any for the rows of every pass.
+// anyRow is like any, but covers the rows of every pass.
 func (v Situation) anyRow(fits func(model.Progress) bool) bool {
 	return slices.ContainsFunc(v.whole.Members, fits)
 }

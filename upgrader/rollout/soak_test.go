@@ -9,15 +9,15 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-// Each leader goes on from what the one before it recorded, on a clock of its own.
-func TestS7ASoakGoesOnUnderTheNextLeader(t *testing.T) {
+// Each leader continues from the recorded soak time, on its own clock (S7).
+func TestS7_SoakSurvivesLeaderChange(t *testing.T) {
 	const soak, term = 30 * time.Minute, 7 * time.Minute
 	up := sample.Asking(sample.Done(sample.Rollout(), "n1", "n2", "n3"), func(u *model.Upgrade) { u.Phase, u.Options.Soak = model.PhaseFinished, soak })
 	s := upgraded("n1", "n1", "n2", "n3").leading().floor("1.1.0")
 	var c Clock
 	for lasted, recorded := time.Duration(0), 0; lasted < 2*soak; lasted += time.Second {
 		if lasted%term == 0 {
-			c = Clock{} // another one leads
+			c = Clock{} // a new leader
 		}
 		s.Soaked = Soaked(&c, up, time.Unix(0, 0).Add(lasted))
 		switch a := Next(up, s); a.Op {
@@ -31,7 +31,7 @@ func TestS7ASoakGoesOnUnderTheNextLeader(t *testing.T) {
 			return
 		case "":
 		default:
-			t.Fatalf("it does %s", a.Op)
+			t.Fatalf("unexpected command %s", a.Op)
 		}
 	}
 	t.Errorf("never completed, %s of %s are on record", up.Soaked, soak)

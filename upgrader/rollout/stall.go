@@ -78,7 +78,7 @@ func IdledPart(c *Clock, up *model.Upgrade, j *model.Job, now time.Time) *fsm.Up
 	return &fsm.UpgradeElapsed{ID: up.ID, For: key, Passed: passed}
 }
 
-func stallOver(v Situation) bool {
+func stallTimedOut(v Situation) bool {
 	return HoldsWrites(v.U, v.Job) && v.Idled >= StallOf(v.U, v.Job.Action)
 }
 

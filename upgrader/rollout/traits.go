@@ -1,6 +1,6 @@
 package rollout
 
-// These limit a row to the kinds of run that have a trait, or that lack it; see spec.Traits.
+// These wrappers limit a row to the kinds of run that have or lack a trait; see spec.Traits.
 
 type condition = func(Situation) bool
 

@@ -13,42 +13,42 @@ func urgentPhases() []phaseRow {
 	forward := []model.Phase{model.PhaseChecking, model.PhaseRolling, model.PhaseVerifying, model.PhaseMigrating, model.PhaseFinished, model.PhaseFailed}
 	turning := []model.Phase{model.PhaseRolling, model.PhaseFinished, model.PhaseFailed, model.PhaseReverting}
 	return []phaseRow{
-		{all, leader, "theseusd: its version should not lead, and another voter can take over", ifMovesCluster(misplaced), do(StepAside), ""},
+		{all, leader, "theseusd: its version should not lead, and another voter can take over", ifMovesCluster(shouldStepAside), do(StepAside), ""},
 		{all, leader, "theseusd: its version leads for the first time", ifMovesCluster(aboveFloor), moveFloor, ""},
 		{all, leader, "service: the new version leads, and cannot be rolled back once it does", ifPasses(ledEarly), pointPassed, ""},
 		{all, leader, "a stop was requested, and no turn is open", stoppedIdle, clear, cleared},
 		{forward, leader, "a rollback was requested, no turn is open, and migrations must be undone first", undoDue, undo, ""},
-		{forward, leader, "a rollback was requested, and no turn is open", backAsked, TurnBack, model.PhaseReverting},
+		{forward, leader, "a rollback was requested, and no turn is open", rollbackMayBegin, TurnBack, model.PhaseReverting},
 
 		{in(model.PhaseChecking), leader, "a stop was requested", stopped, clear, cleared},
-		{in(model.PhaseChecking), leader, "all checks have ended, and one found a problem", found, end, model.PhaseFailed},
-		{in(model.PhaseChecking), leader, "an expand migration failed", expandFailed, end, model.PhaseFailed},
+		{in(model.PhaseChecking), leader, "all checks have ended, and one found a problem", checksFailed, endRun, model.PhaseFailed},
+		{in(model.PhaseChecking), leader, "an expand migration failed", expandFailed, endRun, model.PhaseFailed},
 
-		{in(model.PhaseRolling), leader, "the canary test shows that the new version does not work", unfitForWork, discredit, ""},
-		{in(model.PhaseRolling), leader, "the rollout failed, and an automatic rollback is requested and possible", fellOutBack, TurnBack, model.PhaseReverting},
-		{in(model.PhaseRolling), leader, "a member failed or was reverted, the canary test failed, or records differ", fellOut, end, model.PhaseFailed},
-		{turning, leader, "service: another pass is due", ifPasses(passOver), changePass, ""},
-		{in(model.PhaseRolling), leader, "a member marked done runs the old binary", contradicted, correct, ""},
-		{in(model.PhaseRolling), leader, "a waiting member already runs the new binary", already, skip, ""},
-		{in(model.PhaseRolling), leader, "no turn was granted in time, and an automatic rollback is requested and possible", strandedBack, TurnBack, model.PhaseReverting},
-		{in(model.PhaseRolling), leader, "no turn was granted in time", stranded, end, model.PhaseFailed},
+		{in(model.PhaseRolling), leader, "the canary test shows that the new version does not work", canaryFailed, rejectCanary, ""},
+		{in(model.PhaseRolling), leader, "the rollout failed, and an automatic rollback is requested and possible", rolloutFailedAutoRollback, TurnBack, model.PhaseReverting},
+		{in(model.PhaseRolling), leader, "a member failed or was reverted, the canary test failed, or records differ", rolloutFailed, endRun, model.PhaseFailed},
+		{turning, leader, "service: another pass is due", ifPasses(passChangeDue), changePass, ""},
+		{in(model.PhaseRolling), leader, "a member marked done runs the old binary", contradicted, correctStep, ""},
+		{in(model.PhaseRolling), leader, "a waiting member already runs the new binary", alreadyAtTarget, skip, ""},
+		{in(model.PhaseRolling), leader, "no turn was granted in time, and an automatic rollback is requested and possible", grantTimedOutAutoRollback, TurnBack, model.PhaseReverting},
+		{in(model.PhaseRolling), leader, "no turn was granted in time", grantTimedOut, endRun, model.PhaseFailed},
 
-		{[]model.Phase{model.PhaseMigrating, model.PhaseFinished}, leader, "a migration blocks writes and makes no progress", stallOver, pauseStalled, ""},
+		{[]model.Phase{model.PhaseMigrating, model.PhaseFinished}, leader, "a migration blocks writes and makes no progress", stallTimedOut, pauseStalled, ""},
 	}
 }
 
 func latePhases() []phaseRow {
 	return []phaseRow{
-		{[]model.Phase{model.PhaseChecking, model.PhaseVerifying}, leader, "the time limit has passed", overdue, end, model.PhaseFailed},
-		{[]model.Phase{model.PhaseRolling, model.PhaseFinished}, leader, "service: an instance reports bad health during the soak or a hold", ifPasses(sickInSoak), do(Recheck), model.PhaseRolling},
+		{[]model.Phase{model.PhaseChecking, model.PhaseVerifying}, leader, "the time limit has passed", overdue, endRun, model.PhaseFailed},
+		{[]model.Phase{model.PhaseRolling, model.PhaseFinished}, leader, "service: an instance reports bad health during the soak or a hold", ifPasses(unhealthyInSoak), do(Recheck), model.PhaseRolling},
 
-		{in(model.PhaseFinished), member, "it missed the upgrade and has returned", behind, back, ""},
-		{in(model.PhaseFinished), leader, "a member marked done runs the old binary", contradicted, correct, ""},
-		{in(model.PhaseFinished), leader, "a waiting member already runs the new binary", already, skip, ""},
+		{in(model.PhaseFinished), member, "it missed the upgrade and has returned", mustCatchUp, rejoin, ""},
+		{in(model.PhaseFinished), leader, "a member marked done runs the old binary", contradicted, correctStep, ""},
+		{in(model.PhaseFinished), leader, "a waiting member already runs the new binary", alreadyAtTarget, skip, ""},
 		{in(model.PhaseFinished), leader, "service: late hosts wait, and max-unavailable allows a wave", waveMayGo, grantWave, ""},
 		{in(model.PhaseFinished), leader, "a late member waits, and all are healthy", otherMayGo, grant, ""},
 		{in(model.PhaseFinished), leader, "a late member waits", otherWaits, do(Survey), ""},
-		{in(model.PhaseFinished), leader, "only the leader is behind, and it is the only voter", aloneWaits, grant, ""},
+		{in(model.PhaseFinished), leader, "only the leader is behind, and it is the only voter", soleVoterWaits, grant, ""},
 		{in(model.PhaseFinished), leader, "only the leader is behind", selfWaits, do(HandOver), ""},
 	}
 }
@@ -56,22 +56,22 @@ func latePhases() []phaseRow {
 func urgentSteps() []stepRow {
 	granted := []model.Step{model.StepWaiting, model.StepReverting}
 	return []stepRow{
-		{wholeTurn(), leader, "service: the time limit has passed", ifResumed(overdue), giveUp, model.StepFailed}, // the leader may be the holder
-		{append(beforeSwap(), model.StepWaiting), holder, "theseusd: its new binary reports a different version than the package", ifMovesCluster(mislabelled), denounce, model.StepFailed},
-		{on(model.StepWaiting), holder, "its trial run is pending", untried, do(Check), ""},
-		{on(model.StepWaiting), holder, "its trial run found a problem", unfit, giveUp, model.StepFailed},
+		{wholeTurn(), leader, "service: the time limit has passed", ifResumed(overdue), failTurn, model.StepFailed}, // the leader may be the holder
+		{append(beforeSwap(), model.StepWaiting), holder, "theseusd: its new binary reports a different version than the package", ifMovesCluster(mislabelled), failMislabelled, model.StepFailed},
+		{on(model.StepWaiting), holder, "its trial run is pending", missedTrialRun, do(Check), ""},
+		{on(model.StepWaiting), holder, "its trial run found a problem", trialRunFailed, failTurn, model.StepFailed},
 		{granted, leader, "a stop, pause or rollback was requested", Called, withdraw, ""},
-		{beforeSwap(), holder, "theseusd: it became leader after its claim", elected, release, model.StepWaiting},
-		{append(beforeSwap(), model.StepProbation), holder, "theseusd: its watcher restored the previous binary", unlessResumed(putBack), revert, model.StepReverted},
-		{beforeSwap(), holder, "theseusd: it restarted without the swap", unlessResumed(unswapped), release, model.StepWaiting},
-		{beforeSwap(), holder, "theseusd: it restarted without the swap in its last attempt", unlessResumed(exhausted), giveUp, model.StepFailed},
-		{on(model.StepProbation), leader, "theseusd: the member restarted", unlessResumed(restarted), admit, model.StepProbation},
+		{beforeSwap(), holder, "theseusd: it became leader after its claim", electedAfterClaim, releaseTurn, model.StepWaiting},
+		{append(beforeSwap(), model.StepProbation), holder, "theseusd: its watcher restored the previous binary", unlessResumed(watcherReverted), revert, model.StepReverted},
+		{beforeSwap(), holder, "theseusd: it restarted without the swap", unlessResumed(swapRetryable), releaseTurn, model.StepWaiting},
+		{beforeSwap(), holder, "theseusd: it restarted without the swap in its last attempt", unlessResumed(swapAttemptsExhausted), failTurn, model.StepFailed},
+		{on(model.StepProbation), leader, "theseusd: the member restarted", unlessResumed(restarted), startProbation, model.StepProbation},
 	}
 }
 
 func lateSteps() []stepRow {
 	return []stepRow{
-		{wholeTurn(), leader, "theseusd: the time limit has passed", unlessResumed(overdue), giveUp, model.StepFailed},
+		{wholeTurn(), leader, "theseusd: the time limit has passed", unlessResumed(overdue), failTurn, model.StepFailed},
 	}
 }
 
@@ -84,21 +84,21 @@ func wholeTurn() []model.Step {
 // the package states. No swap can fix that.
 func mislabelled(v Situation) bool { return !v.turn.Back && v.U.Archive.MislabelledOn(v.Members[v.Me]) }
 
-// untried reports whether the holder missed the checking phase, as a member that catches up after
-// the end has.
-func untried(v Situation) bool { return !Called(v) && v.p.Checked != v.U.Runs }
+// missedTrialRun reports whether the holder missed the checking phase, for example because it catches up with a
+// finished upgrade.
+func missedTrialRun(v Situation) bool { return !Called(v) && v.p.Checked != v.U.Runs }
 
-// unfit reports whether the holder's trial run found a problem.
-func unfit(v Situation) bool { return v.p.Checked == v.U.Runs && len(v.p.Findings) > 0 }
+// trialRunFailed reports whether the holder's trial run found a problem.
+func trialRunFailed(v Situation) bool { return v.p.Checked == v.U.Runs && len(v.p.Findings) > 0 }
 
-// elected reports whether the holder became leader after its claim. A leader must hand over before
+// electedAfterClaim reports whether the holder became leader after its claim. A leader must hand over before
 // it restarts.
-func elected(v Situation) bool {
-	return v.kind().RestartsMember && same(v) && v.Leading && len(v.Voters) > 1
+func electedAfterClaim(v Situation) bool {
+	return v.kind().RestartsMember && ownsClaim(v) && v.Leading && len(v.Voters) > 1
 }
 
-// putBack reports whether the watcher restored the previous binary in this attempt.
-func putBack(v Situation) bool {
+// watcherReverted reports whether the watcher restored the previous binary in this attempt.
+func watcherReverted(v Situation) bool {
 	return v.Verdict != nil && v.Verdict.Upgrade == v.U.ID && v.Verdict.Attempt == v.turn.Attempt && !v.atTarget(v.Me)
 }
 
@@ -110,11 +110,11 @@ func swapMissed(v Situation) bool {
 // attemptsLeft reports whether the holder has used fewer than Attempts in this run.
 func attemptsLeft(v Situation) bool { return v.p.Attempt-v.p.Before < Attempts }
 
-// unswapped reports whether a missed swap may be retried.
-func unswapped(v Situation) bool { return swapMissed(v) && attemptsLeft(v) }
+// swapRetryable reports whether a missed swap may be retried.
+func swapRetryable(v Situation) bool { return swapMissed(v) && attemptsLeft(v) }
 
-// exhausted reports whether a missed swap was the last attempt.
-func exhausted(v Situation) bool { return swapMissed(v) && !attemptsLeft(v) }
+// swapAttemptsExhausted reports whether a missed swap was the last attempt.
+func swapAttemptsExhausted(v Situation) bool { return swapMissed(v) && !attemptsLeft(v) }
 
 // restarted reports whether the holder restarted during probation, which then starts over.
 func restarted(v Situation) bool {
@@ -128,33 +128,33 @@ func stopped(v Situation) bool { return v.U.Stop }
 // stoppedIdle reports whether a stop was requested and no turn is open.
 func stoppedIdle(v Situation) bool { return v.U.Stop && v.turn == nil }
 
-// backAsked reports whether a requested rollback can begin: no turn is open, and all migrations are
+// rollbackMayBegin reports whether a requested rollback can begin: no turn is open, and all migrations are
 // undone.
-func backAsked(v Situation) bool {
+func rollbackMayBegin(v Situation) bool {
 	return v.U.Rollback != "" && v.turn == nil && !v.U.Stop && len(v.U.Moved) == 0
 }
 
-// found reports whether a trial run found a problem. It waits for all of them, so that every
+// checksFailed reports whether a trial run found a problem. It waits for all of them, so that every
 // problem is reported at once.
-func found(v Situation) bool {
+func checksFailed(v Situation) bool {
 	checked := func(p model.Progress) bool { return p.Checked == v.U.Runs }
 	return v.all(checked) && v.any(func(p model.Progress) bool { return checked(p) && len(p.Findings) > 0 })
 }
 
-// fellOut reports whether the rollout has failed: a member failed or was reverted, the canary test
+// rolloutFailed reports whether the rollout has failed: a member failed or was reverted, the canary test
 // failed, or the versions' records diverged.
-func fellOut(v Situation) bool {
+func rolloutFailed(v Situation) bool {
 	return v.turn == nil && (len(v.Apart) > 0 || v.U.Proof != nil && len(v.U.Proof.Findings) > 0 || v.anyRow(func(p model.Progress) bool {
 		return p.Step == model.StepFailed || p.Step == model.StepReverted
 	}))
 }
 
-// fellOutBack is fellOut with an automatic rollback.
-func fellOutBack(v Situation) bool { return fellOut(v) && backByItself(v) }
+// rolloutFailedAutoRollback is rolloutFailed with an automatic rollback.
+func rolloutFailedAutoRollback(v Situation) bool { return rolloutFailed(v) && autoRollback(v) }
 
-// unfitForWork reports whether the canary test showed that the new version does not work. The
+// canaryFailed reports whether the canary test showed that the new version does not work. The
 // canary is then reverted automatically (S5).
-func unfitForWork(v Situation) bool {
+func canaryFailed(v Situation) bool {
 	proof := v.U.Proof
 	if v.turn != nil || proof == nil || !proof.Unfit || proof.Run != v.U.Runs {
 		return false
@@ -174,11 +174,11 @@ func (v Situation) contradictory() *model.Progress {
 	}
 	for i, p := range v.U.Members {
 		u := v.unit(p)
-		said, other := Finished(p), p.Image
+		recorded, other := Finished(p), p.Image
 		if v.U.Phase == model.PhaseReverting || v.U.Back == model.BackDone {
-			said, other = p.Step == model.StepReverted, u.Target
+			recorded, other = p.Step == model.StepReverted, u.Target
 		}
-		if said && other != "" && u.Image == other && !v.arrivedAt(p) {
+		if recorded && other != "" && u.Image == other && !v.arrivedAt(p) {
 			return &v.U.Members[i]
 		}
 	}
@@ -195,10 +195,10 @@ func LeftOut(up *model.Upgrade, m model.Member) bool {
 // Spent reports whether a member has used all of its attempts in this run.
 func Spent(p model.Progress) bool { return p.Attempt-p.Before >= Attempts }
 
-// behind reports whether this member must catch up with a finished upgrade, because it was
+// mustCatchUp reports whether this member must catch up with a finished upgrade, because it was
 // excluded, joined later or failed to come back. A different build of the same version does not
 // count: someone installed it on purpose.
-func behind(v Situation) bool {
+func mustCatchUp(v Situation) bool {
 	if !v.kind().MovesCluster {
 		return Lags(v.whole, v.Members[v.Me]) && !v.is(holder)
 	}
@@ -207,20 +207,22 @@ func behind(v Situation) bool {
 	return out && !v.atTarget(v.Me) && policy.Older(me.Version, v.U.Archive.Version)
 }
 
-// stranded reports whether the deadline passed without a turn being granted, for example because a
+// grantTimedOut reports whether the deadline passed without a turn being granted, for example because a
 // member is down, a handover fails or the canary cannot be tested.
-func stranded(v Situation) bool { return v.free() && (v.any(v.YetToGo) || unproven(v)) && overdue(v) }
-
-// strandedBack is stranded with an automatic rollback.
-func strandedBack(v Situation) bool { return stranded(v) && backByItself(v) }
-
-// already reports whether a waiting member already runs its target.
-func already(v Situation) bool {
-	return v.turn == nil && !Called(v) && v.kind().HasPackage && v.alreadyThere() != nil
+func grantTimedOut(v Situation) bool {
+	return v.mayGrant() && (v.any(v.YetToGo) || canaryPending(v)) && overdue(v)
 }
 
-// alreadyThere returns the first waiting member that runs its target, or nil.
-func (v Situation) alreadyThere() *model.Progress {
+// grantTimedOutAutoRollback is grantTimedOut with an automatic rollback.
+func grantTimedOutAutoRollback(v Situation) bool { return grantTimedOut(v) && autoRollback(v) }
+
+// alreadyAtTarget reports whether a waiting member already runs its target.
+func alreadyAtTarget(v Situation) bool {
+	return v.turn == nil && !Called(v) && v.kind().HasPackage && v.waitingAtTarget() != nil
+}
+
+// waitingAtTarget returns the first waiting member that runs its target, or nil.
+func (v Situation) waitingAtTarget() *model.Progress {
 	for i, p := range v.U.Members {
 		if v.YetToGo(p) && v.arrivedAt(p) && !(v.goesBack(p.ID) && v.faulty(p)) {
 			return &v.U.Members[i]

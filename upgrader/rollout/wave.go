@@ -33,7 +33,7 @@ func (v Situation) nextWave() (ids []string) {
 		switch {
 		case len(ids) == size:
 			return ids
-		case v.cures(p.ID): // it is counted already
+		case v.turnMayRepair(p.ID): // already counted as unavailable
 			ids = append(ids, p.ID)
 		case v.Answered[p.ID] && spare > 0:
 			ids, spare = append(ids, p.ID), spare-1
@@ -45,8 +45,8 @@ func (v Situation) nextWave() (ids []string) {
 	return ids
 }
 
-// waveSize returns the most turns of the next wave. The first host of a run goes alone, and so does
-// the host that passes the point of no return. A wave also ends where hold-after pauses.
+// waveSize returns the maximum size of the next wave. The first host of a run goes alone, and so does the
+// host that passes the point of no return. A wave also ends where hold-after pauses.
 func (v Situation) waveSize() int {
 	size := v.limit()
 	if v.U.Phase != model.PhaseRolling {
@@ -87,7 +87,7 @@ func (v Situation) unhealthyUpgraded() string {
 	}
 	for _, p := range v.U.Members {
 		if healthy, up := v.Answered[p.ID]; Finished(p) && up && !healthy {
-			return v.unwell(p.ID)
+			return v.describeUnhealthy(p.ID)
 		}
 	}
 	return ""
@@ -103,38 +103,38 @@ func (v Situation) obstacle() string {
 	case v.unhealthyUpgraded() != "":
 		return v.unhealthyUpgraded()
 	}
-	return v.unwellHosts()
+	return v.describeUnavailable()
 }
 
 // waveObjection is Objection for a turn of a wave.
 func (v Situation) waveObjection() string {
-	fellOut := func(p model.Progress) bool { return p.Step == model.StepFailed || p.Step == model.StepReverted }
+	failed := func(p model.Progress) bool { return p.Step == model.StepFailed || p.Step == model.StepReverted }
 	switch {
-	case v.U.Phase == model.PhaseRolling && v.any(fellOut):
+	case v.U.Phase == model.PhaseRolling && v.any(failed):
 		return "another host of its wave has failed"
-	case v.cures(v.Me):
+	case v.turnMayRepair(v.Me):
 		return ""
 	case !v.Answered[v.Me]:
-		return v.unwell(v.Me)
+		return v.describeUnhealthy(v.Me)
 	case len(v.unavailable()) <= v.limit(), len(v.U.MoreTurns) == 0 && v.objection(v.Me) == "":
 		return ""
 	}
-	return v.unwellHosts()
+	return v.describeUnavailable()
 }
 
 // namesListed is how many hosts a message names before it counts the rest.
 const namesListed = 10
 
-// unwellHosts describes the hosts that are unavailable without a turn.
-func (v Situation) unwellHosts() string {
+// describeUnavailable describes the hosts that are unavailable without a turn.
+func (v Situation) describeUnavailable() string {
 	all := v.unavailable()
 	ids := slices.DeleteFunc(slices.Clone(all), func(id string) bool { return v.U.TurnOf(id) != nil })
 	var why []string
-	if len(all) >= v.limit() { // otherwise only the hosts that are left are unavailable
+	if len(all) >= v.limit() { // otherwise the limit is not the cause: all remaining hosts are unavailable
 		why = append(why, fmt.Sprintf("%d of %d hosts are unavailable, and max-unavailable is %d", len(all), len(v.U.Members), v.limit()))
 	}
 	for _, id := range ids[:min(len(ids), 3)] {
-		why = append(why, v.unwell(id))
+		why = append(why, v.describeUnhealthy(id))
 	}
 	return strings.Join(why, "; ")
 }
@@ -152,7 +152,7 @@ func Names(ids []string, members map[string]model.Member) string {
 }
 
 func grantWave(v Situation) Action {
-	c := fsm.TurnWave{ID: v.U.ID, Run: v.U.Runs, Wave: v.U.Waves + 1, Pass: v.U.Pass, Members: v.nextWave(), Back: slices.Contains(backwards(), v.U.Phase)}
+	c := fsm.TurnWave{ID: v.U.ID, Run: v.U.Runs, Wave: v.U.Waves + 1, Pass: v.U.Pass, Members: v.nextWave(), Back: slices.Contains(revertPhases(), v.U.Phase)}
 	if c.Note = fmt.Sprintf("wave %d: %s", c.Wave, Names(c.Members, v.Members)); c.Back {
 		c.Note += " to be reverted"
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// webUpgrade is an upgrade of a service without a leader on hosts n0001 and up, as the first host
-// sees it while it leads the cluster. The first done hosts are upgraded, and all are healthy.
+// webUpgrade returns an upgrade of a leaderless service on hosts n0001 and up, and the observations of the
+// first host as the cluster's leader. The first done hosts are upgraded, and all are healthy.
 func webUpgrade(hosts, done int, maxUnavailable string) (*model.Upgrade, Observed) {
 	u := &model.Upgrade{ID: "u", From: "1.0.0", Phase: model.PhaseRolling, Runs: 1, Pass: "web", Options: model.Options{Deadline: time.Hour},
 		Archive: model.Archive{Digest: "d", Service: "web", Version: "1.0.1",
@@ -76,7 +76,7 @@ func TestNext_Wave(t *testing.T) {
 		{"the option cannot raise it", 1, lowered("100%"), hosts(2, 3, 4), ""},
 		{"a wave ends at hold-after", 1, func(u *model.Upgrade, _ *Observed) { u.Options.HoldAfter = 3 }, hosts(2, 3), ""},
 		{"the last host is kept for the point of no return", 7, untilLast, hosts(8, 9), ""},
-		{"and passes it alone", 9, untilLast, hosts(10), ""},
+		{"the last host passes the point alone", 9, untilLast, hosts(10), ""},
 		{"excluded hosts that are down leave one turn", 1, func(u *model.Upgrade, s *Observed) {
 			u.Options.Ignore = []string{model.IgnoreQuorum}
 			for i := 6; i < 10; i++ {

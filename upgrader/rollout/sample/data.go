@@ -7,33 +7,33 @@ import (
 // Form, Index and Tidy are migrations: two that run before completion, one after it.
 const Form, Index, Tidy = "item-form", "item-index", "item-tidy"
 
-// Bringing is an upgrade in a phase that brings a migration for each time there
-// is, of which some are done.
+// Bringing returns an upgrade in the given phase with the migrations Form, Index and Tidy, of which the named
+// ones are done.
 func Bringing(phase model.Phase, done ...string) *model.Upgrade {
 	return &model.Upgrade{ID: "u", Phase: phase, Migrated: done, Archive: model.Archive{Version: "1.1.0", Migrations: []model.Migration{
 		{Name: Form, Phase: model.Migrate}, {Name: Index, Phase: model.Migrate}, {Name: Tidy, Phase: model.Contract}}}}
 }
 
-// JobAt is the job of a migration, in a state, that has come so far; its attempt began
-// at 100, ten seconds before it last said so.
+// JobAt returns a migration job with the given state and progress. Its attempt began at item 100, ten seconds
+// before its last report.
 func JobAt(name string, state model.JobState, done, total int64) model.Job {
 	return model.Job{ID: "j-" + name, Action: name, State: state, Done: done, Total: total, Migration: &model.JobMigration{
 		Upgrade: "u", From: 100, Began: "2026-11-21T10:00:00Z", Told: "2026-11-21T10:00:10Z"}}
 }
 
-// FailedOnce is a job that is tried again.
+// FailedOnce returns j with one failed attempt.
 func FailedOnce(j model.Job) model.Job {
 	j.Attempts, j.Error = 1, "no such table"
 	return j
 }
 
-// Paused is a job that admin has paused.
+// Paused returns j paused by admin.
 func Paused(j model.Job) model.Job {
 	j.Migration.Paused = "admin"
 	return j
 }
 
-// Holding is a job that holds the writes of others.
+// Holding returns j as a job that blocks other writes.
 func Holding(j model.Job) model.Job {
 	j.Migration.Holds = true
 	return j

@@ -11,7 +11,7 @@ const (
 	NewImage = "sha256:new"
 )
 
-// Members are three members on the old image, in their first process.
+// Members returns three members on the old image, each in its first process.
 func Members() map[string]model.Member {
 	members := map[string]model.Member{}
 	for _, id := range []string{"n1", "n2", "n3"} {
@@ -20,14 +20,14 @@ func Members() map[string]model.Member {
 	return members
 }
 
-// OnNewImage puts a member on the new image, in another process.
+// OnNewImage puts a member on the new image, with the given boot ID.
 func OnNewImage(members map[string]model.Member, id, boot string) {
 	m := members[id]
 	m.Version, m.Image, m.Boot = "1.1.0", NewImage, boot
 	members[id] = m
 }
 
-// Rollout is a record of three members on the old image, rolling.
+// Rollout returns an upgrade in the rolling phase, with three waiting members on the old image.
 func Rollout() *model.Upgrade {
 	u := &model.Upgrade{
 		ID: "u1", Phase: model.PhaseRolling, Runs: 1, From: "1.0.0",
@@ -40,7 +40,7 @@ func Rollout() *model.Upgrade {
 	return u
 }
 
-// Turn gives id the turn, at a step, claimed by its first process.
+// Turn gives member id the turn, at the given step and claimed by its first process.
 func Turn(u *model.Upgrade, id string, step model.Step) *model.Upgrade {
 	p := u.Member(id)
 	p.Step, p.Attempt, p.Boot = step, 1, id+"-boot1"
@@ -48,7 +48,7 @@ func Turn(u *model.Upgrade, id string, step model.Step) *model.Upgrade {
 	return u
 }
 
-// Done has members be through, without a turn of their own.
+// Done marks members as done without counting an attempt.
 func Done(u *model.Upgrade, ids ...string) *model.Upgrade {
 	for _, id := range ids {
 		u.Member(id).Step = model.StepDone
@@ -56,7 +56,7 @@ func Done(u *model.Upgrade, ids ...string) *model.Upgrade {
 	return u
 }
 
-// Went has members be done that took their turn in this run.
+// Went marks members as done after a turn in this run.
 func Went(u *model.Upgrade, ids ...string) *model.Upgrade {
 	for _, id := range ids {
 		u.Member(id).Attempt++
@@ -64,7 +64,7 @@ func Went(u *model.Upgrade, ids ...string) *model.Upgrade {
 	return Done(u, ids...)
 }
 
-// At puts members at a step.
+// At sets the step of the given members.
 func At(u *model.Upgrade, step model.Step, ids ...string) *model.Upgrade {
 	for _, id := range ids {
 		u.Member(id).Step = step
@@ -72,14 +72,14 @@ func At(u *model.Upgrade, step model.Step, ids ...string) *model.Upgrade {
 	return u
 }
 
-// Reverting is a rollout that is rolled back, with everybody back but those.
+// Reverting returns a rollback in which all members except ids are reverted.
 func Reverting(ids ...string) *model.Upgrade {
 	u := At(Rollout(), model.StepReverted, "n1", "n2", "n3")
 	u.Phase = model.PhaseReverting
 	return At(u, model.StepReverting, ids...)
 }
 
-// BackTurn gives id the turn to be rolled back, claimed by its second process.
+// BackTurn gives member id a rollback turn, claimed by its second process.
 func BackTurn(u *model.Upgrade, id string, step model.Step) *model.Upgrade {
 	p := u.Member(id)
 	p.Step, p.Attempt, p.Boot = step, 1, id+"-boot2"
@@ -87,27 +87,27 @@ func BackTurn(u *model.Upgrade, id string, step model.Step) *model.Upgrade {
 	return u
 }
 
-// FailedWith is an upgrade that failed with n2 in a step.
+// FailedWith returns a failed upgrade with n2 at the given step.
 func FailedWith(step model.Step) *model.Upgrade {
 	u := At(Rollout(), step, "n2")
 	u.Phase = model.PhaseFailed
 	return u
 }
 
-// ProbationOf is a member that runs the target on probation.
+// ProbationOf returns a rollout in which member id is on probation.
 func ProbationOf(id string) *model.Upgrade {
 	u := Turn(Rollout(), id, model.StepProbation)
 	u.Member(id).Boot = id + "-boot2"
 	return u
 }
 
-// Proved has the work of n2 looked at, with these findings.
+// Proved records a canary test of n2 with the given findings.
 func Proved(u *model.Upgrade, findings ...string) *model.Upgrade {
 	u.Proof = &model.Proof{Run: u.Runs, Member: "n2", Findings: findings}
 	return u
 }
 
-// Checked has every member pass its trial run, but for those named.
+// Checked puts u in the checking phase, with a passed trial run for every member except those named.
 func Checked(u *model.Upgrade, but ...string) *model.Upgrade {
 	u.Phase, u.From = model.PhaseChecking, "1.0.0"
 	Passed(u)
@@ -117,20 +117,20 @@ func Checked(u *model.Upgrade, but ...string) *model.Upgrade {
 	return u
 }
 
-// Passed has every trial run of this run passed.
+// Passed marks every member's trial run as passed in this run.
 func Passed(u *model.Upgrade) {
 	for i := range u.Members {
 		u.Members[i].Checked = u.Runs
 	}
 }
 
-// Useless has the proof say that the new version does not work.
+// Useless makes the canary test report that the new version does not work.
 func Useless(u *model.Upgrade) *model.Upgrade { u.Proof.Unfit = true; return u }
 
-// Asking is u after a change.
+// Asking applies change to u and returns u.
 func Asking(u *model.Upgrade, change func(*model.Upgrade)) *model.Upgrade { change(u); return u }
 
-// Going is a rollout that is rolled back: n2 and n3 have been through.
+// Going returns a rollback whose members have the given steps, in order.
 func Going(steps ...model.Step) *model.Upgrade {
 	u := Rollout()
 	u.Phase = model.PhaseReverting
@@ -140,7 +140,7 @@ func Going(steps ...model.Step) *model.Upgrade {
 	return u
 }
 
-// Upgraded are the same members, with these on the new image.
+// Upgraded returns Members with the given ones on the new image.
 func Upgraded(ids ...string) map[string]model.Member {
 	members := Members()
 	for _, id := range ids {
