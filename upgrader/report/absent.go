@@ -11,10 +11,10 @@ import (
 	"github.com/theseusd/theseus/upgrader/transcript"
 )
 
-// chooseStage is what to do where nothing is staged.
+// chooseStage is the remedy when nothing is staged.
 const chooseStage = "stage a package with `theseus system upgrade stage FILE`"
 
-// Absent is what there is in the place of an upgrade on record, and what helps.
+// Absent describes the state when no upgrade is on record, and returns a remedy.
 func Absent(p ledger.Picture) (what, remedy string) {
 	switch {
 	case p.Staging != nil:
@@ -45,8 +45,8 @@ func stagingText(p ledger.Picture) string {
 	return text + ", and waits for " + strings.Join(late, ", ") + " to verify their copies"
 }
 
-// RefuseAbsent refuses what needs an upgrade on record. While an archive is being staged it
-// is about that upload, so that a client can wait for it.
+// RefuseAbsent returns the error for an operation that needs an upgrade on record. During a staging, the
+// error refers to that upload, so that a client can wait for it.
 func RefuseAbsent(p ledger.Picture) error {
 	what, remedy := Absent(p)
 	refusal := model.Problemf(model.NotFound, "%s: %s", what, remedy)
@@ -56,12 +56,12 @@ func RefuseAbsent(p ledger.Picture) error {
 	return refusal.About("profiles", model.TrackingProfile)
 }
 
-// RefuseCompleted refuses to roll back what is completed.
+// RefuseCompleted returns the error for a rollback of a completed upgrade.
 func RefuseCompleted(up *model.Upgrade) error {
 	return model.Problemf(model.Conflict, "the upgrade to %s, and cannot be rolled back any more: %s", CompletedText(up), kind.Of(up).AfterCompletion)
 }
 
-// CompletedText is the version of an upgrade that is completed, and since when.
+// CompletedText says which version was completed, and when.
 func CompletedText(up *model.Upgrade) string {
 	text := up.Archive.Title() + " was completed"
 	for _, l := range transcript.Read(up, nil) {
@@ -69,5 +69,5 @@ func CompletedText(up *model.Upgrade) string {
 			return text + " at " + l.At
 		}
 	}
-	return text // so long ago that the transcript has lost it
+	return text // the line has been trimmed from the transcript
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-func TestWhatThereIsInThePlaceOfAnUpgrade(t *testing.T) {
+func TestRefuseAbsent(t *testing.T) {
 	staging := &model.Staging{Archive: model.Archive{Version: "1.2.0", Digest: "ab"}, Receiver: "n1", Uploader: "eve", Started: "2026-11-21T10:00:00Z"}
 	completed := &model.Upgrade{Archive: model.Archive{Version: "1.1.0"}, Phase: model.PhaseFinished, Completed: true,
 		Transcript: []string{"2026-11-21T08:00:00Z finished", "2026-11-21T09:00:00Z completed by admin: cluster version 1.0.0 -> 1.1.0"}}
@@ -21,7 +21,7 @@ func TestWhatThereIsInThePlaceOfAnUpgrade(t *testing.T) {
 		about  string
 		phrase string
 	}{
-		{"nothing ever", ledger.Picture{}, "profiles", "nothing is staged: stage a package"},
+		{"never staged", ledger.Picture{}, "profiles", "nothing is staged: stage a package"},
 		{"a staging", ledger.Picture{Staging: staging, Release: completed, Members: members}, "uploads", "1.2.0 is being staged by eve through first since 2026-11-21T10:00:00Z"},
 		{"a silent member", ledger.Picture{Staging: &sealed, Members: members}, "uploads", "00Z, and waits for second to verify its copy: "},
 		{"completed and unstaged", ledger.Picture{Release: completed}, "profiles", "nothing is staged; the upgrade to 1.1.0 was completed at 2026-11-21T09:00:00Z: stage"},

@@ -12,15 +12,14 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Bound are the members that no rollback takes to the version before, by id: they ran a
-// later one when they came into the upgrade, and nothing says that they keep an earlier; or
-// they have lost what they kept.
+// Bound returns the IDs of the members that a rollback cannot revert. They either entered the upgrade on a
+// later version with no previous binary on record, or have lost their previous binary.
 func Bound(p ledger.Picture) (ids []string) {
 	if !kind.Of(p.Upgrade).MovesCluster {
 		return nil // see RollbackPossible
 	}
 	for id, m := range p.Members {
-		if cameLater(p.Upgrade, m) || rollout.Lost(p.Upgrade, m) {
+		if enteredOnLaterVersion(p.Upgrade, m) || rollout.Lost(p.Upgrade, m) {
 			ids = append(ids, id)
 		}
 	}
@@ -28,8 +27,8 @@ func Bound(p ledger.Picture) (ids []string) {
 	return ids
 }
 
-// cameLater reports whether a member ran a later version when it came into the upgrade.
-func cameLater(up *model.Upgrade, m model.Member) bool {
+// enteredOnLaterVersion reports whether a member entered the upgrade on a version later than the upgrade's From.
+func enteredOnLaterVersion(up *model.Upgrade, m model.Member) bool {
 	row := up.Member(m.ID)
 	if row == nil {
 		return m.Image == up.Archive.Images[m.Platform]
@@ -37,7 +36,7 @@ func cameLater(up *model.Upgrade, m model.Member) bool {
 	return rollout.Included(*row) && policy.Older(up.From, row.From)
 }
 
-// BoundText says why an upgrade cannot be rolled back, or "".
+// BoundText returns why an upgrade cannot be rolled back, or "".
 func BoundText(p ledger.Picture) string {
 	var all []string
 	say := func(is func(*model.Upgrade, model.Member) bool, what string) {
@@ -51,12 +50,12 @@ func BoundText(p ledger.Picture) string {
 			all = append(all, strings.Join(Names(p, ids), ", ")+" "+what)
 		}
 	}
-	say(cameLater, fmt.Sprintf("came into this upgrade with a later version than %s, and has no previous binary on record", p.Upgrade.From))
+	say(enteredOnLaterVersion, fmt.Sprintf("came into this upgrade with a later version than %s, and has no previous binary on record", p.Upgrade.From))
 	say(rollout.Lost, "has lost its previous binary")
 	return strings.Join(all, "; ")
 }
 
-// Names are those of the members with these ids, sorted.
+// Names returns the sorted names of the members with these IDs.
 func Names(p ledger.Picture, ids []string) []string {
 	var all []string
 	for _, id := range ids {

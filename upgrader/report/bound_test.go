@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-// A rollback that one member cannot follow would leave a cluster of two versions.
-func TestNobodyRollsBackWhileAMemberHasLostItsPreviousBinary(t *testing.T) {
+// A rollback that cannot revert one member would leave two versions.
+func TestRefuseRollback_LostBinary(t *testing.T) {
 	up := sample.Went(sample.Rollout(), "n1", "n2", "n3")
 	up.Phase, up.Options.Hold, up.From = model.PhaseFinished, true, "1.0.0"
 	p := ledger.Picture{Cluster: model.Cluster{Version: "1.0.0"}, Upgrade: up, Members: sample.Upgraded("n1", "n2", "n3")}
@@ -33,7 +33,7 @@ func TestNobodyRollsBackWhileAMemberHasLostItsPreviousBinary(t *testing.T) {
 	if issues := Issues(p); len(issues) != 1 || !strings.Contains(issues[0], "n2: cannot be rolled back: /opt/.theseusd.previous is missing") {
 		t.Errorf("%q", issues)
 	}
-	m.Version, m.Image = "1.0.0", sample.OldImage // reverted already, and the issue is yet to be taken back
+	m.Version, m.Image = "1.0.0", sample.OldImage // reverted already, but the issue is not cleared yet
 	p.Members["n2"] = m
 	if err := RefuseRollback(p); err != nil {
 		t.Errorf("when n2 has nothing to revert: %v", err)

@@ -10,12 +10,11 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Commands, as they work when they are pasted: a build that failed before is refused
-// without --force.
+// Suggested commands must work when pasted, so they include --force for a build that failed before.
 
 const force = " --force"
 
-// StartCommand starts the upgrade to an archive that is staged.
+// StartCommand returns the command that starts the upgrade to a staged package.
 func StartCommand(c model.Cluster, a model.Archive) string {
 	if c.FailedBefore(a) != "" {
 		return "theseus system upgrade start" + force
@@ -23,8 +22,8 @@ func StartCommand(c model.Cluster, a model.Archive) string {
 	return "theseus system upgrade start"
 }
 
-// packageCommand upgrades to a version of which no package is staged: to the build that
-// members run, or else to that of an upgrade on record.
+// packageCommand returns the command that upgrades to a version whose package is not staged. It adds --force
+// if a build of that version, on a member or on record, failed before.
 func packageCommand(p ledger.Picture, version string) string {
 	const command = "theseus system upgrade FILE"
 	var builds []model.Archive
@@ -44,24 +43,24 @@ func packageCommand(p ledger.Picture, version string) string {
 	return command
 }
 
-// Action is something that an operator can ask of the upgrade now, for a page or another program.
+// Action is an operation that an operator can request now. It is for the dashboard and other programs.
 type Action struct {
-	ID      string `json:"id"`      // the word that the command line has for it
-	Command string `json:"command"` // all of it
-	Method  string `json:"method"`  // of the API
+	ID      string `json:"id"`      // the CLI subcommand
+	Command string `json:"command"` // the full command line
+	Method  string `json:"method"`  // HTTP method
 	Path    string `json:"path"`
 	Body    any    `json:"body,omitempty"`
 
-	Effect string `json:"effect"`          // what happens
-	Undo   string `json:"undo,omitempty"`  // how that is reverted; absent: it cannot be
-	Until  string `json:"until,omitempty"` // RFC 3339: when it can be asked for no more
+	Effect string `json:"effect"`          // a description of the result
+	Undo   string `json:"undo,omitempty"`  // how to undo it; absent if that is impossible
+	Until  string `json:"until,omitempty"` // RFC 3339; when it stops being available
 }
 
 func actionOf(id, method, path, effect, undo string) Action {
 	return Action{ID: id, Command: "theseus system upgrade " + id, Method: method, Path: "/api/v3/system/upgrade/" + path, Effect: effect, Undo: undo}
 }
 
-// StartAction starts an upgrade, or continues one that has failed.
+// StartAction returns the action that starts an upgrade, or continues a failed one.
 func StartAction(up *model.Upgrade, forced bool) Action {
 	a := actionOf("start", "POST", "run", kind.Of(up).Start(up.Archive), "rollback, until the upgrade is completed")
 	if point := PointOf(up); point != nil {
@@ -76,7 +75,8 @@ func StartAction(up *model.Upgrade, forced bool) Action {
 	return a
 }
 
-// CancelAction takes back a start that is scheduled, or a rollback that has moved data only.
+// CancelAction returns the action that cancels a scheduled start, or a rollback that has only undone
+// migrations so far.
 func CancelAction(up *model.Upgrade) Action {
 	if up.Schedule != nil {
 		return actionOf("cancel", "DELETE", "run", "the scheduled start is cancelled, and the package stays staged", "start")
@@ -84,17 +84,17 @@ func CancelAction(up *model.Upgrade) Action {
 	return actionOf("cancel", "DELETE", "run", "the rollback is cancelled, and the upgrade continues", "rollback")
 }
 
-// ResumeAction continues what is paused.
+// ResumeAction returns the action that resumes a paused upgrade.
 func ResumeAction() Action {
 	return actionOf("resume", "POST", "resume", "the upgrade continues where it paused", "pause")
 }
 
-// PauseAction has nothing new begin.
+// PauseAction returns the action that pauses after the current step.
 func PauseAction() Action {
 	return actionOf("pause", "POST", "pause", "the current step ends, and no new step starts", "resume")
 }
 
-// CompleteAction moves the cluster version.
+// CompleteAction returns the action that completes an upgrade, or approves its point of no return.
 func CompleteAction(up *model.Upgrade) Action {
 	effect := kind.Of(up).Complete(up.Archive)
 	if rollout.HeldAtPoint(up) {
@@ -103,7 +103,7 @@ func CompleteAction(up *model.Upgrade) Action {
 	return actionOf("complete", "POST", "complete", effect, "")
 }
 
-// RollbackAction reverts every member.
+// RollbackAction returns the action that reverts every member.
 func RollbackAction(up *model.Upgrade) Action {
 	a := actionOf("rollback", "POST", "rollback", kind.Of(up).Rollback, "start")
 	if rollout.Soaking(up) {
@@ -114,7 +114,7 @@ func RollbackAction(up *model.Upgrade) Action {
 	return a
 }
 
-// UnstageAction deletes the archive, and what is in progress ends.
+// UnstageAction returns the action that deletes the package and stops a running upgrade.
 func UnstageAction(up *model.Upgrade) Action {
 	effect := "the package is deleted, and every member stays on the version that it runs"
 	if up.Status() == "working" {

@@ -12,11 +12,11 @@ import (
 	"github.com/theseusd/theseus/upgrader/transcript"
 )
 
-// When a rollout is expected to be through: by how long the turns in it took, or else
-// those of the last upgrade on record. Without either nothing is said.
+// This file estimates the end of a rollout from the durations of its turns, or else from those of the last
+// upgrade on record. Without either there is no estimate.
 
-// TurnTimes are how long turns took in an upgrade, by member, without their probation.
-// In an upgrade of services they are those of the current pass.
+// TurnTimes returns the duration of each member's turn, without probation. For an upgrade of services it
+// covers the current pass.
 func TurnTimes(up *model.Upgrade) map[string]time.Duration { return turnTimes(up, up.Pass) }
 
 // turnTimes returns the turn times of one service; "" is theseusd.
@@ -32,11 +32,11 @@ func turnTimes(up *model.Upgrade, service string) turns {
 	return times
 }
 
-// turns are TurnTimes that somebody can be expected to repeat.
+// turns maps member IDs to the duration of their last turn.
 type turns map[string]time.Duration
 
-// of is how long the turn of a member is expected to take: as its last one, or as those of others.
-func (t turns) of(member string) time.Duration {
+// expected returns the expected duration of a member's turn: that of its last one, or else the mean of the others.
+func (t turns) expected(member string) time.Duration {
 	if took, known := t[member]; known {
 		return took
 	}
@@ -47,7 +47,7 @@ func (t turns) of(member string) time.Duration {
 	return mean
 }
 
-// lastTurns are those of the newest upgrade that had any for a service; "" is theseusd.
+// lastTurns returns the turn times of the newest upgrade that has any for a service; "" is theseusd.
 func lastTurns(past []model.Upgrade, service string) turns {
 	for i := range past {
 		if times := turnTimes(&past[i], service); len(times) > 0 {
@@ -57,25 +57,25 @@ func lastTurns(past []model.Upgrade, service string) turns {
 	return nil
 }
 
-// RolloutTime is how long it is expected to take until members have gone one after the other,
-// by the upgrades before; 0 is not known.
+// RolloutTime estimates from past upgrades how long the members' turns take in sequence. It returns 0 if that
+// is unknown.
 func RolloutTime(past []model.Upgrade, members []string, probation time.Duration) time.Duration {
 	return PassTime(past, "", members, probation)
 }
 
-// PassTime is RolloutTime for the hosts of a service, by the upgrades of that service only.
+// PassTime is like RolloutTime for the hosts of a service, and uses only upgrades of that service.
 func PassTime(past []model.Upgrade, service string, members []string, probation time.Duration) (all time.Duration) {
 	times := lastTurns(past, service)
 	if len(times) == 0 {
 		return 0
 	}
 	for _, id := range members {
-		all += times.of(id) + probation
+		all += times.expected(id) + probation
 	}
 	return all
 }
 
-// PhaseTime is how long the newest upgrade was in a phase that has got through it; 0 is not known.
+// PhaseTime returns the duration of a phase in the newest upgrade that passed it, or 0 if there is none.
 func PhaseTime(past []model.Upgrade, phase model.Phase) time.Duration {
 	for i := range past {
 		if took := transcript.Spent(transcript.Read(&past[i], nil))[phase]; took > 0 {
@@ -85,10 +85,10 @@ func PhaseTime(past []model.Upgrade, phase model.Phase) time.Duration {
 	return 0
 }
 
-// stepBegan is when the present turn began, or else the wait for one.
+// stepBegan returns the start of the current turn, or else of the wait for one.
 func stepBegan(up *model.Upgrade) time.Time {
 	at := func(stamp string) time.Time {
-		t, _ := time.Parse(time.RFC3339Nano, stamp) // long ago if there is none
+		t, _ := time.Parse(time.RFC3339Nano, stamp) // the zero time if there is none
 		return t
 	}
 	if row := rollout.TurnOf(up); row != nil && up.Turn.Claimed {
@@ -116,8 +116,8 @@ func lastSettled(up *model.Upgrade, at func(string) time.Time) (last time.Time) 
 	return last
 }
 
-// EndOfRollout is when the last member is expected to be through, the present one
-// included; "" when nothing supports it, or that time has passed. past are the upgrades before, the newest first.
+// EndOfRollout estimates when the last member's turn ends. It returns "" if there is no basis for an
+// estimate, or if that time has passed. past holds the earlier upgrades, newest first.
 func EndOfRollout(up *model.Upgrade, past []model.Upgrade, now time.Time) string {
 	rows, probation := turnsLeft(up), up.Options.Probation
 	if len(rows) == 0 || up.Paused != nil || up.Stop || up.Rollback != "" || up.Wait.Why != "" || !schedule.Open(up.Options, now) || waitsAtPoint(up) {
@@ -131,13 +131,13 @@ func EndOfRollout(up *model.Upgrade, past []model.Upgrade, now time.Time) string
 		case len(times) == 0:
 			return ""
 		case i == 0:
-			first = times.of(row.ID)
+			first = times.expected(row.ID)
 		default:
-			later += times.of(row.ID) + probation
+			later += times.expected(row.ID) + probation
 		}
 	}
 	end := stepBegan(up).Add(first + probation + later)
-	earliest := now.Add(probation + later) // a turn that is late still has all of its probation to come
+	earliest := now.Add(probation + later) // a late turn still needs its full probation
 	if rows[0].Step == model.StepProbation {
 		began := waitBegan(up)
 		if up.Turn.Wave > 0 {
@@ -183,16 +183,16 @@ func turnsLeft(up *model.Upgrade) (rows []model.Progress) {
 	return rows
 }
 
-// ExpectedEnd is the one that a tracking profile states; the zero time is none. From then
-// on the profile is to be rendered anew, though no record has changed.
+// ExpectedEnd returns the expected end in a tracking profile, or the zero time. After that time the profile
+// must be rendered again, even if no record has changed.
 func ExpectedEnd(p model.Profile) time.Time {
 	text, _ := p.Params["expected-end"].(string)
 	end, _ := time.Parse(time.RFC3339, text)
 	return end
 }
 
-// Blocked reports whether nobody can go after the member that is out: another one that
-// takes part cannot do its part.
+// Blocked reports whether the rollout cannot continue after the current turn, because another participant
+// cannot work.
 func Blocked(p ledger.Picture) bool {
 	for id := range p.Unable {
 		row, turn := p.Upgrade.Member(id), p.Upgrade.TurnOf(id)
@@ -203,7 +203,7 @@ func Blocked(p ledger.Picture) bool {
 	return false
 }
 
-// Outlived reports whether the end has passed that a profile expects.
+// Outlived reports whether a profile's expected end has passed.
 func Outlived(p model.Profile) bool {
 	end := ExpectedEnd(p)
 	return !end.IsZero() && !end.After(time.Now())

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-func TestTheEndOfARolloutIsExpectedByWhatTurnsTook(t *testing.T) {
+func TestEndOfRollout(t *testing.T) {
 	now := time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
 	stamp := func(ago time.Duration) string { return now.Add(-ago).Format(time.RFC3339Nano) }
 	took := func(id string, d time.Duration) model.Progress {
@@ -36,24 +36,24 @@ func TestTheEndOfARolloutIsExpectedByWhatTurnsTook(t *testing.T) {
 		up      *model.Upgrade
 		summary []model.Upgrade
 		turn    string
-		left    time.Duration // -1: nothing is said
+		left    time.Duration // -1 for no estimate
 	}{
-		{"nothing to go by", rolling(waits("n1"), waits("n2")), nil, "", -1},
-		{"by each member's turn in the upgrade before", rolling(waits("n1"), waits("n2"), waits("n3")), before, "", 20*time.Second + 40*time.Second + 30*time.Second},
-		{"by the turns of this one", rolling(took("n1", 30*time.Second), waits("n2"), waits("n3")), before, "", time.Minute},
-		{"with one out", rolling(took("n1", 30*time.Second), out, waits("n3")), before, "n2", 45 * time.Second},
+		{"no history", rolling(waits("n1"), waits("n2")), nil, "", -1},
+		{"from the previous upgrade", rolling(waits("n1"), waits("n2"), waits("n3")), before, "", 20*time.Second + 40*time.Second + 30*time.Second},
+		{"from this upgrade's turns", rolling(took("n1", 30*time.Second), waits("n2"), waits("n3")), before, "", time.Minute},
+		{"a member is restarting", rolling(took("n1", 30*time.Second), out, waits("n3")), before, "n2", 45 * time.Second},
 		{"a slow restart, with its probation to come", rolling(took("n1", 30*time.Second), slow, waits("n3")), nil, "n2", 40 * time.Second},
 		{"on probation after a slow restart", rolling(took("n1", 30*time.Second), tried), nil, "n2", 9 * time.Second},
 		{"a slow hand-over before the last turn", sample.Asking(rolling(took("n1", 30*time.Second), waits("n2")), func(up *model.Upgrade) { up.Since = stamp(27 * time.Second) }), nil, "", 10 * time.Second},
-		{"that has passed", rolling(took("n1", 30*time.Second), late, waits("n3")), before, "n2", -1},
-		{"nobody went yet", sample.Asking(rolling(took("n1", 30*time.Second), waits("n2")), func(up *model.Upgrade) { up.Since = stamp(20 * time.Second) }), nil, "", 10 * time.Second},
-		{"nobody went in time", sample.Asking(rolling(took("n1", 30*time.Second), waits("n2")), func(up *model.Upgrade) { up.Since = stamp(time.Minute) }), nil, "", -1},
+		{"the estimate has passed", rolling(took("n1", 30*time.Second), late, waits("n3")), before, "n2", -1},
+		{"no turn granted yet", sample.Asking(rolling(took("n1", 30*time.Second), waits("n2")), func(up *model.Upgrade) { up.Since = stamp(20 * time.Second) }), nil, "", 10 * time.Second},
+		{"the grant is overdue", sample.Asking(rolling(took("n1", 30*time.Second), waits("n2")), func(up *model.Upgrade) { up.Since = stamp(time.Minute) }), nil, "", -1},
 		{"a wait began after a pause", sample.Asking(rolling(took("n1", 30*time.Second), waits("n2")), func(up *model.Upgrade) {
 			up.Since, up.Wait = stamp(time.Hour), model.Wait{At: stamp(5 * time.Second), Passed: 5 * time.Second}
 		}), nil, "", 20 * time.Second},
-		{"going back", rolling(back, took("n1", 20*time.Second)), nil, "", 20 * time.Second},
+		{"rollback", rolling(back, took("n1", 20*time.Second)), nil, "", 20 * time.Second},
 		{"paused", sample.Asking(rolling(took("n1", 30*time.Second), waits("n2")), func(up *model.Upgrade) { up.Paused = &model.Pause{} }), nil, "", -1},
-		{"something is in the way", sample.Asking(rolling(took("n1", 30*time.Second), waits("n2")), func(up *model.Upgrade) { up.Wait.Why = "n2 is down" }), nil, "", -1},
+		{"blocked", sample.Asking(rolling(took("n1", 30*time.Second), waits("n2")), func(up *model.Upgrade) { up.Wait.Why = "n2 is down" }), nil, "", -1},
 	} {
 		want := ""
 		if one.left >= 0 {
@@ -68,19 +68,19 @@ func TestTheEndOfARolloutIsExpectedByWhatTurnsTook(t *testing.T) {
 	}
 }
 
-// No record changes while a member makes no headway, and the profile is kept as long.
-func TestNoEndIsToldThatHasPassedOrThatNobodyComesTo(t *testing.T) {
-	told := func(end time.Time) model.Profile {
+// The profile is cached while no record changes, so its expected end must expire. A blocked rollout has none.
+func TestExpectedEnd_OutlivedOrBlocked(t *testing.T) {
+	reported := func(end time.Time) model.Profile {
 		return model.Profile{Params: map[string]any{"expected-end": stampOf(end)}}
 	}
-	if now := time.Now(); !Outlived(told(now.Add(-time.Second))) || Outlived(told(now.Add(time.Hour))) || Outlived(model.Profile{}) {
-		t.Error("a profile is kept beyond the end that it expects, or not until then")
+	if now := time.Now(); !Outlived(reported(now.Add(-time.Second))) || Outlived(reported(now.Add(time.Hour))) || Outlived(model.Profile{}) {
+		t.Error("Outlived does not match the expected end")
 	}
 	p := ledger.Picture{Upgrade: sample.Turn(sample.Rollout(), "n2", model.StepLeaving), Unable: map[string]string{"n3": "its disk is full"}}
 	if !Blocked(p) {
-		t.Error("an end is expected though n3 cannot go")
+		t.Error("not blocked although n3 cannot work")
 	}
 	if p.Unable = map[string]string{"n2": "restarts"}; Blocked(p) {
-		t.Error("none is expected while n2 is out")
+		t.Error("blocked by n2's own restart")
 	}
 }

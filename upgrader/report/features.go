@@ -11,10 +11,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// Features are what the version of self can do that an earlier one could not, and what of it is
-// off: until completion, members may be rolled back to a version that would not read it. data is
-// how far that of the upgrade is, and left are the conversions of our own records that are not
-// done.
+// Features lists the features of this member's version, and why any of them are off. They stay off until
+// completion, because a rollback could restore a version that cannot read their records. data is the progress
+// of the upgrade's migrations, and left holds the pending conversions of the daemon's own records.
 func Features(p ledger.Picture, self model.Member, data model.MigrationReport, left []fsm.Converted) ([]model.Feature, error) {
 	all := []model.Feature{}
 	for _, f := range fsm.Features() {
@@ -26,7 +25,7 @@ func Features(p ledger.Picture, self model.Member, data model.MigrationReport, l
 		case closed == nil:
 			one.Active = true
 		case errors.Is(closed, fsm.ErrGate):
-			one.Reason = opens(p, self) + waitsForData(p, data)
+			one.Reason = disabledReason(p, self) + waitsForData(p, data)
 		default:
 			return nil, closed
 		}
@@ -35,7 +34,7 @@ func Features(p ledger.Picture, self model.Member, data model.MigrationReport, l
 	return all, nil
 }
 
-// waitsForData says which migrations completion waits for beside, and how far they are.
+// waitsForData describes the migrations that completion also waits for, with their progress.
 func waitsForData(p ledger.Picture, r model.MigrationReport) string {
 	left := Unmigrated(r, model.Expand, model.Migrate)
 	if up := p.Upgrade; left == "" || up == nil || up.Completed || up.Phase == model.PhaseStaged {
@@ -44,8 +43,8 @@ func waitsForData(p ledger.Picture, r model.MigrationReport) string {
 	return "; completion waits for the migration of the data: " + left
 }
 
-// opens says when what is off opens.
-func opens(p ledger.Picture, self model.Member) string {
+// disabledReason says when the disabled features become available.
+func disabledReason(p ledger.Picture, self model.Member) string {
 	if up := p.Upgrade; up != nil && !up.Completed && up.Archive.Version == self.Version && up.Phase != model.PhaseStaged {
 		return fmt.Sprintf("off until the upgrade to %s is completed: until then members can be rolled back to %s, which could not read it", up.Archive.Version, p.Cluster.Version)
 	}

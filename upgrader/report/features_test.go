@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-func TestWhatIsOffSaysWhenItOpens(t *testing.T) {
+func TestFeatures_DisabledReason(t *testing.T) {
 	const old, now = "sha256:old", "sha256:now"
 	self := model.Member{Version: "1.1.0", Image: now}
 	members := map[string]model.Member{"1": {Name: "n1", Image: now, Version: "1.1.0"}, "2": {Name: "n2", Image: old, Version: "1.0.0"}}
@@ -28,23 +28,23 @@ func TestWhatIsOffSaysWhenItOpens(t *testing.T) {
 		{"nothing on record", ledger.Picture{}, "created by an earlier build of 1.0.0"},
 	} {
 		c.p.Cluster.Version = "1.0.0"
-		if got := opens(c.p, self); !strings.Contains(got, c.want) {
+		if got := disabledReason(c.p, self); !strings.Contains(got, c.want) {
 			t.Errorf("%s: %q, want %q in it", c.name, got, c.want)
 		}
 	}
 }
 
-func TestWhatIsOffTellsWhichMigrationsItWaitsFor(t *testing.T) {
+func TestFeatures_PendingMigrations(t *testing.T) {
 	up := sample.Bringing(model.PhaseFinished, sample.Index)
 	r := Migrations(model.Cluster{}, up, []model.Job{sample.JobAt(sample.Form, model.JobRunning, 600, 1000)})
 	const want = "; completion waits for the migration of the data: item-form (running, 60 %)"
 	if got := waitsForData(ledger.Picture{Upgrade: up}, r); got != want {
-		t.Errorf("told %q", got)
+		t.Errorf("got %q", got)
 	}
 	for name, up := range map[string]*model.Upgrade{"staged": sample.Bringing(model.PhaseStaged), "completed": sample.Asking(sample.Bringing(model.PhaseFinished), func(up *model.Upgrade) { up.Completed = true }),
 		"done": sample.Bringing(model.PhaseFinished, sample.Form, sample.Index), "none": nil} {
 		if got := waitsForData(ledger.Picture{Upgrade: up}, Migrations(model.Cluster{}, up, nil)); got != "" {
-			t.Errorf("%s: told %q", name, got)
+			t.Errorf("%s: got %q", name, got)
 		}
 	}
 }

@@ -12,62 +12,61 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Figures are the cluster and its upgrade in numbers, for monitoring. A time that is not
-// known is the zero time.
+// Figures holds the metrics of the cluster and its upgrade. Unknown times are zero.
 type Figures struct {
 	Version string // of the cluster
 	Members []MemberFigures
-	Upgrade *UpgradeFigures // nil: nothing is staged
+	Upgrade *UpgradeFigures // nil if nothing is staged
 
-	Passes    []PassFigures    // the services of the upgrade; none if it is one of theseusd
-	Instances []model.Instance // on the host of the member that answers; FiguresOf leaves them out
+	Passes    []PassFigures    // one per service in the upgrade; empty for theseusd
+	Instances []model.Instance // on the responding member's host; not set by FiguresOf
 }
 
-// PassFigures are those of one service in an upgrade.
+// PassFigures holds the metrics of one service in an upgrade.
 type PassFigures struct {
 	Service, From, To string
 	Irreversible      bool            // the upgrade has passed its point of no return
-	Reverted          map[string]bool // by the name of each host's member
+	Reverted          map[string]bool // by member name
 }
 
-// MemberFigures are those of one member.
+// MemberFigures holds the metrics of one member.
 type MemberFigures struct {
 	ID      string
-	Name    string // no two members have the same
-	Version string // that it runs; "" is that it has left the cluster
+	Name    string // unique among the members
+	Version string // the running version; "" if the member has left the cluster
 
-	// What follows is of its way through the upgrade; no step: it has no part in it.
+	// The member's progress in the upgrade. Step is empty if it does not take part.
 	Step     model.Step
-	Since    time.Time     // of the step
-	Reverted bool          // to the binary from before
-	Turn     time.Time     // when it began, while it lasts
-	Took     time.Duration // its last turn, with the probation, once that is over
+	Since    time.Time     // start of the step
+	Reverted bool          // reverted to the previous binary
+	Turn     time.Time     // start of its open turn
+	Took     time.Duration // duration of its last ended turn, including probation
 }
 
-// UpgradeFigures are those of the upgrade as a whole.
+// UpgradeFigures holds the metrics of the upgrade as a whole.
 type UpgradeFigures struct {
 	From, To string
 	Status   string
 	Phase    string
-	Outcome  string  // "" while it is on its way
+	Outcome  string  // "" while in progress
 	Progress float64 // 0 to 1
-	Stuck    bool    // until an operator does something
+	Stuck    bool    // it needs an operator
 	Began    time.Time
 	Ended    time.Time
-	Turn     time.Duration // that a member may take, with its probation
+	Turn     time.Duration // time limit of a turn, including probation
 
 	RollbackRequested bool // by an operator; it stays true after the rollback
 }
 
-// FiguresOf are those of a picture.
+// FiguresOf returns the metrics for p.
 func FiguresOf(p ledger.Picture) Figures {
 	f := Figures{Version: p.Cluster.Version}
 	for id, m := range p.Members {
-		f.Members = append(f.Members, MemberFigures{ID: id, Name: nameAlone(p, m), Version: m.Version})
+		f.Members = append(f.Members, MemberFigures{ID: id, Name: uniqueName(p, m), Version: m.Version})
 	}
 	if up := p.Upgrade; up != nil {
 		w := Waiting(p)
-		requested := up.Rollback != "" || up.Asked != "" && wentBack(up)
+		requested := up.Rollback != "" || up.Asked != "" && isRolledBack(up)
 		settled := requested && outcomeOf(up) == model.OutcomeRolledBack // the operator has decided already
 		f.Upgrade = &UpgradeFigures{From: up.From, To: up.Archive.Version, Status: up.Status(), Phase: string(up.Phase), Outcome: string(outcomeOf(up)),
 			Progress: float64(Percent(up)) / 100, Stuck: w != nil && (w.Why != "" || w.ForOperator() && !settled), RollbackRequested: requested,
@@ -89,14 +88,14 @@ func passFigures(p ledger.Picture) (all []PassFigures) {
 		part := pass.Of(up, b.Name)
 		one := PassFigures{Service: b.Name, From: part.From, To: b.Version, Irreversible: up.NoReturn != nil, Reverted: map[string]bool{}}
 		for _, row := range part.Members {
-			one.Reverted[cmp.Or(nameAlone(p, p.Members[row.ID]), row.ID)] = row.Step == model.StepReverted && row.Attempt > 0
+			one.Reverted[cmp.Or(uniqueName(p, p.Members[row.ID]), row.ID)] = row.Step == model.StepReverted && row.Attempt > 0
 		}
 		all = append(all, one)
 	}
 	return all
 }
 
-// add notes a member's way through an upgrade.
+// add records a member's progress in an upgrade.
 func (f *Figures) add(row model.Progress, m model.Member, up *model.Upgrade) {
 	i := slices.IndexFunc(f.Members, func(one MemberFigures) bool { return one.ID == row.ID })
 	if i < 0 {
@@ -105,19 +104,19 @@ func (f *Figures) add(row model.Progress, m model.Member, up *model.Upgrade) {
 	}
 	one := &f.Members[i]
 	one.Step, one.Since = row.Step, timeOf(row.Since)
-	// In a rollback those have the step too that never had a turn.
+	// A rollback also gives this step to members that never had a turn.
 	one.Reverted = row.Service == "" && row.Step == model.StepReverted && row.Attempt > 0 || m.Verdict != nil && m.Verdict.Upgrade == up.ID
 	began, ended := timeOf(row.Claimed), timeOf(row.Settled)
 	switch {
 	case up.TurnOf(row.ID) != nil && up.TurnOf(row.ID).Claimed:
 		one.Turn = began
 	case !began.IsZero() && !ended.IsZero():
-		one.Took = max(0, ended.Sub(began)) // two clocks may have written them
+		one.Took = max(0, ended.Sub(began)) // the times may come from different clocks
 	}
 }
 
-// nameAlone is the name of a member, or its id if another one has that name too.
-func nameAlone(p ledger.Picture, m model.Member) string {
+// uniqueName returns a member's name, or its ID if the name is not unique.
+func uniqueName(p ledger.Picture, m model.Member) string {
 	for id, other := range p.Members {
 		if id != m.ID && other.Name == m.Name {
 			return m.ID
@@ -131,7 +130,7 @@ func timeOf(stamp string) time.Time {
 	return t
 }
 
-// Took is how long an upgrade took, or has taken; 0 if it was never started.
+// Took returns the upgrade's duration so far, or 0 if it was never started.
 func (u UpgradeFigures) Took(now time.Time) time.Duration {
 	switch {
 	case u.Began.IsZero():
@@ -142,7 +141,7 @@ func (u UpgradeFigures) Took(now time.Time) time.Duration {
 	return max(0, now.Sub(u.Began))
 }
 
-// Left reports whether a member has left for another executable, as far as is on record, and when.
+// Left reports whether the record shows a member as restarting into another binary, and since when.
 func (f Figures) Left(id string) (at time.Time, has bool) {
 	for _, m := range f.Members {
 		if m.ID == id && m.Step == model.StepLeaving && len(f.Passes) == 0 {

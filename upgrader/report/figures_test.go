@@ -20,14 +20,14 @@ func at(stamp string) time.Time {
 }
 
 // n1 is done, n2 was reverted before and has the turn again, n3 has left the cluster.
-func TestFiguresOfARollout(t *testing.T) {
+func TestFigures_Rollout(t *testing.T) {
 	u := sample.Turn(sample.Done(sample.Rollout(), "n1"), "n2", model.StepLeaving)
 	u.Started = "2026-11-21T10:00:00Z"
 	u.Members[0].Claimed, u.Members[0].Settled = "2026-11-21T10:00:10Z", "2026-11-21T10:00:25.5Z"
 	u.Members[1].Claimed, u.Members[1].Settled, u.Members[1].Since = "2026-11-21T10:01:00Z", "2026-11-21T10:00:40Z", "2026-11-21T10:01:02Z"
 	members := sample.Upgraded("n1")
 	n2 := members["n2"]
-	n2.Name, n2.Verdict = "n1", &model.Verdict{Upgrade: "u1", Attempt: 1, Reason: "died 3 times"} // a name that another one has
+	n2.Name, n2.Verdict = "n1", &model.Verdict{Upgrade: "u1", Attempt: 1, Reason: "died 3 times"} // a duplicate name
 	members["n2"] = n2
 	delete(members, "n3")
 
@@ -49,7 +49,7 @@ func TestFiguresOfARollout(t *testing.T) {
 	}
 }
 
-func TestWhatNeedsAnOperator(t *testing.T) {
+func TestFigures_Stuck(t *testing.T) {
 	held := sample.Done(sample.Rollout(), "n1", "n2", "n3")
 	held.Phase, held.Options.Hold = model.PhaseFinished, true
 	soaking := sample.Done(sample.Rollout(), "n1", "n2", "n3")
@@ -101,7 +101,7 @@ func TestFigures_Rollback(t *testing.T) {
 }
 
 // A rollback gives every member the step "reverted", also those that never left the previous version.
-func TestAMemberThatNeverHadATurnWasNotReverted(t *testing.T) {
+func TestFigures_NoTurnNoRevert(t *testing.T) {
 	u := sample.Reverting()
 	u.Member("n2").Attempt, u.Member("n2").Before = 1, 1
 	for _, m := range FiguresOf(ledger.Picture{Members: sample.Members(), Upgrade: u}).Members {

@@ -13,24 +13,24 @@ import (
 	"github.com/theseusd/theseus/upgrader/transcript"
 )
 
-// Past is an upgrade that has ended, in a list of them.
+// Past summarizes an ended upgrade for the history list.
 type Past struct {
-	ID        string `json:"id"`                // of the upgrade, from its second run on with -2, -3 and so on behind it
-	Service   string `json:"service,omitempty"` // absent: theseusd
-	From      string `json:"from"`              // version of the cluster when it was staged
+	ID        string `json:"id"`                // the upgrade's ID, with the suffix -2, -3 and so on for later runs
+	Service   string `json:"service,omitempty"` // absent for theseusd
+	From      string `json:"from"`              // the cluster version at staging
 	To        string `json:"to"`
 	Archive   string `json:"archive"` // sha256:<hex>
 	Status    string `json:"status"`  // finished or failed
 	Final     string `json:"final-state"`
-	By        string `json:"by"`      // who staged it
-	Staged    string `json:"staged"`  // RFC 3339, as are
-	Started   string `json:"started"` // the run and
-	Ended     string `json:"ended"`   // its end
+	By        string `json:"by"`      // the user who staged it
+	Staged    string `json:"staged"`  // RFC 3339
+	Started   string `json:"started"` // RFC 3339
+	Ended     string `json:"ended"`   // RFC 3339
 	Took      string `json:"took"`    // from Started to Ended: 1m2.5s
 	Completed bool   `json:"completed"`
 
 	Outcome model.Outcome `json:"outcome,omitempty"`
-	AskedBy string        `json:"asked-by,omitempty"` // who asked for the rollback, or for the end
+	AskedBy string        `json:"asked-by,omitempty"` // the user who requested the rollback or the stop
 
 	Restart bool `json:"restart,omitempty"` // a rolling restart of the service
 	// FromLabel and ToLabel are for display; see pass.Labels.
@@ -38,7 +38,7 @@ type Past struct {
 	ToLabel   string `json:"to-label,omitempty"`
 }
 
-// PastUpgrade is all that is known of one.
+// PastUpgrade holds the details of an ended upgrade.
 type PastUpgrade struct {
 	Past
 	Runs       int          `json:"runs"`
@@ -47,44 +47,44 @@ type PastUpgrade struct {
 	Members    []PastMember `json:"members"`
 	HandOvers  []HandOver   `json:"hand-overs,omitempty"`
 
-	// Of an upgrade of services only.
+	// Set only for an upgrade of services.
 	Passes         []servicePass         `json:"passes,omitempty"`
 	Point          *PointOfNoReturn      `json:"point-of-no-return,omitempty"`
 	ServiceBackups []model.ServiceBackup `json:"service-backups,omitempty"`
 }
 
-// PastOptions are what an operator said of a run.
+// PastOptions holds the options of a run.
 type PastOptions struct {
 	Deadline  string   `json:"deadline"`
 	Probation string   `json:"probation"`
 	Soak      string   `json:"soak,omitempty"`
 	Window    string   `json:"window,omitempty"`
-	Exclude   []string `json:"exclude,omitempty"` // names; ids of those that have left
+	Exclude   []string `json:"exclude,omitempty"` // names, or IDs for members that have left
 }
 
-// PastMember is what came of one member.
+// PastMember is one member's result in an ended upgrade.
 type PastMember struct {
 	ID       string `json:"id"`
-	Name     string `json:"name"` // its id when it has left the cluster since
-	From     string `json:"from"` // version that it ran before
-	Runs     string `json:"runs"` // and at the end; "" when that is not known
+	Name     string `json:"name"` // its ID if it has left the cluster
+	From     string `json:"from"` // its version before the upgrade
+	Runs     string `json:"runs"` // its version at the end; "" if unknown
 	Step     string `json:"step"`
 	Reason   string `json:"reason"`
-	Attempts int    `json:"attempts"` // in the direction that it went last in this run
-	Claimed  string `json:"claimed"`  // RFC 3339: when it last took its turn
-	Settled  string `json:"settled"`  // and when that ended
-	Out      string `json:"out"`      // from one to the other, probation included: 12.1s; "" when it never was
+	Attempts int    `json:"attempts"` // in this run, in its last direction (upgrade or rollback)
+	Claimed  string `json:"claimed"`  // RFC 3339; when it last claimed a turn
+	Settled  string `json:"settled"`  // when that turn ended
+	Out      string `json:"out"`      // from Claimed to Settled, including probation: 12.1s; "" without a turn
 
 	FromDeb string `json:"from-deb,omitempty"` // the Debian versions of From and Runs
 	RunsDeb string `json:"runs-deb,omitempty"`
 
 	Steps  []StepTime `json:"steps"`
-	Impact *Impact    `json:"impact,omitempty"` // absent: nobody has probed it
+	Impact *Impact    `json:"impact,omitempty"` // absent if it was not probed
 
 	Service string `json:"service,omitempty"` // a member has one entry for each of its services
 }
 
-// History are the upgrades that have ended as v has them, the newest first.
+// History returns the ended upgrades, newest first.
 func History(v *fsm.View) ([]Past, error) {
 	all, err := v.History()
 	if err != nil {
@@ -101,25 +101,25 @@ func History(v *fsm.View) ([]Past, error) {
 	return list, nil
 }
 
-// HistoryItem is one of them by its id, or a NotFound problem.
+// HistoryItem returns the ended upgrade with that ID, or a NotFound problem.
 func HistoryItem(v *fsm.View, id string) (PastUpgrade, error) {
-	u, members, err := pastWith(v, id)
+	u, members, err := findPast(v, id)
 	if err != nil {
 		return PastUpgrade{}, err
 	}
 	return detailOf(u, members), nil
 }
 
-// HistoryLines is the transcript of one of them as data, or a NotFound problem.
+// HistoryLines returns the parsed transcript of an ended upgrade, or a NotFound problem.
 func HistoryLines(v *fsm.View, id string) ([]transcript.Line, error) {
-	u, members, err := pastWith(v, id)
+	u, members, err := findPast(v, id)
 	if err != nil {
 		return nil, err
 	}
 	return Lines(&u, members), nil
 }
 
-// Lines is the transcript of an upgrade as data; now are the members of today.
+// Lines returns the parsed transcript of an upgrade. now holds the current members.
 func Lines(u *model.Upgrade, now []model.Member) []transcript.Line {
 	var names []string
 	for _, m := range now {
@@ -128,8 +128,8 @@ func Lines(u *model.Upgrade, now []model.Member) []transcript.Line {
 	return transcript.Read(u, names)
 }
 
-// pastWith is an upgrade that has ended, and the members of today.
-func pastWith(v *fsm.View, id string) (u model.Upgrade, now []model.Member, err error) {
+// findPast returns an ended upgrade and the current members.
+func findPast(v *fsm.View, id string) (u model.Upgrade, now []model.Member, err error) {
 	all, err := v.History()
 	if err != nil {
 		return u, nil, err
@@ -142,7 +142,7 @@ func pastWith(v *fsm.View, id string) (u model.Upgrade, now []model.Member, err 
 	return u, now, err
 }
 
-// Summary is one line of the history; now are the members of today, by id.
+// Summary returns an upgrade's entry in the history list. now holds the current members by ID.
 func Summary(u model.Upgrade, now map[string]model.Member) Past {
 	from, to := pass.Labels(&u)
 	return Past{ID: u.RunID(), Service: u.Archive.Service, From: u.From, To: u.Archive.Version, Archive: "sha256:" + u.Archive.Digest,
@@ -151,7 +151,8 @@ func Summary(u model.Upgrade, now map[string]model.Member) Past {
 		Outcome: pastOutcome(u), AskedBy: askedBy(&u), Restart: u.Archive.Restart, FromLabel: from, ToLabel: to}
 }
 
-// pastFinal also says what had failed before a rollback: a line of the history has no members to tell it.
+// pastFinal returns the final state. After a rollback it adds the failures that preceded it, since a history
+// entry has no member rows.
 func pastFinal(u model.Upgrade, now map[string]model.Member) string {
 	final := finalOf(&u, now)
 	if outcomeOf(&u) != model.OutcomeRolledBack {
@@ -165,7 +166,7 @@ func pastFinal(u model.Upgrade, now map[string]model.Member) string {
 	return final
 }
 
-// pastOutcome is of one that was unstaged in the middle too.
+// pastOutcome is like outcomeOf, but also covers an upgrade that was unstaged midway.
 func pastOutcome(u model.Upgrade) model.Outcome {
 	if u.Stop {
 		return model.OutcomeStopped
@@ -173,9 +174,9 @@ func pastOutcome(u model.Upgrade) model.Outcome {
 	return outcomeOf(&u)
 }
 
-// ranAtEnd is the version that a member ran when the upgrade had ended. Of one that
-// failed only its image tells, as long as it has not changed since.
-func ranAtEnd(u model.Upgrade, row model.Progress, now model.Member) string {
+// finalVersion returns a member's version at the end of the upgrade, or "" if it is unknown. For a failed member,
+// it is inferred from the current image.
+func finalVersion(u model.Upgrade, row model.Progress, now model.Member) string {
 	if b := u.Archive.Build(row.Service); b != nil {
 		if rollout.Finished(row) && kind.Of(&u).HasPackage {
 			return b.Version
@@ -194,8 +195,8 @@ func ranAtEnd(u model.Upgrade, row model.Progress, now model.Member) string {
 	return row.From
 }
 
-// debAtEnd is the Debian version for ranAtEnd.
-func debAtEnd(u model.Upgrade, row model.Progress) string {
+// finalDebVersion is like finalVersion for the Debian version.
+func finalDebVersion(u model.Upgrade, row model.Progress) string {
 	b := u.Archive.Build(row.Service)
 	switch {
 	case b == nil || row.Step == model.StepFailed:
@@ -206,7 +207,7 @@ func debAtEnd(u model.Upgrade, row model.Progress) string {
 	return row.FromDeb
 }
 
-// pastStatus is finished or failed, also of one that was stopped at work.
+// pastStatus returns finished or failed. An upgrade that was stopped midway counts as failed.
 func pastStatus(u model.Upgrade) string {
 	if u.Phase == model.PhaseFinished {
 		return string(model.PhaseFinished)
@@ -224,25 +225,25 @@ func detailOf(u model.Upgrade, members []model.Member) PastUpgrade {
 		steps[b.Name] = stepsOf(pass.Of(&u, b.Name))
 	}
 	for _, m := range u.Members {
-		p.Members = append(p.Members, PastMember{ID: m.ID, Service: m.Service, Name: name(m.ID), From: m.From, Runs: ranAtEnd(u, m, now[m.ID]), FromDeb: m.FromDeb, RunsDeb: debAtEnd(u, m), Step: string(m.Step), Reason: m.Reason,
+		p.Members = append(p.Members, PastMember{ID: m.ID, Service: m.Service, Name: name(m.ID), From: m.From, Runs: finalVersion(u, m, now[m.ID]), FromDeb: m.FromDeb, RunsDeb: finalDebVersion(u, m), Step: string(m.Step), Reason: m.Reason,
 			Attempts: m.Attempt - m.Before, Claimed: m.Claimed, Settled: m.Settled, Out: between(m.Claimed, m.Settled), Steps: append([]StepTime{}, steps[m.Service][name(m.ID)]...), Impact: impacts[m.ID]})
 	}
 	return p
 }
 
 func optionsOf(o model.Options, members map[string]model.Member) PastOptions {
-	said := PastOptions{Deadline: rollout.Span(o.Deadline), Probation: rollout.Span(o.Probation), Window: o.Window}
+	out := PastOptions{Deadline: rollout.Span(o.Deadline), Probation: rollout.Span(o.Probation), Window: o.Window}
 	if o.Soak > 0 {
-		said.Soak = rollout.Span(o.Soak)
+		out.Soak = rollout.Span(o.Soak)
 	}
 	for _, id := range o.Exclude {
-		said.Exclude = append(said.Exclude, cmp.Or(members[id].Name, id))
+		out.Exclude = append(out.Exclude, cmp.Or(members[id].Name, id))
 	}
-	return said
+	return out
 }
 
-// between is the time between two stamps, or "" when one of them is missing. The
-// clocks of two members may have written them, so that it is never below nought.
+// between formats the time between two timestamps, or returns "" if one is missing. They may come from
+// different members' clocks, so a negative result becomes 0.
 func between(from, to string) string {
 	a, errFrom := time.Parse(time.RFC3339, from)
 	b, errTo := time.Parse(time.RFC3339, to)

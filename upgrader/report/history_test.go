@@ -32,7 +32,7 @@ func TestPastUpgrade(t *testing.T) {
 	}
 }
 
-func TestARollbackDoesNotHideTheFailureBeforeIt(t *testing.T) {
+func TestSummary_FailureBeforeRollback(t *testing.T) {
 	for reason, want := range map[string]string{
 		"":             "rolled back to 1.0.0",
 		"died 3 times": "rolled back to 1.0.0; it had failed on n2: died 3 times",

@@ -7,23 +7,23 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Impact is what an upgrade did to the clients of a member, as other members saw it.
+// Impact is an upgrade's effect on one member's clients, as probed by other members.
 type Impact struct {
 	Out    string   `json:"out-of-service"` // the longest wait for a new connection to be served: 312ms; 0s if it stayed up
-	Stall  string   `json:"longest-stall"`  // and for a write or a consistent read
+	Stall  string   `json:"longest-stall"`  // the longest wait for a write or a consistent read
 	Probes int      `json:"probes"`
 	Failed int      `json:"failed-probes"`
-	Series []Moment `json:"series,omitempty"` // the earlier, the coarser
+	Series []Moment `json:"series,omitempty"` // older entries cover longer intervals
 }
 
-// Moment is the slowest answer of a member from a time on, until the next one.
+// Moment holds a member's slowest response from At until the next Moment.
 type Moment struct {
 	At      string `json:"at"`         // RFC 3339
 	Slowest int64  `json:"slowest-ms"` // milliseconds
 	Failed  int    `json:"failed"`
 }
 
-// impactsOf are those of the members that were probed in the last run of an upgrade, by id.
+// impactsOf returns the impact on each member that was probed in the last run, by ID.
 func impactsOf(up *model.Upgrade) map[string]*Impact {
 	all := map[string]*Impact{}
 	for _, i := range up.Impact {
@@ -39,5 +39,5 @@ func impactsOf(up *model.Upgrade) map[string]*Impact {
 	return all
 }
 
-// Millis is a duration to the millisecond: 312ms.
+// Millis formats a duration to the millisecond: 312ms.
 func Millis(d time.Duration) string { return rollout.Span(d.Round(time.Millisecond)) }

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/schedule"
 )
 
-// Issues are what stands in the way of a start, and what is wrong by now.
+// Issues returns the obstacles to a start and the cluster's current problems, sorted.
 func Issues(p ledger.Picture) []string {
 	all := startIssues(p.Whole())
 	for _, f := range PresentIssues(p) {
@@ -19,22 +19,22 @@ func Issues(p ledger.Picture) []string {
 	return all
 }
 
-// startIssues are about the next start of the upgrade: nothing runs yet that is wrong.
+// startIssues returns the issues that concern only the next start of the upgrade.
 func startIssues(p ledger.Picture) []string {
 	if p.Upgrade == nil {
 		return []string{}
 	}
 	all := append([]string{}, schedule.Issues(p.Upgrade)...)
 	why := p.Cluster.FailedBefore(p.Upgrade.Archive)
-	told := slices.ContainsFunc(p.Upgrade.Members, func(row model.Progress) bool { return row.Reason == why }) // by ailments
-	if why != "" && !told && p.Upgrade.Phase != model.PhaseFinished {
+	reported := slices.ContainsFunc(p.Upgrade.Members, func(row model.Progress) bool { return row.Reason == why }) // memberFailures already reports it
+	if why != "" && !reported && p.Upgrade.Phase != model.PhaseFinished {
 		all = append(all, "this build failed before: "+why)
 	}
 	return all
 }
 
-// PresentIssues are findings, members off the plan, and what members report of
-// their own binaries.
+// PresentIssues returns the current problems: findings, members on unexpected builds, and the issues that
+// members report.
 func PresentIssues(p ledger.Picture) (all []model.Finding) {
 	p = p.Whole()
 	add := func(id, what string) {
@@ -43,7 +43,7 @@ func PresentIssues(p ledger.Picture) (all []model.Finding) {
 	serviceIssues(p, add)
 	if p = p.Daemon(); p.Upgrade != nil {
 		for _, row := range p.Upgrade.Members {
-			for _, f := range ailments(p, row) {
+			for _, f := range memberFailures(p, row) {
 				add(row.ID, f)
 			}
 		}
@@ -59,9 +59,9 @@ func PresentIssues(p ledger.Picture) (all []model.Finding) {
 	return all
 }
 
-// ailments are what was wrong on a member. One that was reverted because a person asked
-// for it has no reason on record: nothing was.
-func ailments(p ledger.Picture, row model.Progress) []string {
+// memberFailures returns a member's trial-run findings and failure. A member that was reverted on request has no
+// recorded reason, and so no failure.
+func memberFailures(p ledger.Picture, row model.Progress) []string {
 	all, version := []string{}, p.Upgrade.Archive.Version
 	for _, f := range row.Findings {
 		all = append(all, "the trial run of "+version+" found: "+f)

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-func TestAnIssueSaysWhatWasWrongAndNothingElse(t *testing.T) {
+func TestIssues_AfterFailure(t *testing.T) {
 	member := model.Member{ID: "1", Name: "n1", Version: "1.0.0", Image: "sha256:old", Platform: "linux/amd64"}
 	archive := model.Archive{Digest: "d", Version: "1.1.0", Images: map[string]string{"linux/amd64": "sha256:new"}}
 	of := func(phase model.Phase, row model.Progress) []string {
@@ -22,8 +22,8 @@ func TestAnIssueSaysWhatWasWrongAndNothingElse(t *testing.T) {
 	}
 	const failed = "this build failed before: it died"
 	for name, c := range map[string]struct{ got, want []string }{
-		"rolled back by a person": {of(model.PhaseFailed, model.Progress{Step: model.StepReverted}), []string{failed}},
-		"reverted by itself": {of(model.PhaseFailed, model.Progress{Step: model.StepReverted, Reason: "it died", Since: "2026-11-21T10:00:00Z"}), []string{
+		"rolled back by an operator": {of(model.PhaseFailed, model.Progress{Step: model.StepReverted}), []string{failed}},
+		"reverted automatically": {of(model.PhaseFailed, model.Progress{Step: model.StepReverted, Reason: "it died", Since: "2026-11-21T10:00:00Z"}), []string{
 			"n1: the upgrade to 1.1.0 failed there at 2026-11-21T10:00:00Z: it died; it runs 1.0.0 again, and needs no repair: `theseus system upgrade unstage` deletes that upgrade"}},
 		"works after it was forced":    {of(model.PhaseFinished, model.Progress{Step: model.StepWaiting}), []string{}},
 		"staged again after it failed": {of(model.PhaseStaged, model.Progress{Step: model.StepWaiting}), []string{failed}},
@@ -34,8 +34,8 @@ func TestAnIssueSaysWhatWasWrongAndNothingElse(t *testing.T) {
 	}
 }
 
-// A cluster that was upgraded to a label before anybody held it to the programs says so.
-func TestAMemberThatRunsAnotherVersionThanItsReleaseIsAnIssue(t *testing.T) {
+// A member whose binary reports a different version than its package is an issue.
+func TestIssues_MislabelledVersion(t *testing.T) {
 	u := sample.Done(sample.Rollout(), "n1")
 	u.Phase, u.Members = model.PhaseFinished, u.Members[:1]
 	p := ledger.Picture{Cluster: model.Cluster{Version: "1.1.0"}, Upgrade: u, Members: map[string]model.Member{}}

@@ -24,7 +24,7 @@ func Lags(up *model.Upgrade, m model.Member) bool {
 	return row != nil && !rollout.Finished(*row)
 }
 
-// Behind names the members that do not run what an upgrade brought.
+// Behind names the members that lag behind an upgrade.
 func Behind(p ledger.Picture, up *model.Upgrade) string {
 	up = pass.Shown(up)
 	return strings.Join(behind(p, func(m model.Member) bool { return Lags(up, m) }), ", ")
@@ -40,8 +40,8 @@ func behind(p ledger.Picture, is func(model.Member) bool) (names []string) {
 	return names
 }
 
-// followChoices is how the members that an upgrade has finished without come to follow it.
-func followChoices(p ledger.Picture) (choices []string) {
+// catchUpChoices returns the ways to upgrade the members that a finished upgrade missed.
+func catchUpChoices(p ledger.Picture) (choices []string) {
 	up := pass.Shown(p.Upgrade)
 	out := behind(p, func(m model.Member) bool { return Lags(up, m) && rollout.LeftOut(up, m) })
 	away := behind(p, func(m model.Member) bool { return Lags(up, m) && !rollout.LeftOut(up, m) })
@@ -54,7 +54,7 @@ func followChoices(p ledger.Picture) (choices []string) {
 	return choices
 }
 
-// FollowText says why a member is behind an upgrade that has finished, and how it follows.
+// FollowText says why a member lags behind a finished upgrade, and how it can catch up.
 func FollowText(up *model.Upgrade, m model.Member) string {
 	version := kind.UnitOn(up, m.ID, m).Version
 	if rollout.LeftOut(up, m) {

@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-// To start a member that is up helps nobody.
-func TestWhoWasLeftOutWhileItWasUpIsToBeRestarted(t *testing.T) {
+// A member that was excluded while up needs a restart, not a start.
+func TestFollowText_ExcludedMember(t *testing.T) {
 	u := sample.At(sample.Done(sample.Rollout(), "n1", "n2"), model.StepExcluded, "n3")
 	u.Phase, u.Options.Hold = model.PhaseFinished, true
 	members := sample.Members()
@@ -29,8 +29,8 @@ func TestWhoWasLeftOutWhileItWasUpIsToBeRestarted(t *testing.T) {
 	}
 }
 
-// It gets no more attempts by itself, however often it is started.
-func TestAMemberThatHasFailedToFollowIsNotSaidToFollow(t *testing.T) {
+// A member that has used all its attempts gets no more, however often it is started.
+func TestFollowText_AttemptsUsedUp(t *testing.T) {
 	u := sample.At(sample.Done(sample.Rollout(), "n1", "n2"), model.StepFailed, "n3")
 	for attempt, follows := range map[int]bool{rollout.Attempts - 1: true, rollout.Attempts: false} {
 		u.Member("n3").Attempt = attempt
@@ -40,10 +40,10 @@ func TestAMemberThatHasFailedToFollowIsNotSaidToFollow(t *testing.T) {
 	}
 }
 
-func TestAMemberThatIsAboutToBeRevertedIsWaitedFor(t *testing.T) {
+func TestWaiting_PendingRevert(t *testing.T) {
 	u := sample.At(sample.Rollout(), model.StepReverting, "n2")
 	u.Phase = model.PhaseFailed
 	if w := Waiting(ledger.Picture{Upgrade: u, Members: sample.Members()}); w.What != "n2 to be reverted, when every other member is up" {
-		t.Errorf("it waits for %+v", w)
+		t.Errorf("Waiting = %+v", w)
 	}
 }

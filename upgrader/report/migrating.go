@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// migratingFor is what waits for a migration.
-func migratingFor(p ledger.Picture, w *WaitingFor) {
+// migrationWait fills in w for an upgrade that waits for a migration.
+func migrationWait(p ledger.Picture, w *WaitingFor) {
 	up := p.Upgrade
 	names, back := rollout.Unfinished(up, model.Expand, model.Migrate), []string{ChooseBack}
 	if up.Completed {
@@ -42,7 +42,7 @@ func migratingFor(p ledger.Picture, w *WaitingFor) {
 	}
 }
 
-// DataText says which data is yet to be migrated, and how far that is.
+// DataText describes the named pending migrations and their progress.
 func DataText(p ledger.Picture, names []string) string {
 	var all []string
 	for _, name := range names {
@@ -75,7 +75,7 @@ func pausedAt(j *model.Job, fallback string) string {
 	return cmp.Or(j.Migration.PausedAt, legacy.PausedAt(j), fallback)
 }
 
-// stallsAt is when a job that holds writes is paused if it makes no progress, for people.
+// stallsAt returns, for display, when a write-blocking job will be paused unless it makes progress.
 func stallsAt(up *model.Upgrade, j *model.Job) string {
 	last := j.Migration.Told
 	if len(j.Log) > 0 { // it may have been resumed since
@@ -89,12 +89,12 @@ func stallsAt(up *model.Upgrade, j *model.Job) string {
 	return stampOf(t.Add(rollout.StallOf(up, j.Action)))
 }
 
-// undoingFor is what a rollback waits for while data is moved back.
-func undoingFor(p ledger.Picture) *WaitingFor {
+// undoWait describes the wait of a rollback while migrations are undone.
+func undoWait(p ledger.Picture) *WaitingFor {
 	up, j := p.Upgrade, p.Job
 	w := &WaitingFor{Since: up.Since}
 	if !rollout.Undoing(j) {
-		j = nil // a migration that is about to be ended
+		j = nil // a forward migration, which is about to be ended
 	}
 	var names []string
 	for _, name := range up.Moved {

@@ -11,20 +11,20 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-func TestWhatWaitsForAMigrationWithoutProgressIsTold(t *testing.T) {
+func TestWaiting_StalledMigration(t *testing.T) {
 	up, job := sample.Bringing(model.PhaseMigrating), sample.Holding(sample.JobAt(sample.Form, model.JobRunning, 600, 1000))
 	up.Job = job.ID
 	p := ledger.Picture{Upgrade: up, Job: &job, Cluster: model.Cluster{Level: fsm.Level}}
 	if w := Waiting(p); w.Until != "2026-11-21T10:02:10Z" || !strings.Contains(w.Then, "other writes are accepted again") {
-		t.Errorf("at work it waits for %+v", w)
+		t.Errorf("wait while running: %+v", w)
 	}
 	job.Migration.Paused = rollout.StalledBy + "no progress for 2m"
 	w := Waiting(p)
 	if w.Until != "" || !strings.Contains(w.What, "is paused by theseus: no progress for 2m, 600 of 1000 (60 %)") || !strings.Contains(w.What, "other writes are accepted again") ||
 		!strings.Contains(strings.Join(w.Choices, "\n"), "theseus jobs resume "+job.ID) {
-		t.Errorf("paused it waits for %+v", w)
+		t.Errorf("wait while paused: %+v", w)
 	}
 	if r := Migrations(model.Cluster{}, up, []model.Job{job}); r.State != dataFailed || !strings.Contains(r.What, "theseus jobs resume "+job.ID) {
-		t.Errorf("its progress is %+v", r)
+		t.Errorf("progress = %+v", r)
 	}
 }

@@ -7,10 +7,10 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// chooseRecords is what helps where the version before cannot read what the first member has
-// written; or "". A start is refused then, since records differ, and a rollback fails. The
-// others have not gone, and have records that it can read.
-func chooseRecords(p ledger.Picture) string {
+// resyncChoice returns the remedy for when the previous version cannot read the canary's records, or "". In
+// that state a start is refused because the records differ, and a rollback fails. The other members are not
+// upgraded yet, so their records are still readable.
+func resyncChoice(p ledger.Picture) string {
 	up := p.Upgrade
 	if up.Proof == nil || up.Proof.Unfit || len(up.Proof.Findings) == 0 || up.Back == model.BackDone {
 		return ""

@@ -9,16 +9,16 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-func TestWhatCannotBeRolledBackIsOfferedTheRecordsOfTheOthers(t *testing.T) {
+func TestWaiting_OffersResync(t *testing.T) {
 	const resync, back = "make an empty file named resync in the data directory of n2", "theseus system upgrade rollback"
 	for name, c := range map[string]struct {
 		change func(*model.Upgrade, map[string]model.Member)
 		first  string
 	}{
-		"the first member is alone on it": {func(*model.Upgrade, map[string]model.Member) {}, resync},
-		"a rollback has failed":           {func(u *model.Upgrade, _ map[string]model.Member) { u.Back = model.BackFailed }, resync},
-		"another one runs it too":         {func(_ *model.Upgrade, m map[string]model.Member) { sample.OnNewImage(m, "n3", "x") }, "theseus system upgrade start"},
-		"it was found to work":            {func(u *model.Upgrade, _ map[string]model.Member) { u.Proof.Findings = nil }, "theseus system upgrade start"},
+		"only the canary is upgraded":    {func(*model.Upgrade, map[string]model.Member) {}, resync},
+		"a rollback has failed":          {func(u *model.Upgrade, _ map[string]model.Member) { u.Back = model.BackFailed }, resync},
+		"another member is upgraded too": {func(_ *model.Upgrade, m map[string]model.Member) { sample.OnNewImage(m, "n3", "x") }, "theseus system upgrade start"},
+		"the canary passed":              {func(u *model.Upgrade, _ map[string]model.Member) { u.Proof.Findings = nil }, "theseus system upgrade start"},
 	} {
 		u, members := sample.Proved(sample.Done(sample.Rollout(), "n2"), "n2: cannot be rolled back to 1.0.0"), sample.Members()
 		u.Phase = model.PhaseFailed

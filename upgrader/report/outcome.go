@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// outcomeOf is what an upgrade has come to; "" while it is on its way.
+// outcomeOf returns an upgrade's outcome, or "" while it is in progress.
 func outcomeOf(up *model.Upgrade) model.Outcome {
 	switch {
 	case up.Phase == model.PhaseFinished && up.Completed:
@@ -30,8 +30,8 @@ func outcomeOf(up *model.Upgrade) model.Outcome {
 	return ""
 }
 
-// finalOf is the one line that says how an upgrade ended. Of one that has finished it is as
-// of now: members that were left out follow later.
+// finalOf returns one line that says how an upgrade ended. For a finished upgrade it reflects the current
+// state, since excluded members catch up later.
 func finalOf(up *model.Upgrade, members map[string]model.Member) string {
 	if up.Phase != model.PhaseFinished {
 		return up.Final
@@ -42,13 +42,13 @@ func finalOf(up *model.Upgrade, members map[string]model.Member) string {
 			behind = append(behind, cmp.Or(members[row.ID].Name, row.ID))
 		}
 	}
-	if kind.Of(up).HasPasses { // a host has a row in each
+	if kind.Of(up).HasPasses { // a host has a row in each pass
 		behind = slices.Compact(slices.Sorted(slices.Values(behind)))
 	}
 	return kind.Of(up).Finished(up.Archive, append(behind, rollout.Unadopted(up)...))
 }
 
-// finalNow is finalOf for the upgrade on record. It also goes by the hosts' reports: since its turn, an
+// finalNow is like finalOf for the upgrade on record. It also uses the hosts' reports: since its turn, an
 // instance may have been released or adopted again, or have become unhealthy.
 func finalNow(up *model.Upgrade, members map[string]model.Member) string {
 	if up.Phase != model.PhaseFinished || !kind.Of(up).HasPasses {
@@ -71,8 +71,8 @@ func finalNow(up *model.Upgrade, members map[string]model.Member) string {
 	return finalOf(&now, members)
 }
 
-// askedBy is the person who asked for the rollback, or for the end, that an upgrade is
-// at or has come to; "" is nobody: it failed, or the cluster decided it.
+// askedBy returns the user who requested an upgrade's rollback or stop. It returns "" if the upgrade failed
+// or the rollback was automatic.
 func askedBy(up *model.Upgrade) string { return cmp.Or(up.Rollback, up.Asked) }
 
 // rollbackText says that an upgrade is being rolled back, and by whom.
@@ -84,19 +84,18 @@ func rollbackText(up *model.Upgrade) string {
 	return text + ": "
 }
 
-// rollbackPercent is how much of a rollback is behind an upgrade, in percent: of the members
-// that have to be rolled back, not of all.
+// rollbackPercent returns a rollback's progress in percent. It counts only the members that must be reverted.
 func rollbackPercent(up *model.Upgrade) int {
-	through, all := 0, 0
+	finished, all := 0, 0
 	for _, row := range up.Members {
 		went := row.Attempt > row.Before
 		switch {
 		case row.Step == model.StepReverted && went:
-			through++
+			finished++
 			all++
 		case rollout.Included(row) && row.Step != model.StepReverted:
 			all++
 		}
 	}
-	return 100 * through / max(1, all)
+	return 100 * finished / max(1, all)
 }

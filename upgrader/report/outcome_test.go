@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-func TestTheOutcomeOfEveryPhaseAndOption(t *testing.T) {
+func TestOutcome(t *testing.T) {
 	in := func(p model.Phase, change func(*model.Upgrade)) *model.Upgrade {
 		return sample.Asking(sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Phase, u.Options.Soak = p, time.Hour }), change)
 	}
@@ -36,6 +36,6 @@ func TestTheOutcomeOfEveryPhaseAndOption(t *testing.T) {
 		}
 	}
 	if got := pastOutcome(*in(model.PhaseRolling, func(u *model.Upgrade) { u.Stop = true })); got != model.OutcomeStopped {
-		t.Errorf("cleared away at work: %q", got)
+		t.Errorf("unstaged while running: %q", got)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Where a migration, or the data of an upgrade as a whole, stands.
+// States of one migration, or of all migrations of an upgrade.
 const (
 	dataNone      = "none"
 	dataWaiting   = "waiting"
@@ -23,8 +23,8 @@ const (
 	dataCompleted = "completed"
 )
 
-// WithData is the upgrade whose migrations people ask for: the one on record, or the
-// last one for as long as that has something left to do and nothing newer begins.
+// WithData returns the upgrade whose migrations to report. That is the one on record, unless the previous one
+// has pending migrations and no newer one has started.
 func WithData(p ledger.Picture) *model.Upgrade {
 	begun := p.Upgrade != nil && p.Upgrade.Phase != model.PhaseStaged
 	if begun || p.Release == nil || p.Upgrade != nil && len(rollout.Unfinished(p.Release, model.MigrationPhases()...)) == 0 {
@@ -49,30 +49,30 @@ func modeOf(up *model.Upgrade) string {
 	return up.Options.Mode
 }
 
-// Migrations is how far an upgrade's data is, by its record and the jobs.
+// Migrations reports the progress of an upgrade's migrations, based on its record and the jobs.
 func Migrations(c model.Cluster, up *model.Upgrade, all []model.Job) model.MigrationReport {
 	if up == nil || len(up.Archive.Migrations) == 0 {
 		return noMigrations(up)
 	}
 	r := model.MigrationReport{Version: up.Archive.Version, Mode: modeOf(up), Migrations: []model.MigrationProgress{}}
-	var dues []model.MigrationProgress
+	var due []model.MigrationProgress
 	for _, m := range up.Archive.Migrations {
 		one := progressOf(up, m, jobOf(up, m.Name, all))
 		r.Migrations = append(r.Migrations, one)
 		if up.Completed || m.Phase == model.Expand || m.Phase == model.Migrate {
-			dues = append(dues, one)
+			due = append(due, one)
 		}
 	}
-	r.MigrationCount = sumOf(dues)
-	r.State = stateOf(up, dues)
-	r.What = whatOf(up, r, all, StartCommand(c, up.Archive))
-	if r.State == dataWaiting && wentBack(up) {
-		r.MigrationCount = model.MigrationCount{ETA: -1} // nothing of it counts any more
+	r.MigrationCount = sumOf(due)
+	r.State = stateOf(up, due)
+	r.What = describeState(up, r, all, StartCommand(c, up.Archive))
+	if r.State == dataWaiting && isRolledBack(up) {
+		r.MigrationCount = model.MigrationCount{ETA: -1} // a rollback voids the progress
 	}
 	return r
 }
 
-// jobOf is the last job of a migration, or nil.
+// jobOf returns the last job of a migration, or nil.
 func jobOf(up *model.Upgrade, name string, all []model.Job) *model.Job {
 	for _, j := range slices.Backward(all) {
 		if j.Action == name && j.Migration != nil && j.Migration.Upgrade == up.ID {
@@ -82,8 +82,8 @@ func jobOf(up *model.Upgrade, name string, all []model.Job) *model.Job {
 	return nil
 }
 
-// progressOf is how far one migration is. A job that is over and did not leave it
-// done counts for nothing: the next one begins anew.
+// progressOf returns the progress of one migration. It ignores the progress of a job that ended without
+// success, since the next job starts over.
 func progressOf(up *model.Upgrade, m model.Migration, j *model.Job) model.MigrationProgress {
 	one := model.MigrationProgress{Name: m.Name, Phase: m.Phase, State: dataWaiting, MigrationCount: model.MigrationCount{ETA: -1}}
 	if j != nil {
@@ -99,7 +99,7 @@ func progressOf(up *model.Upgrade, m model.Migration, j *model.Job) model.Migrat
 		if j != nil {
 			one.Done, one.Total = j.Done, j.Total
 		}
-	case up.Rollback != "": // what is at work, or waits for a person, is ended
+	case up.Rollback != "": // the rollback ends a running or failed job
 		one.Error = ""
 	case j != nil && !j.State.Over():
 		one.State = stateOfJob(up, j)
@@ -124,9 +124,9 @@ func stateOfJob(up *model.Upgrade, j *model.Job) string {
 	return dataWaiting
 }
 
-// countOf is what a job that is not over has done, and how fast it goes. 99 percent is the most as long as it is not done.
+// countOf returns the progress and rate of an unfinished job, capped at 99 percent.
 func countOf(j *model.Job, state string) model.MigrationCount {
-	c := model.MigrationCount{Done: j.Done, Total: j.Total, Percent: min(share(j.Done, j.Total), 99), ETA: -1}
+	c := model.MigrationCount{Done: j.Done, Total: j.Total, Percent: min(percentOf(j.Done, j.Total), 99), ETA: -1}
 	if state != DataRunning {
 		return c
 	}
@@ -136,31 +136,31 @@ func countOf(j *model.Job, state string) model.MigrationCount {
 	return c
 }
 
-// rateOf is how many items a second a job has done of late, from its first checkpoint
-// on: what it took to begin does not count. 0 is not known.
+// rateOf returns a job's recent rate in items per second, or 0 if it is unknown. It measures from the first
+// checkpoint, to exclude the startup time.
 func rateOf(j *model.Job) float64 {
-	from := model.Reached{At: j.Migration.Began, Done: j.Migration.From} // none since
+	from := model.Reached{At: j.Migration.Began, Done: j.Migration.From} // used if there is no checkpoint yet
 	if len(j.Migration.Recent) > 0 {
 		from = j.Migration.Recent[0]
 	}
 	began, errBegan := time.Parse(time.RFC3339Nano, from.At)
-	told, errTold := time.Parse(time.RFC3339Nano, j.Migration.Told)
-	if errBegan != nil || errTold != nil || !told.After(began) || j.Done <= from.Done {
+	reported, errTold := time.Parse(time.RFC3339Nano, j.Migration.Told)
+	if errBegan != nil || errTold != nil || !reported.After(began) || j.Done <= from.Done {
 		return 0
 	}
-	return float64(j.Done-from.Done) / told.Sub(began).Seconds()
+	return float64(j.Done-from.Done) / reported.Sub(began).Seconds()
 }
 
-// share is how many percent of a total are done, rounded down; of 0 nothing is known.
-func share(done, total int64) int {
+// percentOf returns done as a percentage of total, rounded down, or 0 if total is unknown.
+func percentOf(done, total int64) int {
 	if total <= 0 {
 		return 0
 	}
 	return int(done * 100 / total)
 }
 
-// sumOf is several migrations together. They run one after the other, and how much
-// one has to do it says when it begins: each counts for the same share.
+// sumOf combines the progress of several migrations. They run in sequence and report their totals only when
+// they start, so each has the same weight.
 func sumOf(all []model.MigrationProgress) model.MigrationCount {
 	if len(all) == 0 {
 		return model.MigrationCount{Percent: 100}
@@ -169,7 +169,7 @@ func sumOf(all []model.MigrationProgress) model.MigrationCount {
 	for _, one := range all {
 		sum.Done, sum.Total = sum.Done+one.Done, sum.Total+one.Total
 		sum.Percent += one.Percent
-		sum.Rate += one.Rate // one runs
+		sum.Rate += one.Rate // only one runs at a time
 		known = known && (one.Total > 0 || one.State == dataDone)
 	}
 	sum.Percent /= len(all)
@@ -196,16 +196,16 @@ func etaOf(all []model.MigrationProgress, rate float64) int64 {
 	return int64(math.Ceil(float64(left) / rate))
 }
 
-// wentBack reports whether an upgrade is rolled back, or has.
-func wentBack(up *model.Upgrade) bool { return up.Phase == model.PhaseReverting || up.Back != "" }
+// isRolledBack reports whether an upgrade is being rolled back, or has been.
+func isRolledBack(up *model.Upgrade) bool { return up.Phase == model.PhaseReverting || up.Back != "" }
 
-// stateOf is where all that is due stands: where the worst of it does.
-func stateOf(up *model.Upgrade, dues []model.MigrationProgress) string {
-	if up.Phase == model.PhaseStaged || wentBack(up) {
+// stateOf returns the overall state of the due migrations, which is the worst of their states.
+func stateOf(up *model.Upgrade, due []model.MigrationProgress) string {
+	if up.Phase == model.PhaseStaged || isRolledBack(up) {
 		return dataWaiting
 	}
 	for _, state := range []string{dataFailed, dataPaused, DataRunning, dataWaiting} {
-		if slices.ContainsFunc(dues, func(m model.MigrationProgress) bool { return m.State == state }) {
+		if slices.ContainsFunc(due, func(m model.MigrationProgress) bool { return m.State == state }) {
 			return state
 		}
 	}
@@ -218,13 +218,13 @@ func stateOf(up *model.Upgrade, dues []model.MigrationProgress) string {
 	return dataDone
 }
 
-// whatOf is the state in a sentence, with what to do; start is the command that starts it.
-func whatOf(up *model.Upgrade, r model.MigrationReport, all []model.Job, start string) string {
+// describeState describes the state in one sentence, with a remedy. start is the command that starts the upgrade.
+func describeState(up *model.Upgrade, r model.MigrationReport, all []model.Job, start string) string {
 	switch {
 	case up.Phase == model.PhaseStaged:
 		return fmt.Sprintf("the upgrade to %s has not started: `%s`", r.Version, start)
-	case wentBack(up):
-		return wentBackText(up)
+	case isRolledBack(up):
+		return rolledBackText(up)
 	case r.State == dataCompleted:
 		return fmt.Sprintf("the upgrade to %s is completed, and its data is migrated", r.Version)
 	case r.State == dataDone:
@@ -232,7 +232,7 @@ func whatOf(up *model.Upgrade, r model.MigrationReport, all []model.Job, start s
 	}
 	i := slices.IndexFunc(r.Migrations, func(m model.MigrationProgress) bool { return m.State == r.State })
 	if i < 0 {
-		return beingRolledBack(up) // and what is done with it
+		return beingRolledBack(up) // the migrations are done, and a rollback was requested
 	}
 	m := r.Migrations[i]
 	switch r.State {
@@ -249,7 +249,7 @@ func whatOf(up *model.Upgrade, r model.MigrationReport, all []model.Job, start s
 	return waitingText(up, m, start)
 }
 
-func wentBackText(up *model.Upgrade) string {
+func rolledBackText(up *model.Upgrade) string {
 	left := "their changes were undone"
 	if slices.ContainsFunc(up.Archive.Migrations, func(m model.Migration) bool { return m.Phase == model.Migrate && !m.Undo }) {
 		left = "changes that cannot be undone stay, and the previous version reads them"
@@ -300,9 +300,9 @@ func pausedText(up *model.Upgrade, j *model.Job) string {
 }
 
 func runningText(m model.MigrationProgress, j *model.Job) string {
-	text := fmt.Sprintf("%s is running: %s", m.Name, howFar(m))
+	text := fmt.Sprintf("%s is running: %s", m.Name, formatProgress(m))
 	if j.Migration.Undo {
-		text = fmt.Sprintf("%s undoes its migration, for the rollback: %s", m.Name, howFar(m))
+		text = fmt.Sprintf("%s undoes its migration, for the rollback: %s", m.Name, formatProgress(m))
 	}
 	if j.Migration.Holds {
 		text += "; other writes are refused until it is done, reads are served"
@@ -324,7 +324,7 @@ func waitingText(up *model.Upgrade, m model.MigrationProgress, start string) str
 		return beingRolledBack(up)
 	case up.Phase == model.PhaseFailed:
 		return fmt.Sprintf("the upgrade to %s has failed: the migration continues when the upgrade is started again: `%s`", up.Archive.Version, start)
-	case up.Paused != nil: // before the job is made
+	case up.Paused != nil: // the job does not exist yet
 		return fmt.Sprintf("the upgrade is paused by %s: `theseus system upgrade resume`", up.Paused.By)
 	case m.Phase == model.Expand || m.Phase == model.Migrate:
 		return fmt.Sprintf("%s runs automatically %s", m.Name, Ripeness(m.Phase))
@@ -332,8 +332,8 @@ func waitingText(up *model.Upgrade, m model.MigrationProgress, start string) str
 	return m.Name + " runs automatically, next"
 }
 
-// howFar is a migration's count as people read it.
-func howFar(m model.MigrationProgress) string {
+// formatProgress formats a migration's progress.
+func formatProgress(m model.MigrationProgress) string {
 	if m.Total == 0 {
 		return "it has not reported its total"
 	}
@@ -344,18 +344,18 @@ func howFar(m model.MigrationProgress) string {
 	return text
 }
 
-// Unmigrated names the migrations that are not done, and how far they are.
+// Unmigrated lists the pending migrations of these phases, with their progress.
 func Unmigrated(r model.MigrationReport, phases ...model.MigrationPhase) string {
-	var said []string
+	var list []string
 	for _, m := range r.Migrations {
 		if m.State != dataDone && slices.Contains(phases, m.Phase) {
-			said = append(said, fmt.Sprintf("%s (%s, %d %%)", m.Name, m.State, m.Percent))
+			list = append(list, fmt.Sprintf("%s (%s, %d %%)", m.Name, m.State, m.Percent))
 		}
 	}
-	return strings.Join(said, ", ")
+	return strings.Join(list, ", ")
 }
 
-// Ripeness is when the migrations of a phase run.
+// Ripeness says when the migrations of a phase run.
 func Ripeness(p model.MigrationPhase) string {
 	switch p {
 	case model.Expand:

@@ -12,10 +12,10 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// What is refused in a state of the upgrade is refused in the same words, whoever asks.
+// These errors are shared, so that every operation describes a state of the upgrade in the same words.
 
-// RefuseUncompleted refuses the next archive: the upgrade before it is not completed. It says
-// why, and how to complete it.
+// RefuseUncompleted returns the error for staging a package while the previous upgrade is not completed. It
+// gives the reason and the remedy.
 func RefuseUncompleted(p ledger.Picture, up *model.Upgrade) error {
 	if up = pass.Shown(up); up.Rollback != "" {
 		return RefuseRollingBack(up)
@@ -37,13 +37,13 @@ func RefuseUncompleted(p ledger.Picture, up *model.Upgrade) error {
 	return model.Problemf(model.Conflict, "the upgrade to %s %s; to stage the next, complete it first: `%s`", up.Archive.Title(), why, how)
 }
 
-// RefuseRollingBack refuses what cannot be while an upgrade is rolled back.
+// RefuseRollingBack returns the error for an operation that is impossible during a rollback.
 func RefuseRollingBack(up *model.Upgrade) error {
 	return model.Problemf(model.Conflict, "the upgrade to %s is being rolled back, asked by %s: %s", up.Archive.Title(), up.Rollback, StatusHint)
 }
 
-// RefuseInBetween refuses what cannot be while the data of an upgrade is between two
-// versions.
+// RefuseInBetween returns the error for an operation that is impossible while an upgrade's data is between
+// two versions.
 func RefuseInBetween(p ledger.Picture, up *model.Upgrade, what string) error {
 	why := "has migrated data and is not completed"
 	if names := rollout.Unfinished(up, model.Expand, model.Migrate); len(names) > 0 {
@@ -52,7 +52,7 @@ func RefuseInBetween(p ledger.Picture, up *model.Upgrade, what string) error {
 	return model.Problemf(model.Conflict, "the upgrade to %s %s; complete it before %s: `theseus system upgrade progress` shows its progress", up.Archive.Title(), why, what)
 }
 
-// RefuseRollback refuses a rollback that is impossible, or would leave members on a later version.
+// RefuseRollback returns an error if a rollback is impossible, or would leave members on a later version.
 func RefuseRollback(p ledger.Picture) error {
 	switch up := p.Upgrade; {
 	case !kind.Of(up).CanRevert:

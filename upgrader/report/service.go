@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// The parts of the reports that only runs with passes have.
+// This file has the parts of the reports that apply only to runs with passes.
 
 // RollbackPossible reports whether an upgrade can be rolled back now, or once it has started.
 func RollbackPossible(p ledger.Picture) bool {
@@ -92,9 +92,9 @@ func addPasses(params map[string]any, up *model.Upgrade) {
 	}
 }
 
-// asOfNow returns a row with the step and reason that are true now. The record keeps those with
+// currentRow returns a row with the step and reason that are true now. The record keeps those with
 // which a rollback ended. Rows of theseusd are returned as they are.
-func asOfNow(p ledger.Picture, row model.Progress) model.Progress {
+func currentRow(p ledger.Picture, row model.Progress) model.Progress {
 	switch in := p.Members[row.ID].Instance(row.Service); {
 	case in == nil:
 	case rollout.Recovered(p.Upgrade, row, in):
@@ -122,8 +122,8 @@ const (
 	chooseStopAtPoint = "theseus system upgrade unstage: stop without taking the step; every host stays on the version that it runs"
 )
 
-// pointFor is what an upgrade waits for before its point of no return.
-func pointFor(p ledger.Picture) *WaitingFor {
+// pointWait describes an upgrade's wait before its point of no return.
+func pointWait(p ledger.Picture) *WaitingFor {
 	up := pass.Shown(p.Upgrade)
 	w := &WaitingFor{What: "the operator, before the point of no return: " + rollout.PointText(up, up.Pass), Since: waitBegan(up),
 		Choices: []string{chooseApprove, kind.Of(up).Choices.Rollback, chooseStopAtPoint}}
@@ -135,7 +135,7 @@ func pointFor(p ledger.Picture) *WaitingFor {
 	return w
 }
 
-// pointSoaksUntil is SoaksUntil for the soak before the point of no return.
+// pointSoaksUntil is like SoaksUntil for the soak before the point of no return.
 func pointSoaksUntil(up *model.Upgrade) string {
 	at := up.SoakedAt
 	if at == "" {
@@ -148,7 +148,8 @@ func pointSoaksUntil(up *model.Upgrade) string {
 	return stampOf(t.Add(up.Options.Soak - up.Soaked))
 }
 
-// serviceIssues are the drift that hosts report, and what went wrong in the upgrade of services on record.
+// serviceIssues calls add for the drift that hosts report, and for each failure in the upgrade of services on
+// record.
 func serviceIssues(p ledger.Picture, add func(member, what string)) {
 	for id, m := range p.Members {
 		for _, in := range m.Services {
@@ -169,7 +170,7 @@ func serviceIssues(p ledger.Picture, add func(member, what string)) {
 			}
 		}
 		checked[row.ID] = true
-		if row = asOfNow(p, row); row.Step != model.StepFailed && row.Step != model.StepReverted || row.Reason == "" {
+		if row = currentRow(p, row); row.Step != model.StepFailed && row.Step != model.StepReverted || row.Reason == "" {
 			continue
 		}
 		text := fmt.Sprintf("%s failed there at %s: %s", kind.Of(up).Name(up.Archive), row.Since, row.Reason)

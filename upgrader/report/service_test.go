@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// rollingKV is an upgrade of kv on n1, which is in a step.
+// rollingKV returns an upgrade of kv with n1 at the given step.
 func rollingKV(step model.Step, since string) *model.Upgrade {
 	return &model.Upgrade{ID: "u", From: "1.0", Phase: model.PhaseRolling, Pass: "kv", Since: since,
 		Archive: model.Archive{Service: "kv", Version: "1.0", Services: []model.ServiceBuild{{Name: "kv", Version: "1.0", Image: "new"}}},
@@ -27,14 +27,14 @@ func TestEstimates_OwnHistoryOnly(t *testing.T) {
 	}
 	up := rollingKV(model.StepWaiting, stampOf(now))
 	if got := EndOfRollout(up, past, now); got != "2026-11-21T10:01:00Z" {
-		t.Errorf("kv is expected to be through at %q", got)
+		t.Errorf("kv is expected to end at %q", got)
 	}
 	if got := EndOfRollout(up, past[:2], now); got != "" {
-		t.Errorf("without a history of its own, kv is expected to be through at %s", got)
+		t.Errorf("without a history of its own, kv is expected to end at %s", got)
 	}
 	up.Archive.Services[0].Rollback, up.Options.Hold = model.RollbackUntilLast, true
 	if got := EndOfRollout(up, past, now); got != "" {
-		t.Errorf("with a hold before its point of no return, kv is expected to be through at %s", got)
+		t.Errorf("with a hold before its point of no return, kv is expected to end at %s", got)
 	}
 }
 

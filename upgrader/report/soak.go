@@ -11,12 +11,10 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// The soak: between the end of the rollout and its completion every member runs the
-// new version, and the whole rollout can still be rolled back. How much of it has
-// passed is on record; a row of the machine adds to it, so that whoever leads next
-// goes on from there (S7).
+// The soak lasts from the end of the rollout to its completion. Every member runs the new version, and a
+// rollback is still possible. The elapsed time is recorded, so that a new leader continues from it (S7).
 
-// SoaksUntil is when the soak ends if no leader fails, for people.
+// SoaksUntil returns, for display, when the soak ends if no leader fails.
 func SoaksUntil(up *model.Upgrade) string {
 	at := up.SoakedAt
 	if at == "" {
@@ -29,8 +27,8 @@ func SoaksUntil(up *model.Upgrade) string {
 	return stampOf(t.Add(up.Options.Soak - up.Soaked))
 }
 
-// soakingFor is what an upgrade waits for while it soaks.
-func soakingFor(p ledger.Picture) *WaitingFor {
+// soakWait describes the wait of a soaking upgrade.
+func soakWait(p ledger.Picture) *WaitingFor {
 	up, choose := pass.Shown(p.Upgrade), kind.Of(p.Upgrade).Choices
 	back, then := "until then it can be rolled back to "+pass.Origin(p.Upgrade), "it completes, and cannot be rolled back any more"
 	if why := BoundText(p); why != "" {
@@ -43,8 +41,7 @@ func soakingFor(p ledger.Picture) *WaitingFor {
 	}
 }
 
-// CompletesNext reports whether nothing stands between an upgrade and its completion:
-// the leader completes it in a moment.
+// CompletesNext reports whether the leader is about to complete an upgrade because nothing blocks it.
 func CompletesNext(p ledger.Picture, up *model.Upgrade) bool {
 	up = pass.Shown(up)
 	return up.Phase == model.PhaseFinished && !up.Completed && !rollout.Soaking(up) && up.Turn == nil && up.Paused == nil && up.Rollback == "" &&

@@ -13,11 +13,11 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-func TestWhenAMemberWasInWhichStep(t *testing.T) {
+func TestStepsOf(t *testing.T) {
 	up := sample.Rollout()
 	up.Started = "2026-11-21T18:40:00Z"
 	up.Transcript = []string{
-		"2026-11-21T18:30:00Z n1: claimed", // in the run before
+		"2026-11-21T18:30:00Z n1: claimed", // from the previous run
 		"2026-11-21T18:40:00Z started by admin: 1.0.0 -> 1.1.0",
 		"2026-11-21T18:40:01Z n1: its turn, attempt 1",
 		"2026-11-21T18:40:02Z n1: claimed",
@@ -35,7 +35,7 @@ func TestWhenAMemberWasInWhichStep(t *testing.T) {
 	}
 }
 
-func TestWhenLeadershipHasMoved(t *testing.T) {
+func TestHandOversOf(t *testing.T) {
 	up := sample.Rollout()
 	up.Started = "2026-11-21T18:40:00Z"
 	up.Transcript = []string{"2026-11-21T18:30:00Z n3: handed leadership to n2 in 20ms", "2026-11-21T18:40:05Z n3: handed leadership to n1 in 15ms"}
@@ -45,8 +45,8 @@ func TestWhenLeadershipHasMoved(t *testing.T) {
 	}
 }
 
-// Nobody reads 3600000000000 as an hour.
-func TestNoDurationIsANumber(t *testing.T) {
+// Durations must be formatted, not given in nanoseconds.
+func TestProfile_FormatsDurations(t *testing.T) {
 	up := sample.Rollout()
 	up.Options.Soak, up.Options.Stall = time.Hour, time.Hour
 	up.Schedule = &model.Schedule{By: "admin", Options: up.Options}

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/transcript"
 )
 
-// Profile renders the record for people and for Digital Rebar's clients.
+// Profile renders the record as the tracking profile, for users and Digital Rebar's clients.
 func Profile(p ledger.Picture) model.Profile {
 	p = p.Whole()
 	up := p.Upgrade
@@ -83,7 +83,7 @@ func addRequests(params map[string]any, p ledger.Picture) {
 	if up.Options.Window != "" {
 		params["window"] = up.Options.Window
 	}
-	if p.Staging != nil { // the next one
+	if p.Staging != nil { // the next package
 		params["staging"] = stagingText(p)
 	}
 	if up.Schedule != nil {
@@ -91,7 +91,7 @@ func addRequests(params map[string]any, p ledger.Picture) {
 	}
 }
 
-// rollbackOf is how the rollback of an upgrade stands, or ended; "" is that it has none.
+// rollbackOf returns the state or result of an upgrade's rollback, or "" if it has none.
 func rollbackOf(up *model.Upgrade) string {
 	if up.Rollback != "" || up.Phase == model.PhaseReverting {
 		return model.BackAsked
@@ -99,12 +99,11 @@ func rollbackOf(up *model.Upgrade) string {
 	return up.Back
 }
 
-// proof is the param of that name: what was found out on the first member that
-// was through.
+// proof is the param "proof": the result of the canary test.
 type proof struct {
 	Node     string   `json:"node"`
 	At       string   `json:"at"`
-	WayBack  bool     `json:"way-back"` // the kept binary reads what the new one wrote
+	WayBack  bool     `json:"way-back"` // the previous binary can read the new one's records
 	Findings []string `json:"findings"`
 }
 
@@ -124,61 +123,61 @@ type node struct {
 	Since   string `json:"since"`
 	Reason  string `json:"reason"`
 	Attempt int    `json:"attempt"`
-	Service string `json:"service,omitempty"` // whose instance Version and Image are of
+	Service string `json:"service,omitempty"` // the service that Version and Image refer to
 
 	DebVersion string `json:"deb-version,omitempty"`
 
 	Steps  []StepTime `json:"steps"`            // of this run
-	Impact *Impact    `json:"impact,omitempty"` // absent: nobody has probed it in this run
+	Impact *Impact    `json:"impact,omitempty"` // absent if it was not probed in this run
 }
 
-// scheduled is the param of that name.
+// scheduled is the param "scheduled".
 type scheduled struct {
-	At      string      `json:"at,omitempty"` // RFC 3339; absent: as soon as the window is open
+	At      string      `json:"at,omitempty"` // RFC 3339; absent means as soon as the window opens
 	By      string      `json:"by"`
 	Options PastOptions `json:"options"`
 }
 
-// StepTime is when a member was in a step.
+// StepTime is the period that a member spent in one step.
 type StepTime struct {
 	Step  string `json:"step"`
 	Began string `json:"began"`           // RFC 3339
-	Ended string `json:"ended,omitempty"` // absent: it is in it
+	Ended string `json:"ended,omitempty"` // absent for the current step
 	Took  string `json:"took,omitempty"`
 }
 
-// stepsOf are the steps of members in the last run of an upgrade, by name.
+// stepsOf returns each member's steps in the last run of an upgrade, by name.
 func stepsOf(up *model.Upgrade) map[string][]StepTime {
 	all := map[string][]StepTime{}
 	for _, l := range lastRun(up, transcript.KindStep) {
 		if row := slices.IndexFunc(up.Members, func(p model.Progress) bool { return p.Service == l.Service }); row < 0 && l.Service != "" {
 			continue // of another pass
 		}
-		its := all[l.Member]
-		if n := len(its); n > 0 {
-			its[n-1].Ended, its[n-1].Took = l.At, between(its[n-1].Began, l.At)
+		steps := all[l.Member]
+		if n := len(steps); n > 0 {
+			steps[n-1].Ended, steps[n-1].Took = l.At, between(steps[n-1].Began, l.At)
 		}
-		all[l.Member] = append(its, StepTime{Step: string(l.Step), Began: l.At})
+		all[l.Member] = append(steps, StepTime{Step: string(l.Step), Began: l.At})
 	}
 	return all
 }
 
-// lastRun are the lines of a kind that the transcript got in the last run.
+// lastRun returns the last run's transcript lines of one kind.
 func lastRun(up *model.Upgrade, kind transcript.Kind) []transcript.Line {
 	return slices.DeleteFunc(transcript.Read(up, nil), func(l transcript.Line) bool {
 		return l.Kind != kind || timeOf(l.At).Before(timeOf(up.Started))
 	})
 }
 
-// HandOver is that leadership has moved for an upgrade, by the names of the members.
+// HandOver is a leadership transfer during an upgrade. From and To are member names.
 type HandOver struct {
 	From string `json:"from"`
 	To   string `json:"to"`
-	At   string `json:"at"` // RFC 3339: when it had
+	At   string `json:"at"` // RFC 3339; when the transfer ended
 	Took string `json:"took"`
 }
 
-// handOversOf are those of the last run.
+// handOversOf returns the leadership transfers of the last run.
 func handOversOf(up *model.Upgrade) (all []HandOver) {
 	for _, l := range lastRun(up, transcript.KindHandOver) {
 		all = append(all, HandOver{From: l.Member, To: l.Leader, At: l.At, Took: l.Took})
@@ -191,15 +190,15 @@ func nodes(p ledger.Picture) []node {
 	all, impacts, steps := []node{}, impactsOf(up), stepsOf(up)
 	for _, row := range up.Members {
 		m := p.Members[row.ID]
-		u, row := kind.UnitOf(up, row, m), asOfNow(p, row)
+		u, row := kind.UnitOf(up, row, m), currentRow(p, row)
 		all = append(all, node{ID: row.ID, Service: row.Service, Name: m.Name, API: m.API, Version: u.Version, DebVersion: u.DebVersion, Image: u.Image,
 			Step: string(row.Step), Since: row.Since, Reason: row.Reason, Attempt: row.Attempt - row.Before, Steps: append([]StepTime{}, steps[m.Name]...), Impact: impacts[row.ID]})
 	}
 	return all
 }
 
-// Percent counts the members that are through; the last tenth is verifying. A rollback
-// begins anew at 0.
+// Percent returns an upgrade's progress. Finished members make up 90 percent, and verification the rest. A
+// rollback starts again at 0.
 func Percent(up *model.Upgrade) int {
 	switch {
 	case up.Rollback != "":
@@ -209,11 +208,11 @@ func Percent(up *model.Upgrade) int {
 	case up.Phase == model.PhaseReverting, up.Back == model.BackFailed:
 		return rollbackPercent(up)
 	}
-	through := 0
+	finished := 0
 	for _, row := range up.Members {
 		if rollout.Finished(row) {
-			through++
+			finished++
 		}
 	}
-	return 90 * through / max(1, len(up.Members))
+	return 90 * finished / max(1, len(up.Members))
 }

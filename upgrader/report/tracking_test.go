@@ -17,8 +17,7 @@ import (
 
 var updateProfiles = flag.Bool("update", false, "write the profiles into testdata")
 
-// The profile is what people and Digital Rebar's clients read: one file per
-// moment shows all of it.
+// Compares the whole profile with one golden file per state.
 func TestTrackingProfile(t *testing.T) {
 	failed := sample.Rollout()
 	failed.Phase, failed.Final = model.PhaseFailed, "n2: died three times"

@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// Unexpected reports that a member runs what the upgrade on record did not bring, with
-// what is known of where that came from.
+// Unexpected returns an issue if a member runs a build that the upgrade on record did not install, with the
+// build's origin if that is known.
 func Unexpected(p ledger.Picture, m model.Member) []string {
 	p = p.Daemon()
 	var row *model.Progress
@@ -42,11 +42,11 @@ func Unexpected(p ledger.Picture, m model.Member) []string {
 	return []string{fmt.Sprintf("runs %s (%s), which this upgrade did not install: its binary was replaced outside of the upgrade; %s", m.Version, m.Image, remedy)}
 }
 
-// RemedyUnexpected is how all members come to one build again, in commands that work.
+// RemedyUnexpected returns the commands that bring all members to one build again.
 func RemedyUnexpected(p ledger.Picture, m model.Member) string {
 	version, first := p.Cluster.Version, ""
 	if p.RolledBack(m) {
-		m.Version, _ = p.Origin(m) // nobody is to follow it to that build
+		m.Version, _ = p.Origin(m) // do not advise upgrading the others to that build
 	}
 	if up := p.Upgrade; up != nil {
 		if !policy.Older(up.Archive.Version, version) {
@@ -66,7 +66,7 @@ func RemedyUnexpected(p ledger.Picture, m model.Member) string {
 	return fmt.Sprintf("%sbring every member to the same build of %s with its package: `%s`", first, version, packageCommand(p, version))
 }
 
-// beforeNext is what is to be done with the upgrade on record before another one, or "".
+// beforeNext returns the steps that clear the upgrade on record before another one can start, or "".
 func beforeNext(p ledger.Picture, m model.Member) (first string) {
 	if p.Upgrade.Phase == model.PhaseFinished && !p.Upgrade.Completed {
 		first = fmt.Sprintf("complete the upgrade without it: `theseus system upgrade complete --without %s`; ", m.Name)

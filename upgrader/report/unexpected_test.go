@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-func TestOfAMemberOffThePlanOnlyWhatIsKnownIsSaid(t *testing.T) {
+func TestUnexpected_Origin(t *testing.T) {
 	archive := model.Archive{Version: "1.1.0", Images: map[string]string{"linux/amd64": "sha256:new"}}
 	member := model.Member{ID: "1", Version: "1.1.0", Image: "sha256:new", Platform: "linux/amd64"}
 	by := func(u model.Upgrade, rows ...model.Progress) *model.Upgrade {
@@ -27,13 +27,13 @@ func TestOfAMemberOffThePlanOnlyWhatIsKnownIsSaid(t *testing.T) {
 	for name, c := range map[string]struct {
 		on      *model.Upgrade
 		summary []model.Upgrade
-		want    string // "": nothing is said
+		want    string // "" for no issue
 	}{
 		"joined while the upgrade soaks":           {by(model.Upgrade{Phase: model.PhaseFinished}), nil, ""},
-		"brought there by an upgrade":              {by(model.Upgrade{Phase: model.PhaseFinished}, went), nil, ""},
-		"brought there by one that was unstaged":   {nil, stopped, "installed by an upgrade that was not completed (stopped)"},
+		"installed by an upgrade":                  {by(model.Upgrade{Phase: model.PhaseFinished}, went), nil, ""},
+		"installed by an unstaged upgrade":         {nil, stopped, "installed by an upgrade that was not completed (stopped)"},
 		"the last of two that were unstaged":       {nil, []model.Upgrade{skipped, before}, "installed by an upgrade that was not completed (stopped)"},
-		"the same, with an earlier release":        {by(model.Upgrade{Phase: model.PhaseFinished, Archive: old}, went), stopped, "installed by an upgrade that was not completed (stopped)"},
+		"unstaged, with an earlier release":        {by(model.Upgrade{Phase: model.PhaseFinished, Archive: old}, went), stopped, "installed by an upgrade that was not completed (stopped)"},
 		"newer than the cluster, without a record": {nil, nil, "it joined with that version, or its binary was replaced"},
 		"joined after an earlier release":          {by(model.Upgrade{Phase: model.PhaseFinished, Archive: old}), nil, "it joined with that version, or its binary was replaced"},
 		"replaced by hand":                         {by(model.Upgrade{Phase: model.PhaseFinished, Archive: old}, went), nil, "its binary was replaced outside of the upgrade"},
@@ -45,9 +45,9 @@ func TestOfAMemberOffThePlanOnlyWhatIsKnownIsSaid(t *testing.T) {
 	}
 }
 
-// What is advised has to work when it is pasted: a build that failed before is refused
-// without --force, whether it is staged or a member runs it.
-func TestABuildThatFailedBeforeIsAdvisedWithForce(t *testing.T) {
+// Suggested commands must include --force for a build that failed before, whether it is staged or a member
+// runs it.
+func TestRemedy_ForceAfterFailure(t *testing.T) {
 	failed := sample.FailedWith(model.StepReverted)
 	for name, up := range map[string]*model.Upgrade{"on record": failed, "unstaged": nil} {
 		p := ledger.Picture{Cluster: model.Cluster{Version: "1.0.0"}, Members: sample.Upgraded("n1"), Upgrade: up}

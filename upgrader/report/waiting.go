@@ -15,9 +15,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/schedule"
 )
 
-// What an upgrade waits for, in words: nothing may wait without saying so.
+// This file describes what an upgrade waits for. Every wait must have a description.
 
-// working is the member that is out or about to go, and where it stands.
+// working returns the API address and the state of the member that has the turn.
 func working(p ledger.Picture) (api, state string) {
 	up := pass.Shown(p.Upgrade)
 	row, whole := rollout.TurnOf(up), ""
@@ -45,7 +45,7 @@ func working(p ledger.Picture) (api, state string) {
 	return m.API, fmt.Sprintf("%s%s %s (attempt %d)", whole, m.Name, what, row.Attempt-row.Before)
 }
 
-// What operators may do, as they type it.
+// The operator's choices, as commands.
 const (
 	chooseStart   = "theseus system upgrade start: continue where it stopped, once `theseus system upgrade check` finds no problems"
 	chooseAgain   = "theseus system upgrade start: every member is upgraded to the new version again"
@@ -56,8 +56,8 @@ const (
 	chooseUnstage = "theseus system upgrade unstage"
 )
 
-// Waiting says what an upgrade under way waits for and what may be done; nil
-// is nothing any more.
+// Waiting describes an upgrade's current wait and the operator's choices. It returns nil if nothing is left
+// to wait for.
 func Waiting(p ledger.Picture) *WaitingFor {
 	p = p.Whole()
 	up, choose := p.Upgrade, kind.Of(p.Upgrade).Choices
@@ -69,16 +69,16 @@ func Waiting(p ledger.Picture) *WaitingFor {
 			w.Choices[0] = ChooseForce
 		}
 	case model.PhaseFailed:
-		w = failedFor(p)
+		w = failedWait(p)
 	case model.PhaseFinished:
-		w = finishedFor(p)
+		w = finishedWait(p)
 	default:
-		w = workingFor(p)
+		w = runWait(p)
 	}
 	if w == nil {
 		return nil
 	}
-	if p.NoLeader != "" { // nothing can be asked for, and no time runs out
+	if p.NoLeader != "" { // without a leader, no request works and no wait times out
 		return &WaitingFor{What: "a leader; blocked by: " + p.NoLeader, Why: p.NoLeader, Choices: []string{
 			"start the members that are down: the upgrade then continues automatically", "theseus system ha peers: shows which members answer"}}
 	}
@@ -91,7 +91,7 @@ func Waiting(p ledger.Picture) *WaitingFor {
 	}
 	switch {
 	case !up.Stop && up.Turn == nil && rollout.MovesBack(up):
-		return undoingFor(p)
+		return undoWait(p)
 	case up.Stop:
 		w.What, w.Choices = "the current step to end, then the upgrade is deleted (stop was requested); now: "+w.What, []string{"wait"}
 	case up.Rollback != "":
@@ -106,26 +106,26 @@ func Waiting(p ledger.Picture) *WaitingFor {
 	return w
 }
 
-// workingFor is what a run waits for.
-func workingFor(p ledger.Picture) *WaitingFor {
+// runWait describes the wait of a running upgrade.
+func runWait(p ledger.Picture) *WaitingFor {
 	up, choose := pass.Shown(p.Upgrade), kind.Of(p.Upgrade).Choices
 	w := &WaitingFor{Since: waitBegan(up), Choices: []string{"wait", ChoosePause, choose.Rollback, choose.Stop}}
 	switch up.Phase {
 	case model.PhaseChecking:
-		w.What = checkingFor(p)
+		w.What = checkingWait(p)
 	case model.PhaseMigrating:
-		migratingFor(p, w)
+		migrationWait(p, w)
 	case model.PhaseVerifying:
-		w.What = verifyingFor(p)
+		w.What = verifyingWait(p)
 	case model.PhaseReverting:
-		w.What, w.Choices = rollingFor(p), append([]string{"wait", ChoosePause}, stopsBack(up)...)
+		w.What, w.Choices = rollingWait(p), append([]string{"wait", ChoosePause}, stopRollbackChoices(up)...)
 	default:
-		w.What = rollingFor(p)
+		w.What = rollingWait(p)
 	}
 	row := rollout.TurnOf(up)
 	rest := []string{choose.Rollback, choose.Stop}
 	if up.Phase == model.PhaseReverting {
-		rest = stopsBack(up)
+		rest = stopRollbackChoices(up)
 	}
 	if up.Paused != nil && row == nil {
 		w.What, w.Since = "the operator: paused by "+up.Paused.By, up.Paused.Since
@@ -133,14 +133,14 @@ func workingFor(p ledger.Picture) *WaitingFor {
 		return w
 	}
 	if rollout.HeldAtPoint(up) {
-		return pointFor(p)
+		return pointWait(p)
 	}
 	if up.Paused != nil {
 		w.What += "; then it pauses, asked by " + up.Paused.By
 		w.Choices = append([]string{"wait", ChooseResume}, rest...)
 	}
 	if up.Phase == model.PhaseChecking && up.Job != "" {
-		migratingFor(p, w)
+		migrationWait(p, w)
 		return w
 	}
 	if up.Phase != model.PhaseMigrating && (row != nil || up.Options.Window == "" || schedule.Open(up.Options, time.Now())) {
@@ -150,17 +150,17 @@ func workingFor(p ledger.Picture) *WaitingFor {
 	return w
 }
 
-// stopsBack is how a rollback can be ended in the middle. It is not offered where data may
-// have been moved back: members would stay on the version that it was moved for.
-func stopsBack(up *model.Upgrade) []string {
+// stopRollbackChoices returns the choice that stops a rollback midway. There is none if migrations may have been
+// undone, since members would stay on the version that needs them.
+func stopRollbackChoices(up *model.Upgrade) []string {
 	if slices.ContainsFunc(up.Archive.Migrations, func(m model.Migration) bool { return m.Undo }) {
 		return nil
 	}
 	return []string{kind.Of(up).Choices.Stop}
 }
 
-// checkingFor is what the checking waits for: every trial run, and then the backup.
-func checkingFor(p ledger.Picture) string {
+// checkingWait describes the wait in the checking phase: for every trial run, then for the backup.
+func checkingWait(p ledger.Picture) string {
 	up := p.Upgrade
 	if names := pending(p, func(r model.Progress) bool { return rollout.Included(r) && r.Checked != up.Runs }); names != "" {
 		return kind.Of(up).Check + " on " + names + atMost(up)
@@ -174,7 +174,7 @@ func checkingFor(p ledger.Picture) string {
 	return "the leader to continue: " + kind.Of(up).Checks + " have finished"
 }
 
-func verifyingFor(p ledger.Picture) string {
+func verifyingWait(p ledger.Picture) string {
 	return kind.Of(p.Upgrade).Verification(pending(p, func(r model.Progress) bool { return rollout.Included(r) && !r.Verified }), atMost(p.Upgrade))
 }
 
@@ -182,8 +182,8 @@ func atMost(up *model.Upgrade) string {
 	return fmt.Sprintf(", %s at most", rollout.Span(rollout.Limit(up)))
 }
 
-// until is when the present wait ends at the latest, and what happens then. It
-// is for people: what decides is how long the wait has lasted for whoever leads.
+// until returns the latest end of the current wait, and what happens then. It is only for display: the
+// leader's measurement of the wait decides.
 func until(p ledger.Picture, row *model.Progress, since string) (at, then string) {
 	up := p.Upgrade
 	began, err := time.Parse(time.RFC3339Nano, since)
@@ -191,7 +191,7 @@ func until(p ledger.Picture, row *model.Progress, since string) (at, then string
 		return "", ""
 	}
 	if onProbation(up, row) {
-		if up.Turn.Wave > 0 { // the wait is that of the whole wave
+		if up.Turn.Wave > 0 { // since is the start of the whole wave
 			began = timeOf(row.Since)
 		}
 		return stampOf(began.Add(up.Options.Probation)), "the member is " + string(settledStep(up.Turn))
@@ -222,32 +222,31 @@ func settledStep(t *model.Turn) model.Step {
 
 func stampOf(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// failedFor is what one that failed waits for.
-func failedFor(p ledger.Picture) *WaitingFor {
+// failedWait describes the wait of a failed upgrade.
+func failedWait(p ledger.Picture) *WaitingFor {
 	up, choose := pass.Shown(p.Upgrade), kind.Of(p.Upgrade).Choices
 	w := &WaitingFor{What: "the operator", Since: up.Since, Choices: []string{chooseStart}}
-	if wentBack(up) {
+	if isRolledBack(up) {
 		w.Choices = []string{chooseAgain}
 	}
 	if p.Cluster.FailedBefore(up.Archive) != "" {
 		w.Choices = []string{ChooseForce}
 	}
-	if choice := chooseRecords(p); choice != "" {
+	if choice := resyncChoice(p); choice != "" {
 		w.Choices = []string{choice}
 	} else if up.Back != model.BackDone && RanTarget(p) {
 		w.Choices = append(w.Choices, choose.Rollback)
 	}
 	w.Choices = append(w.Choices, choose.Discard)
 	if row := rollout.TurnOf(up); row != nil {
-		w.What, w.Since = rollingFor(p), waitBegan(up)
+		w.What, w.Since = rollingWait(p), waitBegan(up)
 	} else if names := pending(p, func(r model.Progress) bool { return r.Step == model.StepReverting }); names != "" && up.Back == "" {
 		w.What = names + " to be reverted, when every other member is up"
 	}
 	return w
 }
 
-// RanTarget reports whether a member runs what the archive brought, or one before it that was
-// not completed.
+// RanTarget reports whether any member runs the target, or the build of an earlier uncompleted upgrade.
 func RanTarget(p ledger.Picture) bool {
 	p = p.Whole()
 	return slices.ContainsFunc(p.Upgrade.Members, func(r model.Progress) bool {
@@ -257,15 +256,16 @@ func RanTarget(p ledger.Picture) bool {
 	})
 }
 
-// finishedFor is what one that finished waits for: nothing, once it is completed.
-func finishedFor(p ledger.Picture) *WaitingFor {
+// finishedWait describes the wait of a finished upgrade. It returns nil once the upgrade is completed and has
+// no job.
+func finishedWait(p ledger.Picture) *WaitingFor {
 	up, choose := pass.Shown(p.Upgrade), kind.Of(p.Upgrade).Choices
 	late := BehindTarget(p)
 	data := rollout.Unfinished(up, model.Expand, model.Migrate)
 	switch {
 	case up.Completed && up.Job != "":
 		w := &WaitingFor{Since: up.Since, Choices: []string{"wait"}}
-		migratingFor(p, w)
+		migrationWait(p, w)
 		return w
 	case up.Completed:
 		return nil
@@ -273,7 +273,7 @@ func finishedFor(p ledger.Picture) *WaitingFor {
 		return &WaitingFor{What: "the operator: paused by " + up.Paused.By + "; then for " + DataText(p, data), Since: up.Paused.Since, Choices: []string{ChooseResume, choose.Rollback}}
 	case late == "" && up.Turn == nil && len(data) > 0:
 		w := &WaitingFor{Since: up.Since, Choices: []string{"wait", choose.Rollback}}
-		migratingFor(p, w)
+		migrationWait(p, w)
 		return w
 	case late == "" && up.Options.Mode == model.ModeBackground:
 		return &WaitingFor{What: "the operator: the data is migrated, and the upgrade can be completed", Since: up.Since, Choices: []string{choose.Complete, choose.Rollback}}
@@ -283,7 +283,7 @@ func finishedFor(p ledger.Picture) *WaitingFor {
 		return &WaitingFor{What: "the operator: completion is on hold", Since: up.Since, Choices: []string{choose.Complete, choose.Rollback}}
 	}
 	if rollout.Soaking(up) && late == "" && up.Turn == nil {
-		return soakingFor(p)
+		return soakWait(p)
 	}
 	if why := Obstructed(up); why != "" && kind.Of(up).HasPasses && CompletesNext(p, up) {
 		return &WaitingFor{What: "every instance to be healthy, before completion: " + why, Why: why, Since: up.Since, Confirming: true,
@@ -294,20 +294,20 @@ func finishedFor(p ledger.Picture) *WaitingFor {
 	}
 	what := late + " on " + up.Archive.Version
 	if late == "" && up.Turn != nil {
-		what = rollingFor(p)
+		what = rollingWait(p)
 	}
 	if rollout.Soaking(up) {
 		what += "; and the end of the soak, at " + SoaksUntil(up)
 	}
-	w := &WaitingFor{What: "completion: " + what, Since: up.Since, Choices: append(followChoices(p), "theseus system ha remove NAME")}
-	if len(data) == 0 { // which is migrated when all are there
+	w := &WaitingFor{What: "completion: " + what, Since: up.Since, Choices: append(catchUpChoices(p), "theseus system ha remove NAME")}
+	if len(data) == 0 { // pending migrations need every member
 		w.Choices = append(w.Choices, "theseus system upgrade complete --without NAME: it cannot be rolled back any more, and the member is upgraded as soon as it is up")
 	}
 	w.Choices = append(w.Choices, choose.Rollback)
 	return w
 }
 
-func rollingFor(p ledger.Picture) string {
+func rollingWait(p ledger.Picture) string {
 	up := pass.Shown(p.Upgrade)
 	row, limit := rollout.TurnOf(up), pass.MaxUnavailable(up, up.Pass)
 	switch {
@@ -337,7 +337,7 @@ func pending(p ledger.Picture, is func(model.Progress) bool) string {
 	return strings.Join(names, ", ")
 }
 
-// waitBegan is when the present wait began, for people.
+// waitBegan returns the start of the current wait, for display.
 func waitBegan(up *model.Upgrade) string {
 	at, err := time.Parse(time.RFC3339Nano, up.Wait.At)
 	if err == nil && up.Wait.For == rollout.WaitKey(up, schedule.Open(up.Options, time.Now())) {
@@ -352,7 +352,7 @@ func waitBegan(up *model.Upgrade) string {
 	return up.Since
 }
 
-// Obstructed is what is on record of what the present wait stumbles over, or "".
+// Obstructed returns the recorded obstacle of the current wait, or "".
 func Obstructed(up *model.Upgrade) string {
 	if up.Wait.For != rollout.WaitKey(up, schedule.Open(up.Options, time.Now())) {
 		return ""
@@ -360,21 +360,21 @@ func Obstructed(up *model.Upgrade) string {
 	return up.Wait.Why
 }
 
-// WaitingFor is what an upgrade waits for, as people see it.
+// WaitingFor describes an upgrade's current wait to users.
 type WaitingFor struct {
 	What    string   `json:"what"`
 	Since   string   `json:"since"`
-	Until   string   `json:"until,omitempty"`   // RFC 3339; for people
+	Until   string   `json:"until,omitempty"`   // RFC 3339; for display only
 	Then    string   `json:"then,omitempty"`    // what happens at that time
 	Timeout bool     `json:"timeout,omitempty"` // Until is a time limit, which a healthy wait does not reach
-	Why     string   `json:"why,omitempty"`     // what stands in the way, which What ends with
+	Why     string   `json:"why,omitempty"`     // the obstacle, which is also appended to What
 	Choices []string `json:"choices"`
-	// Confirming is set while the last probes of an upgrade of services, which may still fail it, are awaited.
+	// Confirming is set while an upgrade of services waits for its final probes, which may still fail it.
 	Confirming bool `json:"confirming,omitempty"`
 }
 
-// ForOperator reports whether it does not end without an operator: there is more to do than wait.
+// ForOperator reports whether the wait can end only through an operator's action.
 func (w *WaitingFor) ForOperator() bool { return !slices.Contains(w.Choices, "wait") }
 
-// StatusHint ends a refusal of what the state of the upgrade does not allow.
+// StatusHint ends an error about an operation that the upgrade's state does not allow.
 const StatusHint = "see `theseus system upgrade status`"

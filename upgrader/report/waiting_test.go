@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-// What people read when something stands still, and what they may do then.
-func TestWhatItWaitsFor(t *testing.T) {
+// Covers the description and the choices of each wait.
+func TestWaiting(t *testing.T) {
 	paused := func(u *model.Upgrade) { u.Paused = &model.Pause{By: "admin", Since: "2026-11-21T10:05:00Z"} }
 	undoes := func(u *model.Upgrade) {
 		u.Archive.Migrations = []model.Migration{{Name: sample.Form, Phase: model.Migrate, Undo: true}}
@@ -37,31 +37,31 @@ func TestWhatItWaitsFor(t *testing.T) {
 		{"staged, a build that failed before", sample.Asking(sample.Rollout(), phase(model.PhaseStaged)), true, "the operator", []string{ChooseForce, chooseUnstage}},
 		{"checking", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Phase, u.Runs = model.PhaseChecking, 2 }), false, "the trial run on n1, n2, n3, 2m at most", []string{"wait", ChoosePause, ChooseBack, self.Kind.Choices.Stop}},
 		{"every trial run passed", sample.Checked(sample.Rollout()), false, "the backup that is made before the first member is upgraded", nil},
-		{"a member that does not answer is a wait of its own", sample.Asking(sample.Rollout(), func(u *model.Upgrade) {
+		{"a member does not answer", sample.Asking(sample.Rollout(), func(u *model.Upgrade) {
 			u.Wait = model.Wait{For: rollout.WaitKey(u, true), Why: "n3 does not answer: start it"}
 		}), false, "the next member to get the turn; blocked by: n3 does not answer: start it", nil},
 		{"the first member is done", sample.Went(sample.Rollout(), "n2"), false, "n2 to prove that 1.1.0 works, and can be rolled back", []string{"wait", ChoosePause, ChooseBack, self.Kind.Choices.Stop}},
-		{"the same, in a window", sample.Asking(sample.Went(sample.Rollout(), "n2"), func(u *model.Upgrade) { u.Options.Window = "00:00-00:00 UTC" }), false, "n2 to prove that 1.1.0 works", nil},
-		{"the first member has proved it", sample.Proved(sample.Went(sample.Rollout(), "n2")), false, "every other member to be up before the next one restarts", nil},
-		{"a member is out", sample.Turn(sample.Rollout(), "n2", model.StepLeaving), false, "n2 to be back on 1.1.0", []string{"wait", ChoosePause, ChooseBack, self.Kind.Choices.Stop}},
-		{"a member is out, to go back", sample.BackTurn(sample.Reverting(), "n2", model.StepLeaving), false, "n2 to be back on 1.0.0", []string{"wait", ChoosePause, self.Kind.Choices.Stop}},
+		{"the first member is done, in a window", sample.Asking(sample.Went(sample.Rollout(), "n2"), func(u *model.Upgrade) { u.Options.Window = "00:00-00:00 UTC" }), false, "n2 to prove that 1.1.0 works", nil},
+		{"the canary passed", sample.Proved(sample.Went(sample.Rollout(), "n2")), false, "every other member to be up before the next one restarts", nil},
+		{"a member restarts", sample.Turn(sample.Rollout(), "n2", model.StepLeaving), false, "n2 to be back on 1.1.0", []string{"wait", ChoosePause, ChooseBack, self.Kind.Choices.Stop}},
+		{"a member restarts in a rollback", sample.BackTurn(sample.Reverting(), "n2", model.StepLeaving), false, "n2 to be back on 1.0.0", []string{"wait", ChoosePause, self.Kind.Choices.Stop}},
 		{"paused", sample.Asking(sample.Rollout(), paused), false, "the operator: paused by admin", []string{ChooseResume, ChooseBack, self.Kind.Choices.Stop}},
-		{"paused while one is out", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepLeaving), paused), false, "n2 to be back on 1.1.0, 1h at most; then it pauses, asked by admin", []string{"wait", ChooseResume, ChooseBack, self.Kind.Choices.Stop}},
+		{"paused during a turn", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepLeaving), paused), false, "n2 to be back on 1.1.0, 1h at most; then it pauses, asked by admin", []string{"wait", ChooseResume, ChooseBack, self.Kind.Choices.Stop}},
 		{"a rollback is paused", sample.Asking(sample.Reverting("n2"), paused), false, "the operator: paused by admin", []string{ChooseResume, self.Kind.Choices.Stop}},
-		{"a rollback is paused while one is out", sample.Asking(sample.BackTurn(sample.Reverting(), "n2", model.StepLeaving), paused), false, "n2 to be back on 1.0.0, 1h at most; then it pauses, asked by admin", []string{"wait", ChooseResume, self.Kind.Choices.Stop}},
-		{"a rollback after data was moved back", sample.Asking(sample.Reverting("n2"), undoes), false, "every other member to be up", []string{"wait", ChoosePause}},
-		{"the same, paused", sample.Asking(sample.Asking(sample.Reverting("n2"), undoes), paused), false, "the operator: paused by admin", []string{ChooseResume}},
+		{"a rollback is paused during a turn", sample.Asking(sample.BackTurn(sample.Reverting(), "n2", model.StepLeaving), paused), false, "n2 to be back on 1.0.0, 1h at most; then it pauses, asked by admin", []string{"wait", ChooseResume, self.Kind.Choices.Stop}},
+		{"a rollback with undone migrations", sample.Asking(sample.Reverting("n2"), undoes), false, "every other member to be up", []string{"wait", ChoosePause}},
+		{"a paused rollback with undone migrations", sample.Asking(sample.Asking(sample.Reverting("n2"), undoes), paused), false, "the operator: paused by admin", []string{ChooseResume}},
 		{"stop asked", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepLeaving), func(u *model.Upgrade) { u.Stop = true }), false, "then the upgrade is deleted (stop was requested)", []string{"wait"}},
 		{"roll-back asked", sample.Asking(sample.Turn(sample.Rollout(), "n2", model.StepLeaving), func(u *model.Upgrade) { u.Rollback = "admin" }), false, "then every member is reverted (asked by admin)", []string{"wait", self.Kind.Choices.Stop}},
-		{"something is in the way", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Wait = model.Wait{For: rollout.WaitKey(u, true), Why: "n3 is down"} }), false, "blocked by: n3 is down", []string{"wait", ChoosePause, ChooseBack, self.Kind.Choices.Stop}},
-		{"what was in the way before is over", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Wait = model.Wait{For: "another wait", Why: "n3 is down"} }), false, "every other member to be up before the next one restarts, or leadership to move to one that is done", nil},
+		{"blocked", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Wait = model.Wait{For: rollout.WaitKey(u, true), Why: "n3 is down"} }), false, "blocked by: n3 is down", []string{"wait", ChoosePause, ChooseBack, self.Kind.Choices.Stop}},
+		{"an earlier wait's obstacle", sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Wait = model.Wait{For: "another wait", Why: "n3 is down"} }), false, "every other member to be up before the next one restarts, or leadership to move to one that is done", nil},
 		{"failed", failed(), false, "the operator", []string{chooseStart, ChooseBack, chooseUnstage + ", then stage another build"}},
 		{"failed by its build", failed(), true, "the operator", []string{ChooseForce, ChooseBack, chooseUnstage + ", then stage another build"}},
 		{"rolled back", sample.Asking(failed(), func(u *model.Upgrade) { u.Back = model.BackDone }), false, "the operator", []string{chooseAgain, chooseUnstage + ", then stage another build"}},
-		{"going back failed", sample.Asking(failed(), func(u *model.Upgrade) { u.Back = model.BackFailed }), false, "the operator", []string{chooseAgain, ChooseBack, chooseUnstage + ", then stage another build"}},
+		{"rollback failed", sample.Asking(failed(), func(u *model.Upgrade) { u.Back = model.BackFailed }), false, "the operator", []string{chooseAgain, ChooseBack, chooseUnstage + ", then stage another build"}},
 		{"on hold", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Hold = true }), false, "the operator: completion is on hold", []string{self.Kind.Choices.Complete, ChooseBack}},
-		{"it soaks", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Soak = time.Hour }), false, "the end of the soak of 1h: until then it can be rolled back to 1.0.0", []string{"wait", self.Kind.Choices.Complete, ChooseBack}},
-		{"it soaks, and one has not followed", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Soak, u.Members[2].Step = time.Hour, model.StepExcluded }), false, "completion: n3 on 1.1.0; and the end of the soak, at 2026-11-21T11:00:00Z", nil},
+		{"soaking", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Soak = time.Hour }), false, "the end of the soak of 1h: until then it can be rolled back to 1.0.0", []string{"wait", self.Kind.Choices.Complete, ChooseBack}},
+		{"soaking, a member lags", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Soak, u.Members[2].Step = time.Hour, model.StepExcluded }), false, "completion: n3 on 1.1.0; and the end of the soak, at 2026-11-21T11:00:00Z", nil},
 		{"the soak is over", sample.Asking(all(), func(u *model.Upgrade) { u.Options.Soak, u.Soaked = time.Hour, time.Hour }), false, "the leader to complete it", []string{"wait"}},
 		{"completed", sample.Asking(all(), func(u *model.Upgrade) { u.Completed = true }), false, "", nil},
 	} {
@@ -91,8 +91,8 @@ func TestWhatItWaitsFor(t *testing.T) {
 	}
 }
 
-// Without a leader nothing can be asked for, and no time runs out.
-func TestWithoutALeaderThatIsWhatItWaitsFor(t *testing.T) {
+// Without a leader, no request is offered and no wait times out.
+func TestWaiting_NoLeader(t *testing.T) {
 	const why = "there is no leader: n2 does not answer, n3 does not answer"
 	for _, u := range []*model.Upgrade{sample.Rollout(), sample.Turn(sample.Rollout(), "n2", model.StepLeaving), sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Phase = model.PhaseStaged })} {
 		p := ledger.Picture{Upgrade: u, Members: sample.Members(), NoLeader: why}
@@ -101,13 +101,13 @@ func TestWithoutALeaderThatIsWhatItWaitsFor(t *testing.T) {
 			t.Errorf("phase %s: %+v", u.Phase, w)
 		}
 		if _, state := working(p); u.Phase == model.PhaseRolling && state != why {
-			t.Errorf("it says that it does %q", state)
+			t.Errorf("working state %q", state)
 		}
 	}
 }
 
-// A wait is as old as it has lasted: what came before a pause does not count.
-func TestTheTimeOfAWaitRunsFromItsBeginning(t *testing.T) {
+// Since is derived from the wait's recorded duration, so time before a pause does not count.
+func TestWaiting_SinceFromRecord(t *testing.T) {
 	u := sample.Rollout()
 	u.Since = "2026-11-21T08:00:00Z"
 	u.Wait = model.Wait{For: rollout.WaitKey(u, true), Passed: 5 * time.Minute, At: "2026-11-21T10:05:00Z"}
@@ -116,9 +116,8 @@ func TestTheTimeOfAWaitRunsFromItsBeginning(t *testing.T) {
 	}
 }
 
-// Between two turns nothing may be on record of the wait yet: it is no older than the turn
-// before, and the proof.
-func TestAWaitIsNoOlderThanTheStepBeforeIt(t *testing.T) {
+// A wait that is not recorded yet began no earlier than the previous turn and the canary test.
+func TestWaiting_SinceLastStep(t *testing.T) {
 	u := sample.Went(sample.Rollout(), "n2")
 	u.Since, u.Member("n2").Settled = "2026-11-21T08:00:00Z", "2026-11-21T10:00:00.5Z"
 	for _, want := range []string{"2026-11-21T10:00:00Z", "2026-11-21T10:05:00Z"} {
@@ -129,7 +128,7 @@ func TestAWaitIsNoOlderThanTheStepBeforeIt(t *testing.T) {
 	}
 }
 
-func TestWhatComesWhenTheTimeIsOver(t *testing.T) {
+func TestWaiting_UntilAndThen(t *testing.T) {
 	began := time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC).Format(time.RFC3339)
 	orBack := func(u *model.Upgrade) { u.Options.OnFailure = model.OnFailureRollback }
 	soaks := func(u *model.Upgrade) {
@@ -147,7 +146,7 @@ func TestWhatComesWhenTheTimeIsOver(t *testing.T) {
 		{sample.BackTurn(sample.Reverting(), "n2", model.StepProbation), "2026-11-21T10:00:10Z", "the member is reverted"},
 		{sample.Asking(sample.Rollout(), func(u *model.Upgrade) { u.Paused = &model.Pause{By: "admin", Since: began} }), "", ""},
 		{sample.Asking(sample.Rollout(), soaks), "2026-11-21T10:30:00Z", "it completes, and cannot be rolled back any more"},
-		{sample.Asking(sample.Asking(sample.Rollout(), soaks), func(u *model.Upgrade) { u.Soaked, u.SoakedAt = 20*time.Minute, "2026-11-21T15:00:00Z" }), // nobody led for hours
+		{sample.Asking(sample.Asking(sample.Rollout(), soaks), func(u *model.Upgrade) { u.Soaked, u.SoakedAt = 20*time.Minute, "2026-11-21T15:00:00Z" }), // there was no leader for hours
 			"2026-11-21T15:10:00Z", "it completes, and cannot be rolled back any more"},
 	} {
 		c.u.Since = began
