@@ -173,7 +173,7 @@ thorough:
 	@$(run-groups) thorough-sweeps,thorough-simulations,thorough-trees,thorough-power,thorough-e2e
 
 thorough-simulations:
-	$(GO) test $(limit) -tags thorough -run 'TestALargeCluster|TestClustersOfMany|TestWaves_Thousand' -json ./upgrader ./upgrader/rollout
+	$(GO) test $(limit) -tags thorough -run 'TestSim_LargeCluster|TestSim_RollbackAtManySizes|TestWaves_Thousand' -json ./upgrader ./upgrader/rollout
 
 thorough-trees:
 	$(GO) test $(limit) -tags thorough -run LargeTree -json ./internal/service/pack

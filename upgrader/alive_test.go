@@ -8,28 +8,28 @@ import (
 	"github.com/theseusd/theseus/upgrader/health"
 )
 
-// ear counts what a Pulse is told.
-type ear struct{ beats int }
+// fakePulse counts heartbeats.
+type fakePulse struct{ beats int }
 
-func (e *ear) Beat(time.Duration)          { e.beats++ }
-func (e *ear) Leaving(time.Duration) error { return nil }
+func (e *fakePulse) Beat(time.Duration)          { e.beats++ }
+func (e *fakePulse) Leaving(time.Duration) error { return nil }
 
-// A member whose loop stands still answers requests; that must not pass for life.
-func TestS6ARequestIsNoSignOfLifeOfTheLoop(t *testing.T) {
+// A member with a stalled loop still serves requests, so they must not count as heartbeats (S6).
+func TestS6_RequestIsNoHeartbeat(t *testing.T) {
 	u, _ := scheduledFor(t, time.Hour, "")
-	e := &ear{}
+	e := &fakePulse{}
 	u.loop = health.NewLoop(e)
 	if err := u.propose(t.Context(), fsm.OpProbe, fsm.Probe{Member: "1"}); err != nil {
 		t.Fatal(err)
 	}
 	if e.beats != 0 || u.Stalled() {
-		t.Errorf("a request counted as %d signs of life; stalled: %v", e.beats, u.Stalled())
+		t.Errorf("a request counted as %d heartbeats; stalled: %v", e.beats, u.Stalled())
 	}
 	u.loop.Busy(-2 * health.SilentLimit)
 	if e.beats != 1 || !u.Stalled() {
-		t.Errorf("the loop gave %d signs of life, want one; stalled: %v", e.beats, u.Stalled())
+		t.Errorf("the loop sent %d heartbeats, want one; stalled: %v", e.beats, u.Stalled())
 	}
 	if err := u.propose(t.Context(), fsm.OpProbe, fsm.Probe{Member: "1"}); err != nil || !u.Stalled() {
-		t.Errorf("a request made a loop that stands still go on: %v", err)
+		t.Errorf("a request cleared the stall: %v", err)
 	}
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/upload"
 )
 
-// packaged is a package of a version, with a daemon that cannot be compressed.
-func packaged(t *testing.T, version string, format archivefile.Format, key *staging.Key) []byte {
+// buildPackage returns a package of the given version with an incompressible binary.
+func buildPackage(t *testing.T, version string, format archivefile.Format, key *staging.Key) []byte {
 	t.Helper()
 	dir := t.TempDir()
 	filling := make([]byte, 1<<20)
@@ -34,10 +34,10 @@ func packaged(t *testing.T, version string, format archivefile.Format, key *stag
 	return archive.Bytes()
 }
 
-var errRest = errors.New("the rest was asked for")
+var errRest = errors.New("read beyond the start of the package")
 
-// Over a slow line the programs take minutes to come.
-func TestAnArchiveThatCannotBeTakenIsRefusedBeforeItsProgramsCome(t *testing.T) {
+// A bad package is refused before its binaries arrive, which takes minutes on a slow link.
+func TestStage_RefusesEarly(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "key")
 	if err := staging.Keygen(path, ""); err != nil {
 		t.Fatal(err)
@@ -56,9 +56,9 @@ func TestAnArchiveThatCannotBeTakenIsRefusedBeforeItsProgramsCome(t *testing.T) 
 			{"1.3.0", nil, "n1: "},
 			{"1.1.0", nil, errRest.Error()}, // a signature may still come
 		} {
-			archive := packaged(t, c.version, format, c.key)
+			archive := buildPackage(t, c.version, format, c.key)
 			sum := sha256.Sum256(archive)
-			r := taking(t)
+			r := newReceiver(t)
 			for _, digest := range []string{"", hex.EncodeToString(sum[:])} {
 				body := io.MultiReader(bytes.NewReader(archive[:256<<10]), failing{})
 				_, _, err := r.Stage(t.Context(), upload.Request{Body: body, By: "ann", Digest: digest, Total: int64(len(archive))})

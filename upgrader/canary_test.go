@@ -12,45 +12,48 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func (s *station) ReadIndex(context.Context) error { return s.noIndex }
+func (s *fakeNode) ReadIndex(context.Context) error { return s.noIndex }
 
-// instead has a member answer a call otherwise.
-func (c *fleet) instead(id, path string, answer func(context.Context, json.RawMessage) (any, error)) {
+// override replaces a member's handler for a path.
+func (c *fleet) override(id, path string, answer func(context.Context, json.RawMessage) (any, error)) {
 	c.members[id].answers[path] = answer
 }
 
-// shape has a member run an image whose API answers in shapes.
-func (c *fleet) shape(id, image string, shapes map[string]string) {
+// setShapes sets a member's image and API response types.
+func (c *fleet) setShapes(id, image string, shapes map[string]string) {
 	u := c.members[id].up
 	u.Self.Image = image
 	u.canary.Self, u.canary.Shapes = u.Self, func(context.Context) (map[string]string, error) { return shapes, nil }
 	c.done(fsm.OpMemberReport, fsm.MemberReport{Member: u.Self})
 }
 
-func TestTheCanaryTellsWhatDoesNotWorkFromWhatCannotBeKnown(t *testing.T) {
+func TestCanary_FindingsAndErrors(t *testing.T) {
 	nothing := func(context.Context, json.RawMessage) (any, error) { return struct{}{}, nil }
 	quorumless := errors.New("no quorum")
 	for name, one := range map[string]struct {
 		before      func(*fleet)
-		found, fail string // "": none
+		found, fail string // "" for none
 	}{
-		"it works":               {func(*fleet) {}, "", ""},
-		"it writes nothing":      {func(c *fleet) { c.instead("n1", "/upgrade/canary/write", nothing) }, "name-of-n1 answered a write that is not read through name-of-n", ""},
-		"a write before it came": {func(c *fleet) { c.earlier("old"); c.instead("n1", "/upgrade/canary/write", nothing) }, "its writes are lost", ""},
+		"healthy":                         {func(*fleet) {}, "", ""},
+		"write lost":                      {func(c *fleet) { c.override("n1", "/upgrade/canary/write", nothing) }, "name-of-n1 answered a write that is not read through name-of-n", ""},
+		"write lost after an earlier one": {func(c *fleet) { c.writeOtherCanary("old"); c.override("n1", "/upgrade/canary/write", nothing) }, "its writes are lost", ""},
 		"a write came in between": {func(c *fleet) {
-			c.instead("n1", "/upgrade/canary/write", func(context.Context, json.RawMessage) (any, error) { c.earlier("late"); return struct{}{}, nil })
+			c.override("n1", "/upgrade/canary/write", func(context.Context, json.RawMessage) (any, error) {
+				c.writeOtherCanary("late")
+				return struct{}{}, nil
+			})
 		}, "", "another write came in between"},
-		"it does not answer":        {func(c *fleet) { c.members["n1"].down = true }, "", "write through name-of-n1"},
-		"one other does not answer": {func(c *fleet) { c.members["n3"].down = true }, "", ""},
-		"no other answers":          {func(c *fleet) { c.members["n2"].down, c.members["n3"].down = true, true }, "", "through name-of-n3"},
-		"no other is as new":        {func(c *fleet) { c.members["n2"].noIndex, c.members["n3"].noIndex = quorumless, quorumless }, "", "no quorum"},
-		"its API has lost a field": {func(c *fleet) { c.shape("n1", "sha256:newer", map[string]string{"/info": "object"}) },
+		"canary down":        {func(c *fleet) { c.members["n1"].down = true }, "", "write through name-of-n1"},
+		"one reader down":    {func(c *fleet) { c.members["n3"].down = true }, "", ""},
+		"all readers down":   {func(c *fleet) { c.members["n2"].down, c.members["n3"].down = true, true }, "", "through name-of-n3"},
+		"no consistent read": {func(c *fleet) { c.members["n2"].noIndex, c.members["n3"].noIndex = quorumless, quorumless }, "", "no quorum"},
+		"API field removed": {func(c *fleet) { c.setShapes("n1", "sha256:newer", map[string]string{"/info": "object"}) },
 			"/info.version is missing", ""},
-		"its API has more": {func(c *fleet) {
-			c.shape("n1", "sha256:newer", map[string]string{"/info": "object", "/info.version": "string", "/more": "list"})
+		"API field added": {func(c *fleet) {
+			c.setShapes("n1", "sha256:newer", map[string]string{"/info": "object", "/info.version": "string", "/more": "list"})
 		}, "", ""},
-		"its API cannot answer now": {func(c *fleet) {
-			c.instead("n1", "/upgrade/shapes", func(context.Context, json.RawMessage) (any, error) {
+		"API unavailable": {func(c *fleet) {
+			c.override("n1", "/upgrade/shapes", func(context.Context, json.RawMessage) (any, error) {
 				return nil, model.Problemf(model.Unavailable, "nobody leads")
 			})
 		}, "", "nobody leads"},
@@ -58,8 +61,8 @@ func TestTheCanaryTellsWhatDoesNotWorkFromWhatCannotBeKnown(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newFleet(t, "", "n1", "n2", "n3")
 			known := map[string]string{"/info": "object", "/info.version": "string"}
-			c.shape("n1", "sha256:newer", known)
-			c.shape("n2", "sha256:old", known)
+			c.setShapes("n1", "sha256:newer", known)
+			c.setShapes("n2", "sha256:old", known)
 			one.before(c)
 			found, _, err := c.members["n2"].up.canary.Works(t.Context(), c.look("n2"), "n1")
 			if (err != nil) != (one.fail != "") || err != nil && !strings.Contains(err.Error(), one.fail) {
@@ -72,26 +75,26 @@ func TestTheCanaryTellsWhatDoesNotWorkFromWhatCannotBeKnown(t *testing.T) {
 	}
 }
 
-// earlier is a write of another canary.
-func (c *fleet) earlier(nonce string) {
+// writeOtherCanary writes a canary value that is not the test's own.
+func (c *fleet) writeOtherCanary(nonce string) {
 	c.done(fsm.OpCanaryWrite, fsm.CanaryWrite{Canary: model.Canary{Member: "n1", Nonce: nonce}})
 }
 
-func TestTheCanaryIsReadThroughWhomeverThereIs(t *testing.T) {
+func TestCanary_ClusterSizes(t *testing.T) {
 	for _, ids := range [][]string{{"n1"}, {"n1", "n2"}, {"n1", "n2", "n3"}} {
 		c := newFleet(t, "", ids...)
 		if found, _, err := c.members[slices.Max(ids)].up.canary.Works(t.Context(), c.look("n1"), "n1"); err != nil || len(found) > 0 {
-			t.Errorf("of %v: found %q, %v", ids, found, err)
+			t.Errorf("members %v: found %q, %v", ids, found, err)
 		}
 	}
 }
 
-// Whoever led when it began, and whoever leads now, may both come to the end of it.
-func TestWhatTwoLeadersHaveProvedIsToldOnce(t *testing.T) {
+// The old and the new leader may both finish the canary test. It is recorded once.
+func TestCanary_RecordedOnce(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2")
 	plan := c.look("n1").Upgrade.Members
 	for i := range plan {
-		plan[i].Image = "sha256:new" // there is nothing to roll back to, which takes a while to try
+		plan[i].Image = "sha256:new" // skips the slow rollback test
 	}
 	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: plan})
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: stagedID, From: model.PhaseChecking, To: model.PhaseRolling})
@@ -102,7 +105,7 @@ func TestWhatTwoLeadersHaveProvedIsToldOnce(t *testing.T) {
 		}
 	}
 	up := c.look("n1").Upgrade
-	if told := strings.Count(strings.Join(up.Transcript, "\n"), "name-of-n1: canary passed"); up.Proof == nil || told != 1 {
-		t.Errorf("it is told %d times: %q", told, up.Transcript)
+	if got := strings.Count(strings.Join(up.Transcript, "\n"), "name-of-n1: canary passed"); up.Proof == nil || got != 1 {
+		t.Errorf("recorded %d times: %q", got, up.Transcript)
 	}
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// alter changes a member's records behind its back: nothing of it is in any log.
-func (c *fleet) alter(id string) {
+// corrupt changes a member's records directly, bypassing the log.
+func (c *fleet) corrupt(id string) {
 	c.t.Helper()
 	u := c.members[id].up
 	c.do(u.Store.Close())
@@ -38,15 +38,14 @@ func (c *fleet) alter(id string) {
 	u.Status.Records, u.Control.Records = u.Store, u.Store
 }
 
-// comparing is the comparer of the member that leads, with what it needs to find that a
-// comparison is due at each look.
+// comparing returns a function that makes the leader run one comparison.
 func (c *fleet) comparing() (compare func()) {
 	leader, now := c.members[c.ids()[0]].up.comparer, time.Now()
 	return func() {
 		c.t.Helper()
 		now = now.Add(2 * time.Hour)
 		before := c.index
-		c.do(leader.Attend(c.t.Context(), now)) // finds that entries came
+		c.do(leader.Attend(c.t.Context(), now)) // notices the new entries
 		c.do(leader.Attend(c.t.Context(), now.Add(30*time.Second)))
 		if c.index != before {
 			c.t.Errorf("the log went from %d to %d", before, c.index)
@@ -54,7 +53,7 @@ func (c *fleet) comparing() (compare func()) {
 	}
 }
 
-// wantOut holds which members are out of service.
+// wantOut asserts which members are out of service.
 func (c *fleet) wantOut(want ...string) {
 	c.t.Helper()
 	var out []string
@@ -67,11 +66,11 @@ func (c *fleet) wantOut(want ...string) {
 		}
 	}
 	if !slices.Equal(out, want) {
-		c.t.Errorf("out of service are %q, not %q", out, want)
+		c.t.Errorf("out of service: %q, want %q", out, want)
 	}
 }
 
-// wantIssue holds that every member tells people so; "" is that there is nothing to tell.
+// wantIssue asserts that every member reports one issue containing words, or none without words.
 func (c *fleet) wantIssue(words ...string) {
 	c.t.Helper()
 	for _, id := range c.ids() {
@@ -88,29 +87,29 @@ func (c *fleet) wantIssue(words ...string) {
 	}
 }
 
-func TestAMemberWhoseRecordsWereAlteredIsOutOfServiceAndTakesThoseOfTheOthers(t *testing.T) {
-	for _, altered := range []string{"n1", "n3"} { // the one that leads, and another
+func TestCompare_MinorityResyncs(t *testing.T) {
+	for _, altered := range []string{"n1", "n3"} { // the leader, and a follower
 		c := verifiable(t, "n1", "n2", "n3")
 		compare := c.comparing()
 		compare()
 		c.wantOut()
 		c.wantIssue()
-		c.alter(altered)
+		c.corrupt(altered)
 		compare()
 		c.wantOut(altered)
 		c.wantIssue("name-of-"+altered+": its records differ", "copies theirs automatically")
 		if !c.members[altered].up.Store.Replaced() {
-			t.Error("it does not take the records of the others")
+			t.Error("the member does not resync")
 		}
 	}
 }
 
-func TestWithoutAMajorityAllStayInServiceAndPeopleAreTold(t *testing.T) {
+func TestCompare_NoMajority(t *testing.T) {
 	for _, ids := range [][]string{{"n1", "n2"}, {"n1", "n2", "n3", "n4"}} {
 		c := verifiable(t, ids...)
-		c.alter("n1")
+		c.corrupt("n1")
 		if len(ids) > 2 {
-			c.alter("n2")
+			c.corrupt("n2")
 		}
 		c.comparing()()
 		c.wantOut()
@@ -118,17 +117,17 @@ func TestWithoutAMajorityAllStayInServiceAndPeopleAreTold(t *testing.T) {
 	}
 }
 
-// What taking the others' records does not mend is not tried for ever.
-func TestAMemberThatDiffersAgainWaitsForAPerson(t *testing.T) {
+// Automatic resyncs are limited. After that, the member waits for an operator.
+func TestCompare_ResyncLimit(t *testing.T) {
 	c := verifiable(t, "n1", "n2", "n3")
 	compare := c.comparing()
 	for range rollout.Attempts + 1 {
-		c.alter("n2") // it is opened again: a new life
+		c.corrupt("n2") // reopens the store, like a restart
 		compare()
 		c.wantOut("n2")
 	}
 	c.wantIssue("name-of-n2", "test its memory and its disk")
-	compare() // it does not answer any more
+	compare() // it no longer answers
 	c.wantIssue("name-of-n2", "test its memory and its disk")
 	s := c.members["n2"].up.Store
 	if s.Replaced() || !s.AwaitsPerson() {
@@ -145,9 +144,9 @@ func (c *fleet) snapshot(s *store.Store) {
 	c.do(errors.Join(taken.Persist(sink), sink.Close()))
 }
 
-// A snapshot has one member count an entry that is none of the records': the others
-// meet its index only with the next write.
-func TestMembersWithoutACommonIndexGetAMarkInTheLog(t *testing.T) {
+// After a snapshot, some members' applied index is that of a no-op entry. The comparer must write a mark to
+// get a common index.
+func TestCompare_NoCommonIndex(t *testing.T) {
 	c := verifiable(t, "n1", "n2", "n3")
 	c.index++
 	for _, id := range c.ids() {
@@ -157,7 +156,7 @@ func TestMembersWithoutACommonIndexGetAMarkInTheLog(t *testing.T) {
 			c.snapshot(s)
 		}
 	}
-	c.alter("n3")
+	c.corrupt("n3")
 	leader := c.members["n1"].up.comparer
 	now := time.Now()
 	for range 4 {

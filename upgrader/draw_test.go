@@ -8,18 +8,18 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// judge ends a test.
-type judge interface {
+// fataler is the part of testing.T and rapid.T that fails a test.
+type fataler interface {
 	Fatal(...any)
 	Fatalf(string, ...any)
 }
 
-// drawn has rapid roll the dice.
-func drawn(rt *rapid.T) func(string, int) int {
+// rapidRoll returns a source of random choices backed by rapid.
+func rapidRoll(rt *rapid.T) func(string, int) int {
 	return func(what string, n int) int { return rapid.IntRange(0, n-1).Draw(rt, what) }
 }
 
-// anyMigrations draws what a package brings: up to two of each phase.
+// anyMigrations generates up to two migrations per phase.
 func anyMigrations(roll func(string, int) int) (all []model.Migration) {
 	for _, phase := range model.MigrationPhases() {
 		for n := range roll(string(phase), 3) {

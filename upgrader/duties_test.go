@@ -8,7 +8,7 @@ import (
 	docs "github.com/theseusd/theseus/upgrader/table/drawn"
 )
 
-func TestTheOrderOfTheDayInTheDocsIsThatOfTheLoop(t *testing.T) {
+func TestDuties_MatchDocs(t *testing.T) {
 	var b strings.Builder
 	for i, d := range new(Upgrader).duties() {
 		fmt.Fprintf(&b, "%d. %s\n", i+1, d.what)

@@ -22,8 +22,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-// brings stages, on every member, a package with programs that migrate, by name.
-func (c *fleet) brings(programs map[string]string) {
+// stageMigrations stages a package with the given migration programs on every member.
+func (c *fleet) stageMigrations(programs map[string]string) {
 	c.t.Helper()
 	dir := c.t.TempDir()
 	a := model.Archive{Version: "1.1.0", Images: map[string]string{platform(): "sha256:new"}}
@@ -41,15 +41,15 @@ func (c *fleet) brings(programs map[string]string) {
 	var archive bytes.Buffer
 	c.do(staging.Build(&archive, staging.Recipe{Version: a.Version, Bins: bins, Extra: []byte(extra), Migrations: bins}))
 	for _, id := range c.ids() {
-		a.Digest, a.Size = c.shelve(id, archive.Bytes())
+		a.Digest, a.Size = c.storePackage(id, archive.Bytes())
 	}
 	c.done(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: stagedID})
 	c.done(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: "m", Archive: a}})
 	c.done(fsm.OpStageCommit, fsm.StageCommit{ID: "m", Upgrade: model.Upgrade{ID: "m", Archive: a, Phase: model.PhaseStaged}})
 }
 
-// shelve puts an archive into a member's store.
-func (c *fleet) shelve(id string, archive []byte) (digest string, size int64) {
+// storePackage puts a package into a member's store.
+func (c *fleet) storePackage(id string, archive []byte) (digest string, size int64) {
 	c.t.Helper()
 	spool, err := c.members[id].up.Store.Uploads().Spool()
 	c.do(err)
@@ -61,14 +61,14 @@ func (c *fleet) shelve(id string, archive []byte) (digest string, size int64) {
 	return digest, size
 }
 
-// told is what is found about migrations before the staged upgrade.
-func (c *fleet) told(o model.Options) []model.Finding {
+// migrationFindings returns the findings about the staged upgrade's migrations.
+func (c *fleet) migrationFindings(o model.Options) []model.Finding {
 	return c.members["n1"].up.Checker.Migrations(c.t.Context(), c.look("n1"), o)
 }
 
-const sure = "#!/bin/sh\n[ $1 = estimate ] && [ \"$THESEUS_FROM-$THESEUS_TO\" = -1.1.0 ] && echo estimate 90000 900\n"
+const estimatingScript = "#!/bin/sh\n[ $1 = estimate ] && [ \"$THESEUS_FROM-$THESEUS_TO\" = -1.1.0 ] && echo estimate 90000 900\n"
 
-func TestAMigrationEstimatesItsWorkOnEveryMemberThatMayLead(t *testing.T) {
+func TestEstimate_OnEveryVoter(t *testing.T) {
 	const noProgram = "no program"
 	for _, one := range []struct {
 		name     string
@@ -77,16 +77,16 @@ func TestAMigrationEstimatesItsWorkOnEveryMemberThatMayLead(t *testing.T) {
 		members  string
 		want     string
 	}{
-		{"one", map[string]string{sample.Form: sure}, model.Advice, "", "item-form: 90000 items are to be migrated in 900 writes. In mode complete"},
-		{"two", map[string]string{sample.Form: sure, sample.Index: sure}, model.Advice, "", "item-form, item-index: 180000 items are to be migrated in 1800 writes"},
-		{"one cannot say", map[string]string{sample.Form: sure, sample.Index: "#!/bin/sh\necho what? >&2\nexit 3\n"}, model.Advice, "", "could not be estimated: item-index on name-of-"},
-		{"it cannot be run", map[string]string{sample.Form: noProgram, sample.Index: sure}, model.Hard, "name-of-n1 name-of-n2", "the migration item-form cannot be run there: start it: "},
+		{"one", map[string]string{sample.Form: estimatingScript}, model.Advice, "", "item-form: 90000 items are to be migrated in 900 writes. In mode complete"},
+		{"two", map[string]string{sample.Form: estimatingScript, sample.Index: estimatingScript}, model.Advice, "", "item-form, item-index: 180000 items are to be migrated in 1800 writes"},
+		{"one has no estimate", map[string]string{sample.Form: estimatingScript, sample.Index: "#!/bin/sh\necho what? >&2\nexit 3\n"}, model.Advice, "", "could not be estimated: item-index on name-of-"},
+		{"not executable", map[string]string{sample.Form: noProgram, sample.Index: estimatingScript}, model.Hard, "name-of-n1 name-of-n2", "the migration item-form cannot be run there: start it: "},
 	} {
 		t.Run(one.name, func(t *testing.T) {
 			c := newFleet(t, "", "n1", "n2")
-			c.brings(one.programs)
+			c.stageMigrations(one.programs)
 			var members []string
-			for _, f := range c.told(model.Options{}) {
+			for _, f := range c.migrationFindings(model.Options{}) {
 				if f.Severity != one.severity || f.Name != "migrations" || !strings.Contains(f.What, one.want) {
 					t.Errorf("found %+v", f)
 				}
@@ -94,52 +94,52 @@ func TestAMigrationEstimatesItsWorkOnEveryMemberThatMayLead(t *testing.T) {
 			}
 			slices.Sort(members)
 			if got := strings.Join(members, " "); got != one.members {
-				t.Errorf("found of %q", got)
+				t.Errorf("findings for members %q", got)
 			}
 		})
 	}
 }
 
-func TestAMigrationThatCannotBeRunRefusesTheStart(t *testing.T) {
-	for program, refused := range map[string]bool{"no program": true, sure: false, "#!/bin/sh\nexit 3\n": false} {
+func TestStart_UnrunnableMigration(t *testing.T) {
+	for program, refused := range map[string]bool{"no program": true, estimatingScript: false, "#!/bin/sh\nexit 3\n": false} {
 		c := newFleet(t, "", "n1", "n2")
-		c.brings(map[string]string{sample.Form: program})
-		for _, id := range c.ids() { // with nothing else in the way
+		c.stageMigrations(map[string]string{sample.Form: program})
+		for _, id := range c.ids() { // no other findings
 			c.members[id].answers["/upgrade/preflight"] = func(context.Context, json.RawMessage) (any, error) {
 				return readiness.Answer{Heard: time.Now(), Said: time.Now()}, nil
 			}
 		}
-		_, err := c.started("n1", c.look("n1"), model.Options{})
+		_, err := c.tryStart("n1", c.look("n1"), model.Options{})
 		if is := err != nil && strings.Contains(err.Error(), "name-of-n2: the migration item-form cannot be run there"); is != refused || (err != nil) != refused {
 			t.Errorf("%q: %v", program, err)
 		}
 	}
 }
 
-// reckons has a member answer with an estimate that it did not make.
-func (c *fleet) reckons(id string, e ...readiness.Estimate) {
+// fakeEstimate makes a member return fixed estimates.
+func (c *fleet) fakeEstimate(id string, e ...readiness.Estimate) {
 	c.members[id].answers["/upgrade/estimate"] = func(context.Context, json.RawMessage) (any, error) { return e, nil }
 }
 
-func TestWithoutAnEstimateTheReasonIsTold(t *testing.T) {
+func TestEstimate_ReportsWhyMissing(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2")
-	c.brings(map[string]string{sample.Form: sure})
+	c.stageMigrations(map[string]string{sample.Form: estimatingScript})
 	late := readiness.Estimate{Name: sample.Form, Error: "it was not done within 20s"}
-	c.reckons("n1", late)
-	c.reckons("n2", late)
-	found := c.told(model.Options{})
+	c.fakeEstimate("n1", late)
+	c.fakeEstimate("n2", late)
+	found := c.migrationFindings(model.Options{})
 	if len(found) != 1 || found[0].Severity != model.Advice || !strings.HasSuffix(found[0].What, ": it was not done within 20s") {
 		t.Errorf("found %+v", found)
 	}
 	c.members["n1"].down, c.members["n2"].down = true, true
-	if found := c.told(model.Options{}); len(found) != 1 || !strings.Contains(found[0].What, "item-form: no member that may run it has answered") {
-		t.Errorf("with nobody there found %+v", found)
+	if found := c.migrationFindings(model.Options{}); len(found) != 1 || !strings.Contains(found[0].What, "item-form: no member that may run it has answered") {
+		t.Errorf("with all members down, found %+v", found)
 	}
 }
 
-func TestAnEstimateThatTakesTooLongIsEnded(t *testing.T) {
+func TestEstimate_Timeout(t *testing.T) {
 	c := newFleet(t, "", "n1")
-	c.brings(map[string]string{sample.Form: "#!/bin/sh\nexec sleep 600\n", sample.Index: sure})
+	c.stageMigrations(map[string]string{sample.Form: "#!/bin/sh\nexec sleep 600\n", sample.Index: estimatingScript})
 	u := c.members["n1"].up
 	question, err := json.Marshal(readiness.EstimateQuestion{Question: ledger.Ask(u.Store, c.look("n1").Upgrade), Within: 50 * time.Millisecond})
 	c.do(err)
@@ -151,13 +151,13 @@ func TestAnEstimateThatTakesTooLongIsEnded(t *testing.T) {
 	}
 }
 
-func TestWithoutMigrationsNobodyIsAsked(t *testing.T) {
+func TestEstimate_NoMigrations(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	c.members["n1"].answers["/upgrade/estimate"] = func(context.Context, json.RawMessage) (any, error) {
-		t.Error("it was asked")
+		t.Error("an estimate was requested")
 		return []readiness.Estimate{}, nil
 	}
-	if found := c.told(model.Options{}); len(found) > 0 {
+	if found := c.migrationFindings(model.Options{}); len(found) > 0 {
 		t.Errorf("found %+v", found)
 	}
 }

@@ -28,8 +28,8 @@ func script(t *testing.T, text string) (path string) {
 	return path
 }
 
-// noting is a hook that notes what it was told, and the file it does that in.
-func noting(t *testing.T) (hook, file string) {
+// recordingHook returns a hook that appends its environment to a file, and that file.
+func recordingHook(t *testing.T) (hook, file string) {
 	t.Helper()
 	file = filepath.Join(t.TempDir(), "told")
 	return script(t, fmt.Sprintf(`env | grep -v '^PWD=\|^SHLVL=\|^_=\|^OLDPWD=' | sort | tr '\n' ' ' >>%s; echo >>%s`, file, file)), file
@@ -44,8 +44,8 @@ func linesOf(t *testing.T, file string) []string {
 	return strings.Split(strings.TrimSpace(string(raw)), "\n")
 }
 
-// over ends the turn of n1 as after a swap.
-func over(c *fleet, to model.Step, steps ...model.Step) {
+// endTurn moves n1's turn through steps and then to the step to.
+func endTurn(c *fleet, to model.Step, steps ...model.Step) {
 	for i, step := range append(steps, to) {
 		if i > 0 {
 			c.done(fsm.OpTurnStep, fsm.TurnStep{ID: stagedID, Member: "n1", Attempt: 1, From: steps[i-1], To: step})
@@ -53,52 +53,52 @@ func over(c *fleet, to model.Step, steps ...model.Step) {
 	}
 }
 
-func TestHooksRunOnceAroundATurn(t *testing.T) {
-	c, around := draining(t, model.Options{}, "n1", "n2", "n3")
+func TestHooks_RunOncePerTurn(t *testing.T) {
+	c, process := draining(t, model.Options{}, "n1", "n2", "n3")
 	u := c.members["n1"].up
-	told, file := noting(t)
+	recorder, file := recordingHook(t)
 	t.Setenv("LEAKED", "a secret of the daemon's")
-	u.hooks.Paths = hook.Paths{Drain: told, Post: told}
+	u.hooks.Paths = hook.Paths{Drain: recorder, Post: recorder}
 	turn := "PATH=" + os.Getenv("PATH") + " THESEUS_FROM=1.0.0 THESEUS_HOOK=%s THESEUS_MEMBER=name-of-n1 THESEUS_TO=1.1.0"
 	u.hooks.Self.Name, u.hooks.Self.Version = "name-of-n1", "1.0.0"
 
 	if err := u.holder.Drain(t.Context(), c.look("n1")); err != nil {
 		t.Fatal(err)
 	}
-	if step := c.look("n1").Upgrade.Member("n1").Step; step != model.StepDraining || around.lame {
-		t.Errorf("when the drain hook has run it is at %s, a lame duck: %t", step, around.lame)
+	if step := c.look("n1").Upgrade.Member("n1").Step; step != model.StepDraining || process.lame {
+		t.Errorf("after the drain hook: step %s, lame duck: %t", step, process.lame)
 	}
 	if acted, err := u.hooks.AfterTurn(t.Context(), c.look("n1")); acted || err != nil {
-		t.Errorf("while it drains the post hook runs: %v", err)
+		t.Errorf("the post hook ran during the drain: %v", err)
 	}
-	if err := asksWell(t, u); err != nil {
-		t.Errorf("while it drains it is not well: %v", err)
+	if err := checkHealth(t, u); err != nil {
+		t.Errorf("unhealthy during the drain: %v", err)
 	}
 	if err := u.holder.Drain(t.Context(), c.look("n1")); err != nil {
 		t.Fatal(err)
 	}
-	over(c, model.StepDone, model.StepLeaving, model.StepProbation)
-	if err := asksWell(t, u); model.KindOf(err) != model.Unavailable {
-		t.Errorf("before the post hook has run another member may go: %v", err)
+	endTurn(c, model.StepDone, model.StepLeaving, model.StepProbation)
+	if err := checkHealth(t, u); model.KindOf(err) != model.Unavailable {
+		t.Errorf("health before the post hook: %v, want Unavailable", err)
 	}
-	u.hooks = hook.New(u.hooks.Config) // the next life
+	u.hooks = hook.New(u.hooks.Config) // as after a restart
 	u.hooks.Self.Version = "1.1.0"
 	for range 3 {
 		if _, err := u.hooks.AfterTurn(t.Context(), c.look("n1")); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := asksWell(t, u); err != nil {
-		t.Errorf("when all is over: %v", err)
+	if err := checkHealth(t, u); err != nil {
+		t.Errorf("unhealthy after the post hook: %v", err)
 	}
 	want := []string{fmt.Sprintf(turn, "drain"), fmt.Sprintf(turn, "post")}
 	if diff := cmp.Diff(want, trimmed(linesOf(t, file))); diff != "" {
-		t.Errorf("the hooks were told: %s", diff)
+		t.Errorf("hook environments: %s", diff)
 	}
 }
 
-// asksWell asks a member whether it is well; its loop goes on.
-func asksWell(t *testing.T, u *Upgrader) error {
+// checkHealth checks a member's health while its loop keeps running.
+func checkHealth(t *testing.T, u *Upgrader) error {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -122,12 +122,12 @@ func trimmed(lines []string) (all []string) {
 	return all
 }
 
-func TestADrainHookThatFailsGivesTheTurnBackAndThenFailsTheMember(t *testing.T) {
-	c, around := draining(t, model.Options{}, "n1", "n2", "n3")
+func TestDrainHook_Failure(t *testing.T) {
+	c, process := draining(t, model.Options{}, "n1", "n2", "n3")
 	u := c.members["n1"].up
-	told, file := noting(t)
+	recorder, file := recordingHook(t)
 	var rested []int
-	u.hooks.Paths = hook.Paths{Drain: script(t, `echo "the balancer says"; echo no >&2; exit 3`), Post: told}
+	u.hooks.Paths = hook.Paths{Drain: script(t, `echo "the balancer says"; echo no >&2; exit 3`), Post: recorder}
 	u.hooks.Rest = func(failures int) time.Duration { rested = append(rested, failures); return 0 }
 
 	for attempt := 1; attempt <= rollout.Attempts; attempt++ {
@@ -145,22 +145,22 @@ func TestADrainHookThatFailsGivesTheTurnBackAndThenFailsTheMember(t *testing.T) 
 		}
 		row := c.look("n1").Upgrade.Member("n1")
 		reason := "drain hook " + u.hooks.Drain + ": exit status 3: the balancer says no"
-		if row.Step != want || row.Reason != reason || around.lame {
-			t.Errorf("attempt %d: it is at %s, %q, a lame duck: %t", attempt, row.Step, row.Reason, around.lame)
+		if row.Step != want || row.Reason != reason || process.lame {
+			t.Errorf("attempt %d: step %s, reason %q, lame duck: %t", attempt, row.Step, row.Reason, process.lame)
 		}
 		if _, err := u.hooks.AfterTurn(t.Context(), c.look("n1")); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if got := linesOf(t, file); len(got) != rollout.Attempts {
-		t.Errorf("the post hook was told %q", got)
+		t.Errorf("post hook runs: %q", got)
 	}
 	if diff := cmp.Diff([]int{1, 2}, rested); diff != "" {
-		t.Errorf("rests: %s", diff)
+		t.Errorf("retry delays: %s", diff)
 	}
 }
 
-func TestAPostHookThatFailsIsToldAndChangesNothing(t *testing.T) {
+func TestPostHook_FailureIsOnlyNoted(t *testing.T) {
 	c, _ := draining(t, model.Options{}, "n1", "n2", "n3")
 	u := c.members["n1"].up
 	u.hooks.Paths = hook.Paths{Post: script(t, `echo no >&2; exit 1`)}
@@ -169,15 +169,15 @@ func TestAPostHookThatFailsIsToldAndChangesNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	over(c, model.StepDone, model.StepDraining, model.StepLeaving, model.StepProbation)
+	endTurn(c, model.StepDone, model.StepDraining, model.StepLeaving, model.StepProbation)
 	for range 2 {
 		if _, err := u.hooks.AfterTurn(t.Context(), c.look("n1")); err != nil {
 			t.Fatal(err)
 		}
 	}
 	up := c.look("n1").Upgrade
-	said := slices.DeleteFunc(slices.Clone(up.Transcript), func(l string) bool { return !strings.Contains(l, "post hook") })
-	if len(said) != 1 || !strings.Contains(said[0], ": exit status 1: no") || up.Member("n1").Step != model.StepDone {
-		t.Errorf("n1 is at %s, told: %q", up.Member("n1").Step, said)
+	got := slices.DeleteFunc(slices.Clone(up.Transcript), func(l string) bool { return !strings.Contains(l, "post hook") })
+	if len(got) != 1 || !strings.Contains(got[0], ": exit status 1: no") || up.Member("n1").Step != model.StepDone {
+		t.Errorf("step %s, transcript %q", up.Member("n1").Step, got)
 	}
 }

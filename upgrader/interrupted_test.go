@@ -8,9 +8,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// A member that is stopped ends what it does for an upgrade halfway: no build, and no
-// archive, is to blame for that.
-func TestAMemberThatIsStoppedBlamesNothing(t *testing.T) {
+// A shutdown interrupts trial runs and attestations. That must not be recorded as a bad build or package.
+func TestShutdown_RecordsNoFailure(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	u := c.members["n1"].up
 	u.candidate.Self.Image = "sha256:old"
@@ -19,12 +18,12 @@ func TestAMemberThatIsStoppedBlamesNothing(t *testing.T) {
 	c.done(fsm.OpUpgradeRun, fsm.UpgradeStart{ID: stagedID, Members: c.look("n1").Upgrade.Members})
 
 	if err := u.candidate.Check(stopped, c.look("n1").Upgrade); err == nil {
-		t.Error("the trial run had an outcome")
+		t.Error("an interrupted trial run returned no error")
 	}
 	p := c.look("n1")
 	p.Staging = &model.Staging{ID: "s", Archive: p.Upgrade.Archive, Sealed: true, Answers: map[string]model.Vote{"n1": {}}}
 	if _, err := u.attester.Attend(stopped, p); err == nil {
-		t.Error("the archive was judged")
+		t.Error("an interrupted attestation returned no error")
 	}
 	if row := c.look("n1").Upgrade.Member("n1"); row.Checked != 0 || len(row.Findings) > 0 {
 		t.Errorf("the record says %+v", row)
@@ -33,6 +32,6 @@ func TestAMemberThatIsStoppedBlamesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	if row := c.look("n1").Upgrade.Member("n1"); row.Checked == 0 || len(row.Findings) == 0 {
-		t.Errorf("its next life has found nothing: %+v", row)
+		t.Errorf("the repeated trial run has no findings: %+v", row)
 	}
 }

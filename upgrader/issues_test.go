@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func TestTheIssuesKnowTheUpgradeThatWasStopped(t *testing.T) {
+func TestIssues_StoppedUpgrade(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2")
 	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: c.look("n1").Upgrade.Members})
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: stagedID, From: model.PhaseChecking, To: model.PhaseRolling})

@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	retryDelay = 100 * time.Millisecond // after an error
-	lateEvery  = 5 * time.Second        // between recovery attempts while the store is stopped
-	restEvery  = 5 * time.Second        // between passes while no upgrade is active
-	restPause  = 50 * time.Millisecond  // least time between passes while idle or failing; most changes concern no upgrade
+	retryDelay       = 100 * time.Millisecond // after an error
+	recoveryInterval = 5 * time.Second        // between recovery attempts while the store is stopped
+	idleInterval     = 5 * time.Second        // between passes while no upgrade is active
+	minPassInterval  = 50 * time.Millisecond  // minimum time between passes while idle or failing; most changes concern no upgrade
 )
 
 // duty is one task of the loop. It must be safe to repeat after a crash.
@@ -51,30 +51,30 @@ func (u *Upgrader) Run(ctx context.Context) error {
 		return err
 	}
 	for ctx.Err() == nil {
-		u.goOn(ctx, u.duties())
+		u.runOnce(ctx, u.duties())
 	}
 	return ctx.Err()
 }
 
-// goOn makes one pass and, unless it acted, waits until the next is due.
-func (u *Upgrader) goOn(ctx context.Context, duties []duty) {
+// runOnce makes one pass and, unless it acted, waits until the next is due.
+func (u *Upgrader) runOnce(ctx context.Context, duties []duty) {
 	u.loop.Busy(0)
 	began, changed, led := time.Now(), u.Store.Steered(), u.Cluster.Leadership()
 	u.loop.Pass()
-	acted, nap := u.pass(ctx, duties)
-	u.loop.Busy(nap)
+	acted, sleep := u.pass(ctx, duties)
+	u.loop.Busy(sleep)
 	if acted {
 		return
 	}
 	select {
 	case <-ctx.Done():
 	case <-changed:
-		if nap >= restEvery || u.troubles.lasting() {
-			launch.Pause(ctx, time.Until(began.Add(restPause)))
+		if sleep >= idleInterval || u.troubles.persistent() {
+			launch.Pause(ctx, time.Until(began.Add(minPassInterval)))
 		}
 	case <-led:
 	case <-u.loop.Woken():
-	case <-time.After(nap):
+	case <-time.After(sleep):
 	}
 }
 
@@ -87,7 +87,7 @@ func (u *Upgrader) lookAtDaemon() (ledger.Picture, error) {
 
 // pass reads the record once and performs at most one duty. If none acted, nap is how long the loop
 // may sleep unless the record changes.
-func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, nap time.Duration) {
+func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, sleep time.Duration) {
 	u.troubles.begin()
 	p, err := u.look()
 	if errors.Is(err, fsm.ErrNotFound) {
@@ -95,7 +95,7 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, nap tim
 	}
 	if u.Store.Fault() != nil {
 		u.troubles.note(ctx, "continue after the store has stopped", u.follower.GoOn(ctx, p.Daemon()))
-		return false, lateEvery
+		return false, recoveryInterval
 	}
 	if err != nil {
 		u.troubles.note(ctx, "read the record", err)
@@ -115,15 +115,15 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, nap tim
 			return true, 0
 		}
 	}
-	if atRest(p) {
-		return false, restEvery
+	if isIdle(p) {
+		return false, idleInterval
 	}
 	return false, u.driver.Nap(p)
 }
 
-// atRest reports whether no upgrade depends on the passing of time. Anything that starts one
+// isIdle reports whether no upgrade depends on the passing of time. Anything that starts one
 // changes the record.
-func atRest(p ledger.Picture) bool {
+func isIdle(p ledger.Picture) bool {
 	over := func(up *model.Upgrade) bool { return up == nil || up.Completed && up.Turn == nil }
 	return p.Staging == nil && over(p.Upgrade) && over(p.Release)
 }
@@ -160,7 +160,7 @@ func (u *Upgrader) self(ctx context.Context, p ledger.Picture) model.Member {
 	} else if adopted, _ := u.agent.Instances(); len(adopted) > 0 {
 		self.Issues = append(self.Issues, fmt.Sprintf("its host has adopted %s, and the cluster is at protocol level %d, which has no services: complete an upgrade of every member to this release", adopted[0].Service, p.Cluster.Level))
 	}
-	for i, issue := range self.Issues { // as the record will have them: a path may hold any bytes
+	for i, issue := range self.Issues { // match the stored form: a path may contain invalid UTF-8
 		self.Issues[i] = strings.ToValidUTF8(issue, "\uFFFD")
 	}
 	if before, known := p.Members[self.ID]; known {

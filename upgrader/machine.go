@@ -31,12 +31,12 @@ func (u *Upgrader) machine(ctx context.Context, q readiness.Question) ([]model.F
 	needs := u.needs(q)
 	needs.Supervised = u.Own.Supervised || launch.Supervised()
 	found = append(found, preflight.Here(u.DataDir).Look(needs)...)
-	found = append(found, u.withdrawn(ctx, q)...)
+	found = append(found, u.checkSignature(ctx, q)...)
 	return append(found, u.Hooks.Check()...), nil
 }
 
-// withdrawn returns a finding if the staged package's signing keys are no longer trusted.
-func (u *Upgrader) withdrawn(ctx context.Context, q readiness.Question) []model.Finding {
+// checkSignature returns a finding if the staged package's signing keys are no longer trusted.
+func (u *Upgrader) checkSignature(ctx context.Context, q readiness.Question) []model.Finding {
 	p, err := u.look()
 	if err != nil || p.Upgrade == nil || p.Upgrade.Archive.Digest != q.Archive {
 		return nil
@@ -59,14 +59,14 @@ func findings(prerequisites []binary.Finding) (found []model.Finding) {
 // needs returns the requirements on this host: space for the trial run's copies and for the package
 // if it is not here yet, plus the package's own requirements.
 func (u *Upgrader) needs(q readiness.Question) preflight.Needs {
-	room := u.trials.Room() + uint64(max(q.Disk, 0))
+	space := u.trials.Room() + uint64(max(q.Disk, 0))
 	if have, err := u.Store.Archives(); err == nil && q.Archive != "" && !slices.Contains(have, q.Archive) {
-		room += uint64(q.Size + q.Size/8)
+		space += uint64(q.Size + q.Size/8)
 	}
 	p, err := u.look()
 	migrates := err == nil && p.Upgrade != nil && len(p.Upgrade.Archive.Migrations) > 0
 	return preflight.Needs{
-		Room: room, Memory: uint64(max(q.Memory, 0)), Programs: migrates || u.Hooks != hook.Paths{},
+		Room: space, Memory: uint64(max(q.Memory, 0)), Programs: migrates || u.Hooks != hook.Paths{},
 		Migrations: migrates && p.Upgrade.Archive.Digest == q.Archive && !p.Members[u.Self.ID].Observer,
 	}
 }
@@ -91,7 +91,7 @@ func (u *Upgrader) lostBinary(p ledger.Picture) string {
 }
 
 func (u *Upgrader) answerStanding(ctx context.Context, _ json.RawMessage) (any, error) {
-	well, err := u.health.Health(ctx)
+	health, err := u.health.Health(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -99,12 +99,12 @@ func (u *Upgrader) answerStanding(ctx context.Context, _ json.RawMessage) (any, 
 	if err != nil {
 		return nil, model.Problemf(model.Unavailable, "%v", err)
 	}
-	return verify.Standing{Health: well, Version: u.Self.Version, Lost: lost}, nil
+	return verify.Standing{Health: health, Version: u.Self.Version, Lost: lost}, nil
 }
 
-// room returns the reasons why this member lacks space for a package, by the same rule as the
+// spaceRefusals returns the reasons why this member lacks space for a package, by the same rule as the
 // preflight check.
-func (u *Upgrader) room(a model.Archive) []string {
+func (u *Upgrader) spaceRefusals(a model.Archive) []string {
 	return preflight.Refusals(preflight.Here(u.DataDir).Room(u.needs(readiness.AsksFor(a)).Room))
 }
 

@@ -25,35 +25,35 @@ import (
 	"github.com/theseusd/theseus/upgrader/trial"
 )
 
-// panel is a cluster that is drawn: one store, and members that answer what was drawn.
-type panel struct {
-	lone
+// randomCluster is a generated cluster: one store, and members with generated responses.
+type randomCluster struct {
+	soloCluster
 	cluster model.Cluster
 	voters  []string
-	members map[string]panelist
+	members map[string]fakeMember
 	archive model.Archive
 }
 
-// panelist is what a member answers.
-type panelist struct {
+// fakeMember holds a member's responses.
+type fakeMember struct {
 	silent bool
-	found  []model.Finding // of its machine
-	behind time.Duration   // its clock
+	found  []model.Finding // preflight findings
+	behind time.Duration   // clock offset
 	trial  []string
 	unfit  bool   // it cannot run migrations
-	holds  string // the digest of its records
+	digest string // the digest of its records
 }
 
-func (p *panel) Voters() []string { return p.voters }
+func (p *randomCluster) Voters() []string { return p.voters }
 
-func (p *panel) Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error) {
+func (p *randomCluster) Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error) {
 	if err := fsm.Gate(c.Op, p.cluster); err != nil {
 		return fsm.Answer{}, err
 	}
-	return p.lone.Propose(ctx, c)
+	return p.soloCluster.Propose(ctx, c)
 }
 
-func (p *panel) Call(_ context.Context, member, path string, _, out any) error {
+func (p *randomCluster) Call(_ context.Context, member, path string, _, out any) error {
 	m := p.members[member]
 	if m.silent {
 		return errors.New("connection refused")
@@ -62,7 +62,7 @@ func (p *panel) Call(_ context.Context, member, path string, _, out any) error {
 		peer.PathHealth:      peer.Health{},
 		"/upgrade/preflight": readiness.Answer{Heard: time.Now().Add(-m.behind), Said: time.Now().Add(-m.behind), Findings: m.found},
 		"/upgrade/check":     trial.Result{Findings: m.trial},
-		"/upgrade/digest":    map[string]string{"digest": m.holds},
+		"/upgrade/digest":    map[string]string{"digest": m.digest},
 		"/upgrade/estimate":  p.estimates(m),
 	}
 	raw, err := json.Marshal(answers[path])
@@ -72,38 +72,38 @@ func (p *panel) Call(_ context.Context, member, path string, _, out any) error {
 	return json.Unmarshal(raw, out)
 }
 
-func (p *panel) estimates(m panelist) (all []readiness.Estimate) {
+func (p *randomCluster) estimates(m fakeMember) (all []readiness.Estimate) {
 	for _, one := range p.archive.Migrations {
 		all = append(all, readiness.Estimate{Name: one.Name, Items: 1, Commits: 1, Unfit: m.unfit, Error: map[bool]string{true: "start it: no such file"}[m.unfit]})
 	}
 	return all
 }
 
-// draw is what a panel is drawn from. In half of them nothing is wrong.
-type draw struct {
-	roll func(what string, n int) int
-	well bool
+// generator makes the random choices for a cluster. Half of the clusters have no problems.
+type generator struct {
+	roll    func(what string, n int) int
+	healthy bool
 }
 
-func (d draw) one(what string, in int) bool { return d.roll(what, in) == 0 }
+func (d generator) one(what string, in int) bool { return d.roll(what, in) == 0 }
 
-// ill is one for what refuses a start.
-func (d draw) ill(what string, in int) bool { return !d.well && d.one(what, in) }
+// problem is like one, for a condition that refuses a start. It is never true in a healthy cluster.
+func (d generator) problem(what string, in int) bool { return !d.healthy && d.one(what, in) }
 
-// anyPanel is a cluster in any state that the records can be in.
-func anyPanel(t judge, dir string, roll draw) *Upgrader {
+// anyCluster generates a cluster whose records may be in any state.
+func anyCluster(t fataler, dir string, roll generator) *Upgrader {
 	s, err := store.Open(dir, store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &panel{lone: lone{store: s}, members: map[string]panelist{}, archive: anyArchive(roll)}
+	p := &randomCluster{soloCluster: soloCluster{store: s}, members: map[string]fakeMember{}, archive: anyArchive(roll)}
 	p.cluster = model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}
-	if roll.ill("failed before", 6) {
+	if roll.problem("failed before", 6) {
 		p.cluster.Failed = map[string]string{p.archive.Digest: "it died three times"}
 	}
 	u := New(Config{Store: s, Cluster: p, Self: model.Member{ID: "n1"}})
 	do := func(op fsm.Op, body any) {
-		if a, err := p.lone.Propose(context.Background(), fsm.New(op, body)); err != nil || a.Err() != nil {
+		if a, err := p.soloCluster.Propose(context.Background(), fsm.New(op, body)); err != nil || a.Err() != nil {
 			t.Fatalf("%s: %v, %v", op, err, a.Err())
 		}
 	}
@@ -123,15 +123,15 @@ func anyPanel(t judge, dir string, roll draw) *Upgrader {
 	if roll.one("one before", 4) {
 		stage(model.Upgrade{ID: "before", Archive: model.Archive{Digest: "cd", Version: "1.0.0"}, Phase: model.PhaseFinished, Completed: true})
 	}
-	if !roll.ill("nothing staged", 10) {
+	if !roll.problem("nothing staged", 10) {
 		stage(anyUpgrade(roll, p.archive, start.Defaults()))
 	}
 	return u
 }
 
-func anyArchive(roll draw) model.Archive {
+func anyArchive(roll generator) model.Archive {
 	a := model.Archive{Digest: "ab", Version: "1.1.0", Images: map[string]string{"linux/amd64": sample.NewImage}}
-	if roll.ill("rules", 5) {
+	if roll.problem("rules", 5) {
 		a.Rules = &model.Rules{Companions: map[string]string{"mke": ">= 3.4"}}
 	}
 	if roll.one("migrations", 3) {
@@ -140,13 +140,13 @@ func anyArchive(roll draw) model.Archive {
 	return a
 }
 
-func anyMember(roll draw, id string) (model.Member, panelist) {
+func anyMember(roll generator, id string) (model.Member, fakeMember) {
 	m := model.Member{ID: id, Name: id, Version: "1.0.0", Image: sample.OldImage, Platform: "linux/amd64", Observer: id != "n1" && roll.one("observer", 5)}
-	answers := panelist{silent: roll.ill("silent", 12), unfit: roll.ill("unfit", 12)}
+	answers := fakeMember{silent: roll.problem("silent", 12), unfit: roll.problem("unfit", 12)}
 	if roll.one("ahead", 6) {
 		m.Version, m.Image = "1.1.0", sample.NewImage
 	}
-	if roll.well {
+	if roll.healthy {
 		return m, answers
 	}
 	switch roll.roll("ailment", 20) {
@@ -163,22 +163,22 @@ func anyMember(roll draw, id string) (model.Member, panelist) {
 	case 10:
 		answers.trial = []string{"cannot read members"}
 	case 11:
-		answers.holds = "other records"
+		answers.digest = "other records"
 	}
 	return m, answers
 }
 
-func anyUpgrade(roll draw, a model.Archive, o model.Options) model.Upgrade {
+func anyUpgrade(roll generator, a model.Archive, o model.Options) model.Upgrade {
 	up := model.Upgrade{ID: "u", Archive: a, Phase: model.PhaseStaged, Options: o}
 	if roll.one("moved", 2) {
 		phases := []model.Phase{model.PhaseChecking, model.PhaseRolling, model.PhaseVerifying, model.PhaseMigrating, model.PhaseReverting, model.PhaseFinished, model.PhaseFailed, model.PhaseFailed, model.PhaseFailed}
 		up.Phase, up.Runs = phases[roll.roll("phase", len(phases))], 1
-		up.Stop, up.Options.Hold = roll.ill("stop", 10), roll.one("held", 2)
+		up.Stop, up.Options.Hold = roll.problem("stop", 10), roll.one("held", 2)
 	}
-	if up.Phase != model.PhaseStaged && up.Phase != model.PhaseChecking && roll.ill("out", 5) {
+	if up.Phase != model.PhaseStaged && up.Phase != model.PhaseChecking && roll.problem("out", 5) {
 		up.Turn = &model.Turn{Member: "n1", Back: up.Phase == model.PhaseFailed || up.Phase == model.PhaseReverting}
 	}
-	if up.Runs > 0 && roll.ill("roll-back", 10) {
+	if up.Runs > 0 && roll.problem("roll-back", 10) {
 		up.Rollback = "admin"
 	}
 	if roll.one("left out at stage", 8) {
@@ -190,8 +190,8 @@ func anyUpgrade(roll draw, a model.Archive, o model.Options) model.Upgrade {
 	return up
 }
 
-// anyOrder is the body of a run, with any of its options.
-func anyOrder(roll draw) []byte {
+// anyStartBody generates the body of a start request with random options.
+func anyStartBody(roll generator) []byte {
 	now := time.Now().UTC()
 	at := func(d time.Duration) string { return now.Add(d).Format(time.RFC3339) }
 	values := map[string][]any{
@@ -212,25 +212,25 @@ func anyOrder(roll draw) []byte {
 		"soak":      {"1h", "0s", "-1s"},
 		"stall":     {"5m", "0s"}, "healthWait": {"90s"}, "maxUnavailable": {1, "0%"},
 	}
-	said := map[string]any{}
+	body := map[string]any{}
 	for _, name := range optionNames() {
 		if all := values[name]; len(all) == 0 {
-			panic("the property draws no " + name)
+			panic("no sample values for option " + name)
 		} else if roll.one(name, 6) {
-			said[name] = all[0]
-			if !roll.well {
-				said[name] = all[min(roll.roll("value", len(all)), roll.roll("better value", len(all)))] // the last are bad
+			body[name] = all[0]
+			if !roll.healthy {
+				body[name] = all[min(roll.roll("value", len(all)), roll.roll("better value", len(all)))] // prefer the first values; the last ones are invalid
 			}
 		}
 	}
-	raw, err := json.Marshal(said)
+	raw, err := json.Marshal(body)
 	if err != nil {
 		panic(err)
 	}
 	return raw
 }
 
-// optionNames are the fields of the body of a run.
+// optionNames returns the fields of a start request.
 func optionNames() (names []string) {
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[start.Body]()) {
 		names = append(names, f.Tag.Get("json"))
@@ -239,7 +239,7 @@ func optionNames() (names []string) {
 	return names
 }
 
-func TestACheckThatIsOKMeansAStartThatIsAccepted(t *testing.T) {
+func TestCheck_AgreesWithStart(t *testing.T) {
 	outcomes := map[string]int{}
 	for rounds := 0; rounds < 20 && (outcomes["started"] == 0 || outcomes["refused"] == 0); rounds++ { // with -short a round is 20 draws
 		rapid.Check(t, func(rt *rapid.T) {
@@ -247,21 +247,21 @@ func TestACheckThatIsOKMeansAStartThatIsAccepted(t *testing.T) {
 			if err != nil {
 				rt.Fatal(err)
 			}
-			roll := draw{roll: drawn(rt)}
-			roll.well = roll.one("well", 2)
-			u := anyPanel(rt, dir, roll)
+			roll := generator{roll: rapidRoll(rt)}
+			roll.healthy = roll.one("well", 2)
+			u := anyCluster(rt, dir, roll)
 			defer u.Store.Close()
-			outcomes[checkThenStart(rt, u, anyOrder(roll))]++
+			outcomes[checkThenStart(rt, u, anyStartBody(roll))]++
 		})
 	}
 	if outcomes["started"] == 0 || outcomes["refused"] == 0 {
-		t.Errorf("it holds for nothing: %v", outcomes)
+		t.Errorf("want both started and refused cases, got %v", outcomes)
 	}
 	t.Log(outcomes)
 }
 
-// checkThenStart holds a start to what a check said a moment before.
-func checkThenStart(t judge, u *Upgrader, body []byte) (outcome string) {
+// checkThenStart asserts that a start agrees with the check just before it.
+func checkThenStart(t fataler, u *Upgrader, body []byte) (outcome string) {
 	ctx := context.Background()
 	report, malformed := u.Checker.Report(ctx, body)
 	before, err := u.look()
@@ -276,7 +276,7 @@ func checkThenStart(t judge, u *Upgrader, body []byte) (outcome string) {
 		return "malformed"
 	}
 	if refusal != nil {
-		holdRefusal(t, body, report, refusal)
+		checkRefusal(t, body, report, refusal)
 		return "refused"
 	}
 	after, err := u.look()
@@ -290,22 +290,22 @@ func checkThenStart(t judge, u *Upgrader, body []byte) (outcome string) {
 	case after.Upgrade.Schedule != nil:
 		return "scheduled"
 	}
-	t.Fatalf("%s: it was accepted, and nothing came of it: %+v", body, after.Upgrade)
+	t.Fatalf("%s: the start was accepted but had no effect: %+v", body, after.Upgrade)
 	return ""
 }
 
-func holdRefusal(t judge, body []byte, report model.CheckReport, refusal error) {
-	var said []string
+func checkRefusal(t fataler, body []byte, report model.CheckReport, refusal error) {
+	var all []string
 	for _, f := range report.Refusals() {
-		said = append(said, f.String())
+		all = append(all, f.String())
 	}
 	var p *model.Problem
 	if report.OK || !errors.As(refusal, &p) {
 		t.Fatalf("%s: the check is ok: %t, and the start is refused: %v", body, report.OK, refusal)
 	}
 	for _, message := range p.Messages {
-		if !slices.Contains(said, message) {
-			t.Fatalf("%s: the start is refused with\n%s\nand the check finds\n%s", body, message, strings.Join(said, "\n"))
+		if !slices.Contains(all, message) {
+			t.Fatalf("%s: the start is refused with\n%s\nand the check finds\n%s", body, message, strings.Join(all, "\n"))
 		}
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
-// unstagedAfterTheFirst is a cluster at 1.0.0 whose upgrade to 1.1.0 was unstaged when n1 was
-// through, with the images that its members ran and run.
+// unstagedAfterTheFirst returns a cluster at 1.0.0 whose upgrade to 1.1.0 was unstaged after n1's turn. kept
+// is the path of the previous binary.
 func unstagedAfterTheFirst(t *testing.T, kept string) *fleet {
 	t.Helper()
 	c := newFleet(t, kept, "n1", "n2")
@@ -29,8 +29,8 @@ func unstagedAfterTheFirst(t *testing.T, kept string) *fleet {
 	return c
 }
 
-// committed has every member vote for a staging, and the leader make the upgrade of it.
-func (c *fleet) committed(staging string) {
+// commitStaging has every member attest a staging, and the leader commit it.
+func (c *fleet) commitStaging(staging string) {
 	c.t.Helper()
 	c.done(fsm.OpStageSeal, fsm.StageRef{ID: staging})
 	for _, op := range []fsm.Op{fsm.OpStageAnswer, fsm.OpStageAttest} {
@@ -43,12 +43,12 @@ func (c *fleet) committed(staging string) {
 	}
 }
 
-// staged has the members plan an upgrade to another archive.
+// staged stages another package and returns its upgrade.
 func (c *fleet) staged(version, image string) *model.Upgrade {
 	c.t.Helper()
 	a := model.Archive{Digest: "cd", Version: version, Images: map[string]string{platform(): image}}
 	c.done(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: "next", Archive: a}})
-	c.committed("next")
+	c.commitStaging("next")
 	return c.look("n1").Upgrade
 }
 
@@ -61,7 +61,7 @@ func executable(t *testing.T) string {
 	return path
 }
 
-func TestAMemberKeepsItsWayBackWhenAnUpgradeIsUnstagedInTheMiddle(t *testing.T) {
+func TestOrigin_SurvivesUnstage(t *testing.T) {
 	path := executable(t)
 	old := imageAt(t, path)
 	c := unstagedAfterTheFirst(t, path)
@@ -75,7 +75,7 @@ func TestAMemberKeepsItsWayBackWhenAnUpgradeIsUnstagedInTheMiddle(t *testing.T) 
 		return err == nil
 	}
 	if !keeps() {
-		t.Error("unstaged in the middle, n1 has lost what it ran before")
+		t.Error("n1 lost its previous binary at the unstage")
 	}
 	up := c.staged("1.1.0", "sha256:new")
 	if row := up.Member("n1"); row.From != "1.0.0" || row.Image != old {
@@ -85,7 +85,7 @@ func TestAMemberKeepsItsWayBackWhenAnUpgradeIsUnstagedInTheMiddle(t *testing.T) 
 	c.runs("n2", "1.1.0", "sha256:new")
 	back, _ := rollout.TurnBack(rollout.Look(up, u.driver.See(c.look("n1")))).Body.(fsm.UpgradeRevert)
 	if strings.Join(back.Going, " ") != "n1 n2" {
-		t.Errorf("a rollback takes back %q", back.Going)
+		t.Errorf("a rollback reverts %q", back.Going)
 	}
 	if why := report.BoundText(c.look("n1")); why != "" || !keeps() {
 		t.Errorf("it cannot be rolled back: %s", why)
@@ -97,13 +97,13 @@ func TestAMemberKeepsItsWayBackWhenAnUpgradeIsUnstagedInTheMiddle(t *testing.T) 
 		t.Fatal(err)
 	}
 	if _, err := u.Own.Kept(old); err == nil {
-		t.Error("the cluster is where n1 is, and it keeps what it ran before")
+		t.Error("n1 keeps its previous binary after the cluster has reached its version")
 	}
 }
 
-// A member that goes on from a version in between keeps that one for its swap, and what it
-// ran at first for a rollback.
-func TestAMemberThatGoesOnFromAVersionInBetweenKeepsTheFirst(t *testing.T) {
+// A member that upgrades from an intermediate version keeps that binary for its swap, and its original one
+// for a rollback.
+func TestOrigin_IntermediateVersion(t *testing.T) {
 	path := executable(t)
 	c := unstagedAfterTheFirst(t, path)
 	u := c.members["n1"].up
@@ -128,9 +128,9 @@ func TestAMemberThatGoesOnFromAVersionInBetweenKeepsTheFirst(t *testing.T) {
 	}
 }
 
-// Who came into an upgrade on a later version than the cluster's, and not by an upgrade, has
-// nothing to roll back to: that is said before the start and after, and a rollback is refused.
-func TestAnUpgradeThatCannotBeRolledBackSaysSo(t *testing.T) {
+// A member that entered the upgrade on a later version than the cluster's has no binary to roll back to. That
+// is reported before and after the start, and a rollback is refused.
+func TestRollback_MemberOnLaterVersion(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2")
 	c.runs("n2", "1.0.0", "sha256:old")
 	c.done(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: stagedID})
@@ -139,7 +139,7 @@ func TestAnUpgradeThatCannotBeRolledBackSaysSo(t *testing.T) {
 	p := c.look("n1")
 	soaks := model.Options{Soak: start.DefaultSoak}
 	if note := start.Note(p, soaks, "admin"); !strings.Contains(note, "cannot be rolled back ("+why) {
-		t.Errorf("it starts as %s", note)
+		t.Errorf("start note: %s", note)
 	}
 	if found := start.Binding(p); len(found) != 1 || found[0].Refuses() || !strings.Contains(found[0].What, why) {
 		t.Errorf("a check finds %+v", found)
@@ -151,15 +151,15 @@ func TestAnUpgradeThatCannotBeRolledBackSaysSo(t *testing.T) {
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: "next", From: model.PhaseChecking, To: model.PhaseFinished})
 	c.runs("n2", "1.1.0", "sha256:new")
 	if w := report.Waiting(c.look("n1")); !strings.Contains(w.What, "it cannot be rolled back: "+why) || strings.Contains(strings.Join(w.Choices, " "), "rollback") {
-		t.Errorf("it waits for %+v", w)
+		t.Errorf("Waiting = %+v", w)
 	}
 	if err := c.members["n1"].up.Control.Rollback(t.Context(), "admin"); model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "ha remove name-of-n1") {
 		t.Errorf("rolled back: %v", err)
 	}
 }
 
-func TestARollbackThatIsPausedGoesOnWhenItIsAskedForAgain(t *testing.T) {
-	u, l := ended(t, model.Options{})
+func TestRollback_RepeatResumes(t *testing.T) {
+	u, l := finishedUpgrade(t, model.Options{})
 	l.done(t, fsm.OpUpgradeRollback, fsm.UpgradeRollback{ID: "u", By: "admin"})
 	l.done(t, fsm.OpUpgradeRevert, fsm.UpgradeRevert{ID: "u", From: model.PhaseFinished, Going: []string{"n1"}})
 	l.done(t, fsm.OpUpgradePause, fsm.UpgradePause{ID: "u", By: "eve"})
@@ -167,12 +167,12 @@ func TestARollbackThatIsPausedGoesOnWhenItIsAskedForAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	if now, _ := l.params(t, u); now["paused"] != nil {
-		t.Errorf("it is paused by %+v", now["paused"])
+		t.Errorf("still paused by %+v", now["paused"])
 	}
 }
 
-func TestTheHistoryCountsTheAttemptsOfEachRun(t *testing.T) {
-	u, l := ended(t, model.Options{})
+func TestHistory_AttemptsPerRun(t *testing.T) {
+	u, l := finishedUpgrade(t, model.Options{})
 	l.done(t, fsm.OpUpgradeRollback, fsm.UpgradeRollback{ID: "u", By: "admin"})
 	l.done(t, fsm.OpUpgradeRevert, fsm.UpgradeRevert{ID: "u", From: model.PhaseFinished, Going: []string{"n1"}})
 	l.done(t, fsm.OpTurnBack, fsm.TurnRef{ID: "u", Member: "n1", Attempt: 1})
@@ -194,31 +194,31 @@ func TestTheHistoryCountsTheAttemptsOfEachRun(t *testing.T) {
 	}
 }
 
-// A member that has lost its previous binary says so by itself, and no rollback begins: it
-// would leave a cluster of two versions.
-func TestAMemberReportsThatItsPreviousBinaryIsLost(t *testing.T) {
+// A member reports the loss of its previous binary. A rollback is then refused, since it would leave two
+// versions.
+func TestRollback_PreviousBinaryLost(t *testing.T) {
 	c := newFleet(t, executable(t), "n1", "n2")
 	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Options: model.Options{Hold: true}, Members: c.look("n1").Upgrade.Members})
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: stagedID, From: model.PhaseChecking, To: model.PhaseFinished})
 	u := c.members["n2"].up
-	says := func() bool {
+	reports := func() bool {
 		t.Helper()
-		for range 2 { // the second one has nothing to add
+		for range 2 { // the second call changes nothing
 			if _, err := u.report(t.Context(), c.look("n2")); err != nil {
 				t.Fatal(err)
 			}
 		}
 		return rollout.KeepsNone(c.look("n1").Members["n2"])
 	}
-	if says() {
-		t.Errorf("it keeps its binary, and has the issues %q", c.look("n1").Members["n2"].Issues)
+	if reports() {
+		t.Errorf("issues although the binary is kept: %q", c.look("n1").Members["n2"].Issues)
 	}
 	aside := u.Own.Previous() + ".aside"
 	if err := os.Rename(u.Own.Previous(), aside); err != nil {
 		t.Fatal(err)
 	}
-	if !says() {
-		t.Error("nobody is told that its previous binary is gone")
+	if !reports() {
+		t.Error("the lost binary is not reported")
 	}
 	by := c.members["n1"].up.Control
 	if err := by.Rollback(t.Context(), "admin"); model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "name-of-n2 has lost its previous binary") {
@@ -227,8 +227,8 @@ func TestAMemberReportsThatItsPreviousBinaryIsLost(t *testing.T) {
 	if err := os.Rename(aside, u.Own.Previous()); err != nil {
 		t.Fatal(err)
 	}
-	if says() {
-		t.Error("it is back, and still missed")
+	if reports() {
+		t.Error("the restored binary is still reported as lost")
 	}
 	if err := by.Rollback(t.Context(), "admin"); err != nil {
 		t.Error(err)

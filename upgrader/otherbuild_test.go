@@ -11,11 +11,11 @@ import (
 	"github.com/theseusd/theseus/upgrader/upload"
 )
 
-// What an issue says to do about a member on another build is accepted.
-func TestTheRemedyForAMemberOnAnotherBuildWorks(t *testing.T) {
+// The commands that an issue suggests for a member on another build must work.
+func TestIssues_OtherBuildRemedy(t *testing.T) {
 	const stage = "`theseus system upgrade FILE`"
-	u, l := ended(t, model.Options{Hold: true})
-	says := func(want ...string) {
+	u, l := finishedUpgrade(t, model.Options{Hold: true})
+	reports := func(want ...string) {
 		t.Helper()
 		all, err := u.Status.Issues()
 		if err != nil {
@@ -29,25 +29,25 @@ func TestTheRemedyForAMemberOnAnotherBuildWorks(t *testing.T) {
 	}
 	l.runs(t, "n1", "1.1.0", "sha256:other")
 	l.runs(t, "n2", "1.1.0", sample.NewImage)
-	says("`theseus system upgrade complete --without n1`", "1.1.0 with its package", stage)
+	reports("`theseus system upgrade complete --without n1`", "1.1.0 with its package", stage)
 	if err := u.Control.Complete(t.Context(), []byte(`{"without":["n1"]}`), "admin"); err != nil {
 		t.Fatal(err)
 	}
-	says("`theseus system upgrade unstage`; ", "1.1.0 with its package", stage)
+	reports("`theseus system upgrade unstage`; ", "1.1.0 with its package", stage)
 	if _, err := u.Control.Unstage(t.Context(), "admin"); err != nil {
 		t.Fatal(err)
 	}
-	says("outside of the upgrade; bring every member to the same build of 1.1.0 with its package", stage)
+	reports("outside of the upgrade; bring every member to the same build of 1.1.0 with its package", stage)
 	p, err := u.look()
 	if err != nil {
 		t.Fatal(err)
 	}
 	a := p.Release.Archive
 	if _, _, err := u.Uploads.Stage(t.Context(), upload.Request{Digest: a.Digest}); err == nil || model.KindOf(err) == model.Conflict {
-		t.Errorf("the package that brought the others is not staged again: %v", err)
+		t.Errorf("the current release's package cannot be staged again: %v", err)
 	}
 	if why := compat.Refusals(p, a); len(why) > 0 {
-		t.Errorf("the package that brought the others is refused: %q", why)
+		t.Errorf("the current release's package is refused: %q", why)
 	}
 	p.Upgrade = &model.Upgrade{Phase: model.PhaseStaged, Archive: a}
 	if plan, err := plan.To(p, nil, "1.1.0", nil); err != nil || len(plan.Hops)+len(plan.First) > 0 {

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-func TestWhoHasFollowedIsNotLeftOutOfTheEndAnyMore(t *testing.T) {
+func TestFinalState_AfterCatchUp(t *testing.T) {
 	up := sample.Asking(sample.Done(sample.Rollout(), "n1", "n2"), func(u *model.Upgrade) {
 		u.Phase, u.Final, u.Member("n3").Step = model.PhaseFinished, "every member but n3 runs 1.1.0", model.StepExcluded
 	})
@@ -25,8 +25,8 @@ func TestWhoHasFollowedIsNotLeftOutOfTheEndAnyMore(t *testing.T) {
 	}
 }
 
-// params are the params of the tracking profile, and what the history says of it.
-func (l *lone) params(t *testing.T, u *Upgrader) (now map[string]any, before report.PastUpgrade) {
+// params returns the tracking profile's params and the upgrade's history entry.
+func (l *soloCluster) params(t *testing.T, u *Upgrader) (now map[string]any, before report.PastUpgrade) {
 	t.Helper()
 	p, err := u.look()
 	if err == nil && p.Upgrade != nil {
@@ -46,10 +46,10 @@ func (l *lone) params(t *testing.T, u *Upgrader) (now map[string]any, before rep
 	return now, before
 }
 
-func TestARollbackSaysWhoAskedAndItsProgressGoesForward(t *testing.T) {
-	u, l := ended(t, model.Options{Soak: time.Hour})
+func TestRollback_RequesterAndProgress(t *testing.T) {
+	u, l := finishedUpgrade(t, model.Options{Soak: time.Hour})
 	if now, _ := l.params(t, u); now["outcome"] != model.OutcomeSoaking || now["progress"] != 100 || now["asked-by"] != nil {
-		t.Errorf("it soaks as %v", now)
+		t.Errorf("params during the soak: %v", now)
 	}
 	if err := u.Control.Rollback(t.Context(), "eve"); err != nil {
 		t.Fatal(err)
@@ -57,7 +57,7 @@ func TestARollbackSaysWhoAskedAndItsProgressGoesForward(t *testing.T) {
 	l.done(t, fsm.OpUpgradeRevert, fsm.UpgradeRevert{ID: "u", From: model.PhaseFinished, Going: []string{"n1"}})
 	now, _ := l.params(t, u)
 	if state, _ := now["working-state"].(string); now["progress"] != 0 || now["asked-by"] != "eve" || !strings.HasPrefix(state, "rolling back to 1.0.0, asked by eve: ") {
-		t.Errorf("it is rolled back as %v", now)
+		t.Errorf("params during the rollback: %v", now)
 	}
 
 	l.done(t, fsm.OpTurnBack, fsm.TurnRef{ID: "u", Member: "n1", Attempt: 1})
@@ -68,15 +68,15 @@ func TestARollbackSaysWhoAskedAndItsProgressGoesForward(t *testing.T) {
 
 	now, past := l.params(t, u)
 	if now["status"] != "failed" || now["outcome"] != model.OutcomeRolledBack || now["asked-by"] != "eve" || now["progress"] != 100 {
-		t.Errorf("it ended as %v", now)
+		t.Errorf("params after the rollback: %v", now)
 	}
 	if past.Outcome != model.OutcomeRolledBack || past.AskedBy != "eve" || len(past.Members) != 1 || past.Members[0].Runs != "1.0.0" {
 		t.Errorf("the history says %+v", past)
 	}
 }
 
-func TestWhoHadAnUpgradeEndInTheMiddleIsInTheHistory(t *testing.T) {
-	u, l := ended(t, model.Options{})
+func TestHistory_StoppedBy(t *testing.T) {
+	u, l := finishedUpgrade(t, model.Options{})
 	l.done(t, fsm.OpUpgradeRollback, fsm.UpgradeRollback{ID: "u", By: "admin"})
 	l.done(t, fsm.OpUpgradeRevert, fsm.UpgradeRevert{ID: "u", From: model.PhaseFinished, Going: []string{"n1"}})
 	if came, err := u.Control.Unstage(t.Context(), "eve"); err != nil || !came.Pending {

@@ -20,9 +20,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
-// looked is what n1 finds before an upgrade, in short and without what depends on
-// the machine of the test; change has a say in what it sees.
-func (c *fleet) looked(o model.Options, change func(*ledger.Picture)) (short []string) {
+// briefFindings returns n1's preflight findings in short form, without those that depend on the test host.
+// change edits the picture first.
+func (c *fleet) briefFindings(o model.Options, change func(*ledger.Picture)) (short []string) {
 	c.t.Helper()
 	p := c.look("n1")
 	change(&p)
@@ -36,8 +36,8 @@ func (c *fleet) looked(o model.Options, change func(*ledger.Picture)) (short []s
 	return short
 }
 
-// started is what a member accepts, or refuses, at a start with these options.
-func (c *fleet) started(id string, p ledger.Picture, o model.Options) (accepted []model.Finding, err error) {
+// tryStart returns the ignored findings and the refusal for a start with these options.
+func (c *fleet) tryStart(id string, p ledger.Picture, o model.Options) (accepted []model.Finding, err error) {
 	c.t.Helper()
 	_, found, err := c.members[id].up.Checker.Obstacles(c.t.Context(), p, start.Request{Options: o}, readiness.Quickly)
 	c.do(err)
@@ -49,7 +49,7 @@ func (c *fleet) started(id string, p ledger.Picture, o model.Options) (accepted 
 	return accepted, preflight.Refuse(found)
 }
 
-func TestTheRoundFindsWhatMembersAndPackagesWant(t *testing.T) {
+func TestPreflight_Findings(t *testing.T) {
 	change := func(id string, do func(*model.Member)) func(*ledger.Picture) {
 		return func(p *ledger.Picture) {
 			m := p.Members[id]
@@ -73,31 +73,31 @@ func TestTheRoundFindsWhatMembersAndPackagesWant(t *testing.T) {
 		{"a setting", model.Options{}, rules(model.Rules{Settings: map[string]string{"a": "b"}}), []string{"soft setting "}},
 		{"an issue", model.Options{}, change("n2", func(m *model.Member) { m.Issues = []string{"odd"} }), []string{"soft issues name-of-n2"}},
 		{"a version", model.Options{}, change("n2", func(m *model.Member) { m.Version, m.Image = "0.1.0", "sha256:old" }), []string{"hard version name-of-n2"}},
-		{"not of those left out", model.Options{Exclude: []string{"n2"}}, change("n2", func(m *model.Member) { m.Version, m.Image = "0.1.0", "sha256:old" }), nil},
-		{"an upgrade before", model.Options{}, release(model.Upgrade{Archive: model.Archive{Version: "1.0.9"}}), []string{"hard pending "}},
-		{"that is completed", model.Options{}, release(model.Upgrade{Completed: true}), nil},
-		{"or to the same version", model.Options{}, release(model.Upgrade{Archive: model.Archive{Version: "1.1.0"}}), nil},
+		{"an excluded member's version", model.Options{Exclude: []string{"n2"}}, change("n2", func(m *model.Member) { m.Version, m.Image = "0.1.0", "sha256:old" }), nil},
+		{"previous upgrade not completed", model.Options{}, release(model.Upgrade{Archive: model.Archive{Version: "1.0.9"}}), []string{"hard pending "}},
+		{"previous upgrade completed", model.Options{}, release(model.Upgrade{Completed: true}), nil},
+		{"previous upgrade to the same version", model.Options{}, release(model.Upgrade{Archive: model.Archive{Version: "1.1.0"}}), nil},
 		{"nothing staged", model.Options{}, func(p *ledger.Picture) { p.Upgrade = nil }, []string{"hard prerequisites name-of-n1", "hard prerequisites name-of-n2"}},
 	} {
 		c := newFleet(t, "", "n1", "n2")
-		if diff := cmp.Diff(one.want, c.looked(one.o, one.change)); diff != "" {
+		if diff := cmp.Diff(one.want, c.briefFindings(one.o, one.change)); diff != "" {
 			t.Errorf("%s: %s", one.name, diff)
 		}
 	}
 }
 
-func TestACompanionThatOperatorsNamedFits(t *testing.T) {
+func TestPreflight_CompanionMatches(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	c.done(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: model.CompanionsProfile, Params: map[string]any{"mke": "3.5.0"}}})
 	want := func(p *ledger.Picture) {
 		p.Upgrade.Archive.Rules = &model.Rules{Companions: map[string]string{"mke": ">= 3.4, < 3.6"}}
 	}
-	if found := c.looked(model.Options{}, want); found != nil {
+	if found := c.briefFindings(model.Options{}, want); found != nil {
 		t.Errorf("found %v", found)
 	}
 }
 
-func TestAMemberOfAnEarlierBuildIsAskedWhatItKnows(t *testing.T) {
+func TestPreflight_EarlierBuild(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2")
 	c.members["n2"].answers["/upgrade/preflight"] = func(context.Context, json.RawMessage) (any, error) {
 		return nil, model.Problemf(model.NotFound, "it runs another version")
@@ -105,12 +105,12 @@ func TestAMemberOfAnEarlierBuildIsAskedWhatItKnows(t *testing.T) {
 	c.members["n2"].answers[peer.PathHealth] = func(context.Context, json.RawMessage) (any, error) { return peer.Health{}, nil }
 	c.members["n2"].answers[readiness.PathReady] = func(context.Context, json.RawMessage) (any, error) { return []string{"name-of-n2: no room: x"}, nil }
 	want := []string{"advice earlier-build name-of-n2", "hard prerequisites name-of-n2"}
-	if diff := cmp.Diff(want, c.looked(model.Options{}, func(*ledger.Picture) {})); diff != "" {
+	if diff := cmp.Diff(want, c.briefFindings(model.Options{}, func(*ledger.Picture) {})); diff != "" {
 		t.Error(diff)
 	}
 }
 
-// behindBy has a member answer by a clock that is behind.
+// behindBy makes a member's clock lag by d.
 func (c *fleet) behindBy(id string, d time.Duration) {
 	c.members[id].answers["/upgrade/preflight"] = func(context.Context, json.RawMessage) (any, error) {
 		now := time.Now().Add(-d)
@@ -118,16 +118,16 @@ func (c *fleet) behindBy(id string, d time.Duration) {
 	}
 }
 
-func TestSoftFindingsRefuseUnlessAccepted(t *testing.T) {
+func TestStart_SoftFindings(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2", "n3")
 	c.behindBy("n2", time.Hour)
 	p := c.look("n1")
-	_, err := c.started("n1", p, model.Options{})
+	_, err := c.tryStart("n1", p, model.Options{})
 	if model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "name-of-n2: its clock is behind the others' (1h0m0s, the limit is 500ms)") ||
 		!strings.Contains(err.Error(), "accept it with --ignore clock-offset") {
-		t.Errorf("it is refused with %v", err)
+		t.Errorf("got error %v", err)
 	}
-	accepted, err := c.started("n1", p, model.Options{Ignore: []string{preflight.ClockOffset}})
+	accepted, err := c.tryStart("n1", p, model.Options{Ignore: []string{preflight.ClockOffset}})
 	if err != nil || len(accepted) != 1 || !accepted[0].Ignored {
 		t.Errorf("accepted %+v, %v", accepted, err)
 	}
@@ -137,22 +137,22 @@ func TestSoftFindingsRefuseUnlessAccepted(t *testing.T) {
 	}
 }
 
-func TestAMemberThatIsDownRefusesUnlessItMayComeLater(t *testing.T) {
+func TestStart_MemberDown(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2")
 	c.members["n2"].down = true
 	p := c.look("n1")
-	_, err := c.started("n1", p, model.Options{Ignore: []string{preflight.Unreachable}})
+	_, err := c.tryStart("n1", p, model.Options{Ignore: []string{preflight.Unreachable}})
 	if model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "name-of-n2: does not answer on") || !strings.Contains(err.Error(), "--await 30m") {
-		t.Errorf("it is refused with %v", err)
+		t.Errorf("got error %v", err)
 	}
-	if _, err := c.started("n1", p, model.Options{Await: time.Minute}); err != nil {
+	if _, err := c.tryStart("n1", p, model.Options{Await: time.Minute}); err != nil {
 		t.Error(err)
 	}
 }
 
-// Advice is something that a start takes: of three, a member that is down cannot be left
-// out without accepting that a restart costs the quorum.
-func TestWhoIsDownIsLeftOutWithAllThatThisTakes(t *testing.T) {
+// The suggested options must be enough for a start. With three voters, excluding one also needs --ignore
+// quorum.
+func TestStart_ExcludeAdvice(t *testing.T) {
 	for _, one := range []struct {
 		ids  []string
 		want string
@@ -162,13 +162,13 @@ func TestWhoIsDownIsLeftOutWithAllThatThisTakes(t *testing.T) {
 	} {
 		c := newFleet(t, "", one.ids...)
 		c.members["n2"].down = true
-		if _, err := c.started("n1", c.look("n1"), model.Options{}); err == nil || !strings.Contains(err.Error(), one.want) {
-			t.Errorf("of %d: %v", len(one.ids), err)
+		if _, err := c.tryStart("n1", c.look("n1"), model.Options{}); err == nil || !strings.Contains(err.Error(), one.want) {
+			t.Errorf("%d members: %v", len(one.ids), err)
 		}
 	}
 }
 
-func TestABackupIsAskedFor(t *testing.T) {
+func TestPreflight_BackupRule(t *testing.T) {
 	stale := func(c *fleet) {
 		c.done(fsm.OpBackupMade, fsm.BackupMade{Backup: model.Backup{Name: "b", Made: time.Now().Add(-48 * time.Hour).Format(time.RFC3339Nano)}})
 	}
@@ -189,14 +189,14 @@ func TestABackupIsAskedFor(t *testing.T) {
 		{"too old", stale, time.Hour, "1.1.0", "", []string{"soft backup "}},
 		{"recent enough", stale, 72 * time.Hour, "1.1.0", "", nil},
 		{"a scheduled one counts", scheduled, time.Hour, "1.1.0", "", nil},
-		{"none before a minor", none, 0, "1.1.0", "", nil},
-		{"none before a minor, and none is to be made", none, 0, "1.1.0", model.BackupNone, []string{"advice backup "}},
-		{"none before a patch", none, 0, "1.0.7", model.BackupNone, nil},
-		{"none before a patch that wants one", none, time.Hour, "1.0.7", "", []string{"soft backup "}},
+		{"no backup, minor upgrade", none, 0, "1.1.0", "", nil},
+		{"no backup, minor upgrade, backup disabled", none, 0, "1.1.0", model.BackupNone, []string{"advice backup "}},
+		{"no backup, patch", none, 0, "1.0.7", model.BackupNone, nil},
+		{"no backup, patch that requires one", none, time.Hour, "1.0.7", "", []string{"soft backup "}},
 	} {
 		c := newFleet(t, "", "n1")
 		one.before(c)
-		got := c.looked(model.Options{Backup: one.option}, func(p *ledger.Picture) {
+		got := c.briefFindings(model.Options{Backup: one.option}, func(p *ledger.Picture) {
 			p.Upgrade.Archive.Version, p.Upgrade.Archive.Rules = one.version, &model.Rules{Backup: one.most}
 		})
 		if diff := cmp.Diff(one.want, got); diff != "" {
@@ -205,7 +205,7 @@ func TestABackupIsAskedFor(t *testing.T) {
 	}
 }
 
-func TestTheRoomThatAnArchiveTakesIsAskedForWhereItIsNot(t *testing.T) {
+func TestNeeds_IncludesMissingPackage(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	u := c.members["n1"].up
 	without, with := u.needs(readiness.Question{}), u.needs(readiness.Question{Archive: "elsewhere", Size: 8 << 20, Disk: 1 << 20, Memory: 5})
@@ -214,44 +214,44 @@ func TestTheRoomThatAnArchiveTakesIsAskedForWhereItIsNot(t *testing.T) {
 	}
 }
 
-func TestAStageMeasuresAMemberAsAStartDoes(t *testing.T) {
+func TestStage_SameDiskCheckAsStart(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	p := c.look("n1")
 	p.Upgrade.Archive.Rules = &model.Rules{Disk: 1 << 60}
-	p.Upgrade.Archive.Images = nil // else it runs it already
+	p.Upgrade.Archive.Images = nil // otherwise it already runs the target
 	u := c.members["n1"].up
 	found, err := u.Checker.Members(t.Context(), p, model.Options{})
 	c.do(err)
-	measured := regexp.MustCompile(`\([0-9]+ MiB, `) // others use this disk
+	measured := regexp.MustCompile(`\([0-9]+ MiB, `) // free space varies between calls
 	same := func(text string) string { return measured.ReplaceAllString(text, "(N MiB, ") }
-	said, started := u.room(p.Upgrade.Archive), same(strings.Join(preflight.Refusals(found), "\n"))
-	if len(said) != 1 || !strings.Contains(started, "name-of-n1: "+same(said[0])) || !strings.HasPrefix(said[0], "not enough free disk space") {
-		t.Errorf("a stage says %q, a start %q", said, started)
+	got, started := u.spaceRefusals(p.Upgrade.Archive), same(strings.Join(preflight.Refusals(found), "\n"))
+	if len(got) != 1 || !strings.Contains(started, "name-of-n1: "+same(got[0])) || !strings.HasPrefix(got[0], "not enough free disk space") {
+		t.Errorf("a stage says %q, a start %q", got, started)
 	}
 	refusal := u.Checker.CanTake(t.Context(), p, p.Upgrade.Archive)
-	if model.KindOf(refusal) != model.Refused || !strings.Contains(same(refusal.Error()), same(said[0])) {
-		t.Errorf("beforehand it is refused with %v", refusal)
+	if model.KindOf(refusal) != model.Refused || !strings.Contains(same(refusal.Error()), same(got[0])) {
+		t.Errorf("CanTake returned %v", refusal)
 	}
 }
 
-func TestAMemberThatCannotAppendRefusesAStart(t *testing.T) {
+func TestStart_MemberCannotAppend(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2")
 	c.unable = map[string]string{"n2": "cannot append to its log"}
-	_, err := c.started("n1", c.look("n1"), model.Options{})
+	_, err := c.tryStart("n1", c.look("n1"), model.Options{})
 	if model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "name-of-n2: ") || !strings.Contains(err.Error(), "it cannot append to its log") {
-		t.Errorf("it is refused with %v", err)
+		t.Errorf("got error %v", err)
 	}
 }
 
-// An upgrade would end at it when the first member is through.
-func TestMembersWithDifferentRecordsAreNotUpgraded(t *testing.T) {
+// Such an upgrade would fail after its first turn.
+func TestStart_RecordsDiffer(t *testing.T) {
 	for altered, want := range map[string]string{
 		"n2":    "name-of-n2: its records differ from those of the majority: make an empty file named resync",
 		"n1 n2": "the members' records differ, and no majority has the same: name-of-n1 against name-of-n2 against name-of-n3: decide which records are right",
 	} {
 		c := newFleet(t, "", "n1", "n2", "n3")
 		for id := range strings.FieldsSeq(altered) {
-			c.alter(id)
+			c.corrupt(id)
 		}
 		u := c.members["n1"].up
 		r, err := u.Checker.Report(t.Context(), nil)

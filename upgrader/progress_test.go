@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-// carrying has the staged upgrade bring migrations, and be at a phase.
-func (c *fleet) carrying(phase model.Phase) {
+// stageAt replaces the staged upgrade with one that has migrations and is in the given phase.
+func (c *fleet) stageAt(phase model.Phase) {
 	c.t.Helper()
 	up := sample.Bringing(phase)
 	up.ID = "m"
@@ -20,7 +20,7 @@ func (c *fleet) carrying(phase model.Phase) {
 	c.done(fsm.OpStageCommit, fsm.StageCommit{ID: up.ID, Upgrade: *up})
 }
 
-// run has n1 make a migration's job and take it.
+// run creates a migration's job, and has n1 take it and report progress.
 func (c *fleet) run(name string) (id string) {
 	c.t.Helper()
 	c.done(fsm.OpJobMigrate, fsm.JobMigrate{Upgrade: "m", Action: name})
@@ -30,7 +30,7 @@ func (c *fleet) run(name string) (id string) {
 	return id
 }
 
-func TestTheTrackingProfileShowsTheMigrationsOfAnUpgradeThatHasSome(t *testing.T) {
+func TestProfile_ShowsMigrations(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	u := c.members["n1"].up
 	status := func() map[string]any {
@@ -40,24 +40,24 @@ func TestTheTrackingProfileShowsTheMigrationsOfAnUpgradeThatHasSome(t *testing.T
 		return p.Params
 	}
 	if _, there := status()["migration"]; there {
-		t.Error("there are none, and it shows some")
+		t.Error("the profile shows migrations although there are none")
 	}
-	c.carrying(model.PhaseFinished)
+	c.stageAt(model.PhaseFinished)
 	id := c.run(sample.Form)
 	r, is := status()["migration"].(model.MigrationReport)
 	if !is || r.State != "running" || r.Migrations[0].Done != 3 || r.Migrations[0].Percent != 42 || r.Percent != 21 {
-		t.Errorf("it shows %+v", r)
+		t.Errorf("got %+v", r)
 	}
 	c.done(fsm.OpJobEnd, fsm.JobEnd{ID: id, Epoch: 1, To: model.JobDone})
 	got, err := u.Status.Progress()
 	c.do(err)
 	if first := got.Migrations[0]; first.State != "done" || first.Percent != 100 || first.Done != 3 || got.State != "waiting" {
-		t.Errorf("done it is %+v", got)
+		t.Errorf("progress after the job: %+v", got)
 	}
 }
 
-// before is what preflight says of the upgrade before, when the next one is staged.
-func (c *fleet) before(up *model.Upgrade) (found []model.Finding) {
+// findingsAfter returns the preflight findings about the previous upgrade while the next one is staged.
+func (c *fleet) findingsAfter(up *model.Upgrade) (found []model.Finding) {
 	c.t.Helper()
 	p := ledger.Picture{Cluster: model.Cluster{Level: fsm.Level}, Release: up, Upgrade: &model.Upgrade{ID: "next", Archive: model.Archive{Version: "1.2.0"}}}
 	found, err := c.members["n1"].up.Checker.Members(c.t.Context(), p, model.Options{})
@@ -65,9 +65,9 @@ func (c *fleet) before(up *model.Upgrade) (found []model.Finding) {
 	return found
 }
 
-func TestThePendingFindingNamesWhatIsNotMigrated(t *testing.T) {
+func TestPreflight_PendingMigrations(t *testing.T) {
 	c := newFleet(t, "", "n1")
-	c.carrying(model.PhaseFinished)
+	c.stageAt(model.PhaseFinished)
 	c.run(sample.Form)
 	up := c.look("n1").Upgrade
 	completed := func(up *model.Upgrade) { up.Completed = true }
@@ -77,12 +77,12 @@ func TestThePendingFindingNamesWhatIsNotMigrated(t *testing.T) {
 		severity model.Severity
 		want     string
 	}{
-		{"at work", up, model.Hard, "the upgrade to 1.1.0 is not completed, and its data is not migrated: item-form (running, 42 %), item-index (waiting, 0 %)"},
-		{"waits for a person", sample.Asking(sample.Bringing(model.PhaseFinished, sample.Form, sample.Index), func(up *model.Upgrade) { up.Options.Mode = model.ModeBackground }), model.Hard, "is not completed (the cluster is at , the limit is 1.1.0): `theseus system upgrade complete`"},
-		{"more to do after it", sample.Asking(sample.Bringing(model.PhaseFinished, sample.Form, sample.Index), completed), model.Soft, "has not finished its data migrations: item-tidy (waiting, 0 %): item-tidy runs automatically, next"},
+		{"running", up, model.Hard, "the upgrade to 1.1.0 is not completed, and its data is not migrated: item-form (running, 42 %), item-index (waiting, 0 %)"},
+		{"waits for an operator", sample.Asking(sample.Bringing(model.PhaseFinished, sample.Form, sample.Index), func(up *model.Upgrade) { up.Options.Mode = model.ModeBackground }), model.Hard, "is not completed (the cluster is at , the limit is 1.1.0): `theseus system upgrade complete`"},
+		{"contract migration pending", sample.Asking(sample.Bringing(model.PhaseFinished, sample.Form, sample.Index), completed), model.Soft, "has not finished its data migrations: item-tidy (waiting, 0 %): item-tidy runs automatically, next"},
 		{"all done", sample.Asking(sample.Bringing(model.PhaseFinished, sample.Form, sample.Index, sample.Tidy), completed), "", ""},
 	} {
-		found := c.before(one.up)
+		found := c.findingsAfter(one.up)
 		if len(found) == 0 && one.want == "" {
 			continue
 		}
@@ -92,7 +92,7 @@ func TestThePendingFindingNamesWhatIsNotMigrated(t *testing.T) {
 	}
 }
 
-func TestAProfileOverItsLimitIsFoundIfMigrationsMayHaveToAddToIt(t *testing.T) {
+func TestPreflight_OversizedProfile(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	c.done(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: "large", Params: map[string]any{"k": strings.Repeat("x", model.ProfileLimit)}}})
 	for _, migrations := range [][]model.Migration{nil, {{Name: "move", Phase: model.Migrate}}} {

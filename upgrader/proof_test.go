@@ -32,48 +32,48 @@ import (
 	"github.com/theseusd/theseus/upgrader/trial"
 )
 
-// fleet is members whose calls and logs need no network.
+// fleet is an in-memory cluster, with no network.
 type fleet struct {
 	t       *testing.T
-	mu      sync.Mutex // held for index
+	mu      sync.Mutex // guards index
 	index   uint64
-	members map[string]*station
-	unable  map[string]string // by id, as the members say
+	members map[string]*fakeNode
+	unable  map[string]string // by ID, as reported by the members
 }
 
-// station is one member's place in it.
-type station struct {
+// fakeNode is one member's Cluster in a fleet.
+type fakeNode struct {
 	Cluster
 	fleet   *fleet
 	up      *Upgrader
 	down    bool
-	noIndex error // what ReadIndex answers
+	noIndex error // returned by ReadIndex
 	answers map[string]func(context.Context, json.RawMessage) (any, error)
 }
 
-func (s *station) Unable() map[string]string { return s.fleet.unable }
-func (s *station) NoLeader() string          { return "" }
-func (s *station) Leading() bool             { return s.up.Self.ID == s.fleet.ids()[0] }
+func (s *fakeNode) Unable() map[string]string { return s.fleet.unable }
+func (s *fakeNode) NoLeader() string          { return "" }
+func (s *fakeNode) Leading() bool             { return s.up.Self.ID == s.fleet.ids()[0] }
 
-func (s *station) Handle(path string, answer func(context.Context, json.RawMessage) (any, error)) {
+func (s *fakeNode) Handle(path string, answer func(context.Context, json.RawMessage) (any, error)) {
 	s.answers[path] = answer
 }
 
-func (s *station) HandleStream(string, func(context.Context, json.RawMessage) (io.ReadCloser, int64, error)) {
+func (s *fakeNode) HandleStream(string, func(context.Context, json.RawMessage) (io.ReadCloser, int64, error)) {
 }
 
-func (s *station) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
+func (s *fakeNode) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
 	return s.fleet.apply(c), nil
 }
 
-func (s *station) Ping(_ context.Context, member string) error {
+func (s *fakeNode) Ping(_ context.Context, member string) error {
 	if s.fleet.members[member].down {
 		return errors.New("connection refused")
 	}
 	return nil
 }
 
-func (s *station) Call(ctx context.Context, member, path string, in, out any) error {
+func (s *fakeNode) Call(ctx context.Context, member, path string, in, out any) error {
 	to := s.fleet.members[member]
 	if to.down {
 		return errors.New("connection refused")
@@ -122,13 +122,13 @@ func (c *fleet) ids() (ids []string) {
 
 const stagedID = "u"
 
-// newFleet is members with an upgrade that is staged. Each has an executable at
-// kept, the image that it ran when the upgrade was staged.
+// newFleet returns a fleet with a staged upgrade. kept is the path of each member's previous binary, which it
+// ran at the staging.
 func newFleet(t *testing.T, kept string, ids ...string) *fleet {
 	t.Helper()
-	c := &fleet{t: t, members: map[string]*station{}}
+	c := &fleet{t: t, members: map[string]*fakeNode{}}
 	for _, id := range ids {
-		c.members[id] = c.enlist(id, kept)
+		c.members[id] = c.addMember(id, kept)
 	}
 	archive := model.Archive{Digest: "ab", Version: "1.1.0", Images: map[string]string{platform(): "sha256:new"}}
 	plan := []model.Progress{}
@@ -159,7 +159,7 @@ func imageAt(t *testing.T, path string) string {
 	return image
 }
 
-func (c *fleet) enlist(id, kept string) *station {
+func (c *fleet) addMember(id, kept string) *fakeNode {
 	c.t.Helper()
 	dir := c.t.TempDir()
 	data := filepath.Join(dir, "data")
@@ -167,9 +167,9 @@ func (c *fleet) enlist(id, kept string) *station {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	place := &station{fleet: c, answers: map[string]func(context.Context, json.RawMessage) (any, error){}}
+	node := &fakeNode{fleet: c, answers: map[string]func(context.Context, json.RawMessage) (any, error){}}
 	c.t.Cleanup(func() {
-		if err := place.up.Store.Close(); err != nil {
+		if err := node.up.Store.Close(); err != nil {
 			c.t.Error(err)
 		}
 	})
@@ -179,11 +179,11 @@ func (c *fleet) enlist(id, kept string) *station {
 			c.t.Fatal(err)
 		}
 	}
-	place.up = New(Config{Store: s, Cluster: place, Own: own, DataDir: data, Limits: archivefile.DefaultLimits(), Log: slog.New(slog.DiscardHandler),
+	node.up = New(Config{Store: s, Cluster: node, Own: own, DataDir: data, Limits: archivefile.DefaultLimits(), Log: slog.New(slog.DiscardHandler),
 		Self: model.Member{ID: id, Name: "name-of-" + id, Version: "1.1.0", Image: "sha256:new", Platform: platform()},
 		Launch: launch.Start{Argv: []string{"theseusd", "--data-dir", data, "--listen", "127.0.0.1:0",
 			"--raft-listen", "127.0.0.1:0", "--advertise", "127.0.0.1"}}})
-	return place
+	return node
 }
 
 func (c *fleet) done(op fsm.Op, body any) {
@@ -193,8 +193,8 @@ func (c *fleet) done(op fsm.Op, body any) {
 	}
 }
 
-// tidied lets a member see the record, as its loop does.
-func (c *fleet) tidied(id string) {
+// keepCopy has a member update its copy of the records, as its loop does.
+func (c *fleet) keepCopy(id string) {
 	c.t.Helper()
 	u := c.members[id].up
 	if err := u.candidate.KeepCopy(c.t.Context(), c.look(id)); err != nil {
@@ -227,8 +227,8 @@ func daemon(t *testing.T, dir, fault string) string {
 	return path
 }
 
-// ancient is a self-check of the first version around one of today.
-func ancient(t *testing.T, dir, of string) string {
+// oldSelfCheck wraps a binary so that its self-check uses the first report format.
+func oldSelfCheck(t *testing.T, dir, of string) string {
 	t.Helper()
 	path := filepath.Join(dir, "ancient")
 	script := "#!/bin/sh\nshift 2\nexec " + of + " self-check --report=1 \"$@\"\n"
@@ -240,25 +240,25 @@ func ancient(t *testing.T, dir, of string) string {
 
 func set(value string) fsm.ParamSet { return fsm.ParamSet{Profile: "p", Key: "k", Value: value} }
 
-func TestTheWayBackIsProvenByTheKeptExecutable(t *testing.T) {
+func TestCanary_RollbackTest(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes long")
 	}
 	dir := t.TempDir()
 	good := daemon(t, dir, "")
 	for _, one := range []struct {
-		name, kept, want, told string
-		before                 func(*fleet)
+		name, kept, want, events string
+		before                   func(*fleet)
 	}{
-		{"it reads and makes the same", good, "", "is proven, commands replayed: 2", nil},
-		{"it was never kept", good, "was not kept", "", func(c *fleet) { c.do(os.Remove(c.members["n1"].up.Own.Previous())) }},
-		{"another one was kept", good, "not sha256:", "", func(c *fleet) {
+		{"replay matches", good, "", "is proven, commands replayed: 2", nil},
+		{"previous binary missing", good, "was not kept", "", func(c *fleet) { c.do(os.Remove(c.members["n1"].up.Own.Previous())) }},
+		{"previous binary replaced", good, "not sha256:", "", func(c *fleet) {
 			path := c.members["n1"].up.Own.Previous()
 			c.do(errors.Join(os.Remove(path), os.WriteFile(path, []byte("another"), 0o755)))
 		}},
-		{"its self-check is an earlier one", ancient(t, dir, good), "", "is not proven, commands replayed: 0 (records only, no replay", nil},
+		{"older self-check format", oldSelfCheck(t, dir, good), "", "is not proven, commands replayed: 0 (records only, no replay", nil},
 		{"no copy was kept", good, "", "is not proven, commands replayed: 0 (no copy was kept", func(c *fleet) { c.do(os.Remove(c.copyOf("n1"))) }},
-		{"the log was cut again and again", good, "", "is proven, commands replayed: 302", func(c *fleet) {
+		{"log truncated repeatedly", good, "", "is proven, commands replayed: 302", func(c *fleet) {
 			for i := range 300 {
 				c.done(fsm.OpParamSet, set(fmt.Sprint(i)))
 				if i%64 == 0 {
@@ -266,30 +266,30 @@ func TestTheWayBackIsProvenByTheKeptExecutable(t *testing.T) {
 				}
 			}
 		}},
-		{"more came than are kept", good, "", "is not proven, commands replayed: 0 (more than 16 MiB of commands were applied", func(c *fleet) {
+		{"log retention exceeded", good, "", "is not proven, commands replayed: 0 (more than 16 MiB of commands were applied", func(c *fleet) {
 			c.do(c.members["n1"].up.Store.Log().Retain(100))
 			c.done(fsm.OpParamSet, set("3"))
 			c.do(c.members["n1"].up.Store.Log().DeleteRange(0, c.index))
 		}},
-		{"the log begins anew, with a snapshot", good, "", "is not proven, commands replayed: 0 (commands after", func(c *fleet) {
+		{"log replaced by a snapshot", good, "", "is not proven, commands replayed: 0 (commands after", func(c *fleet) {
 			c.do(errors.Join(c.members["n1"].up.Store.Log().Release(), c.members["n1"].up.Store.Log().DeleteRange(0, c.index-1)))
 		}},
-		{"it is another version than is on record", good, "the executable says that it is version 1.0.0, not 0.9.0", "", func(c *fleet) {
+		{"version mismatch", good, "the executable says that it is version 1.0.0, not 0.9.0", "", func(c *fleet) {
 			c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: []model.Progress{{ID: "n1", From: "0.9.0", Image: imageAt(t, good)}}})
 		}},
-		{"it cannot read the records", daemon(t, dir, "badstate"), "cannot read members", "", nil},
-		{"it makes other records", daemon(t, dir, "badreplay"), "makes other records than 1.1.0 from the commands from index", "", nil},
+		{"records unreadable", daemon(t, dir, "badstate"), "cannot read members", "", nil},
+		{"replay differs", daemon(t, dir, "badreplay"), "makes other records than 1.1.0 from the commands from index", "", nil},
 	} {
 		t.Run(one.name, func(t *testing.T) {
 			c := newFleet(t, one.kept, "n1", "n2")
-			c.tidied("n1")
+			c.keepCopy("n1")
 			c.done(fsm.OpParamSet, set("1"))
 			c.done(fsm.OpParamSet, set("2"))
 			if one.before != nil {
 				one.before(c)
 			}
 			leader := c.members["n2"].up
-			found, told, err := leader.canary.Rollback(t.Context(), "n1", c.look("n2").Upgrade)
+			found, got, err := leader.canary.Rollback(t.Context(), "n1", c.look("n2").Upgrade)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -297,8 +297,8 @@ func TestTheWayBackIsProvenByTheKeptExecutable(t *testing.T) {
 			if (len(found) == 0) != (one.want == "") || !strings.Contains(text, one.want) {
 				t.Errorf("found %q", found)
 			}
-			if !strings.Contains(told, one.told) {
-				t.Errorf("told %q", told)
+			if !strings.Contains(got, one.events) {
+				t.Errorf("summary %q", got)
 			}
 			left, err := filepath.Glob(filepath.Join(c.members["n1"].up.DataDir, "self-check-*"))
 			if err != nil || len(left) > 0 {
@@ -315,7 +315,7 @@ func (c *fleet) do(err error) {
 	}
 }
 
-func TestAMemberThatCannotBeAskedForItsWayBackIsAnError(t *testing.T) {
+func TestCanary_RollbackTestErrors(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2")
 	c.members["n1"].down = true
 	if found, _, err := c.members["n2"].up.canary.Rollback(t.Context(), "n1", c.look("n2").Upgrade); err == nil {
@@ -326,18 +326,18 @@ func TestAMemberThatCannotBeAskedForItsWayBackIsAnError(t *testing.T) {
 	}
 }
 
-func TestMembersWhoseRecordsComeApartAreNamed(t *testing.T) {
+func TestApart_NamesMembers(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2", "n3")
 	leader := c.members["n1"].up
 	compare := func() ([]string, error) { return leader.comparer.Apart(t.Context(), c.look("n1")) }
 	if found, err := compare(); err != nil || len(found) > 0 {
-		t.Errorf("alike: found %q, %v", found, err)
+		t.Errorf("equal records: found %q, %v", found, err)
 	}
-	c.apart("n3")
+	c.diverge("n3")
 	found, err := compare()
 	if err != nil || len(found) != 1 || !strings.Contains(found[0], "on name-of-n1 (1.1.0), name-of-n2 (1.1.0)") ||
 		!strings.Contains(found[0], "on name-of-n3 (1.1.0)") {
-		t.Errorf("apart: found %q, %v", found, err)
+		t.Errorf("diverged records: found %q, %v", found, err)
 	}
 	c.members["n2"].down = true
 	if found, err := compare(); err == nil || !strings.Contains(err.Error(), "name-of-n2") {
@@ -350,8 +350,8 @@ func TestMembersWhoseRecordsComeApartAreNamed(t *testing.T) {
 	}
 }
 
-// apart has one member apply what no other does.
-func (c *fleet) apart(id string) {
+// diverge applies a command on only one member.
+func (c *fleet) diverge(id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.index++
@@ -366,7 +366,7 @@ func (c *fleet) apart(id string) {
 	}
 }
 
-// copyOf is where a member keeps its records as of the staging.
+// copyOf returns the path of a member's copy of the records as of the staging.
 func (c *fleet) copyOf(id string) string {
 	return filepath.Join(c.members[id].up.DataDir, "staged-"+stagedID+".db")
 }
@@ -380,12 +380,12 @@ func indexOf(path string) (index uint64, err error) {
 	return index, errors.Join(err, c.Close())
 }
 
-func TestTheCopyOfTheStagingComesAndGoesWithTheUpgrade(t *testing.T) {
+func TestKeepCopy_Lifecycle(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	u := c.members["n1"].up
 	stale := filepath.Join(u.DataDir, "staged-before.db")
 	c.do(errors.Join(os.WriteFile(stale, nil, 0o600), os.WriteFile(filepath.Join(u.DataDir, ".staged-u.db.tmp"), nil, 0o600)))
-	c.tidied("n1")
+	c.keepCopy("n1")
 	c.wantCopies("n1", "staged-u.db")
 	at, err := indexOf(c.copyOf("n1"))
 	if err != nil || at != c.index {
@@ -393,7 +393,7 @@ func TestTheCopyOfTheStagingComesAndGoesWithTheUpgrade(t *testing.T) {
 	}
 	c.done(fsm.OpParamSet, set("1"))
 	u.candidate.Trials = trial.New(u.trials.Config) // as after a restart
-	c.tidied("n1")
+	c.keepCopy("n1")
 	if again, err := indexOf(c.copyOf("n1")); err != nil || again != at {
 		t.Errorf("it was copied again, as of %d, %v", again, err)
 	}
@@ -407,7 +407,7 @@ func TestTheCopyOfTheStagingComesAndGoesWithTheUpgrade(t *testing.T) {
 		return c.look("n1")
 	}} {
 		u.candidate.Trials = trial.New(u.trials.Config)
-		c.tidied("n1")
+		c.keepCopy("n1")
 		c.do(u.candidate.KeepCopy(t.Context(), over()))
 		c.wantCopies("n1")
 		if n := u.Store.Log().Retained(); n != 0 {
@@ -416,7 +416,7 @@ func TestTheCopyOfTheStagingComesAndGoesWithTheUpgrade(t *testing.T) {
 	}
 }
 
-func TestNoCopyIsTakenLate(t *testing.T) {
+func TestKeepCopy_NotAfterStart(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	p := c.look("n1")
 	p.Upgrade.Phase = model.PhaseRolling
@@ -439,7 +439,7 @@ func (c *fleet) wantCopies(id string, want ...string) {
 	}
 }
 
-func TestCheckTellsOfEveryMemberAndRecordsNothing(t *testing.T) {
+func TestCheck_ReportsEveryMember(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2", "n3")
 	c.members["n2"].down = true
 	before := c.index
@@ -447,7 +447,7 @@ func TestCheckTellsOfEveryMemberAndRecordsNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.OK || r.Version != "1.1.0" || r.Archive != "sha256:ab" || len(r.Members) != 3 || c.index != before+1 { // a mark to compare the records at
+	if r.OK || r.Version != "1.1.0" || r.Archive != "sha256:ab" || len(r.Members) != 3 || c.index != before+1 { // the comparison writes one mark
 		t.Errorf("the report is %+v, the log at %d", r, c.index)
 	}
 	for _, m := range r.Members {

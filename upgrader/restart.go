@@ -49,7 +49,8 @@ func (r restartable) RunDrainHook(ctx context.Context, job string, attempt int) 
 	return err
 }
 
-// Spared does not ask the host's services, which keep running.
+// Spared returns an error unless the cluster can spare this member. It ignores the host's services, which
+// keep running.
 func (r restartable) Spared(ctx context.Context) error {
 	_, err := (&absence.Judge{Records: r.u.Store, Cluster: r.u.Cluster}).MayStop(ctx, r.u.Self.ID)
 	return err

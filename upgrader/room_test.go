@@ -14,8 +14,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-func TestAMemberWhoseDiskIsFullWaitsForRoomAndSaysSo(t *testing.T) {
-	t.Parallel() // it rests
+func TestArm_DiskFull(t *testing.T) {
+	t.Parallel() // it sleeps between retries
 	c := newFleet(t, "", "n1", "n2", "n3")
 	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: c.look("n1").Upgrade.Members})
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: stagedID, From: model.PhaseChecking, To: model.PhaseRolling})
@@ -28,23 +28,23 @@ func TestAMemberWhoseDiskIsFullWaitsForRoomAndSaysSo(t *testing.T) {
 		if err := holder.Arm(t.Context(), c.look("n1").Upgrade); errors.Is(cause, syscall.ENOSPC) != errors.Is(err, cause) {
 			t.Errorf("%v: ends with %v", cause, err)
 		} else if errors.Is(err, cause) && strings.Contains(err.Error(), "part-") {
-			t.Errorf("the log gets another line at each try: %v", err)
+			t.Errorf("the error names a temporary file, so each retry would be logged: %v", err)
 		}
 		return c.look("n2").Upgrade.Member("n1").Step
 	}
-	step, told := arm(syscall.ENOSPC), report.Waiting(c.look("n2"))
-	if want := "name-of-n1 has no room on its disk (/bin): free or add disk space"; step != model.StepWaiting || !strings.Contains(told.Why, want) {
-		t.Errorf("without room it is at %s, and the upgrade waits for %+v", step, told)
+	step, got := arm(syscall.ENOSPC), report.Waiting(c.look("n2"))
+	if want := "name-of-n1 has no room on its disk (/bin): free or add disk space"; step != model.StepWaiting || !strings.Contains(got.Why, want) {
+		t.Errorf("disk full: step %s, wait %+v", step, got)
 	}
 	before := c.index
 	if arm(syscall.ENOSPC); c.index != before {
-		t.Errorf("the same is recorded at each try")
+		t.Errorf("the same obstacle was recorded again")
 	}
 	holder.Extract = func(context.Context, model.Archive) (string, error) { return "", syscall.EAGAIN }
 	if err := holder.Arm(t.Context(), c.look("n1").Upgrade); !errors.Is(err, syscall.EAGAIN) || c.look("n2").Upgrade.Member("n1").Step != model.StepWaiting {
-		t.Errorf("a machine that is short of something for a moment ends its turn: %v", err)
+		t.Errorf("a transient error ended the turn: %v", err)
 	}
 	if step := arm(errors.New("garbage")); step != model.StepFailed {
-		t.Errorf("with an executable that cannot be unpacked it is at %s", step)
+		t.Errorf("after an unpack failure: step %s", step)
 	}
 }

@@ -16,34 +16,33 @@ import (
 	"github.com/theseusd/theseus/upgrader/schedule"
 )
 
-// lone is a cluster of one that leads: what is proposed is applied to its store.
-type lone struct {
+// soloCluster is a cluster of one leader, which applies proposals directly to its store.
+type soloCluster struct {
 	Cluster
 	store *store.Store
 	index uint64
-	down  error // what asking the member ends in
+	down  error // returned by Call
 }
 
-func (l *lone) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
+func (l *soloCluster) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
 	l.index++
 	return l.store.Apply([]store.Entry{{Index: l.index, Term: 1, Data: c.Encode()}})[0], l.store.Fault()
 }
 
-func (l *lone) Leading() bool                   { return true }
-func (l *lone) Voters() []string                { return []string{"1"} }
-func (l *lone) Unable() map[string]string       { return nil }
-func (l *lone) NoLeader() string                { return "" }
-func (l *lone) ReadIndex(context.Context) error { return nil }
+func (l *soloCluster) Leading() bool                   { return true }
+func (l *soloCluster) Voters() []string                { return []string{"1"} }
+func (l *soloCluster) Unable() map[string]string       { return nil }
+func (l *soloCluster) NoLeader() string                { return "" }
+func (l *soloCluster) ReadIndex(context.Context) error { return nil }
 
-func (l *lone) Handle(string, func(context.Context, json.RawMessage) (any, error)) {}
-func (l *lone) HandleStream(string, func(context.Context, json.RawMessage) (io.ReadCloser, int64, error)) {
+func (l *soloCluster) Handle(string, func(context.Context, json.RawMessage) (any, error)) {}
+func (l *soloCluster) HandleStream(string, func(context.Context, json.RawMessage) (io.ReadCloser, int64, error)) {
 }
 
-func (l *lone) Call(context.Context, string, string, any, any) error { return l.down }
+func (l *soloCluster) Call(context.Context, string, string, any, any) error { return l.down }
 
-// scheduledFor is an upgrader of a cluster of one with an upgrade that is staged
-// and starts at a time from now.
-func scheduledFor(t *testing.T, wait time.Duration, window string) (*Upgrader, *lone) {
+// scheduledFor returns a cluster of one with a staged upgrade that is scheduled to start after wait.
+func scheduledFor(t *testing.T, wait time.Duration, window string) (*Upgrader, *soloCluster) {
 	t.Helper()
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
@@ -54,7 +53,7 @@ func scheduledFor(t *testing.T, wait time.Duration, window string) (*Upgrader, *
 			t.Error(err)
 		}
 	})
-	l := &lone{store: s}
+	l := &soloCluster{store: s}
 	u := New(Config{Store: s, Cluster: l})
 	archive := model.Archive{Digest: "ab", Version: "1.1.0"}
 	for _, c := range []fsm.Command{
@@ -72,8 +71,8 @@ func scheduledFor(t *testing.T, wait time.Duration, window string) (*Upgrader, *
 	return u, l
 }
 
-// act looks and acts once, as if no start had been tried before.
-func act(t *testing.T, u *Upgrader) (acted bool, up *model.Upgrade) {
+// startDue runs the starter once, without a retry delay.
+func startDue(t *testing.T, u *Upgrader) (acted bool, up *model.Upgrade) {
 	t.Helper()
 	u.starter = autostart.New(u.starter.Config)
 	p, err := u.look()
@@ -89,29 +88,29 @@ func act(t *testing.T, u *Upgrader) (acted bool, up *model.Upgrade) {
 	return acted, p.Upgrade
 }
 
-func TestARefusedStartIsTriedAgainAndToldOnce(t *testing.T) {
+func TestSchedule_RetriesRefusedStart(t *testing.T) {
 	u, l := scheduledFor(t, -time.Minute, "")
 	for _, reason := range []string{"n1 is down", "n1 is down", "n1 is full", "n1 is down"} {
 		l.down = errors.New(reason)
-		if _, up := act(t, u); up.Phase != model.PhaseStaged || up.Schedule == nil {
+		if _, up := startDue(t, u); up.Phase != model.PhaseStaged || up.Schedule == nil {
 			t.Fatalf("%s: it is %s, scheduled %+v", reason, up.Phase, up.Schedule)
 		}
 	}
-	_, up := act(t, u)
+	_, up := startDue(t, u)
 	if issues := schedule.Issues(up); len(issues) != 2 || !strings.Contains(issues[0], "is down") || !strings.Contains(issues[1], "is full") {
 		t.Errorf("issues %q", issues)
 	}
 	l.down = nil
-	if acted, up := act(t, u); !acted || up.Phase != model.PhaseChecking || up.Schedule != nil || up.Options.Deadline != time.Hour || len(up.Members) != 1 {
-		t.Errorf("well again, it is %+v", up)
+	if acted, up := startDue(t, u); !acted || up.Phase != model.PhaseChecking || up.Schedule != nil || up.Options.Deadline != time.Hour || len(up.Members) != 1 {
+		t.Errorf("after the member recovered: %+v", up)
 	}
 }
 
-func TestAStartRestsBetweenTwoTries(t *testing.T) {
+func TestSchedule_RetryDelay(t *testing.T) {
 	u, l := scheduledFor(t, -time.Minute, "")
 	l.down = errors.New("n1 is down")
 	before := time.Now()
-	act(t, u)
+	startDue(t, u)
 	u.starter.Now = func() time.Time { return before }
 	l.down = nil
 	p, err := u.look()
@@ -123,41 +122,41 @@ func TestAStartRestsBetweenTwoTries(t *testing.T) {
 	}
 }
 
-func TestAStartThatIsTooLateIsDropped(t *testing.T) {
+func TestSchedule_DroppedWhenLate(t *testing.T) {
 	u, _ := scheduledFor(t, -schedule.Grace-time.Minute, "")
-	acted, up := act(t, u)
+	acted, up := startDue(t, u)
 	if !acted || up.Phase != model.PhaseStaged || up.Schedule != nil {
-		t.Fatalf("it is %s, scheduled %+v", up.Phase, up.Schedule)
+		t.Fatalf("phase %s, scheduled %+v", up.Phase, up.Schedule)
 	}
 	if issues := schedule.Issues(up); len(issues) != 1 || !strings.HasPrefix(issues[0], schedule.NoteDropped) {
 		t.Errorf("issues %q", issues)
 	}
-	if acted, _ := act(t, u); acted {
+	if acted, _ := startDue(t, u); acted {
 		t.Error("it acts again")
 	}
 }
 
-func TestAStartInAWindowIsNeverTooLate(t *testing.T) {
+func TestSchedule_WindowNeverLate(t *testing.T) {
 	u, l := scheduledFor(t, -24*time.Hour, "00:00-24:00")
 	l.down = errors.New("n1 is down")
-	if _, up := act(t, u); up.Schedule == nil {
+	if _, up := startDue(t, u); up.Schedule == nil {
 		t.Fatal("it was dropped")
 	}
 	l.down = nil
-	if _, up := act(t, u); up.Phase != model.PhaseChecking {
-		t.Errorf("it is %s", up.Phase)
+	if _, up := startDue(t, u); up.Phase != model.PhaseChecking {
+		t.Errorf("phase %s", up.Phase)
 	}
 }
 
-func TestNothingStartsEarlyOrCancelled(t *testing.T) {
+func TestSchedule_EarlyAndCancelled(t *testing.T) {
 	u, _ := scheduledFor(t, time.Hour, "")
-	if acted, up := act(t, u); acted || up.Phase != model.PhaseStaged {
+	if acted, up := startDue(t, u); acted || up.Phase != model.PhaseStaged {
 		t.Errorf("an hour early: %t, %s", acted, up.Phase)
 	}
 	if err := u.Control.Cancel(t.Context(), "admin"); err != nil {
 		t.Fatal(err)
 	}
-	if acted, up := act(t, u); acted || up.Schedule != nil {
+	if acted, up := startDue(t, u); acted || up.Schedule != nil {
 		t.Errorf("cancelled: %t, %+v", acted, up.Schedule)
 	}
 	if err := u.Control.Cancel(t.Context(), "admin"); model.KindOf(err) != model.NotFound {
@@ -166,41 +165,41 @@ func TestNothingStartsEarlyOrCancelled(t *testing.T) {
 	if err := u.Control.Start(t.Context(), []byte(`{"at":"`+time.Now().Add(time.Hour).Format(time.RFC3339)+`"}`), "admin"); err != nil {
 		t.Fatal(err)
 	}
-	if acted, up := act(t, u); acted || up.Phase != model.PhaseStaged || up.Schedule == nil {
+	if acted, up := startDue(t, u); acted || up.Phase != model.PhaseStaged || up.Schedule == nil {
 		t.Errorf("scheduled again: %t, %s, %+v", acted, up.Phase, up.Schedule)
 	}
-	if err := u.Control.Start(t.Context(), nil, "admin"); err != nil { // at once, in its place
+	if err := u.Control.Start(t.Context(), nil, "admin"); err != nil { // an immediate start replaces the schedule
 		t.Fatal(err)
 	}
-	if _, up := act(t, u); up.Phase != model.PhaseChecking || up.Schedule != nil {
+	if _, up := startDue(t, u); up.Phase != model.PhaseChecking || up.Schedule != nil {
 		t.Errorf("started: %s, %+v", up.Phase, up.Schedule)
 	}
 	if err := u.Control.Cancel(t.Context(), "admin"); model.KindOf(err) != model.Conflict {
-		t.Errorf("cancelled at work: %v", err)
+		t.Errorf("cancelled while running: %v", err)
 	}
 }
 
-func TestAStartOutsideItsWindowWaitsForIt(t *testing.T) {
+func TestSchedule_WaitsForWindow(t *testing.T) {
 	u, _ := scheduledFor(t, time.Hour, "")
 	window := laterToday()
 	if err := u.Control.Start(t.Context(), []byte(`{"window":"`+window+`"}`), "admin"); err != nil {
 		t.Fatal(err)
 	}
-	acted, up := act(t, u)
+	acted, up := startDue(t, u)
 	if acted || up.Phase != model.PhaseStaged || up.Schedule == nil || up.Schedule.At != "" || up.Schedule.Options.Window != window {
 		t.Errorf("%t, %s, %+v", acted, up.Phase, up.Schedule)
 	}
 }
 
-// laterToday is a window that is closed now and opens in two hours or so.
+// laterToday returns a window that is closed now and opens in about two hours.
 func laterToday() string {
 	opens := time.Now().UTC().Add(150 * time.Minute).Truncate(time.Hour)
 	return opens.Format("15:04") + "-" + opens.Add(time.Hour).Format("15:04")
 }
 
-func TestMembersWhoseWindowIsClosedAreToldOfOnce(t *testing.T) {
+func TestWindow_ClosedNotedOnce(t *testing.T) {
 	u, l := scheduledFor(t, -time.Minute, "")
-	_, up := act(t, u)
+	_, up := startDue(t, u)
 	window := laterToday()
 	for _, c := range []fsm.Command{
 		fsm.New(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: up.ID, From: model.PhaseChecking, To: model.PhaseFailed}),
@@ -211,12 +210,12 @@ func TestMembersWhoseWindowIsClosedAreToldOfOnce(t *testing.T) {
 			t.Fatalf("%s: %v, %v", c.Op, err, a.Err())
 		}
 	}
-	acted, up := act(t, u)
+	acted, up := startDue(t, u)
 	last := up.Transcript[len(up.Transcript)-1]
 	if !acted || !strings.Contains(last, schedule.NoteWindow+"the window "+window+" opens at ") {
-		t.Errorf("told: %q", last)
+		t.Errorf("last transcript line: %q", last)
 	}
-	if acted, _ := act(t, u); acted {
-		t.Error("told twice")
+	if acted, _ := startDue(t, u); acted {
+		t.Error("noted twice")
 	}
 }

@@ -19,7 +19,7 @@ import (
 func (u *Upgrader) openServices() {
 	here := host.Config{Root: u.ServiceRoot, Member: u.Self.Name, Trust: u.Keys.Now}
 	u.agent = agent.New(agent.Config{Self: u.Self, Records: u.Store, Cluster: u.Cluster, DataDir: u.DataDir, Wake: u.loop.Wake, Log: u.Log,
-		Host: host.Open(here), Package: u.vouchedArchive})
+		Host: host.Open(here), Package: u.trustedArchive})
 	u.keyRelay = &agent.KeyRelay{Agent: u.agent, Host: here}
 }
 
@@ -34,9 +34,9 @@ func (u *Upgrader) WatchServices(ctx context.Context) error {
 // Services returns the adopted services of the cluster, with the state of each host.
 func (u *Upgrader) Services(ctx context.Context) ([]model.Service, error) { return u.agent.List(ctx) }
 
-// vouchedArchive opens this member's copy of a package, and checks it against the currently trusted
+// trustedArchive opens this member's copy of a package, and checks it against the currently trusted
 // keys.
-func (u *Upgrader) vouchedArchive(ctx context.Context, a model.Archive) (io.ReaderAt, error) {
+func (u *Upgrader) trustedArchive(ctx context.Context, a model.Archive) (io.ReaderAt, error) {
 	archive, err := u.Store.Archive(a.Digest)
 	if err != nil {
 		return nil, fmt.Errorf("open its copy of the archive: %w", err)

@@ -21,7 +21,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/transcript"
 )
 
-// checkAction holds what a member is about to do against what must be.
+// checkAction checks a member's next action against the invariants.
 func (w *world) checkAction(m *simulated, p ledger.Picture, s rollout.Observed, a rollout.Action) {
 	switch body := a.Body.(type) {
 	case fsm.TurnRef:
@@ -29,18 +29,18 @@ func (w *world) checkAction(m *simulated, p ledger.Picture, s rollout.Observed, 
 			w.checkGrant(m, p, s, body.Member)
 		}
 	case fsm.TurnClaim:
-		w.checkNothingIsAsked(m, p)
+		w.checkNoRequest(m, p)
 	case fsm.UpgradeRevert:
 		for name, is := range w.moved {
 			if is {
-				w.fail("members are rolled back, and the data of %s is not", name)
+				w.fail("members are reverted before migration %s is undone", name)
 			}
 		}
-		w.checkImages(p, "goes back", func(row model.Progress, image string) bool {
+		w.checkImages(p, "is to be reverted", func(row model.Progress, image string) bool {
 			return image == row.Image || slices.Contains(body.Going, row.ID)
 		})
 	case fsm.UpgradeReverted:
-		w.checkImages(p, "is back", func(row model.Progress, image string) bool {
+		w.checkImages(p, "is reverted", func(row model.Progress, image string) bool {
 			return body.Back != model.BackDone || image == row.Image && row.Step == model.StepReverted
 		})
 	case fsm.UpgradeComplete:
@@ -53,23 +53,23 @@ func (w *world) checkAction(m *simulated, p ledger.Picture, s rollout.Observed, 
 	case fsm.JobMigrate:
 		w.checkMigration(p, body)
 	case fsm.UpgradeMove:
-		w.checkImages(p, "is through", func(row model.Progress, image string) bool {
+		w.checkImages(p, "is upgraded", func(row model.Progress, image string) bool {
 			return body.To != model.PhaseFinished || image == sample.NewImage && row.Verified
 		})
 	}
 	if a.Do == rollout.HandOver {
-		w.checkNothingIsAsked(m, p)
+		w.checkNoRequest(m, p)
 		for _, row := range p.Upgrade.Members {
 			if p.Upgrade.Phase != model.PhaseFailed && row.ID != m.id && rollout.Look(p.Upgrade, s).YetToGo(row) {
-				w.fail("%s hands over to go, and %s is yet to go", m.id, row.ID)
+				w.fail("%s hands over while %s still waits for its turn", m.id, row.ID)
 			}
 		}
 	}
 	w.checkFloor(m, p, s, a)
 }
 
-// checkMigration: data is touched before the first goes, when all are there, or when
-// nobody can be rolled back any more.
+// checkMigration checks that a migration runs at the right time: before the first turn, after the last one,
+// or after completion.
 func (w *world) checkMigration(p ledger.Picture, body fsm.JobMigrate) {
 	u := p.Upgrade
 	all := func(image string) bool {
@@ -88,31 +88,31 @@ func (w *world) checkMigration(p ledger.Picture, body fsm.JobMigrate) {
 		right = all(sample.NewImage) && !u.Completed && u.Turn == nil
 	}
 	if !right || rollout.Called(rollout.Situation{U: u}) {
-		w.fail("%s is to run now", body.Action)
+		w.fail("migration %s starts at the wrong time", body.Action)
 	}
 }
 
-// checkImages holds what is said of all who take part against what they run.
-func (w *world) checkImages(p ledger.Picture, said string, right func(row model.Progress, image string) bool) {
+// checkImages checks a claim about all participants against their images.
+func (w *world) checkImages(p ledger.Picture, claimed string, right func(row model.Progress, image string) bool) {
 	for _, row := range p.Upgrade.Members {
 		if image := p.Members[row.ID].Image; rollout.Included(row) && !right(row, image) {
-			w.fail("everybody %s, and %s is %s and runs %s", said, row.ID, row.Step, image)
+			w.fail("want that every member %s, but %s is %s and runs %s", claimed, row.ID, row.Step, image)
 		}
 	}
 }
 
-// checkGrant: a turn is given only when all who are not to go have answered, to
-// observers first and to the leader never, and a quorum is left.
+// checkGrant checks a grant: the other participants have answered, observers go first, the leader does not
+// go, and a quorum remains.
 func (w *world) checkGrant(m *simulated, p ledger.Picture, s rollout.Observed, to string) {
-	w.checkNothingIsAsked(m, p)
+	w.checkNoRequest(m, p)
 	if to == m.id {
 		if len(w.voters) > 1 {
 			w.fail("%s gives itself the turn", m.id)
 		}
-		return // observers are no help to the only voter
+		return // a sole voter needs no survey
 	}
 	if m.asked != rollout.WaitKey(p.Upgrade, true) {
-		w.fail("%s gives %s the turn, and has asked nobody since the one before", m.id, to)
+		w.fail("%s grants %s the turn without a new survey", m.id, to)
 	}
 	left := len(w.voters) - 1
 	for id := range w.members {
@@ -135,15 +135,15 @@ func (w *world) checkGrant(m *simulated, p ledger.Picture, s rollout.Observed, t
 	}
 }
 
-func (w *world) checkNothingIsAsked(m *simulated, p ledger.Picture) {
+func (w *world) checkNoRequest(m *simulated, p ledger.Picture) {
 	if u := p.Upgrade; u.Stop || u.Paused != nil || u.Rollback != "" {
-		w.fail("%s begins something new, and nothing new is to begin", m.id)
+		w.fail("%s starts a turn or handover despite a stop, pause or rollback request", m.id)
 	}
 }
 
-// checkFloor: whoever leads on the wrong side of the floor does nothing but hand
-// over, a few times, and whoever is the first to lead beyond it moves it first,
-// unless a turn is open that has to end.
+// checkFloor checks that a leader on the wrong side of the floor only hands over, for a limited number of
+// tries. It also checks that the first leader beyond the floor moves it before anything else, unless a turn
+// is open.
 func (w *world) checkFloor(m *simulated, p ledger.Picture, s rollout.Observed, a rollout.Action) {
 	u := p.Upgrade
 	if a.Do == rollout.StepAside && s.Tries >= rollout.Attempts {
@@ -158,11 +158,11 @@ func (w *world) checkFloor(m *simulated, p ledger.Picture, s rollout.Observed, a
 	if u.Phase == model.PhaseReverting {
 		wrong, beyond, through = newer, older, []model.Step{model.StepReverted}
 	}
-	heir := slices.ContainsFunc(u.Members, func(row model.Progress) bool {
+	hasSuccessor := slices.ContainsFunc(u.Members, func(row model.Progress) bool {
 		return row.ID != m.id && w.votes(row.ID) && slices.Contains(through, row.Step) && !wrong(p.Members[row.ID].Version)
 	})
-	if wrong(s.Version) && heir && s.Tries < rollout.Attempts && a.Do != rollout.StepAside {
-		w.fail("%s leads on %s, %s has led, and it does %q %s", m.id, s.Version, s.Floor, a.Do, a.Op)
+	if wrong(s.Version) && hasSuccessor && s.Tries < rollout.Attempts && a.Do != rollout.StepAside {
+		w.fail("%s leads on %s, on the wrong side of the floor %s, and does %q %s", m.id, s.Version, s.Floor, a.Do, a.Op)
 	}
 	first := u.Phase != model.PhaseReverting && s.Floor == "" && policy.Older(s.Gate, s.Version)
 	if (beyond(s.Version) || first) && a.Op != fsm.OpClusterFloor {
@@ -170,8 +170,8 @@ func (w *world) checkFloor(m *simulated, p ledger.Picture, s rollout.Observed, a
 	}
 }
 
-// checkSwap: who leaves holds the turn and does not lead, and nobody else is out
-// by our doing.
+// checkSwap checks that a restarting member holds the turn and does not lead, and that no other member is
+// swapping.
 func (w *world) checkSwap(m *simulated) {
 	up := w.picture.Record()
 	if up.Turn == nil || up.Turn.Member != m.id || !up.Turn.Claimed {
@@ -201,13 +201,13 @@ func (w *world) checkAlways() {
 		}
 	}
 	if len(w.ids) < 20 {
-		w.checkTold()
+		w.checkWaitExplained()
 		w.checkProgress()
 		w.checkTranscript()
 	}
 }
 
-// checkTranscript: who reads the lines as data sees the upgrade and its members as they stand.
+// checkTranscript checks that the parsed transcript matches the recorded phase and steps.
 func (w *world) checkTranscript() {
 	u, last := w.upgrade(), map[string]transcript.Line{}
 	for _, l := range report.Lines(u, slices.Collect(maps.Values(w.picture.Members))) {
@@ -220,13 +220,13 @@ func (w *world) checkTranscript() {
 		w.fail("the transcript says %q of an upgrade that is %s", last[""].Phase, u.Phase)
 	}
 	for _, row := range u.Members {
-		if said := last[w.picture.Members[row.ID].Name].Step; said != "" && said != row.Step {
-			w.fail("the transcript says that %s is %s, and it is %s", row.ID, said, row.Step)
+		if claimed := last[w.picture.Members[row.ID].Name].Step; claimed != "" && claimed != row.Step {
+			w.fail("the transcript says that %s is %s, and it is %s", row.ID, claimed, row.Step)
 		}
 	}
 }
 
-// checkProgress: a rollback never seems to go forth and back.
+// checkProgress checks that a rollback's progress never decreases.
 func (w *world) checkProgress() {
 	if w.upgrade().Phase != model.PhaseReverting {
 		w.percent = 0
@@ -239,22 +239,22 @@ func (w *world) checkProgress() {
 	w.percent = now
 }
 
-// checkTold: nothing stands still without saying so, and without a choice.
-func (w *world) checkTold() {
-	told := report.Waiting(w.picture)
+// checkWaitExplained checks that every wait has a description and at least one choice.
+func (w *world) checkWaitExplained() {
+	got := report.Waiting(w.picture)
 	if w.upgrade().Completed {
-		if told != nil && w.over() {
-			w.fail("completed, and it waits for %+v", told)
+		if got != nil && w.over() {
+			w.fail("completed, and it waits for %+v", got)
 		}
 		return
 	}
-	if told == nil || told.What == "" || len(told.Choices) == 0 || slices.Contains(told.Choices, "") {
-		w.fail("it does not say what it waits for: %+v", told)
+	if got == nil || got.What == "" || len(got.Choices) == 0 || slices.Contains(got.Choices, "") {
+		w.fail("the wait has no description or choices: %+v", got)
 	}
 }
 
-// conclude lets a world without faults come to rest again and again, and has an
-// operator decide where one has to, until it is over. It says how often.
+// conclude runs the world to its end without faults, with an operator deciding whenever it is idle. It
+// returns the number of decisions.
 func (w *world) conclude() (decisions int) {
 	for {
 		w.settle()
@@ -262,7 +262,7 @@ func (w *world) conclude() (decisions int) {
 			w.checkEnd()
 			return decisions
 		}
-		w.checkRest()
+		w.checkIdle()
 		if decisions++; decisions > 12+2*len(w.migrations) {
 			w.fail("no end after %d decisions", decisions)
 		}
@@ -270,21 +270,21 @@ func (w *world) conclude() (decisions int) {
 	}
 }
 
-// checkRest: it stands still only where it says that an operator has to decide.
-func (w *world) checkRest() {
+// checkIdle checks that the upgrade is idle only while it waits for an operator.
+func (w *world) checkIdle() {
 	u := w.upgrade()
-	w.checkTold()
+	w.checkWaitExplained()
 	switch {
 	case u.Paused != nil, u.Phase == model.PhaseStaged:
 	case w.picture.Job != nil && w.picture.Job.State == model.JobFailed && u.Phase != model.PhaseChecking, rollout.Stalled(w.picture.Job):
 	case u.Stop, u.Rollback != "", u.Turn != nil:
-		w.fail("it stands still, and something is under way")
+		w.fail("idle with an open turn or request")
 	case u.Phase == model.PhaseFinished && u.Options.Mode == model.ModeBackground && len(rollout.Unfinished(u, model.Expand, model.Migrate)) == 0:
 	case u.Phase == model.PhaseFinished && (u.Options.Hold || w.build == dying || w.anyStep(model.StepFailed, model.StepReverted)):
 	case u.Phase == model.PhaseFailed:
 		w.checkFailed()
 	default:
-		w.fail("it stands still")
+		w.fail("idle without waiting for an operator")
 	}
 }
 
@@ -292,7 +292,8 @@ func (w *world) anyStep(steps ...model.Step) bool {
 	return slices.ContainsFunc(w.upgrade().Members, func(row model.Progress) bool { return slices.Contains(steps, row.Step) })
 }
 
-// checkFailed: what failed says why; and nobody runs what it was reverted from.
+// checkFailed checks that a failed upgrade gives a reason, and that no member runs the build that it was
+// reverted from.
 func (w *world) checkFailed() {
 	u := w.upgrade()
 	if u.Final == "" {
@@ -312,37 +313,37 @@ func (w *world) checkFailed() {
 	}
 }
 
-// decide is an operator who wants it to end.
+// decide takes an operator's action that moves the upgrade toward its end.
 func (w *world) decide() {
 	u := w.upgrade()
 	ref := fsm.UpgradeRef{ID: u.ID}
 	switch {
 	case u.Paused != nil:
-		w.tell("the operator resumes")
+		w.logf("the operator resumes")
 		w.must(fsm.OpUpgradeResume, ref)
 	case rollout.MovesBack(u) && w.roll("go on", 3) == 0:
-		w.tell("the operator cancels the rollback")
+		w.logf("the operator cancels the rollback")
 		w.must(fsm.OpRollbackCancel, fsm.UpgradeRef{ID: u.ID})
 	case w.picture.Job != nil && w.picture.Job.State == model.JobFailed:
-		w.tell("the operator has %s tried again", w.picture.Job.ID)
+		w.logf("the operator retries %s", w.picture.Job.ID)
 		w.must(fsm.OpJobTrigger, fsm.JobAsk{ID: w.picture.Job.ID})
 	case rollout.Stalled(w.picture.Job):
 		w.hangs--
-		w.tell("the operator resumes %s", w.picture.Job.ID)
+		w.logf("the operator resumes %s", w.picture.Job.ID)
 		w.must(fsm.OpJobPace, fsm.JobPace{ID: w.picture.Job.ID})
 	case u.Phase == model.PhaseFinished && !u.Completed && (len(rollout.Unfinished(u, model.Expand, model.Migrate)) > 0 || w.roll("back or complete", 4) == 0):
-		w.tell("the operator asks to go back")
+		w.logf("the operator requests a rollback")
 		w.must(fsm.OpUpgradeRollback, fsm.UpgradeRollback{ID: u.ID, By: "admin"})
 	case u.Phase == model.PhaseFinished:
 		w.complete()
 	case w.runs < 4 && (w.build != dying || w.runs < 2) && w.roll("again", 4) > 0 && w.start():
 	default:
-		w.tell("the operator clears it away")
+		w.logf("the operator unstages")
 		w.must(fsm.OpUpgradeClear, ref)
 	}
 }
 
-// complete is an operator who waits for nobody.
+// complete completes the upgrade without the members that lag behind.
 func (w *world) complete() {
 	u := w.upgrade()
 	var without []string
@@ -351,7 +352,7 @@ func (w *world) complete() {
 			without = append(without, id)
 		}
 	}
-	w.tell("the operator completes without %v", without)
+	w.logf("the operator completes without %v", without)
 	w.must(fsm.OpUpgradeComplete, fsm.UpgradeComplete{ID: u.ID, Version: u.Archive.Version, Without: without})
 	w.left = without
 }
@@ -361,7 +362,7 @@ func (w *world) checkEnd() {
 		w.checkLeader()
 		return
 	}
-	w.checkTold()
+	w.checkWaitExplained()
 	for _, m := range w.members {
 		if m.image != sample.NewImage && !slices.Contains(w.left, m.id) {
 			w.fail("completed, and %s runs %s", m.id, m.image)
@@ -372,8 +373,7 @@ func (w *world) checkEnd() {
 	}
 }
 
-// checkLeader: unstaged in the middle, the version that has led leads, if
-// anybody runs it.
+// checkLeader checks that after an unstage the leader is not below the floor, unless all voters are.
 func (w *world) checkLeader() {
 	floor := w.picture.Cluster.Floor
 	leads := w.leader != "" && policy.Older(w.members[w.leader].version(), floor)
@@ -382,21 +382,21 @@ func (w *world) checkLeader() {
 	}
 }
 
-// thrown are the dice of one seed.
-func thrown(seed uint64) func(string, int) int {
+// seededRoll returns a source of random choices for a seed.
+func seededRoll(seed uint64) func(string, int) int {
 	r := rand.New(rand.NewPCG(seed, 0))
 	return func(_ string, n int) int { return r.IntN(n) }
 }
 
-// anySetting draws a small cluster, most often, and what will go wrong in it.
+// anySetting generates a small cluster and its faults.
 func anySetting(roll func(string, int) int) setting {
 	s := setting{
 		voters: 1 + roll("voters", 7), observers: roll("observers", 3), left: roll("left out", 2),
-		build: build(roll("build", 3)), faults: roll("faults", 8), elections: roll("elections", 8), acts: roll("acts", 5), mute: 10, misfits: map[misfit]bool{},
+		build: build(roll("build", 3)), faults: roll("faults", 8), elections: roll("elections", 8), acts: roll("acts", 5), mute: 10, mishaps: map[mishap]bool{},
 		options: model.Options{Deadline: time.Hour, Probation: 10 * time.Second},
 	}
-	if roll("misfit at all", 3) == 0 {
-		s.misfits[misfit(roll("misfit", int(misfitKinds)))] = true
+	if roll("mishap at all", 3) == 0 {
+		s.mishaps[mishap(roll("mishap", int(mishapKinds)))] = true
 	}
 	if roll("soak at all", 3) == 0 {
 		s.options.Soak = time.Duration(roll("soak", 3)) * 20 * time.Minute
@@ -426,62 +426,63 @@ func anySetting(roll func(string, int) int) setting {
 	return s
 }
 
-func TestAnyRolloutOfAGoodBuildEndsFinishedWhateverIsKilled(t *testing.T) {
-	c := stage(t)
+func TestSim_GoodBuildSurvivesKills(t *testing.T) {
+	c := emptyRecords(t)
 	rapid.Check(t, func(rt *rapid.T) {
-		roll := drawn(rt)
+		roll := rapidRoll(rt)
 		s := anySetting(roll)
-		s.build, s.faults, s.acts, s.misfits, s.options.Hold, s.options.HoldAfter = build(roll("frail", 2)), 0, 0, nil, false, 0
+		s.build, s.faults, s.acts, s.mishaps, s.options.Hold, s.options.HoldAfter = build(roll("flaky", 2)), 0, 0, nil, false, 0
 		s.elections, s.failures, s.hangs, s.options.Mode = 0, 0, 0, ""
 		kills := roll("kills", rollout.Attempts)
 		inWorld(rt, c, s, roll, func(w *world) {
 			for range kills {
-				w.live(roll("moves", 100))
+				w.runWithFaults(roll("moves", 100))
 				w.kill(w.members[w.likely()])
 			}
-			w.live(roll("moves", 100))
+			w.runWithFaults(roll("moves", 100))
 			if w.conclude() > 0 {
-				w.fail("it did not end by itself")
+				w.fail("the upgrade needed an operator")
 			}
 		})
 	})
 }
 
-func TestAnyRolloutComesToAnEndThatIsTold(t *testing.T) {
-	c := stage(t)
+func TestSim_AlwaysEnds(t *testing.T) {
+	c := emptyRecords(t)
 	rapid.Check(t, func(rt *rapid.T) {
-		roll := drawn(rt)
+		roll := rapidRoll(rt)
 		inWorld(rt, c, anySetting(roll), roll, func(w *world) {
-			w.live(roll("moves", 400))
+			w.runWithFaults(roll("moves", 400))
 			w.conclude()
 		})
 	})
 }
 
-// Pause, resume, rollback, stop and start, most of all between grant and claim.
-func TestWhateverIsAskedAtAnyMomentNothingNewBegins(t *testing.T) {
-	c := stage(t)
+// Operators pause, resume, roll back, stop and start at random, mostly between grant and claim. No new turn
+// may begin after a request.
+func TestSim_OperatorRequests(t *testing.T) {
+	c := emptyRecords(t)
 	rapid.Check(t, func(rt *rapid.T) {
-		roll := drawn(rt)
+		roll := rapidRoll(rt)
 		s := anySetting(roll)
-		s.build, s.acts, s.misfits, s.faults = good, 3+roll("more acts", 12), nil, 0
+		s.build, s.acts, s.mishaps, s.faults = good, 3+roll("more acts", 12), nil, 0
 		inWorld(rt, c, s, roll, func(w *world) {
-			w.live(100 + roll("moves", 300))
+			w.runWithFaults(100 + roll("moves", 300))
 			w.conclude()
 		})
 	})
 }
 
-// Going back that fails on a member is told, and never said to have gone well.
-func TestAWayBackThatIsNotThereIsTold(t *testing.T) {
-	c := stage(t)
+// A rollback that fails on a member is reported as failed.
+func TestSim_FailedRollback(t *testing.T) {
+	c := emptyRecords(t)
 	rapid.Check(t, func(rt *rapid.T) {
-		roll := drawn(rt)
+		roll := rapidRoll(rt)
 		s := anySetting(roll)
 		s.build, s.acts, s.elections = good, 0, 0
-		s.misfits = map[misfit]bool{[]misfit{wayBackGone, oldDies}[roll("misfit", 2)]: true}
+		s.mishaps = map[mishap]bool{[]mishap{previousBinaryLost, previousCrashes}[roll("mishap", 2)]: true}
 		inWorld(rt, c, s, roll, func(w *world) {
-			w.live(100 + roll("moves", 300))
+			w.runWithFaults(100 + roll("moves", 300))
 			if u := w.upgrade(); u != nil && !u.Completed {
 				w.apply(fsm.OpUpgradeRollback, fsm.UpgradeRollback{ID: u.ID, By: "admin"})
 			}
@@ -491,80 +492,80 @@ func TestAWayBackThatIsNotThereIsTold(t *testing.T) {
 }
 
 // S8: members of either version are elected at any moment, in both directions.
-func TestWhoeverIsElectedTheFloorHolds(t *testing.T) {
-	c := stage(t)
+func TestSim_FloorUnderElections(t *testing.T) {
+	c := emptyRecords(t)
 	rapid.Check(t, func(rt *rapid.T) {
-		roll := drawn(rt)
+		roll := rapidRoll(rt)
 		s := anySetting(roll)
-		s.voters, s.build, s.misfits, s.faults, s.options.HoldAfter = 3+roll("more voters", 4), good, nil, roll("few faults", 2), 0
+		s.voters, s.build, s.mishaps, s.faults, s.options.HoldAfter = 3+roll("more voters", 4), good, nil, roll("few faults", 2), 0
 		s.acts, s.elections = 0, 20
 		inWorld(rt, c, s, roll, func(w *world) {
-			w.live(100 + roll("moves", 300))
+			w.runWithFaults(100 + roll("moves", 300))
 			if u := w.upgrade(); u != nil && !u.Completed && w.roll("back", 2) == 0 {
 				w.elections = 20
 				w.apply(fsm.OpUpgradeRollback, fsm.UpgradeRollback{ID: u.ID, By: "admin"})
-				w.live(100 + roll("moves", 300))
+				w.runWithFaults(100 + roll("moves", 300))
 			}
 			w.conclude()
 		})
 	})
 }
 
-// manyMembers is a setting in which a rollout of that size goes through, most often.
+// manyMembers returns a setting of the given size in which the rollout usually succeeds.
 func manyMembers(size int, roll func(string, int) int) setting {
 	s := anySetting(roll)
 	s.voters = 1 + roll("voters of many", min(size, 99))
-	s.observers, s.build, s.misfits = size-s.voters, build(roll("frail", 2)), nil
+	s.observers, s.build, s.mishaps = size-s.voters, build(roll("flaky", 2)), nil
 	return s
 }
 
-func TestALargeClusterGoes(t *testing.T) {
+func TestSim_LargeCluster(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes long")
 	}
-	roll := thrown(1)
+	roll := seededRoll(1)
 	s := manyMembers(largeCluster, roll)
 	s.acts, s.faults, s.options.HoldAfter = 0, 2, 0
-	inWorld(t, stage(t), s, roll, func(w *world) {
-		w.live(20000)
+	inWorld(t, emptyRecords(t), s, roll, func(w *world) {
+		w.runWithFaults(20000)
 		w.conclude()
 		if w.upgrade() == nil {
-			t.Error("it was cleared away")
+			t.Error("the upgrade was unstaged")
 		}
 	})
 }
 
-func TestClustersOfManySizesGoAndComeBack(t *testing.T) {
+func TestSim_RollbackAtManySizes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes long")
 	}
-	c := stage(t)
+	c := emptyRecords(t)
 	for seed, size := range manySizes() {
-		roll := thrown(uint64(seed))
+		roll := seededRoll(uint64(seed))
 		s := manyMembers(size, roll)
 		s.migrations, s.options.HoldAfter, s.options.Soak = nil, 1+roll("hold after", size-1), 0
 		inWorld(t, c, s, roll, func(w *world) {
 			w.settle()
 			if u := w.upgrade(); u.Paused == nil || !w.anyStep(model.StepDone) {
-				w.fail("it does not hold")
+				w.fail("hold-after did not pause the upgrade")
 			}
 			w.must(fsm.OpUpgradeRollback, fsm.UpgradeRollback{ID: w.upgrade().ID, By: "admin"})
-			w.live(roll("moves", 20*size))
+			w.runWithFaults(roll("moves", 20*size))
 			w.conclude()
 		})
 	}
 }
 
-func TestRolloutsOfManySizesEnd(t *testing.T) {
+func TestSim_RolloutAtManySizes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes long")
 	}
-	c := stage(t)
+	c := emptyRecords(t)
 	for seed := range uint64(40) {
-		roll := thrown(seed)
+		roll := seededRoll(seed)
 		size := 8 + roll("size", 8<<roll("magnitude", 5))
 		inWorld(t, c, manyMembers(size, roll), roll, func(w *world) {
-			w.live(roll("moves", 20*size))
+			w.runWithFaults(roll("moves", 20*size))
 			w.conclude()
 		})
 	}

@@ -15,9 +15,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/upload"
 )
 
-// ended is a cluster of n1 on the new version, with an upgrade
-// that finished in a run with these options and is not completed.
-func ended(t *testing.T, o model.Options) (*Upgrader, *lone) {
+// finishedUpgrade returns a cluster of n1 with a finished, uncompleted upgrade that ran with these options.
+func finishedUpgrade(t *testing.T, o model.Options) (*Upgrader, *soloCluster) {
 	t.Helper()
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
@@ -28,7 +27,7 @@ func ended(t *testing.T, o model.Options) (*Upgrader, *lone) {
 			t.Error(err)
 		}
 	})
-	l := &lone{store: s}
+	l := &soloCluster{store: s}
 	archive := sample.Rollout().Archive
 	l.done(t, fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}})
 	l.runs(t, "n1", "1.0.0", sample.OldImage)
@@ -40,37 +39,37 @@ func ended(t *testing.T, o model.Options) (*Upgrader, *lone) {
 	return New(Config{Store: s, Cluster: l}), l
 }
 
-func (l *lone) done(t *testing.T, op fsm.Op, body any) {
+func (l *soloCluster) done(t *testing.T, op fsm.Op, body any) {
 	t.Helper()
 	if a, err := l.Propose(t.Context(), fsm.New(op, body)); err != nil || a.Err() != nil {
 		t.Fatalf("%s: %v, %v", op, err, a.Err())
 	}
 }
 
-func (l *lone) runs(t *testing.T, id, version, image string) {
+func (l *soloCluster) runs(t *testing.T, id, version, image string) {
 	t.Helper()
 	l.done(t, fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: id, Name: id, Version: version, Image: image, Platform: "linux/amd64"}})
 }
 
-func TestWhatIsDoneInTheSoak(t *testing.T) {
+func TestSoak_Operations(t *testing.T) {
 	soak := model.Options{Soak: time.Hour}
 	for _, c := range []struct {
 		name    string
 		do      func(*Upgrader) error
-		joined  string // the image of a member that joined in the soak; "": nobody did
+		joined  string // the image of a member that joined during the soak, or ""
 		refusal string
 		version string // of the cluster afterwards
 	}{
-		{"completed by a person", func(u *Upgrader) error { return u.Control.Complete(t.Context(), nil, "admin") }, "", "", "1.1.0"},
+		{"completed by an operator", func(u *Upgrader) error { return u.Control.Complete(t.Context(), nil, "admin") }, "", "", "1.1.0"},
 		{"unstaged, it is completed first", func(u *Upgrader) error { _, err := u.Control.Unstage(t.Context(), "admin"); return err }, "", "", "1.1.0"},
-		{"unstaged while one that joined has not followed", func(u *Upgrader) error { _, err := u.Control.Unstage(t.Context(), "admin"); return err }, sample.OldImage, "", "1.0.0"},
+		{"unstaged while a new member lags", func(u *Upgrader) error { _, err := u.Control.Unstage(t.Context(), "admin"); return err }, sample.OldImage, "", "1.0.0"},
 		{"rolled back", func(u *Upgrader) error { return u.Control.Rollback(t.Context(), "admin") }, "", "", "1.0.0"},
-		{"rolled back with one that joined before it followed", func(u *Upgrader) error { return u.Control.Rollback(t.Context(), "admin") }, sample.OldImage, "", "1.0.0"},
-		{"one joined on the new version", func(u *Upgrader) error { return u.Control.Rollback(t.Context(), "admin") }, sample.NewImage, "n2 came into this upgrade with a later version than 1.0.0", "1.0.0"},
+		{"rolled back while a new member lags", func(u *Upgrader) error { return u.Control.Rollback(t.Context(), "admin") }, sample.OldImage, "", "1.0.0"},
+		{"a member joined on the new version", func(u *Upgrader) error { return u.Control.Rollback(t.Context(), "admin") }, sample.NewImage, "n2 came into this upgrade with a later version than 1.0.0", "1.0.0"},
 		{"started again", func(u *Upgrader) error { return u.Control.Start(t.Context(), nil, "admin") }, "", "is finished", "1.0.0"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			u, l := ended(t, soak)
+			u, l := finishedUpgrade(t, soak)
 			if c.joined != "" {
 				l.runs(t, "n2", "1.x", c.joined)
 			}
@@ -85,10 +84,10 @@ func TestWhatIsDoneInTheSoak(t *testing.T) {
 	}
 }
 
-// From the request on, as long as data is moved back too: whoever polls the status would
-// take an end for the end.
-func TestAFinishedUpgradeThatIsToBeRolledBackIsWorking(t *testing.T) {
-	u, _ := ended(t, model.Options{Hold: true})
+// The status is working from the rollback request on. Otherwise a polling client would think that the upgrade
+// has ended.
+func TestRollback_StatusIsWorking(t *testing.T) {
+	u, _ := finishedUpgrade(t, model.Options{Hold: true})
 	if err := u.Control.Rollback(t.Context(), "admin"); err != nil {
 		t.Fatal(err)
 	}
@@ -115,8 +114,8 @@ func TestAFinishedUpgradeThatIsToBeRolledBackIsWorking(t *testing.T) {
 	}
 }
 
-func TestNobodySaysThatARollbackIsPossibleThatIsRefused(t *testing.T) {
-	u, l := ended(t, model.Options{Soak: time.Hour})
+func TestRollback_OfferedOnlyIfPossible(t *testing.T) {
+	u, l := finishedUpgrade(t, model.Options{Soak: time.Hour})
 	for _, want := range []string{"it can be rolled back", "it cannot be rolled back: n2 came into this upgrade with a later version than 1.0.0"} {
 		p, err := u.look()
 		if err != nil {
@@ -134,31 +133,31 @@ func TestNobodySaysThatARollbackIsPossibleThatIsRefused(t *testing.T) {
 	}
 }
 
-func TestNothingIsStagedBeforeCompletion(t *testing.T) {
+func TestStage_RefusedUntilCompleted(t *testing.T) {
 	next := strings.Repeat("ab", 32)
 	for _, c := range []struct {
 		name string
 		o    model.Options
-		late bool // one has not followed
+		late bool // a member lags behind
 		want []string
 	}{
-		{"it soaks", model.Options{Soak: time.Hour}, false, []string{"soaks until 20", "rolled back", "`theseus system upgrade complete`"}},
-		{"it is held", model.Options{Hold: true}, false, []string{"waits for an operator", "`theseus system upgrade complete`"}},
+		{"soaking", model.Options{Soak: time.Hour}, false, []string{"soaks until 20", "rolled back", "`theseus system upgrade complete`"}},
+		{"held", model.Options{Hold: true}, false, []string{"waits for an operator", "`theseus system upgrade complete`"}},
 		{"in the background", model.Options{Mode: model.ModeBackground}, false, []string{"waits for an operator", "`theseus system upgrade complete`"}},
-		{"one is behind", model.Options{}, true, []string{"waits for n2", "`theseus system upgrade complete --without NAME`"}},
+		{"a member lags", model.Options{}, true, []string{"waits for n2", "`theseus system upgrade complete --without NAME`"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			u, l := ended(t, c.o)
+			u, l := finishedUpgrade(t, c.o)
 			if c.late {
 				l.runs(t, "n2", "1.0.0", sample.OldImage)
 			}
-			for _, digest := range []string{next, ""} { // known before a byte is sent, or not
+			for _, digest := range []string{next, ""} { // with and without a digest in advance
 				_, _, err := u.Uploads.Stage(t.Context(), upload.Request{Body: io.LimitReader(nil, 0), By: "admin", Digest: digest})
 				if model.KindOf(err) != model.Conflict || slices.ContainsFunc(c.want, func(w string) bool { return !strings.Contains(err.Error(), w) }) {
 					t.Errorf("staged: %v, want %q", err, c.want)
 				}
 			}
-			if c.late { // nor behind its back: unstaged, it is still not completed
+			if c.late { // unstaging does not complete it either
 				if _, err := u.Control.Unstage(t.Context(), "admin"); err != nil {
 					t.Fatal(err)
 				}
@@ -170,7 +169,7 @@ func TestNothingIsStagedBeforeCompletion(t *testing.T) {
 				}
 			}
 			if p, err := u.look(); err != nil || !c.late && p.Upgrade == nil {
-				t.Errorf("it is gone: %v", err)
+				t.Errorf("the upgrade was deleted: %v", err)
 			}
 		})
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func TestTheTranscriptNamesTheMigrationsThatTheVersionRulesDrop(t *testing.T) {
+func TestTranscript_SkippedMigrations(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	c.done(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: stagedID})
 	a := model.Archive{Version: "1.1.5", Images: map[string]string{platform(): "sha256:new"}}
@@ -25,15 +25,15 @@ func TestTheTranscriptNamesTheMigrationsThatTheVersionRulesDrop(t *testing.T) {
 	var archive bytes.Buffer
 	bins := map[string]string{platform(): dir}
 	c.do(staging.Build(&archive, staging.Recipe{Version: a.Version, Bins: bins, Migrations: bins, Extra: []byte(manifest)}))
-	a.Digest, a.Size = c.shelve("n1", archive.Bytes())
+	a.Digest, a.Size = c.storePackage("n1", archive.Bytes())
 	for _, kept := range [][]model.Migration{{{Name: "tidy"}}, {{Name: "tidy"}, {Name: "drop"}, {Name: "move"}, {Name: "widen"}}} {
 		a.Migrations = kept
 		c.done(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: "m", Archive: a}})
-		c.committed("m")
-		told := slices.ContainsFunc(c.look("n1").Upgrade.Transcript, func(line string) bool {
+		c.commitStaging("m")
+		got := slices.ContainsFunc(c.look("n1").Upgrade.Transcript, func(line string) bool {
 			return strings.Contains(line, "are skipped: widen (expand), move (migrate), drop (contract): ")
 		})
-		if told != (len(kept) == 1) {
+		if got != (len(kept) == 1) {
 			t.Errorf("with %d migrations on record: %q", len(kept), c.look("n1").Upgrade.Transcript)
 		}
 		c.done(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: "m"})

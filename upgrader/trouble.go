@@ -12,7 +12,7 @@ import (
 // pass without errors. It is not safe for concurrent use.
 type troubles struct {
 	log    *slog.Logger
-	some   bool              // this pass had an error
+	failed bool              // this pass had an error
 	before bool              // the previous pass had an error
 	logged map[string]string // the last error by task
 }
@@ -23,15 +23,15 @@ func newTroubles(log *slog.Logger) *troubles {
 
 // begin marks the start of a pass.
 func (t *troubles) begin() {
-	if !t.some {
+	if !t.failed {
 		clear(t.logged)
 	}
-	t.before, t.some = t.some, false
+	t.before, t.failed = t.failed, false
 }
 
-// lasting reports whether two passes in a row had errors. The loop must then slow down: a refused
+// persistent reports whether two passes in a row had errors. The loop must then slow down: a refused
 // command is a log entry too, and would wake its proposer immediately.
-func (t *troubles) lasting() bool { return t.some && t.before }
+func (t *troubles) persistent() bool { return t.failed && t.before }
 
 // note logs a task's error, unless it is nil or ctx is done. A conflict is logged only if it
 // persists, since it usually means that the work is already done or no longer needed.
@@ -39,7 +39,7 @@ func (t *troubles) note(ctx context.Context, what string, err error) {
 	if err == nil || ctx.Err() != nil {
 		return
 	}
-	t.some = true
+	t.failed = true
 	if errors.Is(err, fsm.ErrConflict) && !t.before {
 		return
 	}

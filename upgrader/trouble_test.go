@@ -13,22 +13,22 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// Each letter is how one duty goes in one pass: "." well, any other fails with that.
-func TestAnErrorIsLoggedOnceAsLongAsItLastsAndAgainWhenItIsBack(t *testing.T) {
+// Each letter is one duty's result in one pass: "." is success, and any other letter is the error text.
+func TestTroubles_LoggedOnce(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	for name, one := range map[string]struct{ first, second, want string }{
-		"it lasts":                    {"....", "aaaa", "a"},
-		"it changes":                  {"....", "aabb", "a b"},
-		"it ended, and is back":       {"....", "aa.a", "a a"},
-		"two that fail alternate":     {"x.x.", ".a.a", "x a"},
-		"it fails behind another one": {"xx..", "aaaa", "x a"},
+		"error persists":                  {"....", "aaaa", "a"},
+		"error changes":                   {"....", "aabb", "a b"},
+		"error returns":                   {"....", "aa.a", "a a"},
+		"two duties fail alternately":     {"x.x.", ".a.a", "x a"},
+		"error hidden by an earlier duty": {"xx..", "aaaa", "x a"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var log strings.Builder
 			u := c.members["n1"].up
 			u.troubles = newTroubles(slog.New(slog.NewTextHandler(&log, nil)))
 			for pass := range one.first {
-				u.pass(t.Context(), []duty{going("first", one.first[pass]), going("second", one.second[pass])})
+				u.pass(t.Context(), []duty{scriptedDuty("first", one.first[pass]), scriptedDuty("second", one.second[pass])})
 			}
 			var logged []string
 			for line := range strings.Lines(log.String()) {
@@ -42,8 +42,8 @@ func TestAnErrorIsLoggedOnceAsLongAsItLastsAndAgainWhenItIsBack(t *testing.T) {
 	}
 }
 
-// Two members may do the same thing at the same time, as when the leader changes.
-func TestAConflictIsLoggedOnlyIfItLasts(t *testing.T) {
+// A single conflict is normal: two members may propose the same command, as when the leader changes.
+func TestTroubles_LastingConflict(t *testing.T) {
 	var log strings.Builder
 	troubles := newTroubles(slog.New(slog.NewTextHandler(&log, nil)))
 	for pass, logged := range []bool{false, false, true} {
@@ -61,26 +61,26 @@ func TestAConflictIsLoggedOnlyIfItLasts(t *testing.T) {
 	}
 }
 
-// A command that is refused is an entry in the log as any other, and so wakes the loop that proposed it.
-func TestWhatIsRefusedAgainAndAgainIsNotProposedWithoutARest(t *testing.T) {
+// A refused command is a log entry too, and wakes the loop that proposed it. The loop must not spin.
+func TestLoop_BacksOffWhenRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		place := newFleet(t, "", "n1").members["n1"]
-		u := place.up
-		u.Cluster = leading{place}
+		node := newFleet(t, "", "n1").members["n1"]
+		u := node.up
+		u.Cluster = leading{node}
 		refused := duty{what: "propose it", do: func(ctx context.Context, _ ledger.Picture) (bool, error) {
 			return true, u.propose(ctx, fsm.OpUpgradeNote, fsm.UpgradeRef{ID: "gone"})
 		}}
 		began := time.Now()
 		for range 21 {
-			u.goOn(t.Context(), []duty{refused})
+			u.runOnce(t.Context(), []duty{refused})
 		}
-		if took := time.Since(began); took < 19*restPause {
+		if took := time.Since(began); took < 19*minPassInterval {
 			t.Errorf("21 proposals were made in %s", took)
 		}
 	})
 }
 
-func going(what string, how byte) duty {
+func scriptedDuty(what string, how byte) duty {
 	return duty{what: what, do: func(context.Context, ledger.Picture) (bool, error) {
 		if how == '.' {
 			return false, nil

@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Its executable was laid out when the package was staged, and its key was revoked since.
-func TestAMemberDoesNotSwitchToWhatNobodyTrustedSignsAnyMore(t *testing.T) {
+// The binary was unpacked at staging, and its signing key was revoked afterwards.
+func TestArm_RevokedKey(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2", "n3")
 	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: c.look("n1").Upgrade.Members})
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: stagedID, From: model.PhaseChecking, To: model.PhaseRolling})
@@ -26,6 +26,6 @@ func TestAMemberDoesNotSwitchToWhatNobodyTrustedSignsAnyMore(t *testing.T) {
 		t.Fatal(err)
 	}
 	if row := c.look("n2").Upgrade.Member("n1"); row.Step != model.StepFailed || !strings.Contains(row.Reason, "signed by nobody") {
-		t.Errorf("it is at %+v", row)
+		t.Errorf("row %+v", row)
 	}
 }

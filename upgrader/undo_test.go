@@ -19,8 +19,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
-// rolledBackWith is an upgrade to be rolled back, whose migrations have moved data that they can
-// move back.
+// rolledBackWith returns an upgrade with a requested rollback and these migrations to undo.
 func rolledBackWith(moved ...string) *model.Upgrade {
 	return sample.Asking(sample.Bringing(model.PhaseFinished, moved...), func(up *model.Upgrade) {
 		up.From, up.Rollback, up.Moved = "1.0.0", "admin", moved
@@ -33,7 +32,7 @@ func undoJob(state model.JobState) *model.Job {
 	return &j
 }
 
-func TestARollbackMovesTheDataBackFirst(t *testing.T) {
+func TestRollback_UndoesMigrationsFirst(t *testing.T) {
 	forward := sample.JobAt(sample.Index, model.JobRunning, 600, 1000)
 	for _, one := range []struct {
 		name string
@@ -44,10 +43,10 @@ func TestARollbackMovesTheDataBackFirst(t *testing.T) {
 	}{
 		{"the last one first", rolledBackWith(sample.Form, sample.Index), nil, fsm.OpJobUndo, sample.Index},
 		{"then the one before", rolledBackWith(sample.Form), nil, fsm.OpJobUndo, sample.Form},
-		{"while one is at work", rolledBackWith(sample.Form, sample.Index), &forward, fsm.OpJobUndo, sample.Index},
-		{"while data is moved back", rolledBackWith(sample.Form, sample.Index), undoJob(model.JobRunning), "", ""},
-		{"while that has failed", rolledBackWith(sample.Form, sample.Index), undoJob(model.JobFailed), "", ""},
-		{"when all is moved back", rolledBackWith(), nil, fsm.OpUpgradeRevert, ""},
+		{"while a migration runs", rolledBackWith(sample.Form, sample.Index), &forward, fsm.OpJobUndo, sample.Index},
+		{"while an undo runs", rolledBackWith(sample.Form, sample.Index), undoJob(model.JobRunning), "", ""},
+		{"after a failed undo", rolledBackWith(sample.Form, sample.Index), undoJob(model.JobFailed), "", ""},
+		{"when all are undone", rolledBackWith(), nil, fsm.OpUpgradeRevert, ""},
 	} {
 		s := rollout.Observed{Me: "n1", Boot: "n1-boot2", Voters: []string{"n1", "n2", "n3"}, Members: sample.Members(), Open: true, Leading: true, Job: one.job}
 		for _, id := range s.Voters {
@@ -60,17 +59,17 @@ func TestARollbackMovesTheDataBackFirst(t *testing.T) {
 	}
 }
 
-func TestARollbackSaysWhatBecomesOfTheData(t *testing.T) {
+func TestRollback_ReportsUndo(t *testing.T) {
 	up, failed := rolledBackWith(sample.Form, sample.Index), undoJob(model.JobFailed)
 	failed.Error, failed.Failures, up.Job = "no such table", 3, failed.ID
 	w := report.Waiting(ledger.Picture{Upgrade: up, Job: failed, Cluster: model.Cluster{Level: fsm.Level}})
 	choices := strings.Join(w.Choices, "\n")
 	if !strings.Contains(w.What, "the operator: the data migrations to be undone") || !strings.Contains(w.What, "failed 3 times and waits for an operator, 600 of 1000 (60 %): no such table") ||
 		!strings.Contains(choices, "theseus jobs run "+sample.Index) || !strings.Contains(choices, "theseus system upgrade cancel") {
-		t.Errorf("it waits for %+v", w)
+		t.Errorf("Waiting = %+v", w)
 	}
 	if r := report.Migrations(model.Cluster{}, up, []model.Job{*undoJob(model.JobRunning)}); r.State != report.DataRunning || !strings.Contains(r.What, "undoes its migration, for the rollback: 600 of 1000") {
-		t.Errorf("its progress is %+v", r)
+		t.Errorf("progress = %+v", r)
 	}
 	up.Archive.Migrations[1].Undo = true
 	found := start.Undoable(up)
@@ -79,12 +78,12 @@ func TestARollbackSaysWhatBecomesOfTheData(t *testing.T) {
 	}
 }
 
-func TestAMigrationMovesItsDataBackBeforeAnyMemberIsRolledBack(t *testing.T) {
+func TestUndo_RunsBeforeRevert(t *testing.T) {
 	c := newFleet(t, "", "n1")
-	c.brings(map[string]string{sample.Form: `#!/bin/sh
+	c.stageMigrations(map[string]string{sample.Form: `#!/bin/sh
 echo "log it is to $1 from ${THESEUS_CHECKPOINT:-the beginning}"; echo "checkpoint 1 1 $1"; read go
 `})
-	r := c.runsJobs()
+	r := c.runJobs()
 	ended := func(what, id string) {
 		t.Helper()
 		j := c.until(r, id, what, func(j model.Job) bool { return j.State.Over() })
@@ -94,27 +93,27 @@ echo "log it is to $1 from ${THESEUS_CHECKPOINT:-the beginning}"; echo "checkpoi
 	}
 	c.done(fsm.OpRunStart, fsm.UpgradeStart{ID: "m"})
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: "m", From: model.PhaseChecking, To: model.PhaseFinished})
-	ended("run", c.carries(fsm.OpJobMigrate, fsm.JobMigrate{Upgrade: "m", Action: sample.Form}))
+	ended("run", c.createJob(fsm.OpJobMigrate, fsm.JobMigrate{Upgrade: "m", Action: sample.Form}))
 	c.done(fsm.OpUpgradeRollback, fsm.UpgradeRollback{ID: "m", By: "admin"})
 	revert := fsm.New(fsm.OpUpgradeRevert, fsm.UpgradeRevert{ID: "m", From: model.PhaseFinished})
 	if err := c.apply(revert).Err(); !errors.Is(err, fsm.ErrConflict) {
 		t.Errorf("members are rolled back before the data: %v", err)
 	}
-	ended("undo", c.carries(fsm.OpJobUndo, fsm.JobUndo{Upgrade: "m", Action: sample.Form, Holds: true}))
+	ended("undo", c.createJob(fsm.OpJobUndo, fsm.JobUndo{Upgrade: "m", Action: sample.Form, Holds: true}))
 	if up := c.look("n1").Upgrade; len(up.Moved) > 0 || len(up.Migrated) > 0 {
-		t.Errorf("moved back, and on record are %v and %v", up.Moved, up.Migrated)
+		t.Errorf("after the undo, the record still lists %v and %v", up.Moved, up.Migrated)
 	}
 	c.done(fsm.OpUpgradeRevert, fsm.UpgradeRevert{ID: "m", From: model.PhaseFinished})
 }
 
-// A rollback in the midst of migrations, with leaders that die and attempts that fail: the
-// world holds that no member is rolled back before the data is.
-func TestAnyRollbackWithDataToMoveBackEndsWell(t *testing.T) {
-	c, back := stage(t), 0
+// A rollback during migrations, with crashing leaders and failing attempts. The simulation checks that
+// migrations are undone before any member is reverted.
+func TestSim_RollbackWithUndo(t *testing.T) {
+	c, back := emptyRecords(t), 0
 	rapid.Check(t, func(rt *rapid.T) {
-		roll := drawn(rt)
+		roll := rapidRoll(rt)
 		s := anySetting(roll)
-		s.build, s.acts, s.misfits, s.faults, s.options.HoldAfter, s.options.Soak = good, 0, nil, roll("few faults", 3), 0, time.Hour
+		s.build, s.acts, s.mishaps, s.faults, s.options.HoldAfter, s.options.Soak = good, 0, nil, roll("few faults", 3), 0, time.Hour
 		s.options.Hold, s.options.Mode, s.left = false, "", 0
 		s.migrations = []model.Migration{
 			{Name: sample.Form, Phase: model.Migrate, Undo: true, Images: map[string]string{}}, {Name: sample.Index, Phase: model.Migrate, Undo: roll("both", 2) == 0, Images: map[string]string{}}}
@@ -123,17 +122,17 @@ func TestAnyRollbackWithDataToMoveBackEndsWell(t *testing.T) {
 				if u := w.upgrade(); u == nil || len(u.Moved) > 0 && w.roll("now", 8) == 0 {
 					break
 				}
-				w.live(1)
+				w.runWithFaults(1)
 			}
 			if u := w.upgrade(); u != nil && len(u.Moved) > 0 && !u.Completed {
 				w.apply(fsm.OpUpgradeRollback, fsm.UpgradeRollback{ID: u.ID, By: "admin"})
-				w.live(roll("moves", 200))
+				w.runWithFaults(roll("moves", 200))
 				back++
 			}
 			w.conclude()
 		})
 	})
 	if back == 0 {
-		t.Error("no rollback had data to move back")
+		t.Error("no rollback had a migration to undo")
 	}
 }

@@ -213,7 +213,7 @@ func New(c Config) *Upgrader {
 	u.Checker = readiness.New(u.readiness())
 	admitted := admission.New(admission.Config{Records: c.Store, Members: u.Checker, Trust: u.Keys.Now, Limits: c.Limits})
 	u.Uploads = upload.New(upload.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Peers: c.Cluster, Limit: c.Limits.Size,
-		Admit: admitted.Admit, Arriving: admitted.Arriving, Room: u.room, Completed: admitted.Completed, Log: c.Log})
+		Admit: admitted.Admit, Arriving: admitted.Arriving, Room: u.spaceRefusals, Completed: admitted.Completed, Log: c.Log})
 	u.openDuties()
 	u.Control = control.New(control.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Checker: u.Checker, Data: u.Migrations, Uploads: u.Uploads,
 		Deleted: u.cleaner.Dropped, Unwell: u.agent.Unwell})
@@ -249,7 +249,7 @@ func (u *Upgrader) openDuties() {
 		Others: []cleanup.Chore{u.Uploads.Sweep, u.follower.Releases.KeepRunning, u.candidate.KeepCopy}, Receiving: u.Uploads.Holds,
 		Package: u.pkg, Busy: u.loop.Busy, Log: c.Log})
 	u.attester = attest.New(attest.Config{Self: c.Self, Records: c.Store, Cluster: c.Cluster, Trust: u.Keys.Now,
-		Admitted: u.Uploads.Holds, Room: u.room, Limits: c.Limits, Unpack: u.unpack, Busy: u.loop.Busy, Log: c.Log})
+		Admitted: u.Uploads.Holds, Room: u.spaceRefusals, Limits: c.Limits, Unpack: u.unpack, Busy: u.loop.Busy, Log: c.Log})
 	u.starter = autostart.New(autostart.Config{Cluster: c.Cluster, Busy: u.loop.Busy, Now: time.Now,
 		Obstacles: func(ctx context.Context, p ledger.Picture, o start.Request) (model.Options, []model.Finding, error) {
 			return u.Checker.Obstacles(ctx, p, o, readiness.Quickly)

@@ -20,32 +20,32 @@ import (
 	"github.com/theseusd/theseus/upgrader/upload"
 )
 
-// taking is a cluster of one that takes uploads in.
-func taking(t *testing.T) *upload.Receiver {
-	return takingBeside(t, func(l *lone) Cluster { return l })
+// newReceiver returns the upload receiver of a cluster of one.
+func newReceiver(t *testing.T) *upload.Receiver {
+	return newReceiverWith(t, func(l *soloCluster) Cluster { return l })
 }
 
-// takingBeside is taking, with what others says of the members.
-func takingBeside(t *testing.T, others func(*lone) Cluster) *upload.Receiver {
+// newReceiverWith is like newReceiver, but wraps the cluster with others.
+func newReceiverWith(t *testing.T, others func(*soloCluster) Cluster) *upload.Receiver {
 	t.Helper()
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { s.Close() })
-	l := &lone{store: s}
+	l := &soloCluster{store: s}
 	l.done(t, fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}})
 	l.runs(t, "n1", "1.0.0", sample.OldImage)
 	return New(Config{Store: s, Cluster: others(l), Self: model.Member{ID: "n1", Name: "n1"}, DataDir: t.TempDir(), Limits: archivefile.DefaultLimits(), Log: slog.New(slog.DiscardHandler)}).Uploads
 }
 
-// part is somebody's bytes of an upload of ten.
+// part returns a request with one part of a user's ten-byte upload.
 func part(by, digest string, from int64, text string) upload.Request {
 	return upload.Request{Body: strings.NewReader(text), By: by, Digest: digest, Total: 10, Part: &upload.Part{From: from, Until: from + int64(len(text))}}
 }
 
-func TestNobodySpoilsOrEvictsTheUploadOfAnother(t *testing.T) {
-	r := taking(t)
+func TestUpload_IsolatedPerUser(t *testing.T) {
+	r := newReceiver(t)
 	sum := sha256.Sum256([]byte("0123456789"))
 	digest := hex.EncodeToString(sum[:])
 	stage := func(in upload.Request) error {
@@ -63,9 +63,9 @@ func TestNobodySpoilsOrEvictsTheUploadOfAnother(t *testing.T) {
 			t.Errorf("upload %d of bob: %v", i, err)
 		}
 	}
-	// Her bytes are all there: what they are is the next question.
+	// Ann's upload is complete. It may still be refused for its content, but not for a gap.
 	if gap := new(upload.Gap); errors.As(stage(part("ann", digest, 5, "56789")), &gap) {
-		t.Errorf("the upload of ann is spoilt: %v", gap)
+		t.Errorf("ann's upload has a gap: %v", gap)
 	}
 	var last error
 	for i := range 9 {
@@ -76,19 +76,19 @@ func TestNobodySpoilsOrEvictsTheUploadOfAnother(t *testing.T) {
 	}
 }
 
-// holder is a member that has the first five bytes of an upload of ten.
-type holder struct{ *lone }
+// partialPeer is a member that has the first five bytes of a ten-byte upload.
+type partialPeer struct{ *soloCluster }
 
-func (holder) Call(_ context.Context, _, _ string, _, out any) error {
+func (partialPeer) Call(_ context.Context, _, _ string, _, out any) error {
 	return json.Unmarshal([]byte(`{"size":5,"total":10}`), out)
 }
 
-func (holder) Fetch(context.Context, string, string, any) (io.ReadCloser, int64, error) {
+func (partialPeer) Fetch(context.Context, string, string, any) (io.ReadCloser, int64, error) {
 	return io.NopCloser(strings.NewReader("01234")), 5, nil
 }
 
-func TestAnUploadKeepsItsSizeThroughAnotherMember(t *testing.T) {
-	r := takingBeside(t, func(l *lone) Cluster { return holder{l} })
+func TestUpload_TotalAcrossMembers(t *testing.T) {
+	r := newReceiverWith(t, func(l *soloCluster) Cluster { return partialPeer{l} })
 	in := part("ann", strings.Repeat("ab", 32), 5, "567")
 	in.Total = 11
 	if _, _, err := r.Stage(t.Context(), in); model.KindOf(err) != model.Malformed || !strings.Contains(err.Error(), "a total of 11 bytes; the first one gave 10") {
@@ -96,12 +96,12 @@ func TestAnUploadKeepsItsSizeThroughAnotherMember(t *testing.T) {
 	}
 	in = part("ann", in.Digest, 5, "567")
 	if info, came, err := r.Stage(t.Context(), in); err != nil || came != upload.PartTaken || info.Size != 8 {
-		t.Errorf("the same: %+v, %v, %v", info, came, err)
+		t.Errorf("the same total: %+v, %v, %v", info, came, err)
 	}
 }
 
-func TestUploadsAtOnceHaveALimitForEachUserAndInAll(t *testing.T) {
-	r := taking(t)
+func TestUpload_ConcurrencyLimits(t *testing.T) {
+	r := newReceiver(t)
 	ended := make(chan error)
 	var bodies []*io.PipeWriter
 	defer func() {
@@ -117,7 +117,7 @@ func TestUploadsAtOnceHaveALimitForEachUserAndInAll(t *testing.T) {
 			_, _, err := r.Stage(t.Context(), upload.Request{Body: body, By: by})
 			ended <- err
 		}()
-		in.Write([]byte("x")) // returns when it is being received
+		in.Write([]byte("x")) // returns once the upload is being read
 	}
 	refused := func(by, why string) {
 		t.Helper()

@@ -18,24 +18,24 @@ import (
 	"github.com/theseusd/theseus/upgrader/verify"
 )
 
-// verifiable is a cluster at rest, in which no loop is waited for.
+// verifiable returns an idle cluster whose members answer without a running loop.
 func verifiable(t *testing.T, ids ...string) *fleet {
 	t.Helper()
 	c := newFleet(t, "", ids...)
 	c.done(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: stagedID})
 	for _, id := range ids {
-		c.says(id, verify.Standing{Health: peer.Health{Image: "sha256:new", Applied: 1}, Version: "1.0.0"})
+		c.setStanding(id, verify.Standing{Health: peer.Health{Image: "sha256:new", Applied: 1}, Version: "1.0.0"})
 		c.runs(id, "1.0.0", "sha256:new")
 	}
 	return c
 }
 
-// says has a member answer so when it is asked what it runs.
-func (c *fleet) says(id string, s verify.Standing) {
-	c.instead(id, verify.PathStanding, func(context.Context, json.RawMessage) (any, error) { return s, nil })
+// setStanding sets a member's response to verify.PathStanding.
+func (c *fleet) setStanding(id string, s verify.Standing) {
+	c.override(id, verify.PathStanding, func(context.Context, json.RawMessage) (any, error) { return s, nil })
 }
 
-// runs has a member be on record so.
+// runs records a member's version and image.
 func (c *fleet) runs(id, version, image string) {
 	m := c.members[id].up.Self
 	m.Version, m.Image = version, image
@@ -51,7 +51,7 @@ func (c *fleet) verified(id string) model.VerifyReport {
 	return r
 }
 
-func TestVerifyFindsNothingInAClusterThatIsWell(t *testing.T) {
+func TestVerify_HealthyCluster(t *testing.T) {
 	c := verifiable(t, "n1", "n2", "n3")
 	r := c.verified("n2")
 	if !r.OK || len(r.Findings) > 0 || len(r.Members) != 3 || r.Version != "1.0.0" || len(r.Notes) > 0 {
@@ -64,14 +64,14 @@ func TestVerifyFindsNothingInAClusterThatIsWell(t *testing.T) {
 	}
 }
 
-// What is staged does not run: check finds that it failed before.
-func TestVerifyIsAboutWhatRunsAndNotAboutWhatIsStaged(t *testing.T) {
+// A staged build that failed before is a finding for check, not for verify.
+func TestVerify_IgnoresStagedBuild(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2")
 	for _, id := range c.ids() {
-		c.says(id, verify.Standing{Health: peer.Health{Image: "sha256:old", Applied: 1}, Version: "1.0.0"})
+		c.setStanding(id, verify.Standing{Health: peer.Health{Image: "sha256:old", Applied: 1}, Version: "1.0.0"})
 		c.runs(id, "1.0.0", "sha256:old")
 	}
-	c.fails("n1", "it died")
+	c.failBuild("n1", "it died")
 	if issues, err := c.members["n1"].up.Status.Issues(); err != nil || len(issues) != 1 {
 		t.Errorf("the issues are %q, %v", issues, err)
 	}
@@ -80,8 +80,8 @@ func TestVerifyIsAboutWhatRunsAndNotAboutWhatIsStaged(t *testing.T) {
 	}
 }
 
-// fails has the build that is staged fail on a member, and staged again.
-func (c *fleet) fails(id, why string) {
+// failBuild makes the staged build fail on a member, and stages it again.
+func (c *fleet) failBuild(id, why string) {
 	c.t.Helper()
 	staged := *c.look(id).Upgrade
 	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: staged.Members})
@@ -96,8 +96,8 @@ func (c *fleet) fails(id, why string) {
 	c.done(fsm.OpStageCommit, fsm.StageCommit{ID: staged.ID, Upgrade: staged})
 }
 
-// A trial run that nobody makes is waited for in vain, and the wait says so.
-func TestAMemberThatIsDownDuringItsTrialRunIsNamed(t *testing.T) {
+// The wait for a trial run names the member that is down.
+func TestWait_MemberDownInTrialRun(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2", "n3")
 	members := c.look("n1").Upgrade.Members
 	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: members, Options: start.Defaults()})
@@ -124,14 +124,13 @@ func TestAMemberThatIsDownDuringItsTrialRunIsNamed(t *testing.T) {
 	}
 }
 
-// What a check and the wait say of a member that is down while an upgrade is under way
-// is what can be done then.
-func TestAMemberThatIsDownInTheMiddleIsNamedWithWhatHelpsThen(t *testing.T) {
+// The check and the wait name a member that goes down during an upgrade, with a remedy that works midway.
+func TestWait_MemberDownInRollout(t *testing.T) {
 	c := newFleet(t, "", "n1", "n2", "n3")
 	c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: c.look("n1").Upgrade.Members, Options: start.Defaults()})
 	c.done(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: stagedID, From: model.PhaseChecking, To: model.PhaseRolling})
 	for _, id := range c.ids() {
-		c.instead(id, peer.PathHealth, func(context.Context, json.RawMessage) (any, error) { return peer.Health{}, nil })
+		c.override(id, peer.PathHealth, func(context.Context, json.RawMessage) (any, error) { return peer.Health{}, nil })
 	}
 	c.members["n2"].down = true
 	u := c.members["n1"].up
@@ -154,27 +153,27 @@ func TestAMemberThatIsDownInTheMiddleIsNamedWithWhatHelpsThen(t *testing.T) {
 		return report.Obstructed(c.look("n1").Upgrade)
 	}
 	why := ""
-	for looks := 0; why == "" && looks < 10; looks++ { // the first ones have other things to do
+	for looks := 0; why == "" && looks < 10; looks++ { // the first passes do other work
 		why = missed()
 	}
 	if !strings.HasPrefix(why, "name-of-n2 does not answer") {
-		t.Errorf("missed in its turn: %q", why)
+		t.Errorf("obstacle during its turn: %q", why)
 	}
 	if c.look("n1").Upgrade.Wait.At == "" {
-		t.Error("when that was recorded is not on record")
+		t.Error("the wait has no timestamp")
 	}
 	c.done(fsm.OpTurnWithdraw, fsm.TurnRef{ID: stagedID, Member: "n2", Attempt: 1})
 	c.done(fsm.OpTurnGrant, fsm.TurnRef{ID: stagedID, Member: "n2", Attempt: 2})
-	if again := missed(); !strings.HasPrefix(again, "name-of-n2 does not answer") { // at once, as it was missed before
-		t.Errorf("missed in its next turn: %q", again)
+	if again := missed(); !strings.HasPrefix(again, "name-of-n2 does not answer") { // at once, since the previous ping failed too
+		t.Errorf("obstacle during its next turn: %q", again)
 	}
 	c.members["n2"].down = false
 	if back := missed(); back != "" {
-		t.Errorf("it is back, and in the way is %q", back)
+		t.Errorf("obstacle after the member's return: %q", back)
 	}
 }
 
-func TestVerifyNamesWhatIsWrong(t *testing.T) {
+func TestVerify_Findings(t *testing.T) {
 	broken := func(err error) func(context.Context, json.RawMessage) (any, error) {
 		return func(context.Context, json.RawMessage) (any, error) { return nil, err }
 	}
@@ -183,34 +182,34 @@ func TestVerifyNamesWhatIsWrong(t *testing.T) {
 		want   []string // name, member and a part of the text
 	}{
 		"a member is down": {func(c *fleet) { c.members["n2"].down = true }, []string{"answers name-of-n2: does not answer"}},
-		"its store has ended": {func(c *fleet) {
-			c.instead("n2", verify.PathStanding, broken(model.Problemf(model.Unavailable, "no disk")))
+		"store stopped": {func(c *fleet) {
+			c.override("n2", verify.PathStanding, broken(model.Problemf(model.Unavailable, "no disk")))
 		}, []string{"answers name-of-n2: is not healthy: no disk"}},
-		"it says another image than it reported": {func(c *fleet) {
-			c.says("n2", verify.Standing{Health: peer.Health{Image: "sha256:other"}, Version: "1.0.0"})
+		"image differs from the record": {func(c *fleet) {
+			c.setStanding("n2", verify.Standing{Health: peer.Health{Image: "sha256:other"}, Version: "1.0.0"})
 		}, []string{"record name-of-n2: its version is not recorded (1.0.0 sha256:other, expected 1.0.0 sha256:new)"}},
 		"it runs an older version": {func(c *fleet) {
-			c.says("n2", verify.Standing{Health: peer.Health{Image: "sha256:new"}, Version: "0.9.0"})
+			c.setStanding("n2", verify.Standing{Health: peer.Health{Image: "sha256:new"}, Version: "0.9.0"})
 			c.runs("n2", "0.9.0", "sha256:new")
 		}, []string{"version name-of-n2: runs a different version than the cluster (0.9.0, expected 1.0.0)"}},
-		"it runs a newer version that no upgrade brought": {func(c *fleet) {
-			c.says("n2", verify.Standing{Health: peer.Health{Image: "sha256:new"}, Version: "1.2.0"})
+		"unexpected newer version": {func(c *fleet) {
+			c.setStanding("n2", verify.Standing{Health: peer.Health{Image: "sha256:new"}, Version: "1.2.0"})
 			c.runs("n2", "1.2.0", "sha256:new")
 		}, []string{"issue name-of-n2: runs 1.2.0"}},
 		"it has lost capabilities": {func(c *fleet) {
-			c.says("n2", verify.Standing{Health: peer.Health{Image: "sha256:new"}, Version: "1.0.0", Lost: "cap_chown=p"})
+			c.setStanding("n2", verify.Standing{Health: peer.Health{Image: "sha256:new"}, Version: "1.0.0", Lost: "cap_chown=p"})
 		}, []string{"capabilities name-of-n2: its binary lacks capabilities that the previous one has (without cap_chown=p"}},
-		"it takes no write": {func(c *fleet) { c.instead("n2", "/upgrade/canary/write", broken(errors.New("no leader"))) },
+		"write fails": {func(c *fleet) { c.override("n2", "/upgrade/canary/write", broken(errors.New("no leader"))) },
 			[]string{"write name-of-n2: a write through it fails: no leader"}},
-		"its writes are lost": {func(c *fleet) { c.instead("n2", "/upgrade/canary/write", broken(nil)) },
+		"its writes are lost": {func(c *fleet) { c.override("n2", "/upgrade/canary/write", broken(nil)) },
 			[]string{"write name-of-n2: answered a write that is not read through name-of-n2"}},
 		"it cannot read": {func(c *fleet) { c.members["n2"].noIndex = errors.New("no quorum") },
 			[]string{"read name-of-n2: a consistent read through it fails: no quorum", "read name-of-n2: a consistent read through it fails: no quorum"}},
-		"others write all the time": {func(c *fleet) {
+		"concurrent verifications": {func(c *fleet) {
 			n := 0
-			c.instead("n2", "/upgrade/canary/write", func(context.Context, json.RawMessage) (any, error) {
+			c.override("n2", "/upgrade/canary/write", func(context.Context, json.RawMessage) (any, error) {
 				n++
-				c.earlier(fmt.Sprint(n))
+				c.writeOtherCanary(fmt.Sprint(n))
 				return struct{}{}, nil
 			})
 		}, []string{"read name-of-n2: what was written through it could not be read back: other verifications wrote in between each time"}},
@@ -242,12 +241,12 @@ func TestVerifyNamesWhatIsWrong(t *testing.T) {
 	}
 }
 
-func TestVerifyTakesAMemberOfAnEarlierBuildAtItsWord(t *testing.T) {
+func TestVerify_EarlierBuild(t *testing.T) {
 	c := verifiable(t, "n1", "n2")
-	c.instead("n2", verify.PathStanding, func(context.Context, json.RawMessage) (any, error) {
+	c.override("n2", verify.PathStanding, func(context.Context, json.RawMessage) (any, error) {
 		return nil, model.Problemf(model.NotFound, "member n2 does not answer %s", verify.PathStanding)
 	})
-	c.instead("n2", peer.PathHealth, func(context.Context, json.RawMessage) (any, error) {
+	c.override("n2", peer.PathHealth, func(context.Context, json.RawMessage) (any, error) {
 		return peer.Health{Image: "sha256:new", Applied: 7}, nil
 	})
 	if r := c.verified("n1"); !r.OK || r.Members[1].Applied != 7 || r.Members[1].Version != "1.0.0" {
@@ -255,7 +254,7 @@ func TestVerifyTakesAMemberOfAnEarlierBuildAtItsWord(t *testing.T) {
 	}
 }
 
-func TestVerifyWritesNothingButTheCanaryAndAMark(t *testing.T) {
+func TestVerify_WriteCount(t *testing.T) {
 	c := verifiable(t, "n1", "n2", "n3")
 	before := c.index
 	c.verified("n1")
@@ -264,7 +263,7 @@ func TestVerifyWritesNothingButTheCanaryAndAMark(t *testing.T) {
 	}
 }
 
-func TestVerifyWaitsForTheEndOfAnUpgrade(t *testing.T) {
+func TestVerify_RefusedDuringUpgrade(t *testing.T) {
 	c := newFleet(t, "", "n1")
 	c.done(fsm.OpUpgradeRun, fsm.UpgradeStart{ID: stagedID})
 	if _, err := c.members["n1"].up.Verifier.Verify(t.Context()); model.KindOf(err) != model.Conflict {
@@ -272,8 +271,7 @@ func TestVerifyWaitsForTheEndOfAnUpgrade(t *testing.T) {
 	}
 }
 
-// writesAlone has a member hold a record that no other has: what it applied was
-// lost by the others, say.
+// writesAlone gives a member a record that no other member has.
 func (c *fleet) writesAlone(id string) {
 	c.t.Helper()
 	c.index++
@@ -287,7 +285,7 @@ func (c *fleet) writesAlone(id string) {
 	}
 }
 
-func TestVerifyNamesTheMemberWhoseRecordsDifferFromTheMajoritys(t *testing.T) {
+func TestVerify_MinorityDiffers(t *testing.T) {
 	c := verifiable(t, "n1", "n2", "n3")
 	c.writesAlone("n2")
 	r := c.verified("n1")
@@ -296,7 +294,7 @@ func TestVerifyNamesTheMemberWhoseRecordsDifferFromTheMajoritys(t *testing.T) {
 	}
 }
 
-func TestVerifyBlamesNeitherOfTwoMembersWhoseRecordsDiffer(t *testing.T) {
+func TestVerify_NoMajority(t *testing.T) {
 	c := verifiable(t, "n1", "n2")
 	c.writesAlone("n2")
 	r := c.verified("n1")

@@ -1,6 +1,6 @@
 //go:build !race || sweep
 
-// The race detector makes it ten times as slow, and it is one goroutine.
+// The race detector would make this ten times slower, and it runs in one goroutine.
 
 package upgrader
 
@@ -30,50 +30,49 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// world is a cluster without network or processes: one copy of the records that
-// all members read, members that act on it in any order, faults and an operator
-// in between. Each member has the driver that real ones have; what its commands do
-// comes from the store, and time from the world.
+// world simulates a cluster without network or processes. All members read one copy of the records and act in
+// random order, with faults and operator requests in between. They use the real driver and the real state
+// machine, on a simulated clock.
 type world struct {
 	setting
-	t       judge
-	roll    func(what string, n int) int // one of 0..n-1
+	t       fataler
+	roll    func(what string, n int) int // returns one of 0..n-1
 	records *fsm.Rehearsal
 	picture ledger.Picture // as of the last command
 	now     time.Time
 	boots   int
-	ended   time.Time // when it last finished
-	changes int       // of the record, of who leads, of processes
+	ended   time.Time // when the upgrade last finished
+	changes int       // counts changes of the record, the leader and processes
 	runs    int
 	members map[string]*simulated
 	ids     []string
 	voters  []string
-	left    []string // out of the run, by the operator
+	left    []string // members excluded by the operator
 	leader  string
-	calm    bool // no faults, and nobody acts on an old picture
-	told    []string
-	percent int             // of the rollback under way
-	moved   map[string]bool // migrations that have touched data which they can move back
-	stale   bool            // whoever acts goes by an old picture
-	unheard string          // the member whose answer gets lost
-	silent  atomic.Bool     // somebody was asked, and has not answered
+	calm    bool // no faults and no stale pictures
+	events  []string
+	percent int             // progress of the current rollback
+	moved   map[string]bool // migrations with changes that can be undone
+	stale   bool            // the acting member uses a stale picture
+	unheard string          // the member whose response is lost
+	silent  atomic.Bool     // a call got no response
 }
 
-// setting is what a world is given.
+// setting holds a world's parameters.
 type setting struct {
 	voters, observers, left int
 
 	build     build
 	options   model.Options
-	misfits   map[misfit]bool // what goes wrong once
-	faults    int             // kills, restores, leaps
-	elections int             // of any member that is up
-	acts      int             // of the operator
+	mishaps   map[mishap]bool // failures that happen once
+	faults    int             // kills, disk restores and time jumps
+	elections int             // of a random voter that is up
+	acts      int             // operator requests
 	mute      int             // one in so many surveys misses a member; 0: none
 
-	migrations []model.Migration // that the package brings
-	failures   int               // attempts at them that fail
-	hangs      int               // times that one that holds the writes of others makes no progress
+	migrations []model.Migration // in the package
+	failures   int               // failed migration attempts
+	hangs      int               // stalls of a write-blocking migration
 }
 
 // build is how the new version behaves.
@@ -81,38 +80,38 @@ type build int
 
 const (
 	good  build = iota
-	frail       // dies twice at each swap, and works
-	dying       // dies until it is replaced
+	flaky       // crashes twice after each swap, then works
+	dying       // crashes until it is replaced
 )
 
-// misfit is something that a member finds or meets, once in a world.
-type misfit int
+// mishap is a failure that happens at most once in a world.
+type mishap int
 
 const (
-	trialFinds misfit = iota
-	proofFinds
-	recordsApart
-	wayBackGone
-	oldDies // in a rollback, the kept binary does not come up
+	trialFails mishap = iota
+	canaryFails
+	recordsDiverge
+	previousBinaryLost
+	previousCrashes // in a rollback, the previous binary does not start
 	dataLeft
-	misfitKinds
+	mishapKinds
 )
 
 type simulated struct {
 	id       string
 	up       bool
-	swapping bool   // down by our own doing
-	path     string // the image at its path
+	swapping bool   // down because of its swap
+	path     string // the image of its binary on disk
 	image    string // the one that runs, or ran last
-	left     string // the image that its attempt left
+	left     string // the image that it ran before this attempt
 	boot     string
 	armed    int
 	deaths   int // in this attempt
 	verdict  *model.Verdict
-	before   ledger.Picture // that it saw when it last moved
+	before   ledger.Picture // the picture at its last move
 
 	driver *drive.Driver
-	asked  string // the wait in which it asked the others last
+	asked  string // the wait in which it last surveyed the others
 }
 
 func (m *simulated) version() string {
@@ -122,8 +121,8 @@ func (m *simulated) version() string {
 	return "1.0.0"
 }
 
-// stage is records with nothing in them, for any number of worlds.
-func stage(t *testing.T) *replay.Copy {
+// emptyRecords returns empty records, which any number of worlds can reuse.
+func emptyRecords(t *testing.T) *replay.Copy {
 	t.Helper()
 	c, err := replay.New(filepath.Join(t.TempDir(), "records.db"))
 	if err != nil {
@@ -137,8 +136,8 @@ func stage(t *testing.T) *replay.Copy {
 	return c
 }
 
-// inWorld makes a world in which an upgrade has just been started.
-func inWorld(t judge, c *replay.Copy, s setting, roll func(string, int) int, f func(*world)) {
+// inWorld calls f with a world in which an upgrade has just started.
+func inWorld(t fataler, c *replay.Copy, s setting, roll func(string, int) int, f func(*world)) {
 	err := c.Rehearse(func(r *fsm.Rehearsal) error {
 		w := &world{setting: s, t: t, roll: roll, records: r, members: map[string]*simulated{}, moved: map[string]bool{}, now: time.Unix(0, 0)}
 		w.begin()
@@ -162,7 +161,7 @@ func (w *world) begin() {
 	w.voters = w.ids[:w.setting.voters]
 	w.leader = w.voters[w.roll("leader", len(w.voters))]
 	for _, id := range w.ids[max(1, len(w.ids)-w.setting.left):] {
-		if observer := !w.votes(id); id != w.leader && (observer || len(w.voters) > 2) { // the rest must be a quorum
+		if observer := !w.votes(id); id != w.leader && (observer || len(w.voters) > 2) { // the others must form a quorum
 			w.left = append(w.left, id)
 		}
 	}
@@ -183,8 +182,8 @@ func (w *world) votes(id string) bool { return slices.Contains(w.voters, id) }
 
 func (w *world) upgrade() *model.Upgrade { return w.picture.Upgrade }
 
-// apply is a command that becomes part of the record, if the protocol level lets
-// it; the error is its answer.
+// apply applies a command and returns its result. It fails the test if the protocol level forbids the
+// command.
 func (w *world) apply(op fsm.Op, body any) error {
 	if op != fsm.OpClusterInit {
 		if err := fsm.Gate(op, w.picture.Cluster); err != nil {
@@ -196,7 +195,7 @@ func (w *world) apply(op fsm.Op, body any) error {
 		w.fail("%s: %v", op, err)
 	}
 	if err == nil {
-		if op != fsm.OpUpgradeElapsed && op != fsm.OpUpgradeWait { // that goes on for as long as one waits
+		if op != fsm.OpUpgradeElapsed && op != fsm.OpUpgradeWait { // these repeat throughout a wait
 			w.changes++
 		}
 		w.look(body)
@@ -204,10 +203,10 @@ func (w *world) apply(op fsm.Op, body any) error {
 	return err
 }
 
-// must is apply for what cannot be refused: whoever proposes it has just looked.
+// must is like apply for a command based on a fresh picture, which must not be refused.
 func (w *world) must(op fsm.Op, body any) {
 	if err := w.apply(op, body); err != nil {
-		w.fail("%s was proposed by one who had just looked, and refused: %v, %+v", op, err, body)
+		w.fail("%s was refused although the picture was fresh: %v, %+v", op, err, body)
 	}
 }
 
@@ -238,15 +237,15 @@ func (w *world) look(body any) {
 	}
 }
 
-func (w *world) tell(format string, args ...any) {
-	if len(w.told) > 200 {
-		w.told = slices.Delete(w.told, 0, 100)
+func (w *world) logf(format string, args ...any) {
+	if len(w.events) > 200 {
+		w.events = slices.Delete(w.events, 0, 100)
 	}
-	w.told = append(w.told, w.now.Sub(time.Unix(0, 0)).String()+" "+fmt.Sprintf(format, args...))
+	w.events = append(w.events, w.now.Sub(time.Unix(0, 0)).String()+" "+fmt.Sprintf(format, args...))
 }
 
 func (w *world) fail(format string, args ...any) {
-	story := strings.Join(w.told[max(0, len(w.told)-60):], "\n")
+	story := strings.Join(w.events[max(0, len(w.events)-60):], "\n")
 	record := ""
 	if u := w.upgrade(); u != nil {
 		record = fmt.Sprintf("phase %s, stop %v, paused %v, roll-back %q, turn %+v, final %q, floor %q", u.Phase, u.Stop, u.Paused, u.Rollback, u.Turn, u.Final, w.picture.Cluster.Floor)
@@ -257,12 +256,12 @@ func (w *world) fail(format string, args ...any) {
 	w.t.Fatalf("%s\n%+v, left out %v, leader %s\n%s\n%s", fmt.Sprintf(format, args...), w.setting, w.left, w.leader, record, story)
 }
 
-// once reports whether a misfit is due, and that it has been.
-func (w *world) once(m misfit) bool {
-	due := w.misfits[m] && w.roll("misfit", 2) == 0
+// once reports whether a mishap happens now, and prevents it from happening again.
+func (w *world) once(m mishap) bool {
+	due := w.mishaps[m] && w.roll("mishap", 2) == 0
 	if due {
-		delete(w.misfits, m)
-		w.tell("misfit %d", m)
+		delete(w.mishaps, m)
+		w.logf("mishap %d", m)
 	}
 	return due
 }
@@ -275,7 +274,7 @@ func (w *world) report(m *simulated) {
 	w.must(fsm.OpMemberReport, fsm.MemberReport{Member: w.reported(m)})
 }
 
-// quorum: nothing is written without one.
+// quorum reports whether more than half of the voters are up.
 func (w *world) quorum() bool {
 	up := 0
 	for _, id := range w.voters {
@@ -287,18 +286,18 @@ func (w *world) quorum() bool {
 }
 
 func (w *world) lead(id string) {
-	w.tell("%s leads", id)
+	w.logf("%s leads", id)
 	w.leader = id
 	w.changes++
 }
 
-// move lets one member do one thing: come back if it is down, or what Next says.
+// move lets one member take one action: restart if it is down, or else follow Next.
 func (w *world) move(id string) {
 	m := w.members[id]
 	w.now = w.now.Add(50 * time.Millisecond)
 	switch {
 	case !m.up:
-		w.come(m)
+		w.startMember(m)
 		return
 	case !w.quorum():
 		return
@@ -313,7 +312,7 @@ func (w *world) move(id string) {
 		p, fresh = m.before, false
 	}
 	m.before = w.picture
-	if fresh && w.strange(m) {
+	if fresh && w.reportStale(m) {
 		w.report(m)
 		return
 	}
@@ -326,20 +325,20 @@ func (w *world) move(id string) {
 	}
 }
 
-// sameRun: a picture may be acted on still. A proposal is given up long before a
-// run can end and another begin.
+// sameRun reports whether a stale picture is from the current run. A real proposal times out long before
+// another run can begin.
 func (w *world) sameRun(p ledger.Picture) bool {
 	return p.Members != nil && (p.Upgrade == nil || w.upgrade() == nil || p.Upgrade.Runs == w.upgrade().Runs)
 }
 
-// strange: what is on record of it is not what it is.
-func (w *world) strange(m *simulated) bool {
+// reportStale reports whether a member's record is out of date.
+func (w *world) reportStale(m *simulated) bool {
 	on := w.picture.Members[m.id]
 	return on.Boot != m.boot || on.Image != m.image || m.verdict != nil && on.Verdict == nil || m.verdict != nil && *on.Verdict != *m.verdict
 }
 
-// act has a member do what its driver does, once that is held against what must be. On an
-// old picture it only proposes: an effect looks at the record again before anything is lost.
+// act checks a member's next action and has its driver perform it. With a stale picture it only proposes
+// commands, since real effects read the record again first.
 func (w *world) act(m *simulated, p ledger.Picture, fresh bool) {
 	var a rollout.Action
 	if on := p; on.Record() != nil {
@@ -358,12 +357,12 @@ func (w *world) act(m *simulated, p ledger.Picture, fresh bool) {
 		m.asked = rollout.WaitKey(p.Record(), true)
 	}
 	if a.Op != "" || a.Do != "" {
-		w.tell("%s: %s%s %s%+v", m.id, a.Op, a.Do, a.To, a.Body)
+		w.logf("%s: %s%s %s%+v", m.id, a.Op, a.Do, a.To, a.Body)
 	}
 	if _, err := m.driver.Drive(context.Background(), p); errors.Is(err, drive.ErrNoEffect) {
 		w.fail("%s: %v", m.id, err)
 	} else if err != nil {
-		w.tell("%s: %v", m.id, err)
+		w.logf("%s: %v", m.id, err)
 	}
 	w.unheard = ""
 	if w.silent.Swap(false) {
@@ -371,12 +370,11 @@ func (w *world) act(m *simulated, p ledger.Picture, fresh bool) {
 	}
 }
 
-// work is the leader doing the next bit of the job at work, of four; it reports whether
-// there was one.
+// work has the leader do the next of the current job's four parts, and reports whether it did.
 func (w *world) work(m *simulated) bool {
 	const bits = 4
 	j := w.picture.Job
-	if w.hangs > 0 && rollout.HoldsWrites(w.picture.Record(), j) { // it does until it is paused
+	if w.hangs > 0 && rollout.HoldsWrites(w.picture.Record(), j) { // it hangs until it is paused
 		w.now = w.now.Add(10 * time.Second)
 		return false
 	}
@@ -402,17 +400,17 @@ func (w *world) work(m *simulated) bool {
 	if up := w.picture.Record(); up.Archive.Migration(j.Action).Undo {
 		w.moved[j.Action] = !j.Migration.Undo || j.Done < bits
 	}
-	w.tell("%s works on %s: %+v", m.id, j.ID, w.picture.Job)
+	w.logf("%s works on %s: %+v", m.id, j.ID, w.picture.Job)
 	w.checkAlways()
 	return true
 }
 
-// driverOf is a driver as a member makes it when it begins.
+// driverOf returns a new driver, as after a member's start.
 func (w *world) driverOf(m *simulated) *drive.Driver {
 	self := w.reported(m)
-	return drive.New(drive.Config{Self: self, Cluster: place{w: w, m: m}, Applied: func() uint64 { return 0 }, Daemon: place{w: w, m: m},
+	return drive.New(drive.Config{Self: self, Cluster: simNode{w: w, m: m}, Applied: func() uint64 { return 0 }, Daemon: simNode{w: w, m: m},
 		Apart: func(context.Context, ledger.Picture) ([]string, error) {
-			if w.once(recordsApart) {
+			if w.once(recordsDiverge) {
 				return []string{"the members' records differ"}, nil
 			}
 			return nil, nil
@@ -420,17 +418,17 @@ func (w *world) driverOf(m *simulated) *drive.Driver {
 		Busy: func(time.Duration) {}, Now: func() time.Time { return w.now }, Log: slog.New(slog.DiscardHandler)})
 }
 
-// place is a member's drive.Cluster and drive.Subject.
-type place struct {
+// simNode is a member's drive.Cluster and drive.Subject.
+type simNode struct {
 	w *world
 	m *simulated
 }
 
-func (p place) Leading() bool    { return p.w.leader == p.m.id }
-func (p place) Voters() []string { return p.w.voters }
+func (p simNode) Leading() bool    { return p.w.leader == p.m.id }
+func (p simNode) Voters() []string { return p.w.voters }
 
-// Propose fails the world when a member is refused that has just looked.
-func (p place) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
+// Propose fails the test if a command based on a fresh picture is refused.
+func (p simNode) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
 	var body any = c.Body
 	if c.Op == fsm.OpUpgradeMove {
 		var move fsm.UpgradeMove
@@ -446,20 +444,20 @@ func (p place) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
 	return fsm.Answer{}, nil
 }
 
-func (p place) HandOver(_ context.Context, to string) error {
+func (p simNode) HandOver(_ context.Context, to string) error {
 	p.w.lead(to)
 	return nil
 }
 
-func (p place) Ping(_ context.Context, member string) error {
+func (p simNode) Ping(_ context.Context, member string) error {
 	if !p.w.members[member].up {
 		return errors.New("connection refused")
 	}
 	return nil
 }
 
-// Call asks a member whether it is well. Many may be asked at once.
-func (p place) Call(_ context.Context, member, _ string, _, out any) error {
+// Call answers a health check. It is safe for concurrent use.
+func (p simNode) Call(_ context.Context, member, _ string, _, out any) error {
 	if to := p.w.members[member]; to.up && member != p.w.unheard {
 		*out.(*peer.Health) = peer.Health{Boot: to.boot, Image: to.image}
 		return nil
@@ -468,18 +466,18 @@ func (p place) Call(_ context.Context, member, _ string, _, out any) error {
 	return errors.New("no answer")
 }
 
-func (p place) Survey(ctx context.Context, on ledger.Picture) (drive.Survey, error) {
+func (p simNode) Survey(ctx context.Context, on ledger.Picture) (drive.Survey, error) {
 	return drive.SurveyMembers(ctx, p, p.m.id, on), nil
 }
 
-func (p place) Prepared(*model.Upgrade) int { return p.m.armed }
+func (p simNode) Prepared(*model.Upgrade) int { return p.m.armed }
 
-func (p place) Do(_ context.Context, on ledger.Picture, a rollout.Action) error {
+func (p simNode) Do(_ context.Context, on ledger.Picture, a rollout.Action) error {
 	w, m, up := p.w, p.m, on.Upgrade
 	switch a.Do {
 	case rollout.Check:
 		var found []string
-		if w.once(trialFinds) {
+		if w.once(trialFails) {
 			found = []string{"a finding"}
 		}
 		w.must(fsm.OpUpgradeChecked, fsm.UpgradeChecked{ID: up.ID, Run: up.Runs, Member: m.id, Findings: found})
@@ -510,7 +508,7 @@ func (p place) Do(_ context.Context, on ledger.Picture, a rollout.Action) error 
 }
 
 func (w *world) arm(m *simulated, up *model.Upgrade) {
-	if up.Turn.Back && w.once(wayBackGone) {
+	if up.Turn.Back && w.once(previousBinaryLost) {
 		w.must(fsm.OpTurnStep, fsm.TurnStep{ID: up.ID, Member: m.id, Attempt: up.Turn.Attempt, From: up.Member(m.id).Step, To: model.StepFailed,
 			Boot: m.boot, Reason: "the way back is not there", Note: m.id + ": failed: the way back is not there"})
 		return
@@ -533,66 +531,66 @@ func (w *world) prove(to string, up *model.Upgrade) {
 		return
 	}
 	proof := model.Proof{Run: up.Runs, Member: to}
-	if w.once(proofFinds) {
+	if w.once(canaryFails) {
 		proof.Findings, proof.Unfit = []string{"it does not work"}, w.roll("unfit", 2) == 0
 	}
 	w.must(fsm.OpUpgradeProof, fsm.UpgradeProof{ID: up.ID, Proof: proof})
 }
 
-// come is a member coming up on whatever binary is at its path, or dying of it.
-// At the third death of an attempt the image that it left is restored.
-func (w *world) come(m *simulated) {
+// startMember starts a member on the binary at its path, which may crash. After the third crash in an
+// attempt, the previous image is restored.
+func (w *world) startMember(m *simulated) {
 	w.changes++
-	if w.deadly(m) {
+	if w.crashes(m) {
 		if m.deaths++; m.deaths >= rollout.Attempts {
-			w.tell("%s is put back", m.id)
+			w.logf("%s is reverted by its watcher", m.id)
 			m.path, m.verdict = m.left, &model.Verdict{Upgrade: "u", Attempt: m.armed, Reason: "died three times"}
 		}
 		return
 	}
 	m.up, m.swapping, m.boot, m.image = true, false, w.nextBoot(), m.path
 	m.driver, m.asked, m.before = w.driverOf(m), "", ledger.Picture{}
-	w.tell("%s comes on %s as %s", m.id, m.image, m.boot)
+	w.logf("%s starts on %s as %s", m.id, m.image, m.boot)
 	if w.leader == m.id && len(w.voters) > 1 {
 		w.leader = ""
 	}
 }
 
-func (w *world) deadly(m *simulated) bool {
+func (w *world) crashes(m *simulated) bool {
 	switch {
 	case m.path == m.left || m.armed == 0:
 		return false
 	case m.path == sample.NewImage:
-		return w.build == dying || w.build == frail && m.deaths < rollout.Attempts-1
+		return w.build == dying || w.build == flaky && m.deaths < rollout.Attempts-1
 	}
-	return w.misfits[oldDies]
+	return w.mishaps[previousCrashes]
 }
 
 func (w *world) kill(m *simulated) {
-	w.tell("%s is killed", m.id)
+	w.logf("%s is killed", m.id)
 	m.up = false
 	w.changes++
 }
 
-// fault harms the cluster in one way.
+// fault injects one random fault.
 func (w *world) fault() {
 	m := w.members[w.likely()]
 	switch w.roll("fault", 5) {
 	case 0:
 		w.kill(m)
-		m.path, m.left, m.armed = sample.OldImage, "", 0 // somebody restored its disk
-		w.tell("%s has its old image back", m.id)
+		m.path, m.left, m.armed = sample.OldImage, "", 0 // its disk was restored from a snapshot
+		w.logf("%s has its old image back", m.id)
 	case 1:
 		if u := w.upgrade(); u != nil {
 			w.now = w.now.Add(rollout.Limit(u) + time.Second)
-			w.tell("time flies")
+			w.logf("the clock jumps past the limit")
 		}
 	default:
 		w.kill(m)
 	}
 }
 
-// operate is an operator doing something, sensible or not.
+// operate makes a random operator request, which may be invalid.
 func (w *world) operate() {
 	u := w.upgrade()
 	if u == nil {
@@ -607,22 +605,22 @@ func (w *world) operate() {
 		} else {
 			err = w.apply(fsm.OpUpgradeClear, ref)
 		}
-		w.tell("the operator clears away: %v", err)
+		w.logf("the operator unstages: %v", err)
 	case act == 1:
 		w.start()
 	case act < 4:
 		err = w.apply(fsm.OpUpgradePause, fsm.UpgradePause{ID: u.ID, By: "admin"})
-		w.tell("the operator pauses: %v", err)
+		w.logf("the operator pauses: %v", err)
 	case act < 6:
 		err = w.apply(fsm.OpUpgradeResume, ref)
-		w.tell("the operator resumes: %v", err)
+		w.logf("the operator resumes: %v", err)
 	default:
 		err = w.apply(fsm.OpUpgradeRollback, fsm.UpgradeRollback{ID: u.ID, By: "admin"})
-		w.tell("the operator asks to go back: %v", err)
+		w.logf("the operator requests a rollback: %v", err)
 	}
 }
 
-// start starts what is staged, or again what failed, if that may be.
+// start tries to start the staged upgrade, or to retry a failed one.
 func (w *world) start() bool {
 	u := w.upgrade()
 	o := w.options
@@ -633,17 +631,17 @@ func (w *world) start() bool {
 		before = u
 	}
 	err := w.apply(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: u.ID, Options: o, Members: start.Rows(w.picture, before, w.left), Note: start.Note(w.picture, o, "admin")})
-	w.tell("the operator starts: %v", err)
+	w.logf("the operator starts: %v", err)
 	if err == nil {
 		w.runs++
-		for _, id := range w.left { // as they are down, most often
+		for _, id := range w.left { // excluded members are usually down
 			w.kill(w.members[id])
 		}
 	}
 	return err == nil
 }
 
-// likely is a member that matters now, most of the time.
+// likely returns a random member, preferring the leader, the holder of the turn, and members that are down.
 func (w *world) likely() string {
 	switch u := w.upgrade(); w.roll("kind", 8) {
 	case 0, 1, 2:
@@ -671,15 +669,15 @@ func (w *world) down() (ids []string) {
 	return ids
 }
 
-// elect makes any voter the leader that is up.
+// elect makes a random voter the leader, if it is up.
 func (w *world) elect() {
 	if id := w.voters[w.roll("elected", len(w.voters))]; w.members[id].up {
 		w.lead(id)
 	}
 }
 
-// live is a time of faults.
-func (w *world) live(moves int) {
+// runWithFaults makes a number of moves, with faults and operator requests.
+func (w *world) runWithFaults(moves int) {
 	for range moves {
 		if w.over() {
 			return
@@ -691,7 +689,7 @@ func (w *world) live(moves int) {
 		case event == 1 && w.elections > 0 && w.quorum():
 			w.elections--
 			w.elect()
-		case w.acts > 0 && w.quorum() && (event == 2 || event < 6 && w.tense()):
+		case w.acts > 0 && w.quorum() && (event == 2 || event < 6 && w.turnUnclaimed()):
 			w.acts--
 			w.operate()
 		default:
@@ -700,24 +698,23 @@ func (w *world) live(moves int) {
 	}
 }
 
-// tense: a turn is given and not taken yet.
-func (w *world) tense() bool { return w.upgrade().Turn != nil && !w.upgrade().Turn.Claimed }
+// turnUnclaimed reports whether a turn is granted but not claimed.
+func (w *world) turnUnclaimed() bool { return w.upgrade().Turn != nil && !w.upgrade().Turn.Claimed }
 
-// over: nothing is left to come of it.
+// over reports whether the upgrade has no work left.
 func (w *world) over() bool {
 	u := w.upgrade()
 	return u == nil || u.Completed && len(rollout.Unfinished(u, model.Contract, model.Task)) == 0
 }
 
-// settle is a time without faults, in which everybody gets its turn. It ends when
-// nothing happens any more, however long one waits.
+// settle runs all members without faults until nothing changes, even as time passes.
 func (w *world) settle() {
 	w.calm = true
 	defer func() { w.calm = false }()
 	bound := 200 + 60*(w.runs+1)*len(w.ids) + 60*len(w.migrations)
 	for round, quiet := 0, 0; quiet < 9; round++ {
 		if round > bound {
-			w.fail("no end in sight after %d rounds without a fault", round)
+			w.fail("still changing after %d rounds without a fault", round)
 		}
 		before := w.changes
 		for _, id := range w.busy(quiet) {
@@ -732,11 +729,10 @@ func (w *world) settle() {
 			w.now = w.now.Add(rollout.Limit(w.upgrade()) + time.Second)
 		}
 	}
-	w.tell("nothing happens any more")
+	w.logf("idle")
 }
 
-// busy are the members that have something to do. When they do nothing for long,
-// all are asked.
+// busy returns the members that may have work, or all members after several quiet rounds.
 func (w *world) busy(quiet int) []string {
 	u := w.upgrade()
 	if quiet > 4 || u == nil || u.Phase == model.PhaseChecking || u.Phase == model.PhaseVerifying || len(w.ids) < 20 {

@@ -17,13 +17,13 @@ import (
 
 const platform = "linux/amd64"
 
-// allowing is a trust in no keys.
-func allowing(unsigned bool) func() (staging.Trust, error) {
+// trustNoKeys returns a trust with no keys, which may allow unsigned packages.
+func trustNoKeys(unsigned bool) func() (staging.Trust, error) {
 	return func() (staging.Trust, error) { return staging.Trust{AllowUnsigned: unsigned}, nil }
 }
 
-// running is a member, with its data directory, that runs the image of an archive.
-func running(t *testing.T) (*Attester, *store.Store, string) {
+// newAttester returns an Attester that already runs the package's image, with its store and data directory.
+func newAttester(t *testing.T) (*Attester, *store.Store, string) {
 	t.Helper()
 	dataDir := t.TempDir()
 	s, err := store.Open(dataDir, store.Options{})
@@ -35,12 +35,12 @@ func running(t *testing.T) (*Attester, *store.Store, string) {
 			t.Error(err)
 		}
 	})
-	return New(Config{Self: model.Member{ID: "n1", Version: "1.1.5", Image: "sha256:new", Platform: platform}, Records: s, Trust: allowing(true),
+	return New(Config{Self: model.Member{ID: "n1", Version: "1.1.5", Image: "sha256:new", Platform: platform}, Records: s, Trust: trustNoKeys(true),
 		Busy: func(time.Duration) {}, Limits: archivefile.DefaultLimits()}), s, dataDir
 }
 
-// built is a package for the platform.
-func built(t *testing.T) []byte {
+// buildPackage returns a package for the platform.
+func buildPackage(t *testing.T) []byte {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "theseusd"), []byte(buildstamp.Text("theseusd", "1.1.5")), 0o755); err != nil {
@@ -53,8 +53,8 @@ func built(t *testing.T) []byte {
 	return archive.Bytes()
 }
 
-// shelve has a member hold an archive.
-func shelve(t *testing.T, s *store.Store, archive []byte) model.Archive {
+// storePackage puts a package into a member's store.
+func storePackage(t *testing.T, s *store.Store, archive []byte) model.Archive {
 	t.Helper()
 	spool, err := s.Uploads().Spool()
 	if err != nil {
@@ -73,18 +73,18 @@ func shelve(t *testing.T, s *store.Store, archive []byte) model.Archive {
 	return model.Archive{Version: "1.1.5", Images: map[string]string{platform: "sha256:new"}, Digest: digest, Size: size}
 }
 
-// What differs here is nothing that a package vouches for: only all bytes tell.
-func TestAMemberAttestsToNoOtherBytesThanTheArchives(t *testing.T) {
-	a, s, dataDir := running(t)
-	archive := built(t)
-	of := shelve(t, s, archive)
+// The changed byte is not covered by the package's own checksums, so only the digest of the whole reveals it.
+func TestAttest_DigestMismatch(t *testing.T) {
+	a, s, dataDir := newAttester(t)
+	archive := buildPackage(t)
+	of := storePackage(t, s, archive)
 	if found := a.attest(t.Context(), of); len(found) > 0 {
-		t.Errorf("its own copy: %q", found)
+		t.Errorf("an intact copy was refused: %q", found)
 	}
 
 	other := bytes.Clone(archive)
-	other[4]++ // of the time in a gzip header
-	copied := shelve(t, s, other).Digest
+	other[4]++ // the timestamp in the gzip header
+	copied := storePackage(t, s, other).Digest
 	found, err := filepath.Glob(filepath.Join(dataDir, "state", "*", "archives", copied+".db"))
 	if err != nil || len(found) != 1 {
 		t.Fatalf("found %q, %v", found, err)
@@ -104,11 +104,11 @@ func TestAMemberAttestsToNoOtherBytesThanTheArchives(t *testing.T) {
 	}
 }
 
-func TestAMemberThatRunsTheImageAttestsWithItsOwnKeysToo(t *testing.T) {
-	a, s, _ := running(t)
-	of := shelve(t, s, built(t))
+func TestAttest_ChecksKeysOnTarget(t *testing.T) {
+	a, s, _ := newAttester(t)
+	of := storePackage(t, s, buildPackage(t))
 	for i, unsigned := range []bool{false, true, false, true} {
-		a.Trust, a.Admitted = allowing(unsigned), func(string) bool { return i > 1 }
+		a.Trust, a.Admitted = trustNoKeys(unsigned), func(string) bool { return i > 1 }
 		found := a.attest(t.Context(), of)
 		if refused := strings.Contains(strings.Join(found, "\n"), "it is not signed"); refused == unsigned || unsigned && len(found) > 0 {
 			t.Errorf("with unsigned packages allowed %v: %q", unsigned, found)

@@ -31,7 +31,8 @@ func (a *Attester) startHasher(ctx context.Context, s *model.Staging) {
 	go func() {
 		defer close(h.done)
 		for {
-			// The file may not exist yet. An error that lasts is reported by verify, which reads on from here.
+			// The file may not exist yet. A persistent error is reported by verify, which continues from this
+			// position.
 			if archive, err := a.Records.Archive(s.Archive.Digest); err == nil {
 				_ = advance(ctx, &h.sum, archive)
 			}
@@ -44,7 +45,7 @@ func (a *Attester) startHasher(ctx context.Context, s *model.Staging) {
 	}()
 }
 
-// stopHasher stops the hasher, if there is one, and returns its work.
+// stopHasher stops the hasher, if there is one, and returns its partial sum.
 func (a *Attester) stopHasher() *blob.Sum {
 	h := a.hasher
 	if h == nil {

@@ -23,7 +23,7 @@ func (c *counted) Archive(digest string) (*blob.Archive, error) {
 	return c.Store.Archive(digest)
 }
 
-// attend has a member that has room attend to an unsealed staging, or to none if id is "".
+// attend calls Attend for an unsealed staging that the member has accepted, or for none if id is "".
 func attend(t *testing.T, a *Attester, id string, of model.Archive) {
 	t.Helper()
 	var p ledger.Picture
@@ -38,8 +38,8 @@ func attend(t *testing.T, a *Attester, id string, of model.Archive) {
 
 func TestHasher_HashesBeforeTheSeal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, s, _ := running(t)
-		of := shelve(t, s, built(t))
+		a, s, _ := newAttester(t)
+		of := storePackage(t, s, buildPackage(t))
 		attend(t, a, "dropped", model.Archive{Digest: "none"})
 		attend(t, a, "next", of)
 		if digest, size := a.stopHasher().Digest(); digest != of.Digest || size != of.Size {
@@ -47,14 +47,14 @@ func TestHasher_HashesBeforeTheSeal(t *testing.T) {
 		}
 		attend(t, a, "next", of)
 		if found := a.attest(t.Context(), of); len(found) > 0 {
-			t.Errorf("its own copy: %q", found)
+			t.Errorf("an intact copy was refused: %q", found)
 		}
 	})
 }
 
 func TestHasher_EndsWithTheStaging(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, s, _ := running(t)
+		a, s, _ := newAttester(t)
 		records := &counted{Store: s}
 		a.Records = records
 		attend(t, a, "dropped", model.Archive{Digest: "none"})

@@ -20,17 +20,17 @@ type situation struct {
 type action string
 
 const (
-	reportRoom action = "report whether it has room for the archive"
-	attestCopy action = "verify its copy, unpack what it is to run, and attest that"
-	makeStaged action = "make the staged upgrade"
+	reportRoom action = "report whether it has disk space for the package"
+	attestCopy action = "verify its copy, unpack its binary, and attest"
+	makeStaged action = "create the staged upgrade"
 	drop       action = "drop the staging"
 )
 
 // rows returns the table. The leader does its own part first.
 func rows() []table.Row[situation, action] {
 	return []table.Row[situation, action]{
-		table.When("every member", "it has not reported whether it has room", unreported, reportRoom),
-		table.When("every member", "it has the whole archive, and has not attested its copy", unattested, attestCopy),
+		table.When("every member", "it has not reported whether it has disk space", unreported, reportRoom),
+		table.When("every member", "it has the whole package, and has not attested its copy", unattested, attestCopy),
 		table.When("the leader", "every member attested its copy", attestedByAll, makeStaged),
 		table.When("the leader", "the member that receives the upload has been silent for a minute", abandoned, drop),
 	}

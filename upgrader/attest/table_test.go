@@ -10,11 +10,11 @@ import (
 	"github.com/theseusd/theseus/upgrader/table/drawn"
 )
 
-func TestTheTableInTheDocsIsTheOneOfAStaging(t *testing.T) {
+func TestTable_MatchesDocs(t *testing.T) {
 	drawn.Check(t, "../../docs/dev/state-machine.md", "upgrader/attest", table.Markdown(rows()))
 }
 
-func TestWhatIsDoneForAStaging(t *testing.T) {
+func TestTable_Decisions(t *testing.T) {
 	good, refusal := model.Vote{Incarnation: "1"}, model.Vote{Incarnation: "1", Reasons: []string{"it is full"}}
 	both := map[string]model.Vote{"n1": good, "n2": good}
 	members := map[string]model.Member{"n1": {ID: "n1", Incarnation: "1"}, "n2": {ID: "n2", Incarnation: "1"}}
@@ -24,21 +24,21 @@ func TestWhatIsDoneForAStaging(t *testing.T) {
 		silent  time.Duration
 		want    action
 	}{
-		"announced":                             {want: reportRoom},
-		"announced, by a leader":                {leading: true, silent: Lease, want: reportRoom},
-		"not all of the archive is here":        {staging: model.Staging{Answers: both}, want: ""},
-		"all of it is here":                     {staging: model.Staging{Answers: both, Sealed: true}, want: attestCopy},
-		"it is here, on a leader":               {staging: model.Staging{Answers: both, Sealed: true}, leading: true, silent: Lease, want: attestCopy},
-		"one member has not attested":           {staging: model.Staging{Answers: both, Sealed: true, Attests: map[string]model.Vote{"n1": good}}, leading: true, want: ""},
-		"that one is not waited for":            {staging: model.Staging{Answers: both, Sealed: true, Attests: map[string]model.Vote{"n1": good}, Exclude: []string{"n2"}}, leading: true, want: makeStaged},
-		"one member refused":                    {staging: model.Staging{Answers: both, Sealed: true, Attests: map[string]model.Vote{"n1": good, "n2": refusal}}, leading: true, want: ""},
-		"one has an empty data directory since": {staging: model.Staging{Answers: both, Sealed: true, Attests: map[string]model.Vote{"n1": good, "n2": {}}}, leading: true, want: ""},
-		"all attested":                          {staging: model.Staging{Answers: both, Sealed: true, Attests: both}, leading: true, want: makeStaged},
-		"all attested, another member leads":    {staging: model.Staging{Answers: both, Sealed: true, Attests: both}, want: ""},
-		"all attested, the receiver is gone":    {staging: model.Staging{Answers: both, Sealed: true, Attests: both}, leading: true, silent: Lease, want: makeStaged},
-		"the receiver is gone":                  {staging: model.Staging{Answers: both}, leading: true, silent: Lease, want: drop},
-		"the receiver was heard of just now":    {staging: model.Staging{Answers: both}, leading: true, silent: Lease - 1, want: ""},
-		"nobody is waited for":                  {staging: model.Staging{Exclude: []string{"n1", "n2"}}, leading: true, want: ""},
+		"announced":                              {want: reportRoom},
+		"announced, by a leader":                 {leading: true, silent: Lease, want: reportRoom},
+		"not all of the archive is here":         {staging: model.Staging{Answers: both}, want: ""},
+		"package complete":                       {staging: model.Staging{Answers: both, Sealed: true}, want: attestCopy},
+		"package complete, on the leader":        {staging: model.Staging{Answers: both, Sealed: true}, leading: true, silent: Lease, want: attestCopy},
+		"one member has not attested":            {staging: model.Staging{Answers: both, Sealed: true, Attests: map[string]model.Vote{"n1": good}}, leading: true, want: ""},
+		"the missing member is excluded":         {staging: model.Staging{Answers: both, Sealed: true, Attests: map[string]model.Vote{"n1": good}, Exclude: []string{"n2"}}, leading: true, want: makeStaged},
+		"one member refused":                     {staging: model.Staging{Answers: both, Sealed: true, Attests: map[string]model.Vote{"n1": good, "n2": refusal}}, leading: true, want: ""},
+		"a member lost its data directory since": {staging: model.Staging{Answers: both, Sealed: true, Attests: map[string]model.Vote{"n1": good, "n2": {}}}, leading: true, want: ""},
+		"all attested":                           {staging: model.Staging{Answers: both, Sealed: true, Attests: both}, leading: true, want: makeStaged},
+		"all attested, another member leads":     {staging: model.Staging{Answers: both, Sealed: true, Attests: both}, want: ""},
+		"all attested, the receiver is gone":     {staging: model.Staging{Answers: both, Sealed: true, Attests: both}, leading: true, silent: Lease, want: makeStaged},
+		"the receiver is gone":                   {staging: model.Staging{Answers: both}, leading: true, silent: Lease, want: drop},
+		"the lease has not expired":              {staging: model.Staging{Answers: both}, leading: true, silent: Lease - 1, want: ""},
+		"all members excluded":                   {staging: model.Staging{Exclude: []string{"n1", "n2"}}, leading: true, want: ""},
 	} {
 		s := situation{Staging: &c.staging, self: "n1", leading: c.leading, members: members, silent: c.silent}
 		if got := table.Decide(rows(), s); got != c.want {
@@ -47,8 +47,8 @@ func TestWhatIsDoneForAStaging(t *testing.T) {
 	}
 }
 
-// The loop of a leader that verifies its own copy sees no renewal meanwhile.
-func TestTheReceiverIsNotCountedSilentWhileTheLeaderDoesItsOwnPart(t *testing.T) {
+// A leader that is verifying its own copy sees no lease renewals.
+func TestLease_PausedWhileAttesting(t *testing.T) {
 	a := New(Config{Self: model.Member{ID: "n1"}, Cluster: leads{}})
 	s := model.Staging{ID: "s", Sealed: true}
 	for _, c := range []struct {
@@ -62,7 +62,7 @@ func TestTheReceiverIsNotCountedSilentWhileTheLeaderDoesItsOwnPart(t *testing.T)
 		s.Answers, s.Attests = c.answers, c.attests
 		a.look(ledger.Picture{Staging: &s})
 		if counts := a.lease.Key != ""; counts != c.counts {
-			t.Errorf("with the answers %v and %v its silence is counted: %t", c.answers, c.attests, counts)
+			t.Errorf("answers %v, attestations %v: lease clock runs: %t", c.answers, c.attests, counts)
 		}
 	}
 }

@@ -15,41 +15,41 @@ import (
 )
 
 const (
-	// TryEvery is how long the leader lets a start rest that was refused.
+	// TryEvery is the retry delay after a refused start.
 	TryEvery = 5 * time.Second
-	// startLimit is how long a try may take.
+	// startLimit is how long one try may take.
 	startLimit = 20 * time.Second
-	// notesKept bounds the reasons that are noted of one schedule: an address in a
-	// reason may make each of them new.
+	// notesKept limits the refusals noted per schedule. They may all differ, for example by an address in
+	// their text.
 	notesKept = 20
 )
 
-// Cluster is what a Starter asks of the member's place in the cluster.
+// Cluster is the Starter's interface to the cluster.
 type Cluster interface {
 	ledger.Proposer
 	Leading() bool
 }
 
-// Config is what a Starter is made of.
+// Config holds a Starter's dependencies.
 type Config struct {
 	Cluster Cluster
-	// Obstacles returns the options that a start comes to, and what stands in its way.
+	// Obstacles returns a start's effective options and its findings.
 	Obstacles func(context.Context, ledger.Picture, start.Request) (model.Options, []model.Finding, error)
-	// Busy receives how long what follows may take.
+	// Busy tells the loop's watchdog how long the next operation may take.
 	Busy func(time.Duration)
 	Now  func() time.Time
 }
 
-// Starter starts what is scheduled. One goroutine calls it.
+// Starter starts scheduled upgrades. It is not safe for concurrent use.
 type Starter struct {
 	Config
-	tried time.Time // when a start was tried last
+	tried time.Time // time of the last try
 }
 
-// New makes a Starter.
+// New returns a Starter.
 func New(c Config) *Starter { return &Starter{Config: c} }
 
-// StartDue does what is due by the operator's clock, if this member leads.
+// StartDue starts or drops a due schedule, or notes a closed window, if this member leads.
 func (a *Starter) StartDue(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	if p.Upgrade == nil {
 		return false, nil
@@ -71,22 +71,23 @@ func (a *Starter) StartDue(ctx context.Context, p ledger.Picture) (acted bool, e
 	return false, nil
 }
 
-// look is the upgrade on record as of now, and when its start is due, or was.
+// look returns the current situation, and the time at which the start is or was due.
 func (a *Starter) look(up *model.Upgrade, now time.Time) (s situation, at time.Time, err error) {
-	s = situation{Upgrade: up, leading: a.Cluster.Leading(), rested: now.Sub(a.tried) >= TryEvery, open: schedule.Open(up.Options, now)}
+	s = situation{Upgrade: up, leading: a.Cluster.Leading(), retryDue: now.Sub(a.tried) >= TryEvery, open: schedule.Open(up.Options, now)}
 	if s.leading && up.Schedule != nil {
 		s.hour, at, err = schedule.HourOf(up.Schedule, now)
 	}
 	return s, at, err
 }
 
-// begin tries what an operator's start does. A refusal is a line in the transcript, once.
+// begin tries the start with the same checks as a manual one. Each distinct refusal is noted once in the
+// transcript.
 func (a *Starter) begin(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	a.Busy(startLimit)
 	up := p.Upgrade
 	o := start.Request{Options: up.Schedule.Options, Exclude: []string{}}
 	for _, id := range up.Schedule.Options.Exclude {
-		if p.Members[id].ID != "" { // it was not removed since
+		if p.Members[id].ID != "" { // skip members that have been removed since
 			o.Exclude = append(o.Exclude, id)
 		}
 	}
@@ -103,7 +104,7 @@ func (a *Starter) begin(ctx context.Context, p ledger.Picture) (acted bool, err 
 	})
 }
 
-// drop takes the schedule away that up shows, and no other.
+// drop deletes up's schedule, unless it has been replaced meanwhile.
 func (a *Starter) drop(ctx context.Context, up *model.Upgrade, note string) error {
 	return a.propose(ctx, fsm.OpUpgradeSchedule, fsm.UpgradeSchedule{ID: up.ID, Before: up.Schedule, Note: note, Dropped: up.ScheduleState != nil})
 }
@@ -120,7 +121,7 @@ func (a *Starter) note(ctx context.Context, up *model.Upgrade, note, refusal str
 	return true, a.propose(ctx, fsm.OpUpgradeNote, fsm.UpgradeRef{ID: up.ID, Note: note})
 }
 
-// propose is no error when the upgrade has moved meanwhile: the next look shows it.
+// propose ignores a conflict, since the next read of the record shows the change.
 func (a *Starter) propose(ctx context.Context, op fsm.Op, body any) error {
 	return ledger.IgnoreConflict(ledger.Ledger{Proposer: a.Cluster}.Propose(ctx, op, body))
 }

@@ -9,16 +9,16 @@ import (
 	"github.com/theseusd/theseus/upgrader/table"
 )
 
-// situation is the upgrade on record by the clock of this member.
+// situation is the upgrade on record, evaluated against this member's wall clock.
 type situation struct {
 	*model.Upgrade
-	leading bool
-	hour    schedule.Hour // how the time of the scheduled start stands to now; "": none is scheduled
-	rested  bool          // no start was tried in the last seconds
-	open    bool          // the window in which members may go
+	leading  bool
+	hour     schedule.Hour // state of the scheduled start; "" without one
+	retryDue bool          // no start was tried within TryEvery
+	open     bool          // the maintenance window is open
 }
 
-// action is what whoever leads does for the operator's clock.
+// action is the leader's step for a schedule or a window.
 type action string
 
 const (
@@ -29,20 +29,22 @@ const (
 
 func rows() []table.Row[situation, action] {
 	return []table.Row[situation, action]{
-		table.When("the leader", "a scheduled start could not be made for 15 minutes", tooLate, drop),
+		table.When("the leader", "a scheduled start is more than 15 minutes late", tooLate, drop),
 		table.When("the leader", "a scheduled start is due, and was not tried for 5 seconds", due, begin),
-		table.When("the leader", "members wait for their turn, and the window is closed", shutOut, noteWindow),
+		table.When("the leader", "members wait for their turn, and the window is closed", windowClosed, noteWindow),
 	}
 }
 
-// tooLate: an upgrade that was meant for the night must not begin in the middle of the day.
+// tooLate reports whether the start is overdue. An upgrade scheduled for the night must not begin at noon.
 func tooLate(s situation) bool { return s.leading && s.hour == schedule.Late }
 
-// due: who was not ready may be a moment later. Each try asks every member.
-func due(s situation) bool { return s.leading && s.hour == schedule.Due && s.rested }
+// due reports whether to try the start now. A refused start is retried, since a member may soon be ready, but
+// with a delay, since each try calls every member.
+func due(s situation) bool { return s.leading && s.hour == schedule.Due && s.retryDue }
 
-// shutOut: nothing else says why no member goes.
-func shutOut(s situation) bool {
+// windowClosed reports whether members wait for a closed window. Without a note, the transcript would not explain
+// the wait.
+func windowClosed(s situation) bool {
 	return s.leading && !s.open && s.Phase == model.PhaseRolling && s.Turn == nil && !rollout.Resting(s.Upgrade) &&
 		slices.ContainsFunc(s.Members, func(p model.Progress) bool { return p.Step == model.StepWaiting })
 }

@@ -9,11 +9,11 @@ import (
 	"github.com/theseusd/theseus/upgrader/table/drawn"
 )
 
-func TestTheTableInTheDocsIsTheOneOfSchedules(t *testing.T) {
+func TestTable_MatchesDocs(t *testing.T) {
 	drawn.Check(t, "../../docs/dev/state-machine.md", "upgrader/autostart", table.Markdown(rows()))
 }
 
-func TestWhatIsDoneForTheOperatorsClock(t *testing.T) {
+func TestTable_Decisions(t *testing.T) {
 	staged := &model.Upgrade{Phase: model.PhaseStaged}
 	rolling := func(change func(*model.Upgrade)) *model.Upgrade {
 		up := &model.Upgrade{Phase: model.PhaseRolling, Members: []model.Progress{{ID: "n1", Step: model.StepDone}, {ID: "n2", Step: model.StepWaiting}}}
@@ -25,20 +25,20 @@ func TestWhatIsDoneForTheOperatorsClock(t *testing.T) {
 		s    situation
 		want action
 	}{
-		"nothing is scheduled":          {situation{Upgrade: staged, leading: true, rested: true}, ""},
-		"early":                         {situation{Upgrade: staged, leading: true, rested: true, hour: schedule.Early}, ""},
-		"due":                           {situation{Upgrade: staged, leading: true, rested: true, hour: schedule.Due}, begin},
+		"nothing is scheduled":          {situation{Upgrade: staged, leading: true, retryDue: true}, ""},
+		"early":                         {situation{Upgrade: staged, leading: true, retryDue: true, hour: schedule.Early}, ""},
+		"due":                           {situation{Upgrade: staged, leading: true, retryDue: true, hour: schedule.Due}, begin},
 		"due, and tried just now":       {situation{Upgrade: staged, leading: true, hour: schedule.Due}, ""},
-		"due, and another member leads": {situation{Upgrade: staged, rested: true, hour: schedule.Due}, ""},
+		"due, and another member leads": {situation{Upgrade: staged, retryDue: true, hour: schedule.Due}, ""},
 		"too late":                      {situation{Upgrade: staged, leading: true, hour: schedule.Late}, drop},
 		"too late, and another leads":   {situation{Upgrade: staged, hour: schedule.Late}, ""},
 
-		"the window is closed":                   {situation{Upgrade: rolling(as), leading: true}, noteWindow},
-		"the window is open":                     {situation{Upgrade: rolling(as), leading: true, open: true}, ""},
-		"it is closed, and another member leads": {situation{Upgrade: rolling(as)}, ""},
-		"it is closed, and one member is out":    {situation{Upgrade: rolling(func(up *model.Upgrade) { up.Turn = &model.Turn{Member: "n2"} }), leading: true}, ""},
-		"it is closed, and it is paused":         {situation{Upgrade: rolling(func(up *model.Upgrade) { up.Paused = &model.Pause{} }), leading: true}, ""},
-		"it is closed, and nobody waits":         {situation{Upgrade: rolling(func(up *model.Upgrade) { up.Members = up.Members[:1] }), leading: true}, ""},
+		"the window is closed":           {situation{Upgrade: rolling(as), leading: true}, noteWindow},
+		"the window is open":             {situation{Upgrade: rolling(as), leading: true, open: true}, ""},
+		"window closed, on a follower":   {situation{Upgrade: rolling(as)}, ""},
+		"window closed, a turn is open":  {situation{Upgrade: rolling(func(up *model.Upgrade) { up.Turn = &model.Turn{Member: "n2"} }), leading: true}, ""},
+		"window closed, paused":          {situation{Upgrade: rolling(func(up *model.Upgrade) { up.Paused = &model.Pause{} }), leading: true}, ""},
+		"window closed, no member waits": {situation{Upgrade: rolling(func(up *model.Upgrade) { up.Members = up.Members[:1] }), leading: true}, ""},
 	} {
 		if got := table.Decide(rows(), c.s); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)

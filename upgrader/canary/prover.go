@@ -16,41 +16,40 @@ import (
 	"github.com/theseusd/theseus/upgrader/trial"
 )
 
-// Cluster is what a Prover asks of the member's place in the cluster.
+// Cluster is the Prover's interface to the cluster.
 type Cluster interface {
-	// Propose commits a command and returns when it is applied here.
+	// Propose commits a command and returns once it is applied locally.
 	Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error)
-	// ReadIndex returns when the local records are as new as the cluster was at the call.
+	// ReadIndex waits until the local store has every commit from before the call.
 	ReadIndex(ctx context.Context) error
-	// Call asks another member, or this one.
+	// Call calls a member, possibly this one.
 	Call(ctx context.Context, member, path string, in, out any) error
-	// Handle answers such calls.
+	// Handle registers the handler for a Call path.
 	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
 }
 
-// Trials run other executables on copies of this member's records.
+// Trials runs other binaries on copies of this member's records.
 type Trials interface {
 	Run(ctx context.Context, x trial.Executable, upgrade string) (trial.Result, error)
-	Limit() time.Duration // for a run
+	Limit() time.Duration // the timeout of a run
 }
 
-// Config is what a Prover is made of.
+// Config holds a Prover's dependencies.
 type Config struct {
 	Self    model.Member
 	Cluster Cluster
 	Records ledger.Log
 	Trials  Trials
-	// Kept returns the path of the executable with an image that this member ran before, or a
-	// *binary.NotKeptError.
+	// Kept returns the path of this member's previous binary with that image, or a *binary.NotKeptError.
 	Kept func(image string) (path string, err error)
-	// Shapes are the types of what this version's API answers; nil: not told.
+	// Shapes, if set, returns the types of this version's API responses.
 	Shapes func(context.Context) (map[string]string, error)
 }
 
-// Prover proves upgraded members, and answers for this one.
+// Prover runs the canary test on upgraded members, and answers it for this one.
 type Prover struct{ Config }
 
-// New makes a Prover, and registers what it answers to other members.
+// New returns a Prover and registers its handlers for calls from other members.
 func New(config Config) *Prover {
 	p := &Prover{config}
 	p.Cluster.Handle(pathWrite, p.answerWrite)
@@ -60,9 +59,8 @@ func New(config Config) *Prover {
 	return p
 }
 
-// Prove finds out of a member that is done whether the new version works and whether the
-// kept one reads what it has written, and records it. The error says that it could not be
-// found out, which is tried again.
+// Prove tests on an upgraded member that the new version works and that the previous binary can read its
+// records, and records the result. An error means that the test could not be run, and must be retried.
 func (p *Prover) Prove(ctx context.Context, on ledger.Picture, member string) error {
 	proof, note, err := p.prove(ctx, on, member)
 	if err != nil {
@@ -73,7 +71,7 @@ func (p *Prover) Prove(ctx context.Context, on ledger.Picture, member string) er
 		return err
 	}
 	if up := now.Upgrade; up != nil && up.SameRun(*on.Upgrade) && up.Proof != nil && up.Proof.Run == up.Runs {
-		return nil // a leader before or after this one has proved it meanwhile
+		return nil // another leader has recorded a result meanwhile
 	}
 	proof.At = ledger.Stamp()
 	return p.propose(ctx, fsm.OpUpgradeProof, fsm.UpgradeProof{ID: on.Upgrade.ID, Note: note, Proof: proof})
@@ -82,8 +80,8 @@ func (p *Prover) Prove(ctx context.Context, on ledger.Picture, member string) er
 func (p *Prover) prove(ctx context.Context, on ledger.Picture, member string) (proof model.Proof, note string, err error) {
 	up, name := on.Upgrade, on.Members[member].Name
 	var found, back []string
-	var wrote, told string
-	both, ctx := errgroup.WithContext(ctx) // the others wait for their turn meanwhile
+	var wrote, summary string
+	both, ctx := errgroup.WithContext(ctx) // in parallel, since the other members wait for their turns
 	both.Go(func() (err error) {
 		if found, wrote, err = p.Works(ctx, on, member); err != nil {
 			return fmt.Errorf("prove that %s works: %w", on.Members[member].Version, err)
@@ -91,7 +89,7 @@ func (p *Prover) prove(ctx context.Context, on ledger.Picture, member string) (p
 		return nil
 	})
 	both.Go(func() (err error) {
-		if back, told, err = p.Rollback(ctx, member, up); err != nil {
+		if back, summary, err = p.Rollback(ctx, member, up); err != nil {
 			return fmt.Errorf("prove that it can be rolled back: %w", err)
 		}
 		return nil
@@ -103,12 +101,12 @@ func (p *Prover) prove(ctx context.Context, on ledger.Picture, member string) (p
 	if len(proof.Findings) > 0 {
 		return proof, name + ": problems found after its upgrade: " + strings.Join(proof.Findings, "; "), nil
 	}
-	return proof, wrote + "; " + told, nil
+	return proof, wrote + "; " + summary, nil
 }
 
-// Works has the member write, has another one read that, and compares the shapes of what
-// the two versions answer. Findings are what does not work; told is what was tried.
-func (p *Prover) Works(ctx context.Context, on ledger.Picture, member string) (findings []string, told string, err error) {
+// Works writes through the member, reads through another one, and compares the API response types of the two
+// versions. It returns the failures, and a summary of the tests.
+func (p *Prover) Works(ctx context.Context, on ledger.Picture, member string) (findings []string, summary string, err error) {
 	var changed []string
 	var compared bool
 	var shapes errgroup.Group
@@ -120,7 +118,7 @@ func (p *Prover) Works(ctx context.Context, on ledger.Picture, member string) (f
 	if err := cmp.Or(err, shapes.Wait()); err != nil {
 		return nil, "", err
 	}
-	return append(findings, changed...), works(on, member, compared), nil
+	return append(findings, changed...), passedNote(on, member, compared), nil
 }
 
 // callLimit is how long a member may take to answer.

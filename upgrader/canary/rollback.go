@@ -12,19 +12,17 @@ import (
 	"github.com/theseusd/theseus/upgrader/trial"
 )
 
-// pathRollback asks a member to prove, while two versions are at work, that the kept one
-// reads what the new one has written.
+// pathRollback asks an upgraded member to test that its previous binary can read the new version's records.
 const pathRollback = "/upgrade/prove-back"
 
-// KeptReads has the executable that this member ran before read what this one
-// has written since. The error says that this could not be found out; findings
-// that it cannot be rolled back.
+// KeptReads tests whether this member's previous binary can read the current records. Findings mean that it
+// cannot be rolled back; an error means that the test could not be run.
 func (p *Prover) KeptReads(ctx context.Context, up *model.Upgrade) (findings []string, err error) {
 	t, err := p.tryKept(ctx, up)
 	return t.Findings, err
 }
 
-// tryKept runs the kept executable on a copy of the records.
+// tryKept runs the previous binary on a copy of the records.
 func (p *Prover) tryKept(ctx context.Context, up *model.Upgrade) (t trial.Result, err error) {
 	row := up.Member(p.Self.ID)
 	if row == nil {
@@ -58,9 +56,9 @@ func (p *Prover) answerRollback(ctx context.Context, in json.RawMessage) (any, e
 	return p.tryKept(ctx, up)
 }
 
-// Rollback has a member prove that it can be rolled back. The error says that it could not be
-// found out; findings that it cannot. Told is what was tried.
-func (p *Prover) Rollback(ctx context.Context, member string, up *model.Upgrade) (findings []string, told string, err error) {
+// Rollback has a member test that it can be rolled back. Findings mean that it cannot; an error means that
+// the test could not be run. summary describes the test.
+func (p *Prover) Rollback(ctx context.Context, member string, up *model.Upgrade) (findings []string, summary string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, p.Trials.Limit())
 	defer cancel()
 	var t trial.Result
@@ -70,8 +68,8 @@ func (p *Prover) Rollback(ctx context.Context, member string, up *model.Upgrade)
 	return t.Findings, rollbackNote(t, up.From), nil
 }
 
-// rollbackNote says what the trial run of the kept executable, of version from, has proven.
-// Without a command that was replayed it has only read the records.
+// rollbackNote describes the result of the trial run of the previous binary, whose version is from. If no
+// command was replayed, the run has only read the records.
 func rollbackNote(t trial.Result, from string) string {
 	if t.Replayed == 0 && t.Note != "" {
 		return fmt.Sprintf("the previous binary (%s) reads its records; that it applies new commands alike is not proven, %s", from, t.Scope())

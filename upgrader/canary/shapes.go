@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// pathShapes asks a member for the types of what its API answers.
+// pathShapes asks a member for the types of its API responses.
 const pathShapes = "/upgrade/shapes"
 
 func (p *Prover) answerShapes(ctx context.Context, _ json.RawMessage) (any, error) {
@@ -22,8 +22,8 @@ func (p *Prover) answerShapes(ctx context.Context, _ json.RawMessage) (any, erro
 	return p.Shapes(ctx)
 }
 
-// compareShapes finds what the version before answers and that of a member does not, or not in the
-// same type. More is no finding. Compared is false where no member runs the version before any more.
+// compareShapes returns findings for the API fields of the previous version that member lacks or returns with
+// another type. New fields are fine. compared is false if no member runs the previous version.
 func (p *Prover) compareShapes(ctx context.Context, on ledger.Picture, member string) (findings []string, compared bool, err error) {
 	older := p.older(on, member)
 	if p.Shapes == nil || older == "" {
@@ -49,7 +49,7 @@ func (p *Prover) compareShapes(ctx context.Context, on ledger.Picture, member st
 	return findings, true, nil
 }
 
-// older is a member that runs another image than the canary, this one if it does; or "".
+// older returns a member that runs a different image than the canary, preferably this one, or "".
 func (p *Prover) older(on ledger.Picture, canary string) string {
 	for _, id := range append([]string{p.Self.ID}, readers(on, canary)...) {
 		if m, known := on.Members[id]; known && m.Image != on.Members[canary].Image {
@@ -59,14 +59,14 @@ func (p *Prover) older(on ledger.Picture, canary string) string {
 	return ""
 }
 
-// lostShapes says where theirs has less than ours, or another type. What ours
-// shows as null or as an empty list tells nothing, nor does theirs.
+// lostShapes describes the fields of ours that theirs lacks or has with another type. Nulls and empty lists
+// on either side carry no type, and are ignored.
 func lostShapes(ours, theirs map[string]string) (lost []string) {
 	for at, kind := range ours {
 		got, there := theirs[at]
 		switch {
 		case kind == "null" || got == "null" || got == kind:
-		case !there && hollow(theirs, at):
+		case !there && parentEmpty(theirs, at):
 		case !there:
 			lost = append(lost, at+" is missing")
 		default:
@@ -77,8 +77,8 @@ func lostShapes(ours, theirs map[string]string) (lost []string) {
 	return lost
 }
 
-// hollow reports whether what holds at in theirs is null, or a list of nothing.
-func hollow(theirs map[string]string, at string) bool {
+// parentEmpty reports whether the parent of the path at is null or an empty list in theirs.
+func parentEmpty(theirs map[string]string, at string) bool {
 	for cut := strings.LastIndexAny(at, ".["); cut > 0; cut = strings.LastIndexAny(at[:cut], ".[") {
 		kind, there := theirs[at[:cut]]
 		list := there && kind == "list" && strings.HasPrefix(at[cut:], "[]")

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-func TestWhatAnAPIHasLostIsNamedAndWhatItCannotShowIsNot(t *testing.T) {
+func TestLostShapes(t *testing.T) {
 	ours := map[string]string{
 		"/info": "object", "/info.version": "string", "/info.errors": "list", "/info.errors[]": "string",
 		"/profiles": "list", "/profiles[]": "object", "/profiles[].Name": "string", "/info.note": "null",
@@ -26,7 +26,7 @@ func TestWhatAnAPIHasLostIsNamedAndWhatItCannotShowIsNot(t *testing.T) {
 		"a field is missing":          {func(s map[string]string) { delete(s, "/info.version") }, []string{"/info.version is missing"}},
 		"a field is of another type":  {func(s map[string]string) { s["/info.version"] = "number" }, []string{"/info.version is a number, not a string"}},
 		"a field is null":             {func(s map[string]string) { s["/info.version"] = "null" }, nil},
-		"a null was something":        {func(s map[string]string) { s["/info.note"] = "string" }, nil},
+		"a null field has a value":    {func(s map[string]string) { s["/info.note"] = "string" }, nil},
 		"a list is empty":             {func(s map[string]string) { delete(s, "/info.errors[]") }, nil},
 		"a list of objects is empty":  {func(s map[string]string) { delete(s, "/profiles[]"); delete(s, "/profiles[].Name") }, nil},
 		"an element has lost a field": {func(s map[string]string) { delete(s, "/profiles[].Name") }, []string{"/profiles[].Name is missing"}},
@@ -49,7 +49,7 @@ func TestWhatAnAPIHasLostIsNamedAndWhatItCannotShowIsNot(t *testing.T) {
 
 func empty(s map[string]string) { maps.DeleteFunc(s, func(string, string) bool { return true }) }
 
-// apis are members, and the shapes that each of them answers.
+// apis holds each member's API response types.
 type apis struct {
 	Cluster
 	shapes map[string]map[string]string
@@ -60,8 +60,8 @@ func (a apis) Call(_ context.Context, member, _ string, _, out any) error {
 	return nil
 }
 
-// The first upgraded member may be elected meanwhile, and has to prove itself.
-func TestTheAPIIsHeldAgainstAMemberOfTheVersionBefore(t *testing.T) {
+// The canary may become the leader and test itself. Its API must still be compared with an older member's.
+func TestCompareShapes_CanaryLeads(t *testing.T) {
 	before, after := map[string]string{"/info.version": "string"}, map[string]string{}
 	p := &Prover{Config{Self: model.Member{ID: "2", Image: "new"}, Cluster: apis{shapes: map[string]map[string]string{"1": before, "2": after}},
 		Shapes: func(context.Context) (map[string]string, error) { return after, nil }}}
@@ -74,6 +74,6 @@ func TestTheAPIIsHeldAgainstAMemberOfTheVersionBefore(t *testing.T) {
 	on.Upgrade.Members = append(on.Upgrade.Members, model.Progress{ID: "1", Step: model.StepWaiting})
 	want := []string{"n2: the API of 1.1.0 is not compatible with clients of 1.0.0: /info.version is missing"}
 	if found, compared, err := p.compareShapes(t.Context(), on, "2"); err != nil || !compared || !slices.Equal(found, want) {
-		t.Errorf("beside the version before: compared %t, found %q, %v", compared, found, err)
+		t.Errorf("with an older member: compared %t, found %q, %v", compared, found, err)
 	}
 }

@@ -12,7 +12,7 @@ import (
 // verifyLimit is how long a member's write and read through itself may take.
 const verifyLimit = 10 * time.Second
 
-// Verify is a write and a consistent read through this member, recorded.
+// Verify performs a write and a consistent read through this member, and records the success.
 func (p *Prover) Verify(ctx context.Context, up *model.Upgrade) error {
 	ctx, cancel := context.WithTimeout(ctx, verifyLimit)
 	defer cancel()

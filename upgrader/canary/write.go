@@ -29,8 +29,8 @@ func (p *Prover) Read(ctx context.Context, member string) (c model.Canary, err e
 	return c, err
 }
 
-// writeThrough finds a write lost only if nothing at all was written: that of a
-// leader which has been replaced may come in between.
+// writeThrough writes through member and reads through another one. It reports a lost write only if the value
+// is unchanged, since a deposed leader's write may come in between.
 func (p *Prover) writeThrough(ctx context.Context, on ledger.Picture, member string) (findings []string, err error) {
 	c, through := model.Canary{Member: member, Nonce: rand.Text()}, on.Members[member].Name
 	_, before, err := p.readElsewhere(ctx, on, member)
@@ -53,8 +53,7 @@ func (p *Prover) writeThrough(ctx context.Context, on ledger.Picture, member str
 	return nil, fmt.Errorf("read what was written through %s: another write came in between", through)
 }
 
-// readElsewhere reads through whichever of the other members answers first, or
-// through this one if it is the only one.
+// readElsewhere reads through the other member that answers first, or through the canary if it is alone.
 func (p *Prover) readElsewhere(ctx context.Context, on ledger.Picture, canary string) (reader string, c model.Canary, err error) {
 	type answer struct {
 		from string
@@ -83,8 +82,8 @@ func (p *Prover) readElsewhere(ctx context.Context, on ledger.Picture, canary st
 	return "", c, errors.Join(errs...)
 }
 
-// works says of a canary for which nothing was found what it did; compared is whether its API was.
-func works(on ledger.Picture, canary string, compared bool) string {
+// passedNote returns the transcript note for a canary that passed. compared is whether its API was compared.
+func passedNote(on ledger.Picture, canary string, compared bool) string {
 	passed := on.Members[canary].Name + ": canary passed: write, remote read"
 	if readers(on, canary)[0] == canary {
 		passed = on.Members[canary].Name + ": canary passed: write, read"
@@ -95,8 +94,8 @@ func works(on ledger.Picture, canary string, compared bool) string {
 	return passed + ", API compatibility"
 }
 
-// readers are the members to read through: all that take part but the canary,
-// which has nobody else in a cluster of one.
+// readers returns the members to read through: all participants except the canary, or the canary if it is
+// alone.
 func readers(on ledger.Picture, canary string) (ids []string) {
 	for _, row := range on.Upgrade.Members {
 		if rollout.Included(row) && row.ID != canary {

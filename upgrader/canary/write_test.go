@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-func TestTheCanaryIsReadThroughAnotherIfThereIsOne(t *testing.T) {
+func TestReaders(t *testing.T) {
 	for _, one := range []struct{ ids, readers []string }{
 		{[]string{"n1"}, []string{"n1"}},
 		{[]string{"n1", "n2"}, []string{"n2"}},
@@ -20,19 +20,19 @@ func TestTheCanaryIsReadThroughAnotherIfThereIsOne(t *testing.T) {
 			p.Upgrade.Members = append(p.Upgrade.Members, model.Progress{ID: id, Step: model.StepWaiting})
 		}
 		if diff := cmp.Diff(one.readers, readers(p, "n1")); diff != "" {
-			t.Errorf("of %v: %s", one.ids, diff)
+			t.Errorf("members %v: %s", one.ids, diff)
 		}
 	}
 }
 
-func TestAClusterOfOneHasNobodyElseToReadThrough(t *testing.T) {
+func TestPassedNote(t *testing.T) {
 	p := ledger.Picture{Members: map[string]model.Member{"1": {Name: "n1"}, "2": {Name: "n2"}},
 		Upgrade: &model.Upgrade{Members: []model.Progress{{ID: "1", Step: model.StepDone}}}}
-	if got := works(p, "1", false); got != "n1: canary passed: write, read; its API was not compared, since no member runs the previous version" {
+	if got := passedNote(p, "1", false); got != "n1: canary passed: write, read; its API was not compared, since no member runs the previous version" {
 		t.Error(got)
 	}
 	p.Upgrade.Members = append(p.Upgrade.Members, model.Progress{ID: "2", Step: model.StepWaiting})
-	if got := works(p, "1", true); got != "n1: canary passed: write, remote read, API compatibility" {
+	if got := passedNote(p, "1", true); got != "n1: canary passed: write, remote read, API compatibility" {
 		t.Error(got)
 	}
 }

@@ -10,12 +10,12 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// noData is an upgrade without migrations.
+// noData is a Data without migrations.
 type noData struct{}
 
 func (noData) Ready(context.Context, ledger.Picture) error { return nil }
 
-func TestWhatCameAfterAnUpgradeIsSaidToWhoeverStillMeansIt(t *testing.T) {
+func TestRefusals_AfterCompletion(t *testing.T) {
 	s, l := stagedFor(t, 1)
 	s.Data = noData{}
 	apply := func(op fsm.Op, body any) {
@@ -24,7 +24,7 @@ func TestWhatCameAfterAnUpgradeIsSaidToWhoeverStillMeansIt(t *testing.T) {
 			t.Fatalf("%s: %v, %v", op, err, a.Err())
 		}
 	}
-	says := func(err error, kind model.Kind, phrase string) {
+	wantError := func(err error, kind model.Kind, phrase string) {
 		t.Helper()
 		if model.KindOf(err) != kind || !strings.Contains(err.Error(), phrase) {
 			t.Errorf("%v, want %s and %q", err, kind, phrase)
@@ -36,16 +36,16 @@ func TestWhatCameAfterAnUpgradeIsSaidToWhoeverStillMeansIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	const completed = "the upgrade to 1.1.0 was completed at 2"
-	says(s.Rollback(t.Context(), "admin"), model.Conflict, completed)
+	wantError(s.Rollback(t.Context(), "admin"), model.Conflict, completed)
 
 	next := fsm.StageAnnounce{Staging: model.Staging{ID: "v", Archive: model.Archive{Digest: "cd", Version: "1.2.0"}, Uploader: "eve"}}
 	apply(fsm.OpStageAnnounce, next)
-	says(s.Start(t.Context(), nil, "admin"), model.NotFound, "1.2.0 is being staged by eve")
+	wantError(s.Start(t.Context(), nil, "admin"), model.NotFound, "1.2.0 is being staged by eve")
 	apply(fsm.OpStageDrop, fsm.StageRef{ID: "v"})
 
 	apply(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: "u"})
-	says(s.Rollback(t.Context(), "admin"), model.Conflict, completed)
-	says(s.Pause(t.Context(), "admin"), model.NotFound, completed)
+	wantError(s.Rollback(t.Context(), "admin"), model.Conflict, completed)
+	wantError(s.Pause(t.Context(), "admin"), model.NotFound, completed)
 	apply(fsm.OpStageAnnounce, next)
-	says(s.Start(t.Context(), nil, "admin"), model.NotFound, "1.2.0 is being staged by eve")
+	wantError(s.Start(t.Context(), nil, "admin"), model.NotFound, "1.2.0 is being staged by eve")
 }

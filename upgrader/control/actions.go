@@ -30,13 +30,13 @@ func actions(p ledger.Picture, voters []string) []report.Action {
 	offer(up.Schedule != nil || rollout.MovesBack(up), report.CancelAction(up))
 	offer(change(resumable), report.ResumeAction())
 	offer(change(pausable) && !up.Stop, report.PauseAction())
-	offer(rollout.HeldAtPoint(up) && !rollout.Resting(up) || change(completable) && onlyWaits(p), report.CompleteAction(up))
+	offer(rollout.HeldAtPoint(up) && !rollout.Resting(up) || change(completable) && nothingLeftBehind(p), report.CompleteAction(up))
 	offer(change(reversible) && (up.Phase != model.PhaseFailed || up.Back != model.BackDone && report.RanTarget(p)), report.RollbackAction(up))
 	offer(removable(p) == nil && !up.Stop, report.UnstageAction(up))
 	return all
 }
 
-// onlyWaits reports whether completion would leave no member or migration behind.
-func onlyWaits(p ledger.Picture) bool {
+// nothingLeftBehind reports whether completion would leave no member or migration behind.
+func nothingLeftBehind(p ledger.Picture) bool {
 	return len(behind(p)) == 0 && len(rollout.Unfinished(p.Upgrade, model.Expand, model.Migrate)) == 0
 }

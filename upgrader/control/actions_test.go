@@ -13,7 +13,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-// states are upgrades as they may stand, with what can be asked of each.
+// states returns upgrades in various states, with the actions that each allows.
 func states() map[string]struct {
 	up   *model.Upgrade
 	want string
@@ -59,7 +59,7 @@ func pictureOf(up *model.Upgrade) ledger.Picture {
 	return p
 }
 
-func TestWhatAnOperatorCanAskForNow(t *testing.T) {
+func TestActions_ByState(t *testing.T) {
 	for name, c := range states() {
 		var got []string
 		for _, a := range actions(pictureOf(c.up), []string{"n1", "n2", "n3"}) {
@@ -69,7 +69,7 @@ func TestWhatAnOperatorCanAskForNow(t *testing.T) {
 			}
 		}
 		if strings.Join(got, " ") != c.want {
-			t.Errorf("%s: %q can be asked for, want %q", name, strings.Join(got, " "), c.want)
+			t.Errorf("%s: actions %q, want %q", name, strings.Join(got, " "), c.want)
 		}
 	}
 	p := pictureOf(sample.Rollout())
@@ -79,8 +79,8 @@ func TestWhatAnOperatorCanAskForNow(t *testing.T) {
 	}
 }
 
-// What people are told to type is offered to programs too.
-func TestEachChoiceIsAnAction(t *testing.T) {
+// Every command suggested to users is also offered as an action.
+func TestActions_CoverAllChoices(t *testing.T) {
 	command := regexp.MustCompile("^theseus system upgrade ([a-z]+)(?: --force)?(:|$)")
 	for name, c := range states() {
 		p := pictureOf(c.up)
@@ -91,17 +91,17 @@ func TestEachChoiceIsAnAction(t *testing.T) {
 		all := actions(p, []string{"n1", "n2", "n3"})
 		for _, choice := range w.Choices {
 			if m := command.FindStringSubmatch(choice); m != nil && !slices.ContainsFunc(all, func(a report.Action) bool { return a.ID == m[1] }) {
-				t.Errorf("%s: %q is a choice, and no action", name, choice)
+				t.Errorf("%s: the choice %q has no action", name, choice)
 			}
 		}
 	}
 }
 
-func TestABuildThatFailedBeforeIsStartedByForceOnly(t *testing.T) {
+func TestActions_ForceAfterFailure(t *testing.T) {
 	p := pictureOf(states()["staged"].up)
 	p.Cluster.Failed = map[string]string{sample.NewImage: "it died"}
 	got := actions(p, []string{"n1", "n2", "n3"})
 	if len(got) == 0 || got[0].Command != "theseus system upgrade start --force" || got[0].Body == nil {
-		t.Errorf("it is offered as %+v", got)
+		t.Errorf("got %+v", got)
 	}
 }

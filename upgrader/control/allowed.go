@@ -75,14 +75,16 @@ func removable(p ledger.Picture) error {
 	if up.Phase == model.PhaseFinished && up.Rollback != "" {
 		return report.RefuseRollingBack(up)
 	}
-	if up.Phase == model.PhaseFinished && !up.Completed && rollout.Unsettled(up) && (late(p) || len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0) {
+	if up.Phase == model.PhaseFinished && !up.Completed && rollout.Unsettled(up) && (hasLateMembers(p) || len(rollout.Unfinished(up, model.Expand, model.Migrate)) > 0) {
 		return report.RefuseInBetween(p, up, "it is deleted")
 	}
 	return nil
 }
 
-// late reports whether members have yet to catch up with a finished upgrade.
-func late(p ledger.Picture) bool { return report.BehindTarget(p) != "" || p.Upgrade.Turn != nil }
+// hasLateMembers reports whether members have yet to catch up with a finished upgrade.
+func hasLateMembers(p ledger.Picture) bool {
+	return report.BehindTarget(p) != "" || p.Upgrade.Turn != nil
+}
 
 // startable checks a start against the records alone; members may find more. force is true if the
 // build failed before, so that the start needs that option.

@@ -33,7 +33,7 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 	if err != nil {
 		return err
 	}
-	p, err := s.lookFor(ctx)
+	p, err := s.lookForTarget(ctx)
 	if err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 			return model.Problemf(model.Refused, "without: the upgrade waits before its point of no return, and for no member: leave it out")
 		}
 		note := "the step past the point of no return was approved by " + by
-		return moved(s.propose(ctx, fsm.OpUpgradeApprove, fsm.UpgradeApprove{ID: up.ID, Run: up.Runs, By: by, Note: note}), "completed")
+		return explainConflict(s.propose(ctx, fsm.OpUpgradeApprove, fsm.UpgradeApprove{ID: up.ID, Run: up.Runs, By: by, Note: note}), "completed")
 	}
 	if changes, err := completable(p); !changes || err != nil {
 		return err
@@ -56,7 +56,7 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 	if kind.Of(up).HasPasses && s.Unwell != nil {
 		unwell = s.Unwell(ctx, p)
 	}
-	ids, err := leave(p, without, unwell)
+	ids, err := completeWithout(p, without, unwell)
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (s *Service) completeFirst(ctx context.Context, p ledger.Picture, by string
 	var r completeRequest
 	if !kind.Of(p.Upgrade).MovesCluster { // its late hosts catch up with the parked upgrade
 		r.Without = behind(p)
-	} else if late(p) {
+	} else if hasLateMembers(p) {
 		return "", nil
 	}
 	body, err := json.Marshal(r)
@@ -113,9 +113,9 @@ func behind(p ledger.Picture) (ids []string) {
 	return ids
 }
 
-// leave returns the IDs of the named members that lag behind, or whose instance is unwell. Such a
+// completeWithout returns the IDs of the named members that lag behind, or whose instance is unwell. Such a
 // member that is not named is an error.
-func leave(p ledger.Picture, named []string, unwell map[string]string) (ids []string, err error) {
+func completeWithout(p ledger.Picture, named []string, unwell map[string]string) (ids []string, err error) {
 	var reasons []string
 	up := pass.Shown(p.Upgrade)
 	for _, m := range p.Members {

@@ -19,7 +19,7 @@ func (s *Service) Pause(ctx context.Context, by string) error {
 	if changes, err := pausable(p); !changes || err != nil {
 		return err
 	}
-	return moved(s.propose(ctx, fsm.OpUpgradePause, fsm.UpgradePause{ID: p.Upgrade.ID, By: by, Note: rollout.PausedBy + by}), "paused")
+	return explainConflict(s.propose(ctx, fsm.OpUpgradePause, fsm.UpgradePause{ID: p.Upgrade.ID, By: by, Note: rollout.PausedBy + by}), "paused")
 }
 
 // unpausable explains why an upgrade cannot be paused, and what can be paused instead.
@@ -43,7 +43,7 @@ func (s *Service) Resume(ctx context.Context, by string) error {
 		return err
 	}
 	if p.Upgrade.Paused == nil {
-		return moved(s.propose(ctx, fsm.OpJobPace, fsm.JobPace{ID: p.Job.ID, Rate: p.Job.Migration.Rate, Note: "resumed by " + by}), "resumed")
+		return explainConflict(s.propose(ctx, fsm.OpJobPace, fsm.JobPace{ID: p.Job.ID, Rate: p.Job.Migration.Rate, Note: "resumed by " + by}), "resumed")
 	}
-	return moved(s.propose(ctx, fsm.OpUpgradeResume, fsm.UpgradeRef{ID: p.Upgrade.ID, Note: "resumed by " + by}), "resumed")
+	return explainConflict(s.propose(ctx, fsm.OpUpgradeResume, fsm.UpgradeRef{ID: p.Upgrade.ID, Note: "resumed by " + by}), "resumed")
 }

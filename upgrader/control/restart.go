@@ -39,7 +39,7 @@ func (s *Service) Restart(ctx context.Context, service string, body []byte, by s
 	if err != nil {
 		return err
 	}
-	if err := idle(p); err != nil {
+	if err := checkIdle(p); err != nil {
 		return err
 	}
 	p.Upgrade = up
@@ -59,8 +59,8 @@ func (s *Service) Restart(ctx context.Context, service string, body []byte, by s
 	return err
 }
 
-// idle refuses a restart while an upgrade is on record that is not completed.
-func idle(p ledger.Picture) error {
+// checkIdle returns an error if a staging or an uncompleted upgrade prevents a restart.
+func checkIdle(p ledger.Picture) error {
 	up := p.Record()
 	switch {
 	case p.Staging != nil:

@@ -15,7 +15,7 @@ func TestRestart_AnotherOnRecord(t *testing.T) {
 		model.PhaseStaged:   "start it",
 	} {
 		for _, restart := range []bool{true, false} {
-			if err := idle(pictureOf(&model.Upgrade{Phase: phase, Archive: model.Archive{Restart: restart}})); err == nil || !strings.Contains(err.Error(), want) {
+			if err := checkIdle(pictureOf(&model.Upgrade{Phase: phase, Archive: model.Archive{Restart: restart}})); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: got %v, want %q", phase, err, want)
 			}
 		}

@@ -29,7 +29,7 @@ func (s *Service) Rollback(ctx context.Context, by string) error {
 	if !kind.Of(up).MovesCluster {
 		note = "rollback of " + up.Archive.Title() + " asked by " + by
 	}
-	return moved(s.propose(ctx, fsm.OpUpgradeRollback, fsm.UpgradeRollback{ID: up.ID, By: by, Note: note}), "rolled back")
+	return explainConflict(s.propose(ctx, fsm.OpUpgradeRollback, fsm.UpgradeRollback{ID: up.ID, By: by, Note: note}), "rolled back")
 }
 
 // The previous version may not read migrated data, so a rollback first undoes the migrations that
@@ -38,6 +38,6 @@ func (s *Service) Rollback(ctx context.Context, by string) error {
 
 // cancelRollback cancels a rollback that has only undone migrations so far.
 func (s *Service) cancelRollback(ctx context.Context, up *model.Upgrade, by string) error {
-	return moved(s.propose(ctx, fsm.OpRollbackCancel, fsm.UpgradeRef{ID: up.ID,
+	return explainConflict(s.propose(ctx, fsm.OpRollbackCancel, fsm.UpgradeRef{ID: up.ID,
 		Note: "rollback cancelled by " + by + ": the upgrade continues, and migrations that were undone run again"}), "cancelled")
 }

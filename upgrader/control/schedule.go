@@ -22,13 +22,13 @@ func (s *Service) schedule(ctx context.Context, p ledger.Picture, o model.Option
 	}
 	err := s.propose(ctx, fsm.OpUpgradeSchedule, fsm.UpgradeSchedule{
 		ID: p.Upgrade.ID, Before: p.Upgrade.Schedule, Schedule: later, Note: schedule.NoteScheduled + by + ": " + schedule.WhenText(later, time.Now())})
-	return moved(err, "scheduled")
+	return explainConflict(err, "scheduled")
 }
 
 // Cancel cancels a scheduled start and leaves the package staged. It also cancels a rollback that
 // is still undoing migrations.
 func (s *Service) Cancel(ctx context.Context, by string) error {
-	p, err := s.lookFor(ctx)
+	p, err := s.lookForTarget(ctx)
 	if err != nil {
 		return err
 	}
@@ -38,7 +38,7 @@ func (s *Service) Cancel(ctx context.Context, by string) error {
 		if !errors.Is(err, fsm.ErrConflict) {
 			return err
 		}
-		if p, err = s.lookFor(ctx); err != nil { // it started, or was cancelled, meanwhile
+		if p, err = s.lookForTarget(ctx); err != nil { // it started, or was cancelled, meanwhile
 			return err
 		}
 	}

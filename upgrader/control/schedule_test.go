@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-func TestWhatCannotBeCancelledSaysWhatCanBeDone(t *testing.T) {
+func TestCancel_Refusals(t *testing.T) {
 	asked := func(u *model.Upgrade) { u.Rollback = "admin" }
 	finished := sample.Done(sample.Rollout(), "n1", "n2", "n3")
 	finished.Phase = model.PhaseFinished

@@ -63,9 +63,9 @@ func (s *Service) propose(ctx context.Context, op fsm.Op, body any) error {
 	return ledger.Ledger{Proposer: s.Cluster}.Propose(ctx, op, body)
 }
 
-// lookFor is look for an action: it refuses one that names another upgrade than the one on
-// record. Each command carries the id from this picture, so a later change is a conflict too.
-func (s *Service) lookFor(ctx context.Context) (ledger.Picture, error) {
+// lookForTarget is like look, but fails if the request names a different upgrade than the one on record. Each
+// command carries the ID from this picture, so a later change is a conflict too.
+func (s *Service) lookForTarget(ctx context.Context) (ledger.Picture, error) {
 	p, err := s.look()
 	switch {
 	case err != nil:
@@ -77,17 +77,17 @@ func (s *Service) lookFor(ctx context.Context) (ledger.Picture, error) {
 	return p, err
 }
 
-// current is lookFor that requires an upgrade.
+// current is like lookForTarget, but fails if there is no upgrade.
 func (s *Service) current(ctx context.Context) (ledger.Picture, error) {
-	p, err := s.lookFor(ctx)
+	p, err := s.lookForTarget(ctx)
 	if err == nil && p.Upgrade == nil {
 		err = report.RefuseAbsent(p)
 	}
 	return p, err
 }
 
-// moved turns a conflict into a message for the user.
-func moved(err error, verb string) error {
+// explainConflict turns a conflict into a message for the user.
+func explainConflict(err error, verb string) error {
 	if errors.Is(err, fsm.ErrConflict) {
 		return model.Problemf(model.Conflict, "the upgrade changed while it was being %s: %s and try again", verb, report.StatusHint)
 	}

@@ -23,15 +23,15 @@ func (s *Service) Start(ctx context.Context, body []byte, by string) error {
 	if err != nil {
 		return err
 	}
-	p, err := s.lookFor(ctx)
+	p, err := s.lookForTarget(ctx)
 	if err != nil {
 		return err
 	}
-	later, far := !o.At.IsZero() || !schedule.Open(o.Options, time.Now()), readiness.Quickly
+	later, extent := !o.At.IsZero() || !schedule.Open(o.Options, time.Now()), readiness.Quickly
 	if later {
-		far = readiness.Records // the other checks run at the scheduled time
+		extent = readiness.Records // the other checks run at the scheduled time
 	}
-	options, found, err := s.Checker.Obstacles(ctx, p, o, far)
+	options, found, err := s.Checker.Obstacles(ctx, p, o, extent)
 	if err == nil {
 		err = preflight.Refuse(found)
 	}
@@ -43,7 +43,7 @@ func (s *Service) Start(ctx context.Context, body []byte, by string) error {
 	}
 	err = s.start(ctx, p, options, start.Note(p, options, by)+start.Accepted(by, found))
 	if errors.Is(err, fsm.ErrConflict) {
-		return s.overtaken(p, o)
+		return s.afterLostRace(p, o)
 	}
 	return err
 }
@@ -53,15 +53,15 @@ func (s *Service) start(ctx context.Context, p ledger.Picture, o model.Options, 
 	return s.propose(ctx, fsm.OpUpgradeStart, fsm.UpgradeStart{ID: p.Upgrade.ID, Options: o, Members: start.Rows(p, p.Upgrade, o.Exclude), Note: note})
 }
 
-// overtaken handles a start that lost a race. It is not an error if the winner was an equivalent
+// afterLostRace handles a start that lost a race. It is not an error if the winner was an equivalent
 // start.
-func (s *Service) overtaken(before ledger.Picture, o start.Request) error {
+func (s *Service) afterLostRace(before ledger.Picture, o start.Request) error {
 	p, err := s.look()
 	if err != nil {
 		return err
 	}
 	if !start.InProgress(p) || p.Upgrade.ID != before.Upgrade.ID {
-		return moved(fsm.ErrConflict, "started")
+		return explainConflict(fsm.ErrConflict, "started")
 	}
 	_, found := start.Against(p, s.Cluster.Voters(), o)
 	return preflight.Refuse(found)
@@ -70,7 +70,7 @@ func (s *Service) overtaken(before ledger.Picture, o start.Request) error {
 // Inline is Digital Rebar's one-step upgrade: it stages the upload and starts with the default
 // options. It refuses a cluster of more than one member before reading the body. No restart happens
 // while its request is open.
-func (s *Service) Inline(ctx context.Context, in upload.Request) (info model.BlobInfo, came upload.Outcome, err error) {
+func (s *Service) Inline(ctx context.Context, in upload.Request) (info model.BlobInfo, outcome upload.Outcome, err error) {
 	p, err := s.look()
 	if err != nil {
 		return info, 0, err
@@ -79,8 +79,8 @@ func (s *Service) Inline(ctx context.Context, in upload.Request) (info model.Blo
 		return info, 0, model.Problemf(model.Conflict, "this cluster has %d members, and upgrades them one after the other: "+
 			"use `theseus system upgrade FILE`, or POST the package to /api/v3/system/upgrade/stage and then POST /api/v3/system/upgrade/run", n)
 	}
-	if info, came, err = s.Uploads.Stage(ctx, in); err != nil {
-		return info, came, err
+	if info, outcome, err = s.Uploads.Stage(ctx, in); err != nil {
+		return info, outcome, err
 	}
-	return info, came, s.Start(target.With(context.WithoutCancel(ctx), info.Path), nil, in.By)
+	return info, outcome, s.Start(target.With(context.WithoutCancel(ctx), info.Path), nil, in.By)
 }

@@ -16,32 +16,31 @@ import (
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
-// lone is a cluster of one, whose member finds nothing: what is proposed is applied to its store.
-type lone struct {
+// soloCluster is a cluster of one without findings, which applies proposals directly to its store.
+type soloCluster struct {
 	store *store.Store
 	index uint64
 }
 
-func (l *lone) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
+func (l *soloCluster) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
 	l.index++
 	return l.store.Apply([]store.Entry{{Index: l.index, Term: 1, Data: c.Encode()}})[0], l.store.Fault()
 }
 
-func (l *lone) Leading() bool                                                      { return true }
-func (l *lone) Voters() []string                                                   { return []string{"1"} }
-func (l *lone) Call(context.Context, string, string, any, any) error               { return nil }
-func (l *lone) Handle(string, func(context.Context, json.RawMessage) (any, error)) {}
+func (l *soloCluster) Leading() bool                                                      { return true }
+func (l *soloCluster) Voters() []string                                                   { return []string{"1"} }
+func (l *soloCluster) Call(context.Context, string, string, any, any) error               { return nil }
+func (l *soloCluster) Handle(string, func(context.Context, json.RawMessage) (any, error)) {}
 
-// stagedFor is the service of a cluster of one, of members on record, with an upgrade
-// that is staged.
-func stagedFor(t *testing.T, members int, migrations ...model.Migration) (*Service, *lone) {
+// stagedFor returns a Service with a staged upgrade and the given number of members on record.
+func stagedFor(t *testing.T, members int, migrations ...model.Migration) (*Service, *soloCluster) {
 	t.Helper()
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { s.Close() })
-	l := &lone{store: s}
+	l := &soloCluster{store: s}
 	a := model.Archive{Digest: "ab", Version: "1.1.0", Images: map[string]string{"linux/amd64": sample.NewImage}, Migrations: migrations}
 	commands := []fsm.Command{
 		fsm.New(fsm.OpClusterInit, fsm.ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: fsm.Level}, Admin: model.User{Name: "admin"}}),
@@ -61,14 +60,14 @@ func stagedFor(t *testing.T, members int, migrations ...model.Migration) (*Servi
 	return New(Config{Records: s, Cluster: l, Checker: checker}), l
 }
 
-func TestASecondRunIsRefusedForOptionsOfItsOwn(t *testing.T) {
+func TestStart_WhileRunning(t *testing.T) {
 	s, _ := stagedFor(t, 3)
 	if err := s.Start(t.Context(), []byte(`{"hold":true,"deadline":"2h"}`), "admin"); err != nil {
 		t.Fatal(err)
 	}
 	for body, names := range map[string]string{
 		``:                                "",
-		`{"hold":true,"deadline":"120m"}`: "", // as it is
+		`{"hold":true,"deadline":"120m"}`: "", // the same as the running options
 		`{"exclude":[],"onFailure":"halt","mode":"complete"}`: "",
 		`{"hold":false}`: ": hold",
 		`{"onFailure":"rollback","deadline":"1h","hold":true}`:                       ": deadline, onFailure",
@@ -82,7 +81,7 @@ func TestASecondRunIsRefusedForOptionsOfItsOwn(t *testing.T) {
 	}
 }
 
-func TestOptionsThatCannotHaveAnEffectAreRefused(t *testing.T) {
+func TestStart_IneffectiveOptions(t *testing.T) {
 	move, drop := model.Migration{Name: "m", Phase: model.Migrate}, model.Migration{Name: "d", Phase: model.Contract}
 	for _, c := range []struct {
 		body       string
@@ -112,64 +111,64 @@ func TestOptionsThatCannotHaveAnEffectAreRefused(t *testing.T) {
 	}
 }
 
-// overtaking has another command be applied just before a start.
-type overtaking struct {
-	*lone
+// racingCluster applies another command just before a start.
+type racingCluster struct {
+	*soloCluster
 	first *fsm.Command
 }
 
-func (o *overtaking) Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error) {
+func (o *racingCluster) Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error) {
 	if first := o.first; first != nil && c.Op == fsm.OpUpgradeStart {
 		o.first = nil
-		if a, err := o.lone.Propose(ctx, *first); err != nil || a.Err() != nil {
+		if a, err := o.soloCluster.Propose(ctx, *first); err != nil || a.Err() != nil {
 			return a, err
 		}
 	}
-	return o.lone.Propose(ctx, c)
+	return o.soloCluster.Propose(ctx, c)
 }
 
-func TestAStartThatStartsNothingIsNotAccepted(t *testing.T) {
+func TestStart_LostRace(t *testing.T) {
 	another := fsm.New(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: "u", Options: start.Defaults()})
 	cleared := fsm.New(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: "u"})
 	for _, c := range []struct {
 		name, body string
 		first      fsm.Command
-		says       string
+		want       string
 	}{
 		{"another start was faster", ``, another, ""},
 		{"another start, with other options", `{"hold":true}`, another, "different run options: hold"},
-		{"it was cleared away", ``, cleared, "the upgrade changed while it was being started"},
+		{"unstaged meanwhile", ``, cleared, "the upgrade changed while it was being started"},
 	} {
 		s, l := stagedFor(t, 1)
-		s.Cluster = &overtaking{lone: l, first: &c.first}
+		s.Cluster = &racingCluster{soloCluster: l, first: &c.first}
 		err := s.Start(t.Context(), []byte(c.body), "admin")
-		if c.says == "" && err != nil || c.says != "" && (model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), c.says)) {
+		if c.want == "" && err != nil || c.want != "" && (model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s: %v", c.name, err)
 		}
 	}
 }
 
-func TestAStartSaysHowTheUpgradeIsCompleted(t *testing.T) {
+func TestStart_NoteDescribesCompletion(t *testing.T) {
 	for _, c := range []struct {
 		body string
 		soak time.Duration
-		says string
+		want string
 	}{
 		{``, start.DefaultSoak, "soaks for 30m at the end, can be rolled back until then, and completes"},
 		{`{"soak":"0"}`, 0, "completes at once at the end, and cannot be rolled back any more then"},
 		{`{"hold":true}`, 0, "waits for `theseus system upgrade complete` at the end"},
 	} {
 		s, _ := stagedFor(t, 1)
-		said := ""
+		got := ""
 		if err := s.Start(t.Context(), []byte(c.body), "admin"); err != nil {
-			said = err.Error()
+			got = err.Error()
 		}
 		p, err := s.look()
 		if err != nil {
 			t.Fatal(err)
 		}
-		if said += strings.Join(p.Upgrade.Transcript, " "); !strings.Contains(said, c.says) || p.Upgrade.Options.Soak != c.soak {
-			t.Errorf("%s: %s, soak %s", c.body, said, p.Upgrade.Options.Soak)
+		if got += strings.Join(p.Upgrade.Transcript, " "); !strings.Contains(got, c.want) || p.Upgrade.Options.Soak != c.soak {
+			t.Errorf("%s: %s, soak %s", c.body, got, p.Upgrade.Options.Soak)
 		}
 	}
 }

@@ -12,38 +12,38 @@ import (
 
 // Unstage deletes the upgrade or, while it runs, asks it to end after the current step. A finished
 // upgrade is completed first. A staging in progress is dropped.
-func (s *Service) Unstage(ctx context.Context, by string) (came model.Unstaged, err error) {
-	p, err := s.lookFor(ctx)
+func (s *Service) Unstage(ctx context.Context, by string) (outcome model.Unstaged, err error) {
+	p, err := s.lookForTarget(ctx)
 	if err != nil {
-		return came, err
+		return outcome, err
 	}
 	if p.Staging != nil {
 		err := s.propose(ctx, fsm.OpStageDrop, fsm.StageRef{ID: p.Staging.ID})
-		return came, ledger.IgnoreConflict(err)
+		return outcome, ledger.IgnoreConflict(err)
 	}
 	up := p.Upgrade
 	if up == nil {
-		return came, report.RefuseAbsent(p)
+		return outcome, report.RefuseAbsent(p)
 	}
 	if up.Phase.Status() == "working" {
 		return model.Unstaged{Pending: true}, ledger.IgnoreConflict(s.stop(ctx, p, by))
 	}
 	if err := removable(p); err != nil {
-		return came, err
+		return outcome, err
 	}
 	if up.Phase == model.PhaseFinished && !up.Completed {
-		if came.Completed, err = s.completeFirst(ctx, p, by); err != nil {
-			return came, err
+		if outcome.Completed, err = s.completeFirst(ctx, p, by); err != nil {
+			return outcome, err
 		}
 	}
 	err = s.propose(ctx, fsm.OpUpgradeClear, fsm.UpgradeRef{ID: up.ID, Note: up.Archive.Title() + " deleted by " + by})
 	if errors.Is(err, fsm.ErrConflict) {
-		return came, model.Problemf(model.Conflict, "the upgrade changed while it was being deleted: %s and try again", report.StatusHint)
+		return outcome, model.Problemf(model.Conflict, "the upgrade changed while it was being deleted: %s and try again", report.StatusHint)
 	}
 	if err != nil {
-		return came, err
+		return outcome, err
 	}
-	return came, s.Deleted(ctx)
+	return outcome, s.Deleted(ctx)
 }
 
 // stop asks that a running upgrade ends after the current step.

@@ -56,8 +56,8 @@ type Config struct {
 // ErrNoEffect is returned for an effect that the subject does not implement.
 var ErrNoEffect = errors.New("there is no such effect")
 
-// errNoHurry makes the loop sleep before it retries an effect.
-var errNoHurry = errors.New("there is no hurry")
+// errRetryLater makes the loop sleep before it retries an effect.
+var errRetryLater = errors.New("retry later")
 
 // actLimit is the timeout for one proposal or short call.
 const actLimit = 10 * time.Second
@@ -69,8 +69,8 @@ type Driver struct {
 	pinged time.Time // last ping of the awaited members
 	misses int       // consecutive pings with a member missing
 
-	near bool      // the last value passed to Near
-	rest time.Time // earliest next survey after the upgrade has ended
+	near       bool      // the last value passed to Near
+	nextSurvey time.Time // earliest next survey after the upgrade has ended
 }
 
 // New returns a Driver.
@@ -80,7 +80,7 @@ func New(c Config) *Driver { return &Driver{Config: c} }
 func (d *Driver) Drive(ctx context.Context, p ledger.Picture) (acted bool, err error) {
 	p.Upgrade = p.Record()
 	d.begin(p)
-	d.foretell(p)
+	d.notifyNear(p)
 	if p.Upgrade == nil {
 		if a := rollout.Idle(d.See(p)); a.Do != "" {
 			return true, d.do(ctx, a, p)
@@ -101,8 +101,8 @@ func (d *Driver) Drive(ctx context.Context, p ledger.Picture) (acted bool, err e
 	return true, d.propose(ctx, a.Op, a.Body)
 }
 
-// foretell lets this member prepare for its turn during the turns before it.
-func (d *Driver) foretell(p ledger.Picture) {
+// notifyNear lets this member prepare for its turn during the turns before it.
+func (d *Driver) notifyNear(p ledger.Picture) {
 	near := p.Upgrade != nil && rollout.Near(p.Upgrade, d.See(p))
 	if near != d.near && d.Near != nil {
 		d.near = near
@@ -115,7 +115,7 @@ func (d *Driver) drive(ctx context.Context, p ledger.Picture) (acted bool, err e
 	a := rollout.Next(p.Upgrade, d.See(p))
 	switch {
 	case a.Op != "":
-		err := point(a, func() error { return d.propose(ctx, a.Op, a.Body) })
+		err := withCrashPoint(a, func() error { return d.propose(ctx, a.Op, a.Body) })
 		if floor, moved := a.Body.(fsm.ClusterFloor); moved && err == nil {
 			d.Log.Info("the minimum leader version is "+floor.Version, "before", floor.Before)
 		}
@@ -123,7 +123,7 @@ func (d *Driver) drive(ctx context.Context, p ledger.Picture) (acted bool, err e
 	case a.Do != "":
 		err := ledger.ByName(d.do(ctx, a, p), p.Members)
 		d.Busy(actLimit)
-		if errors.Is(err, errNoHurry) {
+		if errors.Is(err, errRetryLater) {
 			return false, nil
 		}
 		if errors.Is(err, ErrPending) {
@@ -131,10 +131,10 @@ func (d *Driver) drive(ctx context.Context, p ledger.Picture) (acted bool, err e
 		}
 		return true, errors.Join(err, d.explain(ctx, p, err))
 	}
-	if told, err := d.missed(ctx, p); told || err != nil { // p is stale after a write
-		return told, err
+	if wrote, err := d.pingAwaited(ctx, p); wrote || err != nil { // p is stale after a write
+		return wrote, err
 	}
-	return d.tell(ctx, p)
+	return d.recordElapsed(ctx, p)
 }
 
 func (d *Driver) propose(ctx context.Context, op fsm.Op, body any) error {
@@ -159,8 +159,8 @@ func (d *Driver) do(ctx context.Context, a rollout.Action, p ledger.Picture) err
 	return d.subject(p.Upgrade).Do(ctx, p, a)
 }
 
-// point wraps selected proposals in crash points for tests.
-func point(a rollout.Action, propose func() error) error {
+// withCrashPoint wraps selected proposals in crash points for tests.
+func withCrashPoint(a rollout.Action, propose func() error) error {
 	switch body := a.Body.(type) {
 	case fsm.TurnClaim:
 		return crash.Point("claim", propose)

@@ -12,23 +12,23 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// unwilling are others that do not take leadership from n1.
-type unwilling struct {
-	others
-	leads bool // does n1?
+// refusingPeers refuses every leadership transfer from n1.
+type refusingPeers struct {
+	fakePeers
+	leads bool // whether n1 leads
 	asked int
 }
 
-func (u *unwilling) Leading() bool { return u.leads }
+func (u *refusingPeers) Leading() bool { return u.leads }
 
-func (u *unwilling) HandOver(context.Context, string) error {
+func (u *refusingPeers) HandOver(context.Context, string) error {
 	u.asked++
 	return errors.New("n2 does not take over")
 }
 
-// With no upgrade on record there is no other wait that would begin.
-func TestHandOversAreCountedFromWhenAMemberBeganToLead(t *testing.T) {
-	o := &unwilling{others: others{well: map[string]peer.Health{"n2": {}}}}
+// Without an upgrade there is no new wait to reset the count, so each term as leader must.
+func TestHandOver_TriesPerTerm(t *testing.T) {
+	o := &refusingPeers{fakePeers: fakePeers{health: map[string]peer.Health{"n2": {}}}}
 	d := newDriver(o)
 	d.Self.Version = "1.0.0"
 	p := ledger.Picture{Cluster: model.Cluster{Version: "1.0.0", Level: fsm.Level, Floor: "1.1.0"},
@@ -37,7 +37,7 @@ func TestHandOversAreCountedFromWhenAMemberBeganToLead(t *testing.T) {
 		for _, o.leads = range []bool{false, true, true, true, true, true} {
 			acted, err := d.Drive(t.Context(), p)
 			if acted != (err != nil) {
-				t.Errorf("it acted: %v, %v", acted, err)
+				t.Errorf("Drive = %v, %v", acted, err)
 			}
 		}
 		if o.asked != term*rollout.Attempts {

@@ -17,9 +17,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// askAgain is the longest polling interval for a member that is still applying the log. Most are
-// one entry behind, so the first questions come sooner.
-const askAgain = 5 * time.Millisecond
+// maxPollInterval is the longest polling interval for a member that is still applying the log. Most are one entry
+// behind, so the first polls come sooner.
+const maxPollInterval = 5 * time.Millisecond
 
 // askHealth checks that a member on probation is healthy and has applied as much as this leader. It
 // remembers which process answered.
@@ -31,7 +31,7 @@ func (d *Driver) askHealth(ctx context.Context, _ ledger.Picture, member string)
 	ctx, cancel := context.WithTimeout(ctx, peer.Limit)
 	defer cancel()
 	target := d.Applied()
-	for pause := time.Millisecond; ; pause = min(2*pause, askAgain) {
+	for pause := time.Millisecond; ; pause = min(2*pause, maxPollInterval) {
 		h, err := peer.Ask(ctx, d.Cluster, member)
 		if err != nil {
 			return fmt.Errorf("check that %s is healthy: %w", member, err)
@@ -58,8 +58,8 @@ const compareEvery = time.Minute
 // survey checks all members' health in parallel. While two versions run, it also compares their
 // records.
 func (d *Driver) survey(ctx context.Context, p ledger.Picture, _ string) error {
-	if !rollout.UnderWay(p.Upgrade) && d.Now().Before(d.rest) {
-		return errNoHurry
+	if !rollout.UnderWay(p.Upgrade) && d.Now().Before(d.nextSurvey) {
+		return errRetryLater
 	}
 	found, err := d.subject(p.Upgrade).Survey(ctx, p)
 	if err != nil {
@@ -68,18 +68,18 @@ func (d *Driver) survey(ctx context.Context, p ledger.Picture, _ string) error {
 	answered, silent := found.Healthy, found.Problems
 	d.answered, d.leaders, d.reasons, d.apart = answered, found.Leaders, found.Reasons, nil
 	if len(silent) > 0 && p.Upgrade.Phase == model.PhaseFailed {
-		d.rest = d.Now().Add(surveyEvery)
-		return errNoHurry
+		d.nextSurvey = d.Now().Add(surveyEvery)
+		return errRetryLater
 	}
 	if len(silent) > 0 {
 		return errors.New(strings.Join(silent, "; "))
 	}
-	if d.apart, err = d.agreed(ctx, p.Only(answered)); err != nil {
+	if d.apart, err = d.compareRecords(ctx, p.Only(answered)); err != nil {
 		d.answered = nil
 		return fmt.Errorf("compare the members' records before the next one restarts: %w", err)
 	}
 	if len(d.apart) > 0 && p.Upgrade.Phase == model.PhaseFinished { // divergence cannot fail a finished upgrade
-		d.rest = d.Now().Add(compareEvery)
+		d.nextSurvey = d.Now().Add(compareEvery)
 		return errors.New(strings.Join(d.apart, "; "))
 	}
 	seen := d.See(p)
@@ -118,9 +118,9 @@ func SurveyMembers(ctx context.Context, c peer.Caller, self string, p ledger.Pic
 	return Survey{Healthy: answered, Problems: silent}
 }
 
-// agreed compares the records of p's members if a comparison is due, and describes those that
+// compareRecords compares the records of p's members if a comparison is due, and describes those that
 // differ.
-func (d *Driver) agreed(ctx context.Context, p ledger.Picture) (apart []string, err error) {
+func (d *Driver) compareRecords(ctx context.Context, p ledger.Picture) (apart []string, err error) {
 	if !kind.Of(p.Upgrade).MovesCluster || !rollout.Compares(p.Upgrade, p.Mixed()) {
 		return nil, nil
 	}
@@ -130,9 +130,9 @@ func (d *Driver) agreed(ctx context.Context, p ledger.Picture) (apart []string, 
 // pingEvery is the interval between pings of the awaited members.
 const pingEvery = 3 * time.Second
 
-// missed records that awaited members have stopped or resumed answering, and reports whether it
+// pingAwaited records that awaited members have stopped or resumed answering, and reports whether it
 // wrote. This is only for display: every wait has its own deadline.
-func (d *Driver) missed(ctx context.Context, p ledger.Picture) (told bool, err error) {
+func (d *Driver) pingAwaited(ctx context.Context, p ledger.Picture) (wrote bool, err error) {
 	waited := p.Only(rollout.Awaited(p.Upgrade)).Without(d.Self.ID).Members
 	if len(waited) == 0 || !d.Cluster.Leading() {
 		d.misses = 0

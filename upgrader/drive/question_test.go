@@ -18,22 +18,21 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-// others are the members beside n1, which leads, by what they answer to whether they are
-// well. One that is not there is down.
-type others struct {
+// fakePeers is a cluster led by n1, with the other members' health responses. A member without one is down.
+type fakePeers struct {
 	Cluster
-	well map[string]peer.Health
-	busy string // is up, and not ready
+	health map[string]peer.Health
+	busy   string // a member that is up but not ready
 }
 
-func (o others) Leading() bool    { return true }
-func (o others) Voters() []string { return []string{"n1", "n2", "n3"} }
+func (o fakePeers) Leading() bool    { return true }
+func (o fakePeers) Voters() []string { return []string{"n1", "n2", "n3"} }
 
-func (o others) Call(_ context.Context, member, _ string, _, out any) error {
+func (o fakePeers) Call(_ context.Context, member, _ string, _, out any) error {
 	if member == o.busy {
 		return model.Problemf(model.Unavailable, "its main loop is busy")
 	}
-	h, up := o.well[member]
+	h, up := o.health[member]
 	if !up {
 		return errors.New("connection refused")
 	}
@@ -46,24 +45,24 @@ func newDriver(o Cluster) *Driver {
 		Busy: func(time.Duration) {}, Now: time.Now, Log: slog.New(slog.DiscardHandler)})
 }
 
-// What it has yet to apply may be what it dies of.
-func TestAMemberThatHasNotCaughtUpIsNotWellYet(t *testing.T) {
-	o := others{well: map[string]peer.Health{"n2": {Boot: "b", Applied: 6}}}
+// A member must catch up before it counts as healthy, since a pending entry could crash it.
+func TestAskHealth_WaitsForCatchUp(t *testing.T) {
+	o := fakePeers{health: map[string]peer.Health{"n2": {Boot: "b", Applied: 6}}}
 	d := newDriver(o)
-	brief, cancel := context.WithTimeout(t.Context(), 10*askAgain)
+	brief, cancel := context.WithTimeout(t.Context(), 10*maxPollInterval)
 	defer cancel()
 	if err := d.askHealth(brief, ledger.Picture{}, "n2"); err == nil || d.healthy != nil {
 		t.Errorf("one entry behind: %v, %v", err, d.healthy)
 	}
-	o.well["n2"] = peer.Health{Boot: "b", Applied: 7}
+	o.health["n2"] = peer.Health{Boot: "b", Applied: 7}
 	if err := d.askHealth(t.Context(), ledger.Picture{}, "n2"); err != nil || d.healthy == nil || d.healthy.Boot != "b" {
 		t.Errorf("caught up: %v, %v", err, d.healthy)
 	}
 }
 
-// What a survey says of a member that is down is what can be done in the middle of an upgrade.
-func TestASurveyNamesWhoIsDownWithWhatHelpsThen(t *testing.T) {
-	d := newDriver(others{well: map[string]peer.Health{"n3": {}}})
+// The remedy must work during an upgrade, so it cannot be --exclude.
+func TestSurvey_MemberDown(t *testing.T) {
+	d := newDriver(fakePeers{health: map[string]peer.Health{"n3": {}}})
 	p := ledger.Picture{Members: map[string]model.Member{}, Upgrade: &model.Upgrade{Phase: model.PhaseRolling}}
 	for _, id := range d.Cluster.Voters() {
 		p.Members[id] = model.Member{ID: id, Name: id}
@@ -76,14 +75,14 @@ func TestASurveyNamesWhoIsDownWithWhatHelpsThen(t *testing.T) {
 	p.Upgrade.Member("n2").Step, p.Upgrade.Options.Ignore = model.StepExcluded, []string{model.IgnoreQuorum}
 	d.begin(p) // another wait has begun
 	if err := d.survey(t.Context(), p, ""); err != nil || !d.answered["n3"] || d.answered["n2"] {
-		t.Errorf("left out, it stands in the way: %v, answered %v", err, d.answered)
+		t.Errorf("an excluded member blocks the survey: %v, answered %v", err, d.answered)
 	}
 }
 
-// One that has joined since the upgrade has no part in it: the next member goes also when it is down,
-// and not without the comparison of the records.
-func TestASurveyDoesNotWaitForWhoJoinedSince(t *testing.T) {
-	d := newDriver(others{well: map[string]peer.Health{"n2": {}, "n3": {}}})
+// A member that joined later does not block the next turn when it is down, and the records are still
+// compared.
+func TestSurvey_IgnoresNewMember(t *testing.T) {
+	d := newDriver(fakePeers{health: map[string]peer.Health{"n2": {}, "n3": {}}})
 	compared := false
 	d.Apart = func(context.Context, ledger.Picture) ([]string, error) { compared = true; return nil, nil }
 	p := ledger.Picture{Upgrade: sample.Done(sample.Rollout(), "n1", "n2"), Members: sample.Upgraded("n1", "n2")}
@@ -94,37 +93,37 @@ func TestASurveyDoesNotWaitForWhoJoinedSince(t *testing.T) {
 	}
 }
 
-// A member that was left out and catches up is not to be started: it runs.
-func TestASurveySaysOfWhoIsUpAndNotReadyToWaitForIt(t *testing.T) {
-	for busy, says := range map[string]string{
+// The remedy for a member that is up but not ready is to wait, not to start it.
+func TestSurvey_MemberNotReady(t *testing.T) {
+	for busy, want := range map[string]string{
 		"n2": "a quorum is 2: n2 is up, but not ready yet: wait until n2 is ready, or",
 		"":   "a quorum is 2: n2 is down: start n2, or",
 	} {
-		d := newDriver(others{well: map[string]peer.Health{"n3": {}}, busy: busy})
+		d := newDriver(fakePeers{health: map[string]peer.Health{"n3": {}}, busy: busy})
 		p := ledger.Picture{Members: map[string]model.Member{}, Upgrade: &model.Upgrade{Phase: model.PhaseRolling}}
 		for id, step := range map[string]model.Step{"n1": model.StepWaiting, "n2": model.StepExcluded, "n3": model.StepWaiting} {
 			p.Members[id] = model.Member{ID: id, Name: id}
 			p.Upgrade.Members = append(p.Upgrade.Members, model.Progress{ID: id, Step: step})
 		}
-		if err := d.survey(t.Context(), p, ""); err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("%v, want %q", err, says)
+		if err := d.survey(t.Context(), p, ""); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %q", err, want)
 		}
 	}
 }
 
-// asked counts the questions to n2, which is down.
-type asked struct {
-	others
+// countingPeers counts the calls to n2, which is down.
+type countingPeers struct {
+	fakePeers
 	times int
 }
 
-func (a *asked) Call(context.Context, string, string, any, any) error {
+func (a *countingPeers) Call(context.Context, string, string, any, any) error {
 	a.times++
 	return errors.New("connection refused")
 }
 
-func TestAfterTheEndASilentMemberIsAskedOnceASecond(t *testing.T) {
-	a := &asked{}
+func TestSurvey_RateLimitAfterFailure(t *testing.T) {
+	a := &countingPeers{}
 	d := newDriver(a)
 	now := time.Now()
 	d.Now = func() time.Time { return now }
@@ -132,7 +131,7 @@ func TestAfterTheEndASilentMemberIsAskedOnceASecond(t *testing.T) {
 		Upgrade: &model.Upgrade{Phase: model.PhaseFailed, Members: []model.Progress{{ID: "n1"}, {ID: "n2"}}}}
 	for second := range 3 {
 		for range 5 {
-			if err := d.survey(t.Context(), p, ""); !errors.Is(err, errNoHurry) {
+			if err := d.survey(t.Context(), p, ""); !errors.Is(err, errRetryLater) {
 				t.Errorf("got %v", err)
 			}
 		}
@@ -143,9 +142,9 @@ func TestAfterTheEndASilentMemberIsAskedOnceASecond(t *testing.T) {
 	}
 }
 
-// Nothing ends the upgrade for that any more: to compare again at once would keep all members busy.
-func TestAfterTheEndRecordsThatDifferAreComparedOnceAMinute(t *testing.T) {
-	d := newDriver(others{well: map[string]peer.Health{"n2": {}, "n3": {}}})
+// Diverged records cannot fail a finished upgrade, so constant comparisons would only load the members.
+func TestSurvey_CompareLimitAfterFinish(t *testing.T) {
+	d := newDriver(fakePeers{health: map[string]peer.Health{"n2": {}, "n3": {}}})
 	now, compared := time.Now(), 0
 	d.Now = func() time.Time { return now }
 	d.Apart = func(context.Context, ledger.Picture) ([]string, error) {
@@ -156,66 +155,66 @@ func TestAfterTheEndRecordsThatDifferAreComparedOnceAMinute(t *testing.T) {
 	up.Phase = model.PhaseFinished
 	p := ledger.Picture{Upgrade: up, Members: sample.Upgraded("n1", "n2")}
 	for minute := range 3 {
-		said := ""
+		got := ""
 		for range 5 {
 			if _, err := d.Drive(t.Context(), p); err != nil {
-				said += err.Error()
+				got += err.Error()
 			}
 		}
-		if compared != minute+1 || said != "the records differ" {
-			t.Errorf("compared %d times in %d min, and it says %q", compared, minute+1, said)
+		if compared != minute+1 || got != "the records differ" {
+			t.Errorf("compared %d times in %d min, and it says %q", compared, minute+1, got)
 		}
 		now = now.Add(compareEvery)
 	}
 }
 
-// answering are members of whom each answers a ping; proposed are the reasons on record.
-type answering struct {
-	others
+// recordingPeers answers every ping, and records the proposed obstacles.
+type recordingPeers struct {
+	fakePeers
 	proposed []string
 }
 
-func (a *answering) Ping(context.Context, string) error { return nil }
+func (a *recordingPeers) Ping(context.Context, string) error { return nil }
 
-func (a *answering) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
+func (a *recordingPeers) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
 	var w fsm.UpgradeWait
 	err := json.Unmarshal(c.Body, &w)
 	a.proposed = append(a.proposed, w.Wait.Why)
 	return fsm.Answer{}, err
 }
 
-// That a member answers takes back that it did not, and nothing that it said itself.
-func TestAPingTakesBackOnlyWhatAPingSaid(t *testing.T) {
+// An answered ping clears "does not answer", but not an obstacle that the member reported itself.
+func TestPing_KeepsMemberObstacle(t *testing.T) {
 	for why, want := range map[string]int{"n2 does not answer: start it": 1, "n2 has no room on its disk": 0} {
-		a := &answering{}
+		a := &recordingPeers{}
 		d := newDriver(a)
 		up := sample.Turn(sample.Rollout(), "n2", model.StepWaiting)
 		up.Wait = model.Wait{For: rollout.WaitKey(up, true), Why: why}
-		if told, err := d.missed(t.Context(), ledger.Picture{Upgrade: up, Members: sample.Members()}); err != nil || told != (want > 0) || len(a.proposed) != want {
+		if wrote, err := d.pingAwaited(t.Context(), ledger.Picture{Upgrade: up, Members: sample.Members()}); err != nil || wrote != (want > 0) || len(a.proposed) != want {
 			t.Errorf("%q: proposed %q, %v", why, a.proposed, err)
 		}
 	}
 }
 
-// What is prepared for a turn is undone when there is none to come.
-func TestAMemberIsToldThatItsTurnIsNotNearAnyMore(t *testing.T) {
-	d := newDriver(others{})
-	var told []bool
-	d.Near = func(near bool) { told = append(told, near) }
+// The preparations for a turn are undone when it is no longer imminent.
+func TestNotifyNear(t *testing.T) {
+	d := newDriver(fakePeers{})
+	var wrote []bool
+	d.Near = func(near bool) { wrote = append(wrote, near) }
 	rolls, paused := sample.Rollout(), sample.Rollout()
 	rolls.Options.Probation, paused.Options.Probation = 0, 0
 	paused.Paused = &model.Pause{By: "admin"}
 	for _, up := range []*model.Upgrade{rolls, rolls, paused, rolls, nil} {
-		d.foretell(ledger.Picture{Upgrade: up, Members: sample.Members()})
+		d.notifyNear(ledger.Picture{Upgrade: up, Members: sample.Members()})
 	}
-	if want := []bool{true, false, true, false}; !slices.Equal(told, want) {
-		t.Errorf("told %v, want %v", told, want)
+	if want := []bool{true, false, true, false}; !slices.Equal(wrote, want) {
+		t.Errorf("got %v, want %v", wrote, want)
 	}
 }
 
 // pingable is a cluster whose members all answer. It counts the proposals.
 type pingable struct {
-	others
+	fakePeers
 	proposals *int
 }
 
@@ -243,7 +242,7 @@ func TestPing_ClearsOwnObstacle(t *testing.T) {
 		up.Wait.For = rollout.WaitKey(up, true)
 		p := ledger.Picture{Cluster: model.Cluster{Level: c.level}, Upgrade: up, Members: map[string]model.Member{"n2": {ID: "n2", Name: "n2"}}}
 		proposals := 0
-		if _, err := newDriver(pingable{proposals: &proposals}).missed(t.Context(), p); err != nil || (proposals == 1) != c.cleared {
+		if _, err := newDriver(pingable{proposals: &proposals}).pingAwaited(t.Context(), p); err != nil || (proposals == 1) != c.cleared {
 			t.Errorf("%s: %d proposals, %v", name, proposals, err)
 		}
 	}

@@ -12,16 +12,16 @@ import (
 
 // view is the leader's in-memory state beside the record. It is empty on a follower.
 type view struct {
-	leading bool
-	wait    string // key of the current wait; "" without an upgrade
-	learned        // during that wait
-	clock   rollout.Clock
-	soak    rollout.Clock
-	stall   rollout.Clock
+	leading   bool
+	wait      string // key of the current wait; "" without an upgrade
+	waitState        // during that wait
+	clock     rollout.Clock
+	soak      rollout.Clock
+	stall     rollout.Clock
 }
 
-// learned holds the answers and the handover count of one wait.
-type learned struct {
+// waitState holds the answers and the handover count of one wait.
+type waitState struct {
 	healthy  *rollout.Healthy
 	tries    int // handovers
 	answered map[string]bool
@@ -33,14 +33,14 @@ type learned struct {
 // begin runs before every decision. If a new wait has begun, it discards the previous wait's
 // answers and starts the clocks.
 func (d *Driver) begin(p ledger.Picture) {
-	d.view = d.present(p.Upgrade)
+	d.view = d.currentView(p.Upgrade)
 	if d.leading && p.Upgrade != nil {
 		d.measure(p, d.Now())
 	}
 }
 
-// present returns the view for the current wait.
-func (d *Driver) present(up *model.Upgrade) view {
+// currentView returns the view for the current wait.
+func (d *Driver) currentView(up *model.Upgrade) view {
 	if !d.Cluster.Leading() {
 		return view{}
 	}
@@ -49,7 +49,7 @@ func (d *Driver) present(up *model.Upgrade) view {
 		wait = rollout.WaitKey(up, d.open(up))
 	}
 	if v.wait != wait {
-		v.wait, v.learned = wait, learned{}
+		v.wait, v.waitState = wait, waitState{}
 	}
 	v.leading = true
 	return v
@@ -62,7 +62,7 @@ func (v *view) measure(p ledger.Picture, now time.Time) (waited, soaked, idled t
 
 // See returns this member's observations for p, without side effects.
 func (d *Driver) See(p ledger.Picture) rollout.Observed {
-	v := d.present(p.Upgrade)
+	v := d.currentView(p.Upgrade)
 	s := rollout.Observed{
 		Me: d.Self.ID, Boot: d.Self.Boot, Leading: v.leading, Voters: d.Cluster.Voters(),
 		Members: p.Members, Version: d.Self.Version, Gate: p.Cluster.Version, Level: p.Cluster.Level, Floor: p.Cluster.Floor,
@@ -92,10 +92,10 @@ func (d *Driver) Nap(p ledger.Picture) time.Duration {
 	if p.Upgrade = p.Record(); p.Upgrade == nil || !d.Cluster.Leading() || !rollout.UnderWay(p.Upgrade) {
 		return idle
 	}
-	nap := idle
+	sleep := idle
 	if t := rollout.TurnOf(p.Upgrade); t != nil && t.Step == model.StepProbation && !kind.Of(p.Upgrade).AnyProcessResumes {
 		left := p.Upgrade.Options.Probation - d.clock.Passed(p.Upgrade.Wait, rollout.WaitKey(p.Upgrade, true), d.Now())
-		nap = min(nap, max(left, soon))
+		sleep = min(sleep, max(left, soon))
 	}
-	return nap
+	return sleep
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// tell records the start of a wait, and then its elapsed time at every 5% of the limit.
-func (d *Driver) tell(ctx context.Context, p ledger.Picture) (bool, error) {
+// recordElapsed records the start of a wait, and then its elapsed time at every 5% of the limit.
+func (d *Driver) recordElapsed(ctx context.Context, p ledger.Picture) (bool, error) {
 	if !d.Cluster.Leading() {
 		return false, nil
 	}

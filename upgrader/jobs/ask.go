@@ -13,13 +13,13 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Trigger has an action done: a job of it that waits for a person is tried again
-// where it stopped, one that is paused is resumed, and otherwise a new one is made. It may be called on any member.
+// Trigger runs an action. It retries the action's failed job from its checkpoint, resumes its paused job, or
+// else creates a new one. It may be called on any member.
 func (r *Runner) Trigger(ctx context.Context, action, by, reason string) (j model.Job, made bool, err error) {
 	if err := r.Cluster.ReadIndex(ctx); err != nil {
 		return j, false, err
 	}
-	last, err := r.unended(action)
+	last, err := r.activeJob(action)
 	switch {
 	case err != nil:
 		return j, false, err
@@ -30,10 +30,10 @@ func (r *Runner) Trigger(ctx context.Context, action, by, reason string) (j mode
 		j, err = r.Resume(ctx, last.ID, by)
 		return j, false, err
 	case last != nil:
-		return j, false, atWork(*last)
+		return j, false, errActive(*last)
 	}
 	if _, known := r.Actions[action]; !known {
-		return r.carried(ctx, action, by, reason)
+		return r.createMigration(ctx, action, by, reason)
 	}
 	j, err = r.Create(ctx, fsm.JobMake{Action: action, By: by, Reason: reason})
 	return j, err == nil, err
@@ -46,11 +46,11 @@ func (r *Runner) Create(ctx context.Context, c fsm.JobMake) (model.Job, error) {
 	return j, err
 }
 
-// Known are the actions that there are, by name, without the migrations of packages.
+// Known returns the sorted names of the actions, without the packages' migrations.
 func (r *Runner) Known() []string { return slices.Sorted(maps.Keys(r.Actions)) }
 
-// carried has a migration run that a package has brought.
-func (r *Runner) carried(ctx context.Context, action, by, reason string) (j model.Job, made bool, err error) {
+// createMigration creates the job for a package's migration.
+func (r *Runner) createMigration(ctx context.Context, action, by, reason string) (j model.Job, made bool, err error) {
 	c, known, err := r.Carried(action)
 	if err != nil {
 		return j, false, err
@@ -68,8 +68,8 @@ func (r *Runner) carried(ctx context.Context, action, by, reason string) (j mode
 	return r.answer(fsm.MigrationJob(action, a.Index), true, err)
 }
 
-// Pace has the migration of a job do so many items a second at most; 0 is no limit.
-// It may be called on any member, as Pause and Resume may.
+// Pace limits a migration job to rate items per second; 0 means no limit. Like Pause and Resume, it may be
+// called on any member.
 func (r *Runner) Pace(ctx context.Context, id, by string, rate int64) (model.Job, error) {
 	if rate < 0 {
 		return model.Job{}, model.Problemf(model.Malformed, "rate: %d is below 0; it is in items per second, and 0 is no limit", rate)
@@ -82,12 +82,12 @@ func (r *Runner) Pace(ctx context.Context, id, by string, rate int64) (model.Job
 	})
 }
 
-// Pause has the migration of a job wait at its next checkpoint.
+// Pause pauses a migration job at its next checkpoint.
 func (r *Runner) Pause(ctx context.Context, id, by string) (model.Job, error) {
 	return r.pace(ctx, id, func(c *fsm.JobPace) { c.Paused, c.Note = by, "paused by "+by })
 }
 
-// Resume has the migration of a job go on.
+// Resume resumes a paused migration job.
 func (r *Runner) Resume(ctx context.Context, id, by string) (model.Job, error) {
 	return r.pace(ctx, id, func(c *fsm.JobPace) { c.Paused, c.Note = "", "resumed by "+by })
 }
@@ -115,8 +115,8 @@ func (r *Runner) pace(ctx context.Context, id string, change func(*fsm.JobPace))
 	return j, err
 }
 
-// unended is the job of an action that is not over, or nil.
-func (r *Runner) unended(action string) (*model.Job, error) {
+// activeJob returns an action's unfinished job, or nil.
+func (r *Runner) activeJob(action string) (*model.Job, error) {
 	all, err := r.jobs()
 	i := slices.IndexFunc(all, func(j model.Job) bool { return j.Action == action && !j.State.Over() })
 	if i < 0 || err != nil {
@@ -125,11 +125,11 @@ func (r *Runner) unended(action string) (*model.Job, error) {
 	return &all[i], nil
 }
 
-func atWork(j model.Job) error {
+func errActive(j model.Job) error {
 	return model.Problemf(model.Conflict, "%s is %s already: `theseus jobs log %s --follow` follows it", j.Action, j.State, j.ID).About("jobs", j.ID)
 }
 
-// answer is a job as it is on record after a change of it.
+// answer returns the job's record after a proposal that ended with err.
 func (r *Runner) answer(id string, made bool, err error) (j model.Job, _ bool, _ error) {
 	if errors.Is(err, fsm.ErrConflict) || errors.Is(err, fsm.ErrExists) {
 		return j, false, model.Problemf(model.Conflict, "another request was faster: `theseus jobs list` shows what is running").About("jobs", id)
@@ -140,7 +140,7 @@ func (r *Runner) answer(id string, made bool, err error) (j model.Job, _ bool, _
 	return j, made, err
 }
 
-// Cancel ends a job for good: its runner stops, and what it did stays done.
+// Cancel ends a job permanently. Its runner stops, and its work is not undone.
 func (r *Runner) Cancel(ctx context.Context, id, by string) (model.Job, error) {
 	j, err := r.Job(id)
 	if err != nil {
@@ -161,8 +161,8 @@ func (r *Runner) Cancel(ctx context.Context, id, by string) (model.Job, error) {
 	return r.Job(id)
 }
 
-// needed reports whether a job is that of a migration which would run again if it was canceled: of the
-// upgrade on record, or of the one before until that has begun.
+// needed reports whether j is a migration that would run again if it were canceled. That holds for the
+// upgrade on record, and for the previous one until the next has started.
 func (r *Runner) needed(j model.Job) (is bool, err error) {
 	if j.Migration == nil || j.State.Over() {
 		return false, nil
@@ -178,7 +178,7 @@ func (r *Runner) needed(j model.Job) (is bool, err error) {
 	return is, err
 }
 
-// Job is one job by id.
+// Job returns the job with that ID.
 func (r *Runner) Job(id string) (j model.Job, err error) {
 	err = r.Store.View(func(v *fsm.View) error {
 		j, err = v.Job(id)
@@ -190,7 +190,7 @@ func (r *Runner) Job(id string) (j model.Job, err error) {
 	return j, err
 }
 
-// Jobs are all jobs on record, the newest first.
+// Jobs returns all jobs on record, newest first.
 func (r *Runner) Jobs() ([]model.Job, error) {
 	all, err := r.jobs()
 	slices.Reverse(all)

@@ -9,36 +9,34 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// ErrStale is answered to an attempt that is not the runner any more: it must
-// return and leave everything as it is.
+// ErrStale is returned to an attempt that has been superseded. The action must return without further
+// changes.
 var ErrStale = errors.New("another attempt has taken over the job")
 
-// ErrAgain is returned by an action that did not fail and is to be begun anew: the job
-// waits, and is taken again when it does not rest.
+// ErrAgain is returned by an action that has not failed but must be restarted. The job waits, and is taken
+// again unless it is paused.
 var ErrAgain = errors.New("it is started again")
 
-// linesKept bounds the lines that are not written down yet: the oldest go first.
+// linesKept limits the unsaved log lines. The oldest are dropped first.
 const linesKept = 500
 
-// Attempt is what an action knows of the job, and where it says how far it came.
-// It belongs to the action's goroutine.
+// Attempt gives an action access to its job, and records its progress. It belongs to the action's goroutine.
 type Attempt struct {
 	runner *Runner
 	job    model.Job
 
 	done, total int64
 	checkpoint  string
-	lines       []string // not written down yet
+	lines       []string // not saved yet
 }
 
-// Job is the job as it was when the attempt began.
+// Job returns the job as it was when the attempt began.
 func (a *Attempt) Job() model.Job { return a.job }
 
-// Checkpoint is where to go on; "" is the beginning.
+// Checkpoint returns the position to continue from, or "" for the beginning.
 func (a *Attempt) Checkpoint() string { return a.checkpoint }
 
-// Log adds a line to the job's log. It is written down with what is saved next,
-// at the latest at the end.
+// Log adds a line to the job's log. It is recorded by the next Save, or at the end of the attempt.
 func (a *Attempt) Log(format string, args ...any) {
 	a.lines = append(a.lines, fmt.Sprintf(format, args...))
 	if surplus := len(a.lines) - linesKept; surplus > 0 {
@@ -46,9 +44,8 @@ func (a *Attempt) Log(format string, args ...any) {
 	}
 }
 
-// Save writes down that so much of total is done and where the next attempt goes
-// on. Nothing up to the checkpoint is done again, so what it stands for has to be
-// written before. After an error the action returns.
+// Save records the progress and the checkpoint from which the next attempt continues. Work before the
+// checkpoint is not repeated, so it must already be written. After an error the action must return.
 func (a *Attempt) Save(ctx context.Context, done, total int64, checkpoint string) error {
 	a.done, a.total, a.checkpoint = done, total, checkpoint
 	err := a.runner.propose(ctx, fsm.OpJobProgress, fsm.JobProgress{
@@ -63,7 +60,7 @@ func (a *Attempt) Save(ctx context.Context, done, total int64, checkpoint string
 	return nil
 }
 
-// flush writes down what was logged since.
+// flush records the unsaved log lines.
 func (a *Attempt) flush(ctx context.Context) error {
 	if len(a.lines) == 0 {
 		return nil

@@ -21,43 +21,43 @@ import (
 )
 
 const (
-	idle       = 10 * time.Second       // between looks when nothing changes
+	idle       = 10 * time.Second       // between passes when nothing changes
 	errorDelay = 100 * time.Millisecond // before the next pass after an error
 	actLimit   = 10 * time.Second       // for one proposal
 )
 
-// Cluster is what the runner asks of the member's place in the cluster.
+// Cluster is the Runner's interface to the cluster.
 type Cluster interface {
-	// Propose commits a command and returns when it is applied here. The same
-	// command, proposed again, is answered again and not applied again.
+	// Propose commits a command and returns once it is applied locally. A repeated command gets the same
+	// answer and is not applied twice.
 	Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error)
-	// ReadIndex returns when the local store is as new as the cluster was at the call.
+	// ReadIndex waits until the local store has every commit from before the call.
 	ReadIndex(ctx context.Context) error
 	Leading() bool
 	Leadership() <-chan struct{}
 }
 
-// Action does a job, from its checkpoint on. It may be called again for the same
-// job, here or on another member, and must return soon after ctx is over. An error with a method
-// Final that returns true fails the job without further attempts.
+// Action performs a job, starting from its checkpoint. It may be called again for the same job, here or on
+// another member, and must return soon after ctx is done. An error whose method Final returns true fails the
+// job without further attempts.
 type Action func(ctx context.Context, a *Attempt) error
 
-// Config is what a Runner is made of.
+// Config holds a Runner's dependencies.
 type Config struct {
 	Store   *store.Store
 	Cluster Cluster
 	Self    model.Member
 	Actions map[string]Action
-	// Migrate does the jobs of migrations, and Carried says how the job of one is made
-	// that is asked for by name; it is not known when nothing on record brought it.
+	// Migrate performs migration jobs. Carried returns the command that creates the job for a named
+	// migration; known is false if no package on record has it.
 	Migrate Action
 	Carried func(action string) (c fsm.JobMigrate, known bool, err error)
-	// Backoff is how long to wait after so many failures; nil is the function of that name.
+	// Backoff returns the retry delay after a number of failures. It defaults to the function Backoff.
 	Backoff func(failures int) time.Duration
 	Log     *slog.Logger
 }
 
-// Backoff is 2 s after the first failure and 10 s after the second.
+// Backoff returns 2 s after the first failure and 10 s after later ones.
 func Backoff(failures int) time.Duration {
 	if failures < 2 {
 		return 2 * time.Second
@@ -70,28 +70,28 @@ type Runner struct {
 	Config
 
 	// Owned by Run's goroutine.
-	attempts map[string]*attempt
-	due      map[string]pause
-	trouble  string // what went wrong last, so that it is logged once
+	attempts  map[string]*attempt
+	due       map[string]pause
+	lastError string // the last error, so that it is logged once
 
 	wait  sync.WaitGroup
-	ended chan struct{} // has room for one: an attempt has ended
+	ended chan struct{} // signals that an attempt has ended; capacity 1
 }
 
-// attempt is one that this process makes.
+// attempt is an attempt that runs in this process.
 type attempt struct {
 	epoch int
 	end   context.CancelFunc
-	ended chan struct{} // closed when the action has returned and nothing is left to say
+	ended chan struct{} // closed once the action has returned and its result is recorded
 }
 
-// pause is how long a job waits after a failure.
+// pause is a job's retry delay after a failure.
 type pause struct {
 	failures int
 	until    time.Time
 }
 
-// New makes a Runner. Run it.
+// New returns a Runner. Call Run to start it.
 func New(c Config) *Runner {
 	if c.Backoff == nil {
 		c.Backoff = Backoff
@@ -99,49 +99,48 @@ func New(c Config) *Runner {
 	return &Runner{Config: c, attempts: map[string]*attempt{}, ended: make(chan struct{}, 1), due: map[string]pause{}}
 }
 
-// Run runs jobs until ctx is over, and returns when every action has returned.
+// Run runs jobs until ctx is done, and returns when every action has returned.
 func (r *Runner) Run(ctx context.Context) error {
 	defer r.wait.Wait()
 	for ctx.Err() == nil {
 		changed, led := r.Store.Steered(), r.Cluster.Leadership()
-		nap, err := r.pass(ctx)
+		sleep, err := r.pass(ctx)
 		if ctx.Err() != nil {
 			break
 		}
 		if r.note(err); err != nil {
-			nap = errorDelay
+			sleep = errorDelay
 		}
 		if len(r.attempts) == 0 && !r.Cluster.Leading() {
-			changed = nil // it has nothing to do before it leads: a write need not wake it
+			changed = nil // an idle follower need not wake up on writes
 		}
 		select {
 		case <-ctx.Done():
 		case <-changed:
 		case <-led:
 		case <-r.ended:
-		case <-time.After(nap):
+		case <-time.After(sleep):
 		}
 	}
 	return ctx.Err()
 }
 
-// note logs an error, once as long as it stays the same, and again when it is back. nil is that
-// nothing went wrong.
+// note logs an error, unless it is nil or the same as in the previous call.
 func (r *Runner) note(err error) {
 	text := ""
 	if err != nil {
 		text = err.Error()
 	}
-	if text != "" && text != r.trouble {
+	if text != "" && text != r.lastError {
 		r.Log.Warn("could not run the jobs", "error", err)
 	}
-	r.trouble = text
+	r.lastError = text
 }
 
-// pass ends what is not this member's any more and begins what is to be run. It
-// answers how long nothing needs to be looked at unless the record changes.
-func (r *Runner) pass(ctx context.Context) (nap time.Duration, err error) {
-	r.forgetEnded() // before the record is read: what they said at their end is in it then
+// pass cancels stale attempts and starts due jobs. It returns how long the loop may sleep unless the records
+// change.
+func (r *Runner) pass(ctx context.Context) (sleep time.Duration, err error) {
+	r.forgetEnded() // before reading the records, which then include those attempts' results
 	var all []model.Job
 	leading := r.Cluster.Leading()
 	if leading {
@@ -150,30 +149,30 @@ func (r *Runner) pass(ctx context.Context) (nap time.Duration, err error) {
 		}
 	}
 	r.endStale(all)
-	nap = idle
+	sleep = idle
 	for _, j := range all {
 		action := r.action(j)
 		if action == nil || r.attempts[j.ID] != nil || j.State != model.JobWaiting && j.State != model.JobRunning {
-			continue // one of a later version waits for a leader that knows it
+			continue // a later version's job waits for a leader that knows its action
 		}
-		if left := r.left(j); left > 0 {
-			nap = min(nap, left)
+		if left := r.retryDelay(j); left > 0 {
+			sleep = min(sleep, left)
 			continue
 		}
-		if rests, err := r.rests(j); err != nil || rests {
+		if paused, err := r.isPaused(j); err != nil || paused {
 			if err != nil {
 				return 0, err
 			}
-			continue // it is taken when it goes on
+			continue // it is taken once it is resumed
 		}
 		if err := r.begin(ctx, j, action); err != nil {
 			return 0, err
 		}
 	}
-	return nap, nil
+	return sleep, nil
 }
 
-// action is what does a job; nil: this version cannot.
+// action returns the Action for a job, or nil if this version has none.
 func (r *Runner) action(j model.Job) Action {
 	if j.Migration != nil {
 		return r.Migrate
@@ -189,15 +188,14 @@ func (r *Runner) jobs() (all []model.Job, err error) {
 	return all, err
 }
 
-func (r *Runner) rests(j model.Job) (rests bool, err error) {
+func (r *Runner) isPaused(j model.Job) (paused bool, err error) {
 	err = r.Store.View(func(v *fsm.View) error {
-		rests, err = v.Resting(j)
+		paused, err = v.Resting(j)
 		return err
 	})
-	return rests, err
+	return paused, err
 }
 
-// forgetEnded forgets the attempts that have ended.
 func (r *Runner) forgetEnded() {
 	maps.DeleteFunc(r.attempts, func(_ string, a *attempt) bool {
 		select {
@@ -209,24 +207,24 @@ func (r *Runner) forgetEnded() {
 	})
 }
 
-// endStale has attempts end that the record does not speak of any more.
+// endStale cancels the attempts that the records no longer assign to this process.
 func (r *Runner) endStale(all []model.Job) {
-	stands := map[string]int{}
+	epochs := map[string]int{}
 	for _, j := range all {
 		if j.State == model.JobRunning && j.Boot == r.Self.Boot {
-			stands[j.ID] = j.Epoch
+			epochs[j.ID] = j.Epoch
 		}
 	}
 	for id, a := range r.attempts {
-		if stands[id] != a.epoch {
+		if epochs[id] != a.epoch {
 			a.end()
 		}
 	}
 }
 
-// left is how much longer a job waits after its last failure. It is measured by
-// whoever leads: a new leader begins to wait anew.
-func (r *Runner) left(j model.Job) time.Duration {
+// retryDelay returns a job's remaining retry delay. Each leader measures it itself, so a new leader starts the
+// delay over.
+func (r *Runner) retryDelay(j model.Job) time.Duration {
 	if j.State != model.JobWaiting || j.Failures == 0 {
 		return 0
 	}
@@ -238,16 +236,16 @@ func (r *Runner) left(j model.Job) time.Duration {
 	return time.Until(p.until)
 }
 
-// begin takes a job and has its action do it. An earlier runner is refused from
-// here on, and not before: how far the job is, is read after it is taken.
+// begin takes a job and starts its action. The previous runner can save progress until the job is taken, so
+// the job is read again afterwards.
 func (r *Runner) begin(ctx context.Context, j model.Job, action Action) error {
 	note := fmt.Sprintf("%s begins", r.Self.Name)
 	if j.Epoch > 0 {
-		note = fmt.Sprintf("%s continues from %s", r.Self.Name, from(j.Checkpoint))
+		note = fmt.Sprintf("%s continues from %s", r.Self.Name, describeCheckpoint(j.Checkpoint))
 	}
 	err := r.propose(ctx, fsm.OpJobTake, fsm.JobTake{ID: j.ID, Epoch: j.Epoch, Runner: r.Self.ID, Boot: r.Self.Boot, Note: note})
 	if errors.Is(err, fsm.ErrConflict) || errors.Is(err, fsm.ErrNotFound) {
-		return nil // somebody was faster: the record says who
+		return nil // the job has changed meanwhile
 	}
 	if err != nil {
 		return err
@@ -255,7 +253,7 @@ func (r *Runner) begin(ctx context.Context, j model.Job, action Action) error {
 	delete(r.due, j.ID)
 	epoch := j.Epoch + 1
 	if j, err = r.job(j.ID); err != nil || j.Epoch != epoch {
-		return err // it was taken away again
+		return err // another runner has taken it since
 	}
 	own, end := context.WithCancel(ctx)
 	made := &attempt{epoch: j.Epoch, end: end, ended: make(chan struct{})}
@@ -282,20 +280,20 @@ func (r *Runner) job(id string) (j model.Job, err error) {
 	return j, err
 }
 
-// from says in words where an attempt goes on.
-func from(checkpoint string) string {
+// describeCheckpoint describes the position that an attempt continues from.
+func describeCheckpoint(checkpoint string) string {
 	if checkpoint == "" {
 		return "the beginning"
 	}
 	return "checkpoint " + checkpoint
 }
 
-// do makes one attempt and writes down how it ended.
+// do makes one attempt and records its result.
 func (r *Runner) do(ctx context.Context, j model.Job, action Action) {
 	a := &Attempt{runner: r, job: j, done: j.Done, total: j.Total, checkpoint: j.Checkpoint}
 	err := a.call(ctx, action)
 	if ctx.Err() != nil {
-		return // another runner goes on
+		return // another runner continues it
 	}
 	if err = errors.Join(err, a.flush(ctx)); errors.Is(err, ErrStale) {
 		return
@@ -303,9 +301,9 @@ func (r *Runner) do(ctx context.Context, j model.Job, action Action) {
 	end := fsm.JobEnd{ID: j.ID, Epoch: j.Epoch, To: model.JobDone, Note: r.Self.Name + ": done"}
 	switch {
 	case errors.Is(err, ErrAgain):
-		end.To, end.Note = model.JobWaiting, fmt.Sprintf("%s: ended, to continue from %s", r.Self.Name, from(a.checkpoint))
+		end.To, end.Note = model.JobWaiting, fmt.Sprintf("%s: ended, to continue from %s", r.Self.Name, describeCheckpoint(a.checkpoint))
 	case err != nil:
-		end.To, end.Error, end.Note = r.after(j, err), oneLine(err), fmt.Sprintf("%s: failed: %v", r.Self.Name, err)
+		end.To, end.Error, end.Note = r.stateAfterFailure(j, err), oneLine(err), fmt.Sprintf("%s: failed: %v", r.Self.Name, err)
 		r.Log.Warn("a job failed", "job", j.ID, "action", j.Action, "next", end.To, "error", err)
 	}
 	for ctx.Err() == nil {
@@ -320,11 +318,11 @@ func (r *Runner) do(ctx context.Context, j model.Job, action Action) {
 	}
 }
 
-// oneLine is why an attempt failed, as tables and transcripts have it.
+// oneLine flattens an error for tables and transcripts.
 func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }
 
-// after is where a job stands when one more attempt has failed with err.
-func (r *Runner) after(j model.Job, err error) model.JobState {
+// stateAfterFailure returns a job's state after another attempt has failed with err.
+func (r *Runner) stateAfterFailure(j model.Job, err error) model.JobState {
 	var last interface{ Final() bool }
 	if j.Failures+1 >= model.JobTries || errors.As(err, &last) && last.Final() {
 		return model.JobFailed
@@ -332,7 +330,7 @@ func (r *Runner) after(j model.Job, err error) model.JobState {
 	return model.JobWaiting
 }
 
-// call runs the action; a panic of it is a failed attempt.
+// call runs the action, and turns a panic into an error.
 func (a *Attempt) call(ctx context.Context, action Action) (err error) {
 	defer func() {
 		if what := recover(); what != nil {

@@ -17,17 +17,16 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// ledger is a log of one store, which every member of the test reads and writes.
-// Who leads is said by the test.
+// ledger is one store that all members of a test share. The test chooses the leader.
 type ledger struct {
 	t     *testing.T
 	store *store.Store
 
-	mu      sync.Mutex // held for what follows
-	index   uint64
-	leader  string
-	changed chan struct{}
-	meet    func(c fsm.Command) // called before a member's command is applied; nil: nothing is
+	mu          sync.Mutex // guards the fields below
+	index       uint64
+	leader      string
+	changed     chan struct{}
+	beforeApply func(c fsm.Command) // if set, called before a member's command is applied
 }
 
 func newLedger(t *testing.T) *ledger {
@@ -71,15 +70,15 @@ func (l *ledger) lead(member string) {
 	l.changed = make(chan struct{})
 }
 
-// member is one member's place in the cluster.
+// member is one member's Cluster.
 type member struct {
 	*ledger
 	name string
 }
 
 func (m member) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
-	if m.meet != nil {
-		m.meet(c)
+	if m.beforeApply != nil {
+		m.beforeApply(c)
 	}
 	return m.propose(c)
 }
@@ -98,13 +97,13 @@ func (m member) Leadership() <-chan struct{} {
 	return m.changed
 }
 
-// runner runs member name's part until the test ends.
+// runner runs the named member's Runner until the test ends.
 func (l *ledger) runner(name string, actions map[string]Action) *Runner {
-	return l.runnerOf(Config{Actions: actions, Carried: nothing}, name)
+	return l.runnerOf(Config{Actions: actions, Carried: noMigrations}, name)
 }
 
-// nothing is brought by any package.
-func nothing(string) (c fsm.JobMigrate, known bool, err error) { return c, false, nil }
+// noMigrations is a Config.Carried that knows no migration.
+func noMigrations(string) (c fsm.JobMigrate, known bool, err error) { return c, false, nil }
 
 func (l *ledger) runnerOf(c Config, name string) *Runner {
 	c.Store, c.Cluster, c.Self = l.store, member{l, name}, model.Member{ID: name, Name: name, Boot: name + "-boot"}
@@ -125,7 +124,7 @@ func (l *ledger) runnerOf(c Config, name string) *Runner {
 	return r
 }
 
-// until waits for a job to be as f says.
+// until waits until a job satisfies f.
 func (l *ledger) until(r *Runner, id, what string, f func(model.Job) bool) model.Job {
 	l.t.Helper()
 	limit := time.After(5 * time.Minute)
@@ -169,7 +168,7 @@ func (l *ledger) trigger(r *Runner, action string) model.Job {
 	return j
 }
 
-func TestAJobThatFailsTwiceIsDoneAtTheThirdAttempt(t *testing.T) {
+func TestJob_SucceedsOnThirdAttempt(t *testing.T) {
 	l := newLedger(t)
 	l.lead("n1")
 	var tries atomic.Int32
@@ -191,8 +190,8 @@ func TestAJobThatFailsTwiceIsDoneAtTheThirdAttempt(t *testing.T) {
 	}
 }
 
-// Tables and transcripts have it, and a migration that breaks may write a page.
-func TestWhyAJobFailedIsOneLineAndItsLogHasAllOfIt(t *testing.T) {
+// The error appears in tables and transcripts, so it is one line. The log has the full text.
+func TestJob_ErrorIsOneLine(t *testing.T) {
 	l := newLedger(t)
 	l.lead("n1")
 	r := l.runner("n1", map[string]Action{"a": func(context.Context, *Attempt) error { return errors.New("it broke:\n\tat line 3\n") }})
@@ -202,7 +201,7 @@ func TestWhyAJobFailedIsOneLineAndItsLogHasAllOfIt(t *testing.T) {
 	}
 }
 
-func TestAJobThatFailsThreeTimesWaitsForAPerson(t *testing.T) {
+func TestJob_FailsAfterThreeAttempts(t *testing.T) {
 	l := newLedger(t)
 	l.lead("n1")
 	var tries atomic.Int32
@@ -223,7 +222,7 @@ func TestAJobThatFailsThreeTimesWaitsForAPerson(t *testing.T) {
 	}
 	again, made, err := r.Trigger(context.Background(), "a", "admin", "")
 	if err != nil || made || again.ID != id {
-		t.Errorf("triggered by hand it is %+v (made: %t): %v", again, made, err)
+		t.Errorf("after a manual trigger: %+v (made: %t): %v", again, made, err)
 	}
 	j = l.until(r, id, "the job", is(model.JobDone))
 	if j.Checkpoint != "4" || !strings.Contains(strings.Join(j.Log, "\n"), "continues from checkpoint 3") {
@@ -231,15 +230,14 @@ func TestAJobThatFailsThreeTimesWaitsForAPerson(t *testing.T) {
 	}
 }
 
-// What the old runner saved last may come between a new one's look at the record
-// and its taking the job.
-func TestS29ANewRunnerGoesOnFromWhatTheOldOneSavedLast(t *testing.T) {
+// The old runner may save progress between the new runner's read and its take (S29).
+func TestS29_LateSaveIsKept(t *testing.T) {
 	l := newLedger(t)
 	const id = "one"
 	l.must(fsm.New(fsm.OpJobMake, fsm.JobMake{ID: id, Action: "a", By: "admin"}))
 	l.must(fsm.New(fsm.OpJobTake, fsm.JobTake{ID: id, Runner: "n1", Boot: "n1-boot"}))
 	l.must(fsm.New(fsm.OpJobProgress, fsm.JobProgress{ID: id, Epoch: 1, Done: 1, Total: 9, Checkpoint: "1"}))
-	l.meet = func(c fsm.Command) {
+	l.beforeApply = func(c fsm.Command) {
 		if c.Op == fsm.OpJobTake {
 			l.must(fsm.New(fsm.OpJobProgress, fsm.JobProgress{ID: id, Epoch: 1, Done: 2, Total: 9, Checkpoint: "2"}))
 		}
@@ -254,11 +252,11 @@ func TestS29ANewRunnerGoesOnFromWhatTheOldOneSavedLast(t *testing.T) {
 		t.Errorf("the job is %+v", j)
 	}
 	if at := <-went; at != "2" {
-		t.Errorf("it went on from %q", at)
+		t.Errorf("continued from %q", at)
 	}
 }
 
-func TestS29ANewLeaderGoesOnFromTheCheckpointAndTheOldOneIsRefused(t *testing.T) {
+func TestS29_OldRunnerIsRefused(t *testing.T) {
 	const items = 50
 	l := newLedger(t)
 	l.lead("n1")
@@ -271,7 +269,7 @@ func TestS29ANewLeaderGoesOnFromTheCheckpointAndTheOldOneIsRefused(t *testing.T)
 			for ; at < items; at++ {
 				if pause && at == items/2 {
 					close(half)
-					<-free // it does not look at ctx: the record alone has to stop it
+					<-free // it ignores ctx, so only the record can stop it
 					stale <- a.Save(context.WithoutCancel(ctx), items, items, strconv.Itoa(items))
 					return nil
 				}
@@ -303,7 +301,7 @@ func TestS29ANewLeaderGoesOnFromTheCheckpointAndTheOldOneIsRefused(t *testing.T)
 	}
 }
 
-func TestACanceledJobStops(t *testing.T) {
+func TestCancel_StopsJob(t *testing.T) {
 	l := newLedger(t)
 	l.lead("n1")
 	began, ended := make(chan struct{}), make(chan struct{})
@@ -320,7 +318,7 @@ func TestACanceledJobStops(t *testing.T) {
 	}
 	j, err := r.Cancel(context.Background(), id, "admin")
 	if err != nil || j.State != model.JobCanceled {
-		t.Errorf("canceled it is %+v: %v", j, err)
+		t.Errorf("after Cancel: %+v: %v", j, err)
 	}
 	await(t, "the job to end", ended)
 	if _, err := r.Cancel(context.Background(), id, "admin"); model.KindOf(err) != model.Conflict {
@@ -331,9 +329,9 @@ func TestACanceledJobStops(t *testing.T) {
 	}
 }
 
-func TestAnActionThatNobodyKnowsIsRefusedByName(t *testing.T) {
+func TestTrigger_UnknownAction(t *testing.T) {
 	l := newLedger(t)
-	r := New(Config{Store: l.store, Cluster: member{l, "n1"}, Actions: map[string]Action{"b": nil, "a": nil}, Carried: nothing})
+	r := New(Config{Store: l.store, Cluster: member{l, "n1"}, Actions: map[string]Action{"b": nil, "a": nil}, Carried: noMigrations})
 	_, _, err := r.Trigger(context.Background(), "c", "admin", "")
 	if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), `no "c"; there are a, b`) {
 		t.Errorf("%v", err)
@@ -343,14 +341,14 @@ func TestAnActionThatNobodyKnowsIsRefusedByName(t *testing.T) {
 	}
 }
 
-// staged is an upgrade on record whose package brings the migration "m".
+// staged stages an upgrade whose package has the migration "m".
 func (l *ledger) staged() {
 	archive := model.Archive{Digest: "d", Version: "1.1.0", Migrations: []model.Migration{{Name: "m", Phase: model.Migrate, Images: map[string]string{}}}}
 	l.must(fsm.New(fsm.OpStageAnnounce, fsm.StageAnnounce{Staging: model.Staging{ID: "u", Archive: archive}}))
 	l.must(fsm.New(fsm.OpStageCommit, fsm.StageCommit{ID: "u", Upgrade: model.Upgrade{ID: "u", Archive: archive, Phase: model.PhaseStaged}}))
 }
 
-func TestAMigrationIsRunByItsNamePausedAndPaced(t *testing.T) {
+func TestMigration_PauseAndPace(t *testing.T) {
 	l := newLedger(t)
 	l.staged()
 	l.lead("n1")
@@ -386,13 +384,13 @@ func TestAMigrationIsRunByItsNamePausedAndPaced(t *testing.T) {
 	close(free)
 	l.until(r, j.ID, "the migration", is(model.JobDone))
 	if _, err := r.Pause(ctx, j.ID, "admin"); model.KindOf(err) != model.Conflict {
-		t.Errorf("one that is over is paused: %v", err)
+		t.Errorf("pausing an ended job: %v", err)
 	}
 }
 
-// A package brings a migration of the same name as one before, whose job has failed after the completion:
-// there is one job of a name at a time, so that the new one waits for good until that is canceled.
-func TestAMigrationThatNoUpgradeNeedsAnyMoreCanBeCanceled(t *testing.T) {
+// Only one job per name can exist. A failed job of the previous upgrade therefore blocks the next package's
+// migration of the same name until it is canceled.
+func TestCancel_ObsoleteMigration(t *testing.T) {
 	l := newLedger(t)
 	l.lead("n1")
 	r := l.runnerOf(Config{Migrate: func(context.Context, *Attempt) error { return errors.New("broken") }}, "n1")
@@ -411,7 +409,7 @@ func TestAMigrationThatNoUpgradeNeedsAnyMoreCanBeCanceled(t *testing.T) {
 		l.must(fsm.New(fsm.OpUpgradeComplete, fsm.UpgradeComplete{ID: id, Version: archive.Version}))
 		if id == "next" {
 			if j, err := r.Cancel(t.Context(), old.ID, "admin"); err != nil || j.State != model.JobCanceled {
-				t.Errorf("it is %s: %v", j.State, err)
+				t.Errorf("state %s: %v", j.State, err)
 			}
 		}
 		l.must(fsm.New(fsm.OpJobMigrate, fsm.JobMigrate{Upgrade: id, Action: "m"}))

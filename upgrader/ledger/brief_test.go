@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestAnErrorCallsMembersByTheirNames(t *testing.T) {
+func TestByName(t *testing.T) {
 	members := map[string]model.Member{"4ba6de53": {Name: "n1"}, "unnamed": {}}
 	cause := errors.New("connection refused")
 	err := ByName(fmt.Errorf("prove it: member 4ba6de53 does not answer: %w", cause), members)
@@ -16,6 +16,6 @@ func TestAnErrorCallsMembersByTheirNames(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	if ByName(nil, members) != nil || ByName(cause, members) != cause {
-		t.Error("an error that names nobody is another one")
+		t.Error("an error without member IDs was changed")
 	}
 }

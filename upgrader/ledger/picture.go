@@ -36,7 +36,7 @@ func (p Picture) Record() *model.Upgrade {
 	return p.Upgrade
 }
 
-// Daemon returns p without a run or a staging that leaves the binary of theseusd alone.
+// Daemon returns p without any run or staging that does not replace the theseusd binary.
 func (p Picture) Daemon() Picture {
 	p = p.Whole()
 	if !kind.Of(p.Upgrade).MovesCluster {

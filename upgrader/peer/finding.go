@@ -7,7 +7,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Silence is why there was no answer, without the member that gave none.
+// Silence returns the cause of a failed call, without the wrapper that names the member.
 func Silence(err error) error {
 	if cause := errors.Unwrap(err); cause != nil {
 		return cause
@@ -15,8 +15,8 @@ func Silence(err error) error {
 	return err
 }
 
-// Finding is what is wrong with a member whose health was asked for in vain: what it says
-// itself, or that it does not answer, with what helps.
+// Finding returns the finding for a failed health check: the member's own reason, or that it does not answer,
+// with a remedy.
 func Finding(m model.Member, err error) model.Finding {
 	f := model.Finding{Name: model.FindingAnswers, Member: m.Name}
 	var said *model.Problem
@@ -29,7 +29,7 @@ func Finding(m model.Member, err error) model.Finding {
 	return f
 }
 
-// IsAnswer reports whether an error is what the member said.
+// IsAnswer reports whether err is the member's response rather than a failure to reach it.
 func IsAnswer(err error) bool {
 	var answer *model.Problem
 	return errors.As(err, &answer)

@@ -14,13 +14,13 @@ type Caller interface {
 	Call(ctx context.Context, member, path string, in, out any) error
 }
 
-// Limit is how long one member may take to answer a question.
+// Limit is the timeout for one call to a member.
 const Limit = 5 * time.Second
 
 // PathHealth asks a member whether it is healthy.
 const PathHealth = "/upgrade/well"
 
-// Health is the answer of a member that is healthy. One that is not answers why.
+// Health is a healthy member's response. An unhealthy member returns an error with the reason.
 type Health struct {
 	Boot    string `json:"boot"`
 	Image   string `json:"image"`
@@ -53,8 +53,8 @@ func Everyone(ctx context.Context, members map[string]model.Member, ask func(con
 	return reasons
 }
 
-// Unhealthy asks members whether they are healthy, all at once, and names those that had not
-// said so when enough others had, or in time: down are those that do not answer.
+// Unhealthy checks the members' health in parallel. It returns nothing as soon as enough of them are healthy.
+// Otherwise it returns the names of those that do not answer, and of those that are not ready.
 func Unhealthy(ctx context.Context, c Caller, members map[string]model.Member, ids []string, enough int) (down, unready []string) {
 	ctx, cancel := context.WithTimeout(ctx, Limit)
 	defer cancel()

@@ -17,18 +17,17 @@ import (
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
-// Where a version of a plan is known from.
+// Sources of the versions in a plan.
 const (
 	fromStaged = "staged"
 	fromNamed  = "named"
 )
 
-// mostKnown is how many versions may be named for a plan.
-const mostKnown = 500
+// maxKnown is how many versions may be named for a plan.
+const maxKnown = 500
 
-// To is the plan that leads from the version of the cluster to another one, over the staged
-// package and the releases that the caller knows of. An empty version is the one that is staged.
-// past are the upgrades that have ended, the newest first.
+// To returns the plan from the cluster version to version, using the staged package and the releases in
+// known. An empty version means the staged one. past holds the ended upgrades, newest first.
 func To(p ledger.Picture, past []model.Upgrade, version string, known []string) (model.Plan, error) {
 	if version == "" {
 		if p.Upgrade == nil {
@@ -47,17 +46,17 @@ func To(p ledger.Picture, past []model.Upgrade, version string, known []string) 
 	if err != nil {
 		return model.Plan{}, err
 	}
-	plan, err := planned(p, version, named)
+	plan, err := planHops(p, version, named)
 	if err == nil && len(plan.Hops) > 0 {
 		plan.Steps = steps(p, past, plan.Hops[0])
 	}
 	return plan, err
 }
 
-// readReleases refuses releases that cannot be read, by the name of the parameter.
+// readReleases parses the releases in known. Its errors name that parameter.
 func readReleases(known []string) (all []policy.Release, err error) {
-	if len(known) > mostKnown {
-		return nil, model.Problemf(model.Malformed, "known: %d versions, more than %d: name the latest of each release line", len(known), mostKnown)
+	if len(known) > maxKnown {
+		return nil, model.Problemf(model.Malformed, "known: %d versions, more than %d: name the latest of each release line", len(known), maxKnown)
 	}
 	for _, text := range known {
 		r, ok := model.ParseRelease(text)
@@ -69,17 +68,17 @@ func readReleases(known []string) (all []policy.Release, err error) {
 	return all, nil
 }
 
-// notLine refuses what is no release line such as 1.2.
+// notLine reports whether text is not a release line such as 1.2.
 func notLine(text string) bool { return strings.Count(text, ".") != 1 || !policy.Readable(text+".0") }
 
-// planned is the plan as of p.
-func planned(p ledger.Picture, to string, known []policy.Release) (model.Plan, error) {
-	plan := model.Plan{From: departure(p), To: strings.TrimPrefix(to, "v"), Hops: []model.Hop{}}
+// planHops returns the plan without its steps.
+func planHops(p ledger.Picture, to string, known []policy.Release) (model.Plan, error) {
+	plan := model.Plan{From: startVersion(p), To: strings.TrimPrefix(to, "v"), Hops: []model.Hop{}}
 	way, err := policy.Path(plan.From, to, releases(p, known))
 	var none *policy.NoWay
 	switch {
 	case errors.As(err, &none) && none.Rule == policy.Equal && (uncompleted(p) || stagedAgain(p)):
-		// there once what is pending is completed, or every member is on one build
+		// no hop is needed, only a completion or bringing every member to one build
 	case errors.As(err, &none) && none.Rule == policy.Equal:
 		return plan, model.Problemf(model.Refused, "the cluster is at %s already: there is nothing to plan", plan.From)
 	case err != nil:
@@ -89,11 +88,11 @@ func planned(p ledger.Picture, to string, known []policy.Release) (model.Plan, e
 		plan.Hops = append(plan.Hops, model.Hop{From: h.From, To: h.To, Rule: h.Rule, Reason: h.Reason + migrates(p, h), Known: h.Source, Backup: backedUp(h.Rule)})
 	}
 	plan.Warn = way.Warn
-	plan.First = first(p, plan)
+	plan.First = prerequisites(p, plan)
 	return plan, nil
 }
 
-// migrates says which data the package of a hop migrates, if that is staged.
+// migrates lists the migrations of a hop's package, if that package is staged.
 func migrates(p ledger.Picture, h policy.Hop) string {
 	if h.Source != fromStaged {
 		return ""
@@ -105,27 +104,27 @@ func migrates(p ledger.Picture, h policy.Hop) string {
 	return "; its package migrates data: " + strings.Join(names, ", ")
 }
 
-// departure is the version that the first hop begins at: the cluster's, or the
-// one that a pending completion makes it.
-func departure(p ledger.Picture) string {
+// startVersion returns the first hop's starting version: the cluster version, or the target of a pending
+// completion.
+func startVersion(p ledger.Picture) string {
 	if uncompleted(p) {
 		return p.Upgrade.Archive.Version
 	}
 	return p.Cluster.Version
 }
 
-// stagedAgain reports whether the package of the version that the cluster is at is staged,
-// for members that run another build of it.
+// stagedAgain reports whether the staged package has the cluster's own version, for members that run another
+// build of it.
 func stagedAgain(p ledger.Picture) bool {
 	return p.Upgrade != nil && p.Upgrade.Phase != model.PhaseFinished && policy.Same(p.Upgrade.Archive.Version, p.Cluster.Version)
 }
 
-// uncompleted reports whether an upgrade is through and not completed.
+// uncompleted reports whether an upgrade is finished but not completed.
 func uncompleted(p ledger.Picture) bool {
 	return p.Upgrade != nil && p.Upgrade.Phase == model.PhaseFinished && !p.Upgrade.Completed
 }
 
-// releases are those that are known, with the rules where their package is here.
+// releases returns the known releases, plus the staged one with its package's rules.
 func releases(p ledger.Picture, known []policy.Release) (all []policy.Release) {
 	if up := p.Upgrade; up != nil && up.Phase != model.PhaseFinished {
 		o := compat.Rules(up.Archive)
@@ -134,13 +133,13 @@ func releases(p ledger.Picture, known []policy.Release) (all []policy.Release) {
 	return append(all, known...)
 }
 
-// backedUp reports whether a hop by this rule has a backup made before it.
+// backedUp reports whether a backup is made before a hop with this rule.
 func backedUp(rule string) bool {
 	return rule == policy.Minor || rule == policy.Major || rule == policy.Exception
 }
 
-// first is what has to be done before the first hop of a plan.
-func first(p ledger.Picture, plan model.Plan) []string {
+// prerequisites returns the steps required before the first hop of a plan.
+func prerequisites(p ledger.Picture, plan model.Plan) []string {
 	up := p.Upgrade
 	if up == nil {
 		return nil

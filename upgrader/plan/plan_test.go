@@ -8,13 +8,13 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// What an upgrade on record means for a plan from 1.0.0 to 1.2.0, over 1.1.0.
-func TestAPlanSaysWhatComesFirst(t *testing.T) {
+// Covers how the upgrade on record affects a plan from 1.0.0 to 1.2.0 via 1.1.0.
+func TestPlan_Prerequisites(t *testing.T) {
 	data := model.Archive{Migrations: []model.Migration{{Name: "move", Phase: model.Migrate}}}
 	for _, c := range []struct {
-		what, to  string
-		upgrade   *model.Upgrade
-		hops, say string // say: how the only thing to do first begins; "": nothing
+		what, to        string
+		upgrade         *model.Upgrade
+		hops, wantFirst string // wantFirst is a prefix of the only prerequisite, or "" for none
 	}{
 		{"nothing", "1.2.0", nil, "1.1.0 1.2.0", ""},
 		{"the first hop is staged", "1.2.0", &model.Upgrade{Phase: model.PhaseStaged}, "1.1.0 1.2.0", ""},
@@ -39,13 +39,13 @@ func TestAPlanSaysWhatComesFirst(t *testing.T) {
 		if got := strings.Join(hops, " "); err != nil || got != c.hops {
 			t.Errorf("%s: hops %q, want %q, %v", c.what, got, c.hops, err)
 		}
-		if got := strings.Join(plan.First, "\n"); !strings.HasPrefix(got, c.say) || c.say == "" && got != "" {
-			t.Errorf("%s: first %q, want %q", c.what, got, c.say)
+		if got := strings.Join(plan.First, "\n"); !strings.HasPrefix(got, c.wantFirst) || c.wantFirst == "" && got != "" {
+			t.Errorf("%s: first %q, want %q", c.what, got, c.wantFirst)
 		}
 	}
 }
 
-func TestAPlanTellsWhereAVersionIsKnownFromAndBeforeWhatABackupIsMade(t *testing.T) {
+func TestPlan_SourcesAndBackups(t *testing.T) {
 	p := ledger.Picture{Cluster: model.Cluster{Version: "1.0.0"}, Upgrade: &model.Upgrade{Phase: model.PhaseStaged, Archive: model.Archive{
 		Version: "3.4.0", Rules: &model.Rules{Lowest: "2.0.5", Skips: []string{"2.0"}}}}}
 	plan, err := plannedOver(t, p, "v3.4.2", "v2.0.1", "3.4.2")
@@ -64,7 +64,7 @@ func TestAPlanTellsWhereAVersionIsKnownFromAndBeforeWhatABackupIsMade(t *testing
 	}
 }
 
-func TestAPlanNamesTheDataThatTheStagedPackageMigrates(t *testing.T) {
+func TestPlan_ListsMigrations(t *testing.T) {
 	p := ledger.Picture{Cluster: model.Cluster{Version: "1.0.0"}, Upgrade: &model.Upgrade{Phase: model.PhaseStaged, Archive: model.Archive{Version: "1.1.0",
 		Migrations: []model.Migration{{Name: "widen", Phase: model.Expand}, {Name: "move", Phase: model.Migrate}, {Name: "tell", Phase: model.Task}}}}}
 	plan, err := plannedOver(t, p, "1.2.0", "1.2.0")
@@ -82,10 +82,10 @@ func plannedOver(t *testing.T, p ledger.Picture, to string, known ...string) (mo
 	if err != nil {
 		t.Fatal(err)
 	}
-	return planned(p, to, releases)
+	return planHops(p, to, releases)
 }
 
-func TestAPlanKnowsTheRulesThatACatalogHas(t *testing.T) {
+func TestPlan_CatalogRules(t *testing.T) {
 	for _, c := range []struct{ from, to, known, hops string }{
 		{"3.3.4", "3.6.0", "3.4.1,3.5.2,3.6.0", "3.4.1 3.5.2 3.6.0"},
 		{"3.3.4", "3.6.0", "3.4.1,3.5.2,3.6.0 skips 3.3 3.4", "3.6.0"},
@@ -104,12 +104,12 @@ func TestAPlanKnowsTheRulesThatACatalogHas(t *testing.T) {
 	}
 	for _, text := range []string{"", "1.0", "1.0.0 from", "1.0.0 from 1", "1.0.0 skips", "1.0.0 skips 1", "1.0.0 skips 1.2.3", "1.0.0 skips 1.2 x", "1.0.0 and 2"} {
 		if _, err := readReleases([]string{text}); model.KindOf(err) != model.Malformed {
-			t.Errorf("%q is read: %v", text, err)
+			t.Errorf("%q: got %v, want Malformed", text, err)
 		}
 	}
 }
 
-func TestAPlanSaysWhatStandsInTheWayOfWhatIsStaged(t *testing.T) {
+func TestPlan_FailedBuild(t *testing.T) {
 	p := ledger.Picture{Cluster: model.Cluster{Version: "1.0.0", Failed: map[string]string{"ab": "it died three times"}},
 		Upgrade: &model.Upgrade{Phase: model.PhaseStaged, Archive: model.Archive{Version: "1.1.0", Digest: "ab"}}}
 	plan, err := plannedOver(t, p, "1.1.0")

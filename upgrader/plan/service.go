@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
-// ofServices is the plan of the upgrade of services on record: one hop for each pass.
+// ofServices returns the plan for the upgrade of services on record, with one hop per pass.
 func ofServices(p ledger.Picture, past []model.Upgrade) model.Plan {
 	up := p.Upgrade
 	plan := model.Plan{Service: up.Archive.Service, From: up.From, To: up.Archive.Version, Hops: []model.Hop{},
@@ -44,7 +44,7 @@ func ofServices(p ledger.Picture, past []model.Upgrade) model.Plan {
 		}
 		plan.Hops = append(plan.Hops, model.Hop{From: part.From, To: b.Version, Rule: "manifest", Reason: what, Known: fromStaged, Backup: pass.Has(up, b.Name, manifest.Backup)})
 		takes := report.PassTime(past, b.Name, turns, start.Defaults().Probation)
-		plan.Steps = append(plan.Steps, model.PlanStep{Step: string(model.PhaseRolling), What: what, Takes: text(takes)})
+		plan.Steps = append(plan.Steps, model.PlanStep{Step: string(model.PhaseRolling), What: what, Takes: formatEstimate(takes)})
 	}
 	return plan
 }

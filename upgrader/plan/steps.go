@@ -13,32 +13,31 @@ import (
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
-// steps are what an upgrade does that is started without options, and how long each step is
-// expected to take by those before.
+// steps returns the steps of an upgrade with default options, with durations estimated from past upgrades.
 func steps(p ledger.Picture, past []model.Upgrade, hop model.Hop) []model.PlanStep {
 	o, staged := start.Defaults(), model.Upgrade{}
 	if hop.Known == fromStaged {
 		staged = *p.Upgrade
 	}
-	ids := going(p, staged)
+	ids := membersToUpgrade(p, staged)
 	members := model.Counted(len(ids), "member") + " to upgrade"
 	if len(ids) > 1 {
 		members += ", one at a time, the leader last"
 	}
 	all := []model.PlanStep{checking(past, hop, rollout.Unfinished(&staged, model.Expand)),
-		{Step: string(model.PhaseRolling), What: members, Takes: text(report.RolloutTime(past, ids, o.Probation))},
-		{Step: string(model.PhaseVerifying), What: "every member passes a write and read test on the new version", Takes: text(report.PhaseTime(past, model.PhaseVerifying))}}
+		{Step: string(model.PhaseRolling), What: members, Takes: formatEstimate(report.RolloutTime(past, ids, o.Probation))},
+		{Step: string(model.PhaseVerifying), What: "every member passes a write and read test on the new version", Takes: formatEstimate(report.PhaseTime(past, model.PhaseVerifying))}}
 	if names := rollout.Unfinished(&staged, model.Migrate); len(names) > 0 {
 		all = append(all, model.PlanStep{Step: string(model.PhaseMigrating), What: "data is migrated: " + strings.Join(names, ", ") + "; `theseus system upgrade check` estimates how long that takes"})
 	}
 	if hop.From == p.Cluster.Version && fsm.Gate(fsm.OpUpgradeSoak, p.Cluster) != nil {
 		return all // this protocol level has no soak
 	}
-	return append(all, model.PlanStep{Step: string(model.OutcomeSoaking), What: "it can still be rolled back, and is completed at the end", Takes: text(o.Soak)})
+	return append(all, model.PlanStep{Step: string(model.OutcomeSoaking), What: "it can still be rolled back, and is completed at the end", Takes: formatEstimate(o.Soak)})
 }
 
-// checking is the step before any member goes. It takes as long as before only if it does the
-// same: with a backup or without, and without data to expand.
+// checking returns the plan's checking step. Its duration is estimated only from comparable upgrades: those
+// with the same backup choice and no expand migrations.
 func checking(past []model.Upgrade, hop model.Hop, expands []string) model.PlanStep {
 	one := model.PlanStep{Step: string(model.PhaseChecking), What: "every member tests the new version on a copy of its records"}
 	if hop.Backup {
@@ -51,13 +50,13 @@ func checking(past []model.Upgrade, hop model.Hop, expands []string) model.PlanS
 	alike := slices.DeleteFunc(slices.Clone(past), func(u model.Upgrade) bool {
 		return (u.Backup != "") != hop.Backup || slices.ContainsFunc(u.Archive.Migrations, func(m model.Migration) bool { return m.Phase == model.Expand })
 	})
-	one.Takes = text(report.PhaseTime(alike, model.PhaseChecking))
+	one.Takes = formatEstimate(report.PhaseTime(alike, model.PhaseChecking))
 	return one
 }
 
-// going are the members that an upgrade has to upgrade, by id: of what is staged, those that take
-// part and do not run it.
-func going(p ledger.Picture, staged model.Upgrade) (ids []string) {
+// membersToUpgrade returns the IDs of the members to upgrade: all except those that the staged upgrade excludes or has
+// finished.
+func membersToUpgrade(p ledger.Picture, staged model.Upgrade) (ids []string) {
 	for id := range p.Members {
 		row := staged.Member(id)
 		if row == nil || rollout.Included(*row) && !rollout.Finished(*row) {
@@ -67,8 +66,8 @@ func going(p ledger.Picture, staged model.Upgrade) (ids []string) {
 	return ids
 }
 
-// text is a duration as people read it, or "" for none.
-func text(d time.Duration) string {
+// formatEstimate formats a rounded duration, or returns "" for none.
+func formatEstimate(d time.Duration) string {
 	switch {
 	case d <= 0:
 		return ""

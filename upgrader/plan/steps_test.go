@@ -11,9 +11,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// One upgrade with a backup in which n1 took 2 s and n2 4 s beside a probation of a minute, and a
-// later one that failed while it was checked.
-func TestAPlanSaysHowLongItsStepsTakeByTheUpgradesBefore(t *testing.T) {
+// The history has an upgrade with a backup, in which n1 took 2 s and n2 4 s plus a minute of probation, and a
+// later one that failed while checking.
+func TestPlan_StepDurations(t *testing.T) {
 	began := time.Date(2026, 12, 1, 8, 0, 0, 0, time.UTC)
 	stamp := func(after time.Duration) string { return began.Add(after).Format(time.RFC3339Nano) }
 	took := func(id string, d time.Duration) model.Progress {
@@ -37,7 +37,7 @@ func TestAPlanSaysHowLongItsStepsTakeByTheUpgradesBefore(t *testing.T) {
 		up             *model.Upgrade
 		past           []model.Upgrade
 	}{
-		{"nothing before", "1.1.0", "checking rolling verifying soaking=30m", nil, nil},
+		{"no history", "1.1.0", "checking rolling verifying soaking=30m", nil, nil},
 		{"a minor upgrade", "1.1.0", "checking=1.2s rolling=39s verifying=11s soaking=30m", nil, past},
 		{"a patch, without a backup", "1.0.1", "checking rolling=39s verifying=11s soaking=30m", nil, past},
 		{"with one left out", "1.1.0", "checking=1.2s rolling=25s verifying=11s soaking=30m",

@@ -11,52 +11,51 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// OffsetMost is how far the clocks of two members may be apart.
+// OffsetMost is the maximum allowed offset between members' clocks.
 const OffsetMost = 500 * time.Millisecond
 
-// Reading is a question to a member and its answer, by the clock of the asker and
-// by that of the member.
+// Reading holds the timestamps of one request to a member and its response.
 type Reading struct {
 	Member   string
-	Asked    time.Time // by the asker
-	Heard    time.Time // by the member
-	Said     time.Time // by the member
-	Answered time.Time // by the asker
+	Asked    time.Time // request sent, by the caller's clock
+	Heard    time.Time // request received, by the member's clock
+	Said     time.Time // response sent, by the member's clock
+	Answered time.Time // response received, by the caller's clock
 }
 
-// offset is how far the member's clock is ahead of the asker's, give or take doubt.
-// How long the member thought about its answer does not count.
-func (r Reading) offset() (ahead, doubt time.Duration) {
+// offset returns how far the member's clock is ahead of the caller's, and the margin of error. The member's
+// processing time is excluded.
+func (r Reading) offset() (ahead, margin time.Duration) {
 	ahead = (r.Heard.Sub(r.Asked) + r.Said.Sub(r.Answered)) / 2
-	onTheWay := r.Answered.Sub(r.Asked) - r.Said.Sub(r.Heard)
-	return ahead, max(onTheWay, 0) / 2
+	inTransit := r.Answered.Sub(r.Asked) - r.Said.Sub(r.Heard)
+	return ahead, max(inTransit, 0) / 2
 }
 
-// Offsets finds the members whose clocks are too far from where most are. The
-// asker has a reading of itself among the others.
+// Offsets returns findings for the members whose clocks are too far from the median. readings includes one
+// for the caller itself.
 func Offsets(readings []Reading) []model.Finding {
 	if len(readings) < 2 {
 		return nil
 	}
-	most := middle(readings)
-	at, _ := most.offset()
+	median := medianReading(readings)
+	at, _ := median.offset()
 	var found []model.Finding
 	for _, r := range readings {
-		ahead, doubt := r.offset()
-		if r.Member != most.Member {
-			_, more := most.offset()
-			doubt += more
+		ahead, margin := r.offset()
+		if r.Member != median.Member {
+			_, more := median.offset()
+			margin += more
 		}
-		if off := ahead - at; off.Abs()-doubt > OffsetMost {
-			found = append(found, offFrom(r.Member, off))
+		if off := ahead - at; off.Abs()-margin > OffsetMost {
+			found = append(found, offsetFinding(r.Member, off))
 		}
 	}
 	slices.SortFunc(found, func(a, b model.Finding) int { return strings.Compare(a.Member, b.Member) })
 	return found
 }
 
-// middle is the reading whose clock is in the middle of all.
-func middle(readings []Reading) Reading {
+// medianReading returns the reading with the median offset.
+func medianReading(readings []Reading) Reading {
 	sorted := slices.SortedFunc(slices.Values(readings), func(a, b Reading) int {
 		x, _ := a.offset()
 		y, _ := b.offset()
@@ -65,7 +64,7 @@ func middle(readings []Reading) Reading {
 	return sorted[(len(sorted)-1)/2]
 }
 
-func offFrom(member string, off time.Duration) model.Finding {
+func offsetFinding(member string, off time.Duration) model.Finding {
 	where := "ahead of"
 	if off < 0 {
 		where = "behind"
@@ -76,12 +75,12 @@ func offFrom(member string, off time.Duration) model.Finding {
 		Remedy: "synchronize the clocks of all members (chrony, systemd-timesyncd)"}
 }
 
-// clockSync is what the kernel says of whether anything keeps its clock right.
+// clockSync returns a finding if the kernel reports that its clock is not synchronized.
 func clockSync() []model.Finding {
 	var t unix.Timex
 	state, err := unix.Adjtimex(&t)
 	if err != nil {
-		return nil // a container may not ask
+		return nil // a container may forbid the call
 	}
 	return unsynchronised(state, t)
 }

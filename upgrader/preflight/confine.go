@@ -7,7 +7,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// confinement finds what a member that runs others' programs cannot hold them by.
+// confinement returns a finding if migrations or hooks will run and cannot be fully confined.
 func confinement(runs bool) []model.Finding {
 	if !runs {
 		return nil

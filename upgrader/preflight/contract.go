@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Companions finds the systems that run beside the cluster in versions that a
-// package does not go with. Which those are, params say.
+// Companions returns findings for companions (systems that run beside the cluster) whose versions violate the
+// package's rules. params holds their versions.
 func Companions(rules map[string]string, params map[string]any) (found []model.Finding) {
 	for _, name := range slices.Sorted(maps.Keys(rules)) {
 		if what, has := companion(rules[name], params[name]); what != "" {
@@ -25,7 +25,7 @@ func Companions(rules map[string]string, params map[string]any) (found []model.F
 	return found
 }
 
-// companion says what is wrong with one of them, if anything.
+// companion returns the problem with one companion's version, or "", and the version.
 func companion(rule string, value any) (what, has string) {
 	fits, err := semver.NewConstraint(rule)
 	if err != nil {
@@ -48,7 +48,7 @@ func companion(rule string, value any) (what, has string) {
 	return "", ""
 }
 
-// Settings finds the settings that are not as a package asks for.
+// Settings returns findings for the settings that differ from the package's rules.
 func Settings(rules map[string]string, params map[string]any) (found []model.Finding) {
 	for _, name := range slices.Sorted(maps.Keys(rules)) {
 		want, has, what := rules[name], "not set", "the setting "+name+" is not set"
@@ -63,7 +63,7 @@ func Settings(rules map[string]string, params map[string]any) (found []model.Fin
 	return found
 }
 
-// text is a param as people write it.
+// text formats a param as a user would type it.
 func text(value any) string {
 	if s, is := value.(string); is {
 		return s
@@ -75,12 +75,12 @@ func text(value any) string {
 	return string(raw)
 }
 
-// BackupDue finds that the last backup, if there was one, is older than most. With
-// most at 0 any will do.
+// BackupDue returns a finding if there is no backup (some is false), or if the last one is older than most.
+// If most is 0, any age is accepted.
 func BackupDue(most time.Duration, last time.Time, some bool, now time.Time) []model.Finding {
 	f := model.Finding{Name: Backup, Severity: model.Soft, What: "the last backup is too old", Limit: most.String(),
 		Remedy: "make one with `theseus backup create`"}
-	if most == 0 { // the package does not ask for one: it is good to have all the same
+	if most == 0 { // the package requires none, so this is only advice
 		f.Severity, f.Limit = model.Advice, "one"
 	}
 	if !some {

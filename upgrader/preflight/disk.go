@@ -15,11 +15,11 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// inodes are the files that an upgrade makes at most at one time: copies, a kept
-// executable, records of the attempt, and what is only there for a moment.
+// inodes is the most files that an upgrade creates at once: copies, the previous binary, attempt records and
+// temporary files.
 const inodes = 64
 
-// Room finds too little space for a process without the right to the reserve.
+// Room returns findings if an unprivileged process has too little disk space or too few inodes.
 func (m Machine) Room(bytes uint64) []model.Finding {
 	var st unix.Statfs_t
 	if err := unix.Statfs(m.Data, &st); err != nil {
@@ -41,16 +41,15 @@ func (m Machine) Room(bytes uint64) []model.Finding {
 func mib(bytes uint64) string { return strconv.FormatUint(bytes>>20, 10) + " MiB" }
 
 const (
-	block       = 4 << 10
-	writes      = 8
-	latencyMost = 100 * time.Millisecond
-	// latencyStop ends the measuring on a disk that is far too slow anyway.
+	block      = 4 << 10
+	writes     = 8
+	maxLatency = 100 * time.Millisecond
+	// latencyStop ends the measurement early on a very slow disk.
 	latencyStop = time.Second
 )
 
-// writing tries to write into the data directory and have it on disk, and how long
-// that takes.
-func (m Machine) writing() []model.Finding {
+// checkWrites checks that synced writes to the data directory succeed and are fast enough.
+func (m Machine) checkWrites() []model.Finding {
 	took, err := m.write()
 	if err != nil {
 		return []model.Finding{{Name: ReadOnly, Severity: model.Hard, What: fmt.Sprintf("nothing can be written in %s: %v", m.Data, err),
@@ -69,8 +68,8 @@ func remedyFor(err error) string {
 	return fmt.Sprintf("let the user with uid %d create files in it", os.Geteuid())
 }
 
-// write writes and syncs blocks one by one. Its file loses its name at once, and
-// begins as those of a trial run do, so that nothing is left however it ends.
+// write writes and syncs blocks one by one. Its file is unlinked at once and has a trial run's prefix, so
+// that even a crash leaves nothing behind.
 func (m Machine) write() (took []time.Duration, err error) {
 	f, err := os.CreateTemp(m.Data, "self-check-write-*")
 	if err != nil {
@@ -97,20 +96,20 @@ func (m Machine) write() (took []time.Duration, err error) {
 	return took, nil
 }
 
-// slow judges by the median: one write may have waited for others.
+// slow returns a finding if the median latency is too high. A single write may have queued behind others.
 func slow(took []time.Duration) []model.Finding {
 	slices.Sort(took)
 	median := took[len(took)/2]
-	if median <= latencyMost {
+	if median <= maxLatency {
 		return nil
 	}
 	return []model.Finding{{Name: DiskLatency, Severity: model.Advice, What: "the disk is slow: high latency for a synced 4 KiB write",
-		Measured: median.Round(time.Millisecond).String(), Limit: latencyMost.String(),
+		Measured: median.Round(time.Millisecond).String(), Limit: maxLatency.String(),
 		Remedy: "check what else writes there, or choose a quieter time"}}
 }
 
-// errors are those that the kernel has met in the file system of the data directory
-// since it was checked last. Only ext4 counts them.
+// errors returns a finding if the kernel has counted errors in the data directory's file system since its
+// last check. Only ext4 counts them.
 func (m Machine) errors() []model.Finding {
 	device, err := m.device()
 	if err != nil {
@@ -128,7 +127,7 @@ func (m Machine) errors() []model.Finding {
 		Measured: count, Limit: "0", Remedy: "save the data, and check the disk and the file system (e2fsck)"}}
 }
 
-// device is the kernel's name of the block device below the data directory.
+// device returns the kernel's name for the block device that holds the data directory.
 func (m Machine) device() (string, error) {
 	var st unix.Stat_t
 	if err := unix.Stat(m.Data, &st); err != nil {

@@ -20,8 +20,8 @@ var (
 	restartIs = regexp.MustCompile(`(?m)^\s*Restart\s*=\s*(\S*)`)
 )
 
-// supervision finds a supervisor under which a new binary that dies would not be reverted. root
-// is the root of the file system, and parent the pid of the daemon's parent.
+// supervision returns a finding if the supervisor would not revert a new binary that crashes. root is the
+// root of the file system, and parent the pid of the daemon's parent.
 func (m Machine) supervision(supervised bool, root string, parent int) []model.Finding {
 	advice := func(what, remedy string) []model.Finding {
 		return []model.Finding{{Name: healing, Severity: model.Advice, What: what, Remedy: remedy}}

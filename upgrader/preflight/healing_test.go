@@ -33,11 +33,11 @@ func TestSupervision(t *testing.T) {
 		"unknown supervisor": {want: "not found"},
 		"container init":     {unsupervised: true, files: map[string]string{"proc/1/comm": "docker-init\n"}, want: "container ends"},
 	} {
-		m := pretend(t)
+		m := fakeMachine(t)
 		root := filepath.Dir(m.Proc)
-		m.say(t, m.Proc+"/self/cgroup", "0::/system.slice/theseusd.service/daemon\n")
+		m.writeFile(t, m.Proc+"/self/cgroup", "0::/system.slice/theseusd.service/daemon\n")
 		for path, text := range c.files {
-			m.say(t, filepath.Join(root, path), text)
+			m.writeFile(t, filepath.Join(root, path), text)
 		}
 		found := m.supervision(!c.unsupervised, root, 1)
 		if c.want == "" && len(found) > 0 || c.want != "" && (len(found) != 1 || !strings.Contains(found[0].What, c.want)) {
@@ -47,7 +47,7 @@ func TestSupervision(t *testing.T) {
 }
 
 func TestLook_NoexecDataDirectory(t *testing.T) {
-	m := pretend(t)
+	m := fakeMachine(t)
 	if err := unix.Mount("tmpfs", m.Data, "tmpfs", unix.MS_NOEXEC, ""); err != nil {
 		t.Fatalf("this test needs root and mount: %v", err)
 	}

@@ -7,15 +7,15 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestLowResourceLimitsOfTheDaemonAreFound(t *testing.T) {
-	m := pretend(t)
+func TestLimits_TooLow(t *testing.T) {
+	m := fakeMachine(t)
 	real, err := os.ReadFile("/proc/self/limits")
 	check(t, err)
-	m.say(t, m.Proc+"/self/limits", string(real))
+	m.writeFile(t, m.Proc+"/self/limits", string(real))
 	if found := brief(m.limits()); found != nil {
-		t.Errorf("of this process it found %v", found)
+		t.Errorf("with the real limits, found %v", found)
 	}
-	m.say(t, m.Proc+"/self/limits", `Limit                     Soft Limit           Hard Limit           Units     
+	m.writeFile(t, m.Proc+"/self/limits", `Limit                     Soft Limit           Hard Limit           Units     
 Max cpu time              unlimited            unlimited            seconds   
 Max file size             1048576              unlimited            bytes     
 Max core file size        0                    unlimited            bytes     

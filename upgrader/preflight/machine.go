@@ -7,30 +7,30 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Machine is what one member runs on.
+// Machine is a member's host.
 type Machine struct {
 	Data string // its data directory
 	Proc string // where proc and sys are mounted
 	Sys  string
 }
 
-// Here is the machine of this process.
+// Here returns the Machine that this process runs on.
 func Here(data string) Machine { return Machine{Data: data, Proc: "/proc", Sys: "/sys"} }
 
-// Needs are what an upgrade takes on a machine; 0 is nothing.
+// Needs holds an upgrade's requirements for a host. Zero values require nothing.
 type Needs struct {
 	Room     uint64 // bytes free in the file system of the data directory
-	Memory   uint64 // bytes in all
-	Programs bool   // migrations or hooks, which are to be confined
+	Memory   uint64 // total memory in bytes
+	Programs bool   // migrations or hooks will run, and should be confined
 
-	Migrations bool // run from the data directory
+	Migrations bool // migrations will run from the data directory
 	Supervised bool // a supervisor restarts the daemon, and has to call `heal`
 }
 
-// Look finds what stands in the way on this machine. It may be called at any time.
+// Look runs all preflight checks on this host. It may be called at any time.
 func (m Machine) Look(n Needs) []model.Finding {
 	found := m.Room(n.Room)
-	found = append(found, m.writing()...)
+	found = append(found, m.checkWrites()...)
 	found = append(found, m.errors()...)
 	found = append(found, m.memory(n.Memory)...)
 	found = append(found, m.limits()...)
@@ -40,7 +40,7 @@ func (m Machine) Look(n Needs) []model.Finding {
 	return append(found, clockSync()...)
 }
 
-// noexec finds a data directory from which migrations cannot be executed.
+// noexec returns a finding if migrations cannot be executed from the data directory.
 func (m Machine) noexec(migrations bool) []model.Finding {
 	if !migrations || !child.Noexec(m.Data) {
 		return nil

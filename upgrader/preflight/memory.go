@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// memory holds what the kernel says of the machine against what is needed. The
-// kernel has taken its own part before it counts.
+// memory returns a finding if the host has less memory than need. MemTotal excludes the memory that the
+// kernel reserves.
 func (m Machine) memory(need uint64) []model.Finding {
 	if need == 0 {
 		return nil

@@ -7,7 +7,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// The findings by name. They are stable: operators and scripts speak of them.
+// Names of findings. They are stable, since operators and scripts use them.
 const (
 	Prerequisites = "prerequisites"
 	Signature     = "signature"
@@ -44,8 +44,7 @@ const (
 	Earlier     = "earlier-build"
 )
 
-// Ignorable are the findings that an operator may accept, by name: the soft ones.
-// Those that refuse nothing may be named too.
+// Ignorable returns the names that --ignore accepts: those of soft findings, and of advice.
 func Ignorable() []string {
 	names := []string{Quorum, ClockOffset, DiskErrors, Limits, Companion, Setting, Backup, Issues, Migrations, Rollback, ClockSync, Confinement, DiskLatency, Earlier, healing, model.IgnoreUnhealthy}
 	names = append(names, pass.SoftFindings()...)

@@ -23,25 +23,25 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// pretend is a machine whose kernel says what the test writes into proc and sys.
-func pretend(t *testing.T) Machine {
+// fakeMachine returns a Machine whose proc and sys are directories that the test fills.
+func fakeMachine(t *testing.T) Machine {
 	t.Helper()
 	dir := t.TempDir()
 	m := Machine{Data: filepath.Join(dir, "data"), Proc: filepath.Join(dir, "proc"), Sys: filepath.Join(dir, "sys")}
 	for _, d := range []string{m.Data, m.Proc, m.Sys} {
 		check(t, os.Mkdir(d, 0o700))
 	}
-	m.say(t, m.Proc+"/meminfo", "MemTotal:        4028432 kB\nMemFree:   120 kB\n")
+	m.writeFile(t, m.Proc+"/meminfo", "MemTotal:        4028432 kB\nMemFree:   120 kB\n")
 	return m
 }
 
-func (m Machine) say(t *testing.T, path, text string) {
+func (m Machine) writeFile(t *testing.T, path, text string) {
 	t.Helper()
 	check(t, os.MkdirAll(filepath.Dir(path), 0o700))
 	check(t, os.WriteFile(path, []byte(text), 0o600))
 }
 
-// brief are findings without the advice, which depends on the machine of the test.
+// brief formats findings and omits advice, which depends on the test host.
 func brief(found []model.Finding) (all []string) {
 	for _, f := range found {
 		if f.Severity != model.Advice {
@@ -51,8 +51,8 @@ func brief(found []model.Finding) (all []string) {
 	return all
 }
 
-func TestALookAtAGoodMachineFindsNothingAndLeavesNothing(t *testing.T) {
-	m := pretend(t)
+func TestLook_HealthyMachine(t *testing.T) {
+	m := fakeMachine(t)
 	if found := brief(m.Look(Needs{Room: 1 << 20, Memory: 3 << 30})); found != nil {
 		t.Errorf("found %v", found)
 	}
@@ -63,7 +63,7 @@ func TestALookAtAGoodMachineFindsNothingAndLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestTheMachineOfThisProcessIsMeasured(t *testing.T) {
+func TestMemory_RealHost(t *testing.T) {
 	m := Here(t.TempDir())
 	found := brief(m.memory(1 << 62))
 	if len(found) != 1 || strings.HasPrefix(found[0], "hard memory /") {
@@ -71,8 +71,8 @@ func TestTheMachineOfThisProcessIsMeasured(t *testing.T) {
 	}
 }
 
-func TestMemoryIsHeldAgainstWhatTheKernelCounts(t *testing.T) {
-	m := pretend(t)
+func TestMemory_Threshold(t *testing.T) {
+	m := fakeMachine(t)
 	for need, want := range map[uint64][]string{
 		0: nil, 4028432 << 10: nil, 4028433 << 10: {"hard memory 3934 MiB/3934 MiB"}, 8 << 30: {"hard memory 3934 MiB/8192 MiB"},
 	} {
@@ -80,18 +80,18 @@ func TestMemoryIsHeldAgainstWhatTheKernelCounts(t *testing.T) {
 			t.Errorf("%d: %s", need, diff)
 		}
 	}
-	m.say(t, m.Proc+"/meminfo", "MemFree: 1 kB\n")
+	m.writeFile(t, m.Proc+"/meminfo", "MemFree: 1 kB\n")
 	if diff := cmp.Diff([]string{"hard memory /1 MiB"}, brief(m.memory(1<<20))); diff != "" {
 		t.Error(diff)
 	}
 }
 
-func TestASmallFileSystemHasTooLittleRoomAndTooFewInodes(t *testing.T) {
-	m := pretend(t)
+func TestLook_SmallFileSystem(t *testing.T) {
+	m := fakeMachine(t)
 	check(t, unix.Mount("tmpfs", m.Data, "tmpfs", 0, "size=8m,nr_inodes=80"))
 	t.Cleanup(func() { check(t, unix.Unmount(m.Data, unix.MNT_DETACH)) })
 	if found := brief(m.Look(Needs{Room: 8 << 20})); found != nil {
-		t.Errorf("empty it has %v", found)
+		t.Errorf("empty file system: found %v", found)
 	}
 	for i := range 30 {
 		check(t, os.Symlink("x", filepath.Join(m.Data, fmt.Sprint(i))))
@@ -100,18 +100,18 @@ func TestASmallFileSystemHasTooLittleRoomAndTooFewInodes(t *testing.T) {
 	if diff := cmp.Diff(want, brief(m.Look(Needs{Room: 8<<20 + 1}))); diff != "" {
 		t.Error(diff)
 	}
-	m.say(t, m.Data+"/filler", strings.Repeat("x", 8<<20))
+	m.writeFile(t, m.Data+"/filler", strings.Repeat("x", 8<<20))
 	found := m.Look(Needs{})
 	if len(found) < 2 || found[1].Name != ReadOnly || !strings.Contains(found[1].Remedy, "disk space") {
-		t.Errorf("full it has %v", found)
+		t.Errorf("full file system: found %v", found)
 	}
 }
 
-func TestADirectoryThatCannotBeWrittenIsFound(t *testing.T) {
-	m := pretend(t)
+func TestLook_UnwritableDirectory(t *testing.T) {
+	m := fakeMachine(t)
 	check(t, unix.Mount("tmpfs", m.Data, "tmpfs", unix.MS_RDONLY, ""))
 	t.Cleanup(func() { check(t, unix.Unmount(m.Data, unix.MNT_DETACH)) })
-	found := m.writing()
+	found := m.checkWrites()
 	if len(found) != 1 || found[0].Name != ReadOnly || found[0].Severity != model.Hard || !strings.Contains(found[0].Remedy, "mount the file system writable") {
 		t.Errorf("found %v", found)
 	}
@@ -121,7 +121,7 @@ func TestADirectoryThatCannotBeWrittenIsFound(t *testing.T) {
 	}
 }
 
-func TestASlowDiskIsJudgedByTheMedian(t *testing.T) {
+func TestSlow_UsesMedian(t *testing.T) {
 	const quick, long = time.Millisecond, 300 * time.Millisecond
 	if found := slow([]time.Duration{quick, long, quick, long, quick}); found != nil {
 		t.Errorf("found %v", found)
@@ -132,8 +132,8 @@ func TestASlowDiskIsJudgedByTheMedian(t *testing.T) {
 	}
 }
 
-func TestErrorsOfTheFileSystemAreFoundWhereTheKernelCountsThem(t *testing.T) {
-	m := pretend(t)
+func TestErrors_Ext4Count(t *testing.T) {
+	m := fakeMachine(t)
 	var st unix.Stat_t
 	check(t, unix.Stat(m.Data, &st))
 	if found := m.errors(); found != nil {
@@ -145,14 +145,14 @@ func TestErrorsOfTheFileSystemAreFoundWhereTheKernelCountsThem(t *testing.T) {
 		t.Errorf("without a count: %v", found)
 	}
 	for count, want := range map[string][]string{"0\n": nil, "3\n": {"soft disk-errors 3/0"}} {
-		m.say(t, m.Sys+"/fs/ext4/sda1/errors_count", count)
+		m.writeFile(t, m.Sys+"/fs/ext4/sda1/errors_count", count)
 		if diff := cmp.Diff(want, brief(m.errors())); diff != "" {
 			t.Errorf("%q: %s", count, diff)
 		}
 	}
 }
 
-func TestTheKernelsWordOnItsClock(t *testing.T) {
+func TestUnsynchronised(t *testing.T) {
 	for _, c := range []struct {
 		state  int
 		status int32
@@ -165,30 +165,30 @@ func TestTheKernelsWordOnItsClock(t *testing.T) {
 	}
 }
 
-// apart is a reading of a member whose clock is ahead by off; an answer is on its
-// way for there and back, and the member thinks for a while in between.
-func apart(member string, off, there, back time.Duration) Reading {
+// reading returns a Reading for a member whose clock is ahead by off. there and back are the network delays,
+// and the member takes 3 s to respond.
+func reading(member string, off, there, back time.Duration) Reading {
 	asked := time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
-	const thought = 3 * time.Second
-	return Reading{Member: member, Asked: asked, Heard: asked.Add(there + off), Said: asked.Add(there + off + thought), Answered: asked.Add(there + thought + back)}
+	const processing = 3 * time.Second
+	return Reading{Member: member, Asked: asked, Heard: asked.Add(there + off), Said: asked.Add(there + off + processing), Answered: asked.Add(there + processing + back)}
 }
 
-func TestClocksThatAreTooFarApart(t *testing.T) {
+func TestOffsets(t *testing.T) {
 	const ms = time.Millisecond
 	for _, c := range []struct {
 		name     string
 		readings []Reading
 		want     []string
 	}{
-		{"alone", []Reading{apart("n1", 0, 0, 0)}, nil},
-		{"as one", []Reading{apart("n1", 0, 0, 0), apart("n2", 400*ms, ms, ms), apart("n3", -90*ms, ms, ms)}, nil},
-		{"one ahead", []Reading{apart("n1", 0, 0, 0), apart("n2", time.Hour, ms, ms), apart("n3", 0, ms, ms)}, []string{"n2 ahead of 1h0m0s"}},
-		{"one behind", []Reading{apart("n1", 0, 0, 0), apart("n2", -time.Minute, ms, ms), apart("n3", 0, ms, ms)}, []string{"n2 behind 1m0s"}},
-		{"the asker", []Reading{apart("n1", 0, 0, 0), apart("n2", -time.Hour, ms, ms), apart("n3", -time.Hour, ms, ms)}, []string{"n1 ahead of 1h0m0s"}},
-		{"all of four", []Reading{apart("n1", 0, 0, 0), apart("n2", time.Hour, 0, 0), apart("n3", 2*time.Hour, 0, 0), apart("n4", 0, 0, 0)},
+		{"alone", []Reading{reading("n1", 0, 0, 0)}, nil},
+		{"in sync", []Reading{reading("n1", 0, 0, 0), reading("n2", 400*ms, ms, ms), reading("n3", -90*ms, ms, ms)}, nil},
+		{"one ahead", []Reading{reading("n1", 0, 0, 0), reading("n2", time.Hour, ms, ms), reading("n3", 0, ms, ms)}, []string{"n2 ahead of 1h0m0s"}},
+		{"one behind", []Reading{reading("n1", 0, 0, 0), reading("n2", -time.Minute, ms, ms), reading("n3", 0, ms, ms)}, []string{"n2 behind 1m0s"}},
+		{"the caller is ahead", []Reading{reading("n1", 0, 0, 0), reading("n2", -time.Hour, ms, ms), reading("n3", -time.Hour, ms, ms)}, []string{"n1 ahead of 1h0m0s"}},
+		{"two of four ahead", []Reading{reading("n1", 0, 0, 0), reading("n2", time.Hour, 0, 0), reading("n3", 2*time.Hour, 0, 0), reading("n4", 0, 0, 0)},
 			[]string{"n2 ahead of 1h0m0s", "n3 ahead of 2h0m0s"}},
-		{"within the doubt of a slow way", []Reading{apart("n1", 0, 0, 0), apart("n2", 0, 2*time.Second, 0)}, nil},
-		{"beyond it", []Reading{apart("n1", 0, 0, 0), apart("n2", 5*time.Second, 2*time.Second, 0)}, []string{"n2 ahead of 6s"}},
+		{"within the margin of a slow link", []Reading{reading("n1", 0, 0, 0), reading("n2", 0, 2*time.Second, 0)}, nil},
+		{"beyond the margin of a slow link", []Reading{reading("n1", 0, 0, 0), reading("n2", 5*time.Second, 2*time.Second, 0)}, []string{"n2 ahead of 6s"}},
 	} {
 		var got []string
 		for _, f := range Offsets(c.readings) {
@@ -204,7 +204,7 @@ func TestClocksThatAreTooFarApart(t *testing.T) {
 	}
 }
 
-func TestCompanionsMustFit(t *testing.T) {
+func TestCompanions(t *testing.T) {
 	rules := map[string]string{"mke": ">= 3.4, < 3.6"}
 	for _, c := range []struct {
 		value any
@@ -230,7 +230,7 @@ func TestCompanionsMustFit(t *testing.T) {
 	}
 }
 
-func TestSettingsMustBeAsAskedFor(t *testing.T) {
+func TestSettings(t *testing.T) {
 	rules := map[string]string{"read-only": "true", "workers": "5", "mode": "fast"}
 	if found := Settings(rules, map[string]any{"read-only": true, "workers": 5.0, "mode": "fast"}); found != nil {
 		t.Errorf("found %v", found)
@@ -241,7 +241,7 @@ func TestSettingsMustBeAsAskedFor(t *testing.T) {
 	}
 }
 
-func TestABackupMustBeRecentEnough(t *testing.T) {
+func TestBackupDue(t *testing.T) {
 	now := time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
 	const day = 24 * time.Hour
 	for _, c := range []struct {
@@ -264,9 +264,9 @@ func TestABackupMustBeRecentEnough(t *testing.T) {
 	}
 }
 
-func TestWhatMigrationsAndHooksCannotBeHeldByIsFoundWhereTheyRun(t *testing.T) {
+func TestLook_Confinement(t *testing.T) {
 	m := Here(t.TempDir())
-	missing := child.Lacking() // of the machine of this test
+	missing := child.Lacking() // on the test host
 	for _, programs := range []bool{false, true} {
 		found := 0
 		for _, f := range m.Look(Needs{Programs: programs}) {

@@ -2,12 +2,12 @@ package preflight
 
 import "github.com/theseusd/theseus/model"
 
-// Hard is a finding that refuses a start, whatever an operator accepts.
+// Hard returns a finding that refuses a start and cannot be ignored.
 func Hard(name, what, remedy string) model.Finding {
 	return model.Finding{Name: name, Severity: model.Hard, What: what, Remedy: remedy}
 }
 
-// Refuse is the error of a start that findings stand in the way of; nil: none does.
+// Refuse returns an error if any of the findings refuses a start.
 func Refuse(found []model.Finding) error {
 	kind := model.Refused
 	for _, f := range found {
@@ -25,7 +25,7 @@ func Refuse(found []model.Finding) error {
 	return nil
 }
 
-// Refusals are the findings that refuse a start, as people read them.
+// Refusals returns the messages of the findings that refuse a start.
 func Refusals(found []model.Finding) (messages []string) {
 	for _, f := range found {
 		if f.Refuses() {

@@ -6,8 +6,8 @@ import (
 	"github.com/theseusd/theseus/internal/fault"
 )
 
-// Wall is the wall clock that members compare. A build with FAULT=clock-ahead is a member
-// whose clock is an hour ahead.
+// Wall returns the wall-clock time that members compare. In a build with FAULT=clock-ahead it is an hour
+// ahead.
 func Wall() time.Time {
 	if fault.Is("clock-ahead") {
 		return time.Now().Add(time.Hour)

@@ -15,8 +15,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// pending is an upgrade before this one that is not completed.
-func (r *round) pending() ([]model.Finding, error) {
+// checkPrevious returns a finding if the previous upgrade is not completed.
+func (r *round) checkPrevious() ([]model.Finding, error) {
 	before := r.Release
 	if before == nil || before.Completed || r.Upgrade != nil && r.Upgrade.Archive.Version == before.Archive.Version {
 		return nil, nil
@@ -39,9 +39,9 @@ func (r *round) pending() ([]model.Finding, error) {
 		Measured: "the cluster is at " + r.Cluster.Version, Limit: before.Archive.Version, Remedy: remedy}}, nil
 }
 
-// leftover is what an upgrade before this one, completed, has yet to do with the
-// data. Once the next one begins nobody does it any more.
-func (r *round) leftover() ([]model.Finding, error) {
+// checkLeftoverMigrations returns a finding if the previous, completed upgrade has pending contract migrations. They no
+// longer run once the next upgrade starts.
+func (r *round) checkLeftoverMigrations() ([]model.Finding, error) {
 	before := r.Release
 	if before == nil || !before.Completed || r.Upgrade == nil || r.Upgrade.ID == before.ID {
 		return nil, nil
@@ -55,8 +55,8 @@ func (r *round) leftover() ([]model.Finding, error) {
 		Remedy: data.What}}, nil
 }
 
-// oversized finds a profile that the migrations of the package could not add to.
-func (r *round) oversized() ([]model.Finding, error) {
+// checkProfileSizes returns a finding if a profile is too large for the package's migrations to add to it.
+func (r *round) checkProfileSizes() ([]model.Finding, error) {
 	if r.Upgrade == nil || len(r.Upgrade.Archive.Migrations) == 0 {
 		return nil, nil
 	}
@@ -78,8 +78,9 @@ func (r *round) oversized() ([]model.Finding, error) {
 		Remedy: "remove params of it that are not needed, or accept this with --ignore migrations if the migrations do not write to it"}}, nil
 }
 
-// contract holds what the package asks for against what operators keep in profiles.
-func (r *round) contract() ([]model.Finding, error) {
+// checkRequirements checks the package's requirements against the companions and settings in the operators' profiles,
+// and against the last backup.
+func (r *round) checkRequirements() ([]model.Finding, error) {
 	if r.Upgrade == nil {
 		return nil, nil
 	}
@@ -112,14 +113,14 @@ func (r *round) params(profile string) (map[string]any, error) {
 	return p.Params, err
 }
 
-// backup finds none, or one that is too old. What the package does not ask for is
-// missed only by who leaves out the one that is made before a minor or major upgrade.
-func (r *round) backup(most time.Duration) ([]model.Finding, error) {
-	if most == 0 && (r.options.Backup != model.BackupNone || line(r.Cluster.Version) == line(r.Upgrade.Archive.Version)) {
+// backup returns a finding if the last backup is missing or too old. If the package requires none, it checks
+// only when the operator skips the automatic backup of a minor or major upgrade.
+func (r *round) backup(maxAge time.Duration) ([]model.Finding, error) {
+	if maxAge == 0 && (r.options.Backup != model.BackupNone || releaseLine(r.Cluster.Version) == releaseLine(r.Upgrade.Archive.Version)) {
 		return nil, nil
 	}
 	last, some, err := r.lastBackup()
-	return preflight.BackupDue(most, last, some, preflight.Wall()), err
+	return preflight.BackupDue(maxAge, last, some, preflight.Wall()), err
 }
 
 func (r *round) lastBackup() (made time.Time, some bool, err error) {
@@ -130,7 +131,7 @@ func (r *round) lastBackup() (made time.Time, some bool, err error) {
 	return made, !made.IsZero(), err
 }
 
-// data is how far the data of an upgrade is.
+// data returns the progress of an upgrade's migrations.
 func (r *round) data(up *model.Upgrade) (model.MigrationReport, error) {
 	var all []model.Job
 	err := r.checker.Records.View(func(v *fsm.View) (err error) {
@@ -143,17 +144,16 @@ func (r *round) data(up *model.Upgrade) (model.MigrationReport, error) {
 	return report.Migrations(r.Cluster, up, all), nil
 }
 
-// differing finds what an upgrade would end at before its second member goes: members
-// that take part and hold different records, whatever build they run (see agreed). Who
-// does not tell in time is compared then.
-func (r *round) differing(ctx context.Context) []model.Finding {
+// compareRecords returns findings for participants whose records differ, whichever builds they run. That would
+// fail the upgrade before its second turn. A member that does not answer in time is compared then instead.
+func (r *round) compareRecords(ctx context.Context) []model.Finding {
 	if len(r.answered) < 2 || r.forStage() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, compare.Limit)
 	defer cancel()
 	index, err := r.checker.Comparer.Mark(ctx)
-	if err != nil { // a start will end in the same
+	if err != nil { // a start would fail with the same error
 		return nil
 	}
 	digests, _ := r.checker.Comparer.Digests(ctx, r.answered, index)

@@ -13,13 +13,13 @@ import (
 	"github.com/theseusd/theseus/upgrader/trial"
 )
 
-// Cluster is what a Checker asks of the member's place in the cluster.
+// Cluster is the Checker's interface to the cluster.
 type Cluster interface {
 	peer.Caller
 	Voters() []string
-	// Propose commits a command and returns when it is applied here.
+	// Propose commits a command and returns once it is applied locally.
 	Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error)
-	// Handle answers the calls of other members.
+	// Handle registers the handler for a Call path.
 	Handle(path string, answer func(context.Context, json.RawMessage) (any, error))
 }
 
@@ -30,31 +30,30 @@ type Comparer interface {
 	Findings(members map[string]model.Member, digests map[string]string) []model.Finding
 }
 
-// Config is what a Checker is made of.
+// Config holds a Checker's dependencies.
 type Config struct {
 	Self       model.Member
 	Cluster    Cluster
 	Records    ledger.Log
 	Comparer   Comparer
-	TrialLimit func() time.Duration // for a trial run
+	TrialLimit func() time.Duration // the timeout of a trial run
 
-	// What this member says of itself: what stands in the way on its machine, what becomes of
-	// a trial run, and how much a migration has to do.
+	// This member's own checks: preflight on its host, the trial run, and migration estimates.
 	Machine       func(context.Context, Question) ([]model.Finding, error)
-	Prerequisites func(context.Context) []string // of a swap that do not hold
+	Prerequisites func(context.Context) []string // returns the unmet prerequisites of a swap
 	Try           func(context.Context, *model.Upgrade) trial.Result
 	Estimate      func(context.Context, *model.Upgrade, model.Migration) (program.Estimate, error)
 
-	// Services finds what the hosts say against the upgrade of services in a picture.
+	// Services returns the hosts' findings for an upgrade of services.
 	Services func(context.Context, ledger.Picture, model.Options) []model.Finding
 	// Restarting, if set, returns a finding while a rolling restart of the members runs.
 	Restarting func() ([]model.Finding, error)
 }
 
-// Checker finds out whether the cluster is ready for an upgrade, and answers for this member.
+// Checker checks whether the cluster is ready for an upgrade, and answers other members' checks.
 type Checker struct{ Config }
 
-// New makes a Checker, and registers what it answers to other members.
+// New returns a Checker and registers its handlers for calls from other members.
 func New(config Config) *Checker {
 	c := &Checker{config}
 	c.Cluster.Handle(pathMachine, c.answerMachine)

@@ -16,22 +16,21 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// estimates is what the members say of the migrations that are staged.
+// estimates collects the members' estimates for the staged migrations.
 type estimates struct {
 	checker *Checker
 	upgrade *model.Upgrade
 	options model.Options
 
-	mu    sync.Mutex // held for what follows
-	best  map[string]Estimate
-	why   map[string]string // there is no estimate of a migration
-	found []model.Finding
+	mu      sync.Mutex // guards the fields below
+	slowest map[string]Estimate
+	why     map[string]string // by migration, why it has no estimate
+	found   []model.Finding
 }
 
-// tryMigrations has every member that may lead, and so run them, try the migrations
-// that are staged.
+// tryMigrations has every voter estimate the staged migrations, since any of them may lead and run them.
 func (c *Checker) tryMigrations(ctx context.Context, p ledger.Picture, o model.Options, within time.Duration) *estimates {
-	e := &estimates{checker: c, upgrade: p.Upgrade, options: o, best: map[string]Estimate{}, why: map[string]string{}}
+	e := &estimates{checker: c, upgrade: p.Upgrade, options: o, slowest: map[string]Estimate{}, why: map[string]string{}}
 	if p.Upgrade == nil || len(rollout.Unfinished(p.Upgrade, model.Expand, model.Migrate)) == 0 {
 		return e
 	}
@@ -45,7 +44,7 @@ func (c *Checker) tryMigrations(ctx context.Context, p ledger.Picture, o model.O
 	return e
 }
 
-// ask has one member estimate. One that does not answer is found elsewhere.
+// ask requests one member's estimates. Other checks report a member that does not answer.
 func (e *estimates) ask(ctx context.Context, m model.Member, within time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, within+peer.Limit)
 	defer cancel()
@@ -60,7 +59,7 @@ func (e *estimates) ask(ctx context.Context, m model.Member, within time.Duratio
 	}
 }
 
-// add keeps the estimate of the member that took longest: any may come to lead.
+// add keeps the slowest estimate, since any member may become the leader.
 func (e *estimates) add(m model.Member, one Estimate) {
 	switch {
 	case one.Unfit:
@@ -69,13 +68,13 @@ func (e *estimates) add(m model.Member, one Estimate) {
 			Remedy: "stage a package whose migrations run on " + m.Platform + " without other files, or fix the cause"})
 	case one.Error != "":
 		e.why[one.Name] = m.Name + ": " + one.Error
-	case one.Took >= e.best[one.Name].Took:
-		e.best[one.Name] = one
+	case one.Took >= e.slowest[one.Name].Took:
+		e.slowest[one.Name] = one
 	}
 }
 
-// Migrations says of the migrations that are staged where they cannot be run, how
-// much they have to do and how long that takes.
+// Migrations returns findings for the members that cannot run the staged migrations, or else an estimate of
+// their size and duration.
 func (c *Checker) Migrations(ctx context.Context, p ledger.Picture, o model.Options) []model.Finding {
 	e := c.tryMigrations(ctx, p, o, estimateLimit)
 	if e.upgrade == nil {
@@ -97,10 +96,10 @@ func (c *Checker) Migrations(ctx context.Context, p ledger.Picture, o model.Opti
 
 func (e *estimates) missing(names []string) string {
 	for _, name := range names {
-		if _, told := e.best[name]; told {
+		if _, ok := e.slowest[name]; ok {
 			continue
 		}
-		if why, said := e.why[name]; said {
+		if why, reported := e.why[name]; reported {
 			return fmt.Sprintf("%s on %s", name, why)
 		}
 		return name + ": no member that may run it has answered"
@@ -108,7 +107,7 @@ func (e *estimates) missing(names []string) string {
 	return ""
 }
 
-// writeCost is the median of what writes of nothing take now.
+// writeCost measures the median duration of an empty write.
 func (c *Checker) writeCost(ctx context.Context) (time.Duration, error) {
 	var took []time.Duration
 	for range samples {
@@ -122,14 +121,13 @@ func (c *Checker) writeCost(ctx context.Context) (time.Duration, error) {
 	return took[samples/2], nil
 }
 
-// forecast is how long it all takes at least: to read everything once, as the
-// estimate did, and a commit for each write, which takes longer the more is in it.
-// In the background it rests as long as it works.
+// forecast estimates the minimum duration: one full read, as measured, plus an empty commit per write. In
+// background mode a migration pauses for as long as it works.
 func (e *estimates) forecast(names []string, cost time.Duration) model.Finding {
 	var items, commits int64
 	var read time.Duration
 	for _, name := range names {
-		one := e.best[name]
+		one := e.slowest[name]
 		items, commits, read = items+one.Items, commits+one.Commits, read+one.Took
 	}
 	complete := read + time.Duration(commits)*cost
@@ -145,7 +143,7 @@ func (e *estimates) forecast(names []string, cost time.Duration) model.Finding {
 		Remedy:   "choose with `--mode complete` or `--mode background`"}
 }
 
-// roughly is d as precisely as one knows it.
+// roughly formats d with a precision that suits an estimate.
 func roughly(d time.Duration) string {
 	switch {
 	case d < time.Second:

@@ -14,10 +14,10 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout/sample"
 )
 
-// told are members by what they answer; the others are down.
-type told map[string]Estimate
+// fakeEstimates holds each member's estimate. Members without one are down.
+type fakeEstimates map[string]Estimate
 
-func (m told) Call(_ context.Context, member, _ string, _, out any) error {
+func (m fakeEstimates) Call(_ context.Context, member, _ string, _, out any) error {
 	e, up := m[member]
 	if !up {
 		return errors.New("connection refused")
@@ -26,17 +26,19 @@ func (m told) Call(_ context.Context, member, _ string, _, out any) error {
 	return nil
 }
 
-func (told) Voters() []string                                                   { return nil }
-func (told) Propose(context.Context, fsm.Command) (fsm.Answer, error)           { return fsm.Answer{}, nil }
-func (told) Handle(string, func(context.Context, json.RawMessage) (any, error)) {}
+func (fakeEstimates) Voters() []string { return nil }
+func (fakeEstimates) Propose(context.Context, fsm.Command) (fsm.Answer, error) {
+	return fsm.Answer{}, nil
+}
+func (fakeEstimates) Handle(string, func(context.Context, json.RawMessage) (any, error)) {}
 
 // applied is a log without records.
 type applied struct{ ledger.Log }
 
 func (applied) Applied() uint64 { return 1 }
 
-func TestTheForecastIsOfTheSlowestMember(t *testing.T) {
-	c := &Checker{Config{Cluster: told{
+func TestForecast_UsesSlowestMember(t *testing.T) {
+	c := &Checker{Config{Cluster: fakeEstimates{
 		"n1": {Name: sample.Form, Items: 10, Commits: 1, Took: time.Minute},
 		"n2": {Name: sample.Form, Items: 1200, Commits: 12, Took: 2 * time.Minute},
 	}, Records: applied{}}}

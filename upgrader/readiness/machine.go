@@ -9,34 +9,34 @@ import (
 	"github.com/theseusd/theseus/upgrader/preflight"
 )
 
-// pathMachine asks a member what stands in the way of an upgrade on its machine.
+// pathMachine asks a member to run the preflight checks on its host.
 const pathMachine = "/upgrade/preflight"
 
-// Question asks a member about an upgrade's needs; empty: nothing is staged.
+// Question carries an upgrade's requirements to a member. It is empty if nothing is staged.
 type Question struct {
-	Image   string `json:"image,omitempty"`   // of the member's platform
-	Archive string `json:"archive,omitempty"` // its digest
+	Image   string `json:"image,omitempty"`   // for the member's platform
+	Archive string `json:"archive,omitempty"` // the package's digest
 	Size    int64  `json:"size,omitempty"`
-	Disk    int64  `json:"disk,omitempty"` // that the package asks for
+	Disk    int64  `json:"disk,omitempty"` // required by the package
 	Memory  int64  `json:"memory,omitempty"`
 }
 
-// Answer is what a member finds on its machine.
+// Answer holds a member's preflight findings, and when it received and answered the request.
 type Answer struct {
 	Heard    time.Time       `json:"heard"` // by the member's wall clock
 	Said     time.Time       `json:"said"`
 	Findings []model.Finding `json:"findings"`
 }
 
-// PathReady asks a member of any build whether its prerequisites hold for an image.
+// PathReady asks a member whether it meets the prerequisites for an image. Every build supports it.
 const PathReady = "/upgrade/ready"
 
-// ReadyQuestion is about an image of the member's platform.
+// ReadyQuestion names an image for the member's platform.
 type ReadyQuestion struct {
 	Image string `json:"image"`
 }
 
-// AsksFor is what an archive needs of every machine.
+// AsksFor returns a package's requirements for every host.
 func AsksFor(a model.Archive) Question {
 	q := Question{Archive: a.Digest, Size: a.Size}
 	if a.Rules != nil {
@@ -59,7 +59,7 @@ func (c *Checker) answerMachine(ctx context.Context, in json.RawMessage) (any, e
 	return a, nil
 }
 
-// answerReady is for members of earlier builds, which ask no more.
+// answerReady serves members of earlier builds, which do not call pathMachine.
 func (c *Checker) answerReady(ctx context.Context, in json.RawMessage) (any, error) {
 	var q ReadyQuestion
 	if err := json.Unmarshal(in, &q); err != nil {
@@ -67,7 +67,7 @@ func (c *Checker) answerReady(ctx context.Context, in json.RawMessage) (any, err
 	}
 	found := []string{}
 	if q.Image == c.Self.Image {
-		return found, nil // it was brought there by hand: nothing of it will change
+		return found, nil // already upgraded by hand, so nothing will change here
 	}
 	for _, w := range c.Prerequisites(ctx) {
 		found = append(found, c.Self.Name+": "+w)

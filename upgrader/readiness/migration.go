@@ -13,34 +13,32 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// pathEstimate asks a member to estimate what the migrations that are staged have to do.
+// pathEstimate asks a member to estimate the work of the staged migrations.
 const pathEstimate = "/upgrade/estimate"
 
 const (
-	// estimateLimit is how long the migrations of a package may take to estimate
-	// their work, for a report that people ask for.
+	// estimateLimit is the timeout for a package's estimates in a check report.
 	estimateLimit = 20 * time.Second
-	// runnableLimit is how long they are let run before a start, which only has to
-	// know that they can be run.
+	// runnableLimit is the timeout before a start, which only checks that the migrations can be executed.
 	runnableLimit = 3 * time.Second
 	// samples is how many writes are timed.
 	samples = 5
 )
 
-// EstimateQuestion is about the migrations of an upgrade.
+// EstimateQuestion requests estimates for an upgrade's migrations.
 type EstimateQuestion struct {
 	ledger.Question
 	Within time.Duration `json:"within"`
 }
 
-// Estimate is what a migration says of its work on one member.
+// Estimate is a migration's estimate of its work on one member.
 type Estimate struct {
 	Name    string        `json:"name"`
 	Items   int64         `json:"items"`
 	Commits int64         `json:"commits"`
-	Took    time.Duration `json:"took"`  // to read it all
+	Took    time.Duration `json:"took"`  // time to read all items
 	Error   string        `json:"error"` // why there is no estimate, or ""
-	Unfit   bool          `json:"unfit"` // it cannot even be run there
+	Unfit   bool          `json:"unfit"` // it cannot be executed on this member
 }
 
 func (c *Checker) answerEstimate(ctx context.Context, in json.RawMessage) (any, error) {
@@ -61,15 +59,15 @@ func (c *Checker) answerEstimate(ctx context.Context, in json.RawMessage) (any, 
 	return all, nil
 }
 
-// estimateOne has one migration estimate its work. One that ran, however that ended,
-// can be run: it may be that it has no way to estimate.
+// estimateOne runs one migration's estimate. A migration that starts is runnable whatever its exit status,
+// since it may not support estimates.
 func (c *Checker) estimateOne(ctx context.Context, up *model.Upgrade, m model.Migration) Estimate {
 	if ctx.Err() != nil {
 		return Estimate{Name: m.Name, Error: "the migrations before it took all the time"}
 	}
 	began := time.Now()
-	told, err := c.Estimate(ctx, up, m)
-	e := Estimate{Name: m.Name, Items: told.Items, Commits: told.Commits, Took: time.Since(began)}
+	estimate, err := c.Estimate(ctx, up, m)
+	e := Estimate{Name: m.Name, Items: estimate.Items, Commits: estimate.Commits, Took: time.Since(began)}
 	if err != nil {
 		var ended *exec.ExitError
 		e.Error, e.Unfit = ledger.Brief(err), !errors.As(err, &ended) && ctx.Err() == nil

@@ -9,23 +9,22 @@ import (
 	"github.com/theseusd/theseus/upgrader/start"
 )
 
-// What stands in the way of an upgrade is gathered here and nowhere else: what the records say
-// (start.Against), what each machine finds (Config.Machine), and what this package finds of all
-// members together. A start is refused by it, at once or when it was scheduled for; a check
-// reports all of it; a plan and a stage ask for the part that they can know. So a check that is
-// ok means a start that is accepted, and both speak in the same words.
+// All obstacles to an upgrade are gathered here: from the records (start.Against), from each host
+// (Config.Machine), and from the checks across members. They refuse an immediate or a scheduled start. A
+// check reports all of them, and plan and stage use subsets. A passed check therefore means an accepted
+// start, and both use the same messages.
 
-// Extent is how much is looked at.
+// Extent selects how many checks are run.
 type Extent int
 
 const (
-	Records    Extent = iota // no member is asked
-	Quickly                  // members are, unless something refuses before
-	Everything               // whatever refuses
+	Records    Extent = iota // check only the records
+	Quickly                  // also ask the members, unless the records already refuse the start
+	Everything               // run all checks, even after a refusal
 )
 
-// Obstacles finds what stands in the way of starting what is staged as o asks, and
-// returns the options as they would be on record. It changes nothing.
+// Obstacles returns the effective options and the findings for a start of the staged upgrade with request o.
+// It changes nothing.
 func (c *Checker) Obstacles(ctx context.Context, p ledger.Picture, o start.Request, e Extent) (model.Options, []model.Finding, error) {
 	options, found := start.Against(p, c.Cluster.Voters(), o)
 	if e != Records && c.Restarting != nil && !start.InProgress(p) {
@@ -51,7 +50,7 @@ func (c *Checker) Obstacles(ctx context.Context, p ledger.Picture, o start.Reque
 			found = append(found, start.Undoable(p.Upgrade)...)
 			found = append(found, start.Binding(p)...)
 		}
-	case preflight.Refuse(found) == nil: // nothing else may be in the way of the migrations
+	case preflight.Refuse(found) == nil: // try the migrations only if nothing else refuses the start
 		found = append(found, c.tryMigrations(ctx, p, options, runnableLimit).found...)
 	}
 	return options, found, nil

@@ -15,9 +15,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// sparing has the advice to leave out who does not answer name what that takes in
-// this cluster: with them down a restart may cost the quorum.
-func (r *round) sparing() {
+// addQuorumAdvice adds --ignore quorum to the advice to exclude unreachable members, if a restart without them would
+// lose the quorum.
+func (r *round) addQuorumAdvice() {
 	if !slices.ContainsFunc(r.found, func(f model.Finding) bool { return f.Name == preflight.Unreachable }) {
 		return
 	}
@@ -44,9 +44,8 @@ func (r *round) sparing() {
 	}
 }
 
-// steady finds, with the numbers, when a restart would leave too few voters to
-// write because others are left out and down.
-func (c *Checker) steady(ctx context.Context, p ledger.Picture, o model.Options) []model.Finding {
+// checkQuorum returns a finding if a restart would lose the quorum because excluded voters are down.
+func (c *Checker) checkQuorum(ctx context.Context, p ledger.Picture, o model.Options) []model.Finding {
 	if len(o.Exclude) == 0 {
 		return nil
 	}
@@ -56,7 +55,7 @@ func (c *Checker) steady(ctx context.Context, p ledger.Picture, o model.Options)
 		return !slices.Contains(o.Exclude, id) || !slices.Contains(voters, id)
 	})
 	var lacking rollout.Lacking
-	var mu sync.Mutex // held for lacking
+	var mu sync.Mutex // guards lacking
 	peer.Everyone(ctx, gone.Members, func(ctx context.Context, m model.Member) []string {
 		if _, err := peer.Ask(ctx, c.Cluster, m.ID); err != nil {
 			mu.Lock()

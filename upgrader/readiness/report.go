@@ -23,9 +23,8 @@ import (
 // pathCheck asks a member for a trial run now.
 const pathCheck = "/upgrade/check"
 
-// Report reports everything that stands in the way of a start with the run options
-// in body: every member that takes part is looked at, and those that could go try out
-// what is staged, all at once. Nothing is recorded, nothing is changed.
+// Report returns every obstacle to a start with the run options in body. It checks every participant, and
+// runs the trial runs in parallel on those without hard findings. It records and changes nothing.
 func (c *Checker) Report(ctx context.Context, body []byte) (model.CheckReport, error) {
 	o, err := start.Parse(body, time.Now())
 	if err != nil {
@@ -42,9 +41,9 @@ func (c *Checker) Report(ctx context.Context, body []byte) (model.CheckReport, e
 	return c.tryAll(ctx, start.Inspectable(p), options, found), nil
 }
 
-// tryAll makes the report of what was found and of the trial runs.
+// tryAll runs the trial runs, and builds the report from their results and found.
 func (c *Checker) tryAll(ctx context.Context, p ledger.Picture, o model.Options, found []model.Finding) model.CheckReport {
-	r := model.CheckReport{Findings: of("", found), Members: []model.CheckMember{}}
+	r := model.CheckReport{Findings: findingsOf("", found), Members: []model.CheckMember{}}
 	if p.Upgrade != nil {
 		r.Version, r.Archive = p.Upgrade.Archive.Version, "sha256:"+p.Upgrade.Archive.Digest
 	}
@@ -57,9 +56,9 @@ func (c *Checker) tryAll(ctx context.Context, p ledger.Picture, o model.Options,
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var wg sync.WaitGroup
-	var mu sync.Mutex // held for r
+	var mu sync.Mutex // guards r
 	for _, m := range p.Members {
-		row := model.CheckMember{ID: m.ID, Name: m.Name, Findings: of(m.Name, found)}
+		row := model.CheckMember{ID: m.ID, Name: m.Name, Findings: findingsOf(m.Name, found)}
 		wg.Go(func() {
 			c.checkOne(ctx, p, o, m, &row)
 			mu.Lock()
@@ -73,8 +72,8 @@ func (c *Checker) tryAll(ctx context.Context, p ledger.Picture, o model.Options,
 	return r
 }
 
-// of are the findings of one member, or of the cluster as a whole.
-func of(member string, found []model.Finding) []model.Finding {
+// findingsOf returns the findings of one member, or of the cluster if member is "".
+func findingsOf(member string, found []model.Finding) []model.Finding {
 	own := []model.Finding{}
 	for _, f := range found {
 		if f.Member == member {
@@ -84,8 +83,7 @@ func of(member string, found []model.Finding) []model.Finding {
 	return own
 }
 
-// checkOne has one member try out what is staged, unless it is clear already that
-// it cannot.
+// checkOne runs the trial run on one member, or notes why it is skipped.
 func (c *Checker) checkOne(ctx context.Context, p ledger.Picture, o model.Options, m model.Member, row *model.CheckMember) {
 	switch {
 	case slices.Contains(o.Exclude, m.ID):
@@ -122,7 +120,7 @@ func (c *Checker) checkOne(ctx context.Context, p ledger.Picture, o model.Option
 	row.Replayed, row.Note, row.Took = t.Replayed, t.Note, t.Took.Round(time.Millisecond).String()
 }
 
-// findAbsent finds that a member that an upgrade under way needs is down.
+// findAbsent adds a finding if a participant of the running upgrade is down or unhealthy.
 func (c *Checker) findAbsent(ctx context.Context, p ledger.Picture, m model.Member, row *model.CheckMember) {
 	if part := p.Upgrade.Member(m.ID); part == nil || !rollout.Included(*part) {
 		return
@@ -136,9 +134,9 @@ func (c *Checker) findAbsent(ctx context.Context, p ledger.Picture, m model.Memb
 	}
 }
 
-// noTrial says why there was no trial run on a member.
+// noTrial returns the finding for a member whose trial run could not be requested.
 func noTrial(m model.Member, err error) model.Finding {
-	f := silentMember(m, err)
+	f := unreachableMember(m, err)
 	if peer.IsAnswer(err) {
 		f = model.Finding{Name: preflight.Trial, Severity: model.Hard, What: fmt.Sprintf("no trial run: %v", err), Remedy: "try again; its log may say more"}
 	}
@@ -157,8 +155,8 @@ func (c *Checker) answerCheck(ctx context.Context, in json.RawMessage) (any, err
 	return c.Try(ctx, up), nil
 }
 
-// line is the release line of a version: 3.3 of 3.3.4.
-func line(version string) string {
+// releaseLine returns the release line of a version: 3.3 for 3.3.4.
+func releaseLine(version string) string {
 	major, rest, _ := strings.Cut(strings.TrimPrefix(version, "v"), ".")
 	minor, _, _ := strings.Cut(rest, ".")
 	return major + "." + minor

@@ -18,20 +18,20 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// round is one look at all members that take part in an upgrade, before it.
+// round is one preflight check of all participants in an upgrade.
 type round struct {
 	checker *Checker
 	ledger.Picture
 	options model.Options
 
-	mu       sync.Mutex // held for what follows
+	mu       sync.Mutex // guards the fields below
 	found    []model.Finding
 	readings []preflight.Reading
 	answered []model.Member
 }
 
-// Members gathers what stands in the way of what is staged, or of any upgrade
-// when nothing is. It changes nothing.
+// Members checks all participants for obstacles to the staged upgrade, or to any upgrade if none is staged.
+// It changes nothing.
 func (c *Checker) Members(ctx context.Context, p ledger.Picture, o model.Options) ([]model.Finding, error) {
 	p, err := ledger.Ledger{Records: c.Records}.WithPast(p, p.Above)
 	if err != nil {
@@ -40,38 +40,38 @@ func (c *Checker) Members(ctx context.Context, p ledger.Picture, o model.Options
 	r := &round{checker: c, Picture: p, options: o}
 	if kind.Of(p.Upgrade).HasPasses {
 		r.found = c.Services(ctx, p, o)
-		r.weigh()
+		r.applyIgnores()
 		return r.found, nil
 	}
 	peer.Everyone(ctx, r.Without(o.Exclude...).Members, func(ctx context.Context, m model.Member) []string {
 		r.gather(ctx, m)
 		return nil
 	})
-	r.sparing()
+	r.addQuorumAdvice()
 	r.found = append(r.found, preflight.Offsets(r.readings)...)
-	r.found = append(r.found, c.steady(ctx, p, o)...)
-	r.found = append(r.found, r.differing(ctx)...)
-	for _, look := range []func() ([]model.Finding, error){r.pending, r.leftover, r.contract, r.oversized} {
+	r.found = append(r.found, c.checkQuorum(ctx, p, o)...)
+	r.found = append(r.found, r.compareRecords(ctx)...)
+	for _, look := range []func() ([]model.Finding, error){r.checkPrevious, r.checkLeftoverMigrations, r.checkRequirements, r.checkProfileSizes} {
 		found, err := look()
 		if err != nil {
 			return nil, err
 		}
 		r.found = append(r.found, found...)
 	}
-	r.weigh()
+	r.applyIgnores()
 	slices.SortFunc(r.found, func(a, b model.Finding) int {
 		return cmp.Or(strings.Compare(a.Member, b.Member), strings.Compare(a.Name, b.Name), strings.Compare(a.What, b.What))
 	})
 	return r.found, nil
 }
 
-// gather collects what there is of one member.
+// gather collects the findings for one member.
 func (r *round) gather(ctx context.Context, m model.Member) {
 	reading, found, err := r.ask(ctx, m)
-	if err != nil && r.options.Await == 0 { // else it may come later
-		found = append(found, r.silent(m, err))
+	if err != nil && r.options.Await == 0 { // with --await, it may come back later
+		found = append(found, r.unreachableFinding(m, err))
 	}
-	found = append(found, r.known(m)...)
+	found = append(found, r.recordFindings(m)...)
 	for i := range found {
 		found[i].Member = m.Name
 	}
@@ -86,7 +86,7 @@ func (r *round) gather(ctx context.Context, m model.Member) {
 	}
 }
 
-// ask has a member look at its machine. One of an earlier build knows less.
+// ask has a member check its host. An earlier build supports fewer checks.
 func (r *round) ask(ctx context.Context, m model.Member) (preflight.Reading, []model.Finding, error) {
 	asked, began := preflight.Wall(), time.Now()
 	var a Answer
@@ -110,24 +110,24 @@ func (r *round) question(m model.Member) Question {
 	return q
 }
 
-// askEarlier asks what every build answers.
+// askEarlier runs the checks that every build supports.
 func (r *round) askEarlier(ctx context.Context, m model.Member) (found []model.Finding, err error) {
-	var said []string
+	var reported []string
 	if _, err := peer.Ask(ctx, r.checker.Cluster, m.ID); err != nil {
 		return nil, err
 	}
-	if err := r.checker.Cluster.Call(ctx, m.ID, PathReady, ReadyQuestion{Image: r.question(m).Image}, &said); err != nil {
+	if err := r.checker.Cluster.Call(ctx, m.ID, PathReady, ReadyQuestion{Image: r.question(m).Image}, &reported); err != nil {
 		return nil, err
 	}
-	for _, what := range said {
+	for _, what := range reported {
 		found = append(found, model.Finding{Name: preflight.Prerequisites, Severity: model.Hard, What: strings.TrimPrefix(what, m.Name+": ")})
 	}
 	return append(found, model.Finding{Name: preflight.Earlier, Severity: model.Advice, What: "it runs an earlier build, which checks only its binary",
 		Measured: m.Version, Remedy: "check its disk, memory and clock by hand"}), nil
 }
 
-// silentMember is a member that takes part, and does not answer or says why it cannot.
-func silentMember(m model.Member, err error) model.Finding {
+// unreachableMember returns the finding for a participant that does not answer or is unhealthy.
+func unreachableMember(m model.Member, err error) model.Finding {
 	f, help := peer.Finding(m, err), "start it"
 	if peer.IsAnswer(err) {
 		help = "fix that"
@@ -137,20 +137,20 @@ func silentMember(m model.Member, err error) model.Finding {
 	return f
 }
 
-// silent is silentMember with what a start can do about it, and a stage cannot.
-func (r *round) silent(m model.Member, err error) model.Finding {
-	f := silentMember(m, err)
+// unreachableFinding is like unreachableMember, but also suggests --await, except for a staging.
+func (r *round) unreachableFinding(m model.Member, err error) model.Finding {
+	f := unreachableMember(m, err)
 	if !r.forStage() {
 		f.Remedy += "; or start with --await 30m to wait for it"
 	}
 	return f
 }
 
-// forStage reports whether the round is for an archive on its way: it restarts nobody.
+// forStage reports whether the round is for a staging, which restarts no member.
 func (r *round) forStage() bool { return r.Upgrade != nil && r.Upgrade.ID == "" }
 
-// known is what the records say of a member.
-func (r *round) known(m model.Member) (found []model.Finding) {
+// recordFindings returns the findings that follow from a member's record.
+func (r *round) recordFindings(m model.Member) (found []model.Finding) {
 	for _, issue := range m.Issues {
 		if issue == rollout.LostBinary(m) {
 			continue // an upgrade needs no previous binary
@@ -158,7 +158,7 @@ func (r *round) known(m model.Member) (found []model.Finding) {
 		found = append(found, model.Finding{Name: preflight.Issues, Severity: model.Soft, What: issue, Remedy: "fix the cause"})
 	}
 	if r.Upgrade == nil || m.Version == r.Upgrade.Archive.Version || m.Image == r.Upgrade.Archive.Images[m.Platform] {
-		return found // what it was staged for does not change
+		return found // it already runs the target
 	}
 	alone := r.Picture
 	alone.Members = map[string]model.Member{m.ID: m}
@@ -169,14 +169,14 @@ func (r *round) known(m model.Member) (found []model.Finding) {
 	return found
 }
 
-// weigh marks what the order accepts, and has the rest name the way to accept it.
-func (r *round) weigh() {
+// applyIgnores marks the soft findings that the run options ignore, and adds the --ignore hint to the others.
+func (r *round) applyIgnores() {
 	for i, f := range r.found {
 		switch {
 		case f.Severity != model.Soft:
 		case slices.Contains(r.options.Ignore, f.Name):
 			r.found[i].Ignored = true
-		case f.Name != preflight.Quorum: // which says so itself
+		case f.Name != preflight.Quorum: // its remedy already has the hint
 			r.found[i].Remedy += "; or accept it with --ignore " + f.Name
 		}
 	}

@@ -10,12 +10,12 @@ import (
 	"github.com/theseusd/theseus/upgrader/rollout"
 )
 
-// An upgrade that failed with a member that cannot be rolled back has one way left, which is
-// to start it again.
-func TestWhoCannotBeRolledBackCanGoForward(t *testing.T) {
+// A lost previous binary must not refuse a start: if a rollback is impossible, starting again is the only way
+// out.
+func TestRound_IgnoresLostBinary(t *testing.T) {
 	r := new(round)
 	m := model.Member{Issues: []string{rollout.Unkept(errors.New("the file is missing")), "its log cannot be written"}}
-	if found := r.known(m); len(found) != 1 || found[0].Name != preflight.Issues || found[0].What != m.Issues[1] {
+	if found := r.recordFindings(m); len(found) != 1 || found[0].Name != preflight.Issues || found[0].What != m.Issues[1] {
 		t.Errorf("%+v", found)
 	}
 	if len(m.Issues) != 2 {
@@ -23,14 +23,14 @@ func TestWhoCannotBeRolledBackCanGoForward(t *testing.T) {
 	}
 }
 
-// Who answers what is wrong with it is up: to start it would not help.
-func TestAMemberThatSaysWhatIsWrongIsNotSaidToBeDown(t *testing.T) {
+// A member that returns an error is up, so the remedy is not to start it.
+func TestRound_UnhealthyIsNotDown(t *testing.T) {
 	r, m := new(round), model.Member{Name: "n2", Raft: "n2:8093"}
 	for err, want := range map[error]string{
 		errors.New("connection refused"): "n2: does not answer on n2:8093: connection refused: start it; or leave it out with --exclude n2,",
 		model.Problemf(model.Unavailable, "it cannot write to its log: no space left on device"): "n2: is not healthy: it cannot write to its log: no space left on device: fix that; or leave it out with --exclude n2,",
 	} {
-		if got := r.silent(m, err).String(); !strings.HasPrefix(got, want) {
+		if got := r.unreachableFinding(m, err).String(); !strings.HasPrefix(got, want) {
 			t.Errorf("%s\nwant %s", got, want)
 		}
 	}

@@ -12,11 +12,11 @@ import (
 	"github.com/theseusd/theseus/upgrader/preflight"
 )
 
-// CanTake asks every member, before an archive is sent, what a start would ask it: not of what
-// may be put right until then, but of what keeps it from taking the archive.
+// CanTake returns an error if a member could not accept the package. It runs a start's checks before the
+// upload, and ignores the findings that can be fixed between staging and start.
 func (c *Checker) CanTake(ctx context.Context, p ledger.Picture, a model.Archive) error {
-	if a.OfServices() { // each member answers for its room when the archive is announced
-		return refuse(c.silent(ctx, p))
+	if a.OfServices() { // each member checks its disk space when the package is announced
+		return refuse(c.findUnreachable(ctx, p))
 	}
 	p.Release, p.Upgrade = p.Daemon().Record(), &model.Upgrade{Archive: a, Phase: model.PhaseStaged}
 	found, err := c.Members(ctx, p, model.Options{})
@@ -28,14 +28,14 @@ func (c *Checker) CanTake(ctx context.Context, p ledger.Picture, a model.Archive
 	return refuse(found)
 }
 
-// silent finds the members that could not take a copy of an archive now.
-func (c *Checker) silent(ctx context.Context, p ledger.Picture) (found []model.Finding) {
+// findUnreachable returns findings for the members that are down or unhealthy.
+func (c *Checker) findUnreachable(ctx context.Context, p ledger.Picture) (found []model.Finding) {
 	var mu sync.Mutex // guards found
 	peer.Everyone(ctx, p.Members, func(ctx context.Context, m model.Member) []string {
 		if _, err := peer.Ask(ctx, c.Cluster, m.ID); err != nil {
 			mu.Lock()
 			defer mu.Unlock()
-			f := silentMember(m, err)
+			f := unreachableMember(m, err)
 			f.Member = m.Name
 			found = append(found, f)
 		}

@@ -16,12 +16,11 @@ import (
 	"github.com/theseusd/theseus/upgrader/schedule"
 )
 
-// outcomeOf is what an upgrade has come to.
 func outcomeOf(u model.Upgrade) model.Outcome { return report.Summary(u, nil).Outcome }
 
-// lacking reports whether an upgrade has come to something that it has no receipt for. One of
-// theseusd that members did not probe has none: it began before every member could.
-func lacking(v *fsm.View, u *model.Upgrade, past bool) (bool, error) {
+// needsReceipt reports whether an upgrade's outcome still needs a receipt. An upgrade of theseusd without probes
+// gets none, since it began before every member supported them.
+func needsReceipt(v *fsm.View, u *model.Upgrade, past bool) (bool, error) {
 	if u == nil || len(u.Impact) == 0 && !(!kind.Of(u).MovesCluster && u.Runs > 0) || outcomeOf(*u) == "" || !past && !ended(u) {
 		return false, nil
 	}
@@ -32,13 +31,13 @@ func lacking(v *fsm.View, u *model.Upgrade, past bool) (bool, error) {
 	return r.Outcome != outcomeOf(*u), err
 }
 
-// ended reports whether nothing happens to an upgrade any more by itself, but for its completion.
+// ended reports whether an upgrade has no automatic step left, except its completion.
 func ended(u *model.Upgrade) bool {
 	reverts := slices.ContainsFunc(u.Members, func(row model.Progress) bool { return row.Step == model.StepReverting })
 	return u.Turn == nil && !reverts && (u.Phase == model.PhaseFinished || u.Phase == model.PhaseFailed)
 }
 
-// receiptOf is all but who signs it, and when.
+// receiptOf builds a receipt, except for its signer and signing time.
 func receiptOf(v *fsm.View, p ledger.Picture, u model.Upgrade) (r model.Receipt, err error) {
 	last, some, err := fsm.Past{View: v}.LastReceipt()
 	if err != nil {
@@ -82,8 +81,8 @@ func memberOf(u model.Upgrade, row model.Progress, name string) model.ReceiptMem
 	return m
 }
 
-// treesOf returns the tree that an instance ran before an upgrade and, if it ended on the new
-// one, that too. Of a host that has failed only its own report tells.
+// treesOf returns the tree that an instance ran before an upgrade and, if it ended on the new one, that too.
+// For a failed host this relies on the host's own report.
 func treesOf(u *model.Upgrade, row model.Progress, m model.Member) []model.Executable {
 	ran := []model.Executable{{Version: row.From, Image: row.Image}}
 	target, in := pass.Target(u, row), m.Instance(row.Service)
@@ -93,12 +92,12 @@ func treesOf(u *model.Upgrade, row model.Progress, m model.Member) []model.Execu
 	return ran
 }
 
-// actsLooked is how many lines about upgrades are searched for the one that started one.
-const actsLooked = 1000
+// auditSearchLimit is how many audit entries about upgrades are searched for the start.
+const auditSearchLimit = 1000
 
-// approvalOf is the line of the audit trail by which an upgrade was started, or scheduled.
+// approvalOf returns the audit entry that started or scheduled an upgrade.
 func approvalOf(v *fsm.View, u model.Upgrade) (model.Approval, error) {
-	acts, err := fsm.Past{View: v}.ActsOf(model.AuditUpgrade, 0, actsLooked)
+	acts, err := fsm.Past{View: v}.ActsOf(model.AuditUpgrade, 0, auditSearchLimit)
 	if err != nil {
 		return model.Approval{}, err
 	}

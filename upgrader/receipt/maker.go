@@ -17,14 +17,14 @@ import (
 	"github.com/theseusd/theseus/upgrader/peer"
 )
 
-// Records are the cluster's records, as this member has them.
+// Records reads this member's copy of the replicated records.
 type Records interface {
 	ledger.Records
 	// Changed is closed at the next change of the records.
 	Changed() <-chan struct{}
 }
 
-// Cluster is what a Maker asks of the member's place in the cluster.
+// Cluster is the Maker's interface to the cluster.
 type Cluster interface {
 	ledger.Proposer
 	peer.Caller
@@ -35,7 +35,7 @@ type Cluster interface {
 	Purposed(purpose string) (crypto.Signer, []*x509.Certificate, error)
 }
 
-// Config is what a Maker is made of.
+// Config holds a Maker's dependencies.
 type Config struct {
 	Self    model.Member
 	Records Records
@@ -43,31 +43,31 @@ type Config struct {
 	Log     *slog.Logger
 }
 
-// Maker makes receipts while this member leads. One goroutine calls it.
+// Maker issues receipts while this member leads. It is not safe for concurrent use.
 type Maker struct {
 	Config
-	past  string // the key of the upgrade in the history that was looked at last
-	due   string // the run, with its outcome, that is to have a receipt next,
+	past  string // key of the last history entry that was checked
+	due   string // the run and outcome that get the next receipt
 	since time.Time
 }
 
-// New makes a Maker.
+// New returns a Maker.
 func New(c Config) *Maker { return &Maker{Config: c} }
 
-// settled is how long an outcome stands before its receipt is made: what soaks for no time at all
-// is completed right away, and members still add up what they saw.
-const settled = time.Second
+// settleDelay is how long an outcome must be stable before it gets a receipt. An upgrade without a soak is
+// completed right after it finishes, and members may still be reporting their probes.
+const settleDelay = time.Second
 
-// Run makes receipts for as long as ctx lasts.
+// Run issues receipts until ctx is done.
 func (m *Maker) Run(ctx context.Context) error {
-	for told := ""; ; {
+	for logged := ""; ; {
 		changed, led := m.Records.Changed(), m.Cluster.Leadership()
 		waits, err := m.Attend(ctx, time.Now())
 		if err == nil {
-			told = ""
+			logged = ""
 		}
-		if err != nil && ctx.Err() == nil && err.Error() != told {
-			told = err.Error()
+		if err != nil && ctx.Err() == nil && err.Error() != logged {
+			logged = err.Error()
 			m.Log.Warn("could not create the upgrade receipt; retrying", "error", err)
 		}
 		if !waits && err == nil {
@@ -80,12 +80,13 @@ func (m *Maker) Run(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(settled):
+		case <-time.After(settleDelay):
 		}
 	}
 }
 
-// Attend makes the receipt that is due, if one is. It waits for an outcome to stand, or for another one.
+// Attend issues the next due receipt, if any. waits is true while an outcome is not stable yet, or if another
+// receipt may be due.
 func (m *Maker) Attend(ctx context.Context, now time.Time) (waits bool, err error) {
 	if !m.Cluster.Leading() {
 		m.past, m.due = "", ""
@@ -102,7 +103,7 @@ func (m *Maker) Attend(ctx context.Context, now time.Time) (waits bool, err erro
 	if due := u.RunID() + " " + string(outcomeOf(*u)); due != m.due {
 		m.due, m.since = due, now
 	}
-	if now.Sub(m.since) < settled {
+	if now.Sub(m.since) < settleDelay {
 		return true, nil
 	}
 	impact.Collect(ctx, m.Cluster, p.Members)
@@ -112,7 +113,7 @@ func (m *Maker) Attend(ctx context.Context, now time.Time) (waits bool, err erro
 	return true, m.make(ctx, p, *u)
 }
 
-// look finds an upgrade whose outcome has no receipt. past is up to where the history has none.
+// look returns an upgrade whose outcome has no receipt, or nil. past is the key of the newest history entry.
 func (m *Maker) look() (p ledger.Picture, u *model.Upgrade, past string, err error) {
 	err = m.Records.View(func(v *fsm.View) error {
 		if p, err = ledger.Read(v); err != nil || fsm.Gate(fsm.OpReceiptPut, p.Cluster) != nil {
@@ -124,7 +125,7 @@ func (m *Maker) look() (p ledger.Picture, u *model.Upgrade, past string, err err
 		}
 		past = newest
 		for _, one := range []*model.Upgrade{ended, p.Release, p.Upgrade} {
-			lacks, err := lacking(v, one, one == ended)
+			lacks, err := needsReceipt(v, one, one == ended)
 			if err != nil {
 				return err
 			}
@@ -138,7 +139,7 @@ func (m *Maker) look() (p ledger.Picture, u *model.Upgrade, past string, err err
 	return p, u, past, err
 }
 
-// make signs a receipt and has it on record.
+// make signs a receipt and records it.
 func (m *Maker) make(ctx context.Context, p ledger.Picture, u model.Upgrade) error {
 	var r model.Receipt
 	err := m.Records.View(func(v *fsm.View) (err error) {

@@ -16,29 +16,29 @@ import (
 	"github.com/theseusd/theseus/store/receiptfile"
 )
 
-// lone is a cluster whose leader is asked: what it proposes is applied to its store.
-type lone struct {
+// soloCluster is a cluster of one, which applies proposals directly to its store.
+type soloCluster struct {
 	t       *testing.T
 	store   *store.Store
 	index   uint64
 	ca, key []byte
-	asked   int // who was asked what it saw
+	asked   int // calls that collect probe results
 	follows bool
 }
 
-func (l *lone) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
+func (l *soloCluster) Propose(_ context.Context, c fsm.Command) (fsm.Answer, error) {
 	l.index++
 	return l.store.Apply([]store.Entry{{Index: l.index, Term: 1, Data: c.Encode()}})[0], l.store.Fault()
 }
 
-func (l *lone) Call(context.Context, string, string, any, any) error { l.asked++; return nil }
-func (l *lone) Leading() bool                                        { return !l.follows }
-func (l *lone) Leadership() <-chan struct{}                          { return nil }
-func (l *lone) Purposed(purpose string) (crypto.Signer, []*x509.Certificate, error) {
+func (l *soloCluster) Call(context.Context, string, string, any, any) error { l.asked++; return nil }
+func (l *soloCluster) Leading() bool                                        { return !l.follows }
+func (l *soloCluster) Leadership() <-chan struct{}                          { return nil }
+func (l *soloCluster) Purposed(purpose string) (crypto.Signer, []*x509.Certificate, error) {
 	return pki.Purposed(l.ca, l.key, purpose, time.Now())
 }
 
-func (l *lone) must(commands ...fsm.Command) {
+func (l *soloCluster) must(commands ...fsm.Command) {
 	l.t.Helper()
 	for _, c := range commands {
 		if a, err := l.Propose(l.t.Context(), c); err != nil || a.Err() != nil {
@@ -47,8 +47,8 @@ func (l *lone) must(commands ...fsm.Command) {
 	}
 }
 
-// receipts are those on record, verified.
-func (l *lone) receipts(runs ...string) (all []model.Receipt) {
+// receipts returns the verified receipts of the given runs.
+func (l *soloCluster) receipts(runs ...string) (all []model.Receipt) {
 	l.t.Helper()
 	err := l.store.View(func(v *fsm.View) error {
 		for _, run := range runs {
@@ -70,15 +70,15 @@ func (l *lone) receipts(runs ...string) (all []model.Receipt) {
 	return all
 }
 
-// began is an upgrade "u" of one member, started by admin, that others have probed.
-func began(t *testing.T) (*Maker, *lone) {
+// startedUpgrade returns a cluster of one with the upgrade "u", started by admin and probed.
+func startedUpgrade(t *testing.T) (*Maker, *soloCluster) {
 	t.Helper()
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { s.Close() })
-	l := &lone{t: t, store: s}
+	l := &soloCluster{t: t, store: s}
 	if l.ca, l.key, err = pki.NewCA("c"); err != nil {
 		t.Fatal(err)
 	}
@@ -93,8 +93,8 @@ func began(t *testing.T) (*Maker, *lone) {
 	return New(Config{Self: model.Member{ID: "1", Name: "n1"}, Records: s, Cluster: l}), l
 }
 
-// start starts the upgrade, and has its member probed.
-func (l *lone) start(o model.Options) {
+// start starts the upgrade and records probes of its member.
+func (l *soloCluster) start(o model.Options) {
 	l.t.Helper()
 	plan := []model.Progress{{ID: "1", Step: model.StepDone, From: "1.0.0", Image: "sha256:old"}}
 	begin := fsm.New(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: "u", Options: o, Members: plan, Note: "started by admin"})
@@ -109,7 +109,7 @@ func (l *lone) start(o model.Options) {
 	}
 }
 
-func (l *lone) upgrade() (u *model.Upgrade, err error) {
+func (l *soloCluster) upgrade() (u *model.Upgrade, err error) {
 	err = l.store.View(func(v *fsm.View) error {
 		u, err = v.Upgrade()
 		return err
@@ -117,12 +117,12 @@ func (l *lone) upgrade() (u *model.Upgrade, err error) {
 	return u, err
 }
 
-// settle lets the outcome stand for long enough, and returns how many receipts there are then.
-func (l *lone) settle(m *Maker) (number int) {
+// settle advances the time until the outcome is stable, and returns the number of receipts.
+func (l *soloCluster) settle(m *Maker) (number int) {
 	l.t.Helper()
 	now := time.Now()
 	for range 4 {
-		now = now.Add(settled)
+		now = now.Add(settleDelay)
 		if _, err := m.Attend(l.t.Context(), now); err != nil {
 			l.t.Fatal(err)
 		}
@@ -142,8 +142,8 @@ func move(from, to model.Phase) fsm.Command {
 	return fsm.New(fsm.OpUpgradeMove, fsm.UpgradeMove{ID: "u", From: from, To: to, Final: "its end"})
 }
 
-func TestAnUpgradeGetsAReceiptForEachOutcome(t *testing.T) {
-	m, l := began(t)
+func TestReceipt_PerOutcome(t *testing.T) {
+	m, l := startedUpgrade(t)
 	if n := l.settle(m); n != 0 {
 		t.Fatalf("it has %d receipts, and is in progress", n)
 	}
@@ -173,7 +173,7 @@ func TestAnUpgradeGetsAReceiptForEachOutcome(t *testing.T) {
 		t.Errorf("approved by %+v, staged by %s", by, completed.StagedBy)
 	}
 	if failed.Forced || !completed.Forced {
-		t.Errorf("the first run is forced: %t, and the second one, which was: %t", failed.Forced, completed.Forced)
+		t.Errorf("forced: first run %t, second run %t; want false, true", failed.Forced, completed.Forced)
 	}
 	want := []model.ReceiptMember{{ID: "1", Name: "n1", Step: model.StepDone, Ran: []model.Executable{{Version: "1.0.0"}, {Version: "1.1.0"}},
 		Out: "312ms", Stall: "1s", Probes: 10, Failed: 2}}
@@ -182,23 +182,23 @@ func TestAnUpgradeGetsAReceiptForEachOutcome(t *testing.T) {
 	}
 }
 
-func TestAnUpgradeThatWasStoppedGetsAReceiptFromTheHistory(t *testing.T) {
-	m, l := began(t)
+func TestReceipt_StoppedUpgrade(t *testing.T) {
+	m, l := startedUpgrade(t)
 	l.must(fsm.New(fsm.OpUpgradeAbort, fsm.UpgradeAbort{ID: "u", By: "admin"}), fsm.New(fsm.OpUpgradeClear, fsm.UpgradeRef{ID: "u"}))
 	if n := l.settle(m); n != 1 {
 		t.Fatalf("there are %d receipts", n)
 	}
 	if r := l.receipts("u")[0]; r.Outcome != model.OutcomeStopped || r.AskedBy != "admin" {
-		t.Errorf("it says %+v", r)
+		t.Errorf("got %+v", r)
 	}
 }
 
-func TestOnlyTheLeaderMakesReceipts(t *testing.T) {
-	m, l := began(t)
+func TestReceipt_LeaderOnly(t *testing.T) {
+	m, l := startedUpgrade(t)
 	l.must(move(model.PhaseChecking, model.PhaseFailed))
 	l.follows = true
 	if n := l.settle(m); n != 0 {
-		t.Errorf("a follower has made %d", n)
+		t.Errorf("a follower issued %d receipts", n)
 	}
 }
 

@@ -24,16 +24,16 @@ const (
 	NoteWindow    = "waits: "
 )
 
-// Hour is how the time of a scheduled start stands to now.
+// Hour says whether a scheduled start is early, due or late.
 type Hour string
 
 const (
 	Early Hour = "early"
 	Due   Hour = "due"
-	Late  Hour = "late" // it has no window, and the grace is over
+	Late  Hour = "late" // there is no window, and Grace has passed
 )
 
-// HourOf says how s stands to now, and when it is due, or was.
+// HourOf returns the state of s at now, and the time at which it is or was due.
 func HourOf(s *model.Schedule, now time.Time) (Hour, time.Time, error) {
 	at := now
 	if s.At != "" {
@@ -86,8 +86,8 @@ func Lines(up *model.Upgrade) (lines []string) {
 	return lines
 }
 
-// Issues returns why a schedule has not led to a start, or was dropped. A schedule that was
-// cancelled or has started has none.
+// Issues returns why a schedule has not led to a start, or was dropped. A schedule that was cancelled or has
+// started has no issues.
 func Issues(up *model.Upgrade) []string {
 	if up.Phase != model.PhaseStaged && up.Phase != model.PhaseFailed {
 		return nil
@@ -95,8 +95,8 @@ func Issues(up *model.Upgrade) []string {
 	return State(up).Issues
 }
 
-// Open is open for a run with these options. A window that this version
-// cannot read is closed.
+// Open reports whether a run's window is open, or the run has none. A window that this version cannot parse
+// is closed.
 func Open(o model.Options, now time.Time) bool {
 	if o.Window == "" {
 		return true
@@ -105,7 +105,7 @@ func Open(o model.Options, now time.Time) bool {
 	return err == nil && w.Open(now)
 }
 
-// TooLate is why a start that was due at a time is given up.
+// TooLate returns the reason for dropping a start that was due at the given time.
 func TooLate(up *model.Upgrade, at time.Time) string {
 	reason := "no member led then"
 	if refused := Issues(up); len(refused) > 0 {
@@ -114,12 +114,12 @@ func TooLate(up *model.Upgrade, at time.Time) string {
 	return fmt.Sprintf("it could not start within %s of %s: %s", rollout.Span(Grace), at.UTC().Format(time.RFC3339), reason)
 }
 
-// Text says what an upgrade waits for whose start is scheduled.
+// Text describes the wait for a scheduled start.
 func Text(s *model.Schedule, now time.Time) string {
 	return "its start, scheduled by " + s.By + ": " + WhenText(s, now)
 }
 
-// WhenText is when a scheduled start is due, for people.
+// WhenText formats the time at which a scheduled start is due.
 func WhenText(s *model.Schedule, now time.Time) string {
 	h, at, err := HourOf(s, now)
 	if err != nil {
@@ -135,7 +135,7 @@ func WhenText(s *model.Schedule, now time.Time) string {
 	return text
 }
 
-// WindowText reports whether members may go now, and until or from when.
+// WindowText says until when a window is open, or when it opens next.
 func WindowText(text string, now time.Time) string {
 	w, err := window.Parse(text)
 	switch {

@@ -11,7 +11,7 @@ import (
 
 func noon() time.Time { return time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC) }
 
-func TestWhenAScheduledStartIsDue(t *testing.T) {
+func TestHourOf(t *testing.T) {
 	for _, c := range []struct {
 		at, window string
 		now        time.Duration // from noon
@@ -24,7 +24,7 @@ func TestWhenAScheduledStartIsDue(t *testing.T) {
 		{"2026-11-21T12:00:00Z", "", Grace + 1, Late, "2026-11-21T12:00:00Z"},
 		{"2026-11-21T13:00:00+01:00", "", 0, Due, "2026-11-21T12:00:00Z"},
 
-		// A window is tried for as long as it is open, and the next one after it.
+		// A start is due while its window is open, and again in the next window.
 		{"", "13:00-14:00", 0, Early, "2026-11-21T13:00:00Z"},
 		{"", "13:00-14:00", 100 * time.Minute, Due, "2026-11-21T13:40:00Z"},
 		{"", "13:00-14:00", 2 * time.Hour, Early, "2026-11-22T13:00:00Z"},
@@ -41,12 +41,12 @@ func TestWhenAScheduledStartIsDue(t *testing.T) {
 	}
 	for _, s := range []model.Schedule{{At: "soon"}, {Options: model.Options{Window: "at night"}}} {
 		if h, _, err := HourOf(&s, noon()); h != Early || err == nil {
-			t.Errorf("%+v, which nobody can read: %s, %v", s, h, err)
+			t.Errorf("invalid schedule %+v: %s, %v", s, h, err)
 		}
 	}
 }
 
-func TestWhatAScheduleSaysOfItself(t *testing.T) {
+func TestText(t *testing.T) {
 	s := &model.Schedule{At: "2026-11-21T13:00:00+01:00", By: "admin"}
 	if got := Text(s, noon().Add(-time.Hour)); got != "its start, scheduled by admin: at 2026-11-21T12:00:00Z" {
 		t.Error(got)
@@ -66,7 +66,7 @@ func TestWhatAScheduleSaysOfItself(t *testing.T) {
 	}
 }
 
-func TestIssuesOfASchedule(t *testing.T) {
+func TestIssues(t *testing.T) {
 	const scheduled, refused, dropped = "1 scheduled by admin: at 2", "2 scheduled start, not yet: n3: is down", "3 schedule dropped: n3: is down"
 	for _, c := range []struct {
 		phase model.Phase
@@ -90,7 +90,7 @@ func TestIssuesOfASchedule(t *testing.T) {
 	}
 }
 
-func TestWhyAScheduleIsDropped(t *testing.T) {
+func TestTooLate(t *testing.T) {
 	u := &model.Upgrade{Phase: model.PhaseStaged, Transcript: []string{"1 scheduled by admin: at 2"}}
 	if got := TooLate(u, noon()); got != "it could not start within 15m of 2026-11-21T12:00:00Z: no member led then" {
 		t.Error(got)

@@ -35,7 +35,7 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 		what, remedy := report.Absent(p)
 		return o.Options, []model.Finding{preflight.Hard(preflight.Staged, what, remedy)}
 	case up.Phase == model.PhaseFinished && up.Rollback != "":
-		return o.Options, rolledBack(up)
+		return o.Options, checkRollingBack(up)
 	case up.Phase == model.PhaseFinished && !up.Completed:
 		return o.Options, []model.Finding{preflight.Hard(preflight.Finished, "the upgrade to "+up.Archive.Label()+" is finished and not completed",
 			"complete it with `theseus system upgrade complete`, after which it cannot be rolled back any more, then stage another package")}
@@ -44,40 +44,40 @@ func Against(p ledger.Picture, voters []string, o Request) (model.Options, []mod
 			"unstage it with `theseus system upgrade unstage`, then stage another package")}
 	}
 	options, found := o.atLevel(p.Cluster)
-	if !kind.Of(up).CanRevert && !o.gave("soak") {
+	if !kind.Of(up).CanRevert && !o.has("soak") {
 		options.Soak = 0
 	}
 	ids, unknown := excluded(p, o.Exclude)
 	options.Exclude, found = ids, append(found, unknown...)
 	if InProgress(p) {
-		return options, append(found, besides(up, o, options)...)
+		return options, append(found, checkWhileRunning(up, o, options)...)
 	}
-	found = append(found, rolledBack(up)...)
+	found = append(found, checkRollingBack(up)...)
 	if failed := p.Cluster.FailedBefore(up.Archive); failed != "" && !o.Options.Force {
 		found = append(found, preflight.Hard(preflight.FailedBuild, "this build failed before ("+failed+")",
 			"unstage it with `theseus system upgrade unstage` and stage another package, or retry it with --force"))
 	}
 	if kind.Of(up).RestartsMember {
-		found = append(found, quorate(p, voters, options.Exclude)...)
+		found = append(found, checkQuorum(p, voters, options.Exclude)...)
 	}
 	return options, append(found, Ineffective(p, options)...)
 }
 
-// besides checks a start during a running upgrade. Such a start changes nothing, so its options
+// checkWhileRunning checks a start during a running upgrade. Such a start changes nothing, so its options
 // must match the running ones.
-func besides(up *model.Upgrade, o Request, options model.Options) []model.Finding {
+func checkWhileRunning(up *model.Upgrade, o Request, options model.Options) []model.Finding {
 	version := up.Archive.Version
 	if up.Stop {
 		return []model.Finding{preflight.Hard(preflight.UnderWay, "the upgrade to "+version+" is being stopped", "wait until it has ended, then stage and start again")}
 	}
-	if found := rolledBack(up); len(found) > 0 {
+	if found := checkRollingBack(up); len(found) > 0 {
 		return found
 	}
 	other := differing(up.Options, options)
 	if !o.At.IsZero() {
 		other = append(other, "at")
 	}
-	other = slices.DeleteFunc(other, func(name string) bool { return !o.gave(name) })
+	other = slices.DeleteFunc(other, func(name string) bool { return !o.has(name) })
 	if len(other) > 0 {
 		return []model.Finding{preflight.Hard(preflight.UnderWay, fmt.Sprintf("the upgrade to %s is in progress with different run options: %s", version, strings.Join(other, ", ")),
 			"leave them out; or stop it with `theseus system upgrade unstage`, then stage and start again")}
@@ -85,8 +85,8 @@ func besides(up *model.Upgrade, o Request, options model.Options) []model.Findin
 	return []model.Finding{{Name: preflight.UnderWay, Severity: model.Advice, What: "the upgrade to " + version + " is in progress: another start changes nothing", Remedy: report.StatusHint}}
 }
 
-// rolledBack returns a finding while a rollback or a member's revert is in progress.
-func rolledBack(up *model.Upgrade) []model.Finding {
+// checkRollingBack returns a finding while a rollback or a member's revert is in progress.
+func checkRollingBack(up *model.Upgrade) []model.Finding {
 	if up.Phase != model.PhaseReverting && up.Rollback == "" && (up.Turn == nil || InProgress(ledger.Picture{Upgrade: up})) {
 		return nil
 	}
@@ -128,13 +128,13 @@ func Binding(p ledger.Picture) []model.Finding {
 		Remedy: "take a backup, or remove the members named there with `theseus system ha remove NAME`, and let them join again with " + p.Upgrade.From}}
 }
 
-// excluded resolves a run's exclusions to IDs, with findings for bad names. If said is nil, those
+// excluded resolves a run's exclusions to IDs, with findings for bad names. If names is nil, the exclusions
 // of the previous run or the staging apply.
-func excluded(p ledger.Picture, said []string) (ids []string, found []model.Finding) {
-	if said == nil {
+func excluded(p ledger.Picture, names []string) (ids []string, found []model.Finding) {
+	if names == nil {
 		ids = slices.DeleteFunc(slices.Clone(p.Upgrade.Options.Exclude), func(id string) bool { return p.Members[id].ID == "" })
 	}
-	for _, text := range said {
+	for _, text := range names {
 		m, known := p.Named(text)
 		if !known {
 			found = append(found, preflight.Hard(preflight.Options, fmt.Sprintf("run option exclude: there is no member %q", text), "`theseus system ha peers` lists the members"))
@@ -145,8 +145,8 @@ func excluded(p ledger.Picture, said []string) (ids []string, found []model.Find
 	return ids, found
 }
 
-// quorate returns a finding if the exclusions leave too few voters.
-func quorate(p ledger.Picture, voters, exclude []string) []model.Finding {
+// checkQuorum returns a finding if the exclusions leave too few voters.
+func checkQuorum(p ledger.Picture, voters, exclude []string) []model.Finding {
 	left, quorum := 0, len(voters)/2+1
 	for _, id := range voters {
 		if !slices.Contains(exclude, id) {

@@ -25,7 +25,7 @@ func (o Request) atLevel(c model.Cluster) (options model.Options, found []model.
 			fmt.Sprintf("run option %s: the cluster is at protocol level %d, which does not have it", name, c.Level), remedy))
 	}
 	if options.Soak > 0 && !canSoak(c) {
-		if o.gave("soak") {
+		if o.has("soak") {
 			refuse("soak", "use --hold instead, and `theseus system upgrade complete` when you are satisfied")
 		}
 		options.Soak = 0

@@ -78,7 +78,7 @@ func completionText(p ledger.Picture, o model.Options) string {
 
 // Accepted describes the findings that the operator ignored, for the transcript.
 func Accepted(by string, found []model.Finding) string {
-	var said []string
+	var accepted []string
 	for _, f := range found {
 		if !f.Ignored {
 			continue
@@ -90,10 +90,10 @@ func Accepted(by string, found []model.Finding) string {
 		if f.Member != "" {
 			what = f.Member + ": " + what
 		}
-		said = append(said, fmt.Sprintf("%s (%s)", f.Name, what))
+		accepted = append(accepted, fmt.Sprintf("%s (%s)", f.Name, what))
 	}
-	if len(said) == 0 {
+	if len(accepted) == 0 {
 		return ""
 	}
-	return "; accepted by " + by + ": " + strings.Join(said, ", ")
+	return "; accepted by " + by + ": " + strings.Join(accepted, ", ")
 }

@@ -1,6 +1,7 @@
 package start
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -53,8 +54,8 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 	if _, given := o.More[model.OptionHealthWait]; given && !k.HasPasses {
 		add(model.OptionHealthWait, "it is for services, and this is an upgrade of theseusd", "use --deadline")
 	}
-	if why := raisesLimit(p, o.More[model.OptionMaxUnavailable]); why != "" {
-		add(model.OptionMaxUnavailable, why, "leave it out")
+	if err := checkMaxUnavailable(p, o.More[model.OptionMaxUnavailable]); err != nil {
+		add(model.OptionMaxUnavailable, err.Error(), "leave it out")
 	}
 	if !k.CanRevert && o.OnFailure == model.OnFailureRollback {
 		add("onFailure", k.NoRollback, "leave it out")
@@ -94,13 +95,13 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 	return found
 }
 
-// raisesLimit returns why a value of the option maxUnavailable applies to no service, or "". The
-// option can only lower the limit of a manifest.
-func raisesLimit(p ledger.Picture, value string) (why string) {
+// checkMaxUnavailable returns an error if a value of the option maxUnavailable applies to no
+// service. The option can only lower the limit of a manifest.
+func checkMaxUnavailable(p ledger.Picture, value string) error {
 	if value == "" {
-		return ""
+		return nil
 	}
-	why = "it is for services, and theseusd is upgraded one member at a time"
+	err := errors.New("it is for services, and theseusd is upgraded one member at a time")
 	for _, b := range p.Upgrade.Archive.Services {
 		hosts := 0
 		for _, m := range p.Members {
@@ -110,9 +111,9 @@ func raisesLimit(p ledger.Picture, value string) (why string) {
 		}
 		allowed := manifest.Unavailable(b.MaxUnavailable, hosts)
 		if manifest.Unavailable(value, hosts) <= allowed {
-			return ""
+			return nil
 		}
-		why = fmt.Sprintf("it can only lower the limit, and the manifest of %s allows %d of %s to be down", b.Name, allowed, model.Counted(hosts, "host"))
+		err = fmt.Errorf("it can only lower the limit, and the manifest of %s allows %d of %s to be down", b.Name, allowed, model.Counted(hosts, "host"))
 	}
-	return why
+	return err
 }

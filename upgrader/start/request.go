@@ -43,18 +43,18 @@ type Body struct {
 
 // Request is a parsed start request, not yet checked against the cluster.
 type Request struct {
-	Options model.Options // without Exclude
-	At      time.Time     // zero to start at once
-	Exclude []string      // names or IDs; nil if not given
-	said    []string      // the names of the options that were given
+	Options    model.Options // without Exclude
+	At         time.Time     // zero to start at once
+	Exclude    []string      // names or IDs; nil if not given
+	givenNames []string      // the names of the options that were given
 }
 
 const (
-	// farthest is how far ahead a start may be scheduled.
-	farthest = 30 * 24 * time.Hour
-	// justPassed is how far in the past a start time may be and still mean now. It allows for
+	// maxScheduleAhead is how far ahead a start may be scheduled.
+	maxScheduleAhead = 30 * 24 * time.Hour
+	// pastTolerance is how far in the past a start time may be and still mean now. It allows for
 	// latency and clock skew.
-	justPassed = time.Minute
+	pastTolerance = time.Minute
 )
 
 // Parse parses a start request. An empty body selects the defaults.
@@ -68,16 +68,16 @@ func Parse(body []byte, now time.Time) (Request, error) {
 		return o, model.Problemf(model.Malformed, "read the run options as JSON: %v", err)
 	}
 	var err error
-	if o.said, err = given(body); err != nil {
+	if o.givenNames, err = given(body); err != nil {
 		return o, err
 	}
-	for _, read := range []func(*model.Options) error{r.times, r.care, r.pace, r.soaks, r.more} {
+	for _, read := range []func(*model.Options) error{r.parseLimits, r.parseSafety, r.parseMigration, r.parseSoak, r.parseMore} {
 		if err := read(&o.Options); err != nil {
 			return o, err
 		}
 	}
 	o.Exclude = r.Exclude
-	return o, o.when(r, now)
+	return o, o.parseSchedule(r, now)
 }
 
 // Defaults returns the default run options.
@@ -85,9 +85,9 @@ func Defaults() model.Options {
 	return model.Options{Deadline: rollout.DefaultDeadline, Probation: rollout.DefaultProbation, Soak: DefaultSoak}
 }
 
-// gave reports whether an option was given, ignoring case as encoding/json does.
-func (o Request) gave(name string) bool {
-	return slices.ContainsFunc(o.said, func(said string) bool { return strings.EqualFold(said, name) })
+// has reports whether an option was given, ignoring case as encoding/json does.
+func (o Request) has(name string) bool {
+	return slices.ContainsFunc(o.givenNames, func(option string) bool { return strings.EqualFold(option, name) })
 }
 
 // given returns the names of the options in a body, except null ones. It refuses an empty string:
@@ -110,8 +110,8 @@ func given(body []byte) (names []string, err error) {
 	return names, nil
 }
 
-// times parses the time limits.
-func (r Body) times(o *model.Options) error {
+// parseLimits parses the time limits.
+func (r Body) parseLimits(o *model.Options) error {
 	for _, one := range []struct {
 		name  string
 		text  *string
@@ -130,8 +130,8 @@ func (r Body) times(o *model.Options) error {
 	return nil
 }
 
-// soaks parses the soak time. An upgrade that an operator completes has no soak.
-func (r Body) soaks(o *model.Options) error {
+// parseSoak parses the soak time. An upgrade that an operator completes has no soak.
+func (r Body) parseSoak(o *model.Options) error {
 	waits := ""
 	switch {
 	case o.Hold:
@@ -147,8 +147,8 @@ func (r Body) soaks(o *model.Options) error {
 	return nil
 }
 
-// more parses the options that are stored in Options.More.
-func (r Body) more(o *model.Options) error {
+// parseMore parses the options that are stored in Options.More.
+func (r Body) parseMore(o *model.Options) error {
 	more := map[string]string{}
 	var wait time.Duration
 	if err := duration(model.OptionHealthWait, r.HealthWait, time.Second, &wait); err != nil {
@@ -170,8 +170,8 @@ func (r Body) more(o *model.Options) error {
 	return nil
 }
 
-// care parses the options for failures, findings, holds and the backup.
-func (r Body) care(o *model.Options) error {
+// parseSafety parses the options for failures, findings, holds and the backup.
+func (r Body) parseSafety(o *model.Options) error {
 	switch r.OnFailure {
 	case "", "halt":
 	case model.OnFailureRollback:
@@ -197,8 +197,8 @@ func (r Body) care(o *model.Options) error {
 	return nil
 }
 
-// pace parses the migration options.
-func (r Body) pace(o *model.Options) error {
+// parseMigration parses the migration options.
+func (r Body) parseMigration(o *model.Options) error {
 	switch r.Mode {
 	case "", model.ModeComplete:
 	case model.ModeBackground:
@@ -213,8 +213,8 @@ func (r Body) pace(o *model.Options) error {
 	return nil
 }
 
-// when parses the start time and window. A time that has just passed means now.
-func (o *Request) when(r Body, now time.Time) error {
+// parseSchedule parses the start time and window. A time that has just passed means now.
+func (o *Request) parseSchedule(r Body, now time.Time) error {
 	if r.Window != "" {
 		text, err := timetext.Window(r.Window)
 		if err == nil {
@@ -232,9 +232,9 @@ func (o *Request) when(r Body, now time.Time) error {
 	switch {
 	case err != nil:
 		return model.Problemf(model.Malformed, "run option at: %v; write it as 2026-11-21T22:00:00Z or 2026-11-21T22:00:00+01:00", err)
-	case at.Sub(now) > farthest:
-		return model.Problemf(model.Refused, "run option at: %s is more than %d days ahead", r.At, farthest/(24*time.Hour))
-	case now.Sub(at) > justPassed:
+	case at.Sub(now) > maxScheduleAhead:
+		return model.Problemf(model.Refused, "run option at: %s is more than %d days ahead", r.At, maxScheduleAhead/(24*time.Hour))
+	case now.Sub(at) > pastTolerance:
 		return model.Problemf(model.Refused, "run option at: %s was %s ago: give a time in the future, or leave it out to start at once", r.At, ago(now.Sub(at)))
 	case at.After(now):
 		o.At = at.UTC()
@@ -250,7 +250,7 @@ func ago(d time.Duration) string {
 	return fmt.Sprintf("%d days", d/(24*time.Hour))
 }
 
-func duration(field string, text *string, least time.Duration, into *time.Duration) error {
+func duration(field string, text *string, minimum time.Duration, into *time.Duration) error {
 	if text == nil {
 		return nil
 	}
@@ -258,8 +258,8 @@ func duration(field string, text *string, least time.Duration, into *time.Durati
 	if err != nil {
 		return model.Problemf(model.Malformed, "run option %s: %v; write it as 1h, 90s or 500ms", field, err)
 	}
-	if d < least || d > 7*24*time.Hour {
-		return model.Problemf(model.Malformed, "run option %s: %s is not between %s and 168h", field, d, least)
+	if d < minimum || d > 7*24*time.Hour {
+		return model.Problemf(model.Malformed, "run option %s: %s is not between %s and 168h", field, d, minimum)
 	}
 	*into = d
 	return nil

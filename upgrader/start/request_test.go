@@ -34,8 +34,8 @@ func TestRunOptions(t *testing.T) {
 		{`{"exclude":["n3"]}`, with(func(o *Request) { o.Exclude = []string{"n3"} }), ""},
 		{`{"at":"2026-11-21T23:00:00+01:00"}`, with(func(o *Request) { o.At = now.Add(10 * time.Hour) }), ""},
 		{`{"at":"2026-11-21T12:00:00.5Z"}`, with(func(o *Request) { o.At = now.Add(time.Second / 2) }), ""},
-		{`{"at":"2026-12-21T12:00:00Z"}`, with(func(o *Request) { o.At = now.Add(farthest) }), ""},
-		{`{"at":"2026-11-21T11:59:00Z"}`, defaults, ""}, // what has just passed is now
+		{`{"at":"2026-12-21T12:00:00Z"}`, with(func(o *Request) { o.At = now.Add(maxScheduleAhead) }), ""},
+		{`{"at":"2026-11-21T11:59:00Z"}`, defaults, ""}, // a time that has just passed means now
 		{`{"at":"2026-11-21T11:58:59Z"}`, defaults, model.Refused},
 		{`{"at":"1999-01-01T00:00:00Z"}`, defaults, model.Refused},
 		{`{"at":""}`, defaults, model.Malformed},
@@ -79,15 +79,15 @@ func TestRunOptions(t *testing.T) {
 		{`{"throttle":-1}`, defaults, model.Malformed},
 	} {
 		got, err := Parse([]byte(c.body), now)
-		got.said = nil
+		got.givenNames = nil
 		if model.KindOf(err) != c.kind || err == nil && !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: got %+v and %v, want %+v and kind %q", c.body, got, err, c.want, c.kind)
 		}
 	}
 }
 
-// crew is a cluster of three voters and an observer.
-func crew(before ...string) ledger.Picture {
+// fourMembers returns a cluster of three voters and an observer.
+func fourMembers(before ...string) ledger.Picture {
 	p := ledger.Picture{Upgrade: &model.Upgrade{Options: model.Options{Exclude: before}}, Members: map[string]model.Member{}}
 	for _, n := range []string{"1", "2", "3", "4"} {
 		p.Members["id"+n] = model.Member{ID: "id" + n, Name: "n" + n, Observer: n == "4"}
@@ -95,12 +95,12 @@ func crew(before ...string) ledger.Picture {
 	return p
 }
 
-func TestWhoIsLeftOut(t *testing.T) {
+func TestExcluded(t *testing.T) {
 	voters := []string{"id1", "id2", "id3"}
 	for _, c := range []struct {
-		before, said []string
-		want         []string
-		refusal      string
+		before, givenNames []string
+		want               []string
+		refusal            string
 	}{
 		{nil, nil, nil, ""},
 		{nil, []string{"n3"}, []string{"id3"}, ""},
@@ -113,22 +113,22 @@ func TestWhoIsLeftOut(t *testing.T) {
 		{nil, []string{"n2", "n3"}, nil, "without n2, n3 there are 1 of 3 voters left, and a quorum is 2"},
 		{nil, []string{"n1", "n2", "n3", "n4"}, nil, "0 of 3 voters"},
 	} {
-		p := crew(c.before...)
-		got, found := excluded(p, c.said)
-		err := preflight.Refuse(append(found, quorate(p, voters, got)...))
+		p := fourMembers(c.before...)
+		got, found := excluded(p, c.givenNames)
+		err := preflight.Refuse(append(found, checkQuorum(p, voters, got)...))
 		if c.refusal == "" {
 			if err != nil || !slices.Equal(got, c.want) {
-				t.Errorf("%v after %v: %v, %v, want %v", c.said, c.before, got, err, c.want)
+				t.Errorf("%v after %v: %v, %v, want %v", c.givenNames, c.before, got, err, c.want)
 			}
 			continue
 		}
 		if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), c.refusal) {
-			t.Errorf("%v: %v, want %q", c.said, err, c.refusal)
+			t.Errorf("%v: %v, want %q", c.givenNames, err, c.refusal)
 		}
 	}
 }
 
-func TestAStartThatIsTooLateSaysByHowMuch(t *testing.T) {
+func TestParse_StartTimeInPast(t *testing.T) {
 	now := time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
 	for at, want := range map[string]string{
 		"2026-11-21T08:30:00Z": "was 3h30m ago", "2026-11-21T11:57:30Z": "was 2m ago", "2025-11-21T12:00:00Z": "was 365 days ago",
@@ -139,20 +139,20 @@ func TestAStartThatIsTooLateSaysByHowMuch(t *testing.T) {
 	}
 }
 
-func TestWhatMayBeIgnored(t *testing.T) {
+func TestParse_Ignore(t *testing.T) {
 	var o model.Options
-	if err := (Body{Ignore: []string{"clock-offset", "quorum", "clock-offset"}}).care(&o); err != nil || len(o.Ignore) != 2 {
+	if err := (Body{Ignore: []string{"clock-offset", "quorum", "clock-offset"}}).parseSafety(&o); err != nil || len(o.Ignore) != 2 {
 		t.Errorf("%v, %v", o.Ignore, err)
 	}
 	for _, name := range []string{"disk", "trial", "all", ""} {
-		err := Body{Ignore: []string{name}}.care(&o)
+		err := Body{Ignore: []string{name}}.parseSafety(&o)
 		if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "there are backup, clock-offset, clock-sync") {
 			t.Errorf("%q: %v", name, err)
 		}
 	}
 }
 
-func TestTheAuditTrailSaysThatAStartWasForced(t *testing.T) {
+func TestNote_MentionsForce(t *testing.T) {
 	p := ledger.Picture{Upgrade: &model.Upgrade{}}
 	for _, forced := range []bool{false, true} {
 		if note := Note(p, model.Options{Force: forced}, "admin"); strings.Contains(note, "--force") != forced {

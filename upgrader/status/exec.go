@@ -6,16 +6,16 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// ExecAnswer says how this member stands to its own swap.
+// ExecAnswer is this member's state in the upgrade, as returned by Exec.
 type ExecAnswer int
 
 const (
 	AlreadyThere ExecAnswer = iota // it runs the staged image
-	ItsTurn                        // it goes now
+	ItsTurn                        // it has the turn
 )
 
-// Exec answers Digital Rebar's call to one member to upgrade itself. A member acts
-// on the record and not on a message, so this only says what the record says.
+// Exec answers Digital Rebar's request that one member upgrade itself. Members act on the record, not on
+// messages, so it only reports the recorded state.
 func (r *Reader) Exec() (ExecAnswer, error) {
 	p, err := r.look()
 	if err != nil {

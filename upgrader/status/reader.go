@@ -13,37 +13,37 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// Records are the cluster's records, as this member has them.
+// Records reads this member's copy of the replicated records.
 type Records interface {
 	ledger.Records
-	// Applied returns the index of the log that the records are at.
+	// Applied returns the index of the last applied entry.
 	Applied() uint64
 }
 
-// Cluster is what a Reader asks of the member's place in the cluster.
+// Cluster is the Reader's interface to the cluster.
 type Cluster interface {
-	// Unable are the members that cannot do their part in the cluster, by id, with
-	// the reason and what to do.
+	// Unable returns, by ID, the members that cannot work, each with reason and remedy.
 	Unable() map[string]string
-	// NoLeader is why this member knows no leader, with what to do; "" is that it knows one.
+	// NoLeader returns why this member knows no leader, with a remedy, or "" if it knows one.
 	NoLeader() string
 }
 
 // Comparer compares the members' records.
 type Comparer interface {
-	// Differ are the members whose records differ, by id, with what to do; "" is all of them.
+	// Differ returns, by ID, the members whose records differ, each with a remedy. The key "" stands for all
+	// members.
 	Differ() map[string]string
 }
 
-// Config is what a Reader is made of.
+// Config holds a Reader's dependencies.
 type Config struct {
 	Self     model.Member
 	Records  Records
 	Cluster  Cluster
 	Comparer Comparer
-	// Actions are what an operator can ask of the upgrade now.
+	// Actions returns the operations that an operator can request now.
 	Actions func(ledger.Picture) []report.Action
-	// Notifications are the issues with messages to operators.
+	// Notifications returns the problems with sending notifications.
 	Notifications func(ledger.Records) ([]string, error)
 	// Instances returns the last probes of the services on this member's host. It may be nil.
 	Instances func() (all []model.Instance, known bool)
@@ -51,19 +51,18 @@ type Config struct {
 	Companions func(ledger.Picture) []string
 }
 
-// Reader answers for this member. It may be called at any time.
+// Reader answers queries from this member's records. It is safe for concurrent use.
 type Reader struct {
 	Config
 
-	mu       sync.Mutex // held for what follows
+	mu       sync.Mutex // guards rendered
 	rendered rendered   // the tracking profile as last rendered
 }
 
-// New makes a Reader.
+// New returns a Reader.
 func New(c Config) *Reader { return &Reader{Config: c} }
 
-// rendered is the tracking profile as of one index of the store, and of what
-// members said of themselves.
+// rendered is a cached tracking profile, with the log index and member states that it was rendered for.
 type rendered struct {
 	index    uint64
 	unable   map[string]string
@@ -75,9 +74,8 @@ type rendered struct {
 
 func (r *Reader) look() (ledger.Picture, error) { return ledger.Ledger{Records: r.Records}.Look() }
 
-// Profile is the tracking profile, or a NotFound problem when nothing is staged.
-// It is rendered once per change of the records, however often it is read; the
-// caller must not change it.
+// Profile returns the tracking profile, or a NotFound problem if nothing is staged. It is cached until the
+// records change, so the caller must not modify it.
 func (r *Reader) Profile() (model.Profile, error) {
 	index, unable, noLeader := r.Records.Applied(), r.unable(), r.Cluster.NoLeader()
 	r.mu.Lock()
@@ -102,7 +100,7 @@ func (r *Reader) render(unable map[string]string, noLeader string) (model.Profil
 	if p.Upgrade == nil {
 		return model.Profile{}, report.RefuseAbsent(p)
 	}
-	if p, err = r.forPeople(p, unable); err != nil {
+	if p, err = r.forDisplay(p, unable); err != nil {
 		return model.Profile{}, err
 	}
 	p.NoLeader = noLeader
@@ -122,21 +120,21 @@ func (r *Reader) render(unable map[string]string, noLeader string) (model.Profil
 	return prof, err
 }
 
-// Issues are what is out of the ordinary in the cluster, staged or not.
+// Issues returns the cluster's problems, whether or not an upgrade is staged.
 func (r *Reader) Issues() ([]string, error) {
 	p, err := r.look()
 	if err != nil {
 		return nil, err
 	}
 	p.Upgrade = p.Record()
-	if p, err = r.forPeople(p, r.unable()); err != nil {
+	if p, err = r.forDisplay(p, r.unable()); err != nil {
 		return nil, err
 	}
 	more, err := r.Notifications(r.Records)
 	return append(report.Issues(p), more...), err
 }
 
-// Figures are the cluster and its upgrade in numbers.
+// Figures returns the metrics of the cluster and its upgrade.
 func (r *Reader) Figures() (report.Figures, error) {
 	p, err := r.look()
 	if err != nil {
@@ -150,12 +148,11 @@ func (r *Reader) Figures() (report.Figures, error) {
 	return f, nil
 }
 
-// Progress is how far the data of the upgrade on record is, or of the one that
-// brought what runs.
+// Progress reports the migrations of the upgrade on record, or of the previous one; see report.WithData.
 func (r *Reader) Progress() (model.MigrationReport, error) { return r.dataReport(report.WithData) }
 
-// Features are what this version can do that an earlier one could not, and what of it is off.
-// Only what the leader's version knows can be used.
+// Features lists this version's features, and why any of them are off. A feature is usable only if the
+// leader's version has it.
 func (r *Reader) Features() ([]model.Feature, error) {
 	p, err := r.look()
 	if err != nil {
@@ -176,8 +173,8 @@ func (r *Reader) Features() ([]model.Feature, error) {
 	return report.Features(p, r.Self, data, left)
 }
 
-// dataReport is how far the data of an upgrade is. The jobs are read before the record
-// is: of a job that is over the record then knows what became of it.
+// dataReport returns the progress of an upgrade's migrations. It reads the jobs before the record, so that
+// the record has the result of every job that has ended.
 func (r *Reader) dataReport(of func(ledger.Picture) *model.Upgrade) (m model.MigrationReport, err error) {
 	var all []model.Job
 	err = r.Records.View(func(v *fsm.View) (err error) {
@@ -194,7 +191,7 @@ func (r *Reader) dataReport(of func(ledger.Picture) *model.Upgrade) (m model.Mig
 	return report.Migrations(p.Cluster, of(p), all), nil
 }
 
-// expected is EndOfRollout for an upgrade or a rollback under way.
+// expected returns report.EndOfRollout for a running upgrade or rollback, or "".
 func (r *Reader) expected(p ledger.Picture) (end string, err error) {
 	up := p.Upgrade
 	if up.Phase != model.PhaseRolling && up.Phase != model.PhaseReverting || p.NoLeader != "" || report.Blocked(p) {
@@ -207,9 +204,7 @@ func (r *Reader) expected(p ledger.Picture) (end string, err error) {
 	return report.EndOfRollout(up, past, time.Now()), err
 }
 
-// Plan is the way from the version of the cluster to another, over the staged
-// package and the versions that the caller knows of. An empty to is the version
-// that is staged.
+// Plan returns the upgrade path from the cluster version to the version to; see plan.To.
 func (r *Reader) Plan(to string, known []string) (model.Plan, error) {
 	p, err := r.look()
 	if err != nil {
@@ -226,7 +221,7 @@ func (r *Reader) Plan(to string, known []string) (model.Plan, error) {
 	return made, err
 }
 
-// past are the upgrades that have ended, the newest first.
+// past returns the ended upgrades, newest first.
 func (r *Reader) past() (all []model.Upgrade, err error) {
 	err = r.Records.View(func(v *fsm.View) (err error) {
 		all, err = v.History()
@@ -235,14 +230,14 @@ func (r *Reader) past() (all []model.Upgrade, err error) {
 	return all, err
 }
 
-// forPeople is p with what only people need to know.
-func (r *Reader) forPeople(p ledger.Picture, unable map[string]string) (ledger.Picture, error) {
+// forDisplay adds the fields of p that are only for display.
+func (r *Reader) forDisplay(p ledger.Picture, unable map[string]string) (ledger.Picture, error) {
 	p.Unable = unable
 	return ledger.Ledger{Records: r.Records}.WithPast(p, func(m model.Member) bool { return len(report.Unexpected(p, m)) > 0 })
 }
 
-// unable is why members cannot do their part, and whose records differ, by id; "" is
-// all of them.
+// unable returns, by ID, why members cannot work or how their records differ. The key "" stands for all
+// members.
 func (r *Reader) unable() map[string]string {
 	all := maps.Clone(r.Cluster.Unable())
 	for id, what := range r.Comparer.Differ() {

@@ -11,13 +11,13 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// standing is a cluster that knows its leader, with members that are not well.
-type standing struct{ unable map[string]string }
+// fakeCluster has a leader, and members that cannot work.
+type fakeCluster struct{ unable map[string]string }
 
-func (s standing) Unable() map[string]string { return s.unable }
-func (standing) NoLeader() string            { return "" }
+func (s fakeCluster) Unable() map[string]string { return s.unable }
+func (fakeCluster) NoLeader() string            { return "" }
 
-func TestAMemberThatCannotAppendIsAnIssue(t *testing.T) {
+func TestIssues_MemberCannotAppend(t *testing.T) {
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -33,7 +33,7 @@ func TestAMemberThatCannotAppendIsAnIssue(t *testing.T) {
 		}
 	}
 	r := New(Config{Notifications: func(ledger.Records) ([]string, error) { return nil, nil }, Records: s, Comparer: &compare.Comparer{},
-		Cluster: standing{unable: map[string]string{"2": "cannot write to its log: no space left on device"}}})
+		Cluster: fakeCluster{unable: map[string]string{"2": "cannot write to its log: no space left on device"}}})
 	issues, err := r.Issues()
 	if err != nil || len(issues) != 1 || !strings.HasPrefix(issues[0], "n2: cannot write to its log") {
 		t.Errorf("the issues are %q, %v", issues, err)

@@ -2,7 +2,7 @@ package table
 
 import "testing"
 
-func TestTheFirstRowThatHoldsDecides(t *testing.T) {
+func TestDecide_FirstMatchWins(t *testing.T) {
 	over := func(limit int) func(int) bool { return func(n int) bool { return n > limit } }
 	rows := []Row[int, string]{
 		When("every member", "it is more than ten", over(10), "much"),
@@ -10,7 +10,7 @@ func TestTheFirstRowThatHoldsDecides(t *testing.T) {
 	}
 	for n, want := range map[int]string{11: "much", 2: "some", 0: ""} {
 		if got := Decide(rows, n); got != want {
-			t.Errorf("of %d: %q, want %q", n, got, want)
+			t.Errorf("Decide(%d) = %q, want %q", n, got, want)
 		}
 	}
 	want := "| who | when | then |\n|---|---|---|\n" +

@@ -10,16 +10,16 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// Timeline follows the record for one member. One goroutine calls it.
+// Timeline derives one member's spans from the record. It is not safe for concurrent use.
 type Timeline struct {
-	Self     string          // id of this member
-	Recorder *trace.Recorder // nil: nothing is recorded
+	Self     string          // this member's ID
+	Recorder *trace.Recorder // nil disables recording
 
-	before *model.Upgrade // as it was when looked at last
+	before *model.Upgrade // the record at the last call of Heed
 }
 
-// Heed records what has ended since the last picture. Each member records its own steps. Who leads
-// records phases and turns: a member that does not come back cannot.
+// Heed records the spans that have ended since the last call. Each member records its own steps. The leader
+// records phases and turns, since a member that does not come back cannot.
 func (t *Timeline) Heed(p ledger.Picture, leading bool) {
 	if t.Recorder == nil {
 		return
@@ -46,11 +46,11 @@ func (t *Timeline) Heed(p ledger.Picture, leading bool) {
 	}
 }
 
-// ofTurn are the steps that a turn is made of.
-var ofTurn = []model.Step{model.StepClaimed, model.StepDraining, model.StepLeaving, model.StepProbation}
+// turnSteps lists the steps of a turn.
+var turnSteps = []model.Step{model.StepClaimed, model.StepDraining, model.StepLeaving, model.StepProbation}
 
 func (t *Timeline) step(up *model.Upgrade, old, now model.Progress) {
-	if !slices.Contains(ofTurn, old.Step) {
+	if !slices.Contains(turnSteps, old.Step) {
 		return
 	}
 	s := between(old.Since, now.Since)
@@ -68,7 +68,7 @@ func (t *Timeline) turn(up *model.Upgrade, row model.Progress, member string) {
 	s.Record()
 }
 
-// upgrade records a phase that has ended, and the run when it has.
+// upgrade records the spans of a phase and of the run, once they have ended.
 func (t *Timeline) upgrade(before, up *model.Upgrade) {
 	if before.Since != up.Since && before.Phase.Status() == "working" {
 		s := between(before.Since, up.Since)
@@ -89,21 +89,21 @@ func (t *Timeline) upgrade(before, up *model.Upgrade) {
 
 func (t *Timeline) whole(up *model.Upgrade) trace.Place { return t.Recorder.Known(up.RunID(), "") }
 
-// place is that of a member's attempt, or of a step of it.
+// place returns the trace position of a member's attempt, or of one of its steps.
 func (t *Timeline) place(up *model.Upgrade, row model.Progress, step string) trace.Place {
 	return t.Recorder.Known(up.RunID(), row.ID+" "+strconv.Itoa(row.Attempt)+" "+step)
 }
 
 type span struct{ trace.Span }
 
-// between is a span with times on record.
+// between returns a span between two recorded timestamps.
 func between(from, to string) span {
-	start, _ := time.Parse(time.RFC3339Nano, from) // all that is on record is read when it is applied
+	start, _ := time.Parse(time.RFC3339Nano, from) // timestamps are validated when they are applied
 	end, _ := time.Parse(time.RFC3339Nano, to)
 	return span{trace.Span{Start: start, End: end}}
 }
 
-// fail notes why a member has not reached what its turn was for.
+// fail marks the span as failed if the member's turn did not succeed.
 func (s *span) fail(now model.Progress) {
 	if now.Step == model.StepFailed || now.Step == model.StepWaiting || now.Step == model.StepReverting {
 		s.Failed, s.Failure = true, now.Reason

@@ -12,9 +12,9 @@ import (
 
 func at(second int) string { return time.Unix(int64(second), 0).UTC().Format(time.RFC3339Nano) }
 
-// moments are a rollout as it stands on record, second by second: n2 goes, comes back as another process
-// and is done; then the upgrade ends.
-func moments() (all []ledger.Picture) {
+// snapshots returns the record of a rollout, second by second: n2 restarts and is done, then the upgrade
+// ends.
+func snapshots() (all []ledger.Picture) {
 	for second, step := range []model.Step{model.StepWaiting, model.StepClaimed, model.StepDraining, model.StepLeaving, model.StepProbation, model.StepDone, model.StepDone} {
 		up := sample.Rollout()
 		up.Started, up.Since = at(0), at(0)
@@ -32,16 +32,16 @@ func moments() (all []ledger.Picture) {
 	return all
 }
 
-func TestATurnIsOneTraceOverTheReexecution(t *testing.T) {
+func TestTimeline_OneTraceAcrossExec(t *testing.T) {
 	took, parents, ids, traces := map[string]time.Duration{}, map[string]string{}, map[string]string{}, map[string]bool{}
 	r := &trace.Recorder{Take: func(s trace.Span) {
 		if _, twice := took[s.Name]; twice || s.Failed {
-			t.Errorf("%s comes twice, or failed: %+v", s.Name, s)
+			t.Errorf("span %s is duplicated or failed: %+v", s.Name, s)
 		}
 		took[s.Name], parents[s.Name], ids[s.Name], traces[s.Trace()] = s.End.Sub(s.Start), s.Parent(), s.Span(), true
 	}}
 	leader, before, after := &Timeline{Self: "n1", Recorder: r}, &Timeline{Self: "n2", Recorder: r}, &Timeline{Self: "n2", Recorder: r}
-	for second, p := range moments() {
+	for second, p := range snapshots() {
 		leader.Heed(p, true)
 		if second <= 3 {
 			before.Heed(p, false)
@@ -60,13 +60,13 @@ func TestATurnIsOneTraceOverTheReexecution(t *testing.T) {
 	}
 	for name, in := range map[string]string{"leaving": "turn of n2", "probation": "turn of n2", "turn of n2": "upgrade to 1.1.0", "rolling": "upgrade to 1.1.0"} {
 		if parents[name] != ids[in] {
-			t.Errorf("%s is no part of %s", name, in)
+			t.Errorf("%s is not a child of %s", name, in)
 		}
 	}
 }
 
-func TestATurnThatFailsSaysWhy(t *testing.T) {
-	all := moments()[4:6]
+func TestTimeline_FailedTurn(t *testing.T) {
+	all := snapshots()[4:6]
 	row := all[1].Upgrade.Member("n2")
 	row.Step, row.Reason = model.StepFailed, "it did not come back"
 	why := map[string]string{}
@@ -81,7 +81,7 @@ func TestATurnThatFailsSaysWhy(t *testing.T) {
 
 func TestTimeline_RequestedRollback(t *testing.T) {
 	for asked, want := range map[string]bool{"alice": false, "": true} {
-		all := moments()[5:]
+		all := snapshots()[5:]
 		up := all[1].Upgrade
 		up.Phase, up.Back, up.Asked = model.PhaseFailed, model.BackDone, asked
 		failed := false

@@ -7,27 +7,27 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Kind is what a line is about.
+// Kind classifies a transcript line.
 type Kind string
 
 const (
-	KindPhase     Kind = "phase"     // the upgrade is in another phase
-	KindStep      Kind = "step"      // a member is in another step
-	KindHandOver  Kind = "hand-over" // another member leads
-	KindMigration Kind = "migration" // of the data
-	KindNote      Kind = "note"      // all else, of a member if one is named
+	KindPhase     Kind = "phase"     // the upgrade changed its phase
+	KindStep      Kind = "step"      // a member changed its step
+	KindHandOver  Kind = "hand-over" // leadership was transferred
+	KindMigration Kind = "migration" // an event of a data migration
+	KindNote      Kind = "note"      // any other line; it may name a member
 )
 
-// Line is a line of a transcript, with how the cluster stood from then on.
+// Line is a transcript line, with the cluster's state after it.
 type Line struct {
 	At     string `json:"at"` // RFC 3339
 	Kind   Kind   `json:"kind"`
-	Member string `json:"member,omitempty"` // name; absent: it is about the whole cluster
-	Text   string `json:"text"`             // as in the transcript, behind the time
+	Member string `json:"member,omitempty"` // name; absent for a line about the whole cluster
+	Text   string `json:"text"`             // the line without its timestamp
 
-	Phase  model.Phase `json:"phase,omitempty"`  // of the upgrade; absent: no line that is left says so
-	Step   model.Step  `json:"step,omitempty"`   // of the member; absent: it has taken none since the line that Begins
-	Leader string      `json:"leader,omitempty"` // name, by the hand-overs of the run; absent: they do not say
+	Phase  model.Phase `json:"phase,omitempty"`  // of the upgrade; absent if no remaining line gives it
+	Step   model.Step  `json:"step,omitempty"`   // of the member; absent if it has had none since the run or rollback began
+	Leader string      `json:"leader,omitempty"` // name, inferred from the run's hand-overs; absent if unknown
 	Took   string      `json:"took,omitempty"`   // of a hand-over, such as 15ms
 
 	Service string `json:"service,omitempty"` // of the member's step, in an upgrade of services
@@ -37,16 +37,16 @@ type Line struct {
 	pauses bool
 }
 
-// Completes reports whether the upgrade was completed with a line.
+// Completes reports whether the line records the upgrade's completion.
 func (l Line) Completes() bool { return l.Completed }
 
-// Begins reports whether a run or a rollback begins with a line.
+// Begins reports whether the line starts a run or a rollback.
 func (l Line) Begins() bool {
 	return l.Kind == KindPhase && (l.Phase == model.PhaseChecking || l.Phase == model.PhaseReverting)
 }
 
-// Read returns the transcript of an upgrade, oldest line first. names are those of the current
-// members, by which notes without an event are attributed.
+// Read returns the transcript of an upgrade, oldest line first. names holds the current members' names, which
+// are used to attribute notes that have no event.
 func Read(up *model.Upgrade, names []string) []Line {
 	lines, known := make([]Line, len(up.Transcript)), map[string]bool{}
 	for _, name := range names {
@@ -66,8 +66,8 @@ func Read(up *model.Upgrade, names []string) []Line {
 			lines[i].Member = name
 		}
 	}
-	standing(lines)
-	lead(lines)
+	fillState(lines)
+	inferLeaders(lines)
 	return lines
 }
 

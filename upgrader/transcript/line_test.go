@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Two runs: a leader is elected between two hand-overs of the second, and all is rolled back.
-var told = []string{
+// sampleLines has two runs. The second has an election between two hand-overs, and is rolled back.
+var sampleLines = []string{
 	"01 staged 1.1.0 (sha256:ab) by admin: 3 members attested their own copies",
 	"02 started by admin: 1.0.0 -> 1.1.0, 1h a member, probation 10s",
 	"03 n1: passed its trial run, commands replayed: 1",
@@ -36,22 +36,22 @@ var told = []string{
 	"22 waits: for nobody",
 }
 
-func TestTheTranscriptAsData(t *testing.T) {
+func TestRead(t *testing.T) {
 	want := []string{ // kind, member, phase, step, leader
 		"phase||staged||", "phase||checking||", "note|n1|checking||", "phase||rolling||", "step|n1|rolling|claimed|", "step|n1|rolling|failed|", "phase||failed||",
 		"phase||checking||n3", "phase||rolling||n3", "note|n2|rolling||n3", "step|n2|rolling|leaving|n3", "step|n2|rolling|waiting|n3", "step|n2|rolling|done|n3",
 		"hand-over|n3|rolling||n2", "step|n3|rolling|done|", "hand-over|n1|rolling||n3", "migration||rolling||n3", "note|n2|rolling|done|n3",
 		"phase||reverting||n3", "step|n2|reverting|reverting|n3", "phase||failed||n3", "note||failed||n3",
 	}
-	up := &model.Upgrade{Transcript: told, Archive: model.Archive{Migrations: []model.Migration{{Name: "move"}}}}
+	up := &model.Upgrade{Transcript: sampleLines, Archive: model.Archive{Migrations: []model.Migration{{Name: "move"}}}}
 	var got []string
 	for i, l := range Read(up, []string{"n1", "n2"}) {
 		got = append(got, strings.Join([]string{string(l.Kind), l.Member, string(l.Phase), string(l.Step), l.Leader}, "|"))
-		if l.At+" "+l.Text != told[i] {
-			t.Errorf("%q has become %+v", told[i], l)
+		if l.At+" "+l.Text != sampleLines[i] {
+			t.Errorf("%q has become %+v", sampleLines[i], l)
 		}
 		if (l.Took != "") != (l.Kind == KindHandOver) {
-			t.Errorf("%q took %q", told[i], l.Took)
+			t.Errorf("%q took %q", sampleLines[i], l.Took)
 		}
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -59,7 +59,7 @@ func TestTheTranscriptAsData(t *testing.T) {
 	}
 }
 
-func TestHowLongAnUpgradeWasInItsPhases(t *testing.T) {
+func TestSpent(t *testing.T) {
 	up := &model.Upgrade{Transcript: []string{
 		"2026-12-01T08:00:00Z staged 1.1.0 (sha256:ab) by admin: all have it",
 		"2026-12-01T09:00:00Z started by admin: 1.0.0 -> 1.1.0",

@@ -6,9 +6,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// standing carries the phase of the upgrade and the steps of members on to the lines that
-// change neither. A run and a rollback begin anew: who of them has to go is in no line.
-func standing(lines []Line) {
+// fillState copies the current phase and member step to the lines that change neither. A new run or rollback
+// resets the steps, since no line says which members need a turn.
+func fillState(lines []Line) {
 	phase, steps := model.Phase(""), map[string]model.Step{}
 	for i := range lines {
 		l := &lines[i]
@@ -25,9 +25,9 @@ func standing(lines []Line) {
 	}
 }
 
-// lead says who led, run by run: until the first hand-over its old leader, and from then on the
-// new one. Where the next old leader is another, members have elected it at a time that no line has.
-func lead(lines []Line) {
+// inferLeaders infers each line's leader from the hand-overs of its run. If a hand-over comes from an unexpected
+// leader, there was an election at an unknown time, and the lines since the previous hand-over get no leader.
+func inferLeaders(lines []Line) {
 	leader, since := "", 0
 	for i := range lines {
 		switch l := &lines[i]; {
@@ -37,23 +37,23 @@ func lead(lines []Line) {
 			l.Leader = leader
 		default:
 			if leader == "" {
-				led(lines[since:i], l.Member)
+				setLeader(lines[since:i], l.Member)
 			} else if leader != l.Member {
-				led(lines[since:i], "")
+				setLeader(lines[since:i], "")
 			}
 			leader, since = l.Leader, i+1
 		}
 	}
 }
 
-func led(lines []Line, leader string) {
+func setLeader(lines []Line, leader string) {
 	for i := range lines {
 		lines[i].Leader = leader
 	}
 }
 
-// Spent is how long an upgrade was in the phases that it has left for the next one, the last time
-// that it did. One in which it was paused is left out: that says how long people took.
+// Spent returns the duration of each phase, from the last time that the upgrade advanced from it. It omits
+// phases with a pause, which would measure the operator instead.
 func Spent(lines []Line) map[model.Phase]time.Duration {
 	all, began, paused := map[model.Phase]time.Duration{}, Line{}, false
 	for _, l := range lines {

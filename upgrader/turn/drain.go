@@ -23,7 +23,7 @@ const drainLimit = 10 * time.Second
 // returns an error and the member keeps serving.
 func (h *Holder) Drain(ctx context.Context, p ledger.Picture) error {
 	up := p.Upgrade
-	if err := h.spared(ctx, p); err != nil {
+	if err := h.checkQuorum(ctx, p); err != nil {
 		h.Exchange.Process.Recover() // an earlier call may have entered lame-duck mode
 		return h.blocked(ctx, up, err)
 	}
@@ -55,10 +55,10 @@ func (h *Holder) Drain(ctx context.Context, p ledger.Picture) error {
 	return errors.Join(err, h.endEarly(up, model.StepDraining, rollout.Yet(up.Turn), "could not record leaving"))
 }
 
-// spared returns an error if the other voters would lack a quorum without this member. They had one
+// checkQuorum returns an error if the other voters would lack a quorum without this member. They had one
 // when the turn was granted, but that may be long ago if the leader was lost since. Clusters of one
 // or two voters are exempt (S16).
-func (h *Holder) spared(ctx context.Context, p ledger.Picture) error {
+func (h *Holder) checkQuorum(ctx context.Context, p ledger.Picture) error {
 	voters := h.Cluster.Voters()
 	if len(voters) <= 2 || slices.Contains(p.Upgrade.Options.Ignore, model.IgnoreQuorum) || !slices.Contains(voters, h.Self.ID) {
 		return nil

@@ -63,8 +63,8 @@ func (x Exchange) Arm(upgrade string, attempt int, image string, deadline time.D
 		Image: image, Deadline: deadline, Start: x.Launch,
 	})
 	if err == nil {
-		// The exec frees this process's pages while clients wait, at 5 MiB a millisecond. The unused
-		// ones go during the drain instead.
+		// The exec frees this process's pages while clients wait, at 5 MiB a millisecond. Free the unused
+		// ones during the drain instead.
 		go debug.FreeOSMemory()
 	}
 	return err

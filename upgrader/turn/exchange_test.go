@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// Nobody watches an attempt from before a reboot: a new executable that hangs would not be reverted.
-func TestARebootDisarms(t *testing.T) {
+// An attempt from before a reboot has no watcher, so a new binary that hangs would not be reverted.
+func TestArmed_ResetByReboot(t *testing.T) {
 	boot, err := attempt.Boot()
 	if err != nil {
 		t.Fatal(err)
@@ -24,31 +24,31 @@ func TestARebootDisarms(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := x.Armed("u"); got != want {
-			t.Errorf("armed in boot %s it is ready for attempt %d, want %d", kernel, got, want)
+			t.Errorf("armed in boot %s: attempt %d, want %d", kernel, got, want)
 		}
 	}
 }
 
-// leaver is a daemon, and the watcher of its attempt, that note what happens.
-type leaver struct {
+// fakeProcess is a Process and a Watcher that records its calls.
+type fakeProcess struct {
 	Process
-	said []string
+	calls []string
 }
 
-func (l *leaver) LameDuck() { l.said = append(l.said, "drains") }
+func (l *fakeProcess) LameDuck() { l.calls = append(l.calls, "drains") }
 
-func (l *leaver) Leaving(time.Duration) error { l.said = append(l.said, "leaves"); return nil }
+func (l *fakeProcess) Leaving(time.Duration) error { l.calls = append(l.calls, "leaves"); return nil }
 
-func (l *leaver) Reexec(context.Context, func() error) error {
-	l.said = append(l.said, "is executed again")
+func (l *fakeProcess) Reexec(context.Context, func() error) error {
+	l.calls = append(l.calls, "is executed again")
 	return nil
 }
 
-// To close everything may take longer than a heartbeat may be missing, as in a swap.
-func TestTheWatcherIsNotifiedOfARestart(t *testing.T) {
-	l := &leaver{}
+// As in a swap, shutting down may take longer than the heartbeat timeout.
+func TestRestart_NotifiesWatcher(t *testing.T) {
+	l := &fakeProcess{}
 	err := Exchange{Process: l, Watcher: l}.Restart(t.Context())
-	if want := []string{"drains", "leaves", "is executed again"}; err != nil || !slices.Equal(l.said, want) {
-		t.Errorf("it %q, %v", l.said, err)
+	if want := []string{"drains", "leaves", "is executed again"}; err != nil || !slices.Equal(l.calls, want) {
+		t.Errorf("calls %q, %v", l.calls, err)
 	}
 }

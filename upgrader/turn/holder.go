@@ -52,8 +52,8 @@ type Holder struct {
 // New returns a Holder.
 func New(c Config) *Holder { return &Holder{Config: c} }
 
-// roomEvery is the retry delay while the disk is full.
-const roomEvery = time.Second
+// diskFullDelay is the retry delay while the disk is full.
+const diskFullDelay = time.Second
 
 // Arm prepares the swap while this member keeps serving. A permanent error fails the member. A
 // transient error or a full disk is returned, and the loop calls Arm again until the turn's
@@ -66,10 +66,10 @@ func (h *Holder) Arm(ctx context.Context, up *model.Upgrade) error {
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
 		var cause syscall.Errno
 		errors.As(err, &cause)
-		err = h.blocked(ctx, up, fmt.Errorf("%s has no room on its disk%s: free or add disk space, and it continues automatically (%w)", h.Self.Name, placeOf(err), cause))
+		err = h.blocked(ctx, up, fmt.Errorf("%s has no room on its disk%s: free or add disk space, and it continues automatically (%w)", h.Self.Name, dirOf(err), cause))
 		select {
 		case <-ctx.Done():
-		case <-time.After(roomEvery):
+		case <-time.After(diskFullDelay):
 		}
 		return err
 	case launch.Passing(err), errors.Is(err, os.ErrDeadlineExceeded): // the host is busy, and the watcher was slow to start
@@ -80,9 +80,9 @@ func (h *Holder) Arm(ctx context.Context, up *model.Upgrade) error {
 	return err
 }
 
-// placeOf returns the directory of a path error in parentheses, or "". It omits the file name,
+// dirOf returns the directory of a path error in parentheses, or "". It omits the file name,
 // because temporary names would make each retry a new obstacle and a new log line.
-func placeOf(err error) string {
+func dirOf(err error) string {
 	var at *fs.PathError
 	if !errors.As(err, &at) {
 		return ""
@@ -99,7 +99,7 @@ func (h *Holder) prepare(ctx context.Context, up *model.Upgrade) (final bool, er
 	} else if err := h.keepOrigin(row); err != nil {
 		return true, fmt.Errorf("keep what it ran before: %w", err)
 	}
-	if final, err := h.layOut(ctx, up, image); err != nil {
+	if final, err := h.placeBinary(ctx, up, image); err != nil {
 		return final, err
 	}
 	if err := h.Exchange.Arm(up.ID, up.Turn.Attempt, image, up.Options.Deadline); err != nil {
@@ -123,10 +123,10 @@ func (h *Holder) keepOrigin(row *model.Progress) error {
 	return err
 }
 
-// layOut puts the turn's binary in place for the swap. For a rollback, it first tests that the
+// placeBinary puts the turn's binary in place for the swap. For a rollback, it first tests that the
 // previous binary can read this version's records. For an upgrade, it unpacks the binary again if
 // an earlier swap was undone.
-func (h *Holder) layOut(ctx context.Context, up *model.Upgrade, image string) (final bool, err error) {
+func (h *Holder) placeBinary(ctx context.Context, up *model.Upgrade, image string) (final bool, err error) {
 	switch {
 	case up.Turn.Back:
 		if err := h.Exchange.Own.Recall(image); err != nil {

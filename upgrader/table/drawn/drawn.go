@@ -10,11 +10,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-var update = flag.Bool("update", false, "write what is drawn into its document")
+var update = flag.Bool("update", false, "rewrite the generated sections of documents")
 
-// Check fails when the part of the document at path that is drawn from source is not want.
-// The part stands between two comments, "<!-- drawn from SOURCE … -->" and "<!-- end of the
-// drawing -->". With -update it is written instead.
+// Check fails if the section of the document at path that is generated from source differs from want. The
+// section lies between the comments "<!-- drawn from SOURCE … -->" and "<!-- end of the drawing -->". With
+// -update, Check rewrites it instead.
 func Check(t *testing.T, path, source, want string) {
 	t.Helper()
 	raw, err := os.ReadFile(path)
@@ -25,7 +25,7 @@ func Check(t *testing.T, path, source, want string) {
 	how, rest, opened := strings.Cut(rest, "-->\n")
 	old, after, closed := strings.Cut(rest, "<!-- end of the drawing -->\n")
 	if !found || !opened || !closed {
-		t.Fatalf("%s has no place for what is drawn from %s", path, source)
+		t.Fatalf("%s has no section generated from %s", path, source)
 	}
 	if *update {
 		whole := before + "<!-- drawn from " + source + ":" + how + "-->\n" + want + "<!-- end of the drawing -->\n" + after
@@ -35,6 +35,6 @@ func Check(t *testing.T, path, source, want string) {
 		return
 	}
 	if diff := cmp.Diff(want, old); diff != "" {
-		t.Errorf("the drawing in %s is not what %s does (run with -update):\n%s", path, source, diff)
+		t.Errorf("the generated section of %s does not match %s (run with -update):\n%s", path, source, diff)
 	}
 }
