@@ -21,8 +21,7 @@ import (
 
 const chunkSize = 512 << 10
 
-// stage brings size random bytes onto all members through one of them, as the
-// upgrader does: announced, then piece by piece.
+// stage uploads size random bytes to all members through one of them, as the upgrader does.
 func (h *harness) stage(through *member, size int) (model.Archive, []byte) {
 	h.t.Helper()
 	content := make([]byte, size)
@@ -45,14 +44,14 @@ func (h *harness) stageContent(through *member, content []byte) model.Archive {
 				if model.KindOf(err) != model.Unavailable || ctx.Err() != nil {
 					return err
 				}
-			} // a piece may be proposed again: on a busy machine nobody may lead for a moment
+			} // retry: a busy machine may briefly have no leader
 		})
 	}
 	must(h.t, g.Wait())
 	return a
 }
 
-// announce has an archive be on its way, through a member that receives it.
+// announce starts an upload, with through as the receiving member.
 func (h *harness) announce(through *member, digest [32]byte, size int) model.Archive {
 	h.t.Helper()
 	a := model.Archive{Digest: hex.EncodeToString(digest[:]), Size: int64(size), Version: "1.1.0"}
@@ -62,7 +61,8 @@ func (h *harness) announce(through *member, digest [32]byte, size int) model.Arc
 	return a
 }
 
-func TestAJoinerAfterACompactedStagingGetsOneSnapshotAndNoChunk(t *testing.T) {
+// The joiner gets the package in one snapshot, and no chunks through the log.
+func TestJoin_AfterCompactedStaging(t *testing.T) {
 	h := newCluster(t, 2)
 	a, content := h.stage(h.members[1], 8<<20)
 	for _, m := range h.members {
@@ -78,13 +78,12 @@ func TestAJoinerAfterACompactedStagingGetsOneSnapshotAndNoChunk(t *testing.T) {
 		t.Errorf("%d snapshots were installed, want 1", got)
 	}
 	if chunks := chunksInLog(t, joiner.store); chunks > 0 {
-		t.Errorf("%d chunks came by AppendEntries", chunks)
+		t.Errorf("%d chunks arrived by AppendEntries, want 0", chunks)
 	}
-	joiner.shouldHold(a, content)
+	joiner.wantPackage(a, content)
 }
 
-// chunksInLog counts the chunks that the log was ever given and still has; the
-// joiner's log is never compacted in these tests.
+// chunksInLog counts the chunks in a log. These tests never compact the joiner's log.
 func chunksInLog(t *testing.T, s *store.Store) (chunks int) {
 	t.Helper()
 	first, err := s.Log().FirstIndex()
@@ -101,7 +100,7 @@ func chunksInLog(t *testing.T, s *store.Store) (chunks int) {
 	return chunks
 }
 
-func (m *member) shouldHold(a model.Archive, content []byte) {
+func (m *member) wantPackage(a model.Archive, content []byte) {
 	m.t.Helper()
 	archive, err := m.store.Archive(a.Digest)
 	must(m.t, err)
@@ -111,11 +110,11 @@ func (m *member) shouldHold(a model.Archive, content []byte) {
 		m.t.Fatal(err)
 	}
 	if !bytes.Equal(got, content) {
-		m.t.Errorf("%s holds other bytes", m.self.Name)
+		m.t.Errorf("%s has the wrong package content", m.self.Name)
 	}
 }
 
-func TestAStagingOutlivesAChangeOfLeader(t *testing.T) {
+func TestStaging_LeaderChange(t *testing.T) {
 	h := newCluster(t, 3)
 	moved := make(chan error, 1)
 	go func() { moved <- h.members[2].node.HandOver(h.ctx(), "n3") }()
@@ -123,11 +122,11 @@ func TestAStagingOutlivesAChangeOfLeader(t *testing.T) {
 	must(t, <-moved)
 	for _, m := range h.members {
 		must(t, m.node.ReadIndex(h.ctx()))
-		m.shouldHold(a, content)
+		m.wantPackage(a, content)
 	}
 }
 
-func TestALeaderThatIsAskedForMoreThanTheLimitRefuses(t *testing.T) {
+func TestPropose_TooLarge(t *testing.T) {
 	h := newCluster(t, 2)
 	err := h.members[1].node.calls.Post(h.ctx(), h.members[0].self.ID, "/propose", make([]byte, port.Limit+1), nil)
 	if model.KindOf(err) != model.TooLarge || !strings.Contains(err.Error(), "the limit is") {

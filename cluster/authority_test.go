@@ -22,8 +22,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// fileWith is a file in dir that has a private key (PEM) in it, or "", in any of the forms in which
-// it could get there.
+// fileWith returns a file in dir that contains a private key (PEM) in any encoding, or "".
 func fileWith(t *testing.T, dir string, key []byte) (where string) {
 	t.Helper()
 	block, _ := pem.Decode(key)
@@ -47,43 +46,43 @@ func fileWith(t *testing.T, dir string, key []byte) (where string) {
 	return where
 }
 
-func TestNoFileOfAnyMemberHoldsTheKeyOfTheCA(t *testing.T) {
+func TestCAKey_NeverStoredInPlaintext(t *testing.T) {
 	h := newCluster(t, 2)
 	observer := h.observe("watcher")
-	h.share(2)
+	h.awaitKeyCopies(2)
 	key, err := h.members[1].node.cas.Open(h.cas().Current)
 	must(t, err)
 
 	for _, m := range h.members {
 		if where := fileWith(t, m.dir, key); where != "" {
-			t.Errorf("%s has it in %s", m.self.Name, where)
+			t.Errorf("%s has the plaintext key in %s", m.self.Name, where)
 		}
 	}
 	if _, err := observer.node.cas.Open(h.cas().Current); err == nil {
-		t.Error("an observer can read it")
+		t.Error("an observer can decrypt the key")
 	}
 
 	before := newClusterAt(t, fsm.FirstLevel, 1)
 	record, err := consensus.Record(before.members[0].store)
 	must(t, err)
 	if fileWith(t, before.members[0].dir, record.CAKey) == "" {
-		t.Error("it is not found where it is: at the protocol level before")
+		t.Error("fileWith missed the plaintext key of the previous protocol level")
 	}
 }
 
-// share waits until so many voters have a copy of the key of the CA.
-func (h *harness) share(voters int) {
+// awaitKeyCopies waits until the given number of voters have a copy of the CA key.
+func (h *harness) awaitKeyCopies(voters int) {
 	h.t.Helper()
 	eventually(h.t, "the voters have a copy of the key", func() error {
 		if n := len(h.cas().Current.Copies); n != voters {
-			return fmt.Errorf("%d have", n)
+			return fmt.Errorf("%d copies", n)
 		}
 		return nil
 	})
 	h.sameRecords()
 }
 
-// serves reports whether a client that trusts cas (PEM) takes the API of m.
+// serves returns an error if a client that trusts cas (PEM) rejects m's API certificate.
 func (m *member) serves(cas []byte) error {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(cas)
@@ -101,10 +100,11 @@ func (m *member) trusted() []byte {
 	return cas
 }
 
-// all waits until every running member serves, or does not serve, a client that trusts cas.
-func (h *harness) all(serve bool, cas []byte) {
+// awaitTrust waits until a client that trusts cas accepts every running member, or rejects them all if serve
+// is false.
+func (h *harness) awaitTrust(serve bool, cas []byte) {
 	h.t.Helper()
-	eventually(h.t, "the members serve a client as they should", func() error {
+	eventually(h.t, "the client accepts or rejects all members", func() error {
 		for _, m := range h.running() {
 			if err := m.serves(cas); (err == nil) != serve {
 				return fmt.Errorf("%s: %v", m.self.Name, err)
@@ -114,56 +114,56 @@ func (h *harness) all(serve bool, cas []byte) {
 	})
 }
 
-// awaitNext waits until there is a new CA that is not one of those, and answers what clients need.
+// awaitNext waits for a next CA other than those in not, and returns the bundle for clients.
 func (h *harness) awaitNext(not ...[]byte) []byte {
 	h.t.Helper()
 	eventually(h.t, "there is a new CA", func() error {
 		if next := h.cas().Next; next == nil || slices.ContainsFunc(not, func(c []byte) bool { return bytes.Equal(c, next.Cert) }) {
-			return errors.New("there is none")
+			return errors.New("no new CA")
 		}
 		return nil
 	})
 	return h.cas().Trusted()
 }
 
-func TestClientsGoOnUntilTheCAThatTheyKnowIsRetired(t *testing.T) {
+func TestRotateCA_OldValidUntilRetired(t *testing.T) {
 	h := newCluster(t, 3)
 	one, away := h.members[0], h.members[2]
 	before := one.trusted()
 	if err := one.node.RetireCA(h.ctx()); model.KindOf(err) != model.Conflict {
-		t.Errorf("retired the only one: %v", err)
+		t.Errorf("retiring the only CA: got %v, want a conflict", err)
 	}
 	away.kill()
 
 	must(t, h.members[1].node.RotateCA(h.ctx()))
 	after := h.awaitNext()
-	h.all(true, before)
-	h.all(true, after)
-	eventually(t, "tls/ca.pem has both", func() error {
+	h.awaitTrust(true, before)
+	h.awaitTrust(true, after)
+	eventually(t, "tls/ca.pem has both CAs", func() error {
 		if !bytes.Equal(one.trusted(), after) {
-			return errors.New("it has not")
+			return errors.New("tls/ca.pem differs")
 		}
 		return nil
 	})
 
 	must(t, one.node.RetireCA(h.ctx()))
-	for _, m := range h.running() { // or joiners take them for another cluster
+	for _, m := range h.running() { // otherwise joiners would reject these members
 		if err := m.serves(after[len(before):]); err != nil {
 			t.Errorf("%s has no certificate of the new CA yet: %v", m.self.Name, err)
 		}
 	}
-	h.all(false, before)
-	away.start(Config{}) // it knew nothing of all that
+	h.awaitTrust(false, before)
+	away.start(Config{}) // it missed the whole rotation
 	h.sameRecords()
-	h.all(true, after)
-	h.all(false, before)
+	h.awaitTrust(true, after)
+	h.awaitTrust(false, before)
 	h.join("n4")
 }
 
-func TestTheCopyOfARemovedVoterIsOfNoUseOnceItsCAIsRetired(t *testing.T) {
+func TestRemove_VoterTriggersNewCA(t *testing.T) {
 	h := newCluster(t, 3)
 	out := h.members[2]
-	h.share(3)
+	h.awaitKeyCopies(3)
 	must(t, h.members[0].node.Remove(h.ctx(), out.self.Name))
 
 	h.awaitNext()
@@ -178,18 +178,18 @@ func TestTheCopyOfARemovedVoterIsOfNoUseOnceItsCAIsRetired(t *testing.T) {
 	}
 }
 
-// Clients may have been given it, and would refuse the API once the one before is retired.
-func TestANextCAIsReplacedByNobodyButAnOperator(t *testing.T) {
+// Only an operator replaces the next CA: clients may already trust it, and would reject its replacement.
+func TestNextCA_KeptAfterVoterRemoval(t *testing.T) {
 	h := newCluster(t, 3)
 	n, out := h.members[0].node, h.members[2]
-	h.share(3)
+	h.awaitKeyCopies(3)
 	must(t, n.RotateCA(h.ctx()))
 	h.awaitNext()
 	given := h.cas().Next.Cert
 	must(t, n.Remove(h.ctx(), out.self.Name))
 
 	if err := n.RetireCA(h.ctx()); model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "rotate-ca") {
-		t.Errorf("retired the one before: %v", err)
+		t.Errorf("retiring with an exposed next CA: got %v, want a conflict", err)
 	}
 	all, err := n.CAs(h.ctx())
 	must(t, err)
@@ -199,12 +199,12 @@ func TestANextCAIsReplacedByNobodyButAnOperator(t *testing.T) {
 	must(t, n.RotateCA(h.ctx()))
 	h.awaitNext(given)
 	if _, err := out.node.cas.Open(*h.cas().Next); err == nil {
-		t.Error("the removed member can read the key of the one after")
+		t.Error("the removed member can read the replacement CA's key")
 	}
 	must(t, n.RetireCA(h.ctx()))
 }
 
-func TestAClusterOfTheLevelBeforeGetsANewCAAndItsClientsGoOn(t *testing.T) {
+func TestCA_RotatedAfterLevelUpgrade(t *testing.T) {
 	h := newClusterAt(t, fsm.FirstLevel, 3)
 	before := h.members[0].trusted()
 	record, err := consensus.Record(h.members[0].store)
@@ -213,29 +213,29 @@ func TestAClusterOfTheLevelBeforeGetsANewCAAndItsClientsGoOn(t *testing.T) {
 	a, err := h.members[0].node.Propose(h.ctx(), fsm.New(fsm.OpClusterLevel, fsm.ClusterLevel{Before: fsm.FirstLevel, Level: fsm.Level}))
 	must(t, errors.Join(err, a.Err()))
 
-	eventually(t, "the key of its CA is gone from the records", func() error {
+	eventually(t, "the CA key is deleted from the cluster record", func() error {
 		if c, err := consensus.Record(h.members[0].store); err != nil || c.CAKey != nil {
-			return fmt.Errorf("it is there: %v", err)
+			return fmt.Errorf("the key is still there (error %v)", err)
 		}
 		return nil
 	})
 	after := h.awaitNext()
-	h.all(true, before)
-	h.all(true, after)
+	h.awaitTrust(true, before)
+	h.awaitTrust(true, after)
 	if key, err := h.members[1].node.cas.Open(*h.cas().Next); err != nil || bytes.Equal(key, record.CAKey) {
-		t.Errorf("the new CA has the key of the one before: %v", err)
+		t.Errorf("the new CA reuses the old key (error %v)", err)
 	}
 	h.join("n4")
 	must(t, h.members[0].node.RetireCA(h.ctx()))
-	h.all(false, before)
-	h.all(true, after)
+	h.awaitTrust(false, before)
+	h.awaitTrust(true, after)
 	h.members[1].stop()
 	h.members[1].start(Config{})
 	h.sameRecords()
 }
 
-// An observer could be any member to people otherwise.
-func TestAMemberGetsNoCertificateInTheNameOfAnother(t *testing.T) {
+// Otherwise an observer could impersonate any member's API.
+func TestCertify_OtherMembersName(t *testing.T) {
 	h := newCluster(t, 2)
 	one, other := h.members[0], h.members[1]
 	h.sameRecords()
@@ -249,8 +249,8 @@ func TestAMemberGetsNoCertificateInTheNameOfAnother(t *testing.T) {
 	}
 }
 
-// Nobody can sign for the API any more.
-func TestAMemberAloneWhoseKeyIsLostBeginsAnew(t *testing.T) {
+// A single member that loses its key cannot sign with its CA, and creates a new one.
+func TestCA_SingleMemberLosesKey(t *testing.T) {
 	h := newCluster(t, 1)
 	m := h.members[0]
 	m.kill()
@@ -259,33 +259,33 @@ func TestAMemberAloneWhoseKeyIsLostBeginsAnew(t *testing.T) {
 	must(t, err)
 	m.keys = old
 	m.start(Config{})
-	eventually(t, "it serves again", func() error {
+	eventually(t, "the API has a certificate again", func() error {
 		if !m.keys.Serving() {
-			return errors.New("it does not")
+			return errors.New("no certificate")
 		}
 		return nil
 	})
 	h.join("n2")
 }
 
-func TestAnOldCAGetsASuccessorAutomatically(t *testing.T) {
+func TestCA_AgeingGetsSuccessor(t *testing.T) {
 	h := newCluster(t, 1)
 	m, old := h.members[0], h.cas()
 	m.stop()
 	m.ahead = 15 * 365 * 24 * time.Hour
 	m.start(Config{})
-	m.write("a change") // or it looks again in ten minutes
+	m.write("a change") // triggers a check; the next periodic one is in ten minutes
 
 	h.awaitNext()
 	if old.Next != nil || !bytes.Equal(h.cas().Current.Cert, old.Current.Cert) {
-		t.Error("the old one signs no more, or it had a successor before")
+		t.Error("the current CA changed, or already had a successor")
 	}
 }
 
-// It may be elected as soon as it has a vote, before it was given a copy.
-func TestALeaderWithoutTheKeyOfTheCAHasAnotherVoterShareIt(t *testing.T) {
+// A member may be elected before it gets its copy of the key. It then asks another voter for one.
+func TestCAKey_LeaderWithoutCopy(t *testing.T) {
 	h := newCluster(t, 2)
-	h.share(2)
+	h.awaitKeyCopies(2)
 	leader, cas := h.leader(), h.cas()
 	key, err := leader.node.cas.Open(cas.Current)
 	must(t, err)
@@ -295,8 +295,8 @@ func TestALeaderWithoutTheKeyOfTheCAHasAnotherVoterShareIt(t *testing.T) {
 	must(t, errors.Join(err, a.Err()))
 
 	h.sameRecords()
-	h.share(2)
+	h.awaitKeyCopies(2)
 	if again, err := leader.node.cas.Open(h.cas().Current); err != nil || !bytes.Equal(again, key) {
-		t.Errorf("it has another key: %v", err)
+		t.Errorf("the leader got a different key (error %v)", err)
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// A member that somebody has taken over proposes what it likes, and its own code is not asked.
-func TestAMemberThatIsTakenOverSpeaksOnlyForItself(t *testing.T) {
+// A compromised member can send any proposal, so the leader must do the authorization.
+func TestAuthorize_CompromisedMember(t *testing.T) {
 	h := newCluster(t, 3)
 	leader, bad, victim := h.leader(), h.members[1], h.members[2]
 	if bad == leader {
@@ -39,7 +39,7 @@ func TestAMemberThatIsTakenOverSpeaksOnlyForItself(t *testing.T) {
 		t.Errorf("%d entries were committed", after-before)
 	}
 	if n := h.log.count("refused a member's proposal", "proposed-by="+bad.self.Name, "command=turn.claim"); n != 1 {
-		t.Errorf("the log has %d lines on three refusals", n)
+		t.Errorf("three refusals logged %d lines, want 1", n)
 	}
 
 	late := createProfile("of next year")

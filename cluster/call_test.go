@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func TestACallBringsBackAnswersAndProblems(t *testing.T) {
+func TestCall_ResponsesAndErrors(t *testing.T) {
 	h := newCluster(t, 2)
 	problem := model.Problemf(model.Refused, "too little room on %s", "/data").About("members", "n1")
 	for _, m := range h.members {
@@ -24,7 +24,7 @@ func TestACallBringsBackAnswersAndProblems(t *testing.T) {
 			return nil, fmt.Errorf("not at 1.0.0: %w", fsm.ErrGate)
 		})
 	}
-	for _, to := range h.members { // itself among them
+	for _, to := range h.members { // including the caller itself
 		var got string
 		must(t, h.members[0].node.Call(h.ctx(), to.self.ID, "/test/echo", "hello", &got))
 		if got != "hello" {
@@ -38,10 +38,10 @@ func TestACallBringsBackAnswersAndProblems(t *testing.T) {
 			t.Errorf("a closed gate came back as %v", err)
 		}
 		if err := h.members[0].node.Call(h.ctx(), to.self.ID, "/test/none", nil, nil); model.KindOf(err) != model.NotFound {
-			t.Errorf("a path that nobody answers: %v", err)
+			t.Errorf("unknown path: got %v, want NotFound", err)
 		}
 	}
 	if err := h.members[0].node.Ping(h.ctx(), "nobody"); err == nil {
-		t.Error("somebody who is not there answered a ping")
+		t.Error("pinging an unknown member succeeded")
 	}
 }

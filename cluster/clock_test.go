@@ -13,9 +13,9 @@ import (
 
 const day = 24 * time.Hour
 
-// A member starts with a clock that is wrong by more than its certificates hold. It serves on
-// among the others, renews nothing into the future, and says what is wrong.
-func TestAMemberWithAWrongClockGoesByTheTimeOfTheOthers(t *testing.T) {
+// A member's clock is off by more than a certificate's lifetime. The member keeps working, does not renew
+// with the wrong time, and reports the skew.
+func TestClock_FollowsMajority(t *testing.T) {
 	for _, ahead := range []time.Duration{100 * day, -100 * day} {
 		h := newCluster(t, 3)
 		m := h.members[2]
@@ -29,32 +29,32 @@ func TestAMemberWithAWrongClockGoesByTheTimeOfTheOthers(t *testing.T) {
 
 		m.write("through " + ahead.String())
 		if now := certificate(t, m.keys, "member").Leaf.NotAfter; !now.Equal(until) {
-			t.Errorf("%s ahead: it renewed its certificate, to hold until %s, not %s", ahead, now, until)
+			t.Errorf("%s ahead: the certificate was renewed: expiry %s, want %s", ahead, now, until)
 		}
 		where := "2400 h ahead of that of n1, n2"
 		if ahead < 0 {
 			where = "2400 h behind that of n1, n2"
 		}
-		if said := strings.Join(m.node.Issues(), "\n"); !strings.Contains(said, where) {
-			t.Errorf("%s ahead: its issues are %q", ahead, said)
+		if issues := strings.Join(m.node.Issues(), "\n"); !strings.Contains(issues, where) {
+			t.Errorf("%s ahead: its issues are %q", ahead, issues)
 		}
 		h.members[0].node.clock.Check(h.ctx())
-		if said := h.members[0].node.Issues(); len(said) > 0 {
-			t.Errorf("%s ahead: a member whose clock is right says %q", ahead, said)
+		if issues := h.members[0].node.Issues(); len(issues) > 0 {
+			t.Errorf("%s ahead: a member with a correct clock reports %q", ahead, issues)
 		}
 
-		m.keys.Clock.Wall = nil // it was set
+		m.keys.Clock.Wall = nil // the clock is corrected
 		m.write("again, through " + ahead.String())
 		m.node.clock.Check(h.ctx())
-		if said := m.node.Issues(); len(said) > 0 {
-			t.Errorf("its clock is right, and it says %q", said)
+		if issues := m.node.Issues(); len(issues) > 0 {
+			t.Errorf("issues after correcting the clock: %q", issues)
 		}
 	}
 }
 
-// TheseusCertificateExpires is raised two weeks before one expires, and nothing that an operator
-// can do renews these.
-func TestWhatIsSaidToExpireIsRenewedBefore(t *testing.T) {
+// The TheseusCertificateExpires alert fires two weeks before expiry. Operators cannot renew these
+// certificates, so the member must do it earlier.
+func TestRenew_BeforeExpiryAlert(t *testing.T) {
 	for _, level := range []int{fsm.FirstLevel, fsm.Level} {
 		h := newClusterAt(t, level, 1)
 		m := h.members[0]
@@ -70,12 +70,12 @@ func TestWhatIsSaidToExpireIsRenewedBefore(t *testing.T) {
 			}
 		}
 		if _, there := ends["api"]; !there {
-			t.Errorf("level %d: that of the API is missing: %v", level, ends)
+			t.Errorf("level %d: the API certificate is missing: %v", level, ends)
 		}
 	}
 }
 
-// certificate is one that a member has on disk: "member" or "server".
+// certificate loads a member's "member" or "server" certificate from disk.
 func certificate(t *testing.T, k *pki.Keys, name string) tls.Certificate {
 	t.Helper()
 	file := filepath.Join(filepath.Dir(k.CAFile()), name)

@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func TestAClusterOfOneWorksAtOnceAndAfterARestart(t *testing.T) {
+func TestOpen_SingleMemberRestart(t *testing.T) {
 	h := newCluster(t, 1)
 	m := h.members[0]
 	m.write("before")
@@ -28,19 +28,19 @@ func TestAClusterOfOneWorksAtOnceAndAfterARestart(t *testing.T) {
 	record, err := consensus.Record(m.store)
 	must(t, err)
 	if record.ID != "test" {
-		t.Errorf("the restart began cluster %q over the one that was there", record.ID)
+		t.Errorf("the restart replaced the existing cluster with %q", record.ID)
 	}
 }
 
-func TestAnEmptyDirectoryWithoutAWordIsRefused(t *testing.T) {
+func TestOpen_NeitherInitNorJoin(t *testing.T) {
 	h := newCluster(t, 1)
 	err := h.add("n2").tryOpen(Config{})
 	if err == nil || !strings.Contains(err.Error(), "neither creating nor joining a cluster") {
-		t.Errorf("opened, or refused without saying why: %v", err)
+		t.Errorf("got %v, want an error about neither creating nor joining", err)
 	}
 }
 
-func TestThreeMembersReadWhatTheOthersWrote(t *testing.T) {
+func TestReadIndex_SeesAllWrites(t *testing.T) {
 	h := newCluster(t, 3)
 	for _, m := range h.members {
 		m.write("by " + m.self.Name)
@@ -56,7 +56,7 @@ func TestThreeMembersReadWhatTheOthersWrote(t *testing.T) {
 	}
 }
 
-func TestPeersShowEveryMemberAndWhoIsGone(t *testing.T) {
+func TestPeers_OfflineMember(t *testing.T) {
 	h := newCluster(t, 3)
 	h.members[2].kill()
 	must(t, h.members[1].node.ReadIndex(h.ctx()))
@@ -70,7 +70,7 @@ func TestPeersShowEveryMemberAndWhoIsGone(t *testing.T) {
 	for _, p := range peers {
 		got = append(got, row{p.Name, p.Voter, p.Leader, p.Offline})
 		if !p.Offline && p.Applied == 0 {
-			t.Errorf("%s is there and has applied nothing", p.Name)
+			t.Errorf("%s is online with applied index 0", p.Name)
 		}
 	}
 	want := []row{{"n1", true, true, false}, {"n2", true, false, false}, {"n3", true, false, true}}
@@ -79,7 +79,7 @@ func TestPeersShowEveryMemberAndWhoIsGone(t *testing.T) {
 	}
 }
 
-func TestARequestThatIsRetriedIsNotAppliedTwice(t *testing.T) {
+func TestPropose_RetryAppliedOnce(t *testing.T) {
 	h := newCluster(t, 3)
 	c := createProfile("once")
 	first, err := h.members[1].node.Propose(h.ctx(), c)
@@ -94,8 +94,8 @@ func TestARequestThatIsRetriedIsNotAppliedTwice(t *testing.T) {
 	}
 }
 
-// The API takes it on any member, and so must who leads.
-func TestAFollowerProposesTheLargestProfile(t *testing.T) {
+// The API accepts a profile of this size on any member, so the leader must accept it too.
+func TestPropose_LargestProfile(t *testing.T) {
 	h := newCluster(t, 2)
 	large := model.Profile{Name: "large", Params: map[string]any{"k": strings.Repeat("x", 1<<20-100)}}
 	a, err := h.members[1].node.Propose(h.ctx(), fsm.New(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: large}).GivenBy(admin(), fsm.FirstLevel))
@@ -104,7 +104,7 @@ func TestAFollowerProposesTheLargestProfile(t *testing.T) {
 	}
 }
 
-func TestAWriteThroughAFollowerOutlivesTheLeader(t *testing.T) {
+func TestPropose_LeaderCrash(t *testing.T) {
 	h := newCluster(t, 3)
 	follower, leader := h.members[1], h.leader()
 	done := make(chan error, 1)
@@ -124,12 +124,12 @@ func TestAWriteThroughAFollowerOutlivesTheLeader(t *testing.T) {
 			}
 		}
 	}()
-	eventually(t, "writes flow", func() error { return atLeast(5, len(follower.profiles())) })
-	h.onlyAsked()
+	eventually(t, "writes succeed", func() error { return atLeast(5, len(follower.profiles())) })
+	h.disableRaftTimeout()
 	leader.kill()
 	h.leader()
 	before := len(follower.profiles())
-	eventually(t, "writes flow again", func() error { return atLeast(before+5, len(follower.profiles())) })
+	eventually(t, "writes succeed again", func() error { return atLeast(before+5, len(follower.profiles())) })
 	close(stop)
 	must(t, <-done)
 	leader.start(Config{})
@@ -142,20 +142,20 @@ func atLeast(want, got int) error {
 	return nil
 }
 
-func TestAReadAfterAChangeOfLeaderWithoutAWriteIsAnswered(t *testing.T) {
+func TestReadIndex_IdleNewLeader(t *testing.T) {
 	h := newCluster(t, 3)
 	h.members[0].write("a")
-	must(t, h.members[0].node.HandOver(h.ctx(), "n2")) // the log ends with a no-op and a barrier now
+	must(t, h.members[0].node.HandOver(h.ctx(), "n2")) // the log now ends with a no-op and a barrier
 	for _, m := range h.members {
 		must(t, m.node.ReadIndex(h.ctx()))
 	}
 	for _, m := range h.members {
-		must(t, m.node.Compact(h.ctx(), 0)) // and now even those are gone
+		must(t, m.node.Compact(h.ctx(), 0)) // compacts those entries too
 		must(t, m.node.ReadIndex(h.ctx()))
 	}
 }
 
-func TestAMemberWhoseVotersKnowALaterTermDoesNotRead(t *testing.T) {
+func TestConfirm_StaleTerm(t *testing.T) {
 	h := newCluster(t, 3)
 	leader := h.leader().node
 	term, _ := leader.raft.LeadingTerm()
@@ -168,33 +168,33 @@ func TestAMemberWhoseVotersKnowALaterTermDoesNotRead(t *testing.T) {
 	must(t, leader.health.Confirm(h.ctx(), term))
 }
 
-func TestLeadershipGoesWhereItIsSent(t *testing.T) {
+func TestHandOver_Targets(t *testing.T) {
 	h := newCluster(t, 3)
 	for _, to := range []string{"n2", "n3", "n2", "n1"} {
 		changed := h.members[2].node.Leadership()
-		must(t, h.members[2].node.HandOver(h.ctx(), to)) // asked of a member that may or may not lead
+		must(t, h.members[2].node.HandOver(h.ctx(), to)) // the caller may or may not be the leader
 		eventually(t, to+" leads", func() error {
 			if l := h.leader(); l.self.Name != to {
-				return errors.New(l.self.Name + " does")
+				return errors.New(l.self.Name + " leads")
 			}
 			return nil
 		})
 		select {
 		case <-changed:
 		case <-h.ctx().Done():
-			t.Error("n3 was not told that leadership had moved")
+			t.Error("n3 was not notified of the leader change")
 		}
 	}
 	must(t, h.members[1].node.HandOver(h.ctx(), ""))
 	if l := h.leader(); l.self.Name == "n1" {
-		t.Error("asked to leave, the leader stayed")
+		t.Error("n1 is still the leader after HandOver")
 	}
 	if err := h.members[0].node.HandOver(h.ctx(), "nobody"); model.KindOf(err) != model.NotFound {
-		t.Errorf("handed over to nobody: %v", err)
+		t.Errorf("unknown target: got %v, want NotFound", err)
 	}
 }
 
-func TestHandingOverToADeadMemberSaysWhoLeads(t *testing.T) {
+func TestHandOver_DeadTarget(t *testing.T) {
 	h := newCluster(t, 3)
 	h.members[2].kill()
 	err := h.members[0].node.HandOver(h.ctx(), "n3")
@@ -204,7 +204,7 @@ func TestHandingOverToADeadMemberSaysWhoLeads(t *testing.T) {
 	h.members[0].write("served on")
 }
 
-func TestARestartOnTheInheritedListenerLosesNoCall(t *testing.T) {
+func TestRestart_KeepsQueuedCalls(t *testing.T) {
 	h := newCluster(t, 3)
 	leader, m := h.leader().self.ID, h.members[1]
 	m.stop()
@@ -216,7 +216,7 @@ func TestARestartOnTheInheritedListenerLosesNoCall(t *testing.T) {
 	must(t, <-answered)
 }
 
-func TestAMemberWithoutAMajorityNamesWhatToDo(t *testing.T) {
+func TestPropose_NoQuorumNamesRemedy(t *testing.T) {
 	h := newCluster(t, 3)
 	h.members[0].kill()
 	h.members[1].kill()
@@ -231,32 +231,31 @@ func TestAMemberWithoutAMajorityNamesWhatToDo(t *testing.T) {
 	h.leader().write("back")
 }
 
-func TestAnEntryThatCannotBeReadStopsTheMemberAndIsNotSkipped(t *testing.T) {
+func TestApply_UnknownEntryStopsMember(t *testing.T) {
 	h := newCluster(t, 3)
 	leader := h.leader().node
-	// Straight into the log: Propose would not let it through.
+	// Append directly, because Propose would refuse the entry.
 	if _, err := leader.raft.Apply(h.ctx(), []byte(`{"op":"from.the.future"}`)); err == nil || !strings.Contains(err.Error(), "this member has stopped") {
 		t.Fatal(err)
 	}
 	eventually(t, "the leader stops", func() error {
 		if leader.Store.Fault() == nil {
-			return errors.New("it goes on")
+			return errors.New("still running")
 		}
 		return nil
 	})
-	// Whoever leads next finds the same entry, and stops; the last one finds no
-	// majority. Nobody takes a write.
+	// The next leader stops at the same entry, and the last member has no majority. No member accepts writes.
 	for _, m := range h.members {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		if _, err := m.node.Propose(ctx, createProfile("late")); model.KindOf(err) != model.Unavailable {
-			t.Errorf("%s took a write: %v", m.self.Name, err)
+			t.Errorf("%s: got %v, want Unavailable", m.self.Name, err)
 		}
 		cancel()
 		if len(m.profiles()) > 0 {
 			t.Errorf("%s skipped the entry", m.self.Name)
 		}
 	}
-	eventually(t, "most have stopped", func() error {
+	eventually(t, "a majority has stopped", func() error {
 		stopped := 0
 		for _, m := range h.members {
 			if m.store.Fault() != nil {
@@ -266,16 +265,16 @@ func TestAnEntryThatCannotBeReadStopsTheMemberAndIsNotSkipped(t *testing.T) {
 		return atLeast(2, stopped)
 	})
 	if h.leading() != nil {
-		t.Error("somebody leads on")
+		t.Error("there is still a leader")
 	}
-	for _, m := range h.members { // there is no quorum left to compare records by
+	for _, m := range h.members { // without a quorum, the cleanup cannot compare records
 		must(t, m.node.Close())
 		must(t, m.store.Close())
 		m.node = nil
 	}
 }
 
-func TestTheGateIsAskedBeforeACommandIsWritten(t *testing.T) {
+func TestPropose_UnknownCommand(t *testing.T) {
 	h := newCluster(t, 2)
 	for _, m := range h.members {
 		_, err := m.node.Propose(h.ctx(), fsm.New("from.the.future", struct{}{}))

@@ -21,8 +21,8 @@ type Config struct {
 	Keys  *pki.Keys
 	Dir   string // the data directory
 
-	// Self is this member's report about itself: ID, name, API and Raft addresses, version, image,
-	// platform, incarnation, boot and PID.
+	// Self describes this member: ID, name, API and Raft addresses, version, image, platform, incarnation,
+	// boot and PID.
 	Self model.Member
 	// Hosts are the names and addresses for the API certificate.
 	Hosts []string
@@ -33,8 +33,7 @@ type Config struct {
 	// asked first.
 	LeaderHint string
 
-	// Init founds a cluster of one, with a new CA. It is ignored unless the data directory is
-	// empty.
+	// Init creates a single-member cluster with a new CA. It is ignored unless the data directory is empty.
 	Init *fsm.ClusterInit
 	// MayJoin, if set, can refuse a joiner whose version is not older than the cluster's.
 	MayJoin func(cluster, joiner string) error
@@ -45,8 +44,8 @@ type Config struct {
 	Traces *trace.Recorder
 	Log    *slog.Logger
 
-	before func(consensus.Log) consensus.Log // wraps the log to inject faults in tests
-	hold   time.Duration                     // overrides route.HoldLimit in tests
+	wrapLog func(consensus.Log) consensus.Log // wraps the log to inject faults in tests
+	hold    time.Duration                     // overrides route.HoldLimit in tests
 }
 
 func (c Config) check() error {

@@ -14,10 +14,11 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// What was sent into a network that is cut arrives when it is repaired, long after the sender has given up.
-func TestAWriteThatArrivesLongAfterItsRetryIsNotCarriedOutTwice(t *testing.T) {
-	h := newCluster(t, 1) // no election, however busy the machine is
-	asks, late := h.observe("o"), createProfile("once")
+// A request sent during a partition may arrive after the partition heals, long after its retry. It must not
+// be applied again.
+func TestPropose_LateDuplicate(t *testing.T) {
+	h := newCluster(t, 1) // a single voter, so no elections on a busy machine
+	proposer, late := h.observe("o"), createProfile("once")
 	var first atomic.Pointer[attempt]
 	h.intercept(late, func(a attempt) (any, error) {
 		if first.CompareAndSwap(nil, &a) {
@@ -26,7 +27,7 @@ func TestAWriteThatArrivesLongAfterItsRetryIsNotCarriedOutTwice(t *testing.T) {
 		return a.deliver()
 	})
 	for _, c := range []fsm.Command{late, fsm.New(fsm.OpProfileDelete, fsm.ProfileDelete{Name: "once"})} {
-		a, err := asks.node.Propose(h.ctx(), c)
+		a, err := proposer.node.Propose(h.ctx(), c)
 		must(t, errors.Join(err, a.Err()))
 	}
 	a := first.Load()
@@ -36,11 +37,11 @@ func TestAWriteThatArrivesLongAfterItsRetryIsNotCarriedOutTwice(t *testing.T) {
 
 	must(t, err)
 	if slices.Contains(a.to.profiles(), "once") {
-		t.Error("the profile that was deleted is there again")
+		t.Error("the deleted profile was recreated")
 	}
 }
 
-func TestAWriteThroughAMemberThatIsFarBehindIsCarriedOut(t *testing.T) {
+func TestPropose_FromLaggingMember(t *testing.T) {
 	h := newCluster(t, 1)
 	leader, behind := h.members[0], h.observe("o")
 	var write sync.WaitGroup
@@ -50,26 +51,26 @@ func TestAWriteThroughAMemberThatIsFarBehindIsCarriedOut(t *testing.T) {
 	h.writeMany(leader.node, fsm.AnswersKept/2)
 
 	write.Go(func() {
-		if a, err := behind.node.Propose(h.ctx(), createProfile("first try")); a.Index == 0 { // it may be slow to apply it
-			t.Errorf("it is not committed: %v", err)
+		if a, err := behind.node.Propose(h.ctx(), createProfile("first try")); a.Index == 0 { // the local apply may time out
+			t.Errorf("the write was not committed: %v", err)
 		}
 	})
 
-	eventually(t, "the leader has it", func() error {
+	eventually(t, "the leader has the profile", func() error {
 		if !t.Failed() && !slices.Contains(leader.profiles(), "first try") {
-			return errors.New("it has not")
+			return errors.New("profile missing")
 		}
 		return nil
 	})
 }
 
-// writeMany writes as many records through a member, many at once.
+// writeMany concurrently writes at least many records through a member.
 func (h *harness) writeMany(through *Node, many int) {
 	var writes sync.WaitGroup
-	const side = 64
-	for i := range side {
+	const workers = 64
+	for i := range workers {
 		writes.Go(func() {
-			for n := range many/side + 1 {
+			for n := range many/workers + 1 {
 				if _, err := through.Propose(h.ctx(), createProfile(fmt.Sprintf("%d-%d", i, n))); err != nil {
 					h.t.Error(err)
 				}

@@ -27,7 +27,7 @@ func (n *Node) ProposeChunk(ctx context.Context, c fsm.Chunk) error {
 	return n.commits.ProposeChunk(ctx, c)
 }
 
-// Note adds an audit line for an action of ctx's actor that has no command.
+// Note adds an audit entry for an action by ctx's actor that has no log command.
 func (n *Node) Note(ctx context.Context, class model.AuditClass, what string) error {
 	return n.commits.Note(ctx, class, what)
 }
@@ -107,8 +107,8 @@ func (n *Node) Peers(ctx context.Context) ([]model.Peer, error) { return n.healt
 // Ping checks that a member answers.
 func (n *Node) Ping(ctx context.Context, member string) error { return n.health.Ping(ctx, member) }
 
-// Contact reports whether this member knows a leader and, if not, whether another member leads
-// regardless.
+// Contact reports whether this member knows a leader and, if not, whether another member claims to be the
+// leader.
 func (n *Node) Contact(ctx context.Context) (led, elsewhere bool) { return n.health.Contact(ctx) }
 
 // Unable returns, by ID, the members that cannot work, each with its reason.
@@ -117,8 +117,8 @@ func (n *Node) Unable() map[string]string { return n.health.Unable() }
 // NoLeader returns why this member knows no leader, with a remedy, or "" if it knows one.
 func (n *Node) NoLeader() string { return n.health.NoLeader() }
 
-// SkipWithOthers makes this member's next start skip the entry at which its store stopped, if a
-// majority of the others has skipped it.
+// SkipWithOthers makes the next start skip the log entry that stopped this member's store, if a majority of
+// the other voters has skipped it.
 func (n *Node) SkipWithOthers(ctx context.Context) (bool, error) { return n.health.SkipWithOthers(ctx) }
 
 // Removed reports whether this member has learned of its removal.

@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// cas are the CAs of the API, as the first member has them on record.
+// cas returns the API CAs in the first member's records.
 func (h *harness) cas() (all model.Authorities) {
 	h.t.Helper()
 	must(h.t, h.members[0].store.View(func(v *fsm.View) (err error) {
@@ -25,7 +25,7 @@ func (h *harness) cas() (all model.Authorities) {
 	return all
 }
 
-// forged is a certificate of a member for another key, signed with the real key of the CA.
+// forged returns a certificate with a member's ID and a different key, signed by the real CA.
 func (h *harness) forged(id string) tls.Certificate {
 	h.t.Helper()
 	cas := h.cas()
@@ -40,7 +40,7 @@ func (h *harness) forged(id string) tls.Certificate {
 	return tls.Certificate{Certificate: [][]byte{leaf.Raw}, PrivateKey: key, Leaf: leaf}
 }
 
-func TestWhoHasTheKeyOfTheCAIsNoMember(t *testing.T) {
+func TestAuth_CAKeyGrantsNoMembership(t *testing.T) {
 	h := newCluster(t, 2)
 	h.sameRecords()
 	one, other := h.members[0], h.members[1]
@@ -51,13 +51,13 @@ func TestWhoHasTheKeyOfTheCAIsNoMember(t *testing.T) {
 		must(t, err)
 		c.Write([]byte("POST /ping HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n{}"))
 		answer, _ := io.ReadAll(c)
-		if said := string(answer); said != "" && !strings.Contains(said, "has another key on record") {
-			t.Errorf("%s: it was answered %q", protocol, said)
+		if response := string(answer); response != "" && !strings.Contains(response, "has another key on record") {
+			t.Errorf("%s: got the response %q", protocol, response)
 		}
 		c.Close()
 	}
 	if h.log.count("refused a client that names a member and has not its key") != 1 {
-		t.Error("the log has not one line on it")
+		t.Error("want exactly one log line about the refusal")
 	}
 
 	l, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{stolen}, NextProtos: []string{port.ProtocolCall}})
@@ -69,12 +69,12 @@ func TestWhoHasTheKeyOfTheCAIsNoMember(t *testing.T) {
 		}
 	}()
 	if _, err := one.keys.Dial(h.ctx(), l.Addr().String(), port.ProtocolCall, other.self.ID); err == nil || !strings.Contains(err.Error(), "has another key on record") {
-		t.Errorf("a member takes it for another one: %v", err)
+		t.Errorf("dialing the impostor: got %v, want a key error", err)
 	}
 }
 
-// The leader is not in what it has of the log, and neither is its key.
-func TestAMemberThatWasAwayFollowsALeaderThatJoinedSince(t *testing.T) {
+// The returning member's log has neither the new leader nor its key.
+func TestFollow_LeaderJoinedWhileDown(t *testing.T) {
 	h := newCluster(t, 3)
 	h.sameRecords()
 	away := h.members[2]
@@ -86,6 +86,6 @@ func TestAMemberThatWasAwayFollowsALeaderThatJoinedSince(t *testing.T) {
 
 	away.write("through the one that was away")
 	if leader := h.leader().self.Name; leader != "n4" {
-		t.Errorf("%s leads: it may have been known", leader)
+		t.Errorf("%s leads, want n4, which the returning member did not know", leader)
 	}
 }

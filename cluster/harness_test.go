@@ -28,8 +28,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// patienceInTests is how long a condition may take before a test gives up.
-const patienceInTests = 5 * time.Minute
+// testTimeout is how long a test waits for a condition.
+const testTimeout = 5 * time.Minute
 
 // harness is a cluster in one process: real TLS, real stores, real files.
 type harness struct {
@@ -38,7 +38,7 @@ type harness struct {
 	log     *journal
 }
 
-// member is one of its members, running or not.
+// member is a harness member, running or stopped.
 type member struct {
 	t        testing.TB
 	self     model.Member
@@ -46,20 +46,20 @@ type member struct {
 	log      *slog.Logger
 	listener net.Listener
 	api      *httptest.Server
-	full     atomic.Uintptr                     // an error number: its disk keeps nothing that raft writes
-	unsaved  atomic.Bool                        // a term or a vote was not kept for that
+	full     atomic.Uintptr                     // if not 0, the errno with which Raft's writes fail
+	unsaved  atomic.Bool                        // saving a term or a vote has failed
 	received atomic.Int64                       // bytes of requests from other members
-	ahead    time.Duration                      // of its clock
-	mayJoin  func(cluster, joiner string) error // if not nil
-	appends  sync.Mutex                         // held while its disk is to keep an append waiting
+	ahead    time.Duration                      // its clock's offset
+	mayJoin  func(cluster, joiner string) error // optional
+	appends  sync.Mutex                         // hold it to block the member's appends
 
 	store *store.Store
 	keys  *pki.Keys
 	node  *Node // nil while it is stopped
 }
 
-// newCluster makes a cluster of n members, of which the first one leads. On the
-// way out it checks that all running members hold the same records.
+// newCluster starts n members, with the first as leader. Its cleanup checks that all running members have the
+// same records.
 func newCluster(t testing.TB, n int) *harness {
 	t.Helper()
 	return newClusterAt(t, fsm.Level, n)
@@ -73,7 +73,7 @@ func newClusterAt(t testing.TB, level, n int) *harness {
 	first := h.add("n1")
 	first.open(Config{Init: &fsm.ClusterInit{
 		Cluster: model.Cluster{ID: "test", Version: "1.0.0", Level: level}, Admin: model.User{Name: "admin"}}})
-	h.report(first) // the daemon does; joiners are reported by the leader that adds them
+	h.report(first) // as the daemon does; the leader reports joiners
 	for i := 1; i < n; i++ {
 		h.join(fmt.Sprintf("n%d", i+1))
 	}
@@ -81,7 +81,7 @@ func newClusterAt(t testing.TB, level, n int) *harness {
 	return h
 }
 
-// add makes a member that is not open yet.
+// add creates a member without opening it.
 func (h *harness) add(name string) *member {
 	h.t.Helper()
 	m := &member{t: h.t, dir: h.t.TempDir(),
@@ -95,7 +95,7 @@ func (h *harness) add(name string) *member {
 	return m
 }
 
-// join adds a member to the cluster, through the member that is asked first.
+// join adds a member to the cluster through the first member.
 func (h *harness) join(name string) *member {
 	h.t.Helper()
 	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), time.Hour, 0)
@@ -133,15 +133,15 @@ func (m *member) tryOpen(c Config) (err error) {
 	if tcp, is := m.listener.(*net.TCPListener); is {
 		c.Listener = countingListener{tcp, &m.received}
 	}
-	c.hold = patienceInTests // a test that expects a request to time out gives it a deadline
-	c.before = func(l consensus.Log) consensus.Log { return tight{l, m} }
+	c.hold = testTimeout // tests that expect a timeout set their own deadline
+	c.wrapLog = func(l consensus.Log) consensus.Log { return failingDisk{l, m} }
 	c.MayJoin = func(cluster, joiner string) error {
 		if m.mayJoin == nil {
 			return nil
 		}
 		return m.mayJoin(cluster, joiner)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), patienceInTests)
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
 	if m.node, err = Open(ctx, c); err != nil {
 		return errors.Join(err, m.store.Close())
@@ -150,7 +150,7 @@ func (m *member) tryOpen(c Config) (err error) {
 	return nil
 }
 
-// serveAPI answers enrolments, as the daemon's API does.
+// serveAPI handles enrolments, as the daemon's API does.
 func (m *member) serveAPI() {
 	if m.api != nil {
 		return
@@ -183,7 +183,7 @@ func (m *member) stop() {
 	m.shut()
 }
 
-// kill closes a member, its listener too.
+// kill closes a member and its listener.
 func (m *member) kill() {
 	m.t.Helper()
 	m.shut()
@@ -226,9 +226,8 @@ func (h *harness) close() {
 	}
 }
 
-// onlyAsked has the followers replace a leader only when they have asked each other, and not
-// when Raft's own timeout ends.
-func (h *harness) onlyAsked() {
+// disableRaftTimeout leaves only the followers' own leader check to start an election.
+func (h *harness) disableRaftTimeout() {
 	for _, m := range h.members {
 		if m.node != nil && !m.node.Leading() {
 			must(h.t, m.node.raft.Engine.ExpectHeartbeats(time.Hour))
@@ -243,7 +242,7 @@ func (h *harness) sameRecords() {
 	for _, m := range h.running() {
 		must(h.t, m.node.ReadIndex(h.ctx()))
 	}
-	if all := h.running(); len(all) > 0 { // behind chunks the records take up the index with the next command only
+	if all := h.running(); len(all) > 0 { // after chunks, only the next command advances the records' index
 		_, err := all[0].node.Propose(h.ctx(), fsm.New(fsm.OpProbe, fsm.Probe{Member: all[0].self.ID}))
 		must(h.t, err)
 	}
@@ -263,8 +262,7 @@ func (h *harness) sameRecords() {
 	})
 }
 
-// running are the members that run and that the leader knows; without a leader,
-// all that run.
+// running returns the healthy open members. If there is a leader, it returns only the voters.
 func (h *harness) running() (all []*member) {
 	leader := h.leading()
 	for _, m := range h.members {
@@ -284,28 +282,28 @@ func (h *harness) leading() *member {
 	return nil
 }
 
-// leader waits for the member that leads.
+// leader waits for a leader and returns it.
 func (h *harness) leader() (leader *member) {
 	h.t.Helper()
 	eventually(h.t, "a member leads", func() error {
 		if leader = h.leading(); leader == nil {
-			return errors.New("none does")
+			return errors.New("no leader")
 		}
 		return nil
 	})
 	return leader
 }
 
-// ctx is that of a user who asks for something.
+// ctx returns the context of an admin's request.
 func (h *harness) ctx() context.Context {
-	ctx, cancel := context.WithTimeout(commit.WithActor(context.Background(), admin()), patienceInTests)
+	ctx, cancel := context.WithTimeout(commit.WithActor(context.Background(), admin()), testTimeout)
 	h.t.Cleanup(cancel)
 	return ctx
 }
 
 func admin() model.Actor { return model.Actor{By: "admin"} }
 
-// report has a member report itself, as the daemon does at its start.
+// report proposes a member's record, as the daemon does at startup.
 func (h *harness) report(m *member) {
 	h.t.Helper()
 	_, err := m.node.Propose(h.ctx(), fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: m.self}))
@@ -321,7 +319,7 @@ func (m *member) write(name string) fsm.Answer {
 	return a
 }
 
-// createProfile is a command of a user: no member gives it by itself.
+// createProfile returns a command with a user as its actor, which this operation requires.
 func createProfile(name string) fsm.Command {
 	return fsm.New(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: name}}).GivenBy(admin(), fsm.FirstLevel)
 }
@@ -345,20 +343,20 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// eventually waits for a condition; the last reason why not is the failure.
+// eventually polls until holds returns nil. On timeout it fails with the last error.
 func eventually(t testing.TB, what string, holds func() error) {
 	t.Helper()
 	var err error
 	tick := time.Tick(2 * time.Millisecond)
-	for end := time.Now().Add(patienceInTests); time.Now().Before(end); <-tick {
+	for end := time.Now().Add(testTimeout); time.Now().Before(end); <-tick {
 		if err = holds(); err == nil {
 			return
 		}
 	}
-	t.Fatalf("waited in vain until %s: %v", what, err)
+	t.Fatalf("timed out waiting until %s: %v", what, err)
 }
 
-// journal keeps the log and shows it when the test has failed.
+// journal collects the members' log output, and prints it if the test fails.
 type journal struct {
 	t   testing.TB
 	mu  sync.Mutex
@@ -371,7 +369,7 @@ func (j *journal) Write(p []byte) (int, error) {
 	return j.buf.Write(p)
 }
 
-// count counts the lines that hold all of words.
+// count returns the number of lines that contain all of words.
 func (j *journal) count(words ...string) (n int) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -387,6 +385,6 @@ func (j *journal) show() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if lines := j.buf.Bytes(); j.t.Failed() {
-		j.t.Logf("the members' log, its end:\n%s", lines[max(0, len(lines)-20000):])
+		j.t.Logf("end of the members' log:\n%s", lines[max(0, len(lines)-20000):])
 	}
 }

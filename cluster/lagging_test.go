@@ -23,16 +23,16 @@ func TestLagging_HungDisk(t *testing.T) {
 			return nil
 		}
 	}
-	eventually(t, "all append", lagging())
+	eventually(t, "no member lags", lagging())
 	hung.appends.Lock()
 	func() {
 		defer hung.appends.Unlock()
-		eventually(t, "one lags", lagging(hung.self.ID))
+		eventually(t, "the hung member lags", lagging(hung.self.ID))
 	}()
-	eventually(t, "all append again", lagging())
+	eventually(t, "no member lags any more", lagging())
 }
 
-// Raft pauses longer after each failed append, up to 10 s, and so also after the member is back.
+// Raft's backoff after failed appends grows to 10 s, which would delay a member that has come back.
 func TestReplication_NoBackoffWhileDown(t *testing.T) {
 	t.Parallel()
 	h := newCluster(t, 3)
@@ -41,7 +41,7 @@ func TestReplication_NoBackoffWhileDown(t *testing.T) {
 	h.leader().write("while it is down")
 	eventually(t, "heartbeats have failed for a while", func() error {
 		if n := h.log.count("failed to heartbeat to", down.self.Raft); n < 10 {
-			return fmt.Errorf("%d have", n)
+			return fmt.Errorf("%d failures", n)
 		}
 		return nil
 	})
@@ -58,7 +58,7 @@ func TestCompact_KeepsEntriesForSlowFollower(t *testing.T) {
 	t.Parallel()
 	h := newCluster(t, 3)
 	leader, slow := h.members[0], h.members[2]
-	eventually(t, "a compaction keeps what the slow follower lacks", func() error {
+	eventually(t, "a compaction keeps the entries that the slow follower needs", func() error {
 		must(t, slow.node.ReadIndex(h.ctx()))
 		slow.appends.Lock()
 		defer slow.appends.Unlock()
@@ -71,7 +71,7 @@ func TestCompact_KeepsEntriesForSlowFollower(t *testing.T) {
 		if first <= needed {
 			return err
 		}
-		if leader.node.Leading() && h.log.count("failed to appendEntries") == failed { // else the machine was too busy
+		if leader.node.Leading() && h.log.count("failed to appendEntries") == failed { // otherwise the machine was too busy: retry
 			t.Fatalf("the log begins at %d, and the follower has it up to %d", first, needed)
 		}
 		return fmt.Errorf("the log begins at %d", first)

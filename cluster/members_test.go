@@ -22,7 +22,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func TestAJoinerIsRefusedForAReason(t *testing.T) {
+func TestJoin_Refusals(t *testing.T) {
 	h := newCluster(t, 1)
 	n := h.members[0].node
 	h.members[0].mayJoin = func(cluster, joiner string) error {
@@ -50,7 +50,7 @@ func TestAJoinerIsRefusedForAReason(t *testing.T) {
 		{"a token with another secret", print + ".wrong", nil, "has expired"},
 		{"a token that has expired", print + ".old", nil, "has expired"},
 		{"a login token", print + ".login", nil, "has expired"},
-		{"no token at all", "hello", nil, "this is not a join token"},
+		{"a malformed token", "hello", nil, "this is not a join token"},
 		{"another member's name", good, func(m *model.Member) { m.Name = "n1" }, "already has the name n1"},
 		{"another member's API address", good, func(m *model.Member) { m.API = "https://n1:8092" }, "already has the API address"},
 		{"another member's raft address", good, func(m *model.Member) { m.Raft = h.members[0].self.Raft }, "already has the member address"},
@@ -64,16 +64,16 @@ func TestAJoinerIsRefusedForAReason(t *testing.T) {
 		}
 		err := m.tryOpen(Config{Join: &join.Invitation{URL: h.members[0].api.URL, Token: c.token}})
 		if err == nil || !strings.Contains(err.Error(), c.want) || !strings.HasPrefix(err.Error(), "join https://") {
-			t.Errorf("%s: got %v, want one at its enrolment with %q", c.name, err, c.want)
+			t.Errorf("%s: got %v, want an enrolment error with %q", c.name, err, c.want)
 		}
 	}
 	if peers := n.raft.Servers(); len(peers) != 1 {
-		t.Errorf("somebody slipped in: %v", peers)
+		t.Errorf("a refused joiner was added: %v", peers)
 	}
 }
 
-// It would have to stop at the first record that it cannot read.
-func TestAJoinerThatCannotReadTheClusterIsRefusedBeforeItIsSentAnything(t *testing.T) {
+// The joiner is refused before it gets any entries, as it would stop at the first unreadable one.
+func TestJoin_ClusterLevelTooNew(t *testing.T) {
 	h := newCluster(t, 1)
 	n := h.members[0].node
 	token, _, err := n.NewJoinToken(h.ctx(), time.Hour, 0)
@@ -88,12 +88,12 @@ func TestAJoinerThatCannotReadTheClusterIsRefusedBeforeItIsSentAnything(t *testi
 		t.Errorf("got %v", err)
 	}
 	if peers := n.raft.Servers(); len(peers) != 1 {
-		t.Errorf("it slipped in: %v", peers)
+		t.Errorf("the refused joiner was added: %v", peers)
 	}
 }
 
-// The cluster may have gone on since it enrolled.
-func TestAJoinerThatTheClusterOutranSinceItEnrolledIsRefused(t *testing.T) {
+// The join rules are checked again, because the cluster may have been upgraded since the enrolment.
+func TestJoin_RulesRecheckedAfterEnrol(t *testing.T) {
 	h := newCluster(t, 2)
 	n := h.members[0].node
 	token, _, err := n.NewJoinToken(h.ctx(), time.Hour, 0)
@@ -108,10 +108,10 @@ func TestAJoinerThatTheClusterOutranSinceItEnrolledIsRefused(t *testing.T) {
 	if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "too far by now") {
 		t.Errorf("got %v", err)
 	}
-	h.shouldHave("n1", "n2")
+	h.wantMembers("n1", "n2")
 }
 
-// inUpgrade puts an upgrade of that phase into the records.
+// inUpgrade records an upgrade in the given phase.
 func (h *harness) inUpgrade(phase model.Phase) { h.withUpgrade(model.Upgrade{Phase: phase}) }
 
 func (h *harness) withUpgrade(u model.Upgrade) {
@@ -127,7 +127,8 @@ func (h *harness) withUpgrade(u model.Upgrade) {
 	}
 }
 
-func TestMembershipIsFrozenDuringAnUpgradeButForTheDead(t *testing.T) {
+// Only dead members can be removed.
+func TestMembership_FrozenInUpgrade(t *testing.T) {
 	h := newCluster(t, 3)
 	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), time.Hour, 0)
 	must(t, err)
@@ -147,34 +148,35 @@ func TestMembershipIsFrozenDuringAnUpgradeButForTheDead(t *testing.T) {
 	}
 }
 
-func TestS21MembersMayJoinInTheSoakUntilARollbackIsAskedFor(t *testing.T) {
-	for by, says := range map[string]string{"": "", "admin": "frozen while the upgrade to 1.1.0 is rolled back"} {
+// Members may join during the soak, until a rollback is requested.
+func TestS21_JoinDuringSoak(t *testing.T) {
+	for by, wantErr := range map[string]string{"": "", "admin": "frozen while the upgrade to 1.1.0 is rolled back"} {
 		h := newCluster(t, 1)
 		h.withUpgrade(model.Upgrade{Phase: model.PhaseFinished, Options: model.Options{Soak: time.Hour}, Rollback: by})
 		err := h.members[0].store.View(membership.Frozen)
-		if says == "" && err != nil || says != "" && (err == nil || !strings.Contains(err.Error(), says)) {
-			t.Errorf("asked by %q: %v, want %q", by, err, says)
+		if wantErr == "" && err != nil || wantErr != "" && (err == nil || !strings.Contains(err.Error(), wantErr)) {
+			t.Errorf("rollback requested by %q: got %v, want %q", by, err, wantErr)
 		}
 	}
 }
 
-func TestRemovingMembersDownToOne(t *testing.T) {
+func TestRemove_DownToOneMember(t *testing.T) {
 	h := newCluster(t, 3)
-	must(t, h.members[1].node.Remove(h.ctx(), "n1")) // the leader: hands over first
-	h.shouldHave("n2", "n3")
+	must(t, h.members[1].node.Remove(h.ctx(), "n1")) // the leader, which transfers leadership first
+	h.wantMembers("n2", "n3")
 	leader := h.leader()
-	must(t, leader.node.Remove(h.ctx(), leader.self.ID)) // the leader again, of two
+	must(t, leader.node.Remove(h.ctx(), leader.self.ID)) // the leader again, now one of two
 	h.leader().write("alone")
 	err := h.leader().node.Remove(h.ctx(), h.leader().self.Name)
 	if model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "no other to lead") {
 		t.Errorf("remove the last: %v", err)
 	}
 	if err := h.leader().node.Remove(h.ctx(), "nobody"); model.KindOf(err) != model.NotFound {
-		t.Errorf("remove nobody: %v", err)
+		t.Errorf("remove an unknown member: %v", err)
 	}
 }
 
-func (h *harness) shouldHave(names ...string) {
+func (h *harness) wantMembers(names ...string) {
 	h.t.Helper()
 	leader := h.leader()
 	var got []string
@@ -193,12 +195,12 @@ func (h *harness) shouldHave(names ...string) {
 	}
 	for _, name := range got {
 		if !strings.Contains(strings.Join(names, " "), name) {
-			h.t.Errorf("the records still know %s", name)
+			h.t.Errorf("%s is still in the records", name)
 		}
 	}
 }
 
-func TestARemovalThatWouldCostTheMajorityIsRefused(t *testing.T) {
+func TestRemove_WouldLoseQuorum(t *testing.T) {
 	h := newCluster(t, 3)
 	h.members[2].kill()
 	err := h.members[0].node.Remove(h.ctx(), "n2")
@@ -209,30 +211,31 @@ func TestARemovalThatWouldCostTheMajorityIsRefused(t *testing.T) {
 	h.members[1].write("two are enough")
 }
 
-func TestARemovedMemberIsNotLetInAgain(t *testing.T) {
+func TestRemove_MemberStaysOut(t *testing.T) {
 	h := newCluster(t, 3)
 	gone := h.members[2]
 	must(t, h.members[0].node.Remove(h.ctx(), "n3"))
 	err := h.members[2].node.calls.Post(h.ctx(), h.members[0].self.ID, health.PathPing, []byte("{}"), nil)
 	if model.KindOf(err) != model.Forbidden {
-		t.Errorf("its call was answered: %v", err)
+		t.Errorf("the removed member's call: got %v, want Forbidden", err)
 	}
 	if !gone.node.Removed() {
-		t.Error("it takes itself for a member")
+		t.Error("Removed() = false, want true")
 	}
 	if h.members[1].node.Removed() {
-		t.Error("another takes itself for removed")
+		t.Error("another member reports that it was removed")
 	}
 	gone.kill()
 	h.members[1].write("without it")
 	gone.start(Config{})
 	if !gone.node.Removed() {
-		t.Error("after a restart it takes itself for a member")
+		t.Error("Removed() = false after a restart")
 	}
 }
 
-// Nobody could tell it, and raft does not send to it any more.
-func TestAMemberThatWasDownWhenItWasRemovedHearsOfItFromTheLeader(t *testing.T) {
+// The member missed the notification, and Raft no longer replicates to it. It learns of its removal from the
+// leader.
+func TestRemove_WhileMemberIsDown(t *testing.T) {
 	h := newCluster(t, 3)
 	leader, follower, gone := h.members[0], h.members[1], h.members[2]
 	gone.kill()
@@ -240,53 +243,53 @@ func TestAMemberThatWasDownWhenItWasRemovedHearsOfItFromTheLeader(t *testing.T) 
 	must(t, follower.node.ReadIndex(h.ctx()))
 	refuses := func(m *member) error {
 		if err := gone.node.Ping(h.ctx(), m.self.ID); model.KindOf(err) != model.Forbidden {
-			return fmt.Errorf("%s answers it: %v", m.self.Name, err)
+			return fmt.Errorf("%s: got %v, want Forbidden", m.self.Name, err)
 		}
 		return nil
 	}
-	leader.kill() // or it tells first
+	leader.kill() // otherwise the leader would refuse it first
 	gone.start(Config{})
 	must(t, refuses(follower))
 	if gone.node.Removed() {
-		t.Error("it believes one that may not have heard yet who joined")
+		t.Error("Removed() = true after a refusal by a follower")
 	}
 	leader.start(Config{})
-	eventually(t, "it takes itself for removed", func() error {
+	eventually(t, "the member learns of its removal", func() error {
 		if err := errors.Join(refuses(leader), refuses(follower)); err != nil {
 			return err
 		}
 		if !gone.node.Removed() {
-			return errors.New("it does not")
+			return errors.New("Removed() = false")
 		}
 		return nil
 	})
 }
 
-// A leader that was cut off may not know who has joined since.
-func TestAMemberWithALeaderIsNotTurnedAwayByAnother(t *testing.T) {
+// A member that has a leader ignores a refusal, which may come from a partitioned former leader.
+func TestTurnedAway_IgnoredWithLeader(t *testing.T) {
 	h := newCluster(t, 2)
 	n := h.members[1].node
 	h.sameRecords()
 	n.health.TurnedAway()
 	if n.Removed() {
-		t.Error("it takes itself for removed")
+		t.Error("Removed() = true, want false")
 	}
 	h.members[0].kill()
 	eventually(t, "there is no leader", func() error {
 		if id, led := n.Leader(); led || n.Removed() {
-			return fmt.Errorf("it takes %q for one", id)
+			return fmt.Errorf("the leader is %q", id)
 		}
 		return nil
 	})
 	if n.Removed() {
-		t.Error("without a leader it takes itself for removed")
+		t.Error("Removed() = true without a leader")
 	}
 	h.members[0].start(Config{})
 	h.leader()
 }
 
-// The removal was not committed, say, and another leads that does not know of it.
-func TestALeaderThatTurnsUpAfterAllUndoesThatItWasTurnedAway(t *testing.T) {
+// A new leader clears the refusal, because the removal may never have been committed.
+func TestTurnedAway_ClearedByNewLeader(t *testing.T) {
 	h := newCluster(t, 3)
 	h.sameRecords()
 	for _, m := range h.members {
@@ -296,36 +299,36 @@ func TestALeaderThatTurnsUpAfterAllUndoesThatItWasTurnedAway(t *testing.T) {
 	m.start(Config{})
 	m.node.health.TurnedAway()
 	if !m.node.Removed() {
-		t.Error("it takes itself for a member")
+		t.Error("Removed() = false, want true")
 	}
 
 	h.members[0].start(Config{})
 	h.members[1].start(Config{})
 
 	h.leader()
-	eventually(t, "it takes itself for a member again", func() error {
+	eventually(t, "Removed() is false again", func() error {
 		if m.node.Removed() {
-			return errors.New("it takes itself for removed")
+			return errors.New("Removed() = true, want false")
 		}
 		return nil
 	})
 	m.write("still in")
 }
 
-func TestAJoinerThatDiedOnTheWayGoesOnWithoutItsToken(t *testing.T) {
+func TestJoin_ResumesWithoutToken(t *testing.T) {
 	h := newCluster(t, 2)
 	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), time.Hour, 0)
 	must(t, err)
 	m := h.add("n3")
 	h.enrolOnly(m, token)
 	m.start(Config{Join: &join.Invitation{URL: "https://127.0.0.1:1", Token: "worthless"}})
-	h.shouldHave("n1", "n2", "n3")
+	h.wantMembers("n1", "n2", "n3")
 	m.kill()
-	m.start(Config{Join: &join.Invitation{URL: "https://127.0.0.1:1", Token: "worthless"}}) // the same command line, as a member
+	m.start(Config{Join: &join.Invitation{URL: "https://127.0.0.1:1", Token: "worthless"}}) // a member restarts with the same command line
 	m.write("still in")
 }
 
-// enrolOnly takes a joiner as far as its certificate.
+// enrolOnly enrols a joiner without adding it.
 func (h *harness) enrolOnly(m *member, token string) {
 	h.t.Helper()
 	keys, err := pki.OpenKeys(m.dir)
@@ -338,12 +341,12 @@ func (h *harness) enrolOnly(m *member, token string) {
 	}
 }
 
-func TestAJoinTokenIsKeptAsAHashAndExpires(t *testing.T) {
+func TestJoinToken_HashedAndExpiring(t *testing.T) {
 	h := newCluster(t, 1)
 	token, expires, err := h.members[0].node.NewJoinToken(h.ctx(), 2*time.Hour, 0)
 	must(t, err)
 	if left := time.Until(expires); left > 2*time.Hour || left < time.Hour {
-		t.Errorf("it lasts %s", left)
+		t.Errorf("the token expires in %s", left)
 	}
 	_, secret, err := join.SplitToken(token)
 	must(t, err)
@@ -357,15 +360,15 @@ func TestAJoinTokenIsKeptAsAHashAndExpires(t *testing.T) {
 		}
 	}
 	if len(files) == 0 {
-		t.Error("there are no entries of the log")
+		t.Error("no log segments found")
 	}
 	if _, _, err := h.members[0].node.NewJoinToken(h.ctx(), 31*24*time.Hour, 0); model.KindOf(err) != model.Malformed {
-		t.Errorf("a token for ever: %v", err)
+		t.Errorf("a token for 31 days: got %v, want Malformed", err)
 	}
 }
 
-// What a cluster's level is too low for is known before the joiner is a member.
-func TestWhoCannotReadTheClustersLevelIsNotAdded(t *testing.T) {
+// A joiner detects an unsupported protocol level before it becomes a member.
+func TestJoin_ClusterLevelTooOld(t *testing.T) {
 	h := newCluster(t, 1)
 	through := h.members[0]
 	token, _, err := through.node.NewJoinToken(h.ctx(), time.Hour, 0)
@@ -375,7 +378,7 @@ func TestWhoCannotReadTheClustersLevelIsNotAdded(t *testing.T) {
 		err := json.NewDecoder(r.Body).Decode(&q)
 		answer, refused := through.node.Enrol(r.Context(), q)
 		if err != nil || refused != nil || answer.Level != fsm.Level {
-			t.Errorf("it answers %+v: %v, %v", answer, err, refused)
+			t.Errorf("Enrol returned %+v: %v, %v", answer, err, refused)
 		}
 		answer.Level = fsm.FirstLevel - 1
 		json.NewEncoder(w).Encode(answer)
@@ -388,18 +391,18 @@ func TestWhoCannotReadTheClustersLevelIsNotAdded(t *testing.T) {
 	err = h.add("n2").tryOpen(Config{Join: &join.Invitation{URL: earlier.URL, Token: token}})
 
 	if err == nil || !strings.Contains(err.Error(), "older than the first release") {
-		t.Errorf("it joins: %v", err)
+		t.Errorf("got %v, want an error about the protocol level", err)
 	}
 	if n := len(through.node.Voters()); n != 1 {
-		t.Errorf("%d members vote", n)
+		t.Errorf("got %d voters", n)
 	}
-	h.shouldHave("n1")
+	h.wantMembers("n1")
 }
 
-// The leader that adds a joiner may be another one before the end: that one adds it then.
-func TestAJoinOutlivesChangesOfLeader(t *testing.T) {
+// If the leader changes during a join, the new leader completes it.
+func TestJoin_DuringLeaderChanges(t *testing.T) {
 	h := newCluster(t, 3)
-	three := slices.Clone(h.members) // the joiner will be one of the others
+	three := slices.Clone(h.members) // cloned, because the join appends to h.members
 	joined, moving := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(moving)
@@ -408,7 +411,7 @@ func TestAJoinOutlivesChangesOfLeader(t *testing.T) {
 			case <-joined:
 				return
 			default:
-				three[0].node.HandOver(h.ctx(), three[i%3].self.Name) // it may be late
+				three[0].node.HandOver(h.ctx(), three[i%3].self.Name) // errors do not matter here
 			}
 		}
 	}()

@@ -31,10 +31,10 @@ type Node struct {
 	cas     *authority.Authority
 	clock   *clock.Watch
 
-	life    context.Context // cancelled by Close
-	end     context.CancelFunc
-	once    sync.Once
-	running sync.WaitGroup
+	lifetime context.Context // cancelled by Close
+	cancel   context.CancelFunc
+	once     sync.Once
+	running  sync.WaitGroup
 }
 
 // Open starts a member on an open store. It founds a cluster (Init), joins one (Join), or resumes
@@ -51,33 +51,33 @@ func Open(ctx context.Context, c Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := n.begin(ctx, b); err != nil {
+	if err := n.finishStartup(ctx, b); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
 	return n, nil
 }
 
 // start starts Raft and then accepts connections, which the kernel queues until then.
-func start(c Config, b beginning) (*Node, error) {
-	c.Keys.Known = c.known(b.peers)
+func start(c Config, b startup) (*Node, error) {
+	c.Keys.Known = c.keyLookup(b.peers)
 	n := &Node{Config: c, port: port.New(c.Listener, c.Keys, c.Log)}
-	n.life, n.end = context.WithCancel(context.Background())
+	n.lifetime, n.cancel = context.WithCancel(context.Background())
 	raft := consensus.Config{Store: c.Store, Self: c.Self, Port: n.port, Dir: c.Dir, Barred: b.joining, Log: c.Log}
-	if c.before != nil {
-		raft.Disk = c.before(c.Store.Log())
+	if c.wrapLog != nil {
+		raft.Disk = c.wrapLog(c.Store.Log())
 	}
 	var err error
-	if n.raft, err = consensus.Open(n.life, raft); err != nil {
-		n.end()
+	if n.raft, err = consensus.Open(n.lifetime, raft); err != nil {
+		n.cancel()
 		n.port.Close()
 		return nil, err
 	}
 	n.connect(b)
 	n.running.Go(func() { n.port.Run(n.raft.AdmitRaft) })
 	n.running.Go(n.calls.Serve)
-	n.running.Go(func() { n.health.Run(n.life) })
-	n.running.Go(func() { n.members.Run(n.life) })
-	n.running.Go(func() { n.cas.Run(n.life) })
+	n.running.Go(func() { n.health.Run(n.lifetime) })
+	n.running.Go(func() { n.members.Run(n.lifetime) })
+	n.running.Go(func() { n.cas.Run(n.lifetime) })
 	if err := n.raft.ElectAlone(); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
@@ -85,11 +85,11 @@ func start(c Config, b beginning) (*Node, error) {
 }
 
 // connect wires up the parts, lowest layer first.
-func (n *Node) connect(b beginning) {
+func (n *Node) connect(b startup) {
 	c, self := n.Config, n.Self
 	n.calls = port.NewCalls(n.port, self, n.raft, c.Traces, c.Log)
 	n.health = health.New(health.Config{Raft: n.raft, Calls: n.calls, Store: c.Store, Self: self, Dir: c.Dir, Log: c.Log, WasRemoved: b.removed})
-	router := &route.Router{Self: self.ID, Raft: n.raft, Health: n.health, Hint: c.LeaderHint, Life: n.life, Hold: c.hold}
+	router := &route.Router{Self: self.ID, Raft: n.raft, Health: n.health, Hint: c.LeaderHint, Life: n.lifetime, Hold: c.hold}
 	n.commits = commit.New(commit.Config{Raft: n.raft, Calls: n.calls, Health: n.health, Router: router, Store: c.Store, Self: self.ID, Now: c.Keys.Clock.Now, Log: c.Log})
 	n.cas = authority.New(authority.Config{Issuer: c.issuer(), Raft: n.raft, Calls: n.calls, Router: router, Commits: n.commits, Log: c.Log})
 	n.members = membership.New(membership.Config{Raft: n.raft, Calls: n.calls, Health: n.health, Router: router, Commits: n.commits,
@@ -104,7 +104,7 @@ func (n *Node) Park() error { return n.port.Park() }
 // Close stops Raft and closes every connection. It is idempotent.
 func (n *Node) Close() error {
 	n.once.Do(func() {
-		n.end()
+		n.cancel()
 		n.raft.Stop()
 		n.port.Close()
 		n.calls.Close()
@@ -116,9 +116,9 @@ func (n *Node) Close() error {
 
 // Run renews this member's certificates and keeps its recorded address current, until ctx is done.
 func (n *Node) Run(ctx context.Context) error {
-	var telling sync.WaitGroup
-	telling.Go(func() { n.members.TellAddress(ctx) })
-	defer telling.Wait()
+	var wg sync.WaitGroup
+	wg.Go(func() { n.members.TellAddress(ctx) })
+	defer wg.Wait()
 	for {
 		n.clock.Check(ctx)
 		next := clockEvery

@@ -25,16 +25,16 @@ func (h *harness) observe(name string) *member {
 	return m
 }
 
-func TestAnObserverReplicatesAndServesAndNeverVotes(t *testing.T) {
+func TestObserver_ServesWithoutVote(t *testing.T) {
 	h := newCluster(t, 2)
 	o := h.observe("o")
 	if voters := o.node.Voters(); len(voters) != 2 {
-		t.Errorf("%d vote: %v", len(voters), voters)
+		t.Errorf("got %d voters: %v", len(voters), voters)
 	}
 	o.write("through the observer")
 	must(t, o.node.ReadIndex(h.ctx()))
 	if got := o.profiles(); len(got) != 1 {
-		t.Errorf("it has the profiles %v", got)
+		t.Errorf("got the profiles %v", got)
 	}
 	peers, err := h.members[0].node.Peers(h.ctx())
 	must(t, err)
@@ -46,19 +46,19 @@ func TestAnObserverReplicatesAndServesAndNeverVotes(t *testing.T) {
 	must(t, o.store.View(func(v *fsm.View) error {
 		m, err := v.Member(o.self.ID)
 		if !m.Observer {
-			t.Errorf("the record does not say so: %+v", m)
+			t.Errorf("the record does not mark an observer: %+v", m)
 		}
 		return err
 	}))
 	if err := h.members[0].node.HandOver(h.ctx(), "o"); model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "no vote") {
-		t.Errorf("hand over to it: %v", err)
+		t.Errorf("hand over to the observer: %v", err)
 	}
 	must(t, h.members[1].node.Remove(h.ctx(), "o"))
 }
 
-// A member without its log asks for that. The two voters that an observer knows may not be all: it was
-// down when others got a vote, and what was acknowledged would be lost with the vote of the one that asks.
-func TestAnObserverDoesNotSayWhoMayVoteWithoutALog(t *testing.T) {
+// A member that lost its log asks to be demoted. An observer must not apply the two-voter shortcut: voters
+// may have been added while it was down, and the caller's vote could then lose acknowledged entries.
+func TestObserver_RefusesDemote(t *testing.T) {
 	h := newCluster(t, 2)
 	o := h.observe("o")
 	var moved *port.NotLeaderError
@@ -67,7 +67,7 @@ func TestAnObserverDoesNotSayWhoMayVoteWithoutALog(t *testing.T) {
 	}
 }
 
-func TestAnObserverIsNoHelpToAQuorum(t *testing.T) {
+func TestObserver_NotInQuorum(t *testing.T) {
 	h := newCluster(t, 2)
 	h.observe("o")
 	h.members[1].kill()
@@ -78,8 +78,9 @@ func TestAnObserverIsNoHelpToAQuorum(t *testing.T) {
 	h.members[1].start(Config{})
 }
 
-// The upgrade begins after the joiner was let in and before it is on record.
-func TestAJoinerThatAnUpgradeOutranIsTakenOutAgain(t *testing.T) {
+// An upgrade starts after the joiner enters the configuration, but before it is recorded. The joiner is
+// removed again.
+func TestJoin_RacesWithUpgrade(t *testing.T) {
 	h := newCluster(t, 1)
 	n := h.members[0].node
 	joiner := model.Member{ID: datadir.NewUUID(), Name: "late", Raft: "127.0.0.9:1"}
@@ -92,6 +93,6 @@ func TestAJoinerThatAnUpgradeOutranIsTakenOutAgain(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	if _, there := n.raft.Server(joiner.ID); there {
-		t.Error("it is still in the configuration")
+		t.Error("the joiner is still in the configuration")
 	}
 }

@@ -38,7 +38,7 @@ func (c countingConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// upload stores a package on a member, as receiving it does.
+// upload stores a package on a member, as an upload through the API does.
 func (m *member) upload(content []byte) {
 	m.t.Helper()
 	spool, err := m.store.Uploads().Spool()
@@ -79,7 +79,7 @@ func TestStaging_SendsOnlyChanges(t *testing.T) {
 			staged := h.stageContent(receiver, next)
 			for _, m := range h.members {
 				must(t, m.node.ReadIndex(h.ctx()))
-				m.shouldHold(staged, next)
+				m.wantPackage(staged, next)
 			}
 			if receiver.node.raft.Term() != term || h.leader() != h.members[0] {
 				t.Skip("the leader changed, and a new one sends whole chunks")

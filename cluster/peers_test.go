@@ -11,9 +11,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// A member that has no time to answer within a second is there all the same: it is not
-// offline, and it cannot be removed from an upgrade as if it were dead.
-func TestAMemberThatIsBusyIsNotGone(t *testing.T) {
+// A member that takes over a second to answer is not offline, and cannot be removed during an upgrade.
+func TestPeers_BusyMemberIsOnline(t *testing.T) {
 	h := newCluster(t, 3)
 	busy := h.members[2].node
 	busy.Handle(health.PathPing, func(ctx context.Context, _ json.RawMessage) (any, error) {
@@ -27,11 +26,11 @@ func TestAMemberThatIsBusyIsNotGone(t *testing.T) {
 	must(t, err)
 	for _, p := range peers {
 		if p.Offline {
-			t.Errorf("%s is called offline", p.Name)
+			t.Errorf("%s is reported as offline", p.Name)
 		}
 	}
 	h.inUpgrade(model.PhaseRolling)
 	if err := h.members[0].node.Remove(h.ctx(), "n3"); err == nil || !strings.Contains(err.Error(), "frozen") {
-		t.Errorf("removed while the upgrade works: %v", err)
+		t.Errorf("removal during an upgrade: got %v, want frozen membership", err)
 	}
 }

@@ -14,13 +14,12 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// A member that has a defect, or that somebody else has taken over, proposes what would
-// stop every member for good.
-func TestAnEntryAtWhichMembersWouldStopStaysOutOfTheLog(t *testing.T) {
+// A faulty or compromised member proposes entries that would stop every member permanently.
+func TestAdmit_PoisonEntries(t *testing.T) {
 	h := newCluster(t, 3)
 	bad := h.members[1]
 	for what, data := range poison() {
-		// An election, which a slow machine may cause, commits entries of its own: then it is tried again.
+		// Retry after an election, which a slow machine may cause, because it commits entries of its own.
 		for again := true; again; {
 			leader := h.leader()
 			term, before := leader.node.raft.Term(), leader.node.raft.CommitIndex()
@@ -42,7 +41,7 @@ func TestAnEntryAtWhichMembersWouldStopStaysOutOfTheLog(t *testing.T) {
 	}
 }
 
-// poison is what no member can apply, by what is wrong with it.
+// poison returns entries that no member can apply, by defect.
 func poison() map[string][]byte {
 	body := func(op fsm.Op, body string) []byte {
 		return fsm.New(op, json.RawMessage(body)).Encode()
@@ -52,26 +51,25 @@ func poison() map[string][]byte {
 	nameless.ID = ""
 	chunk := func(size int) []byte { return fsm.EncodeChunk(fsm.Chunk{Payload: make([]byte, size)}) }
 	return map[string][]byte{
-		"nothing":                         {},
-		"no command":                      []byte("hello"),
-		"a command of another version":    fsm.New("of.tomorrow", nil).Encode(),
-		"a field of another version":      slices.Concat([]byte(`{"new":1,`), probe.Encode()[1:]),
-		"a field in the body":             body(fsm.OpProbe, `{"new":1}`),
-		"a field in an operator's":        body(fsm.OpAct, `{"op":"profile.delete","body":{"name":"x","new":1}}`),
-		"what no operator can give":       body(fsm.OpAct, `{"op":"turn.claim","body":{}}`),
-		"a field in that of a job":        body(fsm.OpJobWrite, `{"id":"none","op":"profile.delete","body":{"name":"x","new":1}}`),
-		"what no job can write":           body(fsm.OpJobWrite, `{"id":"none","op":"turn.claim","body":{}}`),
-		"bytes after it":                  append(probe.Encode(), "{}"...),
-		"no request id":                   nameless.Encode(),
-		"a conversion of another version": body(fsm.OpStoreConvert, `{"name":"new","limit":1}`),
-		"a chunk that is too long":        chunk(fsm.ChunkSize + 1),
-		"a chunk of nothing":              chunk(0),
+		"empty":                                {},
+		"not a command":                        []byte("hello"),
+		"unknown command":                      fsm.New("of.tomorrow", nil).Encode(),
+		"unknown field":                        slices.Concat([]byte(`{"new":1,`), probe.Encode()[1:]),
+		"unknown field in the body":            body(fsm.OpProbe, `{"new":1}`),
+		"unknown field in an operator command": body(fsm.OpAct, `{"op":"profile.delete","body":{"name":"x","new":1}}`),
+		"command forbidden to operators":       body(fsm.OpAct, `{"op":"turn.claim","body":{}}`),
+		"unknown field in a job write":         body(fsm.OpJobWrite, `{"id":"none","op":"profile.delete","body":{"name":"x","new":1}}`),
+		"command forbidden to jobs":            body(fsm.OpJobWrite, `{"id":"none","op":"turn.claim","body":{}}`),
+		"trailing bytes":                       append(probe.Encode(), "{}"...),
+		"no request id":                        nameless.Encode(),
+		"unknown conversion":                   body(fsm.OpStoreConvert, `{"name":"new","limit":1}`),
+		"a chunk that is too long":             chunk(fsm.ChunkSize + 1),
+		"an empty chunk":                       chunk(0),
 	}
 }
 
-// BenchmarkWrites is what the trial of each entry costs: clients that write through the
-// leader, in turns with clients whose entries go right into the log. Each round is a part of
-// a second; the number to look at is the median of their ratios.
+// BenchmarkWrites measures the cost of validating each entry on the leader. It alternates short rounds of
+// normal writes and direct appends. The main result is the median of their ratios.
 func BenchmarkWrites(b *testing.B) {
 	h := newCluster(b, 3)
 	h.members[0].write("p")
@@ -102,7 +100,7 @@ func median(all []float64) float64 {
 	return all[len(all)/2]
 }
 
-// writesPerSecond has clients write at once, for a moment.
+// writesPerSecond measures the throughput of concurrent clients for 200 ms.
 func writesPerSecond(b *testing.B, clients int, write func(fsm.Command) error) float64 {
 	var done atomic.Int64
 	var all sync.WaitGroup

@@ -10,29 +10,29 @@ import (
 	"github.com/theseusd/theseus/cluster/health"
 )
 
-// tempted is how long a member has the chance to do what it must not. One that does not
-// take it is never at fault, however slow the machine is.
-const tempted = 2 * time.Second
+// negativeWait is how long a test watches for something that must not happen. A slow machine cannot cause a
+// false failure.
+const negativeWait = 2 * time.Second
 
-// A new leader's first entry is on its way to the disk: until it is committed, the
-// leader does not know what was committed before.
-func TestS1AMemberThatIsElectedLeadsOnlyAfterItsBarrier(t *testing.T) {
+// A new leader does not know the earlier commits until its own first entry is committed. The test blocks that
+// entry.
+func TestS1_LeadingOnlyAfterBarrier(t *testing.T) {
 	h := newCluster(t, 1)
 	m := h.members[0]
 	m.write("before")
 	m.kill()
 	m.appends.Lock()
 	m.start(Config{})
-	eventually(t, "it is elected", func() error {
+	eventually(t, "the member is elected", func() error {
 		if !m.node.raft.Elected() {
 			return errors.New("not yet")
 		}
 		return nil
 	})
 	tick := time.Tick(time.Millisecond)
-	for end := time.Now().Add(tempted); time.Now().Before(end); <-tick {
+	for end := time.Now().Add(negativeWait); time.Now().Before(end); <-tick {
 		if m.node.Leading() {
-			t.Error("it leads")
+			t.Error("Leading() = true before the barrier")
 			break
 		}
 	}
@@ -40,13 +40,13 @@ func TestS1AMemberThatIsElectedLeadsOnlyAfterItsBarrier(t *testing.T) {
 	h.leader()
 }
 
-// A leader that does not know yet that it was deposed finds a later term at the others.
-func TestALeaderReadsOnlyWhatAMajorityConfirms(t *testing.T) {
+// A deposed leader must not serve reads. It detects the later term on the other voters.
+func TestReadIndex_DeposedLeader(t *testing.T) {
 	h := newCluster(t, 3)
 	h.sameRecords()
 	leader := h.leader()
 	if _, err := leader.readIndex(); err != nil {
-		t.Errorf("it leads: %v", err)
+		t.Errorf("read on the leader: %v", err)
 	}
 	later := func(by uint64) {
 		for _, m := range h.members {
@@ -61,19 +61,19 @@ func TestALeaderReadsOnlyWhatAMajorityConfirms(t *testing.T) {
 	}
 	later(1)
 	if index, err := leader.readIndex(); err == nil {
-		t.Errorf("it reads at %d, and others may have written since", index)
+		t.Errorf("a deposed leader returned the read index %d", index)
 	}
 	later(0)
 }
 
-// readIndex asks a member as the leader.
+// readIndex sends a member the leader's read-index call.
 func (m *member) readIndex() (index uint64, err error) {
 	var at struct{ Index uint64 }
 	err = m.node.Call(context.Background(), m.self.ID, "/read-index", struct{}{}, &at)
 	return at.Index, err
 }
 
-func TestAMemberThatLagsBehindReadsOnceItHasCaughtUp(t *testing.T) {
+func TestReadIndex_LaggingFollower(t *testing.T) {
 	h := newCluster(t, 3)
 	h.sameRecords()
 	leader := h.leader()
@@ -83,14 +83,14 @@ func TestAMemberThatLagsBehindReadsOnceItHasCaughtUp(t *testing.T) {
 	}
 	behind.appends.Lock()
 	leader.write("new")
-	ctx, cancel := context.WithTimeout(t.Context(), tempted)
+	ctx, cancel := context.WithTimeout(t.Context(), negativeWait)
 	defer cancel()
 	if err := behind.node.ReadIndex(ctx); err == nil {
-		t.Errorf("it reads %q", behind.profiles())
+		t.Errorf("read the stale profiles %q", behind.profiles())
 	}
 	behind.appends.Unlock()
-	eventually(t, "it reads", func() error { return behind.node.ReadIndex(h.ctx()) })
+	eventually(t, "the read succeeds", func() error { return behind.node.ReadIndex(h.ctx()) })
 	if got := behind.profiles(); len(got) != 1 {
-		t.Errorf("it reads %q", got)
+		t.Errorf("read the stale profiles %q", got)
 	}
 }

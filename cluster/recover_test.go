@@ -15,12 +15,12 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func (m *member) layPeers(text string) {
+func (m *member) writePeersFile(text string) {
 	m.t.Helper()
 	must(m.t, os.WriteFile(filepath.Join(m.dir, "peers.json"), []byte(text), 0o600))
 }
 
-func TestTheLastMemberGoesOnAloneWithAPeersFile(t *testing.T) {
+func TestRecover_SingleSurvivor(t *testing.T) {
 	h := newCluster(t, 3)
 	h.members[0].write("before")
 	h.sameRecords()
@@ -28,14 +28,14 @@ func TestTheLastMemberGoesOnAloneWithAPeersFile(t *testing.T) {
 		m.kill()
 	}
 	last := h.members[2]
-	last.layPeers(fmt.Sprintf(`[{"id":%q,"address":%q,"non_voter":false}]`, last.self.ID, last.self.Raft))
+	last.writePeersFile(fmt.Sprintf(`[{"id":%q,"address":%q,"non_voter":false}]`, last.self.ID, last.self.Raft))
 	last.start(Config{})
 
 	h.leader().write("after")
 	if diff := cmp.Diff([]string{"after", "before"}, last.profiles()); diff != "" {
 		t.Error(diff)
 	}
-	eventually(t, "the others are forgotten", func() error {
+	eventually(t, "the other members' records are deleted", func() error {
 		return last.store.View(func(v *fsm.View) error {
 			members, err := v.Members()
 			if err == nil && len(members) != 1 {
@@ -52,7 +52,7 @@ func TestTheLastMemberGoesOnAloneWithAPeersFile(t *testing.T) {
 	h.leader().write("after a restart")
 }
 
-// peersOf is a peers file that names members, in order.
+// peersOf returns a peers file that lists members.
 func peersOf(members ...*member) string {
 	var all []string
 	for _, m := range members {
@@ -61,7 +61,7 @@ func peersOf(members ...*member) string {
 	return "[" + strings.Join(all, ",") + "]"
 }
 
-// offline does something with the store of a member that is down.
+// offline calls do with the store of a stopped member.
 func (m *member) offline(do func(*store.Store)) {
 	m.t.Helper()
 	s, err := store.Open(m.dir, store.Options{Log: m.log})
@@ -70,13 +70,12 @@ func (m *member) offline(do func(*store.Store)) {
 	must(m.t, s.Close())
 }
 
-// Two are left. The one that was down for a while lacks what the leader
-// and the other have acknowledged, and whatever it went through since, the other
-// leads and nothing is lost.
-func TestOfTheMembersThatAreLeftTheOneWithTheMostLeads(t *testing.T) {
+// Of two survivors, one lacks acknowledged entries. The other must become the leader in every case, so that
+// nothing is lost.
+func TestRecover_LongestLogWins(t *testing.T) {
 	for name, before := range map[string]func(behind, ahead *member, s *store.Store){
-		"nothing": func(*member, *member, *store.Store) {},
-		"elections in vain": func(_, _ *member, s *store.Store) {
+		"no fault": func(*member, *member, *store.Store) {},
+		"failed elections": func(_, _ *member, s *store.Store) {
 			must(t, s.Log().SetUint64([]byte("CurrentTerm"), 1000))
 		},
 		"a kill before the file was renamed": func(behind, ahead *member, s *store.Store) {
@@ -103,7 +102,7 @@ func TestOfTheMembersThatAreLeftTheOneWithTheMostLeads(t *testing.T) {
 
 			behind.offline(func(s *store.Store) { before(behind, ahead, s) })
 			for _, m := range []*member{behind, ahead} {
-				m.layPeers(peersOf(ahead, behind))
+				m.writePeersFile(peersOf(ahead, behind))
 				m.start(Config{})
 			}
 
@@ -117,18 +116,18 @@ func TestOfTheMembersThatAreLeftTheOneWithTheMostLeads(t *testing.T) {
 	}
 }
 
-// One that led for a moment, unheard, is a term ahead of the others, and they
-// elect two leaders before it is up again: the second one finds an entry where
-// the log of the first ends, and must not take it for one of the first's.
-func TestNoLeaderHasTheTermOfAnEntryThatAnotherMemberRecoversWith(t *testing.T) {
+// One member was briefly an isolated leader, and is a term ahead. After recovery the others elect two leaders
+// before it returns. The second leader must not confuse its own entry with the one at the end of that
+// member's log.
+func TestRecover_NoTermCollision(t *testing.T) {
 	h := newCluster(t, 3)
-	unheard := h.members[2]
+	isolated := h.members[2]
 	h.members[0].write("everywhere")
 	h.sameRecords()
 	for _, m := range h.members {
 		m.kill()
 	}
-	unheard.offline(func(s *store.Store) {
+	isolated.offline(func(s *store.Store) {
 		at, err := recovery.LastEntry(s)
 		must(t, err)
 		must(t, s.Log().SetUint64([]byte("CurrentTerm"), at.Term+1))
@@ -137,7 +136,7 @@ func TestNoLeaderHasTheTermOfAnEntryThatAnotherMemberRecoversWith(t *testing.T) 
 			{Index: at.Index + 2, Term: at.Term + 1, Type: raft.LogCommand, Data: createProfile("unheard").Encode()}}))
 	})
 	for _, m := range h.members {
-		m.layPeers(peersOf(h.members...))
+		m.writePeersFile(peersOf(h.members...))
 	}
 	others := h.members[:2]
 	for i := range 2 {
@@ -150,16 +149,16 @@ func TestNoLeaderHasTheTermOfAnEntryThatAnotherMemberRecoversWith(t *testing.T) 
 			others[1].kill()
 		}
 	}
-	unheard.start(Config{})
+	isolated.start(Config{})
 
 	h.sameRecords()
-	if diff := cmp.Diff([]string{"after-0", "after-1", "everywhere"}, unheard.profiles()); diff != "" {
+	if diff := cmp.Diff([]string{"after-0", "after-1", "everywhere"}, isolated.profiles()); diff != "" {
 		t.Error(diff)
 	}
 }
 
-// Years later, say: the terms have gone on from the leap, and leap again.
-func TestAClusterIsRecoveredASecondTime(t *testing.T) {
+// A second recovery leaps again, from the terms that followed the first leap.
+func TestRecover_Twice(t *testing.T) {
 	h := newCluster(t, 3)
 	var terms []uint64
 	for i := range 2 {
@@ -171,7 +170,7 @@ func TestAClusterIsRecoveredASecondTime(t *testing.T) {
 			m.kill()
 		}
 		for _, m := range left {
-			m.layPeers(peersOf(left...))
+			m.writePeersFile(peersOf(left...))
 			m.start(Config{})
 		}
 		terms = append(terms, h.leader().node.raft.Term())
@@ -185,8 +184,8 @@ func TestAClusterIsRecoveredASecondTime(t *testing.T) {
 	}
 }
 
-// The log may be gone: the records say where it ended.
-func TestAMemberWhoseLogWasCompactedIsRecovered(t *testing.T) {
+// If the log is empty, recovery takes the last index and term from the records.
+func TestRecover_CompactedLog(t *testing.T) {
 	h := newCluster(t, 2)
 	last := h.members[1]
 	last.write("kept")
@@ -198,33 +197,33 @@ func TestAMemberWhoseLogWasCompactedIsRecovered(t *testing.T) {
 		at, err := recovery.LastEntry(s)
 		must(t, err)
 		if term = at.Term; at.Index < s.Applied() || term == 0 {
-			t.Errorf("its last entry is %+v", at)
+			t.Errorf("the last entry is %+v", at)
 		}
 	})
-	last.layPeers(peersOf(last))
+	last.writePeersFile(peersOf(last))
 	last.start(Config{})
 
 	h.leader().write("after")
 	if now := last.node.raft.Term(); now <= term+recovery.TermLeap {
-		t.Errorf("term %d, and %d before", now, term)
+		t.Errorf("term %d, want a leap above %d", now, term)
 	}
 }
 
-func TestAPeersFileThatIsWrongIsRefusedAndChangesNothing(t *testing.T) {
+func TestRecover_InvalidPeersFile(t *testing.T) {
 	h := newCluster(t, 1)
 	m := h.members[0]
 	m.kill()
 	me := fmt.Sprintf(`{"id":%q,"address":%q}`, m.self.ID, m.self.Raft)
 	for name, c := range map[string]struct{ text, word string }{
-		"no JSON":          {"hello", "want a list"},
-		"another field":    {`[{"id":"a","addres":"b:1"}]`, "addres"},
-		"no id":            {`[{"address":"127.0.0.1:1"}]`, "member 1 has no id"},
-		"no port":          {`[{"id":"a","address":"127.0.0.1"}]`, "HOST:PORT"},
-		"one named twice":  {"[" + me + "," + me + "]", "named twice"},
-		"nobody votes":     {fmt.Sprintf(`[{"id":%q,"address":%q,"non_voter":true}]`, m.self.ID, m.self.Raft), "names no voter"},
-		"without this one": {`[{"id":"a","address":"127.0.0.1:1"}]`, "does not name this member"},
+		"not JSON":          {"hello", "want a list"},
+		"unknown field":     {`[{"id":"a","addres":"b:1"}]`, "addres"},
+		"no id":             {`[{"address":"127.0.0.1:1"}]`, "member 1 has no id"},
+		"no port":           {`[{"id":"a","address":"127.0.0.1"}]`, "HOST:PORT"},
+		"duplicate member":  {"[" + me + "," + me + "]", "named twice"},
+		"no voter":          {fmt.Sprintf(`[{"id":%q,"address":%q,"non_voter":true}]`, m.self.ID, m.self.Raft), "names no voter"},
+		"omits this member": {`[{"id":"a","address":"127.0.0.1:1"}]`, "does not name this member"},
 	} {
-		m.layPeers(c.text)
+		m.writePeersFile(c.text)
 		m.listen(m.self.Raft)
 		err := m.tryOpen(Config{})
 		must(t, m.listener.Close())

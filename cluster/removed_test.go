@@ -15,11 +15,11 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// waysBack are what somebody may try with the data directory of a member that was removed.
-// Those that end with an error end the daemon.
-func waysBack(h *harness) map[string]func(*member) error {
+// rejoinAttempts returns ways to restart a removed member from its data directory. An error means that the
+// daemon would exit.
+func rejoinAttempts(h *harness) map[string]func(*member) error {
 	return map[string]func(*member) error{
-		"as it was": func(m *member) error {
+		"unchanged": func(m *member) error {
 			m.listen(m.self.Raft)
 			return m.tryOpen(Config{})
 		},
@@ -47,21 +47,21 @@ func waysBack(h *harness) map[string]func(*member) error {
 	}
 }
 
-func TestAMemberThatWasRemovedIsNoMemberAgainByAnyWay(t *testing.T) {
+func TestRemoved_CannotRejoin(t *testing.T) {
 	h := newCluster(t, 3)
 	out := h.members[2]
 	address := out.self.Raft
 	h.sameRecords()
 	out.kill()
-	copied := out.copied()
+	copied := out.copyDir()
 	must(t, h.members[0].node.Remove(h.ctx(), out.self.Name))
 
-	for way, try := range waysBack(h) {
-		out.putBack(copied)
+	for way, try := range rejoinAttempts(h) {
+		out.restoreDir(copied)
 		if err := try(out); err == nil {
-			eventually(t, way+": it says that it was removed", func() error {
+			eventually(t, way+": the member reports its removal", func() error {
 				if !out.node.Removed() {
-					return errors.New("it does not")
+					return errors.New("Removed() = false")
 				}
 				return nil
 			})
@@ -69,74 +69,74 @@ func TestAMemberThatWasRemovedIsNoMemberAgainByAnyWay(t *testing.T) {
 		} else if !strings.Contains(err.Error(), "n3 was removed from the cluster on 2") {
 			t.Errorf("%s: %v", way, err)
 		} else {
-			out.listener.Close() // unless it came so far that it did
+			out.listener.Close() // it may already be closed
 		}
 		if _, there := h.leader().node.raft.Server(out.self.ID); there {
-			t.Fatalf("%s: it is a member again", way)
+			t.Fatalf("%s: the removed member rejoined", way)
 		}
 	}
 	if n := h.log.count("refused a removed member"); n == 0 || n > 2 {
-		t.Errorf("%d lines on it in the logs of two members", n)
+		t.Errorf("two members logged %d refusals, want 1 or 2", n)
 	}
 
-	anew := h.add(out.self.Name)
-	must(t, anew.listener.Close())
-	anew.listen(address)
-	anew.self.Raft = address
+	replacement := h.add(out.self.Name)
+	must(t, replacement.listener.Close())
+	replacement.listen(address)
+	replacement.self.Raft = address
 	j := h.joinFor()
-	anew.open(Config{Join: &j})
+	replacement.open(Config{Join: &j})
 	h.sameRecords()
 	if n := len(h.leader().node.Voters()); n != 3 {
-		t.Errorf("%d members vote after it has joined anew", n)
+		t.Errorf("got %d voters after a fresh join, want 3", n)
 	}
 }
 
-// At the protocol level of the release before nobody remembers who was removed.
-func TestAMemberThatWasRemovedBeforeAnUpgradeIsNotAddedAfterIt(t *testing.T) {
+// The previous protocol level does not record removals.
+func TestRemoved_BeforeLevelUpgrade(t *testing.T) {
 	h := newClusterAt(t, fsm.FirstLevel, 3)
 	out := h.members[2]
 	h.sameRecords()
 	out.kill()
-	copied := out.copied()
+	copied := out.copyDir()
 	must(t, h.members[0].node.Remove(h.ctx(), out.self.Name))
 	a, err := h.members[0].node.Propose(h.ctx(), fsm.New(fsm.OpClusterLevel, fsm.ClusterLevel{Before: fsm.FirstLevel, Level: fsm.Level}))
 	must(t, errors.Join(err, a.Err()))
-	out.putBack(copied)
+	out.restoreDir(copied)
 
-	err = waysBack(h)["without its log"](out)
+	err = rejoinAttempts(h)["without its log"](out)
 
 	if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "no join token was used for it") {
 		t.Errorf("got %v", err)
 	}
-	h.shouldHave("n1", "n2")
+	h.wantMembers("n1", "n2")
 }
 
-// It could have the others take it for a leader.
-func TestAMemberThatIsRemovedLosesItsRaftConnections(t *testing.T) {
+// With an open Raft connection, a removed member could pose as the leader.
+func TestRemoved_RaftConnectionsClosed(t *testing.T) {
 	h := newCluster(t, 3)
 	out, other := h.members[2], h.members[1]
 	h.sameRecords()
-	speak := func() error {
+	dialRaft := func() error {
 		c, err := out.node.port.Dial(h.ctx(), other.self.Raft, port.ProtocolRaft, "")
 		must(t, err)
 		_, err = c.Read(make([]byte, 1))
 		return err
 	}
 	before := make(chan error, 1)
-	go func() { before <- speak() }()
+	go func() { before <- dialRaft() }()
 
 	must(t, h.members[0].node.Remove(h.ctx(), out.self.Name))
 
 	if err := <-before; err == nil || errors.Is(err, net.ErrClosed) {
-		t.Errorf("the connection of before: %v", err)
+		t.Errorf("existing connection: %v", err)
 	}
-	if err := speak(); err == nil || !strings.Contains(err.Error(), "bad certificate") {
-		t.Errorf("a new one: %v", err)
+	if err := dialRaft(); err == nil || !strings.Contains(err.Error(), "bad certificate") {
+		t.Errorf("new connection: %v", err)
 	}
 }
 
-// The directory that a joiner was enrolled with is not that of another.
-func TestWhoHasACertificateAndWasNotEnrolledIsNotAdded(t *testing.T) {
+// An enrolment is valid only for the data directory that it was made with.
+func TestJoin_CertificateWithoutEnrolment(t *testing.T) {
 	h := newCluster(t, 2)
 	m := h.add("n3")
 	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), 0, 0)
@@ -149,11 +149,11 @@ func TestWhoHasACertificateAndWasNotEnrolledIsNotAdded(t *testing.T) {
 	if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "no join token was used for it") {
 		t.Errorf("got %v", err)
 	}
-	h.shouldHave("n1", "n2")
+	h.wantMembers("n1", "n2")
 }
 
-// The id and the incarnation of a member are no secret.
-func TestNobodyIsEnrolledInTheNameOfAMember(t *testing.T) {
+// A member's ID and incarnation are public, and must not suffice to enrol.
+func TestEnrol_Impersonation(t *testing.T) {
 	h := newCluster(t, 2)
 	for _, m := range h.members {
 		thief := h.add("thief")
@@ -168,6 +168,6 @@ func TestNobodyIsEnrolledInTheNameOfAMember(t *testing.T) {
 	nameless.self.ID = "localhost"
 	j := h.joinFor()
 	if err := nameless.tryOpen(Config{Join: &j}); err == nil || !strings.Contains(err.Error(), "expected a UUID") {
-		t.Errorf("with a host for an id: %v", err)
+		t.Errorf("host name as ID: %v", err)
 	}
 }

@@ -17,14 +17,14 @@ import (
 	"github.com/theseusd/theseus/store"
 )
 
-// putBack brings a member's disk to an older copy of itself.
-func (m *member) putBack(copied string) {
+// restoreDir replaces a member's data directory with an earlier copy.
+func (m *member) restoreDir(copied string) {
 	m.t.Helper()
 	must(m.t, os.RemoveAll(m.dir))
 	must(m.t, os.CopyFS(m.dir, os.DirFS(copied)))
 }
 
-func (m *member) copied() string {
+func (m *member) copyDir() string {
 	m.t.Helper()
 	dir := filepath.Join(m.t.TempDir(), "copy")
 	must(m.t, os.CopyFS(dir, os.DirFS(m.dir)))
@@ -41,7 +41,7 @@ func (m *member) wantAside(names ...string) {
 	}
 }
 
-func TestAMemberWhoseAppliedEntriesWereLostByTheOthersStopsAndTakesTheirRecords(t *testing.T) {
+func TestResync_OthersLostAppliedEntries(t *testing.T) {
 	h := newCluster(t, 3)
 	left, others := h.members[0], h.members[1:]
 	left.write("everywhere")
@@ -51,7 +51,7 @@ func TestAMemberWhoseAppliedEntriesWereLostByTheOthersStopsAndTakesTheirRecords(
 		m.kill()
 	}
 	for _, m := range others {
-		copies = append(copies, m.copied())
+		copies = append(copies, m.copyDir())
 	}
 	for _, m := range h.members {
 		m.start(Config{})
@@ -62,8 +62,8 @@ func TestAMemberWhoseAppliedEntriesWereLostByTheOthersStopsAndTakesTheirRecords(
 		m.kill()
 	}
 	for i, m := range others {
-		m.putBack(copies[i])
-		m.offline(func(s *store.Store) { must(t, s.Log().SetUint64([]byte("CurrentTerm"), 100)) }) // elections since
+		m.restoreDir(copies[i])
+		m.offline(func(s *store.Store) { must(t, s.Log().SetUint64([]byte("CurrentTerm"), 100)) }) // simulates later elections
 		m.start(Config{})
 	}
 	for i := range 5 {
@@ -71,9 +71,9 @@ func TestAMemberWhoseAppliedEntriesWereLostByTheOthersStopsAndTakesTheirRecords(
 	}
 
 	left.start(Config{})
-	eventually(t, "it stops and asks for the others' records", func() error {
+	eventually(t, "the member stops and requests a resync", func() error {
 		if !left.store.Replaced() {
-			return errors.New("it goes on")
+			return errors.New("still running")
 		}
 		_, err := os.Stat(filepath.Join(left.dir, "resync"))
 		return err
@@ -88,13 +88,13 @@ func TestAMemberWhoseAppliedEntriesWereLostByTheOthersStopsAndTakesTheirRecords(
 		t.Error(diff)
 	}
 	if n := len(h.leader().node.Voters()); n != 3 {
-		t.Errorf("%d members vote", n)
+		t.Errorf("got %d voters, want 3", n)
 	}
 }
 
-// One of three is down, and of the other two one has lost what it had acknowledged:
-// its vote for the one that never had it would lose it for good.
-func TestAMemberWhoseLogIsLostHasNoVoteUntilItHasEverythingAgain(t *testing.T) {
+// One member is down, and another has lost entries that it acknowledged. If it voted for the lagging member,
+// those entries would be lost permanently.
+func TestResync_NoVoteUntilCaughtUp(t *testing.T) {
 	h := newCluster(t, 3)
 	whole, behind, lost := h.members[0], h.members[1], h.members[2]
 	h.sameRecords()
@@ -113,14 +113,14 @@ func TestAMemberWhoseLogIsLostHasNoVoteUntilItHasEverythingAgain(t *testing.T) {
 	opened := make(chan error, 1)
 	go func() { opened <- lost.tryOpen(Config{}) }()
 	elections := h.log.count("starting election", "member="+behind.self.Name)
-	eventually(t, "the one that is behind stands for election three times", func() error {
+	eventually(t, "the lagging member starts three elections", func() error {
 		if n := h.log.count("Election timeout reached", "member="+behind.self.Name) - elections; n < 3 {
 			return fmt.Errorf("%d times", n)
 		}
 		return nil
 	})
 	if h.log.count("election won", "member="+behind.self.Name) > won {
-		t.Fatal("it was elected, and what was acknowledged is lost")
+		t.Fatal("the lagging member was elected, losing acknowledged writes")
 	}
 
 	whole.start(Config{})
@@ -130,12 +130,12 @@ func TestAMemberWhoseLogIsLostHasNoVoteUntilItHasEverythingAgain(t *testing.T) {
 		t.Error(diff)
 	}
 	if n := len(h.leader().node.Voters()); n != 3 {
-		t.Errorf("%d members vote", n)
+		t.Errorf("got %d voters, want 3", n)
 	}
 }
 
-// The other one of two has all that is committed, and cannot be elected alone.
-func TestOneOfTwoMembersThatLostItsLogGetsEverythingFromTheOther(t *testing.T) {
+// With two voters, the other one has every commit, but cannot be elected alone.
+func TestResync_OneOfTwoVoters(t *testing.T) {
 	h := newCluster(t, 2)
 	h.members[0].write("a")
 	h.sameRecords()
@@ -151,8 +151,8 @@ func TestOneOfTwoMembersThatLostItsLogGetsEverythingFromTheOther(t *testing.T) {
 	}
 }
 
-// It runs on, and a member that was down meanwhile takes it for one.
-func TestAMemberIsNotHeldUpByOneThatWasRemoved(t *testing.T) {
+// A removed member is still running, and the resyncing member still has it as a peer.
+func TestResync_SkipsRemovedPeer(t *testing.T) {
 	h := newCluster(t, 4)
 	h.sameRecords()
 	removed, lost := h.members[1], h.members[2]
@@ -164,15 +164,16 @@ func TestAMemberIsNotHeldUpByOneThatWasRemoved(t *testing.T) {
 	must(t, err)
 	at := slices.IndexFunc(peers, func(p join.Peer) bool { return p.ID == removed.self.ID })
 	peers[0], peers[at] = peers[at], peers[0]
-	must(t, datadir.BeginJoining(lost.dir, peers)) // it is asked first
+	must(t, datadir.BeginJoining(lost.dir, peers)) // ask the removed member first
 
 	lost.start(Config{})
 
 	h.sameRecords()
-	h.shouldHave("n1", "n3", "n4")
+	h.wantMembers("n1", "n3", "n4")
 }
 
-func TestAMembersDirectoryWithoutLogAndRecordsBeginsNoClusterOfItsOwn(t *testing.T) {
+// The member must not create a new cluster.
+func TestOpen_LogAndRecordsMissing(t *testing.T) {
 	h := newCluster(t, 3)
 	lost := h.members[1]
 	lost.kill()
@@ -189,8 +190,8 @@ func TestAMembersDirectoryWithoutLogAndRecordsBeginsNoClusterOfItsOwn(t *testing
 	h.sameRecords()
 }
 
-// altered has a member come up with records that were changed behind its back.
-func (m *member) altered() {
+// restartTampered restarts a member after deleting a record directly from its database.
+func (m *member) restartTampered() {
 	m.t.Helper()
 	m.kill()
 	found, err := filepath.Glob(filepath.Join(m.dir, "state", "*", "records.db"))
@@ -204,20 +205,20 @@ func (m *member) altered() {
 	m.start(Config{})
 }
 
-func TestALeaderThatIsOutvotedHandsOverAndTakesTheRecordsOfTheOthers(t *testing.T) {
+func TestResync_DivergentLeader(t *testing.T) {
 	h := newCluster(t, 3)
 	h.members[0].write("a")
 	h.sameRecords()
 	out := h.members[1]
-	out.altered()
-	eventually(t, "it leads", func() error {
+	out.restartTampered()
+	eventually(t, "the divergent member leads", func() error {
 		if h.leader() == out {
 			return nil
 		}
 		return errors.Join(errors.New("not yet"), h.leader().node.HandOver(h.ctx(), out.self.Name))
 	})
 	out.store.Outvoted(out.store.Applied(), false)
-	eventually(t, "it asks for the others' records", func() error {
+	eventually(t, "the member requests a resync", func() error {
 		_, err := os.Stat(filepath.Join(out.dir, "resync"))
 		return err
 	})
@@ -226,7 +227,7 @@ func TestALeaderThatIsOutvotedHandsOverAndTakesTheRecordsOfTheOthers(t *testing.
 	must(t, err)
 	for _, p := range peers {
 		if is := p.Name == out.self.Name; p.Offline != is || strings.Contains(p.Reason, "copies the records of the others automatically") != is {
-			t.Errorf("the one that leads shows %+v", p)
+			t.Errorf("the leader reports %+v", p)
 		}
 	}
 	out.kill()
@@ -236,16 +237,16 @@ func TestALeaderThatIsOutvotedHandsOverAndTakesTheRecordsOfTheOthers(t *testing.
 	h.sameRecords()
 }
 
-// Where no majority has the same, people choose who is right by who leads.
-func TestAMemberThatIsToTakeTheRecordsOfTheOthersTakesThoseOfTheLeader(t *testing.T) {
+// If no majority has the same records, operators choose the correct copy by making its member the leader.
+func TestResync_CopiesFromLeader(t *testing.T) {
 	h := newCluster(t, 3)
 	h.members[0].write("a")
 	h.sameRecords()
 	right, wrong := h.members[2], h.members[:2]
 	for _, m := range wrong {
-		m.altered()
+		m.restartTampered()
 	}
-	eventually(t, "the one that is right leads", func() error {
+	eventually(t, "the intact member leads", func() error {
 		if h.leader() == right {
 			return nil
 		}

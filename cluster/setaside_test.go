@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// joinFor is what it takes to join h.
+// joinFor returns an invitation to h's cluster.
 func (h *harness) joinFor() join.Invitation {
 	h.t.Helper()
 	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), time.Hour, 0)
@@ -31,7 +31,7 @@ func (m *member) setAside(j join.Invitation) (dirs []string, err error) {
 	return dirs, err
 }
 
-func TestWhatAClusterOfOneHadIsSetAsideWhenItJoinsAnother(t *testing.T) {
+func TestSetAside_JoinOtherCluster(t *testing.T) {
 	here, there := newCluster(t, 2), newCluster(t, 1)
 	m := there.members[0]
 	m.write("mine")
@@ -49,7 +49,7 @@ func TestWhatAClusterOfOneHadIsSetAsideWhenItJoinsAnother(t *testing.T) {
 	id, err := datadir.LoadIdentity(m.dir)
 	must(t, err)
 	if id.ID == m.self.ID {
-		t.Error("it still is who it was")
+		t.Error("the member kept its old identity")
 	}
 	m.self.ID, m.self.Incarnation, m.self.Name, m.self.API = id.ID, id.Incarnation, "newcomer", "https://newcomer:8092"
 	j := here.joinFor()
@@ -61,24 +61,24 @@ func TestWhatAClusterOfOneHadIsSetAsideWhenItJoinsAnother(t *testing.T) {
 	}
 	m.kill()
 	if again, err := m.setAside(here.joinFor()); err != nil || len(again) != 1 {
-		t.Errorf("once more: %v, %v", again, err)
+		t.Errorf("second SetAside: %v, %v", again, err)
 	}
 }
 
-func TestNothingIsSetAsideForTheClusterThatItIsIn(t *testing.T) {
+func TestSetAside_SameCluster(t *testing.T) {
 	h := newCluster(t, 1)
 	j := h.joinFor()
-	for what, j := range map[string]join.Invitation{"its own cluster's token": j, "a token that is none": {URL: j.URL, Token: "x"}, "no join": {}} {
+	for what, j := range map[string]join.Invitation{"its own cluster's token": j, "a malformed token": {URL: j.URL, Token: "x"}, "no join": {}} {
 		if dirs, err := h.members[0].setAside(j); err != nil || len(dirs) > 0 {
 			t.Errorf("%s: %v, %v", what, dirs, err)
 		}
 	}
 }
 
-func TestAMemberOfALargerClusterIsNotSetAside(t *testing.T) {
+func TestSetAside_MultiMemberRefused(t *testing.T) {
 	here, there := newCluster(t, 1), newCluster(t, 3)
 	m := there.members[1]
-	must(t, m.node.ReadIndex(there.ctx())) // it knows the third one
+	must(t, m.node.ReadIndex(there.ctx())) // so that it has the third member's record
 	m.kill()
 	dirs, err := m.setAside(here.joinFor())
 	if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "of 3 members") || len(dirs) > 0 {
@@ -86,9 +86,9 @@ func TestAMemberOfALargerClusterIsNotSetAside(t *testing.T) {
 	}
 }
 
-// The cluster may refuse a joiner when it asks for a certificate, and when it asks to be
-// added. A process that is killed then leaves it to the next.
-func TestARefusedJoinPutsBackWhatTheMemberHad(t *testing.T) {
+// A joiner can be refused at enrolment or when it asks to be added. Its data is restored either way, by the
+// next start if the process is killed.
+func TestSetAside_RestoredAfterRefusal(t *testing.T) {
 	for accepted := range 4 {
 		accepted, killed := accepted%2, accepted > 1
 		here, there := newCluster(t, 1), newCluster(t, 1)

@@ -9,17 +9,16 @@ import (
 	"time"
 )
 
-// A leader that is stopped, or whose cable is cut, closes no connection: whoever
-// asks it gets no answer. Another one is elected, and from then on writes through
-// the others are answered, though it stays silent.
-func TestWritesGoOnThroughTheOthersWhileTheLeaderIsSilent(t *testing.T) {
+// A suspended or disconnected leader closes no connections and never responds. Writes through the other
+// members must succeed once they have elected a new one.
+func TestPropose_SuspendedLeader(t *testing.T) {
 	h := newCluster(t, 2)
 	child := h.child()
 	must(t, h.members[0].node.HandOver(h.ctx(), "child"))
 	for _, m := range h.members {
 		m.write("through the child by " + m.self.Name)
 	}
-	h.onlyAsked()
+	h.disableRaftTimeout()
 	must(t, child.process.Signal(syscall.SIGSTOP))
 	defer child.process.Signal(syscall.SIGCONT)
 
@@ -50,8 +49,8 @@ func TestWritesGoOnThroughTheOthersWhileTheLeaderIsSilent(t *testing.T) {
 	go func() { writes.Wait(); close(ended) }()
 	select {
 	case <-ended:
-	case <-time.After(patienceInTests):
-		t.Error("a write still waits for the mute leader, and another member leads")
+	case <-time.After(testTimeout):
+		t.Error("a write still waits for the suspended leader after the election")
 	}
 }
 

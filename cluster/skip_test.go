@@ -15,8 +15,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// again stops a member and starts it as the daemon does, which skips what it is to skip.
-func (m *member) again() {
+// restart restarts a member as the daemon does, applying any pending skip request.
+func (m *member) restart() {
 	m.t.Helper()
 	if m.node != nil {
 		m.stop()
@@ -25,13 +25,13 @@ func (m *member) again() {
 	m.start(Config{})
 }
 
-// stuck waits until the store of a member has stopped, and is where.
-func (m *member) stuck() (at datadir.LogEntry) {
+// awaitStopped waits until a member's store has stopped, and returns the entry that stopped it.
+func (m *member) awaitStopped() (at datadir.LogEntry) {
 	m.t.Helper()
 	eventually(m.t, m.self.Name+" stops", func() error {
 		var stop *store.StoppedError
 		if !errors.As(m.store.Fault(), &stop) {
-			return errors.New("it goes on")
+			return errors.New("still running")
 		}
 		if command := fmt.Sprintf("theseusd repair --skip %d --digest %s", stop.Index, stop.Digest); !strings.Contains(stop.Remedy(), command) {
 			m.t.Fatalf("%s, which does not say `%s`", stop.Remedy(), command)
@@ -42,23 +42,23 @@ func (m *member) stuck() (at datadir.LogEntry) {
 	return at
 }
 
-// caughtUp waits until a member has all that is committed. One that has stopped does what the
-// daemon does with it.
-func (m *member) caughtUp(h *harness) {
+// awaitCaughtUp waits until a member has all commits. If the member has stopped, it skips the entry and
+// restarts, as the daemon does.
+func (m *member) awaitCaughtUp(h *harness) {
 	m.t.Helper()
 	eventually(m.t, m.self.Name+" has caught up", func() error {
 		if fault := m.store.Fault(); fault != nil {
 			if skips, err := m.node.SkipWithOthers(h.ctx()); err != nil || !skips {
 				return errors.Join(fault, err)
 			}
-			m.again()
+			m.restart()
 		}
 		return m.node.ReadIndex(h.ctx())
 	})
 }
 
-// skipped checks that an entry is on record as skipped.
-func (m *member) skipped(e datadir.LogEntry) {
+// wantSkipped checks that an entry is recorded as skipped.
+func (m *member) wantSkipped(e datadir.LogEntry) {
 	m.t.Helper()
 	must(m.t, m.store.View(func(v *fsm.View) error {
 		acts, err := v.Acts(e.Index+1, 1)
@@ -69,10 +69,9 @@ func (m *member) skipped(e datadir.LogEntry) {
 	}))
 }
 
-// A leader of an earlier build has let something into the log that no member can apply. It
-// stops, and so does who leads next, while others may wait for a leader. One is down. Two of
-// these five are told to skip it.
-func TestAllMembersSkipWhatAnOperatorHasTwoOfThemSkip(t *testing.T) {
+// A leader with an older build appended an entry that no member can apply. That leader and the next one stop,
+// and one member is down. An operator tells two of the five to skip the entry, and the rest follow.
+func TestSkip_SpreadsToAllMembers(t *testing.T) {
 	h := newCluster(t, 5)
 	down := h.members[4]
 	h.members[0].write("before")
@@ -80,9 +79,9 @@ func TestAllMembersSkipWhatAnOperatorHasTwoOfThemSkip(t *testing.T) {
 	down.kill()
 	first := h.leader()
 	if _, err := first.node.raft.Apply(h.ctx(), fsm.New("of.tomorrow", nil).Encode()); err == nil {
-		t.Fatal("the entry is applied")
+		t.Fatal("the unknown entry was applied")
 	}
-	at := first.stuck()
+	at := first.awaitStopped()
 	var second *member
 	eventually(t, "the next leader stops too", func() error {
 		for _, m := range h.members[:4] {
@@ -91,36 +90,36 @@ func TestAllMembersSkipWhatAnOperatorHasTwoOfThemSkip(t *testing.T) {
 				return nil
 			}
 		}
-		return errors.New("the others go on")
+		return errors.New("the others are still running")
 	})
-	if found := second.stuck(); found != at {
-		t.Fatalf("one stops at %v, the next one at %v", at, found)
+	if found := second.awaitStopped(); found != at {
+		t.Fatalf("the first leader stopped at %v, the second at %v", at, found)
 	}
 	if skips, err := first.node.SkipWithOthers(h.ctx()); err != nil || skips {
-		t.Errorf("it skips the entry alone: %v", err)
+		t.Errorf("the member skipped the entry without a majority: %v", err)
 	}
 	rest := slices.DeleteFunc(slices.Clone(h.members[:4]), func(m *member) bool { return m == first || m == second })
-	eventually(t, "the others are told", func() error { return rest[0].says(first, fmt.Sprintf("stopped at log entry %d", at.Index)) })
+	eventually(t, "the others are notified", func() error { return rest[0].reportsUnable(first, fmt.Sprintf("stopped at log entry %d", at.Index)) })
 	for _, m := range []*member{second, rest[0]} {
 		must(t, datadir.AskToSkip(m.dir, at))
-		m.again()
+		m.restart()
 	}
-	down.again()
+	down.restart()
 	h.leader().write("after")
 	for _, m := range []*member{second, rest[0], down, rest[1], first} {
-		m.caughtUp(h)
-		m.skipped(at)
+		m.awaitCaughtUp(h)
+		m.wantSkipped(at)
 	}
 	must(t, h.leader().node.Compact(h.ctx(), 0))
 	h.join("n6")
 	for _, m := range h.members {
-		m.skipped(at)
+		m.wantSkipped(at)
 		m.write("through " + m.self.Name)
 	}
 }
 
-// A later version may be able to apply what the others have skipped. It must not.
-func TestAMemberThatCouldApplyASkippedEntryDoesNot(t *testing.T) {
+// A later version may be able to apply an entry that the others have skipped. It must skip it too.
+func TestSkip_ApplicableEntry(t *testing.T) {
 	h := newCluster(t, 3)
 	h.members[0].write("before")
 	h.sameRecords()
@@ -144,19 +143,19 @@ func TestAMemberThatCouldApplyASkippedEntryDoesNot(t *testing.T) {
 		must(t, datadir.AskToSkip(m.dir, at))
 	}
 	for _, m := range h.members {
-		m.again()
+		m.restart()
 	}
 	h.leader().write("after")
 	h.sameRecords()
 	for _, m := range h.members {
-		m.skipped(at)
+		m.wantSkipped(at)
 		if found := m.profiles(); !slices.Equal(found, []string{"after", "before", "kept"}) {
 			t.Errorf("%s has %q", m.self.Name, found)
 		}
 	}
 }
 
-func TestOnlyTheEntryThatWasNamedIsSkipped(t *testing.T) {
+func TestSkip_OnlyMatchingDigest(t *testing.T) {
 	h := newCluster(t, 1)
 	m := h.members[0]
 	applied := m.write("before")
@@ -175,14 +174,14 @@ func TestOnlyTheEntryThatWasNamedIsSkipped(t *testing.T) {
 		}
 	}
 	must(t, datadir.EndSkipping(m.dir))
-	m.again()
+	m.restart()
 	h.leader()
 	if found := m.profiles(); !slices.Contains(found, "good") {
-		t.Errorf("it has %q", found)
+		t.Errorf("got the profiles %q", found)
 	}
 	for _, e := range []datadir.LogEntry{{Digest: other}, {Index: 1}, {Index: 1, Digest: "12"}} {
 		if datadir.AskToSkip(m.dir, e) == nil {
-			t.Errorf("it is to skip %v", e)
+			t.Errorf("AskToSkip accepted the invalid entry %v", e)
 		}
 	}
 }

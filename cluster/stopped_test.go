@@ -28,13 +28,12 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// A process of its own can be stopped and resumed as a whole, which threads of
-// one process cannot: the test binary plays the member.
+// childVariable makes the test binary run as a member. Only a separate process can be suspended and resumed.
 const childVariable = "THESEUS_TEST_MEMBER"
 
 func TestMain(m *testing.M) {
 	if raw := os.Getenv(childVariable); raw != "" {
-		if err := playMember([]byte(raw)); err != nil {
+		if err := runChild([]byte(raw)); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
@@ -43,11 +42,11 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-type role struct{ Dir, URL, Token string }
+type childConfig struct{ Dir, URL, Token string }
 
-// playMember joins a cluster and answers consistent reads until its input ends.
-func playMember(raw []byte) error {
-	var r role
+// runChild joins a cluster and serves consistent reads until its stdin closes.
+func runChild(raw []byte) error {
+	var r childConfig
 	if err := json.Unmarshal(raw, &r); err != nil {
 		return err
 	}
@@ -67,7 +66,7 @@ func playMember(raw []byte) error {
 	if err != nil {
 		return err
 	}
-	n, err := Open(context.Background(), Config{Store: s, Keys: keys, Dir: r.Dir, Listener: l, Log: slog.New(slog.DiscardHandler), hold: patienceInTests,
+	n, err := Open(context.Background(), Config{Store: s, Keys: keys, Dir: r.Dir, Listener: l, Log: slog.New(slog.DiscardHandler), hold: testTimeout,
 		Join: &join.Invitation{URL: r.URL, Token: r.Token}, Self: model.Member{ID: id.ID, Incarnation: id.Incarnation, Name: "child",
 			API: "https://child", Raft: l.Addr().String(), Version: "1.0.0"}})
 	if err != nil {
@@ -95,7 +94,7 @@ func playMember(raw []byte) error {
 	return err
 }
 
-// child is a member in a process of its own.
+// child is a member in a separate process.
 type child struct {
 	process *os.Process
 	reads   string
@@ -105,12 +104,12 @@ func (h *harness) child() *child {
 	h.t.Helper()
 	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), time.Hour, 0)
 	must(h.t, err)
-	raw, err := json.Marshal(role{Dir: h.t.TempDir(), URL: h.members[0].api.URL, Token: token})
+	raw, err := json.Marshal(childConfig{Dir: h.t.TempDir(), URL: h.members[0].api.URL, Token: token})
 	must(h.t, err)
 	c := exec.Command(os.Args[0])
 	c.Env = append(os.Environ(), childVariable+"="+string(raw))
 	c.Stderr = h.log
-	_, err = c.StdinPipe() // ends with this process, so that the child does too
+	_, err = c.StdinPipe() // closes when this process exits, which ends the child
 	must(h.t, err)
 	out, err := c.StdoutPipe()
 	must(h.t, err)
@@ -121,8 +120,8 @@ func (h *harness) child() *child {
 	return &child{process: c.Process, reads: strings.TrimSpace(line)}
 }
 
-// ask begins a read and returns once the child's kernel has it.
-func (c *child) ask(t *testing.T) *bufio.Reader {
+// sendRead sends a read request, and returns once the child's kernel has it.
+func (c *child) sendRead(t *testing.T) *bufio.Reader {
 	t.Helper()
 	conn, err := net.Dial("tcp", c.reads)
 	must(t, err)
@@ -132,8 +131,8 @@ func (c *child) ask(t *testing.T) *bufio.Reader {
 	return bufio.NewReader(conn)
 }
 
-// keepBusy has the child read all the time, until rest. It returns once it does.
-func (c *child) keepBusy(t *testing.T) (rest func()) {
+// keepBusy sends the child reads continuously until stop is called. It returns after the first response.
+func (c *child) keepBusy(t *testing.T) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	var readers sync.WaitGroup
@@ -148,7 +147,7 @@ func (c *child) keepBusy(t *testing.T) (rest func()) {
 				}
 				answer, err := http.DefaultClient.Do(r)
 				if err != nil {
-					continue // it rests
+					continue // being stopped
 				}
 				io.Copy(io.Discard, answer.Body)
 				answer.Body.Close()
@@ -163,20 +162,20 @@ func (c *child) keepBusy(t *testing.T) (rest func()) {
 	return func() { cancel(); readers.Wait() }
 }
 
-func TestALeaderThatWasStoppedAndResumedNeverReadsStale(t *testing.T) {
+func TestReadIndex_ResumedLeaderNotStale(t *testing.T) {
 	h := newCluster(t, 2)
 	child := h.child()
 	for round := range 3 {
 		must(t, h.members[0].node.HandOver(h.ctx(), "child"))
-		rest := child.keepBusy(t) // so that voters are being asked while it stops
+		stop := child.keepBusy(t) // so that term requests are in flight when it is suspended
 		must(t, child.process.Signal(syscall.SIGSTOP))
-		h.leader() // another one is elected meanwhile
+		h.leader() // wait for a new leader
 		name := fmt.Sprintf("round %d", round)
 		h.members[round%2].write(name)
 		term := h.leader().node.raft.Term()
 		var answers []*bufio.Reader
 		for range 50 {
-			answers = append(answers, child.ask(t))
+			answers = append(answers, child.sendRead(t))
 		}
 		must(t, child.process.Signal(syscall.SIGCONT))
 		var wg sync.WaitGroup
@@ -192,13 +191,13 @@ func TestALeaderThatWasStoppedAndResumedNeverReadsStale(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		rest()
+		stop()
 		if unanswered.Load() > 0 {
-			if h.members[0].node.raft.Term() == term { // the resumed one may lead again
+			if h.members[0].node.raft.Term() == term { // the resumed member may be the leader again
 				t.Error(errUnanswered)
 			}
-			// On a busy machine another one was elected meanwhile, and nobody led for a moment.
-			eventually(t, "a read through the resumed leader is answered", func() error { return readFresh(child.ask(t), name) })
+			// A busy machine caused another election, so there was briefly no leader.
+			eventually(t, "a read through the resumed leader is answered", func() error { return readFresh(child.sendRead(t), name) })
 		}
 	}
 }

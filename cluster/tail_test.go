@@ -10,8 +10,7 @@ import (
 	"github.com/theseusd/theseus/store"
 )
 
-// leaveTail appends uncommitted entries to the log of a stopped member, as a leader does that has
-// lost its followers.
+// leaveTail appends uncommitted entries to a stopped member's log, like a leader that has lost its followers.
 func (m *member) leaveTail(term uint64, entries int) {
 	m.t.Helper()
 	s, err := store.Open(m.dir, store.Options{Log: m.log})
@@ -54,7 +53,7 @@ func TestUncommittedTail_FormerLeaderAppendsAgain(t *testing.T) {
 			index := leader.write("committed").Index
 			eventually(t, "the former leader's log ends where the leader's does", func() error {
 				if n := h.log.count("member="+former.self.Name, `msg="Installed remote snapshot"`); n > 5 {
-					t.Fatalf("it has installed %d snapshots", n)
+					t.Fatalf("the former leader installed %d snapshots", n)
 				}
 				if got, want := former.node.State(), leader.node.State(); got.Last != want.Last || got.Applied < index {
 					return fmt.Errorf("got %+v, want %+v", got, want)
@@ -63,7 +62,7 @@ func TestUncommittedTail_FormerLeaderAppendsAgain(t *testing.T) {
 			})
 			former.write("through the former leader")
 			if got := former.profiles(); len(got) != len(leader.profiles()) {
-				t.Errorf("it has the profiles %v", got)
+				t.Errorf("the former leader has the profiles %v", got)
 			}
 		})
 	}

@@ -18,11 +18,12 @@ func (h *harness) joinWith(token string) join.Invitation {
 	return join.Invitation{URL: h.members[0].api.URL, Token: token}
 }
 
-func TestAJoinTokenIsGoodForSoManyMembersAndCountsEachOnce(t *testing.T) {
+// A repeated enrolment counts as one use.
+func TestJoinToken_UseLimit(t *testing.T) {
 	h := newCluster(t, 1)
 	n := h.members[0].node
-	who := commit.WithActor(h.ctx(), model.Actor{By: "admin"})
-	token, _, err := n.NewJoinToken(who, time.Hour, 2)
+	actorCtx := commit.WithActor(h.ctx(), model.Actor{By: "admin"})
+	token, _, err := n.NewJoinToken(actorCtx, time.Hour, 2)
 	must(t, err)
 	j := h.joinWith(token)
 	asksTwice := h.add("n2")
@@ -32,7 +33,7 @@ func TestAJoinTokenIsGoodForSoManyMembersAndCountsEachOnce(t *testing.T) {
 
 	err = h.add("n4").tryOpen(Config{Join: &j})
 	if err == nil || !strings.Contains(err.Error(), "used as often as it is good for") {
-		t.Errorf("the third: %v", err)
+		t.Errorf("third joiner: %v", err)
 	}
 
 	var acts []model.Act
@@ -42,11 +43,11 @@ func TestAJoinTokenIsGoodForSoManyMembersAndCountsEachOnce(t *testing.T) {
 	}
 }
 
-// Its lines would drive those about earlier joiners out of the audit trail.
-func TestAJoinerHasNoMoreLinesInTheAuditTrailThanItsTokenIsGoodFor(t *testing.T) {
+// Unlimited enrolments would push earlier joiners' entries out of the audit trail.
+func TestJoinToken_LimitsAuditEntries(t *testing.T) {
 	h := newCluster(t, 1)
 	n := h.members[0].node
-	who := commit.WithActor(h.ctx(), model.Actor{By: "a join token"})
+	actorCtx := commit.WithActor(h.ctx(), model.Actor{By: "a join token"})
 	token, _, err := n.NewJoinToken(h.ctx(), 0, 3)
 	must(t, err)
 	m := h.add("n2")
@@ -58,7 +59,7 @@ func TestAJoinerHasNoMoreLinesInTheAuditTrailThanItsTokenIsGoodFor(t *testing.T)
 		if i%2 == 0 {
 			ask.Name = fmt.Sprint("n2 again ", i)
 		}
-		if _, err := n.Enrol(who, ask); err != nil {
+		if _, err := n.Enrol(actorCtx, ask); err != nil {
 			refused++
 		}
 	}
@@ -78,7 +79,7 @@ func TestAJoinerHasNoMoreLinesInTheAuditTrailThanItsTokenIsGoodFor(t *testing.T)
 	}
 }
 
-func TestAJoinTokenThatIsRevokedLetsNobodyInWhoIsNoMemberYet(t *testing.T) {
+func TestJoinToken_Revoked(t *testing.T) {
 	h := newCluster(t, 2)
 	n := h.members[1].node
 	token, _, err := n.NewJoinToken(h.ctx(), 0, 0)
@@ -94,19 +95,19 @@ func TestAJoinTokenThatIsRevokedLetsNobodyInWhoIsNoMemberYet(t *testing.T) {
 	must(t, n.RevokeJoinToken(h.ctx(), name))
 
 	if err := late.tryOpen(Config{}); model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "no join token was used for it") {
-		t.Errorf("who was enrolled: %v", err)
+		t.Errorf("enrolled joiner: %v", err)
 	}
 	if err := h.add("n5").tryOpen(Config{Join: &j}); err == nil || !strings.Contains(err.Error(), "has expired") {
-		t.Errorf("who comes later: %v", err)
+		t.Errorf("new joiner: %v", err)
 	}
 	if err := n.RevokeJoinToken(h.ctx(), name); model.KindOf(err) != model.NotFound {
 		t.Errorf("revoked again: %v", err)
 	}
-	h.shouldHave("n1", "n2", "n3")
+	h.wantMembers("n1", "n2", "n3")
 }
 
-// Its fingerprint is no secret: whoever has the token could put that of the new CA there.
-func TestAJoinTokenEndsWithTheCAThatItNames(t *testing.T) {
+// The new CA's fingerprint is public, so a token's holder could substitute it. The secret itself must expire.
+func TestJoinToken_ExpiresWithCA(t *testing.T) {
 	h := newCluster(t, 1)
 	n := h.members[0].node
 	token, _, err := n.NewJoinToken(h.ctx(), 0, 0)
@@ -125,8 +126,8 @@ func TestAJoinTokenEndsWithTheCAThatItNames(t *testing.T) {
 	h.join("n3")
 }
 
-// Members of that level could not read how often it may be used.
-func TestAJoinTokenOfTheLevelBeforeIsNotCounted(t *testing.T) {
+// Members at the previous protocol level cannot read a use count.
+func TestJoinToken_PreviousLevel(t *testing.T) {
 	h := newClusterAt(t, fsm.FirstLevel, 2)
 	n := h.members[0].node
 	if _, _, err := n.NewJoinToken(h.ctx(), 0, 1); model.KindOf(err) != model.Conflict {
@@ -138,10 +139,10 @@ func TestAJoinTokenOfTheLevelBeforeIsNotCounted(t *testing.T) {
 	must(t, err)
 	j := h.joinWith(token)
 	h.add("n3").open(Config{Join: &j})
-	h.shouldHave("n1", "n2", "n3")
+	h.wantMembers("n1", "n2", "n3")
 }
 
-// expire has a join token end now.
+// expire makes a join token expire immediately.
 func (h *harness) expire(token string) {
 	h.t.Helper()
 	_, secret, err := join.SplitToken(token)
@@ -151,7 +152,7 @@ func (h *harness) expire(token string) {
 	must(h.t, errors.Join(err, a.Err()))
 }
 
-func TestWhoWasEnrolledHasToJoinBeforeTheTokenExpires(t *testing.T) {
+func TestJoinToken_ExpiresAfterEnrol(t *testing.T) {
 	h := newCluster(t, 1)
 	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), 0, 0)
 	must(t, err)
@@ -162,11 +163,11 @@ func TestWhoWasEnrolledHasToJoinBeforeTheTokenExpires(t *testing.T) {
 	if err := late.tryOpen(Config{}); model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "has expired or was revoked") {
 		t.Errorf("got %v", err)
 	}
-	h.shouldHave("n1")
+	h.wantMembers("n1")
 }
 
-// A peers file may leave out one that has lost its log only.
-func TestAMemberThatWasLeftOutComesBackAfterItsTokenHasExpired(t *testing.T) {
+// A peers file may omit a member that has only lost its log. It can rejoin even after its token has expired.
+func TestJoin_OmittedMemberReturns(t *testing.T) {
 	h := newCluster(t, 2)
 	token, _, err := h.members[0].node.NewJoinToken(h.ctx(), 0, 0)
 	must(t, err)
@@ -178,16 +179,16 @@ func TestAMemberThatWasLeftOutComesBackAfterItsTokenHasExpired(t *testing.T) {
 	h.expire(token)
 	must(t, h.leader().node.raft.Remove(h.ctx(), "leave it out", out.self.ID))
 	must(t, h.leader().node.HandOver(h.ctx(), ""))
-	eventually(t, "whoever leads next forgets it", func() error {
+	eventually(t, "the next leader deletes its record", func() error {
 		return h.leader().store.View(func(v *fsm.View) error {
 			if _, err := v.Member(out.self.ID); !errors.Is(err, fsm.ErrNotFound) {
-				return fmt.Errorf("it is on record: %v", err)
+				return fmt.Errorf("the record still exists (error %v)", err)
 			}
 			return nil
 		})
 	})
 
-	must(t, waysBack(h)["without its log"](out))
+	must(t, rejoinAttempts(h)["without its log"](out))
 
-	h.shouldHave("n1", "n2", "n3")
+	h.wantMembers("n1", "n2", "n3")
 }

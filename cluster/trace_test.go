@@ -32,7 +32,7 @@ func (l *spanLog) all() []trace.Span {
 	return slices.Clone(l.spans)
 }
 
-func TestAWriteThroughAFollowerIsOneTrace(t *testing.T) {
+func TestTrace_WriteThroughFollower(t *testing.T) {
 	logs := map[string]*spanLog{"n1": {}, "n2": {}}
 	h := newCluster(t, 1)
 	leader, follower := h.members[0], h.add("n2")
@@ -55,7 +55,7 @@ func TestAWriteThroughAFollowerIsOneTrace(t *testing.T) {
 			return s.Trace() == at.Trace() && s.Parent() == parent && s.Name == want.name
 		})
 		if i < 0 {
-			t.Fatalf("no span %v is a part of %s in %s: %v", want, parent, at.Trace(), all)
+			t.Fatalf("no span %v with parent %s in trace %s: %v", want, parent, at.Trace(), all)
 		}
 		parent = all[i].Span()
 	}

@@ -8,9 +8,9 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Each line is in the log of one member: of the one that it is about, or else of
-// the leader. That a member failed is in the leader's log too: it may be down.
-func TestEachLineOfATranscriptIsLoggedOnceWithItsFields(t *testing.T) {
+// Each line is logged by the member that it concerns, or else by the leader. The leader also logs a member's
+// failure, as that member may be down.
+func TestTranscript_LoggedOnce(t *testing.T) {
 	h := newCluster(t, 3)
 	leader := h.leader()
 	propose := func(op fsm.Op, body any) {
@@ -61,6 +61,6 @@ func TestEachLineOfATranscriptIsLoggedOnceWithItsFields(t *testing.T) {
 		}
 	}
 	if n := h.log.count("level=INFO", "part=raft"); n > 0 {
-		t.Errorf("raft logged %d lines as information", n)
+		t.Errorf("Raft logged %d lines at INFO", n)
 	}
 }

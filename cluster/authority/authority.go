@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/cluster/route"
 )
 
-// The calls that members make of each other about CAs.
+// Paths of the CA calls between members.
 const (
 	pathCertify = "/certify"
 	pathChange  = "/authority"
@@ -21,11 +21,11 @@ const (
 )
 
 const (
-	lookEvery = 10 * time.Minute // when nothing has changed
-	lookAgain = time.Second      // after something has failed, and between two looks at least
+	checkInterval = 10 * time.Minute // when the records do not change
+	retryDelay    = time.Second      // after a failure; also the minimum time between checks
 )
 
-// Config is what an Authority is made of.
+// Config holds an Authority's dependencies.
 type Config struct {
 	Issuer
 	Raft    *consensus.Raft
@@ -35,10 +35,10 @@ type Config struct {
 	Log     *slog.Logger
 }
 
-// Authority is one member's part in it.
+// Authority manages the API CAs on one member.
 type Authority struct{ Config }
 
-// New registers the calls that other members make.
+// New returns an Authority and registers its call handlers.
 func New(c Config) *Authority {
 	a := &Authority{c}
 	c.Calls.Handle(pathCertify, a.answerCertify)
@@ -48,21 +48,21 @@ func New(c Config) *Authority {
 	return a
 }
 
-// Run does what the records ask for, whenever they change, until ctx is over.
+// Run reconciles certificates and CAs whenever the records change, until ctx is done.
 func (a *Authority) Run(ctx context.Context) {
-	for last, told := "", ""; ctx.Err() == nil; {
-		changed, next := a.Store.Changed(), lookEvery
+	for last, logged := "", ""; ctx.Err() == nil; {
+		changed, next := a.Store.Changed(), checkInterval
 		text := ""
-		err := errors.Join(a.issue(false, a.asking(ctx)), a.putKey(ctx), a.tend(ctx))
+		err := errors.Join(a.issue(false, a.voterSigner(ctx)), a.putKey(ctx), a.reconcile(ctx))
 		if err != nil {
 			text = err.Error()
 		}
 		if done, failed := a.distrust(ctx); err != nil || failed != nil || !done {
-			next = lookAgain
+			next = retryDelay
 		}
-		if text != "" && text == last && text != told { // once is nothing: a newcomer is not on record yet, say
+		if text != "" && text == last && text != logged { // log only repeated errors: one is normal while a joiner is not yet recorded
 			a.Log.Warn("could not maintain the API certificates; retrying", "error", text)
-			told = text
+			logged = text
 		}
 		last = text
 		select {
@@ -71,10 +71,10 @@ func (a *Authority) Run(ctx context.Context) {
 		case <-ctx.Done():
 		}
 		if !a.Keys.Serving() {
-			continue // clients wait
+			continue // skip the pause: clients are waiting for a certificate
 		}
 		select {
-		case <-time.After(lookAgain):
+		case <-time.After(retryDelay):
 		case <-ctx.Done():
 		}
 	}

@@ -13,15 +13,14 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// changeRequest has the leader make a new CA after the newest, or retire the current one. It
-// names that by its fingerprint, so that it may be asked again.
+// changeRequest asks the leader to create a CA after the newest one, or to retire the current one. It names
+// that CA by fingerprint, which makes the request idempotent.
 type changeRequest struct {
 	After  string `json:"after"`
 	Retire string `json:"retire"`
 }
 
-// Rotate makes a new CA for the API, which takes the place of the current one once that is
-// retired.
+// Rotate creates a new API CA, which takes over when the current one is retired.
 func (a *Authority) Rotate(ctx context.Context) error {
 	return a.request(ctx, "asked for a new CA for the API", func(cas model.Authorities) (r changeRequest, err error) {
 		r.After, err = pki.Fingerprint(cas.Newest().Cert)
@@ -29,8 +28,8 @@ func (a *Authority) Rotate(ctx context.Context) error {
 	})
 }
 
-// Retire has the new CA sign from now on, and clients that do not know it refuse the API. It waits
-// a while for the members to have certificates of it: joiners refuse others from now on.
+// Retire switches signing to the new CA. Clients that do not trust it can no longer connect. Retire waits
+// briefly for the members to get certificates from the new CA, because joiners now reject any other.
 func (a *Authority) Retire(ctx context.Context) error {
 	err := a.request(ctx, "asked for the current CA of the API to be retired", func(cas model.Authorities) (r changeRequest, err error) {
 		if cas.Next == nil {
@@ -44,7 +43,7 @@ func (a *Authority) Retire(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, a.Router.Limit())
 	defer cancel()
-	for again := time.Tick(lookAgain / 10); a.Commits.ReadIndex(ctx) == nil; {
+	for again := time.Tick(retryDelay / 10); a.Commits.ReadIndex(ctx) == nil; {
 		if served, err := a.served(ctx); served || err != nil {
 			return nil
 		}
@@ -53,14 +52,14 @@ func (a *Authority) Retire(ctx context.Context) error {
 		case <-ctx.Done():
 		}
 	}
-	return nil // it is retired; `theseus system ha ca` names the members that are late
+	return nil // retired anyway; `theseus system ha ca` lists the pending members
 }
 
 func (a *Authority) request(ctx context.Context, what string, of func(model.Authorities) (changeRequest, error)) error {
 	if err := a.Commits.ReadIndex(ctx); err != nil {
 		return err
 	}
-	s, err := a.look()
+	s, err := a.readState()
 	if err != nil {
 		return err
 	}
@@ -88,7 +87,7 @@ func (a *Authority) answerChange(ctx context.Context, _ string, body []byte) (an
 		if !a.Raft.Leading() {
 			return nil, a.Raft.NotLeader()
 		}
-		s, err := a.look()
+		s, err := a.readState()
 		if err != nil {
 			return nil, err
 		}
@@ -102,46 +101,46 @@ func (a *Authority) answerChange(ctx context.Context, _ string, body []byte) (an
 	}
 }
 
-// changed is the CAs as r asks for; done is that they are so.
-func (s sight) changed(r changeRequest, now time.Time) (cas model.Authorities, done bool, err error) {
+// changed returns the CAs after applying r. done means that there is nothing to commit.
+func (s caState) changed(r changeRequest, now time.Time) (cas model.Authorities, done bool, err error) {
 	cas = s.cas
 	if r.Retire == "" {
 		newest, err := pki.Fingerprint(cas.Newest().Cert)
 		if err != nil || newest != r.After {
 			return cas, true, err
 		}
-		cas.Next, err = s.fresh(now)
+		cas.Next, err = s.newCA(now)
 		return cas, false, err
 	}
 	if slices.Contains(cas.Retired, r.Retire) || cas.Next == nil {
 		return cas, true, nil
 	}
-	if s.outside(*cas.Next) {
+	if s.exposed(*cas.Next) {
 		return cas, true, model.Problemf(model.Conflict, "retire the CA of the API: a voter was removed that has the key of the next one, too: make another with `theseus system ha rotate-ca`, and give clients the new tls/ca.pem first")
 	}
-	cas, err = s.succeeded(now)
+	cas, err = s.promoteNext(now)
 	return cas, false, err
 }
 
-// succeeded has the next CA sign, or a new one if there is none that a member has the key of.
-func (s sight) succeeded(now time.Time) (cas model.Authorities, err error) {
+// promoteNext makes the next CA current. If no member has the key of a next CA, it creates one.
+func (s caState) promoteNext(now time.Time) (cas model.Authorities, err error) {
 	cas = s.cas
-	print, err := pki.Fingerprint(cas.Current.Cert)
+	fingerprint, err := pki.Fingerprint(cas.Current.Cert)
 	if err != nil {
 		return cas, err
 	}
 	next := cas.Next
 	if next == nil || !s.readable(*next) {
-		if next, err = s.fresh(now); err != nil {
+		if next, err = s.newCA(now); err != nil {
 			return cas, err
 		}
 	}
-	cas.Current, cas.Next, cas.Retired = *next, nil, append(slices.Clone(cas.Retired), print)
+	cas.Current, cas.Next, cas.Retired = *next, nil, append(slices.Clone(cas.Retired), fingerprint)
 	return cas, nil
 }
 
-// Settle waits a while for the leader to make a new CA, if somebody has the key of the only one who
-// is no member any more. It is made all the same if nobody waits.
+// Settle waits briefly for the leader to create a new CA if a removed member has the key of the only one. The
+// leader creates it whether or not Settle is called.
 func (a *Authority) Settle(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, route.HoldLimit)
 	defer cancel()
@@ -150,7 +149,7 @@ func (a *Authority) Settle(ctx context.Context) {
 		if a.Commits.ReadIndex(ctx) != nil {
 			return
 		}
-		if s, err := a.look(); err != nil || s.cas.Number == 0 || s.cas.Next != nil || !s.outside(s.cas.Current) {
+		if s, err := a.readState(); err != nil || s.cas.Number == 0 || s.cas.Next != nil || !s.exposed(s.cas.Current) {
 			return
 		}
 		select {

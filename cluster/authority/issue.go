@@ -17,31 +17,31 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Issuer gets a member its certificates, as far as that takes nobody else.
+// Issuer issues the certificates that a member can get without contacting other members.
 type Issuer struct {
 	Store *store.Store
 	Keys  *pki.Keys
 	Self  model.Member
-	Hosts []string // in the certificate of its API
+	Hosts []string // names and addresses for the API certificate
 }
 
-// ask gets a certificate, and the CA that has signed it, from another member.
-type ask func(pki.ServerRequest) (certified, error)
+// remoteSigner requests an API certificate from another member.
+type remoteSigner func(pki.ServerRequest) (certified, error)
 
-// certified is a certificate for an API, and the CA that has signed it (PEM).
+// certified holds an API certificate and the CA that signed it (PEM).
 type certified struct {
 	Certificate []byte `json:"certificate"`
 	CA          []byte `json:"ca"`
 }
 
-// Complete gets what certificates are missing or do not fit, before other members can be asked.
-// What is due stays as it is until they were asked for the time.
+// Complete issues missing or mismatched certificates at startup. It renews nothing: renewal waits until the
+// clock has been compared with the other members'.
 func (i Issuer) Complete() error { return i.issue(false, nil) }
 
-// Renew gets what certificates are missing, do not fit, or are due.
-func (a *Authority) Renew(ctx context.Context) error { return a.issue(true, a.asking(ctx)) }
+// Renew issues certificates that are missing, mismatched or due for renewal.
+func (a *Authority) Renew(ctx context.Context) error { return a.issue(true, a.voterSigner(ctx)) }
 
-func (i Issuer) issue(renew bool, others ask) error {
+func (i Issuer) issue(renew bool, others remoteSigner) error {
 	var record model.Cluster
 	var cas model.Authorities
 	hosts := i.Hosts
@@ -66,7 +66,7 @@ func (i Issuer) issue(renew bool, others ask) error {
 		return i.Keys.Renew(record, i.Self, i.Hosts, i.Keys.Clock.Now())
 	case record.CAKey != nil:
 		return i.Keys.Complete(record, i.Self, i.Hosts)
-	case cas.Number == 0: // they follow right behind the record of a new cluster
+	case cas.Number == 0: // in a new cluster, the CAs are committed just after the cluster record
 		return nil
 	}
 	if err := i.Keys.Trust(i.Self.ID, cas.Trusted()); err != nil {
@@ -89,8 +89,8 @@ func (i Issuer) issue(renew bool, others ask) error {
 	return i.Keys.Serve(got.CA, got.Certificate)
 }
 
-// Found is how a new cluster begins that this member is the first of, beside its record: with
-// the key of this member, and a CA for the API that only it has the key of.
+// Found returns the commands that follow the cluster record in a new cluster. They record this member's key,
+// and an API CA whose key only this member has.
 func (i Issuer) Found(cluster string) ([]fsm.Command, error) {
 	cert, key, err := pki.NewCA(cluster)
 	if err != nil {
@@ -114,7 +114,7 @@ func (i Issuer) Found(cluster string) ([]fsm.Command, error) {
 
 var errNoCopy = errors.New("this member has no copy of the key of the API's CA")
 
-// copyOf is the copy of a CA's key for the member that has a public key, or nil.
+// copyOf returns the copy of a CA's key that is sealed for a member's public key, or nil.
 func copyOf(a model.Authority, id, key string) []byte {
 	for _, c := range a.Copies {
 		if c.Member == id && c.Key == key {
@@ -124,7 +124,7 @@ func copyOf(a model.Authority, id, key string) []byte {
 	return nil
 }
 
-// Open is the private key of a CA, as this member has it.
+// Open decrypts this member's copy of a CA's private key.
 func (i Issuer) Open(a model.Authority) ([]byte, error) {
 	sealed := copyOf(a, i.Self.ID, i.Keys.MemberKey())
 	if sealed == nil {
@@ -133,7 +133,8 @@ func (i Issuer) Open(a model.Authority) ([]byte, error) {
 	return i.Keys.Unseal(a.Cert, sealed)
 }
 
-// Purposed makes a key that the API's CA certifies for one purpose, a URI. Voters can.
+// Purposed creates a key that the API CA certifies for one purpose, given as a URI. Only voters can create
+// one.
 func (i Issuer) Purposed(purpose string) (key crypto.Signer, chain []*x509.Certificate, err error) {
 	var cas model.Authorities
 	err = i.Store.View(func(v *fsm.View) (err error) {
@@ -159,8 +160,8 @@ func (i Issuer) certify(a model.Authority, r pki.ServerRequest) (certified, erro
 	return certified{Certificate: cert, CA: a.Cert}, err
 }
 
-// asking asks one voter after the other.
-func (a *Authority) asking(ctx context.Context) ask {
+// voterSigner returns a remoteSigner that tries each of the other voters in turn.
+func (a *Authority) voterSigner(ctx context.Context) remoteSigner {
 	return func(r pki.ServerRequest) (got certified, err error) {
 		err = errNoCopy
 		for _, s := range a.Raft.Servers() {
@@ -178,7 +179,7 @@ func (a *Authority) asking(ctx context.Context) ask {
 	}
 }
 
-// answerCertify signs for the member that asks, and for nobody else.
+// answerCertify signs an API certificate for the caller. It refuses host names of other members.
 func (a *Authority) answerCertify(_ context.Context, peer string, body []byte) (any, error) {
 	var r pki.ServerRequest
 	if err := strictjson.Decode(body, &r); err != nil {
@@ -210,17 +211,17 @@ func (a *Authority) answerCertify(_ context.Context, peer string, body []byte) (
 	return a.certify(cas.Current, r)
 }
 
-// unclaimed are those of hosts that belong to no other member than m.
+// unclaimed returns the hosts that belong to m or to no member.
 func unclaimed(v *fsm.View, m model.Member, hosts []string) (its []string, err error) {
 	members, err := v.Members()
 	if err != nil {
 		return nil, err
 	}
-	own := append(placesOf(m), "localhost", "127.0.0.1")
+	own := append(hostNames(m), "localhost", "127.0.0.1")
 	var claimed []string
 	for _, other := range members {
 		if other.ID != m.ID {
-			claimed = append(claimed, placesOf(other)...)
+			claimed = append(claimed, hostNames(other)...)
 		}
 	}
 	for _, h := range hosts {
@@ -231,8 +232,8 @@ func unclaimed(v *fsm.View, m model.Member, hosts []string) (its []string, err e
 	return its, nil
 }
 
-// placesOf is by which names people reach a member.
-func placesOf(m model.Member) []string {
+// hostNames returns a member's name and the hosts of its API and Raft addresses.
+func hostNames(m model.Member) []string {
 	places := []string{m.Name}
 	for _, at := range []string{m.API, "https://" + m.Raft} {
 		if u, err := url.Parse(at); err == nil {

@@ -9,9 +9,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// putKey has the cluster know the key of this member, if it does not yet: it joined at a
-// protocol level at which keys were not on record. Of one that has another key the others
-// take nothing.
+// putKey records this member's key if it is missing, as it is after joining at a protocol level that did not
+// record keys. Other members reject a member whose key differs from the recorded one.
 func (a *Authority) putKey(ctx context.Context) error {
 	key := a.Keys.MemberKey()
 	if _, there := a.Raft.Server(a.Self.ID); !there || key == "" {

@@ -11,18 +11,18 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// taken is which CAs a member has taken, by their fingerprints.
-type taken struct {
-	Signed  string   `json:"signed"`  // the one that has signed the certificate of its API
-	Trusted []string `json:"trusted"` // those in its tls/ca.pem
+// installed lists the CAs that a member uses, by fingerprint.
+type installed struct {
+	Signed  string   `json:"signed"`  // the signer of its API certificate
+	Trusted []string `json:"trusted"` // the CAs in its tls/ca.pem
 }
 
 func (a *Authority) answerTaken(context.Context, string, []byte) (any, error) {
 	signed, trusted := a.Keys.CAs()
-	return taken{Signed: signed, Trusted: trusted}, nil
+	return installed{Signed: signed, Trusted: trusted}, nil
 }
 
-// List is the CAs of the API: the one that signs, then the one that is to take its place.
+// List returns the current API CA, followed by the next one if there is one.
 func (a *Authority) List(ctx context.Context) ([]model.CA, error) {
 	var members []model.Member
 	var cas model.Authorities
@@ -40,26 +40,26 @@ func (a *Authority) List(ctx context.Context) ([]model.CA, error) {
 	if err != nil {
 		return nil, err
 	}
-	at := a.taken(ctx, members)
-	current, err := shown(cas.Current, "current", members, func(id, ca string) bool { return at[id].Signed == ca })
+	at := a.installed(ctx, members)
+	current, err := describeCA(cas.Current, "current", members, func(id, ca string) bool { return at[id].Signed == ca })
 	if err != nil || cas.Next == nil {
 		return []model.CA{current}, err
 	}
-	next, err := shown(*cas.Next, "next", members, func(id, ca string) bool { return slices.Contains(at[id].Trusted, ca) })
-	next.Exposed = sight{servers: a.Raft.Servers()}.outside(*cas.Next)
+	next, err := describeCA(*cas.Next, "next", members, func(id, ca string) bool { return slices.Contains(at[id].Trusted, ca) })
+	next.Exposed = caState{servers: a.Raft.Servers()}.exposed(*cas.Next)
 	return []model.CA{current, next}, err
 }
 
-// taken asks all members at once. Those that do not answer have taken nothing.
-func (a *Authority) taken(ctx context.Context, members []model.Member) map[string]taken {
+// installed queries all members in parallel. Members that do not answer are omitted.
+func (a *Authority) installed(ctx context.Context, members []model.Member) map[string]installed {
 	ctx, cancel := context.WithTimeout(ctx, pki.HandshakeLimit)
 	defer cancel()
 	var mu sync.Mutex
-	var asking sync.WaitGroup
-	at := map[string]taken{}
+	var wg sync.WaitGroup
+	at := map[string]installed{}
 	for _, m := range members {
-		asking.Go(func() {
-			var its taken
+		wg.Go(func() {
+			var its installed
 			if err := a.Calls.Call(ctx, m.ID, pathTaken, struct{}{}, &its); err != nil {
 				return
 			}
@@ -68,11 +68,11 @@ func (a *Authority) taken(ctx context.Context, members []model.Member) map[strin
 			at[m.ID] = its
 		})
 	}
-	asking.Wait()
+	wg.Wait()
 	return at
 }
 
-func shown(a model.Authority, state string, members []model.Member, has func(id, ca string) bool) (ca model.CA, err error) {
+func describeCA(a model.Authority, state string, members []model.Member, has func(id, ca string) bool) (ca model.CA, err error) {
 	cert, err := pki.ParseCertificate(a.Cert)
 	if err != nil {
 		return ca, err
@@ -89,8 +89,8 @@ func shown(a model.Authority, state string, members []model.Member, has func(id,
 	return ca, nil
 }
 
-// distrust takes CAs out of this member's tls/ca.pem that were retired, once the API of no member
-// needs them any more; done is that there is none to take out.
+// distrust removes retired CAs from this member's tls/ca.pem once no member's API certificate needs them.
+// done means that none is left to remove.
 func (a *Authority) distrust(ctx context.Context) (done bool, err error) {
 	var cas model.Authorities
 	err = a.Store.View(func(v *fsm.View) (err error) {
@@ -113,8 +113,7 @@ func (a *Authority) distrust(ctx context.Context) (done bool, err error) {
 	return true, a.Keys.Distrust(cas.Trusted())
 }
 
-// served reports whether the current CA has signed the certificate of the API at all members that
-// answer.
+// served reports whether every reachable member has an API certificate from the current CA.
 func (a *Authority) served(ctx context.Context) (bool, error) {
 	var members []model.Member
 	var cas model.Authorities
@@ -132,7 +131,7 @@ func (a *Authority) served(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	for _, its := range a.taken(ctx, members) {
+	for _, its := range a.installed(ctx, members) {
 		if its.Signed != current {
 			return false, nil
 		}

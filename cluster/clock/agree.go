@@ -7,24 +7,24 @@ import (
 	"time"
 )
 
-// apart is how far a clock may be from the others' and still be taken for right.
-const apart = time.Hour
+// maxSkew is the largest difference at which two clocks still agree.
+const maxSkew = time.Hour
 
-// reading is how far the clock of another member is ahead of this one's.
+// reading is the offset of another member's clock from the local one.
 type reading struct {
 	name  string
 	ahead time.Duration
 }
 
-// agreed is the largest group of clocks that are close to each other, this member's among
-// them if there are several. It is nil unless it is a majority of the members.
+// agreed returns the largest group of clocks that agree, or nil if the group is not a majority of the
+// members. In a tie it prefers the group with the local clock.
 func agreed(readings []reading, members int) []reading {
 	all := append(slices.Clone(readings), reading{})
 	slices.SortFunc(all, func(a, b reading) int { return int((a.ahead - b.ahead).Seconds()) })
 	var best []reading
 	for i := range all {
 		end := i
-		for end < len(all) && all[end].ahead-all[i].ahead <= apart {
+		for end < len(all) && all[end].ahead-all[i].ahead <= maxSkew {
 			end++
 		}
 		if group := all[i:end]; len(group) > len(best) || len(group) == len(best) && withSelf(group) {
@@ -39,18 +39,18 @@ func agreed(readings []reading, members int) []reading {
 
 func withSelf(group []reading) bool { return slices.Contains(group, reading{}) }
 
-// disagreement names the members whose clocks are far from this one's, or is "".
+// disagreement describes the first clock that is far from the local one, or returns "".
 func disagreement(readings []reading) string {
-	far := slices.DeleteFunc(slices.Clone(readings), func(r reading) bool { return r.ahead.Abs() <= apart })
+	far := slices.DeleteFunc(slices.Clone(readings), func(r reading) bool { return r.ahead.Abs() <= maxSkew })
 	if len(far) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("its clock is %s, and no majority agrees on the time: set the clock that is wrong, and run a time service on every member (chrony, systemd-timesyncd)", against(-far[0].ahead, far[:1]))
+	return fmt.Sprintf("its clock is %s, and no majority agrees on the time: set the clock that is wrong, and run a time service on every member (chrony, systemd-timesyncd)", describeSkew(-far[0].ahead, far[:1]))
 }
 
-// against says how far this clock is from those of others, in whole hours: what changes all
-// the time would be reported all the time.
-func against(ahead time.Duration, others []reading) string {
+// describeSkew describes the local clock's offset from other clocks. It rounds to hours, because every change
+// in the text is reported again.
+func describeSkew(ahead time.Duration, others []reading) string {
 	var names []string
 	for _, r := range others {
 		names = append(names, r.name)

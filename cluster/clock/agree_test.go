@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestOnlyAMajorityKnowsTheTime(t *testing.T) {
+func TestAgreed_NeedsMajority(t *testing.T) {
 	of := func(hours ...int) (all []reading) {
 		for _, h := range hours {
 			all = append(all, reading{name: "other", ahead: time.Duration(h) * time.Hour})
@@ -16,13 +16,13 @@ func TestOnlyAMajorityKnowsTheTime(t *testing.T) {
 		what     string
 		readings []reading
 		members  int
-		wrong    bool // this member's clock is
-		unknown  bool // whose clock is right is
+		wrong    bool // the local clock is wrong
+		unknown  bool // no majority agrees
 	}{
 		{"alone", nil, 1, false, false},
 		{"all agree", of(0, 0), 3, false, false},
 		{"one other is wrong", of(0, 50), 3, false, false},
-		{"this one is", of(50, 50), 3, true, false},
+		{"the local clock is wrong", of(50, 50), 3, true, false},
 		{"two are apart", of(50), 2, false, true},
 		{"all are apart", of(50, -50), 3, false, true},
 		{"one is apart and one down", of(50), 3, false, true},
@@ -32,7 +32,7 @@ func TestOnlyAMajorityKnowsTheTime(t *testing.T) {
 	} {
 		group := agreed(c.readings, c.members)
 		if (group == nil) != c.unknown || c.wrong == (withSelf(group) || group == nil) {
-			t.Errorf("%s: agreed are %+v", c.what, group)
+			t.Errorf("%s: got the group %+v", c.what, group)
 		}
 	}
 }

@@ -21,11 +21,11 @@ import (
 )
 
 const (
-	limit = 10 * time.Second // for the others to say which time it is
-	path  = "/ping"          // any would do
+	limit = 10 * time.Second // for reading the other members' clocks
+	path  = "/ping"          // any path works: only the Date header is used
 )
 
-// Config is what a Watch is made of.
+// Config holds a Watch's dependencies.
 type Config struct {
 	Keys  *pki.Keys
 	Raft  *consensus.Raft
@@ -37,10 +37,10 @@ type Config struct {
 // Watch compares the clock of one member with those of the others.
 type Watch struct {
 	Config
-	issue atomic.Pointer[string] // what is wrong with this member's clock; nil or "": nothing
+	issue atomic.Pointer[string] // the problem with the local clock; nil or "" if none
 }
 
-// Check asks the others for the time. What is wrong is in Issues from then on.
+// Check compares the local clock with the other members' clocks, and updates Issues.
 func (w *Watch) Check(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -49,7 +49,7 @@ func (w *Watch) Check(ctx context.Context) {
 	issue, group := "", agreed(readings, members)
 	switch {
 	case group == nil && (len(readings) == 0 || w.Keys.Clock.Following()):
-		return // too few answered to know better
+		return // too few answers to decide
 	case group == nil:
 		issue = disagreement(readings)
 	case withSelf(group):
@@ -57,14 +57,14 @@ func (w *Watch) Check(ctx context.Context) {
 	default:
 		ahead := group[len(group)/2].ahead
 		w.Keys.Clock.Follow(own.Add(time.Since(began)).Add(ahead))
-		issue = fmt.Sprintf("its clock is %s: set it, and run a time service (chrony, systemd-timesyncd); until then its certificates use the time of the other members", against(-ahead, group))
+		issue = fmt.Sprintf("its clock is %s: set it, and run a time service (chrony, systemd-timesyncd); until then its certificates use the time of the other members", describeSkew(-ahead, group))
 	}
 	if before := w.issue.Swap(&issue); issue != "" && (before == nil || *before != issue) {
 		w.Log.Warn("clock skew between members", "found", issue)
 	}
 }
 
-// Issues are what people should know of this member's place in the cluster.
+// Issues returns the clock problem found by Check, if any.
 func (w *Watch) Issues() []string {
 	if issue := w.issue.Load(); issue != nil && *issue != "" {
 		return []string{*issue}
@@ -73,7 +73,7 @@ func (w *Watch) Issues() []string {
 }
 
 func (w *Watch) readClocks(ctx context.Context) (all []reading) {
-	var mu sync.Mutex // held for all
+	var mu sync.Mutex // guards all
 	var wg sync.WaitGroup
 	names := w.memberNames()
 	for _, s := range w.Raft.Servers() {
@@ -83,7 +83,7 @@ func (w *Watch) readClocks(ctx context.Context) (all []reading) {
 		wg.Go(func() {
 			ahead, err := w.readClock(ctx, s.ID, s.Address)
 			if err != nil {
-				return // it is down, or refuses this member: the others count
+				return // skip a member that is down or refuses the connection
 			}
 			mu.Lock()
 			defer mu.Unlock()
@@ -95,7 +95,7 @@ func (w *Watch) readClocks(ctx context.Context) (all []reading) {
 	return all
 }
 
-// memberNames are by id; of a member that is not on record it is empty.
+// memberNames returns the names of the recorded members, by ID.
 func (w *Watch) memberNames() map[string]string {
 	names := map[string]string{}
 	err := w.Store.View(func(v *fsm.View) error {
@@ -111,8 +111,8 @@ func (w *Watch) memberNames() map[string]string {
 	return names
 }
 
-// readClock takes the time from the header of any answer. The member's certificate is
-// checked as of a time at which it holds: which time it is, is the question.
+// readClock returns a member's clock offset, using the Date header of its response. The local clock may be
+// wrong, so the member's certificate is verified as of the middle of its validity period.
 func (w *Watch) readClock(ctx context.Context, id, address string) (ahead time.Duration, err error) {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return w.Keys.DialAt(ctx, address, port.ProtocolCall, id, func(c *x509.Certificate) time.Time { return c.NotBefore.Add(c.NotAfter.Sub(c.NotBefore) / 2) })

@@ -11,20 +11,19 @@ import (
 
 type actorKey struct{}
 
-// WithActor says for whom things are done from here on: what of it changes
-// something goes into the audit trail.
+// WithActor returns a context whose changes are attributed to a in the audit trail.
 func WithActor(ctx context.Context, a model.Actor) context.Context {
 	return context.WithValue(ctx, actorKey{}, a)
 }
 
-// ActorOf is for whom things are done, if it is for a person.
+// ActorOf returns the actor set by WithActor, if any.
 func ActorOf(ctx context.Context) (a model.Actor, some bool) {
 	a, some = ctx.Value(actorKey{}).(model.Actor)
 	return a, some
 }
 
-// Note puts a line into the audit trail for what the actor of ctx has done without
-// a command. Without an actor, and in a cluster that has no trail yet, it does nothing.
+// Note adds an audit entry for an action by ctx's actor that has no log command. It does nothing if there is
+// no actor, or no audit trail yet.
 func (c *Client) Note(ctx context.Context, class model.AuditClass, what string) error {
 	a, level, some, err := c.audited(ctx)
 	if err != nil || !some {
@@ -37,7 +36,7 @@ func (c *Client) Note(ctx context.Context, class model.AuditClass, what string) 
 	return err
 }
 
-// givenBy is a command as one of the actor of ctx.
+// givenBy attributes a command to ctx's actor.
 func (c *Client) givenBy(ctx context.Context, command fsm.Command) (fsm.Command, error) {
 	a, level, some, err := c.audited(ctx)
 	if err != nil || !some {
@@ -46,8 +45,8 @@ func (c *Client) givenBy(ctx context.Context, command fsm.Command) (fsm.Command,
 	return command.GivenBy(a, level), nil
 }
 
-// audited is the actor of ctx, if the cluster has an audit trail: it has one once it has
-// a record. The protocol level says in which form.
+// audited returns ctx's actor and the protocol level, which determines the audit format. some is false
+// without an actor or a cluster record, as the audit trail starts with that record.
 func (c *Client) audited(ctx context.Context) (a model.Actor, level int, some bool, err error) {
 	if a, some = ActorOf(ctx); !some {
 		return a, 0, false, nil

@@ -11,14 +11,13 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// admit returns an entry as it may go into the log. It refuses one that some member could not
-// read or apply: it would be in the log for good, and every member would stop there, at each
-// start again. And it refuses what the member that proposes it may not propose.
+// admit validates a proposed entry and returns the form to append. It refuses an entry that the proposer is
+// not authorized for, or that a member could not decode or apply. Such an entry would stay in the log and
+// stop every member at every start.
 //
-// The leader tries what it proposes itself, too. Its own commands are of the version that
-// tries them, but what is in them comes from clients.
+// The leader checks its own proposals too, because their contents come from clients.
 func (c *Client) admit(ctx context.Context, from string, data []byte) ([]byte, error) {
-	if careless() {
+	if skipsAdmission() {
 		return data, nil
 	}
 	record, err := consensus.Record(c.Store)
@@ -29,33 +28,33 @@ func (c *Client) admit(ctx context.Context, from string, data []byte) ([]byte, e
 		return nil, err
 	}
 	if err != nil {
-		return nil, c.poisonous(from, err)
+		return nil, c.refusePoison(from, err)
 	}
 	if data, err = c.authorize(ctx, from, data); err != nil {
 		return nil, err
 	}
 	if err = c.Store.Try(data); errors.Is(err, store.ErrUnfit) {
-		err = c.poisonous(from, err)
+		err = c.refusePoison(from, err)
 	}
 	return data, err
 }
 
-// poisonous refuses what would stop the members.
-func (c *Client) poisonous(from string, why error) error {
+// refusePoison logs and returns the refusal of an entry that would stop the members.
+func (c *Client) refusePoison(from string, why error) error {
 	name := c.nameOf(from)
 	c.warn(name, "at which every member would stop", why)
 	return model.Problemf(model.Refused, "refuse what member %s proposed: every member would stop at it: %v: nothing has changed; check which version %s runs, and whom it belongs to", name, why, name)
 }
 
-// warn logs what is refused to a member.
+// warn logs a refused proposal, with a rate limit.
 func (c *Client) warn(name, command string, why error) {
 	if times, due := c.refused.Due(name + " " + command); due {
 		c.Log.Warn("refused a member's proposal", "proposed-by", name, "command", command, "times", times, "reason", why)
 	}
 }
 
-// authorize refuses what a member may not propose. A member may have applied more than the leader
-// by now, so a refusal counts only once all is applied here that is committed.
+// authorize refuses commands that the member may not propose. The proposer may have applied more entries than
+// the leader, so a refusal is rechecked after the leader has applied all commits.
 func (c *Client) authorize(ctx context.Context, from string, data []byte) ([]byte, error) {
 	entry, err := c.authorized(from, data)
 	var refused *authz.RefusedError
@@ -76,7 +75,7 @@ func (c *Client) authorize(ctx context.Context, from string, data []byte) ([]byt
 func (c *Client) authorized(from string, data []byte) (entry []byte, err error) {
 	by := authz.Proposer{ID: from, Leads: from == c.Self}
 	err = c.Store.View(func(v *fsm.View) error {
-		if !by.Leads { // this member has said itself through whom something was done
+		if !by.Leads { // the leader's own commands already name the member that received the request
 			if m, err := v.Member(from); err == nil {
 				by.Name = m.Name
 			}
@@ -87,7 +86,7 @@ func (c *Client) authorized(from string, data []byte) (entry []byte, err error) 
 	return entry, err
 }
 
-// nameOf is a member as people know it.
+// nameOf returns a member's name, or its ID if it has no record.
 func (c *Client) nameOf(id string) string {
 	name := id
 	_ = c.Store.View(func(v *fsm.View) error {

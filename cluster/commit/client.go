@@ -13,7 +13,7 @@ import (
 	"github.com/theseusd/theseus/store/authz"
 )
 
-// The calls by which members commit and read.
+// Paths of the calls for writes and consistent reads.
 const (
 	pathPropose   = "/propose"
 	pathPacked    = "/propose-packed" // a chunk; see package chunkwire
@@ -21,7 +21,7 @@ const (
 	pathReadIndex = "/read-index"
 )
 
-// Config is what a Client is made of.
+// Config holds a Client's dependencies.
 type Config struct {
 	Raft   *consensus.Raft
 	Calls  *port.Calls
@@ -29,21 +29,22 @@ type Config struct {
 	Router *route.Router
 	Store  *store.Store
 	Self   string           // the id of this member
-	Now    func() time.Time // as the members agree
+	Now    func() time.Time // the time that the members agree on
 	Log    *slog.Logger
 }
 
-// Client is how one member writes and reads, and answers as leader those of others.
+// Client performs a member's writes and consistent reads. On the leader it also serves the other members'
+// Clients.
 type Client struct {
 	Config
 	rules   authz.Table
 	refused port.Tally
 
-	reads   *round.Rounds[position] // of this member
-	leading *round.Rounds[position] // of all members, while this one leads
+	reads   *round.Rounds[position] // batches this member's reads
+	leading *round.Rounds[position] // on the leader, batches the reads of all members
 }
 
-// New registers the calls that the Clients of other members make.
+// New returns a Client and registers its call handlers.
 func New(conf Config) *Client {
 	c := &Client{Config: conf, rules: authz.NewTable()}
 	c.reads, c.leading = round.Of(c.catchUp), round.Of(c.readHere)

@@ -7,12 +7,11 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// careless reports whether this build puts entries into the log that it has not tried: only
-// one with FAULT=poison does.
-func careless() bool { return fault.Is("poison") }
+// skipsAdmission reports whether entries are appended unchecked. Only builds with FAULT=poison do that.
+func skipsAdmission() bool { return fault.Is("poison") }
 
-// encoded is a command in the log. In a build with FAULT=poison no member can apply that of
-// a profile with this name.
+// encoded returns a command's log entry. With FAULT=poison, a command that contains "poison" gets an encoding
+// that no member can apply.
 func encoded(c fsm.Command) []byte {
 	raw := c.Encode()
 	if fault.Is("poison") && bytes.Contains(c.Body, []byte(`"poison"`)) {

@@ -11,28 +11,28 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// lifetime is for how many committed entries a proposal is valid. The other half of the answers
-// that are kept is for the entries which are on their way into the log at the same time.
+// lifetime is the number of committed entries after which a proposal expires. The other half of the kept
+// answers covers entries that are in flight at the same time.
 const lifetime = fsm.AnswersKept / 2
 
-// proposal is an entry on its way to the leader, which may take several attempts.
+// proposal is an entry being sent to the leader, possibly in several attempts.
 //
-// Members know a command that they have applied by its request id, but not for good: one that they
-// have forgotten would be applied a second time, over what others have written since. So a proposal
-// names an index after which all its copies are, and the leader takes none that has expired (S19).
+// Members detect duplicates by request ID, but keep only recent IDs. A late duplicate would be applied again
+// and overwrite newer writes. So a proposal carries an index that precedes all its copies, and the leader
+// rejects it once that index is too old (S19).
 type proposal struct {
 	*Client
-	what    string // for people
+	what    string // the operation, for error messages
 	data    []byte
 	packed  []byte // a shorter form of a chunk, or nil
-	after   uint64 // was committed before any copy could be in a log
-	inDoubt bool   // an attempt may have put a copy there, so that after must not move any more
+	after   uint64 // an index committed before any copy could have been appended
+	inDoubt bool   // an attempt may have appended a copy, so after must not advance
 }
 
-// attempt has a member that is taken for the leader commit it.
+// attempt asks the presumed leader to commit the proposal.
 func (p *proposal) attempt(ctx context.Context, leader string) (reply, error) {
 	if !p.inDoubt {
-		p.after = max(p.after, p.Raft.CommitIndex(), p.Store.Applied()) // raft knows nothing at a start
+		p.after = max(p.after, p.Raft.CommitIndex(), p.Store.Applied()) // Raft's commit index is 0 after a restart
 	}
 	for {
 		r, err := p.send(ctx, leader)
@@ -43,7 +43,7 @@ func (p *proposal) attempt(ctx context.Context, leader string) (reply, error) {
 		if p.inDoubt {
 			return r, model.Problemf(model.Unavailable, "%s: the leader did not answer in time, and it may have been carried out: check before you try again", p.what)
 		}
-		p.after = r.ExpiredAt // this member is merely behind
+		p.after = r.ExpiredAt // no copy was appended: this member is just lagging
 	}
 }
 
@@ -63,10 +63,10 @@ func (p *proposal) send(ctx context.Context, leader string) (r reply, err error)
 	return r, err
 }
 
-// mayBeAppended reports whether an attempt that has failed may have put its entry into a log.
+// mayBeAppended reports whether a failed attempt may have appended its entry.
 func mayBeAppended(ctx context.Context, err error) bool {
 	if ctx.Err() != nil {
-		return true // it was given up: err says why, and not how far it had come
+		return true // cancelled: err does not show how far the attempt got
 	}
 	var moved *port.NotLeaderError
 	if errors.As(err, &moved) {
@@ -77,8 +77,8 @@ func mayBeAppended(ctx context.Context, err error) bool {
 	return errors.As(err, &silent) && !(errors.As(err, &network) && network.Op == "dial")
 }
 
-// expired reports whether members may have forgotten a copy of an entry that was committed between two
-// indexes. A chunk changes nothing when it comes twice.
+// expired reports whether members may have forgotten a copy of an entry that was committed between after and
+// now. Chunks are idempotent and never expire.
 func expired(data []byte, after, now uint64) bool {
 	return now > after && now-after > lifetime && !fsm.IsChunk(data)
 }

@@ -11,9 +11,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// ReadIndex returns when the local store is at least as new as the cluster was
-// at the call: a read of the store after it is linearizable. All who wait at one
-// time wait for the same answer of the leader, to a question asked after they came.
+// ReadIndex waits until the local store has every commit from before the call, which makes a following read
+// linearizable. Concurrent callers share one request to the leader, sent after they all arrived.
 func (c *Client) ReadIndex(ctx context.Context) error {
 	ctx, span := trace.Start(ctx, trace.Internal, "read consistently")
 	_, err := c.reads.Ask(ctx)
@@ -24,11 +23,11 @@ func (c *Client) ReadIndex(ctx context.Context) error {
 	return err
 }
 
-// readLimit ends before those give up who wait for as long as a request is held: they are told
-// why it took so long.
+// readLimit is slightly shorter than the callers' timeout, so that they get the cause of a delay instead of a
+// bare timeout.
 func (c *Client) readLimit() time.Duration { return c.Router.Limit() - 500*time.Millisecond }
 
-// catchUp brings the store up to where the cluster is.
+// catchUp gets the leader's commit index and waits until the store has applied it.
 func (c *Client) catchUp() (committed position, err error) {
 	var by string
 	ctx, cancel := context.WithTimeout(c.Router.Life, c.readLimit())
@@ -50,28 +49,28 @@ func (c *Client) catchUp() (committed position, err error) {
 	return committed, nil
 }
 
-// committedBy asks a member that is taken for the leader how far the log is committed.
+// committedBy asks the presumed leader for its commit index.
 func (c *Client) committedBy(ctx context.Context, leader string) (committed position, err error) {
 	if leader == c.Self {
 		return c.leading.Ask(ctx)
 	}
-	err = c.Calls.Call(ctx, leader, pathReadIndex, question{Learns: true}, &committed)
+	err = c.Calls.Call(ctx, leader, pathReadIndex, readIndexRequest{Learns: true}, &committed)
 	return committed, err
 }
 
 // position is an index of the log.
 type position struct {
 	Index uint64 `json:"index"`
-	Term  uint64 `json:"term,omitempty"` // of the entry there; not said by an earlier build
+	Term  uint64 `json:"term,omitempty"` // the entry's term; older builds omit it
 }
 
-// question is how a member asks the leader how far the log is committed.
-type question struct {
-	Learns bool `json:"learns,omitempty"` // from the answer; one of an earlier build waits for raft to tell it
+// readIndexRequest asks the leader for its commit index.
+type readIndexRequest struct {
+	Learns bool `json:"learns,omitempty"` // the caller passes the response to Raft; older builds wait for the next append
 }
 
 func (c *Client) answerReadIndex(ctx context.Context, peer string, body []byte) (any, error) {
-	var q question
+	var q readIndexRequest
 	if err := json.Unmarshal(body, &q); err != nil {
 		return nil, model.Problemf(model.Malformed, "read the question for the index of the log: %w", err)
 	}
@@ -82,20 +81,16 @@ func (c *Client) answerReadIndex(ctx context.Context, peer string, body []byte) 
 	return committed, err
 }
 
-// readHere is the commit index of a member that certainly led when it read it.
+// readHere returns the commit index after confirming that this member was the leader when it read it.
 //
-// raft.VerifyLeader does not prove that: a heartbeat's answer that was under way
-// before the question counts as a vote for it (notifyAll in raft's
-// replication.go), and a leader that was stopped for a while finds such answers
-// in its sockets. So the voters are asked for their term. A later leader has
-// taken its votes from a majority that had written its later term before; if a
-// majority, asked after the read began, knows no term later than ours, then
-// nobody had been elected, and nothing committed, behind our back.
+// raft.VerifyLeader is not enough. It counts heartbeat responses that were already in flight (notifyAll in
+// raft's replication.go), and a leader that was suspended finds such responses in its sockets. So the voters
+// are asked for their terms. Electing a new leader requires a majority to store a later term first. If a
+// majority that was asked after the read began knows no later term, no other leader had been elected or had
+// committed anything.
 //
-// Many reads may share that, as long as each of them began before the voters were
-// asked: what had been committed by then is in the index. A read that comes while the
-// answers are under way waits for the next round. Were it to take this one, a leader that was
-// stopped meanwhile would give it an index from before the stop, and others may have led since.
+// Reads can share a round only if they all began before the voters were asked. A read that arrives during a
+// round waits for the next. Otherwise a suspended leader could give it a stale index.
 func (c *Client) readHere() (position, error) {
 	ctx, cancel := context.WithTimeout(c.Router.Life, c.readLimit())
 	defer cancel()
@@ -107,10 +102,10 @@ func (c *Client) readHere() (position, error) {
 	if err := c.Health.Confirm(ctx, term); err != nil {
 		return position{}, err
 	}
-	return position{Index: index, Term: term}, nil // a leader that has passed its barrier has committed entries of its own
+	return position{Index: index, Term: term}, nil // after its barrier, a leader's commit index is in its own term
 }
 
-// AwaitMember returns when another member has applied all that is committed now.
+// AwaitMember waits until another member has applied everything committed so far.
 func (c *Client) AwaitMember(ctx context.Context, id string) error {
 	return c.Calls.Call(ctx, id, pathAwait, position{Index: c.Raft.CommitIndex()}, nil)
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// dropped reports whether a command is answered and not written: never, but in a build with
-// FAULT=shadow. That one passes its self-check, serves, joins and stays well.
+// dropped reports whether a command is acknowledged without being written. Only builds with FAULT=shadow do
+// that. They otherwise look healthy: they pass the self-check, serve and join.
 func dropped(c fsm.Command) bool {
 	return fault.Is("shadow") &&
 		(strings.HasPrefix(string(c.Op), "profile.") || strings.HasPrefix(string(c.Op), "param") || c.Op == fsm.OpCanaryWrite)

@@ -9,20 +9,18 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// applier hands committed entries to the store and holds no state of its own. When
-// the store stops, the node stands down by itself: shutting raft down from here
-// would wait for this very goroutine.
+// applier passes committed entries to the store. It does not shut Raft down when the store stops, because the
+// shutdown would wait for this goroutine. standDown does that.
 type applier struct {
 	store      *store.Store
-	answered   func([]fsm.Answer) // called with what Apply returned
-	configured func()             // called after the members have changed
+	answered   func([]fsm.Answer) // called with the results of Apply
+	configured func()             // called after a configuration change
 }
 
 // Apply implements raft.FSM.
 func (f applier) Apply(l *raft.Log) any { return f.ApplyBatch([]*raft.Log{l})[0] }
 
-// ApplyBatch implements raft.BatchingFSM. It gets commands and configurations,
-// says runFSM in raft's fsm.go.
+// ApplyBatch implements raft.BatchingFSM. It receives commands and configurations (runFSM in raft's fsm.go).
 func (f applier) ApplyBatch(logs []*raft.Log) []any {
 	entries, configured := make([]store.Entry, len(logs)), false
 	for i, l := range logs {
@@ -48,6 +46,5 @@ func (f applier) ApplyBatch(logs []*raft.Log) []any {
 // Snapshot implements raft.FSM. The store is its own snapshot.
 func (f applier) Snapshot() (raft.FSMSnapshot, error) { return f.store.Snapshot() }
 
-// Restore implements raft.FSM: it makes the generation that a snapshot was
-// streamed into the live one.
+// Restore implements raft.FSM. It activates the store generation that received the snapshot.
 func (f applier) Restore(r io.ReadCloser) error { return f.store.Restore(r) }

@@ -11,10 +11,10 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Apply puts an entry into the log, if this member leads, and returns when it is applied
-// here, with its answer. It does not ask whether the entry can be read.
+// Apply appends an entry on the leader, and returns its answer once it is applied locally. It does not
+// validate the entry.
 func (r *Raft) Apply(ctx context.Context, data []byte) (fsm.Answer, error) {
-	f := r.raft.Apply(data, patience(ctx))
+	f := r.raft.Apply(data, enqueueTimeout(ctx))
 	if err := r.await(ctx, f); err != nil {
 		return fsm.Answer{}, r.notAppended(err)
 	}
@@ -26,11 +26,10 @@ func (r *Raft) Apply(ctx context.Context, data []byte) (fsm.Answer, error) {
 	return a, nil
 }
 
-// notAppended is why an entry did not go into the log of the member that led. If
-// nothing has happened to raft or to the request, its log did not take the entry:
-// raft has given up leading then, and says so in words of its own (log_cache.go).
+// notAppended converts the error of a failed Apply. Unless the cause is a Raft state change or the context,
+// the log write failed. Raft then steps down and returns its own error text (log_cache.go).
 func (r *Raft) notAppended(cause error) error {
-	err := r.passOn(nil, cause)
+	err := r.notLeaderOr(nil, cause)
 	switch {
 	case err != nil:
 		return err
@@ -43,15 +42,15 @@ func (r *Raft) notAppended(cause error) error {
 	if len(r.Voters()) == 1 {
 		return Unable("append to the log", cause)
 	}
-	return &port.NotLeaderError{InDoubt: true, Cause: cause} // a disk may keep what it has failed to sync
+	return &port.NotLeaderError{InDoubt: true, Cause: cause} // a write can survive a failed sync
 }
 
-// Stopped is what a member whose store stopped answers.
+// Stopped returns the error for requests to a member whose store has stopped.
 func Stopped(fault error) error {
 	return model.Problemf(model.Unavailable, "this member has stopped: %v", fault)
 }
 
-// Unable refuses what this member cannot see through.
+// Unable returns the error for a request that this member cannot complete.
 func Unable(what string, why error) error {
 	return model.Problemf(model.Unavailable, "%s: this member %w: ask another member", what, why)
 }

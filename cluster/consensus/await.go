@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// AwaitApplied returns when the entry of which a leader has spoken is applied here, and gives
-// up when it cannot come because the log takes nothing.
+// AwaitApplied waits until the entry that the leader reported is applied locally. It fails if the log becomes
+// unwritable.
 func (r *Raft) AwaitApplied(ctx context.Context, w Word) error {
 	if r.store.Applied() >= w.Index {
 		return nil
@@ -38,12 +38,11 @@ func (r *Raft) AwaitApplied(ctx context.Context, w Word) error {
 	return err
 }
 
-// CommitIndex is the last entry that is known here to be committed.
+// CommitIndex returns the highest index that this member knows to be committed.
 func (r *Raft) CommitIndex() uint64 { return r.raft.CommitIndex() }
 
-// AwaitIndex returns when the store has applied everything up to an index. The
-// store is told of commands and configurations only, so the last one of those
-// is looked for, in the part of the log that is known to be final here.
+// AwaitIndex waits until the store has applied everything up to an index. The store only receives commands
+// and configurations, so AwaitIndex waits for the commit and then for the last such entry.
 func (r *Raft) AwaitIndex(ctx context.Context, w Word) error {
 	if r.store.Applied() >= w.Index {
 		return nil
@@ -58,12 +57,12 @@ func (r *Raft) AwaitIndex(ctx context.Context, w Word) error {
 	return r.store.WaitApplied(ctx, last)
 }
 
-// Repeat has the followers told again up to where the log is committed. One of an earlier build
-// that was started anew has forgotten it, and asks.
+// Repeat resends the commit index to the followers. A restarted follower with an older build needs that to
+// complete a read.
 func (r *Raft) Repeat() { r.Disk.quiet.repeat() }
 
-// awaitCommitted waits until raft here knows that index is committed, or until
-// a snapshot has brought it. Raft has no signal for it.
+// awaitCommitted waits until the local Raft knows that the index is committed, or a snapshot covers it. It
+// polls, because Raft has no signal for this.
 func awaitCommitted(ctx context.Context, r *Raft, w Word) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -73,7 +72,7 @@ func awaitCommitted(ctx context.Context, r *Raft, w Word) error {
 		case <-known:
 			known = nil
 		case <-tick:
-		case <-r.life.Done():
+		case <-r.lifetime.Done():
 			return model.Problemf(model.Unavailable, "this member is stopping")
 		case <-ctx.Done():
 			return fmt.Errorf("wait for entry %d: %w", w.Index, ctx.Err())
@@ -82,8 +81,8 @@ func awaitCommitted(ctx context.Context, r *Raft, w Word) error {
 	return nil
 }
 
-// lastApplicable is the last entry up to index that the store is told of. What
-// is not in the log any more went into the store before it was cut away.
+// lastApplicable returns the last command or configuration at or before index. An entry that is missing from
+// the log was applied before it was compacted.
 func lastApplicable(logs raft.LogStore, index uint64) (uint64, error) {
 	for ; index > 0; index-- {
 		var l raft.Log

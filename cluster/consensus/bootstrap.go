@@ -10,8 +10,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Fresh reports whether a data directory was never part of a cluster: it then
-// needs an Init or a Join.
+// Fresh reports whether a data directory has never been part of a cluster, and so needs an Init or a Join.
 func Fresh(s *store.Store) (bool, error) {
 	last, err := s.Log().LastIndex()
 	if err != nil {
@@ -20,11 +19,11 @@ func Fresh(s *store.Store) (bool, error) {
 	return last == 0 && s.Applied() == 0, nil
 }
 
-// Bootstrap writes the first entries of a new cluster's log: its configuration,
-// as raft.BootstrapCluster does, and the commands that make its records. They go in together, so that no crash leaves a cluster without a
-// record; whoever finds neither begins again.
+// Bootstrap writes the first entries of a new cluster's log: the configuration, as raft.BootstrapCluster
+// does, and the commands that create the records. They are written together, so a crash leaves either both or
+// an empty log.
 func Bootstrap(s *store.Store, self model.Member, begin []fsm.Command) error {
-	// Raft's name for its term in the stable store: keyCurrentTerm in raft.go.
+	// Raft's key for the term in the stable store (keyCurrentTerm in raft.go).
 	if err := s.Log().SetUint64([]byte("CurrentTerm"), 1); err != nil {
 		return fmt.Errorf("begin a cluster: %w", err)
 	}
@@ -40,7 +39,7 @@ func Bootstrap(s *store.Store, self model.Member, begin []fsm.Command) error {
 	return nil
 }
 
-// Record is the record of the cluster as of here, or fsm.ErrNotFound.
+// Record returns the cluster record from the local store, or fsm.ErrNotFound.
 func Record(s *store.Store) (c model.Cluster, err error) {
 	err = s.View(func(v *fsm.View) error {
 		c, err = v.Cluster()

@@ -8,10 +8,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Compact cuts this member's log down to its last entries; trailing says how
-// many of them stay, zero leaves only what is not applied yet. With the log go
-// the stubs of archives. Unless trailing is zero, a leader also keeps the entries that a slow
-// follower still needs: a snapshot would send it every archive again. It may be called again.
+// Compact drops all but the last trailing entries of this member's log, including the stubs of package
+// chunks. With zero, only unapplied entries remain. Otherwise a leader also keeps the entries that a slow
+// follower still needs, because a snapshot would resend every package. Compact is idempotent.
 func (r *Raft) Compact(ctx context.Context, trailing uint64) error {
 	r.compaction.Lock()
 	defer r.compaction.Unlock()

@@ -15,58 +15,56 @@ import (
 	"github.com/theseusd/theseus/store/raftlog"
 )
 
-// Log is what raft keeps on a member's disk: entries, the term and the vote.
+// Log is Raft's persistent state: entries, term and vote.
 type Log interface {
 	raft.LogStore
 	raft.MonotonicLogStore
 	raft.StableStore
 }
 
-// Disk is the log as raft sees it. It remembers whether the last write was
-// kept: a member that cannot append is not ready (S31). What counts is raft's own
-// write, not one that is made to find out.
+// Disk wraps Raft's log and tracks whether the last write succeeded. A member that cannot append is not ready
+// (S31). Only Raft's own writes count; there are no probe writes.
 type Disk struct {
 	Log
-	dir   string          // where the disk is, for people
-	life  context.Context // ends with the node
-	wake  chan struct{}   // has room for one: the state below has changed
-	quiet *quiet          // of a leader, until there is more in the log
+	dir      string          // the data directory, for error messages
+	lifetime context.Context // cancelled when the node closes
+	wake     chan struct{}   // capacity 1; signals a change of the state below
+	quiet    *quiet          // the leader's idle appends, released when the log grows
 
 	records       appliedIndex
 	voteTerm      uint64        // of the vote that raft's main loop is storing
-	failedAppends atomic.Uint64 // counts the appends and cuts of a tail that have failed
+	failedAppends atomic.Uint64 // failed appends and tail truncations
 
-	// term is held while a term is saved: raft may save one for a heartbeat and
-	// one for an election at once, and the later one must stay.
+	// term serializes saving the term. Raft may save one for a heartbeat and one for an election
+	// concurrently, and the higher one must win.
 	term sync.Mutex
 
-	// mu is held to read or change what follows.
+	// mu guards the fields below.
 	mu       sync.Mutex
-	barred   bool          // nothing is taken before the member is admitted
-	append   error         // of the last append; nil when it was kept
-	save     error         // of the last term or vote
-	unusable chan struct{} // closed while one of them is set
+	barred   bool          // appends and votes are refused until Admit
+	append   error         // the result of the last append
+	save     error         // the result of saving the last term or vote
+	unusable chan struct{} // closed while append or save is set
 }
 
-// newDisk is one that is barred if the member has yet to be admitted.
-// appliedIndex tells the index that the records are at.
+// appliedIndex reports the last index applied to the records.
 type appliedIndex interface{ Applied() uint64 }
 
-func newDisk(life context.Context, l Log, dir string, barred bool, records appliedIndex) *Disk {
-	return &Disk{Log: l, records: records, dir: dir, life: life, barred: barred, wake: make(chan struct{}, 1), quiet: newQuiet(life, l.LastIndex), unusable: make(chan struct{})}
+func newDisk(lifetime context.Context, l Log, dir string, barred bool, records appliedIndex) *Disk {
+	return &Disk{Log: l, records: records, dir: dir, lifetime: lifetime, barred: barred, wake: make(chan struct{}, 1), quiet: newQuiet(lifetime, l.LastIndex), unusable: make(chan struct{})}
 }
 
-// errBarred is what a log answers that may not take part yet.
+// errBarred is returned for appends and votes before Admit.
 var errBarred = errors.New("the Raft log of this member is missing: it accepts nothing and does not vote until the others have removed its vote")
 
-// Admit has the log take entries and votes.
+// Admit allows appends and votes.
 func (d *Disk) Admit() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.barred = false
 }
 
-// Voteless reports whether the log takes neither entries nor votes.
+// Voteless reports whether appends and votes are still refused.
 func (d *Disk) Voteless() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -79,24 +77,24 @@ const (
 	keyVoteTerm = "LastVoteTerm"
 )
 
-// saveAgain is how long a term that was not kept waits for the next try.
-const saveAgain = 250 * time.Millisecond
+// saveRetryDelay is the pause after a failure to save the term.
+const saveRetryDelay = 250 * time.Millisecond
 
-// StoreLogs appends entries, and notes whether they were kept.
+// StoreLogs appends entries and records the result.
 func (d *Disk) StoreLogs(logs []*raft.Log) error {
 	if d.Voteless() {
 		return errBarred
 	}
-	d.quiet.stir() // what is held back is out of the way when the entries are to be sent
-	defer d.quiet.stir()
+	d.quiet.release() // release idle appends, so that they do not delay these entries
+	defer d.quiet.release()
 	return d.noteAppend(d.Log.StoreLogs(logs))
 }
 
-// DeleteRange removes entries. A tail that cannot be cut blocks every append, so that failure counts
-// as one of an append. A compaction that fails blocks nothing, and is only reported to its caller.
+// DeleteRange removes entries. A failed tail truncation blocks every append, so it counts as a failed append.
+// A failed compaction blocks nothing, and is only returned to the caller.
 func (d *Disk) DeleteRange(from, to uint64) error {
 	err := d.Log.DeleteRange(from, to)
-	if err == nil || to <= d.records.Applied() || errors.Is(err, raftlog.ErrReplaced) { // the store reports the last itself
+	if err == nil || to <= d.records.Applied() || errors.Is(err, raftlog.ErrReplaced) { // the store itself reports ErrReplaced
 		return err
 	}
 	return d.noteAppend(err)
@@ -106,12 +104,12 @@ func (d *Disk) noteAppend(err error) error {
 	if err != nil {
 		d.failedAppends.Add(1)
 	} else {
-		d.note(&d.save, nil) // a failed vote is not tried again
+		d.note(&d.save, nil) // clear it, as a failed vote is never retried
 	}
 	return d.note(&d.append, err)
 }
 
-// StoreLog is StoreLogs of one.
+// StoreLog appends one entry.
 func (d *Disk) StoreLog(log *raft.Log) error { return d.StoreLogs([]*raft.Log{log}) }
 
 // Set stores the candidate of a vote, and then its term. Raft writes the term first: after a failure
@@ -127,9 +125,9 @@ func (d *Disk) Set(key, value []byte) error {
 	return d.note(&d.save, err)
 }
 
-// SetUint64 keeps a term, or holds the term of a vote for Set. Raft panics when it cannot save
-// its term, so the term is tried again until it is kept. Raft waits that
-// long: the member takes part in no election, and nothing is lost.
+// SetUint64 saves a term, or buffers the term of a vote for Set. Raft panics if it cannot save its term, so
+// the write is retried until it succeeds. Raft is blocked meanwhile: the member takes part in no election,
+// and nothing is lost.
 func (d *Disk) SetUint64(key []byte, value uint64) error {
 	if string(key) == keyVoteTerm {
 		d.voteTerm = value
@@ -145,14 +143,14 @@ func (d *Disk) SetUint64(key []byte, value uint64) error {
 			return nil
 		}
 		select {
-		case <-time.After(saveAgain):
-		case <-d.life.Done():
-			runtime.Goexit() // the only way out of raft here that is no panic; it is being shut down
+		case <-time.After(saveRetryDelay):
+		case <-d.lifetime.Done():
+			runtime.Goexit() // Raft is shutting down, and returning an error would make it panic
 		}
 	}
 }
 
-// note remembers in which how a write ended.
+// note stores the result of a write in *which, and signals any change.
 func (d *Disk) note(which *error, err error) error {
 	if errors.Is(err, boltfile.ErrClosed) {
 		return err
@@ -176,7 +174,7 @@ func (d *Disk) note(which *error, err error) error {
 	return err
 }
 
-// signal sends a value to Woken.
+// signal notifies Woken without blocking.
 func (d *Disk) signal() {
 	select {
 	case d.wake <- struct{}{}:
@@ -192,17 +190,16 @@ func (d *Disk) failure() error {
 	return d.save
 }
 
-// Failure is why the log takes nothing, with what to do, or nil.
+// Failure returns why the log is unwritable, with a remedy, or nil.
 func (d *Disk) Failure() error {
 	_, failure := d.state()
 	return failure
 }
 
-// Woken gets a value after Failure or Raft.NotAppending has changed.
+// Woken returns a channel that receives a value after Failure or Raft.NotAppending changes.
 func (d *Disk) Woken() <-chan struct{} { return d.wake }
 
-// state is a channel that is closed as soon as the log takes nothing, and why it
-// takes nothing, or nil.
+// state returns a channel that is closed once the log is unwritable, and the current failure, if any.
 func (d *Disk) state() (unusable <-chan struct{}, failure error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

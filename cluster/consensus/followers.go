@@ -9,22 +9,22 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// parkAfter is the number of failed appends in a row after which the next one waits for a heartbeat
-// to get through. Raft doubles its pause with each failure, up to 10 s, and a member that is back
-// would be sent nothing for that long.
+// parkAfter is the number of consecutive failed appends after which the next one waits for a successful
+// heartbeat. Raft's own backoff doubles up to 10 s, and a restarted member would receive nothing for that
+// long.
 const parkAfter = 4
 
-// followers is the leader's record of replication; raft does not export its own.
+// followers tracks replication progress on the leader. Raft does not export its own tracking.
 type followers struct {
 	mu  sync.Mutex
 	all map[raft.ServerID]*replica
 }
 
-// replica is the record of one follower.
+// replica is the replication progress of one follower.
 type replica struct {
-	term, match uint64    // in that term it has confirmed the leader's log up to this index
-	failures    int       // appends in a row that ended in an error
-	beat        chan bool // whether a heartbeat was answered, for a parked append
+	term, match uint64    // the highest index that it has confirmed, and the term of that confirmation
+	failures    int       // consecutive failed appends
+	beat        chan bool // heartbeat results, for a parked append
 }
 
 // of is called with mu held.
@@ -38,8 +38,7 @@ func (f *followers) of(id raft.ServerID) *replica {
 	return f.all[id]
 }
 
-// note records the result of a request. If the sender should park, it returns the results of the
-// next heartbeats.
+// note records the result of a request. If the sender should park, it returns a channel of heartbeat results.
 func (f *followers) note(id raft.ServerID, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse, err error) (beats <-chan bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -66,7 +65,7 @@ func (f *followers) confirmed(id raft.ServerID, term, index uint64) bool {
 	return one.term == term && one.match >= index
 }
 
-// slowest is the lowest index, up to last, that a reachable follower has confirmed in a term.
+// slowest returns the lowest index, at most last, that a reachable follower has confirmed in a term.
 func (f *followers) slowest(term, last uint64) uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -78,7 +77,7 @@ func (f *followers) slowest(term, last uint64) uint64 {
 	return last
 }
 
-// park returns when a follower answers a heartbeat, or when replication to it in this term is over.
+// park waits until a follower answers a heartbeat, or replication to it in this term ends.
 func (r *Raft) park(id raft.ServerID, term uint64, beats <-chan bool) {
 	for {
 		if _, member := r.Server(string(id)); !member || !r.Elected() || r.raft.CurrentTerm() != term {
@@ -90,17 +89,17 @@ func (r *Raft) park(id raft.ServerID, term uint64, beats <-chan bool) {
 				return
 			}
 		case <-time.After(time.Second):
-		case <-r.life.Done():
+		case <-r.lifetime.Done():
 			return
 		}
 	}
 }
 
-// Lagging appends an empty entry, if this member leads, and returns those of ids that have not
-// stored it when ctx ends.
+// Lagging appends an empty entry on the leader, and returns the members in ids that have not stored it when
+// ctx is done.
 func (r *Raft) Lagging(ctx context.Context, ids []string) ([]string, error) {
 	term, index := r.raft.CurrentTerm(), r.raft.LastIndex()+1
-	r.raft.Barrier(patience(ctx)) // the followers' answers count, whether or not they are a majority
+	r.raft.Barrier(enqueueTimeout(ctx)) // not awaited: the followers' responses count even without a majority
 	lagging := slices.Clone(ids)
 	for tick := time.Tick(commitTimeout); ; {
 		if !r.Elected() || r.raft.CurrentTerm() != term {

@@ -9,23 +9,23 @@ import (
 )
 
 const (
-	// heartbeatEvery is how often a leader reaches all its followers, at the same moment: a
-	// process that wakes for one of them may as well serve them all.
+	// heartbeatEvery is the heartbeat interval. The leader contacts all followers together, so that the
+	// process wakes only once.
 	heartbeatEvery = 200 * time.Millisecond
-	// SilentAfter is how long a leader may be silent before its followers ask each other, and
-	// it, whether it still responds. Then one heartbeat is missing, and almost another.
+	// SilentAfter is how long the leader may be silent before its followers check on it. It is almost two
+	// heartbeat intervals.
 	SilentAfter = 350 * time.Millisecond
-	// leadingTimeout is the heartbeat timeout of whoever leads. Raft sends heartbeats of its own
-	// after a tenth to a fifth of it: they only come if its main loop is late with the common
-	// ones, because a disk is slow, for example.
+	// leadingTimeout is Raft's heartbeat timeout on the leader. Raft sends its own heartbeats after a tenth
+	// to a fifth of it. So they are sent only if its main loop delays the shared ones, for example on a slow
+	// disk.
 	leadingTimeout = 11 * heartbeatEvery
 )
 
-// beat is this member's as leader.
-type beat struct{ *Raft }
+// heartbeater sends the leader's heartbeats.
+type heartbeater struct{ *Raft }
 
-// run sends the heartbeats while this member leads, until life ends.
-func (r beat) run() {
+// run sends heartbeats whenever this member is the leader, until the node closes.
+func (r heartbeater) run() {
 	for {
 		changed := r.Leadership()
 		if r.Elected() {
@@ -33,46 +33,46 @@ func (r beat) run() {
 		}
 		select {
 		case <-changed:
-		case <-r.life.Done():
+		case <-r.lifetime.Done():
 			return
 		}
 	}
 }
 
-func (r beat) whileElected() {
+func (r heartbeater) whileElected() {
 	r.expect(leadingTimeout)
 	defer r.expect(raft.DefaultConfig().HeartbeatTimeout)
 	tick := time.NewTicker(heartbeatEvery)
 	defer tick.Stop()
 	for r.Elected() {
-		r.raft.VerifyLeader() // it asks all followers at once; one that knows a later leader ends this one
+		r.raft.VerifyLeader() // contacts all followers; a response with a later term deposes this leader
 		select {
 		case <-tick.C:
-		case <-r.life.Done():
+		case <-r.lifetime.Done():
 			return
 		}
 	}
-	r.Disk.quiet.stir() // what is held back has no leader any more
+	r.Disk.quiet.release() // no longer the leader: release the idle appends
 }
 
-func (r beat) expect(within time.Duration) {
+func (r heartbeater) expect(within time.Duration) {
 	if err := r.Engine.ExpectHeartbeats(within); err != nil {
 		r.log.Error("could not change the heartbeat timeout", "to", within, "error", err)
 	}
 }
 
-// ExpectHeartbeats sets how long raft waits for one, and for the end of an election.
+// ExpectHeartbeats sets Raft's heartbeat and election timeouts.
 func (e *Engine) ExpectHeartbeats(within time.Duration) error {
 	return e.change(func(set *raft.ReloadableConfig) { set.HeartbeatTimeout, set.ElectionTimeout = within, within })
 }
 
-// Contact is that of a follower with its leader.
+// Contact tracks a follower's contact with its leader.
 type Contact struct {
-	missing chan struct{} // has room for one
+	missing chan struct{} // capacity 1
 
-	mu    sync.Mutex // held for what follows
-	last  time.Time  // when a heartbeat came, or a leader's first message
-	term  uint64     // the latest in which a leader has sent entries or a snapshot
+	mu    sync.Mutex // guards the fields below
+	last  time.Time  // the last heartbeat, or a leader's first message
+	term  uint64     // the latest term in which a leader sent entries or a snapshot
 	alarm *time.Timer
 }
 
@@ -82,8 +82,8 @@ func newContact() *Contact {
 	return c
 }
 
-// heard is called for each heartbeat. The runtime wakes the process for a timer that was reset
-// as if it had not been, and mostly does not for one that was stopped.
+// heard records a heartbeat. It replaces the timer instead of resetting it: the runtime still wakes the
+// process at a reset timer's old deadline, but usually not at a stopped timer's.
 func (c *Contact) heard() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -92,8 +92,8 @@ func (c *Contact) heard() {
 	c.alarm = time.AfterFunc(SilentAfter, c.Suspect)
 }
 
-// heardInTerm counts the first message of a term as a heartbeat. Otherwise a new leader would be
-// charged with the silence of its election, and be replaced before its first heartbeat is due.
+// heardInTerm counts the first message of a term as a heartbeat. Otherwise the election would count as
+// silence, and the new leader would be replaced before its first heartbeat is due.
 func (c *Contact) heardInTerm(term uint64) {
 	c.mu.Lock()
 	first := term > c.term
@@ -104,7 +104,7 @@ func (c *Contact) heardInTerm(term uint64) {
 	}
 }
 
-// Suspect has somebody look whether the leader still responds.
+// Suspect triggers a check of whether the leader still responds.
 func (c *Contact) Suspect() {
 	select {
 	case c.missing <- struct{}{}:
@@ -112,29 +112,29 @@ func (c *Contact) Suspect() {
 	}
 }
 
-// Missing gets a value when the leader has been silent for SilentAfter, when a connection
-// from it has ended, and after Suspect.
+// Missing returns a channel that receives a value when the leader has been silent for SilentAfter, when a
+// connection from it closes, and after Suspect.
 func (c *Contact) Missing() <-chan struct{} { return c.missing }
 
-// Wait has Missing get another value after SilentAfter, unless a heartbeat comes first.
+// Wait restarts the timer: Missing fires again after SilentAfter unless a heartbeat arrives.
 func (c *Contact) Wait() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.alarm.Reset(SilentAfter)
 }
 
-// Silence is how long ago the last heartbeat came.
+// Silence returns the time since the last heartbeat.
 func (c *Contact) Silence() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return time.Since(c.last)
 }
 
-// Last is the end of the log here.
+// Last returns the term and index of the last local entry.
 func (e *Engine) Last() (term, index uint64) {
 	stats := e.raft.Stats()
-	for _, key := range []string{"last_log_term", "last_snapshot_term"} { // either may be zero: entries are cut away
-		t, _ := strconv.ParseUint(stats[key], 10, 64) // raft has printed it
+	for _, key := range []string{"last_log_term", "last_snapshot_term"} { // either may be zero, depending on compaction
+		t, _ := strconv.ParseUint(stats[key], 10, 64) // formatted by Raft, so it parses
 		term = max(term, t)
 	}
 	return term, e.raft.LastIndex()

@@ -10,16 +10,16 @@ import (
 	"github.com/theseusd/theseus/cluster/datadir"
 )
 
-// leadership is what this member knows of who leads, beside raft.
+// leadership holds the leadership state that Raft does not track.
 type leadership struct {
-	// mu is held to read or change what follows.
+	// mu guards the fields below.
 	mu      sync.Mutex
 	changed chan struct{} // closed at the next change
 	term    uint64        // the last term in which this member led and passed a barrier
 }
 
-// tell wakes whoever waits for a change.
-func (l *leadership) tell() {
+// notify wakes the goroutines that wait for a change.
+func (l *leadership) notify() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	close(l.changed)
@@ -32,35 +32,35 @@ func (l *leadership) passed(term uint64) {
 	l.mu.Unlock()
 }
 
-// barrier is the last term in which this member passed its barrier.
+// barrier returns the last term in which this member passed its barrier.
 func (l *leadership) barrier() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.term
 }
 
-// Leadership is closed at the next change of who leads or of Leading. Ask for
-// it before looking, and again after it was closed.
+// Leadership returns a channel that is closed when Leader or Leading next changes. Get the channel before
+// reading them, and get a new one after it closes.
 func (r *Raft) Leadership() <-chan struct{} {
 	r.lead.mu.Lock()
 	defer r.lead.mu.Unlock()
 	return r.lead.changed
 }
 
-// Leader is the id of the member that leads, as far as this one knows.
+// Leader returns the leader's ID, if this member knows one.
 func (r *Raft) Leader() (id string, ok bool) {
 	_, leader := r.raft.LeaderWithID()
 	return string(leader), leader != ""
 }
 
-// Leading reports whether this member leads and has passed a barrier of its term:
-// everything that was committed before is applied here.
+// Leading reports whether this member is the leader and has passed a barrier in its term, so that all earlier
+// commits are applied locally.
 func (r *Raft) Leading() bool {
 	_, ok := r.LeadingTerm()
 	return ok
 }
 
-// leads is Leading, also while raft starts.
+// leads is like Leading, but safe to call while Raft is starting.
 func (r *Raft) leads() bool {
 	select {
 	case <-r.started:
@@ -70,7 +70,7 @@ func (r *Raft) leads() bool {
 	}
 }
 
-// LeadingTerm is the term in which this member leads, if it does.
+// LeadingTerm returns the current term, and whether this member is Leading in it.
 func (r *Raft) LeadingTerm() (term uint64, leading bool) {
 	term = r.raft.CurrentTerm()
 	return term, r.Elected() && r.lead.barrier() == term && r.store.Fault() == nil
@@ -79,8 +79,8 @@ func (r *Raft) LeadingTerm() (term uint64, leading bool) {
 // Elected reports whether this member was elected; it may not be Leading yet.
 func (r *Raft) Elected() bool { return r.raft.State() == raft.Leader }
 
-// Term is the latest that this member knows, or 0 if it does not know in which later one
-// it has voted.
+// Term returns the current term. It returns 0 while the log is barred, as the member may have voted in a
+// later term before it lost its log.
 func (r *Raft) Term() uint64 {
 	if r.Disk.Voteless() {
 		return 0
@@ -88,7 +88,7 @@ func (r *Raft) Term() uint64 {
 	return r.raft.CurrentTerm()
 }
 
-// watchLeadership turns raft's signals into ours until life ends.
+// watchLeadership turns Raft's events into Leadership notifications until the node closes.
 func (r *Raft) watchLeadership() {
 	seen := make(chan raft.Observation, 16)
 	observer := raft.NewObserver(seen, false, func(o *raft.Observation) bool {
@@ -108,14 +108,14 @@ func (r *Raft) watchLeadership() {
 		case <-stopped:
 			stopped = nil
 			r.running.Go(r.standDown)
-		case <-r.life.Done():
+		case <-r.lifetime.Done():
 			return
 		}
-		r.lead.tell()
+		r.lead.notify()
 	}
 }
 
-// takeOver waits until everything committed before this term is applied here.
+// takeOver waits until all commits from earlier terms are applied locally.
 func (r *Raft) takeOver() {
 	for r.Elected() {
 		term := r.raft.CurrentTerm()
@@ -126,15 +126,15 @@ func (r *Raft) takeOver() {
 			return
 		}
 		select {
-		case <-time.After(5 * time.Millisecond): // a transfer is under way, say
-		case <-r.life.Done():
+		case <-time.After(5 * time.Millisecond): // for example, a transfer is in progress
+		case <-r.lifetime.Done():
 			return
 		}
 	}
 }
 
-// standDown takes a member whose store stopped out of raft: it passes on its
-// leadership if it can, and neither votes nor answers from then on (S11).
+// standDown shuts Raft down after the store has stopped. It first tries to transfer leadership. Afterwards
+// the member neither votes nor responds (S11).
 func (r *Raft) standDown() {
 	r.log.Error("the store stopped; this member leaves raft", "error", r.store.Fault())
 	if r.store.Replaced() {
@@ -147,15 +147,14 @@ func (r *Raft) standDown() {
 			r.log.Warn("could not transfer leadership before the restart", "error", err)
 		}
 	}
-	r.raft.Shutdown().Error() // waits; it is always nil, says raft's future.go
-	r.lead.tell()
+	r.raft.Shutdown().Error() // blocks; always nil (raft's future.go)
+	r.lead.notify()
 }
 
-// ElectAlone has the only voter of a cluster lead at once: nobody else could
-// (S16). Raft waits one heartbeat timeout first, unless the timeout shrinks; a
-// follower then looks at once whether it has heard of a leader (ReloadConfig
-// and followerNotifyCh in raft). So raft is started a millisecond above its
-// default timeouts, which are set here.
+// ElectAlone starts an election immediately if this member is the only voter (S16). Raft normally waits one
+// heartbeat timeout first, but checks for a leader at once when that timeout shrinks (ReloadConfig and
+// followerNotifyCh in raft). So Raft starts with timeouts 1 ms above the defaults, and ElectAlone lowers
+// them.
 func (r *Raft) ElectAlone() error {
 	voters := r.Voters()
 	if len(voters) != 1 || voters[0] != r.self.ID {

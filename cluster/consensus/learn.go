@@ -6,21 +6,21 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Word is what a leader has said to this member: in its term, the log is committed up to an
-// entry that it has written in that term.
+// Word is a commit position reported by a leader: the log is committed up to Index, an entry that the leader
+// wrote in Term.
 type Word struct {
-	Leader string // its id
-	Term   uint64 // 0: it did not say; one of an earlier build
+	Leader string // its ID
+	Term   uint64 // 0 if unknown; older builds do not report it
 	Index  uint64
 }
 
-// learn has raft here know what a leader has said, and closes its answer when it does. Raft
-// tells a follower only with the next entries, or milliseconds later. So it is handed the
-// message that the leader would send it: no entries, and up to where the log is committed.
+// learn passes a leader's commit position to the local Raft, and returns a channel that is closed once Raft
+// has it. Raft would otherwise learn it with the next entries, or milliseconds later. So learn injects the
+// request that the leader would send: an empty append with the commit index.
 //
-// An entry of the same index and term is the same on all members, and so are all before it
-// (the log matching property). One that is here with another term is a leftover that the leader
-// is about to replace: raft compares the terms, and is not asked before it can say yes.
+// This is safe by the log matching property: entries with the same index and term are identical on all
+// members, as are all earlier entries. A local entry with a different term is stale and about to be replaced,
+// so the request is injected only once the terms match.
 func learn(ctx context.Context, r *Raft, w Word) <-chan struct{} {
 	known := make(chan struct{})
 	leader, member := r.Server(w.Leader)
@@ -49,8 +49,8 @@ func learn(ctx context.Context, r *Raft, w Word) <-chan struct{} {
 	return known
 }
 
-// awaitEntry reports whether the entry that a leader has spoken of is here, and raft does not know
-// yet that it is committed.
+// awaitEntry waits until the local log has w's entry. It returns false if ctx is done, or if Raft already
+// knows that the entry is committed.
 func awaitEntry(ctx context.Context, r *Raft, w Word) bool {
 	for r.raft.CommitIndex() < w.Index {
 		grown := r.Disk.quiet.grown()
@@ -67,9 +67,9 @@ func awaitEntry(ctx context.Context, r *Raft, w Word) bool {
 	return false
 }
 
-// grown is closed when the log here may have grown.
+// grown returns a channel that is closed when the local log may have grown.
 func (q *quiet) grown() <-chan struct{} {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.news
+	return q.wake
 }

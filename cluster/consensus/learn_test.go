@@ -12,21 +12,21 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// unreached is the transport of a member to which raft of no other one speaks.
-type unreached struct {
+// inboxTransport is a transport that receives only from the inbox, and nothing from other members.
+type inboxTransport struct {
 	*raft.InmemTransport
 	inbox <-chan raft.RPC
 }
 
-func (u unreached) Consumer() <-chan raft.RPC { return u.inbox }
+func (u inboxTransport) Consumer() <-chan raft.RPC { return u.inbox }
 
-type counter struct{}
+type nopFSM struct{}
 
-func (counter) Apply(*raft.Log) any                  { return nil }
-func (counter) Snapshot() (raft.FSMSnapshot, error)  { return nil, raft.ErrNothingNewToSnapshot }
-func (counter) Restore(snapshot io.ReadCloser) error { return snapshot.Close() }
+func (nopFSM) Apply(*raft.Log) any                  { return nil }
+func (nopFSM) Snapshot() (raft.FSMSnapshot, error)  { return nil, raft.ErrNothingNewToSnapshot }
+func (nopFSM) Restore(snapshot io.ReadCloser) error { return snapshot.Close() }
 
-// follower has two entries in its log, of term 2, and knows of none that it is committed.
+// follower returns a Raft with two entries of term 2, neither known to be committed.
 func follower(t *testing.T) *Raft {
 	t.Helper()
 	check := func(err error) {
@@ -42,30 +42,30 @@ func follower(t *testing.T) *Raft {
 	r := &Raft{self: model.Member{ID: "n1"}, logs: disk, inbox: make(chan raft.RPC), started: make(chan struct{}),
 		Disk: &Disk{quiet: newQuiet(t.Context(), disk.LastIndex)}}
 	conf := settings("n1", slog.New(slog.DiscardHandler))
-	conf.HeartbeatTimeout, conf.ElectionTimeout = time.Hour, time.Hour // it waits for a leader
-	_, lines := raft.NewInmemTransport("one")
+	conf.HeartbeatTimeout, conf.ElectionTimeout = time.Hour, time.Hour // never start an election
+	_, trans := raft.NewInmemTransport("one")
 	var err error
-	r.raft, err = raft.NewRaft(conf, counter{}, disk, disk, raft.NewInmemSnapshotStore(), unreached{lines, r.inbox})
+	r.raft, err = raft.NewRaft(conf, nopFSM{}, disk, disk, raft.NewInmemSnapshotStore(), inboxTransport{trans, r.inbox})
 	check(err)
 	close(r.started)
 	t.Cleanup(func() { check(r.raft.Shutdown().Error()) })
 	return r
 }
 
-func TestAFollowerKnowsWhatItsLeaderSaysBeforeRaftTellsIt(t *testing.T) {
+func TestLearn_CommitsBeforeAppend(t *testing.T) {
 	r := follower(t)
 	select {
 	case <-learn(t.Context(), r, Word{Leader: "n2", Term: 2, Index: 2}):
 	case <-time.After(time.Minute):
-		t.Fatal("it waits for raft")
+		t.Fatal("learn did not complete")
 	}
 	if at := r.CommitIndex(); at != 2 {
-		t.Errorf("it knows that the log is committed up to %d, not 2", at)
+		t.Errorf("commit index %d, want 2", at)
 	}
 }
 
-// An entry that a leader before has left is not the one of which the leader speaks.
-func TestAFollowerTakesNoLeftoverForWhatItsLeaderSays(t *testing.T) {
+// A stale entry from an earlier leader must not be committed in place of the current leader's entry.
+func TestLearn_IgnoresStaleEntry(t *testing.T) {
 	r := follower(t)
 	brief, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
@@ -74,6 +74,6 @@ func TestAFollowerTakesNoLeftoverForWhatItsLeaderSays(t *testing.T) {
 	case <-brief.Done():
 	}
 	if at := r.CommitIndex(); at != 0 {
-		t.Errorf("it takes an entry of term 2 for one of term 3, and has committed up to %d", at)
+		t.Errorf("commit index %d, want 0: the local entry has term 2, not 3", at)
 	}
 }

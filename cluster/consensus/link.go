@@ -9,20 +9,20 @@ import (
 )
 
 const (
-	// slowestLink is the rate, in bytes a second, at which a request of any size still arrives.
+	// slowestLink is the lowest supported transfer rate, in bytes per second.
 	slowestLink = 16 << 10
 	// writeSlice is how many bytes are written under one deadline.
 	writeSlice = 64 << 10
 )
 
-// links are open Raft connections, by peer.
+// links tracks open Raft connections by peer.
 type links struct{ all sync.Map } // from net.Conn to string
 
 // close closes all connections of a peer.
 func (l *links) close(peer string) {
 	l.all.Range(func(c, of any) bool {
 		if of == peer {
-			go c.(net.Conn).Close() // TLS may wait to send its last record
+			go c.(net.Conn).Close() // closing a TLS connection can block on its last record
 		}
 		return true
 	})
@@ -44,12 +44,11 @@ func (l link) Close() error {
 	return l.Conn.Close()
 }
 
-// paced is an outgoing connection whose deadline moves with the bytes written. Raft gives an append
-// a fixed time whatever its size, and starts again from the first byte when that has passed.
+// paced is an outgoing connection whose deadline grows with the bytes written. Raft gives an append a fixed
+// timeout whatever its size, and then resends it from the start.
 //
-// Written bytes may wait in the buffers of kernels and tunnels, out of sight, so each earns its time
-// at slowestLink. A dead peer is noticed sooner: its heartbeat times out, which closes all
-// connections to it.
+// Written bytes may sit in kernel and tunnel buffers, so each byte adds its transfer time at slowestLink. A
+// dead peer is noticed sooner: its heartbeat times out, which closes all connections to it.
 type paced struct {
 	net.Conn
 	timedOut func()

@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// slowLink is a raft.StreamLayer whose connections lead to itself. What is written waits in a buffer,
-// as in a kernel or a tunnel, and crosses at a rate in bytes a second; at 0 nothing does.
+// slowLink is a loopback raft.StreamLayer. Written bytes wait in a buffer, as in a kernel or a tunnel, and
+// drain at rate bytes per second. At rate 0 they are dropped.
 type slowLink struct {
 	rate     int64
 	outbound links
@@ -35,7 +35,7 @@ func (l *slowLink) Accept() (net.Conn, error) {
 func (l *slowLink) Dial(to raft.ServerAddress, _ time.Duration) (net.Conn, error) {
 	sender, near := net.Pipe()
 	far, receiver := net.Pipe()
-	buffer := make(chan []byte, 256) // of 16 KiB: 4 MiB
+	buffer := make(chan []byte, 256) // 256 × 16 KiB = 4 MiB
 	go func() {
 		defer close(buffer)
 		for {
@@ -64,16 +64,16 @@ func (l *slowLink) Dial(to raft.ServerAddress, _ time.Duration) (net.Conn, error
 // overSlowLink returns raft's transport to a follower that accepts everything.
 func overSlowLink(t *testing.T, rate int64) *raft.NetworkTransport {
 	l := &slowLink{rate: rate, accepted: make(chan net.Conn), closed: make(chan struct{})}
-	lines := raft.NewNetworkTransport(l, pooledConns, rpcTimeout, io.Discard)
+	trans := raft.NewNetworkTransport(l, pooledConns, rpcTimeout, io.Discard)
 	t.Cleanup(func() {
-		lines.CloseStreams()
-		lines.Close()
-		time.Sleep(time.Hour) // of the bubble's clock: the buffers drain
+		trans.CloseStreams()
+		trans.Close()
+		time.Sleep(time.Hour) // in synctest's fake time, to drain the buffers
 	})
 	go func() {
 		for {
 			select {
-			case rpc := <-lines.Consumer():
+			case rpc := <-trans.Consumer():
 				if rpc.Reader != nil {
 					io.Copy(io.Discard, rpc.Reader)
 				}
@@ -83,7 +83,7 @@ func overSlowLink(t *testing.T, rate int64) *raft.NetworkTransport {
 			}
 		}
 	}()
-	return lines
+	return trans
 }
 
 func fullMessage() *raft.AppendEntriesRequest {
@@ -93,20 +93,20 @@ func fullMessage() *raft.AppendEntriesRequest {
 func TestLink_Slow(t *testing.T) {
 	for _, rate := range []int64{300_000, 20_000} {
 		synctest.Test(t, func(t *testing.T) {
-			lines := overSlowLink(t, rate)
-			check(t, lines.AppendEntries("n2", "slow", fullMessage(), &raft.AppendEntriesResponse{}))
+			trans := overSlowLink(t, rate)
+			check(t, trans.AppendEntries("n2", "slow", fullMessage(), &raft.AppendEntriesResponse{}))
 			q := snapshotAt(5, 3)
 			q.Size = 8 << 20
-			check(t, lines.InstallSnapshot("n2", "slow", q, &raft.InstallSnapshotResponse{}, bytes.NewReader(make([]byte, q.Size))))
+			check(t, trans.InstallSnapshot("n2", "slow", q, &raft.InstallSnapshotResponse{}, bytes.NewReader(make([]byte, q.Size))))
 		})
 	}
 }
 
 func TestLink_DeadEndsWithHeartbeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		lines, began := overSlowLink(t, 0), time.Now()
-		go lines.AppendEntries("n2", "slow", appendAfter(0, 0, nil), &raft.AppendEntriesResponse{})
-		err := lines.AppendEntries("n2", "slow", fullMessage(), &raft.AppendEntriesResponse{})
+		trans, began := overSlowLink(t, 0), time.Now()
+		go trans.AppendEntries("n2", "slow", appendAfter(0, 0, nil), &raft.AppendEntriesResponse{})
+		err := trans.AppendEntries("n2", "slow", fullMessage(), &raft.AppendEntriesResponse{})
 		if err == nil || time.Since(began) > rpcTimeout+time.Second {
 			t.Errorf("got %v after %s", err, time.Since(began))
 		}

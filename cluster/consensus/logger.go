@@ -15,8 +15,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// logger gives raft a logger that writes to ours. What raft logs as information is
-// for debugging here: members and upgrades have lines of their own.
+// logger adapts log for Raft. Raft's info lines become debug lines, because Theseus logs membership and
+// upgrade events itself.
 func logger(log *slog.Logger) hclog.Logger {
 	l := hclog.NewInterceptLogger(&hclog.LoggerOptions{Name: "raft", Level: hclog.Off, Output: io.Discard})
 	l.RegisterSink(sink{log.With("part", "raft")})
@@ -27,7 +27,7 @@ type sink struct{ log *slog.Logger }
 
 // Accept implements hclog.SinkAdapter; it sees every level.
 func (s sink) Accept(_ string, level hclog.Level, msg string, args ...any) {
-	at := min(slogLevel(level), gravity(args))
+	at := min(slogLevel(level), maxLevel(args))
 	if routine(msg) {
 		at = slog.LevelDebug
 	}
@@ -40,7 +40,7 @@ func (s sink) Accept(_ string, level hclog.Level, msg string, args ...any) {
 	s.log.Log(context.Background(), at, msg, args...)
 }
 
-// routine reports whether a message belongs to every start, join or leadership transfer.
+// routine reports whether a message is normal during a start, join or leadership transfer.
 func routine(msg string) bool {
 	switch msg {
 	case "skipping application of old log", "failed to get previous log", "appendEntries rejected, sending older logs",
@@ -60,10 +60,10 @@ func slogLevel(l hclog.Level) slog.Level {
 	return slog.LevelDebug
 }
 
-// gravity is the highest level for a line with these arguments. Raft logs at ERROR whenever a member
-// stops, which each one does in an upgrade. A failed request to a peer is a warning: if the peer has
-// a fault, it logs the error itself.
-func gravity(args []any) slog.Level {
+// maxLevel returns the highest level for a line with these arguments. Raft logs at ERROR whenever a member
+// stops, which each one does in an upgrade. A failed request to a peer is only a warning: a faulty peer logs
+// the error itself.
+func maxLevel(args []any) slog.Level {
 	level := slog.LevelError
 	for _, a := range args {
 		err, is := a.(error)
@@ -81,12 +81,12 @@ func gravity(args []any) slog.Level {
 	return level
 }
 
-// mentions reports whether err contains the text of one of causes: raft wraps errors as text alone.
+// mentions reports whether err contains the text of one of causes. Raft wraps errors only as text.
 func mentions(err error, causes ...error) bool {
 	return slices.ContainsFunc(causes, func(cause error) bool { return strings.Contains(err.Error(), cause.Error()) })
 }
 
-// plain makes text of what raft passes as formats and structs.
+// plain converts Raft's format and struct arguments to strings.
 func plain(a any) any {
 	switch v := a.(type) {
 	case hclog.Format:

@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-func TestAConnectionThatEndsIsNoErrorOfThisMember(t *testing.T) {
+func TestLogger_ClosedConnection(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -39,16 +39,16 @@ func TestAConnectionThatEndsIsNoErrorOfThisMember(t *testing.T) {
 	}
 }
 
-func TestAMemberThatCatchesUpIsNoWarning(t *testing.T) {
+func TestLogger_CatchUpIsNoWarning(t *testing.T) {
 	var out bytes.Buffer
 	log := logger(slog.New(slog.NewTextHandler(&out, nil)))
 	log.Warn("skipping application of old log", "index", 186)
 	log.Warn("appendEntries rejected, sending older logs", "peer", "n2", "next", 1)
 	if out.Len() > 0 {
-		t.Errorf("an operator reads: %s", out.String())
+		t.Errorf("routine messages were logged: %s", out.String())
 	}
 	if log.Warn("rejecting vote request"); out.Len() == 0 {
-		t.Error("another warning is lost")
+		t.Error("an unrelated warning was dropped")
 	}
 }
 

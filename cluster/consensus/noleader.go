@@ -10,20 +10,19 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// RecoverHint is what to do when waiting for a leader will not help.
+// RecoverHint is the remedy for a permanently lost quorum.
 const RecoverHint = "if a majority is lost for good, recover the quorum (docs/recovery.md)"
 
-// NoLeader is the error of what needs a leader while there is none.
+// NoLeader returns the error for a request that needs a leader while there is none.
 func NoLeader() error {
 	return model.Problemf(model.Unavailable, "there is no leader: start the members that are down (`theseus system ha peers` lists all); "+RecoverHint)
 }
 
-// NotLeader is what a member answers that was asked as leader and does not lead.
-func (r *Raft) NotLeader() error { return r.passOn(nil, raft.ErrNotLeader) }
+// NotLeader returns the error for a leader-only request that reached another member.
+func (r *Raft) NotLeader() error { return r.notLeaderOr(nil, raft.ErrNotLeader) }
 
-// passOn makes a NotLeaderError of raft's ways to say that a member does not lead,
-// or does no longer; of any other cause it answers err.
-func (r *Raft) passOn(err, cause error) error {
+// notLeaderOr returns a NotLeaderError if cause is one of Raft's leadership errors, and err otherwise.
+func (r *Raft) notLeaderOr(err, cause error) error {
 	for _, moved := range []error{raft.ErrNotLeader, raft.ErrLeader, raft.ErrLeadershipLost, raft.ErrEnqueueTimeout,
 		raft.ErrLeadershipTransferInProgress, raft.ErrAbortedByRestore, raft.ErrRaftShutdown} {
 		if errors.Is(cause, moved) {
@@ -34,13 +33,13 @@ func (r *Raft) passOn(err, cause error) error {
 	return err
 }
 
-// neverAppended reports whether raft has refused an entry before it was in any log (raft.go, api.go).
+// neverAppended reports whether Raft refused an entry before it reached any log (raft.go, api.go).
 func neverAppended(cause error) bool {
 	return errors.Is(cause, raft.ErrNotLeader) || errors.Is(cause, raft.ErrEnqueueTimeout) || errors.Is(cause, raft.ErrLeadershipTransferInProgress)
 }
 
-// AwaitLeader waits until it is known who leads. A member that is leaving still
-// knows itself for a moment, so its own name counts only while it leads.
+// AwaitLeader waits until a leader is known. A leader that is stepping down briefly still names itself, so
+// this member's own ID counts only while it is Leading.
 func (r *Raft) AwaitLeader(ctx context.Context) (string, error) {
 	for {
 		changed := r.Leadership()
@@ -49,7 +48,7 @@ func (r *Raft) AwaitLeader(ctx context.Context) (string, error) {
 		}
 		select {
 		case <-changed:
-		case <-r.life.Done():
+		case <-r.lifetime.Done():
 			return "", model.Problemf(model.Unavailable, "this member is stopping")
 		case <-ctx.Done():
 			return "", NoLeader()

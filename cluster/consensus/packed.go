@@ -8,8 +8,8 @@ import (
 	"github.com/theseusd/theseus/cluster/internal/chunkwire"
 )
 
-// packedVersion is added to the protocol version of an append that has packed chunks. Raft refuses
-// such a version, so a release that cannot unpack chunks never stores them as they are.
+// packedVersion is added to the protocol version of an append that has packed chunks. Raft refuses such a
+// version, so a release that cannot unpack chunks never stores them packed.
 const packedVersion = 1000
 
 // appendPacked sends an append with its chunks packed, and again with whole chunks if the follower

@@ -8,98 +8,98 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// quietLimit is how long a follower that has everything is sent nothing more. Its
-// heartbeats go on meanwhile: raft sends them apart from this.
+// quietLimit is how long an empty append to an up-to-date follower is delayed. Raft sends heartbeats
+// separately, so they continue.
 const quietLimit = 10 * time.Second
 
-// quiet holds back what has been said. With a commitTimeout of a few milliseconds, which has
-// followers apply a write at once, raft tells each follower two hundred times a second that
-// nothing is new; in an idle cluster that was most of what a member did.
+// quiet delays redundant empty appends. A commitTimeout of a few milliseconds lets followers apply writes
+// promptly, but makes Raft send each follower 200 empty appends per second. Those would be most of an idle
+// member's work.
 type quiet struct {
-	life context.Context
-	last func() (uint64, error) // index of the log here
+	lifetime context.Context
+	last     func() (uint64, error) // returns the last local index
 
-	mu   sync.Mutex // held for what follows
-	news chan struct{}
-	told map[raft.ServerID]told
-	open time.Time // until then nothing is held
+	mu        sync.Mutex // guards the fields below
+	wake      chan struct{}
+	followers map[raft.ServerID]caughtUp
+	open      time.Time // no append is delayed before this time
 }
 
-// told is that a follower has the log up to its end, and knows that all of it is committed.
-type told struct{ term, end uint64 }
+// caughtUp records that a follower has the log up to end, and knows that all of it is committed.
+type caughtUp struct{ term, end uint64 }
 
-func newQuiet(life context.Context, last func() (uint64, error)) *quiet {
-	return &quiet{life: life, last: last, news: make(chan struct{}), told: map[raft.ServerID]told{}}
+func newQuiet(lifetime context.Context, last func() (uint64, error)) *quiet {
+	return &quiet{lifetime: lifetime, last: last, wake: make(chan struct{}), followers: map[raft.ServerID]caughtUp{}}
 }
 
-// everything is what a request tells, if it says that there is no more to come. Heartbeats
-// name no entry.
-func everything(q *raft.AppendEntriesRequest) (t told, is bool) {
-	return told{q.Term, q.PrevLogEntry}, len(q.Entries) == 0 && q.PrevLogEntry > 0 && q.PrevLogEntry == q.LeaderCommitIndex
+// idleAppend reports whether q is an empty append that commits the whole log, and returns its position.
+// Heartbeats name no entry and do not count.
+func idleAppend(q *raft.AppendEntriesRequest) (t caughtUp, is bool) {
+	return caughtUp{q.Term, q.PrevLogEntry}, len(q.Entries) == 0 && q.PrevLogEntry > 0 && q.PrevLogEntry == q.LeaderCommitIndex
 }
 
-// hold returns when a request should be sent: at once unless the follower knows it all.
+// hold delays a request that would tell the follower nothing new.
 func (q *quiet) hold(id raft.ServerID, r *raft.AppendEntriesRequest) {
-	all, is := everything(r)
+	all, is := idleAppend(r)
 	q.mu.Lock()
-	news, known := q.news, q.told[id] == all && !time.Now().Before(q.open)
+	wake, known := q.wake, q.followers[id] == all && !time.Now().Before(q.open)
 	q.mu.Unlock()
 	if !is || !known {
 		return
 	}
-	// Whoever appends calls again before and after: what is not in the log yet ends the wait.
-	// A log that was compacted to nothing, as after unstaging, ends at 0.
+	// StoreLogs calls release before and after each write, so an entry that is not in the log yet still ends
+	// the wait. A fully compacted log, as after unstaging, ends at 0.
 	if end, err := q.last(); err != nil || end != all.end && end != 0 {
 		return
 	}
 	select {
-	case <-news:
+	case <-wake:
 	case <-time.After(quietLimit):
-	case <-q.life.Done():
+	case <-q.lifetime.Done():
 	}
 }
 
-// heard notes what a follower has confirmed.
-func (q *quiet) heard(id raft.ServerID, r *raft.AppendEntriesRequest) {
-	if all, is := everything(r); is {
+// confirm records a follower's successful response.
+func (q *quiet) confirm(id raft.ServerID, r *raft.AppendEntriesRequest) {
+	if all, is := idleAppend(r); is {
 		q.mu.Lock()
-		q.told[id] = all
+		q.followers[id] = all
 		q.mu.Unlock()
 	}
 }
 
-// unheard notes that a follower did not answer: it may have been started again, and have
-// forgotten what is committed.
-func (q *quiet) unheard(id raft.ServerID) {
+// forget drops the position of a follower that did not respond. It may have restarted and lost its commit
+// index.
+func (q *quiet) forget(id raft.ServerID) {
 	q.mu.Lock()
-	_, held := q.told[id]
-	delete(q.told, id)
+	_, held := q.followers[id]
+	delete(q.followers, id)
 	q.mu.Unlock()
 	if held {
-		q.stir()
+		q.release()
 	}
 }
 
-// stir ends every wait: there may be more to tell.
-func (q *quiet) stir() {
+// release lets all delayed appends proceed.
+func (q *quiet) release() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	close(q.news)
-	q.news = make(chan struct{})
+	close(q.wake)
+	q.wake = make(chan struct{})
 }
 
-// suspend ends every wait, and allows no new one for a while.
+// suspend releases all delayed appends, and delays none for the given duration.
 func (q *quiet) suspend(long time.Duration) {
 	q.mu.Lock()
 	q.open = time.Now().Add(long)
 	q.mu.Unlock()
-	q.stir()
+	q.release()
 }
 
-// repeat has every follower told again.
+// repeat resends the commit index to every follower.
 func (q *quiet) repeat() {
 	q.mu.Lock()
-	clear(q.told)
+	clear(q.followers)
 	q.mu.Unlock()
-	q.stir()
+	q.release()
 }

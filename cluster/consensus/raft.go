@@ -18,21 +18,21 @@ import (
 	"github.com/theseusd/theseus/store/boltfile"
 )
 
-// Config is what a Raft is made of.
+// Config holds a Raft's dependencies and settings.
 type Config struct {
 	Store *store.Store
-	Self  model.Member // its id, and the address that the others know it by
+	Self  model.Member // its ID and advertised address
 	Port  *port.Port
 	Dir   string // the data directory
-	// Barred is that the log takes nothing until Disk.Admit: this member is yet to be
-	// added, and does not know what it promised the others.
+	// Barred makes the log refuse appends and votes until Disk.Admit. It is set for a joiner, which may have
+	// lost the record of its earlier votes and acknowledgements.
 	Barred bool
-	// Disk stands before the log of the store, if it is not nil.
+	// Disk, if set, is used instead of the store's log.
 	Disk Log
 	Log  *slog.Logger
 }
 
-// Raft is one member's.
+// Raft is one member's Raft instance.
 type Raft struct {
 	Disk    *Disk
 	Contact *Contact
@@ -45,34 +45,33 @@ type Raft struct {
 	log       *slog.Logger
 	port      *port.Port
 	raft      *raft.Raft
-	logs      raft.LogStore // the disk's, behind a cache
+	logs      raft.LogStore // Disk, behind a cache
 	transport *raft.NetworkTransport
 	lead      leadership
 	followers followers
 	stall     stall
-	inbound   links                  // by the id of the member
+	inbound   links                  // by member ID
 	outbound  links                  // by address
-	vouched   atomic.Pointer[string] // who leads, by the word of another member
+	vouched   atomic.Pointer[string] // the leader's ID, as reported by another member
 
-	inbox      chan raft.RPC   // what raft here is sent
-	role       chan struct{}   // has room for one: see lockRole
+	inbox      chan raft.RPC   // requests for the local Raft
+	role       chan struct{}   // capacity 1; see lockRole
 	ended      chan struct{}   // closed when raft has ended
-	started    chan struct{}   // closed when raft is there
-	stopped    raft.Future     // of Stop
-	life       context.Context // ends before Stop
+	started    chan struct{}   // closed once raft is set
+	stopped    raft.Future     // set by Stop
+	lifetime   context.Context // cancelled before Stop
 	running    sync.WaitGroup
 	compaction sync.Mutex // held while the log is compacted
 }
 
-// Open starts raft. Life has ended when Stop is called, and whoever waits for raft then
-// goes on.
-func Open(life context.Context, c Config) (*Raft, error) {
+// Open starts Raft. Cancel lifetime before calling Stop, to release the goroutines that wait for Raft.
+func Open(lifetime context.Context, c Config) (*Raft, error) {
 	if c.Disk == nil {
 		c.Disk = c.Store.Log()
 	}
-	r := &Raft{store: c.Store, self: c.Self, dir: c.Dir, log: c.Log, port: c.Port, Disk: newDisk(life, c.Disk, c.Dir, c.Barred, c.Store),
+	r := &Raft{store: c.Store, self: c.Self, dir: c.Dir, log: c.Log, port: c.Port, Disk: newDisk(lifetime, c.Disk, c.Dir, c.Barred, c.Store),
 		Contact: newContact(), Chunks: chunkwire.New(c.Store), inbox: make(chan raft.RPC), role: make(chan struct{}, 1),
-		ended: make(chan struct{}), started: make(chan struct{}), life: life}
+		ended: make(chan struct{}), started: make(chan struct{}), lifetime: lifetime}
 	r.lead.changed, r.stall.changed = make(chan struct{}), r.Disk.signal
 	cache, err := raft.NewLogCache(cachedEntries, r.Disk)
 	if err != nil {
@@ -96,11 +95,11 @@ func Open(life context.Context, c Config) (*Raft, error) {
 	r.Engine = &Engine{raft: r.raft}
 	close(r.started)
 	r.running.Go(r.watchLeadership)
-	r.running.Go(beat{r}.run)
+	r.running.Go(heartbeater{r}.run)
 	return r, nil
 }
 
-// newRaft has a damaged log be an error: raft panics with what reading it answers.
+// newRaft calls start and returns an error if the log is damaged. Raft panics on such read errors.
 func newRaft(start func() (*raft.Raft, error)) (r *raft.Raft, err error) {
 	defer func() {
 		what := recover()
@@ -113,41 +112,40 @@ func newRaft(start func() (*raft.Raft, error)) (r *raft.Raft, err error) {
 	return start()
 }
 
-// Stop ends raft, and Wait returns when it has ended. In between the port is closed: it
-// ends what raft would wait for.
+// Stop begins Raft's shutdown. Close the port before calling Wait, or Raft may block on its connections.
 func (r *Raft) Stop() {
 	r.stopped = r.raft.Shutdown()
-	r.transport.Close() // raft would report the end of its lane as an error otherwise
+	r.transport.Close() // otherwise Raft logs the closed lane as an error
 }
 
-// Wait returns when raft has ended.
+// Wait waits until Raft has shut down.
 func (r *Raft) Wait() {
 	r.transport.CloseStreams()
-	r.stopped.Error() // waits; it is always nil, says raft's future.go
+	r.stopped.Error() // blocks; always nil (raft's future.go)
 	close(r.ended)
 	r.running.Wait()
 }
 
-// await waits for one of raft's futures, for ctx, or for the end of life: raft never
-// answers what is still in its apply channel when it shuts down.
+// await waits for a Raft future, for ctx, or for the node to close. Raft never resolves the futures that are
+// still in its apply channel at shutdown.
 func (r *Raft) await(ctx context.Context, f raft.Future) error {
 	done := make(chan error, 1)
 	go func() { done <- f.Error() }()
 	select {
 	case err := <-done:
 		return err
-	case <-r.life.Done():
+	case <-r.lifetime.Done():
 		return raft.ErrRaftShutdown
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
-// patience is how long raft may take to begin what ctx bounds.
-func patience(ctx context.Context) time.Duration {
+// enqueueTimeout converts ctx's deadline to Raft's timeout for starting an operation.
+func enqueueTimeout(ctx context.Context) time.Duration {
 	end, ok := ctx.Deadline()
 	if !ok {
 		return rpcTimeout
 	}
-	return max(time.Until(end), time.Millisecond) // zero means for ever to raft
+	return max(time.Until(end), time.Millisecond) // Raft treats zero as no timeout
 }

@@ -47,7 +47,7 @@ func (r receiver) handle(rpc raft.RPC) raft.RPCResponse {
 	return r.deliver(rpc)
 }
 
-// heartbeat gives raft a heartbeat, which it handles outside its main loop.
+// heartbeat passes a heartbeat to Raft, which handles it outside its main loop.
 func (r receiver) heartbeat(q raft.RPC, handle func(raft.RPC)) {
 	r.Contact.heard()
 	r.stall.heartbeat(q.Command.(*raft.AppendEntriesRequest).Term)
@@ -55,9 +55,9 @@ func (r receiver) heartbeat(q raft.RPC, handle func(raft.RPC)) {
 	handle(q)
 }
 
-// lockRole keeps heartbeats apart from a request to stand for election. Raft becomes a candidate first
-// and notes the transfer second (timeoutNow in raft.go). A heartbeat in between would make it a
-// follower again, and the leader would refuse writes until its transfer timed out.
+// lockRole serializes heartbeats and TimeoutNow requests. Raft becomes a candidate first and notes the
+// transfer second (timeoutNow in raft.go). A heartbeat in between would make it a follower again, and the
+// leader would refuse writes until its transfer timed out.
 func (r receiver) lockRole() (unlock func()) {
 	r.role <- struct{}{}
 	return func() { <-r.role }
@@ -92,7 +92,7 @@ func succeeded(a raft.RPCResponse) bool {
 
 func (r receiver) appendEntries(q *raft.AppendEntriesRequest) raft.RPCResponse {
 	r.Contact.heardInTerm(q.Term)
-	capCommit(q) // released leaders do not
+	capCommit(q) // leaders of older releases do not cap it
 	before, failures := r.logEnd(), r.Disk.failedAppends.Load()
 	a := r.deliver(raft.RPC{Command: r.pastSnapshot(q)})
 	if succeeded(a) {
@@ -105,8 +105,8 @@ func (r receiver) appendEntries(q *raft.AppendEntriesRequest) raft.RPCResponse {
 	}
 	r.refused(q.Term)
 	if r.Disk.failedAppends.Load() != failures {
-		// The leader repeats a request after an error. After a refusal it would go back in its log,
-		// entry by entry, and end with a snapshot.
+		// Return an error, which makes the leader repeat the request. After a refusal it would step back
+		// through its log entry by entry, and finally send a snapshot.
 		a.Error = r.Disk.Failure()
 	}
 	return a
@@ -119,22 +119,22 @@ func (r receiver) refused(term uint64) {
 	}
 }
 
-// logEnd is the last index on disk, which raft's own LastIndex need not be.
+// logEnd returns the last index on disk, which can differ from Raft's LastIndex.
 func (r receiver) logEnd() uint64 {
 	last, _ := r.logs.LastIndex() // kept in memory: it cannot fail
 	return last
 }
 
-// capCommit limits the commit index of a request to the last entry that the request vouches for.
-// Raft's follower commits up to the end of its own log, which may be an uncommitted tail.
+// capCommit limits a request's commit index to the last entry that the request covers. Raft's follower
+// commits up to the end of its own log, which may be an uncommitted tail.
 func capCommit(q *raft.AppendEntriesRequest) {
 	q.LeaderCommitIndex = min(q.LeaderCommitIndex, lastOf(q))
 }
 
-// lastOf is the index up to which a follower that accepts q has the leader's log.
+// lastOf returns the index up to which a follower matches the leader after accepting q.
 func lastOf(q *raft.AppendEntriesRequest) uint64 { return q.PrevLogEntry + uint64(len(q.Entries)) }
 
-// termAt is the term that a request gives for an index.
+// termAt returns the term that a request gives for an index.
 func termAt(q *raft.AppendEntriesRequest, index uint64) (term uint64, named bool) {
 	switch {
 	case index < q.PrevLogEntry || index > lastOf(q):
@@ -152,14 +152,14 @@ func (r receiver) pastSnapshot(q *raft.AppendEntriesRequest) *raft.AppendEntries
 		return q
 	}
 	stats := r.raft.Stats()
-	index, _ := strconv.ParseUint(stats["last_snapshot_index"], 10, 64) // raft has printed both
+	index, _ := strconv.ParseUint(stats["last_snapshot_index"], 10, 64) // both are formatted by Raft, so they parse
 	term, _ := strconv.ParseUint(stats["last_snapshot_term"], 10, 64)
 	if theirs, named := termAt(q, index); !named || theirs != term {
 		return q
 	}
 	rest := *q
 	rest.Entries = q.Entries[index-q.PrevLogEntry:]
-	rest.PrevLogEntry, rest.PrevLogTerm = 0, 0 // raft checks nothing then
+	rest.PrevLogEntry, rest.PrevLogTerm = 0, 0 // makes Raft skip the check of the previous entry
 	return &rest
 }
 
@@ -179,8 +179,8 @@ func (r receiver) installSnapshot(q *raft.InstallSnapshotRequest, content io.Rea
 	return a
 }
 
-// holds reports whether the log has the last entry of a snapshot, and so all that the snapshot
-// brings. Installing it would delete the later entries, on which a majority may rest.
+// holds reports whether the log already has a snapshot's last entry, which makes the snapshot redundant.
+// Installing it would delete later entries that a commit may depend on.
 func (r receiver) holds(q *raft.InstallSnapshotRequest) bool {
 	return succeeded(r.deliver(raft.RPC{Command: r.pastSnapshot(&raft.AppendEntriesRequest{RPCHeader: q.RPCHeader, Term: q.Term,
 		PrevLogEntry: q.LastLogIndex, PrevLogTerm: q.LastLogTerm, LeaderCommitIndex: q.LastLogIndex})}))

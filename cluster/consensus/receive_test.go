@@ -48,23 +48,23 @@ func check(t *testing.T, err error) {
 
 var twoVoters = raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{{ID: "n1", Address: "one"}, {ID: "n2", Address: "two"}}})
 
-// tailed returns a follower with a real raft. Its entries 1 and 2 are of term 1; 3 to 20 are an
+// followerWithTail returns a follower with a real Raft. Entries 1 and 2 have term 1. Entries 3 to 20 are an
 // uncommitted tail of term 2.
-func tailed(t *testing.T) (receiver, *faultyLog) {
+func followerWithTail(t *testing.T) (receiver, *faultyLog) {
 	t.Helper()
-	return tailedWith(t, func(func(raft.RPC)) {})
+	return followerWithSpy(t, func(func(raft.RPC)) {})
 }
 
-// beating is a transport that reveals raft's handler of heartbeats.
-type beating struct {
-	unreached
+// heartbeatSpy is a transport that exposes Raft's heartbeat handler.
+type heartbeatSpy struct {
+	inboxTransport
 	reveal func(handle func(raft.RPC))
 }
 
-func (b beating) SetHeartbeatHandler(handle func(raft.RPC)) { b.reveal(handle) }
+func (b heartbeatSpy) SetHeartbeatHandler(handle func(raft.RPC)) { b.reveal(handle) }
 
-// tailedWith is tailed, and calls reveal with raft's handler of heartbeats.
-func tailedWith(t *testing.T, reveal func(handle func(raft.RPC))) (receiver, *faultyLog) {
+// followerWithSpy is like followerWithTail, and calls reveal with Raft's heartbeat handler.
+func followerWithSpy(t *testing.T, reveal func(handle func(raft.RPC))) (receiver, *faultyLog) {
 	t.Helper()
 	log := &faultyLog{InmemStore: raft.NewInmemStore()}
 	check(t, log.StoreLogs([]*raft.Log{{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: twoVoters}, {Index: 2, Term: 1}}))
@@ -76,9 +76,9 @@ func tailedWith(t *testing.T, reveal func(handle func(raft.RPC))) (receiver, *fa
 	check(t, err)
 	conf := settings("n1", slog.New(slog.DiscardHandler))
 	conf.HeartbeatTimeout, conf.ElectionTimeout = time.Hour, time.Hour
-	_, lines := raft.NewInmemTransport("one")
+	_, trans := raft.NewInmemTransport("one")
 	r.logs = cache
-	r.raft, err = raft.NewRaft(conf, counter{}, rewindable{cache}, r.Disk, raft.NewInmemSnapshotStore(), beating{unreached{lines, r.inbox}, reveal})
+	r.raft, err = raft.NewRaft(conf, nopFSM{}, rewindable{cache}, r.Disk, raft.NewInmemSnapshotStore(), heartbeatSpy{inboxTransport{trans, r.inbox}, reveal})
 	check(t, err)
 	r.Engine = &Engine{raft: r.raft}
 	t.Cleanup(func() { check(t, r.raft.Shutdown().Error()) })
@@ -94,7 +94,7 @@ func entries(from, to, term uint64) (all []*raft.Log) {
 
 var fromLeader = raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("n2"), Addr: []byte("two")}
 
-// appendAfter is a request of the leader of term 3.
+// appendAfter returns an append request from the leader of term 3.
 func appendAfter(index, term uint64, logs []*raft.Log) *raft.AppendEntriesRequest {
 	return &raft.AppendEntriesRequest{RPCHeader: fromLeader, Term: 3, PrevLogEntry: index, PrevLogTerm: term, Entries: logs}
 }
@@ -111,7 +111,7 @@ func wantAccepted(t *testing.T, a raft.RPCResponse) {
 	}
 }
 
-// wantEnd checks the end of the log with which raft votes.
+// wantEnd checks the last index and term that Raft uses for voting.
 func (r receiver) wantEnd(t *testing.T, index, term uint64) {
 	t.Helper()
 	if gotTerm, gotIndex := r.Engine.Last(); gotIndex != index || gotTerm != term {
@@ -120,8 +120,8 @@ func (r receiver) wantEnd(t *testing.T, index, term uint64) {
 }
 
 func TestReceive_CommitsNoTail(t *testing.T) {
-	r, _ := tailed(t)
-	q := appendAfter(1, 1, entries(2, 2, 1)) // shortened by a released leader
+	r, _ := followerWithTail(t)
+	q := appendAfter(1, 1, entries(2, 2, 1)) // as truncated by a leader of an older release
 	q.LeaderCommitIndex = 30
 	wantAccepted(t, r.appendEntries(q))
 	if got := r.CommitIndex(); got != 2 {
@@ -141,7 +141,7 @@ func TestShorten_CapsCommitIndex(t *testing.T) {
 }
 
 func TestReceive_SnapshotBelowTail(t *testing.T) {
-	r, log := tailed(t)
+	r, log := followerWithTail(t)
 	wantAccepted(t, r.installSnapshot(snapshotAt(5, 3), strings.NewReader("x")))
 	r.wantEnd(t, 5, 3)
 	if last, _ := log.LastIndex(); last != 0 {
@@ -152,18 +152,18 @@ func TestReceive_SnapshotBelowTail(t *testing.T) {
 }
 
 func TestReceive_AppendAcrossSnapshot(t *testing.T) {
-	r, _ := tailed(t)
+	r, _ := followerWithTail(t)
 	wantAccepted(t, r.installSnapshot(snapshotAt(25, 3), strings.NewReader("x")))
 	wantAccepted(t, r.appendEntries(appendAfter(25, 3, entries(26, 27, 3))))
 	wantAccepted(t, r.appendEntries(appendAfter(23, 3, entries(24, 29, 3))))
 	r.wantEnd(t, 29, 3)
 	if succeeded(r.appendEntries(appendAfter(25, 2, entries(26, 30, 3)))) {
-		t.Error("accepted entries after another entry 25 than the snapshot's")
+		t.Error("accepted an append whose entry 25 conflicts with the snapshot")
 	}
 }
 
 func TestReceive_SnapshotKeepsAcknowledgedEntries(t *testing.T) {
-	r, log := tailed(t)
+	r, log := followerWithTail(t)
 	wantAccepted(t, r.appendEntries(appendAfter(2, 1, entries(3, 9, 3))))
 	content := strings.NewReader("x")
 	wantAccepted(t, r.installSnapshot(snapshotAt(5, 3), content))
@@ -178,7 +178,7 @@ func TestReceive_FailedWriteOverTail(t *testing.T) {
 		"cut":    func(l *faultyLog) *atomic.Bool { return &l.failDelete },
 	} {
 		t.Run(name, func(t *testing.T) {
-			r, log := tailed(t)
+			r, log := followerWithTail(t)
 			q := appendAfter(2, 1, entries(3, 4, 3))
 			fault(log).Store(true)
 			if a := r.appendEntries(q); succeeded(a) || !errors.Is(a.Error, syscall.ENOSPC) || !errors.Is(r.NotAppending(), syscall.ENOSPC) {
@@ -193,7 +193,7 @@ func TestReceive_FailedWriteOverTail(t *testing.T) {
 }
 
 func TestDisk_FailedCompactionBlocksNothing(t *testing.T) {
-	r, log := tailed(t)
+	r, log := followerWithTail(t)
 	log.failDelete.Store(true)
 	if err := r.Disk.DeleteRange(1, 2); err == nil || r.Disk.Failure() != nil {
 		t.Errorf("got %v, and the failure %v", err, r.Disk.Failure())
@@ -202,7 +202,7 @@ func TestDisk_FailedCompactionBlocksNothing(t *testing.T) {
 
 func TestReceive_FrozenSnapshotSender(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, _ := tailed(t)
+		r, _ := followerWithTail(t)
 		here, there := net.Pipe()
 		defer time.AfterFunc(time.Minute, func() { there.Close() }).Stop()
 		began := time.Now()
@@ -215,9 +215,9 @@ func TestReceive_FrozenSnapshotSender(t *testing.T) {
 
 func TestNotAppending_Refusals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, _ := tailed(t)
+		r, _ := followerWithTail(t)
 		r.appendEntries(appendAfter(30, 3, nil))
-		time.Sleep(time.Minute) // a snapshot on a slow link, say
+		time.Sleep(time.Minute) // for example, a snapshot on a slow link
 		check(t, r.NotAppending())
 		r.appendEntries(appendAfter(30, 3, nil))
 		if err := r.NotAppending(); err != errRefusing || len(r.Disk.Woken()) == 0 {
@@ -230,7 +230,7 @@ func TestNotAppending_Refusals(t *testing.T) {
 
 func TestNotAppending_HeartbeatsAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, _ := tailed(t)
+		r, _ := followerWithTail(t)
 		beatFor := func(long time.Duration, bytes int) {
 			for range long / heartbeatEvery {
 				time.Sleep(heartbeatEvery)
@@ -256,14 +256,14 @@ type appliedAt uint64
 
 func (a appliedAt) Applied() uint64 { return uint64(a) }
 
-// A follower that took the new leader for silent would stand for election, depose it, and lose.
+// A follower that considered the new leader silent would start an election, depose it, and lose.
 func TestReceive_NewLeaderIsNotSilent(t *testing.T) {
 	for name, first := range map[string]func(receiver) raft.RPCResponse{
 		"append":   func(r receiver) raft.RPCResponse { return r.appendEntries(appendAfter(2, 1, entries(3, 5, 3))) },
 		"snapshot": func(r receiver) raft.RPCResponse { return r.installSnapshot(snapshotAt(5, 3), strings.NewReader("x")) },
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			r, _ := tailed(t)
+			r, _ := followerWithTail(t)
 			time.Sleep(SilentAfter - time.Millisecond) // the election
 			wantAccepted(t, first(r))
 			time.Sleep(heartbeatEvery)

@@ -14,13 +14,13 @@ import (
 // nothing from the log if the first entry lies beyond them. So rewind sends it an append of two
 // entries, rewindMark and the real end of the log, which rewindable does not store.
 
-// rewindMark is known by its address, so no request from the network can contain it.
+// rewindMark is compared by pointer, so no request from the network can contain it.
 var rewindMark = &raft.Log{Index: math.MaxUint64, Type: raft.LogNoop}
 
 // rewindable is the log that raft uses.
 type rewindable struct{ *raft.LogCache }
 
-// StoreLogs stores all but the append of a rewind.
+// StoreLogs stores entries, except those of a rewind.
 func (l rewindable) StoreLogs(logs []*raft.Log) error {
 	if len(logs) > 0 && logs[0] == rewindMark {
 		return nil
@@ -37,7 +37,7 @@ func (r receiver) rewind(index, term uint64) {
 			Term:      r.raft.CurrentTerm(),
 			Entries:   []*raft.Log{rewindMark, {Index: index, Term: term, Type: raft.LogNoop}}}
 		a := r.deliver(raft.RPC{Command: q})
-		if succeeded(a) || r.raft.CurrentTerm() == q.Term { // else a heartbeat has raised the term meanwhile
+		if succeeded(a) || r.raft.CurrentTerm() == q.Term { // otherwise a heartbeat has raised the term: retry
 			return
 		}
 	}

@@ -20,7 +20,7 @@ type Server struct {
 	Voter   bool
 }
 
-// Servers are the members of raft's latest configuration.
+// Servers returns the members of Raft's latest configuration.
 func (r *Raft) Servers() (all []Server) {
 	<-r.started // raft dials before NewRaft has returned
 	for _, s := range r.raft.GetConfiguration().Configuration().Servers {
@@ -29,7 +29,7 @@ func (r *Raft) Servers() (all []Server) {
 	return all
 }
 
-// Server is the one with an id.
+// Server looks up a member by ID.
 func (r *Raft) Server(id string) (s Server, there bool) {
 	for _, s := range r.Servers() {
 		if s.ID == id {
@@ -39,7 +39,7 @@ func (r *Raft) Server(id string) (s Server, there bool) {
 	return Server{}, false
 }
 
-// Voters are the ids of the members that vote.
+// Voters returns the IDs of the voters.
 func (r *Raft) Voters() []string {
 	var ids []string
 	for _, s := range r.Servers() {
@@ -50,15 +50,14 @@ func (r *Raft) Voters() []string {
 	return ids
 }
 
-// Address is where the others reach a member.
+// Address returns a member's Raft address.
 func (r *Raft) Address(id string) (address string, known bool) {
 	s, known := r.Server(id)
 	return s.Address, known
 }
 
-// Admit refuses a client that is not a member, with a port.RemovedError if it was removed:
-// not if a peers file has made it one again. A member that is still joining knows no
-// members yet and takes the cluster's certificate for it.
+// Admit returns an error if the client is not a member: a port.RemovedError if it was removed, unless a peers
+// file has restored it. A joiner knows no members yet, and admits every authenticated client.
 func (r *Raft) Admit(id string) error {
 	servers := r.Servers()
 	if len(servers) == 0 || slices.ContainsFunc(servers, func(s Server) bool { return s.ID == id }) {
@@ -75,8 +74,8 @@ func (r *Raft) Admit(id string) error {
 	return fmt.Errorf("%s is not a member", id)
 }
 
-// AdmitRaft is Admit for who wants to speak Raft. Whom it follows a member believes: what
-// it has of the log may be from before that one joined.
+// AdmitRaft is Admit for Raft connections. It also admits the current leader, which may have joined after the
+// last entry in the local log.
 func (r *Raft) AdmitRaft(id string) error {
 	if leader, _ := r.Leader(); leader == id {
 		return nil
@@ -88,33 +87,32 @@ func (r *Raft) AdmitRaft(id string) error {
 	return err
 }
 
-// Vouch takes the word of a member that somebody leads who may have joined since what this
-// one has of the log.
+// Vouch admits a leader that another member has reported. The leader may have joined after the last entry in
+// the local log.
 func (r *Raft) Vouch(leader string) { r.vouched.Store(&leader) }
 
-// Add makes s a member, on the leader, or changes its address or its vote; what says so
-// in an error.
+// Add adds s, or changes its address or vote. It runs on the leader. what names the operation in errors.
 func (r *Raft) Add(ctx context.Context, what string, s Server) error {
 	add := r.raft.AddNonvoter
 	if s.Voter {
 		add = r.raft.AddVoter
 	}
-	return r.change(ctx, what, add(raft.ServerID(s.ID), raft.ServerAddress(s.Address), 0, patience(ctx)))
+	return r.change(ctx, what, add(raft.ServerID(s.ID), raft.ServerAddress(s.Address), 0, enqueueTimeout(ctx)))
 }
 
-// Demote takes the vote of a member, on the leader.
+// Demote removes a member's vote. It runs on the leader.
 func (r *Raft) Demote(ctx context.Context, what, id string) error {
-	return r.change(ctx, what, r.raft.DemoteVoter(raft.ServerID(id), 0, patience(ctx)))
+	return r.change(ctx, what, r.raft.DemoteVoter(raft.ServerID(id), 0, enqueueTimeout(ctx)))
 }
 
-// Remove takes a member out of the configuration, on the leader.
+// Remove removes a member from the configuration. It runs on the leader.
 func (r *Raft) Remove(ctx context.Context, what, id string) error {
-	return r.change(ctx, what, r.raft.RemoveServer(raft.ServerID(id), 0, patience(ctx)))
+	return r.change(ctx, what, r.raft.RemoveServer(raft.ServerID(id), 0, enqueueTimeout(ctx)))
 }
 
 func (r *Raft) change(ctx context.Context, what string, f raft.Future) error {
 	if err := r.await(ctx, f); err != nil {
-		return r.passOn(fmt.Errorf("%s: %w", what, err), err)
+		return r.notLeaderOr(fmt.Errorf("%s: %w", what, err), err)
 	}
 	return nil
 }

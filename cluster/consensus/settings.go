@@ -8,25 +8,24 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft's settings. The timeouts are its defaults, but for whoever leads: see heartbeat.go.
+// Raft's settings. The timeouts are Raft's defaults, except on the leader: see heartbeat.go.
 const (
-	commitTimeout    = 5 * time.Millisecond // a follower learns up to twice that late that an entry is committed
-	maxAppendEntries = 64                   // also of those that the leader writes at once
-	messageLimit     = 4 << 20              // bytes of entries in one message, or one entry
+	commitTimeout    = 5 * time.Millisecond // a follower learns of a commit within twice this time
+	maxAppendEntries = 64                   // also the leader's write batch size
+	messageLimit     = 4 << 20              // bytes per append; a single entry may exceed it
 	cachedEntries    = 64                   // in memory, so that chunks are not read back: 32 MiB
 	snapshotEvery    = 8192                 // entries; a snapshot copies nothing
-	trailingEntries  = 4096                 // kept for a member that is away for a moment
+	trailingEntries  = 4096                 // kept for a member that is briefly away
 	rpcTimeout       = 10 * time.Second
 	pooledConns      = 3
 
-	// One request at a time to each follower: raft's pipeline deadlocks when a
-	// follower answers with a later term while the next request is being sent
-	// (pipelineDecode returns, and netPipeline's AppendEntries and
-	// decodeResponses wait for it for ever), and its shutdown then never ends.
+	// One request at a time per follower. Raft's pipeline deadlocks when a follower responds with a later
+	// term while the next request is being sent: pipelineDecode returns, and netPipeline's AppendEntries and
+	// decodeResponses wait for it forever. Shutdown then hangs too.
 	rpcsInFlight = 1
 )
 
-// Engine is what can be read and changed of raft while it runs.
+// Engine exposes Raft's runtime state and reloadable settings.
 type Engine struct {
 	raft *raft.Raft
 	mu   sync.Mutex // held while settings are changed
@@ -40,20 +39,20 @@ func (e *Engine) change(some func(*raft.ReloadableConfig)) error {
 	return e.raft.ReloadConfig(set)
 }
 
-// State is where this member is in the log, and who leads, as far as it knows.
+// State is this member's log position and view of the leader.
 type State struct {
 	Term      uint64
-	Committed uint64 // index in the log, as are the next two
+	Committed uint64 // a log index, like the next two
 	Applied   uint64
 	Last      uint64
-	Leader    string        // id; "" is nobody
+	Leader    string        // the leader's ID, or ""
 	Leads     bool          // this member was elected
-	Silent    time.Duration // since the leader was in contact; below 0: it never was, or is this member
+	Silent    time.Duration // time since contact with the leader; negative if never, or on the leader
 	Members   int
 	Voters    int
 }
 
-// State asks nobody and waits for nothing.
+// State returns the local state without blocking.
 func (e *Engine) State() State {
 	_, leader := e.raft.LeaderWithID()
 	s := State{Term: e.raft.CurrentTerm(), Committed: e.raft.CommitIndex(), Applied: e.raft.AppliedIndex(), Last: e.raft.LastIndex(),
@@ -70,8 +69,7 @@ func (e *Engine) State() State {
 	return s
 }
 
-// settings are raft's of a member; see lead.go for why the heartbeat begins
-// one millisecond above the default.
+// settings returns a member's Raft configuration. ElectAlone explains the extra millisecond.
 func settings(id string, log *slog.Logger) *raft.Config {
 	r := raft.DefaultConfig()
 	r.LocalID = raft.ServerID(id)
@@ -83,7 +81,7 @@ func settings(id string, log *slog.Logger) *raft.Config {
 	r.SnapshotThreshold = snapshotEvery
 	r.TrailingLogs = trailingEntries
 	r.NoSnapshotRestoreOnStart = true // the records are the snapshot
-	r.ShutdownOnRemove = false        // a removed member says so instead of falling silent
+	r.ShutdownOnRemove = false        // a removed member keeps running, to report its removal
 	r.NoLegacyTelemetry = true
 	r.Logger = logger(log)
 	return r

@@ -14,7 +14,7 @@ const (
 	// starvedLimit is how long a follower may get nothing but heartbeats. A leader sends an append
 	// at least every quietLimit, and after failures it pauses for about as long.
 	starvedLimit = 45 * time.Second
-	// bulkRead is more bytes than a heartbeat has.
+	// bulkRead is a read size that exceeds any heartbeat.
 	bulkRead = 1024
 )
 
@@ -35,7 +35,7 @@ type stall struct {
 	refusing     time.Time // the first refusal since the last accepted append; zero if none
 }
 
-// follow starts afresh for a new leader. It is called with mu held, like set.
+// follow resets the state for a new leader. Like set, it is called with mu held.
 func (s *stall) follow(term uint64) {
 	if term > s.term {
 		s.term, s.lastProgress, s.refusing = term, time.Now(), time.Time{}
@@ -69,7 +69,7 @@ func (s *stall) refused(term uint64) {
 	}
 }
 
-// read records bytes from a connection: a slow link is no stall.
+// read counts a large read as progress, so that a slow link is not reported as a stall.
 func (s *stall) read(bytes int) {
 	if bytes >= bulkRead {
 		s.mu.Lock()

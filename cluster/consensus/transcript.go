@@ -7,16 +7,15 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// transcript is what members log of the steps of an upgrade.
+// transcript writes the steps of an upgrade to a member's log output.
 type transcript struct {
 	self  string // the id of this member
 	leads func() bool
 	log   *slog.Logger
 }
 
-// add logs what the transcript of an upgrade got with these answers: each
-// member what is about itself, and the leader what is about the cluster or a
-// member that failed, which may be down.
+// add logs the transcript lines in answers. Each member logs the lines about itself. The leader also logs
+// those about the cluster and about failed members, which may be down.
 func (t transcript) add(answers []fsm.Answer) {
 	for _, a := range answers {
 		for _, l := range a.Lines {

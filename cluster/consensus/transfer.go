@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Transfer passes leadership to a member, or to any other voter if there is none with
-// that id. That it is done means only that this member leads no more.
+// Transfer passes leadership to a member, or to any other voter if the ID is unknown. Success means only that
+// this member is no longer the leader.
 func (r *Raft) Transfer(ctx context.Context, to string) error {
 	if err := r.awaitSuccessor(ctx, to); err != nil {
 		return fmt.Errorf("transfer leadership: %w", err)
@@ -32,9 +32,9 @@ func (r *Raft) startTransfer(to string) raft.Future {
 	return r.raft.LeadershipTransfer()
 }
 
-// awaitSuccessor waits, for as long as raft would, until the target of a transfer has the present log.
-// Raft takes no write during a transfer, and a second transfer to a follower that is still busy with
-// the same append has no timeout (triggerDeferErrorCh in raft.go).
+// awaitSuccessor waits, for as long as Raft would, until the target of a transfer has caught up. Raft accepts
+// no writes during a transfer, and a second transfer to a follower that is still busy with the same append
+// has no timeout (triggerDeferErrorCh in raft.go).
 func (r *Raft) awaitSuccessor(ctx context.Context, to string) error {
 	candidates := r.Voters()
 	if _, there := r.Server(to); there {
@@ -56,8 +56,8 @@ func (r *Raft) awaitSuccessor(ctx context.Context, to string) error {
 	return nil
 }
 
-// HaveElected has a member stand for election at once: it is the last step of a transfer
-// of leadership, without the first ones.
+// HaveElected makes a member start an election immediately. It sends TimeoutNow, the last step of a
+// leadership transfer.
 func (r *Raft) HaveElected(s Server) error {
 	request := raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax,
 		ID: []byte(r.self.ID), Addr: []byte(r.self.Raft)}}

@@ -12,22 +12,22 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// agreeable stands for followers that grant every request.
-type agreeable struct {
+// fakeFollowers is a transport whose followers grant every request.
+type fakeFollowers struct {
 	*raft.InmemTransport
 	of       *Raft
-	slow     atomic.Bool // replies of n2 to appends with entries take 100 ms
+	slow     atomic.Bool // n2 takes 100 ms to answer appends with entries
 	timedOut chan struct{}
 }
 
-func (*agreeable) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
+func (*fakeFollowers) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
 	return nil, raft.ErrPipelineReplicationNotSupported
 }
 
-func (f *agreeable) AppendEntries(id raft.ServerID, _ raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
+func (f *fakeFollowers) AppendEntries(id raft.ServerID, _ raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
 	f.of.Disk.quiet.hold(id, q)
 	a.Term, a.Success = q.Term, true
-	f.of.Disk.quiet.heard(id, q)
+	f.of.Disk.quiet.confirm(id, q)
 	f.of.followers.note(id, q, a, nil)
 	if id == "n2" && len(q.Entries) > 0 && f.slow.Load() {
 		time.Sleep(100 * time.Millisecond)
@@ -35,30 +35,30 @@ func (f *agreeable) AppendEntries(id raft.ServerID, _ raft.ServerAddress, q *raf
 	return nil
 }
 
-func (*agreeable) RequestVote(_ raft.ServerID, _ raft.ServerAddress, q *raft.RequestVoteRequest, a *raft.RequestVoteResponse) error {
+func (*fakeFollowers) RequestVote(_ raft.ServerID, _ raft.ServerAddress, q *raft.RequestVoteRequest, a *raft.RequestVoteResponse) error {
 	a.Term, a.Granted = q.Term, true
 	return nil
 }
 
-func (f *agreeable) TimeoutNow(raft.ServerID, raft.ServerAddress, *raft.TimeoutNowRequest, *raft.TimeoutNowResponse) error {
+func (f *fakeFollowers) TimeoutNow(raft.ServerID, raft.ServerAddress, *raft.TimeoutNowRequest, *raft.TimeoutNowResponse) error {
 	close(f.timedOut)
 	return nil
 }
 
-// leading returns a real raft that leads two agreeable followers.
-func leading(t *testing.T) (*Raft, *agreeable) {
+// leading returns a real Raft that leads two fake followers.
+func leading(t *testing.T) (*Raft, *fakeFollowers) {
 	t.Helper()
 	log := &faultyLog{InmemStore: raft.NewInmemStore()}
 	voters := raft.Configuration{Servers: []raft.Server{{ID: "n1", Address: "one"}, {ID: "n2", Address: "two"}, {ID: "n3", Address: "three"}}}
 	check(t, log.StoreLog(&raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(voters)}))
-	r := &Raft{self: model.Member{ID: "n1"}, life: t.Context(), started: make(chan struct{}), Disk: newDisk(t.Context(), log, "data", false, appliedAt(1))}
+	r := &Raft{self: model.Member{ID: "n1"}, lifetime: t.Context(), started: make(chan struct{}), Disk: newDisk(t.Context(), log, "data", false, appliedAt(1))}
 	close(r.started)
 	conf := settings("n1", slog.New(slog.DiscardHandler))
 	conf.PreVoteDisabled = true
-	_, lines := raft.NewInmemTransport("one")
-	followers := &agreeable{InmemTransport: lines, of: r, timedOut: make(chan struct{})}
+	_, trans := raft.NewInmemTransport("one")
+	followers := &fakeFollowers{InmemTransport: trans, of: r, timedOut: make(chan struct{})}
 	var err error
-	r.raft, err = raft.NewRaft(conf, counter{}, r.Disk, r.Disk, raft.NewInmemSnapshotStore(), followers)
+	r.raft, err = raft.NewRaft(conf, nopFSM{}, r.Disk, r.Disk, raft.NewInmemSnapshotStore(), followers)
 	check(t, err)
 	t.Cleanup(func() { check(t, r.raft.Shutdown().Error()) })
 	<-r.raft.LeaderCh()
@@ -66,9 +66,9 @@ func leading(t *testing.T) (*Raft, *agreeable) {
 	return r, followers
 }
 
-// A transfer that begins during an append queues one more. Under load an empty append may get in
-// between, and the transfer's own then carries nothing new.
-func TestTransfer_TargetKnowsEverything(t *testing.T) {
+// A transfer that starts during an append queues another one. Under load an empty append may come in between,
+// so the transfer's append carries nothing new and must not be delayed.
+func TestTransfer_TargetUpToDate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, followers := leading(t)
 		synctest.Wait()
@@ -76,7 +76,7 @@ func TestTransfer_TargetKnowsEverything(t *testing.T) {
 		check(t, r.raft.Barrier(0).Error()) // committed by n3
 		time.Sleep(50 * time.Millisecond)
 		last := r.raft.LastIndex()
-		r.Disk.quiet.heard("n2", &raft.AppendEntriesRequest{Term: r.raft.CurrentTerm(), PrevLogEntry: last, LeaderCommitIndex: last})
+		r.Disk.quiet.confirm("n2", &raft.AppendEntriesRequest{Term: r.raft.CurrentTerm(), PrevLogEntry: last, LeaderCommitIndex: last})
 		ended := make(chan error, 1)
 		go func() { ended <- r.Transfer(t.Context(), "n2") }()
 		select {
@@ -90,7 +90,7 @@ func TestTransfer_TargetKnowsEverything(t *testing.T) {
 func TestTransfer_HeartbeatMeetsTimeoutNow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var fastPath func(raft.RPC)
-		r, _ := tailedWith(t, func(handle func(raft.RPC)) { fastPath = handle })
+		r, _ := followerWithSpy(t, func(handle func(raft.RPC)) { fastPath = handle })
 		wantAccepted(t, r.appendEntries(appendAfter(20, 2, nil)))
 		beaten := make(chan raft.RPCResponse, 1)
 		r.raft.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {

@@ -15,10 +15,10 @@ import (
 // stream is raft's view of the member port (a raft.StreamLayer).
 type stream struct{ *Raft }
 
-// Addr is the address that the other members know this one by.
+// Addr returns this member's advertised address.
 func (s stream) Addr() net.Addr { return address(s.self.Raft) }
 
-// Accept returns the next connection of a member that may speak raft.
+// Accept returns the next connection from a member that AdmitRaft allows.
 func (s stream) Accept() (net.Conn, error) {
 	for {
 		c, err := s.port.Raft.Accept()
@@ -32,12 +32,12 @@ func (s stream) Accept() (net.Conn, error) {
 	}
 }
 
-// Close ends the lane, not the port.
+// Close closes the Raft lane and leaves the port open.
 func (s stream) Close() error { return s.port.Raft.Close() }
 
 // Dial connects to the member that the configuration has at an address.
 func (s stream) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(s.life, timeout)
+	ctx, cancel := context.WithTimeout(s.lifetime, timeout)
 	defer cancel()
 	want := ""
 	for _, m := range s.Servers() {
@@ -52,14 +52,14 @@ func (s stream) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, er
 	return s.outbound.pace(c, string(to)), nil
 }
 
-// watched is a connection from a member that may lead.
+// watched is an inbound connection that is monitored for progress and for loss of the leader.
 type watched struct {
 	net.Conn
 	raft   *Raft
 	member string
 }
 
-// Read notices that the leader's connection ends: its process may have, too.
+// Read triggers a leader check if the leader's connection fails, as its process may have exited.
 func (w watched) Read(p []byte) (int, error) {
 	n, err := w.Conn.Read(p)
 	w.raft.stall.read(n)
@@ -76,7 +76,7 @@ type address string
 func (a address) Network() string { return "tcp" }
 func (a address) String() string  { return string(a) }
 
-// transport is raft's, for a member whose log may take nothing for a while (S31).
+// transport wraps Raft's transport. Among other things it handles a temporarily unwritable log (S31).
 type transport struct {
 	*raft.NetworkTransport
 	of *Raft
@@ -87,19 +87,19 @@ func (t transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 	t.NetworkTransport.SetHeartbeatHandler(func(q raft.RPC) { receiver{t.of}.heartbeat(q, handle) })
 }
 
-// AppendEntries sends what a follower does not know yet at once.
+// AppendEntries sends new entries and commits immediately, and delays redundant appends.
 func (t transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
 	shorten(q)
 	t.of.Disk.quiet.hold(id, q)
-	err := pastStale(func() error {
+	err := retryStale(func() error {
 		err := t.appendPacked(id, to, q, a)
 		if err != nil {
-			t.of.Disk.quiet.unheard(id)
+			t.of.Disk.quiet.forget(id)
 		}
 		return err
 	})
 	if err == nil && a.Success {
-		t.of.Disk.quiet.heard(id, q)
+		t.of.Disk.quiet.confirm(id, q)
 	}
 	if beats := t.of.followers.note(id, q, a, err); beats != nil {
 		t.of.park(id, q.Term, beats)
@@ -107,10 +107,9 @@ func (t transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *raf
 	return err
 }
 
-// shorten leaves out of a request what is too much for one message: raft counts entries, and
-// the chunk of an archive has 512 KiB. It goes on after the last entry that is in the request
-// (updateLastAppended in its replication.go). The commit index is capped for released followers,
-// which do not cap it themselves.
+// shorten truncates a request to messageLimit. Raft limits only the number of entries, and a package chunk is
+// 512 KiB. Raft continues after the last entry sent (updateLastAppended in its replication.go). The commit
+// index is capped for followers of older releases, which do not cap it themselves.
 func shorten(q *raft.AppendEntriesRequest) {
 	size := 0
 	for i, l := range q.Entries {
@@ -122,24 +121,23 @@ func shorten(q *raft.AppendEntriesRequest) {
 	capCommit(q)
 }
 
-// RequestPreVote asks nobody while this member could not lead: it would not even
-// keep the term that it stands in.
+// RequestPreVote fails while the log is unwritable, because this member could not even save its new term.
 func (t transport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, q *raft.RequestPreVoteRequest, a *raft.RequestPreVoteResponse) error {
 	if failure := t.of.Disk.Failure(); failure != nil {
 		return failure
 	}
-	return pastStale(func() error { return t.NetworkTransport.RequestPreVote(id, to, q, a) })
+	return retryStale(func() error { return t.NetworkTransport.RequestPreVote(id, to, q, a) })
 }
 
-// RequestVote also reaches a member that has restarted since the last request to it.
+// RequestVote retries on stale connections, to reach a member that has restarted.
 func (t transport) RequestVote(id raft.ServerID, to raft.ServerAddress, q *raft.RequestVoteRequest, a *raft.RequestVoteResponse) error {
-	return pastStale(func() error { return t.NetworkTransport.RequestVote(id, to, q, a) })
+	return retryStale(func() error { return t.NetworkTransport.RequestVote(id, to, q, a) })
 }
 
-// pastStale repeats an idempotent request while it meets connections that the peer has closed. Raft
-// never expires a pooled connection, asks for a vote only once in an election, and pauses after each
-// failed append while the clients of the restarted member wait.
-func pastStale(send func() error) error {
+// retryStale retries an idempotent request on pooled connections that the peer has closed. Raft never expires
+// a pooled connection, asks for a vote only once per election, and pauses after each failed append while the
+// clients of the restarted member wait.
+func retryStale(send func() error) error {
 	err := send()
 	for range pooledConns {
 		if err == nil || !mentions(err, io.EOF, syscall.ECONNRESET, syscall.EPIPE, net.ErrClosed) {

@@ -31,14 +31,14 @@ func (l *secondWriteFails) SetUint64(key []byte, value uint64) error {
 }
 
 func TestVote_HalfWritten(t *testing.T) {
-	r, log := tailed(t)
+	r, log := followerWithTail(t)
 	granted := func(address string, term, lastIndex uint64) bool {
 		q := &raft.RequestVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, Addr: []byte(address)},
 			Term: term, LastLogIndex: lastIndex, LastLogTerm: 2}
 		return r.deliver(raft.RPC{Command: q}).Response.(*raft.RequestVoteResponse).Granted
 	}
 	if !granted("two", 3, 20) || granted("three", 3, 20) {
-		t.Fatal("the vote of term 3 is not for the first candidate alone")
+		t.Fatal("want the vote of term 3 to go only to the first candidate")
 	}
 	r.Disk.Log = &secondWriteFails{Log: log}
 	if granted("three", 4, 20) {
@@ -49,9 +49,9 @@ func TestVote_HalfWritten(t *testing.T) {
 	}
 }
 
-// No election need follow, so only an append can show that the disk works again.
+// An election may never follow, so a successful append must clear the failure.
 func TestVote_FailureEndsWithAppend(t *testing.T) {
-	r, log := tailed(t)
+	r, log := followerWithTail(t)
 	wantAccepted(t, r.appendEntries(appendAfter(20, 2, nil))) // saves the term
 	r.Disk.Log = &secondWriteFails{Log: log}
 	if r.Disk.Set([]byte("LastVoteCand"), []byte("two")) == nil || r.Disk.Failure() == nil {

@@ -8,21 +8,21 @@ import (
 	"github.com/theseusd/theseus/store/boltfile"
 )
 
-// writeError says that a member's log did not keep a write, and what to do.
+// writeError is a failed write to the Raft log. Its text includes a remedy.
 type writeError struct {
 	dir   string
 	cause error
 }
 
 func (e *writeError) Error() string {
-	if harm := (*boltfile.DamagedError)(nil); errors.As(e.cause, &harm) {
-		return "cannot write to its log: " + harm.Error()
+	if damaged := (*boltfile.DamagedError)(nil); errors.As(e.cause, &damaged) {
+		return "cannot write to its log: " + damaged.Error()
 	}
 	return fmt.Sprintf("cannot write to its log in %s: %v: %s", e.dir, e.cause, remedy(e.cause))
 }
 func (e *writeError) Unwrap() error { return e.cause }
 
-// remedy is what to do about a write that failed.
+// remedy returns advice for a failed write.
 func remedy(cause error) string {
 	for _, row := range []struct {
 		err  syscall.Errno

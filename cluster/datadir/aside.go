@@ -21,34 +21,33 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// asideFile says, in the data directory, where what was there is until this member
-// has joined another cluster.
+// asideFile, in the data directory, records where the previous data is kept during a join to another cluster.
 const asideFile = "before-join.json"
 
-// beforeJoin and a time is the directory that it names.
+// beforeJoin, followed by a timestamp, names the directory for the previous data.
 const beforeJoin = "before-join-"
 
-// belongings are what makes a data directory a member of one cluster. What else
-// lies there, such as the lock, a token file or what was put aside before, stays.
-func belongings() []string {
+// memberFiles returns the files that tie a data directory to one cluster. Other files, such as the lock, a
+// token file or data set aside earlier, are never moved.
+func memberFiles() []string {
 	return []string{"raft.db", "raft-wal", "state", "tls", identityFile, joinFile, removedFile, "admin-password", "release.json"}
 }
 
-// aside is the word that must be written before the first thing is moved.
+// aside is the content of asideFile. It is written before the first file is moved.
 type aside struct {
 	To    string `json:"to"`    // a directory in the data directory
-	Moved bool   `json:"moved"` // all is there; what lies in the data directory is the joiner's
+	Moved bool   `json:"moved"` // the move is complete; the data directory now holds the joiner's files
 }
 
-// SetAside makes room in a data directory for a join: what a cluster of one holds
-// is put into a directory of its own beside the rest. It does so only when the token
-// is for another cluster than that, so that the command line that joined once starts
-// the member ever after. It is called with the data directory locked and nothing in
-// it open. What an earlier start set aside without joining is restored first.
+// SetAside prepares a data directory for a join, by moving the data of a single-member cluster to a
+// subdirectory. It does so only if the token is for a different cluster, so the same command line also works
+// for later starts. Data that an earlier start set aside without joining is restored first.
+//
+// The data directory must be locked, with nothing in it open.
 func SetAside(dir string, j join.Invitation, log *slog.Logger) error {
 	a, err := readAside(dir)
 	if err != nil || a != nil && j.URL != "" && Joining(dir) {
-		return err // it goes on joining
+		return err // the earlier join continues
 	}
 	if a != nil {
 		if err := a.putBack(dir, log); err != nil {
@@ -62,15 +61,15 @@ func SetAside(dir string, j join.Invitation, log *slog.Logger) error {
 		return err
 	}
 	log.Warn("joining another cluster; the previous data of this member is set aside until it has joined", "directory", filepath.Join(dir, a.To))
-	if err := move(dir, filepath.Join(dir, a.To), belongings()); err != nil {
+	if err := move(dir, filepath.Join(dir, a.To), memberFiles()); err != nil {
 		return err
 	}
 	a.Moved = true
 	return a.write(dir)
 }
 
-// EndAside returns to its place what was set aside for a join, if that has failed. It is
-// called like SetAside, at the end of a process.
+// EndAside restores the data that was set aside if the join has failed. Call it at the end of the process,
+// under the same conditions as SetAside.
 func EndAside(dir string, log *slog.Logger) error {
 	a, err := readAside(dir)
 	if err != nil || a == nil {
@@ -83,10 +82,9 @@ func EndAside(dir string, log *slog.Logger) error {
 	return a.putBack(dir, log)
 }
 
-// LastAside is the last directory in dir with what this member had before it joined
-// another cluster, or "".
+// LastAside returns the newest directory in dir with data that was set aside for a join, or "".
 func LastAside(dir string) (last string) {
-	entries, _ := os.ReadDir(dir) // in order; one that cannot be read shows none
+	entries, _ := os.ReadDir(dir) // sorted; an unreadable directory counts as empty
 	for _, e := range entries {
 		path := filepath.Join(dir, e.Name())
 		if _, err := os.Stat(filepath.Join(path, identityFile)); err == nil && strings.HasPrefix(e.Name(), beforeJoin) {
@@ -96,11 +94,11 @@ func LastAside(dir string) (last string) {
 	return last
 }
 
-// putBack may have been killed at any point before.
+// putBack restores the data that was set aside. It can resume after a crash.
 func (a *aside) putBack(dir string, log *slog.Logger) error {
 	from := filepath.Join(dir, a.To)
 	if a.Moved {
-		for _, name := range belongings() {
+		for _, name := range memberFiles() {
 			if err := os.RemoveAll(filepath.Join(dir, name)); err != nil {
 				return fmt.Errorf("restore the data from before the join: %w", err)
 			}
@@ -110,13 +108,13 @@ func (a *aside) putBack(dir string, log *slog.Logger) error {
 			return err
 		}
 	}
-	if err := move(from, dir, belongings()); err != nil {
+	if err := move(from, dir, memberFiles()); err != nil {
 		return err
 	}
 	if err := durable.Remove(filepath.Join(dir, asideFile)); err != nil {
 		return err
 	}
-	os.Remove(from) // empty, or there is something in it that is not ours
+	os.Remove(from) // fails if it holds foreign files, which is fine
 	log.Warn("this member has not joined; its previous data is restored, and a start without --join uses it", "directory", dir)
 	return nil
 }
@@ -129,7 +127,7 @@ func (a *aside) write(dir string) error {
 	return durable.WriteBytes(filepath.Join(dir, asideFile), 0o600, append(raw, '\n'))
 }
 
-// readAside is nil when nothing is aside for a join that has not ended.
+// readAside reads asideFile. It returns nil if there is none.
 func readAside(dir string) (*aside, error) {
 	raw, err := os.ReadFile(filepath.Join(dir, asideFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -148,7 +146,8 @@ func readAside(dir string) (*aside, error) {
 	return &a, nil
 }
 
-// decideAside writes down where to put what is there; nil is that it stays.
+// decideAside chooses and records a directory for the current data. It returns nil if the data stays in
+// place.
 func decideAside(dir string, j join.Invitation) (*aside, error) {
 	ca, err := os.ReadFile(filepath.Join(dir, "tls", "ca.pem"))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -161,11 +160,11 @@ func decideAside(dir string, j join.Invitation) (*aside, error) {
 	if err != nil {
 		return nil, fmt.Errorf("join %s: %w", j.URL, err)
 	}
-	print, _, err := join.SplitToken(j.Token)
-	if err != nil || slices.Contains(mine, print) {
-		return nil, nil // a bad token is of no account where there is state
+	fingerprint, _, err := join.SplitToken(j.Token)
+	if err != nil || slices.Contains(mine, fingerprint) {
+		return nil, nil // an existing member ignores a malformed token
 	}
-	if same, err := alone(dir, j, print); same || err != nil {
+	if same, err := checkAlone(dir, j, fingerprint); same || err != nil {
 		return nil, err
 	}
 	to := &aside{To: beforeJoin + time.Now().UTC().Format("20060102T150405Z")}
@@ -175,9 +174,9 @@ func decideAside(dir string, j join.Invitation) (*aside, error) {
 	return to, to.write(dir)
 }
 
-// alone refuses to put aside what is not this member's alone. Same is that the token was made
-// for this very cluster, before the CA of its API was retired.
-func alone(dir string, j join.Invitation, print string) (same bool, err error) {
+// checkAlone returns an error if the data belongs to another cluster that has several members. same means
+// that the token is for this cluster, and names an API CA that has since been retired.
+func checkAlone(dir string, j join.Invitation, fingerprint string) (same bool, err error) {
 	s, err := store.Open(dir, store.Options{})
 	if err != nil {
 		return false, fmt.Errorf("join %s: read the present data: %w", j.URL, err)
@@ -189,7 +188,7 @@ func alone(dir string, j join.Invitation, print string) (same bool, err error) {
 		if err != nil {
 			return err
 		}
-		same = slices.Contains(cas.Retired, print)
+		same = slices.Contains(cas.Retired, fingerprint)
 		members, err = v.Members()
 		return err
 	}); err != nil {

@@ -9,15 +9,15 @@ import (
 	"github.com/theseusd/theseus/cluster/join"
 )
 
-// A kill between any two of the moves leaves some here and some there.
-func TestWhatWasBeingSetAsideIsPutBackAfterAKill(t *testing.T) {
-	for moved := range len(belongings()) {
+// A crash between two moves leaves the files split across both directories.
+func TestSetAside_RestoresAfterCrash(t *testing.T) {
+	for moved := range len(memberFiles()) {
 		dir, a := t.TempDir(), aside{To: "before-join-x"}
 		must(t, os.Mkdir(filepath.Join(dir, a.To), 0o700))
 		must(t, a.write(dir))
-		for i, name := range belongings() {
+		for i, name := range memberFiles() {
 			if name == joinFile {
-				continue // a member of a cluster has none
+				continue // an established member has no join file
 			}
 			in := dir
 			if i < moved {
@@ -28,8 +28,8 @@ func TestWhatWasBeingSetAsideIsPutBackAfterAKill(t *testing.T) {
 		must(t, SetAside(dir, join.Invitation{}, slog.New(slog.DiscardHandler)))
 		left, err := os.ReadDir(dir)
 		must(t, err)
-		if len(left) != len(belongings())-1 {
-			t.Errorf("%d moved before: %v are here", moved, left)
+		if len(left) != len(memberFiles())-1 {
+			t.Errorf("crash after %d moves: the directory has %v", moved, left)
 		}
 	}
 }

@@ -15,15 +15,14 @@ import (
 
 const identityFile = "member.json"
 
-// Identity says who a data directory is: the member, and which incarnation of
-// its data. A restore gives it a new incarnation.
+// Identity identifies a data directory: its member, and the incarnation of its data. A restore creates a new
+// incarnation.
 type Identity struct {
 	ID          string `json:"id"`
 	Incarnation string `json:"incarnation"`
 }
 
-// LoadIdentity reads the identity of a data directory, and makes one at the
-// first start. It may be called again.
+// LoadIdentity reads a data directory's identity, and creates one at the first start.
 func LoadIdentity(dataDir string) (Identity, error) {
 	path := filepath.Join(dataDir, identityFile)
 	raw, err := os.ReadFile(path)
@@ -52,10 +51,10 @@ func newIdentity(path string) (Identity, error) {
 	return id, durable.WriteBytes(path, 0o644, append(raw, '\n'))
 }
 
-// NewUUID is a random UUID (RFC 9562, version 4).
+// NewUUID returns a random UUID (RFC 9562, version 4).
 func NewUUID() string {
 	var b [16]byte
-	rand.Read(b[:]) // never fails, says crypto/rand
+	rand.Read(b[:]) // crypto/rand.Read never fails
 	b[6] = b[6]&0x0f | 0x40
 	b[8] = b[8]&0x3f | 0x80
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])

@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestAnIdentityIsMadeOnce(t *testing.T) {
+func TestLoadIdentity_CreatedOnce(t *testing.T) {
 	dir := t.TempDir()
 	first, err := LoadIdentity(dir)
 	must(t, err)

@@ -14,12 +14,11 @@ import (
 )
 
 const (
-	joinFile    = "join.json" // from enrolment until membership: whom to ask
-	removedFile = "removed"   // of a member that was removed: by whom it was told
+	joinFile    = "join.json" // the peers to ask; exists from enrolment until the member is added
+	removedFile = "removed"   // marks a removed member, and names the peer that notified it
 )
 
-// Known reports whether dir holds a member, or one that can take what it lacks from
-// the others.
+// Known reports whether dir belongs to a member, including one that is joining or resyncing.
 func Known(dir string) bool {
 	for _, name := range []string{"raft.db", filepath.Join("state", "CURRENT"), joinFile, resyncFile, asideFile} {
 		if _, err := os.Stat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
@@ -29,13 +28,13 @@ func Known(dir string) bool {
 	return false
 }
 
-// Joining reports whether the member in dir was enrolled and is yet to be added.
+// Joining reports whether the member in dir is enrolled but not yet added.
 func Joining(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, joinFile))
 	return err == nil
 }
 
-// BeginJoining writes down that the member in dir is enrolled, and whom it asks next.
+// BeginJoining records that the member in dir is enrolled, and the peers to ask next.
 func BeginJoining(dir string, peers []join.Peer) error {
 	raw, err := json.Marshal(peers)
 	if err != nil {
@@ -44,8 +43,8 @@ func BeginJoining(dir string, peers []join.Peer) error {
 	return durable.WriteBytes(filepath.Join(dir, joinFile), 0o644, raw)
 }
 
-// PendingJoin are the members to ask for admission when the one in dir was enrolled in
-// an earlier life but never became a member; nil otherwise.
+// PendingJoin returns the peers to ask if an earlier process enrolled but did not finish joining. Otherwise
+// it returns nil.
 func PendingJoin(dir string) ([]join.Peer, error) {
 	raw, err := os.ReadFile(filepath.Join(dir, joinFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -61,15 +60,15 @@ func PendingJoin(dir string) ([]join.Peer, error) {
 	return peers, nil
 }
 
-// EndJoining writes down that the member in dir was added.
+// EndJoining records that the member in dir was added.
 func EndJoining(dir string) error {
-	if err := durable.Remove(filepath.Join(dir, asideFile)); err != nil { // first: without the other it is not joining
+	if err := durable.Remove(filepath.Join(dir, asideFile)); err != nil { // first: asideFile without joinFile means a failed join
 		return err
 	}
 	return durable.Remove(filepath.Join(dir, joinFile))
 }
 
-// GiveUpJoining has the member in dir ask no more, if it has something to come back to.
+// GiveUpJoining abandons the join if there is earlier data to restore.
 func GiveUpJoining(dir string) error {
 	if a, _ := readAside(dir); a == nil {
 		return nil
@@ -77,12 +76,12 @@ func GiveUpJoining(dir string) error {
 	return durable.Remove(filepath.Join(dir, joinFile))
 }
 
-// NoteRemoved writes down that the member in dir was removed from its cluster.
+// NoteRemoved records that the member in dir was removed from its cluster.
 func NoteRemoved(dir, by string) error {
 	return durable.WriteBytes(filepath.Join(dir, removedFile), 0o644, []byte(by+"\n"))
 }
 
-// WasRemoved reports whether NoteRemoved was called, also in an earlier life.
+// WasRemoved reports whether NoteRemoved was called, by this or an earlier process.
 func WasRemoved(dir string) (bool, error) {
 	_, err := os.Stat(filepath.Join(dir, removedFile))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -17,31 +17,29 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// resyncFile, in the data directory, has a member take the records of the others in
-// the place of its own at its next start. The member makes it, or an operator does:
-// an empty file will do.
+// resyncFile, in the data directory, makes the next start replace this member's records with the other
+// members'. The member or an operator creates it. It may be empty.
 const resyncFile = "resync"
 
-// AskForResync has the next start of the member in dir take the others' records.
+// AskForResync makes the member in dir resync at its next start.
 func AskForResync(dir string) error {
 	return durable.WriteBytes(filepath.Join(dir, resyncFile), 0o600, nil)
 }
 
-// resync is what is written down before the first file is moved.
+// resync is the content of resyncFile. It is written before the first file is moved.
 type resync struct {
 	To    string      `json:"to"` // a directory in the data directory
 	Peers []join.Peer `json:"peers"`
 }
 
-// recordFiles are what a member can take from the others again.
+// recordFiles returns the files that a resync replaces.
 func recordFiles() []string { return []string{"raft.db", "raft-wal", "state"} }
 
-// Resync sets aside the records and the log of a member that is to take those of
-// the others, and has it join again under its own name. It does so when the file
-// resync asks for it, and when the log is gone while the records are there: the log
-// held promises to the others, and nobody else knows them. It is called with the
-// data directory locked and nothing in it open; killed in between, it goes on the
-// next time.
+// Resync sets aside a member's records and log, and makes it rejoin under the same identity. It does so if
+// resyncFile exists, or if there are records but no log: the log held votes and acknowledgements that cannot
+// be reconstructed.
+//
+// The data directory must be locked, with nothing in it open. Resync resumes after a crash.
 func Resync(dir string, log *slog.Logger) error {
 	if lostLog(dir) {
 		log.Error("the Raft log of this member is missing, its records are there", "directory", dir)
@@ -75,15 +73,15 @@ func Resync(dir string, log *slog.Logger) error {
 	return durable.Remove(path)
 }
 
-// lostLog reports whether there are records and no log, which is made before them.
+// lostLog reports whether there are records but no log. The log is always created first.
 func lostLog(dir string) bool {
 	_, log := os.Stat(filepath.Join(dir, "raft.db"))
 	_, records := os.Stat(filepath.Join(dir, "state", "CURRENT"))
 	return errors.Is(log, fs.ErrNotExist) && records == nil
 }
 
-// planResync reads who the others are while the records are in their place, and
-// writes down where they will go.
+// planResync reads the peers from the records, and saves them with the directory that the records will move
+// to.
 func planResync(dir string) (r resync, err error) {
 	self, err := LoadIdentity(dir)
 	if err != nil {
@@ -105,7 +103,7 @@ func planResync(dir string) (r resync, err error) {
 				continue
 			}
 			p := join.Peer{ID: m.ID, Raft: m.Raft}
-			if c.CAKey == nil { // or its certificate is known by the CA
+			if c.CAKey == nil { // otherwise the CA authenticates the peer
 				p.Key, err = fsm.Key(v, m.ID)
 			}
 			r.Peers = append(r.Peers, p)
@@ -123,7 +121,7 @@ func planResync(dir string) (r resync, err error) {
 	return r, durable.WriteBytes(filepath.Join(dir, resyncFile), 0o600, raw)
 }
 
-// run may have been killed at any point before.
+// run carries out the resync plan. It can resume after a crash.
 func (r resync) run(dir string) error {
 	if r.To != filepath.Base(r.To) {
 		return fmt.Errorf("%q is no directory in it", r.To)
@@ -137,7 +135,7 @@ func (r resync) run(dir string) error {
 	return move(dir, filepath.Join(dir, r.To), recordFiles())
 }
 
-// move may have been killed at any point before.
+// move moves the named files. It skips missing ones, so it can resume after a crash.
 func move(from, to string, names []string) error {
 	for _, name := range names {
 		err := os.Rename(filepath.Join(from, name), filepath.Join(to, name))

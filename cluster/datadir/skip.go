@@ -14,18 +14,17 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// skipFile, in the data directory, has a member skip one entry of the log at its next
-// start. An operator makes it with `theseusd repair`, and the member itself once the others
-// have skipped that entry.
+// skipFile, in the data directory, makes the next start skip one log entry. An operator creates it with
+// `theseusd repair`. The member creates it itself once the others have skipped that entry.
 const skipFile = "skip-entry.json"
 
-// LogEntry names one entry of the log, so that no other is taken for it.
+// LogEntry identifies a log entry by index and content.
 type LogEntry struct {
 	Index  uint64 `json:"index"`
 	Digest string `json:"digest"` // SHA-256 in hex
 }
 
-// AskToSkip has the next start of the member in dir skip an entry.
+// AskToSkip makes the member in dir skip an entry at its next start.
 func AskToSkip(dir string, e LogEntry) error {
 	if err := e.check(); err != nil {
 		return err
@@ -37,7 +36,7 @@ func AskToSkip(dir string, e LogEntry) error {
 	if err != nil {
 		return err
 	}
-	// Whoever runs the command may be another user than the member.
+	// World-readable, because the command may run as a different user than the member.
 	return durable.WriteBytes(filepath.Join(dir, skipFile), 0o644, raw)
 }
 
@@ -51,7 +50,7 @@ func (e LogEntry) check() error {
 	return nil
 }
 
-// ToSkip is the entry that the member in dir is to skip, if there is one.
+// ToSkip returns the entry that the member in dir should skip, if any.
 func ToSkip(dir string) (e LogEntry, some bool, err error) {
 	path := filepath.Join(dir, skipFile)
 	raw, err := os.ReadFile(path)
@@ -70,5 +69,5 @@ func ToSkip(dir string) (e LogEntry, some bool, err error) {
 	return e, true, nil
 }
 
-// EndSkipping ends what AskToSkip began.
+// EndSkipping removes the request made by AskToSkip.
 func EndSkipping(dir string) error { return durable.Remove(filepath.Join(dir, skipFile)) }

@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/cluster/round"
 )
 
-// Confirm returns nil once a majority of the voters, this one included, knows
-// no term later than term. It has asked them after it was called.
+// Confirm returns nil once a majority of the voters, counting this one, reports no term later than term. It
+// uses only requests sent after the call began.
 func (h *Health) Confirm(ctx context.Context, term uint64) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -41,9 +41,8 @@ func (h *Health) Confirm(ctx context.Context, term uint64) error {
 	return &port.NotLeaderError{Cause: errors.New("it cannot reach a majority")}
 }
 
-// askTerm asks a voter for the latest term that it knows. It waits for one whose answer nobody
-// needs any more, too: net/http closes the connection of a call that is given up, and the next
-// one would begin with a handshake.
+// askTerm returns a voter's current term. It is not cancelled when the answer is no longer needed: net/http
+// would close the connection, and the next call would need a new handshake.
 func (h *Health) askTerm(voter string) (uint64, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), busyLimit)
 	defer cancel()
@@ -51,7 +50,7 @@ func (h *Health) askTerm(voter string) (uint64, error) {
 	return p.Term, err
 }
 
-// terms are the questions to each voter for its term, one at a time.
+// terms batches the term requests to each voter.
 type terms struct {
 	mu  sync.Mutex
 	all map[string]*round.Rounds[uint64] // by the voter's id

@@ -9,12 +9,11 @@ import (
 	"github.com/theseusd/theseus/cluster/consensus"
 )
 
-// electLimit is how long it may take until another member leads.
+// electLimit is the timeout for getting another member elected.
 const electLimit = 10 * time.Second
 
-// electAnother has the voter that has the most stand for election at once. Raft
-// stops leading by itself when its log fails, too late to hand over, and the
-// others would wait for a second or two before they miss their leader.
+// electAnother makes the most up-to-date voter start an election immediately. Raft steps down when its log
+// fails, too late for a transfer, and the others would take a second or two to notice.
 func (h *Health) electAnother(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, electLimit)
 	defer cancel()
@@ -46,7 +45,7 @@ func compareApplied(a, b Pong) int {
 	return 0
 }
 
-// awaitNoLeader returns true once nobody leads, false if another member does.
+// awaitNoLeader waits until this member is no longer the leader, and reports whether the cluster has none.
 func (h *Health) awaitNoLeader(ctx context.Context) bool {
 	for {
 		changed := h.Raft.Leadership()
@@ -63,7 +62,7 @@ func (h *Health) awaitNoLeader(ctx context.Context) bool {
 
 var errNotElected = errors.New("it was not elected")
 
-// haveElected returns when s leads.
+// haveElected makes s start an election, and waits until it is the leader.
 func (h *Health) haveElected(ctx context.Context, s consensus.Server) error {
 	ctx, cancel := context.WithTimeout(ctx, PingLimit)
 	defer cancel()

@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/store"
 )
 
-// Config is what a Health is made of.
+// Config holds a Health's dependencies.
 type Config struct {
 	Raft  *consensus.Raft
 	Calls *port.Calls
@@ -23,22 +23,22 @@ type Config struct {
 	Dir   string // the data directory
 	Log   *slog.Logger
 
-	WasRemoved bool // this member was told in an earlier life that it is none any more
+	WasRemoved bool // an earlier process learned of this member's removal
 }
 
-// Health is one member's picture of who is well, itself included.
+// Health is one member's view of the health of all members.
 type Health struct {
 	Config
-	began    time.Time // of this process image
-	notices  notices   // of members that are unable
-	silence  silence
-	terms    terms
-	unled    atomic.Pointer[unled]
-	removed  atomic.Bool // this member was told that it is none any more
-	stranger atomic.Bool // a leader has refused it as one
+	began      time.Time // when this process started or last re-executed
+	notices    notices   // failures reported by other members
+	silence    silence
+	terms      terms
+	leaderless atomic.Pointer[leaderless]
+	removed    atomic.Bool // this member was notified of its removal
+	stranger   atomic.Bool // a leader has refused this member as a non-member
 }
 
-// New registers the calls by which members look after each other.
+// New returns a Health and registers its call handlers.
 func New(c Config) *Health {
 	h := &Health{Config: c, began: time.Now()}
 	h.removed.Store(c.WasRemoved)
@@ -52,7 +52,7 @@ func New(c Config) *Health {
 	return h
 }
 
-// Run watches until ctx is over.
+// Run monitors this member and the leader until ctx is done.
 func (h *Health) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	running.Go(func() { h.watchSelf(ctx) })

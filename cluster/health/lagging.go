@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// answerLagging reports which members do not append. Only the leader knows, also of members that
-// run an earlier release.
+// answerLagging reports which members are not appending entries. It asks the leader, which knows this even
+// for members that run an older release.
 func (h *Health) answerLagging(ctx context.Context, _ string, body []byte) (any, error) {
 	var q replication.Question
 	if err := json.Unmarshal(body, &q); err != nil {
@@ -35,7 +35,7 @@ func (h *Health) answerLagging(ctx context.Context, _ string, body []byte) (any,
 			return a, err
 		}
 		select {
-		case <-time.After(lostAgain):
+		case <-time.After(lostRetryDelay):
 		case <-ctx.Done():
 			return nil, err
 		}

@@ -10,27 +10,27 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// pathLost is where members ask each other whether the leader responds.
+// pathLost is the call that asks a member whether the leader responds to it.
 const pathLost = "/leader-lost"
 
 const (
 	// answerLimit is how long a leader that sends no heartbeats may take to answer a ping.
 	answerLimit = 150 * time.Millisecond
-	// lostLimit is how long the others may take to report whether it responds to them, and lostGrace
-	// how long they may once enough of them do not.
+	// lostLimit is the timeout for the voters' answers. lostGrace is the shorter timeout once a majority has
+	// lost the leader.
 	lostLimit = time.Second
 	lostGrace = answerLimit + 50*time.Millisecond
-	// lostAgain is the pause before all are asked again.
-	lostAgain = 50 * time.Millisecond
+	// lostRetryDelay is the pause between rounds of requests.
+	lostRetryDelay = 50 * time.Millisecond
 )
 
-// lostQuestion is which leader is meant.
-type lostQuestion struct {
+// lostRequest names the leader to check.
+type lostRequest struct {
 	Leader string `json:"leader"`
 }
 
-// lostAnswer is that it does not respond to a member either, and the end of that one's log;
-// zero if it cannot lead.
+// lostAnswer reports whether a member has lost the leader, and the end of the member's log. Term and Index
+// are zero if it cannot lead.
 type lostAnswer struct {
 	Lost  bool   `json:"lost"`
 	Term  uint64 `json:"term,omitempty"`
@@ -38,8 +38,7 @@ type lostAnswer struct {
 	id    string
 }
 
-// watchSilence has a leader replaced that responds to nobody. Raft does that too, after one
-// to three seconds.
+// watchSilence replaces an unresponsive leader. Raft alone would take one to three seconds.
 func (h *Health) watchSilence(ctx context.Context) {
 	for {
 		select {
@@ -51,7 +50,7 @@ func (h *Health) watchSilence(ctx context.Context) {
 			select {
 			case <-changed:
 				changed = h.Raft.Leadership()
-			case <-time.After(lostAgain):
+			case <-time.After(lostRetryDelay):
 			case <-ctx.Done():
 				return
 			}
@@ -59,9 +58,9 @@ func (h *Health) watchSilence(ctx context.Context) {
 	}
 }
 
-// replaceLeader asks all voters whether the leader responds to them. If a majority says no, the
-// one with the most stands for election: which that is all of them know, so that they do not
-// compete. It reports whether to ask again, because the leader is lost and nobody has replaced it.
+// replaceLeader asks all voters whether the leader responds to them. If a majority has lost it, the voter
+// with the most up-to-date log starts an election. All voters choose the same candidate, so they do not
+// compete. The result is true if the leader is still lost and the check should be repeated.
 func (h *Health) replaceLeader(ctx context.Context) (again bool) {
 	leader, known := h.Raft.Leader()
 	self, there := h.Raft.Server(h.Self.ID)
@@ -93,13 +92,13 @@ func (h *Health) replaceLeader(ctx context.Context) (again bool) {
 	return true
 }
 
-// above orders those who can lead: by what they have, and then by their ids.
+// above reports whether a is a better candidate than b, by last term, last index and then ID.
 func (a lostAnswer) above(b lostAnswer) bool {
 	return a.Index > 0 && cmp.Or(cmp.Compare(a.Term, b.Term), cmp.Compare(a.Index, b.Index), cmp.Compare(a.id, b.id)) > 0
 }
 
-// askWhoLost asks all voters but the leader at once, this one included. Those of the build
-// before do not know the question, and have not lost it.
+// askWhoLost asks all voters except the leader in parallel, including this one. Older builds do not know the
+// call, and count as not having lost the leader.
 func (h *Health) askWhoLost(ctx context.Context, leader string) map[string]lostAnswer {
 	ctx, cancel := context.WithTimeout(ctx, lostLimit)
 	defer cancel()
@@ -112,7 +111,7 @@ func (h *Health) askWhoLost(ctx context.Context, leader string) map[string]lostA
 		asked++
 		go func() {
 			var a lostAnswer
-			if h.Calls.Call(ctx, voter, pathLost, lostQuestion{Leader: leader}, &a) != nil {
+			if h.Calls.Call(ctx, voter, pathLost, lostRequest{Leader: leader}, &a) != nil {
 				a = lostAnswer{}
 			}
 			a.id = voter
@@ -131,14 +130,14 @@ func (h *Health) askWhoLost(ctx context.Context, leader string) map[string]lostA
 			grace = nil
 		}
 		if grace == nil && agreed > len(voters)/2 {
-			break // who is missing may be down, too
+			break // the remaining voters may be down too
 		}
 	}
 	return answers
 }
 
 func (h *Health) answerLost(ctx context.Context, peer string, body []byte) (any, error) {
-	var q lostQuestion
+	var q lostRequest
 	if err := json.Unmarshal(body, &q); err != nil {
 		return nil, model.Problemf(model.Malformed, "read which leader is meant: %w", err)
 	}
@@ -147,7 +146,7 @@ func (h *Health) answerLost(ctx context.Context, peer string, body []byte) (any,
 		return a, nil
 	}
 	if peer != h.Self.ID {
-		h.Raft.Contact.Suspect() // this one may be the one to stand
+		h.Raft.Contact.Suspect() // this member may be the best candidate
 	}
 	a.Lost = true
 	if h.Raft.Disk.Failure() == nil && !h.Raft.Disk.Voteless() && h.Store.Fault() == nil {
@@ -156,13 +155,13 @@ func (h *Health) answerLost(ctx context.Context, peer string, body []byte) (any,
 	return a, nil
 }
 
-// lost reports whether the leader does not respond to this member. While there are heartbeats
-// only a process that has ended counts: its port refuses connections. Who looks for itself
-// pings a silent leader, too; another member has done so.
+// lost reports whether the leader is unresponsive. After a recent heartbeat, only a refused connection
+// counts, which means that the process has exited. A silent leader is pinged if ping is set; otherwise the
+// requesting member has already pinged it.
 func (h *Health) lost(ctx context.Context, leader string, ping bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
-	if h.Raft.Contact.Silence() < consensus.SilentAfter-lostAgain {
+	if h.Raft.Contact.Silence() < consensus.SilentAfter-lostRetryDelay {
 		return h.Calls.Refuses(ctx, leader)
 	}
 	if !ping {

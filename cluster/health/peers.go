@@ -9,8 +9,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Peers are all members of raft's configuration, with what the records know of
-// them and what they say themselves right now.
+// Peers returns all members of Raft's configuration, with their recorded and live state.
 func (h *Health) Peers(ctx context.Context) ([]model.Peer, error) {
 	known := map[string]model.Member{}
 	err := h.Store.View(func(v *fsm.View) error {

@@ -11,46 +11,45 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// PathPing is where members answer that they are there.
+// PathPing is the liveness call between members.
 const PathPing = "/ping"
 
 const (
-	// PingLimit is how long a member may take to answer where another one, or another
-	// try, does as well.
+	// PingLimit is the ping timeout where a retry or another member is an alternative.
 	PingLimit = time.Second
-	// busyLimit is how long it may take before it counts as down: long, for one that is
-	// merely busy. Only a member that is silent takes all of it.
+	// busyLimit is the ping timeout after which a member counts as down. It is long enough for a busy member.
+	// Only an unresponsive member uses all of it.
 	busyLimit = 5 * time.Second
 )
 
-// Pong is what a member answers to a ping.
+// Pong is the response to a ping.
 type Pong struct {
 	ID      string `json:"id"`
 	Applied uint64 `json:"applied"`
 	Leading bool   `json:"leading"`
 	Term    uint64 `json:"term"`
-	Level   int    `json:"level,omitempty"`  // protocol level up to which it reads
-	Unable  string `json:"unable,omitempty"` // why it cannot do its part
-	Leader  string `json:"leader,omitempty"` // who leads, as far as it knows
-	Key     string `json:"key,omitempty"`    // the public key of that one
-	Since   string `json:"since,omitempty"`  // when its process image began, RFC 3339
+	Level   int    `json:"level,omitempty"`  // the highest protocol level that it can read
+	Unable  string `json:"unable,omitempty"` // why it is out of service
+	Leader  string `json:"leader,omitempty"` // the leader's ID, if known
+	Key     string `json:"key,omitempty"`    // the leader's public key
+	Since   string `json:"since,omitempty"`  // when its process started or last re-executed, RFC 3339
 }
 
-// Pong is what this member answers now.
+// Pong returns this member's current ping response.
 func (h *Health) Pong() Pong {
 	p := Pong{ID: h.Self.ID, Applied: h.Store.Applied(), Leading: h.Raft.Leading(), Term: h.Raft.Term(), Level: fsm.Level,
 		Unable: h.outOfService(), Since: h.began.UTC().Format(time.RFC3339)}
 	p.Leader, _ = h.Raft.Leader()
-	_ = h.Store.View(func(v *fsm.View) (err error) { // without the key it says as much as before
+	_ = h.Store.View(func(v *fsm.View) (err error) { // the key is optional
 		p.Key, err = fsm.Key(v, p.Leader)
 		return err
 	})
 	return p
 }
 
-// follow has this member, which knows no leader, take the one that another names for a member:
-// it may have joined since.
-func (h *Health) follow(p Pong) {
+// trustLeader accepts the leader named in another member's Pong. That leader may have joined after the last
+// entry in the local log.
+func (h *Health) trustLeader(p Pong) {
 	if p.Leader == "" || p.Leader == h.Self.ID || p.Key == "" {
 		return
 	}
@@ -58,8 +57,7 @@ func (h *Health) follow(p Pong) {
 	h.Raft.Vouch(p.Leader)
 }
 
-// outOfService is why this member cannot do its part, or its store has stopped, with what
-// to do; or "".
+// outOfService returns why this member cannot work, with a remedy, or "".
 func (h *Health) outOfService() string {
 	var stopped *store.StoppedError
 	if errors.As(h.Store.Fault(), &stopped) {
@@ -71,8 +69,8 @@ func (h *Health) outOfService() string {
 	return h.Unable()[h.Self.ID]
 }
 
-// Contact is what this member sees of the cluster: whether it knows a leader, and
-// if not, whether another member leads. For whoever judges if it has rejoined.
+// Contact reports whether this member knows a leader and, if not, whether another member claims to be the
+// leader. Callers use it to decide whether this member has rejoined.
 func (h *Health) Contact(ctx context.Context) (led, elsewhere bool) {
 	if _, led := h.Raft.Leader(); led {
 		return true, false
@@ -83,19 +81,19 @@ func (h *Health) Contact(ctx context.Context) (led, elsewhere bool) {
 	return false, elsewhere
 }
 
-// Ping asks a member whether it is there.
+// Ping checks that a member answers.
 func (h *Health) Ping(ctx context.Context, member string) error {
 	_, err := h.Ask(ctx, member)
 	return err
 }
 
-// Ask is Ping with what the member answers.
+// Ask pings a member and returns its response.
 func (h *Health) Ask(ctx context.Context, member string) (p Pong, err error) {
 	err = h.Calls.Call(ctx, member, PathPing, struct{}{}, &p)
 	return p, err
 }
 
-// pingAll pings every member at once; those that do not answer in time are missing.
+// pingAll pings all members in parallel, and omits those that do not answer in time.
 func (h *Health) pingAll(ctx context.Context, within time.Duration) map[string]Pong {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -118,7 +116,7 @@ func (h *Health) pingAll(ctx context.Context, within time.Duration) map[string]P
 	return pongs
 }
 
-// Alive are the ids of the members that answer, also those that are merely busy.
+// Alive returns the IDs of the members that answer, allowing time for busy ones.
 func (h *Health) Alive(ctx context.Context) (ids []string) {
 	for id := range h.pingAll(ctx, busyLimit) {
 		ids = append(ids, id)

@@ -6,7 +6,7 @@ import (
 	"github.com/theseusd/theseus/cluster/datadir"
 )
 
-// PathRemoved is where a member is told that it was removed.
+// PathRemoved is the call that notifies a member of its removal.
 const PathRemoved = "/removed"
 
 func (h *Health) answerRemoved(_ context.Context, peer string, _ []byte) (any, error) {
@@ -15,17 +15,15 @@ func (h *Health) answerRemoved(_ context.Context, peer string, _ []byte) (any, e
 	return struct{}{}, datadir.NoteRemoved(h.Dir, peer)
 }
 
-// Removed reports whether this member was taken out of the cluster, as far as it
-// heard. The api asks.
+// Removed reports whether this member has learned of its removal.
 func (h *Health) Removed() bool {
 	_, led := h.Raft.Leader()
 	return h.removed.Load() || !led && h.stranger.Load()
 }
 
-// TurnedAway takes a leader's word that this member is none: it was down when it was
-// removed. That is not written down, and holds until it learns of another leader,
-// or of none, and asks again: a removal that was not committed may be undone, and
-// a leader that was cut off does not know who has joined since.
+// TurnedAway notes that a leader refused this member as a non-member, as happens if it was down during its
+// removal. The flag is not persisted, and is cleared at the next leadership change: an uncommitted removal
+// may be undone, and a partitioned leader does not know recent joiners.
 func (h *Health) TurnedAway() {
 	if h.removed.Load() || h.stranger.Swap(true) {
 		return
@@ -33,7 +31,7 @@ func (h *Health) TurnedAway() {
 	h.Log.Error("the leader does not know this member any more: it was removed from the cluster; to join again it needs an empty data directory")
 }
 
-// watchLeadership ends what TurnedAway has begun: who said so may not lead any more.
+// watchLeadership clears the flag set by TurnedAway whenever leadership changes.
 func (h *Health) watchLeadership(ctx context.Context) {
 	for changed := h.Raft.Leadership(); ; {
 		select {

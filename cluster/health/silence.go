@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// silence is for how long members were waited for since they answered last. Who has
-// used up busyLimit is waited for no longer than PingLimit until it answers again: one
-// silent member must not slow down whoever looks at all of them.
+// silence tracks the time spent waiting for each member since its last answer. Once that reaches busyLimit,
+// the member's timeout drops to PingLimit until it answers again. This keeps one unresponsive member from
+// slowing every pingAll.
 type silence struct {
-	mu     sync.Mutex // held for waited
+	mu     sync.Mutex // guards waited
 	waited map[string]time.Duration
 }
 

@@ -2,9 +2,8 @@ package health
 
 import "testing"
 
-// One that has said nothing for as long as a busy one may take is not waited for like
-// that each time.
-func TestAMuteMemberIsWaitedForOnce(t *testing.T) {
+// After a member has been silent for busyLimit, its pings get the short timeout.
+func TestSilence_ShortensTimeout(t *testing.T) {
 	var s silence
 	for range 4 {
 		s.note("n3", false, PingLimit)

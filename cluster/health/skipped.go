@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// pathSkipped is where a member says whether it has skipped an entry of the log.
+// pathSkipped is the call that asks a member whether it has skipped a log entry.
 const pathSkipped = "/records/skipped"
 
 type skipped struct {
@@ -33,9 +33,9 @@ func (h *Health) answerSkipped(_ context.Context, _ string, body []byte) (any, e
 	return a, err
 }
 
-// SkipWithOthers has the next start of this member skip the entry at which its store has
-// stopped, if a majority of the other voters has skipped it. One member alone could have
-// others skip what it likes.
+// SkipWithOthers makes the next start skip the log entry that stopped this member's store, if a majority of
+// the other voters has skipped it. Requiring a majority keeps one member from making others skip arbitrary
+// entries.
 func (h *Health) SkipWithOthers(ctx context.Context) (skips bool, err error) {
 	var stop *store.StoppedError
 	if !errors.As(h.Store.Fault(), &stop) || stop.Digest == "" {
@@ -55,7 +55,7 @@ func (h *Health) SkipWithOthers(ctx context.Context) (skips bool, err error) {
 	return true, datadir.AskToSkip(h.Dir, e)
 }
 
-// hasSkipped is false as well for a member that does not answer, or not this question.
+// hasSkipped reports whether a member has skipped e. It returns false if the call fails.
 func (h *Health) hasSkipped(ctx context.Context, member string, e datadir.LogEntry) bool {
 	ctx, cancel := context.WithTimeout(ctx, busyLimit)
 	defer cancel()

@@ -10,22 +10,22 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// A member that cannot do its part in the cluster says so to the others, at once
-// and again as long as it lasts. Members that are well say nothing.
+// A member that is out of service notifies the others immediately, and repeats the notice until it recovers.
+// Healthy members send nothing.
 const (
 	pathUnable    = "/unable"
 	unableEvery   = 5 * time.Second
 	unableExpires = 3 * unableEvery
 )
 
-// unableNotice is what a member says of itself; no reason: it is able again.
+// unableNotice reports a member's own failure. An empty reason means that it has recovered.
 type unableNotice struct {
 	Reason string `json:"reason"`
 }
 
-// notices are what others have said lately, by id.
+// notices holds the other members' recent notices, by ID.
 type notices struct {
-	mu  sync.Mutex // held for said
+	mu  sync.Mutex // guards all
 	all map[string]notice
 }
 
@@ -58,8 +58,8 @@ func (s *notices) current() map[string]string {
 	return reasons
 }
 
-// Unable are the members that cannot do their part in the cluster, this one
-// included, by id, each with the reason and what to do.
+// Unable returns the members that are out of service, possibly including this one. It maps each ID to the
+// reason and a remedy.
 func (h *Health) Unable() map[string]string {
 	reasons := h.notices.current()
 	if why := h.Raft.NotAppending(); why != nil {
@@ -68,15 +68,15 @@ func (h *Health) Unable() map[string]string {
 	return reasons
 }
 
-// watchSelf tells the others when this member cannot do its part any more, and has another one
-// lead when it cannot write. When its store has stopped, it has left Raft already.
+// watchSelf notifies the others when this member goes out of service, and gets another leader elected if it
+// cannot write. If its store has stopped, it has already left Raft.
 func (h *Health) watchSelf(ctx context.Context) {
 	var electing sync.WaitGroup
 	defer electing.Wait()
-	told, stopped := "", h.Store.Stopped()
+	reported, stopped := "", h.Store.Stopped()
 	for {
-		var again <-chan time.Time // never, while this member is able
-		if told != "" {
+		var again <-chan time.Time // nil while this member is healthy
+		if reported != "" {
 			again = time.After(unableEvery)
 		}
 		select {
@@ -89,27 +89,27 @@ func (h *Health) watchSelf(ctx context.Context) {
 		}
 		reason := h.outOfService()
 		switch {
-		case reason == "" && told == "":
+		case reason == "" && reported == "":
 			continue
 		case reason == "":
 			h.Log.Info("this member can write to its log again")
-		case told == "" && stopped != nil:
+		case reported == "" && stopped != nil:
 			h.Log.Error("this member is not ready", "reason", reason)
 			electing.Go(func() { h.electAnother(ctx) })
 		}
-		told = reason
-		h.tellUnable(ctx, reason)
+		reported = reason
+		h.notifyUnable(ctx, reason)
 	}
 }
 
-func (h *Health) tellUnable(ctx context.Context, reason string) {
+func (h *Health) notifyUnable(ctx context.Context, reason string) {
 	ctx, cancel := context.WithTimeout(ctx, PingLimit)
 	defer cancel()
 	var wg sync.WaitGroup
 	for _, s := range h.Raft.Servers() {
 		if s.ID != h.Self.ID {
 			wg.Go(func() {
-				// One that does not answer is told again, one of an earlier build has no use for it.
+				// Ignore errors: the notice is repeated, and older builds do not know the call.
 				_ = h.Calls.Call(ctx, s.ID, pathUnable, unableNotice{Reason: reason}, nil)
 			})
 		}
@@ -118,10 +118,10 @@ func (h *Health) tellUnable(ctx context.Context, reason string) {
 }
 
 func (h *Health) answerUnable(_ context.Context, peer string, body []byte) (any, error) {
-	var said unableNotice
-	if err := strictjson.Decode(body, &said); err != nil {
+	var msg unableNotice
+	if err := strictjson.Decode(body, &msg); err != nil {
 		return nil, model.Problemf(model.Malformed, "read why %s is unable: %w", peer, err)
 	}
-	h.notices.note(peer, said.Reason)
+	h.notices.note(peer, msg.Reason)
 	return struct{}{}, nil
 }

@@ -19,19 +19,19 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Path is where a member's API answers a Request.
+// Path is the API path for a Request.
 const Path = "/api/v3/system/consensus/enroll"
 
 const (
-	patience    = time.Minute            // for the member to join through to come up
-	pause       = 500 * time.Millisecond // between two attempts
-	answerLimit = 1 << 20                // bytes
+	enrolTimeout = time.Minute            // covers the startup of the member at the join URL
+	pause        = 500 * time.Millisecond // between attempts
+	answerLimit  = 1 << 20                // bytes
 )
 
-// Enrol sends the request to the API of the member to join through, once that has
-// shown that it is of the cluster which the token is for.
+// Enrol sends r to the API at the invitation's URL, after verifying that the server belongs to the token's
+// cluster.
 func Enrol(ctx context.Context, j Invitation, r Request, log *slog.Logger) (Answer, error) {
-	print, _, err := SplitToken(j.Token)
+	fingerprint, _, err := SplitToken(j.Token)
 	if err != nil {
 		return Answer{}, fmt.Errorf("join %s: %w", j.URL, err)
 	}
@@ -42,18 +42,18 @@ func Enrol(ctx context.Context, j Invitation, r Request, log *slog.Logger) (Answ
 	client := &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{
 		MinVersion:         tls.VersionTLS12,
 		NextProtos:         []string{pki.ProtocolCluster, "http/1.1"},
-		InsecureSkipVerify: true, // VerifyConnection does it, by fingerprint instead of known roots
-		VerifyConnection:   func(s tls.ConnectionState) error { return verify(s.PeerCertificates, print) },
+		InsecureSkipVerify: true, // VerifyConnection checks the CA's fingerprint instead
+		VerifyConnection:   func(s tls.ConnectionState) error { return verify(s.PeerCertificates, fingerprint) },
 	}}}
 	defer client.CloseIdleConnections()
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, enrolTimeout)
 	defer cancel()
 	for {
 		answer, err := post(ctx, client, to, r)
 		if err == nil {
-			return answer, check(answer, r.ID, print)
+			return answer, check(answer, r.ID, fingerprint)
 		}
-		if !worthWaiting(err) {
+		if !retryable(err) {
 			return Answer{}, fmt.Errorf("join %s: %w", j.URL, err)
 		}
 		log.Warn("waiting for the member at the join URL", "url", j.URL, "error", err)
@@ -70,25 +70,25 @@ var (
 	errClock        = errors.New("its certificate is not valid by the clock of this machine: compare the clocks of both machines, and set the one that is wrong")
 )
 
-// verify returns why a member's API is not shown the token.
-func verify(chain []*x509.Certificate, print string) error {
-	err := pki.VerifyFingerprint(chain, print)
+// verify returns an error if the server must not be sent the token.
+func verify(chain []*x509.Certificate, fingerprint string) error {
+	err := pki.VerifyFingerprint(chain, fingerprint)
 	var invalid x509.CertificateInvalidError
 	switch {
 	case err == nil:
 		return nil
-	case errors.As(err, &invalid) && invalid.Reason == x509.Expired: // or of a time to come
+	case errors.As(err, &invalid) && invalid.Reason == x509.Expired: // also covers "not yet valid"
 		return fmt.Errorf("%w (%s)", errClock, invalid.Detail)
 	}
 	return errWrongCluster
 }
 
-func worthWaiting(err error) bool {
+func retryable(err error) bool {
 	return !errors.Is(err, errWrongCluster) && !errors.Is(err, errClock) && !Refused(err)
 }
 
-// Refused reports whether err is the word of a member that does not take the joiner:
-// asking again, or another one, will not help.
+// Refused reports whether err is a final refusal of the joiner. Retrying, even with another member, will not
+// help.
 func Refused(err error) bool {
 	kind := model.KindOf(err)
 	return kind != "" && kind != model.Unavailable
@@ -119,7 +119,8 @@ func post(ctx context.Context, client *http.Client, to string, r Request) (answe
 	return answer, json.Unmarshal(raw, &answer)
 }
 
-// refusal makes an error of the API's, one to wait out or one to believe.
+// refusal converts an API error response to a Problem: Unavailable if a retry may help, and Refused
+// otherwise.
 func refusal(status int, raw []byte) error {
 	kind := model.Refused
 	if status >= http.StatusInternalServerError || status == http.StatusTooManyRequests {
@@ -132,9 +133,9 @@ func refusal(status int, raw []byte) error {
 	return &model.Problem{Kind: kind, Messages: e.Messages}
 }
 
-// check refuses an answer that is not what the token promised.
-func check(a Answer, id, print string) error {
-	if got, err := pki.Fingerprint([]byte(a.CA)); err != nil || got != print {
+// check verifies that an answer matches the token's CA and this member's ID.
+func check(a Answer, id, fingerprint string) error {
+	if got, err := pki.Fingerprint([]byte(a.CA)); err != nil || got != fingerprint {
 		return fmt.Errorf("join: the answer's CA: %w", errWrongCluster)
 	}
 	if a.Certificate == "" && len(a.Peers) > 0 && !slices.ContainsFunc(a.Peers, func(p Peer) bool { return p.Key == "" }) {

@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// The clock of a new machine may never have been set. Its operator would look for another token.
-func TestAJoinerWithAWrongClockIsNotToldThatItsTokenIsWrong(t *testing.T) {
+// A new machine's clock may be unset. The error must point to the clock, not to the token.
+func TestEnrol_WrongClock(t *testing.T) {
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -21,7 +21,7 @@ func TestAJoinerWithAWrongClockIsNotToldThatItsTokenIsWrong(t *testing.T) {
 		}
 	}
 	const day = 24 * time.Hour
-	for off, says := range map[time.Duration]string{0: "does not belong to the cluster of the join token", 200 * day: "by the clock of this machine", -200 * day: "by the clock of this machine"} {
+	for off, wantErr := range map[time.Duration]string{0: "does not belong to the cluster of the join token", 200 * day: "by the clock of this machine", -200 * day: "by the clock of this machine"} {
 		cert, key, err := pki.NewCA("theirs")
 		must(err)
 		keys, err := pki.OpenKeys(t.TempDir())
@@ -32,17 +32,17 @@ func TestAJoinerWithAWrongClockIsNotToldThatItsTokenIsWrong(t *testing.T) {
 		api.TLS = &tls.Config{GetCertificate: keys.ServerCertificate}
 		api.StartTLS()
 		defer api.Close()
-		api.TLS.Certificates = nil // httptest adds one of its own, which crypto/tls would prefer
+		api.TLS.Certificates = nil // httptest adds its own certificate, which crypto/tls would prefer
 
-		print, err := pki.Fingerprint(cert)
+		fingerprint, err := pki.Fingerprint(cert)
 		must(err)
 		if off == 0 {
-			print = strings.Repeat("0a", 32)
+			fingerprint = strings.Repeat("0a", 32)
 		}
-		token, _ := NewToken(print)
+		token, _ := NewToken(fingerprint)
 		_, err = Enrol(t.Context(), Invitation{URL: api.URL, Token: token}, Request{}, slog.New(slog.DiscardHandler))
-		if err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("its clock is off by %s: %v", off, err)
+		if err == nil || !strings.Contains(err.Error(), wantErr) {
+			t.Errorf("clock off by %s: %v", off, err)
 		}
 	}
 }

@@ -17,10 +17,10 @@ func FuzzJoinToken(f *testing.F) {
 			return
 		}
 		if raw, err := hex.DecodeString(fingerprint); err != nil || len(raw) != 32 || secret == "" {
-			t.Errorf("its fingerprint is %q, its secret %q", fingerprint, secret)
+			t.Errorf("got fingerprint %q, secret %q", fingerprint, secret)
 		}
 		if again := fingerprint + "." + secret; again != token {
-			t.Errorf("put together again it is %q", again)
+			t.Errorf("the parts rejoin to %q", again)
 		}
 	})
 }

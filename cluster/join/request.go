@@ -6,7 +6,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Request is what a joiner says of itself, over HTTPS, to any member.
+// Request is a joiner's enrolment request, sent over HTTPS to any member.
 type Request struct {
 	Token       string
 	ID          string
@@ -17,17 +17,17 @@ type Request struct {
 	Image       string
 	Platform    string
 	Incarnation string
-	Observer    bool   // it wants no vote
-	CSR         string // PEM; only the key in it counts
+	Observer    bool   // join without a vote
+	CSR         string // PEM; only its public key is used
 }
 
-// Answer is what makes a joiner able to speak to the members.
+// Answer holds the credentials and addresses that a joiner needs to contact the members.
 type Answer struct {
-	CA          string // PEM: that of the API
-	Certificate string // PEM; "" is that the members know each other by their keys
+	CA          string // the API CA, PEM
+	Certificate string // PEM; empty if members authenticate by their recorded keys
 	ClusterID   string
 	Peers       []Peer
-	Level       int `json:",omitempty"` // protocol level of the cluster; 0: the member does not say
+	Level       int `json:",omitempty"` // the cluster's protocol level; 0 if not reported
 }
 
 // Peer is a member to ask for admission.
@@ -37,14 +37,13 @@ type Peer struct {
 	Key  string `json:",omitempty"` // its public key
 }
 
-// NewRequest is the request of a member.
+// NewRequest returns the enrolment request for m.
 func NewRequest(m model.Member, token string, csr []byte) Request {
 	return Request{Token: token, ID: m.ID, Name: m.Name, API: m.API, Raft: m.Raft, Version: m.Version,
 		Image: m.Image, Platform: m.Platform, Incarnation: m.Incarnation, Observer: m.Observer, CSR: string(csr)}
 }
 
-// Check refuses a request that nobody can be enrolled with. The id goes into a certificate:
-// it must not look like a host.
+// Check validates the request. The ID goes into a certificate, so it must not look like a host name.
 func (r Request) Check() error {
 	if r.ID == "" || r.Name == "" || r.API == "" || r.Raft == "" || r.Incarnation == "" {
 		return model.Problemf(model.Malformed, "join: ID, Name, API, Raft and Incarnation are needed")
@@ -58,7 +57,7 @@ func (r Request) Check() error {
 	return nil
 }
 
-// Member is the joiner as the records would have it.
+// Member returns the joiner's member record.
 func (r Request) Member() model.Member {
 	return model.Member{ID: r.ID, Name: r.Name, API: r.API, Raft: r.Raft, Version: r.Version,
 		Image: r.Image, Platform: r.Platform, Incarnation: r.Incarnation, Observer: r.Observer}

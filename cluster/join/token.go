@@ -10,13 +10,13 @@ import (
 	"strings"
 )
 
-// Invitation says where and with what to ask for membership.
+// Invitation holds the URL and token for joining a cluster.
 type Invitation struct {
 	URL   string // API of any member
-	Token string // as NewToken made it
+	Token string // from NewToken
 }
 
-// Check fails when nothing can be joined with j, whatever the cluster says.
+// Check validates the format of the URL and the token.
 func (j Invitation) Check() error {
 	to, err := url.Parse(j.URL)
 	if err != nil {
@@ -29,14 +29,14 @@ func (j Invitation) Check() error {
 	return err
 }
 
-// NewToken makes a token for the cluster whose CA has a fingerprint. The cluster keeps
-// the hash of its secret only.
+// NewToken creates a token for the cluster whose CA has the given fingerprint. The cluster stores only the
+// hash of its secret.
 func NewToken(fingerprint string) (token, hash string) {
 	secret := rand.Text()
 	return fingerprint + "." + secret, HashSecret(secret)
 }
 
-// SplitToken takes a join token apart: the CA's fingerprint and the secret.
+// SplitToken splits a join token into the CA's fingerprint and the secret.
 func SplitToken(token string) (fingerprint, secret string, err error) {
 	if token == "" {
 		return "", "", errors.New("there is no join token: get one with `theseus system ha join-token`, and give it with --join-token or --join-token-file")
@@ -48,7 +48,7 @@ func SplitToken(token string) (fingerprint, secret string, err error) {
 	return fingerprint, secret, nil
 }
 
-// HashSecret is what a cluster knows the secret of a token by.
+// HashSecret returns the hash under which the cluster stores a token's secret.
 func HashSecret(secret string) string {
 	sum := sha256.Sum256([]byte(secret))
 	return hex.EncodeToString(sum[:])

@@ -5,21 +5,21 @@ import (
 	"testing"
 )
 
-func TestATokenNamesItsClusterAndIsKnownByAHash(t *testing.T) {
-	print := strings.Repeat("ab", 32)
-	token, hash := NewToken(print)
+func TestToken_RoundTrip(t *testing.T) {
+	fingerprint := strings.Repeat("ab", 32)
+	token, hash := NewToken(fingerprint)
 	got, secret, err := SplitToken(token)
-	if err != nil || got != print || HashSecret(secret) != hash {
-		t.Errorf("%s is of %s, %s: %v", token, got, secret, err)
+	if err != nil || got != fingerprint || HashSecret(secret) != hash {
+		t.Errorf("SplitToken(%s) = %s, %s, %v", token, got, secret, err)
 	}
 	if strings.Contains(token, hash) {
-		t.Error("the token holds what the cluster keeps")
+		t.Error("the token contains the stored hash")
 	}
 }
 
-func TestAnInvitationThatCannotWorkIsRefusedBeforeAnybodyIsAsked(t *testing.T) {
+func TestInvitationCheck_Invalid(t *testing.T) {
 	good, _ := NewToken(strings.Repeat("ab", 32))
-	for _, c := range []struct{ url, token, says string }{
+	for _, c := range []struct{ url, token, wantErr string }{
 		{"https://first:8092", good, ""},
 		{"http://first:8092", good, "is not the address of a member's API"},
 		{"first:8092", good, "is not the address of a member's API"},
@@ -29,7 +29,7 @@ func TestAnInvitationThatCannotWorkIsRefusedBeforeAnybodyIsAsked(t *testing.T) {
 		{"https://first:8092", good[:65], "this is not a join token"},
 	} {
 		err := Invitation{URL: c.url, Token: c.token}.Check()
-		if (err != nil) != (c.says != "") || err != nil && !strings.Contains(err.Error(), c.says) {
+		if (err != nil) != (c.wantErr != "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {
 			t.Errorf("%s with %s: %v", c.url, c.token, err)
 		}
 	}

@@ -11,11 +11,10 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// add makes m a member, on the leader: first without a vote, until it has
-// caught up, so that it never holds up the cluster; an observer stays so. It may
-// be called again.
+// add makes m a member. It runs on the leader and is idempotent. The member gets its vote only after it has
+// caught up, so it never delays commits. An observer gets none.
 func (ms *Members) add(ctx context.Context, m model.Member) error {
-	release, err := ms.oneChange(ctx)
+	release, err := ms.lockChanges(ctx)
 	if err != nil {
 		return err
 	}
@@ -26,14 +25,14 @@ func (ms *Members) add(ctx context.Context, m model.Member) error {
 	if ms.isMember(m) {
 		return nil
 	}
-	if err := ms.welcome(ctx, m); err != nil {
+	if err := ms.checkJoiner(ctx, m); err != nil {
 		return err
 	}
 	if err := ms.Raft.Add(ctx, fmt.Sprintf("add %s without a vote", m.Name), consensus.Server{ID: m.ID, Address: m.Raft}); err != nil {
 		return err
 	}
 	if err := ms.Commits.AwaitMember(ctx, m.ID); err != nil {
-		return fmt.Errorf("wait until %s has caught up: %v", m.Name, err) // not the leader's failure to answer
+		return fmt.Errorf("wait until %s has caught up: %v", m.Name, err) // %v, so that this is not mistaken for an unreachable leader
 	}
 	if err := ms.PutOnRecord(ctx, m); err != nil {
 		return err
@@ -50,23 +49,23 @@ func (ms *Members) add(ctx context.Context, m model.Member) error {
 	return nil
 }
 
-// welcome is why m cannot become a member, or nil. What it was told when it
-// enrolled may have been long ago.
-func (ms *Members) welcome(ctx context.Context, m model.Member) error {
+// checkJoiner returns an error if m cannot join. It repeats the checks of the enrolment, which may have been
+// long ago.
+func (ms *Members) checkJoiner(ctx context.Context, m model.Member) error {
 	var record model.Cluster
 	err := ms.Store.View(func(v *fsm.View) (err error) {
 		if record, err = v.Cluster(); err != nil {
 			return err
 		}
-		return errors.Join(frozenFor(v, m), taken(v, m), ms.enrolled(v, m, record), ms.suits(m, record))
+		return errors.Join(frozenFor(v, m), checkUnique(v, m), ms.checkEnrolled(v, m, record), ms.checkVersion(m, record))
 	})
 	if err != nil {
 		return err
 	}
-	return ms.legible(ctx, m, record)
+	return ms.checkLevel(ctx, m, record)
 }
 
-// isMember reports whether m is one already, as it wants to be.
+// isMember reports whether m is already a member with the requested address and role.
 func (ms *Members) isMember(m model.Member) bool {
 	s, there := ms.Raft.Server(m.ID)
 	if !there || s.Address != m.Raft {
@@ -81,8 +80,8 @@ func (ms *Members) isMember(m model.Member) bool {
 	}) == nil
 }
 
-// PutOnRecord records a newcomer. An upgrade may have been started since it was
-// let in, and its plan is made: then it is taken out again and told why (S21).
+// PutOnRecord records a new member. If an upgrade has started in the meantime, its plan is fixed, so the
+// member is removed again and gets an error (S21).
 func (ms *Members) PutOnRecord(ctx context.Context, m model.Member) error {
 	a, err := ms.Commits.Propose(ctx, fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: m}))
 	if err == nil {
@@ -103,7 +102,7 @@ func (ms *Members) PutOnRecord(ctx context.Context, m model.Member) error {
 	return model.Problemf(model.Conflict, "join: an upgrade was in progress: try again")
 }
 
-// answerJoin passes a joiner's wish on to the leader.
+// answerJoin forwards a join request to the leader.
 func (ms *Members) answerJoin(ctx context.Context, peer string, body []byte) (any, error) {
 	m, err := readJoiner(body)
 	if err != nil {
@@ -112,7 +111,7 @@ func (ms *Members) answerJoin(ctx context.Context, peer string, body []byte) (an
 	if m.ID != peer {
 		return nil, model.Problemf(model.Forbidden, "join: %s asks for %s", peer, m.ID)
 	}
-	if err := ms.belongs(); err != nil {
+	if err := ms.checkSelfIsMember(); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, JoinLimit)
@@ -122,9 +121,9 @@ func (ms *Members) answerJoin(ctx context.Context, peer string, body []byte) (an
 	})
 }
 
-// belongs refuses for a member that is none, not yet or not any more: no leader listens to it, and
-// who joins would wait for that until it gives up.
-func (ms *Members) belongs() error {
+// checkSelfIsMember returns an error if this member has not joined yet or was removed. The leader would
+// reject its calls, and the joiner would wait until it timed out.
+func (ms *Members) checkSelfIsMember() error {
 	switch {
 	case len(ms.Raft.Servers()) == 0:
 		return model.Problemf(model.Unavailable, "join: %s has not joined yet itself: ask another member", ms.Self.Name)
@@ -143,7 +142,7 @@ func (ms *Members) answerAdd(ctx context.Context, _ string, body []byte) (any, e
 		return nil, ms.Raft.NotLeader()
 	}
 	if err = ms.add(ctx, m); err != nil && !ms.Raft.Leading() {
-		return nil, ms.Raft.NotLeader() // who leads now goes on, and has the last word on a refusal
+		return nil, ms.Raft.NotLeader() // the new leader retries, and decides whether to refuse
 	}
 	return struct{}{}, err
 }

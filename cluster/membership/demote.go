@@ -9,9 +9,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// answerDemote takes the vote of a member that has lost its log: it does not know whom it
-// voted for and what it told a leader to have. So the others take its vote back before it
-// takes part, and give it again when it has everything.
+// answerDemote removes the vote of a member that has lost its log, and with it the record of its votes and
+// acknowledgements. The member takes part in Raft only after that, and gets its vote back once it has caught
+// up.
 func (ms *Members) answerDemote(ctx context.Context, peer string, body []byte) (any, error) {
 	var r memberRequest
 	if err := strictjson.Decode(body, &r); err != nil {
@@ -23,16 +23,16 @@ func (ms *Members) answerDemote(ctx context.Context, peer string, body []byte) (
 	if ms.Raft.Leading() {
 		return struct{}{}, ms.demoteHere(ctx, r.Member)
 	}
-	// Of two voters both have all that is committed, and none leads without the
-	// other: this one has it still, and could not be elected. An observer does not
-	// know that: others may have got a vote while it was down.
+	// With two voters, both have every committed entry and no leader can be elected without both. So this
+	// voter still has the whole log, and no demotion is needed or possible. An observer cannot conclude that:
+	// voters may have been added while it was down.
 	if voters := ms.Raft.Voters(); len(voters) == 2 && slices.Contains(voters, r.Member) && slices.Contains(voters, ms.Self.ID) && r.Member != ms.Self.ID {
 		return struct{}{}, nil
 	}
 	if peer != r.Member {
 		return nil, ms.Raft.NotLeader()
 	}
-	if err := ms.belongs(); err != nil {
+	if err := ms.checkSelfIsMember(); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, ms.Router.Limit())
@@ -42,9 +42,9 @@ func (ms *Members) answerDemote(ctx context.Context, peer string, body []byte) (
 	})
 }
 
-// demoteHere takes a member's vote, on the leader, if it has one.
+// demoteHere removes a member's vote, if it has one. It runs on the leader.
 func (ms *Members) demoteHere(ctx context.Context, id string) error {
-	release, err := ms.oneChange(ctx)
+	release, err := ms.lockChanges(ctx)
 	if err != nil {
 		return err
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Enrol puts the key of a joiner with a valid token on record. It is not a member by that:
-// with its key it asks to be added. It may ask again. The refusals are Problems.
+// Enrol records the key of a joiner with a valid token. The joiner then uses that key to ask to be added.
+// Enrol is idempotent, and its refusals are Problems.
 func (ms *Members) Enrol(ctx context.Context, r join.Request) (join.Answer, error) {
 	if err := ms.Commits.ReadIndex(ctx); err != nil {
 		return join.Answer{}, err
@@ -31,12 +31,12 @@ func (ms *Members) Enrol(ctx context.Context, r join.Request) (join.Answer, erro
 		return join.Answer{}, err
 	}
 	ms.Log.Info("enrolled a new member", "member", r.Name, "id", r.ID, "raft", r.Raft)
-	return ms.introduction(r.ID, asked)
+	return ms.enrolAnswer(r.ID, asked)
 }
 
-// introduction is what a joiner needs to speak to the members: their keys, or, in a cluster
-// whose record has the key of its CA, a certificate of that.
-func (ms *Members) introduction(id string, asked pki.Request) (a join.Answer, err error) {
+// enrolAnswer returns the joiner's credentials: the members' keys or, if the cluster record still holds the
+// CA's key, a certificate from that CA.
+func (ms *Members) enrolAnswer(id string, asked pki.Request) (a join.Answer, err error) {
 	err = ms.Store.View(func(v *fsm.View) error {
 		record, err := v.Cluster()
 		if err != nil {
@@ -66,7 +66,7 @@ func (ms *Members) introduction(id string, asked pki.Request) (a join.Answer, er
 	return a, err
 }
 
-// admissible answers the cluster's record if r, who has a key, may join it now.
+// admissible checks that r may join with the given key, and returns the cluster record.
 func (ms *Members) admissible(r join.Request, key string) (record model.Cluster, err error) {
 	err = ms.Store.View(func(v *fsm.View) error {
 		if err := checkToken(v, r.Token, time.Now()); err != nil {
@@ -78,12 +78,12 @@ func (ms *Members) admissible(r join.Request, key string) (record model.Cluster,
 		if record, err = v.Cluster(); err != nil {
 			return err
 		}
-		return errors.Join(ms.notRemoved(r.ID), frozenFor(v, r.Member()), taken(v, r.Member()), itself(v, r.Member(), key, record), ms.suits(r.Member(), record))
+		return errors.Join(ms.notRemoved(r.ID), frozenFor(v, r.Member()), checkUnique(v, r.Member()), checkKey(v, r.Member(), key, record), ms.checkVersion(r.Member(), record))
 	})
 	return record, err
 }
 
-// notRemoved refuses the data directory of a member that was removed, whatever token it shows.
+// notRemoved refuses the ID of a removed member, even with a valid token.
 func (ms *Members) notRemoved(id string) error {
 	var removed *port.RemovedError
 	if errors.As(ms.Raft.Admit(id), &removed) {
@@ -92,8 +92,8 @@ func (ms *Members) notRemoved(id string) error {
 	return nil
 }
 
-// noteEnrolment has the cluster know whom it may add, once however often that one asks. One at an
-// earlier protocol level has a line in the audit trail only.
+// noteEnrolment records an enrolment, once even if the request is repeated. At an older protocol level it
+// only adds an audit entry.
 func (ms *Members) noteEnrolment(ctx context.Context, c model.Cluster, r join.Request, key string) error {
 	_, secret, err := join.SplitToken(r.Token)
 	if err != nil {
@@ -104,7 +104,7 @@ func (ms *Members) noteEnrolment(ctx context.Context, c model.Cluster, r join.Re
 		return ms.Commits.Note(ctx, model.AuditJoin, fmt.Sprintf("enrolled %s (%s) at %s", r.Name, r.ID, r.Raft))
 	}
 	err = ms.Store.View(func(v *fsm.View) error { return fsm.MayEnrol(v, e) })
-	if err == nil { // or it would be an entry in the log for nothing
+	if err == nil { // checked first, to avoid a useless log entry
 		var a fsm.Answer
 		a, err = ms.Commits.Propose(ctx, fsm.New(fsm.OpMemberEnrol, fsm.MemberEnrol{Enrolment: e}))
 		err = errors.Join(err, a.Err())
@@ -118,9 +118,8 @@ func (ms *Members) noteEnrolment(ctx context.Context, c model.Cluster, r join.Re
 	return err
 }
 
-// legible asks a joiner up to which protocol level it reads before it is sent
-// anything.
-func (ms *Members) legible(ctx context.Context, m model.Member, c model.Cluster) error {
+// checkLevel verifies that a joiner can read the cluster's protocol level, before it is sent any entries.
+func (ms *Members) checkLevel(ctx context.Context, m model.Member, c model.Cluster) error {
 	ms.Calls.Introduce(m.ID, m.Raft)
 	p, err := ms.Health.Ask(ctx, m.ID)
 	if err != nil {

@@ -10,8 +10,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Run removes the records of members that are gone, each time that this member begins to
-// lead, until ctx is over.
+// Run deletes the records of removed members whenever this member becomes the leader, until ctx is done.
 func (ms *Members) Run(ctx context.Context) {
 	for last := uint64(0); ; {
 		changed := ms.Raft.Leadership()
@@ -27,9 +26,8 @@ func (ms *Members) Run(ctx context.Context) {
 	}
 }
 
-// forgetGone removes the records of members that Raft's configuration does not
-// know: the leader before died in the middle of a removal, or the configuration
-// was replaced by a peers file.
+// forgetGone deletes the records of members that are not in Raft's configuration. They remain if the previous
+// leader died during a removal, or if a peers file replaced the configuration.
 func (ms *Members) forgetGone(ctx context.Context) {
 	var members []model.Member
 	err := ms.Store.View(func(v *fsm.View) (err error) {
@@ -40,7 +38,7 @@ func (ms *Members) forgetGone(ctx context.Context) {
 		ms.Log.Warn("could not look for members that were removed", "error", err)
 		return
 	}
-	servers := ms.Raft.Servers() // after the records: a newcomer is in the configuration first
+	servers := ms.Raft.Servers() // read after the records, because a joiner enters the configuration first
 	for _, m := range members {
 		if slices.ContainsFunc(servers, func(s consensus.Server) bool { return s.ID == m.ID }) {
 			continue
@@ -52,8 +50,8 @@ func (ms *Members) forgetGone(ctx context.Context) {
 	}
 }
 
-// forget removes a member's record. Nobody has removed one that a peers file leaves out: it
-// may have lost its log only, and is added again when it asks for that.
+// forget deletes a member's record. A member omitted from a peers file keeps its enrolment: it may only have
+// lost its log, and can ask to be added again.
 func (ms *Members) forget(ctx context.Context, m model.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, ms.Router.Limit())
 	defer cancel()
@@ -62,8 +60,8 @@ func (ms *Members) forget(ctx context.Context, m model.Member) error {
 		c, err := v.Cluster()
 		_, removal := v.Removal(m.ID)
 		e, enrolment := v.Enrolment(m.ID)
-		passing := errors.Is(enrolment, fsm.ErrNotFound) || e.Token != "" // that ends with the token
-		lost = errors.Is(removal, fsm.ErrNotFound) && passing && fsm.Gate(fsm.OpMemberEnrol, c) == nil
+		temporary := errors.Is(enrolment, fsm.ErrNotFound) || e.Token != "" // such an enrolment ends with its token
+		lost = errors.Is(removal, fsm.ErrNotFound) && temporary && fsm.Gate(fsm.OpMemberEnrol, c) == nil
 		key = e.Key
 		return err
 	})

@@ -8,16 +8,16 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// handOverTries bounds how often leadership is passed on to reach its target.
+// handOverTries is the maximum number of transfers in one HandOver.
 const handOverTries = 3
 
-// HandOver moves leadership to a member, by id or name; to any other voter if to
-// is empty. That raft says a transfer is done means only that the old leader
-// has left, so it looks who leads and tries again. It may be called again.
+// HandOver transfers leadership to a member, by ID or name, or to any other voter if to is empty. Raft's
+// transfer guarantees only that the old leader stepped down, so HandOver checks the result and retries. It is
+// idempotent.
 func (ms *Members) HandOver(ctx context.Context, to string) error {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
-	if err := ms.Commits.ReadIndex(ctx); err != nil { // this member may not know yet who has a vote
+	if err := ms.Commits.ReadIndex(ctx); err != nil { // the local list of voters may be stale
 		return err
 	}
 	to, err := ms.candidate(to)
@@ -61,7 +61,7 @@ func orAny(id string) string {
 	return id
 }
 
-// candidate is the id of a member that can lead, or "" for any.
+// candidate resolves a transfer target to a voter's ID. An empty target means any voter, and returns "".
 func (ms *Members) candidate(member string) (id string, err error) {
 	if member == "" {
 		if len(ms.Raft.Voters()) < 2 {
@@ -78,15 +78,14 @@ func (ms *Members) candidate(member string) (id string, err error) {
 	return id, nil
 }
 
-// transferRequest asks the leader to pass leadership on: to a member, or, when
-// to is empty, away from the one that led when it was first asked. Whoever leads
-// by the time a retry arrives has then nothing to do.
+// transferRequest asks for a leadership transfer to To or, if To is empty, away from From. From is the leader
+// at the first attempt, so a retry that reaches its successor does nothing.
 type transferRequest struct {
 	From string `json:"from"`
 	To   string `json:"to"`
 }
 
-// leaderAnswer says who leads.
+// leaderAnswer names the leader after a transfer.
 type leaderAnswer struct {
 	Leader string `json:"leader"`
 }
@@ -99,7 +98,7 @@ func (ms *Members) answerTransfer(ctx context.Context, _ string, body []byte) (a
 	return ms.transferHere(ctx, r)
 }
 
-// transferHere passes leadership on once, and answers who leads then.
+// transferHere makes one transfer attempt, and returns the resulting leader.
 func (ms *Members) transferHere(ctx context.Context, r transferRequest) (leaderAnswer, error) {
 	if !ms.Raft.Leading() {
 		return leaderAnswer{}, ms.Raft.NotLeader()

@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// The calls by which members are changed.
+// Paths of the membership calls.
 const (
 	pathTransfer = "/transfer"
 	pathJoin     = "/join"
@@ -27,7 +27,7 @@ const (
 // changeLimit bounds a change of membership or leadership.
 const changeLimit = 30 * time.Second
 
-// Config is what Members are made of.
+// Config holds the dependencies of Members.
 type Config struct {
 	Raft    *consensus.Raft
 	Calls   *port.Calls
@@ -36,22 +36,21 @@ type Config struct {
 	Commits *commit.Client
 	Store   *store.Store
 	Self    model.Member
-	// MayJoin is why a joiner of one version may not come to a cluster at another
-	// that is not newer, or nil; without it every one may.
+	// MayJoin, if set, can refuse a joiner whose version is not older than the cluster's.
 	MayJoin func(cluster, joiner string) error
-	// Entrust gives a newcomer, by its id, what only voters have, before it gets its vote.
+	// Entrust gives a joiner the voters' secrets before it gets its vote.
 	Entrust func(ctx context.Context, id string) error
 	Log     *slog.Logger
 }
 
-// Members is how one member changes who the members are and who of them leads, and does
-// as leader what others ask for.
+// Members changes the cluster's membership and leadership. On the leader it also serves the other members'
+// requests.
 type Members struct {
 	Config
-	changing chan struct{} // full while this member, as leader, adds or removes one
+	changing chan struct{} // semaphore, held while the leader adds or removes a member
 }
 
-// New registers the calls that other members and newcomers make.
+// New returns a Members and registers its call handlers.
 func New(c Config) *Members {
 	ms := &Members{Config: c, changing: make(chan struct{}, 1)}
 	c.Calls.Handle(pathTransfer, ms.answerTransfer)
@@ -62,8 +61,8 @@ func New(c Config) *Members {
 	return ms
 }
 
-// oneChange waits until no other change of membership is under way here.
-func (ms *Members) oneChange(ctx context.Context) (release func(), err error) {
+// lockChanges waits until no other membership change is running on this member.
+func (ms *Members) lockChanges(ctx context.Context) (release func(), err error) {
 	select {
 	case ms.changing <- struct{}{}:
 		return func() { <-ms.changing }, nil
@@ -77,7 +76,7 @@ func (ms *Members) resolve(member string) (id string, err error) {
 	if _, there := ms.Raft.Server(member); there {
 		return member, nil
 	}
-	if member == ms.Self.Name { // its record may not be here yet
+	if member == ms.Self.Name { // its record may not have arrived yet
 		return ms.Self.ID, nil
 	}
 	err = ms.Store.View(func(v *fsm.View) error {

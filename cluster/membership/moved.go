@@ -10,11 +10,10 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// TellAddress has the cluster look for this member at its address, if that is another
-// one than before. Until then the others cannot reach it. It returns when that is done,
-// or when ctx is over.
+// TellAddress updates this member's address in the configuration if it has changed. Until then the others
+// cannot reach it. It retries until it succeeds or ctx is done.
 func (ms *Members) TellAddress(ctx context.Context) {
-	told := ""
+	logged := ""
 	for ctx.Err() == nil {
 		s, there := ms.Raft.Server(ms.Self.ID)
 		if !there || s.Address == ms.Self.Raft {
@@ -25,10 +24,10 @@ func (ms *Members) TellAddress(ctx context.Context) {
 			ms.Log.Info("the address of this member has changed, and the cluster has recorded it", "from", s.Address, "to", ms.Self.Raft)
 			return
 		}
-		if text := err.Error(); text != told && ctx.Err() == nil && !ms.Health.Removed() {
+		if text := err.Error(); text != logged && ctx.Err() == nil && !ms.Health.Removed() {
 			ms.Log.Error("the address of this member has changed, and the other members still use the previous one; trying again. "+
 				"If it should not have changed, set --advertise to the host before", "from", s.Address, "to", ms.Self.Raft, "error", err)
-			told = text
+			logged = text
 		}
 		select {
 		case <-time.After(joinPause):
@@ -37,10 +36,10 @@ func (ms *Members) TellAddress(ctx context.Context) {
 	}
 }
 
-// moveLimit is how long one member may take, which may have to find the leader first.
+// moveLimit is the timeout per member asked, including its search for the leader.
 const moveLimit = 30 * time.Second
 
-// askToMove asks whoever leads; a member asked passes that on.
+// askToMove sends the new address to the leader, through any member.
 func (ms *Members) askToMove(ctx context.Context) error {
 	if ms.Raft.Leading() {
 		return ms.move(ctx, ms.Self)
@@ -60,14 +59,14 @@ func (ms *Members) askToMove(ctx context.Context) error {
 	return err
 }
 
-// move changes the address of a member, on the leader. That is no change of who the
-// members are, and is done while an upgrade works too.
+// move changes a member's address. It runs on the leader. The member set stays the same, so this is allowed
+// during an upgrade.
 func (ms *Members) move(ctx context.Context, m model.Member) error {
 	s, there := ms.Raft.Server(m.ID)
 	if !there || s.Address == m.Raft {
 		return nil
 	}
-	if err := ms.Store.View(func(v *fsm.View) error { return taken(v, m) }); err != nil {
+	if err := ms.Store.View(func(v *fsm.View) error { return checkUnique(v, m) }); err != nil {
 		return err
 	}
 	s.Address = m.Raft

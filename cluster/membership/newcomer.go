@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	// JoinLimit is how long a member may take from its certificate to its vote.
+	// JoinLimit is the timeout for a join, from enrolment to getting a vote.
 	JoinLimit = 10 * time.Minute
 	joinPause = 500 * time.Millisecond
 )
 
-// Newcomer is a member that has a certificate, and is yet to be added.
+// Newcomer is an enrolled member that has not been added yet.
 type Newcomer struct {
 	Self  model.Member
 	Disk  *consensus.Disk
@@ -26,7 +26,7 @@ type Newcomer struct {
 	Log   *slog.Logger
 }
 
-// Join has the members add this one, and returns when they have.
+// Join asks the peers to add this member, and waits until it is added.
 func (n Newcomer) Join(ctx context.Context, peers []join.Peer) error {
 	for _, p := range peers {
 		n.Calls.Introduce(p.ID, p.Raft)
@@ -39,8 +39,7 @@ func (n Newcomer) Join(ctx context.Context, peers []join.Peer) error {
 	return n.ask(ctx, peers, n.askToJoin)
 }
 
-// ask asks one member after the other until one has seen to it. A member that
-// refuses with a reason is believed.
+// ask tries the peers in turn until one succeeds or gives a final refusal.
 func (n Newcomer) ask(ctx context.Context, peers []join.Peer, question func(ctx context.Context, peer string) error) error {
 	none := errors.New("no member to ask")
 	last := none
@@ -54,7 +53,7 @@ func (n Newcomer) ask(ctx context.Context, peers []join.Peer, question func(ctx 
 				return err
 			}
 			n.Log.Warn("could not ask a member to be added", "member", p.ID, "error", err)
-			if last == none || ctx.Err() == nil { // what the end of ctx cut off says nothing new
+			if last == none || ctx.Err() == nil { // keep the earlier error instead of a cancellation
 				last = err
 			}
 		}
@@ -66,8 +65,8 @@ func (n Newcomer) ask(ctx context.Context, peers []join.Peer, question func(ctx 
 	}
 }
 
-// giveUpVote has the leader take the vote of this member, through any other. A
-// member of an earlier build does not know the question.
+// giveUpVote asks the leader, through peer, to remove this member's vote. Older builds do not know the call,
+// which is not an error.
 func (n Newcomer) giveUpVote(ctx context.Context, peer string) error {
 	err := n.Calls.Call(ctx, peer, pathDemote, memberRequest{Member: n.Self.ID}, nil)
 	if kind := model.KindOf(err); kind == model.NotFound || kind == model.Forbidden {

@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Remove takes a member out of the cluster, by id or name. Asked for the
-// leader, it hands over first. It may be called again.
+// Remove removes a member, by ID or name. If that is the leader, leadership is transferred first. Remove is
+// idempotent.
 func (ms *Members) Remove(ctx context.Context, member string) error {
 	id, err := ms.resolve(member)
 	if err != nil {
@@ -52,7 +52,7 @@ func (ms *Members) removeHere(ctx context.Context, id string) error {
 	if !ms.Raft.Leading() {
 		return ms.Raft.NotLeader()
 	}
-	release, err := ms.oneChange(ctx)
+	release, err := ms.lockChanges(ctx)
 	if err != nil {
 		return err
 	}
@@ -67,7 +67,7 @@ func (ms *Members) removeHere(ctx context.Context, id string) error {
 	if err := ms.Raft.Remove(ctx, "remove member "+id, id); err != nil {
 		return err
 	}
-	ms.tellRemoved(ctx, removed)
+	ms.notifyRemoved(ctx, removed)
 	if _, err := ms.Commits.Propose(ctx, fsm.New(fsm.OpMemberRemove, fsm.MemberRemove{ID: id})); err != nil {
 		return fmt.Errorf("forget member %s: %w", id, err)
 	}
@@ -75,9 +75,8 @@ func (ms *Members) removeHere(ctx context.Context, id string) error {
 	return nil
 }
 
-// revoke has the cluster remember that a member is removed, before it is: none is that
-// was removed and could come back, whoever leads next. What is on record of it counts
-// from when Raft's configuration is without it.
+// revoke records a removal before the configuration changes, so that a removed member cannot return even if
+// the leader fails in between. The record takes effect once the member has left Raft's configuration.
 func (ms *Members) revoke(ctx context.Context, id string) error {
 	record, err := consensus.Record(ms.Store)
 	if err != nil {
@@ -94,8 +93,8 @@ func (ms *Members) revoke(ctx context.Context, id string) error {
 	return nil
 }
 
-// Removable refuses what would end the cluster, or change who takes part in an
-// upgrade that is under way; a dead member can always go.
+// Removable returns an error if removing the member would lose the quorum, or would take a live member out of
+// a running upgrade.
 func (ms *Members) Removable(ctx context.Context, id string) error {
 	if id == ms.Self.ID {
 		return model.Problemf(model.Conflict, "remove member %s: it is the leader and there is no other to lead: to end a cluster, stop its last member and delete its data directory", ms.Self.Name)
@@ -120,9 +119,9 @@ func (ms *Members) Removable(ctx context.Context, id string) error {
 	return nil
 }
 
-// tellRemoved tells a member that it was removed: raft stops sending to it, and it
-// may never see the configuration without it. One that is dead is told nothing.
-func (ms *Members) tellRemoved(ctx context.Context, s consensus.Server) {
+// notifyRemoved notifies a member of its removal, if it is up. Raft stops replicating to it, so it may never
+// see the new configuration.
+func (ms *Members) notifyRemoved(ctx context.Context, s consensus.Server) {
 	ctx, cancel := context.WithTimeout(ctx, health.PingLimit)
 	defer cancel()
 	ms.Calls.Introduce(s.ID, s.Address)

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Frozen is why membership cannot change now, or nil (S21).
+// Frozen returns an error if an upgrade or rollback blocks membership changes (S21).
 func Frozen(v *fsm.View) error {
 	u, err := v.Upgrade()
 	if err != nil || u == nil || u.Phase.Status() != "working" && u.Rollback == "" {
@@ -24,8 +24,7 @@ func Frozen(v *fsm.View) error {
 		u.Archive.Version, u.Phase)
 }
 
-// frozenFor is Frozen for a newcomer: a member that comes back has its place in the
-// plan.
+// frozenFor is like Frozen, but allows a returning member, which is already in the upgrade's plan.
 func frozenFor(v *fsm.View, m model.Member) error {
 	if old, err := v.Member(m.ID); err == nil && old.Incarnation == m.Incarnation {
 		return nil
@@ -33,9 +32,8 @@ func frozenFor(v *fsm.View, m model.Member) error {
 	return Frozen(v)
 }
 
-// taken is why a newcomer cannot be what it says, or nil: another member has
-// its id, its name or one of its addresses.
-func taken(v *fsm.View, m model.Member) error {
+// checkUnique returns an error if another member has m's ID, name or one of its addresses.
+func checkUnique(v *fsm.View, m model.Member) error {
 	members, err := v.Members()
 	if err != nil {
 		return err
@@ -61,18 +59,18 @@ func taken(v *fsm.View, m model.Member) error {
 	return nil
 }
 
-// itself is why a joiner is not who it says, or nil. Anybody can read the id and the
-// incarnation of a member: it is the one that has its key.
-func itself(v *fsm.View, m model.Member, key string, c model.Cluster) error {
+// checkKey returns an error if a joiner uses a known ID with a different key. IDs and incarnations are
+// public, so only the key proves identity.
+func checkKey(v *fsm.View, m model.Member, key string, c model.Cluster) error {
 	if fsm.Gate(fsm.OpMemberEnrol, c) != nil {
 		return nil
 	}
-	member, stranger := v.Member(m.ID)
+	member, memberErr := v.Member(m.ID)
 	e, err := v.Enrolment(m.ID)
 	switch {
-	case stranger == nil && member.Incarnation != m.Incarnation: // taken says so
+	case memberErr == nil && member.Incarnation != m.Incarnation: // checkUnique reports this case
 		return nil
-	case errors.Is(err, fsm.ErrNotFound) && errors.Is(stranger, fsm.ErrNotFound):
+	case errors.Is(err, fsm.ErrNotFound) && errors.Is(memberErr, fsm.ErrNotFound):
 		return nil
 	case err != nil && !errors.Is(err, fsm.ErrNotFound):
 		return err
@@ -82,10 +80,9 @@ func itself(v *fsm.View, m model.Member, key string, c model.Cluster) error {
 	return model.Problemf(model.Conflict, "join: the id %s is that of a member with another key (tls/member.key in its data directory); if that is lost, remove the member with `theseus system ha remove %s`, and start this one with an empty data directory", m.ID, m.ID)
 }
 
-// enrolled is why m may not be added, or nil: it shows a certificate, and the cluster has
-// given it none to join with. That is how members come back that were removed at an
-// earlier protocol level, at which nobody remembers them.
-func (ms *Members) enrolled(v *fsm.View, m model.Member, c model.Cluster) error {
+// checkEnrolled returns an error if m has a certificate but no enrolment. This stops members that were
+// removed at an older protocol level, which did not record removals.
+func (ms *Members) checkEnrolled(v *fsm.View, m model.Member, c model.Cluster) error {
 	if _, there := ms.Raft.Server(m.ID); there || fsm.Gate(fsm.OpMemberEnrol, c) != nil {
 		return nil
 	}
@@ -96,12 +93,12 @@ func (ms *Members) enrolled(v *fsm.View, m model.Member, c model.Cluster) error 
 	if err != nil || e.Incarnation != m.Incarnation {
 		return model.Problemf(model.Refused, "join: %s is no member, and no join token was used for it: to join it needs an empty data directory and a join token", m.Name)
 	}
-	return inTime(v, e, time.Now())
+	return checkUnexpired(v, e, time.Now())
 }
 
-// inTime is why an enrolment is good no more, or nil: it is so for as long as its token. A
-// member that Raft's configuration does not know was left out by a peers file, and may come back.
-func inTime(v *fsm.View, e model.Enrolment, now time.Time) error {
+// checkUnexpired returns an error if an enrolment's token has expired or was revoked. A recorded member that
+// a peers file omitted may still return.
+func checkUnexpired(v *fsm.View, e model.Enrolment, now time.Time) error {
 	if e.Token == "" {
 		return nil
 	}
@@ -109,14 +106,14 @@ func inTime(v *fsm.View, e model.Enrolment, now time.Time) error {
 		return err
 	}
 	tokens, err := v.JoinTokens()
-	if err != nil || good(tokens, e.Token, now) {
+	if err != nil || hasValidToken(tokens, e.Token, now) {
 		return err
 	}
 	return model.Problemf(model.Refused, "join: the join token that was used for %s has expired or was revoked: to join it needs an empty data directory and another one", e.Name)
 }
 
-// suits is why the version of a joiner does not go with the cluster's, or nil.
-func (ms *Members) suits(m model.Member, c model.Cluster) error {
+// checkVersion returns an error if a joiner's version is incompatible with the cluster's.
+func (ms *Members) checkVersion(m model.Member, c model.Cluster) error {
 	if err := tooOld(m, c); err != nil || ms.MayJoin == nil {
 		return err
 	}
@@ -126,7 +123,7 @@ func (ms *Members) suits(m model.Member, c model.Cluster) error {
 	return nil
 }
 
-// tooOld refuses a joiner that cannot read all that the cluster may write.
+// tooOld returns an error if a joiner is older than the cluster version, as it could not read every entry.
 func tooOld(m model.Member, c model.Cluster) error {
 	at, err := semver.NewVersion(m.Version)
 	if err != nil {

@@ -16,21 +16,21 @@ import (
 )
 
 const (
-	defaultTokenLife = time.Hour
-	longestTokenLife = model.LongestToken
+	defaultTokenTTL  = time.Hour
+	maxTokenTTL      = model.LongestToken
 	defaultTokenUses = 10
-	mostTokenUses    = 1000
+	maxTokenUses     = 1000
 )
 
-// NewJoinToken makes a token that lets so many members join until it expires; 0 are ten
-// members, and an hour. It holds the fingerprint of the API's CA, by which the joiner knows
-// whom to give it to, and a secret of which the cluster keeps only the hash.
+// NewJoinToken creates a token that allows uses joins within ttl. Zero selects the defaults: ten joins and
+// one hour. The token holds the API CA's fingerprint, with which the joiner verifies the server, and a secret
+// of which the cluster stores only the hash.
 func (ms *Members) NewJoinToken(ctx context.Context, ttl time.Duration, uses int) (token string, expires time.Time, err error) {
-	if ttl < 0 || ttl > longestTokenLife {
-		return "", expires, model.Problemf(model.Malformed, "make a join token: it cannot last %s: choose a ttl of up to %s", ttl, longestTokenLife)
+	if ttl < 0 || ttl > maxTokenTTL {
+		return "", expires, model.Problemf(model.Malformed, "make a join token: it cannot last %s: choose a ttl of up to %s", ttl, maxTokenTTL)
 	}
-	if uses < 0 || uses > mostTokenUses {
-		return "", expires, model.Problemf(model.Malformed, "make a join token: it cannot be good for %d members: choose uses of 1 to %d", uses, mostTokenUses)
+	if uses < 0 || uses > maxTokenUses {
+		return "", expires, model.Problemf(model.Malformed, "make a join token: it cannot be good for %d members: choose uses of 1 to %d", uses, maxTokenUses)
 	}
 	var record model.Cluster
 	var cas model.Authorities
@@ -44,15 +44,15 @@ func (ms *Members) NewJoinToken(ctx context.Context, ttl time.Duration, uses int
 	if err != nil {
 		return "", expires, fmt.Errorf("make a join token: %w", err)
 	}
-	print, err := pki.Fingerprint(record.SigningCA(cas))
+	fingerprint, err := pki.Fingerprint(record.SigningCA(cas))
 	if err != nil {
 		return "", expires, fmt.Errorf("make a join token: %w", err)
 	}
-	token, hash := join.NewToken(print)
+	token, hash := join.NewToken(fingerprint)
 	now := time.Now().UTC()
-	expires = now.Add(cmp.Or(ttl, defaultTokenLife)).Truncate(time.Second)
-	t := model.JoinToken{Hash: hash, By: byWhom(ctx), Expires: expires.Format(time.RFC3339), Uses: uses}
-	commands, err := toInvite(record, t, now, len(cas.Retired))
+	expires = now.Add(cmp.Or(ttl, defaultTokenTTL)).Truncate(time.Second)
+	t := model.JoinToken{Hash: hash, By: actorName(ctx), Expires: expires.Format(time.RFC3339), Uses: uses}
+	commands, err := tokenCommands(record, t, now, len(cas.Retired))
 	if err != nil {
 		return "", expires, err
 	}
@@ -68,10 +68,10 @@ func (ms *Members) NewJoinToken(ctx context.Context, ttl time.Duration, uses int
 	return token, expires, nil
 }
 
-// toInvite are the commands that make a token in a cluster, and forget those that have
-// expired. With a token goes the key of who is on the way in with it, so that takes a while. At
-// the protocol level before, a token is good for any number of members.
-func toInvite(c model.Cluster, t model.JoinToken, now time.Time, retired int) ([]fsm.Command, error) {
+// tokenCommands returns the commands that create a token and prune expired ones. Pruning a token also deletes
+// its pending enrolments, so it is delayed by JoinLimit. At the older protocol level, a token's uses are
+// unlimited.
+func tokenCommands(c model.Cluster, t model.JoinToken, now time.Time, retired int) ([]fsm.Command, error) {
 	if fsm.Gate(fsm.OpInviteMake, c) == nil {
 		t.Uses = cmp.Or(t.Uses, defaultTokenUses)
 		return []fsm.Command{fsm.New(fsm.OpInviteMake, fsm.InviteMake{Token: t, Before: now.Add(-JoinLimit).Format(time.RFC3339), Retired: retired})}, nil
@@ -85,13 +85,12 @@ func toInvite(c model.Cluster, t model.JoinToken, now time.Time, retired int) ([
 	}, nil
 }
 
-func byWhom(ctx context.Context) string {
+func actorName(ctx context.Context) string {
 	a, _ := commit.ActorOf(ctx)
 	return a.By
 }
 
-// RevokeJoinToken ends a join token, by name, before it expires: also for whom it has enrolled
-// and who is no member yet.
+// RevokeJoinToken revokes a join token by name. Joiners that enrolled with it can no longer be added.
 func (ms *Members) RevokeJoinToken(ctx context.Context, name string) error {
 	var all []model.JoinToken
 	err := ms.Store.View(func(v *fsm.View) (err error) {
@@ -112,7 +111,7 @@ func (ms *Members) RevokeJoinToken(ctx context.Context, name string) error {
 	return nil
 }
 
-// checkToken refuses a join token that this cluster does not take now.
+// checkToken returns an error if a join token is unknown or has expired.
 func checkToken(v *fsm.View, token string, now time.Time) error {
 	refused := model.Problemf(model.Unauthorized, "join: the token is not one of this cluster, or has expired: get one with `theseus system ha join-token`")
 	_, secret, err := join.SplitToken(token)
@@ -123,14 +122,14 @@ func checkToken(v *fsm.View, token string, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	if !good(all, join.HashSecret(secret), now) {
+	if !hasValidToken(all, join.HashSecret(secret), now) {
 		return refused
 	}
 	return nil
 }
 
-// good reports whether one of the tokens has that hash, and has not expired.
-func good(all []model.JoinToken, hash string, now time.Time) bool {
+// hasValidToken reports whether an unexpired token has the given hash.
+func hasValidToken(all []model.JoinToken, hash string, now time.Time) bool {
 	return slices.ContainsFunc(all, func(t model.JoinToken) bool {
 		expires, err := time.Parse(time.RFC3339, t.Expires)
 		return t.Hash == hash && err == nil && !now.After(expires)

@@ -18,7 +18,7 @@ import (
 	"time"
 )
 
-// NewCA makes a certificate authority for a cluster, certificate and key as PEM.
+// NewCA creates a cluster's CA, and returns its certificate and key as PEM.
 func NewCA(clusterID string) (certPEM, keyPEM []byte, err error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -43,7 +43,7 @@ func NewCA(clusterID string) (certPEM, keyPEM []byte, err error) {
 	return encodeCert(der), keyPEM, err
 }
 
-// Fingerprint names a certificate (PEM) by the SHA-256 of its DER, in hex.
+// Fingerprint returns the hex SHA-256 of a PEM certificate's DER bytes.
 func Fingerprint(certPEM []byte) (string, error) {
 	cert, err := ParseCertificate(certPEM)
 	if err != nil {
@@ -52,7 +52,7 @@ func Fingerprint(certPEM []byte) (string, error) {
 	return fingerprint(cert), nil
 }
 
-// Fingerprints are those of certificates (PEM) that come one after the other.
+// Fingerprints returns the fingerprint of each certificate in a PEM bundle.
 func Fingerprints(certPEMs []byte) (all []string, err error) {
 	certs, err := parseAll(certPEMs)
 	for _, c := range certs {
@@ -84,8 +84,7 @@ func readAuthority(certPEM, keyPEM []byte) (authority, error) {
 	return authority{cert: cert, key: key}, nil
 }
 
-// issue signs a certificate for subject's public key. It takes the place of before,
-// which may be nil.
+// issue signs a certificate for a public key. before is the certificate that it replaces, or nil.
 func (a authority) issue(public any, s subject, now time.Time, before *x509.Certificate) ([]byte, error) {
 	from, to := validity(now, before)
 	template := &x509.Certificate{
@@ -135,7 +134,7 @@ func ParseCertificate(raw []byte) (*x509.Certificate, error) {
 	return x509.ParseCertificate(block.Bytes)
 }
 
-// parseAll reads at least one.
+// parseAll parses a PEM bundle of at least one certificate.
 func parseAll(raw []byte) (all []*x509.Certificate, err error) {
 	for {
 		cert, err := ParseCertificate(raw)
@@ -173,8 +172,8 @@ func decodeKey(raw []byte) (*ecdsa.PrivateKey, error) {
 	return ec, nil
 }
 
-// Purposed makes a key that a CA (PEM) certifies for one purpose, a URI: whoever knows the CA
-// can verify what is signed with it. It is kept nowhere. The chain begins with its certificate.
+// Purposed creates a key that a CA (PEM) certifies for one purpose, given as a URI. Anyone with the CA
+// certificate can verify its signatures. The key is not stored. The chain starts with the key's certificate.
 func Purposed(caPEM, keyPEM []byte, purpose string, now time.Time) (key crypto.Signer, chain []*x509.Certificate, err error) {
 	a, err := readAuthority(caPEM, keyPEM)
 	if err != nil {

@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// Clock is the time that a member goes by for certificates, and for what others propose.
+// Clock is the time that a member uses to check certificates and proposals.
 type Clock struct {
-	Wall func() time.Time // this machine's; nil: time.Now
+	Wall func() time.Time // the local clock; nil means time.Now
 
-	mu     sync.Mutex // held for what follows
-	theirs time.Time  // the others' at the moment asked; zero: this machine's clock is right
+	mu     sync.Mutex // guards the fields below
+	theirs time.Time  // the other members' time at asked; zero if the local clock is right
 	asked  time.Time
 }
 
-// Own is the time of this machine, right or wrong.
+// Own returns the local clock's time, even if it is wrong.
 func (c *Clock) Own() time.Time {
 	if c.Wall != nil {
 		return c.Wall()
@@ -22,7 +22,8 @@ func (c *Clock) Own() time.Time {
 	return time.Now()
 }
 
-// Now is the time to go by. It does not depend on this machine's clock while that is wrong: it may be set at any moment.
+// Now returns the time to use. While following the other members it ignores the wall clock, which may be
+// corrected at any moment.
 func (c *Clock) Now() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -32,14 +33,14 @@ func (c *Clock) Now() time.Time {
 	return c.theirs.Add(time.Since(c.asked))
 }
 
-// Following reports whether it goes by the time of others.
+// Following reports whether the clock uses the other members' time.
 func (c *Clock) Following() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return !c.theirs.IsZero()
 }
 
-// Follow has it go by the time of others, which is theirs now; by this machine's if that is zero.
+// Follow sets the clock to the other members' current time. The zero time switches back to the local clock.
 func (c *Clock) Follow(theirs time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

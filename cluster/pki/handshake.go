@@ -13,8 +13,8 @@ import (
 // HandshakeLimit bounds a handshake, on either side.
 const HandshakeLimit = 5 * time.Second
 
-// Accept shakes hands with a client on the member-to-member port and returns
-// who it is. Whom admit refuses gets no further than that.
+// Accept performs the server handshake on the member port, and returns the client's identity. The handshake
+// fails if admit returns an error.
 func (k *Keys) Accept(ctx context.Context, raw net.Conn, admit func(Peer) error, protocols ...string) (c *tls.Conn, peer Peer, err error) {
 	t, err := k.trust()
 	if err != nil {
@@ -22,7 +22,7 @@ func (k *Keys) Accept(ctx context.Context, raw net.Conn, admit func(Peer) error,
 	}
 	c = tls.Server(raw, &tls.Config{
 		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{t.member},
-		ClientAuth: tls.RequireAnyClientCert, // VerifyConnection says whose it is
+		ClientAuth: tls.RequireAnyClientCert, // VerifyConnection identifies the client
 		NextProtos: protocols, SessionTicketsDisabled: true,
 		VerifyConnection: func(s tls.ConnectionState) (err error) {
 			if peer.Protocol = s.NegotiatedProtocol; peer.Protocol == "" {
@@ -42,14 +42,13 @@ func (k *Keys) Accept(ctx context.Context, raw net.Conn, admit func(Peer) error,
 
 func (k *Keys) now(*x509.Certificate) time.Time { return k.Clock.Now() }
 
-// Dial connects to a member. Its certificate says which one it is: want, if
-// that is not empty. The address is not looked for in the certificate, since
-// addresses move and ids do not.
+// Dial connects to a member. Unless want is empty, the certificate must carry that member ID. The address is
+// not checked against the certificate, because addresses can change.
 func (k *Keys) Dial(ctx context.Context, address, protocol, want string) (net.Conn, error) {
 	return k.DialAt(ctx, address, protocol, want, k.now)
 }
 
-// DialAt checks the member's certificate as of a time that depends on it.
+// DialAt is like Dial, but verifies the certificate as of the time that at returns for it.
 func (k *Keys) DialAt(ctx context.Context, address, protocol, want string, at func(*x509.Certificate) time.Time) (net.Conn, error) {
 	t, err := k.trust()
 	if err != nil {
@@ -64,7 +63,7 @@ func (k *Keys) DialAt(ctx context.Context, address, protocol, want string, at fu
 	c := tls.Client(raw, &tls.Config{
 		MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{t.member},
 		NextProtos: []string{protocol}, ClientSessionCache: nil,
-		InsecureSkipVerify: true, // VerifyConnection does it, by id instead of host name
+		InsecureSkipVerify: true, // VerifyConnection checks the member ID instead of a host name
 		VerifyConnection: func(s tls.ConnectionState) error {
 			id, stranger, err := k.identify(s.PeerCertificates, t.roots, x509.ExtKeyUsageServerAuth, at)
 			switch {
@@ -85,8 +84,7 @@ func (k *Keys) DialAt(ctx context.Context, address, protocol, want string, at fu
 	return c, nil
 }
 
-// verifyChain checks that a certificate is signed, through the chain that came with
-// it, by one of roots, and holds at a time.
+// verifyChain checks that chain leads to one of roots and is valid at the given time.
 func verifyChain(chain []*x509.Certificate, roots *x509.CertPool, as x509.ExtKeyUsage, at func(*x509.Certificate) time.Time) error {
 	if len(chain) == 0 {
 		return errors.New("the server sent no certificate")
@@ -100,10 +98,9 @@ func verifyChain(chain []*x509.Certificate, roots *x509.CertPool, as x509.ExtKey
 	return err
 }
 
-// VerifyFingerprint checks that the chain of an API server leads to the CA of that
-// fingerprint. A certificate for the member port is none of an API server: every joiner
-// has one before it is a member.
-func VerifyFingerprint(chain []*x509.Certificate, print string) error {
+// VerifyFingerprint checks that an API server's chain leads to the CA with the given fingerprint. It rejects
+// member-port certificates, because every joiner gets one before it is a member.
+func VerifyFingerprint(chain []*x509.Certificate, wantFingerprint string) error {
 	if len(chain) > 0 {
 		if id, err := MemberID(chain[0]); err == nil {
 			return fmt.Errorf("this is the certificate of member %s for the member port", id)
@@ -111,7 +108,7 @@ func VerifyFingerprint(chain []*x509.Certificate, print string) error {
 	}
 	roots := x509.NewCertPool()
 	for _, c := range chain {
-		if c.IsCA && fingerprint(c) == print {
+		if c.IsCA && fingerprint(c) == wantFingerprint {
 			roots.AddCert(c)
 		}
 	}

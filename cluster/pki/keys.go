@@ -19,29 +19,29 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Keys are a member's certificates and their keys, in <data>/tls. They can be
-// opened before anything else, so that the API serves while the rest opens.
+// Keys holds a member's certificates and private keys, stored in <data>/tls. It can be opened first, so that
+// the API serves while the rest of the member starts.
 type Keys struct {
-	Clock Clock // the time that certificates are checked and renewed by
-	Known Known // whose keys are on record; nil: nobody's. It is set before members connect
+	Clock Clock // for checking and renewing certificates
+	Known Known // looks up recorded keys; may be nil; set it before members connect
 
 	dir string
 
-	// mu is held to read or change what follows; files are written under it too.
+	// mu guards the fields below and writes to the files.
 	mu     sync.Mutex
-	cas    []*x509.Certificate // that API clients trust; the first one signs
-	member *tls.Certificate    // towards members
-	server *tls.Certificate    // of the API; its chain ends with the CA
+	cas    []*x509.Certificate // trusted by API clients; the first one signs
+	member *tls.Certificate    // for the member port
+	server *tls.Certificate    // for the API; its chain ends with the CA
 	served chan struct{}       // closed once there is a server certificate
-	byKey  bool                // members know each other by their keys: that towards members has no end
+	byKey  bool                // members authenticate by key, so the member certificate's expiry is ignored
 
-	vouched map[string]string // public keys by id that are not on record here yet
+	vouched map[string]string // public keys, by ID, that are not in the local records yet
 }
 
-// OpenKeys reads the certificates of a data directory, as far as there are any.
+// OpenKeys loads the certificates in a data directory, if there are any.
 func OpenKeys(dataDir string) (*Keys, error) {
 	k := &Keys{dir: filepath.Join(dataDir, "tls"), served: make(chan struct{})}
-	if k.Used() { // what is in the directory came after it was synced
+	if k.Used() { // the directory was synced before ca.pem was written
 		return k, k.load()
 	}
 	if err := os.MkdirAll(k.dir, 0o755); err != nil {
@@ -55,10 +55,10 @@ func OpenKeys(dataDir string) (*Keys, error) {
 
 func (k *Keys) path(name string) string { return filepath.Join(k.dir, name) }
 
-// CAFile is where the certificates are that API clients trust, once there are any.
+// CAFile returns the path of the CA bundle for API clients. The file may not exist yet.
 func (k *Keys) CAFile() string { return k.path("ca.pem") }
 
-// Used reports whether this member ever was in a cluster: its CA is known then.
+// Used reports whether this member has ever been in a cluster, that is, whether CAFile exists.
 func (k *Keys) Used() bool {
 	_, err := os.Stat(k.CAFile())
 	return err == nil
@@ -96,7 +96,7 @@ func (k *Keys) loadPair(name string) (*tls.Certificate, error) {
 	return &pair, nil
 }
 
-// serve makes c the certificate of the API; k.mu is held, or k is not shared yet.
+// serve sets the API certificate. k.mu must be held, unless k is not shared yet.
 func (k *Keys) serve(c *tls.Certificate) {
 	if k.server == nil {
 		close(k.served)
@@ -104,8 +104,8 @@ func (k *Keys) serve(c *tls.Certificate) {
 	k.server = c
 }
 
-// ServerCertificate is for the API's tls.Config. At a member's very first start
-// it waits, as long as the handshake may take, until there is one.
+// ServerCertificate is the GetCertificate callback for the API. At a member's first start it waits for a
+// certificate, until the handshake's context is done.
 func (k *Keys) ServerCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	if !k.Serving() && k.AwaitServing(hello.Context()) != nil {
 		return nil, errors.New("this member has no certificate yet: it is starting")
@@ -125,7 +125,7 @@ func (k *Keys) Serving() bool {
 	}
 }
 
-// AwaitServing returns when the API has a certificate, or ctx is over.
+// AwaitServing waits until the API has a certificate or ctx is done.
 func (k *Keys) AwaitServing(ctx context.Context) error {
 	select {
 	case <-k.served:
@@ -135,7 +135,7 @@ func (k *Keys) AwaitServing(ctx context.Context) error {
 	}
 }
 
-// trust is what a connection between members is checked with.
+// trust holds the roots and the certificate for connections between members.
 type trust struct {
 	roots  *x509.CertPool
 	member tls.Certificate
@@ -154,8 +154,8 @@ func (k *Keys) trust() (trust, error) {
 	return trust{roots: roots, member: *k.member}, nil
 }
 
-// key is the private key of that name, made at first use. It stays when the
-// certificate is renewed, so that the two files can never disagree.
+// key returns the named private key, creating it at first use. Renewals keep the key, so the key and
+// certificate files always match.
 func (k *Keys) key(name string) (*ecdsa.PrivateKey, error) {
 	path := k.path(name + ".key")
 	raw, err := os.ReadFile(path)
@@ -179,7 +179,7 @@ func (k *Keys) key(name string) (*ecdsa.PrivateKey, error) {
 	return key, durable.WriteBytes(path, 0o600, raw)
 }
 
-// Request asks for this member's certificate (a CSR, as PEM), with its private key.
+// Request returns a PEM certificate request for this member's key.
 func (k *Keys) Request(id string) ([]byte, error) {
 	key, err := k.key("member")
 	if err != nil {
@@ -188,7 +188,7 @@ func (k *Keys) Request(id string) ([]byte, error) {
 	return request(key, memberSubject(id))
 }
 
-// MemberKey is the public key that this member's certificate is for, or "".
+// MemberKey returns the public key of this member's certificate, or "".
 func (k *Keys) MemberKey() string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -198,7 +198,7 @@ func (k *Keys) MemberKey() string {
 	return publicKey(k.member.Leaf.RawSubjectPublicKeyInfo)
 }
 
-// Adopt takes the CA and the member certificate that an enrolment answered.
+// Adopt stores the CA and the member certificate from an enrolment.
 func (k *Keys) Adopt(caPEM, memberPEM []byte) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -211,13 +211,14 @@ func (k *Keys) Adopt(caPEM, memberPEM []byte) error {
 	return k.load()
 }
 
-// Renew issues what is missing, no longer fits, or is due, in a cluster of protocol level 5,
-// whose record has the CA's key. It may be called again at any time.
+// Renew issues certificates that are missing, mismatched or due. It is for clusters at protocol level 5,
+// whose record holds the CA's key. It is idempotent.
 func (k *Keys) Renew(c model.Cluster, self model.Member, hosts []string, now time.Time) error {
 	return k.issue(c, self, hosts, now, func(c *x509.Certificate) bool { return due(c, now) })
 }
 
-// Complete leaves what is due as it is: it is renewed once the others were asked for the time.
+// Complete is like Renew, but does not renew certificates that are due. That waits until the clock has been
+// compared with the other members'.
 func (k *Keys) Complete(c model.Cluster, self model.Member, hosts []string) error {
 	return k.issue(c, self, hosts, k.Clock.Now(), func(*x509.Certificate) bool { return false })
 }
@@ -235,14 +236,14 @@ func (k *Keys) issue(c model.Cluster, self model.Member, hosts []string, now tim
 		}
 		k.cas = []*x509.Certificate{a.cert}
 	}
-	if s := memberSubject(self.ID); !a.stands(k.member, s) || due(k.member.Leaf) {
+	if s := memberSubject(self.ID); !a.issuedFor(k.member, s) || due(k.member.Leaf) {
 		member, err := k.reissue("member", a, s, now, k.member)
 		if err != nil {
 			return err
 		}
 		k.member = member
 	}
-	if s := serverSubject(self.Name, hosts); !a.stands(k.server, s) || due(k.server.Leaf) {
+	if s := serverSubject(self.Name, hosts); !a.issuedFor(k.server, s) || due(k.server.Leaf) {
 		server, err := k.reissue("server", a, s, now, k.server)
 		if err != nil {
 			return err
@@ -252,8 +253,8 @@ func (k *Keys) issue(c model.Cluster, self model.Member, hosts []string, now tim
 	return nil
 }
 
-// stands reports whether c is of this authority and serves for s.
-func (a authority) stands(c *tls.Certificate, s subject) bool {
+// issuedFor reports whether a has signed c and c matches s.
+func (a authority) issuedFor(c *tls.Certificate, s subject) bool {
 	return c != nil && c.Leaf.CheckSignatureFrom(a.cert) == nil && s.fits(c.Leaf)
 }
 

@@ -18,7 +18,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func TestCertificatesAreRenewedWhenTheyMustAndOnlyThen(t *testing.T) {
+func TestRenew_OnlyWhenNeeded(t *testing.T) {
 	dir := t.TempDir()
 	k, err := OpenKeys(dir)
 	must(t, err)
@@ -37,7 +37,7 @@ func TestCertificatesAreRenewedWhenTheyMustAndOnlyThen(t *testing.T) {
 		t.Error("renewed with more than a third of its life left")
 	}
 	if k, err = OpenKeys(dir); err != nil || serial() != first {
-		t.Errorf("other certificates after opening again: %v", err)
+		t.Errorf("the certificates changed after reopening: %v", err)
 	}
 	renew([]string{"a", "127.0.0.1"}, now.Add(61*24*time.Hour))
 	second := serial()
@@ -64,8 +64,8 @@ func TestCertificatesAreRenewedWhenTheyMustAndOnlyThen(t *testing.T) {
 	}
 }
 
-// The disk may be full for a moment only. Without a certificate no member would speak to this one.
-func TestAMemberKeepsItsCertificateWhenARenewalFails(t *testing.T) {
+// The disk may be full only briefly, and without a certificate the member could not reach the others.
+func TestRenew_FailureKeepsCertificate(t *testing.T) {
 	k, err := OpenKeys(t.TempDir())
 	must(t, err)
 	cert, key, err := NewCA("c")
@@ -73,17 +73,17 @@ func TestAMemberKeepsItsCertificateWhenARenewalFails(t *testing.T) {
 	record, self, now := model.Cluster{CACert: cert, CAKey: key}, model.Member{ID: "id", Name: "n1"}, time.Now()
 	must(t, k.Renew(record, self, nil, now))
 	must(t, os.Remove(k.path("member.pem")))
-	must(t, os.Mkdir(k.path("member.pem"), 0o755)) // nothing can take its place
+	must(t, os.Mkdir(k.path("member.pem"), 0o755)) // a directory makes the write fail
 
 	if err := k.Renew(record, self, nil, now.Add(61*day)); err == nil {
-		t.Fatal("it was renewed")
+		t.Fatal("Renew succeeded, want an error")
 	}
 	_, err = k.trust()
 	must(t, err)
 }
 
-// Every joiner has one: with a host in it, it could be any member's API to people.
-func TestACertificateForTheMemberPortIsNoneOfAHost(t *testing.T) {
+// Every joiner has a member certificate. With a host name in it, a joiner could impersonate any member's API.
+func TestMemberCertificate_NoHostNames(t *testing.T) {
 	k, err := OpenKeys(t.TempDir())
 	must(t, err)
 	cert, key, err := NewCA("c")
@@ -101,10 +101,10 @@ func TestACertificateForTheMemberPortIsNoneOfAHost(t *testing.T) {
 	must(t, err)
 	for what, c := range map[string]*x509.Certificate{"renewed": k.member.Leaf, "enrolled": enrolled} {
 		if len(c.DNSNames)+len(c.IPAddresses) > 0 || c.VerifyHostname("127.0.0.1") == nil || c.VerifyHostname("localhost") == nil {
-			t.Errorf("%s: it names %v %v", what, c.DNSNames, c.IPAddresses)
+			t.Errorf("%s: the certificate names %v %v", what, c.DNSNames, c.IPAddresses)
 		}
 		if err := VerifyFingerprint([]*x509.Certificate{c, ca}, fingerprint(ca)); err == nil {
-			t.Errorf("%s: joiners give their token to who has it", what)
+			t.Errorf("%s: VerifyFingerprint accepts a member certificate", what)
 		}
 	}
 	api := k.server.Leaf
@@ -113,7 +113,7 @@ func TestACertificateForTheMemberPortIsNoneOfAHost(t *testing.T) {
 	}
 }
 
-func TestTheVeryFirstClientWaitsForACertificate(t *testing.T) {
+func TestServerCertificate_WaitsAtStart(t *testing.T) {
 	k, err := OpenKeys(t.TempDir())
 	must(t, err)
 	l, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{GetCertificate: k.ServerCertificate})
@@ -142,6 +142,6 @@ func TestTheVeryFirstClientWaitsForACertificate(t *testing.T) {
 	must(t, <-dialled)
 	must(t, <-served)
 	if c, err := k.ServerCertificate(&tls.ClientHelloInfo{ServerName: "127.0.0.1"}); err != nil || c != k.server {
-		t.Errorf("asked for without a connection: %v", err) // by GET /api/v3/system/cert
+		t.Errorf("ServerCertificate without a connection: %v", err) // as GET /api/v3/system/cert does
 	}
 }

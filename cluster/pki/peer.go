@@ -8,17 +8,17 @@ import (
 	"time"
 )
 
-// Peer is who is at the other end of a connection on the port for members.
+// Peer identifies the other end of a member-port connection.
 type Peer struct {
 	ID       string
 	Protocol string
-	Stranger *KeyError // it has not shown the key of a member; or nil
+	Stranger *KeyError // set if it did not present a member's key
 }
 
-// KeyError is of a certificate whose key the cluster does not have on record for whom it names.
+// KeyError reports a certificate whose key is not the recorded key of the member that it names.
 type KeyError struct {
 	Member string
-	Other  bool // there is one on record, and it is another
+	Other  bool // a different key is recorded, as opposed to none
 }
 
 func (e *KeyError) Error() string {
@@ -29,11 +29,11 @@ func (e *KeyError) Error() string {
 	return e.Member + " is no member, and no join token was used for it: to join it needs an empty data directory and a join token"
 }
 
-// Known returns the public key that the cluster has on record for somebody, or "": then ca is
-// that a certificate of the cluster's CA will do.
+// Known returns a member's recorded public key. If there is none, it returns "", and ca reports whether a
+// certificate from the cluster's CA suffices.
 type Known func(id string) (key string, ca bool)
 
-// Vouch takes the word of a member for the key of another, until that one is on record here.
+// Vouch trusts a key that another member reported, until the local records have one for that ID.
 func (k *Keys) Vouch(id, key string) {
 	if key == "" {
 		return
@@ -58,8 +58,8 @@ func (k *Keys) keyOf(id string) (key string, ca bool) {
 	return k.vouched[id], ca
 }
 
-// identify is whom a chain of certificates belongs to. It is the key that says so, whoever has
-// signed the certificate and when: the CA counts only for those of whom no key is on record.
+// identify returns the member ID in a certificate chain. If a key is recorded for that ID, only the key is
+// checked, not the signer or the dates. Otherwise the CA is checked, where that is allowed.
 func (k *Keys) identify(chain []*x509.Certificate, roots *x509.CertPool, as x509.ExtKeyUsage, at func(*x509.Certificate) time.Time) (id string, stranger *KeyError, err error) {
 	if len(chain) == 0 {
 		return "", nil, errors.New("no certificate was sent")
@@ -77,5 +77,6 @@ func (k *Keys) identify(chain []*x509.Certificate, roots *x509.CertPool, as x509
 	return id, nil, verifyChain(chain, roots, as, at)
 }
 
-// publicKey is a public key as it is on record. It is the same in every certificate for it.
+// publicKey encodes a public key as it is stored in the records. The result does not depend on the
+// certificate.
 func publicKey(der []byte) string { return base64.StdEncoding.EncodeToString(der) }

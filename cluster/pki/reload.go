@@ -6,8 +6,7 @@ import (
 	"slices"
 )
 
-// Reload reads the certificates anew, for connections that begin from now on. If one
-// cannot be read, all stay as they are.
+// Reload rereads the certificates for new connections. If one cannot be read, nothing changes.
 func (k *Keys) Reload() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()

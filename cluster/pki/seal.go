@@ -9,8 +9,8 @@ import (
 	"fmt"
 )
 
-// Seal encrypts the private key of a CA (PEM) for the member that has a public key, as that is
-// on record. It is bound to the CA's certificate (PEM): no copy can take the place of another.
+// Seal encrypts a CA's private key (PEM) to a member's recorded public key. The result is bound to the CA's
+// certificate (PEM), so one CA's copy cannot be substituted for another's.
 func Seal(caPEM, keyPEM []byte, to string) ([]byte, error) {
 	public, err := readPublic(to)
 	if err != nil {
@@ -45,7 +45,7 @@ func readPublic(onRecord string) (hpke.PublicKey, error) {
 	return hpke.NewDHKEMPublicKey(exchange)
 }
 
-// Unseal is the private key of a CA (PEM) from the copy that was sealed for this member.
+// Unseal decrypts a CA's private key (PEM) that was sealed for this member.
 func (k *Keys) Unseal(caPEM, sealed []byte) ([]byte, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -15,19 +15,18 @@ import (
 	"github.com/theseusd/theseus/internal/durable"
 )
 
-// ProtocolCluster is offered by ALPN, beside HTTP, by clients of the API that know the cluster by
-// its CA alone. They are shown the certificate of that CA, whatever other one the API has.
+// ProtocolCluster is the ALPN protocol that API clients offer, in addition to HTTP, if they trust only the
+// cluster's CA. They get the certificate from that CA even if the API has another one configured.
 const ProtocolCluster = "theseus-cluster/1"
 
-// ServerRequest asks for a certificate of a member's API.
+// ServerRequest is a request for a member's API certificate.
 type ServerRequest struct {
 	CSR    []byte `json:"csr"`    // PEM, with the hosts
-	Before []byte `json:"before"` // PEM: the certificate whose place it takes, if there is one
+	Before []byte `json:"before"` // PEM; the certificate to replace, if any
 }
 
-// Trust has the API's clients on this machine trust these CAs (PEM, one after the other), beside
-// those that they trust already, and gives this member a certificate for its own key if it has
-// none: the others know it by that.
+// Trust adds a PEM bundle of CAs to those that local API clients trust. It also self-signs a member
+// certificate if there is none, as the other members check only its key.
 func (k *Keys) Trust(id string, cas []byte) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -44,10 +43,10 @@ func (k *Keys) Trust(id string, cas []byte) error {
 		return err
 	}
 	k.byKey = true
-	return k.certifyItself(id)
+	return k.selfSign(id)
 }
 
-// Distrust has clients on this machine trust no other CAs than these.
+// Distrust replaces the CAs that local API clients trust with cas.
 func (k *Keys) Distrust(cas []byte) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -74,15 +73,15 @@ func (k *Keys) trustOnly(trusted []*x509.Certificate) error {
 	return nil
 }
 
-// Begin gives the first member of a cluster its key, and the certificate that goes with it.
+// Begin creates the key and certificate of a cluster's first member.
 func (k *Keys) Begin(id string) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.certifyItself(id)
+	return k.selfSign(id)
 }
 
-// certifyItself is called with k.mu held.
-func (k *Keys) certifyItself(id string) error {
+// selfSign creates a self-signed member certificate if none matches id. It is called with k.mu held.
+func (k *Keys) selfSign(id string) error {
 	if k.member != nil && memberSubject(id).fits(k.member.Leaf) {
 		return nil
 	}
@@ -102,8 +101,8 @@ func (k *Keys) certifyItself(id string) error {
 	return err
 }
 
-// Wanted is a request for a certificate of the API with these hosts, or nil if the one that is
-// there will do: it is of that CA (PEM), and, if renew is true, not due.
+// Wanted returns a request for an API certificate with these hosts. It returns nil if the current certificate
+// matches, is from that CA (PEM) and, if renew is set, is not due.
 func (k *Keys) Wanted(caPEM []byte, name string, hosts []string, renew bool) (*ServerRequest, error) {
 	ca, err := ParseCertificate(caPEM)
 	if err != nil {
@@ -132,7 +131,7 @@ func (k *Keys) Wanted(caPEM []byte, name string, hosts []string, renew bool) (*S
 	return r, nil
 }
 
-// Hosts are the names and addresses that r asks for.
+// Hosts returns the names and addresses in the request.
 func (r ServerRequest) Hosts() ([]string, error) {
 	asked, err := readCSR(r.CSR)
 	if err != nil {
@@ -141,8 +140,8 @@ func (r ServerRequest) Hosts() ([]string, error) {
 	return names(asked.DNSNames, asked.IPAddresses, nil), nil
 }
 
-// Certify signs a certificate for a member's API, with the CA and its key (PEM). It is good for
-// no other use, and names no member.
+// Certify signs a member's API certificate with a CA and its key (PEM). The certificate is valid only for
+// servers, and carries no member ID.
 func Certify(caPEM, keyPEM []byte, r ServerRequest, now time.Time) ([]byte, error) {
 	a, err := readAuthority(caPEM, keyPEM)
 	if err != nil {
@@ -165,8 +164,7 @@ func Certify(caPEM, keyPEM []byte, r ServerRequest, now time.Time) ([]byte, erro
 		usage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}, now, before)
 }
 
-// CAs are the fingerprints of the CA that has signed the certificate of the API, and of those
-// that clients on this machine trust.
+// CAs returns the fingerprints of the API certificate's CA, and of the CAs that local clients trust.
 func (k *Keys) CAs() (signed string, trusted []string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -181,7 +179,7 @@ func (k *Keys) CAs() (signed string, trusted []string) {
 	return signed, trusted
 }
 
-// Serve takes a certificate (PEM) that the CA (PEM) has signed for this member's API.
+// Serve installs an API certificate and the CA that signed it (both PEM).
 func (k *Keys) Serve(caPEM, certPEM []byte) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -199,8 +197,7 @@ func (k *Keys) Serve(caPEM, certPEM []byte) error {
 	return nil
 }
 
-// Client is how a member connects to the API of another one, as clients do that know the cluster
-// by its CA.
+// Client returns the TLS configuration for calling another member's API, trusting only the cluster's CAs.
 func (k *Keys) Client() (*tls.Config, error) {
 	t, err := k.trust()
 	if err != nil {

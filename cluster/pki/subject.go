@@ -14,7 +14,7 @@ import (
 	"strings"
 )
 
-// subject is what a certificate says of its holder.
+// subject holds the names and key usages of a certificate.
 type subject struct {
 	name  string
 	dns   []string
@@ -23,15 +23,14 @@ type subject struct {
 	usage []x509.ExtKeyUsage
 }
 
-// memberSubject is a member towards other members: its id as a URI, and use as
-// server and client. Members look for no host in it, and there is none: to API clients,
-// who look for one, nobody can pose as a host with it.
+// memberSubject returns the subject for the member port: the member ID as a URI, for server and client use.
+// It has no host names, so it cannot impersonate an API server.
 func memberSubject(id string) subject {
 	return subject{name: id, uris: []*url.URL{memberURI(id)}, usage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
 }
 
-// serverSubject is a member's API towards its users. Without the use as client
-// its key opens no door between members.
+// serverSubject returns the subject for the API. It lacks client use, so it cannot authenticate on the member
+// port.
 func serverSubject(name string, hosts []string) subject {
 	s := subject{name: name, usage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
 	seen := map[string]bool{"": true}
@@ -53,7 +52,7 @@ const uriPrefix = "member:"
 
 func memberURI(id string) *url.URL { return &url.URL{Scheme: "theseus", Opaque: uriPrefix + id} }
 
-// MemberID is who a member's certificate belongs to.
+// MemberID returns the member ID in a certificate.
 func MemberID(c *x509.Certificate) (string, error) {
 	for _, u := range c.URIs {
 		if id, ok := strings.CutPrefix(u.Opaque, uriPrefix); ok && u.Scheme == "theseus" && id != "" {
@@ -63,7 +62,7 @@ func MemberID(c *x509.Certificate) (string, error) {
 	return "", errors.New("the certificate names no member")
 }
 
-// fits reports whether a certificate names what s names.
+// fits reports whether a certificate has exactly the names in s.
 func (s subject) fits(c *x509.Certificate) bool {
 	return slices.Equal(names(c.DNSNames, c.IPAddresses, c.URIs), names(s.dns, s.ips, s.uris))
 }
@@ -80,7 +79,7 @@ func names(dns []string, ips []net.IP, uris []*url.URL) []string {
 	return all
 }
 
-// request asks for a member's certificate (a CSR, as PEM).
+// request returns a PEM certificate request for a member.
 func request(key *ecdsa.PrivateKey, s subject) ([]byte, error) {
 	der, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{
 		Subject: pkix.Name{CommonName: s.name}}, key)
@@ -90,10 +89,10 @@ func request(key *ecdsa.PrivateKey, s subject) ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der}), nil
 }
 
-// Request is what a certificate request asks for.
+// Request holds the public key from a certificate request.
 type Request struct {
-	Public any    // the key to be certified; who asks has the private one
-	Key    string // the same, as it is on record
+	Public any    // the key to certify; the requester has proved that it holds the private key
+	Key    string // the same key, encoded as in the records
 }
 
 // ReadRequest reads a certificate request (PEM).

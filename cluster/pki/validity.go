@@ -8,45 +8,44 @@ import (
 const (
 	caLife     = 20 * 365 * 24 * time.Hour
 	memberLife = 90 * 24 * time.Hour
-	// clockSkew is how much earlier than it was made a certificate begins to be valid:
-	// the clocks of other members and of clients may be behind.
+	// clockSkew is how far a certificate is backdated, because the clocks of members and clients may be
+	// behind.
 	clockSkew = 24 * time.Hour
-	// clockError is how wrong the clock of a renewal may have been without harm. A
-	// certificate holds for less than 825 days with it: some clients take none that
-	// holds for longer.
+	// clockError is the largest clock error that a renewal tolerates. It keeps a certificate's validity below
+	// 825 days, the limit of some clients.
 	clockError = 365 * 24 * time.Hour
 )
 
-// written is before every certificate. A clock that is earlier was never set.
-var written = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+// earliestTime precedes every certificate. A clock that shows an earlier time was never set.
+var earliestTime = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// caValidity is that of a new CA, which is not renewed: it has no beginning that a
-// wrong clock could put into the future.
+// caValidity returns the validity period of a new CA. A CA is never renewed, so its start is fixed, where a
+// wrong clock cannot move it into the future.
 func caValidity(now time.Time) (from, to time.Time) {
-	if now.Before(written) {
-		now = written
+	if now.Before(earliestTime) {
+		now = earliestTime
 	}
-	return written.Add(-clockSkew), now.Add(caLife)
+	return earliestTime.Add(-clockSkew), now.Add(caLife)
 }
 
-// Ageing reports whether two thirds of the life of a CA (PEM) are over.
+// Ageing reports whether two thirds of a PEM CA's validity period have passed.
 func Ageing(caPEM []byte, now time.Time) bool {
 	c, err := ParseCertificate(caPEM)
 	return err == nil && now.After(c.NotBefore.Add(c.NotAfter.Sub(c.NotBefore)/3*2))
 }
 
-// due reports whether a certificate is to be renewed: it has less than a third of its
-// life left, or is of a time that this clock has not seen.
+// due reports whether a certificate needs renewal: it has less than a third of memberLife left, or is not
+// valid yet.
 func due(c *x509.Certificate, now time.Time) bool {
-	if now.Before(written) {
+	if now.Before(earliestTime) {
 		return false
 	}
 	return c.NotBefore.After(now) || c.NotAfter.Sub(now) < memberLife/3
 }
 
-// validity is that of the certificate which takes the place of before, if that is not
-// nil. It holds whenever before did, up to clockError from now: if it is this clock that
-// is wrong, the others take the new certificate as they took the one before.
+// validity returns the validity period for a certificate that replaces before, which may be nil. The period
+// covers that of before, up to clockError from now. So if the local clock is wrong, the others still accept
+// the new certificate.
 func validity(now time.Time, before *x509.Certificate) (from, to time.Time) {
 	from, to = now.Add(-clockSkew), now.Add(memberLife)
 	if before == nil {
@@ -75,8 +74,8 @@ func earlier(a, b time.Time) time.Time {
 	return b
 }
 
-// Ends are when this member's certificates expire, and the CA that signs that of the API. Nobody
-// looks at the time in one towards members that know this one by its key, and it is not renewed.
+// Ends returns the expiry times of this member's certificates and of the API CA. It omits the member
+// certificate if members authenticate by key, as that one is neither checked for expiry nor renewed.
 func (k *Keys) Ends() map[string]time.Time {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -11,10 +11,10 @@ import (
 
 const day = 24 * time.Hour
 
-// The clock of one start is wrong, whichever way. Others, whose clocks are right, trust
-// this member's certificates before, meanwhile and after.
-func TestAStartWithAWrongClockCutsNobodyOff(t *testing.T) {
-	real := written.Add(1000 * day)
+// The clock is wrong during one start, in either direction. Members with correct clocks must accept the
+// certificates before, during and after it.
+func TestRenew_WrongClockOnce(t *testing.T) {
+	real := earliestTime.Add(1000 * day)
 	for _, wrong := range []time.Time{
 		real.Add(100 * day), real.Add(300 * day), real.Add(20 * time.Hour), real.Add(-20 * time.Hour), real.Add(-100 * day), time.Unix(0, 0),
 	} {
@@ -36,8 +36,8 @@ func TestAStartWithAWrongClockCutsNobodyOff(t *testing.T) {
 				if err := trusted(k, pair.Leaf, c.now); err != nil {
 					t.Errorf("renewed on %s, when it was %s: %s: %v", c.clock.Format(time.DateOnly), c.now.Format(time.DateOnly), name, err)
 				}
-				if life := pair.Leaf.NotAfter.Sub(pair.Leaf.NotBefore); life >= 825*day {
-					t.Errorf("the certificate holds for %s", life)
+				if period := pair.Leaf.NotAfter.Sub(pair.Leaf.NotBefore); period >= 825*day {
+					t.Errorf("the certificate is valid for %s", period)
 				}
 			}
 		}
@@ -51,15 +51,15 @@ func trusted(k *Keys, c *x509.Certificate, now time.Time) error {
 	return err
 }
 
-// A cluster's CA and a joiner's first certificate may be made while the clock is wrong.
-func TestWhatWasMadeInTheFutureIsGoodOnceTheClockIsRight(t *testing.T) {
+// A CA or a first certificate that was created with a wrong clock must work once the clock is corrected.
+func TestValidity_CreatedWithWrongClock(t *testing.T) {
 	for _, wrong := range []time.Duration{100 * day, -100 * day, -10000 * day} {
 		k, err := OpenKeys(t.TempDir())
 		must(t, err)
-		now := written.Add(1000 * day)
+		now := earliestTime.Add(1000 * day)
 		from, to := caValidity(now.Add(wrong))
 		if now.Before(from) || now.Add(10*365*day).After(to) {
-			t.Errorf("the clock is off by %s: the CA holds from %s to %s", wrong, from, to)
+			t.Errorf("clock off by %s: the CA is valid from %s to %s", wrong, from, to)
 		}
 		cert, key, err := NewCA("c")
 		must(t, err)

@@ -14,9 +14,8 @@ import (
 	"github.com/theseusd/theseus/internal/trace"
 )
 
-// Call asks a member, or this one, and decodes its answer into out, which may be
-// nil. A *model.Problem that the member answered comes back as one. What is
-// asked must bear being asked again: the connection may break in between.
+// Call calls a member, possibly this one, and decodes the response into out, which may be nil. A
+// *model.Problem keeps its type. The call must be idempotent, because it is resent if the connection breaks.
 func (c *Calls) Call(ctx context.Context, member, path string, in, out any) error {
 	body, err := json.Marshal(in)
 	if err != nil {
@@ -44,26 +43,26 @@ func (c *Calls) askSelf(ctx context.Context, path string, body []byte, out any) 
 	return readAnswer(path, raw, out)
 }
 
-// bare is the cause alone: the address that net/http puts around it names the
-// member by its id, and says nothing to people.
-func bare(err error) error {
-	var around *url.Error
-	if errors.As(err, &around) {
-		return around.Err
+// withoutURL strips net/http's url.Error. Its URL holds a member ID, which does not help users.
+func withoutURL(err error) error {
+	var urlErr *url.Error
+	if errors.As(err, &urlErr) {
+		return urlErr.Err
 	}
 	return err
 }
 
-// Post asks another member with bytes that need no JSON. Like a Call, they may arrive twice.
+// Post is like Call, but sends raw bytes to another member. They may arrive twice.
 func (c *Calls) Post(ctx context.Context, member, path string, body []byte, out any) error {
 	return c.post(ctx, member, path, repeatable(), body, out)
 }
 
-// repeatable lets net/http send a call again when a kept connection breaks; any value does (Transport).
+// repeatable returns a header that lets net/http resend a request when a reused connection breaks. Any value
+// works; see http.Transport.
 func repeatable() http.Header { return http.Header{"Idempotency-Key": {"1"}} }
 
-// PostOnce is Post for bytes that arrive once at most: a connection that breaks is an UnreachableError,
-// and the caller decides whether to send them again. Who answers reads the tag with Tag.
+// PostOnce is like Post, but sends at most once. A broken connection returns an UnreachableError, and the
+// caller decides whether to retry. The handler reads tag with Tag.
 func (c *Calls) PostOnce(ctx context.Context, member, path, tag string, body []byte, out any) error {
 	return c.post(ctx, member, path, http.Header{tagHeader: {tag}}, body, out)
 }
@@ -89,25 +88,25 @@ func (c *Calls) post(ctx context.Context, member, path string, header http.Heade
 	}
 	if answer.StatusCode != http.StatusOK {
 		err := readFailure(path, raw)
-		c.heed(err)
+		c.noteTurnedAway(err)
 		return err
 	}
 	return readAnswer(path, raw, out)
 }
 
-// heed takes a leader's word that this member is none.
-func (c *Calls) heed(err error) {
-	var away *strangerError
+// noteTurnedAway calls the WhenTurnedAway callback if a leader refused this member as a non-member.
+func (c *Calls) noteTurnedAway(err error) {
+	var away *notMemberError
 	if !errors.As(err, &away) {
 		return
 	}
 	c.mu.RLock()
-	told := c.turnedAway
+	callback := c.turnedAway
 	c.mu.RUnlock()
-	told()
+	callback()
 }
 
-// readAnswer reads what it knows: a newer member may say more.
+// readAnswer decodes a response. It ignores unknown fields, which a newer member may send.
 func readAnswer(path string, raw []byte, out any) error {
 	if out == nil {
 		return nil
@@ -118,13 +117,13 @@ func readAnswer(path string, raw []byte, out any) error {
 	return nil
 }
 
-// dial connects to the member whose id stands for the host in a call's URL.
+// dial connects to the member whose ID is the host in a call's URL.
 func (c *Calls) dial(ctx context.Context, _, hostport string) (net.Conn, error) {
 	id, _, err := net.SplitHostPort(hostport)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, pki.HandshakeLimit) // net/http does not end a dial with its request
+	ctx, cancel := context.WithTimeout(ctx, pki.HandshakeLimit) // net/http does not cancel a dial with its request
 	defer cancel()
 	end, err := c.dialing.begin(ctx, id)
 	if err != nil {
@@ -144,19 +143,20 @@ func (c *Calls) address(id string) (string, error) {
 	}
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	if to := c.book[id]; to != "" {
+	if to := c.addresses[id]; to != "" {
 		return to, nil
 	}
 	return "", fmt.Errorf("there is no member %s", id)
 }
 
-// Introduce says where somebody is who is no member, not yet or not any more.
+// Introduce registers the address of a peer that is not in the configuration, such as a joiner or a removed
+// member.
 func (c *Calls) Introduce(id, address string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.book[id] = address
+	c.addresses[id] = address
 }
 
-// Vouch takes the word of a member for the public key of another: it may have come after what
-// this one knows.
+// Vouch trusts a public key that another member reported. Its owner may have joined after the last entry in
+// the local log.
 func (c *Calls) Vouch(id, key string) { c.port.keys.Vouch(id, key) }

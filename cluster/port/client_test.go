@@ -21,49 +21,49 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// patience is how long a condition may take before a test gives up.
-const patience = 5 * time.Minute
+// testTimeout is how long a test waits for a condition.
+const testTimeout = 5 * time.Minute
 
-func TestBadClientsDoNotHoldUpTheMemberPort(t *testing.T) {
+func TestPort_RejectsBadClients(t *testing.T) {
 	ca, members := newCA(t), roster{}
 	member, other := open(t, ca, members, "member", true), open(t, ca, members, "other", true)
 	member.Handle("/ping", func(context.Context, string, []byte) (any, error) { return "pong", nil })
 	run(member)
 	to, keys := members["member"], other.port.keys
-	for range 2 * handshakesAtOnce { // that say nothing
+	for range 2 * handshakesAtOnce { // connections that send nothing
 		c, err := net.Dial("tcp", to)
 		must(t, err)
 		defer c.Close()
 	}
 	stranger := foreignKeys(t)
 	for name, client := range map[string]*tls.Config{
-		"without a certificate":           {InsecureSkipVerify: true, NextProtos: []string{ProtocolCall}},
-		"with a certificate of elsewhere": {InsecureSkipVerify: true, NextProtos: []string{ProtocolRaft}, Certificates: []tls.Certificate{certificate(t, stranger, "member")}},
-		"with the API's certificate":      {InsecureSkipVerify: true, NextProtos: []string{ProtocolCall}, Certificates: []tls.Certificate{certificate(t, keys, "server")}},
-		"with an old TLS":                 {InsecureSkipVerify: true, NextProtos: []string{ProtocolCall}, Certificates: []tls.Certificate{certificate(t, keys, "member")}, MaxVersion: tls.VersionTLS12},
-		"naming no protocol":              {InsecureSkipVerify: true, Certificates: []tls.Certificate{certificate(t, keys, "member")}},
-		"naming an unknown protocol":      {InsecureSkipVerify: true, Certificates: []tls.Certificate{certificate(t, keys, "member")}, NextProtos: []string{"h2"}},
+		"without a certificate":              {InsecureSkipVerify: true, NextProtos: []string{ProtocolCall}},
+		"with another cluster's certificate": {InsecureSkipVerify: true, NextProtos: []string{ProtocolRaft}, Certificates: []tls.Certificate{certificate(t, stranger, "member")}},
+		"with the API's certificate":         {InsecureSkipVerify: true, NextProtos: []string{ProtocolCall}, Certificates: []tls.Certificate{certificate(t, keys, "server")}},
+		"with an old TLS":                    {InsecureSkipVerify: true, NextProtos: []string{ProtocolCall}, Certificates: []tls.Certificate{certificate(t, keys, "member")}, MaxVersion: tls.VersionTLS12},
+		"naming no protocol":                 {InsecureSkipVerify: true, Certificates: []tls.Certificate{certificate(t, keys, "member")}},
+		"naming an unknown protocol":         {InsecureSkipVerify: true, Certificates: []tls.Certificate{certificate(t, keys, "member")}, NextProtos: []string{"h2"}},
 	} {
-		if talks(to, client) {
+		if pingSucceeds(to, client) {
 			t.Errorf("a client %s was served", name)
 		}
 	}
 	good := &tls.Config{InsecureSkipVerify: true, NextProtos: []string{ProtocolCall}, Certificates: []tls.Certificate{certificate(t, keys, "member")}}
-	for end := time.Now().Add(patience); !talks(to, good); {
+	for end := time.Now().Add(testTimeout); !pingSucceeds(to, good); {
 		if time.Now().After(end) {
 			t.Fatal("a good client is not served")
 		}
 	}
 }
 
-// talks reports whether a client gets an answer to a ping.
-func talks(to string, conf *tls.Config) bool {
+// pingSucceeds reports whether a client gets a response to a ping.
+func pingSucceeds(to string, conf *tls.Config) bool {
 	c, err := tls.Dial("tcp", to, conf)
 	if err != nil {
 		return false
 	}
 	defer c.Close()
-	c.SetDeadline(time.Now().Add(patience))
+	c.SetDeadline(time.Now().Add(testTimeout))
 	io.WriteString(c, "POST /ping HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\nConnection: close\r\n\r\n{}")
 	raw, _ := io.ReadAll(c)
 	return strings.HasPrefix(string(raw), "HTTP/1.1 200")
@@ -79,7 +79,7 @@ func foreignKeys(t *testing.T) *pki.Keys {
 	return k
 }
 
-// certificate is one that a member has on disk: "member" or "server".
+// certificate loads a member's "member" or "server" certificate from disk.
 func certificate(t *testing.T, k *pki.Keys, name string) tls.Certificate {
 	t.Helper()
 	file := filepath.Join(filepath.Dir(k.CAFile()), name)
@@ -88,20 +88,20 @@ func certificate(t *testing.T, k *pki.Keys, name string) tls.Certificate {
 	return c
 }
 
-func TestADialerKnowsWhomItReached(t *testing.T) {
+func TestDial_VerifiesMember(t *testing.T) {
 	ca, members := newCA(t), roster{}
 	from, to := open(t, ca, members, "from", true), open(t, ca, members, "to", true)
 	run(from, to)
 	_, err := from.port.Dial(t.Context(), members["to"], ProtocolCall, "another")
 	if err == nil || !strings.Contains(err.Error(), "where another was expected") {
-		t.Errorf("took one member for another: %v", err)
+		t.Errorf("dialing the wrong member ID: got %v", err)
 	}
 	if _, err := foreignKeys(t).Dial(t.Context(), members["to"], ProtocolCall, "to"); err == nil {
 		t.Error("trusted a member of another cluster")
 	}
 }
 
-func TestACallForAClientHasItsTrace(t *testing.T) {
+func TestCall_PropagatesTrace(t *testing.T) {
 	ca, members := newCA(t), roster{}
 	member, other := open(t, ca, members, "member", true), open(t, ca, members, "other", true)
 	var log bytes.Buffer
@@ -116,7 +116,7 @@ func TestACallForAClientHasItsTrace(t *testing.T) {
 		var got string
 		must(t, other.Call(ctx, "member", "/who", struct{}{}, &got))
 		if got != want {
-			t.Errorf("it is asked on behalf of %q, want %q", got, want)
+			t.Errorf("got trace %q, want %q", got, want)
 		}
 	}
 	if lines := log.String(); strings.Count(lines, "\n") != 1 || !strings.Contains(lines, "trace="+at.Trace()+" from=other path=/who") {
@@ -124,8 +124,9 @@ func TestACallForAClientHasItsTrace(t *testing.T) {
 	}
 }
 
-// After a change of leader every write that a member holds needs a connection to the new one, all at once.
-func TestManyCallsAtOnceDoNotEndEachOthersHandshakes(t *testing.T) {
+// After a leader change, all waiting writes dial the new leader at once. Their handshakes must not evict each
+// other.
+func TestCall_ConcurrentDials(t *testing.T) {
 	ca, members := newCA(t), roster{}
 	member, other := open(t, ca, members, "member", true), open(t, ca, members, "other", true)
 	member.Handle("/ping", func(context.Context, string, []byte) (any, error) { return "pong", nil })
@@ -136,7 +137,8 @@ func TestManyCallsAtOnceDoNotEndEachOthersHandshakes(t *testing.T) {
 		calls.Go(func() {
 			call := func() error { return other.Call(t.Context(), "member", "/ping", struct{}{}, nil) }
 			err := call()
-			// On a slow machine a dial runs into its time limit. A handshake that was ended fails otherwise.
+			// Retry timeouts, which a slow machine can cause. An evicted handshake fails with a different
+			// error.
 			for tries := 0; tries < 50 && err != nil && timedOut.MatchString(err.Error()); tries++ {
 				err = call()
 			}

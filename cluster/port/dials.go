@@ -6,22 +6,22 @@ import (
 	"sync"
 )
 
-// dialsAtOnce is how many connections for calls are being made to one member. After a change of leader every
-// write that is held wants one. Beyond handshakesFromOne they would end each other there, and those of Raft too.
+// dialsAtOnce limits concurrent dials to one member. After a leader change, every waiting write needs a
+// connection. Above handshakesFromOne, the receiver would evict handshakes, including Raft's.
 const dialsAtOnce = handshakesFromOne / 4
 
-// dials are those under way, for each member apart: one that is silent holds up no call to another.
+// dials limits dials per member, so that an unresponsive member does not delay calls to others.
 type dials struct {
-	places sync.Map // by the id of a member, a chan struct{} with one value for each
+	slots sync.Map // from member ID to a chan struct{} used as a semaphore
 }
 
-// begin waits until there is room for a dial, or ctx is over. The caller ends it.
+// begin waits for a free dial slot, or until ctx is done. The caller must call end.
 func (d *dials) begin(ctx context.Context, member string) (end func(), err error) {
-	found, _ := d.places.LoadOrStore(member, make(chan struct{}, dialsAtOnce))
-	places := found.(chan struct{})
+	found, _ := d.slots.LoadOrStore(member, make(chan struct{}, dialsAtOnce))
+	slots := found.(chan struct{})
 	select {
-	case places <- struct{}{}:
-		return func() { <-places }, nil
+	case slots <- struct{}{}:
+		return func() { <-slots }, nil
 	case <-ctx.Done():
 		return nil, fmt.Errorf("wait for it to take earlier connections: %w", ctx.Err())
 	}

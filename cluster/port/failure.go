@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// UnreachableError says that a member gave no answer.
+// UnreachableError reports that a member did not respond.
 type UnreachableError struct {
 	Member string
 	Cause  error
@@ -24,36 +24,36 @@ func (e *UnreachableError) Unwrap() error { return e.Cause }
 // Unreachable identifies the error to packages that do not import this one.
 func (*UnreachableError) Unreachable() {}
 
-// NotLeaderError is of a member that was asked as leader and does not lead.
+// NotLeaderError reports that a leader-only request reached a member that is not the leader.
 type NotLeaderError struct {
-	Leader  string // who does, as far as it knows; may be empty
-	InDoubt bool   // it may have appended what it was asked to while it still led, and the next leader may commit that
+	Leader  string // the leader's ID, if known
+	InDoubt bool   // the entry may have been appended, and the next leader may commit it
 	Cause   error
 }
 
 func (e *NotLeaderError) Error() string { return fmt.Sprintf("it does not lead: %v", e.Cause) }
 
-// strangerError refuses a call of somebody who is not a member.
-type strangerError struct {
+// notMemberError refuses a call from a non-member.
+type notMemberError struct {
 	cause    error
-	byLeader bool // who knows; another may not have heard yet that somebody joined
+	byLeader bool // only the leader is sure; a follower may not know of a recent join
 }
 
-func (e *strangerError) Error() string { return e.cause.Error() }
-func (e *strangerError) Unwrap() error { return e.cause }
+func (e *notMemberError) Error() string { return e.cause.Error() }
+func (e *notMemberError) Unwrap() error { return e.cause }
 
-// failure is an error on its way between members.
+// failure is the wire form of an error.
 type failure struct {
 	Kind     model.Kind `json:"kind,omitempty"`
 	Model    string     `json:"model,omitempty"`
 	Key      string     `json:"key,omitempty"`
 	Messages []string   `json:"messages"`
 
-	Elsewhere bool   `json:"elsewhere,omitempty"` // the member does not lead
-	Leader    string `json:"leader,omitempty"`    // who does
-	InDoubt   bool   `json:"inDoubt,omitempty"`   // what was asked may be committed all the same
+	Elsewhere bool   `json:"elsewhere,omitempty"` // the member is not the leader
+	Leader    string `json:"leader,omitempty"`    // the leader's ID, if known
+	InDoubt   bool   `json:"inDoubt,omitempty"`   // the request may still be committed
 	Gate      bool   `json:"gate,omitempty"`      // the cluster version does not allow it yet
-	Stranger  bool   `json:"stranger,omitempty"`  // the leader says that the asker is no member
+	Stranger  bool   `json:"stranger,omitempty"`  // the leader says that the caller is not a member
 }
 
 func failureOf(err error) failure {
@@ -62,7 +62,7 @@ func failureOf(err error) failure {
 	if errors.As(err, &moved) {
 		f.Elsewhere, f.Leader, f.InDoubt, f.Messages = true, moved.Leader, moved.InDoubt, []string{moved.Cause.Error()}
 	}
-	var away *strangerError
+	var away *notMemberError
 	f.Stranger = errors.As(err, &away) && away.byLeader
 	var p *model.Problem
 	if errors.As(err, &p) {
@@ -88,7 +88,7 @@ func readFailure(path string, raw []byte) error {
 	}
 	p := &model.Problem{Kind: f.Kind, Model: f.Model, Key: f.Key, Messages: f.Messages}
 	if f.Stranger {
-		return &strangerError{cause: p, byLeader: true}
+		return &notMemberError{cause: p, byLeader: true}
 	}
 	return p
 }

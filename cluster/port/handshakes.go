@@ -6,21 +6,20 @@ import (
 	"sync"
 )
 
-// How many handshakes may be under way. Members finish theirs within milliseconds.
+// Limits on concurrent handshakes. Members finish theirs within milliseconds.
 const (
 	handshakesAtOnce  = 256
-	handshakesFromOne = 32   // address
+	handshakesFromOne = 32   // per address
 	familiarKept      = 1024 // addresses
 )
 
-// handshakes are those under way, the oldest first. Where there is no room left the one that
-// has taken longest gives way to a new one: who connects and shows no certificate keeps
-// nobody out, not even behind the same address. Where members have come from before gives
-// way last.
+// handshakes tracks the handshakes in progress, oldest first. At a limit, the oldest is evicted, so clients
+// that stall cannot lock members out, even from the same address. Addresses that have authenticated before
+// are evicted last.
 type handshakes struct {
-	mu       sync.Mutex // held for what follows
+	mu       sync.Mutex // guards the fields below
 	open     []*handshake
-	familiar map[string]bool // addresses
+	familiar map[string]bool // addresses that have authenticated before
 }
 
 type handshake struct {
@@ -28,7 +27,7 @@ type handshake struct {
 	from string
 }
 
-// begin makes room for a handshake, which the caller ends.
+// begin registers a handshake, evicting another if needed. The caller must call end.
 func (h *handshakes) begin(c net.Conn) *handshake {
 	from, _, err := net.SplitHostPort(c.RemoteAddr().String())
 	if err != nil {
@@ -45,7 +44,7 @@ func (h *handshakes) begin(c net.Conn) *handshake {
 	return one
 }
 
-// excess is the handshake that is to give way, or -1. Held: mu.
+// excess returns the index of the handshake to evict, or -1. It is called with mu held.
 func (h *handshakes) excess(from string) int {
 	n := 0
 	for _, one := range h.open {
@@ -62,7 +61,7 @@ func (h *handshakes) excess(from string) int {
 	return -1
 }
 
-// end is called once a handshake is over; done is that a certificate was shown.
+// end unregisters a handshake. done means that the client authenticated.
 func (h *handshakes) end(one *handshake, done bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -5,14 +5,14 @@ import (
 	"sync"
 )
 
-// Conn is a connection from a member that showed its certificate. It is no
-// *tls.Conn to look at: net/http would drop one whose protocol it does not know.
+// Conn is a connection from an authenticated member. It hides the *tls.Conn, because net/http drops TLS
+// connections with an unknown ALPN protocol.
 type Conn struct {
 	net.Conn
 	Member string // its id
 }
 
-// Lane is the part of the port that one protocol sees, as a listener.
+// Lane is a net.Listener for one of the port's protocols.
 type Lane struct {
 	address net.Addr
 	conns   chan *Conn
@@ -32,7 +32,7 @@ func (l *Lane) put(c *Conn) {
 	}
 }
 
-// Accept returns the next connection; its peer has shown its certificate.
+// Accept returns the next authenticated connection.
 func (l *Lane) Accept() (net.Conn, error) {
 	select {
 	case c := <-l.conns:
@@ -42,11 +42,11 @@ func (l *Lane) Accept() (net.Conn, error) {
 	}
 }
 
-// Close ends the lane, not the listener under it.
+// Close closes the lane and leaves the underlying listener open.
 func (l *Lane) Close() error {
 	l.once.Do(func() { close(l.done) })
 	return nil
 }
 
-// Addr is the listener's.
+// Addr returns the underlying listener's address.
 func (l *Lane) Addr() net.Addr { return l.address }

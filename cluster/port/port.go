@@ -12,15 +12,14 @@ import (
 	"github.com/theseusd/theseus/cluster/pki"
 )
 
-// The protocols on the member-to-member port. A new version of one gets a new
-// name, so that both can be served while an upgrade rolls.
+// The protocols on the member port. Each new version gets a new name, so that both can be served during a
+// rolling upgrade.
 const (
 	ProtocolRaft = "theseus-raft/1"
 	ProtocolCall = "theseus-call/1"
 )
 
-// Port is the member-to-member port: one TCP listener, whose connections go to
-// raft or to the calls once they have shown a member's certificate.
+// Port is the member port: one TCP listener whose authenticated connections go to Raft or to Calls.
 type Port struct {
 	Raft  *Lane
 	calls *Lane
@@ -29,28 +28,28 @@ type Port struct {
 	keys     *pki.Keys
 	log      *slog.Logger
 	refusals refusals
-	admit    func(member string) error // why a member may not speak Raft, or nil; Run sets it
+	admit    func(member string) error // authorizes Raft connections; set by Run
 	leading  func() bool               // reports whether this member leads; NewCalls sets it
-	shaking  handshakes
+	pending  handshakes
 	stopped  chan struct{} // closed when the accept loop has ended
 
-	// mu is held to read or change what follows.
+	// mu guards the fields below.
 	mu     sync.Mutex
 	parked bool
 	closed bool
 	conns  map[*conn]bool
 }
 
-// New is the port behind a listener, which may be inherited. Until Run is called the
-// kernel queues what comes in.
+// New returns a Port on a listener, which may be inherited. The kernel queues connections until Run is
+// called.
 func New(l net.Listener, k *pki.Keys, log *slog.Logger) *Port {
 	return &Port{listener: l, keys: k, log: log, Raft: newLane(l.Addr()), calls: newLane(l.Addr()),
 		refusals: refusals{log: log},
 		stopped:  make(chan struct{}), conns: map[*conn]bool{}}
 }
 
-// Run accepts until Park or Close. Admit is why a member may not speak Raft, or nil; what
-// it may call, Calls decide: they can tell it why not.
+// Run accepts connections until Park or Close. admit authorizes Raft connections. Calls authorizes calls
+// itself, so that it can respond with the reason.
 func (p *Port) Run(admit func(member string) error) {
 	defer close(p.stopped)
 	p.admit = admit
@@ -58,10 +57,10 @@ func (p *Port) Run(admit func(member string) error) {
 		c, err := p.listener.Accept()
 		switch {
 		case err == nil:
-			go p.shake(p.shaking.begin(c))
-		case p.over() || errors.Is(err, net.ErrClosed):
+			go p.authenticate(p.pending.begin(c))
+		case p.stopping() || errors.Is(err, net.ErrClosed):
 			return
-		default: // out of descriptors, say
+		default: // for example, out of file descriptors
 			if times, due := p.refusals.tally.Due("accept"); due {
 				p.log.Warn("could not accept a member's connection", "times", times, "error", err)
 			}
@@ -70,26 +69,26 @@ func (p *Port) Run(admit func(member string) error) {
 	}
 }
 
-func (p *Port) over() bool {
+func (p *Port) stopping() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.parked || p.closed
 }
 
-func (p *Port) shake(raw *handshake) {
+func (p *Port) authenticate(raw *handshake) {
 	c := &conn{Conn: raw.Conn, port: p}
 	if !p.track(c) {
-		p.shaking.end(raw, false)
+		p.pending.end(raw, false)
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), pki.HandshakeLimit)
 	defer cancel()
-	secured, peer, err := p.keys.Accept(ctx, c, p.mayShake, ProtocolRaft, ProtocolCall)
+	secured, peer, err := p.keys.Accept(ctx, c, p.admitPeer, ProtocolRaft, ProtocolCall)
 	if err == nil && peer.Stranger != nil {
 		p.turnAway(secured, peer.Stranger)
 		err = peer.Stranger
 	}
-	p.shaking.end(raw, err == nil)
+	p.pending.end(raw, err == nil)
 	if err != nil {
 		p.refusals.note(err, raw.RemoteAddr().String())
 		c.Close()
@@ -105,8 +104,8 @@ func (p *Port) shake(raw *handshake) {
 	l.put(&Conn{Conn: secured, Member: peer.ID})
 }
 
-// mayShake leaves it to the calls to say why they refuse somebody.
-func (p *Port) mayShake(peer pki.Peer) error {
+// admitPeer authorizes a Raft handshake. Calls are refused later, with a response that gives the reason.
+func (p *Port) admitPeer(peer pki.Peer) error {
 	switch {
 	case peer.Protocol != ProtocolRaft:
 		return nil
@@ -116,7 +115,7 @@ func (p *Port) mayShake(peer pki.Peer) error {
 	return p.admit(peer.ID)
 }
 
-// Recheck ends the Raft connections of members that were removed.
+// Recheck closes the Raft connections of removed members.
 func (p *Port) Recheck() {
 	p.mu.Lock()
 	var open []*conn
@@ -133,7 +132,7 @@ func (p *Port) Recheck() {
 	}
 }
 
-// track remembers an open connection, so that Close can end it at once.
+// track registers a connection for Close. If the port is already closed, it closes c and returns false.
 func (p *Port) track(c *conn) bool {
 	p.mu.Lock()
 	closed := p.closed
@@ -145,7 +144,7 @@ func (p *Port) track(c *conn) bool {
 	return !closed
 }
 
-// Dial connects to a member, to any if its id is empty; the connection ends with the port.
+// Dial connects to a member. An empty ID accepts any member. The connection is closed with the port.
 func (p *Port) Dial(ctx context.Context, address, protocol, member string) (net.Conn, error) {
 	secured, err := p.keys.Dial(ctx, address, protocol, member)
 	if err != nil {
@@ -158,8 +157,7 @@ func (p *Port) Dial(ctx context.Context, address, protocol, member string) (net.
 	return c, nil
 }
 
-// Park stops accepting and leaves the listener open: the kernel queues what
-// comes in for the next image of this process.
+// Park stops accepting but leaves the listener open, so that the kernel queues connections across an exec.
 func (p *Port) Park() error {
 	l, ok := p.listener.(interface{ SetDeadline(time.Time) error })
 	if !ok {
@@ -191,11 +189,11 @@ func (p *Port) Close() {
 	}
 }
 
-// conn is a connection that the port knows of.
+// conn is a connection that the port tracks.
 type conn struct {
 	net.Conn
 	port *Port
-	raft string // the member at the other end, if it speaks Raft; the port's mu is held to set it
+	raft string // the peer's ID, for a Raft connection; set under port.mu
 }
 
 func (c *conn) Close() error {

@@ -19,13 +19,13 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// roster is who the members are: addresses by id.
+// roster maps member IDs to addresses.
 type roster map[string]string
 
 func (r roster) Address(id string) (string, bool) { address, known := r[id]; return address, known }
 func (r roster) Leading() bool                    { return true }
 
-// removed stands in the place of an address.
+// removed, as a roster address, marks a removed member.
 const removed = "removed"
 
 func (r roster) Admit(id string) error {
@@ -39,7 +39,7 @@ func (r roster) Admit(id string) error {
 	return nil
 }
 
-// open has a member answer on a port of its own, and adds it to the members if it is one.
+// open creates a peer with its own port, and adds it to members if belongs is set.
 func open(t *testing.T, ca model.Cluster, members roster, id string, belongs bool) *Calls {
 	t.Helper()
 	keys, err := pki.OpenKeys(t.TempDir())
@@ -58,7 +58,7 @@ func open(t *testing.T, ca model.Cluster, members roster, id string, belongs boo
 	return c
 }
 
-// run is called when all members are known: they are not locked.
+// run starts serving. The roster has no lock, so it must be complete by then.
 func run(all ...*Calls) {
 	for _, c := range all {
 		go c.port.Run(c.members.Admit)
@@ -81,7 +81,7 @@ func newCA(t *testing.T) (c model.Cluster) {
 	return c
 }
 
-func TestAnErrorComesBackAsWhatItWas(t *testing.T) {
+func TestCall_ErrorsKeepTheirType(t *testing.T) {
 	ca, members := newCA(t), roster{}
 	a, b := open(t, ca, members, "a", true), open(t, ca, members, "b", true)
 	b.Handle("/elsewhere", func(context.Context, string, []byte) (any, error) {
@@ -92,20 +92,20 @@ func TestAnErrorComesBackAsWhatItWas(t *testing.T) {
 
 	var asker string
 	if must(t, a.Call(t.Context(), "b", "/who", nil, &asker)); asker != "a" {
-		t.Errorf("b takes a for %q", asker)
+		t.Errorf("b identifies a as %q", asker)
 	}
 	var moved *NotLeaderError
 	if err := a.Call(t.Context(), "b", "/elsewhere", nil, nil); !errors.As(err, &moved) || moved.Leader != "c" {
-		t.Errorf("b leads no more, and a hears %v", err)
+		t.Errorf("got %v, want a NotLeaderError that names c", err)
 	}
 	b.port.Close()
 	var silent *UnreachableError
 	if err := a.Call(t.Context(), "b", "/who", nil, nil); !errors.As(err, &silent) || silent.Member != "b" {
-		t.Errorf("b is closed, and a hears %v", err)
+		t.Errorf("got %v, want an UnreachableError for b", err)
 	}
 }
 
-func TestAStrangerMayAskOnlyWhatNewcomersMay(t *testing.T) {
+func TestCall_NonMemberPaths(t *testing.T) {
 	ca, members := newCA(t), roster{}
 	member, newcomer := open(t, ca, members, "member", true), open(t, ca, members, "newcomer", false)
 	answer := func(context.Context, string, []byte) (any, error) { return "welcome", nil }
@@ -128,14 +128,14 @@ func TestAStrangerMayAskOnlyWhatNewcomersMay(t *testing.T) {
 
 	newcomer.Handle("/hello", answer)
 	if err := member.Call(t.Context(), "newcomer", "/hello", nil, nil); err == nil {
-		t.Error("the member knows where the newcomer is, and nobody has said so")
+		t.Error("calling the newcomer succeeded before Introduce")
 	}
 	member.Introduce("newcomer", newcomer.port.listener.Addr().String())
 	must(t, member.Call(t.Context(), "newcomer", "/hello", nil, nil))
 }
 
-// It runs on for ever, and asks all the time.
-func TestAMemberThatWasRemovedIsToldSoWhateverItAsksAndTheLogHasOneLine(t *testing.T) {
+// A removed member keeps calling indefinitely. Each call gets the reason, and the log gets one line.
+func TestCall_RemovedMember(t *testing.T) {
 	ca, members := newCA(t), roster{}
 	member, out := open(t, ca, members, "member", true), open(t, ca, members, "out", false)
 	members["out"] = removed
@@ -144,24 +144,24 @@ func TestAMemberThatWasRemovedIsToldSoWhateverItAsksAndTheLogHasOneLine(t *testi
 	member.HandleNewcomers("/open", func(context.Context, string, []byte) (any, error) { return "welcome", nil })
 	run(member, out)
 
-	const says = "name of out was removed from the cluster on 2026-01-02T03:04:05Z: to join again it needs an empty data directory and a join token"
+	const wantErr = "name of out was removed from the cluster on 2026-01-02T03:04:05Z: to join again it needs an empty data directory and a join token"
 	for range 100 {
-		if err := out.Call(t.Context(), "member", "/open", nil, nil); model.KindOf(err) != model.Forbidden || err.Error() != says {
+		if err := out.Call(t.Context(), "member", "/open", nil, nil); model.KindOf(err) != model.Forbidden || err.Error() != wantErr {
 			t.Fatalf("got %v", err)
 		}
 	}
-	if n := strings.Count(log.String(), "\n"); n != 1 || !strings.Contains(log.String(), says) {
+	if n := strings.Count(log.String(), "\n"); n != 1 || !strings.Contains(log.String(), wantErr) {
 		t.Errorf("%d lines: %s", n, log.String())
 	}
 	c, err := out.port.Dial(t.Context(), members["member"], ProtocolRaft, "")
 	must(t, err)
 	if _, err := c.Read(make([]byte, 1)); err == nil || !strings.Contains(err.Error(), "bad certificate") {
-		t.Errorf("it may speak Raft: %v", err)
+		t.Errorf("the removed member's Raft connection: got %v, want bad certificate", err)
 	}
 }
 
-// They show no certificate, and come from the address that a member has too.
-func TestConnectionsThatSayNothingKeepNoMemberOut(t *testing.T) {
+// The idle connections present no certificate, and share a member's address.
+func TestHandshakes_IdleConnections(t *testing.T) {
 	ca, members := newCA(t), roster{}
 	a, b := open(t, ca, members, "a", true), open(t, ca, members, "b", true)
 	b.Handle("/hello", func(context.Context, string, []byte) (any, error) { return "hello", nil })
@@ -174,30 +174,30 @@ func TestConnectionsThatSayNothingKeepNoMemberOut(t *testing.T) {
 	must(t, a.Call(t.Context(), "b", "/hello", nil, nil))
 }
 
-// addressed is a connection from somewhere.
-type addressed struct {
+// fakeConn is a connection with a chosen remote address.
+type fakeConn struct {
 	net.Conn
 	from   string
 	closed bool
 }
 
-func (c *addressed) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(c.from), Port: 1} }
-func (c *addressed) Close() error         { c.closed = true; return nil }
+func (c *fakeConn) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(c.from), Port: 1} }
+func (c *fakeConn) Close() error         { c.closed = true; return nil }
 
-func TestACrowdFromEverywhereGivesWayBeforeAMember(t *testing.T) {
+func TestHandshakes_EvictUnknownFirst(t *testing.T) {
 	var h handshakes
-	h.end(h.begin(&addressed{from: "192.0.2.1"}), true)
-	member := &addressed{from: "192.0.2.1"}
+	h.end(h.begin(&fakeConn{from: "192.0.2.1"}), true)
+	member := &fakeConn{from: "192.0.2.1"}
 	h.begin(member)
 	for i := range 10 * handshakesAtOnce {
-		h.begin(&addressed{from: fmt.Sprintf("10.0.%d.%d", i/256, i%256)})
+		h.begin(&fakeConn{from: fmt.Sprintf("10.0.%d.%d", i/256, i%256)})
 	}
 	if len(h.open) != handshakesAtOnce || member.closed {
-		t.Errorf("%d are under way, that of a member was cut: %v", len(h.open), member.closed)
+		t.Errorf("%d handshakes open; the member's was evicted: %v", len(h.open), member.closed)
 	}
 }
 
-// exhausted is a listener of a process that has no descriptor left, for a while.
+// exhausted is a listener that temporarily fails with EMFILE.
 type exhausted struct {
 	net.Listener
 	left int
@@ -210,7 +210,7 @@ func (l *exhausted) Accept() (net.Conn, error) {
 	return nil, syscall.EMFILE
 }
 
-func TestAMemberWithoutDescriptorsDoesNotFillItsLog(t *testing.T) {
+func TestAccept_EMFILELoggedOnce(t *testing.T) {
 	c := open(t, newCA(t), roster{}, "a", true)
 	var log bytes.Buffer
 	c.port.log, c.port.listener = slog.New(slog.NewTextHandler(&log, nil)), &exhausted{c.port.listener, 5}
@@ -220,22 +220,22 @@ func TestAMemberWithoutDescriptorsDoesNotFillItsLog(t *testing.T) {
 	}
 }
 
-func TestBytesThatBreakOffAreAnError(t *testing.T) {
+func TestFetch_TruncatedBody(t *testing.T) {
 	ca, members := newCA(t), roster{}
 	a, b := open(t, ca, members, "a", true), open(t, ca, members, "b", true)
-	b.HandleStream("/bytes", func(_ context.Context, question json.RawMessage) (io.ReadCloser, int64, error) {
-		return io.NopCloser(strings.NewReader("bytes")), int64(len(question)), nil
+	b.HandleStream("/bytes", func(_ context.Context, request json.RawMessage) (io.ReadCloser, int64, error) {
+		return io.NopCloser(strings.NewReader("bytes")), int64(len(request)), nil
 	})
 	run(a, b)
 	for size, whole := range map[int]bool{5: true, 6: false} {
 		var got []byte
-		body, _, err := a.Fetch(t.Context(), "b", "/bytes", strings.Repeat("x", size-2)) // as JSON it has quotes
+		body, _, err := a.Fetch(t.Context(), "b", "/bytes", strings.Repeat("x", size-2)) // JSON adds two quotes
 		if err == nil {
 			got, err = io.ReadAll(body)
 			body.Close()
 		}
 		if (err == nil) != whole || whole && string(got) != "bytes" {
-			t.Errorf("%d bytes were promised, and %q came: %v", size, got, err)
+			t.Errorf("declared size %d: got %q, %v", size, got, err)
 		}
 	}
 }

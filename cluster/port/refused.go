@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// Refuses reports whether the machine of a member answers that nothing listens where the
-// member should: its process has ended. One that is being exchanged keeps its listener.
+// Refuses reports whether a member's host refuses connections, which means that its process has exited. A
+// member that is re-executing keeps its listener.
 func (c *Calls) Refuses(ctx context.Context, member string) bool {
 	to, err := c.address(member)
 	if err != nil {
 		return false
 	}
-	for range 2 { // a process that ends closes its connections and its listener one after the other
+	for range 2 { // an exiting process may close its listener after its connections
 		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", to)
 		if err != nil {
 			return errors.Is(err, syscall.ECONNREFUSED)

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// RemovedError refuses who shows the certificate of a member that was removed.
+// RemovedError refuses a client that presents the certificate of a removed member.
 type RemovedError struct{ model.Removal }
 
 func (e *RemovedError) Error() string {
@@ -24,27 +24,28 @@ func (e *RemovedError) Error() string {
 	return who + " was removed from the cluster" + when + ": to join again it needs an empty data directory and a join token"
 }
 
-// refusals sums up what removed members ask for, and who shows the name of a member without its key.
+// refusals logs, with a rate limit, requests from removed members and from clients that claim a member's ID
+// without its key.
 type refusals struct {
 	log   *slog.Logger
 	tally Tally
 }
 
-// note is called for every refusal, of members that were removed and of others.
+// note logs a refused connection or call.
 func (r *refusals) note(err error, from string) {
 	var removed *RemovedError
-	var thief *pki.KeyError
+	var keyErr *pki.KeyError
 	switch {
 	case errors.As(err, &removed):
-		r.sumUp("refused a removed member", removed.ID, from, err)
-	case errors.As(err, &thief) && thief.Other:
-		r.sumUp("refused a client that names a member and has not its key", thief.Member, from, err)
+		r.logLimited("refused a removed member", removed.ID, from, err)
+	case errors.As(err, &keyErr) && keyErr.Other:
+		r.logLimited("refused a client that names a member and has not its key", keyErr.Member, from, err)
 	default:
 		r.log.Debug("refuse a connection to the member port", "from", from, "error", err)
 	}
 }
 
-func (r *refusals) sumUp(what, id, from string, reason error) {
+func (r *refusals) logLimited(what, id, from string, reason error) {
 	if times, due := r.tally.Due(id); due {
 		r.log.Warn(what, "id", id, "from", from, "times", times, "reason", reason)
 	}

@@ -17,24 +17,24 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Limit bounds a question and an answer, in bytes. A command fits that brings the largest profile
-// which the API or a backup may have, of 1 MiB.
+// Limit is the maximum size of a request or response, in bytes. It fits a command with the largest profile
+// that the API or a backup allows, 1 MiB.
 const Limit = 3 << 19
 
-// Members are the cluster's, as far as this one knows.
+// Members is the local view of the cluster's membership.
 type Members interface {
-	// Address is where the others reach a member.
+	// Address returns a member's address.
 	Address(id string) (address string, known bool)
-	// Admit is why a client is no member, or nil; a RemovedError if it never will be again.
+	// Admit returns an error if the client is not a member: a RemovedError if it was removed.
 	Admit(id string) error
-	// Leading reports whether this member leads: who does not is not certain who belongs here.
+	// Leading reports whether this member is the leader. Only the leader's view is certain to be current.
 	Leading() bool
 }
 
-// Answer replies to a call; peer is the id of the member that asks.
-type Answer func(ctx context.Context, peer string, question []byte) (any, error)
+// Answer handles a call. peer is the caller's member ID.
+type Answer func(ctx context.Context, peer string, request []byte) (any, error)
 
-// Calls are both sides of the member-to-member calls.
+// Calls is the client and server for calls between members.
 type Calls struct {
 	port    *Port
 	self    model.Member
@@ -43,28 +43,28 @@ type Calls struct {
 	server  *http.Server
 	client  *http.Client
 	dialing dials
-	traces  *trace.Recorder // nil: nothing is recorded
+	traces  *trace.Recorder // nil disables tracing
 
-	// mu is held to read or change what follows.
+	// mu guards the fields below.
 	mu         sync.RWMutex
 	answers    map[string]Answer
 	streams    map[string]Stream
-	open       map[string]bool   // paths for those who are no members yet, too
-	book       map[string]string // addresses by id, beside those of the members
+	open       map[string]bool   // paths that joiners may call too
+	addresses  map[string]string // addresses from Introduce, by ID
 	turnedAway func()
 }
 
 type peerKey struct{}
 
-// idleConns is how many connections to one member are kept between calls. Each forwarded write takes
-// one, and a whole batch of them returns at once. A connection that is not kept costs a handshake.
+// idleConns is the number of idle connections kept per member. Each forwarded write takes one, a whole batch
+// returns at once, and each new connection costs a handshake.
 const idleConns = 1024
 
-// NewCalls are those of a member, self. What it answers on behalf of clients is recorded in traces.
+// NewCalls returns the Calls of the member self. Calls made on behalf of clients are recorded in traces.
 func NewCalls(p *Port, self model.Member, members Members, traces *trace.Recorder, log *slog.Logger) *Calls {
 	p.leading = members.Leading
 	c := &Calls{port: p, self: self, members: members, traces: traces, log: log, answers: map[string]Answer{}, streams: map[string]Stream{},
-		open: map[string]bool{}, book: map[string]string{}, turnedAway: func() {}}
+		open: map[string]bool{}, addresses: map[string]string{}, turnedAway: func() {}}
 	c.server = &http.Server{
 		Handler: c, ReadHeaderTimeout: pki.HandshakeLimit, IdleTimeout: 2 * time.Minute,
 		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug),
@@ -77,15 +77,15 @@ func NewCalls(p *Port, self model.Member, members Members, traces *trace.Recorde
 	return c
 }
 
-// Handle has answer reply to the calls of a path. It may be asked the same thing
-// again. Register before members are told of this one, at the start.
+// Handle registers the handler for a path. It must be idempotent. Register it during startup, before other
+// members learn of this one.
 func (c *Calls) Handle(path string, answer Answer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.answers[path] = answer
 }
 
-// HandleNewcomers is Handle for a path that those may ask too who are no members yet.
+// HandleNewcomers is like Handle, for a path that joiners may call too.
 func (c *Calls) HandleNewcomers(path string, answer Answer) {
 	c.Handle(path, answer)
 	c.mu.Lock()
@@ -93,14 +93,14 @@ func (c *Calls) HandleNewcomers(path string, answer Answer) {
 	c.open[path] = true
 }
 
-// WhenTurnedAway has f be called when a leader refuses this member as a stranger.
+// WhenTurnedAway sets the function to call when a leader refuses this member as a non-member.
 func (c *Calls) WhenTurnedAway(f func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.turnedAway = f
 }
 
-// Answerer returns what replies to the calls of a path, or a problem of the kind NotFound.
+// Answerer returns the handler for a path, or a NotFound problem.
 func (c *Calls) Answerer(path string) (Answer, error) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -111,12 +111,12 @@ func (c *Calls) Answerer(path string) (Answer, error) {
 	return a, nil
 }
 
-// Serve answers calls until the port is closed.
+// Serve handles calls until the port is closed.
 func (c *Calls) Serve() {
-	c.server.Serve(c.port.calls) // always an error, says net/http: the lane is closed
+	c.server.Serve(c.port.calls) // always returns an error, here because the lane was closed
 }
 
-// Close ends what is being answered, and drops the connections to others.
+// Close aborts the calls being served, and closes idle outgoing connections.
 func (c *Calls) Close() {
 	c.server.Close()
 	c.client.CloseIdleConnections()
@@ -124,13 +124,13 @@ func (c *Calls) Close() {
 
 // ServeHTTP answers one call or fetch.
 func (c *Calls) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	peer, question, err := c.question(r)
+	peer, request, err := c.readRequest(r)
 	if err != nil {
 		reply(w, nil, err)
 		return
 	}
 	if s := c.streamer(r.URL.Path); s != nil {
-		if err := c.streamTo(w, r, s, question); err != nil {
+		if err := c.streamTo(w, r, s, request); err != nil {
 			reply(w, nil, err)
 		}
 		return
@@ -141,13 +141,13 @@ func (c *Calls) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	ctx, answered := c.traced(r, peer)
-	answer, err := a(withTag(ctx, r), peer, question)
+	answer, err := a(withTag(ctx, r), peer, request)
 	answered(err)
 	reply(w, answer, err)
 }
 
-// traced is the context of a call, and notes in log and trace what became of one that a member makes
-// for a client.
+// traced returns a call's context, and a function that logs and traces its result if the call was made for a
+// client.
 func (c *Calls) traced(r *http.Request, peer string) (ctx context.Context, answered func(error)) {
 	header := r.Header.Get(trace.Header)
 	if header == "" {
@@ -197,10 +197,10 @@ func reply(w http.ResponseWriter, answer any, err error) {
 	w.Write(raw)
 }
 
-// question is who asks what, once it is known that they may.
-func (c *Calls) question(r *http.Request) (peer string, body []byte, err error) {
+// readRequest authorizes a call, and returns the caller's ID and the body.
+func (c *Calls) readRequest(r *http.Request) (peer string, body []byte, err error) {
 	peer, _ = r.Context().Value(peerKey{}).(string)
-	if err := c.mayAsk(peer, r); err != nil {
+	if err := c.authorize(peer, r); err != nil {
 		return peer, nil, err
 	}
 	if r.ContentLength < 0 || r.ContentLength > Limit {
@@ -213,8 +213,8 @@ func (c *Calls) question(r *http.Request) (peer string, body []byte, err error) 
 	return peer, body, nil
 }
 
-// mayAsk refuses members that were removed, and strangers what newcomers may not ask.
-func (c *Calls) mayAsk(peer string, r *http.Request) error {
+// authorize refuses removed members. Other non-members may call only the paths open to joiners.
+func (c *Calls) authorize(peer string, r *http.Request) error {
 	err := c.members.Admit(peer)
 	var removed *RemovedError
 	switch {
@@ -226,5 +226,5 @@ func (c *Calls) mayAsk(peer string, r *http.Request) error {
 	default:
 		err = model.Problemf(model.Forbidden, "call %s: %w", r.URL.Path, err)
 	}
-	return &strangerError{cause: err, byLeader: c.members.Leading()}
+	return &notMemberError{cause: err, byLeader: c.members.Leading()}
 }

@@ -13,12 +13,12 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// headerLimit bounds the header of a stranger's call, in bytes. It takes fifteen times as much
-// memory, and nobody knows who sends it. Members send a few hundred.
+// headerLimit is the maximum header size of an unauthenticated call, in bytes. Parsing can take fifteen times
+// as much memory. Members send a few hundred bytes.
 const headerLimit = 16 << 10
 
-// turnAway answers one call of somebody who has not shown the key of a member, whatever it
-// is, with why. It counts as part of the handshake: that limits how many do so at once.
+// turnAway responds to one call from an unauthenticated client with the reason for the refusal. It counts as
+// part of the handshake, which limits its concurrency.
 func (p *Port) turnAway(c net.Conn, why *pki.KeyError) {
 	defer c.Close()
 	c.SetDeadline(time.Now().Add(pki.HandshakeLimit))
@@ -28,18 +28,18 @@ func (p *Port) turnAway(c net.Conn, why *pki.KeyError) {
 		return
 	}
 	from.N = Limit
-	io.Copy(io.Discard, r.Body) // or the end of the connection may overtake the answer
+	io.Copy(io.Discard, r.Body) // otherwise closing the connection may discard the response
 	raw, err := json.Marshal(failureOf(p.refusal(why)))
 	if err != nil {
 		return
 	}
 	answer := http.Response{StatusCode: http.StatusInternalServerError, ProtoMajor: 1, ProtoMinor: 1, Close: true,
 		Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(bytes.NewReader(raw)), ContentLength: int64(len(raw))}
-	answer.Write(c) // who does not read it asks again
+	answer.Write(c) // a client that misses it retries
 }
 
-// refusal is the word of a leader, who knows all that are enrolled. Another member may not
-// have heard of a newcomer yet: it is to ask again.
+// refusal returns the error for an unauthenticated client. An unknown key is refused for good only by the
+// leader, which knows every enrolment. A follower may be behind, so its error allows a retry.
 func (p *Port) refusal(why *pki.KeyError) error {
 	leads := p.leading()
 	kind := model.Unavailable
@@ -50,5 +50,5 @@ func (p *Port) refusal(why *pki.KeyError) error {
 	if why.Other {
 		return err
 	}
-	return &strangerError{cause: err, byLeader: leads}
+	return &notMemberError{cause: err, byLeader: leads}
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/theseusd/theseus/cluster/pki"
 )
 
-// Anybody can make a key and name a member. What they send is read to answer them, and must cost little.
-func TestAStrangerIsToldWhyButNotForAnyHeader(t *testing.T) {
+// Anyone can create a key and claim a member ID. Their request is read in order to refuse it, so its size
+// must be limited.
+func TestTurnAway_HeaderLimit(t *testing.T) {
 	ca, members := newCA(t), roster{}
 	member := open(t, ca, members, "member", true)
 	member.port.keys.Known = func(string) (key string, ca bool) { return "", false }
@@ -26,10 +27,10 @@ func TestAStrangerIsToldWhyButNotForAnyHeader(t *testing.T) {
 		conn, err := stranger.Dial(t.Context(), members["member"], ProtocolCall, "member")
 		must(t, err)
 		fmt.Fprintf(conn, "POST /ping HTTP/1.1\r\nHost: x\r\nX: %s\r\nContent-Length: %d\r\n\r\n%s",
-			strings.Repeat("x", c.header), c.body, strings.Repeat(" ", c.body)) // it may be cut off
-		said, _ := io.ReadAll(conn)
-		if strings.Contains(string(said), "stranger is no member") != c.answered {
-			t.Errorf("a header of %d bytes, and a body of %d: it was answered %q", c.header, c.body, said)
+			strings.Repeat("x", c.header), c.body, strings.Repeat(" ", c.body)) // the server may close the connection early
+		response, _ := io.ReadAll(conn)
+		if strings.Contains(string(response), "stranger is no member") != c.answered {
+			t.Errorf("header of %d bytes, body of %d: got the response %q", c.header, c.body, response)
 		}
 		conn.Close()
 	}

@@ -12,20 +12,19 @@ import (
 	"github.com/theseusd/theseus/internal/trace"
 )
 
-// Stream answers a call with bytes of a known length; whoever asked for it closes the
-// body.
-type Stream func(ctx context.Context, question json.RawMessage) (body io.ReadCloser, size int64, err error)
+// Stream handles a fetch with a body of known length. The caller closes the body.
+type Stream func(ctx context.Context, request json.RawMessage) (body io.ReadCloser, size int64, err error)
 
-// HandleStream has answer reply to the fetches of a path. Register before
-// members are told of this one, at the start.
+// HandleStream registers the handler for a Fetch path. Register it during startup, before other members learn
+// of this one.
 func (c *Calls) HandleStream(path string, answer Stream) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.streams[path] = answer
 }
 
-// Fetch asks another member for bytes that are too many for a Call. The body,
-// which the caller closes, gives size bytes or an error. It may be asked again.
+// Fetch requests a byte stream that is too large for a Call. The body yields size bytes or an error, and the
+// caller closes it. The request must be idempotent.
 func (c *Calls) Fetch(ctx context.Context, member, path string, in any) (body io.ReadCloser, size int64, err error) {
 	raw, err := json.Marshal(in)
 	if err != nil {
@@ -46,7 +45,7 @@ func (c *Calls) Fetch(ctx context.Context, member, path string, in any) (body io
 	return nil, 0, readFailure(path, failed)
 }
 
-// send posts a question to a member. The caller closes the answer's body.
+// send posts a request to a member. The caller closes the response body.
 func (c *Calls) send(ctx context.Context, member, path string, header http.Header, body []byte) (*http.Response, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+member+path, bytes.NewReader(body))
 	if err != nil {
@@ -58,15 +57,15 @@ func (c *Calls) send(ctx context.Context, member, path string, header http.Heade
 	}
 	answer, err := c.client.Do(r)
 	if err != nil {
-		return nil, &UnreachableError{Member: member, Cause: bare(err)}
+		return nil, &UnreachableError{Member: member, Cause: withoutURL(err)}
 	}
 	return answer, nil
 }
 
-// streamTo answers a fetch. Once the first byte is out there is no error to send:
-// the connection is cut, and the asker sees fewer bytes than were promised.
-func (c *Calls) streamTo(w http.ResponseWriter, r *http.Request, answer Stream, question []byte) error {
-	body, size, err := answer(r.Context(), question)
+// streamTo serves a fetch. An error after the first byte cannot be reported, so the connection is aborted and
+// the client sees a short body.
+func (c *Calls) streamTo(w http.ResponseWriter, r *http.Request, answer Stream, request []byte) error {
+	body, size, err := answer(r.Context(), request)
 	if err != nil {
 		return err
 	}

@@ -5,12 +5,12 @@ import (
 	"net/http"
 )
 
-// tagHeader carries what a member says about the bytes of a call, where their format has no place for it.
+// tagHeader carries metadata for a call whose body format has no field for it.
 const tagHeader = "Theseus-Tag"
 
 type tagKey struct{}
 
-// Tag is what the call that is being answered was given in PostOnce; other calls have an empty one.
+// Tag returns the tag that the caller passed to PostOnce, or "" for other calls.
 func Tag(ctx context.Context) string {
 	tag, _ := ctx.Value(tagKey{}).(string)
 	return tag

@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// tallyEvery is how often the log has a line on one thing that is refused: who is broken, or was
-// removed and still runs, asks several times a second, and does not stop.
+// tallyEvery is the interval between log lines about the same refusal. A broken or removed member retries
+// several times a second, indefinitely.
 const tallyEvery = time.Hour
 
-// Tally counts what is refused, so that the log has a line at once, and one an hour after that.
-// The zero value has counted nothing.
+// Tally rate-limits log lines about refusals: one immediately, then one per hour. The zero value is ready to
+// use.
 type Tally struct {
-	mu    sync.Mutex // held for notes
+	mu    sync.Mutex // guards notes
 	notes map[string]tallied
 }
 
@@ -21,7 +21,7 @@ type tallied struct {
 	since  int // refusals since then
 }
 
-// Due counts one, and reports whether it is time for a line, and on how many.
+// Due counts a refusal. It reports whether to log it, and the count since the last line.
 func (t *Tally) Due(what string) (times int, due bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

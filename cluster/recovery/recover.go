@@ -20,9 +20,8 @@ import (
 	"github.com/theseusd/theseus/store"
 )
 
-// peersFile, in the data directory, is the operator's word on who the members
-// are when too few are left to agree on it. It has the form that Consul and
-// Vault use.
+// peersFile, in the data directory, is the operator's list of members for a cluster that has lost its quorum.
+// The format is that of Consul and Vault.
 const peersFile = "peers.json"
 
 // filePeer is one member in a peers file.
@@ -32,11 +31,10 @@ type filePeer struct {
 	NonVoter bool   `json:"non_voter"`
 }
 
-// Recover makes the members in a peers file, if there is one, the members
-// of Raft's configuration, before raft starts. Raft takes the last configuration
-// in its log for the one that holds, committed or not, so that is where it goes.
-// The file is renamed then; after a kill in between the same entry is made again
-// in the same place.
+// Recover replaces Raft's configuration with the members in the peers file, if there is one. Call it before
+// Raft starts. It appends the configuration to the log, because Raft uses the last one there even if it is
+// uncommitted. It then renames the file. After a crash in between, the same entry is rewritten at the same
+// index.
 func Recover(dir string, s *store.Store, self model.Member, log *slog.Logger) error {
 	path := filepath.Join(dir, peersFile)
 	raw, err := textfile.ReadFile(path, textfile.Limit)
@@ -47,7 +45,7 @@ func Recover(dir string, s *store.Store, self model.Member, log *slog.Logger) er
 		err = ReplaceConfiguration(s, self, raw)
 	}
 	if err == nil {
-		err = datadir.ForgetRemoved(dir) // the file names it: it is a member
+		err = datadir.ForgetRemoved(dir) // the file lists this member, so it is one again
 	}
 	if err != nil {
 		return fmt.Errorf("recover with %s: %w", path, err)
@@ -60,8 +58,7 @@ func Recover(dir string, s *store.Store, self model.Member, log *slog.Logger) er
 	return nil
 }
 
-// ReplaceConfiguration makes the members in raw, which is what a peers file holds, those of
-// the configuration.
+// ReplaceConfiguration replaces Raft's configuration with the members in raw, the content of a peers file.
 func ReplaceConfiguration(s *store.Store, self model.Member, raw []byte) error {
 	var peers []filePeer
 	if err := strictjson.Decode(raw, &peers); err != nil {
@@ -86,22 +83,19 @@ func ReplaceConfiguration(s *store.Store, self model.Member, raw []byte) error {
 		{Index: at.Index + 1, Term: term, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(c)}})
 }
 
-// TermLeap is more terms than any cluster elects its leaders in.
+// TermLeap is a term increment larger than any cluster reaches through elections.
 //
-// The members that are left may have logs of different lengths, and each of them
-// makes its own entry. Its term is a leap above that of the entry before it: no
-// leader has had it, so raft never takes it for an ordinary entry that another
-// member has at the same index; and an election between those that are left ends
-// as it would have without it, so that the one with the most keeps it all.
+// The survivors may have logs of different lengths, and each appends its own configuration entry. That
+// entry's term is TermLeap above the previous entry's. No leader has used such a term, so Raft never confuses
+// the entry with an ordinary one at the same index on another member. The order of the logs is also
+// preserved, so the most complete log wins the election.
 //
-// The elections after it begin half a leap further on. The members leap from
-// different terms, and one that is elected before the others are up would have
-// the term of another's entry otherwise, and ordinary entries at its index.
+// Elections then start half a leap higher. The members leap from different terms, so an early leader could
+// otherwise reach the term of another member's entry, and write ordinary entries at its index.
 const TermLeap = 1 << 32
 
-// LastEntry is the last entry of this member, not counting one that a peers file
-// has put behind it and that nothing has come of: the next one takes its place.
-// To leap once more would put a shorter log above a longer one.
+// LastEntry returns this member's last log entry, ignoring a trailing entry from an earlier peers file. The
+// next recovery overwrites that entry, because a second leap would rank a shorter log above a longer one.
 func LastEntry(s *store.Store) (at raft.Log, err error) {
 	last, err := s.Log().LastIndex()
 	if err != nil {
@@ -118,8 +112,8 @@ func LastEntry(s *store.Store) (at raft.Log, err error) {
 	return before, nil
 }
 
-// entryAt is the entry at index, or, if the records are as far as that, the index,
-// the term and no more of where they are: it may be gone from the log.
+// entryAt returns the entry at index. An applied entry may have been compacted, so in that case it returns
+// only the index and term of the records.
 func entryAt(s *store.Store, index uint64) (at raft.Log, err error) {
 	if index > s.Applied() {
 		err = s.Log().GetLog(index, &at)
@@ -132,9 +126,9 @@ func entryAt(s *store.Store, index uint64) (at raft.Log, err error) {
 	return raft.Log{Index: snapshots[0].Index, Term: snapshots[0].Term}, nil
 }
 
-// raiseTerm has raft stand for election only in terms above this one.
+// raiseTerm raises Raft's stored term to at least term.
 func raiseTerm(s *store.Store, term uint64) error {
-	key := []byte("CurrentTerm") // as raft names it, keyCurrentTerm in raft.go
+	key := []byte("CurrentTerm") // keyCurrentTerm in raft.go
 	now, err := s.Log().GetUint64(key)
 	if err != nil || now >= term {
 		return err
@@ -142,7 +136,7 @@ func raiseTerm(s *store.Store, term uint64) error {
 	return s.Log().SetUint64(key, term)
 }
 
-// configurationOf holds what a peers file says to what a cluster needs.
+// configurationOf validates the members of a peers file, and converts them to a configuration.
 func configurationOf(peers []filePeer, self model.Member) (c raft.Configuration, err error) {
 	voters, mine := 0, false
 	for i, p := range peers {

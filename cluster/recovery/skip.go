@@ -14,9 +14,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Skip has the member in dir skip the entry of its log that datadir.AskToSkip names, if
-// there is one. It is called with the data directory locked and nothing in it open, and
-// goes on after a kill.
+// Skip skips the log entry named by datadir.AskToSkip, if any. The data directory must be locked, with
+// nothing in it open. Skip resumes after a crash.
 func Skip(dir string, log *slog.Logger) error {
 	e, some, err := datadir.ToSkip(dir)
 	if err != nil || !some {
@@ -34,14 +33,11 @@ func Skip(dir string, log *slog.Logger) error {
 	return datadir.EndSkipping(dir)
 }
 
-// skip puts another entry in the place of one that cannot be applied, and makes this one
-// and all behind it entries of later terms.
-//
-// Without new terms a member that is down would keep what it has: Raft takes two entries
-// with the same index and term for the same one. So it replaces them there, before it tells
-// that member that anything in their place is committed. Every member that skips the entry
-// makes the same leap, so that their logs stand to each other as before: the one with the most
-// leads, and an entry that two of them have is the same one for Raft.
+// skip replaces an entry that cannot be applied, and raises the term of that entry and all later ones. Raft
+// treats entries with the same index and term as identical, so without new terms a member that is down would
+// keep the bad entry. With them, Raft overwrites its entries before it commits that index there. Every member
+// adds the same TermLeap, so their logs compare as before: the most complete one wins the election, and
+// shared entries stay identical.
 func skip(s *store.Store, e datadir.LogEntry) (done string, err error) {
 	if e.Index <= s.Applied() {
 		return "this member has skipped it", s.View(func(v *fsm.View) error {
@@ -77,7 +73,7 @@ func skip(s *store.Store, e datadir.LogEntry) (done string, err error) {
 	return "skipped", s.Log().StoreLogs(logs)
 }
 
-// entriesFrom are the entries of the log from an index on.
+// entriesFrom returns the log entries from index on.
 func entriesFrom(s *store.Store, index uint64) (logs []*raft.Log, err error) {
 	last, err := s.Log().LastIndex()
 	for i := index; err == nil && i <= last; i++ {

@@ -11,29 +11,28 @@ import (
 	"time"
 )
 
-// patience is for how long a round may keep the next one waiting: one that gets no answer
-// must not hold up those that would.
-const patience = 250 * time.Millisecond
+// maxWait is how long a round may delay the next one, so that a hung call does not block later calls.
+const maxWait = 250 * time.Millisecond
 
-// Rounds are calls of one kind, one after the other.
+// Rounds batches requests into successive calls of one function.
 type Rounds[T any] struct {
 	call func() (T, error)
 
-	mu   sync.Mutex // held for what follows
-	next *round[T]  // has not begun; nil if nobody waits for one
-	last *round[T]  // has begun
+	mu   sync.Mutex // guards the fields below
+	next *round[T]  // not started yet; nil if no caller is waiting
+	last *round[T]  // the most recently started
 }
 
 type round[T any] struct {
-	ended  chan struct{} // closed once what follows is there
+	ended  chan struct{} // closed once answer and err are set
 	answer T
 	err    error
 }
 
-// Of makes the rounds of a call. The call has to end by itself: it is for all who wait.
+// Of returns the Rounds for call. Callers share the call and cannot cancel it, so it needs its own timeout.
 func Of[T any](call func() (T, error)) *Rounds[T] { return &Rounds[T]{call: call} }
 
-// Ask returns the answer of the next round, unless ctx ends before.
+// Ask returns the result of the next round, or ctx's error.
 func (r *Rounds[T]) Ask(ctx context.Context) (answer T, err error) {
 	one := r.join()
 	select {
@@ -44,7 +43,7 @@ func (r *Rounds[T]) Ask(ctx context.Context) (answer T, err error) {
 	}
 }
 
-// join is the round that begins next.
+// join returns the next round, creating it if needed.
 func (r *Rounds[T]) join() *round[T] {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -59,11 +58,11 @@ func (r *Rounds[T]) run(one, before *round[T]) {
 	if before != nil {
 		select {
 		case <-before.ended:
-		case <-time.After(patience):
+		case <-time.After(maxWait):
 		}
 	}
 	r.mu.Lock()
-	r.next, r.last = nil, one // before the call: who asks from now on gets the next one
+	r.next, r.last = nil, one // before the call, so that later callers get the next round
 	r.mu.Unlock()
 	one.answer, one.err = r.call()
 	close(one.ended)

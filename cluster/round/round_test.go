@@ -11,13 +11,13 @@ import (
 	"time"
 )
 
-// A round under way may have looked already: what happened since does not show in it.
-func TestWhoAsksIsAnsweredByARoundThatBeganLater(t *testing.T) {
+// A round in progress may already have read its value, so a new caller must get a later round.
+func TestAsk_ResultIsFresh(t *testing.T) {
 	var now atomic.Int64
 	r := Of(func() (int64, error) {
 		seen := now.Load()
 		for range seen % 8 {
-			runtime.Gosched() // others ask meanwhile
+			runtime.Gosched() // let other callers arrive
 		}
 		return seen, nil
 	})
@@ -27,7 +27,7 @@ func TestWhoAsksIsAnsweredByARoundThatBeganLater(t *testing.T) {
 			for range 500 {
 				asked := now.Add(1)
 				if seen, err := r.Ask(t.Context()); err != nil || seen < asked {
-					t.Errorf("asked at %d, the answer is of %d (%v)", asked, seen, err)
+					t.Errorf("asked at %d, got the value from %d (%v)", asked, seen, err)
 					return
 				}
 			}
@@ -36,12 +36,12 @@ func TestWhoAsksIsAnsweredByARoundThatBeganLater(t *testing.T) {
 	all.Wait()
 }
 
-func TestAllWhoWaitShareARound(t *testing.T) {
+func TestAsk_WaitersShareRound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		rounds := 0
 		r := Of(func() (int, error) {
 			rounds++
-			<-time.After(patience / 2)
+			<-time.After(maxWait / 2)
 			return rounds, nil
 		})
 		go r.Ask(t.Context())
@@ -58,9 +58,8 @@ func TestAllWhoWaitShareARound(t *testing.T) {
 	})
 }
 
-// A round that gets no answer holds up the others for a moment only, and its own askers for
-// as long as they want.
-func TestASilentRoundDoesNotHoldUpTheNext(t *testing.T) {
+// A hung round delays the next by at most maxWait. Its own callers wait until their contexts end.
+func TestAsk_HungRound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		silent, rounds := make(chan struct{}), 0
 		r := Of(func() (int, error) {
@@ -76,11 +75,11 @@ func TestASilentRoundDoesNotHoldUpTheNext(t *testing.T) {
 		go func() { _, err := r.Ask(brief); first <- err }()
 		synctest.Wait()
 		began := time.Now()
-		if n, err := r.Ask(t.Context()); n != 2 || err != nil || time.Since(began) != patience {
+		if n, err := r.Ask(t.Context()); n != 2 || err != nil || time.Since(began) != maxWait {
 			t.Errorf("answered by round %d (%v) after %s", n, err, time.Since(began))
 		}
 		if err := <-first; !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("who gave up is told %v", err)
+			t.Errorf("the first caller got %v, want a deadline error", err)
 		}
 		close(silent)
 	})

@@ -11,35 +11,35 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// HoldLimit is how long a write or a consistent read is held while leadership moves.
+// HoldLimit is how long a write or a consistent read waits for a leader.
 const HoldLimit = 10 * time.Second
 
-// longestPause between two attempts to reach the leader.
+// longestPause is the maximum delay between attempts to reach the leader.
 const longestPause = 50 * time.Millisecond
 
-// again reports whether err means that another member, or a later moment, may do.
-// A member that has not heard yet that this one joined answers Forbidden.
-func again(err error) bool {
+// retryable reports whether a retry, possibly on another member, may succeed. Forbidden counts, because the
+// target may not know yet that this member has joined.
+func retryable(err error) bool {
 	var moved *port.NotLeaderError
-	var silent *port.UnreachableError
-	return errors.As(err, &moved) || errors.As(err, &silent) || model.KindOf(err) == model.Forbidden
+	var unreachable *port.UnreachableError
+	return errors.As(err, &moved) || errors.As(err, &unreachable) || model.KindOf(err) == model.Forbidden
 }
 
-// unanswered reports whether err is no more than the end of ctx. This member may lead itself: what is in
-// its log by then is committed once the disks or the others are fast enough again.
+// unanswered reports whether err is merely ctx's error. That can happen on the leader too, and an entry
+// already in its log is then committed once the disks or followers catch up.
 func unanswered(ctx context.Context, err error) bool {
 	return ctx.Err() != nil && errors.Is(err, ctx.Err()) && model.KindOf(err) == ""
 }
 
-// Raft is what is known here of who leads.
+// Raft is the local view of leadership.
 type Raft interface {
 	Leader() (id string, known bool)
-	// Leadership is closed at the next change of that.
+	// Leadership returns a channel that is closed at the next change of leader.
 	Leadership() <-chan struct{}
 	Voters() []string
 }
 
-// Health is asked while the leader is silent, and when there is none.
+// Health checks a silent leader, and explains a missing one.
 type Health interface {
 	Ping(ctx context.Context, member string) error
 	NoLeader() string
@@ -50,29 +50,29 @@ type Router struct {
 	Self   string // the id of this member
 	Raft   Raft
 	Health Health
-	Hint   string          // who is asked first while nobody is known to lead; may be empty
-	Life   context.Context // nothing is held any longer when it has ended
+	Hint   string          // the member to try first while no leader is known; may be empty
+	Life   context.Context // cancelling it fails all waiting requests
 	Hold   time.Duration   // replaces HoldLimit unless it is 0; tests raise it
 }
 
-// Limit is how long a write or a consistent read is held.
+// Limit returns how long a write or a consistent read waits for a leader.
 func (r *Router) Limit() time.Duration { return cmp.Or(r.Hold, HoldLimit) }
 
-// Through runs try against the leader, wherever it is, until it is
-// answered or ctx is over. What is tried must bear being tried again.
+// Through calls try with the leader's ID, retrying until a leader answers or ctx is done. try must be
+// idempotent.
 func (r *Router) Through(ctx context.Context, what string, try func(ctx context.Context, leader string) error) error {
 	return r.through(ctx, request{what: what, writes: true}, try)
 }
 
-// Read is Through for what changes nothing.
+// Read is like Through, for requests that change nothing.
 func (r *Router) Read(ctx context.Context, what string, try func(ctx context.Context, leader string) error) error {
 	return r.through(ctx, request{what: what}, try)
 }
 
-// request is what is asked of the leader, for people.
+// request describes a request for error messages.
 type request struct {
 	what   string
-	writes bool // without an answer nobody knows whether it was carried out
+	writes bool // if so, the outcome is unknown without a response
 }
 
 func (q request) stopping() error {
@@ -89,10 +89,10 @@ func (r *Router) through(ctx context.Context, q request, try func(ctx context.Co
 	}
 	for pause := time.Millisecond; ; pause = min(2*pause, longestPause) {
 		changed := r.Raft.Leadership()
-		led, _ := r.Raft.Leader() // before the target is chosen: no change goes unseen
+		led, _ := r.Raft.Leader() // read before choosing the target, so that no change is missed
 		target := s.next()
 		err := r.attempt(ctx, target, led, try)
-		if !again(err) && !unanswered(ctx, err) {
+		if !retryable(err) && !unanswered(ctx, err) {
 			return err
 		}
 		if s.learn(target, err) && ctx.Err() == nil {
@@ -125,29 +125,27 @@ func (r *Router) gaveUp(ctx context.Context, q request, last error) error {
 	return model.Problemf(model.Unavailable, "%s: no leader answered in time: %s, and try again (%v)", q.what, peers, last)
 }
 
-// attempt is one try. It ends early when another member turns out to lead than the
-// one that led when the target was chosen, and when the target falls silent.
+// attempt calls try once. It cancels the call if the leader changes from led to a member other than target,
+// or if target stops responding.
 func (r *Router) attempt(ctx context.Context, target, led string, try func(context.Context, string) error) error {
 	if target == r.Self {
 		return try(ctx, target)
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	go func() { cancel(r.whyNotWait(ctx, target, led)) }()
+	go func() { cancel(r.watchTarget(ctx, target, led)) }()
 	err := try(ctx, target)
-	if cause := context.Cause(ctx); err != nil && cause != nil && errors.Is(ctx.Err(), context.Canceled) && again(cause) {
+	if cause := context.Cause(ctx); err != nil && cause != nil && errors.Is(ctx.Err(), context.Canceled) && retryable(cause) {
 		return cause
 	}
 	return err
 }
 
-// whyNotWait returns when the target's answer need not be waited for any more. A
-// member that is stopped, or whose cable is cut, closes no connection: so it is
-// asked now and then whether it is there. An answer to what it was asked may take
-// as long as it takes.
-func (r *Router) whyNotWait(ctx context.Context, target, led string) error {
-	heard := make(chan error, 1) // while it is asked another member may be elected
-	for tick := time.After(lookEvery); ; {
+// watchTarget returns when waiting for target has become pointless. A suspended or disconnected member does
+// not close its connections, so it is pinged periodically. The request itself may take any time.
+func (r *Router) watchTarget(ctx context.Context, target, led string) error {
+	heard := make(chan error, 1) // ping in the background, to notice an election meanwhile
+	for tick := time.After(pingInterval); ; {
 		changed := r.Raft.Leadership()
 		if now, known := r.Raft.Leader(); known && now != led && now != target {
 			return &port.NotLeaderError{Leader: now, Cause: errors.New("another member leads now")}
@@ -155,49 +153,47 @@ func (r *Router) whyNotWait(ctx context.Context, target, led string) error {
 		select {
 		case <-changed:
 		case <-tick:
-			go func() { heard <- r.silent(ctx, target) }()
+			go func() { heard <- r.checkReachable(ctx, target) }()
 		case err := <-heard:
 			if err != nil {
 				return err
 			}
-			tick = time.After(lookEvery)
+			tick = time.After(pingInterval)
 		case <-ctx.Done():
 			return nil
 		}
 	}
 }
 
-// lookEvery is how often it is asked whether a member is there that has yet to answer.
-const lookEvery = time.Second
+// pingInterval is how often a member is pinged while a request to it is pending.
+const pingInterval = time.Second
 
-// silentLimit is how long a member that was asked to lead may be silent: long, for
-// one that is merely busy.
+// silentLimit is the timeout for that ping. It is long enough for a busy member.
 const silentLimit = 3 * time.Second
 
-// silent is that a member gives no answer, or nil.
-func (r *Router) silent(ctx context.Context, member string) error {
+// checkReachable returns an UnreachableError if a member does not answer a ping, and nil otherwise.
+func (r *Router) checkReachable(ctx context.Context, member string) error {
 	ctx, cancel := context.WithTimeout(ctx, silentLimit)
 	defer cancel()
 	err := r.Health.Ping(ctx, member)
-	var silent *port.UnreachableError
-	if errors.As(err, &silent) {
+	var unreachable *port.UnreachableError
+	if errors.As(err, &unreachable) {
 		return err
 	}
 	return nil
 }
 
-// search is one request's, for the leader.
+// search is the state of one request's search for the leader.
 type search struct {
 	*Router
 	hint   string // asked next, if not empty
-	failed string // did not answer as leader the last time
-	turn   int    // of the other members, when nobody knows
-	hops   int    // made on a hint since the last pause
+	failed string // the last target, if it failed
+	turn   int    // round-robin position among the voters, while no leader is known
+	hops   int    // hints followed since the last pause
 }
 
-// next is whom to ask: who was named, else whom raft takes for the leader, else
-// the members in turn. A leader that raft still believes in may be dead, so it
-// takes turns with the others.
+// next returns the member to try: the hint, else Raft's leader, else the voters in turn. Raft's leader may be
+// dead, so it alternates with the others.
 func (s *search) next() string {
 	if id := s.hint; id != "" {
 		s.hint = ""
@@ -215,12 +211,12 @@ func (s *search) next() string {
 	return voters[s.turn%len(voters)]
 }
 
-// learn takes note of a failure, and reports whether to go on without a pause.
+// learn records a failure, and reports whether to retry without a pause.
 func (s *search) learn(target string, err error) bool {
 	s.failed = target
 	var moved *port.NotLeaderError
 	if errors.As(err, &moved) && moved.Leader == target {
-		s.failed = "" // it was elected, and leads in a moment: the next one in turn may be the dead one
+		s.failed = "" // elected but not ready yet: retry it, as the next voter may be the dead one
 	}
 	if !errors.As(err, &moved) || moved.Leader == "" || moved.Leader == target || s.hops > 2 ||
 		!slices.Contains(s.Raft.Voters(), moved.Leader) {

@@ -14,41 +14,41 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// picture is what a member knows: who leads, and who is silent.
-type picture struct {
-	mu      sync.Mutex // held for what follows
-	leader  string
-	silent  string
-	unled   string // why nobody leads, if that is known
-	changed chan struct{}
+// fakeCluster implements Raft and Health, with a settable leader and silent member.
+type fakeCluster struct {
+	mu       sync.Mutex // guards the fields below
+	leader   string
+	silent   string
+	noLeader string // the result of NoLeader
+	changed  chan struct{}
 }
 
-func (p *picture) Voters() []string { return []string{"a", "b", "c"} }
-func (p *picture) NoLeader() string { return p.unled }
+func (p *fakeCluster) Voters() []string { return []string{"a", "b", "c"} }
+func (p *fakeCluster) NoLeader() string { return p.noLeader }
 
-func (p *picture) Leader() (id string, known bool) {
+func (p *fakeCluster) Leader() (id string, known bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.leader, p.leader != ""
 }
 
-func (p *picture) Leadership() <-chan struct{} {
+func (p *fakeCluster) Leadership() <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.changed
 }
 
-func (p *picture) Ping(_ context.Context, member string) error {
+func (p *fakeCluster) Ping(_ context.Context, member string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if member == p.silent {
-		return &port.UnreachableError{Member: member, Cause: errors.New("it says nothing")}
+		return &port.UnreachableError{Member: member, Cause: errors.New("no response")}
 	}
 	return nil
 }
 
-// leads has another member lead.
-func (p *picture) leads(id string) {
+// setLeader changes the leader.
+func (p *fakeCluster) setLeader(id string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.leader = id
@@ -56,8 +56,8 @@ func (p *picture) leads(id string) {
 	p.changed = make(chan struct{})
 }
 
-// ask sends a request on its way from c, and returns who was asked.
-func (p *picture) ask(t *testing.T, try func(ctx context.Context, leader string) error) (asked []string, err error) {
+// send routes a request from member c, and returns the members that it tried.
+func (p *fakeCluster) send(t *testing.T, try func(ctx context.Context, leader string) error) (asked []string, err error) {
 	t.Helper()
 	p.changed = make(chan struct{})
 	r := Router{Self: "c", Raft: p, Health: p, Life: t.Context()}
@@ -68,9 +68,9 @@ func (p *picture) ask(t *testing.T, try func(ctx context.Context, leader string)
 	return asked, err
 }
 
-func TestARequestGoesToWhoIsSaidToLead(t *testing.T) {
-	p := &picture{leader: "a"}
-	asked, err := p.ask(t, func(_ context.Context, leader string) error {
+func TestThrough_FollowsRedirect(t *testing.T) {
+	p := &fakeCluster{leader: "a"}
+	asked, err := p.send(t, func(_ context.Context, leader string) error {
 		if leader == "a" {
 			return &port.NotLeaderError{Leader: "b", Cause: errors.New("it handed over")}
 		}
@@ -81,24 +81,24 @@ func TestARequestGoesToWhoIsSaidToLead(t *testing.T) {
 	}
 }
 
-func TestARequestIsHeldUntilSomebodyLeads(t *testing.T) {
-	p := &picture{}
-	asked, err := p.ask(t, func(_ context.Context, leader string) error {
+func TestThrough_WaitsForLeader(t *testing.T) {
+	p := &fakeCluster{}
+	asked, err := p.send(t, func(_ context.Context, leader string) error {
 		if now, led := p.Leader(); led && now == leader {
 			return nil
 		}
-		p.leads("b")
-		return &port.NotLeaderError{Cause: errors.New("nobody does")}
+		p.setLeader("b")
+		return &port.NotLeaderError{Cause: errors.New("no leader")}
 	})
 	if err != nil || asked[len(asked)-1] != "b" {
 		t.Errorf("asked %v: %v", asked, err)
 	}
 }
 
-// It closes no connection: a stopped process, or a cable that was cut.
-func TestALeaderThatHasFallenSilentIsNotWaitedFor(t *testing.T) {
-	p := &picture{leader: "a", silent: "a"}
-	asked, err := p.ask(t, func(ctx context.Context, leader string) error {
+// A suspended or disconnected leader does not close its connections.
+func TestThrough_SilentLeader(t *testing.T) {
+	p := &fakeCluster{leader: "a", silent: "a"}
+	asked, err := p.send(t, func(ctx context.Context, leader string) error {
 		if leader != "a" {
 			return nil
 		}
@@ -110,46 +110,46 @@ func TestALeaderThatHasFallenSilentIsNotWaitedFor(t *testing.T) {
 	}
 }
 
-func TestWhatTheLeaderRefusesIsNotTriedAgain(t *testing.T) {
-	p := &picture{leader: "a"}
-	asked, err := p.ask(t, func(context.Context, string) error { return model.Problemf(model.Conflict, "no") })
+func TestThrough_RefusalIsNotRetried(t *testing.T) {
+	p := &fakeCluster{leader: "a"}
+	asked, err := p.send(t, func(context.Context, string) error { return model.Problemf(model.Conflict, "no") })
 	if model.KindOf(err) != model.Conflict || len(asked) != 1 {
 		t.Errorf("asked %v: %v", asked, err)
 	}
 }
 
-func TestAMemberThatStopsLetsGoOfWhatItHolds(t *testing.T) {
+func TestThrough_Shutdown(t *testing.T) {
 	life, end := context.WithCancel(t.Context())
-	p := &picture{changed: make(chan struct{})}
+	p := &fakeCluster{changed: make(chan struct{})}
 	r := Router{Self: "c", Raft: p, Health: p, Life: life}
 	err := r.Through(t.Context(), "do it", func(context.Context, string) error {
 		end()
-		return &port.NotLeaderError{Cause: errors.New("nobody does")}
+		return &port.NotLeaderError{Cause: errors.New("no leader")}
 	})
 	if model.KindOf(err) != model.Unavailable || !strings.Contains(err.Error(), "do it: this member is stopping, and it may have been carried out") {
 		t.Errorf("got %v", err)
 	}
 }
 
-// A read changes nothing, so that nobody needs to check what became of it.
-func TestOnlyWhatWritesMayHaveBeenCarriedOut(t *testing.T) {
+// Only the error of a write warns that it may have been applied.
+func TestTimeout_OnlyWritesInDoubt(t *testing.T) {
 	for _, why := range []string{"", "there is no leader: b does not answer"} {
-		p := &picture{changed: make(chan struct{}), unled: why}
+		p := &fakeCluster{changed: make(chan struct{}), noLeader: why}
 		r := Router{Self: "c", Raft: p, Health: p, Life: t.Context()}
-		for writes, ask := range map[bool]func(context.Context, string, func(context.Context, string) error) error{true: r.Through, false: r.Read} {
-			ctx, cancel := context.WithDeadline(t.Context(), time.Now()) // no leader comes in time
-			err := ask(ctx, "do it", func(context.Context, string) error { return &port.NotLeaderError{Cause: errors.New("nobody does")} })
+		for writes, send := range map[bool]func(context.Context, string, func(context.Context, string) error) error{true: r.Through, false: r.Read} {
+			ctx, cancel := context.WithDeadline(t.Context(), time.Now()) // already expired
+			err := send(ctx, "do it", func(context.Context, string) error { return &port.NotLeaderError{Cause: errors.New("no leader")} })
 			cancel()
 			if model.KindOf(err) != model.Unavailable || strings.Contains(err.Error(), "may have been carried out") != writes || !strings.Contains(err.Error(), why) {
-				t.Errorf("it writes: %t: %v", writes, err)
+				t.Errorf("write %t: got %v", writes, err)
 			}
 		}
 	}
 }
 
-// Its disk hangs, and may go on later.
-func TestWhatThisMemberWritesAsLeaderMayHaveBeenCarriedOutToo(t *testing.T) {
-	p := &picture{leader: "c", changed: make(chan struct{})}
+// This member is the leader and its disk hangs. The write may still be applied later.
+func TestTimeout_LocalWriteInDoubt(t *testing.T) {
+	p := &fakeCluster{leader: "c", changed: make(chan struct{})}
 	r := Router{Self: "c", Raft: p, Health: p, Life: t.Context()}
 	ctx, cancel := context.WithDeadline(t.Context(), time.Now())
 	defer cancel()
@@ -162,11 +162,11 @@ func TestWhatThisMemberWritesAsLeaderMayHaveBeenCarriedOutToo(t *testing.T) {
 	}
 }
 
-// Who was elected leads only after its barrier. To ask the others in turn meanwhile may end at the
-// one that was lost.
-func TestWhoWasElectedIsAskedAgainUntilItLeads(t *testing.T) {
-	p, tries := &picture{leader: "b"}, 0
-	asked, err := p.ask(t, func(_ context.Context, leader string) error {
+// An elected member leads only after its barrier. Trying the others meanwhile could reach the dead former
+// leader.
+func TestThrough_RetriesElectedMember(t *testing.T) {
+	p, tries := &fakeCluster{leader: "b"}, 0
+	asked, err := p.send(t, func(_ context.Context, leader string) error {
 		if tries++; tries < 4 {
 			return &port.NotLeaderError{Leader: "b", Cause: errors.New("its barrier has not passed")}
 		}
@@ -177,14 +177,14 @@ func TestWhoWasElectedIsAskedAgainUntilItLeads(t *testing.T) {
 	}
 }
 
-// Who led before this process was replaced may be down by now, and is another member's follower at best.
-func TestAHintIsHeededOnlyWhileNobodyIsKnownToLead(t *testing.T) {
+// The hint names the leader before the restart, which may now be down or a follower.
+func TestHint_OnlyWithoutKnownLeader(t *testing.T) {
 	for leader, want := range map[string]string{"": "b", "a": "a"} {
-		p := &picture{leader: leader, changed: make(chan struct{})}
+		p := &fakeCluster{leader: leader, changed: make(chan struct{})}
 		r := Router{Self: "c", Raft: p, Health: p, Hint: "b", Life: t.Context()}
 		err := r.Through(t.Context(), "do it", func(_ context.Context, asked string) error {
 			if asked != want {
-				t.Errorf("%q leads: %s is asked", leader, asked)
+				t.Errorf("leader %q: tried %s", leader, asked)
 			}
 			return nil
 		})

@@ -1,9 +1,9 @@
-// Package chunkwire packs the chunks of a package for the way between two members, so that bytes
-// which the other member has are not sent. The log only ever holds whole chunks: the other member
-// unpacks a chunk before Raft sees it, and is sent the whole chunk if it cannot.
+// Package chunkwire packs package chunks for transfer between members, omitting bytes that the receiver
+// already has. The log holds only whole chunks: the receiver unpacks a chunk before Raft sees it, and is sent
+// the whole chunk if it cannot.
 //
-// A packed chunk is a delta against a base. That is the package on record, which is the previous one
-// while the next is staged; or, for the member that received the upload, the package itself.
+// A packed chunk is a delta against a base. The base is the previously staged package or, for the member that
+// received the upload, the new package itself.
 package chunkwire
 
 import (
@@ -34,7 +34,7 @@ const (
 const (
 	// keptBytes bounds the packed chunks that a leader keeps for its followers.
 	keptBytes = 16 << 20
-	// keptFor is how long the state of a staging outlives its last chunk.
+	// keptFor is how long a package's state is kept after its last chunk.
 	keptFor = time.Minute
 )
 
@@ -50,7 +50,7 @@ type Store interface {
 type Codec struct {
 	store Store
 
-	mu      sync.Mutex // guards current, and its fields but index
+	mu      sync.Mutex // guards current and its fields, except index
 	current *staging
 }
 
@@ -65,7 +65,7 @@ type staging struct {
 	proposer string // the member that has the whole package
 	packed   map[uint32][]byte
 	order    []uint32 // the keys of packed, oldest first
-	size     int      // of its values
+	size     int      // the total bytes in packed
 }
 
 // baseIndex is the index of a base. It is nil if there is no base.
@@ -77,7 +77,7 @@ type baseIndex struct {
 // New returns a Codec.
 func New(s Store) *Codec { return &Codec{store: s} }
 
-// with calls do with the state for a package, which replaces that of any other.
+// with calls do with a package's state, discarding the state of any other package.
 func (c *Codec) with(digest [32]byte, do func(*staging)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -96,7 +96,7 @@ func (c *Codec) with(digest [32]byte, do func(*staging)) {
 	do(c.current)
 }
 
-// indexBase indexes the package on record, if it holds the same software as the one being staged.
+// indexBase indexes the previous package, if it holds the same software as the one being staged.
 func (c *Codec) indexBase() (x *baseIndex, err error) {
 	digest, size := "", int64(0)
 	err = c.store.View(func(v *fsm.View) error {
@@ -169,7 +169,7 @@ func (c *Codec) Unpack(packed []byte) ([]byte, error) {
 	return entry, nil
 }
 
-// Proposed tells the leader's Codec of a chunk that a member proposes. packed may be nil.
+// Proposed records, on the leader, a chunk that a member has proposed. packed may be nil.
 func (c *Codec) Proposed(member string, entry, packed []byte) {
 	chunk, err := fsm.DecodeChunk(entry)
 	if err != nil {
@@ -187,7 +187,7 @@ func (c *Codec) Proposed(member string, entry, packed []byte) {
 	})
 }
 
-// For returns a log entry in the packed form for a follower, or nil if it is to be sent as it is.
+// For returns the packed form of a log entry for a follower, or nil to send the entry unchanged.
 func (c *Codec) For(member string, entry []byte) []byte {
 	if !fsm.IsChunk(entry) {
 		return nil
@@ -201,7 +201,7 @@ func (c *Codec) For(member string, entry []byte) []byte {
 	case member == s.proposer:
 		return delta.AppendCopy(header(chunk, chunk.Digest), int64(chunk.Number)*fsm.ChunkSize, len(chunk.Payload))
 	default:
-		// The same number may have been proposed with other bytes, in a staging that was dropped.
+		// An abandoned upload may have proposed the same chunk number with different bytes.
 		packed := s.packed[chunk.Number]
 		if packed == nil || !bytes.HasPrefix(packed, header(chunk, [32]byte(packed[chunkStart:]))) {
 			return nil

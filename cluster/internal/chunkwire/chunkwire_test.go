@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// holding returns the Codec of a member that holds a package of one chunk, and that chunk.
-func holding(t *testing.T) (*Codec, fsm.Chunk) {
+// newCodec returns the Codec of a member that has a one-chunk package, and that chunk.
+func newCodec(t *testing.T) (*Codec, fsm.Chunk) {
 	s, err := store.Open(t.TempDir(), store.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -32,7 +32,7 @@ func holding(t *testing.T) (*Codec, fsm.Chunk) {
 }
 
 func TestUnpack(t *testing.T) {
-	c, chunk := holding(t)
+	c, chunk := newCodec(t)
 	entry := fsm.EncodeChunk(chunk)
 	c.Proposed("n2", entry, nil)
 	packed := c.For("n2", entry)
@@ -41,7 +41,7 @@ func TestUnpack(t *testing.T) {
 	}
 	for cut := range packed {
 		if _, err := c.Unpack(packed[:cut]); err == nil {
-			t.Errorf("its first %d bytes are accepted", cut)
+			t.Errorf("a chunk truncated to %d bytes was accepted", cut)
 		}
 	}
 	entry[len(entry)-1]++
@@ -51,7 +51,7 @@ func TestUnpack(t *testing.T) {
 }
 
 func TestFor_OtherBytesThanProposed(t *testing.T) {
-	c, chunk := holding(t)
+	c, chunk := newCodec(t)
 	entry := fsm.EncodeChunk(chunk)
 	c.Proposed("n2", entry, nil)
 	c.Proposed("n2", entry, c.For("n2", entry))
@@ -59,6 +59,6 @@ func TestFor_OtherBytesThanProposed(t *testing.T) {
 		t.Fatal("the proposed chunk is not packed")
 	}
 	if entry[len(entry)-1]++; c.For("n3", entry) != nil {
-		t.Error("a follower would get other bytes than the leader's log has")
+		t.Error("a follower would get bytes that differ from the leader's log")
 	}
 }

@@ -59,18 +59,18 @@ func FuzzAppend(f *testing.F) {
 	f.Fuzz(func(t *testing.T, base, added []byte, cut uint16) {
 		at := min(int(cut), len(base))
 		encoded(t, base, slices.Concat(base[at:], added, base[:at]))
-		_ = Apply(make([]byte, cut), added, bytes.NewReader(base)) // any bytes may be refused, and none may panic
+		_ = Apply(make([]byte, cut), added, bytes.NewReader(base)) // arbitrary input may fail, but must not panic
 	})
 }
 
 func TestApply_Malformed(t *testing.T) {
 	base := bytes.NewReader([]byte("0123456789"))
 	for name, delta := range map[string][]byte{
-		"too short":       AppendCopy(nil, 0, 3),
-		"too long":        AppendCopy(nil, 0, 5),
-		"beyond the base": AppendCopy(nil, 8, 4),
-		"a cut literal":   appendLiteral(nil, []byte("abcd"))[:3],
-		"a cut offset":    AppendCopy(nil, 0, 4)[:1],
+		"too short":         AppendCopy(nil, 0, 3),
+		"too long":          AppendCopy(nil, 0, 5),
+		"beyond the base":   AppendCopy(nil, 8, 4),
+		"truncated literal": appendLiteral(nil, []byte("abcd"))[:3],
+		"truncated offset":  AppendCopy(nil, 0, 4)[:1],
 	} {
 		if err := Apply(make([]byte, 4), delta, base); err == nil {
 			t.Errorf("%s: no error", name)

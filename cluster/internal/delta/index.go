@@ -12,16 +12,16 @@ const (
 	// block is the distance between the indexed positions of the base. The index takes 16 to 32 bytes
 	// per block.
 	block = 8 << 10
-	// anchor is how many bytes at such a position are hashed.
+	// anchor is the number of bytes hashed at each indexed position.
 	anchor = 16
-	// skip is how many bytes are passed over after a block without a match, so that new data is
-	// encoded quickly. A later match extends backwards over them.
+	// skip is the number of bytes skipped after a block without a match, so that new data is encoded quickly.
+	// A later match extends backwards over them.
 	skip = 3 * block
-	// shortest is the shortest match that is used.
+	// shortest is the minimum length of a match.
 	shortest = 64
 )
 
-// Index finds the ranges of a base that a piece repeats. It is safe for concurrent use.
+// Index finds the ranges that a piece shares with a base. It is safe for concurrent use.
 type Index struct {
 	base io.ReaderAt
 	size int64
@@ -30,7 +30,7 @@ type Index struct {
 	slots []uint64
 }
 
-// NewIndex reads a base once.
+// NewIndex indexes a base in one pass.
 func NewIndex(base io.ReaderAt, size int64) (*Index, error) {
 	x := &Index{base: base, size: size, slots: make([]uint64, 2<<bits.Len64(uint64(size/block)))}
 	buffer := make([]byte, 64*block)
@@ -86,8 +86,8 @@ func (x *Index) Append(delta, piece []byte) ([]byte, error) {
 	return appendLiteral(delta, piece[done:]), nil
 }
 
-// extend returns how many bytes at the end of left equal those before an offset of the base, and how
-// many at the start of right equal those from there on.
+// extend returns how many bytes at the end of left match the base before offset, and how many at the start of
+// right match it from offset on.
 func (x *Index) extend(left, right []byte, offset int64, scratch []byte) (before, after int, err error) {
 	for equal := true; equal && after < len(right) && offset+int64(after) < x.size; {
 		theirs := scratch[:min(int64(len(scratch)), int64(len(right)-after), x.size-offset-int64(after))]

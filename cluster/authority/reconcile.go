@@ -15,15 +15,15 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// sight is what decides about the CAs.
-type sight struct {
+// caState is the input for decisions about the CAs.
+type caState struct {
 	cluster model.Cluster
 	cas     model.Authorities
 	servers []consensus.Server
 	keys    map[string]string // the public keys of servers, by id
 }
 
-func (a *Authority) look() (s sight, err error) {
+func (a *Authority) readState() (s caState, err error) {
 	s.servers, s.keys = a.Raft.Servers(), map[string]string{}
 	err = a.Store.View(func(v *fsm.View) (err error) {
 		if s.cluster, err = v.Cluster(); err != nil {
@@ -42,25 +42,24 @@ func (a *Authority) look() (s sight, err error) {
 	return s, err
 }
 
-// tend brings the CAs on record to where they should be, one change at a time, if this member
-// leads.
-func (a *Authority) tend(ctx context.Context) error {
+// reconcile commits the next needed change to the CAs, if this member is the leader.
+func (a *Authority) reconcile(ctx context.Context) error {
 	if !a.Raft.Leading() {
 		return nil
 	}
-	s, err := a.look()
+	s, err := a.readState()
 	if errors.Is(err, fsm.ErrNotFound) {
 		return nil
 	}
 	if err != nil || fsm.Gate(fsm.OpAuthorityPut, s.cluster) != nil {
 		return err
 	}
-	cas, why, err := a.should(ctx, s)
+	cas, why, err := a.desired(ctx, s)
 	if err != nil || why == "" {
 		return err
 	}
 	err = a.put(ctx, cas)
-	if errors.Is(err, fsm.ErrConflict) { // somebody was faster: the next look shows what is left
+	if errors.Is(err, fsm.ErrConflict) { // a concurrent change won; the next check does the rest
 		return nil
 	}
 	if err == nil {
@@ -69,8 +68,8 @@ func (a *Authority) tend(ctx context.Context) error {
 	return err
 }
 
-// should is how the CAs should be, and why; "" is that they are so.
-func (a *Authority) should(ctx context.Context, s sight) (cas model.Authorities, why string, err error) {
+// desired returns the CAs after the next needed change, and its reason. An empty reason means no change.
+func (a *Authority) desired(ctx context.Context, s caState) (cas model.Authorities, why string, err error) {
 	now := a.Keys.Clock.Now()
 	switch {
 	case s.cluster.CAKey != nil:
@@ -84,23 +83,23 @@ func (a *Authority) should(ctx context.Context, s sight) (cas model.Authorities,
 		}
 	case !s.readable(s.cas.Current):
 		why = "no member is left that has the key of the one before: clients need the new tls/ca.pem at once"
-		cas, err = s.succeeded(now)
+		cas, err = s.promoteNext(now)
 		return cas, why, err
-	case s.cas.Next != nil: // clients may have been given it, so an operator replaces it
+	case s.cas.Next != nil: // clients may already trust it, so only an operator replaces it
 		return a.shared(ctx, s)
-	case s.outside(s.cas.Current):
+	case s.exposed(s.cas.Current):
 		cas, why = s.cas, "a voter was removed that had the key of the one before: give clients the new tls/ca.pem, then run `theseus system ha retire-ca`"
 	case pki.Ageing(s.cas.Current.Cert, now):
 		cas, why = s.cas, "the one before is old: give clients the new tls/ca.pem, then run `theseus system ha retire-ca`"
 	default:
 		return a.shared(ctx, s)
 	}
-	cas.Next, err = s.fresh(now)
+	cas.Next, err = s.newCA(now)
 	return cas, why, err
 }
 
-// fresh is a new CA.
-func (s sight) fresh(now time.Time) (*model.Authority, error) {
+// newCA creates a CA with a copy of its key for each voter.
+func (s caState) newCA(now time.Time) (*model.Authority, error) {
 	cert, key, err := pki.NewCA(s.cluster.ID)
 	if err != nil {
 		return nil, err
@@ -110,10 +109,10 @@ func (s sight) fresh(now time.Time) (*model.Authority, error) {
 	return &a, err
 }
 
-// seal is the copies of a CA's key with one for each voter.
-func (s sight) seal(a model.Authority, key []byte) ([]model.KeyCopy, error) {
+// seal returns the copies of a CA's key, adding one for each voter that has none.
+func (s caState) seal(a model.Authority, key []byte) ([]model.KeyCopy, error) {
 	copies := slices.Clone(a.Copies)
-	for _, m := range s.without(a) {
+	for _, m := range s.lackingCopy(a) {
 		sealed, err := pki.Seal(a.Cert, key, s.keys[m.ID])
 		if err != nil {
 			return nil, fmt.Errorf("share the key of the API's CA with %s: %w", m.ID, err)
@@ -124,8 +123,8 @@ func (s sight) seal(a model.Authority, key []byte) ([]model.KeyCopy, error) {
 	return copies, nil
 }
 
-// without are the voters that have no copy of a CA's key.
-func (s sight) without(a model.Authority) (all []consensus.Server) {
+// lackingCopy returns the voters that have no copy of a CA's key.
+func (s caState) lackingCopy(a model.Authority) (all []consensus.Server) {
 	for _, m := range s.servers {
 		if m.Voter && s.keys[m.ID] != "" && copyOf(a, m.ID, s.keys[m.ID]) == nil {
 			all = append(all, m)
@@ -134,23 +133,23 @@ func (s sight) without(a model.Authority) (all []consensus.Server) {
 	return all
 }
 
-// readable reports whether a member has the key of a CA.
-func (s sight) readable(a model.Authority) bool {
+// readable reports whether any member has a CA's key.
+func (s caState) readable(a model.Authority) bool {
 	return slices.ContainsFunc(s.servers, func(m consensus.Server) bool { return copyOf(a, m.ID, s.keys[m.ID]) != nil })
 }
 
-// outside reports whether somebody has the key of a CA who is no member any more.
-func (s sight) outside(a model.Authority) bool {
+// exposed reports whether a removed member has a CA's key.
+func (s caState) exposed(a model.Authority) bool {
 	return slices.ContainsFunc(a.Copies, func(c model.KeyCopy) bool {
 		return !slices.ContainsFunc(s.servers, func(m consensus.Server) bool { return m.ID == c.Member })
 	})
 }
 
-// shared has the voters that lack a copy given one.
-func (a *Authority) shared(ctx context.Context, s sight) (cas model.Authorities, why string, err error) {
+// shared returns the CAs with key copies added for the voters that have none.
+func (a *Authority) shared(ctx context.Context, s caState) (cas model.Authorities, why string, err error) {
 	cas = s.cas
 	for _, one := range []*model.Authority{&cas.Current, cas.Next} {
-		if one == nil || len(s.without(*one)) == 0 {
+		if one == nil || len(s.lackingCopy(*one)) == 0 {
 			continue
 		}
 		if one.Copies, err = a.copies(ctx, s, *one); err != nil {
@@ -161,11 +160,11 @@ func (a *Authority) shared(ctx context.Context, s sight) (cas model.Authorities,
 	return cas, why, nil
 }
 
-// Entrust gives a member that is to have a vote a copy of the keys, on the leader: if all others are
-// lost then, it can go on. It may be called again.
+// Entrust gives a future voter a copy of the CA keys, so that it can still sign if all other voters are lost.
+// It runs on the leader and is idempotent.
 func (a *Authority) Entrust(ctx context.Context, id string) error {
 	for {
-		s, err := a.look()
+		s, err := a.readState()
 		if err != nil || s.cas.Number == 0 {
 			return err
 		}
@@ -182,9 +181,9 @@ func (a *Authority) Entrust(ctx context.Context, id string) error {
 	}
 }
 
-// copies are those of a CA's key with one for each voter. A leader that has none itself, since it
-// was elected as soon as it had a vote, asks who has.
-func (a *Authority) copies(ctx context.Context, s sight, of model.Authority) (all []model.KeyCopy, err error) {
+// copies returns a copy of a CA's key for each voter. A leader that was elected before it got its own copy
+// asks a member that has one.
+func (a *Authority) copies(ctx context.Context, s caState, of model.Authority) (all []model.KeyCopy, err error) {
 	key, err := a.Open(of)
 	if err == nil {
 		return s.seal(of, key)
@@ -203,8 +202,8 @@ func (a *Authority) copies(ctx context.Context, s sight, of model.Authority) (al
 	return nil, fmt.Errorf("share the key of the API's CA: %w", err)
 }
 
-// copiesRequest asks for the copies of the key of a CA (PEM). Anybody may read them who may
-// read the records.
+// copiesRequest asks for the sealed copies of the key of a CA (PEM). They are no more secret than the
+// records.
 type copiesRequest struct {
 	CA []byte `json:"ca"`
 }
@@ -214,7 +213,7 @@ func (a *Authority) answerCopies(_ context.Context, _ string, body []byte) (any,
 	if err := strictjson.Decode(body, &r); err != nil {
 		return nil, model.Problemf(model.Malformed, "share the key of the API's CA: %w", err)
 	}
-	s, err := a.look()
+	s, err := a.readState()
 	if err != nil {
 		return nil, err
 	}
@@ -232,7 +231,7 @@ func (a *Authority) answerCopies(_ context.Context, _ string, body []byte) (any,
 	return s.seal(of, key)
 }
 
-// put commits cas as the next change after the one that they were made from.
+// put commits cas. It fails with a conflict if the CAs have changed since they were read.
 func (a *Authority) put(ctx context.Context, cas model.Authorities) error {
 	cas.Number++
 	answer, err := a.Commits.Propose(ctx, fsm.New(fsm.OpAuthorityPut, fsm.AuthorityPut{Authorities: cas}))

@@ -15,15 +15,15 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// A member knows what it has applied by its request id, but not for good: what a client has written would
-// be written a second time, over what others have written since. The test answers in the leader's place that
-// the second attempt has expired: on a busy machine so many writes would take longer than one is held.
-func TestAWriteWhoseAnswerIsLostForLongIsNotCarriedOutTwice(t *testing.T) {
+// Members remember request IDs only for a limited number of entries, so a late retry could overwrite newer
+// writes. The test fakes the leader's "expired" response, because that many real writes could outlast the
+// request's timeout on a busy machine.
+func TestPropose_LostResponseExpires(t *testing.T) {
 	for name, lose := range losses() {
 		t.Run(name, func(t *testing.T) {
 			h := newCluster(t, 3)
-			asks, lost := h.observe("o"), createProfile("once") // who never leads
-			asks.write("for a connection to be kept")
+			proposer, lost := h.observe("o"), createProfile("once") // an observer is never the leader
+			proposer.write("for a connection to be kept")
 			var first atomic.Pointer[attempt]
 			var expired atomic.Bool
 			h.intercept(lost, func(a attempt) (any, error) {
@@ -34,15 +34,15 @@ func TestAWriteWhoseAnswerIsLostForLongIsNotCarriedOutTwice(t *testing.T) {
 					return nil, lose(a)
 				}
 				if now, was := port.Tag(a.call), port.Tag(first.Load().call); now != was {
-					t.Errorf("it is proposed after %s, and has a copy after %s", now, was)
+					t.Errorf("the retry has index %s, want the first attempt's %s", now, was)
 				}
 				if expired.Swap(true) {
 					return a.deliver()
 				}
 				return map[string]int{"expiredAt": 2 * fsm.AnswersKept}, nil
 			})
-			a, err := asks.node.Propose(h.ctx(), lost)
-			h.members[0].kill() // it may take no connections any more
+			a, err := proposer.node.Propose(h.ctx(), lost)
+			h.members[0].kill() // its listener may be closed
 			if model.KindOf(err) != model.Unavailable || !strings.Contains(err.Error(), "may have been carried out") {
 				t.Errorf("answered %+v, %v", a, err)
 			}
@@ -50,24 +50,24 @@ func TestAWriteWhoseAnswerIsLostForLongIsNotCarriedOutTwice(t *testing.T) {
 	}
 }
 
-// losses are the ways in which the answer to an attempt does not arrive.
+// losses returns the ways in which an attempt's response can be lost.
 func losses() map[string]func(attempt) error {
 	return map[string]func(attempt) error{
-		"a kept connection breaks": func(attempt) error { panic(http.ErrAbortHandler) },
-		"the leader says that it was outvoted": func(attempt) error {
+		"reused connection breaks": func(attempt) error { panic(http.ErrAbortHandler) },
+		"leadership lost": func(attempt) error {
 			return &port.NotLeaderError{Cause: errors.New("leadership lost"), InDoubt: true}
 		},
-		"another member leads meanwhile": func(a attempt) error {
+		"leader changes": func(a attempt) error {
 			if err := a.to.node.HandOver(a.call, "n2"); a.call.Err() == nil && err != nil {
 				return err
 			}
 			return a.abandoned()
 		},
-		"the leader falls silent": func(a attempt) error {
+		"leader stops responding": func(a attempt) error {
 			a.holdPings(func() { <-a.call.Done() })
 			return a.abandoned()
 		},
-		"the leader takes no new connection": func(a attempt) error {
+		"leader refuses connections": func(a attempt) error {
 			a.to.listener.Close()
 			a.holdPings(func() { panic(http.ErrAbortHandler) })
 			return a.abandoned()
@@ -75,10 +75,10 @@ func losses() map[string]func(attempt) error {
 	}
 }
 
-func TestOnlyAMemberThatMayHaveAppendedAnEntryIsInDoubt(t *testing.T) {
+func TestApply_InDoubtOnlyIfAppended(t *testing.T) {
 	h := newCluster(t, 3)
 	stopped, follower := h.members[1].node, h.members[2].node
-	h.members[1].kill() // raft does not say how far an entry had come when it shuts down
+	h.members[1].kill() // after a shutdown, Raft does not report whether an entry was appended
 	for node, want := range map[*Node]bool{stopped: true, follower: false} {
 		_, err := node.raft.Apply(h.ctx(), createProfile("p").Encode())
 		var moved *port.NotLeaderError
@@ -88,14 +88,14 @@ func TestOnlyAMemberThatMayHaveAppendedAnEntryIsInDoubt(t *testing.T) {
 	}
 }
 
-// attempt is a call that brings a command to a member.
+// attempt is an intercepted proposal.
 type attempt struct {
 	call    context.Context
 	to      *member
-	deliver func() (any, error) // has the member answer it, also after the sender has given up
+	deliver func() (any, error) // runs the real handler, even if the sender has given up
 }
 
-// abandoned returns when the sender has given up.
+// abandoned waits until the sender has given up.
 func (a attempt) abandoned() error {
 	<-a.call.Done()
 	return a.call.Err()
@@ -112,7 +112,7 @@ func (a attempt) holdPings(hold func()) {
 	})
 }
 
-// intercept has instead answer the calls that bring c to any member.
+// intercept routes every proposal of c, on any member, to instead.
 func (h *harness) intercept(c fsm.Command, instead func(attempt) (any, error)) {
 	for _, m := range h.members {
 		answer, err := m.node.calls.Answerer("/propose")

@@ -23,16 +23,16 @@ import (
 var errLost = errors.New("open the cluster member: this data directory belongs to a member of a cluster, and its log and its records are missing: " +
 	"to copy them from the other members, start it with --join and a join token; to create a new cluster, give it an empty data directory")
 
-// beginning describes a member's state at startup.
-type beginning struct {
-	first   bool        // it founds a cluster that has no record yet
+// startup describes a member's state when it starts.
+type startup struct {
+	first   bool        // it creates a new cluster
 	joining bool        // it has yet to be added
-	peers   []join.Peer // the members to ask for that
+	peers   []join.Peer // the members to send the join request to
 	removed bool        // an earlier process learned that it was removed
 }
 
 // prepare sets up the state that Raft needs before it starts.
-func (c Config) prepare(ctx context.Context) (b beginning, err error) {
+func (c Config) prepare(ctx context.Context) (b startup, err error) {
 	fresh, err := consensus.Fresh(c.Store)
 	if err != nil {
 		return b, err
@@ -42,14 +42,14 @@ func (c Config) prepare(ctx context.Context) (b beginning, err error) {
 	case err != nil:
 		return b, err
 	case pending != nil:
-		return beginning{joining: true, peers: pending}, nil
+		return startup{joining: true, peers: pending}, nil
 	case fresh && c.Join != nil:
 		peers, err := c.enrol(ctx)
-		return beginning{joining: true, peers: peers}, err
+		return startup{joining: true, peers: peers}, err
 	case fresh && c.Keys.Used():
 		return b, errLost
 	case fresh && c.Init != nil:
-		return beginning{first: true}, c.bootstrap(*c.Init)
+		return startup{first: true}, c.bootstrap(*c.Init)
 	case fresh:
 		return b, errors.New("open the cluster member: the data directory is empty, and neither creating nor joining a cluster was requested")
 	}
@@ -69,11 +69,11 @@ func (c Config) issuer() authority.Issuer {
 // bootstrap creates a cluster of this member alone, and its API CA.
 func (c Config) bootstrap(init fsm.ClusterInit) (err error) {
 	if fsm.Gate(fsm.OpAuthorityPut, init.Cluster) == nil {
-		begin, err := c.issuer().Found(init.Cluster.ID)
+		commands, err := c.issuer().Found(init.Cluster.ID)
 		if err != nil {
 			return err
 		}
-		return consensus.Bootstrap(c.Store, c.Self, append([]fsm.Command{fsm.New(fsm.OpClusterInit, init)}, begin...))
+		return consensus.Bootstrap(c.Store, c.Self, append([]fsm.Command{fsm.New(fsm.OpClusterInit, init)}, commands...))
 	}
 	if init.Cluster.CACert, init.Cluster.CAKey, err = pki.NewCA(init.Cluster.ID); err != nil {
 		return err
@@ -107,21 +107,20 @@ func (c Config) enrol(ctx context.Context) ([]join.Peer, error) {
 	return answer.Peers, datadir.BeginJoining(c.Dir, answer.Peers)
 }
 
-// begin finishes the startup once Raft runs.
-func (n *Node) begin(ctx context.Context, b beginning) error {
+// finishStartup completes the startup once Raft runs.
+func (n *Node) finishStartup(ctx context.Context, b startup) error {
 	switch {
 	case b.first:
 		return n.awaitRecord(ctx)
 	case b.joining:
-		return n.enter(ctx, b.peers)
+		return n.joinCluster(ctx, b.peers)
 	}
 	return nil
 }
 
-// enter asks the members to add this one. It returns once the member has the cluster's record and,
-// unless it is an observer, a vote. After a refusal, a member with earlier data to return to stops
-// asking.
-func (n *Node) enter(ctx context.Context, peers []join.Peer) error {
+// joinCluster asks the members to add this one. It returns once the member has the cluster record and, unless
+// it is an observer, a vote. If the join is refused and earlier data was set aside, the join is abandoned.
+func (n *Node) joinCluster(ctx context.Context, peers []join.Peer) error {
 	ctx, cancel := context.WithTimeout(ctx, membership.JoinLimit)
 	defer cancel()
 	err := membership.Newcomer{Self: n.Self, Disk: n.raft.Disk, Calls: n.calls, Log: n.Log}.Join(ctx, peers)
@@ -162,10 +161,10 @@ func (n *Node) awaitRecord(ctx context.Context) error {
 	}
 }
 
-// known returns the lookup by which this member authenticates others. Until protocol level 6 has
-// recorded all keys, a certificate from the cluster's CA suffices. A joiner has no records, and
-// relies on the keys or the certificate that it was given.
-func (c Config) known(peers []join.Peer) pki.Known {
+// keyLookup returns the function that this member uses to authenticate others. Until protocol level 6 has
+// recorded all keys, a certificate from the cluster's CA suffices. A joiner has no records, and relies on the
+// keys or the certificate from its enrolment.
+func (c Config) keyLookup(peers []join.Peer) pki.Known {
 	joinsByKeys := slices.ContainsFunc(peers, func(p join.Peer) bool { return p.Key != "" })
 	return func(id string) (key string, ca bool) {
 		err := c.Store.View(func(v *fsm.View) (err error) {

@@ -21,31 +21,32 @@ func (m *member) awaitNoLeader() {
 	}
 }
 
-// Who has lost its quorum names the members that do not answer, and what to do.
-func TestWhoKnowsNoLeaderNamesWhoDoesNotAnswer(t *testing.T) {
+// A member without a quorum names the members that do not answer, and a remedy.
+func TestNoLeader_NamesDownMembers(t *testing.T) {
 	h := newCluster(t, 3)
 	left := h.members[0].node
 	if why := left.NoLeader(); why != "" {
 		t.Errorf("with a leader: %q", why)
 	}
 	if there, known := left.Quorum(); !there || !known || left.State().Voters != 3 {
-		t.Errorf("with a leader there is a quorum: %t, which is known: %t; %+v", there, known, left.State())
+		t.Errorf("with a leader: quorum %t, known %t; %+v", there, known, left.State())
 	}
 	h.members[1].kill()
 	h.members[2].kill()
 	h.members[0].awaitNoLeader()
-	eventually(t, "it says who", func() error {
-		return holds(left.NoLeader(), []string{"there is no leader: ", "n2 does not answer", "n3 does not answer", "Start the members that are down", "docs/recovery.md"})
+	eventually(t, "NoLeader names the members that are down", func() error {
+		return containsAll(left.NoLeader(), []string{"there is no leader: ", "n2 does not answer", "n3 does not answer", "Start the members that are down", "docs/recovery.md"})
 	})
 	if there, known := left.Quorum(); there || !known || left.State().Leader != "" {
-		t.Errorf("alone there is a quorum: %t, which is known: %t; %+v", there, known, left.State())
+		t.Errorf("alone: quorum %t, known %t; %+v", there, known, left.State())
 	}
 	h.members[1].start(Config{})
 	h.leader()
 }
 
-// Two of three have lost their logs, and wait for a leader that nobody can elect.
-func TestWhoLosesTheQuorumToLostLogsIsToldHowToRecoverAndTheyComeBack(t *testing.T) {
+// Two of three members have lost their logs, so no leader can be elected. The third names the remedy, and
+// they rejoin after the recovery.
+func TestNoLeader_MajorityLostLogs(t *testing.T) {
 	h := newCluster(t, 3)
 	whole, lost := h.members[0], h.members[1:]
 	whole.write("a")
@@ -62,11 +63,11 @@ func TestWhoLosesTheQuorumToLostLogsIsToldHowToRecoverAndTheyComeBack(t *testing
 		go func() { opened <- m.tryOpen(Config{}) }()
 	}
 	wanted := []string{"there is no leader: ", "n2 has lost its Raft log", "n3 has lost its Raft log", "recover the quorum (docs/recovery.md)"}
-	eventually(t, "the one that is left says why nobody leads", func() error { return holds(whole.node.NoLeader(), wanted) })
+	eventually(t, "the remaining member reports why there is no leader", func() error { return containsAll(whole.node.NoLeader(), wanted) })
 	brief, cancel := context.WithTimeout(h.ctx(), time.Second)
 	defer cancel()
 	_, err := whole.node.Propose(brief, createProfile("b"))
-	if err == nil || holds(err.Error(), wanted) != nil {
+	if err == nil || containsAll(err.Error(), wanted) != nil {
 		t.Errorf("a write ends with %v", err)
 	}
 	eventually(t, "an operator's write is refused before its deadline", func() error {
@@ -76,25 +77,25 @@ func TestWhoLosesTheQuorumToLostLogsIsToldHowToRecoverAndTheyComeBack(t *testing
 		if err == nil || brief.Err() != nil {
 			return fmt.Errorf("it was accepted, or held until its deadline: %v", err)
 		}
-		return holds(err.Error(), wanted)
+		return containsAll(err.Error(), wanted)
 	})
 
 	whole.kill()
-	whole.layPeers(peersOf(whole))
+	whole.writePeersFile(peersOf(whole))
 	whole.start(Config{})
 	for range lost {
 		must(t, <-opened)
 	}
 	h.sameRecords()
 	if n := len(h.leader().node.Voters()); n != 3 {
-		t.Errorf("%d members vote", n)
+		t.Errorf("got %d voters, want 3", n)
 	}
 }
 
-func holds(text string, parts []string) error {
+func containsAll(text string, parts []string) error {
 	for _, part := range parts {
 		if !strings.Contains(text, part) {
-			return fmt.Errorf("%q has no %q", text, part)
+			return fmt.Errorf("%q does not contain %q", text, part)
 		}
 	}
 	return nil
