@@ -56,7 +56,7 @@ func TestAuth_CAKeyGrantsNoMembership(t *testing.T) {
 		}
 		c.Close()
 	}
-	if h.log.count("refused a client that names a member and has not its key") != 1 {
+	if h.log.count("refused a client that claims a member's ID without its key") != 1 {
 		t.Error("want exactly one log line about the refusal")
 	}
 

@@ -160,7 +160,7 @@ func TestEnrol_Impersonation(t *testing.T) {
 		thief.self.ID, thief.self.Incarnation, thief.self.Name = m.self.ID, m.self.Incarnation, m.self.Name
 		j := h.joinFor()
 		err := thief.tryOpen(Config{Join: &j})
-		if err == nil || !strings.Contains(err.Error(), "is that of a member with another key") {
+		if err == nil || !strings.Contains(err.Error(), "belongs to a member with another key") {
 			t.Errorf("as %s: %v", m.self.Name, err)
 		}
 	}

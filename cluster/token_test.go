@@ -32,7 +32,7 @@ func TestJoinToken_UseLimit(t *testing.T) {
 	h.add("n3").open(Config{Join: &j})
 
 	err = h.add("n4").tryOpen(Config{Join: &j})
-	if err == nil || !strings.Contains(err.Error(), "used as often as it is good for") {
+	if err == nil || !strings.Contains(err.Error(), "has no uses left") {
 		t.Errorf("third joiner: %v", err)
 	}
 

@@ -64,7 +64,7 @@ func (a *Authority) request(ctx context.Context, what string, of func(model.Auth
 		return err
 	}
 	if s.cas.Number == 0 {
-		return model.Problemf(model.Conflict, "change the CA of the API: the cluster has the one of an earlier release until the upgrade of all members is completed: try again then")
+		return model.Problemf(model.Conflict, "change the CA of the API: the cluster keeps the CA of an earlier release until the upgrade of all members is completed: try again then")
 	}
 	r, err := of(s.cas)
 	if err != nil {

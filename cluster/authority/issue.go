@@ -200,7 +200,7 @@ func (a *Authority) answerCertify(_ context.Context, peer string, body []byte) (
 			return err
 		}
 		if len(its) != len(asked) {
-			return model.Problemf(model.Forbidden, "sign a certificate of the API for %s: it asks for %v, and some of them are those of other members", m.Name, asked)
+			return model.Problemf(model.Forbidden, "sign a certificate of the API for %s: some of the names %v belong to other members", m.Name, asked)
 		}
 		cas, err = fsm.Authorities(v)
 		return err

@@ -76,21 +76,21 @@ func (a *Authority) desired(ctx context.Context, s caState) (cas model.Authoriti
 		if slices.ContainsFunc(s.servers, func(m consensus.Server) bool { return s.keys[m.ID] == "" }) {
 			return cas, "", nil
 		}
-		why = "the key of the one before was in the records of every member: give clients the new tls/ca.pem, then run `theseus system ha retire-ca`"
+		why = "the old CA's key was in the records of every member: give clients the new tls/ca.pem, then run `theseus system ha retire-ca`"
 		cas.Current.Cert = s.cluster.CACert
 		if cas.Current.Copies, err = s.seal(cas.Current, s.cluster.CAKey); err != nil {
 			return cas, "", err
 		}
 	case !s.readable(s.cas.Current):
-		why = "no member is left that has the key of the one before: clients need the new tls/ca.pem at once"
+		why = "no remaining member has the old CA's key: clients need the new tls/ca.pem at once"
 		cas, err = s.promoteNext(now)
 		return cas, why, err
 	case s.cas.Next != nil: // clients may already trust it, so only an operator replaces it
 		return a.shared(ctx, s)
 	case s.exposed(s.cas.Current):
-		cas, why = s.cas, "a voter was removed that had the key of the one before: give clients the new tls/ca.pem, then run `theseus system ha retire-ca`"
+		cas, why = s.cas, "a removed voter had the old CA's key: give clients the new tls/ca.pem, then run `theseus system ha retire-ca`"
 	case pki.Ageing(s.cas.Current.Cert, now):
-		cas, why = s.cas, "the one before is old: give clients the new tls/ca.pem, then run `theseus system ha retire-ca`"
+		cas, why = s.cas, "the current CA has used two thirds of its lifetime: give clients the new tls/ca.pem, then run `theseus system ha retire-ca`"
 	default:
 		return a.shared(ctx, s)
 	}

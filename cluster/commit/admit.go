@@ -42,8 +42,8 @@ func (c *Client) admit(ctx context.Context, from string, data []byte) ([]byte, e
 // refusePoison logs and returns the refusal of an entry that would stop the members.
 func (c *Client) refusePoison(from string, why error) error {
 	name := c.nameOf(from)
-	c.warn(name, "at which every member would stop", why)
-	return model.Problemf(model.Refused, "refuse what member %s proposed: every member would stop at it: %v: nothing has changed; check which version %s runs, and whom it belongs to", name, why, name)
+	c.warn(name, "would stop every member", why)
+	return model.Problemf(model.Refused, "refuse the command that member %s proposed: it would stop every member: %v: nothing has changed; check which version %s runs, and who controls it", name, why, name)
 }
 
 // warn logs a refused proposal, with a rate limit.
@@ -69,7 +69,7 @@ func (c *Client) authorize(ctx context.Context, from string, data []byte) ([]byt
 	}
 	name := c.nameOf(from)
 	c.warn(name, string(refused.Command), refused)
-	return nil, model.Problemf(model.Refused, "refuse what member %s proposed: %v", name, refused)
+	return nil, model.Problemf(model.Refused, "refuse the command that member %s proposed: %v", name, refused)
 }
 
 func (c *Client) authorized(from string, data []byte) (entry []byte, err error) {

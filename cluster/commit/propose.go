@@ -64,7 +64,7 @@ func (c *Client) ProposeChunk(ctx context.Context, chunk fsm.Chunk) error {
 	}
 	ctx, cancel := context.WithTimeout(trace.Unrecorded(ctx), max(chunkTimeout, c.Router.Limit()))
 	defer cancel()
-	what := fmt.Sprintf("commit piece %d of archive %x", chunk.Number, chunk.Digest)
+	what := fmt.Sprintf("commit chunk %d of package %x", chunk.Number, chunk.Digest)
 	_, _, err = c.append(ctx, proposal{what: what, data: fsm.EncodeChunk(chunk), packed: packed})
 	return err
 }
@@ -129,7 +129,7 @@ func (c *Client) applyFor(ctx context.Context, peer string, data, packed []byte)
 	after := uint64(math.MaxUint64) // never expires: older builds send no index and do not understand ExpiredAt
 	if tag := port.Tag(ctx); tag != "" {
 		if after, err = strconv.ParseUint(tag, 10, 64); err != nil {
-			return r, model.Problemf(model.Malformed, "read the index after which a command is proposed: %w", err)
+			return r, model.Problemf(model.Malformed, "parse the proposal's base index: %w", err)
 		}
 	}
 	r, err = c.applyHere(ctx, peer, after, data, packed)

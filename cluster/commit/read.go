@@ -72,7 +72,7 @@ type readIndexRequest struct {
 func (c *Client) answerReadIndex(ctx context.Context, peer string, body []byte) (any, error) {
 	var q readIndexRequest
 	if err := json.Unmarshal(body, &q); err != nil {
-		return nil, model.Problemf(model.Malformed, "read the question for the index of the log: %w", err)
+		return nil, model.Problemf(model.Malformed, "decode the read-index request: %w", err)
 	}
 	committed, err := c.leading.Ask(ctx)
 	if peer != c.Self && !q.Learns {

@@ -25,7 +25,7 @@ func Fresh(s *store.Store) (bool, error) {
 func Bootstrap(s *store.Store, self model.Member, begin []fsm.Command) error {
 	// Raft's key for the term in the stable store (keyCurrentTerm in raft.go).
 	if err := s.Log().SetUint64([]byte("CurrentTerm"), 1); err != nil {
-		return fmt.Errorf("begin a cluster: %w", err)
+		return fmt.Errorf("create a cluster: %w", err)
 	}
 	alone := raft.Configuration{Servers: []raft.Server{{
 		Suffrage: raft.Voter, ID: raft.ServerID(self.ID), Address: raft.ServerAddress(self.Raft)}}}
@@ -34,7 +34,7 @@ func Bootstrap(s *store.Store, self model.Member, begin []fsm.Command) error {
 		entries = append(entries, &raft.Log{Index: uint64(i) + 2, Term: 1, Type: raft.LogCommand, Data: c.Encode()})
 	}
 	if err := s.Log().StoreLogs(entries); err != nil {
-		return fmt.Errorf("begin a cluster: %w", err)
+		return fmt.Errorf("create a cluster: %w", err)
 	}
 	return nil
 }

@@ -138,7 +138,7 @@ func readAside(dir string) (*aside, error) {
 		err = strictjson.Decode(raw, &a)
 	}
 	if err == nil && (a.To == "" || a.To != filepath.Base(a.To)) {
-		err = fmt.Errorf("%q is no directory in it", a.To)
+		err = fmt.Errorf("%q is not a subdirectory of the data directory", a.To)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("look for data that was set aside for a join: read %s: %w", asideFile, err)

@@ -124,7 +124,7 @@ func planResync(dir string) (r resync, err error) {
 // run carries out the resync plan. It can resume after a crash.
 func (r resync) run(dir string) error {
 	if r.To != filepath.Base(r.To) {
-		return fmt.Errorf("%q is no directory in it", r.To)
+		return fmt.Errorf("%q is not a subdirectory of the data directory", r.To)
 	}
 	if err := BeginJoining(dir, r.Peers); err != nil {
 		return err

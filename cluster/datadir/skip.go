@@ -42,10 +42,10 @@ func AskToSkip(dir string, e LogEntry) error {
 
 func (e LogEntry) check() error {
 	if raw, err := hex.DecodeString(e.Digest); err != nil || len(raw) != 32 {
-		return model.Problemf(model.Malformed, "skip log entry %d: its digest is %q: expected 64 hexadecimal digits, as a member prints them that has stopped there", e.Index, e.Digest)
+		return model.Problemf(model.Malformed, "skip log entry %d: its digest is %q: expected 64 hexadecimal digits, as printed by a member that stopped at that entry", e.Index, e.Digest)
 	}
 	if e.Index == 0 {
-		return model.Problemf(model.Malformed, "skip a log entry: its index is missing: a member that has stopped there prints it")
+		return model.Problemf(model.Malformed, "skip a log entry: its index is missing: a member that stopped at that entry prints it")
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ import (
 func (h *Health) answerLagging(ctx context.Context, _ string, body []byte) (any, error) {
 	var q replication.Question
 	if err := json.Unmarshal(body, &q); err != nil {
-		return nil, model.Problemf(model.Malformed, "read which members to check: %w", err)
+		return nil, model.Problemf(model.Malformed, "decode the replication request: %w", err)
 	}
 	if q.Forwarded {
 		return h.lagging(ctx, q.Members)

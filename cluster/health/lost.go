@@ -139,7 +139,7 @@ func (h *Health) askWhoLost(ctx context.Context, leader string) map[string]lostA
 func (h *Health) answerLost(ctx context.Context, peer string, body []byte) (any, error) {
 	var q lostRequest
 	if err := json.Unmarshal(body, &q); err != nil {
-		return nil, model.Problemf(model.Malformed, "read which leader is meant: %w", err)
+		return nil, model.Problemf(model.Malformed, "decode the leader check: %w", err)
 	}
 	var a lostAnswer
 	if now, known := h.Raft.Leader(); !known || now != q.Leader || now == h.Self.ID || !h.lost(ctx, now, peer == h.Self.ID) {

@@ -22,7 +22,7 @@ type skipped struct {
 func (h *Health) answerSkipped(_ context.Context, _ string, body []byte) (any, error) {
 	var e datadir.LogEntry
 	if err := json.Unmarshal(body, &e); err != nil {
-		return nil, model.Problemf(model.Malformed, "read which log entry is meant: %w", err)
+		return nil, model.Problemf(model.Malformed, "decode the skipped-entry request: %w", err)
 	}
 	var a skipped
 	err := h.Store.View(func(v *fsm.View) error {

@@ -120,7 +120,7 @@ func (h *Health) notifyUnable(ctx context.Context, reason string) {
 func (h *Health) answerUnable(_ context.Context, peer string, body []byte) (any, error) {
 	var msg unableNotice
 	if err := strictjson.Decode(body, &msg); err != nil {
-		return nil, model.Problemf(model.Malformed, "read why %s is unable: %w", peer, err)
+		return nil, model.Problemf(model.Malformed, "decode the failure notice of %s: %w", peer, err)
 	}
 	h.notices.note(peer, msg.Reason)
 	return struct{}{}, nil

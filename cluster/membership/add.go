@@ -109,7 +109,7 @@ func (ms *Members) answerJoin(ctx context.Context, peer string, body []byte) (an
 		return nil, err
 	}
 	if m.ID != peer {
-		return nil, model.Problemf(model.Forbidden, "join: %s asks for %s", peer, m.ID)
+		return nil, model.Problemf(model.Forbidden, "join: %s cannot join on behalf of %s", peer, m.ID)
 	}
 	if err := ms.checkSelfIsMember(); err != nil {
 		return nil, err

@@ -15,10 +15,10 @@ import (
 func (ms *Members) answerDemote(ctx context.Context, peer string, body []byte) (any, error) {
 	var r memberRequest
 	if err := strictjson.Decode(body, &r); err != nil {
-		return nil, model.Problemf(model.Malformed, "read which member is meant: %w", err)
+		return nil, model.Problemf(model.Malformed, "decode the member request: %w", err)
 	}
 	if ms.Raft.Admit(peer) != nil && r.Member != peer {
-		return nil, model.Problemf(model.Forbidden, "%s asks for %s", peer, r.Member)
+		return nil, model.Problemf(model.Forbidden, "%s cannot give up the vote of %s", peer, r.Member)
 	}
 	if ms.Raft.Leading() {
 		return struct{}{}, ms.demoteHere(ctx, r.Member)

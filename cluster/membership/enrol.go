@@ -113,7 +113,7 @@ func (ms *Members) noteEnrolment(ctx context.Context, c model.Cluster, r join.Re
 	case errors.Is(err, fsm.ErrExists):
 		return nil
 	case errors.Is(err, fsm.ErrConflict):
-		return model.Problemf(model.Refused, "join: the join token was used as often as it is good for, or was revoked: make another with `theseus system ha join-token`, with --uses for more")
+		return model.Problemf(model.Refused, "join: the join token has no uses left, or was revoked: make another with `theseus system ha join-token`, with --uses for more")
 	}
 	return err
 }
@@ -123,7 +123,7 @@ func (ms *Members) checkLevel(ctx context.Context, m model.Member, c model.Clust
 	ms.Calls.Introduce(m.ID, m.Raft)
 	p, err := ms.Health.Ask(ctx, m.ID)
 	if err != nil {
-		return model.Problemf(model.Unavailable, "join: the leader asks %s at %s what it can read: %w", m.Name, m.Raft, err)
+		return model.Problemf(model.Unavailable, "join: ask %s at %s for its protocol level: %w", m.Name, m.Raft, err)
 	}
 	if p.Level < c.Level {
 		return model.Problemf(model.Refused, "join: this build of %s reads up to protocol level %d, and the cluster is at %d: start %s with the theseusd that the members run",

@@ -43,7 +43,7 @@ func (ms *Members) forgetGone(ctx context.Context) {
 		if slices.ContainsFunc(servers, func(s consensus.Server) bool { return s.ID == m.ID }) {
 			continue
 		}
-		ms.Log.Info("could not delete the record of a removed member", "member", m.Name, "id", m.ID)
+		ms.Log.Info("deleting the record of a removed member", "member", m.Name, "id", m.ID)
 		if err := ms.forget(ctx, m); err != nil {
 			ms.Log.Warn("could not delete the record of a removed member", "member", m.Name, "error", err)
 		}

@@ -93,7 +93,7 @@ type leaderAnswer struct {
 func (ms *Members) answerTransfer(ctx context.Context, _ string, body []byte) (any, error) {
 	var r transferRequest
 	if err := strictjson.Decode(body, &r); err != nil {
-		return nil, model.Problemf(model.Malformed, "read who is to lead: %w", err)
+		return nil, model.Problemf(model.Malformed, "decode the transfer request: %w", err)
 	}
 	return ms.transferHere(ctx, r)
 }

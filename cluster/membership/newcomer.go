@@ -52,7 +52,7 @@ func (n Newcomer) ask(ctx context.Context, peers []join.Peer, question func(ctx 
 			if err == nil || join.Refused(err) {
 				return err
 			}
-			n.Log.Warn("could not ask a member to be added", "member", p.ID, "error", err)
+			n.Log.Warn("a join request failed", "member", p.ID, "error", err)
 			if last == none || ctx.Err() == nil { // keep the earlier error instead of a cancellation
 				last = err
 			}

@@ -43,7 +43,7 @@ type memberRequest struct {
 func (ms *Members) answerRemove(ctx context.Context, _ string, body []byte) (any, error) {
 	var r memberRequest
 	if err := strictjson.Decode(body, &r); err != nil {
-		return nil, model.Problemf(model.Malformed, "read which member is meant: %w", err)
+		return nil, model.Problemf(model.Malformed, "decode the member request: %w", err)
 	}
 	return struct{}{}, ms.removeHere(ctx, r.Member)
 }

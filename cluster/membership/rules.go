@@ -77,7 +77,7 @@ func checkKey(v *fsm.View, m model.Member, key string, c model.Cluster) error {
 	case e.Key == key:
 		return nil
 	}
-	return model.Problemf(model.Conflict, "join: the id %s is that of a member with another key (tls/member.key in its data directory); if that is lost, remove the member with `theseus system ha remove %s`, and start this one with an empty data directory", m.ID, m.ID)
+	return model.Problemf(model.Conflict, "join: the id %s belongs to a member with another key (tls/member.key in its data directory); if that is lost, remove the member with `theseus system ha remove %s`, and start this one with an empty data directory", m.ID, m.ID)
 }
 
 // checkEnrolled returns an error if m has a certificate but no enrolment. This stops members that were

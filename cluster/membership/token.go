@@ -30,7 +30,7 @@ func (ms *Members) NewJoinToken(ctx context.Context, ttl time.Duration, uses int
 		return "", expires, model.Problemf(model.Malformed, "make a join token: it cannot last %s: choose a ttl of up to %s", ttl, maxTokenTTL)
 	}
 	if uses < 0 || uses > maxTokenUses {
-		return "", expires, model.Problemf(model.Malformed, "make a join token: it cannot be good for %d members: choose uses of 1 to %d", uses, maxTokenUses)
+		return "", expires, model.Problemf(model.Malformed, "make a join token: it cannot allow %d members: choose uses of 1 to %d", uses, maxTokenUses)
 	}
 	var record model.Cluster
 	var cas model.Authorities

@@ -79,7 +79,7 @@ func (k *Keys) DialAt(ctx context.Context, address, protocol, want string, at fu
 	})
 	if err := c.HandshakeContext(ctx); err != nil {
 		raw.Close()
-		return nil, fmt.Errorf("shake hands with %s: %w", address, err)
+		return nil, fmt.Errorf("TLS handshake with %s: %w", address, err)
 	}
 	return c, nil
 }

@@ -154,10 +154,10 @@ func Certify(caPEM, keyPEM []byte, r ServerRequest, now time.Time) ([]byte, erro
 	var before *x509.Certificate
 	if len(r.Before) > 0 {
 		if before, err = ParseCertificate(r.Before); err != nil {
-			return nil, fmt.Errorf("read the certificate before: %w", err)
+			return nil, fmt.Errorf("read the previous certificate: %w", err)
 		}
 		if err := before.CheckSignatureFrom(a.cert); err != nil {
-			return nil, fmt.Errorf("read the certificate before: %w", err)
+			return nil, fmt.Errorf("read the previous certificate: %w", err)
 		}
 	}
 	return a.issue(asked.PublicKey, subject{name: asked.Subject.CommonName, dns: asked.DNSNames, ips: asked.IPAddresses,

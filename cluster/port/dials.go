@@ -23,6 +23,6 @@ func (d *dials) begin(ctx context.Context, member string) (end func(), err error
 	case slots <- struct{}{}:
 		return func() { <-slots }, nil
 	case <-ctx.Done():
-		return nil, fmt.Errorf("wait for it to take earlier connections: %w", ctx.Err())
+		return nil, fmt.Errorf("wait for earlier connection attempts: %w", ctx.Err())
 	}
 }

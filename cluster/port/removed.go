@@ -39,7 +39,7 @@ func (r *refusals) note(err error, from string) {
 	case errors.As(err, &removed):
 		r.logLimited("refused a removed member", removed.ID, from, err)
 	case errors.As(err, &keyErr) && keyErr.Other:
-		r.logLimited("refused a client that names a member and has not its key", keyErr.Member, from, err)
+		r.logLimited("refused a client that claims a member's ID without its key", keyErr.Member, from, err)
 	default:
 		r.log.Debug("refuse a connection to the member port", "from", from, "error", err)
 	}

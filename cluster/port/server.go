@@ -189,7 +189,7 @@ func reply(w http.ResponseWriter, answer any, err error) {
 	}
 	raw, err := json.Marshal(answer)
 	if err != nil {
-		status, raw = http.StatusInternalServerError, []byte(`{"messages":["the answer has no JSON"]}`)
+		status, raw = http.StatusInternalServerError, []byte(`{"messages":["the response cannot be encoded as JSON"]}`)
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Content-Length", strconv.Itoa(len(raw)))

@@ -43,7 +43,7 @@ func skip(s *store.Store, e datadir.LogEntry) (done string, err error) {
 		return "this member has skipped it", s.View(func(v *fsm.View) error {
 			acts, err := v.Acts(e.Index+1, 1)
 			if err == nil && !fsm.IsSkipped(acts, e.Index, e.Digest) {
-				err = model.Problemf(model.Conflict, "this member has applied it: the members that cannot need the version that runs here. Remove the file to start this one")
+				err = model.Problemf(model.Conflict, "this member has applied it: members that cannot apply it need this member's version. Remove the file to start this one")
 			}
 			return err
 		})
