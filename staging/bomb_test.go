@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-func TestABombIsNotReadToItsEnd(t *testing.T) {
+func TestOpen_StopsEarlyOnBomb(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes long")
 	}

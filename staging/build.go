@@ -137,48 +137,48 @@ func (r Recipe) programs(m Manifest) (all programs, err error) {
 
 // release adds the daemon and, if dir has it, the CLI. Both must be of the given version.
 func (all *programs) release(platform, dir, version string) error {
-	if err := all.labelled(daemonName(platform), filepath.Join(dir, "theseusd"), version); err != nil {
+	if err := all.addStamped(daemonName(platform), filepath.Join(dir, "theseusd"), version); err != nil {
 		return err
 	}
-	err := all.labelled(cliName(platform), filepath.Join(dir, "theseus"), version)
+	err := all.addStamped(cliName(platform), filepath.Join(dir, "theseus"), version)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	return err
 }
 
-func (all *programs) labelled(name, path, version string) error {
-	says, err := all.add(name, path)
+func (all *programs) addStamped(name, path, version string) error {
+	stated, err := all.add(name, path)
 	if err != nil {
 		return err
 	}
-	if why := archivefile.Mislabelled(name, version, says.Stamps); why != "" {
+	if why := archivefile.Mislabelled(name, version, stated.Stamps); why != "" {
 		return model.Problemf(model.Refused, "build the package: %s: %s", path, why)
 	}
 	return nil
 }
 
 // add inspects the file at path, which must be built for the platform in name.
-func (all *programs) add(name, path string) (says archivefile.Statement, err error) {
+func (all *programs) add(name, path string) (stated archivefile.Statement, err error) {
 	f, size, err := openRegular(path)
 	if err == nil {
 		defer f.Close()
 	} else if model.KindOf(err) != model.Refused {
-		return says, fmt.Errorf("build the package: %w", err)
+		return stated, fmt.Errorf("build the package: %w", err)
 	}
 	if err != nil || size == 0 {
-		return says, model.Problemf(model.Refused, "build the package: %s is not a file with a program in it", path)
+		return stated, model.Problemf(model.Refused, "build the package: %s is not a file with a program in it", path)
 	}
 	found, sum := archivefile.FinderFor(name), sha256.New()
 	if _, err := io.Copy(io.MultiWriter(sum, found), f); err != nil {
-		return says, fmt.Errorf("build the package: %s: %w", path, err)
+		return stated, fmt.Errorf("build the package: %s: %w", path, err)
 	}
-	says = found.Statement()
-	if why := archivefile.Foreign(name, says); why != "" {
-		return says, model.Problemf(model.Refused, "build the package: %s: %s", path, why)
+	stated = found.Statement()
+	if why := archivefile.Foreign(name, stated); why != "" {
+		return stated, model.Problemf(model.Refused, "build the package: %s: %s", path, why)
 	}
 	*all = append(*all, program{name, path, size, archivefile.Digest(sum.Sum(nil))})
-	return says, nil
+	return stated, nil
 }
 
 // proof returns the proof for the binaries and r's notes, signed if r has a key.
@@ -210,7 +210,7 @@ func (p program) pack(to archivefile.Packer) error {
 		return err
 	}
 	if archivefile.Digest(sum.Sum(nil)) != p.sum {
-		return model.Problemf(model.Conflict, "build the package: %s was changed meanwhile: build the package again when nobody writes there", p.path)
+		return model.Problemf(model.Conflict, "build the package: %s changed during the build: build the package again once the file is complete", p.path)
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// bins is a directory for each platform with a theseusd, and a theseus for the first.
+// bins returns a directory with a theseusd for each platform. The first also has a theseus.
 func bins(t testing.TB, platforms ...string) map[string]string {
 	t.Helper()
 	all := map[string]string{}
@@ -49,7 +49,7 @@ func build(t testing.TB, r Recipe) []byte {
 	return out.Bytes()
 }
 
-func TestWhatIsBuiltVerifies(t *testing.T) {
+func TestBuild_Verifies(t *testing.T) {
 	key, trust := newKey(t)
 	r := Recipe{Version: "v1.1.0", Bins: bins(t, "linux/amd64", "linux/arm64"), Key: &key, Notes: []byte("Renews all certificates.\n")}
 	want := Facts{
@@ -68,7 +68,7 @@ func TestWhatIsBuiltVerifies(t *testing.T) {
 	checkProblem(t, err, model.Refused, "not signed")
 }
 
-func TestEqualInputMakesEqualBytes(t *testing.T) {
+func TestBuild_Reproducible(t *testing.T) {
 	key, _ := newKey(t)
 	platforms := []string{"linux/amd64", "linux/arm64", "darwin/arm64", "freebsd/amd64"}
 	for _, f := range formats {
@@ -81,7 +81,7 @@ func TestEqualInputMakesEqualBytes(t *testing.T) {
 	}
 }
 
-func TestTheSumsAreWhatSha256sumReads(t *testing.T) {
+func TestBuild_Sha256sumCompatible(t *testing.T) {
 	archive := build(t, Recipe{Version: "1.1.0", Bins: bins(t, "linux/amd64", "linux/arm64")})
 	z, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
 	if err != nil {
@@ -102,7 +102,7 @@ func TestTheSumsAreWhatSha256sumReads(t *testing.T) {
 	}
 }
 
-func TestARecipeThatCannotBeBuiltIsRefused(t *testing.T) {
+func TestBuild_InvalidRecipe(t *testing.T) {
 	two := bins(t, "linux/amd64", "linux/arm64")
 	empty := bins(t, "linux/amd64")
 	write(t, empty["linux/amd64"]+"/theseusd", "")
@@ -112,14 +112,14 @@ func TestARecipeThatCannotBeBuiltIsRefused(t *testing.T) {
 		names  []string
 	}{
 		{"no version", Recipe{Bins: two}, []string{`"version"`, "missing"}},
-		{"no semantic version", Recipe{Version: "1.1", Bins: two}, []string{`"version"`, `"1.1"`}},
+		{"an invalid version", Recipe{Version: "1.1", Bins: two}, []string{`"version"`, `"1.1"`}},
 		{"no platform", Recipe{Version: "1.1.0"}, []string{`"platforms"`}},
-		{"a platform of another form", Recipe{Version: "1.1.0", Bins: map[string]string{"amd64": "x"}}, []string{`"platforms"`, `"amd64"`}},
+		{"a malformed platform", Recipe{Version: "1.1.0", Bins: map[string]string{"amd64": "x"}}, []string{`"platforms"`, `"amd64"`}},
 		{"an empty daemon", Recipe{Version: "1.1.0", Bins: empty}, []string{"theseusd", "not a file with a program"}},
 		{"another version in the extra manifest", Recipe{Version: "1.1.0", Bins: two, Extra: []byte("version: 1.2.0\n")}, []string{`"version"`, `"1.2.0"`, `"1.1.0"`}},
 		{"other platforms in the extra manifest", Recipe{Version: "1.1.0", Bins: two, Extra: []byte("platforms: [linux/s390x]\n")}, []string{`"platforms"`, "linux/s390x"}},
-		{"a field that is not known", Recipe{Version: "1.1.0", Bins: two, Extra: []byte("needs: {}\n")}, []string{`"needs"`, "line 1"}},
-		{"a rule that its version cannot keep", Recipe{Version: "1.1.0", Bins: two, Extra: []byte("reachable: {from: 1.1.0}\n")}, []string{`"reachable.from"`, "1.1.0"}},
+		{"an unknown field", Recipe{Version: "1.1.0", Bins: two, Extra: []byte("needs: {}\n")}, []string{`"needs"`, "line 1"}},
+		{"a rule that conflicts with the version", Recipe{Version: "1.1.0", Bins: two, Extra: []byte("reachable: {from: 1.1.0}\n")}, []string{`"reachable.from"`, "1.1.0"}},
 	}
 	for _, r := range rows {
 		t.Run(r.what, func(t *testing.T) {
@@ -132,7 +132,7 @@ func TestARecipeThatCannotBeBuiltIsRefused(t *testing.T) {
 	}
 }
 
-func TestTheRulesStandInTheExtraManifest(t *testing.T) {
+func TestBuild_RulesFromExtra(t *testing.T) {
 	extra := []byte("reachable: {from: 1.0.5, skips: [0.9]}\nrequires: {memory: 1GiB}\n")
 	archive := build(t, Recipe{Version: "1.1.0", Bins: bins(t, "linux/amd64"), Extra: extra})
 	want := &model.Rules{Lowest: "1.0.5", Skips: []string{"0.9"}, Memory: 1 << 30}
@@ -142,7 +142,7 @@ func TestTheRulesStandInTheExtraManifest(t *testing.T) {
 	}
 }
 
-func TestTheVersionMayStandInTheExtraManifest(t *testing.T) {
+func TestBuild_VersionFromExtra(t *testing.T) {
 	extra := []byte("name: theseus\nversion: v2.0.0-rc.1+7\nplatforms: [linux/arm64, linux/amd64]\n")
 	programs := bins(t, "linux/amd64", "linux/arm64")
 	for _, dir := range programs {
@@ -155,7 +155,7 @@ func TestTheVersionMayStandInTheExtraManifest(t *testing.T) {
 	}
 }
 
-func TestAFileIsBuiltWholeOrNotAtAll(t *testing.T) {
+func TestBuildFile_Atomic(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "p.zip")
 	write(t, path, "what was there")
@@ -178,7 +178,7 @@ func TestAFileIsBuiltWholeOrNotAtAll(t *testing.T) {
 	}
 }
 
-func TestSigningReplacesTheSignatureAndNothingElse(t *testing.T) {
+func TestSignFile_ReplacesSignature(t *testing.T) {
 	first, trustFirst := newKey(t)
 	second, trustSecond := newKey(t)
 	path := filepath.Join(t.TempDir(), "p.zip")
@@ -201,7 +201,7 @@ func TestSigningReplacesTheSignatureAndNothingElse(t *testing.T) {
 	checkProblem(t, err, model.Refused, "not trusted")
 }
 
-func TestADamagedPackageIsNotSigned(t *testing.T) {
+func TestSignFile_DamagedPackage(t *testing.T) {
 	key, _ := newKey(t)
 	d := good(nil)
 	d.at("docs/CHANGES").body = "it is worse now\n"
@@ -216,8 +216,7 @@ func TestADamagedPackageIsNotSigned(t *testing.T) {
 	}
 }
 
-// What a member reads at staging: the packages differ in how the same program,
-// this test's own, is packed.
+// BenchmarkVerify measures a member's verification of one binary, the test's own, in each format.
 func BenchmarkVerify(b *testing.B) {
 	self, err := os.Executable()
 	if err != nil {
@@ -248,7 +247,7 @@ func BenchmarkVerify(b *testing.B) {
 	}
 }
 
-func TestNotesThatCannotBeShownAreRefused(t *testing.T) {
+func TestNotes_InvalidText(t *testing.T) {
 	key, trust := newKey(t)
 	for _, notes := range []string{"", "\x1b[2J", "run \u202egnp.exe", "caf\xe9", strings.Repeat("x", archivefile.NotesLimit+1)} {
 		err := Build(io.Discard, Recipe{Version: "1.1.0", Bins: bins(t, "linux/amd64"), Notes: []byte(notes)})

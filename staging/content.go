@@ -54,13 +54,13 @@ func damaged(name string, err error) error {
 	return archivefile.Refused("%s cannot be unpacked (%v): the archive is damaged; send it again, and compare its checksum with the one that was published with it", name, err)
 }
 
-// patient is a reader that fails once its context is done.
-type patient struct {
+// contextReader is a reader that fails once its context is done.
+type contextReader struct {
 	ctx context.Context
 	r   io.Reader
 }
 
-func (p *patient) Read(b []byte) (int, error) {
+func (p *contextReader) Read(b []byte) (int, error) {
 	if err := p.ctx.Err(); err != nil {
 		return 0, fmt.Errorf("read the package: %w", err)
 	}

@@ -12,21 +12,21 @@ import (
 // index. The comment is signed too.
 func (k Key) SignDocument(text []byte, comment string) []byte { return k.sign(text, comment) }
 
-// AddSignature is like SignDocument, but adds the signature to the existing ones in there.
-func (k Key) AddSignature(there, text []byte, comment string) ([]byte, error) {
-	return k.beside(there, k.sign(text, comment))
+// AddSignature is like SignDocument, but appends the signature to the existing ones.
+func (k Key) AddSignature(existing, text []byte, comment string) ([]byte, error) {
+	return k.appendSignature(existing, k.sign(text, comment))
 }
 
 // Vouched returns an error unless enough trusted keys have signed text. It ignores AllowUnsigned.
 func (t Trust) Vouched(text, signatures []byte) error {
 	by, err := t.verify(text, signatures)
 	switch {
-	case errors.Is(err, errMisfit):
+	case errors.Is(err, errMismatch):
 		return fmt.Errorf("the signature of key %s %w", by.signer, err)
 	case err != nil:
 		return fmt.Errorf("its signatures %w", err)
 	case !by.trusted:
-		return errors.New(t.short(by))
+		return errors.New(t.shortfall(by))
 	}
 	return nil
 }
@@ -44,10 +44,10 @@ func (t Trust) JudgeDocument(name string, text, sig []byte) (signer string, err 
 	switch {
 	case errors.Is(err, errUnreadable):
 		return "", model.Problemf(model.Refused, "%s.minisig %v: have %s signed again", name, err, name)
-	case errors.Is(err, errMisfit):
+	case errors.Is(err, errMismatch):
 		return "", model.Problemf(model.Refused, "the signature of key %s does not match %s: it was changed after it was signed, or is being replaced right now; try again, then ask its owner", by.signer, name)
 	case !by.trusted && !t.AllowUnsigned && t.Needs > 1:
-		return "", model.Problemf(model.Refused, "%s: %s", name, t.short(by))
+		return "", model.Problemf(model.Refused, "%s: %s", name, t.shortfall(by))
 	case !by.trusted && !t.AllowUnsigned:
 		return "", model.Problemf(model.Refused, "%s is signed by key %s, which is not trusted here: add its public key to the trusted keys if it should be", name, by.signer)
 	}

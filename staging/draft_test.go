@@ -16,32 +16,32 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// draft is a package in the making, with every rule open to being broken.
+// draft builds a test package, and can break any rule of the format.
 type draft struct {
 	parts []part
-	sums  sums    // of the parts, unless a test changes it
-	text  *string // sha256sums as it is, instead of sums
+	sums  sums    // the parts' digests, unless a test changes them
+	text  *string // if set, the literal sha256sums, used instead of sums
 	key   *Key
 	tail  []part   // after the sums and the signature
-	bare  bool     // without sha256sums
-	patch []string // bytes of the archive, and as many to stand there instead
+	bare  bool     // omit sha256sums
+	patch []string // old and new strings to replace in the zip, of equal length
 }
 
 type part struct {
 	name   string
 	body   string
 	mode   fs.FileMode
-	method uint16                // zip.Store or zip.Deflate, or a number nobody knows
-	lie    func(*zip.FileHeader) // changes what the directory states
+	method uint16                // zip.Store, zip.Deflate or an unknown method
+	tamper func(*zip.FileHeader) // modifies the zip header
 
-	flag   byte   // what a tar file states that it is, instead of what mode says
-	pax    string // records of an extended header before it
-	stated int    // its size, instead of the right one
+	flag   byte   // tar type flag; overrides mode
+	pax    string // records of a preceding PAX header
+	stated int    // size in the tar header, if not the real one
 }
 
 const goodManifest = "name: theseus\nversion: 1.1.0\nplatforms: [linux/amd64, linux/arm64]\n"
 
-// daemonFor and cliFor are programs of 1.1.0, as far as anybody can see who does not run them.
+// daemonFor and cliFor return fake binaries with a 1.1.0 version stamp.
 func daemonFor(platform string) string {
 	return "daemon for " + platform + buildstamp.Text("theseusd", "1.1.0")
 }
@@ -49,7 +49,7 @@ func cliFor(platform string) string {
 	return "command line for " + platform + buildstamp.Text("theseus", "1.1.0")
 }
 
-// good is a draft of a package that is in order, signed by key.
+// good returns a draft of a valid package, signed by key.
 func good(key *Key) *draft {
 	d := &draft{sums: sums{}, key: key}
 	d.add(part{name: archivefile.ManifestName, body: goodManifest})
@@ -69,7 +69,7 @@ func (d *draft) add(p part) {
 	}
 }
 
-// at is the part of that name, to be changed behind the back of the sums.
+// at returns the named part. Changing it does not update the sums.
 func (d *draft) at(name string) *part {
 	for i := range d.parts {
 		if d.parts[i].name == name {
@@ -79,7 +79,7 @@ func (d *draft) at(name string) *part {
 	panic("the draft has no " + name)
 }
 
-// replace gives the part of that name another body, and the sums its digest.
+// replace changes a part's body and updates the sums.
 func (d *draft) replace(name, body string) {
 	d.at(name).body = body
 	d.sums[name] = sha256.Sum256([]byte(body))
@@ -94,13 +94,13 @@ func (d *draft) remove(name string) {
 	delete(d.sums, name)
 }
 
-// bytes are the archive as a zip.
+// bytes returns the archive as a zip.
 func (d *draft) bytes(t testing.TB) []byte {
 	t.Helper()
 	return []byte(strings.NewReplacer(d.patch...).Replace(string(pack(t, d.all()))))
 }
 
-// all are the parts with the sums and the signature.
+// all returns the parts, including the sums and the signature.
 func (d *draft) all() []part {
 	text := string(d.sums.format())
 	if d.text != nil {
@@ -116,7 +116,7 @@ func (d *draft) all() []part {
 	return append(parts, d.tail...)
 }
 
-// pack writes the parts as they are, lies included.
+// pack writes the parts as a zip, with any tampered headers.
 func pack(t testing.TB, parts []part) []byte {
 	t.Helper()
 	var out bytes.Buffer
@@ -129,8 +129,8 @@ func pack(t testing.TB, parts []part) []byte {
 			p.mode = 0o644
 		}
 		h.SetMode(p.mode)
-		if p.lie != nil {
-			p.lie(h)
+		if p.tamper != nil {
+			p.tamper(h)
 		}
 		f, err := w.CreateRaw(h)
 		if err != nil {
@@ -165,7 +165,7 @@ func deflated(t testing.TB, p part) []byte {
 	return out.Bytes()
 }
 
-// newKey is a key and the trust in it alone.
+// newKey returns a new key and a Trust for only that key.
 func newKey(t testing.TB) (Key, Trust) {
 	t.Helper()
 	_, private, err := minisign.GenerateKey(nil)

@@ -50,8 +50,8 @@ func openRegular(path string) (*os.File, int64, error) {
 	return f, info.Size(), nil
 }
 
-// exactly returns a function that writes text.
-func exactly(text []byte) func(io.Writer) error {
+// writeBytes returns a function that writes text.
+func writeBytes(text []byte) func(io.Writer) error {
 	return func(w io.Writer) error {
 		_, err := w.Write(text)
 		return err

@@ -18,7 +18,7 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// Whatever comes in: it is refused with a problem, or it holds what it states.
+// Any input is either refused with a Problem, or has the content that it declares.
 func FuzzPackage(f *testing.F) {
 	key, trust := newKey(f)
 	trust.AllowUnsigned = true
@@ -26,28 +26,28 @@ func FuzzPackage(f *testing.F) {
 	f.Add(good(&key).bytes(f))
 	f.Add(pack(f, nil))
 	f.Add(good(&key).in(f, archivefile.TarGz))
-	f.Add(moving(nil).bytes(f))
-	f.Add(moving(&key).in(f, archivefile.TarGz))
-	f.Fuzz(func(t *testing.T, archive []byte) { holdsWhatItStates(t, archive, trust) })
+	f.Add(withMigrations(nil).bytes(f))
+	f.Add(withMigrations(&key).in(f, archivefile.TarGz))
+	f.Fuzz(func(t *testing.T, archive []byte) { checkArchive(t, archive, trust) })
 }
 
-// The same for what a gzip file with sums that fit unpacks to.
+// FuzzTar is like FuzzPackage for the tar stream inside a valid gzip file.
 func FuzzTar(f *testing.F) {
 	f.Add(good(nil).tar(f))
 	d := good(nil)
 	d.tail = []part{{name: strings.Repeat("long", 40), body: "x"}, {name: "x", pax: record("GNU.sparse.major", "1") + record("GNU.sparse.minor", "0")}}
 	f.Add(d.tar(f))
-	f.Add(moving(nil).tar(f))
-	f.Fuzz(func(t *testing.T, body []byte) { holdsWhatItStates(t, zipped(t, body), Trust{AllowUnsigned: true}) })
+	f.Add(withMigrations(nil).tar(f))
+	f.Fuzz(func(t *testing.T, body []byte) { checkArchive(t, zipped(t, body), Trust{AllowUnsigned: true}) })
 }
 
-func holdsWhatItStates(t *testing.T, archive []byte, trust Trust) {
+func checkArchive(t *testing.T, archive []byte, trust Trust) {
 	t.Helper()
 	limits := archivefile.Limits{Size: 1 << 20, Entries: 50, Ratio: 20}
 	facts, err := verify(t, archive, limits, trust)
 	if err != nil {
 		if model.KindOf(err) == "" {
-			t.Fatalf("no problem: %v", err)
+			t.Fatalf("got %v, want a Problem", err)
 		}
 		return
 	}
@@ -55,21 +55,21 @@ func holdsWhatItStates(t *testing.T, archive []byte, trust Trust) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	opensWithItsProof(t, archive, p)
+	checkOpening(t, archive, p)
 	for platform, image := range facts.Images {
 		r, size, err := p.Binary(platform)
-		isWhole(t, platform, image, r, size, err)
+		checkBinary(t, platform, image, r, size, err)
 	}
 	for _, m := range facts.Migrations {
 		for platform, image := range m.Images {
 			r, size, err := p.Migration(m.Name, platform)
-			isWhole(t, m.Name+" for "+platform, image, r, size, err)
+			checkBinary(t, m.Name+" for "+platform, image, r, size, err)
 		}
 	}
 }
 
-// opensWithItsProof holds what is known of a package while it arrives to what it turns out to be.
-func opensWithItsProof(t *testing.T, archive []byte, p *Package) {
+// checkOpening checks that the proof extracted during an upload equals the complete package's.
+func checkOpening(t *testing.T, archive []byte, p *Package) {
 	t.Helper()
 	var opening Opening
 	for len(archive) > 0 {
@@ -80,16 +80,16 @@ func opensWithItsProof(t *testing.T, archive []byte, p *Package) {
 		}
 		proof, err := p.Proof()
 		if early.Signature == nil {
-			proof.Signature = nil // it came later
+			proof.Signature = nil // the signature comes later in the archive
 		}
 		if diff := cmp.Diff(proof, early, cmpopts.EquateEmpty()); err != nil || diff != "" {
-			t.Fatalf("it began otherwise than it is: %v\n%s", err, diff)
+			t.Fatalf("the early proof differs from the final one: %v\n%s", err, diff)
 		}
 	}
 }
 
-// isWhole reads an open program and holds it to its image.
-func isWhole(t *testing.T, what, image string, r io.Reader, size int64, err error) {
+// checkBinary reads a binary and compares it with its size and digest.
+func checkBinary(t *testing.T, what, image string, r io.Reader, size int64, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -111,18 +111,18 @@ func FuzzManifest(f *testing.F) {
 		if err != nil {
 			var p *model.Problem
 			if !errors.As(err, &p) || p.Kind != model.Refused {
-				t.Fatalf("no refusal: %v", err)
+				t.Fatalf("got %v, want Refused", err)
 			}
 			return
 		}
 		again, err := parseManifest(m.format())
 		if diff := cmp.Diff(m, again); err != nil || diff != "" {
-			t.Fatalf("written and read again: %v\n%s", err, diff)
+			t.Fatalf("round trip: %v\n%s", err, diff)
 		}
 	})
 }
 
-// Nobody is trusted but who has the key, and only for what was signed.
+// A signature is trusted only if the trusted key made it, and only for the signed message.
 func FuzzSignature(f *testing.F) {
 	key, trust := newKey(f)
 	other, _ := newKey(f)
@@ -132,17 +132,17 @@ func FuzzSignature(f *testing.F) {
 	f.Add([]byte("other sums"), key.sign(signed, "1.1.0"))
 	f.Add(signed, []byte("untrusted comment: x\n"))
 	f.Fuzz(func(t *testing.T, message, text []byte) {
-		by, err := trust.judge(message, text)
+		by, err := trust.checkSignature(message, text)
 		switch {
 		case err != nil && model.KindOf(err) != model.Refused:
-			t.Fatalf("no refusal: %v", err)
+			t.Fatalf("got %v, want Refused", err)
 		case err == nil && (!by.trusted || !bytes.Equal(message, signed)):
-			t.Fatalf("%+v was taken for %q by %q", by, message, text)
+			t.Fatalf("accepted %+v for message %q with signature %q", by, message, text)
 		}
 	})
 }
 
-// A file of keys is read as it would be written again.
+// A key file that loads must survive a round trip.
 func FuzzTrustedKeys(f *testing.F) {
 	key, _ := newKey(f)
 	f.Add("untrusted comment: minisign public key\n" + key.Public() + "\n")
@@ -160,7 +160,7 @@ func FuzzTrustedKeys(f *testing.F) {
 		trust, err := read(text)
 		if err != nil {
 			if model.KindOf(err) != model.Malformed {
-				t.Fatalf("no problem: %v", err)
+				t.Fatalf("got %v, want a Problem", err)
 			}
 			return
 		}
@@ -182,13 +182,13 @@ func FuzzSums(f *testing.F) {
 		all, err := parseSums(text)
 		if err != nil {
 			if model.KindOf(err) != model.Refused {
-				t.Fatalf("no refusal: %v", err)
+				t.Fatalf("got %v, want Refused", err)
 			}
 			return
 		}
 		again, err := parseSums(all.format())
 		if diff := cmp.Diff(all, again); err != nil || diff != "" {
-			t.Fatalf("written and read again: %v\n%s", err, diff)
+			t.Fatalf("round trip: %v\n%s", err, diff)
 		}
 	})
 }

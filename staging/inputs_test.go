@@ -69,7 +69,7 @@ func TestOpen_FileBesideTopFolder(t *testing.T) {
 func TestOpen_Zip64(t *testing.T) {
 	key, trust := newKey(t)
 	d := good(&key)
-	d.at(archivefile.ManifestName).lie = func(h *zip.FileHeader) { h.Extra = append([]byte{1, 0, 16, 0}, make([]byte, 16)...) }
+	d.at(archivefile.ManifestName).tamper = func(h *zip.FileHeader) { h.Extra = append([]byte{1, 0, 16, 0}, make([]byte, 16)...) }
 	_, err := verify(t, d.bytes(t), archivefile.DefaultLimits(), trust)
 	checkProblem(t, err, model.Refused, "zip64")
 

@@ -55,10 +55,10 @@ func Keygen(path, passphrase string) error {
 	if err != nil {
 		return fmt.Errorf("make a key: %w", err)
 	}
-	if err := durable.Write(path, 0o600, exactly(append(secret, '\n'))); err != nil {
+	if err := durable.Write(path, 0o600, writeBytes(append(secret, '\n'))); err != nil {
 		return fmt.Errorf("make a key: %w", err)
 	}
-	if err := durable.Write(path+".pub", 0o644, exactly(append(shown, '\n'))); err != nil {
+	if err := durable.Write(path+".pub", 0o644, writeBytes(append(shown, '\n'))); err != nil {
 		return fmt.Errorf("make a key: %w", err)
 	}
 	return nil

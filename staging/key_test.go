@@ -10,10 +10,9 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// testdata was made with minisign 0.11: a key pair (-G -W) and signatures over
-// message, also in the legacy form (-l). locked.key is the same key under a
-// passphrase, with the least work that the format allows, so that reading it
-// takes no seconds; the tool reads it too.
+// testdata was made with minisign 0.11: a key pair (-G -W) and signatures of message, also in the legacy form
+// (-l). locked.key is the same key with a passphrase and the lowest work factor, so that it loads quickly.
+// The minisign tool reads it too.
 const (
 	toolKey    = "RWSOEjQyfXejCLYNRgcCuKcKNvtdNeHp20/ZH299iOY1nDpizEH3O/nz"
 	toolSecret = "a passphrase"
@@ -28,23 +27,23 @@ func read(t *testing.T, path string) []byte {
 	return text
 }
 
-func TestSignaturesOfTheMinisignToolAreTaken(t *testing.T) {
+func TestMinisign_SignaturesAccepted(t *testing.T) {
 	trust, err := LoadTrust([]string{"testdata/tool.pub"}, false)
 	if err != nil {
 		t.Fatal(err)
 	}
 	message := read(t, "testdata/message")
 	for _, name := range []string{"message.minisig", "message.legacy.minisig"} {
-		got, err := trust.judge(message, read(t, "testdata/"+name))
+		got, err := trust.checkSignature(message, read(t, "testdata/"+name))
 		if err != nil || !got.trusted {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
-		_, err = trust.judge(append(message, 'x'), read(t, "testdata/"+name))
+		_, err = trust.checkSignature(append(message, 'x'), read(t, "testdata/"+name))
 		checkProblem(t, err, model.Refused, "does not match")
 	}
 }
 
-func TestKeysOfTheMinisignToolSignTheSameBytes(t *testing.T) {
+func TestMinisign_SameSignatureBytes(t *testing.T) {
 	message := read(t, "testdata/message")
 	key, err := LoadKey("testdata/tool.key", "")
 	if err != nil {
@@ -63,7 +62,7 @@ func TestKeysOfTheMinisignToolSignTheSameBytes(t *testing.T) {
 
 func lines(text []byte) []string { return strings.Split(string(text), "\n") }
 
-func TestAKeyPairIsMadeOnceAndForItsOwner(t *testing.T) {
+func TestKeygen_ModeAndNoOverwrite(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "release.key")
 	if err := Keygen(path, ""); err != nil {
 		t.Fatal(err)
@@ -93,7 +92,7 @@ func TestAKeyPairIsMadeOnceAndForItsOwner(t *testing.T) {
 	checkProblem(t, Keygen(path, ""), model.Conflict, path+".pub")
 }
 
-func TestAKeyWithAPassphraseNeedsIt(t *testing.T) {
+func TestLoadKey_Passphrase(t *testing.T) {
 	const path = "testdata/locked.key"
 	_, err := LoadKey(path, "")
 	checkProblem(t, err, model.Refused, path, "--passphrase-file")
@@ -104,7 +103,7 @@ func TestAKeyWithAPassphraseNeedsIt(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoKeyIsRefused(t *testing.T) {
+func TestLoadKey_NotAKey(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir+"/text", "hello\n")
 	write(t, dir+"/none", "untrusted comment: minisign public key\n\n")
@@ -121,7 +120,7 @@ func TestWhatIsNoKeyIsRefused(t *testing.T) {
 	}
 }
 
-func TestAFileOfTrustMayHoldManyKeys(t *testing.T) {
+func TestLoadTrust_SeveralKeysInFile(t *testing.T) {
 	first, _ := newKey(t)
 	second, _ := newKey(t)
 	path := filepath.Join(t.TempDir(), "keys")

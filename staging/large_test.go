@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-func TestATarGzEndsWhereItEnds(t *testing.T) {
+func TestTarGz_EndOfArchive(t *testing.T) {
 	key, trust := newKey(t)
 	body := good(&key).tar(t)
 	files := body[:len(body)-2*archivefile.TarBlock]
@@ -23,21 +23,21 @@ func TestATarGzEndsWhereItEnds(t *testing.T) {
 	rows := []struct {
 		what    string
 		archive []byte
-		kind    model.Kind // none: it is taken
+		kind    model.Kind // empty if the archive is accepted
 		names   string
 	}{
-		{"as many zeros as tools add", zipped(t, append(bytes.Clone(body), make([]byte, 10240)...)), "", ""},
+		{"the usual zero padding", zipped(t, append(bytes.Clone(body), make([]byte, 10240)...)), "", ""},
 		{"in many gzip members", append(zipped(t, body[:half]), zipped(t, body[half:])...), "", ""},
-		{"no mark of its end", zipped(t, files), model.Malformed, "truncated"},
-		{"half a mark of its end", zipped(t, body[:len(body)-archivefile.TarBlock]), model.Malformed, "truncated"},
-		{"less than half a mark", zipped(t, body[:len(body)-archivefile.TarBlock-1]), model.Malformed, "truncated"},
-		{"something after the gzip file", append(bytes.Clone(whole), "something more"...), model.Malformed, "after the end"},
+		{"no end marker", zipped(t, files), model.Malformed, "truncated"},
+		{"half an end marker", zipped(t, body[:len(body)-archivefile.TarBlock]), model.Malformed, "truncated"},
+		{"less than half an end marker", zipped(t, body[:len(body)-archivefile.TarBlock-1]), model.Malformed, "truncated"},
+		{"data after the gzip file", append(bytes.Clone(whole), "something more"...), model.Malformed, "after the end"},
 		{"zeros after the gzip file", append(bytes.Clone(whole), make([]byte, 512)...), model.Malformed, "after the end"},
 		{"a gzip member cut short", append(bytes.Clone(whole), whole[:20]...), model.Malformed, "truncated"},
 		{"a second tar file in the first gzip member", zipped(t, append(bytes.Clone(body), body...)), model.Malformed, "after the end"},
 		{"a second tar.gz", append(bytes.Clone(whole), whole...), model.Malformed, "after the end"},
 		{"a comment in its header", commented(t, body), model.Malformed, "comment"},
-		{"zeros without end", zipped(t, append(append(files, noise(200<<10)...), make([]byte, 64<<20)...)), model.Malformed, "damaged"},
+		{"garbage and zeros instead of an end marker", zipped(t, append(append(files, noise(200<<10)...), make([]byte, 64<<20)...)), model.Malformed, "damaged"},
 		{"a bomb of zeros after its end", zipped(t, append(bytes.Clone(body), make([]byte, 64<<20)...)), model.TooLarge, "100 times"},
 	}
 	for _, r := range rows {
@@ -66,7 +66,7 @@ func commented(t *testing.T, body []byte) []byte {
 	return out.Bytes()
 }
 
-// large is a signed package with a program of n bytes that do not compress.
+// large returns a signed package with a binary of n incompressible bytes.
 func large(t testing.TB, n int, f archivefile.Format) ([]byte, Trust) {
 	t.Helper()
 	key, trust := newKey(t)
@@ -75,7 +75,7 @@ func large(t testing.TB, n int, f archivefile.Format) ([]byte, Trust) {
 	return d.in(t, f), trust
 }
 
-func TestVerifyReadsEveryByteOnceAndKeepsNone(t *testing.T) {
+func TestVerify_SinglePassLowMemory(t *testing.T) {
 	for _, f := range formats {
 		t.Run(string(f), func(t *testing.T) { readOnce(t, f) })
 	}
@@ -102,7 +102,7 @@ func readOnce(t *testing.T, f archivefile.Format) {
 	}
 }
 
-// stopper ends a context once so much was read.
+// stopper cancels a context after 1 MiB has been read.
 type stopper struct {
 	meter
 	stop context.CancelFunc
@@ -115,7 +115,7 @@ func (s *stopper) ReadAt(p []byte, off int64) (int, error) {
 	return s.meter.ReadAt(p, off)
 }
 
-func TestVerifyEndsWithItsContext(t *testing.T) {
+func TestVerify_Cancellation(t *testing.T) {
 	for _, f := range formats {
 		t.Run(string(f), func(t *testing.T) { stopVerify(t, f) })
 	}
@@ -133,6 +133,6 @@ func stopVerify(t *testing.T, f archivefile.Format) {
 		t.Errorf("got %v", err)
 	}
 	if s.read > 2<<20 {
-		t.Errorf("read on to %d bytes", s.read)
+		t.Errorf("read %d bytes despite the cancellation", s.read)
 	}
 }

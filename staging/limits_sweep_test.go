@@ -12,13 +12,13 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-func TestLimitsHold(t *testing.T) {
+func TestLimits_Enforced(t *testing.T) {
 	key, trust := newKey(t)
 	many := good(&key)
 	for i := range 30 {
 		many.add(part{name: fmt.Sprintf("docs/%d", i), body: "x"})
 	}
-	spread := good(&key) // no file is over the ratio, all together are
+	spread := good(&key) // only the total exceeds the ratio
 	for i := range 8 {
 		spread.add(part{name: fmt.Sprintf("zeros/%d", i), body: strings.Repeat("\x00", 1<<20), method: zip.Deflate})
 	}
@@ -33,12 +33,12 @@ func TestLimitsHold(t *testing.T) {
 		{"bytes of a tar.gz", good(&key).in(t, archivefile.TarGz), archivefile.Limits{Size: 100, Entries: 100, Ratio: 100}, []string{"100, the limit"}},
 		{"entries", many.bytes(t), few, []string{"38 files", "37, the limit"}},
 		{"entries of a tar.gz", many.in(t, archivefile.TarGz), few, []string{"38 files", "37, the limit"}},
-		{"ratio of all", spread.bytes(t), archivefile.DefaultLimits(), []string{"it unpacks", "100 times"}},
-		{"ratio of all in a tar.gz", spread.in(t, archivefile.TarGz), archivefile.DefaultLimits(), []string{"it unpacks", "100 times"}},
-		{"nothing allowed", good(&key).bytes(t), archivefile.Limits{}, []string{"0, the limit"}},
-		{"nothing of a tar.gz allowed", good(&key).in(t, archivefile.TarGz), archivefile.Limits{Size: 1 << 20}, []string{"0, the limit"}},
+		{"total ratio", spread.bytes(t), archivefile.DefaultLimits(), []string{"it unpacks", "100 times"}},
+		{"total ratio of a tar.gz", spread.in(t, archivefile.TarGz), archivefile.DefaultLimits(), []string{"it unpacks", "100 times"}},
+		{"zero limits", good(&key).bytes(t), archivefile.Limits{}, []string{"0, the limit"}},
+		{"zero entries for a tar.gz", good(&key).in(t, archivefile.TarGz), archivefile.Limits{Size: 1 << 20}, []string{"0, the limit"}},
 		{"more entries than stated", misstated(t, 5000, 8), archivefile.Limits{Size: 1 << 30, Entries: 100, Ratio: 100}, []string{"list of its files"}},
-		{"more entries stated than are there", misstated(t, 3, 60000), archivefile.Limits{Size: 1 << 30, Entries: 100, Ratio: 100}, []string{"60000 files"}},
+		{"fewer entries than stated", misstated(t, 3, 60000), archivefile.Limits{Size: 1 << 30, Entries: 100, Ratio: 100}, []string{"60000 files"}},
 	}
 	for _, r := range rows {
 		t.Run(r.what, func(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// misstated is an archive of n files whose end states another number.
+// misstated returns a zip of n files whose end record states a different count.
 func misstated(t *testing.T, n int, stated uint16) []byte {
 	t.Helper()
 	width := min(200, 1<<20/n) // long names make a long directory
@@ -26,8 +26,8 @@ func misstated(t *testing.T, n int, stated uint16) []byte {
 	return archive
 }
 
-// archive/zip compares 16 bits of the number stated: 65536 more pass unseen.
-func TestANumberOfEntriesThatIsRightIn16BitsOnlyIsCounted(t *testing.T) {
+// archive/zip compares only the low 16 bits of the count, so 65536 extra entries would go unnoticed.
+func TestLimits_EntryCountWraps(t *testing.T) {
 	archive := misstated(t, 65536+5, 5)
 	at := bytes.LastIndex(archive, []byte(archivefile.EndMark64))
 	binary.LittleEndian.PutUint64(archive[at+32:], 5)
@@ -35,7 +35,8 @@ func TestANumberOfEntriesThatIsRightIn16BitsOnlyIsCounted(t *testing.T) {
 	checkProblem(t, err, model.TooLarge, "65541 files")
 }
 
-func TestANumberOfEntriesIn64BitsIsReadBeforeRoomIsMadeForThem(t *testing.T) {
+// The count is checked before archive/zip allocates the entries.
+func TestLimits_Zip64EntryCount(t *testing.T) {
 	archive := pack(t, []part{{name: "x"}})
 	start := len(archive) - archivefile.EndLength
 	end64 := make([]byte, 56)

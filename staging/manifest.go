@@ -62,7 +62,7 @@ func (m *Manifest) read(group string, fields *yaml.Node) error {
 	for i := 0; i+1 < len(fields.Content); i += 2 {
 		key, value := fields.Content[i], fields.Content[i+1]
 		if seen[key.Value] {
-			return misfield(group, key, "it is there twice: keep one")
+			return fieldError(group, key, errors.New("it is there twice: keep one"))
 		}
 		seen[key.Value] = true
 		if group == "" && key.Value == migrations {
@@ -73,15 +73,15 @@ func (m *Manifest) read(group string, fields *yaml.Node) error {
 		}
 		if isGroup(group, key.Value) {
 			if value.Kind != yaml.MappingNode || len(value.Content) == 0 {
-				return misfield(group, key, "it must hold fields: leave it out if it has none")
+				return fieldError(group, key, errors.New("it must hold fields: leave it out if it has none"))
 			}
 			if err := m.read(dotted(group, key.Value), value); err != nil {
 				return err
 			}
 			continue
 		}
-		if why := m.set(group, key.Value, value); why != "" {
-			return misfield(group, key, why)
+		if err := m.set(group, key.Value, value); err != nil {
+			return fieldError(group, key, err)
 		}
 	}
 	return nil
@@ -94,51 +94,51 @@ func dotted(group, field string) string {
 	return group + "." + field
 }
 
-func misfield(group string, key *yaml.Node, why string) error {
-	return archivefile.Refused("%s, line %d, field %q: %s", archivefile.ManifestName, key.Line, dotted(group, key.Value), why)
+func fieldError(group string, key *yaml.Node, cause error) error {
+	return archivefile.Refused("%s, line %d, field %q: %v", archivefile.ManifestName, key.Line, dotted(group, key.Value), cause)
 }
 
-// set parses one field, and returns its problem or "".
-func (m *Manifest) set(group, field string, value *yaml.Node) string {
+// set parses one field.
+func (m *Manifest) set(group, field string, value *yaml.Node) error {
 	if group != "" {
 		return m.setRule(group, field, value)
 	}
 	switch field {
 	case "name":
-		return text(value, &m.Name)
+		return parseString(value, &m.Name)
 	case "version":
-		why := text(value, &m.Version)
+		err := parseString(value, &m.Version)
 		m.Version = strings.TrimPrefix(m.Version, "v")
-		return why
+		return err
 	case "platforms":
-		return texts(value, "[linux/amd64]", &m.Platforms)
+		return parseStrings(value, "[linux/amd64]", &m.Platforms)
 	}
-	return unknownField
+	return errUnknownField
 }
 
-const unknownField = "this version does not know it: leave it out, or upgrade first to a release that reads it"
+var errUnknownField = errors.New("this version does not know it: leave it out, or upgrade first to a release that reads it")
 
-func text(value *yaml.Node, into *string) string {
+func parseString(value *yaml.Node, into *string) error {
 	if value.Kind != yaml.ScalarNode || value.Tag == "!!null" || value.Value == "" {
-		return "it must be a text"
+		return errors.New("it must be a text")
 	}
 	*into = value.Value
-	return ""
+	return nil
 }
 
-func texts(value *yaml.Node, example string, into *[]string) string {
+func parseStrings(value *yaml.Node, example string, into *[]string) error {
 	if value.Kind != yaml.SequenceNode {
-		return "it must be a list, such as " + example
+		return errors.New("it must be a list, such as " + example)
 	}
 	list := make([]string, len(value.Content))
 	for i, item := range value.Content {
-		if why := text(item, &list[i]); why != "" {
-			return fmt.Sprintf("item %d: %s", i+1, why)
+		if err := parseString(item, &list[i]); err != nil {
+			return fmt.Errorf("item %d: %w", i+1, err)
 		}
 	}
 	slices.Sort(list)
 	*into = list
-	return ""
+	return nil
 }
 
 // check validates the fields' values.

@@ -3,6 +3,7 @@ package staging
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -23,11 +24,11 @@ const migrationsLimit = 32
 func (m *Manifest) readMigrations(key, value *yaml.Node) error {
 	switch {
 	case value.Kind != yaml.SequenceNode:
-		return misfield("", key, "it must be a list of fields, such as [{name: item-form, phase: migrate}]")
+		return fieldError("", key, errors.New("it must be a list of fields, such as [{name: item-form, phase: migrate}]"))
 	case len(value.Content) == 0:
-		return misfield("", key, "it is empty: leave it out")
+		return fieldError("", key, errors.New("it is empty: leave it out"))
 	case len(value.Content) > migrationsLimit:
-		return misfield("", key, fmt.Sprintf("it lists %d, more than %d, the limit: combine some", len(value.Content), migrationsLimit))
+		return fieldError("", key, fmt.Errorf("it lists %d, more than %d, the limit: combine some", len(value.Content), migrationsLimit))
 	}
 	for i, item := range value.Content {
 		one, err := readMigration(item, i+1)
@@ -35,7 +36,7 @@ func (m *Manifest) readMigrations(key, value *yaml.Node) error {
 			return err
 		}
 		if slices.ContainsFunc(m.Migrations, func(other model.Migration) bool { return other.Name == one.Name }) {
-			return misitem(item, "", i+1, fmt.Sprintf("there are two of the name %q: rename one", one.Name))
+			return itemError(item, "", i+1, fmt.Errorf("there are two of the name %q: rename one", one.Name))
 		}
 		m.Migrations = append(m.Migrations, one)
 	}
@@ -49,89 +50,89 @@ func (m *Manifest) readMigrations(key, value *yaml.Node) error {
 // readMigration parses one item. number is its position, for errors.
 func readMigration(item *yaml.Node, number int) (one model.Migration, err error) {
 	if item.Kind != yaml.MappingNode {
-		return one, misitem(item, "", number, "it must hold fields, such as {name: item-form, phase: migrate}")
+		return one, itemError(item, "", number, errors.New("it must hold fields, such as {name: item-form, phase: migrate}"))
 	}
 	seen := map[string]bool{}
 	for i := 0; i+1 < len(item.Content); i += 2 {
 		key, value := item.Content[i], item.Content[i+1]
-		why := setMigration(&one, key.Value, value)
+		err := setMigration(&one, key.Value, value)
 		if seen[key.Value] {
-			why = "it is there twice: keep one"
+			err = errors.New("it is there twice: keep one")
 		}
-		if why != "" {
-			return one, misitem(key, key.Value, number, why)
+		if err != nil {
+			return one, itemError(key, key.Value, number, err)
 		}
 		seen[key.Value] = true
 	}
 	switch {
 	case one.Name == "":
-		return one, misitem(item, "name", number, "it is missing; it must be a name such as item-form")
+		return one, itemError(item, "name", number, errors.New("it is missing; it must be a name such as item-form"))
 	case one.Phase == "":
-		return one, misitem(item, "phase", number, "it is missing; it must be expand, migrate, contract or task")
+		return one, itemError(item, "phase", number, errors.New("it is missing; it must be expand, migrate, contract or task"))
 	case one.Undo && one.Phase != model.Migrate:
-		return one, misitem(item, "undo", number, "only data moved in the phase migrate can be undone: leave it out")
+		return one, itemError(item, "undo", number, errors.New("only data moved in the phase migrate can be undone: leave it out"))
 	case one.Stall > 0 && one.Phase != model.Migrate:
-		return one, misitem(item, "stall", number, "only a migration of the phase migrate can block other writes: leave it out")
+		return one, itemError(item, "stall", number, errors.New("only a migration of the phase migrate can block other writes: leave it out"))
 	}
 	return one, nil
 }
 
-// misitem returns the error for a migration's field, or for the whole item if field is "".
-func misitem(at *yaml.Node, field string, number int, why string) error {
+// itemError returns the error for a migration's field, or for the whole item if field is "".
+func itemError(at *yaml.Node, field string, number int, cause error) error {
 	name := migrations
 	if field != "" {
 		name = dotted(migrations, field)
 	}
-	return archivefile.Refused("%s, line %d, field %q: item %d: %s", archivefile.ManifestName, at.Line, name, number, why)
+	return archivefile.Refused("%s, line %d, field %q: item %d: %v", archivefile.ManifestName, at.Line, name, number, cause)
 }
 
 // setMigration parses one field, like set.
-func setMigration(one *model.Migration, field string, value *yaml.Node) string {
+func setMigration(one *model.Migration, field string, value *yaml.Node) error {
 	switch field {
 	case "name":
-		return migrationNamed(value, &one.Name)
+		return parseMigrationName(value, &one.Name)
 	case "phase":
-		return migrationPhase(value, &one.Phase)
+		return parsePhase(value, &one.Phase)
 	case "memory":
-		return bytesOf(value, &one.Memory)
+		return parseSize(value, &one.Memory)
 	case "deadline":
-		return age(value, &one.Deadline)
+		return parseDuration(value, &one.Deadline)
 	case "stall":
-		return age(value, &one.Stall)
+		return parseDuration(value, &one.Stall)
 	case "undo":
 		if value.Kind != yaml.ScalarNode || value.Tag == "!!null" || value.Decode(&one.Undo) != nil {
-			return "it must be true or false"
+			return errors.New("it must be true or false")
 		}
-		return ""
+		return nil
 	}
-	return unknownField
+	return errUnknownField
 }
 
-// migrationNamed parses a migration's name, which is also used as a file name and a job's action.
-func migrationNamed(value *yaml.Node, into *string) string {
-	if why := text(value, into); why != "" {
-		return why
+// parseMigrationName parses a migration's name, which is also used as a file name and a job's action.
+func parseMigrationName(value *yaml.Node, into *string) error {
+	if err := parseString(value, into); err != nil {
+		return err
 	}
 	switch *into {
 	case "verify", "backup", "convert-records":
-		return fmt.Sprintf("%q is a job that every cluster has: choose another name", *into)
+		return fmt.Errorf("%q is a job that every cluster has: choose another name", *into)
 	}
 	if ok, err := regexp.MatchString(`^[a-z0-9][a-z0-9-]{0,39}$`, *into); !ok || err != nil {
-		return fmt.Sprintf("%q is not a name of a migration: use at most 40 small letters, digits and dashes, and begin with a letter or a digit", *into)
+		return fmt.Errorf("%q is not a name of a migration: use at most 40 small letters, digits and dashes, and begin with a letter or a digit", *into)
 	}
-	return ""
+	return nil
 }
 
-func migrationPhase(value *yaml.Node, into *model.MigrationPhase) string {
+func parsePhase(value *yaml.Node, into *model.MigrationPhase) error {
 	var word string
-	if why := text(value, &word); why != "" {
-		return why
+	if err := parseString(value, &word); err != nil {
+		return err
 	}
 	*into = model.MigrationPhase(word)
 	if !slices.Contains(model.MigrationPhases(), *into) {
-		return fmt.Sprintf("%q is not a phase: use expand, migrate, contract or task", word)
+		return fmt.Errorf("%q is not a phase: use expand, migrate, contract or task", word)
 	}
-	return ""
+	return nil
 }
 
 // formatMigrations returns the text that readMigrations reads. Names are quoted, because 1e3 and

@@ -2,6 +2,7 @@ package staging
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -40,58 +41,58 @@ func isGroup(group, field string) bool {
 }
 
 // setRule parses one field of a group, like set.
-func (m *Manifest) setRule(group, field string, value *yaml.Node) string {
+func (m *Manifest) setRule(group, field string, value *yaml.Node) error {
 	if m.Rules == nil {
 		m.Rules = &model.Rules{}
 	}
 	r := m.Rules
 	switch group {
 	case dotted(requires, companions):
-		return named(field, value, &r.Companions, misconstrained)
+		return parseRequirement(field, value, &r.Companions, checkConstraint)
 	case dotted(requires, settings):
-		return named(field, value, &r.Settings, unprintable)
+		return parseRequirement(field, value, &r.Settings, checkPrintable)
 	}
 	switch dotted(group, field) {
 	case "reachable.from":
-		return lowest(value, &r.Lowest)
+		return parseLowest(value, &r.Lowest)
 	case "reachable.skips":
-		return releaseLines(value, &r.Skips)
+		return parseReleaseLines(value, &r.Skips)
 	case "requires.memory":
-		return bytesOf(value, &r.Memory)
+		return parseSize(value, &r.Memory)
 	case "requires.disk":
-		return bytesOf(value, &r.Disk)
+		return parseSize(value, &r.Disk)
 	case "requires.backup":
-		return age(value, &r.Backup)
+		return parseDuration(value, &r.Backup)
 	}
-	return unknownField
+	return errUnknownField
 }
 
-func lowest(value *yaml.Node, into *string) string {
-	why := text(value, into)
+func parseLowest(value *yaml.Node, into *string) error {
+	err := parseString(value, into)
 	*into = strings.TrimPrefix(*into, "v")
-	if why == "" && !isVersion(*into) {
-		return fmt.Sprintf("%q is not a semantic version such as 1.2.3", value.Value)
+	if err == nil && !isVersion(*into) {
+		return fmt.Errorf("%q is not a semantic version such as 1.2.3", value.Value)
 	}
-	return why
+	return err
 }
 
-// releaseLines parses release lines such as 3.3.
-func releaseLines(value *yaml.Node, into *[]string) string {
-	if why := texts(value, "[3.3, 3.4]", into); why != "" {
-		return why
+// parseReleaseLines parses release lines such as 3.3.
+func parseReleaseLines(value *yaml.Node, into *[]string) error {
+	if err := parseStrings(value, "[3.3, 3.4]", into); err != nil {
+		return err
 	}
 	for i, line := range *into {
 		if !isVersion(line+".0") || strings.Count(line, ".") != 1 {
-			return fmt.Sprintf("%q is not a release line such as 3.3", line)
+			return fmt.Errorf("%q is not a release line such as 3.3", line)
 		}
 		if i > 0 && line == (*into)[i-1] {
-			return fmt.Sprintf("%q is there twice", line)
+			return fmt.Errorf("%q is there twice", line)
 		}
 	}
 	if len(*into) == 0 {
-		return "it is empty: leave it out"
+		return errors.New("it is empty: leave it out")
 	}
-	return ""
+	return nil
 }
 
 // unit is a unit of size.
@@ -105,8 +106,8 @@ func units() []unit {
 	return []unit{{"TiB", 1 << 40}, {"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}}
 }
 
-// bytesOf parses a size such as 16GiB.
-func bytesOf(value *yaml.Node, into *int64) string {
+// parseSize parses a size such as 16GiB.
+func parseSize(value *yaml.Node, into *int64) error {
 	for _, u := range units() {
 		number, is := strings.CutSuffix(value.Value, u.name)
 		n, err := strconv.ParseInt(strings.TrimRight(number, " "), 10, 64)
@@ -114,9 +115,9 @@ func bytesOf(value *yaml.Node, into *int64) string {
 			continue
 		}
 		*into = n * u.bytes
-		return ""
+		return nil
 	}
-	return "it must be a size such as 16GiB, 512MiB or 64KiB"
+	return errors.New("it must be a size such as 16GiB, 512MiB or 64KiB")
 }
 
 // FormatSize formats a size for a manifest. It returns "" unless bytes is a positive number of KiB.
@@ -142,48 +143,48 @@ func FormatAge(d time.Duration) string {
 	return strconv.FormatInt(int64(d/time.Second), 10) + "s"
 }
 
-// age parses a positive duration of whole seconds.
-func age(value *yaml.Node, into *time.Duration) string {
+// parseDuration parses a positive duration of whole seconds.
+func parseDuration(value *yaml.Node, into *time.Duration) error {
 	d, err := time.ParseDuration(value.Value)
 	if value.Kind != yaml.ScalarNode || err != nil || d <= 0 || d%time.Second != 0 {
-		return "it must be a duration such as 24h"
+		return errors.New("it must be a duration such as 24h")
 	}
 	*into = d
-	return ""
+	return nil
 }
 
-// named parses the requirement on one companion or setting.
-func named(name string, value *yaml.Node, into *map[string]string, wrong func(string) string) string {
+// parseRequirement parses the requirement on one companion or setting.
+func parseRequirement(name string, value *yaml.Node, into *map[string]string, check func(string) error) error {
 	if ok, err := regexp.MatchString(`^[A-Za-z0-9][A-Za-z0-9._/-]{0,63}$`, name); !ok || err != nil {
-		return "a name is made of at most 64 letters, digits and . _ / -, and begins with a letter or a digit"
+		return errors.New("a name is made of at most 64 letters, digits and . _ / -, and begins with a letter or a digit")
 	}
-	var asked string
-	if why := text(value, &asked); why != "" {
-		return why
+	var required string
+	if err := parseString(value, &required); err != nil {
+		return err
 	}
-	if why := wrong(asked); why != "" {
-		return why
+	if err := check(required); err != nil {
+		return err
 	}
 	if *into == nil {
 		*into = map[string]string{}
 	}
-	(*into)[name] = asked
-	return ""
+	(*into)[name] = required
+	return nil
 }
 
-func misconstrained(asked string) string {
-	if _, err := semver.NewConstraint(asked); err != nil || unprintable(asked) != "" {
-		return fmt.Sprintf("%q is not a version constraint; write it as in \">= 3.4, < 3.6\"", asked)
+func checkConstraint(required string) error {
+	if _, err := semver.NewConstraint(required); err != nil || checkPrintable(required) != nil {
+		return fmt.Errorf("%q is not a version constraint; write it as in \">= 3.4, < 3.6\"", required)
 	}
-	return ""
+	return nil
 }
 
-func unprintable(asked string) string {
+func checkPrintable(required string) error {
 	odd := func(r rune) bool { return !unicode.IsPrint(r) }
-	if len(asked) > 128 || !utf8.ValidString(asked) || strings.ContainsFunc(asked, odd) {
-		return "it must be one line of at most 128 characters"
+	if len(required) > 128 || !utf8.ValidString(required) || strings.ContainsFunc(required, odd) {
+		return errors.New("it must be one line of at most 128 characters")
 	}
-	return ""
+	return nil
 }
 
 // checkRules checks the package's rules against its version.
@@ -238,11 +239,11 @@ func optional(text *bytes.Buffer, field, value string) {
 }
 
 // formatNamed writes a group's entries. %q yields valid YAML, because the values are printable.
-func formatNamed(text *bytes.Buffer, field string, asked map[string]string) {
-	if len(asked) > 0 {
+func formatNamed(text *bytes.Buffer, field string, required map[string]string) {
+	if len(required) > 0 {
 		fmt.Fprintf(text, "  %s:\n", field)
 	}
-	for _, name := range slices.Sorted(maps.Keys(asked)) {
-		fmt.Fprintf(text, "    %s: %q\n", name, asked[name])
+	for _, name := range slices.Sorted(maps.Keys(required)) {
+		fmt.Fprintf(text, "    %s: %q\n", name, required[name])
 	}
 }

@@ -14,8 +14,9 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// Whose archive it is nobody knows before it is listed. The ratio allows a hundred times its size.
-func TestTheHeadersOfATarGzAreNotKept(t *testing.T) {
+// An archive is unauthenticated until it is listed, and may expand a hundredfold, so its headers must not
+// stay in memory.
+func TestTarGz_HeadersNotRetained(t *testing.T) {
 	const files, header = 32, 1 << 20
 	var d draft
 	for i := range files {
@@ -25,19 +26,19 @@ func TestTheHeadersOfATarGzAreNotKept(t *testing.T) {
 	archive := d.in(t, archivefile.TarGz)
 	limits := archivefile.Limits{Size: 1 << 30, Entries: 2 * files, Ratio: math.MaxInt32}
 
-	before := held()
+	before := heapInUse()
 	p, err := Open(bytes.NewReader(archive), int64(len(archive)), limits)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if more := held() - before; more > files*header/4 {
-		t.Errorf("%d files without bytes take %d bytes of memory", files, more)
+	if more := heapInUse() - before; more > files*header/4 {
+		t.Errorf("%d empty files take %d bytes of memory", files, more)
 	}
 	runtime.KeepAlive(p)
 	runtime.KeepAlive(archive)
 }
 
-func TestATextThatIsKeptIsReadOnce(t *testing.T) {
+func TestTarGz_DuplicateSumsFailEarly(t *testing.T) {
 	var d draft
 	for range 30 {
 		d.parts = append(d.parts, part{name: archivefile.SumsName, body: noise(200 << 10)})

@@ -2,8 +2,8 @@ package staging
 
 import "runtime"
 
-// held is how much memory is in use.
-func held() int64 {
+// heapInUse returns the live heap size in bytes.
+func heapInUse() int64 {
 	var now runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&now)

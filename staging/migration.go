@@ -43,8 +43,8 @@ func (s sums) migrations(m Manifest) error {
 	return nil
 }
 
-// migrated returns the manifest's migrations with their Images set.
-func (s sums) migrated(m Manifest) []model.Migration {
+// migrationsWithImages returns the manifest's migrations with their Images set.
+func (s sums) migrationsWithImages(m Manifest) []model.Migration {
 	var all []model.Migration
 	for _, one := range m.Migrations {
 		one.Images = map[string]string{}

@@ -24,8 +24,8 @@ const migratingManifest = goodManifest + `migrations:
     deadline: 2h
 `
 
-// moving is a good draft that brings two migrations.
-func moving(key *Key) *draft {
+// withMigrations returns a valid draft with two migrations.
+func withMigrations(key *Key) *draft {
 	d := good(key)
 	d.replace(archivefile.ManifestName, migratingManifest)
 	for _, platform := range []string{"linux/amd64", "linux/arm64"} {
@@ -36,8 +36,8 @@ func moving(key *Key) *draft {
 	return d
 }
 
-// moved are the facts of moving's migrations.
-func moved() []model.Migration {
+// wantMigrations returns the expected facts for withMigrations.
+func wantMigrations() []model.Migration {
 	images := func(name string) map[string]string {
 		return map[string]string{"linux/amd64": imageOf(name + " for linux/amd64"), "linux/arm64": imageOf(name + " for linux/arm64")}
 	}
@@ -47,7 +47,7 @@ func moved() []model.Migration {
 	}
 }
 
-func TestMigrationsAreReadInTheOrderOfTheirPhasesAndWrittenBack(t *testing.T) {
+func TestMigrations_SortedByPhase(t *testing.T) {
 	text := goodManifest + `migrations:
 - {name: t1, phase: task}
 - {name: c1, phase: contract, deadline: 90m}
@@ -73,42 +73,42 @@ func TestMigrationsAreReadInTheOrderOfTheirPhasesAndWrittenBack(t *testing.T) {
 	}
 }
 
-func TestAWrongMigrationIsRefusedByItsLineAndField(t *testing.T) {
+func TestMigrations_ErrorsNameField(t *testing.T) {
 	one := func(fields string) string { return goodManifest + "migrations:\n- " + fields + "\n" }
 	name := strings.Repeat("a", 41)
 	rows := []struct{ what, text, names string }{
-		{"no list", goodManifest + "migrations: {item-form: migrate}\n", `line 4, field "migrations": it must be a list of fields`},
-		{"nothing", goodManifest + "migrations:\n", `line 4, field "migrations": it must be a list of fields`},
+		{"not a list", goodManifest + "migrations: {item-form: migrate}\n", `line 4, field "migrations": it must be a list of fields`},
+		{"null", goodManifest + "migrations:\n", `line 4, field "migrations": it must be a list of fields`},
 		{"an empty list", goodManifest + "migrations: []\n", `line 4, field "migrations": it is empty: leave it out`},
 		{"a list of names", one("item-form"), `line 5, field "migrations": item 1: it must hold fields, such as {name: item-form, phase: migrate}`},
-		{"another item's", one("&a {name: a, phase: task}\n- *a"), `line 6, field "migrations": item 2: it must hold fields`},
+		{"a YAML alias", one("&a {name: a, phase: task}\n- *a"), `line 6, field "migrations": item 2: it must hold fields`},
 		{"the list twice", one("{name: a, phase: task}") + "migrations: [{name: b, phase: task}]\n", `line 6, field "migrations": it is there twice`},
 		{"a list in a group", goodManifest + "requires:\n  migrations: [{name: a, phase: task}]\n", `line 5, field "requires.migrations": this version does not know it`},
 		{"more than 32", goodManifest + "migrations: [" + strings.Repeat("{name: a, phase: task}, ", 33) + "]\n", `it lists 33, more than 32, the limit: combine`},
-		{"a field that is not known", one("name: a\n  phase: task\n  redo: b"), `line 7, field "migrations.redo": item 1: this version does not know it`},
+		{"an unknown field", one("name: a\n  phase: task\n  redo: b"), `line 7, field "migrations.redo": item 1: this version does not know it`},
 		{"a field twice", one("name: a\n  name: a\n  phase: task"), `line 6, field "migrations.name": item 1: it is there twice: keep one`},
-		{"a merge", one("<<: {name: a}\n  phase: task"), `line 5, field "migrations.<<": item 1: this version does not know it`},
+		{"a merge key", one("<<: {name: a}\n  phase: task"), `line 5, field "migrations.<<": item 1: this version does not know it`},
 		{"no name", one("phase: task"), `line 5, field "migrations.name": item 1: it is missing; it must be a name such as item-form`},
-		{"a name of nothing", one("name:\n  phase: task"), `line 5, field "migrations.name": item 1: it must be a text`},
+		{"an empty name", one("name:\n  phase: task"), `line 5, field "migrations.name": item 1: it must be a text`},
 		{"a name in capitals", one("{name: Move, phase: task}"), `field "migrations.name": item 1: "Move" is not a name of a migration: use at most 40 small letters`},
-		{"a name that leads out", one("{name: ../a, phase: task}"), `"../a" is not a name`},
+		{"path traversal in a name", one("{name: ../a, phase: task}"), `"../a" is not a name`},
 		{"a name that begins with a dash", one("{name: -a, phase: task}"), `"-a" is not a name`},
 		{"a name of two lines", one(`{name: "a\n", phase: task}`), `"a\n" is not a name`},
 		{"a long name", one("{name: " + name + ", phase: task}"), `is not a name of a migration`},
-		{"the name of a job of the cluster", one("{name: verify, phase: task}"), `item 1: "verify" is a job that every cluster has: choose another name`},
-		{"another of those", one("{name: backup, phase: migrate}"), `"backup" is a job`},
-		{"the conversion of records", one("{name: convert-records, phase: task}"), `"convert-records" is a job`},
+		{"the reserved name verify", one("{name: verify, phase: task}"), `item 1: "verify" is a job that every cluster has: choose another name`},
+		{"the reserved name backup", one("{name: backup, phase: migrate}"), `"backup" is a job`},
+		{"the reserved name convert-records", one("{name: convert-records, phase: task}"), `"convert-records" is a job`},
 		{"a name twice", one("{name: a, phase: task}\n- {name: b, phase: task}\n- {name: a, phase: expand}"), `line 7, field "migrations": item 3: there are two of the name "a": rename one`},
-		{"not a phase", one("{name: a}"), `line 5, field "migrations.phase": item 1: it is missing; it must be expand, migrate, contract or task`},
-		{"another phase", one("name: a\n  phase: later"), `line 6, field "migrations.phase": item 1: "later" is not a phase: use expand, migrate, contract or task`},
+		{"no phase", one("{name: a}"), `line 5, field "migrations.phase": item 1: it is missing; it must be expand, migrate, contract or task`},
+		{"an unknown phase", one("name: a\n  phase: later"), `line 6, field "migrations.phase": item 1: "later" is not a phase: use expand, migrate, contract or task`},
 		{"a phase in a list", one("{name: a, phase: [task]}"), `"migrations.phase": item 1: it must be a text`},
 		{"memory without a unit", one("{name: a, phase: task, memory: 16}"), `"migrations.memory": item 1: it must be a size such as 16GiB`},
-		{"memory of nothing", one("{name: a, phase: task, memory: 0GiB}"), `"migrations.memory"`},
-		{"a deadline of days", one("{name: a, phase: task, deadline: 1d}"), `"migrations.deadline": item 1: it must be a duration such as 24h`},
-		{"a stall where nobody waits", one("{name: a, phase: task, stall: 5m}"), `"migrations.stall": item 1: only a migration of the phase migrate can block other writes: leave it out`},
-		{"an undo of what moves nothing", one("{name: a, phase: expand, undo: true}"), `"migrations.undo": item 1: only data moved in the phase migrate can be undone: leave it out`},
-		{"an undo that is a program", one("{name: a, phase: migrate, undo: b}"), `"migrations.undo": item 1: it must be true or false`},
-		{"a deadline that is over", one("{name: a, phase: task, deadline: 0s}"), `"migrations.deadline"`},
+		{"zero memory", one("{name: a, phase: task, memory: 0GiB}"), `"migrations.memory"`},
+		{"a deadline in days", one("{name: a, phase: task, deadline: 1d}"), `"migrations.deadline": item 1: it must be a duration such as 24h`},
+		{"stall outside the migrate phase", one("{name: a, phase: task, stall: 5m}"), `"migrations.stall": item 1: only a migration of the phase migrate can block other writes: leave it out`},
+		{"undo outside the migrate phase", one("{name: a, phase: expand, undo: true}"), `"migrations.undo": item 1: only data moved in the phase migrate can be undone: leave it out`},
+		{"undo is not a boolean", one("{name: a, phase: migrate, undo: b}"), `"migrations.undo": item 1: it must be true or false`},
+		{"a zero deadline", one("{name: a, phase: task, deadline: 0s}"), `"migrations.deadline"`},
 	}
 	for _, r := range rows {
 		t.Run(r.what, func(t *testing.T) {
@@ -121,27 +121,27 @@ func TestAWrongMigrationIsRefusedByItsLineAndField(t *testing.T) {
 		most = append(most, "{phase: task, name: "+strings.Repeat("a", 40-i)+"}")
 	}
 	if m, err := parseManifest([]byte(goodManifest + "migrations: [" + strings.Join(most, ", ") + "]\n")); err != nil || len(m.Migrations) != migrationsLimit {
-		t.Errorf("as many as may be: %d, %v", len(m.Migrations), err)
+		t.Errorf("maximum number of migrations: got %d, %v", len(m.Migrations), err)
 	}
 }
 
-func TestAPackageSaysWhatMigrationsItBrings(t *testing.T) {
+func TestVerify_MigrationFacts(t *testing.T) {
 	key, trust := newKey(t)
 	for _, f := range formats {
-		archive := moving(&key).in(t, f)
+		archive := withMigrations(&key).in(t, f)
 		facts, err := verify(t, archive, archivefile.DefaultLimits(), trust)
-		if diff := cmp.Diff(moved(), facts.Migrations); err != nil || diff != "" {
+		if diff := cmp.Diff(wantMigrations(), facts.Migrations); err != nil || diff != "" {
 			t.Errorf("%s: %v\n%s", f, err, diff)
 		}
-		proved, err := sent(t, archive).Verify(trust)
+		proved, err := proofOf(t, archive).Verify(trust)
 		if diff := cmp.Diff(facts, proved); err != nil || diff != "" {
 			t.Errorf("%s: its proof: %v\n%s", f, err, diff)
 		}
-		holdMigrations(t, openBytes(t, archive))
+		checkMigrationFiles(t, openBytes(t, archive))
 	}
 }
 
-func holdMigrations(t *testing.T, p *Package) {
+func checkMigrationFiles(t *testing.T, p *Package) {
 	t.Helper()
 	want := "item-form for linux/arm64"
 	r, size, err := p.Migration("item-form", "linux/arm64")
@@ -157,8 +157,8 @@ func holdMigrations(t *testing.T, p *Package) {
 	checkProblem(t, err, model.Refused, "migrations/linux/amd64/other")
 }
 
-func TestAMigrationWithAWrongChecksumNeverComesToItsEnd(t *testing.T) {
-	d := moving(nil)
+func TestMigration_WrongChecksum(t *testing.T) {
+	d := withMigrations(nil)
 	d.at("migrations/linux/amd64/item-form").body = "item-form for linux/amd65"
 	for _, f := range formats {
 		r, _, err := openBytes(t, d.in(t, f)).Migration("item-form", "linux/amd64")
@@ -170,15 +170,15 @@ func TestAMigrationWithAWrongChecksumNeverComesToItsEnd(t *testing.T) {
 	}
 }
 
-func TestAPackageWithWrongMigrationsIsRefused(t *testing.T) {
+func TestVerify_InvalidMigrations(t *testing.T) {
 	key, trust := newKey(t)
-	start := func(spoil func(d *draft)) func(*draft) {
+	start := func(corrupt func(d *draft)) func(*draft) {
 		return func(d *draft) {
-			*d = *moving(&key)
-			spoil(d)
+			*d = *withMigrations(&key)
+			corrupt(d)
 		}
 	}
-	refuse(t, []spoiled{
+	refuse(t, []refusalCase{
 		{"a wrong checksum", start(func(d *draft) { d.at("migrations/linux/arm64/drop-old").body = "drop-old for linux/arm65" }),
 			model.Refused, []string{"migrations/linux/arm64/drop-old", "checksum"}},
 		{"none for a platform", start(func(d *draft) { d.remove("migrations/linux/arm64/drop-old") }),
@@ -189,7 +189,7 @@ func TestAPackageWithWrongMigrationsIsRefused(t *testing.T) {
 			model.Refused, []string{"migrations/linux/arm64/more", "declares no such migration"}},
 		{"one for another platform", start(func(d *draft) { d.add(part{name: "migrations/linux/s390x/drop-old", body: "x"}) }),
 			model.Refused, []string{"migrations/linux/s390x/drop-old", "for such a platform"}},
-		{"another file there", start(func(d *draft) { d.add(part{name: "migrations/README", body: "x"}) }),
+		{"a stray file in migrations", start(func(d *draft) { d.add(part{name: "migrations/README", body: "x"}) }),
 			model.Refused, []string{"migrations/README", "declare it there or leave the file out"}},
 		{"one where none is declared", func(d *draft) { d.add(part{name: "migrations/linux/amd64/item-form", body: "x"}) },
 			model.Refused, []string{"migrations/linux/amd64/item-form", "declares no such migration"}},
@@ -202,16 +202,16 @@ func TestAPackageWithWrongMigrationsIsRefused(t *testing.T) {
 	}, key, trust, formats...)
 }
 
-func TestAProofHoldsTheMigrationsOfItsPackage(t *testing.T) {
+func TestProof_MissingMigration(t *testing.T) {
 	key, trust := newKey(t)
-	d := moving(&key)
+	d := withMigrations(&key)
 	d.remove("migrations/linux/arm64/drop-old")
-	_, err := sent(t, d.bytes(t)).Verify(trust)
+	_, err := proofOf(t, d.bytes(t)).Verify(trust)
 	checkProblem(t, err, model.Refused, "migrations/linux/arm64/drop-old")
 }
 
-// movers is a directory for each platform with the programs that moving has.
-func movers(t testing.TB, platforms ...string) map[string]string {
+// migrationDirs returns a directory for each platform with the programs of withMigrations.
+func migrationDirs(t testing.TB, platforms ...string) map[string]string {
 	t.Helper()
 	all := map[string]string{}
 	for _, platform := range platforms {
@@ -223,44 +223,44 @@ func movers(t testing.TB, platforms ...string) map[string]string {
 	return all
 }
 
-func TestMigrationsAreBuiltFromWhatTheManifestDeclares(t *testing.T) {
+func TestBuild_DeclaredMigrations(t *testing.T) {
 	key, trust := newKey(t)
 	platforms := []string{"linux/amd64", "linux/arm64"}
-	r := Recipe{Version: "1.1.0", Bins: bins(t, platforms...), Migrations: movers(t, platforms...), Extra: []byte(migratingManifest), Key: &key}
+	r := Recipe{Version: "1.1.0", Bins: bins(t, platforms...), Migrations: migrationDirs(t, platforms...), Extra: []byte(migratingManifest), Key: &key}
 	for _, r.Format = range formats {
 		archive := build(t, r)
 		facts, err := verify(t, archive, archivefile.DefaultLimits(), trust)
-		if diff := cmp.Diff(moved(), facts.Migrations); err != nil || diff != "" {
+		if diff := cmp.Diff(wantMigrations(), facts.Migrations); err != nil || diff != "" {
 			t.Errorf("%s: %v\n%s", r.Format, err, diff)
 		}
 		if !bytes.Equal(archive, build(t, r)) {
 			t.Errorf("two builds of a %s differ", r.Format)
 		}
-		holdMigrations(t, openBytes(t, archive))
+		checkMigrationFiles(t, openBytes(t, archive))
 	}
 }
 
-func TestSigningKeepsTheMigrations(t *testing.T) {
+func TestSignFile_KeepsMigrations(t *testing.T) {
 	key, trust := newKey(t)
 	for _, f := range formats {
 		path := t.TempDir() + "/p"
-		if err := os.WriteFile(path, moving(nil).in(t, f), 0o644); err != nil {
+		if err := os.WriteFile(path, withMigrations(nil).in(t, f), 0o644); err != nil {
 			t.Fatal(err)
 		}
 		if err := SignFile(t.Context(), path, archivefile.DefaultLimits(), key, false); err != nil {
 			t.Fatal(err)
 		}
 		facts, err := VerifyFile(t.Context(), path, archivefile.DefaultLimits(), trust)
-		if diff := cmp.Diff(moved(), facts.Migrations); err != nil || diff != "" {
+		if diff := cmp.Diff(wantMigrations(), facts.Migrations); err != nil || diff != "" {
 			t.Errorf("%s: %v\n%s", f, err, diff)
 		}
 	}
 }
 
-func TestMigrationsThatCannotBeBuiltAreRefused(t *testing.T) {
+func TestBuild_InvalidMigrations(t *testing.T) {
 	two := []string{"linux/amd64", "linux/arm64"}
 	extra := []byte(migratingManifest)
-	short, empty := movers(t, two...), movers(t, two...)
+	short, empty := migrationDirs(t, two...), migrationDirs(t, two...)
 	if err := os.Remove(short["linux/arm64"] + "/drop-old"); err != nil {
 		t.Fatal(err)
 	}
@@ -274,9 +274,9 @@ func TestMigrationsThatCannotBeBuiltAreRefused(t *testing.T) {
 		names  []string
 	}{
 		{"no programs", Recipe{Extra: extra}, []string{"there are none for linux/amd64", "--migrations linux/amd64=DIR"}},
-		{"none for a platform", Recipe{Extra: extra, Migrations: movers(t, "linux/amd64")}, []string{"--migrations linux/arm64=DIR"}},
-		{"those of a platform without a daemon", Recipe{Extra: extra, Migrations: movers(t, append(two, "linux/s390x")...)}, []string{"linux/s390x, but no daemon", "--bin linux/s390x=DIR"}},
-		{"none declared", Recipe{Migrations: movers(t, two...)}, []string{"linux/amd64", "declares none", `"migrations"`}},
+		{"none for a platform", Recipe{Extra: extra, Migrations: migrationDirs(t, "linux/amd64")}, []string{"--migrations linux/arm64=DIR"}},
+		{"a platform without a daemon", Recipe{Extra: extra, Migrations: migrationDirs(t, append(two, "linux/s390x")...)}, []string{"linux/s390x, but no daemon", "--bin linux/s390x=DIR"}},
+		{"none declared", Recipe{Migrations: migrationDirs(t, two...)}, []string{"linux/amd64", "declares none", `"migrations"`}},
 		{"one missing", Recipe{Extra: extra, Migrations: short}, []string{short["linux/arm64"] + "/drop-old", "put it there"}},
 		{"one empty", Recipe{Extra: extra, Migrations: empty}, []string{"item-form", "not a file with a program"}},
 		{"one that is a directory", Recipe{Extra: []byte(strings.Replace(migratingManifest, "drop-old", "sub", 1)), Migrations: short}, []string{"sub", "not a file with a program"}},
@@ -289,9 +289,8 @@ func TestMigrationsThatCannotBeBuiltAreRefused(t *testing.T) {
 	}
 }
 
-// Members of earlier releases read manifests strictly: they must find in a package
-// without migrations what they always found there.
-func TestAPackageWithoutMigrationsIsWhatItWasBeforeThereWereAny(t *testing.T) {
+// Older releases parse manifests strictly, so a manifest without migrations must keep its previous format.
+func TestBuild_NoMigrationsField(t *testing.T) {
 	extra := []byte("reachable: {from: 1.0.5, skips: [0.9]}\nrequires: {memory: 1GiB}\n")
 	archive := build(t, Recipe{Version: "1.1.0", Bins: bins(t, "linux/amd64", "linux/arm64"), Extra: extra})
 	p, err := Open(bytes.NewReader(archive), int64(len(archive)), archivefile.DefaultLimits())

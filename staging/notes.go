@@ -14,7 +14,7 @@ func (p *Package) Notes() (string, error) {
 	if _, there := p.entries[archivefile.NotesName]; !there {
 		return "", nil
 	}
-	list, err := p.small(archivefile.SumsName)
+	list, err := p.readSmall(archivefile.SumsName)
 	if err != nil {
 		return "", err
 	}
@@ -22,7 +22,7 @@ func (p *Package) Notes() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text, err := p.small(archivefile.NotesName)
+	text, err := p.readSmall(archivefile.NotesName)
 	if err != nil {
 		return "", err
 	}

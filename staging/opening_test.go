@@ -10,23 +10,23 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// filling is much longer than what vouches for a package, and cannot be compressed.
-func filling() string {
+// filler returns 1 MiB of incompressible data, far more than a proof.
+func filler() string {
 	b := make([]byte, 1<<20)
 	rand.NewChaCha8([32]byte{}).Read(b)
 	return string(b)
 }
 
-// late is a package as other tools write it, with its proof behind the programs.
-func late(t *testing.T, key *Key, f archivefile.Format) []byte {
+// proofLast returns a package with its proof after the binaries, as other tools write it.
+func proofLast(t *testing.T, key *Key, f archivefile.Format) []byte {
 	t.Helper()
 	d := good(key)
-	d.replace("bin/linux/amd64/theseusd", daemonFor("linux/amd64")+filling())
+	d.replace("bin/linux/amd64/theseusd", daemonFor("linux/amd64")+filler())
 	return d.in(t, f)
 }
 
-// when is how many bytes of an archive have come when its proof is known; -1: it never is.
-func when(t *testing.T, archive []byte) int {
+// proofOffset returns how many bytes had arrived when Opening found the proof, or -1 if it never did.
+func proofOffset(t *testing.T, archive []byte) int {
 	t.Helper()
 	p, err := Open(bytes.NewReader(archive), int64(len(archive)), archivefile.DefaultLimits())
 	if err != nil {
@@ -43,21 +43,21 @@ func when(t *testing.T, archive []byte) int {
 			continue
 		}
 		if diff := cmp.Diff(want, got); diff != "" {
-			t.Errorf("another proof:\n%s", diff)
+			t.Errorf("wrong proof:\n%s", diff)
 		}
 		return at
 	}
 	return -1
 }
 
-func TestTheProofOfAPackageIsKnownBeforeItsProgramsCome(t *testing.T) {
+func TestOpening_ProofFirst(t *testing.T) {
 	key, _ := newKey(t)
 	other, _ := newKey(t)
 	dirs := bins(t, "linux/amd64")
-	write(t, dirs["linux/amd64"]+"/theseusd", daemonFor("linux/amd64")+filling())
+	write(t, dirs["linux/amd64"]+"/theseusd", daemonFor("linux/amd64")+filler())
 	for _, format := range formats {
 		archive := build(t, Recipe{Version: "1.1.0", Bins: dirs, Format: format, Key: &key})
-		if at := when(t, archive); at < 0 || at > 128<<10 {
+		if at := proofOffset(t, archive); at < 0 || at > 128<<10 {
 			t.Errorf("%s: after %d bytes of %d", format, at, len(archive))
 		}
 		p, err := Open(bytes.NewReader(archive), int64(len(archive)), archivefile.DefaultLimits())
@@ -68,27 +68,27 @@ func TestTheProofOfAPackageIsKnownBeforeItsProgramsCome(t *testing.T) {
 		if err := Sign(t.Context(), &again, p, other, true); err != nil {
 			t.Fatal(err)
 		}
-		if at := when(t, again.Bytes()); at < 0 || at > 128<<10 {
+		if at := proofOffset(t, again.Bytes()); at < 0 || at > 128<<10 {
 			t.Errorf("%s that was signed again: after %d bytes of %d", format, at, again.Len())
 		}
 	}
 }
 
-// The earlier order, in which other tools write packages too, is as good.
-func TestAProofBehindTheProgramsIsNotLookedFor(t *testing.T) {
+// Opening ignores a proof after the binaries, where older releases and other tools put it.
+func TestOpening_ProofLast(t *testing.T) {
 	key, _ := newKey(t)
 	for _, format := range formats {
-		archive := late(t, &key, format)
-		if at := when(t, archive); at >= 0 {
-			t.Errorf("%s: it is known after %d bytes", format, at)
+		archive := proofLast(t, &key, format)
+		if at := proofOffset(t, archive); at >= 0 {
+			t.Errorf("%s: found a proof after %d bytes, want none", format, at)
 		}
 	}
 }
 
-func TestSigningPutsTheProofOfAnyPackageFirst(t *testing.T) {
+func TestSign_MovesProofFirst(t *testing.T) {
 	key, trust := newKey(t)
 	for _, format := range formats {
-		archive := late(t, nil, format)
+		archive := proofLast(t, nil, format)
 		p, err := Open(bytes.NewReader(archive), int64(len(archive)), archivefile.DefaultLimits())
 		if err != nil {
 			t.Fatal(err)
@@ -100,7 +100,7 @@ func TestSigningPutsTheProofOfAnyPackageFirst(t *testing.T) {
 		if _, err := verify(t, signed.Bytes(), archivefile.DefaultLimits(), trust); err != nil {
 			t.Error(err)
 		}
-		if when(t, signed.Bytes()) < 0 {
+		if proofOffset(t, signed.Bytes()) < 0 {
 			t.Errorf("%s: its proof is not first", format)
 		}
 	}

@@ -84,7 +84,7 @@ func (p *Package) Verify(ctx context.Context, t Trust) (Facts, error) {
 	if err != nil {
 		return Facts{}, err
 	}
-	all, by, err := proof.signed(t)
+	all, by, err := proof.verifiedSums(t)
 	if err != nil {
 		return Facts{}, err
 	}
@@ -111,42 +111,42 @@ func (p *Package) hash(ctx context.Context, all sums, version string, allowUnsta
 		if !covered {
 			continue
 		}
-		says, err := consume(ctx, e, want, buf)
+		stated, err := hashFile(ctx, e, want, buf)
 		if err != nil {
 			return nil, err
 		}
-		if why := archivefile.Foreign(e.Name, says); why != "" {
+		if why := archivefile.Foreign(e.Name, stated); why != "" {
 			return nil, archivefile.Refused("%s: %s", e.Name, why)
 		}
 		if _, is := archivefile.PlatformOf(e.Name); !is {
 			continue
 		}
-		if allowUnstamped && len(says.Stamps) == 0 {
+		if allowUnstamped && len(stated.Stamps) == 0 {
 			unstamped = append(unstamped, e.Name)
 			continue
 		}
-		if why := archivefile.Mislabelled(e.Name, version, says.Stamps); why != "" {
+		if why := archivefile.Mislabelled(e.Name, version, stated.Stamps); why != "" {
 			return nil, archivefile.Refused("%s: %s", e.Name, why)
 		}
 	}
 	return unstamped, nil
 }
 
-// consume reads a file, checks its digest, and returns its stated version and platform.
-func consume(ctx context.Context, e archivefile.Entry, want archivefile.Digest, buf []byte) (says archivefile.Statement, err error) {
+// hashFile reads a file, checks its digest, and returns its stated version and platform.
+func hashFile(ctx context.Context, e archivefile.Entry, want archivefile.Digest, buf []byte) (stated archivefile.Statement, err error) {
 	if e.Seen != nil {
 		if *e.Seen != want {
-			return says, changed(e.Name)
+			return stated, changed(e.Name)
 		}
 		return e.Says, nil
 	}
 	r, err := open(e, &want)
 	if err != nil {
-		return says, err
+		return stated, err
 	}
 	defer r.Close()
 	found := archivefile.FinderFor(e.Name)
-	_, err = io.CopyBuffer(found, &patient{ctx, r}, buf)
+	_, err = io.CopyBuffer(found, &contextReader{ctx, r}, buf)
 	return found.Statement(), err
 }
 
@@ -167,7 +167,7 @@ func (p *Package) CLI(platform string) (io.ReadCloser, int64, error) {
 
 // program opens a binary. flag is the `package build` flag that supplies it, for the error message.
 func (p *Package) program(name, flag, platform string) (io.ReadCloser, int64, error) {
-	text, err := p.small(archivefile.SumsName)
+	text, err := p.readSmall(archivefile.SumsName)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -184,8 +184,8 @@ func (p *Package) program(name, flag, platform string) (io.ReadCloser, int64, er
 	return r, e.Size, err
 }
 
-// small reads a required, size-limited file into memory.
-func (p *Package) small(name string) ([]byte, error) {
+// readSmall reads a required, size-limited file into memory.
+func (p *Package) readSmall(name string) ([]byte, error) {
 	e, there := p.entries[name]
 	if !there {
 		return nil, archivefile.Missing(name)

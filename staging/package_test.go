@@ -19,7 +19,7 @@ import (
 
 func imageOf(body string) string { return archivefile.Digest(sha256.Sum256([]byte(body))).String() }
 
-func TestAGoodPackageSaysWhatItHolds(t *testing.T) {
+func TestVerify_Facts(t *testing.T) {
 	key, trust := newKey(t)
 	got, err := verify(t, good(&key).bytes(t), archivefile.DefaultLimits(), trust)
 	if err != nil {
@@ -39,7 +39,7 @@ func TestAGoodPackageSaysWhatItHolds(t *testing.T) {
 	}
 }
 
-func TestUnsignedPackagesAreTakenOnlyWhenAllowed(t *testing.T) {
+func TestVerify_AllowUnsigned(t *testing.T) {
 	key, trust := newKey(t)
 	trust.AllowUnsigned = true
 	got, err := verify(t, good(nil).bytes(t), archivefile.DefaultLimits(), trust)
@@ -52,19 +52,19 @@ func TestUnsignedPackagesAreTakenOnlyWhenAllowed(t *testing.T) {
 		t.Errorf("unknown key: %+v, %v", got, err)
 	}
 	wrong := good(&key)
-	resign(wrong, key, "0", "1")
+	tamperSums(wrong, key, "0", "1")
 	_, err = verify(t, wrong.bytes(t), archivefile.DefaultLimits(), trust)
 	checkProblem(t, err, model.Refused, "does not match")
 }
 
-func TestAProgramIsReadWithItsChecksum(t *testing.T) {
+func TestBinary_Contents(t *testing.T) {
 	key, _ := newKey(t)
 	for _, f := range formats {
-		t.Run(string(f), func(t *testing.T) { holdPrograms(t, openBytes(t, good(&key).in(t, f))) })
+		t.Run(string(f), func(t *testing.T) { checkBinaries(t, openBytes(t, good(&key).in(t, f))) })
 	}
 }
 
-func holdPrograms(t *testing.T, p *Package) {
+func checkBinaries(t *testing.T, p *Package) {
 	for platform, want := range map[string]string{"linux/amd64": daemonFor("amd64"), "linux/arm64": daemonFor("arm64")} {
 		r, size, err := p.Binary(platform)
 		if err != nil {
@@ -88,7 +88,7 @@ func holdPrograms(t *testing.T, p *Package) {
 	checkProblem(t, err, model.Refused, "bin/linux/arm64/theseus")
 }
 
-func TestAProgramWithAWrongChecksumNeverComesToItsEnd(t *testing.T) {
+func TestBinary_WrongChecksum(t *testing.T) {
 	d := good(nil)
 	d.at("bin/linux/amd64/theseusd").body = "daemon for amd65"
 	for _, f := range formats {
@@ -110,11 +110,11 @@ func openBytes(t *testing.T, archive []byte) *Package {
 	return p
 }
 
-// meter counts what is read and breaks when it is told to.
+// meter counts the bytes read, and can simulate a disk failure.
 type meter struct {
 	r     io.ReaderAt
 	read  int64
-	last  int64 // read before the last call
+	last  int64 // the value of read before the last call
 	after int64 // bytes after which reading fails; 0 is never
 }
 
@@ -130,7 +130,7 @@ func (m *meter) ReadAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-func TestABrokenDiskIsNotTheSendersFault(t *testing.T) {
+func TestVerify_DiskErrorIsNotRefusal(t *testing.T) {
 	key, trust := newKey(t)
 	d := good(&key)
 	d.add(part{name: "docs/long", body: strings.Repeat("a long text ", 10_000), method: zip.Deflate})
@@ -161,9 +161,9 @@ func breakDisk(t *testing.T, archive []byte, trust Trust) {
 	}
 }
 
-func TestAFileIsVerifiedByItsPath(t *testing.T) {
+func TestVerifyFile_Paths(t *testing.T) {
 	key, trust := newKey(t)
-	path := t.TempDir() + "/p.zip" // whatever is in it
+	path := t.TempDir() + "/p.zip" // the extension does not determine the format
 	for _, f := range formats {
 		if err := os.WriteFile(path, good(&key).in(t, f), 0o644); err != nil {
 			t.Fatal(err)

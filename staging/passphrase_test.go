@@ -9,9 +9,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// minisign's way from passphrase to key takes 1 GiB of memory by intent. The race
-// detector keeps a multiple of that, and has nothing to find in it.
-func TestAKeyMadeWithAPassphraseIsEncrypted(t *testing.T) {
+// minisign's key derivation deliberately uses 1 GiB of memory. The race detector would multiply that and find
+// nothing, hence the build tag.
+func TestKeygen_Passphrase(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes long")
 	}

@@ -10,32 +10,32 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// Headers of executables: what comes after them is not looked at.
+// Executable headers. Platform detection reads nothing beyond them.
 const (
 	elfAMD64 = "\x7fELF\x02\x01\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\x3e\x00"
 	elfARM64 = "\x7fELF\x02\x01\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\xb7\x00"
 	machO    = "\xcf\xfa\xed\xfe\x0c\x00\x00\x01\x00\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00"
 )
 
-func TestAPackageWithAProgramForAnotherPlatformIsRefused(t *testing.T) {
+func TestVerify_WrongPlatform(t *testing.T) {
 	key, trust := newKey(t)
-	rows := []spoiled{}
+	rows := []refusalCase{}
 	for _, r := range []struct{ what, name, body, built string }{
-		{"a daemon of another machine", "bin/linux/amd64/theseusd", elfARM64 + daemonFor("amd64"), "linux/arm64"},
-		{"a daemon of another machine, for one platform of two", "bin/linux/arm64/theseusd", elfAMD64 + daemonFor("arm64"), "linux/amd64"},
-		{"a daemon of another system", "bin/linux/arm64/theseusd", machO + daemonFor("arm64"), "darwin/arm64"},
-		{"a command line of another machine", "bin/linux/amd64/theseus", elfARM64 + cliFor("amd64"), "linux/arm64"},
+		{"daemon for another architecture", "bin/linux/amd64/theseusd", elfARM64 + daemonFor("amd64"), "linux/arm64"},
+		{"daemon for another architecture on one of two platforms", "bin/linux/arm64/theseusd", elfAMD64 + daemonFor("arm64"), "linux/amd64"},
+		{"daemon for another OS", "bin/linux/arm64/theseusd", machO + daemonFor("arm64"), "darwin/arm64"},
+		{"CLI for another architecture", "bin/linux/amd64/theseus", elfARM64 + cliFor("amd64"), "linux/arm64"},
 	} {
 		platform, _ := archivefile.PlatformOf(r.name)
-		rows = append(rows, spoiled{r.what, func(d *draft) { d.replace(r.name, r.body) }, model.Refused,
+		rows = append(rows, refusalCase{r.what, func(d *draft) { d.replace(r.name, r.body) }, model.Refused,
 			[]string{r.name, "built for " + r.built, "for " + platform, "GOARCH="}})
 	}
 	refuse(t, rows, key, trust, formats...)
 }
 
-func TestNoPackageIsBuiltNorSignedOfProgramsForAnotherPlatform(t *testing.T) {
+func TestBuildAndSign_WrongPlatform(t *testing.T) {
 	programs := bins(t, "linux/amd64", "linux/arm64")
-	recipe := Recipe{Version: "1.1.0", Bins: programs, Extra: []byte(migratingManifest), Migrations: movers(t, "linux/amd64", "linux/arm64")}
+	recipe := Recipe{Version: "1.1.0", Bins: programs, Extra: []byte(migratingManifest), Migrations: migrationDirs(t, "linux/amd64", "linux/arm64")}
 	write(t, programs["linux/amd64"]+"/theseusd", elfAMD64+daemonFor("linux/amd64"))
 	build(t, recipe)
 

@@ -26,7 +26,7 @@ func (p *Package) Proof() (Proof, error) {
 		if _, there := p.entries[part.name]; !there && part.name == archivefile.SignatureName {
 			continue
 		}
-		text, err := p.small(part.name)
+		text, err := p.readSmall(part.name)
 		if err != nil {
 			return Proof{}, err
 		}
@@ -54,19 +54,19 @@ func (p Proof) pack(to archivefile.Packer) error {
 // Verify is like Package.Verify without the files' contents. The caller must check any binary
 // against the digests in the result.
 func (p Proof) Verify(t Trust) (Facts, error) {
-	all, by, err := p.signed(t)
+	all, by, err := p.verifiedSums(t)
 	if err != nil {
 		return Facts{}, err
 	}
 	return p.facts(all, by)
 }
 
-// signed checks the signature and then parses the sums.
-func (p Proof) signed(t Trust) (sums, signature, error) {
-	if err := p.short(); err != nil {
+// verifiedSums checks the signature and then parses the sums.
+func (p Proof) verifiedSums(t Trust) (sums, signature, error) {
+	if err := p.checkSizes(); err != nil {
 		return nil, signature{}, err
 	}
-	by, err := p.judge(t)
+	by, err := p.checkSignature(t)
 	if err != nil {
 		return nil, signature{}, err
 	}
@@ -74,8 +74,8 @@ func (p Proof) signed(t Trust) (sums, signature, error) {
 	return all, by, err
 }
 
-// short enforces the size limits of the proof's files.
-func (p Proof) short() error {
+// checkSizes enforces the size limits of the proof's files.
+func (p Proof) checkSizes() error {
 	for name, text := range map[string][]byte{archivefile.SumsName: p.Sums, archivefile.SignatureName: p.Signature, archivefile.ManifestName: p.Manifest} {
 		if err := archivefile.Fits(name, int64(len(text))); err != nil {
 			return err
@@ -84,11 +84,11 @@ func (p Proof) short() error {
 	return nil
 }
 
-func (p Proof) judge(t Trust) (signature, error) {
+func (p Proof) checkSignature(t Trust) (signature, error) {
 	if p.Signature == nil {
 		return t.unsigned()
 	}
-	return t.judge(p.Sums, p.Signature)
+	return t.checkSignature(p.Sums, p.Signature)
 }
 
 // facts combines the manifest with the verified sums.
@@ -136,7 +136,7 @@ func (s sums) programs(m Manifest) error {
 }
 
 func facts(m Manifest, all sums, by signature) Facts {
-	f := Facts{Version: m.Version, Rules: m.Rules, Migrations: all.migrated(m), Images: map[string]string{}, CLIs: map[string]string{},
+	f := Facts{Version: m.Version, Rules: m.Rules, Migrations: all.migrationsWithImages(m), Images: map[string]string{}, CLIs: map[string]string{},
 		Signer: by.signer, Trusted: by.trusted, Keys: by.valid, Comment: by.comment}
 	for _, platform := range m.Platforms {
 		f.Images[platform] = all[daemonName(platform)].String()

@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// sent is the proof of an archive after a journey as JSON.
-func sent(t *testing.T, archive []byte) Proof {
+// proofOf returns an archive's proof after a JSON round trip.
+func proofOf(t *testing.T, archive []byte) Proof {
 	t.Helper()
 	p, err := openBytes(t, archive).Proof()
 	if err != nil {
@@ -29,7 +29,7 @@ func sent(t *testing.T, archive []byte) Proof {
 	return got
 }
 
-func TestAProofSaysWhatItsPackageSays(t *testing.T) {
+func TestProof_SameFactsAsPackage(t *testing.T) {
 	key, trust := newKey(t)
 	open := trust
 	open.AllowUnsigned = true
@@ -40,7 +40,7 @@ func TestAProofSaysWhatItsPackageSays(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got, err := sent(t, archive).Verify(open)
+			got, err := proofOf(t, archive).Verify(open)
 			if diff := cmp.Diff(want, got); err != nil || diff != "" {
 				t.Errorf("%s: %v\n%s", f, err, diff)
 			}
@@ -48,19 +48,19 @@ func TestAProofSaysWhatItsPackageSays(t *testing.T) {
 	}
 }
 
-func TestAProofIsJudgedAsItsPackageIs(t *testing.T) {
+func TestProof_SameErrorsAsPackage(t *testing.T) {
 	key, trust := newKey(t)
 	stranger, _ := newKey(t)
 	rows := []struct {
-		what  string
-		spoil func(d *draft)
+		what    string
+		corrupt func(d *draft)
 	}{
 		{"no signature", func(d *draft) { d.key = nil }},
 		{"an empty signature", func(d *draft) { d.key = nil; d.tail = []part{{name: archivefile.SignatureName}} }},
 		{"signed by an unknown key", func(d *draft) { d.key = &stranger }},
-		{"sums changed after signing", func(d *draft) { resign(d, key, "0", "1") }},
+		{"sums changed after signing", func(d *draft) { tamperSums(d, key, "0", "1") }},
 		{"wrong checksum of the manifest", func(d *draft) { d.at(archivefile.ManifestName).body += "# more\n" }},
-		{"a manifest for something else", func(d *draft) {
+		{"a manifest for another product", func(d *draft) {
 			d.replace(archivefile.ManifestName, strings.Replace(goodManifest, "theseus", "argo", 1))
 		}},
 		{"no daemon for a platform of the manifest", func(d *draft) { d.remove("bin/linux/arm64/theseusd") }},
@@ -71,13 +71,13 @@ func TestAProofIsJudgedAsItsPackageIs(t *testing.T) {
 	for _, r := range rows {
 		t.Run(r.what, func(t *testing.T) {
 			d := good(&key)
-			r.spoil(d)
+			r.corrupt(d)
 			for _, f := range formats {
 				archive := d.in(t, f)
 				_, want := verify(t, archive, archivefile.DefaultLimits(), trust)
-				_, got := sent(t, archive).Verify(trust)
+				_, got := proofOf(t, archive).Verify(trust)
 				if want == nil {
-					t.Fatal("the package is taken")
+					t.Fatal("the package was accepted")
 				}
 				checkProblem(t, got, model.KindOf(want), want.Error())
 			}
@@ -85,9 +85,9 @@ func TestAProofIsJudgedAsItsPackageIs(t *testing.T) {
 	}
 }
 
-func TestAProofThatIsNoneIsRefused(t *testing.T) {
+func TestProof_Incomplete(t *testing.T) {
 	key, trust := newKey(t)
-	whole := sent(t, good(&key).bytes(t))
+	whole := proofOf(t, good(&key).bytes(t))
 	_, err := Proof{}.Verify(trust)
 	checkProblem(t, err, model.Refused, "not signed")
 	_, err = Proof{}.Verify(Trust{AllowUnsigned: true})

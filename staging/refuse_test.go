@@ -12,22 +12,21 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// spoiled spoils a good package in one way and says which kind of problem that
-// is and what its message must name.
-type spoiled struct {
-	what  string
-	spoil func(d *draft)
-	kind  model.Kind
-	names []string
+// refusalCase corrupts a valid package, and gives the expected problem kind and message fragments.
+type refusalCase struct {
+	what    string
+	corrupt func(d *draft)
+	kind    model.Kind
+	names   []string
 }
 
-func refuse(t *testing.T, rows []spoiled, key Key, trust Trust, in ...archivefile.Format) {
+func refuse(t *testing.T, rows []refusalCase, key Key, trust Trust, in ...archivefile.Format) {
 	t.Helper()
 	for _, r := range rows {
 		for _, f := range in {
 			t.Run(r.what+" in a "+string(f), func(t *testing.T) {
 				d := good(&key)
-				r.spoil(d)
+				r.corrupt(d)
 				_, err := verify(t, d.in(t, f), archivefile.DefaultLimits(), trust)
 				checkProblem(t, err, r.kind, r.names...)
 			})
@@ -35,10 +34,10 @@ func refuse(t *testing.T, rows []spoiled, key Key, trust Trust, in ...archivefil
 	}
 }
 
-func TestEveryBadPackageIsRefusedForWhatIsWrongWithIt(t *testing.T) {
+func TestVerify_Refusals(t *testing.T) {
 	key, trust := newKey(t)
 	stranger, _ := newKey(t)
-	refuse(t, []spoiled{
+	refuse(t, []refusalCase{
 		{"wrong checksum of a stored file", func(d *draft) { d.at("bin/linux/amd64/theseusd").body = "daemon for amd65" },
 			model.Refused, []string{"bin/linux/amd64/theseusd", "checksum"}},
 		{"wrong checksum of a deflated file", func(d *draft) { d.at("bin/linux/arm64/theseusd").body = "daemon for arm65" },
@@ -51,9 +50,9 @@ func TestEveryBadPackageIsRefusedForWhatIsWrongWithIt(t *testing.T) {
 			model.Refused, []string{"not signed", "theseus package sign", "--allow-unsigned"}},
 		{"signed by an unknown key", func(d *draft) { d.key = &stranger },
 			model.Refused, []string{"not trusted", stranger.ID(), "--trusted-key"}},
-		{"sums changed after signing", func(d *draft) { resign(d, key, "0", "1") },
+		{"sums changed after signing", func(d *draft) { tamperSums(d, key, "0", "1") },
 			model.Refused, []string{"signature of key", key.ID(), "does not match"}},
-		{"a signature of nothing known", func(d *draft) {
+		{"a signature in an unknown format", func(d *draft) {
 			d.key = nil
 			d.tail = []part{{name: archivefile.SignatureName, body: "-----BEGIN PGP SIGNATURE-----\n"}}
 		}, model.Refused, []string{archivefile.SignatureName, "cannot be read"}},
@@ -61,7 +60,7 @@ func TestEveryBadPackageIsRefusedForWhatIsWrongWithIt(t *testing.T) {
 			d.key = nil
 			d.tail = []part{{name: archivefile.SignatureName}}
 		}, model.Refused, []string{archivefile.SignatureName, "cannot be read"}},
-		{"a signature without end", func(d *draft) {
+		{"an oversized signature", func(d *draft) {
 			d.key = nil
 			d.tail = []part{{name: archivefile.SignatureName, body: strings.Repeat("x", archivefile.SignatureLimit+1)}}
 		}, model.TooLarge, []string{archivefile.SignatureName}},
@@ -78,22 +77,22 @@ func TestEveryBadPackageIsRefusedForWhatIsWrongWithIt(t *testing.T) {
 			model.Refused, []string{"sha256sums, line 6", "second time"}},
 		{"sums that name themselves", func(d *draft) { d.sums[archivefile.SumsName] = archivefile.Digest{} },
 			model.Refused, []string{"cannot cover"}},
-		{"sums of a path that leads out", func(d *draft) { d.sums["../x"] = archivefile.Digest{} },
+		{"path traversal in the sums", func(d *draft) { d.sums["../x"] = archivefile.Digest{} },
 			model.Refused, []string{"sha256sums, line 1", "../x", "leads out"}},
 		{"sums of another algorithm", func(d *draft) { d.text = new("d41d8cd98f00b204e9800998ecf8427e  manifest.yaml\n") },
 			model.Refused, []string{"sha256sums, line 1", "64 hex digits"}},
-		{"sums of no hex digits", func(d *draft) { d.text = new(strings.Repeat("g", 64) + "  manifest.yaml\n") },
+		{"sums that are not hex", func(d *draft) { d.text = new(strings.Repeat("g", 64) + "  manifest.yaml\n") },
 			model.Refused, []string{"sha256sums, line 1", "digest"}},
 		{"empty sums", func(d *draft) { d.text = new("") },
 			model.Refused, []string{"sha256sums, line 1"}},
 
 		{"no manifest", func(d *draft) { d.remove(archivefile.ManifestName) },
 			model.Refused, []string{"no manifest.yaml"}},
-		{"a manifest for something else", func(d *draft) {
+		{"a manifest for another product", func(d *draft) {
 			d.replace(archivefile.ManifestName, strings.Replace(goodManifest, "theseus", "argo", 1))
 		},
 			model.Refused, []string{`"name"`, "argo"}},
-		{"a manifest with a field from the future", func(d *draft) { d.replace(archivefile.ManifestName, goodManifest+"barriers: [1.0.5]\n") },
+		{"a manifest with an unknown field", func(d *draft) { d.replace(archivefile.ManifestName, goodManifest+"barriers: [1.0.5]\n") },
 			model.Refused, []string{"line 4", `"barriers"`, "does not know"}},
 
 		{"no daemon for a platform of the manifest", func(d *draft) { d.remove("bin/linux/arm64/theseusd") },
@@ -103,13 +102,13 @@ func TestEveryBadPackageIsRefusedForWhatIsWrongWithIt(t *testing.T) {
 		{"a daemon for a platform that the manifest does not name", func(d *draft) { d.add(part{name: "bin/linux/s390x/theseusd", body: "x"}) },
 			model.Refused, []string{"bin/linux/s390x/theseusd", "linux/s390x"}},
 
-		{"a path that leads out", func(d *draft) { d.add(part{name: "bin/../../etc/passwd", body: "x"}) },
+		{"path traversal", func(d *draft) { d.add(part{name: "bin/../../etc/passwd", body: "x"}) },
 			model.Refused, []string{"bin/../../etc/passwd", "leads out"}},
-		{"a path that begins by leading out", func(d *draft) { d.add(part{name: "../x", body: "x"}) },
+		{"a path that starts with ..", func(d *draft) { d.add(part{name: "../x", body: "x"}) },
 			model.Refused, []string{"../x", "leads out"}},
-		{"a path that is only out", func(d *draft) { d.add(part{name: "..", body: "x"}) },
+		{"the path ..", func(d *draft) { d.add(part{name: "..", body: "x"}) },
 			model.Refused, []string{"leads out"}},
-		{"a path that leads out and back", func(d *draft) { d.add(part{name: "bin/../x", body: "x"}) },
+		{"a path with .. in the middle", func(d *draft) { d.add(part{name: "bin/../x", body: "x"}) },
 			model.Refused, []string{"bin/../x", "leads out"}},
 		{"an absolute path", func(d *draft) { d.add(part{name: "/etc/passwd", body: "x"}) },
 			model.Refused, []string{"/etc/passwd", "absolute"}},
@@ -117,7 +116,7 @@ func TestEveryBadPackageIsRefusedForWhatIsWrongWithIt(t *testing.T) {
 			model.Refused, []string{"backslash"}},
 		{"a drive", func(d *draft) { d.add(part{name: "C:/x", body: "x"}) },
 			model.Refused, []string{"C:/x", "drive"}},
-		{"a path in a longer form than needed", func(d *draft) { d.add(part{name: "./x", body: "x"}) },
+		{"a path that is not clean", func(d *draft) { d.add(part{name: "./x", body: "x"}) },
 			model.Refused, []string{"./x", "shortest"}},
 		{"no name at all", func(d *draft) { d.add(part{name: "", body: "x"}) },
 			model.Refused, []string{"no name"}},
@@ -131,20 +130,20 @@ func TestEveryBadPackageIsRefusedForWhatIsWrongWithIt(t *testing.T) {
 			model.Refused, []string{"null", "neither a regular file"}},
 		{"a pipe", func(d *draft) { d.add(part{name: "pipe", mode: fs.ModeNamedPipe | 0o666}) },
 			model.Refused, []string{"pipe", "neither a regular file"}},
-		{"a directory with a name of a file", func(d *draft) { d.add(part{name: "dir", mode: fs.ModeDir | 0o755}) },
+		{"a directory without a trailing slash", func(d *draft) { d.add(part{name: "dir", mode: fs.ModeDir | 0o755}) },
 			model.Refused, []string{"dir", "neither a regular file"}},
 		{"a name twice", func(d *draft) { d.tail = []part{{name: "docs/CHANGES", body: "it is better now\n"}} },
 			model.Refused, []string{"docs/CHANGES", "side by side"}},
 		{"names that differ by case", func(d *draft) { d.add(part{name: "DOCS/changes", body: "x"}) },
 			model.Refused, []string{"docs/CHANGES", "DOCS/changes", "side by side"}},
-		{"a file where another has its directory", func(d *draft) { d.add(part{name: "docs/CHANGES/more", body: "x"}) },
+		{"a file and a directory of the same name", func(d *draft) { d.add(part{name: "docs/CHANGES/more", body: "x"}) },
 			model.Refused, []string{"docs/CHANGES", "docs/CHANGES/more", "side by side"}},
 	}, key, trust, formats...)
 }
 
-func TestWhatOnlyAZipCanHaveIsRefused(t *testing.T) {
+func TestVerify_ZipRefusals(t *testing.T) {
 	key, trust := newKey(t)
-	refuse(t, []spoiled{
+	refuse(t, []refusalCase{
 		{"a symbolic link that ends in a slash", func(d *draft) {
 			d.add(part{name: "linkX", body: "/etc", mode: fs.ModeSymlink | 0o777})
 			d.patch = []string{"linkX", "link/"}
@@ -153,40 +152,40 @@ func TestWhatOnlyAZipCanHaveIsRefused(t *testing.T) {
 			d.add(part{name: "dirX", body: "x"})
 			d.patch = []string{"dirX", "dir/"}
 		}, model.Refused, []string{"dir/", "contents"}},
-		{"an encrypted file", func(d *draft) { d.at("docs/CHANGES").lie = func(h *zip.FileHeader) { h.Flags |= 1 } },
+		{"an encrypted file", func(d *draft) { d.at("docs/CHANGES").tamper = func(h *zip.FileHeader) { h.Flags |= 1 } },
 			model.Refused, []string{"docs/CHANGES", "encrypted"}},
-		{"a method of packing that is not known", func(d *draft) { d.at("docs/CHANGES").method = 12 },
+		{"an unknown compression method", func(d *draft) { d.at("docs/CHANGES").method = 12 },
 			model.Refused, []string{"docs/CHANGES", "method 12"}},
 		{"a file longer than it states", func(d *draft) {
-			d.at("bin/linux/arm64/theseusd").lie = func(h *zip.FileHeader) { h.UncompressedSize64 -= 3 }
+			d.at("bin/linux/arm64/theseusd").tamper = func(h *zip.FileHeader) { h.UncompressedSize64 -= 3 }
 		}, model.Refused, []string{"bin/linux/arm64/theseusd", "damaged"}},
 		{"a file shorter than it states", func(d *draft) {
-			d.at("bin/linux/arm64/theseusd").lie = func(h *zip.FileHeader) { h.UncompressedSize64 += 3 }
+			d.at("bin/linux/arm64/theseusd").tamper = func(h *zip.FileHeader) { h.UncompressedSize64 += 3 }
 		}, model.Refused, []string{"bin/linux/arm64/theseusd", "damaged"}},
-		{"a size beyond counting", func(d *draft) {
-			d.at("docs/CHANGES").lie = func(h *zip.FileHeader) {
+		{"a size that overflows", func(d *draft) {
+			d.at("docs/CHANGES").tamper = func(h *zip.FileHeader) {
 				h.UncompressedSize64, h.CompressedSize64 = math.MaxUint64-1, math.MaxUint64-1
 			}
 		}, model.Refused, []string{"docs/CHANGES", "size"}},
 		{"files that overlap", func(d *draft) {
 			for i := range d.parts {
-				d.parts[i].lie = func(h *zip.FileHeader) { h.CompressedSize64 += 4000 }
+				d.parts[i].tamper = func(h *zip.FileHeader) { h.CompressedSize64 += 4000 }
 			}
 		}, model.Refused, []string{"overlap"}},
 		{"a wrong checksum in the zip itself", func(d *draft) {
-			d.at("docs/CHANGES").lie = func(h *zip.FileHeader) { h.CRC32++ }
+			d.at("docs/CHANGES").tamper = func(h *zip.FileHeader) { h.CRC32++ }
 		}, model.Refused, []string{"docs/CHANGES", "damaged"}},
-		{"deflated bytes that cannot be", func(d *draft) {
-			d.at("docs/CHANGES").lie = func(h *zip.FileHeader) { h.Method = zip.Deflate }
+		{"invalid deflate data", func(d *draft) {
+			d.at("docs/CHANGES").tamper = func(h *zip.FileHeader) { h.Method = zip.Deflate }
 		}, model.Refused, []string{"docs/CHANGES", "damaged"}},
-		{"a file of too high a ratio", func(d *draft) {
+		{"an excessive compression ratio", func(d *draft) {
 			d.add(part{name: "zeros", body: strings.Repeat("\x00", 8<<20), method: zip.Deflate})
 		}, model.TooLarge, []string{"zeros", "100 times"}},
 	}, key, trust, archivefile.Zip)
 }
 
-// resign signs the sums and changes a character of them afterwards.
-func resign(d *draft, key Key, from, to string) {
+// tamperSums signs the sums and then changes one character in them.
+func tamperSums(d *draft, key Key, from, to string) {
 	text := string(d.sums.format())
 	d.key = nil
 	d.tail = []part{{name: archivefile.SignatureName, body: string(key.sign([]byte(text), "test"))}}
@@ -205,11 +204,11 @@ func checkProblem(t *testing.T, err error, kind model.Kind, names ...string) {
 		}
 	}
 	if !strings.Contains(p.Error(), ": ") || strings.Contains(p.Error(), "staging.") {
-		t.Errorf("%q is not for people", p.Error())
+		t.Errorf("%q is not a user-facing message", p.Error())
 	}
 }
 
-func TestWhatIsNoArchiveIsMalformed(t *testing.T) {
+func TestOpen_NotAnArchive(t *testing.T) {
 	key, trust := newKey(t)
 	whole := good(&key).bytes(t)
 	rows := []struct {
@@ -220,16 +219,16 @@ func TestWhatIsNoArchiveIsMalformed(t *testing.T) {
 		{"empty", nil, "empty"},
 		{"text", []byte("<html>404 not found</html>"), "neither a zip nor a tar.gz archive"},
 		{"a single byte", []byte("P"), "neither a zip nor a tar.gz archive"},
-		{"gzip of nothing known", zipped(t, []byte(strings.Repeat("hello", 1000))), "neither a zip nor a tar.gz archive"},
+		{"gzip of text", zipped(t, []byte(strings.Repeat("hello", 1000))), "neither a zip nor a tar.gz archive"},
 		{"gzip of a zip", zipped(t, whole), "neither a zip nor a tar.gz archive"},
-		{"gzip of nothing", zipped(t, nil), "truncated"},
-		{"gzip of a little", zipped(t, []byte("hello")), "truncated"},
-		{"only the mark of gzip", []byte("\x1f\x8b"), "truncated"},
-		{"a tar file as it is", good(&key).tar(t), "neither a zip nor a tar.gz archive"},
+		{"empty gzip", zipped(t, nil), "truncated"},
+		{"gzip of five bytes", zipped(t, []byte("hello")), "truncated"},
+		{"only the gzip magic", []byte("\x1f\x8b"), "truncated"},
+		{"an uncompressed tar", good(&key).tar(t), "neither a zip nor a tar.gz archive"},
 		{"a tar.gz without files", zipped(t, make([]byte, 10240)), "without files"},
-		{"the program itself", append([]byte("\x7fELF"), whole...), "neither a zip nor a tar.gz archive"},
+		{"an executable", append([]byte("\x7fELF"), whole...), "neither a zip nor a tar.gz archive"},
 		{"a zip archive without files", pack(t, nil), "without files"},
-		{"only the mark", []byte("PK\x03\x04"), "truncated"},
+		{"only the zip magic", []byte("PK\x03\x04"), "truncated"},
 		{"cut in the middle", whole[:len(whole)/2], "truncated"},
 		{"cut by one byte", whole[:len(whole)-1], "truncated"},
 		{"cut at its beginning", whole[7:], "neither a zip nor a tar.gz archive"},

@@ -73,9 +73,9 @@ func readList(path string) ([]byte, error) {
 
 // compare checks the files next to path against text, the list's content.
 func compare(path string, text []byte) (r Released, err error) {
-	all, why := readSums(textfile.Normalize(text))
-	if why != "" {
-		return r, model.Problemf(model.Refused, "%s, %s; create it with sha256sum", path, why)
+	all, err := readSums(textfile.Normalize(text))
+	if err != nil {
+		return r, model.Problemf(model.Refused, "%s, %v; create it with sha256sum", path, err)
 	}
 	for _, name := range all.names() {
 		d, err := digestOf(filepath.Join(filepath.Dir(path), name))

@@ -26,7 +26,7 @@ func Sign(ctx context.Context, w io.Writer, p *Package, key Key, add bool) error
 	}
 	signed := key.sign(proof.Sums, cmp.Or(facts.Service, Product)+" "+facts.Version)
 	if proof.Signature != nil && add {
-		if signed, err = key.beside(proof.Signature, signed); err != nil {
+		if signed, err = key.appendSignature(proof.Signature, signed); err != nil {
 			return fmt.Errorf("sign the package: %s: %w", archivefile.SignatureName, err)
 		}
 	}
@@ -35,14 +35,14 @@ func Sign(ctx context.Context, w io.Writer, p *Package, key Key, add bool) error
 	if err := proof.pack(to); err != nil {
 		return fmt.Errorf("sign the package: %w", err)
 	}
-	if err := bare.without(archivefile.ManifestName).without(archivefile.SumsName).again(ctx, to); err != nil {
+	if err := bare.without(archivefile.ManifestName).without(archivefile.SumsName).copyFiles(ctx, to); err != nil {
 		return fmt.Errorf("sign the package: %w", err)
 	}
 	return to.Close()
 }
 
-// again copies p's files to a packer of the same format.
-func (p *Package) again(ctx context.Context, to archivefile.Packer) error {
+// copyFiles copies p's files to a packer of the same format.
+func (p *Package) copyFiles(ctx context.Context, to archivefile.Packer) error {
 	if p.format == archivefile.TarGz {
 		return p.untarInto(ctx, to)
 	}

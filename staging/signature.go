@@ -20,15 +20,15 @@ type signature struct {
 
 var (
 	errUnreadable = errors.New("cannot be read")
-	errMisfit     = errors.New("does not match")
+	errMismatch   = errors.New("does not match")
 )
 
 // signatureLines is the length of one signature. Several signatures are concatenated; the minisign
 // tool reads only the first.
 const signatureLines = 4
 
-// each calls do for every signature in text, which must have at least one.
-func each(text []byte, do func(one []byte, s minisign.Signature) error) error {
+// forEachSignature calls do for every signature in text, which must have at least one.
+func forEachSignature(text []byte, do func(one []byte, s minisign.Signature) error) error {
 	for more := true; more; more = len(text) > 0 {
 		var one []byte
 		one, text = cut(text)
@@ -56,13 +56,13 @@ func cut(text []byte) (first, rest []byte) {
 	return text[:end], bytes.TrimLeft(text[end:], "\r\n")
 }
 
-// verify reports who signed message, and whether enough trusted keys did. A bad signature from a
-// trusted key yields errMisfit.
+// verify returns the keys that signed message, and whether enough of them are trusted. A bad signature from a
+// trusted key yields errMismatch.
 func (t Trust) verify(message, text []byte) (by signature, err error) {
 	var ids []string
-	err = each(text, func(one []byte, s minisign.Signature) error {
+	err = forEachSignature(text, func(one []byte, s minisign.Signature) error {
 		ids = append(ids, keyID(s.KeyID))
-		key, err := t.signed(message, one, s.KeyID)
+		key, err := t.signingKey(message, one, s.KeyID)
 		if err != nil {
 			ids = ids[len(ids)-1:] // name only the offending key
 			return err
@@ -82,8 +82,8 @@ func (t Trust) verify(message, text []byte) (by signature, err error) {
 	return by, err
 }
 
-// signed returns the trusted key with the given ID that signed message, or nil.
-func (t Trust) signed(message, one []byte, id uint64) (*minisign.PublicKey, error) {
+// signingKey returns the trusted key with the given ID that signed message, or nil.
+func (t Trust) signingKey(message, one []byte, id uint64) (*minisign.PublicKey, error) {
 	var err error
 	for _, key := range t.keys {
 		if key.ID() != id {
@@ -92,18 +92,18 @@ func (t Trust) signed(message, one []byte, id uint64) (*minisign.PublicKey, erro
 		if minisign.Verify(key, message, one) {
 			return &key, nil
 		}
-		err = errMisfit
+		err = errMismatch
 	}
 	return nil, err
 }
 
-// beside appends own to the signatures in there, dropping any earlier one by k.
-func (k Key) beside(there, own []byte) ([]byte, error) {
-	if len(there) == 0 {
+// appendSignature appends own to the existing signatures, dropping any earlier one by k.
+func (k Key) appendSignature(existing, own []byte) ([]byte, error) {
+	if len(existing) == 0 {
 		return own, nil
 	}
 	var all []byte
-	err := each(there, func(one []byte, s minisign.Signature) error {
+	err := forEachSignature(existing, func(one []byte, s minisign.Signature) error {
 		if s.KeyID != k.private.ID() {
 			all = append(append(all, bytes.TrimRight(one, "\r\n")...), '\n')
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// signedBy is a good package that these keys have signed, one after the other.
+// signedBy returns the path of a valid package signed by each of keys.
 func signedBy(t *testing.T, f archivefile.Format, keys ...Key) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "package")
@@ -27,7 +27,7 @@ func signedBy(t *testing.T, f archivefile.Format, keys ...Key) string {
 	return path
 }
 
-func TestAPackageNeedsAsManyKeysAsAreAskedFor(t *testing.T) {
+func TestSignatures_Threshold(t *testing.T) {
 	one, _ := newKey(t)
 	two, _ := newKey(t)
 	stranger, _ := newKey(t)
@@ -53,8 +53,8 @@ func TestAPackageNeedsAsManyKeysAsAreAskedFor(t *testing.T) {
 	}
 }
 
-// One signature that was copied, however often, is that of one key.
-func TestASignatureCountsOnce(t *testing.T) {
+// Several signatures by one key count once.
+func TestSignatures_SameKeyCountsOnce(t *testing.T) {
 	key, _ := newKey(t)
 	trust, err := TrustIn(1, []string{key.Public()}, 2)
 	if err != nil {
@@ -67,7 +67,7 @@ func TestASignatureCountsOnce(t *testing.T) {
 	}
 }
 
-// withAnotherID has one bit of the id changed in a word of minisign, a key or a signature.
+// withAnotherID flips one bit of the key ID in a base64 minisign key or signature.
 func withAnotherID(t *testing.T, word string) string {
 	t.Helper()
 	raw, err := base64.StdEncoding.DecodeString(word)
@@ -78,7 +78,7 @@ func withAnotherID(t *testing.T, word string) string {
 	return base64.StdEncoding.EncodeToString(raw)
 }
 
-func TestAKeyWithTwoIDsCountsOnce(t *testing.T) {
+func TestSignatures_KeyWithTwoIDs(t *testing.T) {
 	key, _ := newKey(t)
 	trust, err := TrustIn(1, []string{key.Public(), withAnotherID(t, key.Public())}, 2)
 	if err != nil {
@@ -93,7 +93,7 @@ func TestAKeyWithTwoIDsCountsOnce(t *testing.T) {
 	}
 }
 
-func TestOneWrongSignatureAmongGoodOnesIsRefused(t *testing.T) {
+func TestSignatures_OneInvalid(t *testing.T) {
 	one, trust := newKey(t)
 	text := []byte("text")
 	signatures := slices.Concat(one.SignDocument(text, "a"), one.SignDocument([]byte("other"), "b"))
@@ -103,7 +103,7 @@ func TestOneWrongSignatureAmongGoodOnesIsRefused(t *testing.T) {
 	checkProblem(t, err, model.Refused, "cannot be read")
 }
 
-func TestAKeyOfAListIsOneWord(t *testing.T) {
+func TestTrustIn_OnlyBareKeys(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "key")
 	if err := Keygen(path, ""); err != nil {
 		t.Fatal(err)

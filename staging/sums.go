@@ -3,6 +3,7 @@ package staging
 import (
 	"bytes"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,45 +17,45 @@ type sums map[string]archivefile.Digest
 // parseSums parses sha256sum's format. Each line has 64 hex digits, a space, a second space or an
 // asterisk, and the name.
 func parseSums(text []byte) (sums, error) {
-	all, why := readSums(text)
-	if why != "" {
-		return nil, archivefile.Refused("%s, %s; create it with sha256sum, or build the package with `theseus package build`", archivefile.SumsName, why)
+	all, err := readSums(text)
+	if err != nil {
+		return nil, archivefile.Refused("%s, %v; create it with sha256sum, or build the package with `theseus package build`", archivefile.SumsName, err)
 	}
 	return all, nil
 }
 
-// readSums is like parseSums, but returns a problem and its location as text.
-func readSums(text []byte) (all sums, why string) {
+// readSums is like parseSums, but its errors give only the line and the cause.
+func readSums(text []byte) (all sums, err error) {
 	all = sums{}
 	for i, line := range strings.Split(strings.TrimSuffix(string(text), "\n"), "\n") {
-		name, d, why := parseSum(line)
-		if _, twice := all[name]; why == "" && twice {
-			why = fmt.Sprintf("it names %q a second time", name)
+		name, d, err := parseSum(line)
+		if _, twice := all[name]; err == nil && twice {
+			err = fmt.Errorf("it names %q a second time", name)
 		}
-		if why != "" {
-			return nil, fmt.Sprintf("line %d: %s", i+1, why)
+		if err != nil {
+			return nil, fmt.Errorf("line %d: %w", i+1, err)
 		}
 		all[name] = d
 	}
-	return all, ""
+	return all, nil
 }
 
-func parseSum(line string) (name string, d archivefile.Digest, why string) {
+func parseSum(line string) (name string, d archivefile.Digest, err error) {
 	const digits = 2 * len(d)
 	if len(line) < digits+3 || line[digits] != ' ' || line[digits+1] != ' ' && line[digits+1] != '*' {
-		return "", d, "it is not 64 hex digits, two spaces and a name"
+		return "", d, errors.New("it is not 64 hex digits, two spaces and a name")
 	}
 	if _, err := hex.Decode(d[:], []byte(line[:digits])); err != nil {
-		return "", d, fmt.Sprintf("its digest cannot be read: %v", err)
+		return "", d, fmt.Errorf("its digest cannot be read: %w", err)
 	}
 	name = line[digits+2:]
 	if why := archivefile.Misnamed(name); why != "" {
-		return "", d, fmt.Sprintf("%q: %s", name, why)
+		return "", d, fmt.Errorf("%q: %s", name, why)
 	}
 	if name == archivefile.SumsName || name == archivefile.SignatureName {
-		return "", d, fmt.Sprintf("it names %s, which it cannot cover", name)
+		return "", d, fmt.Errorf("it names %s, which it cannot cover", name)
 	}
-	return name, d, ""
+	return name, d, nil
 }
 
 // format returns the text that parseSums reads, sorted by name.

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-func TestAPackageCutAnywhereIsNeverTaken(t *testing.T) {
+func TestVerify_EveryTruncation(t *testing.T) {
 	key, trust := newKey(t)
 	for _, f := range formats {
 		whole := good(&key).in(t, f)
@@ -23,8 +23,8 @@ func TestAPackageCutAnywhereIsNeverTaken(t *testing.T) {
 	}
 }
 
-// Every byte of the archive is vouched for, or is one that unpacking does not use.
-func TestNoSingleWrongByteChangesWhatAPackageHolds(t *testing.T) {
+// Every byte of the archive is either authenticated or irrelevant to unpacking.
+func TestVerify_EveryByteFlip(t *testing.T) {
 	key, trust := newKey(t)
 	for _, f := range formats {
 		whole := good(&key).in(t, f)
@@ -33,11 +33,11 @@ func TestNoSingleWrongByteChangesWhatAPackageHolds(t *testing.T) {
 			t.Fatal(err)
 		}
 		for n := range whole {
-			spoiled := bytes.Clone(whole)
-			spoiled[n] ^= 0x20
-			got, err := verify(t, spoiled, archivefile.DefaultLimits(), trust)
+			corrupted := bytes.Clone(whole)
+			corrupted[n] ^= 0x20
+			got, err := verify(t, corrupted, archivefile.DefaultLimits(), trust)
 			if err == nil && fmt.Sprint(got) != fmt.Sprint(want) {
-				t.Fatalf("%s, byte %d of %d wrong: taken, with %v instead of %v", f, n, len(whole), got, want)
+				t.Fatalf("%s, byte %d of %d flipped: accepted with %v, want %v", f, n, len(whole), got, want)
 			}
 		}
 	}

@@ -15,53 +15,54 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-func TestWhatOnlyATarCanHaveIsRefused(t *testing.T) {
+func TestVerify_TarRefusals(t *testing.T) {
 	key, trust := newKey(t)
 	odd := func(p part) func(*draft) {
 		return func(d *draft) { d.tail = []part{p} }
 	}
-	refuse(t, []spoiled{
+	refuse(t, []refusalCase{
 		{"a hard link", odd(part{name: "hard", flag: tar.TypeLink}),
 			model.Refused, []string{"hard", "it is a link"}},
 		{"a symbolic link that ends in a slash", odd(part{name: "link/", flag: tar.TypeSymlink}),
 			model.Refused, []string{"link/", "it is a link"}},
 		{"a directory with contents", odd(part{name: "dir/", flag: tar.TypeDir, stated: 512}),
 			model.Refused, []string{"dir/", "contents"}},
-		{"a file that is called as a directory", odd(part{name: "dir/", body: "x"}),
+		{"a file with a trailing slash", odd(part{name: "dir/", body: "x"}),
 			model.Refused, []string{"dir/", "neither a regular file"}},
 		{"a block device", odd(part{name: "sda", flag: tar.TypeBlock}),
 			model.Refused, []string{"sda", "neither a regular file"}},
 		{"a contiguous file", odd(part{name: "cont", flag: tar.TypeCont}),
 			model.Refused, []string{"cont", "neither a regular file"}},
-		{"a kind that nobody knows", odd(part{name: "odd", flag: 'Q'}),
+		{"an unknown type flag", odd(part{name: "odd", flag: 'Q'}),
 			model.Refused, []string{"odd", "neither a regular file"}},
-		{"a header for all files that follow", odd(part{name: "pax_global_header", flag: tar.TypeXGlobalHeader, body: record("path", "elsewhere")}),
+		{"a global PAX header", odd(part{name: "pax_global_header", flag: tar.TypeXGlobalHeader, body: record("path", "elsewhere")}),
 			model.Refused, []string{"neither a regular file"}},
-		{"a sparse file of a version unknown", odd(part{name: "holes", pax: record("GNU.sparse.major", "7")}),
+		{"an unknown sparse version", odd(part{name: "holes", pax: record("GNU.sparse.major", "7")}),
 			model.Refused, []string{"holes", "sparse"}},
 		{"another name in an extended header", odd(part{name: "x", pax: record("path", "../escape")}),
 			model.Refused, []string{"../escape", "leads out"}},
 		{"a name of a megabyte", odd(part{name: strings.Repeat("x", 1000<<10), body: "x"}),
 			model.Refused, []string{"xxx...", "too long"}},
 
-		{"a file that states more than there is", odd(part{name: "x", stated: 1 << 30}),
+		{"a stated size that is too large", odd(part{name: "x", stated: 1 << 30}),
 			model.Malformed, []string{"truncated", "x: unexpected EOF"}},
-		{"a file that states less than there is", odd(part{name: "x", body: strings.Repeat("x", 4*archivefile.TarBlock), stated: 1}),
+		{"a stated size that is too small", odd(part{name: "x", body: strings.Repeat("x", 4*archivefile.TarBlock), stated: 1}),
 			model.Malformed, []string{"tar.gz", "damaged"}},
-		{"a size that is no size", odd(part{name: "x", pax: record("size", "9223372036854775808000")}),
+		{"a size that overflows", odd(part{name: "x", pax: record("size", "9223372036854775808000")}),
 			model.Malformed, []string{"tar.gz", "damaged"}},
-		{"a file of too high a ratio after one of a low one", func(d *draft) {
+		{"a high ratio after a low one", func(d *draft) {
 			d.replace("bin/linux/amd64/theseusd", noise(200<<10)+daemonFor("amd64"))
 			d.add(part{name: "zeros", body: strings.Repeat("\x00", 8<<20)})
 		}, model.TooLarge, []string{"zeros unpacks", "100 times"}},
-		{"a file of too high a ratio before one that would make up for it", func(d *draft) {
+		{"a high ratio before a low one", func(d *draft) {
 			d.parts = append([]part{{name: "zeros", body: strings.Repeat("\x00", 3<<20)}, {name: "noise", body: noise(60 << 10)}}, d.parts...)
 		}, model.TooLarge, []string{"100 times"}},
 	}, key, trust, archivefile.TarGz)
 }
 
-// What does not compress is unpacked, and counted, before its file begins.
-func TestAFileWhoseBytesWereReadAheadHasItsRightRatio(t *testing.T) {
+// Incompressible data is read ahead, so its input is counted before its file begins. That must not inflate
+// the file's ratio.
+func TestTarGz_RatioWithReadAhead(t *testing.T) {
 	key, trust := newKey(t)
 	d := good(&key)
 	d.add(part{name: "docs/long", body: noise(28<<10) + strings.Repeat("\x00", 5<<18)})
@@ -70,8 +71,8 @@ func TestAFileWhoseBytesWereReadAheadHasItsRightRatio(t *testing.T) {
 	}
 }
 
-// What the tar tool packs is taken, and it unpacks what we pack.
-func TestTheTarToolAndWeReadEachOther(t *testing.T) {
+// Archives made by tar are accepted, and tar unpacks ours.
+func TestTarGz_InteropWithTar(t *testing.T) {
 	key, trust := newKey(t)
 	dir := t.TempDir()
 	file := filepath.Join(dir, "ours.tar.gz")
@@ -92,7 +93,7 @@ func TestTheTarToolAndWeReadEachOther(t *testing.T) {
 	}
 }
 
-func TestSparseFilesOfTheTarToolAreRefused(t *testing.T) {
+func TestTarGz_SparseFiles(t *testing.T) {
 	dir := t.TempDir()
 	shell(t, dir, "truncate -s 1M holes")
 	for _, how := range []string{"--format=gnu", "--format=pax --sparse-version=0.0", "--format=pax --sparse-version=0.1", "--format=pax --sparse-version=1.0"} {
@@ -111,7 +112,7 @@ func shell(t *testing.T, dir, line string) {
 	}
 }
 
-func TestATarGzIsSignedAgainAsATarGz(t *testing.T) {
+func TestSignFile_KeepsTarGzFormat(t *testing.T) {
 	key, trust := newKey(t)
 	d := good(nil)
 	for i := range 20 {
@@ -139,11 +140,11 @@ func TestATarGzIsSignedAgainAsATarGz(t *testing.T) {
 		t.Errorf("%+v, %v", facts, err)
 	}
 	if p.format != archivefile.TarGz || p.entries["bin/linux/amd64/theseusd"].Mode != 0o755 || p.entries["docs/CHANGES"].Mode != 0o644 {
-		t.Errorf("it is a %s now, with other permissions", p.format)
+		t.Errorf("signing changed the format (now %s) or the permissions", p.format)
 	}
 }
 
-func TestATarGzThatChangesUnderneathIsNotRead(t *testing.T) {
+func TestTarGz_ChangedAfterOpen(t *testing.T) {
 	key, _ := newKey(t)
 	before, after := good(&key), good(&key)
 	after.at("bin/linux/amd64/theseusd").body = "daemon for amd65"
@@ -170,12 +171,12 @@ func TestATarGzThatChangesUnderneathIsNotRead(t *testing.T) {
 	}
 }
 
-// swap is a file that another takes the place of.
+// swap is a file whose content can be replaced while it is open.
 type swap struct{ now *bytes.Reader }
 
 func (s *swap) ReadAt(p []byte, off int64) (int, error) { return s.now.ReadAt(p, off) }
 
-// noise is n bytes that do not compress.
+// noise returns n incompressible bytes.
 func noise(n int) string {
 	body := make([]byte, n)
 	state := sha256.Sum256(nil)

@@ -13,7 +13,7 @@ import (
 
 var formats = []archivefile.Format{archivefile.Zip, archivefile.TarGz}
 
-// in are the bytes of the archive in a format.
+// in returns the archive in format f.
 func (d *draft) in(t testing.TB, f archivefile.Format) []byte {
 	t.Helper()
 	if f == archivefile.Zip {
@@ -22,7 +22,7 @@ func (d *draft) in(t testing.TB, f archivefile.Format) []byte {
 	return zipped(t, d.tar(t))
 }
 
-// tar is the archive as a tar file, not compressed yet.
+// tar returns the archive as an uncompressed tar.
 func (d *draft) tar(t testing.TB) []byte {
 	t.Helper()
 	var out bytes.Buffer
@@ -33,7 +33,7 @@ func (d *draft) tar(t testing.TB) []byte {
 	return out.Bytes()
 }
 
-// tar is a part as a tar file has it, written by hand so that it can be wrong.
+// tar encodes a part without archive/tar, so that it can be invalid.
 func (p part) tar() []byte {
 	var out bytes.Buffer
 	if len(p.name) > 100 {
@@ -63,7 +63,7 @@ func (p part) tar() []byte {
 	return out.Bytes()
 }
 
-// record is a line of an extended header. It begins with its own length.
+// record returns a PAX record, which starts with its own length.
 func record(key, value string) string {
 	line := fmt.Sprintf(" %s=%s\n", key, value)
 	for n := len(line); ; n++ {
@@ -73,7 +73,7 @@ func record(key, value string) string {
 	}
 }
 
-// block is a header as POSIX has it (pax, "ustar Interchange Format").
+// block returns a POSIX header block (pax, "ustar Interchange Format").
 func block(name string, flag byte, mode fs.FileMode, size int) []byte {
 	b := make([]byte, archivefile.TarBlock)
 	copy(b[0:100], name)

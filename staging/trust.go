@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// Trust determines whose packages are accepted. The zero value accepts none.
+// Trust determines which signatures are accepted. The zero value accepts no package.
 type Trust struct {
 	keys []minisign.PublicKey
 	list int // number of the key list that they come from; 0 for local keys
@@ -111,26 +111,26 @@ func (t Trust) unsigned() (signature, error) {
 	return signature{}, archivefile.Refused("it is not signed (no %s): get the signed one from its publisher, or sign it with `theseus package sign`; only for tests there is theseusd --allow-unsigned", archivefile.SignatureName)
 }
 
-// judge checks the signatures in text against message.
-func (t Trust) judge(message, text []byte) (signature, error) {
+// checkSignature checks the signatures in text against message.
+func (t Trust) checkSignature(message, text []byte) (signature, error) {
 	by, err := t.verify(message, text)
 	switch {
 	case errors.Is(err, errUnreadable):
 		return signature{}, archivefile.Refused("%s %v: sign it again with `theseus package sign`", archivefile.SignatureName, err)
-	case errors.Is(err, errMisfit):
+	case errors.Is(err, errMismatch):
 		return signature{}, archivefile.Refused("the signature of key %s does not match %s: the package was changed after it was signed; get it again from its builder", by.signer, archivefile.SumsName)
 	case by.trusted || t.AllowUnsigned:
 		return by, nil
 	case t.Needs > 1:
-		return signature{}, archivefile.Refused("%s: have it signed by another one with `theseus package sign --add`", t.short(by))
+		return signature{}, archivefile.Refused("%s: have it signed by another one with `theseus package sign --add`", t.shortfall(by))
 	case t.list > 0:
-		return signature{}, archivefile.Refused("%s: have it signed by a key that is in the list, or add the key to a new list", t.short(by))
+		return signature{}, archivefile.Refused("%s: have it signed by a key that is in the list, or add the key to a new list", t.shortfall(by))
 	}
-	return signature{}, archivefile.Refused("%s: get it from its publisher; or, if that key should be trusted, start theseusd with --trusted-key and its public key", t.short(by))
+	return signature{}, archivefile.Refused("%s: get it from its publisher; or, if that key should be trusted, start theseusd with --trusted-key and its public key", t.shortfall(by))
 }
 
-// short describes the shortfall when too few trusted keys have signed.
-func (t Trust) short(by signature) string {
+// shortfall describes the shortfall when too few trusted keys have signed.
+func (t Trust) shortfall(by signature) string {
 	switch {
 	case t.Needs > 1:
 		return fmt.Sprintf("it is signed by %s, and %d of these are trusted here, where %d are needed", by.signer, len(by.valid), t.Needs)

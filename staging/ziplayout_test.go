@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// insert puts bytes into a zip and moves on what the directory says of the rest, so
-// that archive/zip reads the same files as before.
+// insert adds bytes to a zip and adjusts the directory's offsets, so that archive/zip still reads the same
+// files.
 func insert(archive []byte, at int, more []byte) []byte {
 	whole := slices.Insert(bytes.Clone(archive), at, more...)
 	shift := func(field []byte) {
@@ -30,12 +30,12 @@ func insert(archive []byte, at int, more []byte) []byte {
 	return whole
 }
 
-// What one reader passes over, another unpacks.
-func TestAZipHoldsNothingButItsFiles(t *testing.T) {
+// Data that one zip reader skips may be unpacked by another.
+func TestZip_HiddenData(t *testing.T) {
 	key, trust := newKey(t)
 	whole := good(&key).bytes(t)
 	stray := pack(t, []part{{name: "bin/linux/amd64/theseusd", body: "another daemon"}})
-	stray = stray[:bytes.Index(stray, []byte("PK\x01\x02"))] // a file as it lies before the directory
+	stray = stray[:bytes.Index(stray, []byte("PK\x01\x02"))] // a local header and its data, without the directory
 	second := bytes.Index(whole[4:], []byte(archivefile.ZipMark)) + 4
 	directory := bytes.Index(whole, []byte("PK\x01\x02"))
 	commented := append(bytes.Clone(whole), "hello"...)
@@ -44,8 +44,8 @@ func TestAZipHoldsNothingButItsFiles(t *testing.T) {
 		what    string
 		archive []byte
 	}{
-		{"a file before the first, and a directory that knows", insert(whole, 0, stray)},
-		{"a file before the first, and a directory that does not", append(bytes.Clone(stray), whole...)},
+		{"a leading file with adjusted offsets", insert(whole, 0, stray)},
+		{"a leading file without adjusted offsets", append(bytes.Clone(stray), whole...)},
 		{"a file between two", insert(whole, second, stray)},
 		{"a byte between two", insert(whole, second, []byte{0})},
 		{"a file between the last and the directory", insert(whole, directory, stray)},
@@ -56,7 +56,7 @@ func TestAZipHoldsNothingButItsFiles(t *testing.T) {
 	} {
 		t.Run(r.what, func(t *testing.T) {
 			if _, err := zip.NewReader(bytes.NewReader(r.archive), int64(len(r.archive))); err != nil {
-				t.Fatalf("nobody reads it: %v", err)
+				t.Fatalf("archive/zip rejects the test input: %v", err)
 			}
 			_, err := verify(t, r.archive, archivefile.DefaultLimits(), trust)
 			checkProblem(t, err, model.Malformed, "none of its files")
@@ -64,10 +64,10 @@ func TestAZipHoldsNothingButItsFiles(t *testing.T) {
 	}
 }
 
-func TestWhatAZipStatesTwiceAgrees(t *testing.T) {
+func TestZip_HeaderMismatch(t *testing.T) {
 	key, trust := newKey(t)
 	const name = "docs/CHANGES"
-	// local changes the header before the file, which begins so far before its name.
+	// local overwrites the file's local header at an offset.
 	local := func(at int, to ...byte) func(*testing.T) []byte {
 		return func(t *testing.T) []byte {
 			whole := good(&key).bytes(t)
@@ -75,20 +75,20 @@ func TestWhatAZipStatesTwiceAgrees(t *testing.T) {
 			return whole
 		}
 	}
-	lying := func(lie func(*zip.FileHeader)) func(*testing.T) []byte {
+	tampered := func(tamper func(*zip.FileHeader)) func(*testing.T) []byte {
 		return func(t *testing.T) []byte {
 			d := good(&key)
-			d.at(name).lie = lie
+			d.at(name).tamper = tamper
 			return d.bytes(t)
 		}
 	}
 	extra := func(fields string) func(*testing.T) []byte {
-		return lying(func(h *zip.FileHeader) { h.Extra = []byte(fields) })
+		return tampered(func(h *zip.FileHeader) { h.Extra = []byte(fields) })
 	}
 	for _, r := range []struct {
 		what    string
 		archive func(*testing.T) []byte
-		says    string
+		wantErr string
 	}{
 		{"another name", local(archivefile.LocalLength, []byte("bins")...), `called "bins/CHANGES"`},
 		{"other flags", local(6, 2), "flags"},
@@ -96,24 +96,23 @@ func TestWhatAZipStatesTwiceAgrees(t *testing.T) {
 		{"another checksum", local(14, 1), "checksum"},
 		{"another packed size", local(18, 1), "another size"},
 		{"another size", local(22, 1), "another size"},
-		{"flags that nobody needs", lying(func(h *zip.FileHeader) { h.Flags |= 1 << 13 }), "flags"},
-		{"a comment", lying(func(h *zip.FileHeader) { h.Comment = "trust me" }), "comment"},
-		{"a third name", extra("up\x06\x00\x01\x00\x00\x00\x00x"), "extra field 0x7075"},
-		{"a third size", extra("\x01\x00\x00\x00"), "extra field 0x0001"},
-		{"a time that is too long for one", extra("UT\x0e\x00" + "01234567890123"), "extra field 0x5455 of 14 bytes"},
-		{"two times", extra("UT\x01\x00\x00UT\x01\x00\x00"), "extra field 0x5455"},
-		{"no field at all", extra("UT"), "extra field"},
+		{"unsupported flags", tampered(func(h *zip.FileHeader) { h.Flags |= 1 << 13 }), "flags"},
+		{"a comment", tampered(func(h *zip.FileHeader) { h.Comment = "trust me" }), "comment"},
+		{"a Unicode path field", extra("up\x06\x00\x01\x00\x00\x00\x00x"), "extra field 0x7075"},
+		{"a zip64 field", extra("\x01\x00\x00\x00"), "extra field 0x0001"},
+		{"an oversized timestamp field", extra("UT\x0e\x00" + "01234567890123"), "extra field 0x5455 of 14 bytes"},
+		{"two timestamp fields", extra("UT\x01\x00\x00UT\x01\x00\x00"), "extra field 0x5455"},
+		{"a truncated extra field", extra("UT"), "extra field"},
 	} {
 		t.Run(r.what, func(t *testing.T) {
 			_, err := verify(t, r.archive(t), archivefile.DefaultLimits(), trust)
-			checkProblem(t, err, model.Refused, name, r.says)
+			checkProblem(t, err, model.Refused, name, r.wantErr)
 		})
 	}
 }
 
-// testdata has what the zip tool made of an unpacked package, into a file and into
-// a pipe, where sizes come after the bytes.
-func TestWhatTheZipToolPacksIsTaken(t *testing.T) {
+// testdata has two archives from the zip tool. One was written to a pipe, so its sizes follow the data.
+func TestZip_InteropWithZipTool(t *testing.T) {
 	for _, file := range []string{"testdata/by-zip.zip", "testdata/by-zip-piped.zip"} {
 		if f, err := VerifyFile(t.Context(), file, archivefile.DefaultLimits(), Trust{AllowUnsigned: true}); err != nil || f.Version != "1.1.0" {
 			t.Errorf("%s: %+v, %v", file, f, err)

@@ -29,12 +29,12 @@ type Entry struct {
 	Says Statement // for a binary
 }
 
-// unfit returns the error for a file that a package may not contain.
-func unfit(name, why string) error {
+// entryError returns the error for a file that a package may not contain.
+func entryError(name string, cause error) error {
 	if len(name) > NameLimit {
 		name = name[:NameLimit] + "..."
 	}
-	return Refused("%q: %s; a package holds only plain files and directories with clean relative names: build it with `theseus package build`", name, why)
+	return Refused("%q: %v; a package holds only plain files and directories with clean relative names: build it with `theseus package build`", name, cause)
 }
 
 // disjoint checks that the named files can be unpacked together.

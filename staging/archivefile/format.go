@@ -41,12 +41,12 @@ const (
 	gzipMark = "\x1f\x8b"
 )
 
-// handIn is the remedy for a file that is not a package.
-const handIn = "hand in the package of a release, such as theseus-1.4.0.zip, or build one with `theseus package build`"
+// notPackageHint is the remedy for a file that is not a package.
+const notPackageHint = "use the package of a release, such as theseus-1.4.0.zip, or build one with `theseus package build`"
 
 // Missing returns the error for an archive without a required file. It may be a different file of
 // the release.
-func Missing(name string) error { return Refused("there is no %s: "+handIn, name) }
+func Missing(name string) error { return Refused("there is no %s: "+notPackageHint, name) }
 
 // Detect determines an archive's format from its content.
 func Detect(s *Source) (Format, error) {
@@ -58,13 +58,13 @@ func Detect(s *Source) (Format, error) {
 	case s.Size == 0:
 		return "", malformed("it is empty: send the archive itself, with curl as --data-binary @FILE")
 	case bytes.Equal(head, []byte(endMark)):
-		return "", malformed("it is a zip archive without files: " + handIn)
+		return "", malformed("it is a zip archive without files: " + notPackageHint)
 	case bytes.Equal(head, []byte(ZipMark)):
 		return Zip, nil
 	case bytes.HasPrefix(head, []byte(gzipMark)):
 		return TarGz, nil
 	}
-	return "", malformed("it is neither a zip nor a tar.gz archive, it begins with %q: "+handIn, head)
+	return "", malformed("it is neither a zip nor a tar.gz archive, it begins with %q: "+notPackageHint, head)
 }
 
 // List returns an archive's files. If they are all in one top folder, their names are relative to

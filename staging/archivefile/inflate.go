@@ -8,9 +8,8 @@ import (
 	"io"
 )
 
-// inflating is how far input may be ahead of output: compress/flate decodes a window of 32 KiB at a
-// time.
-const inflating = 40 << 10
+// maxReadAhead is how far input may be ahead of output: compress/flate decodes a window of 32 KiB at a time.
+const maxReadAhead = 40 << 10
 
 // stream decompresses a gzip file from its start. It fails when its context is done or the
 // compression ratio gets too high.
@@ -69,7 +68,7 @@ func (s *stream) Read(p []byte) (int, error) {
 // check enforces the ratio limit on the current file and on the stream so far.
 func (s *stream) check() error {
 	read := s.read()
-	name, out, in := s.name, s.out-s.fromOut, read-s.fromIn+inflating
+	name, out, in := s.name, s.out-s.fromOut, read-s.fromIn+maxReadAhead
 	if s.out > ratioFloor && s.out/s.ratio > read {
 		name, out, in = "it", s.out, read
 	}

@@ -13,9 +13,8 @@ import (
 // openingLimit is the combined size limit of the leading metadata files.
 const openingLimit = ManifestLimit + SumsLimit + SignatureLimit + 64<<10
 
-// Opening extracts the metadata files that precede all others from the first bytes of a package.
-// all is false if more bytes may yield another one. It validates nothing; List does that once the
-// archive is complete.
+// Opening extracts the leading metadata files from the first bytes of a package. all is false if more bytes
+// may yield another one. It validates nothing; List does that once the archive is complete.
 func Opening(first []byte) (files map[string][]byte, all bool) {
 	switch {
 	case len(first) < len(ZipMark):
@@ -42,7 +41,7 @@ func zipOpening(first []byte) (files map[string][]byte, all bool) {
 		rest = rest[len(header):]
 		size, after := int64(binary.LittleEndian.Uint32(header[18:])), int64(0)
 		if binary.LittleEndian.Uint16(header[6:])&flagDescriptor != 0 {
-			size, after = described(rest), descriptorLength
+			size, after = sizeFromDescriptor(rest), descriptorLength
 		}
 		if size < 0 || int64(len(rest)) < size+after {
 			return files, len(first) > openingLimit
@@ -68,9 +67,9 @@ func localName(b []byte) (name string, header []byte, known bool) {
 	return string(b[LocalLength:end]), b[:whole], true
 }
 
-// described returns the size of the file at the start of b, which only its trailing descriptor
+// sizeFromDescriptor returns the size of the file at the start of b, which only its trailing descriptor
 // states. It returns -1 if b ends first.
-func described(b []byte) int64 {
+func sizeFromDescriptor(b []byte) int64 {
 	for at := 0; ; at++ {
 		next := bytes.Index(b[at:], []byte(descriptorMark))
 		if next < 0 || len(b) < at+next+descriptorLength {

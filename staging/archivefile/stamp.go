@@ -8,8 +8,7 @@ import (
 	"github.com/theseusd/theseus/internal/buildstamp"
 )
 
-// A package's label means nothing if its binaries differ from it. Each binary must state the
-// manifest's version, and be built for the platform in its path.
+// Each binary must state the manifest's version, and be built for the platform in its path.
 
 // Statement is a binary's version stamps and platform, read without running it.
 type Statement struct {

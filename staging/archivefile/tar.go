@@ -30,7 +30,7 @@ type tarball struct {
 	names   []string
 	entries []Entry
 	headers int    // read so far
-	dot     string // "./" if the first name begins so, as those of `tar -c .` do
+	dot     string // "./" if the names start with it, as with `tar -c .`
 	folder  string // the top folder, after dot
 }
 
@@ -47,10 +47,10 @@ func untar(ctx context.Context, s *Source, l Limits, folder string) ([]Entry, er
 	}
 	t := &tarball{folder: folder, source: s, limits: l, in: in, tar: tar.NewReader(in), buf: make([]byte, 256<<10)}
 	if err := t.files(); err != nil {
-		return nil, t.stopped(err)
+		return nil, t.readError(err)
 	}
 	if len(t.names) == 0 {
-		return nil, malformed("it is a tar.gz archive without files: " + handIn)
+		return nil, malformed("it is a tar.gz archive without files: " + notPackageHint)
 	}
 	return t.entries, disjoint(t.names)
 }
@@ -64,7 +64,7 @@ func (t *tarball) files() error {
 		case errors.Is(err, io.EOF):
 			return t.end(end)
 		case errors.Is(err, tar.ErrHeader) && len(t.names) == 0:
-			return malformed("it is neither a zip nor a tar.gz archive, what it unpacks to is not a tar file (%v): "+handIn, err)
+			return malformed("it is neither a zip nor a tar.gz archive, what it unpacks to is not a tar file (%v): "+notPackageHint, err)
 		case err != nil && !errors.Is(err, tar.ErrInsecurePath): // names are checked below
 			return err
 		}
@@ -83,8 +83,8 @@ func (t *tarball) file(h *tar.Header) error {
 		return nil
 	}
 	h.Name = strings.TrimPrefix(h.Name, t.dot)
-	if why := untarred(h); why != "" {
-		return unfit(h.Name, why)
+	if err := checkTarEntry(h); err != nil {
+		return entryError(h.Name, err)
 	}
 	if h.Name == t.folder {
 		return nil
@@ -119,7 +119,7 @@ func (t *tarball) entry(h *tar.Header) (Entry, error) {
 		return Entry{}, fmt.Errorf("%s: %w", h.Name, err)
 	}
 	sum := Digest(hash.Sum(nil))
-	// Open must not keep the header, which may have a MiB.
+	// Open must not capture the header, which can be 1 MiB.
 	return Entry{Name: h.Name, Folder: t.dot + t.folder, Mode: fs.FileMode(h.Mode).Perm(), Size: size, At: at, Seen: &sum, Text: text.Bytes(), Says: found.Statement(),
 		Open: func() (io.ReadCloser, error) { return t.slice(at, size) }}, nil
 }
@@ -130,7 +130,7 @@ func (t *tarball) end(last int64) error {
 	t.in.begin("what follows the last file")
 	_, err := io.CopyBuffer(zeros{}, t.in, t.buf)
 	switch {
-	case errors.Is(err, errMore) || errors.Is(err, gzip.ErrHeader):
+	case errors.Is(err, errNonZero) || errors.Is(err, gzip.ErrHeader):
 		return malformed("it has data after the end of the tar.gz archive, which no checksum covers: build it with `theseus package build`")
 	case err != nil:
 		return err
@@ -140,8 +140,8 @@ func (t *tarball) end(last int64) error {
 	return nil
 }
 
-// stopped returns the error for an archive that could not be read to its end.
-func (t *tarball) stopped(err error) error {
+// readError returns the error for an archive that could not be read to its end.
+func (t *tarball) readError(err error) error {
 	var p *model.Problem
 	switch {
 	case errors.As(err, &p):
@@ -152,15 +152,15 @@ func (t *tarball) stopped(err error) error {
 	return Unreadable(TarGz, err)
 }
 
-// errMore is returned for bytes other than zero.
-var errMore = errors.New("there is more")
+// errNonZero is returned for bytes other than zero.
+var errNonZero = errors.New("there is more")
 
 // zeros is a writer that accepts only zero bytes.
 type zeros struct{}
 
 func (zeros) Write(p []byte) (int, error) {
 	if rest := bytes.TrimLeft(p, "\x00"); len(rest) > 0 {
-		return len(p) - len(rest), errMore
+		return len(p) - len(rest), errNonZero
 	}
 	return len(p), nil
 }
@@ -182,7 +182,7 @@ func (t *tarball) slice(at, size int64) (io.ReadCloser, error) {
 
 func (s *Slice) Read(p []byte) (int, error) {
 	if _, err := io.CopyN(io.Discard, s.In, max(s.At-s.In.out, 0)); err != nil {
-		return 0, short(err)
+		return 0, unexpectedEOF(err)
 	}
 	if s.Left == 0 {
 		return 0, io.EOF
@@ -190,7 +190,7 @@ func (s *Slice) Read(p []byte) (int, error) {
 	n, err := s.In.Read(p[:min(int64(len(p)), s.Left)])
 	s.Left -= int64(n)
 	if s.Left > 0 {
-		err = short(err)
+		err = unexpectedEOF(err)
 	} else if errors.Is(err, io.EOF) {
 		err = nil // the next read returns it
 	}
@@ -199,34 +199,33 @@ func (s *Slice) Read(p []byte) (int, error) {
 
 func (s *Slice) Close() error { return nil }
 
-// short turns io.EOF into io.ErrUnexpectedEOF.
-func short(err error) error {
+// unexpectedEOF turns io.EOF into io.ErrUnexpectedEOF.
+func unexpectedEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
 	}
 	return err
 }
 
-// untarred returns why a package may not contain h, or "".
-func untarred(h *tar.Header) string {
+// checkTarEntry returns an error if a package may not contain h.
+func checkTarEntry(h *tar.Header) error {
 	dir := strings.HasSuffix(h.Name, "/")
 	switch {
 	case Misnamed(strings.TrimSuffix(h.Name, "/")) != "":
-		return Misnamed(strings.TrimSuffix(h.Name, "/"))
+		return errors.New(Misnamed(strings.TrimSuffix(h.Name, "/")))
 	case h.Typeflag == tar.TypeSymlink || h.Typeflag == tar.TypeLink:
-		return "it is a link"
+		return errors.New("it is a link")
 	case sparse(h):
-		return "it is a sparse file, stored without its holes"
+		return errors.New("it is a sparse file, stored without its holes")
 	case h.Typeflag != tar.TypeReg && h.Typeflag != tar.TypeDir, (h.Typeflag == tar.TypeDir) != dir:
-		return "it is neither a regular file nor a directory"
+		return errors.New("it is neither a regular file nor a directory")
 	case dir && h.Size != 0:
-		return "it is a directory with contents of its own"
+		return errors.New("it is a directory with contents of its own")
 	}
-	return ""
+	return nil
 }
 
-// sparse reports whether h is for a file in one of GNU tar's sparse formats, those
-// that archive/tar does not know included.
+// sparse reports whether h uses a GNU sparse format, including those that archive/tar does not know.
 func sparse(h *tar.Header) bool {
 	for key := range h.PAXRecords {
 		if strings.HasPrefix(key, "GNU.sparse.") {

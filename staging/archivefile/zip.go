@@ -37,8 +37,8 @@ func files(all []*zip.File, size int64, l Limits) ([]Entry, error) {
 	var names []string
 	var entries []Entry
 	for _, f := range all {
-		if why := unzipped(f); why != "" {
-			return nil, unfit(f.Name, why)
+		if err := checkZipEntry(f); err != nil {
+			return nil, entryError(f.Name, err)
 		}
 		names = append(names, f.Name)
 		if !f.Mode().IsDir() {
@@ -52,24 +52,24 @@ func files(all []*zip.File, size int64, l Limits) ([]Entry, error) {
 	return entries, l.check(entries, size)
 }
 
-// unzipped returns why a package may not contain f, or "".
-func unzipped(f *zip.File) string {
+// checkZipEntry returns an error if a package may not contain f.
+func checkZipEntry(f *zip.File) error {
 	dir := strings.HasSuffix(f.Name, "/")
 	switch kind := f.Mode().Type(); {
 	case Misnamed(strings.TrimSuffix(f.Name, "/")) != "":
-		return Misnamed(strings.TrimSuffix(f.Name, "/"))
+		return errors.New(Misnamed(strings.TrimSuffix(f.Name, "/")))
 	case kind&fs.ModeSymlink != 0:
-		return "it is a link"
+		return errors.New("it is a link")
 	case kind != 0 && kind != fs.ModeDir, (kind == fs.ModeDir) != dir:
-		return "it is neither a regular file nor a directory"
+		return errors.New("it is neither a regular file nor a directory")
 	case dir && f.UncompressedSize64 != 0:
-		return "it is a directory with contents of its own"
+		return errors.New("it is a directory with contents of its own")
 	case f.Flags&1 != 0:
-		return "it is encrypted"
+		return errors.New("it is encrypted")
 	case f.Method != zip.Store && f.Method != zip.Deflate:
-		return fmt.Sprintf("it is packed by method %d, neither stored nor deflated", f.Method)
+		return fmt.Errorf("it is packed by method %d, neither stored nor deflated", f.Method)
 	case f.UncompressedSize64 > 1<<62 || f.CompressedSize64 > 1<<62:
-		return "its size is not valid"
+		return errors.New("its size is not valid")
 	}
-	return ""
+	return nil
 }

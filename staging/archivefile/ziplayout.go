@@ -34,39 +34,39 @@ func extrasKnown() map[uint16]int {
 
 // layout checks these rules against the directory's files.
 func (s *Source) layout(files []*zip.File) error {
-	end, err := s.piece(s.Size-EndLength, EndLength)
+	end, err := s.readBytes(s.Size-EndLength, EndLength)
 	if err != nil {
 		return err
 	}
 	if !bytes.HasPrefix(end, []byte(endMark)) || binary.LittleEndian.Uint16(end[20:]) != 0 {
-		return stowaway("after its end, or in a comment there")
+		return hiddenData("after its end, or in a comment there")
 	}
 	size, begins := int64(binary.LittleEndian.Uint32(end[12:])), int64(binary.LittleEndian.Uint32(end[16:]))
 	if begins+size != s.Size-EndLength {
-		if locator, err := s.piece(s.Size-EndLength-LocatorLength, 4); err == nil && string(locator) == LocatorMark {
+		if locator, err := s.readBytes(s.Size-EndLength-LocatorLength, 4); err == nil && string(locator) == LocatorMark {
 			return malformed("the zip archive is in the zip64 format: " + withoutZip64)
 		}
-		return stowaway("before its end")
+		return hiddenData("before its end")
 	}
 	at, central := int64(0), begins
 	for _, f := range files {
 		if hasZip64(f.Extra) {
 			return zip64Entry(f)
 		}
-		offset, err := s.piece(central+42, 4)
+		offset, err := s.readBytes(central+42, 4)
 		if err != nil {
 			return err
 		}
 		if int64(binary.LittleEndian.Uint32(offset)) != at {
-			return stowaway("before " + f.Name)
+			return hiddenData("before " + f.Name)
 		}
-		if at, err = s.pass(f, at); err != nil {
+		if at, err = s.checkLocalHeader(f, at); err != nil {
 			return err
 		}
 		central += int64(CentralLength + len(f.Name) + len(f.Extra) + len(f.Comment))
 	}
 	if at != begins || central != begins+size {
-		return stowaway("after its last file")
+		return hiddenData("after its last file")
 	}
 	return nil
 }
@@ -88,77 +88,77 @@ func zip64Entry(f *zip.File) error {
 	return Refused("%q is a zip64 entry (extra field 0x0001): "+withoutZip64, f.Name)
 }
 
-func stowaway(where string) error {
+func hiddenData(where string) error {
 	return malformed("the zip archive has data %s that belongs to none of its files, and no checksum covers that: build it with `theseus package build`", where)
 }
 
-// pass compares the local header at offset at with f's directory entry, and returns the next
+// checkLocalHeader compares the local header at offset at with f's directory entry, and returns the next
 // header's offset.
-func (s *Source) pass(f *zip.File, at int64) (next int64, err error) {
-	local, err := s.piece(at, LocalLength)
+func (s *Source) checkLocalHeader(f *zip.File, at int64) (next int64, err error) {
+	local, err := s.readBytes(at, LocalLength)
 	if err != nil {
 		return 0, err
 	}
 	if !bytes.HasPrefix(local, []byte(ZipMark)) {
-		return 0, stowaway("before " + f.Name)
+		return 0, hiddenData("before " + f.Name)
 	}
 	name, extra := int64(binary.LittleEndian.Uint16(local[26:])), int64(binary.LittleEndian.Uint16(local[28:]))
-	rest, err := s.piece(at+LocalLength, name+extra)
+	rest, err := s.readBytes(at+LocalLength, name+extra)
 	if err != nil {
 		return 0, err
 	}
 	if hasZip64(rest[name:]) {
 		return 0, zip64Entry(f)
 	}
-	if why := disagrees(f, local, string(rest[:name]), rest[name:]); why != "" {
-		return 0, unfit(f.Name, why)
+	if err := compareHeaders(f, local, string(rest[:name]), rest[name:]); err != nil {
+		return 0, entryError(f.Name, err)
 	}
 	next = at + LocalLength + name + extra + int64(f.CompressedSize64)
 	if f.Flags&flagDescriptor == 0 {
 		return next, nil
 	}
-	said, err := s.piece(next, descriptorLength)
-	if err == nil && !bytes.Equal(said, append([]byte(descriptorMark), stated(f)...)) {
-		err = unfit(f.Name, "what follows it states another size or checksum than the directory")
+	encoded, err := s.readBytes(next, descriptorLength)
+	if err == nil && !bytes.Equal(encoded, append([]byte(descriptorMark), stated(f)...)) {
+		err = entryError(f.Name, errors.New("its data descriptor states another size or checksum than the directory"))
 	}
 	return next + descriptorLength, err
 }
 
 // stated returns the directory's checksum and sizes in the encoding of a local header.
 func stated(f *zip.File) []byte {
-	said := binary.LittleEndian.AppendUint32(nil, f.CRC32)
-	said = binary.LittleEndian.AppendUint32(said, uint32(f.CompressedSize64))
-	return binary.LittleEndian.AppendUint32(said, uint32(f.UncompressedSize64))
+	encoded := binary.LittleEndian.AppendUint32(nil, f.CRC32)
+	encoded = binary.LittleEndian.AppendUint32(encoded, uint32(f.CompressedSize64))
+	return binary.LittleEndian.AppendUint32(encoded, uint32(f.UncompressedSize64))
 }
 
-// disagrees describes a conflict between a local header and the directory, or a forbidden value in
-// either. Otherwise it returns "".
-func disagrees(f *zip.File, local []byte, name string, extra []byte) string {
-	flags, method, said := binary.LittleEndian.Uint16(local[6:]), binary.LittleEndian.Uint16(local[8:]), local[14:26]
+// compareHeaders returns an error if a local header conflicts with the directory, or either has a forbidden
+// value.
+func compareHeaders(f *zip.File, local []byte, name string, extra []byte) error {
+	flags, method, encoded := binary.LittleEndian.Uint16(local[6:]), binary.LittleEndian.Uint16(local[8:]), local[14:26]
 	switch {
 	case name != f.Name:
-		return fmt.Sprintf("it is called %q before its bytes", name)
+		return fmt.Errorf("it is called %q in its local header", name)
 	case f.Comment != "":
-		return "it has a comment, which no checksum covers"
+		return errors.New("it has a comment, which no checksum covers")
 	case flags != f.Flags || flags&^flagsKnown != 0:
-		return fmt.Sprintf("its flags are %#x before its bytes and %#x in the directory", flags, f.Flags)
+		return fmt.Errorf("its flags are %#x in its local header and %#x in the directory", flags, f.Flags)
 	case method != f.Method:
-		return fmt.Sprintf("it is packed by method %d before its bytes and %d in the directory", method, f.Method)
-	case !agrees(said, stated(f), flags&flagDescriptor != 0):
-		return "it has another size or checksum before its bytes than in the directory"
+		return fmt.Errorf("it is packed by method %d in its local header and %d in the directory", method, f.Method)
+	case !agrees(encoded, stated(f), flags&flagDescriptor != 0):
+		return errors.New("it has another size or checksum in its local header than in the directory")
 	}
 	for _, fields := range [][]byte{extra, f.Extra} {
-		if why := surprise(fields); why != "" {
-			return why
+		if err := checkExtras(fields); err != nil {
+			return err
 		}
 	}
-	return ""
+	return nil
 }
 
 // agrees compares checksum and sizes. If a descriptor follows (open), each may be zero.
-func agrees(said, stated []byte, open bool) bool {
-	for i := 0; i < len(said); i += 4 {
-		one := said[i : i+4]
+func agrees(encoded, stated []byte, open bool) bool {
+	for i := 0; i < len(encoded); i += 4 {
+		one := encoded[i : i+4]
 		if !bytes.Equal(one, stated[i:i+4]) && !(open && bytes.Equal(one, make([]byte, 4))) {
 			return false
 		}
@@ -166,26 +166,26 @@ func agrees(said, stated []byte, open bool) bool {
 	return true
 }
 
-// surprise describes the first extra field that extrasKnown does not allow.
-func surprise(fields []byte) string {
+// checkExtras returns an error for the first extra field that extrasKnown does not allow.
+func checkExtras(fields []byte) error {
 	known := extrasKnown()
 	for len(fields) > 0 {
 		if len(fields) < 4 {
-			return "its extra fields cannot be read"
+			return errors.New("its extra fields cannot be read")
 		}
 		id, size := binary.LittleEndian.Uint16(fields), int(binary.LittleEndian.Uint16(fields[2:]))
 		most, is := known[id]
 		if !is || size > most || len(fields) < 4+size {
-			return fmt.Sprintf("it has an extra field %#04x of %d bytes, which no checksum covers", id, size)
+			return fmt.Errorf("it has an extra field %#04x of %d bytes, which no checksum covers", id, size)
 		}
 		delete(known, id)
 		fields = fields[4+size:]
 	}
-	return ""
+	return nil
 }
 
-// piece reads n bytes at an offset.
-func (s *Source) piece(at, n int64) ([]byte, error) {
+// readBytes reads n bytes at an offset.
+func (s *Source) readBytes(at, n int64) ([]byte, error) {
 	b := make([]byte, n)
 	if _, err := io.ReadFull(io.NewSectionReader(s, at, n), b); err != nil {
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {

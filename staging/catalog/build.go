@@ -30,10 +30,10 @@ const unstampedWarning = "warning: no version stamp; releases after 87bf390 refu
 func Build(ctx context.Context, dir string, trust staging.Trust, key *staging.Key) ([]Item, error) {
 	items, err := describeAll(ctx, directory(dir), trust)
 	if err != nil {
-		return nil, while(err, "build the catalog %s", dir)
+		return nil, withContext(err, "build the catalog %s", dir)
 	}
 	if err := writeIndex(dir, items, key); err != nil {
-		return nil, while(err, "build the catalog %s", dir)
+		return nil, withContext(err, "build the catalog %s", dir)
 	}
 	return items, nil
 }
@@ -62,8 +62,8 @@ func describeAll(ctx context.Context, d directory, trust staging.Trust) ([]Item,
 		if it.Unstamped && it.Description == "" {
 			it.Description = unstampedWarning
 		}
-		if why := it.wrong(); why != "" {
-			return nil, model.Problemf(model.Refused, "%s: %s", e.Name(), why)
+		if err := it.check(); err != nil {
+			return nil, model.Problemf(model.Refused, "%s: %v", e.Name(), err)
 		}
 		items = append(items, it)
 	}
@@ -81,7 +81,7 @@ func isPackage(name string) bool {
 // knownItems returns the existing index's items by digest. It ignores the signature, which is about
 // to be replaced.
 func knownItems(ctx context.Context, d directory) (map[string]Item, error) {
-	text, err := small(ctx, d, indexName, indexLimit)
+	text, err := readSmall(ctx, d, indexName, indexLimit)
 	if model.KindOf(err) == model.NotFound {
 		return nil, nil
 	}
@@ -90,7 +90,7 @@ func knownItems(ctx context.Context, d directory) (map[string]Item, error) {
 	}
 	items, err := parseIndex(text)
 	if err != nil {
-		return nil, while(err, "repair the existing %s, or remove it to build a new one", indexName)
+		return nil, withContext(err, "repair the existing %s, or remove it to build a new one", indexName)
 	}
 	known := map[string]Item{}
 	for _, it := range items {
@@ -108,7 +108,7 @@ func describe(ctx context.Context, d directory, name string, trust staging.Trust
 	defer f.Close()
 	facts, err := verify(ctx, f, size, trust)
 	if err != nil {
-		return Item{}, while(err, "%s", name)
+		return Item{}, withContext(err, "%s", name)
 	}
 	sum := sha256.New()
 	if _, err := io.Copy(sum, &local{ctx, f}); err != nil {

@@ -20,9 +20,9 @@ import (
 
 func quiet() *log.Logger { return log.New(io.Discard, "", 0) }
 
-func TestBuildSaysWhatTheDirectoryHolds(t *testing.T) {
-	s := newStall(t)
-	s.put("README", "no package")
+func TestBuild_ListsPackages(t *testing.T) {
+	s := newFixture(t)
+	s.put("README", "not a package")
 	s.put(".theseus.zip", "nor this")
 	items := s.build()
 	got := map[string]string{}
@@ -38,13 +38,13 @@ func TestBuildSaysWhatTheDirectoryHolds(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	if diff := cmp.Diff(items, s.open(s.dir).Items()); diff != "" {
-		t.Errorf("what is read is not what was built (-built +read):\n%s", diff)
+		t.Errorf("items (-built +read):\n%s", diff)
 	}
 }
 
-// A tar.gz has to be unpacked to be listed, which takes a minute for a large one.
-func TestATarGzIsNotReadToItsEndForWhoGaveUp(t *testing.T) {
-	s := newStall(t)
+// Listing a large tar.gz takes a minute, so it must stop when the context is cancelled.
+func TestVerify_TarGzCancellation(t *testing.T) {
+	s := newFixture(t)
 	path := filepath.Join(s.dir, "theseus-1.3.0.tar.gz")
 	bin := filepath.Join(t.TempDir(), "theseusd")
 	check(t, os.WriteFile(bin, []byte(buildstamp.Text("theseusd", "1.3.0")), 0o755))
@@ -59,10 +59,10 @@ func TestATarGzIsNotReadToItsEndForWhoGaveUp(t *testing.T) {
 	}
 }
 
-func TestWhatWasWrittenByHandOutlivesAnotherBuild(t *testing.T) {
-	s := newStall(t)
-	text := strings.Replace(s.text(indexName), "channel: stable", "channel: lts\n    description: 'kept: for long'", 1) // of 1.1.0
-	s.put(indexName, text)                                                                                              // signed by nobody
+func TestBuild_KeepsManualEdits(t *testing.T) {
+	s := newFixture(t)
+	text := strings.Replace(s.text(indexName), "channel: stable", "channel: lts\n    description: 'kept: for long'", 1) // edits the item for 1.1.0
+	s.put(indexName, text)                                                                                              // not signed again
 	s.pack("theseus-1.3.0.zip", "1.3.0", s.key)
 	s.build()
 	c := s.open(s.dir)
@@ -72,51 +72,51 @@ func TestWhatWasWrittenByHandOutlivesAnotherBuild(t *testing.T) {
 	if it := s.find(c, "theseus"); it.Version != "1.3.0" {
 		t.Errorf("got %+v", it)
 	}
-	s.pack("theseus-1.1.0.zip", "1.1.1", s.key) // what was said is of other bytes
+	s.pack("theseus-1.1.0.zip", "1.1.1", s.key) // the edits applied to the old digest
 	s.build()
 	if _, err := s.open(s.dir).Find("theseus-lts"); model.KindOf(err) != model.NotFound {
 		t.Errorf("got %v", err)
 	}
 }
 
-func TestBuildTakesNothingThatAReaderWouldRefuse(t *testing.T) {
+func TestBuild_InvalidInput(t *testing.T) {
 	for name, c := range map[string]struct {
-		spoil func(s *stall)
-		kind  model.Kind
-		word  string
+		corrupt func(s *fixture)
+		kind    model.Kind
+		word    string
 	}{
-		"no package":          {func(s *stall) { s.put("theseus-9.zip", "hello") }, model.Malformed, "theseus-9.zip: "},
-		"a package of nobody": {func(s *stall) { s.pack("theseus-9.zip", "9.0.0", nil) }, model.Refused, "theseus-9.zip: "},
-		"a stranger's":        {func(s *stall) { s.pack("theseus-9.zip", "9.0.0", newKey(s.T)) }, model.Refused, "theseus-9.zip: "},
-		"a version twice":     {func(s *stall) { s.pack("again.zip", "1.1.0", s.key) }, model.Refused, "again.zip"},
-		"an unfit name":       {func(s *stall) { s.pack("theseus 9.zip", "9.0.0", s.key) }, model.Refused, "theseus 9.zip: file"},
-		"a broken index":      {func(s *stall) { s.put(indexName, "items: [") }, model.Refused, "repair the existing catalog.yaml"},
+		"not a package":     {func(s *fixture) { s.put("theseus-9.zip", "hello") }, model.Malformed, "theseus-9.zip: "},
+		"unsigned package":  {func(s *fixture) { s.pack("theseus-9.zip", "9.0.0", nil) }, model.Refused, "theseus-9.zip: "},
+		"untrusted signer":  {func(s *fixture) { s.pack("theseus-9.zip", "9.0.0", newKey(s.T)) }, model.Refused, "theseus-9.zip: "},
+		"a version twice":   {func(s *fixture) { s.pack("again.zip", "1.1.0", s.key) }, model.Refused, "again.zip"},
+		"invalid file name": {func(s *fixture) { s.pack("theseus 9.zip", "9.0.0", s.key) }, model.Refused, "theseus 9.zip: file"},
+		"a broken index":    {func(s *fixture) { s.put(indexName, "items: [") }, model.Refused, "repair the existing catalog.yaml"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newStall(t)
-			c.spoil(s)
+			s := newFixture(t)
+			c.corrupt(s)
 			index, sig := s.text(indexName), s.text(signatureName)
 			_, err := Build(t.Context(), s.dir, s.trust, s.key)
-			refusal(t, err, c.kind, "build the catalog "+s.dir, c.word)
+			wantProblem(t, err, c.kind, "build the catalog "+s.dir, c.word)
 			if s.text(indexName) != index || s.text(signatureName) != sig {
-				t.Error("the index that was there is another one now")
+				t.Error("a failed build changed the index")
 			}
 		})
 	}
 	_, err := Build(t.Context(), t.TempDir(), staging.Trust{AllowUnsigned: true}, nil)
-	refusal(t, err, model.NotFound, "holds no package")
+	wantProblem(t, err, model.NotFound, "holds no package")
 	_, err = Build(t.Context(), filepath.Join(t.TempDir(), "gone"), staging.Trust{AllowUnsigned: true}, nil)
 	if err == nil {
-		t.Error("a directory that is not there was built")
+		t.Error("Build succeeded on a missing directory")
 	}
 }
 
-func TestACatalogBuiltWithoutAKeyHasNoSignature(t *testing.T) {
-	s := newStall(t)
+func TestBuild_WithoutKey(t *testing.T) {
+	s := newFixture(t)
 	_, err := Build(t.Context(), s.dir, staging.Trust{AllowUnsigned: true}, nil)
 	check(t, err)
 	if _, err := os.Stat(filepath.Join(s.dir, signatureName)); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the signature of the index before: %v", err)
+		t.Errorf("the old signature was not removed: %v", err)
 	}
 	in, err := Open(t.Context(), s.dir, staging.Trust{AllowUnsigned: true})
 	if err != nil || in.Signer != "" {

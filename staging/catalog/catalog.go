@@ -32,17 +32,17 @@ func Open(ctx context.Context, where string, trust staging.Trust) (*Catalog, err
 	}
 	c := &Catalog{source: s, trust: trust, pause: pause}
 	if err := c.readIndex(ctx); err != nil {
-		return nil, while(err, "read catalog %s", s)
+		return nil, withContext(err, "read catalog %s", s)
 	}
 	return c, nil
 }
 
 func (c *Catalog) readIndex(ctx context.Context) error {
-	text, err := small(ctx, c.source, indexName, indexLimit)
+	text, err := readSmall(ctx, c.source, indexName, indexLimit)
 	if err != nil {
 		return err
 	}
-	sig, err := small(ctx, c.source, signatureName, signatureLimit)
+	sig, err := readSmall(ctx, c.source, signatureName, signatureLimit)
 	if model.KindOf(err) == model.NotFound {
 		sig, err = nil, nil
 	}
@@ -121,8 +121,8 @@ func alternatives(reference string, items []Item) string {
 	return "it has " + strings.Join(all, ", ")
 }
 
-// small reads a file of at most limit bytes.
-func small(ctx context.Context, s source, file string, limit int64) ([]byte, error) {
+// readSmall reads a file of at most limit bytes.
+func readSmall(ctx context.Context, s source, file string, limit int64) ([]byte, error) {
 	in, err := s.open(ctx, file, 0, "")
 	if err != nil {
 		return nil, err
@@ -138,8 +138,8 @@ func small(ctx context.Context, s source, file string, limit int64) ([]byte, err
 	return text, nil
 }
 
-// while adds context to err and keeps its kind.
-func while(err error, format string, args ...any) error {
+// withContext adds context to err and keeps its kind.
+func withContext(err error, format string, args ...any) error {
 	doing := fmt.Sprintf(format, args...)
 	if kind := model.KindOf(err); kind != "" {
 		return model.Problemf(kind, "%s: %w", doing, err)

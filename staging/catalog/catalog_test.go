@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-func TestANameMeansOneItem(t *testing.T) {
-	s := newStall(t)
+func TestFind_References(t *testing.T) {
+	s := newFixture(t)
 	c := s.open(s.dir)
 	for reference, want := range map[string]string{
 		"theseus":             "1.1.0",
@@ -33,32 +33,32 @@ func TestANameMeansOneItem(t *testing.T) {
 		"theseus@1.1.0": "a name is written", "catalog:theseus": "a name is written",
 	} {
 		_, err := c.Find(reference)
-		refusal(t, err, model.NotFound, s.dir, word)
+		wantProblem(t, err, model.NotFound, s.dir, word)
 	}
 }
 
-func TestTheIndexIsHeldToItsSignature(t *testing.T) {
-	nobody := staging.Trust{AllowUnsigned: true}
+func TestOpen_IndexSignature(t *testing.T) {
+	allowUnsigned := staging.Trust{AllowUnsigned: true}
 	for name, c := range map[string]struct {
-		spoil func(s *stall)
-		trust func(s *stall) staging.Trust // that of the stall if nil
-		word  string                       // of the refusal, "" if there is none
+		corrupt func(s *fixture)
+		trust   func(s *fixture) staging.Trust // nil for the fixture's
+		word    string                         // expected in the error; "" for success
 	}{
-		"in order":        {spoil: func(*stall) {}},
-		"not signed":      {spoil: unsign, word: "catalog.yaml is not signed"},
-		"another signed":  {spoil: func(s *stall) { s.key = newKey(s.T); s.sign(s.text(indexName)) }, word: "is not trusted here"},
-		"changed since":   {spoil: func(s *stall) { s.put(indexName, s.text(indexName)+"\n") }, word: "was changed after it was signed"},
-		"no signature":    {spoil: func(s *stall) { s.put(signatureName, "hello\n") }, word: "cannot be read"},
-		"a page for it":   {spoil: func(s *stall) { s.put(signatureName, "<html>") }, trust: func(*stall) staging.Trust { return nobody }, word: "cannot be read"},
-		"nobody, allowed": {spoil: unsign, trust: func(*stall) staging.Trust { return nobody }},
-		"stranger, allowed": {spoil: func(s *stall) { s.key = newKey(s.T); s.sign(s.text(indexName)) },
-			trust: func(*stall) staging.Trust { return nobody }},
-		"changed, unsigned allowed": {spoil: func(s *stall) { s.put(indexName, s.text(indexName)+"\n") },
-			trust: func(s *stall) staging.Trust { s.trust.AllowUnsigned = true; return s.trust }, word: "was changed after it was signed"},
+		"valid":                       {corrupt: func(*fixture) {}},
+		"not signed":                  {corrupt: unsign, word: "catalog.yaml is not signed"},
+		"untrusted signer":            {corrupt: func(s *fixture) { s.key = newKey(s.T); s.sign(s.text(indexName)) }, word: "is not trusted here"},
+		"changed after signing":       {corrupt: func(s *fixture) { s.put(indexName, s.text(indexName)+"\n") }, word: "was changed after it was signed"},
+		"malformed signature":         {corrupt: func(s *fixture) { s.put(signatureName, "hello\n") }, word: "cannot be read"},
+		"HTML instead of a signature": {corrupt: func(s *fixture) { s.put(signatureName, "<html>") }, trust: func(*fixture) staging.Trust { return allowUnsigned }, word: "cannot be read"},
+		"unsigned, allowed":           {corrupt: unsign, trust: func(*fixture) staging.Trust { return allowUnsigned }},
+		"untrusted signer, allowed": {corrupt: func(s *fixture) { s.key = newKey(s.T); s.sign(s.text(indexName)) },
+			trust: func(*fixture) staging.Trust { return allowUnsigned }},
+		"changed, unsigned allowed": {corrupt: func(s *fixture) { s.put(indexName, s.text(indexName)+"\n") },
+			trust: func(s *fixture) staging.Trust { s.trust.AllowUnsigned = true; return s.trust }, word: "was changed after it was signed"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newStall(t)
-			c.spoil(s)
+			s := newFixture(t)
+			c.corrupt(s)
 			trust := s.trust
 			if c.trust != nil {
 				trust = c.trust(s)
@@ -66,7 +66,7 @@ func TestTheIndexIsHeldToItsSignature(t *testing.T) {
 			s.both(func(t *testing.T, where string) {
 				in, err := Open(t.Context(), where, trust)
 				if c.word != "" {
-					refusal(t, err, model.Refused, "read catalog "+where, c.word)
+					wantProblem(t, err, model.Refused, "read catalog "+where, c.word)
 				} else if err != nil || len(in.Items()) != 3 {
 					t.Errorf("got %v, %v", in, err)
 				}
@@ -75,14 +75,14 @@ func TestTheIndexIsHeldToItsSignature(t *testing.T) {
 	}
 }
 
-func unsign(s *stall) { check(s.T, os.Remove(filepath.Join(s.dir, signatureName))) }
+func unsign(s *fixture) { check(s.T, os.Remove(filepath.Join(s.dir, signatureName))) }
 
-func TestWhereThereIsNoCatalogItSaysSo(t *testing.T) {
-	s := newStall(t)
+func TestOpen_BadLocation(t *testing.T) {
+	s := newFixture(t)
 	check(t, os.Remove(filepath.Join(s.dir, indexName)))
 	s.both(func(t *testing.T, where string) {
 		_, err := Open(t.Context(), where, s.trust)
-		refusal(t, err, model.NotFound, where, indexName)
+		wantProblem(t, err, model.NotFound, where, indexName)
 	})
 	for where, want := range map[string]struct {
 		kind model.Kind
@@ -97,12 +97,12 @@ func TestWhereThereIsNoCatalogItSaysSo(t *testing.T) {
 		"http://127.0.0.1:1/":        {model.Unavailable, "refused"},
 	} {
 		_, err := Open(t.Context(), where, s.trust)
-		refusal(t, err, want.kind, want.word)
+		wantProblem(t, err, want.kind, want.word)
 	}
 }
 
-func TestADirectoryGivesOutNothingButItsFiles(t *testing.T) {
-	s := newStall(t)
+func TestDirectory_OnlyRegularFiles(t *testing.T) {
+	s := newFixture(t)
 	outside := filepath.Join(t.TempDir(), indexName)
 	check(t, os.WriteFile(outside, []byte(s.text(indexName)), 0o644))
 	index := filepath.Join(s.dir, indexName)
@@ -111,33 +111,33 @@ func TestADirectoryGivesOutNothingButItsFiles(t *testing.T) {
 		kind model.Kind
 		word string
 	}{
-		"link that leads out": {func() error { return os.Symlink(outside, index) }, "", "escapes"},
-		"directory":           {func() error { return os.Mkdir(index, 0o755) }, model.Refused, "not a regular file"},
-		"named pipe":          {func() error { return syscall.Mkfifo(index, 0o644) }, model.Refused, "not a regular file"},
+		"symlink to outside": {func() error { return os.Symlink(outside, index) }, "", "escapes"},
+		"directory":          {func() error { return os.Mkdir(index, 0o755) }, model.Refused, "not a regular file"},
+		"named pipe":         {func() error { return syscall.Mkfifo(index, 0o644) }, model.Refused, "not a regular file"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			check(t, os.Remove(index))
 			check(t, c.make())
 			_, err := Open(t.Context(), s.dir, s.trust)
-			refusal(t, err, c.kind, c.word)
+			wantProblem(t, err, c.kind, c.word)
 		})
 	}
 }
 
-func TestAnAnswerMeansWhatItsStatusSays(t *testing.T) {
-	s := newStall(t)
+func TestWeb_StatusCodes(t *testing.T) {
+	s := newFixture(t)
 	for status, want := range map[int]model.Kind{
 		401: model.Unauthorized, 403: model.Forbidden, 404: model.NotFound, 410: model.NotFound,
 		206: model.Refused, 429: model.Unavailable, 500: model.Unavailable, 503: model.Unavailable, 204: model.Unavailable,
 	} {
 		where := s.serve(func(w http.ResponseWriter, _ *http.Request, _ http.Handler) { w.WriteHeader(status) })
 		_, err := Open(t.Context(), where, s.trust)
-		refusal(t, err, want, indexName)
+		wantProblem(t, err, want, indexName)
 	}
 }
 
-func TestALoginInTheAddressIsSentAndNotShown(t *testing.T) {
-	s := newStall(t)
+func TestWeb_CredentialsRedacted(t *testing.T) {
+	s := newFixture(t)
 	var logins []string
 	where := s.serve(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		user, password, _ := r.BasicAuth()
@@ -147,9 +147,9 @@ func TestALoginInTheAddressIsSentAndNotShown(t *testing.T) {
 	c := s.open("http://reader:secret@" + where[len("http://"):])
 	for _, login := range logins {
 		if login != "reader:secret" {
-			t.Errorf("asked as %q", login)
+			t.Errorf("got the credentials %q", login)
 		}
 	}
 	_, err := c.Find("nothing")
-	refusal(t, err, model.NotFound, "http://reader:xxxxx@")
+	wantProblem(t, err, model.NotFound, "http://reader:xxxxx@")
 }

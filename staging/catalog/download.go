@@ -23,20 +23,20 @@ const (
 // it. watch, if not nil, is called with the number of bytes received so far.
 func (c *Catalog) Download(ctx context.Context, item Item, path string, watch func(have int64)) (staging.Facts, error) {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
-		return staging.Facts{}, model.Problemf(model.Malformed, "download %s: %s is there and is no file: name a file", item.Reference(), path)
+		return staging.Facts{}, model.Problemf(model.Malformed, "download %s: %s exists and is not a regular file: name a file", item.Reference(), path)
 	}
 	p, err := openPartial(path, item)
 	if err != nil {
-		return staging.Facts{}, while(err, "download %s to %s", item.Reference(), path)
+		return staging.Facts{}, withContext(err, "download %s to %s", item.Reference(), path)
 	}
 	defer p.close()
 	p.watch = watch
 	facts, err := c.complete(ctx, item, p)
 	if err == nil {
-		err = p.become(path)
+		err = p.finish(path)
 	}
 	if err != nil {
-		return staging.Facts{}, while(err, "download %s from %s to %s", item.Reference(), c.source, path)
+		return staging.Facts{}, withContext(err, "download %s from %s to %s", item.Reference(), c.source, path)
 	}
 	return facts, nil
 }
@@ -55,11 +55,11 @@ func (c *Catalog) complete(ctx context.Context, item Item, p *partial) (staging.
 		return staging.Facts{}, err
 	}
 	if got := p.digest(); got != item.SHA256 {
-		return staging.Facts{}, p.condemn("%s has the sha256 %s, %s says %s: one of them was changed or damaged; ask the owner of the catalog", item.File, got, indexName, item.SHA256)
+		return staging.Facts{}, p.reject("%s has the sha256 %s, %s says %s: one of them was changed or damaged; ask the owner of the catalog", item.File, got, indexName, item.SHA256)
 	}
-	facts, err := c.judge(ctx, item, p.file)
+	facts, err := c.verifyItem(ctx, item, p.file)
 	if model.KindOf(err) != "" {
-		err = p.condemn("%w", err)
+		err = p.reject("%w", err)
 	}
 	return facts, err
 }
@@ -81,14 +81,14 @@ func (c *Catalog) fetch(ctx context.Context, item Item, p *partial) error {
 		if failed == tries {
 			return model.Problemf(model.Unavailable, "%w: %d of %d bytes were received; the same command resumes the download", err, p.have, item.Size)
 		}
-		if err := c.rest(ctx); err != nil {
+		if err := c.backOff(ctx); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (c *Catalog) rest(ctx context.Context) error {
+func (c *Catalog) backOff(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
@@ -105,7 +105,7 @@ func (c *Catalog) part(ctx context.Context, item Item, p *partial) error {
 	}
 	defer s.Close()
 	if s.size >= 0 && s.size != item.Size {
-		return p.condemn("%s is %d bytes long, %s says %d: one of them was changed or damaged; ask the owner of the catalog", item.File, s.size, indexName, item.Size)
+		return p.reject("%s is %d bytes long, %s says %d: one of them was changed or damaged; ask the owner of the catalog", item.File, s.size, indexName, item.Size)
 	}
 	if s.from != p.have || s.from == 0 {
 		if err := p.restart(s.tag); err != nil {
@@ -116,13 +116,13 @@ func (c *Catalog) part(ctx context.Context, item Item, p *partial) error {
 		return err
 	}
 	if p.have != item.Size {
-		return p.condemn("%s does not have the %d bytes that %s says: one of them was changed or damaged; ask the owner of the catalog", item.File, item.Size, indexName)
+		return p.reject("%s does not have the %d bytes that %s says: one of them was changed or damaged; ask the owner of the catalog", item.File, item.Size, indexName)
 	}
 	return nil
 }
 
-// judge verifies the package in f and compares it with its item.
-func (c *Catalog) judge(ctx context.Context, item Item, f *os.File) (staging.Facts, error) {
+// verifyItem verifies the package in f and compares it with its item.
+func (c *Catalog) verifyItem(ctx context.Context, item Item, f *os.File) (staging.Facts, error) {
 	facts, err := verify(ctx, f, item.Size, c.trust)
 	if err != nil {
 		return facts, err

@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-func TestADownloadIsThePackageAndNothingElse(t *testing.T) {
-	s := newStall(t)
+func TestDownload_Success(t *testing.T) {
+	s := newFixture(t)
 	s.both(func(t *testing.T, where string) {
 		c := s.open(where)
 		dir := t.TempDir()
@@ -28,7 +28,7 @@ func TestADownloadIsThePackageAndNothingElse(t *testing.T) {
 		}
 		got, err := os.ReadFile(target)
 		if err != nil || string(got) != s.text(item.File) {
-			t.Errorf("got %d other bytes, %v", len(got), err)
+			t.Errorf("wrong content of %d bytes, %v", len(got), err)
 		}
 		if info, err := os.Stat(target); err != nil || info.Mode().Perm() != 0o644 {
 			t.Errorf("mode %v, %v", info.Mode(), err)
@@ -39,29 +39,29 @@ func TestADownloadIsThePackageAndNothingElse(t *testing.T) {
 	})
 }
 
-func TestWhatDoesNotFitLeavesTheTargetAlone(t *testing.T) {
+func TestDownload_FailureKeepsTarget(t *testing.T) {
 	for name, c := range map[string]struct {
-		spoil func(s *stall)
-		kind  model.Kind
-		word  string
+		corrupt func(s *fixture)
+		kind    model.Kind
+		word    string
 	}{
-		"one byte changed": {func(s *stall) {
+		"one byte changed": {func(s *fixture) {
 			text := []byte(s.text("theseus-1.1.0.zip"))
 			text[len(text)/2] ^= 1
 			s.put("theseus-1.1.0.zip", string(text))
 		}, model.Refused, "has the sha256"},
-		"shorter":   {func(s *stall) { s.put("theseus-1.1.0.zip", "short") }, model.Refused, "is 5 bytes long"},
-		"longer":    {func(s *stall) { s.put("theseus-1.1.0.zip", s.text("theseus-1.1.0.zip")+"x") }, model.Refused, "bytes long"},
-		"not there": {func(s *stall) { check(s.T, os.Remove(filepath.Join(s.dir, "theseus-1.1.0.zip"))) }, model.NotFound, "theseus-1.1.0.zip"},
-		"another version inside": {func(s *stall) {
+		"shorter": {func(s *fixture) { s.put("theseus-1.1.0.zip", "short") }, model.Refused, "is 5 bytes long"},
+		"longer":  {func(s *fixture) { s.put("theseus-1.1.0.zip", s.text("theseus-1.1.0.zip")+"x") }, model.Refused, "bytes long"},
+		"missing": {func(s *fixture) { check(s.T, os.Remove(filepath.Join(s.dir, "theseus-1.1.0.zip"))) }, model.NotFound, "theseus-1.1.0.zip"},
+		"another version inside": {func(s *fixture) {
 			s.replace("version: 1.1.0", "version: 1.1.5")
 		}, model.Refused, "is of version 1.1.0, catalog.yaml says 1.1.5"},
-		"another platform inside": {func(s *stall) {
+		"another platform inside": {func(s *fixture) {
 			s.replace("[linux/amd64]", "[linux/arm64]")
 		}, model.Refused, "is for [linux/amd64], catalog.yaml says [linux/arm64]"},
-		"a package of nobody": {func(s *stall) { s.swap(nil) }, model.Refused, "it is not signed"},
-		"a stranger's":        {func(s *stall) { s.swap(newKey(s.T)) }, model.Refused, "not trusted here"},
-		"no package": {func(s *stall) {
+		"unsigned package": {func(s *fixture) { s.swap(nil) }, model.Refused, "it is not signed"},
+		"untrusted signer": {func(s *fixture) { s.swap(newKey(s.T)) }, model.Refused, "not trusted here"},
+		"not a package": {func(s *fixture) {
 			s.put("theseus-1.1.0.zip", "hello")
 			items, err := parseIndex([]byte(s.text(indexName)))
 			check(s.T, err)
@@ -72,15 +72,15 @@ func TestWhatDoesNotFitLeavesTheTargetAlone(t *testing.T) {
 		}, model.Refused, "archive"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newStall(t)
-			c.spoil(s)
+			s := newFixture(t)
+			c.corrupt(s)
 			s.both(func(t *testing.T, where string) {
 				in := s.open(where)
 				dir := t.TempDir()
 				target := filepath.Join(dir, "upgrade.zip")
 				check(t, os.WriteFile(target, []byte("an older one"), 0o600))
 				_, err := in.Download(t.Context(), in.Items()[1], target, nil)
-				refusal(t, err, c.kind, "from "+where, "to "+target, c.word)
+				wantProblem(t, err, c.kind, "from "+where, "to "+target, c.word)
 				if got, err := os.ReadFile(target); err != nil || string(got) != "an older one" {
 					t.Errorf("the target holds %d bytes, %v", len(got), err)
 				}
@@ -92,8 +92,8 @@ func TestWhatDoesNotFitLeavesTheTargetAlone(t *testing.T) {
 	}
 }
 
-// swap lets the index list 1.1.0 as signed by another key.
-func (s *stall) swap(key *staging.Key) {
+// swap replaces 1.1.0 with a package signed by key, and rebuilds the index.
+func (s *fixture) swap(key *staging.Key) {
 	s.pack("theseus-1.1.0.zip", "1.1.0", key)
 	trust := s.trust
 	trust.AllowUnsigned = true
@@ -101,12 +101,12 @@ func (s *stall) swap(key *staging.Key) {
 	check(s.T, err)
 }
 
-func TestATargetThatIsNoFileIsToldAtOnce(t *testing.T) {
-	s := newStall(t)
+func TestDownload_InvalidTarget(t *testing.T) {
+	s := newFixture(t)
 	c := s.open(s.dir)
 	dir := t.TempDir()
 	_, err := c.Download(t.Context(), s.find(c, "theseus"), dir, nil)
-	refusal(t, err, model.Malformed, "is no file")
+	wantProblem(t, err, model.Malformed, "is not a regular file")
 	_, err = c.Download(t.Context(), s.find(c, "theseus"), filepath.Join(dir, "gone", "x.zip"), nil)
 	if !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("got %v", err)

@@ -23,8 +23,8 @@ const (
 	itemsLimit     = 10_000
 )
 
-// index is the content of catalog.yaml. Releases up to protocol level 6 take every item for a package of
-// Theseus. They refuse an index with an unknown field, and so one in which any item has services.
+// index is the content of catalog.yaml. Releases up to protocol level 6 treat every item as a Theseus
+// package. They refuse unknown fields, so they refuse an index that lists services.
 type index struct {
 	Items []Item `yaml:"items"`
 }
@@ -45,8 +45,8 @@ func parseIndex(text []byte) ([]Item, error) {
 		return nil, model.Problemf(model.TooLarge, "%s: it has %d items, more than %d, the limit: split the catalog", indexName, len(i.Items), itemsLimit)
 	}
 	for n, it := range i.Items {
-		if why := it.wrong(); why != "" {
-			return nil, refused("item %d, %s", n+1, why)
+		if err := it.check(); err != nil {
+			return nil, refused("item %d, %v", n+1, err)
 		}
 	}
 	return sorted(i.Items)

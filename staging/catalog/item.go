@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"strings"
 	"unicode"
@@ -63,68 +64,68 @@ const (
 	digits = "0123456789"
 )
 
-// spelled reports whether text has 1 to limit characters, starts with one from first, and continues
+// matchesChars reports whether text has 1 to limit characters, starts with one from first, and continues
 // with ones from first or rest.
-func spelled(text string, limit int, first, rest string) bool {
+func matchesChars(text string, limit int, first, rest string) bool {
 	return text != "" && len(text) <= limit && strings.Contains(first, text[:1]) && strings.Trim(text, first+rest) == ""
 }
 
-// wrong returns the item's problem, or "".
-func (it Item) wrong() string {
+// check validates the item.
+func (it Item) check() error {
 	switch {
-	case !it.OfServices() && !spelled(it.Name, 64, lower, digits):
-		return fmt.Sprintf("name %q: expected lower-case letters and digits, a letter first", it.Name)
+	case !it.OfServices() && !matchesChars(it.Name, 64, lower, digits):
+		return fmt.Errorf("name %q: expected lower-case letters and digits, a letter first", it.Name)
 	case !it.OfServices() && !isVersion(it.Version):
-		return fmt.Sprintf("version %q: expected a semantic version such as 1.2.3, without v", it.Version)
-	case !spelled(it.Channel, 32, lower, digits):
-		return fmt.Sprintf("channel %q: expected a word such as %s", it.Channel, Stable)
+		return fmt.Errorf("version %q: expected a semantic version such as 1.2.3, without v", it.Version)
+	case !matchesChars(it.Channel, 32, lower, digits):
+		return fmt.Errorf("channel %q: expected a word such as %s", it.Channel, Stable)
 	case !isFile(it.File):
-		return fmt.Sprintf("file %q: expected a path below the catalog, of letters, digits, -, _, + and dots that do not come first", it.File)
+		return fmt.Errorf("file %q: expected a path below the catalog, of letters, digits, -, _, + and dots that do not come first", it.File)
 	case it.Size < 1 || it.Size > archivefile.DefaultLimits().Size:
-		return fmt.Sprintf("size %d: expected 1 to %d bytes", it.Size, archivefile.DefaultLimits().Size)
+		return fmt.Errorf("size %d: expected 1 to %d bytes", it.Size, archivefile.DefaultLimits().Size)
 	case len(it.SHA256) != 64 || strings.Trim(it.SHA256, digits+"abcdef") != "":
-		return fmt.Sprintf("sha256 %q: expected 64 hex digits in lower case", it.SHA256)
+		return fmt.Errorf("sha256 %q: expected 64 hex digits in lower case", it.SHA256)
 	case !isText(it.Description):
-		return "description: expected one line of at most 1000 bytes"
-	case it.OfServices() && len(it.Platforms) == 0: // scripts fit every platform
-		return it.wrongServices()
+		return errors.New("description: expected one line of at most 1000 bytes")
+	case it.OfServices() && len(it.Platforms) == 0: // scripts run on every platform
+		return it.checkServices()
 	case it.OfServices():
-		return cmp.Or(wrongPlatforms(it.Platforms), it.wrongServices())
+		return cmp.Or(checkPlatforms(it.Platforms), it.checkServices())
 	}
-	return cmp.Or(wrongPlatforms(it.Platforms), it.Reachable.wrong())
+	return cmp.Or(checkPlatforms(it.Platforms), it.Reachable.check())
 }
 
-func (r *Reachable) wrong() string {
+func (r *Reachable) check() error {
 	if r == nil {
-		return ""
+		return nil
 	}
 	if r.From != "" && !isVersion(r.From) {
-		return fmt.Sprintf("reachable: from %q: expected a semantic version such as 1.2.3, without v", r.From)
+		return fmt.Errorf("reachable: from %q: expected a semantic version such as 1.2.3, without v", r.From)
 	}
 	for _, line := range r.Skips {
 		if strings.Count(line, ".") != 1 || !isVersion(line+".0") {
-			return fmt.Sprintf("reachable: skips %q: expected a release line such as 3.3", line)
+			return fmt.Errorf("reachable: skips %q: expected a release line such as 3.3", line)
 		}
 	}
-	return ""
+	return nil
 }
 
-func wrongPlatforms(all []string) string {
+func checkPlatforms(all []string) error {
 	if len(all) == 0 {
-		return "platforms: expected at least one, such as [linux/amd64]"
+		return errors.New("platforms: expected at least one, such as [linux/amd64]")
 	}
 	seen := map[string]bool{}
 	for _, platform := range all {
 		os, arch, _ := strings.Cut(platform, "/")
-		if !spelled(os, 20, lower+digits, "") || !spelled(arch, 20, lower+digits, "") {
-			return fmt.Sprintf("platforms: %q is not of the form os/arch, such as linux/amd64", platform)
+		if !matchesChars(os, 20, lower+digits, "") || !matchesChars(arch, 20, lower+digits, "") {
+			return fmt.Errorf("platforms: %q is not of the form os/arch, such as linux/amd64", platform)
 		}
 		if seen[platform] {
-			return fmt.Sprintf("platforms: %q is there twice", platform)
+			return fmt.Errorf("platforms: %q is there twice", platform)
 		}
 		seen[platform] = true
 	}
-	return ""
+	return nil
 }
 
 func isVersion(text string) bool {
@@ -135,7 +136,7 @@ func isVersion(text string) bool {
 // isFile accepts only names that are portable across file systems and URLs.
 func isFile(text string) bool {
 	for part := range strings.SplitSeq(text, "/") {
-		if !spelled(part, 128, lower+upper+digits, "-_+.") {
+		if !matchesChars(part, 128, lower+upper+digits, "-_+.") {
 			return false
 		}
 	}

@@ -43,7 +43,7 @@ func openPartial(path string, item Item) (*partial, error) {
 		f.Close()
 		return nil, err
 	}
-	if err := p.takeOver(); err != nil {
+	if err := p.resume(); err != nil {
 		p.close()
 		return nil, err
 	}
@@ -64,8 +64,8 @@ func (p *partial) lock() error {
 	return nil
 }
 
-// takeOver hashes the data of an earlier download, if that was of the same item.
-func (p *partial) takeOver() error {
+// resume hashes the data of an earlier download, if that was of the same item.
+func (p *partial) resume() error {
 	note, err := os.ReadFile(p.note())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -111,8 +111,8 @@ func (p *partial) digest() string { return hex.EncodeToString(p.sum.Sum(nil)) }
 
 func (p *partial) note() string { return p.path + ".of" }
 
-// become moves the finished download to path.
-func (p *partial) become(path string) error {
+// finish moves the finished download to path.
+func (p *partial) finish(path string) error {
 	if err := errors.Join(p.file.Chmod(0o644), p.file.Sync()); err != nil {
 		return err
 	}
@@ -122,8 +122,8 @@ func (p *partial) become(path string) error {
 	return durable.Remove(p.note())
 }
 
-// condemn refuses the data and marks it for deletion.
-func (p *partial) condemn(format string, args ...any) error {
+// reject refuses the data and marks it for deletion.
+func (p *partial) reject(format string, args ...any) error {
 	p.bad = true
 	return model.Problemf(model.Refused, format, args...)
 }

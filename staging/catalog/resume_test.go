@@ -18,18 +18,17 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// line cuts the answers for packages short, and writes down what was asked and how
-// many bytes went out.
-type line struct {
+// flakyLink truncates package responses, and records the requests and the bytes sent.
+type flakyLink struct {
 	mu    sync.Mutex
-	cuts  []int // bytes after which the next answers are cut; those later are not
+	cuts  []int // byte counts at which to cut the next responses
 	asked []string
 	sent  int
-	tag   string // ETag of the answers, if any
-	whole bool   // Range is not understood
+	tag   string // the responses' ETag, if any
+	whole bool   // ignore Range headers
 }
 
-func (l *line) handle(w http.ResponseWriter, r *http.Request, next http.Handler) {
+func (l *flakyLink) handle(w http.ResponseWriter, r *http.Request, next http.Handler) {
 	if !strings.HasSuffix(r.URL.Path, ".zip") {
 		next.ServeHTTP(w, r)
 		return
@@ -54,8 +53,8 @@ func (l *line) handle(w http.ResponseWriter, r *http.Request, next http.Handler)
 	}
 }
 
-// locked runs do when no answer is under way.
-func (l *line) locked(do func()) {
+// locked runs do while no response is in progress.
+func (l *flakyLink) locked(do func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	do()
@@ -77,11 +76,11 @@ func (c *cutter) Write(b []byte) (int, error) {
 	return n, err
 }
 
-func TestACutDownloadGoesOnByItself(t *testing.T) {
-	for name, tag := range map[string]string{"by its tag": `"one"`, "by the time of its change": "", "by a tag too weak": `W/"one"`} {
+func TestDownload_RetriesAfterCut(t *testing.T) {
+	for name, tag := range map[string]string{"strong ETag": `"one"`, "Last-Modified": "", "weak ETag": `W/"one"`} {
 		t.Run(name, func(t *testing.T) {
-			s := newStall(t)
-			l := &line{cuts: slices.Repeat([]int{100_000}, tries+2), tag: tag} // more than tries, but each after some bytes
+			s := newFixture(t)
+			l := &flakyLink{cuts: slices.Repeat([]int{100_000}, tries+2), tag: tag} // more cuts than tries, but each after some progress
 			c := s.open(s.serve(l.handle))
 			item := s.find(c, "theseus")
 			target := filepath.Join(t.TempDir(), "upgrade.zip")
@@ -112,24 +111,24 @@ func ifRange(tag string, info os.FileInfo) string {
 	return tag
 }
 
-func TestABrokenDownloadIsGoneOnWithNextTime(t *testing.T) {
+func TestDownload_ResumesNextTime(t *testing.T) {
 	for name, c := range map[string]struct {
-		between func(s *stall, l *line, part string)
-		anew    bool // all bytes are sent again
+		between  func(s *fixture, l *flakyLink, part string)
+		restarts bool // the whole file is sent again
 	}{
-		"all as it was":       {func(*stall, *line, string) {}, false},
-		"another tag":         {func(_ *stall, l *line, _ string) { l.tag = `"two"` }, true},
-		"no ranges":           {func(_ *stall, l *line, _ string) { l.whole = true }, true},
-		"no note":             {func(s *stall, _ *line, part string) { check(s.T, os.Remove(part+".of")) }, true},
-		"note of another one": {func(s *stall, _ *line, part string) { write(s.T, part+".of", "abcd\n\n") }, true},
-		"more than there is":  {func(s *stall, _ *line, part string) { write(s.T, part, strings.Repeat("x", 2<<20)) }, true},
+		"unchanged":             {func(*fixture, *flakyLink, string) {}, false},
+		"changed ETag":          {func(_ *fixture, l *flakyLink, _ string) { l.tag = `"two"` }, true},
+		"no ranges":             {func(_ *fixture, l *flakyLink, _ string) { l.whole = true }, true},
+		"no note":               {func(s *fixture, _ *flakyLink, part string) { check(s.T, os.Remove(part+".of")) }, true},
+		"note for another item": {func(s *fixture, _ *flakyLink, part string) { write(s.T, part+".of", "abcd\n\n") }, true},
+		"partial file too long": {func(s *fixture, _ *flakyLink, part string) { write(s.T, part, strings.Repeat("x", 2<<20)) }, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newStall(t)
-			l := &line{cuts: []int{300_000, 0, 0, 0}, tag: `"one"`}
+			s := newFixture(t)
+			l := &flakyLink{cuts: []int{300_000, 0, 0, 0}, tag: `"one"`}
 			where := s.serve(l.handle)
 			dir := t.TempDir()
-			item := s.breakOff(where, dir)
+			item := s.failPartway(where, dir)
 			l.locked(func() {
 				l.sent = 0
 				c.between(s, l, filepath.Join(dir, ".u.zip.part"))
@@ -137,7 +136,7 @@ func TestABrokenDownloadIsGoneOnWithNextTime(t *testing.T) {
 			_, err := s.open(where).Download(t.Context(), item, filepath.Join(dir, "u.zip"), nil)
 			check(t, err)
 			want := int(item.Size)
-			if !c.anew {
+			if !c.restarts {
 				want -= 300_000
 			}
 			l.locked(func() {
@@ -152,13 +151,13 @@ func TestABrokenDownloadIsGoneOnWithNextTime(t *testing.T) {
 	}
 }
 
-// breakOff downloads to u.zip in dir as far as 300,000 bytes.
-func (s *stall) breakOff(where, dir string) Item {
+// failPartway runs a download to u.zip in dir that fails after 300,000 bytes.
+func (s *fixture) failPartway(where, dir string) Item {
 	s.Helper()
 	c := s.open(where)
 	item := s.find(c, "theseus")
 	_, err := c.Download(s.Context(), item, filepath.Join(dir, "u.zip"), nil)
-	refusal(s.T, err, model.Unavailable, fmt.Sprintf("300000 of %d bytes were received; the same command resumes", item.Size))
+	wantProblem(s.T, err, model.Unavailable, fmt.Sprintf("300000 of %d bytes were received; the same command resumes", item.Size))
 	if diff := cmp.Diff([]string{".u.zip.part", ".u.zip.part.of"}, names(s.T, dir)); diff != "" {
 		s.Fatalf("files (-want +got):\n%s", diff)
 	}
@@ -170,12 +169,12 @@ func write(t *testing.T, path, text string) {
 	check(t, os.WriteFile(path, []byte(text), 0o600))
 }
 
-func TestWhatWasDamagedSinceIsFetchedAnew(t *testing.T) {
-	s := newStall(t)
-	l := &line{cuts: []int{300_000, 0, 0, 0}, tag: `"one"`}
+func TestDownload_DamagedPartialFile(t *testing.T) {
+	s := newFixture(t)
+	l := &flakyLink{cuts: []int{300_000, 0, 0, 0}, tag: `"one"`}
 	where := s.serve(l.handle)
 	dir := t.TempDir()
-	item := s.breakOff(where, dir)
+	item := s.failPartway(where, dir)
 	part := filepath.Join(dir, ".u.zip.part")
 	text, err := os.ReadFile(part)
 	check(t, err)
@@ -183,7 +182,7 @@ func TestWhatWasDamagedSinceIsFetchedAnew(t *testing.T) {
 	_, err = s.open(where).Download(t.Context(), item, filepath.Join(dir, "u.zip"), nil)
 	check(t, err)
 	if got := s.text(item.File); got == "" || got != read(t, filepath.Join(dir, "u.zip")) {
-		t.Errorf("another file than that of the catalog came")
+		t.Errorf("the download differs from the catalog's file")
 	}
 }
 
@@ -194,21 +193,21 @@ func read(t *testing.T, path string) string {
 	return string(text)
 }
 
-func TestADownloadOfAnotherItemToTheSamePlaceBeginsAnew(t *testing.T) {
-	s := newStall(t)
-	where := s.serve((&line{cuts: []int{300_000, 0, 0, 0}}).handle)
+func TestDownload_OtherItemSamePath(t *testing.T) {
+	s := newFixture(t)
+	where := s.serve((&flakyLink{cuts: []int{300_000, 0, 0, 0}}).handle)
 	dir := t.TempDir()
-	s.breakOff(where, dir)
+	s.failPartway(where, dir)
 	c := s.open(where)
 	_, err := c.Download(t.Context(), s.find(c, "theseus-1.0.0"), filepath.Join(dir, "u.zip"), nil)
 	check(t, err)
 	if read(t, filepath.Join(dir, "u.zip")) != s.text("theseus-1.0.0.zip") {
-		t.Error("the two were mixed")
+		t.Error("the download mixes two packages")
 	}
 }
 
-func TestOneDownloadToAPlaceAtATime(t *testing.T) {
-	s := newStall(t)
+func TestDownload_ConcurrentSamePath(t *testing.T) {
+	s := newFixture(t)
 	c := s.open(s.dir)
 	item := s.find(c, "theseus")
 	target := filepath.Join(t.TempDir(), "u.zip")
@@ -219,30 +218,30 @@ func TestOneDownloadToAPlaceAtATime(t *testing.T) {
 		}
 	})
 	check(t, err)
-	refusal(t, second, model.Conflict, "another download to the same file is in progress")
+	wantProblem(t, second, model.Conflict, "another download to the same file is in progress")
 	check(t, os.Remove(target))
 	_, err = c.Download(t.Context(), item, target, nil)
 	check(t, err)
 }
 
-// Who opened the file before it got its name must not write to what it is now.
-func TestWhoComesLateDoesNotWriteToWhatHasItsName(t *testing.T) {
+// A download that opened the partial file before it was renamed must not write to the finished file.
+func TestPartial_LockAfterRename(t *testing.T) {
 	target := filepath.Join(t.TempDir(), "u.zip")
 	p, err := openPartial(target, Item{SHA256: sha})
 	check(t, err)
 	f, err := os.OpenFile(p.path, os.O_RDWR, 0)
 	check(t, err)
 	defer f.Close()
-	check(t, p.become(target))
+	check(t, p.finish(target))
 	p.close()
 	late := partial{path: p.path, file: f}
-	refusal(t, late.lock(), model.Conflict, "another download")
-	write(t, p.path, "") // a third one begins
-	refusal(t, late.lock(), model.Conflict, "another download")
+	wantProblem(t, late.lock(), model.Conflict, "another download")
+	write(t, p.path, "") // a third download starts
+	wantProblem(t, late.lock(), model.Conflict, "another download")
 }
 
-func TestAnInterruptedDownloadIsKept(t *testing.T) {
-	s := newStall(t)
+func TestDownload_CancelKeepsPartial(t *testing.T) {
+	s := newFixture(t)
 	s.both(func(t *testing.T, where string) {
 		c := s.open(where)
 		dir := t.TempDir()

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -9,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-// Service repeats what planning needs of one service in a package.
+// Service holds the fields of a package's service that planning needs.
 type Service struct {
 	Name     string             `yaml:"name" json:"name"`
 	Version  string             `yaml:"version" json:"version"`
@@ -31,18 +32,18 @@ func services(f staging.Facts) (all []Service) {
 	return all
 }
 
-// wrongServices returns the problem with the name, versions or rules of a service package, or "".
-func (it Item) wrongServices() string {
+// checkServices validates the name, versions and rules of a service package.
+func (it Item) checkServices() error {
 	if it.Reachable != nil {
-		return "reachable: only a package of Theseus has it; a service has from"
+		return errors.New("reachable: only a package of Theseus has it; a service has from")
 	}
 	for _, s := range append([]Service{{Name: it.Name, Version: it.Version}}, it.Services...) {
 		if err := manifest.CheckRelease(s.Name, s.Version); err != nil {
-			return err.Error()
+			return err
 		}
 		if s.From != "" && manifest.CheckFrom(s.From) != nil {
-			return fmt.Sprintf("from %q: expected versions such as \">= 3.3, < 3.5\"", s.From)
+			return fmt.Errorf("from %q: expected versions such as \">= 3.3, < 3.5\"", s.From)
 		}
 	}
-	return ""
+	return nil
 }

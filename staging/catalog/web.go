@@ -41,13 +41,13 @@ func redact(address string) string {
 // newClient returns a client with timeouts for everything but the body; see web.idle. Compression
 // is off, because it would change sizes and offsets.
 func newClient(scheme string) *http.Client {
-	const patience = 30 * time.Second
+	const timeout = 30 * time.Second
 	t := &http.Transport{
 		Proxy:                 http.ProxyFromEnvironment,
-		DialContext:           (&net.Dialer{Timeout: patience}).DialContext,
-		TLSHandshakeTimeout:   patience,
-		ResponseHeaderTimeout: patience,
-		IdleConnTimeout:       patience,
+		DialContext:           (&net.Dialer{Timeout: timeout}).DialContext,
+		TLSHandshakeTimeout:   timeout,
+		ResponseHeaderTimeout: timeout,
+		IdleConnTimeout:       timeout,
 		ForceAttemptHTTP2:     true,
 		DisableCompression:    true,
 	}
@@ -70,15 +70,15 @@ func (w *web) open(ctx context.Context, file string, from int64, tag string) (*s
 	a, err := w.get(call, file, from, tag)
 	if err != nil {
 		cancel(nil)
-		return nil, broken(ctx, file, err)
+		return nil, connectionError(ctx, file, err)
 	}
-	s, err := answered(file, from, a)
+	s, err := streamFrom(file, from, a)
 	if err != nil {
 		a.Body.Close()
 		cancel(nil)
 		return nil, err
 	}
-	s.ReadCloser = newPatient(ctx, call, cancel, a.Body, file, w.idle)
+	s.ReadCloser = newIdleReader(ctx, call, cancel, a.Body, file, w.idle)
 	return s, nil
 }
 
@@ -96,8 +96,8 @@ func (w *web) get(ctx context.Context, file string, from int64, tag string) (*ht
 	return w.client.Do(r)
 }
 
-// answered interprets the response to a request for file at offset from.
-func answered(file string, from int64, a *http.Response) (*stream, error) {
+// streamFrom interprets the response to a request for file at offset from.
+func streamFrom(file string, from int64, a *http.Response) (*stream, error) {
 	switch a.StatusCode {
 	case http.StatusOK:
 		return &stream{size: a.ContentLength, tag: tagOf(a)}, nil
@@ -105,7 +105,7 @@ func answered(file string, from int64, a *http.Response) (*stream, error) {
 		if size, fits := parseRange(a.Header.Get("Content-Range"), from); fits {
 			return &stream{from: from, size: size, tag: tagOf(a)}, nil
 		}
-		return nil, problem(model.Refused, file, a, "it answers with another range than requested (Content-Range %q)", a.Header.Get("Content-Range"))
+		return nil, problem(model.Refused, file, a, "the server returned the wrong range (Content-Range %q)", a.Header.Get("Content-Range"))
 	case http.StatusRequestedRangeNotSatisfiable:
 		return nil, problem(model.Refused, file, a, "it is shorter than %s says", indexName)
 	case http.StatusNotFound, http.StatusGone:
@@ -141,8 +141,8 @@ func tagOf(a *http.Response) string {
 	return a.Header.Get("Last-Modified")
 }
 
-// broken reports a connection error as Unavailable, unless ctx is done or err is already a Problem.
-func broken(ctx context.Context, file string, err error) error {
+// connectionError reports a connection error as Unavailable, unless ctx is done or err is already a Problem.
+func connectionError(ctx context.Context, file string, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}

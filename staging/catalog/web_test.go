@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestWhoSendsUsOnMayNotChangeTheScheme(t *testing.T) {
-	s := newStall(t)
+func TestRedirect_KeepsScheme(t *testing.T) {
+	s := newFixture(t)
 	files := http.FileServer(http.Dir(s.dir))
 	plain := httptest.NewServer(files)
 	defer plain.Close()
@@ -31,17 +31,17 @@ func TestWhoSendsUsOnMayNotChangeTheScheme(t *testing.T) {
 		"http to https":  {httptest.NewServer(to(safe.URL)), "from http to " + safe.URL},
 		"https to https": {httptest.NewTLSServer(to(safe.URL)), ""},
 		"https to http":  {httptest.NewTLSServer(to(plain.URL)), "from https to " + plain.URL},
-		"elsewhere":      {httptest.NewServer(to("ftp://127.0.0.1")), "from http to ftp://"},
-		"for ever":       {httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, r.URL.Path, http.StatusFound) })), "more than 10 times"},
+		"http to ftp":    {httptest.NewServer(to("ftp://127.0.0.1")), "from http to ftp://"},
+		"loop":           {httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, r.URL.Path, http.StatusFound) })), "more than 10 times"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			defer c.server.Close()
 			w, err := newWeb(c.server.URL)
 			check(t, err)
-			w.client.Transport = safe.Client().Transport // it trusts the servers of this test
-			text, err := small(t.Context(), w, indexName, indexLimit)
+			w.client.Transport = safe.Client().Transport // trusts the test servers
+			text, err := readSmall(t.Context(), w, indexName, indexLimit)
 			if c.word != "" {
-				refusal(t, err, model.Refused, c.word)
+				wantProblem(t, err, model.Refused, c.word)
 			} else if err != nil || string(text) != s.text(indexName) {
 				t.Errorf("got %q, %v", text, err)
 			}
@@ -49,17 +49,17 @@ func TestWhoSendsUsOnMayNotChangeTheScheme(t *testing.T) {
 	}
 }
 
-func TestACertificateThatNobodyVouchesForIsToldWithAWayOut(t *testing.T) {
+func TestWeb_UnknownCANamesRemedy(t *testing.T) {
 	server := httptest.NewUnstartedServer(http.NotFoundHandler())
 	server.Config.ErrorLog = quiet()
 	server.StartTLS()
 	defer server.Close()
 	_, err := Open(t.Context(), server.URL, trustIn(t, newKey(t)))
-	refusal(t, err, model.Unavailable, "unknown authority", "SSL_CERT_FILE")
+	wantProblem(t, err, model.Unavailable, "unknown authority", "SSL_CERT_FILE")
 }
 
-func TestAServerThatStandsStillIsGivenUp(t *testing.T) {
-	s := newStall(t)
+func TestWeb_IdleTimeout(t *testing.T) {
+	s := newFixture(t)
 	release := make(chan struct{})
 	defer close(release)
 	where := s.serve(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
@@ -74,10 +74,10 @@ func TestAServerThatStandsStillIsGivenUp(t *testing.T) {
 	c := s.open(where)
 	c.source.(*web).idle = time.Millisecond
 	_, err := c.Download(t.Context(), s.find(c, "theseus"), filepath.Join(t.TempDir(), "u.zip"), nil)
-	refusal(t, err, model.Unavailable, "no data for 1ms")
+	wantProblem(t, err, model.Unavailable, "no data for 1ms")
 }
 
-func TestAnAnswerOfAnotherPartIsRefused(t *testing.T) {
+func TestParseRange_WrongRange(t *testing.T) {
 	for text, want := range map[string]bool{
 		"bytes 5-9/10": true, "bytes 4-9/10": false, "bytes 5-8/10": false, "bytes 5-9/*": false,
 		"bytes */10": false, "bytes 5-9": false, "": false, "5-9/10": true, "bytes -5-9/10": false,
@@ -88,9 +88,9 @@ func TestAnAnswerOfAnotherPartIsRefused(t *testing.T) {
 	}
 }
 
-// An address without a length is read all the same, and held to the index.
-func TestAServerThatSaysNoLengthIsHeldToTheIndex(t *testing.T) {
-	s := newStall(t)
+// A response without Content-Length is accepted, and its size is checked against the index.
+func TestWeb_NoContentLength(t *testing.T) {
+	s := newFixture(t)
 	item := s.find(s.open(s.dir), "theseus")
 	for name, c := range map[string]struct{ text, word string }{
 		"all":     {s.text(item.File), ""},
@@ -112,7 +112,7 @@ func TestAServerThatSaysNoLengthIsHeldToTheIndex(t *testing.T) {
 				check(t, err)
 				return
 			}
-			refusal(t, err, model.Refused, c.word)
+			wantProblem(t, err, model.Refused, c.word)
 			if left := names(t, dir); len(left) > 0 {
 				t.Errorf("left behind: %v", left)
 			}

@@ -31,7 +31,7 @@ func Follow(own staging.Trust, lists []model.KeyList) Chain {
 	return c
 }
 
-// Next returns the chain extended by one list, or why the list does not continue it. One of own's
+// Next returns the chain extended by one list, or an error if the list does not continue it. One of own's
 // keys must sign the first list.
 func (c Chain) Next(own staging.Trust, signed model.KeyList) (Chain, error) {
 	l, err := Parse(signed.List)

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-// keys are pairs by the names that lists call them.
+// keys creates and caches key pairs by name.
 type keys struct {
 	*testing.T
 	made map[string]staging.Key
@@ -33,7 +33,7 @@ func (k keys) of(name string) staging.Key {
 	return key
 }
 
-// trusting is the trust of a member whose machine has these keys.
+// trusting returns the Trust of a member whose host has the named keys.
 func (k keys) trusting(names ...string) staging.Trust {
 	var own []string
 	for _, name := range names {
@@ -53,7 +53,7 @@ func (k keys) named(names string) (all []model.TrustedKey) {
 	return all
 }
 
-// after is a list of keys after another one, signed by some.
+// after returns the signed list that follows before.
 func (k keys) after(before model.KeyList, threshold int, names, revoked, signers string) model.KeyList {
 	k.Helper()
 	l := List{Number: 1}
@@ -79,7 +79,7 @@ func (k keys) sign(text, signers string) model.KeyList {
 	return signed
 }
 
-// current are the names of the keys that a member trusts by the lists on record.
+// current returns the names of the keys that a member trusts, given the recorded lists.
 func current(own staging.Trust, lists ...model.KeyList) string {
 	var names []string
 	for _, k := range Follow(own, lists).Last.Keys {
@@ -90,7 +90,7 @@ func current(own staging.Trust, lists ...model.KeyList) string {
 
 func newKeys(t *testing.T) keys { return keys{t, map[string]staging.Key{}} }
 
-func TestAListIsSignedByTheKeysOfTheOneBeforeIt(t *testing.T) {
+func TestFollow_NeedsPreviousKeys(t *testing.T) {
 	k := newKeys(t)
 	own := k.trusting("root")
 	one := k.after(model.KeyList{}, 1, "a b", "", "root")
@@ -104,14 +104,14 @@ func TestAListIsSignedByTheKeysOfTheOneBeforeIt(t *testing.T) {
 		{"none", nil, ""},
 		{"the first", []model.KeyList{one}, "a b"},
 		{"all", []model.KeyList{one, two, three}, "c"},
-		{"the first by nobody", []model.KeyList{k.sign(one.List, "")}, ""},
-		{"the first by one of its own", []model.KeyList{k.sign(one.List, "a")}, ""},
-		{"the next by the first key", []model.KeyList{one, k.sign(two.List, "root")}, "a b"},
-		{"too few", []model.KeyList{one, two, k.sign(three.List, "a")}, "a b c"},
-		{"one twice", []model.KeyList{one, two, k.sign(three.List, "a a")}, "a b c"},
-		{"one left out", []model.KeyList{one, three}, "a b"},
-		{"an old one again", []model.KeyList{one, two, three, two, one}, "c"},
-		{"what is no list in between", []model.KeyList{one, {List: "{}"}, {}, two}, "a b c"},
+		{"first list unsigned", []model.KeyList{k.sign(one.List, "")}, ""},
+		{"first list self-signed", []model.KeyList{k.sign(one.List, "a")}, ""},
+		{"second list signed by the host key", []model.KeyList{one, k.sign(two.List, "root")}, "a b"},
+		{"too few signatures", []model.KeyList{one, two, k.sign(three.List, "a")}, "a b c"},
+		{"one key signs twice", []model.KeyList{one, two, k.sign(three.List, "a a")}, "a b c"},
+		{"a list is missing", []model.KeyList{one, three}, "a b"},
+		{"old lists replayed", []model.KeyList{one, two, three, two, one}, "c"},
+		{"invalid lists in between", []model.KeyList{one, {List: "{}"}, {}, two}, "a b c"},
 		{"changed after it was signed", []model.KeyList{{List: strings.Replace(one.List, `"a"`, `"x"`, 1), Signatures: one.Signatures}}, ""},
 	} {
 		if got := current(own, row.lists...); got != row.want {
@@ -120,14 +120,14 @@ func TestAListIsSignedByTheKeysOfTheOneBeforeIt(t *testing.T) {
 	}
 }
 
-func TestAKeyThatWasRevokedStaysSo(t *testing.T) {
+func TestRevoked_StaysRevoked(t *testing.T) {
 	k := newKeys(t)
 	own := k.trusting("root")
 	one := k.after(model.KeyList{}, 1, "a b", "", "root")
 	two := k.after(one, 1, "b", "a", "b")
 	for _, again := range []model.KeyList{k.after(two, 1, "a b", "", "b"), k.after(two, 1, "b", "", "b")} {
 		if got := current(own, one, two, again); got != "b" {
-			t.Errorf("it is back: %q", got)
+			t.Errorf("the revoked key is trusted again: %q", got)
 		}
 		_, err := Follow(own, []model.KeyList{one, two}).Next(own, again)
 		if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "does not say that a is revoked") {
@@ -139,13 +139,13 @@ func TestAKeyThatWasRevokedStaysSo(t *testing.T) {
 	}
 }
 
-func TestAKeyThatWasRevokedDoesNotComeBackUnderAnotherID(t *testing.T) {
+func TestRevoked_SameKeyOtherID(t *testing.T) {
 	k := newKeys(t)
 	raw, err := base64.StdEncoding.DecodeString(k.of("a").Public())
 	if err != nil {
 		t.Fatal(err)
 	}
-	raw[2] ^= 1 // of the id
+	raw[2] ^= 1 // a byte of the key ID
 	again := model.TrustedKey{Name: "c", Key: base64.StdEncoding.EncodeToString(raw)}
 	for _, l := range []List{
 		{Number: 1, Threshold: 1, Keys: append(k.named("b"), again), Revoked: k.named("a")},
@@ -157,9 +157,8 @@ func TestAKeyThatWasRevokedDoesNotComeBackUnderAnotherID(t *testing.T) {
 	}
 }
 
-// Whoever has stolen the first key of a chain, or another one that machines still have,
-// cannot begin a chain with it while the first one counts.
-func TestAChainThatBeganIsNotBegunAgain(t *testing.T) {
+// A stolen host key cannot start a new chain while the first chain is valid.
+func TestFollow_FirstChainWins(t *testing.T) {
 	k := newKeys(t)
 	first := k.after(model.KeyList{}, 1, "a", "", "root")
 	lists := []model.KeyList{first, k.after(first, 1, "b", "a root", "a"),
@@ -169,8 +168,8 @@ func TestAChainThatBeganIsNotBegunAgain(t *testing.T) {
 	}
 }
 
-// All keys are lost: root gives the machines another one, and a new chain begins there.
-func TestANewChainBeginsWhereTheMachinesHaveAnotherKey(t *testing.T) {
+// After all keys are lost, root installs a new key on the hosts, and a new chain starts from it.
+func TestFollow_NewHostKey(t *testing.T) {
 	k := newKeys(t)
 	lost := k.after(model.KeyList{}, 1, "a", "", "root")
 	fresh := k.after(model.KeyList{}, 1, "b", "", "new")
@@ -181,14 +180,14 @@ func TestANewChainBeginsWhereTheMachinesHaveAnotherKey(t *testing.T) {
 		}
 	}
 	if got := current(k.trusting("root", "new"), lists...); got != "a" {
-		t.Errorf("with the old key still there it trusts %q", got)
+		t.Errorf("with the old host key still present, the member trusts %q", got)
 	}
 }
 
-func TestAListThatCannotBeUsedIsRefused(t *testing.T) {
+func TestList_Invalid(t *testing.T) {
 	k := newKeys(t)
 	good := func() List { return List{Number: 1, Threshold: 1, Keys: k.named("a b")} }
-	for want, spoil := range map[string]func(*List){
+	for want, corrupt := range map[string]func(*List){
 		"number 0":      func(l *List) { l.Number = 0 },
 		"number 2":      func(l *List) { l.Number = 2 },
 		"0 keys":        func(l *List) { l.Keys = nil },
@@ -202,7 +201,7 @@ func TestAListThatCannotBeUsedIsRefused(t *testing.T) {
 		`"x" is not`:    func(l *List) { l.Revoked = []model.TrustedKey{{Name: "c", Key: "x"}} },
 	} {
 		l := good()
-		spoil(&l)
+		corrupt(&l)
 		if _, err := l.Text(); model.KindOf(err) != model.Malformed || !strings.Contains(err.Error(), want) {
 			t.Errorf("want %q, got %v", want, err)
 		}

@@ -23,9 +23,9 @@ type List struct {
 }
 
 const (
-	textLimit = 64 << 10 // bytes of a list
-	keysLimit = 32       // keys; as many signatures fit into a package
-	goneLimit = 256      // revoked keys
+	textLimit    = 64 << 10 // bytes of a list
+	keysLimit    = 32       // keys; this many signatures fit into a package
+	revokedLimit = 256      // revoked keys
 )
 
 var keyName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9._@-]{0,63}$`) })
@@ -67,8 +67,8 @@ func (l List) check() error {
 	switch {
 	case l.Number < 1 || (l.Number == 1) != (l.After == ""):
 		return refuse("number %d, after %q: the first has the number 1, and each other one names the one before it", l.Number, l.After)
-	case len(l.Keys) == 0 || len(l.Keys) > keysLimit || len(l.Revoked) > goneLimit:
-		return refuse("it has %d keys and %d that are revoked: expected 1 to %d, and %d at most", len(l.Keys), len(l.Revoked), keysLimit, goneLimit)
+	case len(l.Keys) == 0 || len(l.Keys) > keysLimit || len(l.Revoked) > revokedLimit:
+		return refuse("it has %d keys and %d that are revoked: expected 1 to %d, and %d at most", len(l.Keys), len(l.Revoked), keysLimit, revokedLimit)
 	case l.Threshold < 1 || l.Threshold > len(l.Keys):
 		return refuse("threshold %d: expected 1 to %d, the number of its keys", l.Threshold, len(l.Keys))
 	}

@@ -7,22 +7,22 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-// Pinned is what has become of the keys that were pinned for one service.
+// Pinned holds a service's pinned keys after the key lists have been applied.
 //
-// The service follows the chain that begins at one of its keys, or else joins a chain at the first
-// list that names one. Such a list is not verified, so it can only take keys away. A revocation in
-// any list counts for the same reason.
+// The service follows the chain that starts at one of its keys, or else joins a chain at the first list that
+// names one. Such a list is not verified, so it can only remove keys. Removing keys is safe, so a revocation
+// in any list counts too.
 type Pinned struct {
-	Keys  []string        // that may sign the service's packages
-	Lists []model.KeyList // that made a difference, in order
+	Keys  []string        // the keys that may sign the service's packages
+	Lists []model.KeyList // the lists that were applied, in order
 
 	chain Chain
 	own   bool
 }
 
-// Pin follows lists from the pinned keys. If those are the service's own, a list adds keys only in
-// the place of one that it removes, and only if the service's key has signed it. Otherwise the
-// keys of each list count, as for a member.
+// Pin applies lists to the pinned keys. If own is set, the keys belong to the service: a list can then add a
+// key only to replace one that it removes, and only if a service key signed it. Otherwise all keys of each
+// list count, as for a member.
 func Pin(keys []string, own bool, lists []model.KeyList) (Pinned, error) {
 	p := Pinned{Keys: slices.Clone(keys), own: own}
 	for _, signed := range lists {
@@ -53,10 +53,10 @@ func Pin(keys []string, own bool, lists []model.KeyList) (Pinned, error) {
 	return p, nil
 }
 
-// after returns the service's keys once it has followed a list. vouched says that one of them signed it.
+// after returns the service's keys after applying a list. vouched means that one of them signed it.
 func (p Pinned) after(l List, vouched bool) (keys []string) {
 	before := p.chain.Last.Keys
-	var gone []string // the names in the list before; "" for a key that signed without being in one
+	var gone []string // removed keys, by name in the previous list; "" for a signer that was in no list
 	for _, key := range p.Keys {
 		switch i := index(before, key); {
 		case !p.own:
@@ -84,8 +84,7 @@ func index(among []model.TrustedKey, key string) int {
 
 func has(among []model.TrustedKey, key string) bool { return index(among, key) >= 0 }
 
-// Verify accepts a package that one of the service's keys has signed, and as many keys of the last
-// list as its threshold demands.
+// Verify accepts a package that is signed by one of the service's keys and meets the last list's threshold.
 func (p Pinned) Verify(proof staging.Proof) (staging.Facts, error) {
 	if p.chain.Last.Threshold > 1 {
 		trust, err := p.chain.Last.Trust()
@@ -102,7 +101,7 @@ func (p Pinned) Verify(proof staging.Proof) (staging.Facts, error) {
 	}
 	facts, err := proof.Verify(trust)
 	trust.AllowUnsigned = true
-	// The remedy in err is for a member's own keys.
+	// Replace err, whose remedy applies to a member's own keys.
 	if other, damaged := proof.Verify(trust); err != nil && damaged == nil && other.Signer != "" {
 		err = model.Problemf(model.Refused, "the package is signed by key %s, which is not trusted here: get it from its publisher; or, if that key should be trusted, adopt with --trusted-key and its public key", other.Signer)
 	}

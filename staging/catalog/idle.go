@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// patient reads a response body with an idle timeout but no overall one.
-type patient struct {
+// idleReader reads a response body with an idle timeout but no overall one.
+type idleReader struct {
 	io.ReadCloser
 	outer  context.Context // the caller's
 	call   context.Context // the request's, ended by cancel
@@ -19,14 +19,14 @@ type patient struct {
 	file   string
 }
 
-func newPatient(outer, call context.Context, cancel context.CancelCauseFunc, body io.ReadCloser, file string, idle time.Duration) *patient {
-	p := &patient{ReadCloser: body, outer: outer, call: call, cancel: cancel, idle: idle, file: file}
+func newIdleReader(outer, call context.Context, cancel context.CancelCauseFunc, body io.ReadCloser, file string, idle time.Duration) *idleReader {
+	p := &idleReader{ReadCloser: body, outer: outer, call: call, cancel: cancel, idle: idle, file: file}
 	p.timer = time.AfterFunc(idle, func() { cancel(fmt.Errorf("no data for %s", idle)) })
 	p.timer.Stop()
 	return p
 }
 
-func (p *patient) Read(b []byte) (int, error) {
+func (p *idleReader) Read(b []byte) (int, error) {
 	p.timer.Reset(p.idle) // time between reads does not count
 	n, err := p.ReadCloser.Read(b)
 	p.timer.Stop()
@@ -36,10 +36,10 @@ func (p *patient) Read(b []byte) (int, error) {
 	if cause := context.Cause(p.call); cause != nil {
 		err = cause
 	}
-	return n, broken(p.outer, p.file, err)
+	return n, connectionError(p.outer, p.file, err)
 }
 
-func (p *patient) Close() error {
+func (p *idleReader) Close() error {
 	p.timer.Stop()
 	p.cancel(nil)
 	return p.ReadCloser.Close()

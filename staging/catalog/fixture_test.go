@@ -14,18 +14,17 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-// stall is a directory with packages of 1.0.0, 1.1.0 and 1.2.0-rc.1, which Build
-// made a catalog.
-type stall struct {
+// fixture is a catalog directory with packages of 1.0.0, 1.1.0 and 1.2.0-rc.1.
+type fixture struct {
 	*testing.T
 	dir   string
 	key   *staging.Key
-	trust staging.Trust // in key
+	trust staging.Trust // trusts key
 }
 
-func newStall(t *testing.T) *stall {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	s := &stall{T: t, dir: t.TempDir(), key: newKey(t)}
+	s := &fixture{T: t, dir: t.TempDir(), key: newKey(t)}
 	s.trust = trustIn(t, s.key)
 	for _, version := range []string{"1.0.0", "1.1.0", "1.2.0-rc.1"} {
 		s.pack("theseus-"+version+".zip", version, s.key)
@@ -50,8 +49,8 @@ func trustIn(t *testing.T, key *staging.Key) staging.Trust {
 	return trust
 }
 
-// pack puts a package into the directory, large enough to come in several parts.
-func (s *stall) pack(file, version string, key *staging.Key) {
+// pack writes a package that is large enough to need several reads.
+func (s *fixture) pack(file, version string, key *staging.Key) {
 	s.Helper()
 	bin := s.TempDir()
 	body := []byte(buildstamp.Text("theseusd", version) + strings.Repeat("0123456789abcdef", 48<<10))
@@ -60,34 +59,34 @@ func (s *stall) pack(file, version string, key *staging.Key) {
 	check(s.T, staging.BuildFile(filepath.Join(s.dir, file), r))
 }
 
-func (s *stall) build() []Item {
+func (s *fixture) build() []Item {
 	s.Helper()
 	items, err := Build(s.Context(), s.dir, s.trust, s.key)
 	check(s.T, err)
 	return items
 }
 
-// sign replaces the index by text and signs it.
-func (s *stall) sign(text string) {
+// sign replaces the index with text and signs it.
+func (s *fixture) sign(text string) {
 	s.Helper()
 	s.put(indexName, text)
 	s.put(signatureName, string(s.key.SignDocument([]byte(text), "")))
 }
 
-func (s *stall) put(file, text string) {
+func (s *fixture) put(file, text string) {
 	s.Helper()
 	check(s.T, os.WriteFile(filepath.Join(s.dir, file), []byte(text), 0o644))
 }
 
-func (s *stall) text(file string) string {
+func (s *fixture) text(file string) string {
 	s.Helper()
 	text, err := os.ReadFile(filepath.Join(s.dir, file))
 	check(s.T, err)
 	return string(text)
 }
 
-// replace changes something in the index and signs it again.
-func (s *stall) replace(old, new string) {
+// replace edits the index and signs it again.
+func (s *fixture) replace(old, new string) {
 	s.Helper()
 	text := s.text(indexName)
 	if !strings.Contains(text, old) {
@@ -96,8 +95,8 @@ func (s *stall) replace(old, new string) {
 	s.sign(strings.ReplaceAll(text, old, new))
 }
 
-// serve is an address of what lies in the directory, with h in front if given.
-func (s *stall) serve(h func(w http.ResponseWriter, r *http.Request, next http.Handler)) string {
+// serve serves the directory over HTTP, through h if it is not nil, and returns the URL.
+func (s *fixture) serve(h func(w http.ResponseWriter, r *http.Request, next http.Handler)) string {
 	s.Helper()
 	next := http.FileServer(http.Dir(s.dir))
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -111,8 +110,8 @@ func (s *stall) serve(h func(w http.ResponseWriter, r *http.Request, next http.H
 	return server.URL
 }
 
-// open opens the catalog at where; between two tries it does not rest.
-func (s *stall) open(where string) *Catalog {
+// open opens the catalog at where, with no retry delay.
+func (s *fixture) open(where string) *Catalog {
 	s.Helper()
 	c, err := Open(s.Context(), where, s.trust)
 	check(s.T, err)
@@ -120,15 +119,15 @@ func (s *stall) open(where string) *Catalog {
 	return c
 }
 
-func (s *stall) find(c *Catalog, reference string) Item {
+func (s *fixture) find(c *Catalog, reference string) Item {
 	s.Helper()
 	item, err := c.Find(reference)
 	check(s.T, err)
 	return item
 }
 
-// both runs do on the catalog as a directory and as an address.
-func (s *stall) both(do func(t *testing.T, where string)) {
+// both runs do on the catalog as a directory and as a URL.
+func (s *fixture) both(do func(t *testing.T, where string)) {
 	s.Helper()
 	s.Run("directory", func(t *testing.T) { do(t, s.dir) })
 	s.Run("address", func(t *testing.T) { do(t, s.serve(nil)) })
@@ -141,20 +140,20 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// refusal checks that err is a problem of kind that says all of words.
-func refusal(t *testing.T, err error, kind model.Kind, words ...string) {
+// wantProblem checks that err has the given kind and contains all of words.
+func wantProblem(t *testing.T, err error, kind model.Kind, words ...string) {
 	t.Helper()
 	if err == nil || model.KindOf(err) != kind {
 		t.Fatalf("got %v of kind %q, want %q", err, model.KindOf(err), kind)
 	}
 	for _, w := range words {
 		if !strings.Contains(err.Error(), w) {
-			t.Errorf("%v\nsays nothing of %q", err, w)
+			t.Errorf("%v\ndoes not contain %q", err, w)
 		}
 	}
 }
 
-// names are the files in dir, hidden ones too.
+// names lists the files in dir, including hidden ones.
 func names(t *testing.T, dir string) (all []string) {
 	t.Helper()
 	check(t, filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {
