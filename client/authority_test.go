@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestACAThatDoesNotVouchForTheMemberIsNotShown(t *testing.T) {
+func TestShownCA_WrongHost(t *testing.T) {
 	s := httptest.NewTLSServer(http.NotFoundHandler())
 	defer s.Close()
 	ca, err := ShownCA(t.Context(), s.URL)

@@ -14,7 +14,7 @@ import (
 )
 
 // A member has 110 s to copy 100 MiB. When it does not answer, the next one is asked.
-func TestABackupIsWaitedForAsLongAsItTakes(t *testing.T) {
+func TestBackup_SlowResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := piped(t, func(conn net.Conn) {
 			defer conn.Close()
@@ -32,7 +32,7 @@ func TestABackupIsWaitedForAsLongAsItTakes(t *testing.T) {
 	})
 }
 
-func TestADownloadThatStallsEnds(t *testing.T) {
+func TestDownload_Stalled(t *testing.T) {
 	for answer, says := range map[string]string{"": "no answer within 1m0s", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf": "nothing came for 1m0s"} {
 		synctest.Test(t, func(t *testing.T) {
 			c := piped(t, func(conn net.Conn) {

@@ -21,7 +21,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// serve answers with a server and a client that trusts it.
+// serve returns a test server and a client that trusts it.
 func serve(t *testing.T, h http.HandlerFunc) *Client {
 	t.Helper()
 	s := httptest.NewUnstartedServer(h)
@@ -43,7 +43,7 @@ func ask(t *testing.T, endpoint string) *Client {
 
 func breakOff() { panic(http.ErrAbortHandler) }
 
-func TestAReadOutlivesAMemberThatBreaksOff(t *testing.T) {
+func TestRead_RetriesBrokenResponse(t *testing.T) {
 	var tries atomic.Int32
 	c := serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		switch tries.Add(1) {
@@ -65,7 +65,7 @@ func TestAReadOutlivesAMemberThatBreaksOff(t *testing.T) {
 	}
 }
 
-func TestAReadIsTriedOnceWithoutPatience(t *testing.T) {
+func TestRead_NoRetryByDefault(t *testing.T) {
 	var tries atomic.Int32
 	c := serve(t, func(http.ResponseWriter, *http.Request) { tries.Add(1); breakOff() })
 	c.patience = 0
@@ -76,7 +76,7 @@ func TestAReadIsTriedOnceWithoutPatience(t *testing.T) {
 	}
 }
 
-func TestAWriteIsSentOnceAndSaysThatItMayHaveBeenDone(t *testing.T) {
+func TestWrite_SentOnce(t *testing.T) {
 	var writes atomic.Int32
 	c := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet {
@@ -88,7 +88,7 @@ func TestAWriteIsSentOnceAndSaysThatItMayHaveBeenDone(t *testing.T) {
 		breakOff()
 	})
 	for _, method := range []string{"POST", "DELETE", "PUT"} {
-		// On a connection that was used before, net/http itself is tempted to send again.
+		// net/http may retry by itself on a reused connection.
 		if _, err := c.Read(t.Context(), "info", nil, new(any)); err != nil {
 			t.Fatal(err)
 		}
@@ -101,7 +101,7 @@ func TestAWriteIsSentOnceAndSaysThatItMayHaveBeenDone(t *testing.T) {
 	}
 }
 
-func TestAWriteToNobodyWasNotDone(t *testing.T) {
+func TestWrite_NotConnected(t *testing.T) {
 	s := httptest.NewTLSServer(nil)
 	s.Close()
 	_, err := ask(t, s.URL).Write(t.Context(), "POST", "profiles", nil, nil)
@@ -111,8 +111,8 @@ func TestAWriteToNobodyWasNotDone(t *testing.T) {
 	}
 }
 
-// There was no connection yet: for how long an answer is waited for has nothing to do with it.
-func TestAMachineThatIsGoneHasNotFailedToAnswerInTime(t *testing.T) {
+// A dial timeout must not be reported as a response timeout.
+func TestUnreachable_DialTimeout(t *testing.T) {
 	c := ask(t, "https://127.0.0.1:1")
 	c.http.Transport.(*http.Transport).DialContext = (&net.Dialer{Timeout: time.Nanosecond}).DialContext
 	if err := c.Check(t.Context(), RunOptions{}, new(any)); err == nil || !strings.HasSuffix(err.Error(), "i/o timeout") {
@@ -120,7 +120,7 @@ func TestAMachineThatIsGoneHasNotFailedToAnswerInTime(t *testing.T) {
 	}
 }
 
-func TestACertificateOfSomebodyElseIsFinal(t *testing.T) {
+func TestRead_UntrustedCertificate(t *testing.T) {
 	c := serve(t, func(w http.ResponseWriter, _ *http.Request) { t.Error("it was asked") })
 	strict, err := New(Config{Endpoint: c.Endpoint(), Token: "secret", Patience: time.Hour})
 	if err != nil {
@@ -131,7 +131,7 @@ func TestACertificateOfSomebodyElseIsFinal(t *testing.T) {
 	}
 }
 
-func TestWhoCallsItOffIsToldSo(t *testing.T) {
+func TestRequest_Cancelled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	c := serve(t, func(http.ResponseWriter, *http.Request) { cancel(); breakOff() })
 	if _, err := c.Read(ctx, "info", nil, new(any)); err != context.Canceled {
@@ -142,7 +142,7 @@ func TestWhoCallsItOffIsToldSo(t *testing.T) {
 	}
 }
 
-func TestRefusalsAreKeptAsTheyWereSent(t *testing.T) {
+func TestRefusal_Preserved(t *testing.T) {
 	for _, c := range []struct {
 		status int
 		body   string
@@ -173,7 +173,7 @@ func TestRefusalsAreKeptAsTheyWereSent(t *testing.T) {
 	}
 }
 
-func TestAnUploadThatIsRefusedAtOnceIsNotSent(t *testing.T) {
+func TestStage_EarlyRefusal(t *testing.T) {
 	c := serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusConflict)
 		io.WriteString(w, `{"Type":"conflict","Messages":["another is staged"],"Code":409}`)
@@ -197,7 +197,7 @@ func (c *counted) Read(b []byte) (int, error) {
 	return n, err
 }
 
-func TestAnUploadArrivesWholeWithAndWithoutALength(t *testing.T) {
+func TestStage_OptionalLength(t *testing.T) {
 	type seen struct {
 		Length int64
 		Kind   string
@@ -226,7 +226,7 @@ func TestAnUploadArrivesWholeWithAndWithoutALength(t *testing.T) {
 	}
 }
 
-func TestPathsKeepTheSlashesOfAKeyAndNoOthers(t *testing.T) {
+func TestPath_Escaping(t *testing.T) {
 	if got, want := Path("profiles", "a/../b c"), "profiles/a%2F..%2Fb%20c"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
@@ -235,7 +235,7 @@ func TestPathsKeepTheSlashesOfAKeyAndNoOthers(t *testing.T) {
 	}
 }
 
-func TestOnlyEndpointsThatKeepALoginSecretAreTaken(t *testing.T) {
+func TestNew_RequiresHTTPS(t *testing.T) {
 	good := []string{"https://127.0.0.1:8092", "https://host/", "https://[::1]:8092//"}
 	bad := []string{"", "host:8092", "http://host:8092", "https://", "https://host/path", "https://u:p@host", "https://host?x=1", "\x00"}
 	for _, e := range slices.Concat(good, bad) {
@@ -245,7 +245,7 @@ func TestOnlyEndpointsThatKeepALoginSecretAreTaken(t *testing.T) {
 	}
 }
 
-func TestLargeNumbersOfTheServerArriveAsTheyAre(t *testing.T) {
+func TestRead_LargeNumbers(t *testing.T) {
 	c := serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		io.WriteString(w, `{"Name":"p1","Params":{"n":12345678901234567890}}`)
 	})
@@ -258,9 +258,9 @@ func TestLargeNumbersOfTheServerArriveAsTheyAre(t *testing.T) {
 	}
 }
 
-// A process that is stopped has its connections accepted by the kernel, and answers no handshake. One
-// that breaks it off is the same without the wait.
-func TestAMemberThatShakesNoHandsIsPassedOver(t *testing.T) {
+// The kernel accepts connections for a stopped process, but the handshake hangs. Aborting the handshake tests
+// the same path without the wait.
+func TestFailover_NoHandshake(t *testing.T) {
 	hung, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -300,7 +300,7 @@ func TestAMemberThatShakesNoHandsIsPassedOver(t *testing.T) {
 	}
 }
 
-func TestAReadGoesOnToTheNextMemberAndAWriteThatMayHaveArrivedDoesNot(t *testing.T) {
+func TestFailover_ReadsOnly(t *testing.T) {
 	dying := serve(t, func(_ http.ResponseWriter, r *http.Request) { io.Copy(io.Discard, r.Body); breakOff() })
 	var asked atomic.Int32
 	well := serve(t, func(w http.ResponseWriter, _ *http.Request) { asked.Add(1); io.WriteString(w, `{}`) })
@@ -318,7 +318,7 @@ func TestAReadGoesOnToTheNextMemberAndAWriteThatMayHaveArrivedDoesNot(t *testing
 	}
 }
 
-// cuttable is a connection whose member dies: nothing more goes out on it.
+// cuttable is a connection whose writes can be made to fail.
 type cuttable struct {
 	net.Conn
 	dead *atomic.Bool
@@ -332,7 +332,7 @@ func (c cuttable) Write(b []byte) (int, error) {
 }
 
 // net/http has read the body by then, and tries again by itself.
-func TestAWriteGoesWholeToTheNextMemberWhenTheFirstDiesBeforeIt(t *testing.T) {
+func TestFailover_ResendsWholeBody(t *testing.T) {
 	dying := serve(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `{}`) })
 	var got string
 	well := serve(t, func(w http.ResponseWriter, r *http.Request) {
@@ -366,7 +366,7 @@ func TestAWriteGoesWholeToTheNextMemberWhenTheFirstDiesBeforeIt(t *testing.T) {
 }
 
 // Its store has stopped, and every other member answers.
-func TestWhatAMemberCannotReadIsAskedOfTheNext(t *testing.T) {
+func TestFailover_StoppedStore(t *testing.T) {
 	ill := serve(t, func(w http.ResponseWriter, _ *http.Request) { refuse(w, http.StatusServiceUnavailable, "system") })
 	well := serve(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `{}`) })
 	for _, c := range []struct {

@@ -15,8 +15,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// The kernel takes what is sent to a process that is stopped, and nothing comes back.
-func TestAMemberThatHangsIsUnreachableAndNobodyHasInterruptedIt(t *testing.T) {
+// The kernel accepts data for a stopped process, but no response comes.
+func TestWatcher_HangingMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, lost := piped(t, func(conn net.Conn) { io.Copy(io.Discard, conn) }), 0
 		err := Watcher{Client: c, Silence: 2 * time.Minute, Lost: func(error) { lost++ }}.Run(t.Context())
@@ -27,8 +27,8 @@ func TestAMemberThatHangsIsUnreachableAndNobodyHasInterruptedIt(t *testing.T) {
 	})
 }
 
-// To see one may take another question, which a member refuses for a moment.
-func TestAnEventThatCouldNotBeSeenComesAgain(t *testing.T) {
+// See may send a request of its own, which can fail transiently.
+func TestWatcher_RedeliversEvent(t *testing.T) {
 	c := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		for _, id := range []string{"4", "5"} {
 			if r.URL.Query().Get("after") < id {

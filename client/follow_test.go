@@ -15,9 +15,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// member answers status reads from two lists, one for consistent reads; "drop"
-// breaks the connection off, a number is a refusal, else it is the param status
-// with an index before it. The last of a list stays.
+// member serves status reads from two lists, one for consistent reads. An entry is "drop" to break the
+// connection, an HTTP error code, or an index and a status. The last entry repeats.
 type member struct {
 	mu                sync.Mutex
 	local, consistent []string
@@ -58,7 +57,7 @@ func (m *member) next(consistent bool) string {
 	return answer
 }
 
-// followed follows through c and answers every status that was seen.
+// followed runs a Follower on c and returns every status that it saw.
 func followed(t *testing.T, c *Client) (seen []string, lost int, err error) {
 	t.Helper()
 	_, err = Follower{Client: c, Every: time.Millisecond, Silence: time.Minute,
@@ -67,7 +66,7 @@ func followed(t *testing.T, c *Client) (seen []string, lost int, err error) {
 	return seen, lost, err
 }
 
-func TestAnEndIsBelievedOnlyWhenItIsReadConsistently(t *testing.T) {
+func TestFollower_ConfirmsEnd(t *testing.T) {
 	c := serve(t, (&member{
 		local:      []string{"1 failed", "500", "503", "2 working", "3 working", "2 working", "9 finished"},
 		consistent: []string{"2 working", "503", "9 finished"},
@@ -92,7 +91,7 @@ func TestFollower_AwaitsLastProbes(t *testing.T) {
 	}
 }
 
-func TestAnUpgradeThatIsGoneEndsTheFollowing(t *testing.T) {
+func TestFollower_UpgradeGone(t *testing.T) {
 	m := &member{local: []string{"1 working", "404"}, consistent: []string{"2 working", "404"}}
 	if seen, _, err := followed(t, serve(t, m.ServeHTTP)); !errors.Is(err, ErrCleared) || len(seen) != 2 {
 		t.Errorf("%q, %v", seen, err)
@@ -104,7 +103,7 @@ func TestAnUpgradeThatIsGoneEndsTheFollowing(t *testing.T) {
 	}
 }
 
-func TestARefusalEndsTheFollowing(t *testing.T) {
+func TestFollower_Refusal(t *testing.T) {
 	m := &member{local: []string{"1 working", "401"}}
 	var refused *model.Error
 	if _, lost, err := followed(t, serve(t, m.ServeHTTP)); !errors.As(err, &refused) || refused.Code != 401 || lost != 0 {
@@ -112,7 +111,7 @@ func TestARefusalEndsTheFollowing(t *testing.T) {
 	}
 }
 
-func TestTheOthersAreAskedWhenAMemberIsGone(t *testing.T) {
+func TestFollower_Failover(t *testing.T) {
 	other := &member{local: []string{"5 working", "6 finished"}, consistent: []string{"6 finished"}}
 	second := serve(t, other.ServeHTTP)
 	first := &member{local: []string{"4 working", "drop"}, nodes: fmt.Sprintf(`{"api":"nonsense"},{"api":%q}`, second.Endpoint())}
@@ -125,7 +124,7 @@ func TestTheOthersAreAskedWhenAMemberIsGone(t *testing.T) {
 	}
 }
 
-func TestSilenceEndsTheFollowingInTheEnd(t *testing.T) {
+func TestFollower_SilenceTimeout(t *testing.T) {
 	c := serve(t, (&member{local: []string{"drop"}}).ServeHTTP)
 	_, err := Follower{Client: c, Every: time.Millisecond, Silence: 20 * time.Millisecond,
 		See: func(Upgrade) { t.Error("seen") }}.Run(t.Context())
@@ -135,7 +134,7 @@ func TestSilenceEndsTheFollowingInTheEnd(t *testing.T) {
 	}
 }
 
-func TestRunOptionsSayWhatWasSaidAndNothingElse(t *testing.T) {
+func TestRunOptions_OnlySetFields(t *testing.T) {
 	var got []string
 	c := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
@@ -160,8 +159,8 @@ func TestRunOptionsSayWhatWasSaidAndNothingElse(t *testing.T) {
 	}
 }
 
-// A rollback that was asked of an upgrade which is over has not begun at once.
-func TestAnEndIsNoneWhileGoingBackIsAsked(t *testing.T) {
+// A rollback of an ended upgrade does not begin immediately.
+func TestFollower_PendingRollback(t *testing.T) {
 	for _, one := range []struct {
 		status, back string
 		over         bool
@@ -176,7 +175,7 @@ func TestAnEndIsNoneWhileGoingBackIsAsked(t *testing.T) {
 }
 
 // The member on which a new version does not work is reverted after the upgrade has failed.
-func TestAnEndIsNoneWhileTheMemberThatFailedIsReverted(t *testing.T) {
+func TestFollower_PendingRevert(t *testing.T) {
 	for _, one := range []struct {
 		step model.Step
 		back string

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// piped is a client whose member is a function: in a synctest bubble no time passes while it takes its own.
+// piped returns a client connected in memory to a handler, for use with synctest's fake clock.
 func piped(t *testing.T, member func(net.Conn)) *Client {
 	t.Helper()
 	c, err := New(Config{Endpoint: "https://n1.invalid:8092"})

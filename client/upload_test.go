@@ -16,9 +16,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// bay takes an upload in, and does to its parts what the test says, one after
-// the other: "cut N" breaks off when N bytes of it have come, a number refuses
-// it, "half" keeps half of it, all else takes it.
+// bay is a fake upload endpoint with one scripted action per request: "cut N" breaks the connection after N
+// bytes, a number is an error status, "half" keeps half of the body, and anything else accepts it.
 type bay struct {
 	mu    sync.Mutex // held for what follows
 	parts []string
@@ -75,7 +74,7 @@ func hundredBytes() Upload {
 	return Upload{Archive: strings.NewReader(strings.Repeat("x", hundred)), Size: hundred, Digest: "ab", Patience: time.Minute}
 }
 
-func TestAnUploadGoesOnWhereItWasCut(t *testing.T) {
+func TestUpload_Resumes(t *testing.T) {
 	b := &bay{parts: []string{"cut 40", "416", "409", "503", "cut 60"}}
 	c := serve(t, b.ServeHTTP)
 	_, created, sent, err := c.Upload(t.Context(), hundredBytes())
@@ -88,8 +87,8 @@ func TestAnUploadGoesOnWhereItWasCut(t *testing.T) {
 	}
 }
 
-// 202 is of a part: nothing is staged yet.
-func TestAnArchiveOfWhichAPartWasTakenIsNotThereAlready(t *testing.T) {
+// 202 acknowledges a part: nothing is staged yet.
+func TestUpload_PartAccepted(t *testing.T) {
 	b := &bay{parts: []string{"half"}}
 	_, created, _, err := serve(t, b.ServeHTTP).Upload(t.Context(), hundredBytes())
 	if err != nil || !created || b.has != hundred {
@@ -97,7 +96,7 @@ func TestAnArchiveOfWhichAPartWasTakenIsNotThereAlready(t *testing.T) {
 	}
 }
 
-func TestBytesThatWereSentTwiceAreCounted(t *testing.T) {
+func TestUpload_CountsRepeatedBytes(t *testing.T) {
 	for _, c := range []struct {
 		sent Sent
 		want int64
@@ -108,7 +107,7 @@ func TestBytesThatWereSentTwiceAreCounted(t *testing.T) {
 	}
 }
 
-func TestAnUploadThatIsRefusedForGoodIsNotTriedAgain(t *testing.T) {
+func TestUpload_PermanentRefusal(t *testing.T) {
 	for _, code := range []string{"400", "413", "422", "500"} {
 		b := &bay{parts: []string{code}}
 		var refused *model.Error
@@ -123,7 +122,7 @@ func TestAnUploadThatIsRefusedForGoodIsNotTriedAgain(t *testing.T) {
 	}
 }
 
-func TestAnUploadGoesOnThroughTheNextOfTheEndpoints(t *testing.T) {
+func TestUpload_Failover(t *testing.T) {
 	b := &bay{}
 	second := serve(t, b.ServeHTTP)
 	first := serve(t, func(w http.ResponseWriter, r *http.Request) {
@@ -149,7 +148,7 @@ func TestAnUploadGoesOnThroughTheNextOfTheEndpoints(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeReachedIsAskedOfTheOthers(t *testing.T) {
+func TestUpload_UnreachableEndpoint(t *testing.T) {
 	second := serve(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `{"version":"1.0.0"}`) })
 	c, err := New(Config{Endpoint: "https://127.0.0.1:1", Others: []string{second.Endpoint()}, Insecure: true})
 	if err != nil {
@@ -161,7 +160,7 @@ func TestWhatCannotBeReachedIsAskedOfTheOthers(t *testing.T) {
 	}
 }
 
-func TestAnUploadThatDoesNotMoveIsGivenUpWithTheWayOn(t *testing.T) {
+func TestUpload_NoProgress(t *testing.T) {
 	b := &bay{has: 40}
 	for range 100 {
 		b.parts = append(b.parts, "cut 0")
@@ -176,7 +175,7 @@ func TestAnUploadThatDoesNotMoveIsGivenUpWithTheWayOn(t *testing.T) {
 	}
 }
 
-func TestAnUploadThatIsCalledOffEnds(t *testing.T) {
+func TestUpload_Cancelled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	u := hundredBytes()
 	u.Lost = func(error) { cancel() }

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 )
 
-func TestAFileBehindAnAddressIsPassedOn(t *testing.T) {
+func TestStage_FromURL(t *testing.T) {
 	shop := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/upgrade.zip" {
 			w.WriteHeader(http.StatusNotFound)

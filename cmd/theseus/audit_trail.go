@@ -22,10 +22,10 @@ import (
 	"github.com/theseusd/theseus/store/auditfile"
 )
 
-const pageLimit = 1000 // acts in one answer
+const pageLimit = 1000 // entries per response
 
-// wholeTrail is the audit trail in lines, the oldest first. Old lines may be forgotten while it
-// is read, one for each that comes: with those that came, each class has as many as it should.
+// wholeTrail returns the audit trail's lines, oldest first. Each new entry may evict an old one during the
+// read, so it also fetches the new ones to keep each class's count right.
 func wholeTrail(ctx context.Context, read readPage) ([][]byte, error) {
 	lines, newest, err := linesAfter(ctx, read, 0)
 	if err != nil || len(lines) == 0 {
@@ -35,7 +35,7 @@ func wholeTrail(ctx context.Context, read readPage) ([][]byte, error) {
 	return append(lines, later...), err
 }
 
-// readPage reads the newest lines before an index, or of all if that is 0, the newest first.
+// readPage returns the newest lines before an index, newest first. Index 0 means no limit.
 type readPage func(ctx context.Context, before uint64) ([]json.RawMessage, error)
 
 func pagesOf(api *client.Client, consistent bool) readPage {
@@ -52,8 +52,8 @@ func pagesOf(api *client.Client, consistent bool) readPage {
 	}
 }
 
-// linesAfter are the lines behind an index, the oldest first, and the index of the newest. They
-// are read from that one on, so that none is missing between two others.
+// linesAfter returns the lines after an index, oldest first, and the newest index. It reads backwards from
+// the newest, so the result has no gaps.
 func linesAfter(ctx context.Context, read readPage, index uint64) (lines [][]byte, newest uint64, err error) {
 	for before, more := uint64(0), true; more; {
 		page, err := read(ctx, before)
@@ -138,7 +138,7 @@ func verifyCommand(a *cli.App) *cobra.Command {
 // exportLimit is the size limit of an exported trail, in bytes.
 const exportLimit = 256 << 20
 
-// exported is the trail in a file, if it fits together.
+// exported reads and verifies an exported trail.
 func exported(name string) (*auditfile.Trail, error) {
 	raw, err := textfile.ReadFile(name, exportLimit)
 	if err != nil {
@@ -151,7 +151,7 @@ func exported(name string) (*auditfile.Trail, error) {
 	return trail, nil
 }
 
-// verified shows a trail in which nothing was found.
+// verified prints the summary of a trail that passed verification.
 func verified(a *cli.App, c *cobra.Command, trail, earlier *auditfile.Trail) error {
 	all := trail.Summaries(earlier)
 	raw, err := json.Marshal(all)

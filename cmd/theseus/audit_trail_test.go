@@ -38,8 +38,8 @@ func (f *fullClass) page(before uint64) []json.RawMessage {
 	return page
 }
 
-// Lines that go while the trail is read are not taken for deleted ones.
-func TestATrailIsWholeThoughLinesComeWhileItIsRead(t *testing.T) {
+// Lines that expire during the read must not look like deleted ones.
+func TestAuditTrail_ConcurrentAppends(t *testing.T) {
 	var f fullClass
 	for range auditfile.Kept + 5 {
 		f.add(t)

@@ -54,7 +54,7 @@ member keeps a copy.`
 			}
 		}
 		return a.With(c, func(api *client.Client) error {
-			if err := over.allows(*to); err != nil { // before a backup is made for it
+			if err := over.allows(*to); err != nil { // before creating the backup
 				return err
 			}
 			var raw json.RawMessage
@@ -76,7 +76,7 @@ member keeps a copy.`
 	return c
 }
 
-// unfetchedError is why a backup that was made did not come into a file.
+// unfetchedError reports that a backup was created but not downloaded.
 type unfetchedError struct {
 	error
 	made model.Backup
@@ -103,8 +103,7 @@ func backupGetCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-// overwrite reports whether a backup may take the place of a file: that may be the only
-// copy of another one.
+// overwrite guards against replacing a file, which may be the only copy of another backup.
 type overwrite struct{ force bool }
 
 func overwriteFlag(c *cobra.Command) *overwrite {
@@ -127,7 +126,7 @@ func (o *overwrite) allows(file string) error {
 	return model.Problemf(model.Conflict, "%s exists: choose another name, or overwrite it with --force", file)
 }
 
-// fetchBackup gives a file its name when all of it has come and it reads.
+// fetchBackup downloads a backup. The file gets its final name only once it is complete and readable.
 func fetchBackup(ctx context.Context, api *client.Client, name, file string) error {
 	tmp := filepath.Join(filepath.Dir(file), "."+filepath.Base(file)+".tmp")
 	err := durable.Create(tmp, 0o600, func(w io.Writer) error {
@@ -212,7 +211,7 @@ may lie between its data and the cluster's.`
 	return c
 }
 
-// confirmed asks the person at the keyboard, and is an error unless the answer is yes.
+// confirmed prompts the user, and returns an error unless the answer is yes.
 func confirmed(a *cli.App, c *cobra.Command, found model.BackupContents) error {
 	yes, err := a.AskYes(c.Context(), fmt.Sprintf("Replace the records of this cluster by %s and %s of %s, version %s?",
 		model.Counted(found.Profiles, "profile"), model.Counted(found.Users, "user"), found.Header.Made, found.Header.Version))
@@ -270,7 +269,7 @@ func backupTable(w io.Writer, raw json.RawMessage) error {
 	return nil
 }
 
-// whereBackup names the members that a backup lies on. An earlier build says one, by id.
+// whereBackup lists the members that store a backup. Older servers report only one, by ID.
 func whereBackup(b model.Backup) string {
 	if len(b.Copies) == 0 {
 		return b.Member

@@ -22,7 +22,7 @@ func (press interrupted) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func TestAnInterruptIsHeededWhereARestoreAsks(t *testing.T) {
+func TestRestore_InterruptAtPrompt(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "backup")
 	f, err := os.Create(file)
 	if err != nil {

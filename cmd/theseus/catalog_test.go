@@ -34,7 +34,7 @@ func newCatalog(t *testing.T) (dir string) {
 	return dir
 }
 
-func TestANameInACatalogIsStagedAsAFileIs(t *testing.T) {
+func TestCatalog_StageByName(t *testing.T) {
 	dir := newCatalog(t)
 	pkg, err := os.ReadFile(filepath.Join(dir, "theseus.zip"))
 	if err != nil {
@@ -58,7 +58,7 @@ func TestANameInACatalogIsStagedAsAFileIs(t *testing.T) {
 	}
 }
 
-func TestACatalogIsAskedThroughTheProxyOfTheEnvironment(t *testing.T) {
+func TestCatalog_UsesProxy(t *testing.T) {
 	files := http.FileServer(http.Dir(newCatalog(t)))
 	var hosts []string
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -77,7 +77,7 @@ func TestACatalogIsAskedThroughTheProxyOfTheEnvironment(t *testing.T) {
 	}
 }
 
-func TestADownloadIsOneLineDrawnAgainOnATerminal(t *testing.T) {
+func TestCatalog_TerminalProgress(t *testing.T) {
 	r := record(t)
 	got := onTerminal(t, r, nil, "catalog", "item", "download", "theseus", "to", filepath.Join(r.dir, "u.zip"),
 		"--catalog", newCatalog(t), "--allow-unsigned")

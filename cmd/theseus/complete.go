@@ -10,7 +10,8 @@ import (
 
 const members = "system/consensus/peers"
 
-// named are the commands whose first argument is the name of something, with where the API has it.
+// named returns the commands whose first argument is an object's name, with the API paths that list the
+// names.
 func named() map[string][]string {
 	return map[string][]string{
 		members:                   {"system ha remove", "system ha transfer", "system ha safe-to-stop"},
@@ -23,11 +24,11 @@ func named() map[string][]string {
 	}
 }
 
-// complete has a shell complete names by what the cluster has.
+// complete sets up shell completion of names from the cluster.
 func complete(a *cli.App, root *cobra.Command) {
 	for path, commands := range named() {
 		for _, words := range commands {
-			c, _, _ := root.Find(strings.Fields(words)) // a test has each word
+			c, _, _ := root.Find(strings.Fields(words)) // a test checks that each command exists
 			c.ValidArgsFunction = first(a.Names(path))
 		}
 	}

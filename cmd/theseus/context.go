@@ -43,7 +43,7 @@ func contextCommand(a *cli.App) *cobra.Command {
 	return cli.Offline(cli.Group("context", "Manage contexts: saved logins to clusters", list, use, forget))
 }
 
-// change does something with a context that is there, and writes that down. It returns what it was.
+// change applies do for an existing context, saves the file, and returns the context's previous value.
 func change(a *cli.App, name string, do func(*contexts.Book)) (was contexts.Context, err error) {
 	err = contexts.Change(contexts.Path(a.Env), func(b *contexts.Book) error {
 		known, err := b.Named(name)

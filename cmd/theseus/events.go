@@ -19,7 +19,7 @@ func eventsCommand(a *cli.App) *cobra.Command {
 	return cli.Group("events", "Watch changes to profiles, members, jobs, users and the upgrade", watchCommand(a))
 }
 
-// silence is for how long nobody may answer.
+// silence is how long to keep trying while no member responds.
 const silence = 5 * time.Minute
 
 func watchCommand(a *cli.App) *cobra.Command {
@@ -62,7 +62,7 @@ func writeEvent(out io.Writer, format string, e client.Event) error {
 	return w.Flush()
 }
 
-// line is the text of an event that has one.
+// line returns an event's text, if any.
 func line(e client.Event) string {
 	if e.Type != "transcript" && e.Type != model.EventReset {
 		return ""

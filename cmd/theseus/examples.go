@@ -30,7 +30,7 @@ func setExamples(c *cobra.Command, all map[string]string) {
 	}
 }
 
-// allExamples are the examples, by the path of their command.
+// allExamples returns the examples by command path.
 func allExamples() map[string]string {
 	all := map[string]string{}
 	for paragraph := range strings.SplitSeq(examplesScript, "\n\n") {

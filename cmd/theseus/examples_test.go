@@ -6,7 +6,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 )
 
-func TestEveryCommandHasAnExampleAndEveryExampleACommand(t *testing.T) {
+func TestExamples_MatchCommands(t *testing.T) {
 	all := allExamples()
 	for _, c := range everyCommand(rootCommand(&cli.App{})) {
 		if _, has := all[c.CommandPath()]; !has && !c.HasSubCommands() {

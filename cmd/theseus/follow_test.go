@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 )
 
-// cancelOn is a place to write that calls cancel once text was written to it.
+// cancelOn is a writer that calls cancel once it has received text.
 type cancelOn struct {
 	bytes.Buffer
 	text   string
@@ -26,7 +26,7 @@ func (c *cancelOn) Write(b []byte) (int, error) {
 	return n, err
 }
 
-func TestAnInterruptEndsTheFollowingAndSaysThatTheUpgradeGoesOn(t *testing.T) {
+func TestFollow_Interrupt(t *testing.T) {
 	r := record(t, `GET /system/upgrade/status 200 {"Params":{"status":"working","transcript":["one"]}}`)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

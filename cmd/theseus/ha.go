@@ -164,7 +164,7 @@ func joinTokenCommand(a *cli.App) *cobra.Command {
 			return cli.Usage(c, fmt.Errorf("uses %d: expected more than 0", *uses))
 		}
 		ask := map[string]any{"ttl": ttl.String()}
-		if c.Flags().Changed("uses") { // a member of an earlier build does not know it
+		if c.Flags().Changed("uses") { // older members do not know this field
 			ask["uses"] = *uses
 		}
 		return a.With(c, func(api *client.Client) error {
@@ -208,7 +208,7 @@ func joinTokens(w io.Writer, raw json.RawMessage) error {
 	return nil
 }
 
-// showToken keeps to the token unless a format was asked for by name.
+// showToken prints only the token, unless a format was requested.
 func showToken(a *cli.App, c *cobra.Command, raw json.RawMessage) error {
 	if asked := a.Asked(); asked == "json" || asked == "yaml" {
 		return a.Show(c, raw, table.Record)

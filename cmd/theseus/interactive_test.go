@@ -13,14 +13,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// talk is theseus at a terminal of its own, which is its stdin too.
+// talk is a theseus process on its own pseudo terminal.
 type talk struct {
 	t       *testing.T
 	cmd     *exec.Cmd
 	control *os.File
 	said    chan string // what it writes, closed at its end
-	all     string      // of it, as far as read
-	heard   int         // so much of that was expected
+	all     string      // output read so far
+	heard   int         // bytes of all that expect has consumed
 }
 
 func talkTo(t *testing.T, r *recording, env []string, args ...string) *talk {
@@ -53,7 +53,7 @@ func (k *talk) listen() {
 	}
 }
 
-// expect reads on until text was said, after what was expected before.
+// expect reads until text appears after the previous match.
 func (k *talk) expect(text string) {
 	k.t.Helper()
 	for !strings.Contains(k.all[k.heard:], text) {
@@ -78,14 +78,14 @@ func (k *talk) typed(text string) {
 	}
 }
 
-// expectSecret waits for the prompt, which comes first, and for the silence.
+// expectSecret waits for the prompt, and then for echo to be off.
 func (k *talk) expectSecret() {
 	k.t.Helper()
 	k.expect("Password: ")
 	k.silent()
 }
 
-// silent waits until what is typed is not shown.
+// silent waits until echo is off.
 func (k *talk) silent() {
 	k.t.Helper()
 	for k.echoes() {
@@ -93,7 +93,7 @@ func (k *talk) silent() {
 	}
 }
 
-// ends reads to the end and answers the exit code.
+// ends reads the remaining output and returns the exit code.
 func (k *talk) ends() int {
 	k.t.Helper()
 	stuck := time.AfterFunc(5*time.Minute, func() { k.cmd.Process.Kill() }) // it waits for an answer
@@ -117,7 +117,7 @@ func (k *talk) echoes() bool {
 
 const nobody = `{"Model":"","Key":"","Type":"AUTH","Messages":["bad credentials"],"Code":401}`
 
-// guided are the answers of a server for an upgrade to an archive of eleven bytes.
+// guided returns the server's responses for an upgrade to an 11-byte package.
 func guided(t *testing.T, first ...string) *recording {
 	t.Helper()
 	const digest = "4cd36b3ca046f7c17e81e1aa31bf2dc6a91b98c94238810db57456b4904d3a22"
@@ -146,7 +146,7 @@ func (k *talk) started(r *recording) bool {
 	return strings.Contains(r.requests(), "/system/upgrade/run")
 }
 
-func TestAnUpgradeWithoutAFileAsksForAllThatIsMissing(t *testing.T) {
+func TestGuide_AsksForMissingInput(t *testing.T) {
 	const readme = "aad4683bd78796f2c974e77dec2f175e66783c60e38dd703affdc249e25ecab2"
 	r := guided(t, "GET /info 401 "+nobody, "GET /info 401 "+nobody, noUpgrade, isStaged, isFinished,
 		`GET /system/upgrade/stage?sha256=`+readme+` 404 {"Model":"uploads","Type":"GET","Messages":["nothing of it"],"Code":404}`,
@@ -198,7 +198,7 @@ func TestAnUpgradeWithoutAFileAsksForAllThatIsMissing(t *testing.T) {
 	}
 }
 
-func TestWhatIsStagedNeedsNoFile(t *testing.T) {
+func TestGuide_AlreadyStaged(t *testing.T) {
 	r := guided(t, isStaged, isStaged, isFinished)
 	k := talkTo(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade")
 	k.expect("empty for 1.1.0, which is staged: ")
@@ -210,7 +210,7 @@ func TestWhatIsStagedNeedsNoFile(t *testing.T) {
 	}
 }
 
-func TestNothingStartsWithoutAYes(t *testing.T) {
+func TestGuide_Declined(t *testing.T) {
 	for name, one := range map[string]struct {
 		answer string
 		code   int
@@ -235,8 +235,8 @@ func TestNothingStartsWithoutAYes(t *testing.T) {
 	}
 }
 
-// What starts it later is advised so that it works.
-func TestABuildThatFailedBeforeIsStartedLaterWithForce(t *testing.T) {
+// The suggested command for a later start must include --force.
+func TestGuide_SuggestsForce(t *testing.T) {
 	k := talkTo(t, guided(t, isStaged), []string{"THESEUS_TOKEN=x"}, "system", "upgrade", "--staged", "--force")
 	k.expect("(yes or no) [no]: ")
 	k.typed("no\n")
@@ -245,7 +245,7 @@ func TestABuildThatFailedBeforeIsStartedLaterWithForce(t *testing.T) {
 	}
 }
 
-func TestAYesThatWasGivenBeforeIsNotAskedFor(t *testing.T) {
+func TestGuide_YesFlag(t *testing.T) {
 	r := guided(t, isStaged, isStaged, isFinished)
 	k := talkTo(t, r, []string{"THESEUS_TOKEN=x", "THESEUS_YES=true"}, "system", "upgrade", "--staged")
 	if code := k.ends(); code != 0 || !k.started(r) || strings.Contains(k.all, "yes or no") {
@@ -253,7 +253,7 @@ func TestAYesThatWasGivenBeforeIsNotAskedFor(t *testing.T) {
 	}
 }
 
-func TestAFindingThatNobodyMayAcceptEndsItBeforeTheQuestion(t *testing.T) {
+func TestGuide_HardFinding(t *testing.T) {
 	r := guided(t, isStaged,
 		`POST /system/upgrade/check 200 {"ok":false,"findings":[{"name":"disk","severity":"hard","member":"n2","what":"too small"}],"members":[]}`)
 	k := talkTo(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade", "--staged")
@@ -266,7 +266,7 @@ func TestAFindingThatNobodyMayAcceptEndsItBeforeTheQuestion(t *testing.T) {
 const bringsData = `GET /system/upgrade/status?consistent=true 200 {"Params":{"status":"staged","from-version":"1.0.0","to-version":"1.1.0","archive":"sha256:cd",` +
 	`"migration":{"state":"waiting","migrations":[{"name":"room","phase":"expand"},{"name":"item-form","phase":"migrate"}]}}}`
 
-func TestTheModeIsAskedForWhenThereIsDataToMigrate(t *testing.T) {
+func TestGuide_AsksForMode(t *testing.T) {
 	r := guided(t, bringsData, bringsData, isFinished)
 	k := talkTo(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade", "--staged")
 	k.expect("Mode, complete or background [complete]: ")
@@ -280,7 +280,7 @@ func TestTheModeIsAskedForWhenThereIsDataToMigrate(t *testing.T) {
 	}
 }
 
-func TestAModeThatWasSaidIsNotAskedFor(t *testing.T) {
+func TestGuide_ModeFlag(t *testing.T) {
 	for _, said := range [][]string{{"THESEUS_MODE=background"}, {"THESEUS_YES=true"}} {
 		r := guided(t, bringsData, bringsData, isFinished)
 		k := talkTo(t, r, append(said, "THESEUS_TOKEN=x"), "system", "upgrade", "--staged")
@@ -294,7 +294,7 @@ func TestAModeThatWasSaidIsNotAskedFor(t *testing.T) {
 	}
 }
 
-func TestAnInterruptAtThePasswordLeavesATerminalThatShowsWhatIsTyped(t *testing.T) {
+func TestGuide_InterruptRestoresEcho(t *testing.T) {
 	r := guided(t, "GET /info 401 "+nobody)
 	k := talkTo(t, r, nil, "system", "upgrade")
 	k.expect("User [admin]: ")
@@ -309,7 +309,7 @@ func TestAnInterruptAtThePasswordLeavesATerminalThatShowsWhatIsTyped(t *testing.
 	}
 }
 
-func TestALoginThatIsGivenAndRefusedIsNotAskedFor(t *testing.T) {
+func TestGuide_RefusedLogin(t *testing.T) {
 	r := guided(t, "GET /info 401 "+nobody)
 	k := talkTo(t, r, []string{"THESEUS_TOKEN=stale"}, "system", "upgrade")
 	if code := k.ends(); code != 4 || strings.Contains(k.all, "User") {
@@ -317,7 +317,7 @@ func TestALoginThatIsGivenAndRefusedIsNotAskedFor(t *testing.T) {
 	}
 }
 
-func TestACertificateOfNobodyKnownIsAskedAbout(t *testing.T) {
+func TestGuide_UnknownCertificate(t *testing.T) {
 	r := guided(t, isStaged)
 	k := talkTo(t, r, []string{"THESEUS_TOKEN=x", "THESEUS_CA_CERT="}, "system", "upgrade", "--staged")
 	k.expect("File with the CA certificate of the cluster: ")
@@ -331,7 +331,7 @@ func TestACertificateOfNobodyKnownIsAskedAbout(t *testing.T) {
 	}
 }
 
-func TestAnUpgradeThatIsUnderWayIsFollowed(t *testing.T) {
+func TestGuide_FollowsRunningUpgrade(t *testing.T) {
 	r := guided(t, `GET /system/upgrade/status?consistent=true 200 {"Params":{"status":"working","to-version":"1.1.0"}}`, isFinished)
 	k := talkTo(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade")
 	k.expect("the upgrade to 1.1.0 is in progress")
@@ -340,7 +340,7 @@ func TestAnUpgradeThatIsUnderWayIsFollowed(t *testing.T) {
 	}
 }
 
-func TestNobodyIsAskedForAYesThatTheStartWouldNotTake(t *testing.T) {
+func TestGuide_NoPromptIfRefused(t *testing.T) {
 	r := guided(t, isStaged,
 		`POST /system/upgrade/check 200 {"ok":false,"findings":[{"name":"clock-offset","severity":"soft","member":"n2","what":"its clock is ahead","remedy":"set it; or accept it with --ignore clock-offset"}],"members":[]}`)
 	k := talkTo(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade", "--staged", "--hold")
@@ -350,7 +350,7 @@ func TestNobodyIsAskedForAYesThatTheStartWouldNotTake(t *testing.T) {
 	}
 }
 
-func TestWhatIsUnderWayIsFollowedOnlyWithTheOptionsThatItHas(t *testing.T) {
+func TestGuide_RunningWithOtherOptions(t *testing.T) {
 	atWork := `GET /system/upgrade/status?consistent=true 200 {"Params":{"status":"working","to-version":"1.1.0"}}`
 	r := guided(t, atWork, `POST /system/upgrade/run 409 {"Model":"system","Key":"upgrade/run","Type":"POST","Messages":["under way, with other run options than these: hold"],"Code":409}`)
 	k := talkTo(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade", "--hold")

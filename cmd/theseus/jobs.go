@@ -65,7 +65,7 @@ func jobRunCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-// jobSteerCommand is one of the words that a migration at work takes.
+// jobSteerCommand returns a command that sends an action to a running migration.
 func jobSteerCommand(a *cli.App, how, short string) *cobra.Command {
 	return cli.Leaf(how+" ID", short, 1, 1, func(c *cobra.Command, args []string) error {
 		return steerJob(a, c, args[0], how, nil)
@@ -94,11 +94,11 @@ func steerJob(a *cli.App, c *cobra.Command, id, how string, body any) error {
 	})
 }
 
-// jobLogEvery is how often the record of a job is read while it is followed: a
-// look goes through the restart of a member, a stream ends with it.
+// jobLogEvery is the polling interval for a followed job. Unlike a stream, polling survives a member's
+// restart.
 const jobLogEvery = 500 * time.Millisecond
 
-// jobLog prints a job's log; followed to its end, a job that failed is an error.
+// jobLog prints a job's log. With follow, a failed job is an error.
 func jobLog(a *cli.App, c *cobra.Command, api *client.Client, id string, follow bool) error {
 	last := ""
 	for {
@@ -126,7 +126,7 @@ func jobLog(a *cli.App, c *cobra.Command, api *client.Client, id string, follow 
 	}
 }
 
-// behind are the lines behind the one that was printed last; each has its time.
+// behind returns the lines after last. Timestamps make the lines unique.
 func behind(lines []string, last string) []string {
 	for i := len(lines) - 1; i >= 0 && last != ""; i-- {
 		if lines[i] == last {
@@ -148,8 +148,8 @@ func jobsTable(w io.Writer, raw json.RawMessage) error {
 	return nil
 }
 
-// jobState is where a job stands, for a person. A migration that is paused has no state
-// for that: it may be at work until its next checkpoint.
+// jobState returns a job's state for display. Paused is not a stored state, since a migration may run until
+// its next checkpoint.
 func jobState(j model.Job) string {
 	if j.Migration != nil && j.Migration.Paused != "" && (j.State == model.JobWaiting || j.State == model.JobRunning) {
 		return "paused"
@@ -157,7 +157,7 @@ func jobState(j model.Job) string {
 	return string(j.State)
 }
 
-// share is how much of a job is done.
+// share formats a job's progress.
 func share(j model.Job) string {
 	if j.Total == 0 {
 		return ""

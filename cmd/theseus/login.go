@@ -23,13 +23,13 @@ import (
 type loginFlow struct {
 	*cli.App
 	endpoint string
-	name     string // that the context is to have; "": not said
-	print    string // the fingerprint that its CA has to have; "": not said
+	name     string // name for the context, if given
+	print    string // required CA fingerprint, if given
 	user     string
 	ttl      time.Duration
-	book     contexts.Book // as it was before the first question
+	book     contexts.Book // as read before the first prompt
 	members  int           // how many the cluster has
-	replace  bool          // the name may be taken from another cluster
+	replace  bool          // may replace another cluster's context of this name
 }
 
 func loginCommand(a *cli.App) *cobra.Command {
@@ -74,7 +74,7 @@ that of tls/ca.pem in the data directory of a member. Without a terminal give --
 	return c
 }
 
-// reachable is the first member that responds, or the first of all: it is what is asked then, and says why not.
+// reachable returns the first endpoint that responds, or else the first one, whose error is then reported.
 func reachable(ctx context.Context, endpoints []string) string {
 	for _, e := range endpoints {
 		down := new(client.Unreachable)
@@ -122,7 +122,7 @@ func (l *loginFlow) runWith(c *cobra.Command, ca []byte, user, password string) 
 	return l.remember(c.Context(), api, made)
 }
 
-// credentials are those of the environment, or what an operator types.
+// credentials returns the login from the environment, or prompts for it.
 func (l *loginFlow) credentials(ctx context.Context) (user string, passwords []string, err error) {
 	if key := cmp.Or(l.Env("THESEUS_KEY"), l.Env("RS_KEY")); key != "" {
 		name, password, _ := strings.Cut(key, ":")
@@ -145,7 +145,7 @@ func (l *loginFlow) credentials(ctx context.Context) (user string, passwords []s
 	return user, passwords, err
 }
 
-// meet adds what is to be known of the cluster.
+// meet adds the cluster's ID, endpoints and CAs to the context.
 func (l *loginFlow) meet(ctx context.Context, api *client.Client, made contexts.Context) (contexts.Context, error) {
 	var info model.Info
 	if _, err := api.Read(ctx, "info", nil, &info); err != nil {
@@ -173,7 +173,7 @@ func (l *loginFlow) meet(ctx context.Context, api *client.Client, made contexts.
 	return made, nil
 }
 
-// mayName has an operator say whether the name of another cluster may be taken from it.
+// mayName asks before replacing another cluster's context of the same name.
 func (l *loginFlow) mayName(c *cobra.Command, made contexts.Context) error {
 	taken := confirmReplace(&l.book, made)
 	if taken == nil || !l.InTerminal {
@@ -188,7 +188,7 @@ func (l *loginFlow) mayName(c *cobra.Command, made contexts.Context) error {
 	return nil
 }
 
-// confirmReplace refuses a name by which another cluster is known.
+// confirmReplace fails if the name belongs to another cluster's context.
 func confirmReplace(b *contexts.Book, made contexts.Context) error {
 	known, err := b.Named(made.Name)
 	if err != nil || known.Same(made) {
@@ -198,7 +198,7 @@ func confirmReplace(b *contexts.Book, made contexts.Context) error {
 		made.Name, strings.Join(known.Endpoints, " "), made.Name)
 }
 
-// remember gets a token, once the file for it can be written.
+// remember obtains and saves a token, after checking that the file is writable.
 func (l *loginFlow) remember(ctx context.Context, api *client.Client, made contexts.Context) error {
 	path := contexts.Path(l.Env)
 	if err := contexts.Change(path, func(*contexts.Book) error { return nil }); err != nil {
@@ -227,7 +227,7 @@ func (l *loginFlow) remember(ctx context.Context, api *client.Client, made conte
 	return nil
 }
 
-// unrecorded says how to do without a token that could not be put on record.
+// unrecorded adds a remedy to the error for a token that the cluster could not record.
 func unrecorded(err error) error {
 	if cli.Answered(model.Unavailable, http.StatusServiceUnavailable)(err) {
 		return &leaderlessError{err}
@@ -235,17 +235,17 @@ func unrecorded(err error) error {
 	return err
 }
 
-// leaderlessError is why there is no token: only a leader can put it on record.
+// leaderlessError reports that no token was issued because there is no leader.
 type leaderlessError struct{ error }
 
 func (e *leaderlessError) Unwrap() error { return e.error }
 
-// Advice is a login that needs no leader.
+// Advice suggests a login that needs no leader.
 func (e *leaderlessError) Advice() string {
 	return "a login needs a leader; until there is one, give each command the password: `THESEUS_KEY=user:password theseus ...`"
 }
 
-// called is the name of the context: what was said, what it was called before, or the host.
+// called returns the context's name: the given one, the previous one, or the host.
 func (l *loginFlow) called() string {
 	if known := l.book.Of(l.endpoint); l.name == "" && known != nil {
 		return known.Name

@@ -16,8 +16,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// authority is the CA (PEM) to trust the cluster by; nil is those of this machine. One that was not
-// seen before is an operator's to judge, or has to have the fingerprint that was given.
+// authority returns the cluster's CA in PEM, or nil for the system's CAs. An unknown CA must match the given
+// fingerprint or be confirmed by the user.
 func (l *loginFlow) authority(c *cobra.Command) ([]byte, error) {
 	if l.print == "" {
 		if named, err := l.CACert(); err != nil || named != nil {
@@ -66,7 +66,7 @@ func errorOr(err, other error) error {
 	return other
 }
 
-// asOpenSSL is a fingerprint as openssl prints it, for an operator to compare.
+// asOpenSSL formats a fingerprint as openssl prints it.
 func asOpenSSL(print string) string {
 	var pairs []string
 	for pair := range slices.Chunk([]byte(strings.ToUpper(print)), 2) {
@@ -75,7 +75,7 @@ func asOpenSSL(print string) string {
 	return "sha256 Fingerprint=" + strings.Join(pairs, ":")
 }
 
-// fingerprint reads one as programs write it: openssl has a name before it and colons in it.
+// fingerprint parses a fingerprint, with or without openssl's prefix and colons.
 func fingerprint(text string) (string, error) {
 	value := text[strings.LastIndex(text, "=")+1:]
 	value = strings.NewReplacer(":", "", " ", "").Replace(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(value)), "sha256:"))

@@ -23,7 +23,7 @@ import (
 )
 
 // A person is asked about the CA once. Until then, and after a no, no login is sent.
-func TestAPersonTrustsTheCAAtTheFirstLogin(t *testing.T) {
+func TestLogin_AsksToTrustCA(t *testing.T) {
 	dir := t.TempDir()
 	answers := "GET /healthz 200 {}\nGET /info 200 {\"ha_id\":\"lab\"}\nGET /users/eve/token?ttl=28800 200 {\"Token\":\"abc\"}\nGET /system/consensus/peers 200 [{\"Name\":\"n1\"}]\nGET /system/consensus/ca 200 []\n"
 	if err := os.WriteFile(filepath.Join(dir, "answers"), []byte(answers), 0o600); err != nil {
@@ -67,7 +67,7 @@ func TestAPersonTrustsTheCAAtTheFirstLogin(t *testing.T) {
 		t.Errorf("exit code %d:\n%s", code, k.all)
 	}
 
-	// The name is that of another cluster now, which stays what it is after a no.
+	// The name now refers to another cluster, whose context is kept after a "no".
 	book := filepath.Join(dir, ".config", "theseus", "contexts.json")
 	was, err := os.ReadFile(book)
 	if err != nil {
@@ -93,8 +93,8 @@ func TestAPersonTrustsTheCAAtTheFirstLogin(t *testing.T) {
 	}
 }
 
-// A login that is not written down would be valid, and nobody could end it.
-func TestATokenThatCannotBeRememberedIsRevoked(t *testing.T) {
+// An unsaved token would stay valid, with no way to log out.
+func TestLogin_RevokesUnsavedToken(t *testing.T) {
 	dir := t.TempDir()
 	answers := "GET /info 200 {}\nGET /users/admin/token?ttl=28800 200 {\"Token\":\"abc\"}\nGET /system/consensus/peers 200 []\nGET /system/consensus/ca 200 []\nDELETE /users/admin/tokens/current 200 {}\n"
 	if err := os.WriteFile(filepath.Join(dir, "answers"), []byte(answers), 0o600); err != nil {
@@ -128,7 +128,7 @@ func TestATokenThatCannotBeRememberedIsRevoked(t *testing.T) {
 	}
 }
 
-func TestALoginGoesToAMemberThatResponds(t *testing.T) {
+func TestLogin_SkipsDeadMember(t *testing.T) {
 	dir := t.TempDir()
 	answers := "GET /healthz 200 {}\nGET /info 200 {}\nGET /users/admin/token?ttl=28800 200 {\"Token\":\"abc\"}\nGET /system/consensus/peers 200 []\nGET /system/consensus/ca 200 []\n"
 	if err := os.WriteFile(filepath.Join(dir, "answers"), []byte(answers), 0o600); err != nil {
@@ -145,7 +145,7 @@ func TestALoginGoesToAMemberThatResponds(t *testing.T) {
 }
 
 // An editor or a copy may leave out the end of the last line, and there are two CAs while one is being replaced.
-func TestTheCAsOfAClusterAreKeptAsCertificatesWhateverTheFileEndsWith(t *testing.T) {
+func TestLogin_CAWithoutNewline(t *testing.T) {
 	r := record(t, "GET /info 200 {}", "GET /users/admin/token?ttl=28800 200 {\"Token\":\"abc\"}", "GET /system/consensus/peers 200 []", "GET /system/consensus/ca 200 @cas")
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

@@ -20,10 +20,10 @@ import (
 	"github.com/theseusd/theseus/internal/buildstamp"
 )
 
-// farewell is how long what was interrupted may take to end: a demo removes its members.
+// farewell is how long an interrupted command may take to clean up, such as a demo removing its members.
 const farewell = 20 * time.Second
 
-// versionStamp is set by the linker. What --version prints is cut from it.
+// versionStamp is set by the linker. The version is parsed from it.
 var versionStamp string
 
 func main() {
@@ -31,14 +31,14 @@ func main() {
 	context.AfterFunc(ctx, func() {
 		stop() // a second signal ends it at once
 		time.Sleep(farewell)
-		os.Exit(cli.ExitCode(context.Canceled)) // it writes to a terminal that nobody reads
+		os.Exit(cli.ExitCode(context.Canceled)) // it may be blocked on an unread terminal
 	})
 	a := cli.New(buildstamp.Version(versionStamp))
 	a.Local = func() contexts.Context { return setup.LocalMember(setup.ConfigFile) }
 	os.Exit(run(ctx, a, os.Args[1:]))
 }
 
-// run does what args say and answers the exit code.
+// run executes the command line and returns the exit code.
 func run(ctx context.Context, a *cli.App, args []string) int {
 	return a.Run(ctx, rootCommand(a), args)
 }

@@ -78,8 +78,8 @@ That file is left unchanged if the webhook keeps its key.`
 	return c
 }
 
-// keep writes a new key to a file, or to stdout: also when there can be no such file, because
-// nobody shows the key again.
+// keep writes a new key to a file or stdout. It falls back to stdout if the file cannot be written, because
+// the key is shown only once.
 func keep(a *cli.App, file, secret string) error {
 	secret = table.Printable(secret) + "\n"
 	if file != "" {

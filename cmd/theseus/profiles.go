@@ -49,7 +49,7 @@ func profilesCommand(a *cli.App) *cobra.Command {
 		}))
 }
 
-// word checks the fixed word at place i.
+// word checks that args[i] is the keyword want.
 func word(c *cobra.Command, args []string, i int, want string) error {
 	if args[i] != want {
 		return cli.Usage(c, fmt.Errorf("%q: expected the word %s; %s", args[i], want, c.UseLine()))

@@ -97,7 +97,7 @@ func digest(body []byte) string {
 	return string(bytes.TrimSpace(body))
 }
 
-// next is the rest of the first line for key that was not played yet.
+// next returns the next unplayed response for key.
 func (r *recording) next(key, asked string) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()

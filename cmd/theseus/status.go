@@ -20,10 +20,10 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// overview is what the command prints as JSON.
+// overview is the command's JSON output.
 type overview struct {
 	Version   string          `json:"version"` // of the cluster
-	Leader    string          `json:"leader"`  // "": nobody leads, as far as the member that answers knows
+	Leader    string          `json:"leader"`  // "" if the responding member knows no leader
 	Voters    int             `json:"voters"`
 	Answering int             `json:"answering"` // of the voters
 	Quorum    int             `json:"quorum"`
@@ -33,15 +33,15 @@ type overview struct {
 	Issues    []string        `json:"issues"`
 	Services  []model.Service `json:"services,omitempty"`
 
-	missing []string // voters that do not answer, or cannot do their part
+	missing []string // voters that are unreachable or not working
 }
 
 type member struct {
 	Name    string `json:"name"`
 	Version string `json:"version"`
 	Role    string `json:"role"`
-	Ready   bool   `json:"ready"`            // as its /readyz: it answers, and there is a leader
-	Reason  string `json:"reason,omitempty"` // why it is not
+	Ready   bool   `json:"ready"`            // as in /readyz: it responds and has a leader
+	Reason  string `json:"reason,omitempty"` // why it is not ready
 	Step    string `json:"step,omitempty"`   // of the upgrade
 }
 
@@ -54,7 +54,7 @@ type upgradeSummary struct {
 	Waits    string   `json:"waiting-for,omitempty"`
 	Choices  []string `json:"choices,omitempty"`
 
-	standing, label string // the status and To for a person
+	standing, label string // Status and To, for display
 }
 
 // restartSummary is a rolling restart of the members that is in progress.
@@ -164,7 +164,7 @@ func (o *overview) count(peers []model.Peer, nodes []client.Node) {
 	o.Quorum = o.Voters/2 + 1
 }
 
-// lost is the error of a cluster in which nobody can be elected. An election in progress is none.
+// lost returns an error if the cluster has no quorum. An election in progress is not an error.
 func (o *overview) lost() error {
 	if o.Leader != "" || o.Answering >= o.Quorum {
 		return nil

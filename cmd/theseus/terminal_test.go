@@ -17,8 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// onTerminal runs theseus with its stdout and stderr on a terminal of its own and
-// answers what was written there.
+// onTerminal runs theseus on a pseudo terminal and returns its output.
 func onTerminal(t *testing.T, r *recording, env []string, args ...string) string {
 	t.Helper()
 	control, tty := openTerminal(t)
@@ -73,8 +72,7 @@ func openTerminal(t *testing.T) (control, tty *os.File) {
 	return control, tty
 }
 
-// keepOutput has a terminal keep what was written to it when somebody interrupts: else the kernel
-// drops it after the signal, with what the program has said of that.
+// keepOutput stops the kernel from discarding a terminal's pending output on an interrupt.
 func keepOutput(t *testing.T, fd int) {
 	t.Helper()
 	state, err := unix.IoctlGetTermios(fd, unix.TCGETS)
@@ -87,7 +85,7 @@ func keepOutput(t *testing.T, fd int) {
 	}
 }
 
-func TestATerminalGetsATableAndOneThatIsDumbGetsWhatAPipeGets(t *testing.T) {
+func TestTerminal_DefaultFormat(t *testing.T) {
 	r := record(t, `GET /system/consensus/leader 200 "abcd"`, `GET /system/consensus/peers 200 [{"ConsensusID":"abcd","Name":"n1"}]`)
 	if got := onTerminal(t, r, nil, "system", "ha", "leader"); got != "n1\r\n" {
 		t.Errorf("terminal: %q", got)
@@ -100,7 +98,7 @@ func TestATerminalGetsATableAndOneThatIsDumbGetsWhatAPipeGets(t *testing.T) {
 var update = flag.Bool("update", false, "write the pictures into testdata")
 
 // The answers are those of real members.
-func TestTheStatusOfAClusterFitsOnATerminalOf80By24(t *testing.T) {
+func TestStatus_Fits80x24(t *testing.T) {
 	r := record(t, "GET /info 200 @info", "GET /system/consensus/peers 200 @peers", "GET /services 200 []", "GET /jobs 200 []", "GET /system/upgrade/status 200 @status")
 	for name, from := range map[string]string{"info": "testdata/rolling/info.json", "peers": "testdata/rolling/peers.json", "status": "upgrade/testdata/rolling.json"} {
 		text, err := os.ReadFile(from)
@@ -133,7 +131,7 @@ func TestTheStatusOfAClusterFitsOnATerminalOf80By24(t *testing.T) {
 	}
 }
 
-func TestAnUploadIsOneLineDrawnAgainOnATerminal(t *testing.T) {
+func TestUpload_TerminalProgress(t *testing.T) {
 	digest := fmt.Sprintf("%x", sha256.Sum256(make([]byte, 11)))
 	r := record(t, `GET /system/upgrade/stage?sha256=`+digest+` 404 {"Model":"uploads","Type":"GET","Messages":["nothing of it"],"Code":404}`,
 		`POST /system/upgrade/stage?sha256=`+digest+` 201 {"Path":"sha256:ab","Size":11}`)
@@ -150,9 +148,9 @@ func TestAnUploadIsOneLineDrawnAgainOnATerminal(t *testing.T) {
 	}
 }
 
-// What is left is the transcript, the members, and how it ended; and nothing that a server sent
-// steers the terminal. Meanwhile the member that is asked restarts.
-func TestAFollowedUpgradeIsDrawnAgainInItsPlace(t *testing.T) {
+// The transcript, the members and the result stay on screen, and server text cannot control the terminal. The
+// polled member restarts meanwhile.
+func TestFollow_RedrawsInPlace(t *testing.T) {
 	const working = `{"Params":{"status":"working","to-version":"1.1.0","progress":30,"transcript":["2026-11-21T03:00:00Z one\u001b[2J"],"nodes":[{"name":"n1","step":"leaving"}]}}`
 	r := record(t,
 		`GET /system/upgrade/status 200 `+working, `GET /system/upgrade/status 503 {"Type":"GET","Messages":["it is starting"],"Code":503}`, `GET /system/upgrade/status 200 `+working,
@@ -184,7 +182,7 @@ finished: well
 
 var control = regexp.MustCompile(`^\x1b\[([0-9]*)([A-Za-z])`)
 
-// shown is what a terminal shows that was sent all: it knows what the program may send.
+// shown emulates a terminal and returns its final content. It handles only the sequences that the CLI sends.
 func shown(t *testing.T, all string) string {
 	lines, at := []string{""}, 0
 	for all != "" {

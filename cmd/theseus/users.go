@@ -17,7 +17,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// roles is how the help names them.
+// roles lists the roles for the help text.
 const roles = "viewer, operator or admin"
 
 func usersCommand(a *cli.App) *cobra.Command {

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/cli"
 )
 
-// everyCommand is root and all below it, as the help shows them.
+// everyCommand returns root and its subcommands, as the help lists them.
 func everyCommand(c *cobra.Command) []*cobra.Command {
 	all := []*cobra.Command{c}
 	for _, sub := range c.Commands() {
@@ -20,14 +20,14 @@ func everyCommand(c *cobra.Command) []*cobra.Command {
 	return all
 }
 
-// allFlags of a command, those of every command too.
+// allFlags returns a command's flags, including inherited ones.
 func allFlags(c *cobra.Command) (all []*pflag.Flag) {
 	c.InheritedFlags() // has cobra gather them
 	c.Flags().VisitAll(func(f *pflag.Flag) { all = append(all, f) })
 	return all
 }
 
-// otherValue is a value that a flag of a type can have, and not its default.
+// otherValue returns a valid value other than the flag's default.
 func otherValue(t *testing.T, f *pflag.Flag) (text, value string) {
 	if v, is := f.Value.(*cli.Choice); is {
 		return v.Of[1], v.Of[1]
@@ -49,7 +49,7 @@ func otherValue(t *testing.T, f *pflag.Flag) (text, value string) {
 	}
 }
 
-func TestEveryFlagOfEveryCommandIsReadFromTheEnvironment(t *testing.T) {
+func TestVariables_EveryFlag(t *testing.T) {
 	count := 0
 	for i, c := range everyCommand(rootCommand(&cli.App{})) {
 		for j, f := range allFlags(c) {
@@ -82,7 +82,7 @@ func TestEveryFlagOfEveryCommandIsReadFromTheEnvironment(t *testing.T) {
 	}
 }
 
-func TestNoVariableMeansTwoThings(t *testing.T) {
+func TestVariables_Unambiguous(t *testing.T) {
 	for _, c := range everyCommand(rootCommand(&cli.App{})) {
 		var seen []string
 		for _, f := range allFlags(c) {
@@ -110,7 +110,7 @@ func TestNoVariableMeansTwoThings(t *testing.T) {
 	}
 }
 
-func TestWhatIsGivenGoesBeforeTheEnvironment(t *testing.T) {
+func TestVariables_FlagWins(t *testing.T) {
 	c, _, err := rootCommand(&cli.App{}).Find([]string{"system", "upgrade", "start"})
 	if err != nil {
 		t.Fatal(err)

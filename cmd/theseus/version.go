@@ -15,10 +15,10 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// versions are what runs where.
+// versions is the output of `theseus version`.
 type versions struct {
 	Client  string          `json:"client"`
-	Cluster string          `json:"cluster"` // that every member is held to; "": no member has answered
+	Cluster string          `json:"cluster"` // the cluster version; "" if no member responded
 	Members []memberVersion `json:"members"`
 }
 

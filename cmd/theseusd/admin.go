@@ -22,17 +22,15 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
 
-// adminPassword is the file that a cluster's first start leaves the password of its first
-// user in.
+// adminPassword is the file in which a cluster's first start stores the first user's password.
 const (
 	adminPassword = "admin-password"
 	adminName     = "admin"
-	lookAgain     = time.Second // between two looks for that file at least
+	lookAgain     = time.Second // minimum interval between checks of that file
 )
 
-// firstAdmin is the first user of a new cluster. The password comes from the
-// environment, or is made up and written down for the operator. A start that
-// was cut short before the cluster had begun finds its own file again.
+// firstAdmin returns the first user of a new cluster. The password comes from the environment, or is
+// generated and saved to a file, which a repeated first start reuses.
 func firstAdmin(dataDir string) (model.User, error) {
 	password, err := givenPassword()
 	if err == nil && password == "" {
@@ -44,8 +42,8 @@ func firstAdmin(dataDir string) (model.User, error) {
 	return model.User{Name: adminName, Password: passhash.New(password), Role: "admin"}, nil
 }
 
-// tellFirstAdmin says what a first start without --join has made, and how to log in there. Before it
-// Raft has warned of an election, as if something were wrong.
+// tellFirstAdmin logs that a new cluster was created, and how to log in. This also explains Raft's preceding
+// election warning.
 func tellFirstAdmin(dataDir string, log *slog.Logger) {
 	where := filepath.Join(dataDir, adminPassword)
 	if given, _ := givenPassword(); given != "" {
@@ -54,8 +52,7 @@ func tellFirstAdmin(dataDir string, log *slog.Logger) {
 	log.Info("created a new single-member cluster; the initial admin password is at this location", "user", adminName, "password-in", where)
 }
 
-// givenPassword is the one in the environment, "" if there is none. A line end after it
-// does not belong to it.
+// givenPassword returns the password in the environment without its trailing newline, or "".
 func givenPassword() (string, error) {
 	text, given := os.LookupEnv("THESEUS_ADMIN_PASSWORD")
 	password := strings.TrimRight(text, "\r\n")
@@ -78,15 +75,15 @@ func writtenPassword(dataDir string) (string, error) {
 	return password, durable.WriteBytes(path, 0o600, []byte(password+"\n"))
 }
 
-// firstPassword is that file on a member that serves.
+// firstPassword removes the initial password file when it is obsolete.
 type firstPassword struct {
 	path  string
 	store *store.Store
 	log   *slog.Logger
 }
 
-// run removes the file once it holds the password of nobody any more: that was changed,
-// through whichever member, or its user is gone. It returns when there is no file.
+// run removes the file once the password was changed on any member, or its user was deleted. It returns when
+// there is no file.
 func (f *firstPassword) run(ctx context.Context) error {
 	for tried := ""; ; {
 		changed := f.store.Changed()
@@ -115,8 +112,8 @@ func (f *firstPassword) run(ctx context.Context) error {
 	}
 }
 
-// hash is that of the password which the first user has, "" as long as there are no
-// records. No password fits the hash of a user who is gone, or has none.
+// hash returns the first user's password hash, or "" if there are no records yet. For a deleted or
+// passwordless user it returns a hash that matches nothing.
 func (f *firstPassword) hash() (hash string, err error) {
 	err = f.store.View(func(v *fsm.View) error {
 		if _, err := v.Cluster(); errors.Is(err, fsm.ErrNotFound) {

@@ -33,7 +33,7 @@ func (p *process) as(password, method, path, body string) {
 	}
 }
 
-func TestTheFileWithTheFirstPasswordGoesWhenThatIsChanged(t *testing.T) {
+func TestAdminPassword_FileRemoved(t *testing.T) {
 	p := newProcess(t)
 	file := filepath.Join(p.data(), adminPassword)
 	log, _ := p.logFile()
@@ -63,7 +63,7 @@ func TestTheFileWithTheFirstPasswordGoesWhenThatIsChanged(t *testing.T) {
 }
 
 // As echo "$PASSWORD" writes it when that is not set.
-func TestAnEmptyLineIsNoPassword(t *testing.T) {
+func TestAdminPassword_EmptyLine(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, adminPassword), []byte("\n"), 0o600); err != nil {
 		t.Fatal(err)

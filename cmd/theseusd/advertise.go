@@ -8,13 +8,13 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// keepAddress has a guess give way to the host on record, if that may still be right.
+// keepAddress prefers the recorded host to a guessed one, if it may still be valid.
 func (d *daemon) keepAddress(id string) {
 	if !d.conf.Guessed {
 		return
 	}
 	recorded := ""
-	d.store.View(func(v *fsm.View) error { // what cannot be read is not kept
+	d.store.View(func(v *fsm.View) error { // on a read error the guess stays
 		m, err := v.Member(id)
 		if err != nil {
 			return err
@@ -43,7 +43,7 @@ func better(recorded, guess string, here []net.Addr) string {
 	case recorded == "" || ip != nil && ip.IsLoopback():
 		return guess
 	case ip == nil, net.ParseIP(guess).IsLoopback(), slices.ContainsFunc(here, local):
-		return recorded // a name, the network is not up yet, or the default route is another now
+		return recorded // a host name, or the network is down, or the default route changed
 	}
 	return guess
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestAGuessGivesWayToTheHostOnRecordThatMayStillBeRight(t *testing.T) {
+func TestAdvertise_RecordedOrGuessed(t *testing.T) {
 	here := []net.Addr{&net.IPNet{IP: net.ParseIP("127.0.0.1")}, &net.IPNet{IP: net.ParseIP("192.0.2.7")}, &net.IPNet{IP: net.ParseIP("198.51.100.7")}}
 	for _, c := range []struct{ recorded, guess, want string }{
 		{"", "192.0.2.7", "192.0.2.7"},

@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/cluster/pki"
 )
 
-// earlyWarning is how long before its end a certificate is an issue; of one that lives for a
-// short time only, it is the last third.
+// earlyWarning is how long before expiry a certificate is reported. For a short-lived one, the last third of
+// its lifetime applies.
 const earlyWarning = 14 * 24 * time.Hour
 
 // apiCertificate selects the TLS certificate for an API client: the operator's or the cluster's.
@@ -23,13 +23,12 @@ type apiCertificate struct {
 	// Cluster is the certificate that the cluster's CA has signed. It may wait for it.
 	Cluster func(*tls.ClientHelloInfo) (*tls.Certificate, error)
 
-	mu    sync.Mutex       // held for what follows
-	pair  *tls.Certificate // nil: there is none, and all are shown the cluster's
-	fault error            // why the files are not shown as they are now
+	mu    sync.Mutex       // guards the fields below
+	pair  *tls.Certificate // nil: all clients get the cluster's certificate
+	fault error            // why the current files are not in use
 }
 
-// Load reads the files anew, for connections that begin from now on. If they are not good, the
-// certificate before stays.
+// Load rereads the files for new connections. If they are invalid, the previous certificate stays.
 func (c *apiCertificate) Load(now time.Time) error {
 	if c.Cert == "" {
 		return nil
@@ -48,11 +47,11 @@ func (c *apiCertificate) Load(now time.Time) error {
 	return err
 }
 
-// onlyOutOfDate reports whether err of Load is that the certificate has expired, or has yet to begin:
-// it is shown then if there is no other.
+// onlyOutOfDate reports whether Load failed only on the validity period. Such a certificate is served if
+// there is no other.
 func onlyOutOfDate(err error) bool { return errors.As(err, new(timeError)) }
 
-// Issues are what people should know of the certificate.
+// Issues returns warnings about the certificate.
 func (c *apiCertificate) Issues(now time.Time) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -71,7 +70,7 @@ func (c *apiCertificate) Issues(now time.Time) []string {
 	return []string{fmt.Sprintf("the certificate of the API, --api-cert %s, expires at %s: renew it, then send theseusd SIGHUP (systemctl reload)", c.Cert, stamp(leaf.NotAfter))}
 }
 
-// Ends is when the operator's certificate expires, if there is one.
+// Ends returns the expiry time of the operator's certificate, if any.
 func (c *apiCertificate) Ends() (at time.Time, some bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -81,9 +80,9 @@ func (c *apiCertificate) Ends() (at time.Time, some bool) {
 	return c.pair.Leaf.NotAfter, true
 }
 
-// Choose is for the API's tls.Config. The cluster's certificate is for those who have only its CA
-// to go by: joiners and other theseusd, who say so, programs on this machine, such as migrations,
-// and whoever asks for a name that the operator's certificate does not have.
+// Choose selects the certificate for a handshake. The cluster's goes to clients that trust only its CA:
+// joiners and other daemons, which identify themselves, local programs such as migrations, and clients that
+// request a name missing from the operator's certificate.
 func (c *apiCertificate) Choose(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	c.mu.Lock()
 	own := c.pair
@@ -105,8 +104,8 @@ func (c *apiCertificate) Choose(hello *tls.ClientHelloInfo) (*tls.Certificate, e
 	return clusters, nil
 }
 
-// asked is by which name or address a client wants this server; local is that it does so from
-// this machine, and by an address.
+// asked returns the host that the client requested. local is true for a client on this machine that connected
+// by IP address.
 func asked(hello *tls.ClientHelloInfo) (host string, local bool) {
 	if hello.ServerName != "" {
 		return hello.ServerName, false
@@ -116,6 +115,6 @@ func asked(hello *tls.ClientHelloInfo) (host string, local bool) {
 }
 
 func address(a net.Addr) netip.Addr {
-	at, _ := netip.ParseAddrPort(a.String()) // of a TCP connection it is one
+	at, _ := netip.ParseAddrPort(a.String()) // always valid for TCP
 	return at.Addr().Unmap().WithZone("")
 }

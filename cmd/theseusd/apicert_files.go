@@ -14,16 +14,16 @@ import (
 	"github.com/theseusd/theseus/internal/textfile"
 )
 
-// certFiles are a certificate, with those that lead from it to its CA, and its private key (PEM).
+// certFiles names the PEM files of a certificate chain and its private key.
 type certFiles struct {
 	Cert, Key string
 	Host      string // by which clients reach this member: the certificate has to name it
 }
 
-// timeError is of a certificate that is good but for the time.
+// timeError marks a certificate whose only problem is its validity period.
 type timeError struct{ error }
 
-// Check is what speaks against the files, whatever the time.
+// Check validates the files, ignoring the validity period.
 func (f certFiles) Check() error {
 	if f.Cert == "" {
 		return nil
@@ -58,7 +58,7 @@ func (f certFiles) load() (tls.Certificate, error) {
 	return tls.X509KeyPair(cert, key)
 }
 
-// closed fails if others than the owner and the group may reach the key.
+// closed fails if users other than the owner and group can access the key.
 func (f certFiles) closed() error {
 	info, err := os.Stat(f.Key)
 	if err == nil && info.Mode().Perm()&0o007 != 0 {
@@ -67,7 +67,7 @@ func (f certFiles) closed() error {
 	return err
 }
 
-// serves fails if clients would refuse c of a server that they reach by host.
+// serves fails if c is not a valid server certificate for host.
 func serves(c *x509.Certificate, host string) error {
 	if uses := c.ExtKeyUsage; len(uses) > 0 && !slices.Contains(uses, x509.ExtKeyUsageServerAuth) && !slices.Contains(uses, x509.ExtKeyUsageAny) {
 		return errors.New("it is not for servers: its extended key usage lacks serverAuth")
@@ -96,8 +96,8 @@ func (f certFiles) inTime(c *x509.Certificate, now time.Time) error {
 
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// Secrets are the paths that no program of a package may read. Behind a link there are often
-// earlier keys beside the current one.
+// Secrets returns the paths that a package's programs must not read. A symlink's target directory often holds
+// older keys too.
 func (f certFiles) Secrets() []string {
 	if f.Key == "" {
 		return nil

@@ -76,7 +76,7 @@ func filesIn(dir string) certFiles {
 	return certFiles{Cert: filepath.Join(dir, "api.pem"), Key: filepath.Join(dir, "api.key"), Host: certHost}
 }
 
-func TestACertificateThatIsNotGoodIsRefusedWithWhatIsMissing(t *testing.T) {
+func TestAPICert_Invalid(t *testing.T) {
 	now := time.Now()
 	for name, c := range map[string]struct {
 		spoil func(t *testing.T, ca issuer, f certFiles)
@@ -127,14 +127,14 @@ func TestFiles_Encodings(t *testing.T) {
 	}
 }
 
-func TestACertificateForClientsOnlyIsNoneOfTheAPI(t *testing.T) {
+func TestAPICert_ClientOnly(t *testing.T) {
 	c := &x509.Certificate{DNSNames: []string{certHost}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}
 	if err := serves(c, certHost); err == nil || !strings.Contains(err.Error(), "serverAuth") {
 		t.Errorf("got %v", err)
 	}
 }
 
-func TestACertificateThatEndsSoonIsAnIssue(t *testing.T) {
+func TestAPICert_ExpiryWarning(t *testing.T) {
 	f, now := filesIn(t.TempDir()), time.Now()
 	newIssuer(t).certify(t, f, now, certHost)
 	one := apiCertificate{certFiles: f}
@@ -156,7 +156,7 @@ func TestACertificateThatEndsSoonIsAnIssue(t *testing.T) {
 	}
 }
 
-func TestEachClientIsShownTheCertificateThatItCanCheck(t *testing.T) {
+func TestAPICert_Choose(t *testing.T) {
 	dir, now := t.TempDir(), time.Now()
 	f := filesIn(dir)
 	own, cluster := newIssuer(t), newIssuer(t)
@@ -209,7 +209,7 @@ func TestEachClientIsShownTheCertificateThatItCanCheck(t *testing.T) {
 	}
 }
 
-func TestSecretsAreTheKeyAndWhatLiesWhereItLeads(t *testing.T) {
+func TestAPICert_Secrets(t *testing.T) {
 	dir := t.TempDir()
 	f := filesIn(dir)
 	if got := f.Secrets(); !slices.Equal(got, []string{f.Key}) {

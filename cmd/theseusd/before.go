@@ -7,8 +7,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseusd/config"
 )
 
-// checkBefore finds what is wrong with the settings, and with the files that they
-// name, before this process changes anything.
+// checkBefore validates the settings and the files they name, before anything is changed.
 func (d *daemon) checkBefore() (err error) {
 	if d.trusted, err = d.conf.Trust(); err != nil {
 		return err
@@ -32,8 +31,8 @@ func (d *daemon) checkBefore() (err error) {
 	return mayBegin(d.conf)
 }
 
-// openCertificate reads the operator's certificate for the API. That it has expired keeps no
-// member out that the others count on, and nothing keeps one that ran a moment ago from going on.
+// openCertificate loads the operator's API certificate. Expiry does not stop an existing member from
+// starting, and no error stops a re-execution.
 func (d *daemon) openCertificate() error {
 	d.cert = &apiCertificate{certFiles: certificateFiles(d.conf)}
 	err := d.cert.Load(time.Now())

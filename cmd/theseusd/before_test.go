@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/cluster/pki"
 )
 
-// left is everything in the directories of p but its executable.
+// left lists the files in p's directories, except its binary.
 func (p *process) left() (found []string) {
 	p.t.Helper()
 	err := filepath.WalkDir(p.dir, func(path string, e os.DirEntry, err error) error {
@@ -27,7 +27,7 @@ func (p *process) left() (found []string) {
 	return found
 }
 
-func TestAStartThatIsRefusedLeavesNothingBehind(t *testing.T) {
+func TestStart_RefusedLeavesNoFiles(t *testing.T) {
 	p := newProcess(t)
 	all := p.args
 	for _, c := range []struct {
@@ -58,8 +58,8 @@ func TestAStartThatIsRefusedLeavesNothingBehind(t *testing.T) {
 	}
 }
 
-// Nothing but the lock is there before the ports are this process's.
-func TestAStartWhosePortIsTakenBeginsNoCluster(t *testing.T) {
+// Only the lock file is created before the ports are bound.
+func TestStart_PortTaken(t *testing.T) {
 	p := newProcess(t)
 	l, err := net.Listen("tcp", p.raft)
 	if err != nil {
@@ -72,7 +72,7 @@ func TestAStartWhosePortIsTakenBeginsNoCluster(t *testing.T) {
 	}
 }
 
-func TestAMemberWhoseDataIsGoneBeginsNoSecondCluster(t *testing.T) {
+func TestStart_DataLost(t *testing.T) {
 	p := newProcess(t)
 	log, _ := p.logFile()
 	p.start(log)
@@ -102,7 +102,7 @@ func TestAMemberWhoseDataIsGoneBeginsNoSecondCluster(t *testing.T) {
 	p.stop()
 }
 
-func TestAMemberThatHasStateNeedsNoJoinTokenAnyMore(t *testing.T) {
+func TestStart_TokenNotNeededWithState(t *testing.T) {
 	p := newProcess(t)
 	log, said := p.logFile()
 	p.start(log)
@@ -115,7 +115,7 @@ func TestAMemberThatHasStateNeedsNoJoinTokenAnyMore(t *testing.T) {
 	p.stop()
 }
 
-func TestARefusedJoinLeavesAMemberItsData(t *testing.T) {
+func TestJoin_RefusedKeepsData(t *testing.T) {
 	first, p := newProcess(t), newProcess(t)
 	log, _ := p.logFile()
 	for _, one := range []*process{first, p} {
@@ -148,7 +148,7 @@ func TestARefusedJoinLeavesAMemberItsData(t *testing.T) {
 	first.stop()
 }
 
-func TestAStartWithoutStateNamesWhatThereWasBeforeAJoin(t *testing.T) {
+func TestStart_NamesDataBeforeJoin(t *testing.T) {
 	p := newProcess(t)
 	log, _ := p.logFile()
 	p.start(log)

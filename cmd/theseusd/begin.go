@@ -13,8 +13,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary"
 )
 
-// mayBegin fails when a data directory without state cannot become a member, or
-// should not.
+// mayBegin returns an error if a data directory without state must not become a member.
 func mayBegin(c config.Config) error {
 	if c.Join != "" {
 		return join.Invitation{URL: c.Join, Token: c.JoinToken}.Check()
@@ -37,9 +36,8 @@ func mayBegin(c config.Config) error {
 		"Mount or restore that directory; or join the cluster again with --join and a join token; or remove %s to create a new cluster", c.DataDir, file)
 }
 
-// staysAlone tells an operator who wants to join a cluster of one to another, and has
-// no token for that, what comes of it. A member that has joined keeps --join, and needs
-// no token any more.
+// staysAlone warns that --join without a token is ignored on an existing cluster of one. It is silent for a
+// member that has joined, which keeps --join and needs no token.
 func staysAlone(c config.Config, records *store.Store, log *slog.Logger) error {
 	j := join.Invitation{URL: c.Join, Token: c.JoinToken}
 	if c.Join == "" || j.Check() == nil {

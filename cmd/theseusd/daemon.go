@@ -49,16 +49,16 @@ import (
 	"github.com/theseusd/theseus/upgrader/verify"
 )
 
-// What one image passes on to the next, by name; see docs/dev/protocol.md.
+// Names of the descriptors inherited across an exec; see docs/dev/protocol.md.
 const (
 	inheritAPI  = "api"
 	inheritRaft = "raft"
 	inheritLock = "lock"
 	inheritExe  = "exe"   // the executable of the image before
-	inheritLeft = "left-" // and a number: a connection that nothing was read from
+	inheritLeft = "left-" // plus a number: an unread connection
 )
 
-// daemon is everything that one serving process holds, from the bottom floor up.
+// daemon holds the components of a serving process, lowest layer first.
 type daemon struct {
 	conf      config.Config
 	inherited *launch.Inheritance
@@ -70,18 +70,18 @@ type daemon struct {
 	tail      *logtail.Tail  // the newest lines of log
 	hangups   <-chan os.Signal
 	ending    <-chan struct{} // closed when this process is asked to end
-	unnotify  func() bool     // has the watcher not be notified of that any more
+	unnotify  func() bool     // cancels the stop notice to the watcher
 
 	lockFile     *os.File
 	apiListener  net.Listener
 	raftListener net.Listener
-	left         []net.Conn // by the server, for the next image
+	left         []net.Conn // unread connections to pass across the exec
 	keys         *pki.Keys
 	cert         *apiCertificate
 	api          *api.API
 	server       *graceful.Server
-	spans        *otlp.Exporter  // nil: nobody collects them
-	traces       *trace.Recorder // for spans; nil as well
+	spans        *otlp.Exporter  // nil without a collector
+	traces       *trace.Recorder // nil without a collector
 	served       chan error      // how serving ended
 
 	nameIssues []string // why --name was not taken
@@ -108,8 +108,8 @@ func (d *daemon) lock() (err error) {
 	return err
 }
 
-// open opens everything. The API listens and holds requests before the store is
-// open: after a swap somebody is waiting already.
+// open opens all components. The API listens and holds requests before the store is open, because clients are
+// already waiting after a swap.
 func (d *daemon) open(ctx context.Context) error {
 	if !d.inherited.Again {
 		if err := d.firstStart(); err != nil {
@@ -134,9 +134,8 @@ func (d *daemon) open(ctx context.Context) error {
 	return d.inherited.Close()
 }
 
-// firstStart is what a process does that was no other image before: it has a watcher
-// for an attempt that is open, before anything can go wrong. After a re-execution
-// there is one.
+// firstStart runs unless the process was re-executed, which already has a watcher. It starts a watcher for an
+// open attempt before anything can fail.
 func (d *daemon) firstStart() error {
 	if err := d.openBinary(); err != nil {
 		return err
@@ -148,15 +147,15 @@ func (d *daemon) firstStart() error {
 	return nil
 }
 
-// rewatch has the kept executable watch an attempt that is open. Where that is gone or
-// damaged this member serves all the same: nobody else would.
+// rewatch starts the kept binary as the watcher of an open attempt. If that binary is missing or damaged, the
+// member serves anyway.
 func (d *daemon) rewatch() {
 	if err := watcher.Resume(d.own.Path); err != nil {
 		d.log.Error("no watcher runs for this attempt to start a new binary", "error", err)
 	}
 }
 
-// setAside makes room for the cluster that this member is to join instead of its own.
+// setAside moves this member's data away if it is to join another cluster.
 func (d *daemon) setAside(context.Context) error {
 	if d.inherited.Again {
 		return nil
@@ -164,11 +163,10 @@ func (d *daemon) setAside(context.Context) error {
 	return datadir.SetAside(d.conf.DataDir, join.Invitation{URL: d.conf.Join, Token: d.conf.JoinToken}, d.log)
 }
 
-// resync makes room for the records of the other members, if this one is to take them.
+// resync moves this member's records away if it is to fetch them from the other members.
 func (d *daemon) resync(context.Context) error { return datadir.Resync(d.conf.DataDir, d.log) }
 
-// skipEntry has this member go on behind a log entry that no member can apply, if an
-// operator or the other members say so.
+// skipEntry skips a log entry that no member can apply, if an operator or the other members requested it.
 func (d *daemon) skipEntry(context.Context) error { return recovery.Skip(d.conf.DataDir, d.log) }
 
 // claim marks the executable as this member's, once there is a member.
@@ -179,8 +177,8 @@ func (d *daemon) claim(context.Context) error {
 	return nil
 }
 
-// openInside opens the store while the API begins to hold requests, and after a re-execution while it
-// looks at the executable.
+// openInside opens the store, concurrently with the API's startup and, after a re-execution, with the
+// inspection of the binary.
 func (d *daemon) openInside(context.Context) error {
 	var g errgroup.Group
 	g.Go(d.openAPI)
@@ -273,8 +271,7 @@ func (d *daemon) openCluster(ctx context.Context) error {
 	return err
 }
 
-// beginning says how a data directory without state becomes a member: by
-// joining, or as a cluster of one.
+// beginning configures how a member without state starts: by joining, or as a cluster of one.
 func (d *daemon) beginning(c *cluster.Config) error {
 	fresh, err := consensus.Fresh(d.store)
 	if err != nil {
@@ -333,7 +330,7 @@ type services struct {
 
 func (s services) List(ctx context.Context) ([]model.Service, error) { return s.upgrader.Services(ctx) }
 
-// issues are what people should know of this process beside its executable.
+// issues returns this process's warnings, except those about its binary.
 func (d *daemon) issues() []string {
 	return slices.Concat(d.nameIssues, d.stderr.Issues(), d.node.Issues(), d.cert.Issues(time.Now()), d.deb.Issues())
 }
@@ -369,7 +366,7 @@ func (d *daemon) close() error {
 	}
 	for _, l := range []net.Listener{d.apiListener, d.raftListener} {
 		if l != nil {
-			l.Close() // closed already by whoever served on it, or never used
+			l.Close() // already closed by its server, or never used
 		}
 	}
 	return errors.Join(append(errs, d.lockFile.Close())...)
@@ -380,8 +377,8 @@ const (
 	stopTransfer = 5 * time.Second
 )
 
-// stop is a clean end: clients are asked to come back elsewhere, leadership is
-// handed over, and a watcher is told that this is no death.
+// stop shuts down cleanly: it asks clients to reconnect elsewhere, transfers leadership, and tells the
+// watcher that this is not a crash.
 func (d *daemon) stop() error {
 	d.manager.Say("STOPPING=1", "STATUS=stopping")
 	d.sayStopping()

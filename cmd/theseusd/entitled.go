@@ -9,10 +9,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/policy"
 )
 
-// entitle refuses to serve records that this version must not: somebody put
-// another binary here. One that ran here before, or that an attempt under way
-// brought, may go on whatever the cluster's version is by now: a member that was
-// left behind catches up from where it is.
+// entitle refuses to start a manually installed binary whose version does not fit the records. A binary that
+// ran here before, or that an open attempt installed, is allowed at any cluster version, so that a member
+// left behind can catch up.
 func (d *daemon) entitle(context.Context) error {
 	id, err := datadir.LoadIdentity(d.conf.DataDir)
 	if err != nil {
@@ -43,7 +42,7 @@ func (d *daemon) entitle(context.Context) error {
 	return nil
 }
 
-// entitled judges a binary that came here outside of an upgrade.
+// entitled checks the version of a binary installed outside an upgrade.
 func entitled(recorded, version, path string) error {
 	if recorded == "" || recorded == version {
 		return nil
@@ -60,8 +59,7 @@ func entitled(recorded, version, path string) error {
 		v.Reason, recorded, path)
 }
 
-// mayJoin judges a joiner that is ahead of the cluster: the rules know how far
-// ahead a member may be.
+// mayJoin checks a joiner that is ahead of the cluster against the version rules.
 func mayJoin(recorded, version string) error {
 	v := policy.Decide(recorded, version, policy.Options{Force: true})
 	if v.Allowed {

@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary"
 )
 
-func TestABinaryServesWhatItMayFollow(t *testing.T) {
+func TestEntitled_Versions(t *testing.T) {
 	for _, one := range []struct{ recorded, version, refusal string }{
 		{"", "1.0.0", ""}, // not in a cluster yet
 		{"1.0.0", "1.0.0", ""},
@@ -40,9 +40,8 @@ func TestABinaryServesWhatItMayFollow(t *testing.T) {
 	}
 }
 
-// A member whose cluster went on without it starts on what it ran before, and in
-// the middle of catching up on what that brought.
-func TestAMemberLeftBehindMayStart(t *testing.T) {
+// A member left behind may start on its previous binary, or on one installed while catching up.
+func TestEntitle_MemberLeftBehind(t *testing.T) {
 	d := &daemon{conf: config.Config{DataDir: t.TempDir()}, own: &binary.Own{Path: filepath.Join(t.TempDir(), "theseusd")}}
 	id, err := datadir.LoadIdentity(d.conf.DataDir)
 	if err != nil {
@@ -73,7 +72,7 @@ func TestAMemberLeftBehindMayStart(t *testing.T) {
 }
 
 // Another build of the right version may still be too old to read the state.
-func TestABinaryOfALowerProtocolLevelIsRefusedAtItsStart(t *testing.T) {
+func TestEntitle_LowerProtocolLevel(t *testing.T) {
 	d := &daemon{conf: config.Config{DataDir: t.TempDir()}, own: &binary.Own{Path: filepath.Join(t.TempDir(), "theseusd"), Image: "sha256:other"}}
 	var err error
 	if d.store, err = store.Open(d.conf.DataDir, store.Options{}); err != nil {
@@ -95,7 +94,7 @@ func TestABinaryOfALowerProtocolLevelIsRefusedAtItsStart(t *testing.T) {
 	}
 }
 
-func TestAJoinerMayBeAheadByWhatTheRulesAllow(t *testing.T) {
+func TestMayJoin_Versions(t *testing.T) {
 	for version, want := range map[string]string{
 		"1.0.0": "", "1.0.0+rebuilt": "", "1.0.9": "", "1.1.4": "", "2.0.3": "",
 		"1.2.0": "upgrade to 1.1.x first: start it with theseusd 1.0.0, and upgrade it together with the others by `theseus system upgrade`",

@@ -12,8 +12,8 @@ import (
 // These hooks turn a test build (make build FAULT=KIND) into a bad release, which passes its
 // self-check and fails afterwards. In a normal build they do nothing.
 
-// faultAtStart ends the process with FAULT=exit-early and hangs with FAULT=hang-early, before
-// anything is opened: the clients that have come meanwhile lose nothing.
+// faultAtStart exits with FAULT=exit-early and hangs with FAULT=hang-early. Nothing is open yet, so queued
+// clients lose no requests.
 func faultAtStart() {
 	switch {
 	case fault.Is("exit-early"):

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/watcher"
 )
 
-// healCommand is what a supervisor runs before each start, from the previous binary.
+// healCommand returns the command that a supervisor runs from the previous binary before each start.
 func healCommand(stderr io.Writer) *cobra.Command {
 	return &cobra.Command{
 		Use: "heal", Hidden: true, Short: "Restore the previous binary if the new one does not start",
@@ -22,8 +22,8 @@ func healCommand(stderr io.Writer) *cobra.Command {
 	}
 }
 
-// seedCommand is what the unit of a Debian or RPM package runs before each start, from the
-// executable that the package brought.
+// seedCommand returns the command that the deb's or rpm's unit runs from the packaged binary before each
+// start.
 func seedCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "seed --binary FILE", Hidden: true, Short: "Install this binary for a member's first start", Args: cobra.NoArgs,

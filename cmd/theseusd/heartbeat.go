@@ -7,12 +7,11 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/attempt"
 )
 
-// startLimit is how long opening may take without a word. A watcher gives
-// a new binary as long as its trial run tells.
+// startLimit is how long startup may take without a heartbeat. A watcher derives its limit for a new binary
+// from the trial run.
 const startLimit = 10 * time.Minute
 
-// mainLoop passes the heartbeats of the upgrader's loop on to everybody who
-// would end a daemon without any.
+// mainLoop forwards the heartbeats of the upgrader's loop to the watcher and the supervisor.
 type mainLoop struct {
 	manager   *serviceManager
 	heartbeat *attempt.Heartbeat
@@ -21,15 +20,15 @@ type mainLoop struct {
 func (l mainLoop) Beat(busy time.Duration) {
 	l.manager.Beat()
 	l.heartbeat.Beat(attempt.StageServing, busy)
-	if busy == 0 { // a hang in what may take minutes would be noticed minutes later
+	if busy == 0 { // a hang during a long task would take minutes to detect
 		faultInLoop()
 	}
 }
 
 func (l mainLoop) Leaving(quiet time.Duration) error { return l.heartbeat.Leaving(quiet) }
 
-// heedEnd has the watcher be notified as soon as this process is asked to end: the rest of a start may
-// be long, and has no heartbeats.
+// heedEnd notifies the watcher as soon as a stop is requested, because startup may be long and sends no
+// heartbeats.
 func (d *daemon) heedEnd(ctx context.Context) {
 	if err := d.heartbeat.Starting(); err != nil {
 		d.log.Warn("could not remove the exit note of an earlier process", "error", err)
@@ -37,7 +36,7 @@ func (d *daemon) heedEnd(ctx context.Context) {
 	d.unnotify = context.AfterFunc(ctx, d.sayStopping)
 }
 
-// sayStopping notifies the watcher that the end of this process is wanted. May be called again.
+// sayStopping tells the watcher that this exit is intentional. It is idempotent.
 func (d *daemon) sayStopping() {
 	if err := d.heartbeat.Stopping(); err != nil {
 		d.log.Warn("could not notify the watcher of a clean stop", "error", err)

@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
 
-func TestAPortThatTheWatcherKeepsIsWaitedFor(t *testing.T) {
+func TestListen_WaitsForWatcherPort(t *testing.T) {
 	kept, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

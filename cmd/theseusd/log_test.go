@@ -20,7 +20,7 @@ func pipe(t *testing.T) (r, w *os.File) {
 	return r, w
 }
 
-func TestALogThatNobodyReadsAnyMoreEndsNothing(t *testing.T) {
+func TestLog_ClosedReader(t *testing.T) {
 	r, w := pipe(t)
 	p := newProcess(t)
 	p.start(w)
@@ -48,7 +48,7 @@ func fill(t *testing.T, fd int) {
 	}
 }
 
-func TestALogThatNobodyReadsForNowHoldsNothingUp(t *testing.T) {
+func TestLog_StalledReader(t *testing.T) {
 	r, w := pipe(t)
 	fill(t, int(w.Fd()))
 	p := newProcess(t)
@@ -66,7 +66,7 @@ func TestALogThatNobodyReadsForNowHoldsNothingUp(t *testing.T) {
 }
 
 // Raft warns of an election before it.
-func TestTheFirstStartSaysThatItBeganAClusterAndWhereThePasswordIs(t *testing.T) {
+func TestLog_FirstStart(t *testing.T) {
 	r, w := pipe(t)
 	p := newProcess(t)
 	p.start(w)
@@ -85,7 +85,7 @@ func TestTheFirstStartSaysThatItBeganAClusterAndWhereThePasswordIs(t *testing.T)
 }
 
 // A supervisor waits for heal before each start.
-func TestAHealerWhoseLogNobodyReadsEnds(t *testing.T) {
+func TestHeal_StalledLogReader(t *testing.T) {
 	_, w := pipe(t)
 	fill(t, int(w.Fd()))
 	p := newProcess(t)
@@ -98,7 +98,7 @@ func TestAHealerWhoseLogNobodyReadsEnds(t *testing.T) {
 	}
 }
 
-func TestAHangupReloadsTheLogLevelAndTheCertificatesAndEndsNothing(t *testing.T) {
+func TestReload_SIGHUP(t *testing.T) {
 	p := newProcess(t)
 	conf := filepath.Join(p.dir, "config.yaml")
 	p.args = append(p.args, "--config", conf)

@@ -12,7 +12,7 @@ import (
 const (
 	queueLines = 8192
 	queueBytes = 4 << 20
-	// flushLimit is how long the end of a process waits for whoever reads its log.
+	// flushLimit is how long an exiting process waits for the log's reader.
 	flushLimit = 200 * time.Millisecond
 )
 
@@ -22,10 +22,10 @@ type logQueue struct {
 	out     io.Writer
 	lines   chan entry
 	bytes   atomic.Int64 // in lines
-	dropped atomic.Int64 // since the last line that found room
+	dropped atomic.Int64 // since the last queued line
 	lost    atomic.Int64 // in all: dropped, or not written
 	notice  atomic.Pointer[slog.Handler]
-	trouble atomic.Pointer[string] // what keeps lines from being read; nil: nothing
+	trouble atomic.Pointer[string] // why output is failing, or nil
 }
 
 const unread = "its log is not read fast enough, and lines are dropped: check the program that reads it"
@@ -36,7 +36,7 @@ type entry struct {
 	flushed chan struct{} // closed when everything before was written; such a line has no text
 }
 
-// newLogQueue is a log to out.
+// newLogQueue returns a queue that writes to out.
 func newLogQueue(out io.Writer) *logQueue {
 	q := &logQueue{out: out, lines: make(chan entry, queueLines)}
 	q.Notice(slog.NewTextHandler(out, nil))
@@ -44,11 +44,10 @@ func newLogQueue(out io.Writer) *logQueue {
 	return q
 }
 
-// Notice sets the format in which q says that lines are missing. h must write to
-// where q does, and not to q.
+// Notice sets the handler that reports lost lines. h must write directly to q's output, not to q.
 func (q *logQueue) Notice(h slog.Handler) { q.notice.Store(&h) }
 
-// Write takes one line, or drops it. It never waits and never fails.
+// Write queues or drops one line. It never blocks or fails.
 func (q *logQueue) Write(line []byte) (int, error) {
 	n := int64(len(line))
 	if q.bytes.Add(n) <= queueBytes {
@@ -69,8 +68,7 @@ func (q *logQueue) Write(line []byte) (int, error) {
 
 func (q *logQueue) blame(trouble string) { q.trouble.Store(&trouble) }
 
-// Issues are what people should know of the log, which cannot say it. It may be called
-// at any time.
+// Issues returns problems with the log output. It is safe for concurrent use.
 func (q *logQueue) Issues() []string {
 	if trouble := q.trouble.Load(); trouble != nil {
 		return []string{*trouble}
@@ -78,7 +76,7 @@ func (q *logQueue) Issues() []string {
 	return nil
 }
 
-// Lost is how many lines were dropped or could not be written so far.
+// Lost returns the total number of lines dropped or not written.
 func (q *logQueue) Lost() int64 { return q.lost.Load() }
 
 // Flush returns when everything that was written to q has been read, or after
@@ -99,14 +97,14 @@ func (q *logQueue) Flush() {
 
 // run writes line after line until the process ends.
 func (q *logQueue) run() {
-	missing := int64(0) // lines that the log does not say yet are missing
+	missing := int64(0) // lost lines not yet reported
 	for l := range q.lines {
 		missing = q.tell(missing + l.dropped)
 		if l.flushed == nil {
 			missing += q.write(l.text)
 		}
 		if len(q.lines) == 0 && missing == 0 {
-			missing = q.tell(q.dropped.Swap(0)) // there may be no next line for long
+			missing = q.tell(q.dropped.Swap(0)) // the next line may be a long time away
 		}
 		if l.flushed != nil {
 			close(l.flushed)
@@ -114,7 +112,7 @@ func (q *logQueue) run() {
 	}
 }
 
-// write returns how many lines are missing by it.
+// write writes a line and returns the number of lines lost.
 func (q *logQueue) write(line []byte) (missing int64) {
 	if _, err := q.out.Write(line); err != nil {
 		missing = 1
@@ -127,7 +125,7 @@ func (q *logQueue) write(line []byte) (missing int64) {
 	return missing
 }
 
-// tell logs that lines are missing, and returns how many are still to be told.
+// tell logs the number of lost lines, and returns how many remain unreported.
 func (q *logQueue) tell(missing int64) int64 {
 	h := *q.notice.Load()
 	if missing == 0 || !h.Enabled(context.Background(), slog.LevelWarn) {

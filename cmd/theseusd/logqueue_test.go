@@ -21,7 +21,7 @@ func newPipe(t *testing.T) (r, w *os.File) {
 	return r, w
 }
 
-func TestEachLogLineIsReadOrCounted(t *testing.T) {
+func TestLogQueue_CountsDropped(t *testing.T) {
 	r, w := newPipe(t)
 	q := newLogQueue(w)
 	const lines = 3 * queueLines
@@ -50,7 +50,7 @@ func TestEachLogLineIsReadOrCounted(t *testing.T) {
 	}
 }
 
-func TestLinesThatCouldNotBeWrittenAreCounted(t *testing.T) {
+func TestLogQueue_CountsWriteErrors(t *testing.T) {
 	out := &failing{broken: true}
 	q := newLogQueue(out)
 	for range 3 {

@@ -9,16 +9,16 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/attempt"
 )
 
-// lookout is what a member notes of the cluster around it.
+// lookout monitors the cluster from this member.
 type lookout struct {
 	self      string // its id
 	node      *cluster.Node
 	heartbeat *attempt.Heartbeat
-	stalled   func() bool // the main loop does not go on
+	stalled   func() bool // reports whether the main loop is stuck
 	log       *slog.Logger
 }
 
-// run notes what this member sees of the cluster until ctx is over.
+// run monitors the cluster until ctx is done.
 func (l *lookout) run(ctx context.Context) error {
 	for {
 		changed, next := l.node.Leadership(), lookEvery
@@ -44,7 +44,7 @@ func (l *lookout) run(ctx context.Context) error {
 	}
 }
 
-// handOn gives up the leadership of a member that could not use it.
+// handOn transfers leadership away from a member that cannot act as leader.
 func (l *lookout) handOn(ctx context.Context) {
 	l.log.Error("the main loop is stuck; transferring leadership")
 	ctx, cancel := context.WithTimeout(ctx, stopTransfer)
@@ -56,5 +56,5 @@ func (l *lookout) handOn(ctx context.Context) {
 
 const (
 	lookEvery    = time.Second
-	ledLookEvery = 5 * time.Second // while there is a leader: that there is none is notified
+	ledLookEvery = 5 * time.Second // while there is a leader; its loss triggers a notification
 )

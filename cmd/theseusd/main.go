@@ -36,7 +36,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
 
-// versionStamp is set by the linker, and version cut from it and handed down from here.
+// versionStamp is set by the linker, and version is parsed from it.
 var (
 	versionStamp string
 	version      = buildstamp.Version(versionStamp)

@@ -7,7 +7,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// checkNewName refuses the name of a member that has no state yet.
+// checkNewName validates the name of a member that has no state yet.
 func (d *daemon) checkNewName() error {
 	err := model.CheckMemberName(d.conf.Name)
 	switch {

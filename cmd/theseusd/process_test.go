@@ -18,7 +18,7 @@ import (
 	"github.com/theseusd/theseus/internal/localrun"
 )
 
-// asDaemon in the environment has this test's executable be theseusd.
+// asDaemon is the variable that makes the test binary run as theseusd.
 const asDaemon = "AS_THESEUSD"
 
 func TestMain(m *testing.M) {
@@ -29,7 +29,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// patience is for a machine that does much else.
+// patience is generous, to allow for a busy machine.
 const patience = 2 * time.Minute
 
 // process is a theseusd with an executable and a directory of its own.
@@ -121,7 +121,7 @@ func (p *process) ends() (string, error) {
 	return string(out), err
 }
 
-// stop asks the daemon to end and holds it to a clean end.
+// stop stops the daemon and requires a clean exit.
 func (p *process) stop() {
 	p.t.Helper()
 	if err := p.cmd.Process.Signal(syscall.SIGTERM); err != nil {
@@ -132,7 +132,7 @@ func (p *process) stop() {
 	}
 }
 
-// client is one that waits so long, and takes whoever answers.
+// client returns a client with this timeout that skips certificate verification.
 func client(limit time.Duration) *http.Client {
 	return &http.Client{Timeout: limit, Transport: &http.Transport{DisableKeepAlives: true,
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}

@@ -7,8 +7,7 @@ import (
 	"github.com/theseusd/theseus/internal/proxy"
 )
 
-// proxied gives the API the address of the client in place of a trusted proxy's, so that
-// failed logins and the audit trail are by client.
+// proxied replaces a trusted proxy's address with the client's, for login limits and the audit trail.
 type proxied struct {
 	graceful.Handler
 	proxies proxy.Trusted

@@ -21,11 +21,10 @@ const (
 	busyParkLimit = 8 * time.Second
 )
 
-// leftLimit is how many connections are passed on at most: their list is a variable
-// of the environment.
+// leftLimit caps the connections passed across an exec, because their list goes in an environment variable.
 const leftLimit = 1000
 
-// LeavingSoon has clients that rest between requests come back on new connections.
+// LeavingSoon asks keep-alive clients to reconnect.
 func (d *daemon) LeavingSoon(soon bool) { d.server.LeavingSoon(soon) }
 
 // LameDuck keeps serving but asks clients to come back on new connections.
@@ -34,19 +33,18 @@ func (d *daemon) LameDuck() { d.server.LameDuck() }
 // Recover undoes LameDuck.
 func (d *daemon) Recover() { d.server.Recover() }
 
-// Quiet returns when nothing is in flight that would be lost.
+// Quiet waits until a restart would lose no request in flight.
 func (d *daemon) Quiet(ctx context.Context) error { return d.server.Quiet(ctx) }
 
-// Reexec is the last act of this image, in the order in which a kill does no
-// harm: stop accepting (the kernel keeps queueing for the next image), end what
-// is in flight, stop raft, close the store, swap, become the image at the path.
-// After parking this process serves no more: whatever goes wrong then, the image that
-// is at the path is executed, and continues by the record.
+// Reexec replaces this process with the new binary. The order is safe against a kill at any point: stop
+// accepting (the kernel keeps queueing connections), finish requests, stop Raft, close the store, swap, exec.
+// After parking, even on an error, it executes the binary at the path, which continues from the attempt
+// record.
 func (d *daemon) Reexec(_ context.Context, swap func() error) error {
 	d.sendSpans() // while this member serves
 	leader, _ := d.node.Leader()
-	// The next image has the watchdog's whole time: less than it, and systemd ends one that
-	// hangs before the watcher can restore the previous binary, and starts it again.
+	// Give the next binary the full watchdog period. Otherwise systemd could kill and restart a hung binary
+	// before the watcher restores the previous one.
 	d.manager.Say("WATCHDOG=1", "STATUS=switching to the new binary")
 	err := crash.Point("park", d.park)
 	if err == nil {
@@ -64,9 +62,7 @@ func (d *daemon) Reexec(_ context.Context, swap func() error) error {
 	return d.lastResort(d.exec(leader))
 }
 
-// park ends everything that this image holds but its listening sockets, the
-// connections on which nobody has said anything yet, and the lock on the data
-// directory.
+// park closes everything except the listening sockets, unread connections and the data directory's lock.
 func (d *daemon) park() error {
 	d.server.Park()
 	ctx, cancel := context.WithTimeout(context.Background(), busyParkLimit)
@@ -76,7 +72,7 @@ func (d *daemon) park() error {
 	if err := d.leave(ctx); err != nil {
 		d.log.Warn("in-flight requests were aborted", "error", err)
 	}
-	go d.sendSpans() // of the last requests, as long as it takes to close the rest
+	go d.sendSpans() // exports the last requests' spans while the rest closes
 	if err := d.node.Park(); err != nil {
 		return fmt.Errorf("pause the member port: %w", err)
 	}
@@ -86,7 +82,7 @@ func (d *daemon) park() error {
 	return d.store.Close()
 }
 
-// leave ends serving; with --restart exit there is nobody to leave connections to.
+// leave stops serving. With --restart exit, no connections are passed on.
 func (d *daemon) leave(ctx context.Context) (err error) {
 	if d.conf.Restart == config.RestartExit {
 		return d.server.Shutdown(ctx)
@@ -95,11 +91,10 @@ func (d *daemon) leave(ctx context.Context) (err error) {
 	return err
 }
 
-// exec makes this process the image at the path of the binary; with --restart
-// exit it ends instead, for its supervisor to start that image. If it was asked to
-// end meanwhile, it does: the next image would not know.
+// exec executes the binary at the path, or with --restart exit, exits so that the supervisor starts it. If a
+// stop was requested meanwhile it stops instead, since the exec would lose the request.
 func (d *daemon) exec(leader string) error {
-	d.unnotify() // what is said from here on would hold for the next image
+	d.unnotify() // a later stop notice would apply to the next binary
 	select {
 	case <-d.ending:
 		d.stopLeaving()
@@ -124,7 +119,7 @@ func (d *daemon) exec(leader string) error {
 	return launch.Exec(d.own.Path, launch.Handover{Files: files, Leader: leader})
 }
 
-// stopLeaving ends this process in the place of a re-execution, and does not come back.
+// stopLeaving exits instead of re-executing. It does not return.
 func (d *daemon) stopLeaving() {
 	d.sayStopping()
 	d.log.Info("stopped; the next start runs the installed binary", "binary", d.own.Path)
@@ -132,7 +127,7 @@ func (d *daemon) stopLeaving() {
 	os.Exit(0)
 }
 
-// yield ends this process and does not come back.
+// yield exits the process. It does not return.
 func (d *daemon) yield() {
 	if err := d.own.Records().Yielding(); err != nil {
 		d.log.Warn("could not notify the watcher that this exit is not a crash", "error", err)
@@ -142,8 +137,7 @@ func (d *daemon) yield() {
 	os.Exit(0)
 }
 
-// lastResort ends a process that can be nothing any more: its watcher or its
-// supervisor goes on.
+// lastResort exits a process that cannot continue, leaving recovery to the watcher or supervisor.
 func (d *daemon) lastResort(err error) error {
 	d.log.Error("execute the binary at its path", "error", err)
 	d.flushLog()

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseusd/config"
 )
 
-// reloader takes up what may change while the member serves.
+// reloader reloads the settings that can change at run time.
 type reloader struct {
 	hangups <-chan os.Signal
 	manager *serviceManager
@@ -22,8 +22,7 @@ type reloader struct {
 	log     *slog.Logger
 }
 
-// run takes up what may change while the member serves, whenever somebody
-// sends SIGHUP, until ctx is over.
+// run reloads on every SIGHUP until ctx is done.
 func (r *reloader) run(ctx context.Context) error {
 	for {
 		select {

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseusd/config"
 )
 
-// repairCommand is for an operator whose members stop one after the other at the same log entry.
+// repairCommand returns the command that repairs a cluster whose members all stop at the same log entry.
 func repairCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "repair --skip INDEX --digest SHA256", Short: "Skip a log entry that no member can apply", Args: cobra.NoArgs,

@@ -18,9 +18,9 @@ import (
 // The environment that names it outlives a re-execution, as the process does; no
 // child gets it.
 type serviceManager struct {
-	listens  bool          // there is one
+	listens  bool          // a supervisor is listening
 	every    time.Duration // between heartbeats
-	watchdog bool          // it ends a daemon without heartbeats
+	watchdog bool          // it kills a daemon that sends no heartbeats
 	patience time.Duration // how long the main loop may be silent
 	log      *slog.Logger
 
@@ -29,13 +29,13 @@ type serviceManager struct {
 }
 
 const (
-	aliveEvery = 10 * time.Second // unless a watchdog wants more
-	// silenceLimit is more than the longest act of the main loop, a trial run of
-	// the next binary, may take. Within an attempt the watcher is stricter.
+	aliveEvery = 10 * time.Second // unless the watchdog needs a shorter interval
+	// silenceLimit exceeds the main loop's longest task, a trial run of the next binary. During an attempt
+	// the watcher is stricter.
 	silenceLimit = 10 * time.Minute
 )
 
-// newServiceManager is the one that the environment names; where it names none, nothing is said.
+// newServiceManager returns the manager named in the environment, or one that does nothing.
 func newServiceManager(log *slog.Logger) *serviceManager {
 	m := &serviceManager{listens: os.Getenv("NOTIFY_SOCKET") != "", every: aliveEvery, patience: silenceLimit, log: log}
 	limit, err := systemd.SdWatchdogEnabled(false)
@@ -48,20 +48,18 @@ func newServiceManager(log *slog.Logger) *serviceManager {
 	return m
 }
 
-// Say sends one datagram. A service manager that cannot be told is no reason to
-// stop serving.
+// Say sends one datagram. A failure does not stop the daemon.
 func (m *serviceManager) Say(words ...string) {
 	if _, err := systemd.SdNotify(false, strings.Join(words, "\n")); err != nil {
 		m.log.Warn("could not notify the service manager", "error", err)
 	}
 }
 
-// Beat is a heartbeat of the main loop.
+// Beat records a heartbeat of the main loop.
 func (m *serviceManager) Beat() { m.beats.Add(1) }
 
-// KeepAlive sends heartbeats until ctx is over, as long as the main loop, or
-// the start before it, is not silent for longer than patience. It counts in its
-// own ticks: a machine that was suspended was not silent.
+// KeepAlive sends heartbeats until ctx is done, unless startup or the main loop is silent for too long. It
+// counts ticks, so that a suspended machine does not count as silent.
 func (m *serviceManager) KeepAlive(ctx context.Context) {
 	if !m.listens {
 		return
@@ -84,7 +82,7 @@ func (m *serviceManager) KeepAlive(ctx context.Context) {
 	}
 }
 
-// alive is one heartbeat. A start that makes progress asks for more time.
+// alive sends one heartbeat. During startup it also extends the start timeout.
 func (m *serviceManager) alive() {
 	if m.watchdog {
 		m.Say("WATCHDOG=1")
@@ -94,7 +92,7 @@ func (m *serviceManager) alive() {
 	}
 }
 
-// Reloading says that the member reads its configuration; it is over with READY=1.
+// Reloading announces a reload, which READY=1 ends.
 func (m *serviceManager) Reloading() { m.Say("RELOADING=1", systemd.SdNotifyMonotonicUsec()) }
 
 // Ready says that the member serves.

@@ -11,8 +11,7 @@ import (
 	"time"
 )
 
-// fakeManager is a service manager's end of the socket, and what it puts into the
-// environment of what it starts.
+// fakeManager plays the service manager: it listens on the socket and sets the environment.
 func fakeManager(t *testing.T, name string, env map[string]string) (*net.UnixConn, *serviceManager) {
 	t.Helper()
 	c, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: name, Net: "unixgram"})
@@ -40,7 +39,7 @@ func hear(t *testing.T, c *net.UnixConn) string {
 	return string(raw[:n])
 }
 
-func TestTheServiceManagerHearsThatTheMemberServes(t *testing.T) {
+func TestSdNotify_Ready(t *testing.T) {
 	for kind, name := range map[string]string{
 		"file":     filepath.Join(t.TempDir(), "notify"),
 		"abstract": "@theseus-notify-" + strconv.Itoa(os.Getpid()),
@@ -55,8 +54,8 @@ func TestTheServiceManagerHearsThatTheMemberServes(t *testing.T) {
 	}
 }
 
-// While it starts it asks for more time; heartbeats end with the main loop's.
-func TestSignsOfLifeEndWithTheMainLoop(t *testing.T) {
+// Startup extends the timeout, and heartbeats stop when the main loop does.
+func TestSdNotify_Heartbeats(t *testing.T) {
 	c, m := fakeManager(t, filepath.Join(t.TempDir(), "notify"), map[string]string{
 		"WATCHDOG_USEC": "20000", "WATCHDOG_PID": strconv.Itoa(os.Getpid())})
 	m.patience = 50 * time.Millisecond
@@ -99,14 +98,14 @@ func TestSignsOfLifeEndWithTheMainLoop(t *testing.T) {
 	}
 }
 
-func TestAWatchdogForAnotherProcessIsNotFed(t *testing.T) {
+func TestSdNotify_OtherWatchdogPID(t *testing.T) {
 	_, m := fakeManager(t, filepath.Join(t.TempDir(), "notify"), map[string]string{"WATCHDOG_USEC": "20000", "WATCHDOG_PID": "1"})
 	if m.watchdog {
 		t.Error("it feeds a watchdog that is not its own")
 	}
 }
 
-func TestWithoutAServiceManagerNothingIsSaid(t *testing.T) {
+func TestSdNotify_NoManager(t *testing.T) {
 	t.Setenv("NOTIFY_SOCKET", "")
 	m := newServiceManager(slog.New(slog.DiscardHandler))
 	m.Ready("serving")

@@ -24,8 +24,7 @@ import (
 // starting too, or have been killed a moment ago.
 const secondLimit = 10 * time.Second
 
-// lockOrYield takes the data directory with lock. If a healthy daemon has it, locked is false
-// and there is no error: this start has nothing to do.
+// lockOrYield locks the data directory. It returns false and no error if a healthy daemon already holds it.
 func lockOrYield(ctx context.Context, c config.Config, log *slog.Logger, lock func() error) (locked bool, err error) {
 	err = lock()
 	ctx, cancel := context.WithTimeout(ctx, secondLimit)
@@ -40,7 +39,7 @@ func lockOrYield(ctx context.Context, c config.Config, log *slog.Logger, lock fu
 			log.Info("another theseusd serves this data directory and is healthy; nothing to do", "pid", held.PID)
 			return false, nil
 		}
-		if why == nil || ctx.Err() == nil { // that the time was over says less than what came before
+		if why == nil || ctx.Err() == nil { // an earlier error is more useful than the timeout
 			why = unwell
 		}
 		select {
@@ -78,7 +77,7 @@ func askHealth(ctx context.Context, c config.Config) error {
 	return nil
 }
 
-// isFrom tells the member that has dir from another of its cluster.
+// isFrom returns an error unless the certificate belongs to the member that owns dir.
 func isFrom(dir string, shown *x509.Certificate) error {
 	raw, err := os.ReadFile(filepath.Join(dir, "tls", "server.pem"))
 	if err != nil {
@@ -95,7 +94,7 @@ func isFrom(dir string, shown *x509.Certificate) error {
 	return err
 }
 
-// localAddress is where this machine reaches a listen address.
+// localAddress returns the address at which this host can dial a listen address.
 func localAddress(listen string) string {
 	host, port, err := net.SplitHostPort(listen)
 	if err != nil {

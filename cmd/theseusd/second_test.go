@@ -18,8 +18,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/filelock"
 )
 
-// A second start knows only where it was to listen itself.
-func TestASecondStartJudgesOnlyTheProcessThatHasTheDataDirectory(t *testing.T) {
+// A second start knows only its own listen address, where another process may answer.
+func TestLockOrYield_IdentifiesHolder(t *testing.T) {
 	s := httptest.NewTLSServer(http.NotFoundHandler())
 	defer s.Close()
 	s.Config.Handler = http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})

@@ -20,9 +20,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/selfcheck"
 )
 
-// selfCheckCommand is the trial run of this binary, called by the version that
-// runs now: can this one read that member's flags and state? It prints a
-// selfcheck.Report and touches nothing but the copy that it was given.
+// selfCheckCommand returns the trial run, which the running version calls to check that this binary can read
+// the member's flags and state. It prints a selfcheck.Report and changes only the given copy of the records.
 func selfCheckCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "self-check --records FILE... [--commands FILE...] -- DAEMON FLAGS", Hidden: true,
@@ -36,7 +35,7 @@ func selfCheckCommand() *cobra.Command {
 	return c
 }
 
-// trial is what a self-check was asked.
+// trial holds the arguments of a self-check.
 type trial struct {
 	records  []string
 	commands []string // for the last of records
@@ -102,11 +101,10 @@ func tryAll(copies []trialCopy, common selfcheck.Report) []selfcheck.Report {
 // trialCopy is a copy of the records, with a file of commands to apply to it; "" is none.
 type trialCopy struct{ records, commands string }
 
-// copies are those to try, in their order. An earlier build that asks names one, and would not
-// read the reports of more.
+// copies returns the copies to try, in order. An older caller passes only one, and reads only one report.
 func (t trial) copies() (all []trialCopy) {
 	if len(t.records) == 0 {
-		return []trialCopy{{}} // which says what is missing
+		return []trialCopy{{}} // try reports the missing argument
 	}
 	plain := max(0, len(t.records)-len(t.commands))
 	for i, records := range t.records {
@@ -159,8 +157,7 @@ func (t trialCopy) replay(c *replay.Copy, r *selfcheck.Report) error {
 	return nil
 }
 
-// tryListening asks the kernel for the ports. That somebody has them already is
-// as it should be: the daemon that runs now.
+// tryListening tries to bind the ports. A port in use is expected: the running daemon holds it.
 func tryListening(c config.Config) []string {
 	var found []string
 	for _, port := range []struct{ flag, address string }{{"--listen", c.Listen}, {"--raft-listen", c.RaftListen}} {

@@ -23,11 +23,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
 
-// serve runs the member until ctx is over or something under it gives way.
-//
-// It opens from the bottom floor up and closes in reverse: the API first, so
-// that no request finds a closed store, then the upgrader, raft, the store, and
-// the lock on the data directory last.
+// serve runs the member until ctx is done or a component fails. It closes in reverse order of opening: the
+// API first, so that no request finds a closed store, then the upgrader, Raft, the store and the data
+// directory's lock.
 func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-chan os.Signal) (err error) {
 	spare := make([]byte, spareHeap) // clients may wait already
 	defer runtime.KeepAlive(spare)
@@ -81,12 +79,11 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 	return d.run(ctx)
 }
 
-// spareHeap has the garbage collector wait for that many bytes more. A member keeps a few MiB in
-// memory, and Go collects each time that as much is allocated again: after some dozen writes.
-// It is address space: nobody touches it.
+// spareHeap is the size of the GC ballast. A member's live heap is a few MiB, so Go would otherwise collect
+// every few dozen writes. The ballast is never touched and costs only address space.
 const spareHeap = 24 << 20
 
-// run serves until ctx is over: a clean stop, which the watcher is told of.
+// run serves until ctx is done, then stops cleanly and notifies the watcher.
 func (d *daemon) run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return d.upgrader.Run(ctx) })

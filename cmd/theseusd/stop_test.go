@@ -13,11 +13,11 @@ import (
 )
 
 // A start may be long, and a watcher that hears nothing for seconds restores the previous executable.
-func TestAStartThatIsStoppedTellsTheWatcherAtOnce(t *testing.T) {
+func TestStop_DuringStartNotifiesWatcher(t *testing.T) {
 	p := newProcess(t)
 	records, a := attempt.Beside(p.binary()), attempt.Attempt{V: sidecar.Version, Upgrade: "u", Number: 1, DataDir: p.data()}
 	err := errors.Join(records.Begin(a), os.Mkdir(p.data(), 0o700),
-		syscall.Mkfifo(filepath.Join(p.data(), adminPassword), 0o600)) // the start does not get behind it: nobody writes there
+		syscall.Mkfifo(filepath.Join(p.data(), adminPassword), 0o600)) // blocks startup: the FIFO has no writer
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +36,7 @@ func TestAStartThatIsStoppedTellsTheWatcherAtOnce(t *testing.T) {
 }
 
 // In a container that was restarted a daemon often has the pid that it had before.
-func TestTheLastWordOfAnEarlierProcessDoesNotHoldForThisOne(t *testing.T) {
+func TestStart_IgnoresStaleStopNotice(t *testing.T) {
 	heartbeat, err := attempt.NewHeartbeat(slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)

@@ -13,9 +13,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
 
-// A supervisor that cannot be recognised is named by a flag, in every way a flag
-// can be set; --restart exit says it too.
-func TestASupervisorCanBeNamed(t *testing.T) {
+// An undetectable supervisor can be declared by flag, variable or file. --restart exit implies one.
+func TestSupervised_Setting(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "config.yaml")
 	if err := os.WriteFile(file, []byte("supervised: true\n"), 0o600); err != nil {
 		t.Fatal(err)

@@ -8,10 +8,10 @@ import (
 	"github.com/theseusd/theseus/internal/trace"
 )
 
-// spansLimit is how long a process that ends serves on, or takes longer, for a collector that is slow.
+// spansLimit is how long a slow collector may delay an exit.
 const spansLimit = 200 * time.Millisecond
 
-// openTraces has spans sent to a collector, if there is one. They are sent until this process is no more.
+// openTraces starts exporting spans if a collector is set. The export runs until the process ends.
 func (d *daemon) openTraces(context.Context) error {
 	if d.conf.Traces.URL == "" {
 		return nil
@@ -23,7 +23,7 @@ func (d *daemon) openTraces(context.Context) error {
 	return nil
 }
 
-// sendSpans has the collector take what was recorded so far, for spansLimit at most.
+// sendSpans flushes the recorded spans, for at most spansLimit.
 func (d *daemon) sendSpans() {
 	ctx, cancel := context.WithTimeout(context.Background(), spansLimit)
 	defer cancel()

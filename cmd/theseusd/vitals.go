@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/store"
 )
 
-// vitals are what this process knows of itself, for its metrics.
+// vitals supplies this process's state to the metrics.
 type vitals struct {
 	server *graceful.Server
 	stderr *logQueue
@@ -23,7 +23,7 @@ type vitals struct {
 
 func (v vitals) Log() []logtail.Line { return v.log.Lines() }
 
-// Certificate is what a client is shown that knows this member by its own address.
+// Certificate returns the certificate served to clients that use this member's own address.
 func (v vitals) Certificate() (*tls.Certificate, error) {
 	return v.cert.Choose(&tls.ClientHelloInfo{ServerName: v.host}) // without a connection: there is a certificate by now
 }
@@ -34,7 +34,7 @@ func (v vitals) LostLines() int64 { return v.stderr.Lost() }
 
 func (v vitals) Size() (store.Size, error) { return store.SizeOf(v.dir) }
 
-// Certificates are when they expire: ca, member, api, and api-cert, the operator's own.
+// Certificates returns the expiry times of ca, member, api and the operator's api-cert.
 func (v vitals) Certificates() map[string]time.Time {
 	ends := v.keys.Ends()
 	if at, some := v.cert.Ends(); some {

@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/watcher"
 )
 
-// watchCommand follows a daemon through one attempt at a new binary. It is
-// always the old code that does it, started by the daemon before it swaps.
+// watchCommand returns the watcher, which monitors one attempt to run a new binary. The daemon starts it from
+// the old binary before the swap.
 func watchCommand(stderr io.Writer) *cobra.Command {
 	return &cobra.Command{
 		Use: "watch", Hidden: true, Short: "Watch a daemon while it starts a new binary",

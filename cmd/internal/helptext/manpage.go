@@ -95,7 +95,7 @@ func page(c *cobra.Command, version string) string {
 	return b.String()
 }
 
-// section is left out when nothing is in it.
+// section writes a section unless text is empty.
 func section(b *strings.Builder, title, text string) {
 	if text != "" {
 		fmt.Fprintf(b, ".SH %s\n%s", strings.ToUpper(title), text)
@@ -158,7 +158,7 @@ func verbatim(lines []string) string {
 	return ".nf\n" + plain(text) + "\n.fi\n"
 }
 
-// plain is text that roff prints as it is. A hyphen that can be typed has to be asked for.
+// plain escapes text for roff, including hyphens, which would otherwise not print as ASCII.
 func plain(text string) string {
 	text = strings.NewReplacer(`\`, `\e`, "-", `\-`).Replace(text)
 	lines := strings.Split(text, "\n")

@@ -22,12 +22,12 @@ const Help = `
 FILE may be - for stdin, an http or https URL, which is streamed to the cluster,
 or catalog:NAME, which is downloaded and verified first.`
 
-// File is what a FILE names, open.
+// File is an open FILE argument.
 type File struct {
 	io.ReadCloser
 	File   *os.File // nil when it can be read only once
 	Size   int64    // in bytes; -1: not known
-	Digest string   // SHA-256 in hex; "" when only reading it once tells
+	Digest string   // SHA-256 in hex; "" for a stream
 
 	Item *catalog.Item // nil unless it is from a catalog
 }
@@ -81,11 +81,11 @@ func opened(name string, f *os.File) (*File, error) {
 	return in, nil
 }
 
-// download begins to read what is at an address.
+// download opens a URL for reading.
 func download(ctx context.Context, url string) (*File, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
-		return nil, errors.New("download: the address is not a valid URL") // the cause has it, and perhaps a password
+		return nil, errors.New("download: the address is not a valid URL") // the cause would quote the URL, with any password
 	}
 	answer, err := http.DefaultClient.Do(r)
 	if err != nil {
@@ -98,8 +98,8 @@ func download(ctx context.Context, url string) (*File, error) {
 	return &File{ReadCloser: answer.Body, Size: answer.ContentLength}, nil
 }
 
-// bareWord reports whether file has neither a path nor the ending of an archive. A
-// command that was mistyped has neither, so that it is not taken for a FILE.
+// bareWord reports whether file has neither a directory nor a package extension, and so may be a mistyped
+// command.
 func bareWord(file string) bool {
 	name := strings.ToLower(file)
 	for _, end := range []string{".zip", ".tar.gz", ".tgz"} {

@@ -135,8 +135,8 @@ catalog.yaml: they are kept when it is built again.`
 	return c
 }
 
-// beside is whom to trust for archives of a catalog that key signs. Without any
-// key there is nobody to hold them to.
+// beside returns the trust policy for the packages of a catalog signed by key. Without any key, signatures
+// are not required.
 func (t *trustFlags) beside(key *staging.Key) (staging.Trust, error) {
 	keys := t.keys
 	if key != nil {
@@ -147,7 +147,7 @@ func (t *trustFlags) beside(key *staging.Key) (staging.Trust, error) {
 
 func showItems(a *cli.App, c *cobra.Command, items []catalog.Item) error {
 	if items == nil {
-		items = []catalog.Item{} // a list also where there is none
+		items = []catalog.Item{} // encode as [], not null
 	}
 	raw, err := json.Marshal(items)
 	if err != nil {

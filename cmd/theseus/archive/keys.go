@@ -18,14 +18,14 @@ import (
 	"github.com/theseusd/theseus/staging/keylist"
 )
 
-// SignaturesOf is the file with the signatures over another one.
+// SignaturesOf returns the name of a file's signature file.
 func SignaturesOf(file string) string { return file + ".minisig" }
 
 func keysCommand(a *cli.App) *cobra.Command {
 	return cli.Group("keys", "Create and sign lists of trusted signing keys", makeKeysCommand(a), signKeysCommand(a))
 }
 
-// listFlags are how a list of keys differs from the one before it.
+// listFlags describe the changes to the previous key list.
 type listFlags struct {
 	after         string
 	trust         []string
@@ -61,7 +61,7 @@ by one of the members' --trusted-key keys. Then install it: theseus system keys 
 	return c
 }
 
-// create writes a file that is not there yet.
+// create writes a file that must not exist yet.
 func create(path, text string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
@@ -71,7 +71,7 @@ func create(path, text string) error {
 	return errors.Join(err, f.Close())
 }
 
-// list is what the flags say.
+// list builds the key list from the flags.
 func (f *listFlags) list(c *cobra.Command) (l keylist.List, err error) {
 	l = keylist.List{Number: 1, Threshold: 1}
 	if f.after != "" {

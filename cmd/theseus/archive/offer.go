@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/staging/catalog"
 )
 
-// Offer is what the catalog has for a plan, if there is one: its newest stable
-// version, and the versions that a way may lead over.
+// Offer returns the catalog's newest stable version and the candidate intermediate versions for a plan, if
+// there is a catalog.
 func (f *CatalogFlags) Offer(c *cobra.Command, a *cli.App, to string) (newest string, versions []string, err error) {
 	if f.where == "" {
 		return "", nil, nil
@@ -26,9 +26,8 @@ func (f *CatalogFlags) Offer(c *cobra.Command, a *cli.App, to string) (newest st
 	return newest, latest(in.Items(), to), nil
 }
 
-// latest are the version to and of each line the latest release, and those before it
-// that may be reached from elsewhere: all that a way leads over. The items come with
-// the newest first.
+// latest returns the candidates for a path: version to, the latest release of each line, and earlier ones
+// that are reachable from other versions. items are sorted newest first.
 func latest(items []catalog.Item, to string) (releases []string) {
 	seen := map[string]bool{}
 	for _, it := range items {

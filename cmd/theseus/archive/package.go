@@ -30,7 +30,7 @@ func PackageCommand(a *cli.App) *cobra.Command {
 		keygenCommand(a), buildCommand(a), signCommand(a), verifyCommand(a), inspectCommand(a), keysCommand(a), releaseCommand(a)))
 }
 
-// keyFlags are the file of a private key and what opens it.
+// keyFlags name a private key's file and its passphrase file.
 type keyFlags struct{ file, passphrase string }
 
 func (k *keyFlags) define(f *pflag.FlagSet, what string) {
@@ -50,7 +50,7 @@ func (k *keyFlags) passphrases() ([]string, error) {
 	return textfile.Readings(raw), nil
 }
 
-// load is the key, or nil when none was named.
+// load returns the key, or nil if none was named.
 func (k *keyFlags) load() (*staging.Key, error) {
 	if k.file == "" {
 		return nil, nil
@@ -154,7 +154,7 @@ func buildService(ctx context.Context, out, manifest string, o pack.Options) (er
 	return pack.BuildFile(ctx, out, manifest, o)
 }
 
-// formatFor is the format that was asked for, or else the one that fits out.
+// formatFor returns the requested format, or else the one implied by out.
 func formatFor(c *cobra.Command, asked, out string) (archivefile.Format, error) {
 	if asked == "" {
 		return archivefile.FormatFor(out), nil
@@ -166,7 +166,7 @@ func formatFor(c *cobra.Command, asked, out string) (archivefile.Format, error) 
 	return f, nil
 }
 
-// recipe is what the flags of build say.
+// recipe builds a staging.Recipe from the flags of build.
 func recipe(c *cobra.Command, version string, bins, migrations []string, manifest string) (r staging.Recipe, err error) {
 	r.Version = version
 	if len(bins) == 0 {
@@ -188,7 +188,7 @@ func recipe(c *cobra.Command, version string, bins, migrations []string, manifes
 	return r, err
 }
 
-// directories are those that a flag names, by platform.
+// directories returns the directories that a flag names, by platform.
 func directories(c *cobra.Command, flag string, given []string) (map[string]string, error) {
 	dirs := map[string]string{}
 	for _, one := range given {
@@ -250,7 +250,7 @@ func inspectCommand(a *cli.App) *cobra.Command {
 	})
 }
 
-// judge verifies file and shows what it holds. trusted words the table's row of that name.
+// judge verifies file and prints its contents. trusted supplies the text of the "trusted" row.
 func judge(a *cli.App, c *cobra.Command, file string, trust staging.Trust, trusted func(bool) string) error {
 	if _, err := a.Format(c); err != nil {
 		return err
@@ -296,7 +296,7 @@ func warnUnstamped(a *cli.App, name string) {
 		"their version cannot be checked, and members of later releases refuse to stage the package\n", table.Printable(name))
 }
 
-// contents are the facts of an archive as they are shown.
+// contents is the output that describes a package.
 type contents struct {
 	Version   string            `json:"version"`
 	Platforms []string          `json:"platforms"`
@@ -373,7 +373,7 @@ func migrationRows(w io.Writer, m model.Migration) {
 	}
 }
 
-// rulesTable shows what a package asks for.
+// rulesTable renders a package's upgrade rules.
 func rulesTable(w io.Writer, r model.Rules) {
 	table.Optional(w, "reachable from", r.Lowest)
 	table.Optional(w, "skips from", strings.Join(r.Skips, ", "))

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestALineEndIsNoPartOfAPassphrase(t *testing.T) {
+func TestPassphrase_TrailingNewline(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "phrase")
 	for text, want := range map[string]string{"open sesame": "open sesame", " a b \r\n": " a b ", "x\n\n": "x"} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/theseusd/theseus/staging/catalog"
 )
 
-// trustFlags are whose signature is taken.
+// trustFlags select the trusted signing keys.
 type trustFlags struct {
 	keys     []string
 	unsigned bool
@@ -39,7 +39,7 @@ func (f *CatalogFlags) Define(set *pflag.FlagSet) {
 	f.trustFlags.define(set)
 }
 
-// with hands the open catalog to do, once the flags are known to be good.
+// with validates the flags and calls do with the open catalog.
 func (f *CatalogFlags) with(c *cobra.Command, a *cli.App, do func(*catalog.Catalog) error) error {
 	if _, err := a.Format(c); err != nil {
 		return err
@@ -139,7 +139,7 @@ func Fetch(ctx context.Context, a *cli.App, in *catalog.Catalog, item catalog.It
 	return &File{ReadCloser: f, File: f, Size: item.Size, Digest: item.SHA256, Item: &item}, nil
 }
 
-// receive downloads an item and says how far it is.
+// receive downloads an item and shows the progress.
 func receive(ctx context.Context, a *cli.App, in *catalog.Catalog, item catalog.Item, file string) (staging.Facts, error) {
 	p := a.Progress(nil, item.Size, "")
 	facts, err := in.Download(ctx, item, file, p.Received)
@@ -150,7 +150,7 @@ func receive(ctx context.Context, a *cli.App, in *catalog.Catalog, item catalog.
 	return facts, err
 }
 
-// loadTrust reads the keys that may sign. One that cannot be read is a wrong usage.
+// loadTrust reads the trusted keys. An unreadable key is a usage error.
 func loadTrust(a *cli.App, keys []string, unsigned bool) (staging.Trust, error) {
 	trust, err := staging.LoadTrust(keys, unsigned)
 	if err != nil {

@@ -34,7 +34,7 @@ func builtCatalog(t *testing.T) (dir string) {
 	return dir
 }
 
-func TestAReferenceToACatalogBecomesAFileForAWhile(t *testing.T) {
+func TestOpen_CatalogReference(t *testing.T) {
 	dir := builtCatalog(t)
 	temp := t.TempDir()
 	t.Setenv("TMPDIR", temp)

@@ -61,7 +61,7 @@ func verifyReleaseCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-// released is a verified release as it is shown.
+// released is the output for a verified release.
 type released struct {
 	Signer  string   `json:"signer"`
 	Files   []string `json:"files"`

@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/contexts"
 )
 
-// New is the outside world as this process has it, for a program of this version.
+// New returns an App that uses this process's streams and environment.
 func New(version string) *App {
 	return &App{
 		Version: version, Env: os.Getenv, Patience: 5 * time.Second,
@@ -24,11 +24,11 @@ func New(version string) *App {
 	}
 }
 
-// App is one run of the program: the outside world and what the flags said.
+// App holds the streams, environment and global flags of one run.
 type App struct {
 	Version  string
 	Env      func(string) string
-	Patience time.Duration // how long a read is tried again
+	Patience time.Duration // how long to retry a read
 	Stdin    io.Reader
 	Stdout   io.Writer
 	Stderr   io.Writer
@@ -40,10 +40,10 @@ type App struct {
 	Local func() contexts.Context
 
 	flags flags
-	typed string // user:password that a person was asked for
+	typed string // user:password entered at the prompt
 }
 
-// terminal reports whether f is a terminal on which a line can be drawn again.
+// terminal reports whether f is a terminal that can redraw a line.
 func terminal(f *os.File) bool {
 	return os.Getenv("TERM") != "dumb" && term.IsTerminal(int(f.Fd()))
 }
@@ -56,7 +56,7 @@ func size() (columns, rows int) {
 	return columns, rows
 }
 
-// Columns are those that data may take: as many as it likes where no terminal shows it.
+// Columns returns the output width, which is unlimited without a terminal.
 func (a *App) Columns() int {
 	if !a.OutTerminal {
 		return math.MaxInt
@@ -68,7 +68,7 @@ func (a *App) Columns() int {
 // Colour reports whether a terminal may be sent colours: https://no-color.org.
 func (a *App) Colour() bool { return a.Env("NO_COLOR") == "" }
 
-// Run does what args say of root and answers the exit code.
+// Run executes root with args and returns the exit code.
 func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 	root.SetArgs(args)
 	root.SetIn(a.Stdin)
@@ -76,7 +76,7 @@ func (a *App) Run(ctx context.Context, root *cobra.Command, args []string) int {
 	root.SetErr(a.Stderr)
 	err := root.ExecuteContext(ctx)
 	if err != nil && ctx.Err() != nil && !errors.Is(err, context.Canceled) {
-		err = ctx.Err() // the interrupt broke something else
+		err = ctx.Err() // err is a side effect of the interrupt
 	}
 	if err != nil && cmp.Or(a.Asked(), formatIn(args, a.Env)) == "json" {
 		reportJSON(a.Stderr, err)

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Unknown is a word in the place of a command, with those that may be meant.
+// Unknown returns the error for an unknown command, with suggestions.
 func Unknown(c *cobra.Command, word string) error {
 	c.SuggestionsMinimumDistance = 2
 	near := c.SuggestionsFor(word)
@@ -29,7 +29,7 @@ func meant(near []string) string {
 	return "; did you mean " + strings.Join(near, " or ") + "?"
 }
 
-// elsewhere are the commands of a name, whole, that are below c.
+// elsewhere returns the full paths of the commands below c that have this name.
 func elsewhere(c *cobra.Command, name string) (all []string) {
 	for _, sub := range c.Commands() {
 		if sub.Name() == name && !sub.Hidden {
@@ -40,7 +40,7 @@ func elsewhere(c *cobra.Command, name string) (all []string) {
 	return all
 }
 
-// unknownFlag adds to an error of the flags which one may be meant.
+// unknownFlag adds a suggestion to an unknown-flag error.
 func unknownFlag(c *cobra.Command, err error) error {
 	var none *pflag.NotExistError
 	if !errors.As(err, &none) || len(none.GetSpecifiedName()) < 2 {
@@ -48,7 +48,7 @@ func unknownFlag(c *cobra.Command, err error) error {
 	}
 	names := &cobra.Command{SuggestionsMinimumDistance: 2} // cobra compares names of commands
 	c.Flags().VisitAll(func(f *pflag.Flag) {
-		if len(f.Name) > 2 { // a shorter one is near to every word
+		if len(f.Name) > 2 { // a shorter name is close to every word
 			names.AddCommand(&cobra.Command{Use: f.Name, Run: func(*cobra.Command, []string) {}})
 		}
 	})
@@ -59,12 +59,12 @@ func unknownFlag(c *cobra.Command, err error) error {
 	return fmt.Errorf("%w%s", err, meant(near))
 }
 
-// Misread makes a wrong usage of what a server could not read.
+// Misread turns a server's rejection of a malformed request into a usage error.
 func Misread(c *cobra.Command, err error) error {
 	var answer *model.Error
 	if errors.As(err, &answer) && answer.Code == http.StatusBadRequest {
 		text := strings.Join(answer.Messages, "; ")
-		if strings.Contains(text, "unknown field") { // this program sends only what it knows
+		if strings.Contains(text, "unknown field") { // the client is newer than the server
 			text += ": the member runs an older release, which does not have this option: leave it out"
 		}
 		return Usage(c, errors.New(text))
@@ -88,7 +88,7 @@ func Without(c *cobra.Command, why string, names ...string) error {
 	return nil
 }
 
-// effective refuses flags of every command that are empty or say nothing.
+// effective rejects global flags that are empty or have no effect.
 func (a *App) effective(c *cobra.Command) error {
 	if _, err := a.Format(c); err != nil {
 		return err
@@ -112,7 +112,7 @@ func (a *App) effective(c *cobra.Command) error {
 			return err
 		}
 	} else if Typed(c, "endpoint") {
-		a.flags.context = "" // of the environment
+		a.flags.context = "" // it came from the environment
 	}
 	if Typed(c, "output") && c.Flags().Lookup("output").Value == c.Flags().Lookup("format").Value {
 		if err := Without(c, "with --output, of which it is an alias", "format"); err != nil {
@@ -127,10 +127,10 @@ func (a *App) effective(c *cobra.Command) error {
 	return nil
 }
 
-// asksNobody is the annotation of a command that asks no member, nor do those below it.
+// asksNobody annotates a command that, like its subcommands, contacts no member.
 const asksNobody = "asks nobody"
 
-// Offline marks a command that asks no member, and those below it.
+// Offline marks a command and its subcommands as contacting no member.
 func Offline(c *cobra.Command) *cobra.Command {
 	c.Annotations = map[string]string{asksNobody: "true"}
 	return c

@@ -15,8 +15,7 @@ import (
 	"github.com/theseusd/theseus/internal/textfile"
 )
 
-// Ask puts a question to the person at the terminal. An empty answer is fallback.
-// The interrupt of a person who does not answer, and the end of what is typed, are
+// Ask prompts the user, and returns fallback for an empty answer. An interrupt or end of input returns
 // context.Canceled.
 func (a *App) Ask(ctx context.Context, question, fallback string) (string, error) {
 	fmt.Fprint(a.Stderr, table.Printable(question), shown(fallback), ": ")
@@ -35,8 +34,7 @@ func shown(fallback string) string {
 	return " [" + table.Printable(fallback) + "]"
 }
 
-// askSecret asks for what is not to be seen. However it ends, the terminal shows
-// again what is typed.
+// askSecret prompts with echo off, and always restores echo.
 func (a *App) askSecret(ctx context.Context, question string) (string, error) {
 	file, is := a.Stdin.(*os.File)
 	if !is {
@@ -56,7 +54,7 @@ func (a *App) askSecret(ctx context.Context, question string) (string, error) {
 	})
 }
 
-// Secret asks for a new password on a terminal; else it is the first line of stdin.
+// Secret prompts for a new password on a terminal, or else reads the first line of stdin.
 func (a *App) Secret(ctx context.Context, question string) (string, error) {
 	raw, err := a.secretLine(ctx, question)
 	if err != nil {
@@ -93,15 +91,14 @@ func (a *App) secretLine(ctx context.Context, question string) ([]byte, error) {
 	return raw, nil
 }
 
-// AskYes is no unless yes is said.
+// AskYes asks a yes/no question. The default is no.
 func (a *App) AskYes(ctx context.Context, question string) (bool, error) {
 	answer, err := a.Ask(ctx, question+" (yes or no)", "no")
 	said := strings.ToLower(answer)
 	return said == "yes" || said == "y", err
 }
 
-// answer waits for read, and no longer than for the interrupt: a read of a
-// terminal can't be called off.
+// answer waits for read or an interrupt. The read itself cannot be cancelled.
 func (a *App) answer(ctx context.Context, read func() (string, error)) (string, error) {
 	type answer struct {
 		text string
@@ -123,8 +120,7 @@ func (a *App) answer(ctx context.Context, read func() (string, error)) (string, 
 	}
 }
 
-// line reads up to the end of a line and not one byte more: what comes after it
-// may be the answer to another question.
+// line reads one line without buffering, since the next line may answer another prompt.
 func line(r io.Reader) (string, error) {
 	var all []byte
 	for b := make([]byte, 1); ; {

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// flags are those of every command.
+// flags holds the global flags.
 type flags struct {
 	endpoint string
 	context  string
@@ -17,7 +17,7 @@ type flags struct {
 	via      string
 }
 
-// Group is a command that only holds others; alone it prints its help.
+// Group returns a command that only holds subcommands. Run alone, it prints its help.
 func Group(name, short string, members ...*cobra.Command) *cobra.Command {
 	c := &cobra.Command{Use: name, Short: short, Args: cobra.ArbitraryArgs}
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -30,8 +30,7 @@ func Group(name, short string, members ...*cobra.Command) *cobra.Command {
 	return c
 }
 
-// Leaf is a command that does something; use holds its arguments, so many of
-// which must be given.
+// Leaf returns a command that takes between least and most arguments.
 func Leaf(use, short string, least, most int, run func(c *cobra.Command, args []string) error) *cobra.Command {
 	return &cobra.Command{Use: use, Short: short, RunE: run, DisableFlagsInUseLine: true, Args: func(c *cobra.Command, args []string) error {
 		if len(args) < least || len(args) > most {
@@ -41,13 +40,13 @@ func Leaf(use, short string, least, most int, run func(c *cobra.Command, args []
 	}}
 }
 
-// usageError is what the person who typed the command can put right.
+// usageError is an error in the command line.
 type usageError struct {
 	path string
 	err  error
 }
 
-// Usage adds the variable where a flag that err is about was not typed.
+// Usage returns a usage error. If err concerns a flag set from the environment, it names the variable.
 func Usage(c *cobra.Command, err error) error {
 	if names := ofEnvironment(c, err.Error()); len(names) > 0 {
 		err = fmt.Errorf("%w; it is from %s", err, strings.Join(names, ", "))
@@ -55,10 +54,10 @@ func Usage(c *cobra.Command, err error) error {
 	return &usageError{c.CommandPath(), err}
 }
 
-// UsageOf is a wrong usage of the command at path, whose help says more.
+// UsageOf returns a usage error that refers to the help of the command at path.
 func UsageOf(path string, err error) error { return &usageError{path, err} }
 
-// IsUsage reports whether err is a wrong usage.
+// IsUsage reports whether err is a usage error.
 func IsUsage(err error) bool { return as[*usageError](err) }
 
 func (e *usageError) Error() string {
@@ -67,8 +66,7 @@ func (e *usageError) Error() string {
 
 func (e *usageError) Unwrap() error { return e.err }
 
-// Govern makes root the command that all others are below: their common flags, their
-// variables, and what is refused of every one.
+// Govern sets up the root command: global flags, their variables, and the checks common to all commands.
 func (a *App) Govern(root *cobra.Command) {
 	root.Long = root.Short + ".\n\n" + environmentHelp + "\nExit codes:\n" + exitHelp()
 	root.Version = a.Version

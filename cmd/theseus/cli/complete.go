@@ -10,11 +10,11 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 )
 
-// completeWithin is how long an operator who has typed a tab waits for the shell.
+// completeWithin is the timeout for shell completion.
 const completeWithin = 2 * time.Second
 
-// Names completes a word by the names that the API has at path. Where nobody answers there are none:
-// a shell has no place for an error.
+// Names completes from the names that the API lists at path. On an error it offers none, since a shell cannot
+// show errors.
 func (a *App) Names(path string) cobra.CompletionFunc {
 	return func(c *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		ctx, cancel := context.WithTimeout(c.Context(), completeWithin)

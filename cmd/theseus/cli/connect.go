@@ -32,7 +32,7 @@ Every other flag has a variable too, shown in its help: THESEUS_ON_FAILURE sets
 
 const defaultEndpoint = "https://127.0.0.1:8092"
 
-// dial is the client to ask with, at the member that was named if one was.
+// dial returns a client, connected to the named member if there is one.
 func (a *App) dial(ctx context.Context) (*client.Client, error) {
 	api, err := a.connect()
 	if err != nil || a.flags.via == "" {
@@ -41,7 +41,7 @@ func (a *App) dial(ctx context.Context) (*client.Client, error) {
 	return api.Via(ctx, a.flags.via)
 }
 
-// connect makes the client that flags and environment ask for.
+// connect returns a client configured from the flags and environment.
 func (a *App) connect() (*client.Client, error) {
 	conf := client.Config{Insecure: a.flags.insecure, Patience: a.Patience}
 	in, err := a.Context()
@@ -77,7 +77,7 @@ func (a *App) connect() (*client.Client, error) {
 	return api, nil
 }
 
-// CACert is the CA certificate (PEM) that flags and environment name, or nil.
+// CACert returns the PEM CA certificate from the flags or environment, or nil.
 func (a *App) CACert() ([]byte, error) {
 	file := a.flags.ca
 	if file == "" {
@@ -93,7 +93,7 @@ func (a *App) CACert() ([]byte, error) {
 	return pem, nil
 }
 
-// setting is what an endpoint is reached with, and a person can be asked for again.
+// setting identifies a connection setting that the user can be prompted for.
 type setting int
 
 const (
@@ -101,7 +101,7 @@ const (
 	caSetting
 )
 
-// settingError says which one cannot be used.
+// settingError reports an unusable setting.
 type settingError struct {
 	which setting
 	error
@@ -109,12 +109,12 @@ type settingError struct {
 
 func (e *settingError) Unwrap() error { return e.error }
 
-// badSetting is a wrong usage.
+// badSetting returns the usage error for a setting.
 func (a *App) badSetting(which setting, err error, value string, variables ...string) error {
 	return &usageError{"theseus", &settingError{which, a.From(err, value, variables...)}}
 }
 
-// From adds to err which of the variables the value is from that it is about.
+// From adds to err the name of the variable that value came from.
 func (a *App) From(err error, value string, variables ...string) error {
 	i := slices.IndexFunc(variables, func(name string) bool { return a.Env(name) == value })
 	if i < 0 {
@@ -122,7 +122,7 @@ func (a *App) From(err error, value string, variables ...string) error {
 	}
 	from := "; it is from " + variables[i]
 	var problem *model.Problem
-	if errors.As(err, &problem) && len(problem.Messages) > 0 { // people are shown its messages alone
+	if errors.As(err, &problem) && len(problem.Messages) > 0 { // only its messages are printed
 		named := *problem
 		named.Messages = slices.Clone(problem.Messages)
 		named.Messages[len(named.Messages)-1] += from
@@ -131,7 +131,7 @@ func (a *App) From(err error, value string, variables ...string) error {
 	return fmt.Errorf("%w%s", err, from)
 }
 
-// members are the addresses in an endpoint that names several.
+// members splits a list of endpoints.
 func members(endpoint string) []string {
 	return strings.FieldsFunc(endpoint, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 }

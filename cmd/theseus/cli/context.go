@@ -10,9 +10,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Context is the cluster that an operator has logged in to and means: the one that is named, or else
-// the current one, unless an endpoint is. It is empty where there is none. A login goes to no other
-// endpoint than those that it is from.
+// Context returns the named context, or else the current one unless an endpoint is given. It is empty if
+// there is none. A context's login is sent only to its own endpoints.
 func (a *App) Context() (c contexts.Context, err error) {
 	if a.flags.context == "" && a.flags.endpoint != "" {
 		return c, nil
@@ -29,8 +28,8 @@ func (a *App) Context() (c contexts.Context, err error) {
 	return *found, nil
 }
 
-// Remember has the context that is asked know the members that a command has read: who joined after the
-// login is asked, too, when others are down. Nothing is learnt from who was not verified.
+// Remember saves the members' endpoints in the context in use, so that members that joined after the login
+// serve as fallbacks. It ignores responses from an unverified server.
 func (a *App) Remember(peers []model.Peer) {
 	in, err := a.Context()
 	if err != nil || in.Name == "" || a.flags.insecure || !in.Meet(peers) {
@@ -38,7 +37,7 @@ func (a *App) Remember(peers []model.Peer) {
 	}
 	err = contexts.Change(contexts.Path(a.Env), func(b *contexts.Book) error {
 		known, err := b.Named(in.Name)
-		if err == nil && known.Same(in) { // and no other one by that name since
+		if err == nil && known.Same(in) { // the name may have been reused meanwhile
 			known.Meet(peers)
 		}
 		return err
@@ -48,10 +47,10 @@ func (a *App) Remember(peers []model.Peer) {
 	}
 }
 
-// Target is where a login goes, any of the members: the one that was typed, if one was, those that flags
-// and environment name, or those of the context; and the name that the context is to have, if one was given.
+// Target returns the endpoints to log in to, from the argument, the flags and environment, or the context, in
+// that order. It also returns the context name, if one was given.
 func (a *App) Target(typed ...string) (endpoints []string, context string, err error) {
-	if len(typed) > 0 { // which need not be of the current context
+	if len(typed) > 0 { // it may belong to another cluster than the current context
 		return typed[:1], a.flags.context, nil
 	}
 	if named := members(a.flags.endpoint); len(named) > 0 {
@@ -67,8 +66,8 @@ func (a *App) Target(typed ...string) (endpoints []string, context string, err e
 	return []string{defaultEndpoint}, a.flags.context, nil
 }
 
-// Current is the context that a command without flags uses, and the variable that decides it, "" if
-// none does. An endpoint in the environment goes before all contexts.
+// Current returns the context that a command without flags uses, and the variable that selects it, if any. An
+// endpoint in the environment overrides all contexts.
 func (a *App) Current(b contexts.Book) (name, variable string) {
 	if name := a.Env("THESEUS_CONTEXT"); name != "" {
 		return name, "THESEUS_CONTEXT"
@@ -83,13 +82,13 @@ func endpointVariables() []string { return WithAliases("THESEUS_ENDPOINT") }
 
 func loginVariables() []string { return []string{"THESEUS_TOKEN", "THESEUS_KEY", "RS_TOKEN", "RS_KEY"} }
 
-// set are those of the variables that have a value.
+// set returns the variables that have a value.
 func set(env func(string) string, variables ...string) []string {
 	return slices.DeleteFunc(variables, func(name string) bool { return env(name) == "" })
 }
 
-// Unused says why a command without flags does not ask the cluster of c with its login, although it is
-// the current context, and what to do; "" is that it does.
+// Unused explains why commands would not use the current context c, with a remedy. It returns "" if they
+// would.
 func (a *App) Unused(c contexts.Context) string {
 	logins := set(a.Env, loginVariables()...)
 	if len(logins) > 0 && strings.HasPrefix(a.Env(logins[0]), c.User+":") {

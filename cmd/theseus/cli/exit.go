@@ -21,14 +21,14 @@ type exit struct {
 	is      func(error) bool
 }
 
-// failure is an upgrade that ended badly.
+// failure is the error of a failed upgrade.
 type failure interface {
 	error
 	WentBack() bool // no member runs the new version any more
-	Stuck() bool    // a rollback failed: a person is needed
+	Stuck() bool    // a rollback failed and needs an operator
 }
 
-// exits is every way to end; the first row that fits is the one.
+// exits returns the table of exit codes. The first matching row applies.
 func exits() []exit {
 	return []exit{
 		{0, "done", "done", func(err error) bool { return err == nil }},
@@ -59,7 +59,7 @@ func exits() []exit {
 	}
 }
 
-// ExitCode is what the program ends with after err.
+// ExitCode returns the exit code for err.
 func ExitCode(err error) int { return exitOf(err).code }
 
 func exitOf(err error) exit {
@@ -88,8 +88,8 @@ func either(all ...func(error) bool) func(error) bool {
 	}
 }
 
-// Answered reports whether a server answered with one of codes, or a rule of our
-// own refused with kind.
+// Answered returns a predicate that matches a response with one of the status codes, or a local error of this
+// kind.
 func Answered(kind model.Kind, codes ...int) func(error) bool {
 	return func(err error) bool {
 		var e *model.Error

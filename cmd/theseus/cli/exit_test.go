@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestEveryWayToEndHasItsCode(t *testing.T) {
+func TestExitCode_AllErrors(t *testing.T) {
 	for _, c := range []struct {
 		err  error
 		want int
@@ -63,7 +63,7 @@ func (badEnd) Error() string    { return "the upgrade failed" }
 func (e badEnd) WentBack() bool { return e.back }
 func (e badEnd) Stuck() bool    { return e.stuck }
 
-func TestErrorsReadAsThoseOfDigitalRebar(t *testing.T) {
+func TestReport_DigitalRebarFormat(t *testing.T) {
 	for _, c := range []struct {
 		err  error
 		want string

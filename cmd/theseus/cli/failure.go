@@ -9,18 +9,17 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// failed is an error for a program: the object that the API answers with, and what the command
-// line knows beside it.
+// failed is the JSON form of an error: the API's error object plus the CLI's own fields.
 type failed struct {
 	Model    string
 	Key      string
 	Type     string
 	Messages []string
-	Code     int      // of HTTP; 0: no member has answered
+	Code     int      // HTTP status; 0 without a response
 	Kind     string   // one word for each exit code
 	Exit     int      // the exit code
-	Member   string   // URL of the member that answered, or did not; "": none was asked
-	Remedy   []string // what can be done, beside what the messages say
+	Member   string   // URL of the member that was contacted, if any
+	Remedy   []string // suggested next steps
 }
 
 func failedBy(err error) failed {

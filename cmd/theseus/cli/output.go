@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 )
 
-// Format is how data is written, one of table.Formats.
+// Format returns the output format, one of table.Formats.
 func (a *App) Format(c *cobra.Command) (string, error) {
 	switch a.flags.output {
 	case "":
@@ -30,22 +30,21 @@ func (a *App) Format(c *cobra.Command) (string, error) {
 	return a.flags.output, nil
 }
 
-// Asked is the format that was asked for by name, or "".
+// Asked returns the explicitly requested format, or "".
 func (a *App) Asked() string { return a.flags.output }
 
-// formatIn is the format that a command line asks for which could not be read to its end, or "".
+// formatIn returns the format requested by a command line that failed to parse, or "".
 func formatIn(args []string, env func(string) string) (format string) {
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	f.ParseErrorsAllowlist.UnknownFlags = true
 	f.Usage = func() {}
 	f.StringVarP(&format, "output", "o", "", "")
 	f.StringVar(&format, "format", "", "")
-	_ = f.Parse(args) // why it cannot be read has been said
+	_ = f.Parse(args) // the error was already reported
 	return cmp.Or(format, env("THESEUS_FORMAT"), env("THESEUS_OUTPUT"))
 }
 
-// Lines is where what happens is written as it happens: stdout, unless that is for the
-// last state alone.
+// Lines returns the writer for live output: stdout, unless that is reserved for the final state.
 func (a *App) Lines() io.Writer {
 	if a.flags.output == "json" || a.flags.output == "yaml" {
 		return a.Stderr

@@ -8,19 +8,19 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 )
 
-// Progress reads from and writes how far it is: on a terminal as one line that
-// is drawn again, elsewhere as a line for every tenth.
+// Progress is a reader that reports transfer progress: as one redrawn line on a terminal, or else as a line
+// for every 10%.
 type Progress struct {
 	from   io.Reader
 	size   int64 // in bytes; -1: not known
 	to     io.Writer
 	redraw bool
-	then   string // what comes when all is sent
+	then   string // message for when everything is sent
 
-	mu    sync.Mutex // the connection may read on after the answer has come
+	mu    sync.Mutex // net/http may still read after the response
 	sent  int64
 	shown int64
-	whole bool // all of it is out
+	whole bool // everything was sent
 	ended bool
 }
 
@@ -35,12 +35,12 @@ func (p *Progress) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Progress shows how much of an upload is out, and then what comes after it.
+// Progress returns a reader that shows an upload's progress, followed by the message then.
 func (a *App) Progress(from io.Reader, size int64, then string) *Progress {
 	return &Progress{from: from, size: size, to: a.Stderr, redraw: a.ErrTerminal, then: then}
 }
 
-// At says that so many bytes are out; after a cut it goes on from less.
+// At sets the number of bytes sent, which may decrease after a reconnect.
 func (p *Progress) At(sent int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -50,7 +50,7 @@ func (p *Progress) At(sent int64) {
 	}
 }
 
-// Received says that so many bytes of a download are there.
+// Received sets the number of bytes downloaded.
 func (p *Progress) Received(have int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -61,7 +61,7 @@ func (p *Progress) Received(have int64) {
 	}
 }
 
-// Cut says that the connection broke.
+// Cut reports a broken connection.
 func (p *Progress) Cut(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -88,7 +88,7 @@ func (p *Progress) all() {
 	}
 }
 
-// step counts what is worth another line.
+// step returns the progress unit whose change causes new output.
 func (p *Progress) step() int64 {
 	parts := int64(10)
 	if p.redraw {
@@ -116,7 +116,7 @@ func (p *Progress) draw(line string) {
 	fmt.Fprintln(p.to, line)
 }
 
-// End clears the drawn line; what is read later is not shown.
+// End clears the progress line and stops further output.
 func (p *Progress) End() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

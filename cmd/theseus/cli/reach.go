@@ -10,8 +10,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Reach finds a member that answers and takes the login, and asks for what that
-// takes where somebody is there to be asked.
+// Reach connects and logs in to a member. On a terminal it prompts for missing or wrong settings.
 func (a *App) Reach(ctx context.Context) (*client.Client, model.Info, error) {
 	for logins := 0; ; {
 		api, info, err := a.knock(ctx)
@@ -39,10 +38,10 @@ func (a *App) knock(ctx context.Context) (api *client.Client, info model.Info, e
 	return api, info, err
 }
 
-// loginTries is how often a login may be typed.
+// loginTries is the number of login prompts allowed.
 const loginTries = 3
 
-// remedy is the question that may help, or nil.
+// remedy returns a prompt that may fix err, or nil.
 func (a *App) remedy(err error, logins *int) func(context.Context) error {
 	var untrusted x509.UnknownAuthorityError
 	var gone *client.Unreachable
@@ -62,7 +61,7 @@ func (a *App) remedy(err error, logins *int) func(context.Context) error {
 
 func (a *App) askEndpoint(ctx context.Context) (err error) {
 	a.flags.endpoint, err = a.Ask(ctx, "Endpoint, the URL of any member", a.endpoint())
-	a.flags.context = "" // which has others
+	a.flags.context = "" // the context has other endpoints
 	return err
 }
 

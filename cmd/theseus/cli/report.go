@@ -14,8 +14,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Report writes err for a person, in the shape that Digital Rebar's client has:
-// one message on the line, several below it. Without a subject the first message takes its place.
+// Report prints err in the format of Digital Rebar's client: one message on the subject's line, or several
+// below it. Without a subject, the first message takes its place.
 func Report(w io.Writer, err error) {
 	if err == nil {
 		return
@@ -30,7 +30,7 @@ func Report(w io.Writer, err error) {
 	}
 }
 
-// parts are what err is about, and what it says.
+// parts splits err into its subject and messages.
 func parts(err error) (subject, messages []string) {
 	var answer *model.Error
 	var problem *model.Problem
@@ -70,7 +70,7 @@ type advisedError struct {
 func (e *advisedError) Unwrap() error  { return e.error }
 func (e *advisedError) Advice() string { return e.remedy }
 
-// advice is what to do about errors that a server can't know the cure of.
+// advice returns remedies that only the client can know.
 func advice(err error) []string {
 	var e *model.Error
 	var authority x509.UnknownAuthorityError

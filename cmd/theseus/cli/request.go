@@ -10,12 +10,12 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 )
 
-// Reader is a command without arguments that shows what is at path.
+// Reader returns a command without arguments that prints the resource at path.
 func (a *App) Reader(name, short string, t table.Rows, path string) *cobra.Command {
 	return Leaf(name, short, 0, 0, func(c *cobra.Command, _ []string) error { return a.Read(c, t, path) })
 }
 
-// Read shows what is at path.
+// Read prints the resource at path.
 func (a *App) Read(c *cobra.Command, t table.Rows, path string) error {
 	return a.With(c, func(api *client.Client) error {
 		var raw json.RawMessage
@@ -26,7 +26,7 @@ func (a *App) Read(c *cobra.Command, t table.Rows, path string) error {
 	})
 }
 
-// With hands a client to do, once the flags are known to be good.
+// With validates the flags and calls do with a client.
 func (a *App) With(c *cobra.Command, do func(*client.Client) error) error {
 	if _, err := a.Format(c); err != nil {
 		return err
@@ -39,7 +39,7 @@ func (a *App) With(c *cobra.Command, do func(*client.Client) error) error {
 	return do(api)
 }
 
-// Tell writes a message to stderr unless err says that it is not true.
+// Tell writes a message to stderr if err is nil. It returns err.
 func (a *App) Tell(err error, format string, args ...any) error {
 	if err == nil {
 		fmt.Fprintln(a.Stderr, table.Printable(fmt.Sprintf(format, args...)))

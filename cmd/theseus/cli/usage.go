@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/cmd/internal/helptext"
 )
 
-// CommandGroup has the help of c show these commands below a title of their own.
+// CommandGroup lists commands under a separate title in c's help.
 func CommandGroup(c *cobra.Command, title string, commands ...*cobra.Command) {
 	c.AddGroup(&cobra.Group{ID: title, Title: title})
 	for _, sub := range commands {
@@ -21,10 +21,10 @@ func CommandGroup(c *cobra.Command, title string, commands ...*cobra.Command) {
 	c.AddCommand(commands...)
 }
 
-// usage is the help of a command behind what it says in words.
+// usage prints the part of a command's help that follows its description.
 func (a *App) usage(c *cobra.Command) error {
 	w := c.OutOrStderr()
-	columns := 0 // as long as they are
+	columns := 0 // no wrapping
 	if most := a.Columns(); most < math.MaxInt {
 		columns = most
 	}

@@ -11,20 +11,20 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// Choice is the value of a flag that is one of a few words.
+// Choice is a flag value restricted to a list of words.
 type Choice struct {
 	text *string
 	Of   []string
 }
 
-// OneOf is a choice that is the first of them at the beginning.
+// OneOf returns a Choice whose default is the first word.
 func OneOf(text *string, of ...string) *Choice {
 	*text = of[0]
 	return &Choice{text, of}
 }
 
 func (v *Choice) String() string {
-	if v.text == nil { // pflag asks an empty one for the zero value
+	if v.text == nil { // pflag calls String on a zero value
 		return ""
 	}
 	return *v.text
@@ -40,14 +40,14 @@ func (v *Choice) Set(text string) error {
 	return nil
 }
 
-// taken are variables that mean something else than the flag of their name.
+// taken returns the variables that do not correspond to the flag of the same name.
 func taken() []string { return []string{"THESEUS_KEY", "THESEUS_TOKEN"} }
 
-// fromVariable is the annotation of a flag that the environment has set.
+// fromVariable annotates a flag that was set from the environment.
 const fromVariable = "environment"
 
-// Variable is the environment variable of a flag, or "" if it has none. A flag
-// whose variable would be that of another one has the words of its command in it.
+// Variable returns a flag's environment variable, or "". If the plain name would clash, it includes the
+// command's name.
 func Variable(c *cobra.Command, f *pflag.Flag) string {
 	if f.Name == "help" || f.Name == "version" && !c.HasParent() {
 		return ""
@@ -75,8 +75,8 @@ func spelled(words ...string) string {
 	return strings.ToUpper(strings.ReplaceAll(strings.Join(words, "_"), "-", "_"))
 }
 
-// FromEnvironment sets the flags of c that the command line leaves open. One that
-// shares its value with a flag that was given is left alone.
+// FromEnvironment sets c's unset flags from the environment. It skips a flag that shares its value with one
+// on the command line.
 func FromEnvironment(c *cobra.Command, env func(string) string) error {
 	var given []pflag.Value
 	c.Flags().Visit(func(f *pflag.Flag) { given = append(given, f.Value) })
@@ -97,7 +97,7 @@ func FromEnvironment(c *cobra.Command, env func(string) string) error {
 	return nil
 }
 
-// setFrom splits a list at its commas, whichever kind of list it is.
+// setFrom sets a flag from a variable. Values of list flags are split at commas.
 func setFrom(c *cobra.Command, f *pflag.Flag, name, text string) error {
 	f.Annotations = map[string][]string{fromVariable: {name}}
 	if list, is := f.Value.(pflag.SliceValue); is {
@@ -135,7 +135,7 @@ func ofEnvironment(c *cobra.Command, text string) (names []string) {
 	return names
 }
 
-// nameVariables adds to the help of each flag what variable it has.
+// nameVariables adds each flag's variable to its help.
 func nameVariables(c *cobra.Command) {
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		if name := Variable(c, f); name != "" && !strings.HasSuffix(f.Usage, "]") {

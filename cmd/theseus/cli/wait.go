@@ -10,10 +10,10 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// waited ends a command that was told not to wait longer.
+// waited is the error of a command that reached --max-wait.
 type waited struct {
 	limit time.Duration
-	goes  string // what goes on without it, and how to see it
+	goes  string // what continues in the background, and how to inspect it
 }
 
 func (e *waited) Error() string {
@@ -26,7 +26,7 @@ func (e *waited) Error() string {
 // Unwrap makes it a timeout for the table of exit codes.
 func (e *waited) Unwrap() error { return context.DeadlineExceeded }
 
-// MaxWait adds the flag. What it answers does a command's work under the limit.
+// MaxWait adds --max-wait, and returns a function that runs a command's work under that limit.
 func MaxWait(f *pflag.FlagSet) func(c *cobra.Command, do func() error) error {
 	limit := Duration(f, "max-wait", 0, "exit with code 124 after this time; the operation continues (0: no limit)")
 	return func(c *cobra.Command, do func() error) error {
@@ -43,8 +43,7 @@ func MaxWait(f *pflag.FlagSet) func(c *cobra.Command, do func() error) error {
 	}
 }
 
-// UnlessWaited is err, unless the command had to end because of its limit: then
-// goes is what the person is told.
+// UnlessWaited returns err, or a timeout error with the message goes if --max-wait expired.
 func UnlessWaited(ctx context.Context, err error, goes string) error {
 	var told *waited
 	if err == nil || errors.As(err, &told) || !errors.As(context.Cause(ctx), &told) {

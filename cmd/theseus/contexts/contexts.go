@@ -17,24 +17,24 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Context is one cluster.
+// Context is the saved login for one cluster.
 type Context struct {
 	Name      string   `json:"name"`
 	Cluster   string   `json:"cluster,omitempty"` // its id
-	Endpoints []string `json:"endpoints"`         // of its members, the one that was named first
-	CA        string   `json:"ca,omitempty"`      // PEM; "": the CAs of this machine know it
+	Endpoints []string `json:"endpoints"`         // of its members; the one used to log in comes first
+	CA        string   `json:"ca,omitempty"`      // PEM; "" means the system's CAs
 	User      string   `json:"user"`
 	Token     string   `json:"token"`
-	Expires   string   `json:"expires"` // when the token does, RFC 3339
+	Expires   string   `json:"expires"` // expiry of the token, RFC 3339
 }
 
-// Book is all of them.
+// Book is the content of the contexts file.
 type Book struct {
-	Current  string    `json:"current,omitempty"` // the name of one
+	Current  string    `json:"current,omitempty"` // name of the current context
 	Contexts []Context `json:"contexts"`
 }
 
-// Path is where the file is for the user of this environment, or "".
+// Path returns the location of the user's contexts file, or "".
 func Path(env func(string) string) string {
 	dir := env("XDG_CONFIG_HOME")
 	if dir == "" && env("HOME") != "" {
@@ -46,7 +46,8 @@ func Path(env func(string) string) string {
 	return filepath.Join(dir, "theseus", "contexts.json")
 }
 
-// Read reads the file; there may be none yet. One that others can read is refused: it has logins.
+// Read reads the file, which may be missing. It refuses a file that other users can read, because it holds
+// tokens.
 func Read(path string) (b Book, err error) {
 	if path == "" {
 		return b, nil
@@ -71,8 +72,7 @@ func Read(path string) (b Book, err error) {
 	return b, nil
 }
 
-// Change has do change what the file has, which nobody else writes in the meantime. Only its owner
-// can read the file.
+// Change applies do to the file under a lock. Only the owner can read the result.
 func Change(path string, do func(*Book) error) error {
 	if path == "" {
 		return errors.New("write the contexts: neither HOME nor XDG_CONFIG_HOME is set")
@@ -103,7 +103,7 @@ func write(path string, b Book) error {
 	return nil
 }
 
-// Named is one by name, or a NotFound problem that names the others.
+// Named returns the context with this name, or a NotFound problem that lists the others.
 func (b *Book) Named(name string) (*Context, error) {
 	if i := b.index(name); i >= 0 {
 		return &b.Contexts[i], nil
@@ -119,7 +119,7 @@ func (b *Book) index(name string) int {
 	return slices.IndexFunc(b.Contexts, func(c Context) bool { return c.Name == name })
 }
 
-// Of is the one that has an endpoint, or nil.
+// Of returns the context that has this endpoint, or nil.
 func (b *Book) Of(endpoint string) *Context {
 	for i, c := range b.Contexts {
 		if slices.Contains(c.Endpoints, endpoint) {
@@ -129,8 +129,8 @@ func (b *Book) Of(endpoint string) *Context {
 	return nil
 }
 
-// Same reports whether two contexts are of one cluster: it has one id for life unless a backup is
-// restored into it, and several CAs one after the other. Addresses tell nothing.
+// Same reports whether two contexts refer to the same cluster, by ID or CA: a restore changes the ID, and a
+// rotation changes the CA. Addresses are not compared.
 func (c *Context) Same(other Context) bool {
 	if c.Cluster != "" && c.Cluster == other.Cluster {
 		return true
@@ -145,8 +145,7 @@ func (c *Context) Same(other Context) bool {
 
 const pemEnd = "-----END CERTIFICATE-----"
 
-// Meet has c know these members, beside the endpoint that was named, and no others. It reports whether
-// that is news.
+// Meet replaces c's endpoints, except the first, with those of peers. It reports whether they changed.
 func (c *Context) Meet(peers []model.Peer) (news bool) {
 	known := slices.Clone(c.Endpoints[:min(1, len(c.Endpoints))])
 	for _, p := range peers {
@@ -169,7 +168,7 @@ func (b *Book) Put(c Context) {
 	b.Current = c.Name
 }
 
-// Delete forgets one.
+// Delete removes a context.
 func (b *Book) Delete(name string) {
 	b.Contexts = slices.DeleteFunc(b.Contexts, func(c Context) bool { return c.Name == name })
 	if b.Current == name {

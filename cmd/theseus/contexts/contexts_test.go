@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestWhatIsRememberedIsForItsOwnerAlone(t *testing.T) {
+func TestContexts_OwnerOnly(t *testing.T) {
 	home := t.TempDir()
 	path := Path(func(name string) string { return map[string]string{"HOME": home}[name] })
 	if b, err := Read(path); err != nil || len(b.Contexts) != 0 {
@@ -48,7 +48,7 @@ func TestWhatIsRememberedIsForItsOwnerAlone(t *testing.T) {
 	}
 }
 
-func TestChangesAtTheSameTimeAreAllKept(t *testing.T) {
+func TestChange_Concurrent(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "theseus", "contexts.json")
 	var all sync.WaitGroup
 	for i := range 20 {
@@ -71,7 +71,7 @@ func TestChangesAtTheSameTimeAreAllKept(t *testing.T) {
 	}
 }
 
-func TestAClusterIsKnownByItsIDOrACA(t *testing.T) {
+func TestSame_ByIDOrCA(t *testing.T) {
 	const one, other = "-----BEGIN CERTIFICATE-----\nMQ==\n-----END CERTIFICATE-----\n", "-----BEGIN CERTIFICATE-----\nMg==\n-----END CERTIFICATE-----\n"
 	lab := Context{Cluster: "c1", CA: one, Endpoints: []string{"https://n1"}}
 	for _, c := range []struct {

@@ -9,11 +9,11 @@ import (
 	"github.com/theseusd/theseus/internal/durable"
 )
 
-// lockWait is for how long others may write the file.
+// lockWait is how long to wait for another writer.
 const lockWait = 30 * time.Second
 
-// lock waits until nobody else changes the file at path. What is locked is a file beside it, as
-// each change gives path to another file.
+// lock takes the write lock for path. It locks a separate file, because each change replaces the file at
+// path.
 func lock(path string) (release func() error, err error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return nil, err

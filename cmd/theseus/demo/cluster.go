@@ -68,7 +68,7 @@ func start(ctx context.Context, dir string, r release) (c *cluster, err error) {
 	return c, c.voting(ctx)
 }
 
-// found starts the member that begins the cluster, and logs in.
+// found starts the first member and logs in.
 func (c *cluster) found(ctx context.Context, key string) error {
 	first := c.members[0]
 	if err := first.start(key); err != nil {
@@ -139,7 +139,7 @@ func (c *cluster) voting(ctx context.Context) error {
 	})
 }
 
-// until looks again and again, until there is no error.
+// until polls look until it succeeds.
 func until(ctx context.Context, what string, detail func() string, look func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
@@ -149,7 +149,7 @@ func until(ctx context.Context, what string, detail func() string, look func() e
 		if err == nil {
 			return nil
 		}
-		if last == nil || ctx.Err() == nil { // what the end of ctx cut off says nothing new
+		if last == nil || ctx.Err() == nil { // keep the last error from before the timeout
 			last = err
 		}
 		select {

@@ -31,7 +31,7 @@ network. Ctrl-C stops it and removes everything.`
 		}
 		err = run(c.Context(), a, after.Dir)
 		if errors.Is(err, context.Canceled) {
-			err = nil // that is how it is ended
+			err = nil // an interrupt is the normal way to end the demo
 		}
 		return errors.Join(err, after.End())
 	}

@@ -12,13 +12,13 @@ import (
 
 const pace = 50 * time.Millisecond // between two writes of a client
 
-// load is one client on each member. It writes all the time, and sends nothing twice.
+// load runs one client per member. Each writes continuously and never retries.
 type load struct {
 	mu      sync.Mutex // held for what follows
 	writes  int
 	failed  int
 	why     error         // the first failure
-	slowest time.Duration // answer
+	slowest time.Duration // longest response time
 }
 
 // run writes until ctx is over.
@@ -82,7 +82,7 @@ func (l *load) note(err error, took time.Duration) {
 	}
 }
 
-// String is what the clients saw so far.
+// String summarizes the clients' results so far.
 func (l *load) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()

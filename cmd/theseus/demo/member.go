@@ -16,10 +16,10 @@ import (
 
 const host = "127.0.0.1"
 
-// member is a directory with a daemon of its own: an upgrade replaces that.
+// member is a demo member. It has its own copy of the binary, which an upgrade replaces.
 type member struct {
 	name, dir string
-	api, raft *os.File // its ports, which nobody else is given
+	api, raft *os.File // sockets that reserve its ports
 }
 
 func install(dir, name, daemon string) (m *member, err error) {
@@ -42,8 +42,7 @@ func (m *member) data(name string) string { return filepath.Join(m.dir, "data", 
 
 func (m *member) endpoint() string { return "https://" + m.api.Name() }
 
-// start starts the daemon in a session of its own, which an interrupt that is typed does not
-// reach. Whoever started the reaper ends it.
+// start starts the daemon in its own session, out of reach of Ctrl-C. The reaper's owner stops it.
 func (m *member) start(key string, more ...string) error {
 	log, err := os.Create(filepath.Join(m.dir, "log"))
 	if err != nil {
@@ -62,7 +61,7 @@ func (m *member) start(key string, more ...string) error {
 	return nil
 }
 
-// forbidden adds to err, with which the daemon was not started, that nothing can be where it is.
+// forbidden explains a start error caused by a directory that does not allow execution.
 func (m *member) forbidden(err error) error {
 	var fs unix.Statfs_t
 	if errors.Is(err, unix.EACCES) && unix.Statfs(m.dir, &fs) == nil && fs.Flags&unix.ST_NOEXEC != 0 {
@@ -71,7 +70,7 @@ func (m *member) forbidden(err error) error {
 	return err
 }
 
-// lastLine is the end of its log, for whoever waits for it in vain.
+// lastLine returns the last line of the member's log, for timeout errors.
 func (m *member) lastLine() string {
 	raw, err := os.ReadFile(filepath.Join(m.dir, "log"))
 	if err != nil {

@@ -13,11 +13,10 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// way are the steps of a turn, the bar of a member says how many it has behind it.
+// way lists the steps of a turn, which a member's progress bar counts.
 var way = []model.Step{model.StepClaimed, model.StepDraining, model.StepLeaving, model.StepProbation}
 
-// members are a line for each, with as many as there is room for: those that something happens
-// to come first then, and the others are counted.
+// members returns a line per member. If not all fit, active members come first and the rest are counted.
 func (s *scene) members(now time.Time, room int) []line {
 	nodes := s.upgrade.Nodes
 	if len(nodes) > room {
@@ -46,7 +45,7 @@ func (s *scene) members(now time.Time, room int) []line {
 	return all
 }
 
-// aligned are rows with their columns below each other, without those that nobody has anything in.
+// aligned aligns the columns of rows, and drops empty columns.
 func aligned(rows [][]string) []string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
@@ -67,11 +66,10 @@ func aligned(rows [][]string) []string {
 	return lines
 }
 
-// ours reports whether it is the turn of a member.
+// ours reports whether a member has the turn.
 func ours(n client.Node) bool { return slices.Contains(way, model.Step(n.Step)) }
 
-// through reports whether a member is where it should be in the end: in a rollback that is the
-// version before.
+// through reports whether a member has reached its target version, which in a rollback is the previous one.
 func (s *scene) through(n client.Node) bool {
 	switch model.Step(n.Step) {
 	case model.StepDone, model.StepSkipped:
@@ -82,7 +80,7 @@ func (s *scene) through(n client.Node) bool {
 	return false
 }
 
-// rank puts first what somebody should look at.
+// rank orders members by how much attention they need.
 func (s *scene) rank(n client.Node) int {
 	step := model.Step(n.Step)
 	switch {
@@ -112,7 +110,7 @@ func step(n client.Node) string {
 	return n.Step
 }
 
-// bar has two places for each step that a member has behind it.
+// bar returns a progress bar with two cells per completed step.
 func bar(n client.Node) string {
 	through := slices.Index(way, model.Step(n.Step)) + 1
 	switch model.Step(n.Step) {
@@ -126,7 +124,7 @@ func bar(n client.Node) string {
 	return "[" + strings.Repeat("#", 2*through) + strings.Repeat(".", whole-2*through) + "]"
 }
 
-// turn is how long the last turn of a member takes, or took; 0 is that it has had none.
+// turn returns the duration of a member's current or last turn, or 0.
 func turn(n client.Node, now time.Time) time.Duration {
 	began := time.Time{}
 	for _, s := range n.Steps {
@@ -146,7 +144,7 @@ func turn(n client.Node, now time.Time) time.Duration {
 	return now.Sub(began)
 }
 
-// usualTurn is the mean of those that are through; 0 is that none is.
+// usualTurn returns the mean duration of the finished turns, or 0.
 func usualTurn(nodes []client.Node) (mean time.Duration) {
 	count := 0
 	for _, n := range nodes {
@@ -164,7 +162,7 @@ func some(d time.Duration) string {
 	return span(d)
 }
 
-// outOfService is what clients have seen of the turn, once it is over.
+// outOfService describes a finished turn's impact on clients.
 func outOfService(n client.Node) string {
 	if n.Impact == nil || model.Step(n.Step) != model.StepDone {
 		return ""

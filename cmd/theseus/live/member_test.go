@@ -8,8 +8,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// A rollback calls every member reverted that runs the version before, also who never had another.
-func TestAMemberWhoseTurnHadNotComeIsNotCalledReverted(t *testing.T) {
+// A rollback marks every member on the previous version as reverted, even one that was never upgraded.
+func TestMember_UntouchedInRollback(t *testing.T) {
 	was := client.Node{Step: string(model.StepReverted), Steps: []client.StepTime{{Step: string(model.StepReverting)}}}
 	if got := step(was) + bar(was); got != "reverted[##########]" {
 		t.Errorf("one that was reverted: %s", got)

@@ -13,40 +13,40 @@ import (
 // Fact is a line about the upgrade, such as what it waits for.
 type Fact struct {
 	Name, Text string
-	Until      string // RFC 3339: when it ends, which is said before the text; "" is not known
+	Until      string // deadline in RFC 3339, shown before the text; "" if unknown
 	Bad        bool
 }
 
-// scene is what there is to be seen.
+// scene is the state to draw.
 type scene struct {
 	upgrade client.Upgrade
 	facts   []Fact
-	lines   []string // of the transcript, since it is followed
+	lines   []string // transcript lines since following began
 	colour  bool
 
-	silent time.Time // since when nobody answers; the zero time: somebody does
+	silent time.Time // when members stopped responding, or zero
 	why    string
 }
 
-// silence is how long nobody may answer before it is shown: the member that is asked restarts, too.
+// silence is how long an outage must last to be shown, since the polled member restarts too.
 const silence = 3 * time.Second
 
-// Colours say how it stands, and nothing that the words do not say.
+// Colours only repeat what the text says.
 const (
 	plain  = ""
 	good   = "32" // done
-	active = "36" // it is its turn
+	active = "36" // has the turn
 	bad    = "31" // failed, or blocked
-	quiet  = "2"  // yet to come, or long said
+	quiet  = "2"  // pending, or old
 	title  = "1"
 )
 
 type line struct{ text, colour string }
 
-// linesOfFact is how many lines what is said in words may take.
+// linesOfFact is the most lines that one fact may take.
 const linesOfFact = 3
 
-// picture is what fits: the members, what is waited for, and the end of the transcript.
+// picture renders a frame that fits the terminal: members, facts and the end of the transcript.
 func (s *scene) picture(now time.Time, columns, rows int) []string {
 	silent := now.Sub(s.silent)
 	now = now.Add(s.upgrade.Ahead)
@@ -74,7 +74,7 @@ func (s *scene) picture(now time.Time, columns, rows int) []string {
 	return painted
 }
 
-// head has the time at its end, by which all others are.
+// head returns the title line, which ends with the current time.
 func (s *scene) head(now time.Time, columns int) string {
 	u := s.upgrade
 	text, at := "upgrade", now.UTC().Format("15:04:05 UTC")
@@ -97,7 +97,7 @@ func (s *scene) head(now time.Time, columns int) string {
 	return text + strings.Repeat(" ", max(2, columns-1-len(text)-len(at))) + at
 }
 
-// said are the facts in words, each with its name before it.
+// said renders the facts, each after its name.
 func said(facts []Fact, now time.Time, columns int) (all []line) {
 	width := 0
 	for _, f := range facts {
@@ -135,7 +135,7 @@ func (s *scene) paint(l line, columns int) string {
 	return "\x1b[" + l.colour + "m" + string(text) + "\x1b[0m"
 }
 
-// clock is a line of a transcript with the time of the day alone.
+// clock shortens a transcript line's timestamp to the time of day.
 func clock(line string) string {
 	stamp, text, _ := strings.Cut(line, " ")
 	if at := moment(stamp); !at.IsZero() {
@@ -144,13 +144,13 @@ func clock(line string) string {
 	return line
 }
 
-// moment is a time as the API writes it; the zero time is none.
+// moment parses an API timestamp. It returns the zero time if the text is invalid.
 func moment(text string) time.Time {
-	at, _ := time.Parse(time.RFC3339Nano, text) // what is no time has none
+	at, _ := time.Parse(time.RFC3339Nano, text)
 	return at
 }
 
-// span is a time for an operator: seconds are enough.
+// span formats a duration in whole seconds.
 func span(d time.Duration) string {
 	text := max(0, d).Round(time.Second).String()
 	if strings.HasSuffix(text, "m0s") {

@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/client"
 )
 
-// Of many members those are shown that something happens to, or that have failed.
-func TestManyMembersFitOnASmallTerminal(t *testing.T) {
+// If not all members fit, the active and failed ones are shown.
+func TestPicture_ManyMembers(t *testing.T) {
 	s := scene{upgrade: client.Upgrade{From: "1.0.0", To: "1.1.0", Status: "working"}, lines: slices.Repeat([]string{"2026-12-22T00:00:00Z a line"}, 50),
 		facts: []Fact{{Name: "waits for", Text: strings.Repeat("something ", 100)}}}
 	for i := range 40 {
@@ -35,8 +35,8 @@ func TestManyMembersFitOnASmallTerminal(t *testing.T) {
 	}
 }
 
-// The member that is asked is upgraded, too: nobody should take fright at that.
-func TestSilenceIsShownWhenItLasts(t *testing.T) {
+// The polled member restarts too, so a short silence is not shown.
+func TestPicture_LongSilence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
 		s := Open(&out, false, func() (int, int) { return 80, 24 })

@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-// region is as many of the last lines of a terminal as were drawn.
+// region is the block of lines last drawn at the bottom of a terminal.
 type region struct {
 	out          io.Writer
 	drawn, width int
 }
 
-// draw puts lines in the place of those before, in one write, so that nothing flickers. They
-// must be shorter than the terminal is wide.
+// draw replaces the previous lines in one write, to avoid flicker. Lines must be shorter than the terminal's
+// width.
 func (r *region) draw(lines []string, width int) {
 	var b strings.Builder
 	b.WriteString(r.back(width))
@@ -25,8 +25,8 @@ func (r *region) draw(lines []string, width int) {
 	r.drawn, r.width = len(lines), width
 }
 
-// back is how the first of the lines is reached. Nobody knows how many they are after the
-// terminal was made narrower: then all that is seen is drawn over.
+// back returns the escape sequence that moves to the region's first line. If the terminal has narrowed, the
+// line count is unknown, and the whole screen is redrawn.
 func (r *region) back(width int) string {
 	switch {
 	case r.drawn == 0:

@@ -9,26 +9,26 @@ import (
 	"github.com/theseusd/theseus/cmd/theseus/table"
 )
 
-// Screen is the picture of an upgrade in progress.
+// Screen is the live display of an upgrade.
 type Screen struct {
 	size  func() (columns, rows int)
 	quit  chan struct{}
 	ended sync.WaitGroup
 
-	mu     sync.Mutex // the clock draws, too
+	mu     sync.Mutex // the ticker also draws
 	region region
 	scene  scene
 	seen   bool
 }
 
-// Open begins a screen at the end of what a terminal shows. It has to be closed.
+// Open starts a screen below the terminal's current output. The caller must close it.
 func Open(out io.Writer, colour bool, size func() (columns, rows int)) *Screen {
 	s := &Screen{size: size, quit: make(chan struct{}), region: region{out: out}, scene: scene{colour: colour}}
 	s.ended.Go(s.tick)
 	return s
 }
 
-// tick draws the times again.
+// tick redraws the screen to update the times.
 func (s *Screen) tick() {
 	every := time.NewTicker(time.Second)
 	defer every.Stop()
@@ -42,8 +42,7 @@ func (s *Screen) tick() {
 	}
 }
 
-// See shows a state, the lines that its transcript has got since the last one, and what else is
-// to be said of it.
+// See shows a state, its new transcript lines and further facts.
 func (s *Screen) See(u client.Upgrade, fresh []string, facts []Fact) {
 	s.change(func() {
 		s.scene.upgrade, s.scene.facts, s.scene.silent, s.seen = u, facts, time.Time{}, true
@@ -51,12 +50,12 @@ func (s *Screen) See(u client.Upgrade, fresh []string, facts []Fact) {
 	})
 }
 
-// Await shows what has to be there before there is an upgrade.
+// Await shows what is awaited before the upgrade exists.
 func (s *Screen) Await(what string) {
 	s.change(func() { s.scene.facts, s.seen = []Fact{{Name: "waits for", Text: what}}, true })
 }
 
-// Lost shows why nobody answers, if that lasts.
+// Lost shows why no member responds, if the outage lasts.
 func (s *Screen) Lost(why string) {
 	s.change(func() {
 		if s.scene.why, s.seen = why, true; s.scene.silent.IsZero() {
@@ -76,8 +75,7 @@ func (s *Screen) change(how func()) {
 	s.region.draw(s.scene.picture(time.Now(), columns, rows), columns)
 }
 
-// Close puts in the place of the picture what is to stay of it: every line of the transcript,
-// and the members as they are.
+// Close replaces the live display with the full transcript and the members' final state.
 func (s *Screen) Close(to io.Writer) {
 	close(s.quit)
 	s.ended.Wait()

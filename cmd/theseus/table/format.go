@@ -25,7 +25,7 @@ func writeJSON(w io.Writer, raw json.RawMessage) error {
 	return err
 }
 
-// writeYAML goes by JSON, so that the names are those of the API.
+// writeYAML converts from JSON, to keep the API's field names.
 func writeYAML(w io.Writer, raw json.RawMessage) error {
 	v, err := Decode[any](raw)
 	if err != nil {
@@ -61,10 +61,10 @@ func numbers(v any) any {
 	return v
 }
 
-// Formats are what Write knows.
+// Formats returns the formats that Write supports.
 func Formats() []string { return []string{"json", "yaml", "table", "wide", "name"} }
 
-// Write puts raw out in one of Formats. A table folds what is said in words at so many columns.
+// Write prints raw in one of Formats. Tables wrap prose at the given width.
 func Write(out io.Writer, raw json.RawMessage, format string, columns int, t Rows) error {
 	switch format {
 	case "table", "wide":

@@ -12,7 +12,7 @@ import (
 	"unicode"
 )
 
-// Decode reads an answer of the API; numbers stay as they were written.
+// Decode decodes an API response, preserving numbers as written.
 func Decode[V any](raw json.RawMessage) (v V, err error) {
 	d := json.NewDecoder(bytes.NewReader(raw))
 	d.UseNumber()
@@ -22,7 +22,7 @@ func Decode[V any](raw json.RawMessage) (v V, err error) {
 	return v, nil
 }
 
-// Fields is the table of one object: a line per field, in the order of names.
+// Fields renders an object with one line per field, sorted by name.
 func Fields(w io.Writer, raw json.RawMessage) error {
 	object, err := Decode[map[string]json.RawMessage](raw)
 	if err != nil {
@@ -34,8 +34,8 @@ func Fields(w io.Writer, raw json.RawMessage) error {
 	return nil
 }
 
-// Record is the table of an object whose fields are named by the API, in whichever way it is
-// written there: ha_is_active, ReadOnly and final-state are ha is active, read only and final state.
+// Record renders an object with its field names as words: ha_is_active, ReadOnly and final-state become "ha
+// is active", "read only" and "final state".
 func Record(w io.Writer, raw json.RawMessage) error {
 	object, err := Decode[map[string]json.RawMessage](raw)
 	if err != nil {
@@ -47,7 +47,7 @@ func Record(w io.Writer, raw json.RawMessage) error {
 	return nil
 }
 
-// plainly is a value as a table of ours has it.
+// plainly formats a value for a table.
 func plainly(raw json.RawMessage) string {
 	var yes bool
 	var list []string
@@ -62,10 +62,10 @@ func plainly(raw json.RawMessage) string {
 	return cell(raw)
 }
 
-// spoken is the name of a field as words.
+// spoken converts a field name to words.
 func spoken(name string) string {
 	var b strings.Builder
-	lower := false // the letter before was small
+	lower := false // the previous letter was lower case
 	for _, r := range name {
 		if lower && unicode.IsUpper(r) || r == '_' || r == '-' {
 			b.WriteByte(' ')
@@ -78,13 +78,13 @@ func spoken(name string) string {
 	return b.String()
 }
 
-// Value is the table of one value alone.
+// Value renders a single value.
 func Value(w io.Writer, raw json.RawMessage) error {
 	Row(w, cell(raw))
 	return nil
 }
 
-// cell is a JSON value on one line: text bare, all else as JSON.
+// cell formats a JSON value on one line, with strings unquoted.
 func cell(raw json.RawMessage) string {
 	var text string
 	if json.Unmarshal(raw, &text) == nil {
@@ -122,8 +122,8 @@ func writeNames(w io.Writer, raw json.RawMessage) error {
 // ErrNoNames is the error of Names for an answer whose objects have no names.
 var ErrNoNames = errors.New("write names: there are none in this; use -o json or table")
 
-// Names are what the objects of an answer are called in commands: those of a list, of the
-// list in an object that has no name, or of the one object.
+// Names returns the names of the objects in a response: a list, a list inside an unnamed object, or a single
+// object.
 func Names(raw json.RawMessage) (names []string, err error) {
 	for _, one := range listed(raw) {
 		name := nameOf(one)
@@ -174,7 +174,7 @@ func nameOf(raw json.RawMessage) string {
 	return ""
 }
 
-// Text writes a text beside its name, a row for each line; without a text nothing.
+// Text writes a named text with one row per line, or nothing if it is empty.
 func Text(w io.Writer, name, text string) {
 	for line := range strings.Lines(text) {
 		Row(w, name, strings.TrimRight(line, "\n"))

@@ -16,7 +16,7 @@ type sheet struct {
 	columns int   // of the terminal
 }
 
-// Said writes what is said in words: each text below the other, with the name before the first one.
+// Said writes prose texts one below the other, with name before the first.
 func Said(w io.Writer, name string, texts ...string) {
 	width := math.MaxInt
 	if s, is := w.(*sheet); is {
@@ -31,8 +31,7 @@ func Said(w io.Writer, name string, texts ...string) {
 	}
 }
 
-// Head writes the names of columns. One that begins with a plus is shown by -o wide alone, with
-// what the rows below have in it.
+// Head writes the column names. A column whose name starts with "+" appears only with -o wide.
 func Head(w io.Writer, names ...string) {
 	s, is := w.(*sheet)
 	if is {
@@ -47,7 +46,7 @@ func Head(w io.Writer, names ...string) {
 	Row(w, names...)
 }
 
-// keep are the cells of a row that are shown.
+// keep returns the visible cells of a row.
 func (s *sheet) keep(cells []string) (shown []string) {
 	for i, cell := range cells {
 		if len(cells) == 1 || !slices.Contains(s.left, i) {

@@ -10,13 +10,13 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Short is enough of an image's digest to tell two of them apart.
+// Short abbreviates an image digest.
 func Short(image string) string {
 	digest := strings.TrimPrefix(image, "sha256:")
 	return digest[:min(12, len(digest))]
 }
 
-// Yes is yes or no.
+// Yes returns "yes" or "no".
 func Yes(b bool) string {
 	if b {
 		return "yes"
@@ -24,7 +24,7 @@ func Yes(b bool) string {
 	return "no"
 }
 
-// Seconds is a stamp without what is finer.
+// Seconds truncates a timestamp to seconds.
 func Seconds(stamp string) string {
 	t, err := time.Parse(time.RFC3339, stamp)
 	if err != nil {
@@ -33,14 +33,14 @@ func Seconds(stamp string) string {
 	return t.UTC().Format(time.RFC3339)
 }
 
-// Optional is a row that is left out when it has no text.
+// Optional writes a row unless text is empty.
 func Optional(w io.Writer, name, text string) {
 	if text != "" {
 		Row(w, name, text)
 	}
 }
 
-// Size is a number of bytes for people.
+// Size formats a byte count.
 func Size(n int64) string {
 	switch {
 	case n < 1<<10:
@@ -51,8 +51,10 @@ func Size(n int64) string {
 	return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20))
 }
 
-// Printable keeps what a server sent from steering the terminal, and from reading as something else
-// than it is. A line feed within s is shown as \n, and other control characters are dropped.
+// Printable stops server text from controlling the terminal or disguising itself. A line feed within s is
+// shown as
+//
+// , and other control characters are dropped.
 func Printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' && r != '\t' || r >= 0x7f && r < 0xa0 || unicode.Is(unicode.Bidi_Control, r) {
@@ -62,7 +64,7 @@ func Printable(s string) string {
 	}, strings.ReplaceAll(strings.TrimRight(s, "\r\n"), "\n", `\n`))
 }
 
-// Folded is text in so many lines at most, cut between words. The last one has all the rest.
+// Folded wraps text into at most most lines. The last line holds the remainder.
 func Folded(text string, width, most int) (lines []string) {
 	rest := ""
 	for _, word := range strings.Fields(text) {

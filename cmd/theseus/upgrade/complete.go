@@ -46,7 +46,7 @@ func complete(a *cli.App, c *cobra.Command, api *client.Client, without []string
 	return a.ShowChanged(c, raw, upgradeTable)
 }
 
-// checked reports whether completing checks data; a server that does not say does not.
+// checked reports whether completion verifies migrated data. It is false if the server does not say.
 func checked(c *cobra.Command, api *client.Client) bool {
 	var r model.MigrationReport
 	err := api.Progress(c.Context(), &r)

@@ -18,7 +18,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Where the data of an upgrade stands, as far as following it goes.
+// States of a data migration that matter for following it.
 const (
 	dataRunning = "running"
 	dataFailed  = "failed"
@@ -48,12 +48,10 @@ migrated, or with exit code 1 when a migration has failed too often to be retrie
 	return c
 }
 
-// dataEvery is how often the data is looked at while it is followed: a look goes
-// through the restart of a member.
+// dataEvery is the polling interval for migrations. Polling survives a member's restart.
 const dataEvery = 500 * time.Millisecond
 
-// followData writes how far the data is until it is migrated, or waits for a
-// person to try a migration again.
+// followData prints migration progress until the data is migrated or a migration needs a manual retry.
 func followData(a *cli.App, c *cobra.Command, api *client.Client) error {
 	lines := a.Lines()
 	m := meter{}
@@ -83,7 +81,7 @@ func followData(a *cli.App, c *cobra.Command, api *client.Client) error {
 	}
 }
 
-// dataEnd reports whether nothing more happens to the data by itself.
+// dataEnd reports whether the migration has ended or needs an operator.
 func dataEnd(r model.MigrationReport) (err error, over bool) {
 	switch r.State {
 	case "none", "done", "completed":
@@ -94,23 +92,23 @@ func dataEnd(r model.MigrationReport) (err error, over bool) {
 	return nil, false
 }
 
-// migrationFailed is a migration that does not go on before a person says so.
+// migrationFailed is the error for a migration that needs a manual retry.
 type migrationFailed struct{ report model.MigrationReport }
 
 func (e *migrationFailed) Error() string { return e.report.What }
 
-// meter says how far data is without a flood: when the state changes, and when
-// another hundredth is done, at most with every meterLooks looks.
+// meter limits progress output: it prints on a change of state, and on each further percent at most every
+// meterLooks polls.
 type meter struct {
-	state   string // as told last
+	state   string // last printed
 	percent int
-	rest    int // looks to pass over
+	rest    int // polls to skip
 }
 
-// meterLooks are about three seconds.
+// meterLooks is about three seconds of polls.
 const meterLooks = 6
 
-// line is what is to be told now, or "".
+// line returns the line to print now, or "".
 func (m *meter) line(r model.MigrationReport) string {
 	m.rest--
 	state := r.State
@@ -126,7 +124,7 @@ func (m *meter) line(r model.MigrationReport) string {
 	return dataLine(r)
 }
 
-// dataLine is one line on how far data is.
+// dataLine summarizes migration progress in one line.
 func dataLine(r model.MigrationReport) string {
 	if r.State != dataRunning {
 		return "data: " + r.What
@@ -145,7 +143,7 @@ func dataLine(r model.MigrationReport) string {
 	return line
 }
 
-// atWork is the migration that runs.
+// atWork returns the running migration.
 func atWork(r model.MigrationReport) (m model.MigrationProgress) {
 	if i := slices.IndexFunc(r.Migrations, func(m model.MigrationProgress) bool { return m.State == dataRunning }); i >= 0 {
 		return r.Migrations[i]
@@ -153,7 +151,7 @@ func atWork(r model.MigrationReport) (m model.MigrationProgress) {
 	return m
 }
 
-// moving reports whether there is something to tell of an upgrade's data.
+// moving reports whether an upgrade has migration progress to show.
 func moving(u client.Upgrade) bool {
 	if u.Migration == nil {
 		return false
@@ -165,7 +163,7 @@ func moving(u client.Upgrade) bool {
 	return false
 }
 
-// progressTable shows how far data is to a person.
+// progressTable renders migration progress.
 func progressTable(w io.Writer, raw json.RawMessage) error {
 	r, err := table.Decode[model.MigrationReport](raw)
 	if err != nil {
@@ -202,8 +200,7 @@ func rate(perSecond float64) string {
 	return strconv.FormatFloat(perSecond, 'f', 0, 64) + "/s"
 }
 
-// left is a time in seconds with its two largest units, as people say it; -1 is
-// not known.
+// left formats seconds in their two largest units. -1 means unknown.
 func left(seconds int64) string {
 	if seconds < 0 {
 		return ""
@@ -224,8 +221,8 @@ func left(seconds int64) string {
 	return strings.Join(said[:min(2, len(said))], " ")
 }
 
-// inBackground is what is to be done about data that migrates when its upgrade has
-// finished, or waits for a person to complete it; "" is nothing.
+// inBackground returns advice for a migration that continues after the upgrade or awaits manual completion,
+// or "".
 func inBackground(u client.Upgrade) string {
 	if u.Completed || u.Migration == nil || u.Migration.Mode != model.ModeBackground {
 		return ""
@@ -240,8 +237,7 @@ func inBackground(u client.Upgrade) string {
 		"then theseus system upgrade complete", u.Migration.Percent)
 }
 
-// waitsForRetry reports whether an upgrade does not go on before a person has a
-// migration tried again.
+// waitsForRetry reports whether an upgrade is blocked until an operator retries a migration.
 func waitsForRetry(u client.Upgrade) bool {
 	return (u.Status == "working" || u.RollBack == model.BackAsked) && u.Migration != nil && u.Migration.State == dataFailed
 }

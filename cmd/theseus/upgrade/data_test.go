@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestDataIsToldWhenItsStateChangesAndAtMostEveryFewLooks(t *testing.T) {
+func TestMeter_RateLimit(t *testing.T) {
 	running := func(percent int) model.MigrationReport {
 		return model.MigrationReport{State: dataRunning, MigrationCount: model.MigrationCount{Percent: percent},
 			Migrations: []model.MigrationProgress{{Name: "a", State: dataRunning, MigrationCount: model.MigrationCount{Total: 100, Done: int64(percent), Percent: percent, ETA: -1}}}}
@@ -39,7 +39,7 @@ func TestDataIsToldWhenItsStateChangesAndAtMostEveryFewLooks(t *testing.T) {
 	}
 }
 
-func TestTimeIsLeftAsPeopleSayIt(t *testing.T) {
+func TestTimeLeft_Format(t *testing.T) {
 	for seconds, want := range map[int64]string{-1: "", 0: "0s", 59: "59s", 60: "1m 0s", 150: "2m 30s", 7200: "2h 0m", 7261: "2h 1m", 200000: "2d 7h"} {
 		if got := left(seconds); got != want {
 			t.Errorf("%d: %q, want %q", seconds, got, want)

@@ -16,8 +16,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// followEvents writes the upgrade as it is, and then each event of it until it is over, as lines of
-// JSON for a program.
+// followEvents prints the upgrade's state, and then its events until it ends, as JSON lines.
 func followEvents(a *cli.App, c *cobra.Command, api *client.Client) error {
 	f := &feed{app: a, api: api, story: story{status: a.Stderr}}
 	over, err := f.begin(c.Context())
@@ -37,7 +36,7 @@ func followEvents(a *cli.App, c *cobra.Command, api *client.Client) error {
 	return ended(a, f.last)
 }
 
-// feed is what a program is written of an upgrade.
+// feed writes an upgrade's events as JSON lines.
 type feed struct {
 	app   *cli.App
 	api   *client.Client
@@ -46,7 +45,7 @@ type feed struct {
 	begun bool // it was seen before its end
 }
 
-// begin writes the upgrade as it is. One that is being staged is waited for.
+// begin prints the current state, after waiting for any staging in progress.
 func (f *feed) begin(ctx context.Context) (over bool, err error) {
 	f.last, err = f.api.Upgrade(ctx, true)
 	var refused *model.Error
@@ -80,8 +79,8 @@ func (f *feed) awaitStaging(ctx context.Context) error {
 	return nil
 }
 
-// over reports whether there is nothing more to follow. The upgrade before the one that is being staged
-// ended long ago.
+// over reports whether there is nothing more to follow. It ignores an ended upgrade that precedes the one
+// being staged.
 func (f *feed) over() bool {
 	f.begun = f.begun || !f.last.Over()
 	return f.last.Over() && (f.begun || f.last.Staging == "") || stopsBefore(f.last)

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestEveryEndOfAnUpgradeHasItsExitCode(t *testing.T) {
+func TestExitCode_UpgradeOutcomes(t *testing.T) {
 	failed := func(final string, steps ...model.Step) error {
 		u := client.Upgrade{Status: "failed", FinalState: final}
 		for _, s := range steps {
@@ -40,7 +40,7 @@ func TestEveryEndOfAnUpgradeHasItsExitCode(t *testing.T) {
 	}
 }
 
-func TestOnlyAnUpgradeThatWasSeenIsSaidToContinue(t *testing.T) {
+func TestFollow_AdviceWhenBroken(t *testing.T) {
 	gone := &client.Unreachable{Err: errors.New("refused")}
 	for status, want := range map[string]bool{"": false, "working": true} {
 		var told interface{ Advice() string }

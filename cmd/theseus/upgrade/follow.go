@@ -19,16 +19,15 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// followUpgrade writes what happens until the upgrade is over, until as many members are
-// through as it was to pause after, or until a migration waits for a person. What is in
-// told happened before, and is not written; nil stands for what earlier runs did.
+// followUpgrade prints the transcript until the upgrade ends, reaches --hold-after, or needs a migration
+// retried. It skips the lines in told; nil skips those of earlier runs.
 func followUpgrade(a *cli.App, c *cobra.Command, api *client.Client, told []string) error {
 	_, err := follow(a, c, api, told)
 	return err
 }
 
-// carryOut follows an upgrade that this command was asked for: it is not done when another operator
-// has had it rolled back. before is its state when the command began, if that is known.
+// carryOut follows an upgrade that this command requested, and fails if another operator rolls it back.
+// before is its state when the command began, if known.
 func carryOut(a *cli.App, c *cobra.Command, api *client.Client, before client.Upgrade) error {
 	last, err := follow(a, c, api, toldBefore(before))
 	switch {
@@ -95,13 +94,13 @@ func watch(a *cli.App, c *cobra.Command, api *client.Client, told []string) (cli
 	return last, nil
 }
 
-// silence is for how long nobody may answer.
+// silence is how long to keep trying while no member responds.
 const silence = 5 * time.Minute
 
-// stopsBefore reports whether an upgrade that is not over waits for an operator, who has been told.
+// stopsBefore reports whether an unfinished upgrade is waiting for an operator.
 func stopsBefore(u client.Upgrade) bool { return waitsForRetry(u) || u.HeldAfter() }
 
-// unfollowed is what becomes of an upgrade that is not followed any longer.
+// unfollowed describes how the upgrade continues after the command stops following it.
 func unfollowed(last client.Upgrade) string {
 	if last.Status == "" {
 		return "could not follow the upgrade; watch it with theseus system upgrade status --follow"
@@ -116,8 +115,7 @@ func unfollowed(last client.Upgrade) string {
 	return what + " continues; watch it with theseus system upgrade status --follow"
 }
 
-// toldBefore is what was told of an upgrade until it failed or finished: when it goes on, only what
-// is new is written.
+// toldBefore returns the transcript of a failed or finished upgrade, so that only new lines are printed.
 func toldBefore(u client.Upgrade) []string {
 	if u.Status != "failed" && u.Status != "finished" {
 		return nil
@@ -125,7 +123,7 @@ func toldBefore(u client.Upgrade) []string {
 	return u.Transcript
 }
 
-// ended says how an upgrade ended that was followed, or why it is not over.
+// ended reports how a followed upgrade ended, or why it has not.
 func ended(a *cli.App, last client.Upgrade) error {
 	switch {
 	case last.RolledBack():
@@ -153,7 +151,7 @@ func ended(a *cli.App, last client.Upgrade) error {
 	return a.Tell(nil, "not completed: waits for %s%s; you can %s", last.WaitingFor.What, until, strings.Join(last.WaitingFor.Choices, "; "))
 }
 
-// followBroken is an upgrade that continues unseen, if there is one.
+// followBroken is the error for losing track of an upgrade, which may still be running.
 type followBroken struct {
 	err  error
 	seen bool
@@ -162,7 +160,7 @@ type followBroken struct {
 func (e *followBroken) Error() string { return "follow the upgrade: " + e.err.Error() }
 func (e *followBroken) Unwrap() error { return e.err }
 
-// Advice is what a person is told beside the error.
+// Advice returns the remedy to print with the error.
 func (e *followBroken) Advice() string {
 	if !e.seen {
 		return unfollowed(client.Upgrade{})
@@ -178,7 +176,7 @@ func followEnd(last client.Upgrade, err error) error {
 	return &followBroken{err, last.Status != ""}
 }
 
-// undone is an upgrade that an operator had rolled back while another one waited for its end.
+// undone is the error for an upgrade that another operator rolled back.
 type undone struct{ last client.Upgrade }
 
 func (e *undone) Error() string {
@@ -188,7 +186,7 @@ func (e *undone) Error() string {
 func (e *undone) WentBack() bool { return true }
 func (e *undone) Stuck() bool    { return false }
 
-// upgradeFailed is an upgrade that ended badly.
+// upgradeFailed is the error for a failed upgrade.
 type upgradeFailed struct{ last client.Upgrade }
 
 func (e *upgradeFailed) Error() string {
@@ -199,7 +197,7 @@ func (e *upgradeFailed) Error() string {
 	return text
 }
 
-// Advice is what a person is told beside the error.
+// Advice returns the remedy to print with the error.
 func (e *upgradeFailed) Advice() string {
 	const choices = "`theseus system upgrade why` shows what you can do"
 	if e.WentBack() && e.last.OfService() { // its hosts may have come from several versions
@@ -211,7 +209,7 @@ func (e *upgradeFailed) Advice() string {
 	return choices
 }
 
-// WentBack says that no member runs the new version any more.
+// WentBack reports whether no member runs the new version any more.
 func (e *upgradeFailed) WentBack() bool {
 	if e.last.RollBack != "" {
 		return e.last.RollBack == model.BackDone
@@ -232,27 +230,24 @@ func (e *upgradeFailed) at(steps ...model.Step) (names []string) {
 // Stuck says that a rollback failed: a person is needed.
 func (e *upgradeFailed) Stuck() bool { return e.last.RollBack == model.BackFailed }
 
-// story writes every line of a transcript once. On a terminal they are a part of a picture that is
-// drawn again.
+// story prints each transcript line once, or on a terminal passes it to the live screen.
 type story struct {
 	lines, status io.Writer
 	screen        *live.Screen // nil: there is no terminal
 
 	told []string
-	mute bool // silence was reported, and lasts
+	mute bool // the current outage was already reported
 	data meter
 
-	stuck string    // what stands in the way,
-	since time.Time // since when something does,
-	said  string    // and what was written of that
+	stuck string    // the current obstacle
+	since time.Time // when the upgrade became blocked
+	said  string    // the obstacle last printed
 }
 
-// stuckAfter is how long something must stand in the way before it is written: most
-// of it passes by itself.
+// stuckAfter is how long an obstacle must last before it is printed. Most clear by themselves.
 const stuckAfter = 5 * time.Second
 
-// hindered writes once what has stood in the way for a while: a transcript has no line
-// of what does not happen.
+// hindered prints a lasting obstacle once, since the transcript has no line for it.
 func (s *story) hindered(u client.Upgrade) {
 	before := s.stuck
 	if s.stuck = hindrance(u); s.stuck == "" {
@@ -282,7 +277,7 @@ func hindrance(u client.Upgrade) string {
 
 func (s *story) see(u client.Upgrade) {
 	s.mute = false
-	if s.told == nil { // whoever only follows asks about the present run
+	if s.told == nil { // a plain follow shows only the current run
 		s.told = append([]string{}, u.Earlier()...)
 	}
 	fresh := unheard(s.told, u.Transcript)
@@ -302,7 +297,7 @@ func (s *story) see(u client.Upgrade) {
 	}
 }
 
-// facts are what a terminal shows beside the members and the transcript.
+// facts returns the lines that the live screen shows besides members and transcript.
 func facts(u client.Upgrade) (all []live.Fact) {
 	add := func(name, text string) {
 		if text != "" {
@@ -329,7 +324,7 @@ func facts(u client.Upgrade) (all []live.Fact) {
 	return all
 }
 
-// staging says once what must be staged before there is anything to follow.
+// staging reports once that a package is still being staged.
 func (s *story) staging(what string) {
 	if s.screen != nil {
 		s.screen.Await(what)
@@ -339,7 +334,7 @@ func (s *story) staging(what string) {
 	}
 }
 
-// lost says once per silence that nobody answers.
+// lost reports once per outage that no member responds.
 func (s *story) lost(err error) {
 	if s.screen != nil {
 		s.screen.Lost(err.Error())
@@ -349,9 +344,8 @@ func (s *story) lost(err error) {
 	}
 }
 
-// unheard are the lines of a transcript that were not told. The server keeps the
-// last lines only, so that what was told may be gone from the front: the longest
-// end of it that the transcript begins with is what the two have in common.
+// unheard returns the transcript lines not yet printed. The server keeps only the last lines, so the overlap
+// is the longest suffix of told that is a prefix of transcript.
 func unheard(told, transcript []string) []string {
 	for k := range told {
 		if common := told[k:]; len(common) <= len(transcript) && slices.Equal(common, transcript[:len(common)]) {

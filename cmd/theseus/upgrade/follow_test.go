@@ -12,9 +12,8 @@ import (
 	"github.com/theseusd/theseus/client"
 )
 
-// Where there is no terminal nothing else would tell it: a transcript has no line of what
-// does not happen.
-func TestWhatStandsInTheWayIsWrittenOnceWhenItLasts(t *testing.T) {
+// Without a terminal, nothing else shows an obstacle: the transcript has no line for it.
+func TestFollow_ObstaclePrintedOnce(t *testing.T) {
 	var got strings.Builder
 	s := &story{lines: io.Discard, status: &got}
 	u := client.Upgrade{Status: "working", WaitingFor: &client.WaitingFor{What: "the next member", Why: "n3 does not answer: start it"}}
@@ -30,7 +29,7 @@ func TestWhatStandsInTheWayIsWrittenOnceWhenItLasts(t *testing.T) {
 	}
 }
 
-func TestALineIsToldOnceHoweverMuchOfTheTranscriptIsGone(t *testing.T) {
+func TestFollow_TruncatedTranscript(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var all, told []string
 		gone := 0
@@ -38,7 +37,7 @@ func TestALineIsToldOnceHoweverMuchOfTheTranscriptIsGone(t *testing.T) {
 			for range rapid.IntRange(0, 5).Draw(t, "new") {
 				all = append(all, fmt.Sprint("line ", len(all), " of look ", n))
 			}
-			// What was told last stays, as the server keeps more than comes between two looks.
+			// The last printed line remains: the server keeps more lines than arrive between two polls.
 			gone = rapid.IntRange(gone, max(gone, len(told)-1)).Draw(t, "gone")
 			told = append(told, unheard(told, all[gone:])...)
 		}

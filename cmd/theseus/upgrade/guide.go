@@ -16,7 +16,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// guideFlags are the answers to what an upgrade without a FILE asks for.
+// guideFlags answer the prompts of an upgrade without a FILE.
 type guideFlags struct {
 	file   string
 	staged bool
@@ -29,8 +29,7 @@ func (g *guideFlags) define(f *pflag.FlagSet) {
 	f.BoolVar(&g.yes, "yes", false, "start without asking for confirmation")
 }
 
-// unused refuses other ways to name the archive where a FILE is given. The variables
-// of the environment are for commands that leave it open.
+// unused rejects flags that name a package when FILE is given. Environment variables are ignored.
 func (g *guideFlags) unused(c *cobra.Command) error {
 	for _, name := range []string{"file", "staged"} {
 		if cli.Typed(c, name) {
@@ -40,7 +39,7 @@ func (g *guideFlags) unused(c *cobra.Command) error {
 	return nil
 }
 
-// settled refuses what would have to be asked for where nobody can be asked.
+// settled fails if a prompt would be needed and there is no terminal.
 func (g *guideFlags) settled(c *cobra.Command, a *cli.App) error {
 	switch {
 	case g.file != "" && g.staged:
@@ -55,8 +54,8 @@ func (g *guideFlags) settled(c *cobra.Command, a *cli.App) error {
 	return nil
 }
 
-// guide is an upgrade in which a person is asked for what was not said, sees what
-// is going to happen, and says yes once.
+// guide is an interactive upgrade: it prompts for missing input, shows a preview, and asks once for
+// confirmation.
 type guide struct {
 	guideFlags
 	app *cli.App
@@ -93,7 +92,7 @@ func (g *guide) run() error {
 	return g.upgradeStaged(api.ForUpgrade(name))
 }
 
-// join follows what is under way, if that is what was asked for.
+// join follows the running upgrade if it is the requested one.
 func (g *guide) join(api *client.Client, known client.Upgrade) error {
 	if g.file != "" {
 		in, err := g.archive("")
@@ -115,7 +114,7 @@ func (g *guide) join(api *client.Client, known client.Upgrade) error {
 	return carryOut(g.app, g.c, api, client.Upgrade{})
 }
 
-// upgradeStaged shows what is going to happen, asks, and does it.
+// upgradeStaged shows the preview, asks for confirmation, and runs the upgrade.
 func (g *guide) upgradeStaged(api *client.Client) error {
 	ctx := g.c.Context()
 	u, err := api.Upgrade(ctx, true)
@@ -148,8 +147,7 @@ func (g *guide) upgradeStaged(api *client.Client) error {
 	return carryOut(g.app, g.c, api, u)
 }
 
-// chooseMode asks how data is migrated, if there is data to migrate and nobody has
-// said it.
+// chooseMode prompts for the migration mode if there are migrations and no mode was given.
 func (g *guide) chooseMode(u client.Upgrade) error {
 	migrates := func(m model.MigrationProgress) bool { return m.Phase == model.Migrate }
 	if g.yes || g.o.Mode != "" || u.Migration == nil || !slices.ContainsFunc(u.Migration.Migrations, migrates) {
@@ -169,7 +167,7 @@ func (g *guide) chooseMode(u client.Upgrade) error {
 	}
 }
 
-// alone is the way of a server that upgrades itself in one step.
+// alone upgrades a single server in one step.
 func (g *guide) alone(api *client.Client, info model.Info) error {
 	if g.staged {
 		return model.Problemf(model.Conflict, "%s stages nothing: it upgrades itself in one step, name a FILE", api.Endpoint())
@@ -185,7 +183,7 @@ func (g *guide) alone(api *client.Client, info model.Info) error {
 	return handOver(g.app, g.c, api, in, info, g.o)
 }
 
-// declined is a no to the one question.
+// declined is the error for a declined confirmation.
 type declined struct{ then string }
 
 func (e *declined) Error() string { return "not started, as you answered: " + e.then }
@@ -201,7 +199,7 @@ func (g *guide) agree(question, otherwise string) error {
 	return err
 }
 
-// onRecord is the upgrade that the cluster has, or nil.
+// onRecord returns the cluster's upgrade, or nil.
 func onRecord(ctx context.Context, api *client.Client) (*client.Upgrade, error) {
 	u, err := api.Upgrade(ctx, true)
 	if cli.Answered("", http.StatusNotFound)(err) {
@@ -210,8 +208,8 @@ func onRecord(ctx context.Context, api *client.Client) (*client.Upgrade, error) 
 	return &u, err
 }
 
-// put stages what is named, unless that is what is staged. A person who named an archive
-// that is refused may name another. It returns the digest of the package.
+// put stages the named package unless it is already staged, and returns its digest. If the package is
+// refused, the user may name another.
 func (g *guide) put(api *client.Client, known *client.Upgrade) (name string, err error) {
 	staged := ""
 	if known != nil && known.Status != "finished" {
@@ -249,12 +247,12 @@ func (g *guide) putArchive(api *client.Client, known *client.Upgrade, in *archiv
 	return blob.Path, err
 }
 
-// refusesArchive reports whether another archive may be taken.
+// refusesArchive reports whether err concerns the package, so that another might be accepted.
 func refusesArchive(err error) bool {
 	return cli.Answered("", http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity)(err)
 }
 
-// archive opens what was named, or what is named now. It is nil for what is staged.
+// archive opens the named package, prompting if necessary. It returns nil to use the staged one.
 func (g *guide) archive(staged string) (*archive.File, error) {
 	if g.file != "" {
 		return archive.Open(g.app, g.c, g.file)

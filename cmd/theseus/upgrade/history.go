@@ -24,7 +24,7 @@ func historyCommand(a *cli.App) *cobra.Command {
 	})
 }
 
-// came is what it has come to, or the status that an earlier server says.
+// came returns the outcome, or an older server's status.
 func (p past) came() string { return cmp.Or(outcome(p.Outcome, p.AskedBy), p.Status) }
 
 // past is an upgrade that has ended, as the tables show it.

@@ -51,7 +51,7 @@ func signedBy(p model.Package) string {
 	return p.Signer + ", trusted as " + strings.Join(names, ", ")
 }
 
-// showPackage passes over a server that does not say what is staged.
+// showPackage prints the staged package, if the server reports it.
 func (g *guide) showPackage(api *client.Client) error {
 	var p model.Package
 	_, err := api.Read(g.c.Context(), packagePath, nil, &p)

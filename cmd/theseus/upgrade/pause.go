@@ -22,7 +22,7 @@ func resumeCommand(a *cli.App) *cobra.Command {
 	return steering(a, cli.Leaf("resume", "Resume a paused or held upgrade", 0, 0, nil), (*client.Client).Resume)
 }
 
-// steering is a command that asks for something of the upgrade and shows it.
+// steering sends an action on the upgrade and prints the resulting state.
 func steering(a *cli.App, c *cobra.Command, ask func(*client.Client, context.Context) (client.Upgrade, error)) *cobra.Command {
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return a.With(c, func(api *client.Client) error {

@@ -49,8 +49,7 @@ With --service the path is that of a service in the catalog, by its manifests' f
 	return c
 }
 
-// plan asks for the way to a version, to the staged one if none is named, and to
-// the newest if nothing is staged.
+// plan requests the path to a version. The default is the staged version, or else the newest.
 func plan(a *cli.App, c *cobra.Command, api *client.Client, to, newest string, known []string) error {
 	var raw json.RawMessage
 	err := api.Plan(c.Context(), to, known, &raw)
@@ -106,7 +105,7 @@ func planTable(w io.Writer, raw json.RawMessage) error {
 		from, to := hopVersions(p, h)
 		table.Row(w, from, to, available(h.Known), table.Yes(h.Backup), h.Reason)
 	}
-	if len(p.Steps) == 0 { // an earlier server says none
+	if len(p.Steps) == 0 { // older servers send no steps
 		return nil
 	}
 	table.Row(w, "")
@@ -117,8 +116,7 @@ func planTable(w io.Writer, raw json.RawMessage) error {
 	return nil
 }
 
-// available reports whether the release is there that a step needs: the server knows of what is
-// staged, and of what --known or a catalog names.
+// available describes whether a step's release is available: staged, or named by --known or a catalog.
 func available(known string) string {
 	switch known {
 	case "":

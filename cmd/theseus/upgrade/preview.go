@@ -14,8 +14,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// preview writes what is staged, the plan and what the check finds, and ends it for what would refuse
-// the start: nobody is asked for a yes that is then not taken.
+// preview prints the staged package, the plan and the check's findings. It fails on a finding that would
+// block the start, so the user is not asked to confirm in vain.
 func (g *guide) preview(api *client.Client) error {
 	if err := g.showPackage(api); err != nil {
 		return err
@@ -36,7 +36,7 @@ func (g *guide) preview(api *client.Client) error {
 	return nil
 }
 
-// showPlan passes over a server that makes none.
+// showPlan prints the plan, if the server supports plans.
 func (g *guide) showPlan(api *client.Client) error {
 	var p model.Plan
 	_, err := api.Read(g.c.Context(), "system/upgrade/plan", nil, &p)
@@ -69,7 +69,7 @@ func (g *guide) write(lines ...string) {
 
 func empty(s string) bool { return s == "" }
 
-// preflight is a report of a check, of which only what every server says is read.
+// preflight holds the fields of a check report that all server versions send.
 type preflight struct {
 	OK       bool        `json:"ok"`
 	Findings []foundHere `json:"findings"`
@@ -80,7 +80,7 @@ type preflight struct {
 	} `json:"members"`
 }
 
-// foundHere is a finding, or its text alone as earlier servers say it.
+// foundHere decodes a finding, or the plain text that older servers send.
 type foundHere struct{ model.Finding }
 
 func (f *foundHere) UnmarshalJSON(raw []byte) error {
@@ -91,7 +91,7 @@ func (f *foundHere) UnmarshalJSON(raw []byte) error {
 	return json.Unmarshal(raw, &f.Finding)
 }
 
-// lines are the report for a person, and how many findings refuse a start.
+// lines returns the report's lines and the number of findings that block a start.
 func (r preflight) lines() (lines []string, refusing int) {
 	add := func(member string, f foundHere) {
 		f.Member = cmp.Or(f.Member, member)

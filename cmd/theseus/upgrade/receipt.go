@@ -52,7 +52,7 @@ With several files it also verifies that each receipt follows the one before.`
 	return c
 }
 
-// showReceipt shows the one that the cluster has; no id is the newest upgrade that has ended.
+// showReceipt prints a stored receipt. An empty id selects the last upgrade that ended.
 func showReceipt(a *cli.App, c *cobra.Command, api *client.Client, id string) error {
 	var all []past
 	if _, err := api.Read(c.Context(), "system/upgrade/history", nil, &all); err != nil {
@@ -83,12 +83,12 @@ func showReceipt(a *cli.App, c *cobra.Command, api *client.Client, id string) er
 }
 
 const (
-	receiptLimit = 10 * time.Second // for the cluster to sign what an upgrade has come to
+	receiptLimit = 10 * time.Second // for the cluster to sign the receipt
 	receiptEvery = 200 * time.Millisecond
 )
 
-// awaitReceipt returns the receipt of an upgrade. The cluster signs some seconds after the end: what
-// it has until then is none, or says that the upgrade soaks when it was rolled back.
+// awaitReceipt waits for an upgrade's receipt. The cluster signs it a few seconds after the end; until then
+// it is missing or has an outdated outcome.
 func awaitReceipt(ctx context.Context, api *client.Client, of past) (signed model.SignedReceipt, r model.Receipt, err error) {
 	for began := time.Now(); ; {
 		signed, r, err = readReceipt(ctx, api, of.ID)
@@ -112,7 +112,7 @@ func justEnded(of past) bool {
 
 func outdated(r model.Receipt, of past) bool { return of.Outcome != "" && r.Outcome != of.Outcome }
 
-// readReceipt verifies what it reads with the CAs of the cluster.
+// readReceipt fetches a receipt and verifies it against the cluster's CAs.
 func readReceipt(ctx context.Context, api *client.Client, id string) (signed model.SignedReceipt, r model.Receipt, err error) {
 	if _, err := api.Read(ctx, client.Path("system", "upgrade", "history", id, "receipt"), nil, &signed); err != nil {
 		return signed, r, err
@@ -238,7 +238,7 @@ func approvedBy(by model.Approval) string {
 	return fmt.Sprintf("%s, from %s through %s at %s (audit index %d)", by.By, by.From, by.Through, table.Seconds(by.At), by.Index)
 }
 
-// change is what something of a member's executable was, from the first to the last.
+// change describes how a property of a member's binary changed from the first to the last.
 func change(ran []model.Executable, of func(model.Executable) string) string {
 	var all []string
 	for _, e := range ran {

@@ -23,7 +23,7 @@ code is 0 when every member was reverted, 8 when one could not be.`
 		return wait(c, func() error {
 			return a.With(c, func(api *client.Client) error {
 				before, err := api.Upgrade(c.Context(), true)
-				if err != nil && !cli.Answered("", http.StatusNotFound)(err) { // then the refusal says what became of it
+				if err != nil && !cli.Answered("", http.StatusNotFound)(err) { // after a 404, the rollback's own refusal explains more
 					return err
 				}
 				api = api.ForUpgrade(before.Archive)
@@ -37,8 +37,8 @@ code is 0 when every member was reverted, 8 when one could not be.`
 	return c
 }
 
-// followBack follows a rollback from where the transcript ended before it was asked for.
-// A server that does not say who asked says that the upgrade has failed: it is what was wanted.
+// followBack follows a rollback, skipping the transcript lines in before. An older server reports a requested
+// rollback as a failure, which counts as success here.
 func followBack(a *cli.App, c *cobra.Command, api *client.Client, before []string) error {
 	err := followUpgrade(a, c, api, before)
 	var failed *upgradeFailed

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/timetext"
 )
 
-// schedule puts the flags that say when into o; "" says nothing.
+// schedule applies --at and --window to o. Empty values are ignored.
 func schedule(o *client.RunOptions, at, window string, now time.Time, zone func() (string, bool)) error {
 	if at != "" {
 		t, err := parseAt(at, now)

@@ -19,7 +19,7 @@ import (
 var update = flag.Bool("update", false, "draw the pictures again")
 
 // The answers are those of real members; what their clients saw over time is cut out.
-func TestAnUpgradeOnATerminalOf80By24(t *testing.T) {
+func TestScreen_Fits80x24(t *testing.T) {
 	for name, at := range map[string]string{"rolling": "2026-12-22T00:58:16Z", "failed": "2026-12-22T01:02:08Z"} {
 		t.Run(name, func(t *testing.T) {
 			got := picture(t, "testdata/"+name+".json", at)
@@ -49,7 +49,7 @@ func TestAnUpgradeOnATerminalOf80By24(t *testing.T) {
 	}
 }
 
-// picture is the first one that is drawn of a recorded answer, at the time it was given.
+// picture returns the first frame drawn for a recorded response, at the time of the recording.
 func picture(t *testing.T, file, at string) (drawn string) {
 	raw, err := os.ReadFile(file)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// uploadPatience is how long an upload is tried again while no byte more comes.
+// uploadPatience is how long an upload is retried without progress.
 const uploadPatience = 5 * time.Minute
 
 func stageCommand(a *cli.App) *cobra.Command {
@@ -63,7 +63,7 @@ func stageFile(a *cli.App, c *cobra.Command, api *client.Client, file string, ex
 	})
 }
 
-// stage uploads an archive and says how far it is.
+// stage uploads a package and shows the progress.
 func stage(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, exclude []string) (blob model.BlobInfo, created bool, err error) {
 	p := a.Progress(in, in.Size, "it is being checked")
 	if in.Digest == "" {
@@ -81,8 +81,7 @@ func stage(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, e
 	return blob, true, a.Tell(nil, "%s", stagedOn(exclude))
 }
 
-// stagedOn says who has what was staged. Who was left out receives it by itself: an upload
-// goes through the log.
+// stagedOn describes which members have the package. Excluded members receive it later through the Raft log.
 func stagedOn(exclude []string) string {
 	if len(exclude) == 0 {
 		return "staged on every member"
@@ -90,7 +89,7 @@ func stagedOn(exclude []string) string {
 	return fmt.Sprintf("staged on every member except %s: a member that was left out receives the package when it is up", strings.Join(exclude, ", "))
 }
 
-// upload sends what the cluster does not have, and goes on when it is cut.
+// upload sends the bytes that the cluster lacks, and resumes after a broken connection.
 func upload(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, exclude []string, p *cli.Progress) (model.BlobInfo, bool, error) {
 	blob, created, sent, err := api.Upload(c.Context(), client.Upload{
 		Archive: in.File, Size: in.Size, Digest: in.Digest, Exclude: exclude, Patience: uploadPatience, At: p.At, Lost: p.Cut})
@@ -101,16 +100,15 @@ func upload(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, 
 	return blob, created, err
 }
 
-// notStaged adds what became of an upload that was not waited for.
+// notStaged explains the state of an upload that --max-wait cut short.
 func notStaged(ctx context.Context, err error) error {
 	return cli.UnlessWaited(ctx, err, "what was received is kept for a day: the same command resumes the upload, and theseus system upgrade status shows whether the package is staged")
 }
 
-// inlineLimit is how long a server that upgrades itself alone may take.
+// inlineLimit is the timeout for the inline upgrade of a single server.
 const inlineLimit = 15 * time.Minute
 
-// inline hands the archive to a server that upgrades itself alone, in one step,
-// and waits until it runs another version.
+// inline upgrades a single server in one request, and waits until it runs another version.
 func inline(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, before string) error {
 	p := a.Progress(in, in.Size, "the server checks it")
 	blob, err := api.Inline(c.Context(), p, in.Size)
@@ -131,7 +129,7 @@ func inline(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, 
 	return err
 }
 
-// otherVersion waits until the server says another version than before.
+// otherVersion waits until the server reports a version other than before.
 func otherVersion(ctx context.Context, api *client.Client, before string) (string, error) {
 	look := time.NewTicker(time.Second)
 	defer look.Stop()

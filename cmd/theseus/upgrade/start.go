@@ -15,8 +15,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// runFlags are what may be said at the start of a run; a flag that was not given
-// leaves it to the server.
+// runFlags defines the options of a run. An unset flag selects the server's default.
 func runFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error) {
 	deadline := cli.Duration(f, "deadline", time.Hour, "time limit for the upgrade of each member")
 	probation := cli.Duration(f, "probation", 10*time.Second, "how long each member must stay healthy on the new version")
@@ -74,8 +73,7 @@ func runFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error) 
 	}
 }
 
-// contradiction is why no server takes these options: that is said before an archive is
-// uploaded for them.
+// contradiction rejects conflicting options before a package is uploaded.
 func contradiction(o client.RunOptions) error {
 	for _, one := range []struct {
 		flag  string
@@ -110,7 +108,7 @@ func contradiction(o client.RunOptions) error {
 	return nil
 }
 
-// startFlags are runFlags and when to start.
+// startFlags defines runFlags plus the scheduling flags.
 func startFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error) {
 	run := runFlags(f)
 	at := f.String("at", "", `when to start: 22:00 (the next), "2026-11-21 22:00" or RFC 3339`)

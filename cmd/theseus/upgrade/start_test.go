@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/client"
 )
 
-func TestWhenAStartIsToBe(t *testing.T) {
+func TestSchedule_StartTime(t *testing.T) {
 	berlin, err := time.LoadLocation("Europe/Berlin")
 	if err != nil {
 		t.Fatal(err)
@@ -39,7 +39,7 @@ func TestWhenAStartIsToBe(t *testing.T) {
 	}
 }
 
-func TestAWindowTravelsWithItsZone(t *testing.T) {
+func TestSchedule_WindowZone(t *testing.T) {
 	here := func() (string, bool) { return "Europe/Berlin", true }
 	nowhere := func() (string, bool) { return "", false }
 	for window, want := range map[string]string{

@@ -30,7 +30,7 @@ func statusCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-// FollowFlags adds --follow. What it returns follows the upgrade to its end if that was asked for.
+// FollowFlags adds --follow, and returns a function that follows the upgrade if the flag is set.
 func FollowFlags(a *cli.App, c *cobra.Command) func(c *cobra.Command) (followed bool, err error) {
 	follow := c.Flags().Bool("follow", false, "show the progress of the upgrade until it ends")
 	wait := cli.MaxWait(c.Flags())
@@ -49,8 +49,7 @@ func FollowFlags(a *cli.App, c *cobra.Command) func(c *cobra.Command) (followed 
 	}
 }
 
-// idle shows that there is no upgrade, if err is that, and what is wrong in the cluster all
-// the same; the answer of the API is 404.
+// idle handles the API's 404: it reports that there is no upgrade, and shows the cluster's issues.
 func idle(a *cli.App, c *cobra.Command, err error) error {
 	var refused *model.Error
 	if !errors.As(err, &refused) || refused.Code != http.StatusNotFound || refused.Key != model.TrackingProfile && refused.Model != "uploads" {
@@ -72,7 +71,7 @@ func idle(a *cli.App, c *cobra.Command, err error) error {
 		lines = append(lines, "issue: "+issue)
 	}
 	if format, _ := a.Format(c); format == "json" || format == "yaml" {
-		a.Tell(nil, "%s", strings.Join(lines, "; ")) // null alone would say too little to a person
+		a.Tell(nil, "%s", strings.Join(lines, "; ")) // a bare null would tell the user too little
 	}
 	return a.Show(c, json.RawMessage("null"), func(w io.Writer, _ json.RawMessage) error {
 		for _, line := range lines {
@@ -82,7 +81,7 @@ func idle(a *cli.App, c *cobra.Command, err error) error {
 	})
 }
 
-// upgradeTable shows an upgrade to a person.
+// upgradeTable renders an upgrade.
 func upgradeTable(w io.Writer, raw json.RawMessage) error {
 	profile, err := table.Decode[struct{ Params client.Upgrade }](raw)
 	if err != nil {
@@ -135,7 +134,7 @@ func versions(from, to string, restart bool) string {
 	return from + " -> " + to
 }
 
-// workingOn is the name of the member that has the turn; the API gives its address.
+// workingOn returns the name of the member that has the turn; the API gives its address.
 func workingOn(u client.Upgrade) string {
 	if names := namesAt(u, model.StepClaimed, model.StepDraining, model.StepLeaving, model.StepProbation); names != "" {
 		return names
@@ -157,14 +156,14 @@ func namesAt(u client.Upgrade, steps ...model.Step) string {
 	return strings.Join(names, ", ")
 }
 
-// obstacle says first what stands in the way, if something does.
+// obstacle prints what blocks the upgrade, if anything.
 func obstacle(w io.Writer, f *client.WaitingFor) {
 	if f != nil {
 		table.Said(w, "blocked by", f.Why)
 	}
 }
 
-// doing is what is being done, without what stands in the way of it.
+// doing returns the current activity, without the obstacle.
 func doing(u client.Upgrade) string {
 	if u.WaitingFor == nil || u.WaitingFor.Why == "" {
 		return u.WorkingState
@@ -172,13 +171,13 @@ func doing(u client.Upgrade) string {
 	return strings.TrimSuffix(strings.TrimSuffix(u.WorkingState, u.WaitingFor.Why), ": ")
 }
 
-// awaited is what is waited for without what stands in the way.
+// awaited returns what the upgrade waits for, without the obstacle.
 func awaited(f *client.WaitingFor) string { return strings.TrimSuffix(f.What, "; blocked by: "+f.Why) }
 
-// outcome is what an upgrade has come to, for a person, and who asked for that.
+// outcome describes an upgrade's outcome and the user who requested it.
 func outcome(o model.Outcome, by string) string {
 	text := strings.ReplaceAll(string(o), "-", " ")
-	if o == model.OutcomeFailed && by != "" { // nobody asks for a failure
+	if o == model.OutcomeFailed && by != "" { // the user requested a rollback
 		text = "rollback failed"
 	}
 	if text != "" && by != "" {

@@ -69,7 +69,7 @@ member, and starts only after you confirm.
 	return c
 }
 
-// upgradeTo is all of it in one go, by the way that the server has.
+// upgradeTo runs a whole upgrade to the package in file.
 func upgradeTo(a *cli.App, c *cobra.Command, api *client.Client, file string, o client.RunOptions) error {
 	var info model.Info
 	if _, err := api.Read(c.Context(), "info", nil, &info); err != nil {
@@ -83,7 +83,7 @@ func upgradeTo(a *cli.App, c *cobra.Command, api *client.Client, file string, o 
 	return handOver(a, c, api, in, info, o)
 }
 
-// handOver upgrades to an archive by the way that the server has.
+// handOver runs a rolling or an inline upgrade, whichever the server supports.
 func handOver(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, info model.Info, o client.RunOptions) error {
 	switch {
 	case rolls(info):
@@ -96,15 +96,13 @@ func handOver(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File
 	return fmt.Errorf("%s cannot be upgraded this way: it has neither of the features two-phase-rolling-upgrades and inline-upgrade", api.Endpoint())
 }
 
-// rolls reports whether a server takes an archive on stage. A Theseus that has no
-// way to upgrade itself does: in a container it can't exchange its binary, and its
-// cluster still has to be told of a release that every member was started on.
+// rolls reports whether a server supports staging. That includes a Theseus that cannot replace its own
+// binary, as in a container: its cluster must still record a release that all members already run.
 func rolls(info model.Info) bool {
 	return slices.Contains(info.Features, "two-phase-rolling-upgrades") || len(info.Features) == 0 && info.ClusterVersion != ""
 }
 
-// rolling stages the archive unless the cluster has it, starts it unless it is
-// under way, and follows it to its end.
+// rolling stages the package and starts the upgrade, skipping steps already done, and follows it to its end.
 func rolling(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, o client.RunOptions) error {
 	u, known, err := standing(c.Context(), api, in.Digest)
 	if err != nil {
@@ -120,14 +118,14 @@ func rolling(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File,
 			return err
 		}
 		name = blob.Path
-		if u = (client.Upgrade{}); !created { // only the upload told which archive it is
+		if u = (client.Upgrade{}); !created { // the digest was unknown before the upload
 			if u, _, err = standing(c.Context(), api, strings.TrimPrefix(blob.Path, "sha256:")); err != nil {
 				return err
 			}
 		}
 	}
 	api = api.ForUpgrade(name)
-	if u.Status != "finished" && (u.Status != "working" || o.Said()) { // at work it has its options
+	if u.Status != "finished" && (u.Status != "working" || o.Said()) { // a running upgrade already has its options
 		if _, err := api.Start(c.Context(), o); err != nil {
 			return cli.Misread(c, err)
 		}
@@ -135,7 +133,7 @@ func rolling(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File,
 	return carryOut(a, c, api, u)
 }
 
-// standing is the upgrade on record if it is one to the archive of digest.
+// standing returns the upgrade on record if its package has this digest.
 func standing(ctx context.Context, api *client.Client, digest string) (u client.Upgrade, known bool, err error) {
 	if digest == "" {
 		return u, false, nil

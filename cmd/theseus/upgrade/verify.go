@@ -82,7 +82,7 @@ func serviceLines(w io.Writer, services []model.VerifyService) {
 	}
 }
 
-// findingLines are findings, each on a line of its own.
+// findingLines prints one line per finding.
 func findingLines(w io.Writer, all []model.Finding) {
 	for _, f := range all {
 		table.Row(w, "")

@@ -20,11 +20,10 @@ func whyCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-// linesOfWhy is how much of the transcript is told with a reason.
+// linesOfWhy is the number of transcript lines shown with a reason.
 const linesOfWhy = 5
 
-// whyTable answers the question of somebody who looks at an upgrade that does
-// not seem to go on.
+// whyTable explains why an upgrade is not progressing.
 func whyTable(w io.Writer, raw json.RawMessage) error {
 	profile, err := table.Decode[struct{ Params client.Upgrade }](raw)
 	if err != nil {
@@ -56,7 +55,7 @@ func whyTable(w io.Writer, raw json.RawMessage) error {
 	return nil
 }
 
-// moment is a time with how far it is from now.
+// moment formats a time with its distance from now.
 func moment(text string) string {
 	t, err := time.Parse(time.RFC3339Nano, text)
 	if err != nil {

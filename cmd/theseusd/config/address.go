@@ -16,7 +16,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Address is where others reach a listener of this member.
+// Address returns the advertised address of a listener.
 func (c Config) Address(l net.Listener) string {
 	_, port, err := net.SplitHostPort(l.Addr().String())
 	if err != nil {
@@ -25,7 +25,7 @@ func (c Config) Address(l net.Listener) string {
 	return net.JoinHostPort(c.Advertise, port)
 }
 
-// Hosts are the names in this member's certificates; api is the listener of its API.
+// Hosts returns the names for this member's certificates; api is the API listener.
 func (c Config) Hosts(api net.Listener) []string {
 	hosts := []string{c.Advertise, "localhost", "127.0.0.1", c.Name}
 	if at, err := netip.ParseAddrPort(api.Addr().String()); err == nil && !at.Addr().IsUnspecified() {
@@ -41,7 +41,7 @@ func (c Config) Hosts(api net.Listener) []string {
 	return slices.DeleteFunc(hosts, func(host string) bool { return model.CheckMemberName(host) != nil })
 }
 
-// checkCertificate fails if nobody can check whether the certificate of the API is the right one.
+// checkCertificate validates the settings for the API certificate.
 func (c Config) checkCertificate() error {
 	switch {
 	case (c.APICert == "") != (c.APIKey == ""):
@@ -52,8 +52,8 @@ func (c Config) checkCertificate() error {
 	return nil
 }
 
-// advertised is the host that others reach this member by: the one it listens on if
-// that is one, else, as a guess, the address of the default route.
+// advertised returns the host to advertise: the listen host if it is specific, or else the address of the
+// default route as a guess.
 func advertised(host string) (_ string, guessed bool) {
 	if ip := net.ParseIP(host); host != "" && (ip == nil || !ip.IsUnspecified()) {
 		return host, false
@@ -89,7 +89,7 @@ func routeTo(address string) net.IP {
 	return conn.LocalAddr().(*net.UDPAddr).IP
 }
 
-// checkOrigins takes them as browsers send them.
+// checkOrigins validates the CORS origins, which must have the form that browsers send.
 func (c *Config) checkOrigins() error {
 	for _, origin := range c.CORSOrigins {
 		if origin == "*" {

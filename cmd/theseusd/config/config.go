@@ -20,14 +20,13 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-// Config is all that an operator can set. A flag beats its environment
-// variable, that beats the file, that beats the default.
+// Config holds the daemon's settings. The order of precedence is flag, environment variable, file, default.
 type Config struct {
 	DataDir       string
 	Listen        string
 	RaftListen    string
 	Advertise     string
-	Guessed       bool // Advertise is, from the default route
+	Guessed       bool // Advertise was guessed from the default route
 	Name          string
 	NameGuessed   bool // Name is the host name
 	Join          string
@@ -102,8 +101,7 @@ func defaultDataDir() string {
 	return filepath.Join(home, ".local", "state", "theseus")
 }
 
-// Load fills the flags that the command line leaves open from the
-// environment, then from the file, and reads the whole.
+// Load fills unset flags from the environment, then from the file, and returns the configuration.
 func Load(f *pflag.FlagSet, env func(string) (string, bool)) (Config, error) {
 	if err := fromEnvironment(f, env); err != nil {
 		return Config{}, err
@@ -166,7 +164,7 @@ func split(flag *pflag.Flag, value string) []string {
 	return []string{value}
 }
 
-// complete checks what was set and works out what was not.
+// complete validates the settings and fills in derived defaults.
 func (c *Config) complete() (err error) {
 	if err := c.expandHomes(); err != nil {
 		return err
@@ -211,7 +209,7 @@ func (c *Config) complete() (err error) {
 	return errors.Join(c.checkAdvertise(), c.checkCertificate(), c.checkOrigins())
 }
 
-// checkAdvertise takes the brackets from an IPv6 address.
+// checkAdvertise strips the brackets from an IPv6 address.
 func (c *Config) checkAdvertise() error {
 	host, bracket := strings.CutPrefix(c.Advertise, "[")
 	if bracket {
@@ -230,7 +228,7 @@ func (c *Config) checkAdvertise() error {
 	return nil
 }
 
-// whole makes a path that was set one that holds from any directory.
+// whole makes a non-empty path absolute.
 func whole(path *string) (err error) {
 	if *path != "" {
 		*path, err = filepath.Abs(*path)
@@ -238,7 +236,7 @@ func whole(path *string) (err error) {
 	return err
 }
 
-// Trust is whose signature is taken.
+// Trust returns the policy for package signatures.
 func (c Config) Trust() (staging.Trust, error) {
 	return staging.LoadTrust(c.TrustedKeys, c.AllowUnsigned)
 }
@@ -256,7 +254,7 @@ func (c *Config) ReadToken() error {
 	return nil
 }
 
-// Read reads a daemon's command line as serving would.
+// Read parses a daemon's command line as a real start would.
 func Read(args []string) (Config, error) {
 	f := pflag.NewFlagSet("theseusd", pflag.ContinueOnError)
 	f.SetOutput(io.Discard)

@@ -27,7 +27,7 @@ func settings(t *testing.T, args []string, env map[string]string, file string) (
 	return Load(f, func(name string) (string, bool) { v, there := env[name]; return v, there })
 }
 
-func TestAFlagBeatsTheEnvironmentAndThatBeatsTheFile(t *testing.T) {
+func TestLoad_Precedence(t *testing.T) {
 	file := "data-dir: /from/file\nname: file\nlisten: 127.0.0.9:1\ntrusted-key: [a, b]\nallow-unsigned: true\n"
 	env := map[string]string{"THESEUS_DATA_DIR": "/from/env", "THESEUS_NAME": "env"}
 	got, err := settings(t, []string{"--data-dir", "/from/flag"}, env, file)
@@ -45,14 +45,14 @@ func TestAFlagBeatsTheEnvironmentAndThatBeatsTheFile(t *testing.T) {
 }
 
 // The file is empty, which is fine too.
-func TestAListInTheEnvironmentIsCutAtCommas(t *testing.T) {
+func TestLoad_ListInEnvironment(t *testing.T) {
 	got, err := settings(t, nil, map[string]string{"THESEUS_TRUSTED_KEY": "a,b"}, "")
 	if diff := cmp.Diff([]string{"a", "b"}, got.TrustedKeys); err != nil || diff != "" {
 		t.Error(diff, err)
 	}
 }
 
-func TestAnUnknownOrBadSettingIsNamed(t *testing.T) {
+func TestLoad_InvalidSetting(t *testing.T) {
 	for name, c := range map[string]struct {
 		args []string
 		env  map[string]string
@@ -77,7 +77,7 @@ func TestAnUnknownOrBadSettingIsNamed(t *testing.T) {
 	}
 }
 
-func TestTheCollectorIsTheOneOfThisDaemonOrElseOfAllPrograms(t *testing.T) {
+func TestLoad_TraceCollector(t *testing.T) {
 	const flag, all, traces = "THESEUS_TRACE_ENDPOINT", "OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"
 	for _, c := range []struct {
 		env  map[string]string
@@ -99,9 +99,8 @@ func TestTheCollectorIsTheOneOfThisDaemonOrElseOfAllPrograms(t *testing.T) {
 	}
 }
 
-// A hook is run from another directory than the daemon was started in, and by the
-// next image too.
-func TestHooksAreSetInEveryWayAndHoldFromAnyDirectory(t *testing.T) {
+// Hook paths must be absolute: hooks run from another directory, also after a re-execution.
+func TestLoad_Hooks(t *testing.T) {
 	here := t.TempDir()
 	t.Chdir(here)
 	file := filepath.Join(here, "config.yaml")
@@ -123,7 +122,7 @@ func TestHooksAreSetInEveryWayAndHoldFromAnyDirectory(t *testing.T) {
 	}
 }
 
-func TestTheFileIsReadAsYAMLMeansItOrRefused(t *testing.T) {
+func TestLoad_YAMLForms(t *testing.T) {
 	for _, c := range []struct {
 		file string
 		want []string // trusted keys, then the name
@@ -163,7 +162,7 @@ func TestTheFileIsReadAsYAMLMeansItOrRefused(t *testing.T) {
 	}
 }
 
-func TestAnAddressOfIPv6MayBeInBrackets(t *testing.T) {
+func TestLoad_BracketedIPv6(t *testing.T) {
 	for given, want := range map[string]string{
 		"[2001:db8::1]": "2001:db8::1", "2001:db8::1": "2001:db8::1", "host": "host", "192.0.2.1": "192.0.2.1",
 		"": "::1", "host:8092": "", "[host]": "", "[::1": "", "[::1]:8092": "", "[192.0.2.1]": "",
@@ -175,7 +174,7 @@ func TestAnAddressOfIPv6MayBeInBrackets(t *testing.T) {
 	}
 }
 
-func TestALineEndAfterATokenDoesNotBelongToIt(t *testing.T) {
+func TestReadToken_TrailingNewline(t *testing.T) {
 	for _, end := range []string{"", "\n", "\r\n"} {
 		file := filepath.Join(t.TempDir(), "token")
 		if err := os.WriteFile(file, []byte("secret"+end), 0o600); err != nil {
@@ -192,7 +191,7 @@ func TestALineEndAfterATokenDoesNotBelongToIt(t *testing.T) {
 }
 
 // The file is good as it is, and with every comment sign before a setting removed.
-func TestTheSampleConfigurationHasEverySettingOnce(t *testing.T) {
+func TestSampleConfig_Complete(t *testing.T) {
 	raw, err := os.ReadFile("../../../docs/config.yaml")
 	if err != nil {
 		t.Fatal(err)

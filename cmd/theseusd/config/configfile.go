@@ -15,7 +15,7 @@ import (
 
 const defaultConfigFile = "/etc/theseus/config.yaml"
 
-// fromFile fills the flags that are open still from the configuration file.
+// fromFile sets the flags that are still unset from the configuration file.
 func fromFile(f *pflag.FlagSet) error {
 	path, _ := f.GetString("config")
 	named := path != ""
@@ -57,7 +57,7 @@ func fromYAML(f *pflag.FlagSet, raw []byte) error {
 	return nil
 }
 
-// oneMapping is the keys and values of a file that has one document.
+// oneMapping returns the keys and values of a single-document YAML file.
 func oneMapping(raw []byte) ([]*yaml.Node, error) {
 	d := yaml.NewDecoder(bytes.NewReader(raw))
 	var first, second yaml.Node
@@ -79,7 +79,7 @@ func oneMapping(raw []byte) ([]*yaml.Node, error) {
 	return root.Content, nil
 }
 
-// target is the node that an alias stands for, or the node itself.
+// target resolves a YAML alias. Other nodes are returned unchanged.
 func target(n *yaml.Node) *yaml.Node {
 	if n.Kind == yaml.AliasNode {
 		return n.Alias
@@ -100,7 +100,7 @@ func fromNode(f *pflag.FlagSet, name string, node *yaml.Node) error {
 		}
 		values = list.Content
 	}
-	open := !flag.Changed // by what beats the file
+	open := !flag.Changed // flags and environment override the file
 	for _, value := range values {
 		value = target(value)
 		if value.Kind != yaml.ScalarNode {

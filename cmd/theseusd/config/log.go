@@ -6,7 +6,7 @@ import (
 	"log/slog"
 )
 
-// checkLog fails when the log would not be what the configuration asks for.
+// checkLog validates the log settings.
 func (c Config) checkLog() error {
 	if c.LogFormat != "text" && c.LogFormat != "json" {
 		return fmt.Errorf("--log-format %q: expected text or json", c.LogFormat)
@@ -22,7 +22,7 @@ func (c Config) SetLevel(level *slog.LevelVar) error {
 	return nil
 }
 
-// LogHandler writes the log to w in the format that is configured.
+// LogHandler returns a handler that writes to w in the configured format.
 func (c Config) LogHandler(w io.Writer, level slog.Leveler) slog.Handler {
 	o := &slog.HandlerOptions{Level: level}
 	if c.LogFormat == "json" {

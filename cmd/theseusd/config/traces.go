@@ -8,15 +8,15 @@ import (
 	"strings"
 )
 
-// Traces are where the spans of this member go.
+// Traces configures the export of spans.
 type Traces struct {
-	URL    string      // that takes them; "": nobody does
+	URL    string      // of the collector; "" disables export
 	Header http.Header // for the collector, such as a token
-	Ratio  float64     // of the traces that begin here
+	Ratio  float64     // sampling ratio for traces that start here
 }
 
-// readTraces takes the collector that is set for this daemon, or else the one that OpenTelemetry's
-// variables have for all programs. A bad one of those keeps no member from starting: the log has it.
+// readTraces returns the daemon's collector setting, or else the one in the standard OpenTelemetry variables.
+// An invalid value in those is logged and does not prevent a start.
 func readTraces(endpoint string, ratio float64, env func(string) (string, bool)) (t Traces, err error) {
 	if !(ratio >= 0 && ratio <= 1) {
 		return t, fmt.Errorf("--trace-ratio %g: expected a number from 0 to 1", ratio)
@@ -42,7 +42,7 @@ func tracesBelow(endpoint string) string {
 	return strings.TrimSuffix(endpoint, "/") + "/v1/traces"
 }
 
-// headers reads name=value,name=value, where a value may have escapes as in a URL.
+// headers parses name=value,name=value. Values may be URL-escaped.
 func headers(text string) http.Header {
 	all := http.Header{}
 	for one := range strings.SplitSeq(text, ",") {

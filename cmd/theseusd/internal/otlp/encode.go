@@ -17,8 +17,8 @@ var kinds = map[trace.Kind]spans.Span_SpanKind{
 	trace.Internal: spans.Span_SPAN_KIND_INTERNAL, trace.Server: spans.Span_SPAN_KIND_SERVER, trace.Client: spans.Span_SPAN_KIND_CLIENT,
 }
 
-// encode is what a collector is asked. TracesData has the same bytes as its request, whose type is in a
-// package that brings gRPC along.
+// encode returns the body of an export request. TracesData has the same encoding as the request type, whose
+// package would link gRPC.
 func encode(process []trace.Attribute, all []trace.Span) ([]byte, error) {
 	scope := &spans.ScopeSpans{Scope: &common.InstrumentationScope{Name: "theseusd"}}
 	for _, s := range all {
@@ -51,7 +51,7 @@ func attributes(all []trace.Attribute) (encoded []*common.KeyValue) {
 	return encoded
 }
 
-// valid is text as protobuf takes it: one bad byte would cost the whole batch.
+// valid replaces invalid UTF-8, for which protobuf would reject the whole batch.
 func valid(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
 
 func nanos(t time.Time) uint64 { return uint64(t.UnixNano()) }

@@ -23,11 +23,11 @@ const (
 	sendLimit  = 5 * time.Second
 )
 
-// Config is what an Exporter is made of.
+// Config configures an Exporter.
 type Config struct {
-	URL    string      // that takes the spans
+	URL    string      // of the collector
 	Header http.Header // for the collector, such as a token
-	// Process is what OpenTelemetry calls the resource: whose spans these are.
+	// Process holds the OpenTelemetry resource attributes.
 	Process []trace.Attribute
 	Log     *slog.Logger
 }
@@ -38,18 +38,18 @@ type Exporter struct {
 	client  *http.Client
 	spans   chan trace.Span
 	flushes chan chan struct{}
-	missed  atomic.Int64 // spans without room since the last batch
-	dropped int64        // in all, since the collector last took some; 0: it takes them
+	missed  atomic.Int64 // spans dropped on a full queue since the last batch
+	dropped int64        // since the last successful export
 }
 
-// New makes an Exporter. Run it.
+// New returns an Exporter. The caller must call Run.
 func New(c Config) *Exporter {
 	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // headers are for this collector only
 	return &Exporter{Config: c, client: &http.Client{Transport: http.DefaultTransport.(*http.Transport).Clone(), CheckRedirect: stay},
 		spans: make(chan trace.Span, queueSpans), flushes: make(chan chan struct{})}
 }
 
-// Take has s sent, or drops it. It never waits.
+// Take queues or drops s. It never blocks.
 func (x *Exporter) Take(s trace.Span) {
 	select {
 	case x.spans <- s:
@@ -58,8 +58,7 @@ func (x *Exporter) Take(s trace.Span) {
 	}
 }
 
-// Flush returns when all that was taken before has been sent or dropped, or when ctx is over. The nil
-// Exporter has nothing to send.
+// Flush waits until all queued spans are sent or dropped, or ctx is done. It does nothing on a nil Exporter.
 func (x *Exporter) Flush(ctx context.Context) {
 	if x == nil {
 		return
@@ -113,7 +112,7 @@ func (x *Exporter) batch(ctx context.Context, first trace.Span) {
 	x.send(ctx, all)
 }
 
-// empty sends all that waits.
+// empty sends all queued spans.
 func (x *Exporter) empty(ctx context.Context) {
 	for len(x.spans) > 0 {
 		var all []trace.Span
@@ -179,7 +178,7 @@ func (x *Exporter) post(ctx context.Context, spans []trace.Span) error {
 	return nil
 }
 
-// host is what the log may have of a URL, which may hold a password or a key.
+// host returns the part of a URL that is safe to log. The rest may hold a password or key.
 func host(text string) string {
 	if u, err := url.Parse(text); err == nil {
 		return u.Host

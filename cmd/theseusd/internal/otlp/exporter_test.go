@@ -32,7 +32,7 @@ func run(t *testing.T, collector http.HandlerFunc) (x *Exporter, log *bytes.Buff
 	return x, log
 }
 
-func TestACollectorGetsWhatWasRecorded(t *testing.T) {
+func TestExporter_Sends(t *testing.T) {
 	got := &spans.TracesData{}
 	x, _ := run(t, func(_ http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
@@ -60,7 +60,7 @@ func TestACollectorGetsWhatWasRecorded(t *testing.T) {
 	}
 }
 
-func TestSpansAreDroppedWhileACollectorFailsAndTheLogSaysSoOnce(t *testing.T) {
+func TestExporter_FailingCollector(t *testing.T) {
 	var works atomic.Bool
 	x, log := run(t, func(w http.ResponseWriter, _ *http.Request) {
 		if !works.Load() {
@@ -82,7 +82,7 @@ func TestSpansAreDroppedWhileACollectorFailsAndTheLogSaysSoOnce(t *testing.T) {
 	}
 }
 
-func TestNobodyWaitsForACollectorThatHangs(t *testing.T) {
+func TestExporter_HangingCollector(t *testing.T) {
 	asked, end := make(chan struct{}, 1), make(chan struct{})
 	x, _ := run(t, func(http.ResponseWriter, *http.Request) { asked <- struct{}{}; <-end })
 	defer close(end)
