@@ -15,8 +15,8 @@ import (
 	"github.com/theseusd/theseus/internal/proxy"
 )
 
-// shownLimit is the timeout for fetching a member's certificate.
-const shownLimit = 15 * time.Second
+// fetchChainTimeout is the timeout for fetching a member's certificate.
+const fetchChainTimeout = 15 * time.Second
 
 // ShownCA returns the CA certificate that the member at endpoint presents, or nil if the system's
 // CAs already trust the member. The result is not authenticated: compare its [Fingerprint] with a
@@ -26,7 +26,7 @@ func ShownCA(ctx context.Context, endpoint string) (*x509.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
-	chain, err := shown(ctx, base)
+	chain, err := fetchChain(ctx, base)
 	if err != nil {
 		return nil, &Unreachable{Endpoint: base.String(), Err: proxy.Cause(err)}
 	}
@@ -50,12 +50,12 @@ func ShownCA(ctx context.Context, endpoint string) (*x509.Certificate, error) {
 	return last, nil
 }
 
-// shown returns a member's certificate chain without verifying it. It sends only a health check,
+// fetchChain returns a member's certificate chain without verifying it. It sends only a health check,
 // without credentials.
-func shown(ctx context.Context, base *url.URL) ([]*x509.Certificate, error) {
-	c := connections(&tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true})
+func fetchChain(ctx context.Context, base *url.URL) ([]*x509.Certificate, error) {
+	c := newHTTPClient(&tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true})
 	defer c.CloseIdleConnections()
-	ctx, cancel := context.WithTimeout(ctx, shownLimit)
+	ctx, cancel := context.WithTimeout(ctx, fetchChainTimeout)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, base.JoinPath("/healthz").String(), nil)
 	if err != nil {

@@ -24,6 +24,6 @@ func TestShownCA_WrongHost(t *testing.T) {
 	other.StartTLS()
 	defer other.Close()
 	if _, err := ShownCA(t.Context(), other.URL); err == nil {
-		t.Error("a protocol that is too old is spoken")
+		t.Error("an obsolete TLS version was accepted")
 	}
 }

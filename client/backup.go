@@ -13,7 +13,7 @@ import (
 // Download streams the response for path (see [Path]) to w. It has no overall timeout, but fails if
 // the body is truncated or stalls for a minute.
 func (c *Client) Download(ctx context.Context, path string, w io.Writer) (size int64, err error) {
-	err = c.first(true, func(member *Client) (err error) {
+	err = c.tryMembers(true, func(member *Client) (err error) {
 		size, err = member.download(ctx, path, w)
 		return err
 	})
@@ -37,7 +37,7 @@ func (c *Client) download(ctx context.Context, path string, w io.Writer) (size i
 	}
 	defer res.Body.Close()
 	if res.StatusCode >= 300 {
-		body, err := io.ReadAll(io.LimitReader(res.Body, answerLimit))
+		body, err := io.ReadAll(io.LimitReader(res.Body, maxResponseSize))
 		if err != nil {
 			return 0, c.unreachable(ctx, r, true, err)
 		}
@@ -46,7 +46,7 @@ func (c *Client) download(ctx context.Context, path string, w io.Writer) (size i
 		}
 		return 0, &Refusal{c.Endpoint(), strange(res.StatusCode, body)}
 	}
-	if size, err = io.Copy(moving{w, stall}, res.Body); err != nil {
+	if size, err = io.Copy(stallWriter{w, stall}, res.Body); err != nil {
 		if ctx.Err() == nil && limited.Err() != nil {
 			err = fmt.Errorf("nothing came for %s", r.within)
 		}
@@ -55,30 +55,30 @@ func (c *Client) download(ctx context.Context, path string, w io.Writer) (size i
 	return size, nil
 }
 
-// moving resets the stall timer on every write.
-type moving struct {
+// stallWriter resets the stall timer on every write.
+type stallWriter struct {
 	io.Writer
 	stall *time.Timer
 }
 
-func (m moving) Write(b []byte) (int, error) {
+func (m stallWriter) Write(b []byte) (int, error) {
 	m.stall.Reset(stallLimit)
 	return m.Writer.Write(b)
 }
 
-// backupWithin is the timeout of a backup. Members allow each other one second per MiB, and the
+// backupTimeout is the timeout of a backup. Members allow each other one second per MiB, and the
 // largest restorable backup has 4096 MiB.
-const backupWithin = 2 * time.Hour
+const backupTimeout = 2 * time.Hour
 
 // Backup creates a backup on the member and decodes its description, a [model.Backup], into into.
 // It returns once all records are written and a second member has a copy.
 func (c *Client) Backup(ctx context.Context, reason string, into any) error {
 	const path = "backups"
-	r, err := carrying(http.MethodPost, path, map[string]string{"reason": reason})
+	r, err := jsonRequest(http.MethodPost, path, map[string]string{"reason": reason})
 	if err != nil {
 		return err
 	}
-	r.within = backupWithin
+	r.within = backupTimeout
 	a, err := c.do(ctx, r)
 	if err != nil {
 		return err
@@ -88,7 +88,7 @@ func (c *Client) Backup(ctx context.Context, reason string, into any) error {
 
 // Restore loads a backup of size bytes into a new cluster. It ends all existing logins.
 func (c *Client) Restore(ctx context.Context, body io.Reader, size int64) (r model.Restored, err error) {
-	up := uploading(body, size)
+	up := uploadRequest(body, size)
 	up.path = "backups/restore"
 	a, err := c.do(ctx, up)
 	if err != nil {

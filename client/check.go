@@ -10,7 +10,7 @@ import (
 // into into.
 func (c *Client) Check(ctx context.Context, o RunOptions, into any) error {
 	const path = "system/upgrade/check"
-	r, err := carrying(http.MethodPost, path, o.body())
+	r, err := jsonRequest(http.MethodPost, path, o.body())
 	if err != nil {
 		return err
 	}

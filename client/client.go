@@ -30,7 +30,7 @@ type Client struct {
 	base      *url.URL
 	authorize func(*http.Request)
 	http      *http.Client
-	patience  time.Duration
+	retryFor  time.Duration
 	others    []*Client
 	from      *atomic.Int32 // endpoint to try first: 0 is c, n is others[n-1]
 
@@ -48,7 +48,7 @@ func New(c Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	made := &Client{base: base, authorize: authorization(c), http: connections(trust), patience: c.Patience, from: new(atomic.Int32), lastStaged: new(atomic.Pointer[string])}
+	made := &Client{base: base, authorize: authorization(c), http: newHTTPClient(trust), retryFor: c.Patience, from: new(atomic.Int32), lastStaged: new(atomic.Pointer[string])}
 	for _, endpoint := range c.Others {
 		other, err := made.at(endpoint)
 		if err != nil {
@@ -124,10 +124,10 @@ func authorization(c Config) func(*http.Request) {
 	}
 }
 
-// connections returns an HTTP/1.1 client, to match the API port: a Transport with its own TLS
+// newHTTPClient returns an HTTP/1.1 client, to match the API port: a Transport with its own TLS
 // configuration does not negotiate HTTP/2. Redirects are not followed, since members send none and
 // credentials must not leak to another host.
-func connections(t *tls.Config) *http.Client {
+func newHTTPClient(t *tls.Config) *http.Client {
 	return &http.Client{
 		Transport: &http.Transport{
 			Proxy:                 http.ProxyFromEnvironment,

@@ -68,7 +68,7 @@ func TestRead_RetriesBrokenResponse(t *testing.T) {
 func TestRead_NoRetryByDefault(t *testing.T) {
 	var tries atomic.Int32
 	c := serve(t, func(http.ResponseWriter, *http.Request) { tries.Add(1); breakOff() })
-	c.patience = 0
+	c.retryFor = 0
 	_, err := c.Read(t.Context(), "info", nil, new(any))
 	var silent *Unreachable
 	if !errors.As(err, &silent) || silent.Sent || tries.Load() != 1 {
@@ -121,7 +121,7 @@ func TestUnreachable_DialTimeout(t *testing.T) {
 }
 
 func TestRead_UntrustedCertificate(t *testing.T) {
-	c := serve(t, func(w http.ResponseWriter, _ *http.Request) { t.Error("it was asked") })
+	c := serve(t, func(w http.ResponseWriter, _ *http.Request) { t.Error("the request reached the server") })
 	strict, err := New(Config{Endpoint: c.Endpoint(), Token: "secret", Patience: time.Hour})
 	if err != nil {
 		t.Fatal(err)
@@ -296,7 +296,7 @@ func TestFailover_NoHandshake(t *testing.T) {
 		t.Error(err)
 	}
 	if n := knocks.Load(); n != 1 {
-		t.Errorf("it was tried %d times", n)
+		t.Errorf("the hung member was tried %d times", n)
 	}
 }
 
@@ -311,10 +311,10 @@ func TestFailover_ReadsOnly(t *testing.T) {
 	t.Cleanup(c.Close)
 	var gone *Unreachable
 	if _, err := c.Write(t.Context(), "POST", "profiles", nil, nil); !errors.As(err, &gone) || !gone.Sent || asked.Load() != 0 {
-		t.Errorf("%v, %d asked", err, asked.Load())
+		t.Errorf("%v, %d requests", err, asked.Load())
 	}
 	if _, err := c.Read(t.Context(), "info", nil, new(any)); err != nil || asked.Load() != 1 {
-		t.Errorf("%v, %d asked", err, asked.Load())
+		t.Errorf("%v, %d requests", err, asked.Load())
 	}
 }
 

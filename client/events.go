@@ -39,14 +39,14 @@ type Watcher struct {
 	next string // the ID read most recently
 }
 
-// quiet is the idle timeout of a stream. The server sends a line every 15 seconds.
-const quiet = 45 * time.Second
+// streamIdleTimeout is the idle timeout of a stream. The server sends a line every 15 seconds.
+const streamIdleTimeout = 45 * time.Second
 
-// errQuiet ends a stream that has been idle for too long.
-var errQuiet = fmt.Errorf("nothing came for %s", quiet)
+// errStreamIdle ends a stream that has been idle for too long.
+var errStreamIdle = fmt.Errorf("nothing came for %s", streamIdleTimeout)
 
-// errEnough ends a stream once See has returned true.
-var errEnough = errors.New("this was enough")
+// errStopWatching ends a stream once See has returned true.
+var errStopWatching = errors.New("this was enough")
 
 // Run delivers events until See returns true, and then returns nil. Otherwise it returns the error
 // that stopped it.
@@ -57,11 +57,11 @@ func (w Watcher) Run(ctx context.Context) error {
 		before := w.After
 		err := w.stream(ctx, ask[0])
 		switch {
-		case errors.Is(err, errEnough):
+		case errors.Is(err, errStopWatching):
 			return nil
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case err != nil && !w.passing(err, met):
+		case err != nil && !w.isTransient(err, met):
 			return err
 		}
 		if err == nil || w.After != before {
@@ -84,20 +84,20 @@ func (w Watcher) Run(ctx context.Context) error {
 	}
 }
 
-// passing reports whether err is transient.
-func (w Watcher) passing(err error, met bool) bool {
+// isTransient reports whether err is transient.
+func (w Watcher) isTransient(err error, met bool) bool {
 	var refused *model.Error
 	if errors.As(err, &refused) {
 		return refused.Code >= 500
 	}
 	var gone *Unreachable
-	return errors.As(err, &gone) && (met || again(err))
+	return errors.As(err, &gone) && (met || retryable(err))
 }
 
 // others returns clients for the other members that c knows, with the same TLS settings.
 func (w Watcher) others(ctx context.Context, c *Client) (all []*Client) {
 	var peers []model.Peer
-	if _, err := impatient([]*Client{c})[0].Read(ctx, "system/consensus/peers", nil, &peers); err != nil {
+	if _, err := withoutRetries([]*Client{c})[0].Read(ctx, "system/consensus/peers", nil, &peers); err != nil {
 		return nil // c itself is retried
 	}
 	for _, p := range peers {
@@ -112,9 +112,9 @@ func (w Watcher) others(ctx context.Context, c *Client) (all []*Client) {
 func (w *Watcher) stream(ctx context.Context, c *Client) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	silent := time.AfterFunc(quiet, func() { cancel(errQuiet) })
+	silent := time.AfterFunc(streamIdleTimeout, func() { cancel(errStreamIdle) })
 	defer silent.Stop()
-	r := request{method: http.MethodGet, path: "events", query: url.Values{}, within: quiet}
+	r := request{method: http.MethodGet, path: "events", query: url.Values{}, within: streamIdleTimeout}
 	if w.Filter != "" {
 		r.query.Set("filter", w.Filter)
 	}
@@ -127,32 +127,32 @@ func (w *Watcher) stream(ctx context.Context, c *Client) error {
 	}
 	res, err := c.http.Do(req)
 	if err != nil {
-		return c.broken(ctx, err)
+		return c.streamError(ctx, err)
 	}
 	defer res.Body.Close()
 	if res.StatusCode != http.StatusOK {
-		body, _ := io.ReadAll(io.LimitReader(res.Body, answerLimit))
+		body, _ := io.ReadAll(io.LimitReader(res.Body, maxResponseSize))
 		return refusal(res.StatusCode, body)
 	}
 	lines := bufio.NewScanner(res.Body)
-	lines.Buffer(nil, answerLimit)
+	lines.Buffer(nil, maxResponseSize)
 	for lines.Scan() {
-		silent.Reset(quiet)
+		silent.Reset(streamIdleTimeout)
 		if err := w.take(lines.Text()); err != nil {
 			return err
 		}
 	}
 	if err := lines.Err(); err != nil {
-		return c.broken(ctx, err)
+		return c.streamError(ctx, err)
 	}
 	return nil
 }
 
-// broken wraps the error of a broken stream. It reports an idle timeout as such, not as a
+// streamError wraps the error of a broken stream. It reports an idle timeout as such, not as a
 // cancellation.
-func (c *Client) broken(ctx context.Context, err error) error {
-	if errors.Is(context.Cause(ctx), errQuiet) {
-		err = errQuiet
+func (c *Client) streamError(ctx context.Context, err error) error {
+	if errors.Is(context.Cause(ctx), errStreamIdle) {
+		err = errStreamIdle
 	}
 	return &Unreachable{Endpoint: c.Endpoint(), Err: proxy.Cause(err)}
 }
@@ -176,7 +176,7 @@ func (w *Watcher) take(line string) error {
 		}
 		w.After = w.next // the stream may break before the event's closing blank line
 		if enough {
-			return errEnough
+			return errStopWatching
 		}
 	}
 	return nil

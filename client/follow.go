@@ -54,11 +54,11 @@ type follow struct {
 // show the end of an earlier run.
 func (f Follower) Run(ctx context.Context) (Upgrade, error) {
 	patient := *f.Client
-	patient.patience = 0 // polling already retries
-	w := &follow{Follower: f, ask: append([]*Client{&patient}, impatient(f.Client.others)...)}
+	patient.retryFor = 0 // polling already retries
+	w := &follow{Follower: f, ask: append([]*Client{&patient}, withoutRetries(f.Client.others)...)}
 	heard := time.Now()
 	for {
-		over, err := w.look(ctx)
+		over, err := w.poll(ctx)
 		switch {
 		case over:
 			return w.last, err
@@ -73,19 +73,19 @@ func (f Follower) Run(ctx context.Context) (Upgrade, error) {
 	}
 }
 
-// impatient returns copies of the clients that do not retry.
-func impatient(all []*Client) (once []*Client) {
+// withoutRetries returns copies of the clients that do not retry.
+func withoutRetries(all []*Client) (once []*Client) {
 	for _, c := range all {
 		one := *c
-		one.patience = 0
+		one.retryFor = 0
 		once = append(once, &one)
 	}
 	return once
 }
 
-// look polls once. If over is true, following has ended, and err is its result. Otherwise err is
+// poll polls once. If over is true, following has ended, and err is its result. Otherwise err is
 // transient.
-func (w *follow) look(ctx context.Context) (over bool, err error) {
+func (w *follow) poll(ctx context.Context) (over bool, err error) {
 	u, err := w.ask[0].Upgrade(ctx, false)
 	if err == nil && (u.Over() || w.Client.replaced(u)) || missing(err) {
 		u, err = w.ask[0].Upgrade(ctx, true)
@@ -105,7 +105,7 @@ func (w *follow) look(ctx context.Context) (over bool, err error) {
 		return true, ctx.Err()
 	case missing(err) && w.seen:
 		return true, ErrCleared
-	case !w.passing(err):
+	case !w.isTransient(err):
 		return true, err
 	}
 	if w.Lost != nil {
@@ -121,7 +121,7 @@ func (w *follow) take(u Upgrade) (over bool) {
 		return false
 	}
 	if !w.seen {
-		w.meet(u.Nodes)
+		w.addFallbacks(u.Nodes)
 		w.Client = w.Client.ForUpgrade(cmp.Or(w.Client.upgrade, u.Archive))
 	}
 	w.last, w.seen = u, true
@@ -132,8 +132,8 @@ func (w *follow) take(u Upgrade) (over bool) {
 	return u.Over() && !confirming || w.Until != nil && w.Until(u)
 }
 
-// meet adds the other members as fallback endpoints, with the same TLS settings.
-func (w *follow) meet(nodes []Node) {
+// addFallbacks adds the other members as fallback endpoints, with the same TLS settings.
+func (w *follow) addFallbacks(nodes []Node) {
 	for _, n := range nodes {
 		if other, err := w.ask[0].at(n.API); err == nil && other.Endpoint() != w.ask[0].Endpoint() {
 			w.ask = append(w.ask, other)
@@ -159,14 +159,14 @@ func missing(err error) bool {
 	return errors.As(err, &e) && e.Code == http.StatusNotFound
 }
 
-// passing reports whether err is transient: no answer, or a server that is starting or has no
+// isTransient reports whether err is transient: no answer, or a server that is starting or has no
 // leader. A certificate error is final only before the first answer; later it may concern just one
 // of the other members.
-func (w *follow) passing(err error) bool {
+func (w *follow) isTransient(err error) bool {
 	var e *model.Error
 	if errors.As(err, &e) {
 		return e.Code >= 500
 	}
 	var u *Unreachable
-	return errors.As(err, &u) && (w.seen || again(err))
+	return errors.As(err, &u) && (w.seen || retryable(err))
 }

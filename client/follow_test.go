@@ -80,7 +80,7 @@ func TestFollower_ConfirmsEnd(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	if lost != 3 {
-		t.Errorf("nobody answered %d times, want 3", lost)
+		t.Errorf("Lost was called %d times, want 3", lost)
 	}
 }
 

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// outgoing is the request body of an upload. net/http may still read it briefly after the response
+// uploadBody is the request body of an upload. net/http may still read it briefly after the response
 // has arrived.
-type outgoing struct {
+type uploadBody struct {
 	from io.Reader
 	at   int64 // offset in the package
 	tell func(int64)
@@ -18,7 +18,7 @@ type outgoing struct {
 	sent    atomic.Int64
 }
 
-func (o *outgoing) Read(b []byte) (int, error) {
+func (o *uploadBody) Read(b []byte) (int, error) {
 	n, err := o.from.Read(b)
 	sent := o.sent.Add(int64(n))
 	if o.tell != nil {

@@ -22,9 +22,9 @@ type ProfileRestoreOptions struct {
 // RestoreProfiles creates or replaces single profiles from a backup in a running cluster, all or
 // none. The member verifies the whole backup first.
 func (c *Client) RestoreProfiles(ctx context.Context, o ProfileRestoreOptions) (r model.ProfileRestore, err error) {
-	req := request{method: http.MethodPost, within: backupWithin}
+	req := request{method: http.MethodPost, within: backupTimeout}
 	if o.File != nil {
-		req = uploading(o.File, o.Size)
+		req = uploadRequest(o.File, o.Size)
 	}
 	req.path, req.query = "backups/restore/profiles", url.Values{"profile": o.Profiles}
 	if o.Stored != "" {

@@ -19,11 +19,11 @@ import (
 )
 
 const (
-	readWithin  = 15 * time.Second // the server may hold a consistent read for 10 s
-	writeWithin = 30 * time.Second // the server may hold a write for 10 s, twice
-	firstPause  = 50 * time.Millisecond
-	longPause   = time.Second
-	answerLimit = 64 << 20 // bytes
+	readTimeout     = 15 * time.Second // the server may hold a consistent read for 10 s
+	writeTimeout    = 30 * time.Second // the server may hold a write for 10 s, twice
+	firstPause      = 50 * time.Millisecond
+	longPause       = time.Second
+	maxResponseSize = 64 << 20 // bytes
 )
 
 // request is one API call. within is its timeout; 0 means none.
@@ -77,18 +77,18 @@ func (c *Client) read(ctx context.Context, path string, query url.Values) (answe
 
 // get sends r as a GET, and retries while no member answers.
 func (c *Client) get(ctx context.Context, r request) (a answer, err error) {
-	r.method, r.within = http.MethodGet, readWithin
-	until := time.Now().Add(c.patience)
+	r.method, r.within = http.MethodGet, readTimeout
+	until := time.Now().Add(c.retryFor)
 	for pause := firstPause; ; pause = min(2*pause, longPause) {
 		a, err = c.do(ctx, r)
-		if !again(err) || time.Until(until) < pause || !rest(ctx, pause) {
+		if !retryable(err) || time.Until(until) < pause || !rest(ctx, pause) {
 			return a, err
 		}
 	}
 }
 
-// again reports whether err is a missing response that a retry may fix.
-func again(err error) bool {
+// retryable reports whether err is a missing response that a retry may fix.
+func retryable(err error) bool {
 	u, silent := err.(*Unreachable)
 	return silent && !untrusted(u.Err)
 }
@@ -107,11 +107,11 @@ func rest(ctx context.Context, d time.Duration) bool {
 // Write sends body as JSON, without retrying, and decodes the response into into. Either may be
 // nil. It returns the HTTP status.
 func (c *Client) Write(ctx context.Context, method, path string, body, into any) (status int, err error) {
-	r, err := carrying(method, path, body)
+	r, err := jsonRequest(method, path, body)
 	if err != nil {
 		return 0, err
 	}
-	r.within = writeWithin
+	r.within = writeTimeout
 	a, err := c.do(ctx, r)
 	if err != nil || into == nil {
 		return a.status, err
@@ -119,8 +119,8 @@ func (c *Client) Write(ctx context.Context, method, path string, body, into any)
 	return a.status, decode(path, a.body, into)
 }
 
-// carrying returns a request with a JSON body, or without a body if body is nil.
-func carrying(method, path string, body any) (request, error) {
+// jsonRequest returns a request with a JSON body, or without a body if body is nil.
+func jsonRequest(method, path string, body any) (request, error) {
 	r := request{method: method, path: path}
 	if body == nil {
 		return r, nil
@@ -149,21 +149,21 @@ func decode(path string, body []byte, into any) error {
 
 // do sends r to the first member that answers, and reads the whole response.
 func (c *Client) do(ctx context.Context, r request) (a answer, err error) {
-	err = c.first(r.method == http.MethodGet, func(member *Client) (err error) {
+	err = c.tryMembers(r.method == http.MethodGet, func(member *Client) (err error) {
 		a, err = member.once(ctx, r)
 		return err
 	})
 	return a, err
 }
 
-// quickly bounds the time within which a 503 makes a read try the next member. A fast 503 is a
+// fastRefusalLimit bounds the time within which a 503 makes a read try the next member. A fast 503 is a
 // local problem, such as a stopped store. A slow one has waited for a leader, as the others would
 // too.
-const quickly = time.Second
+const fastRefusalLimit = time.Second
 
-// first calls ask for each member until one answers. A write that may have arrived is not sent to
+// tryMembers calls ask for each member until one answers. A write that may have arrived is not sent to
 // another member.
-func (c *Client) first(reads bool, ask func(member *Client) error) (err error) {
+func (c *Client) tryMembers(reads bool, ask func(member *Client) error) (err error) {
 	all := append([]*Client{c}, c.others...)
 	from := int(c.from.Load())
 	var refused error
@@ -172,7 +172,7 @@ func (c *Client) first(reads bool, ask func(member *Client) error) (err error) {
 		err = ask(all[at])
 		var gone *Unreachable
 		if !errors.As(err, &gone) {
-			if reads && isUnavailable(err) && time.Since(began) < quickly {
+			if reads && isUnavailable(err) && time.Since(began) < fastRefusalLimit {
 				refused = err
 				continue
 			}
@@ -214,12 +214,12 @@ func (c *Client) once(ctx context.Context, r request) (answer, error) {
 		return answer{}, c.unreachable(ctx, r, connected.Load(), err)
 	}
 	defer res.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(res.Body, answerLimit))
+	body, err := io.ReadAll(io.LimitReader(res.Body, maxResponseSize))
 	if err != nil {
 		return answer{}, c.unreachable(ctx, r, true, err)
 	}
 	index, _ := strconv.ParseUint(res.Header.Get("X-Theseus-Index"), 10, 64)
-	a := answer{status: res.StatusCode, index: index, ahead: ahead(res.Header), body: body}
+	a := answer{status: res.StatusCode, index: index, ahead: clockOffset(res.Header), body: body}
 	switch {
 	case a.status >= 400:
 		return a, &Refusal{c.Endpoint(), refusal(a.status, body)}
@@ -229,9 +229,9 @@ func (c *Client) once(ctx context.Context, r request) (answer, error) {
 	return a, nil
 }
 
-// ahead returns how far the server's clock is ahead of the local one. It returns 0 if the Date
+// clockOffset returns how far the server's clock is ahead of the local one. It returns 0 if the Date
 // header is missing or the offset is within its one-second precision.
-func ahead(h http.Header) time.Duration {
+func clockOffset(h http.Header) time.Duration {
 	at, err := http.ParseTime(h.Get("Date"))
 	if err != nil {
 		return 0

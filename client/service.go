@@ -10,7 +10,7 @@ import (
 
 // RestartService starts a rolling restart of an adopted service. Follow it like an upgrade.
 func (c *Client) RestartService(ctx context.Context, name string, o RunOptions) (Upgrade, error) {
-	r, err := carrying(http.MethodPost, Path("services", name, "restart"), o.body())
+	r, err := jsonRequest(http.MethodPost, Path("services", name, "restart"), o.body())
 	if err != nil {
 		return Upgrade{}, err
 	}

@@ -95,6 +95,6 @@ func TestFollower_UpgradeReplaced(t *testing.T) {
 			m.onRecord = "sha256:b"
 		}}.Run(t.Context())
 	if !errors.Is(err, ErrCleared) {
-		t.Errorf("it followed another upgrade: %v", err)
+		t.Errorf("followed another upgrade: %v", err)
 	}
 }

@@ -20,7 +20,7 @@ import (
 // The request uses Expect: 100-continue, so an early refusal costs no upload. Stage reads body only
 // once and cannot resume; [Client.Upload] can.
 func (c *Client) Stage(ctx context.Context, body io.Reader, size int64, exclude ...string) (blob model.BlobInfo, created bool, err error) {
-	r := uploading(body, size)
+	r := uploadRequest(body, size)
 	r.query = exclusion(exclude)
 	blob, created, err = c.staged(ctx, r)
 	c.noteStaged(blob, err)
@@ -29,7 +29,7 @@ func (c *Client) Stage(ctx context.Context, body io.Reader, size int64, exclude 
 
 // Inline stages a package and starts the upgrade in one request. It is for a single server.
 func (c *Client) Inline(ctx context.Context, body io.Reader, size int64) (blob model.BlobInfo, err error) {
-	r := uploading(body, size)
+	r := uploadRequest(body, size)
 	r.path = "system/upgrade"
 	blob, _, err = c.staged(ctx, r)
 	return blob, err
@@ -54,7 +54,7 @@ func (c *Client) staged(ctx context.Context, r request) (blob model.BlobInfo, cr
 // rolled back. Unstage is idempotent.
 func (c *Client) Unstage(ctx context.Context) (came model.Unstaged, err error) {
 	c.lastStaged.Store(nil)
-	a, err := c.act(ctx, request{method: http.MethodDelete, path: "system/upgrade/stage", within: writeWithin}, &came)
+	a, err := c.act(ctx, request{method: http.MethodDelete, path: "system/upgrade/stage", within: writeTimeout}, &came)
 	came.Pending = a.status == http.StatusAccepted
 	return came, err
 }
@@ -85,65 +85,65 @@ type RunOptions struct {
 }
 
 // Names returns the sorted API names of the options that are set.
-func (o RunOptions) Names() []string { return slices.Sorted(maps.Keys(o.said())) }
+func (o RunOptions) Names() []string { return slices.Sorted(maps.Keys(o.setOptions())) }
 
 // Said reports whether any option is set.
-func (o RunOptions) Said() bool { return len(o.said()) > 0 }
+func (o RunOptions) Said() bool { return len(o.setOptions()) > 0 }
 
 // body returns the request body, or nil if no option is set.
 func (o RunOptions) body() any {
 	if !o.Said() {
 		return nil
 	}
-	return o.said()
+	return o.setOptions()
 }
 
-func (o RunOptions) said() map[string]any {
-	said := map[string]any{}
+func (o RunOptions) setOptions() map[string]any {
+	options := map[string]any{}
 	for name, d := range map[string]*time.Duration{"deadline": o.Deadline, "probation": o.Probation, "await": o.Await, "soak": o.Soak, "stall": o.Stall, "healthWait": o.HealthWait} {
 		if d != nil {
-			said[name] = d.String()
+			options[name] = d.String()
 		}
 	}
 	if o.At != nil {
-		said["at"] = o.At.Format(time.RFC3339)
+		options["at"] = o.At.Format(time.RFC3339)
 	}
 	if o.Window != nil {
-		said["window"] = *o.Window
+		options["window"] = *o.Window
 	}
 	if o.Exclude != nil {
-		said["exclude"] = o.Exclude
+		options["exclude"] = o.Exclude
 	}
-	o.care(said)
-	return said
+	o.addSafetyOptions(options)
+	return options
 }
 
-// care adds the safety and migration options to said.
-func (o RunOptions) care(said map[string]any) {
+// addSafetyOptions adds the safety and migration options to the map.
+func (o RunOptions) addSafetyOptions(options map[string]any) {
 	if o.OnFailure != "" {
-		said["onFailure"] = o.OnFailure
+		options["onFailure"] = o.OnFailure
 	}
 	if len(o.Ignore) > 0 {
-		said["ignore"] = o.Ignore
+		options["ignore"] = o.Ignore
 	}
 	if o.NoBackup {
-		said["backup"] = model.BackupNone
+		options["backup"] = model.BackupNone
 	}
 	if o.MaxUnavailable != "" {
-		said["maxUnavailable"] = o.MaxUnavailable
+		options["maxUnavailable"] = o.MaxUnavailable
 	}
 	if o.Mode != "" {
-		said["mode"] = o.Mode
+		options["mode"] = o.Mode
 	}
 	if o.Throttle != 0 {
-		said["throttle"] = o.Throttle
+		options["throttle"] = o.Throttle
 	}
 	if o.HoldAfter != 0 {
-		said["holdAfter"] = o.HoldAfter
+		options["holdAfter"] = o.HoldAfter
 	}
 	for name, flag := range map[string]bool{"hold": o.Hold, "force": o.Force} {
 		if flag {
-			said[name] = true
+			options[name] = true
 		}
 	}
 }
@@ -151,7 +151,7 @@ func (o RunOptions) care(said map[string]any) {
 // Start starts or schedules the staged upgrade, and returns without waiting for it; see [Follower].
 // If the upgrade is already running, Start changes nothing.
 func (c *Client) Start(ctx context.Context, o RunOptions) (Upgrade, error) {
-	r, err := carrying(http.MethodPost, "system/upgrade/run", o.body())
+	r, err := jsonRequest(http.MethodPost, "system/upgrade/run", o.body())
 	if err != nil {
 		return Upgrade{}, err
 	}
@@ -182,7 +182,7 @@ func (c *Client) steer(ctx context.Context, how string) (Upgrade, error) {
 
 // change acts on the upgrade and returns its state afterwards.
 func (c *Client) change(ctx context.Context, r request) (Upgrade, error) {
-	r.within = writeWithin
+	r.within = writeTimeout
 	a, err := c.act(ctx, r, nil)
 	if err != nil {
 		return Upgrade{}, err

@@ -76,7 +76,7 @@ func (c *Client) Upload(ctx context.Context, u Upload) (blob model.BlobInfo, cre
 	for pause := firstPause; ; pause = min(2*pause, longPause) {
 		best := w.best
 		blob, created, err = w.try(ctx)
-		if err == nil || ctx.Err() != nil || !w.passing(err) {
+		if err == nil || ctx.Err() != nil || !w.isTransient(err) {
 			c.noteStaged(blob, err)
 			return blob, created, w.sent, err
 		}
@@ -147,7 +147,7 @@ func tooLargeForProxy(err error) bool {
 func (w *upload) received(ctx context.Context) (int64, error) {
 	asked := *w.ask[0]
 	if w.heard || len(w.ask) > 1 {
-		asked.patience = 0 // Upload already retries
+		asked.retryFor = 0 // Upload already retries
 	}
 	var got struct{ Size int64 }
 	_, err := asked.Read(ctx, "system/upgrade/stage", url.Values{"sha256": {w.Digest}}, &got)
@@ -165,10 +165,10 @@ func (w *upload) received(ctx context.Context) (int64, error) {
 func (w *upload) send(ctx context.Context, at, end int64) (answer, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	body := &outgoing{from: io.NewSectionReader(w.Archive, at, end-at), at: at, tell: w.At}
+	body := &uploadBody{from: io.NewSectionReader(w.Archive, at, end-at), at: at, tell: w.At}
 	body.stall = time.AfterFunc(stallLimit, func() { body.stalled.Store(true); cancel() })
 	defer body.stall.Stop()
-	r := uploading(body, end-at)
+	r := uploadRequest(body, end-at)
 	r.query = exclusion(w.Exclude)
 	r.query.Set("sha256", w.Digest)
 	switch {
@@ -188,9 +188,9 @@ func (w *upload) send(ctx context.Context, at, end int64) (answer, error) {
 	return a, err
 }
 
-// uploading returns the request that carries a package. Expect: 100-continue lets the member refuse
+// uploadRequest returns the request that carries a package. Expect: 100-continue lets the member refuse
 // it before the first byte.
-func uploading(body io.Reader, size int64) request {
+func uploadRequest(body io.Reader, size int64) request {
 	return request{
 		method: http.MethodPost, path: "system/upgrade/stage", query: url.Values{}, body: io.NopCloser(body), size: size,
 		header: http.Header{"Content-Type": {"application/octet-stream"}, "Expect": {"100-continue"}},
@@ -204,12 +204,12 @@ func exclusion(members []string) url.Values {
 	return url.Values{"exclude": {strings.Join(members, ",")}}
 }
 
-// passing reports whether err is transient.
-func (w *upload) passing(err error) bool {
+// isTransient reports whether err is transient.
+func (w *upload) isTransient(err error) bool {
 	var e *model.Error
 	if errors.As(err, &e) {
 		return e.Code == http.StatusRequestedRangeNotSatisfiable || e.Code == http.StatusConflict && e.Model == "uploads" ||
 			e.Code == http.StatusBadGateway || e.Code == http.StatusServiceUnavailable || e.Code == http.StatusGatewayTimeout
 	}
-	return again(err) && (w.heard || w.tries < len(w.ask))
+	return retryable(err) && (w.heard || w.tries < len(w.ask))
 }

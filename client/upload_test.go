@@ -16,16 +16,16 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// bay is a fake upload endpoint with one scripted action per request: "cut N" breaks the connection after N
+// fakeUploadServer is a fake upload endpoint with one scripted action per request: "cut N" breaks the connection after N
 // bytes, a number is an error status, "half" keeps half of the body, and anything else accepts it.
-type bay struct {
-	mu    sync.Mutex // held for what follows
+type fakeUploadServer struct {
+	mu    sync.Mutex // guards the fields below
 	parts []string
 	has   int
 	got   []string // ranges
 }
 
-func (b *bay) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (b *fakeUploadServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if r.Method == http.MethodGet {
@@ -75,7 +75,7 @@ func hundredBytes() Upload {
 }
 
 func TestUpload_Resumes(t *testing.T) {
-	b := &bay{parts: []string{"cut 40", "416", "409", "503", "cut 60"}}
+	b := &fakeUploadServer{parts: []string{"cut 40", "416", "409", "503", "cut 60"}}
 	c := serve(t, b.ServeHTTP)
 	_, created, sent, err := c.Upload(t.Context(), hundredBytes())
 	if err != nil || !created || sent.Resumed != hundred || sent.Begin != 0 {
@@ -89,7 +89,7 @@ func TestUpload_Resumes(t *testing.T) {
 
 // 202 acknowledges a part: nothing is staged yet.
 func TestUpload_PartAccepted(t *testing.T) {
-	b := &bay{parts: []string{"half"}}
+	b := &fakeUploadServer{parts: []string{"half"}}
 	_, created, _, err := serve(t, b.ServeHTTP).Upload(t.Context(), hundredBytes())
 	if err != nil || !created || b.has != hundred {
 		t.Errorf("created %v, with %d bytes: %v", created, b.has, err)
@@ -109,7 +109,7 @@ func TestUpload_CountsRepeatedBytes(t *testing.T) {
 
 func TestUpload_PermanentRefusal(t *testing.T) {
 	for _, code := range []string{"400", "413", "422", "500"} {
-		b := &bay{parts: []string{code}}
+		b := &fakeUploadServer{parts: []string{code}}
 		var refused *model.Error
 		if _, _, _, err := serve(t, b.ServeHTTP).Upload(t.Context(), hundredBytes()); !errors.As(err, &refused) || len(b.got) != 1 {
 			t.Errorf("%s: tried %d times, %v", code, len(b.got), err)
@@ -123,7 +123,7 @@ func TestUpload_PermanentRefusal(t *testing.T) {
 }
 
 func TestUpload_Failover(t *testing.T) {
-	b := &bay{}
+	b := &fakeUploadServer{}
 	second := serve(t, b.ServeHTTP)
 	first := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet {
@@ -144,7 +144,7 @@ func TestUpload_Failover(t *testing.T) {
 		t.Errorf("created %v, lost %d, %d bytes, %v", created, lost, b.has, err)
 	}
 	if _, err := New(Config{Endpoint: first.Endpoint(), Others: []string{"http://n2"}}); err == nil {
-		t.Error("a login would cross the network in clear")
+		t.Error("accepted an endpoint without TLS")
 	}
 }
 
@@ -161,7 +161,7 @@ func TestUpload_UnreachableEndpoint(t *testing.T) {
 }
 
 func TestUpload_NoProgress(t *testing.T) {
-	b := &bay{has: 40}
+	b := &fakeUploadServer{has: 40}
 	for range 100 {
 		b.parts = append(b.parts, "cut 0")
 	}
@@ -179,7 +179,7 @@ func TestUpload_Cancelled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	u := hundredBytes()
 	u.Lost = func(error) { cancel() }
-	b := &bay{parts: []string{"cut 1"}}
+	b := &fakeUploadServer{parts: []string{"cut 1"}}
 	if _, _, _, err := serve(t, b.ServeHTTP).Upload(ctx, u); !errors.Is(err, context.Canceled) {
 		t.Errorf("%v", err)
 	}

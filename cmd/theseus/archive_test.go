@@ -33,6 +33,6 @@ func TestStage_FromURL(t *testing.T) {
 		t.Errorf("asked %q", got)
 	}
 	if code := run(t.Context(), a, []string{"system", "upgrade", "stage", shop.URL + "/other.zip"}); code != 1 || !strings.Contains(errs.String(), "404 Not Found") {
-		t.Errorf("nothing there: exit code %d: %s", code, errs.String())
+		t.Errorf("missing file: exit code %d: %s", code, errs.String())
 	}
 }

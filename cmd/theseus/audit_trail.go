@@ -104,7 +104,7 @@ func verifyCommand(a *cli.App) *cobra.Command {
 		var earlier *auditfile.Trail
 		if len(args) == 1 {
 			var err error
-			if earlier, err = exported(args[0]); err != nil {
+			if earlier, err = readExportedTrail(args[0]); err != nil {
 				return err
 			}
 		}
@@ -115,7 +115,7 @@ func verifyCommand(a *cli.App) *cobra.Command {
 			if err := cli.Without(c, "with --offline, which works offline", "endpoint", "via", "insecure", "ca-cert"); err != nil {
 				return err
 			}
-			return verified(a, c, earlier, nil)
+			return showVerifiedTrail(a, c, earlier, nil)
 		}
 		return a.With(c, func(api *client.Client) error {
 			lines, err := wholeTrail(c.Context(), pagesOf(api, true))
@@ -129,7 +129,7 @@ func verifyCommand(a *cli.App) *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("the audit trail of the cluster was altered:\n%w", err)
 			}
-			return verified(a, c, now, earlier)
+			return showVerifiedTrail(a, c, now, earlier)
 		})
 	}
 	return c
@@ -138,8 +138,8 @@ func verifyCommand(a *cli.App) *cobra.Command {
 // exportLimit is the size limit of an exported trail, in bytes.
 const exportLimit = 256 << 20
 
-// exported reads and verifies an exported trail.
-func exported(name string) (*auditfile.Trail, error) {
+// readExportedTrail reads and verifies an exported trail.
+func readExportedTrail(name string) (*auditfile.Trail, error) {
 	raw, err := textfile.ReadFile(name, exportLimit)
 	if err != nil {
 		return nil, fmt.Errorf("read the export: %w", err)
@@ -151,8 +151,8 @@ func exported(name string) (*auditfile.Trail, error) {
 	return trail, nil
 }
 
-// verified prints the summary of a trail that passed verification.
-func verified(a *cli.App, c *cobra.Command, trail, earlier *auditfile.Trail) error {
+// showVerifiedTrail prints the summary of a trail that passed verification.
+func showVerifiedTrail(a *cli.App, c *cobra.Command, trail, earlier *auditfile.Trail) error {
 	all := trail.Summaries(earlier)
 	raw, err := json.Marshal(all)
 	if err != nil {

@@ -202,7 +202,7 @@ may lie between its data and the cluster's.`
 			return err
 		}
 		if !*yes {
-			if err := confirmed(a, c, found); err != nil {
+			if err := confirmRestore(a, c, found); err != nil {
 				return err
 			}
 		}
@@ -211,8 +211,8 @@ may lie between its data and the cluster's.`
 	return c
 }
 
-// confirmed prompts the user, and returns an error unless the answer is yes.
-func confirmed(a *cli.App, c *cobra.Command, found model.BackupContents) error {
+// confirmRestore prompts the user, and returns an error unless the answer is yes.
+func confirmRestore(a *cli.App, c *cobra.Command, found model.BackupContents) error {
 	yes, err := a.AskYes(c.Context(), fmt.Sprintf("Replace the records of this cluster by %s and %s of %s, version %s?",
 		model.Counted(found.Profiles, "profile"), model.Counted(found.Users, "user"), found.Header.Made, found.Header.Version))
 	if !yes && c.Context().Err() == nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/store/backupfile"
 )
 
-// interrupted is a terminal at which somebody presses Ctrl-C as soon as something is shown.
+// interrupted is a terminal that sends Ctrl-C at the first output.
 type interrupted func()
 
 func (press interrupted) Write(b []byte) (int, error) {

@@ -51,10 +51,10 @@ func TestCatalog_StageByName(t *testing.T) {
 		t.Errorf("exit code %d: %s", code, &stderr)
 	}
 	if want := "POST " + path; !strings.Contains(r.requests(), want) {
-		t.Errorf("no %s among what was asked:\n%s", want, r.requests())
+		t.Errorf("no %s among the requests:\n%s", want, r.requests())
 	}
 	if code := run(t.Context(), a, append([]string{"system", "upgrade", "stage", "catalog:theseus-2.0.0"}, args[4:]...)); code != 3 {
-		t.Errorf("what is not in the catalog: exit code %d: %s", code, &stderr)
+		t.Errorf("unknown catalog item: exit code %d: %s", code, &stderr)
 	}
 }
 

@@ -10,9 +10,9 @@ import (
 
 const members = "system/consensus/peers"
 
-// named returns the commands whose first argument is an object's name, with the API paths that list the
+// nameCompletions returns the commands whose first argument is an object's name, with the API paths that list the
 // names.
-func named() map[string][]string {
+func nameCompletions() map[string][]string {
 	return map[string][]string{
 		members:                   {"system ha remove", "system ha transfer", "system ha safe-to-stop"},
 		"system/consensus/tokens": {"system ha join-tokens revoke"},
@@ -26,7 +26,7 @@ func named() map[string][]string {
 
 // complete sets up shell completion of names from the cluster.
 func complete(a *cli.App, root *cobra.Command) {
-	for path, commands := range named() {
+	for path, commands := range nameCompletions() {
 		for _, words := range commands {
 			c, _, _ := root.Find(strings.Fields(words)) // a test checks that each command exists
 			c.ValidArgsFunction = first(a.Names(path))

@@ -29,22 +29,22 @@ func contextCommand(a *cli.App) *cobra.Command {
 		return a.Show(c, raw, contextList)
 	})
 	use := cli.Leaf("use NAME", "Set the current context", 1, 1, func(_ *cobra.Command, args []string) error {
-		chosen, err := change(a, args[0], func(b *contexts.Book) { b.Current = args[0] })
+		chosen, err := changeContext(a, args[0], func(b *contexts.Book) { b.Current = args[0] })
 		if unused := a.Unused(chosen); err == nil && unused != "" {
 			return a.Tell(nil, "%s is the current context, but %s", chosen.Name, unused)
 		}
 		return a.Tell(err, "using %s", chosen.Name)
 	})
 	forget := cli.Leaf("delete NAME", "Delete a context; its token stays valid until it expires", 1, 1, func(_ *cobra.Command, args []string) error {
-		_, err := change(a, args[0], func(b *contexts.Book) { b.Delete(args[0]) })
+		_, err := changeContext(a, args[0], func(b *contexts.Book) { b.Delete(args[0]) })
 		return a.Tell(err, "deleted context %s", args[0])
 	})
 	list.Example, use.Example, forget.Example = "  theseus context list", "  theseus context use prod", "  theseus context delete prod"
 	return cli.Offline(cli.Group("context", "Manage contexts: saved logins to clusters", list, use, forget))
 }
 
-// change applies do for an existing context, saves the file, and returns the context's previous value.
-func change(a *cli.App, name string, do func(*contexts.Book)) (was contexts.Context, err error) {
+// changeContext applies do for an existing context, saves the file, and returns the context's previous value.
+func changeContext(a *cli.App, name string, do func(*contexts.Book)) (was contexts.Context, err error) {
 	err = contexts.Change(contexts.Path(a.Env), func(b *contexts.Book) error {
 		known, err := b.Named(name)
 		if err != nil {

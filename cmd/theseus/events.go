@@ -19,8 +19,8 @@ func eventsCommand(a *cli.App) *cobra.Command {
 	return cli.Group("events", "Watch changes to profiles, members, jobs, users and the upgrade", watchCommand(a))
 }
 
-// silence is how long to keep trying while no member responds.
-const silence = 5 * time.Minute
+// outageTimeout is how long to keep trying while no member responds.
+const outageTimeout = 5 * time.Minute
 
 func watchCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("watch [FILTER]", "Print events as they happen, until you interrupt it", 0, 1, nil)
@@ -35,7 +35,7 @@ the stream resumes on another member after the last event.`
 		if err != nil {
 			return err
 		}
-		w := client.Watcher{After: *after, Silence: silence, Lost: func(err error) { a.Tell(nil, "no answer, retrying: %v", err) },
+		w := client.Watcher{After: *after, Silence: outageTimeout, Lost: func(err error) { a.Tell(nil, "no answer, retrying: %v", err) },
 			See: func(e client.Event) (bool, error) { return false, writeEvent(a.Stdout, format, e) }}
 		if len(args) > 0 {
 			w.Filter = args[0]

@@ -102,7 +102,7 @@ func memberReader(a *cli.App, name, short, path string) *cobra.Command {
 
 func failOverSafeCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("fail-over-safe [DURATION]", "Report whether another member could take over from the leader at once", 0, 1, nil)
-	c.Aliases = []string{"failOverSafe"} // as Digital Rebar's clients say
+	c.Aliases = []string{"failOverSafe"} // Digital Rebar's name
 	c.Long = c.Short + ".\n\nDURATION, from 50ms to 5s, is how long another voter may take to catch up. Prints true or false."
 	c.RunE = func(c *cobra.Command, args []string) error {
 		path := "system/consensus/failOverSafe"

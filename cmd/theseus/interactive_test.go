@@ -13,17 +13,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// talk is a theseus process on its own pseudo terminal.
-type talk struct {
+// terminalSession is a theseus process on its own pseudo terminal.
+type terminalSession struct {
 	t       *testing.T
 	cmd     *exec.Cmd
 	control *os.File
-	said    chan string // what it writes, closed at its end
+	said    chan string // its output; closed on exit
 	all     string      // output read so far
 	heard   int         // bytes of all that expect has consumed
 }
 
-func talkTo(t *testing.T, r *recording, env []string, args ...string) *talk {
+func startSession(t *testing.T, r *recording, env []string, args ...string) *terminalSession {
 	t.Helper()
 	control, tty := openTerminal(t)
 	program, err := os.Executable()
@@ -37,12 +37,12 @@ func talkTo(t *testing.T, r *recording, env []string, args ...string) *talk {
 		t.Fatal(err)
 	}
 	tty.Close()
-	k := &talk{t: t, cmd: cmd, control: control, said: make(chan string)}
+	k := &terminalSession{t: t, cmd: cmd, control: control, said: make(chan string)}
 	go k.listen()
 	return k
 }
 
-func (k *talk) listen() {
+func (k *terminalSession) listen() {
 	defer close(k.said)
 	for b := make([]byte, 4096); ; {
 		n, err := k.control.Read(b) // EIO when the last one has closed the other side
@@ -54,7 +54,7 @@ func (k *talk) listen() {
 }
 
 // expect reads until text appears after the previous match.
-func (k *talk) expect(text string) {
+func (k *terminalSession) expect(text string) {
 	k.t.Helper()
 	for !strings.Contains(k.all[k.heard:], text) {
 		select {
@@ -65,13 +65,13 @@ func (k *talk) expect(text string) {
 			k.all += more
 		case <-time.After(5 * time.Minute):
 			k.cmd.Process.Kill()
-			k.t.Fatalf("did not say %q:\n%s", text, k.all)
+			k.t.Fatalf("output lacks %q:\n%s", text, k.all)
 		}
 	}
 	k.heard += strings.Index(k.all[k.heard:], text) + len(text)
 }
 
-func (k *talk) typed(text string) {
+func (k *terminalSession) typed(text string) {
 	k.t.Helper()
 	if _, err := k.control.WriteString(text); err != nil {
 		k.t.Fatal(err)
@@ -79,34 +79,34 @@ func (k *talk) typed(text string) {
 }
 
 // expectSecret waits for the prompt, and then for echo to be off.
-func (k *talk) expectSecret() {
+func (k *terminalSession) expectSecret() {
 	k.t.Helper()
 	k.expect("Password: ")
-	k.silent()
+	k.awaitEchoOff()
 }
 
-// silent waits until echo is off.
-func (k *talk) silent() {
+// awaitEchoOff waits until echo is off.
+func (k *terminalSession) awaitEchoOff() {
 	k.t.Helper()
 	for k.echoes() {
 		runtime.Gosched()
 	}
 }
 
-// ends reads the remaining output and returns the exit code.
-func (k *talk) ends() int {
+// waitExit reads the remaining output and returns the exit code.
+func (k *terminalSession) waitExit() int {
 	k.t.Helper()
 	stuck := time.AfterFunc(5*time.Minute, func() { k.cmd.Process.Kill() }) // it waits for an answer
 	defer stuck.Stop()
 	for more := range k.said {
 		k.all += more
 	}
-	k.cmd.Wait() // the code says it all
+	k.cmd.Wait() // only the exit code matters
 	return k.cmd.ProcessState.ExitCode()
 }
 
-// echoes reports whether the terminal shows what is typed.
-func (k *talk) echoes() bool {
+// echoes reports whether the terminal's echo is on.
+func (k *terminalSession) echoes() bool {
 	k.t.Helper()
 	state, err := unix.IoctlGetTermios(int(k.control.Fd()), unix.TCGETS)
 	if err != nil {
@@ -142,7 +142,7 @@ const (
 	isFinished = `GET /system/upgrade/status?consistent=true 200 {"Params":{"status":"finished","transcript":["one"],"final-state":"well","completed":true}}`
 )
 
-func (k *talk) started(r *recording) bool {
+func (k *terminalSession) started(r *recording) bool {
 	return strings.Contains(r.requests(), "/system/upgrade/run")
 }
 
@@ -151,7 +151,7 @@ func TestGuide_AsksForMissingInput(t *testing.T) {
 	r := guided(t, "GET /info 401 "+nobody, "GET /info 401 "+nobody, noUpgrade, isStaged, isFinished,
 		`GET /system/upgrade/stage?sha256=`+readme+` 404 {"Model":"uploads","Type":"GET","Messages":["nothing of it"],"Code":404}`,
 		`POST /system/upgrade/stage?sha256=`+readme+` 400 {"Model":"system","Type":"POST","Messages":["this is not an archive"],"Code":400}`)
-	k := talkTo(t, r, []string{"THESEUS_ENDPOINT=127.0.0.1:1"}, "system", "upgrade")
+	k := startSession(t, r, []string{"THESEUS_ENDPOINT=127.0.0.1:1"}, "system", "upgrade")
 	k.expect("Endpoint, the URL of any member [127.0.0.1:1]: ")
 	k.typed("https://127.0.0.1:1\n")
 	k.expect("Endpoint, the URL of any member [https://127.0.0.1:1]: ")
@@ -181,11 +181,11 @@ func TestGuide_AsksForMissingInput(t *testing.T) {
 	k.expect("  n1: ready\r\n")
 	k.expect("Upgrade the cluster from 1.0.0 to 1.1.0 now? (yes or no) [no]: ")
 	if k.started(r) {
-		t.Error("started before the yes")
+		t.Error("started before confirmation")
 	}
 	k.typed("yes\n")
 	k.expect("finished: well")
-	if code := k.ends(); code != 0 || !k.started(r) {
+	if code := k.waitExit(); code != 0 || !k.started(r) {
 		t.Errorf("exit code %d:\n%s", code, k.all)
 	}
 	if strings.Contains(k.all, "cret") || strings.Contains(k.all, "wrong") {
@@ -193,20 +193,20 @@ func TestGuide_AsksForMissingInput(t *testing.T) {
 	}
 	for _, want := range []string{"GET /info admin:wrong\n", "GET /info root:se:cret\n", "POST /system/upgrade/run root:se:cret\n"} {
 		if !strings.Contains(r.requests(), want) {
-			t.Errorf("did not ask %s, but\n%s", want, r.requests())
+			t.Errorf("no request %s in:\n%s", want, r.requests())
 		}
 	}
 }
 
 func TestGuide_AlreadyStaged(t *testing.T) {
 	r := guided(t, isStaged, isStaged, isFinished)
-	k := talkTo(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade")
+	k := startSession(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade")
 	k.expect("empty for 1.1.0, which is staged: ")
 	k.typed("\n")
 	k.expect("(yes or no) [no]: ")
 	k.typed("y\n")
-	if code := k.ends(); code != 0 || !k.started(r) || strings.Contains(r.requests(), "POST /system/upgrade/stage") {
-		t.Errorf("exit code %d, asked\n%s", code, r.requests())
+	if code := k.waitExit(); code != 0 || !k.started(r) || strings.Contains(r.requests(), "POST /system/upgrade/stage") {
+		t.Errorf("exit code %d, requests:\n%s", code, r.requests())
 	}
 }
 
@@ -220,15 +220,15 @@ func TestGuide_Declined(t *testing.T) {
 		"nothing":        {"\n", 1, "not started"},
 		"another word":   {"sure\n", 1, "not started"},
 		"an interrupt":   {"\x03", 130, "interrupted"},
-		"the end of it":  {"\x04", 130, "interrupted"},
+		"end of input":   {"\x04", 130, "interrupted"},
 		"half an answer": {"ye\x03", 130, "interrupted"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := guided(t, isStaged)
-			k := talkTo(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade", "--staged")
+			k := startSession(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade", "--staged")
 			k.expect("(yes or no) [no]: ")
 			k.typed(one.answer)
-			if code := k.ends(); code != one.code || k.started(r) || !strings.Contains(k.all, one.says) {
+			if code := k.waitExit(); code != one.code || k.started(r) || !strings.Contains(k.all, one.says) {
 				t.Errorf("exit code %d:\n%s", code, k.all)
 			}
 		})
@@ -237,18 +237,18 @@ func TestGuide_Declined(t *testing.T) {
 
 // The suggested command for a later start must include --force.
 func TestGuide_SuggestsForce(t *testing.T) {
-	k := talkTo(t, guided(t, isStaged), []string{"THESEUS_TOKEN=x"}, "system", "upgrade", "--staged", "--force")
+	k := startSession(t, guided(t, isStaged), []string{"THESEUS_TOKEN=x"}, "system", "upgrade", "--staged", "--force")
 	k.expect("(yes or no) [no]: ")
 	k.typed("no\n")
-	if code := k.ends(); code != 1 || !strings.Contains(k.all, "theseus system upgrade start --force starts the upgrade") {
+	if code := k.waitExit(); code != 1 || !strings.Contains(k.all, "theseus system upgrade start --force starts the upgrade") {
 		t.Errorf("exit code %d:\n%s", code, k.all)
 	}
 }
 
 func TestGuide_YesFlag(t *testing.T) {
 	r := guided(t, isStaged, isStaged, isFinished)
-	k := talkTo(t, r, []string{"THESEUS_TOKEN=x", "THESEUS_YES=true"}, "system", "upgrade", "--staged")
-	if code := k.ends(); code != 0 || !k.started(r) || strings.Contains(k.all, "yes or no") {
+	k := startSession(t, r, []string{"THESEUS_TOKEN=x", "THESEUS_YES=true"}, "system", "upgrade", "--staged")
+	if code := k.waitExit(); code != 0 || !k.started(r) || strings.Contains(k.all, "yes or no") {
 		t.Errorf("exit code %d:\n%s", code, k.all)
 	}
 }
@@ -256,8 +256,8 @@ func TestGuide_YesFlag(t *testing.T) {
 func TestGuide_HardFinding(t *testing.T) {
 	r := guided(t, isStaged,
 		`POST /system/upgrade/check 200 {"ok":false,"findings":[{"name":"disk","severity":"hard","member":"n2","what":"too small"}],"members":[]}`)
-	k := talkTo(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade", "--staged")
-	if code := k.ends(); code != 6 || k.started(r) || !strings.Contains(k.all, "found (hard) disk: n2: too small") ||
+	k := startSession(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade", "--staged")
+	if code := k.waitExit(); code != 6 || k.started(r) || !strings.Contains(k.all, "found (hard) disk: n2: too small") ||
 		strings.Contains(k.all, "yes or no") {
 		t.Errorf("exit code %d:\n%s", code, k.all)
 	}
@@ -268,27 +268,27 @@ const bringsData = `GET /system/upgrade/status?consistent=true 200 {"Params":{"s
 
 func TestGuide_AsksForMode(t *testing.T) {
 	r := guided(t, bringsData, bringsData, isFinished)
-	k := talkTo(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade", "--staged")
+	k := startSession(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade", "--staged")
 	k.expect("Mode, complete or background [complete]: ")
 	k.typed("later\n")
 	k.expect("Mode, complete or background [complete]: ")
 	k.typed("background\n")
 	k.expect("(yes or no) [no]: ")
 	k.typed("yes\n")
-	if code := k.ends(); code != 0 || !strings.Contains(r.requests(), `POST /system/upgrade/run Bearer:x {"mode":"background"}`) {
-		t.Errorf("exit code %d, asked\n%s", code, r.requests())
+	if code := k.waitExit(); code != 0 || !strings.Contains(r.requests(), `POST /system/upgrade/run Bearer:x {"mode":"background"}`) {
+		t.Errorf("exit code %d, requests:\n%s", code, r.requests())
 	}
 }
 
 func TestGuide_ModeFlag(t *testing.T) {
 	for _, said := range [][]string{{"THESEUS_MODE=background"}, {"THESEUS_YES=true"}} {
 		r := guided(t, bringsData, bringsData, isFinished)
-		k := talkTo(t, r, append(said, "THESEUS_TOKEN=x"), "system", "upgrade", "--staged")
+		k := startSession(t, r, append(said, "THESEUS_TOKEN=x"), "system", "upgrade", "--staged")
 		if said[0] != "THESEUS_YES=true" {
 			k.expect("(yes or no) [no]: ")
 			k.typed("yes\n")
 		}
-		if code := k.ends(); code != 0 || strings.Contains(k.all, "Mode,") || !k.started(r) {
+		if code := k.waitExit(); code != 0 || strings.Contains(k.all, "Mode,") || !k.started(r) {
 			t.Errorf("%s: exit code %d:\n%s", said, code, k.all)
 		}
 	}
@@ -296,46 +296,46 @@ func TestGuide_ModeFlag(t *testing.T) {
 
 func TestGuide_InterruptRestoresEcho(t *testing.T) {
 	r := guided(t, "GET /info 401 "+nobody)
-	k := talkTo(t, r, nil, "system", "upgrade")
+	k := startSession(t, r, nil, "system", "upgrade")
 	k.expect("User [admin]: ")
 	k.typed("\n")
 	k.expectSecret()
 	k.typed("se\x03")
-	if code := k.ends(); code != 130 || strings.Contains(k.all, "Password: se") {
+	if code := k.waitExit(); code != 130 || strings.Contains(k.all, "Password: se") {
 		t.Errorf("exit code %d:\n%s", code, k.all)
 	}
 	if !k.echoes() {
-		t.Error("the terminal stays without echo")
+		t.Error("echo was not restored")
 	}
 }
 
 func TestGuide_RefusedLogin(t *testing.T) {
 	r := guided(t, "GET /info 401 "+nobody)
-	k := talkTo(t, r, []string{"THESEUS_TOKEN=stale"}, "system", "upgrade")
-	if code := k.ends(); code != 4 || strings.Contains(k.all, "User") {
+	k := startSession(t, r, []string{"THESEUS_TOKEN=stale"}, "system", "upgrade")
+	if code := k.waitExit(); code != 4 || strings.Contains(k.all, "User") {
 		t.Errorf("exit code %d:\n%s", code, k.all)
 	}
 }
 
 func TestGuide_UnknownCertificate(t *testing.T) {
 	r := guided(t, isStaged)
-	k := talkTo(t, r, []string{"THESEUS_TOKEN=x", "THESEUS_CA_CERT="}, "system", "upgrade", "--staged")
+	k := startSession(t, r, []string{"THESEUS_TOKEN=x", "THESEUS_CA_CERT="}, "system", "upgrade", "--staged")
 	k.expect("File with the CA certificate of the cluster: ")
 	k.typed("/no/such.pem\n")
 	k.expect("File with the CA certificate of the cluster: ")
 	k.typed(filepath.Join(r.dir, "ca.pem") + "\n")
 	k.expect("(yes or no) [no]: ")
 	k.typed("no\n")
-	if code := k.ends(); code != 1 {
+	if code := k.waitExit(); code != 1 {
 		t.Errorf("exit code %d:\n%s", code, k.all)
 	}
 }
 
 func TestGuide_FollowsRunningUpgrade(t *testing.T) {
 	r := guided(t, `GET /system/upgrade/status?consistent=true 200 {"Params":{"status":"working","to-version":"1.1.0"}}`, isFinished)
-	k := talkTo(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade")
+	k := startSession(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade")
 	k.expect("the upgrade to 1.1.0 is in progress")
-	if code := k.ends(); code != 0 || k.started(r) || !strings.Contains(k.all, "finished: well") {
+	if code := k.waitExit(); code != 0 || k.started(r) || !strings.Contains(k.all, "finished: well") {
 		t.Errorf("exit code %d:\n%s", code, k.all)
 	}
 }
@@ -343,8 +343,8 @@ func TestGuide_FollowsRunningUpgrade(t *testing.T) {
 func TestGuide_NoPromptIfRefused(t *testing.T) {
 	r := guided(t, isStaged,
 		`POST /system/upgrade/check 200 {"ok":false,"findings":[{"name":"clock-offset","severity":"soft","member":"n2","what":"its clock is ahead","remedy":"set it; or accept it with --ignore clock-offset"}],"members":[]}`)
-	k := talkTo(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade", "--staged", "--hold")
-	if code := k.ends(); code != 6 || k.started(r) || strings.Contains(k.all, "yes or no") || !strings.Contains(k.all, "--ignore clock-offset") ||
+	k := startSession(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade", "--staged", "--hold")
+	if code := k.waitExit(); code != 6 || k.started(r) || strings.Contains(k.all, "yes or no") || !strings.Contains(k.all, "--ignore clock-offset") ||
 		!strings.Contains(r.requests(), `POST /system/upgrade/check Bearer:x {"hold":true}`) {
 		t.Errorf("exit code %d:\n%s\nasked\n%s", code, k.all, r.requests())
 	}
@@ -353,8 +353,8 @@ func TestGuide_NoPromptIfRefused(t *testing.T) {
 func TestGuide_RunningWithOtherOptions(t *testing.T) {
 	atWork := `GET /system/upgrade/status?consistent=true 200 {"Params":{"status":"working","to-version":"1.1.0"}}`
 	r := guided(t, atWork, `POST /system/upgrade/run 409 {"Model":"system","Key":"upgrade/run","Type":"POST","Messages":["under way, with other run options than these: hold"],"Code":409}`)
-	k := talkTo(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade", "--hold")
-	if code := k.ends(); code != 6 || !strings.Contains(k.all, "than these: hold") {
+	k := startSession(t, r, []string{"THESEUS_TOKEN=x"}, "system", "upgrade", "--hold")
+	if code := k.waitExit(); code != 6 || !strings.Contains(k.all, "than these: hold") {
 		t.Errorf("exit code %d:\n%s", code, k.all)
 	}
 }

@@ -106,7 +106,7 @@ func jobLog(a *cli.App, c *cobra.Command, api *client.Client, id string, follow 
 		if _, err := api.Read(c.Context(), client.Path("jobs", id), nil, &j); err != nil {
 			return err
 		}
-		for _, line := range behind(j.Log, last) {
+		for _, line := range logLinesAfter(j.Log, last) {
 			fmt.Fprintln(a.Stdout, table.Printable(line))
 			last = line
 		}
@@ -126,8 +126,8 @@ func jobLog(a *cli.App, c *cobra.Command, api *client.Client, id string, follow 
 	}
 }
 
-// behind returns the lines after last. Timestamps make the lines unique.
-func behind(lines []string, last string) []string {
+// logLinesAfter returns the lines after last. Timestamps make the lines unique.
+func logLinesAfter(lines []string, last string) []string {
 	for i := len(lines) - 1; i >= 0 && last != ""; i-- {
 		if lines[i] == last {
 			return lines[i+1:]
@@ -143,7 +143,7 @@ func jobsTable(w io.Writer, raw json.RawMessage) error {
 	}
 	table.Head(w, "ID", "ACTION", "STATE", "DONE", "FAILED", "MADE", "ENDED", "BY", "ERROR")
 	for _, j := range all {
-		table.Row(w, j.ID, j.Action, jobState(j), share(j), strconv.Itoa(j.Attempts), table.Seconds(j.Made), table.Seconds(j.Ended), j.By, j.Error)
+		table.Row(w, j.ID, j.Action, jobState(j), jobProgress(j), strconv.Itoa(j.Attempts), table.Seconds(j.Made), table.Seconds(j.Ended), j.By, j.Error)
 	}
 	return nil
 }
@@ -157,8 +157,8 @@ func jobState(j model.Job) string {
 	return string(j.State)
 }
 
-// share formats a job's progress.
-func share(j model.Job) string {
+// jobProgress formats a job's progress.
+func jobProgress(j model.Job) string {
 	if j.Total == 0 {
 		return ""
 	}
@@ -174,7 +174,7 @@ func jobTable(w io.Writer, raw json.RawMessage) error {
 	table.Row(w, "action", j.Action)
 	table.Row(w, "state", jobState(j))
 	table.Row(w, "reason", j.Reason)
-	table.Row(w, "done", share(j))
+	table.Row(w, "done", jobProgress(j))
 	table.Row(w, "checkpoint", j.Checkpoint)
 	if m := j.Migration; m != nil {
 		table.Row(w, "migration", string(m.Phase))

@@ -112,11 +112,11 @@ func (l *loginFlow) runWith(c *cobra.Command, ca []byte, user, password string) 
 		return cli.Usage(c, err)
 	}
 	defer api.Close()
-	made, err := l.meet(c.Context(), api, contexts.Context{Name: l.called(), Endpoints: []string{l.endpoint}, CA: string(ca), User: user})
+	made, err := l.addClusterInfo(c.Context(), api, contexts.Context{Name: l.contextName(), Endpoints: []string{l.endpoint}, CA: string(ca), User: user})
 	if err != nil {
 		return err
 	}
-	if err := l.mayName(c, made); err != nil {
+	if err := l.askToReplace(c, made); err != nil {
 		return err
 	}
 	return l.remember(c.Context(), api, made)
@@ -132,7 +132,7 @@ func (l *loginFlow) credentials(ctx context.Context) (user string, passwords []s
 	}
 	if user = l.user; user == "" {
 		user = "admin"
-		if known, err := l.book.Named(l.called()); err == nil && known.User != "" {
+		if known, err := l.book.Named(l.contextName()); err == nil && known.User != "" {
 			user = known.User
 		}
 		if l.InTerminal {
@@ -145,8 +145,8 @@ func (l *loginFlow) credentials(ctx context.Context) (user string, passwords []s
 	return user, passwords, err
 }
 
-// meet adds the cluster's ID, endpoints and CAs to the context.
-func (l *loginFlow) meet(ctx context.Context, api *client.Client, made contexts.Context) (contexts.Context, error) {
+// addClusterInfo adds the cluster's ID, endpoints and CAs to the context.
+func (l *loginFlow) addClusterInfo(ctx context.Context, api *client.Client, made contexts.Context) (contexts.Context, error) {
 	var info model.Info
 	if _, err := api.Read(ctx, "info", nil, &info); err != nil {
 		return made, err
@@ -173,8 +173,8 @@ func (l *loginFlow) meet(ctx context.Context, api *client.Client, made contexts.
 	return made, nil
 }
 
-// mayName asks before replacing another cluster's context of the same name.
-func (l *loginFlow) mayName(c *cobra.Command, made contexts.Context) error {
+// askToReplace asks before replacing another cluster's context of the same name.
+func (l *loginFlow) askToReplace(c *cobra.Command, made contexts.Context) error {
 	taken := confirmReplace(&l.book, made)
 	if taken == nil || !l.InTerminal {
 		return taken
@@ -207,7 +207,7 @@ func (l *loginFlow) remember(ctx context.Context, api *client.Client, made conte
 	made.Expires = time.Now().Add(l.ttl).UTC().Format(time.RFC3339)
 	var token struct{ Token string }
 	if _, err := api.Read(ctx, client.Path("users", made.User, "token"), url.Values{"ttl": {strconv.Itoa(int(l.ttl / time.Second))}}, &token); err != nil {
-		return unrecorded(err)
+		return explainTokenError(err)
 	}
 	made.Token = token.Token
 	err := contexts.Change(path, func(b *contexts.Book) error {
@@ -227,8 +227,8 @@ func (l *loginFlow) remember(ctx context.Context, api *client.Client, made conte
 	return nil
 }
 
-// unrecorded adds a remedy to the error for a token that the cluster could not record.
-func unrecorded(err error) error {
+// explainTokenError adds a remedy to the error for a token that the cluster could not record.
+func explainTokenError(err error) error {
 	if cli.Answered(model.Unavailable, http.StatusServiceUnavailable)(err) {
 		return &leaderlessError{err}
 	}
@@ -245,8 +245,8 @@ func (e *leaderlessError) Advice() string {
 	return "a login needs a leader; until there is one, give each command the password: `THESEUS_KEY=user:password theseus ...`"
 }
 
-// called returns the context's name: the given one, the previous one, or the host.
-func (l *loginFlow) called() string {
+// contextName returns the context's name: the given one, the previous one, or the host.
+func (l *loginFlow) contextName() string {
 	if known := l.book.Of(l.endpoint); l.name == "" && known != nil {
 		return known.Name
 	}

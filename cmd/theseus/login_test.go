@@ -22,7 +22,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// A person is asked about the CA once. Until then, and after a no, no login is sent.
+// The user is asked about the CA once. No credentials are sent until it is accepted.
 func TestLogin_AsksToTrustCA(t *testing.T) {
 	dir := t.TempDir()
 	answers := "GET /healthz 200 {}\nGET /info 200 {\"ha_id\":\"lab\"}\nGET /users/eve/token?ttl=28800 200 {\"Token\":\"abc\"}\nGET /system/consensus/peers 200 [{\"Name\":\"n1\"}]\nGET /system/consensus/ca 200 []\n"
@@ -33,37 +33,37 @@ func TestLogin_AsksToTrustCA(t *testing.T) {
 	defer r.Close()
 	env := []string{"HOME=" + dir, "THESEUS_CA_CERT="}
 
-	k := talkTo(t, r, env, "login")
+	k := startSession(t, r, env, "login")
 	k.expect("has a CA that is not known here:")
 	sum := sha256.Sum256(r.Certificate().Raw)
 	k.expect("sha256 Fingerprint=" + strings.ReplaceAll(fmt.Sprintf("% X", sum), " ", ":"))
 	k.expect("Trust it from now on? (yes or no) [no]: ")
 	k.typed("\n")
-	if code := k.ends(); code != 1 || r.requests() != "GET /healthz\n" {
+	if code := k.waitExit(); code != 1 || r.requests() != "GET /healthz\n" {
 		t.Errorf("exit code %d after\n%s", code, r.requests())
 	}
 
-	k = talkTo(t, r, env, "login")
+	k = startSession(t, r, env, "login")
 	k.expect("[no]: ")
 	k.typed("yes\n")
 	k.expect("User [admin]: ")
 	k.typed("eve\n")
 	k.expect("Password of eve: ")
-	k.silent()
+	k.awaitEchoOff()
 	k.typed("hush\n")
 	k.expect("logged in to 127.0.0.1 as eve")
 	k.expect("it has 1 member")
-	if code := k.ends(); code != 0 {
+	if code := k.waitExit(); code != 0 {
 		t.Errorf("exit code %d:\n%s", code, k.all)
 	}
 
-	k = talkTo(t, r, env, "login")
+	k = startSession(t, r, env, "login")
 	k.expect("User [eve]: ") // she and the CA are known
 	k.typed("\n")
 	k.expect("Password of eve: ")
-	k.silent()
+	k.awaitEchoOff()
 	k.typed("hush\n")
-	if code := k.ends(); code != 0 {
+	if code := k.waitExit(); code != 0 {
 		t.Errorf("exit code %d:\n%s", code, k.all)
 	}
 
@@ -79,14 +79,14 @@ func TestLogin_AsksToTrustCA(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, answer := range []string{"no", "yes"} {
-		k = talkTo(t, r, env, "login", "--ca-cert", filepath.Join(dir, "ca.pem"), "--user", "eve")
+		k = startSession(t, r, env, "login", "--ca-cert", filepath.Join(dir, "ca.pem"), "--user", "eve")
 		k.expect("Password of eve: ")
-		k.silent()
+		k.awaitEchoOff()
 		k.typed("hush\n")
 		k.expect("context 127.0.0.1 is another cluster")
 		k.expect("from now on? (yes or no) [no]: ")
 		k.typed(answer + "\n")
-		code := k.ends()
+		code := k.waitExit()
 		if now, err := os.ReadFile(book); err != nil || (code == 0) != (answer == "yes") || (string(now) == others) != (answer == "no") {
 			t.Errorf("after %s: exit code %d, %v, %s", answer, code, err, now)
 		}
@@ -115,15 +115,15 @@ func TestLogin_RevokesUnsavedToken(t *testing.T) {
 		r.ServeHTTP(w, q)
 	})
 	env := []string{"HOME=" + dir, "THESEUS_KEY=admin:secret"}
-	k := talkTo(t, r, env, "login")
+	k := startSession(t, r, env, "login")
 	k.expect("write the contexts")
-	if code := k.ends(); code != 1 || !strings.HasSuffix(r.requests(), "DELETE /users/admin/tokens/current Bearer:abc\n") {
+	if code := k.waitExit(); code != 1 || !strings.HasSuffix(r.requests(), "DELETE /users/admin/tokens/current Bearer:abc\n") {
 		t.Errorf("exit code %d after\n%s", code, r.requests())
 	}
 	before := r.requests()
-	k = talkTo(t, r, env, "login")
+	k = startSession(t, r, env, "login")
 	k.expect("write the contexts")
-	if code := k.ends(); code != 1 || strings.Contains(strings.TrimPrefix(r.requests(), before), "token") {
+	if code := k.waitExit(); code != 1 || strings.Contains(strings.TrimPrefix(r.requests(), before), "token") {
 		t.Errorf("exit code %d after\n%s", code, r.requests())
 	}
 }
@@ -137,9 +137,9 @@ func TestLogin_SkipsDeadMember(t *testing.T) {
 	r := play(t, dir)
 	defer r.Close()
 	const nobody = "https://127.0.0.1:1"
-	k := talkTo(t, r, []string{"HOME=" + dir, "THESEUS_KEY=admin:secret", "THESEUS_ENDPOINT=" + nobody + "," + r.URL}, "login")
+	k := startSession(t, r, []string{"HOME=" + dir, "THESEUS_KEY=admin:secret", "THESEUS_ENDPOINT=" + nobody + "," + r.URL}, "login")
 	k.expect("logged in to ")
-	if code := k.ends(); code != 0 {
+	if code := k.waitExit(); code != 0 {
 		t.Errorf("exit code %d:\n%s", code, k.all)
 	}
 }

@@ -20,8 +20,8 @@ import (
 	"github.com/theseusd/theseus/internal/buildstamp"
 )
 
-// farewell is how long an interrupted command may take to clean up, such as a demo removing its members.
-const farewell = 20 * time.Second
+// shutdownTimeout is how long an interrupted command may take to clean up, such as a demo removing its members.
+const shutdownTimeout = 20 * time.Second
 
 // versionStamp is set by the linker. The version is parsed from it.
 var versionStamp string
@@ -30,7 +30,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, func() {
 		stop() // a second signal ends it at once
-		time.Sleep(farewell)
+		time.Sleep(shutdownTimeout)
 		os.Exit(cli.ExitCode(context.Canceled)) // it may be blocked on an unread terminal
 	})
 	a := cli.New(buildstamp.Version(versionStamp))

@@ -68,7 +68,7 @@ That file is left unchanged if the webhook keeps its key.`
 			switch {
 			case err != nil:
 			case made.Secret != "":
-				err = keep(a, *out, made.Secret)
+				err = saveSecret(a, *out, made.Secret)
 			case body["secret"] == nil && strings.HasPrefix(made.Place, "http"):
 				key = ", which keeps its key"
 			}
@@ -78,9 +78,9 @@ That file is left unchanged if the webhook keeps its key.`
 	return c
 }
 
-// keep writes a new key to a file or stdout. It falls back to stdout if the file cannot be written, because
+// saveSecret writes a new key to a file or stdout. It falls back to stdout if the file cannot be written, because
 // the key is shown only once.
-func keep(a *cli.App, file, secret string) error {
+func saveSecret(a *cli.App, file, secret string) error {
 	secret = table.Printable(secret) + "\n"
 	if file != "" {
 		err := durable.WriteBytes(file, 0o600, []byte(secret))

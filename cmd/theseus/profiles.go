@@ -35,7 +35,7 @@ func profilesCommand(a *cli.App) *cobra.Command {
 		cli.Leaf("create JSON|NAME|-", "Create a profile from JSON (- reads it from stdin), or an empty one", 1, 1, does(createProfile)),
 		cli.Leaf("set NAME param KEY to VALUE", "Set a param; VALUE is JSON, or else text", 5, 5, does(setParam)),
 		cli.Leaf("get NAME param KEY", "Show a param; null when it is not set", 3, 3, func(c *cobra.Command, args []string) error {
-			if err := word(c, args, 1, "param"); err != nil {
+			if err := expectKeyword(c, args, 1, "param"); err != nil {
 				return err
 			}
 			return a.Read(c, table.Value, client.ParamPath(args[0], args[2]))
@@ -49,8 +49,8 @@ func profilesCommand(a *cli.App) *cobra.Command {
 		}))
 }
 
-// word checks that args[i] is the keyword want.
-func word(c *cobra.Command, args []string, i int, want string) error {
+// expectKeyword checks that args[i] is the keyword want.
+func expectKeyword(c *cobra.Command, args []string, i int, want string) error {
 	if args[i] != want {
 		return cli.Usage(c, fmt.Errorf("%q: expected the word %s; %s", args[i], want, c.UseLine()))
 	}
@@ -76,10 +76,10 @@ func isFileName(arg string) bool {
 }
 
 func setParam(a *cli.App, c *cobra.Command, args []string) error {
-	if err := word(c, args, 1, "param"); err != nil {
+	if err := expectKeyword(c, args, 1, "param"); err != nil {
 		return err
 	}
-	if err := word(c, args, 3, "to"); err != nil {
+	if err := expectKeyword(c, args, 3, "to"); err != nil {
 		return err
 	}
 	body, err := textfile.Decode([]byte(args[4]))

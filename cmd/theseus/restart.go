@@ -99,7 +99,7 @@ func followRestart(ctx context.Context, a *cli.App, api *client.Client, id strin
 		default:
 			return raw, j, err
 		}
-		for _, line := range behind(j.Log, last) {
+		for _, line := range logLinesAfter(j.Log, last) {
 			if !jobBookkeeping.MatchString(line) {
 				fmt.Fprintln(a.Lines(), table.Printable(jobFailure.ReplaceAllString(line, "$1 failed: ")))
 			}

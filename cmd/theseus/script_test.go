@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script", RequireExplicitExec: true, RequireUniqueNames: true, Setup: serveAnswers,
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": holdCode, "requests": requests, "programs": programs, "unstamped": unstamped, "powershell": powershell},
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": expectExitCode, "requests": requests, "programs": programs, "unstamped": unstamped, "powershell": powershell},
 	})
 }
 
@@ -57,8 +57,8 @@ func serveAnswers(e *testscript.Env) error {
 	return nil
 }
 
-// holdCode: exits CODE PROGRAM ARGS...: run it and hold it to the code.
-func holdCode(ts *testscript.TestScript, neg bool, args []string) {
+// expectExitCode implements `exits CODE PROGRAM ARGS...`, which runs a program and checks its exit code.
+func expectExitCode(ts *testscript.TestScript, neg bool, args []string) {
 	want, err := strconv.Atoi(args[0])
 	ts.Check(err)
 	err = ts.Exec(args[1], args[2:]...)
@@ -74,7 +74,7 @@ func holdCode(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// requests FILE: write what the server was asked so far.
+// requests FILE: write the requests that the server has received.
 func requests(ts *testscript.TestScript, neg bool, args []string) {
 	r := ts.Value("recording").(*recording)
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(r.requests()), 0o600))

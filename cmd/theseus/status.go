@@ -80,7 +80,7 @@ func statusCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			err = a.Show(c, raw, func(w io.Writer, _ json.RawMessage) error { o.print(w); return nil })
-			return errors.Join(err, o.lost())
+			return errors.Join(err, o.quorumError())
 		})
 	}
 	return c
@@ -164,8 +164,8 @@ func (o *overview) count(peers []model.Peer, nodes []client.Node) {
 	o.Quorum = o.Voters/2 + 1
 }
 
-// lost returns an error if the cluster has no quorum. An election in progress is not an error.
-func (o *overview) lost() error {
+// quorumError returns an error if the cluster has no quorum. An election in progress is not an error.
+func (o *overview) quorumError() error {
 	if o.Leader != "" || o.Answering >= o.Quorum {
 		return nil
 	}

@@ -124,10 +124,10 @@ func TestStatus_Fits80x24(t *testing.T) {
 	}
 	lines := strings.Split(got, "\n")
 	if len(lines) > 24 || slices.ContainsFunc(lines, func(line string) bool { return len(line) > 80 }) {
-		t.Errorf("it does not fit:\n%s", got)
+		t.Errorf("output does not fit the terminal:\n%s", got)
 	}
 	if page, err := os.ReadFile("../../docs/cli.md"); err != nil || !strings.Contains(string(page), "```\n$ theseus status\n"+got+"```\n") {
-		t.Errorf("docs/cli.md does not show it: %v", err)
+		t.Errorf("docs/cli.md lacks this output: %v", err)
 	}
 }
 
@@ -173,7 +173,7 @@ finished: well
 		}
 	}
 	if strings.Contains(all, "\x1b[?") {
-		t.Errorf("a mode of the terminal is changed, which a program that is killed does not restore: %q", all)
+		t.Errorf("output changes a terminal mode, which a kill would leave set: %q", all)
 	}
 	if all := onTerminal(t, r, []string{"NO_COLOR=1"}, "system", "upgrade", "status", "--follow"); strings.Contains(all, "\x1b[32m") {
 		t.Errorf("colours with NO_COLOR: %q", all)
@@ -196,7 +196,7 @@ func shown(t *testing.T, all string) string {
 				lines = append(lines[:at], "")
 			case "K", "m": // each line is written whole, so that nothing is right of it
 			default:
-				t.Fatalf("the terminal is sent %q", code[0])
+				t.Fatalf("unexpected escape sequence %q", code[0])
 			}
 		case all[0] == '\n':
 			if all, at = all[1:], at+1; at == len(lines) {

@@ -43,7 +43,7 @@ func usersCommand(a *cli.App) *cobra.Command {
 		}))
 }
 
-// changeUser sends a change, and says on stderr what was done.
+// changeUser sends a change and confirms it on stderr.
 func changeUser(a *cli.App, c *cobra.Command, method, path string, body any, done string, args ...any) error {
 	return a.With(c, func(api *client.Client) error {
 		_, err := api.Write(c.Context(), method, path, body, nil)

@@ -78,7 +78,7 @@ func TestVariables_EveryFlag(t *testing.T) {
 		}
 	}
 	if count < 150 {
-		t.Errorf("%d flags: the table is not whole", count)
+		t.Errorf("%d flags: too few, some commands were missed", count)
 	}
 }
 
@@ -119,7 +119,7 @@ func TestVariables_FlagWins(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := cli.FromEnvironment(c, func(string) string { return "17m" }); err == nil {
-		t.Error("17m is taken for a number and for yes")
+		t.Error("17m was accepted as a number or a boolean")
 	}
 	for name, want := range map[string]string{"deadline": "5m0s", "output": "json", "format": "json", "probation": "17m0s"} {
 		if got := c.Flags().Lookup(name).Value.String(); got != want {

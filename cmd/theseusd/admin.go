@@ -26,7 +26,7 @@ import (
 const (
 	adminPassword = "admin-password"
 	adminName     = "admin"
-	lookAgain     = time.Second // minimum interval between checks of that file
+	passwordPoll  = time.Second // minimum interval between checks of that file
 )
 
 // firstAdmin returns the first user of a new cluster. The password comes from the environment, or is
@@ -42,9 +42,9 @@ func firstAdmin(dataDir string) (model.User, error) {
 	return model.User{Name: adminName, Password: passhash.New(password), Role: "admin"}, nil
 }
 
-// tellFirstAdmin logs that a new cluster was created, and how to log in. This also explains Raft's preceding
+// logFirstAdmin logs that a new cluster was created, and how to log in. This also explains Raft's preceding
 // election warning.
-func tellFirstAdmin(dataDir string, log *slog.Logger) {
+func logFirstAdmin(dataDir string, log *slog.Logger) {
 	where := filepath.Join(dataDir, adminPassword)
 	if given, _ := givenPassword(); given != "" {
 		where = "THESEUS_ADMIN_PASSWORD"
@@ -107,7 +107,7 @@ func (f *firstPassword) run(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-changed:
-			launch.Pause(ctx, lookAgain) // every write is a change
+			launch.Pause(ctx, passwordPoll) // every write is a change
 		}
 	}
 }

@@ -23,13 +23,13 @@ func (p *process) as(password, method, path, body string) {
 	}
 	r.SetBasicAuth(adminName, password)
 	r.Header.Set("Content-Type", "application/json")
-	answer, err := client(patience).Do(r)
+	answer, err := client(testTimeout).Do(r)
 	if err != nil {
 		p.t.Fatal(err)
 	}
 	defer answer.Body.Close()
-	if said, err := io.ReadAll(answer.Body); answer.StatusCode/100 != 2 {
-		p.t.Fatalf("%s %s is answered %s %s %v", method, path, answer.Status, said, err)
+	if output, err := io.ReadAll(answer.Body); answer.StatusCode/100 != 2 {
+		p.t.Fatalf("%s %s: response %s %s %v", method, path, answer.Status, output, err)
 	}
 }
 

@@ -29,14 +29,14 @@ func (d *daemon) keepAddress(id string) {
 	if err != nil {
 		d.log.Warn("could not list the addresses of this host", "error", err)
 	}
-	if host := better(recorded, d.conf.Advertise, addresses); host != d.conf.Advertise {
+	if host := chooseHost(recorded, d.conf.Advertise, addresses); host != d.conf.Advertise {
 		d.log.Info("keeping the recorded advertised host; --advertise changes it", "host", host, "default-route", d.conf.Advertise)
 		d.conf.Advertise = host
 	}
 }
 
-// better chooses between the host on record, "" if there is none, and a guess.
-func better(recorded, guess string, here []net.Addr) string {
+// chooseHost chooses between the host on record, "" if there is none, and a guess.
+func chooseHost(recorded, guess string, here []net.Addr) string {
 	ip := net.ParseIP(recorded)
 	local := func(a net.Addr) bool { n, ok := a.(*net.IPNet); return ok && n.IP.Equal(ip) }
 	switch {

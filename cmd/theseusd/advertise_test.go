@@ -14,10 +14,10 @@ func TestAdvertise_RecordedOrGuessed(t *testing.T) {
 		{"203.0.113.9", "192.0.2.7", "192.0.2.7"},         // the machine has moved
 		{"203.0.113.9", "127.0.0.1", "203.0.113.9"},       // it has no network yet
 		{"127.0.0.1", "192.0.2.7", "192.0.2.7"},           // it had none at its first start
-		{"n1.example.com", "192.0.2.7", "n1.example.com"}, // somebody chose it
+		{"n1.example.com", "192.0.2.7", "n1.example.com"}, // set by an operator
 	} {
-		if got := better(c.recorded, c.guess, here); got != c.want {
-			t.Errorf("on record is %q, the guess is %q: got %q, want %q", c.recorded, c.guess, got, c.want)
+		if got := chooseHost(c.recorded, c.guess, here); got != c.want {
+			t.Errorf("recorded %q, guessed %q: got %q, want %q", c.recorded, c.guess, got, c.want)
 		}
 	}
 }

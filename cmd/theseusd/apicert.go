@@ -35,7 +35,7 @@ func (c *apiCertificate) Load(now time.Time) error {
 	}
 	pair, err := c.read()
 	if err == nil {
-		err = c.inTime(pair.Leaf, now)
+		err = c.checkValidity(pair.Leaf, now)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -90,7 +90,7 @@ func (c *apiCertificate) Choose(hello *tls.ClientHelloInfo) (*tls.Certificate, e
 	if own == nil || slices.Contains(hello.SupportedProtos, pki.ProtocolCluster) {
 		return c.Cluster(hello)
 	}
-	host, local := asked(hello)
+	host, local := requestedHost(hello)
 	if !local && own.Leaf.VerifyHostname(host) == nil {
 		return own, nil
 	}
@@ -104,9 +104,9 @@ func (c *apiCertificate) Choose(hello *tls.ClientHelloInfo) (*tls.Certificate, e
 	return clusters, nil
 }
 
-// asked returns the host that the client requested. local is true for a client on this machine that connected
+// requestedHost returns the host that the client requested. local is true for a client on this machine that connected
 // by IP address.
-func asked(hello *tls.ClientHelloInfo) (host string, local bool) {
+func requestedHost(hello *tls.ClientHelloInfo) (host string, local bool) {
 	if hello.ServerName != "" {
 		return hello.ServerName, false
 	}

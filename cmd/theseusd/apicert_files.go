@@ -33,14 +33,14 @@ func (f certFiles) Check() error {
 }
 
 func (f certFiles) read() (*tls.Certificate, error) {
-	if err := f.closed(); err != nil {
+	if err := f.checkKeyMode(); err != nil {
 		return nil, fmt.Errorf("read --api-key %s: %w", f.Key, err)
 	}
 	pair, err := f.load()
 	if err != nil {
 		return nil, fmt.Errorf("read --api-cert %s with --api-key %s: %w", f.Cert, f.Key, err)
 	}
-	if err := serves(pair.Leaf, f.Host); err != nil {
+	if err := checkServerCert(pair.Leaf, f.Host); err != nil {
 		return nil, fmt.Errorf("read --api-cert %s: %w", f.Cert, err)
 	}
 	return &pair, nil
@@ -58,8 +58,8 @@ func (f certFiles) load() (tls.Certificate, error) {
 	return tls.X509KeyPair(cert, key)
 }
 
-// closed fails if users other than the owner and group can access the key.
-func (f certFiles) closed() error {
+// checkKeyMode fails if users other than the owner and group can access the key.
+func (f certFiles) checkKeyMode() error {
 	info, err := os.Stat(f.Key)
 	if err == nil && info.Mode().Perm()&0o007 != 0 {
 		return fmt.Errorf("every user of this host can access it: run `chmod o= %s`, and replace the key if somebody may have read it", f.Key)
@@ -67,8 +67,8 @@ func (f certFiles) closed() error {
 	return err
 }
 
-// serves fails if c is not a valid server certificate for host.
-func serves(c *x509.Certificate, host string) error {
+// checkServerCert fails if c is not a valid server certificate for host.
+func checkServerCert(c *x509.Certificate, host string) error {
 	if uses := c.ExtKeyUsage; len(uses) > 0 && !slices.Contains(uses, x509.ExtKeyUsageServerAuth) && !slices.Contains(uses, x509.ExtKeyUsageAny) {
 		return errors.New("it is not for servers: its extended key usage lacks serverAuth")
 	}
@@ -83,8 +83,8 @@ func serves(c *x509.Certificate, host string) error {
 		host, strings.Join(named, ", "))
 }
 
-// inTime fails if clients would refuse c now.
-func (f certFiles) inTime(c *x509.Certificate, now time.Time) error {
+// checkValidity fails if clients would refuse c now.
+func (f certFiles) checkValidity(c *x509.Certificate, now time.Time) error {
 	switch {
 	case now.After(c.NotAfter):
 		return timeError{fmt.Errorf("read --api-cert %s: it expired at %s: clients refuse it", f.Cert, stamp(c.NotAfter))}

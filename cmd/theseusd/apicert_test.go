@@ -83,13 +83,13 @@ func TestAPICert_Invalid(t *testing.T) {
 		want  string // in the error
 		late  bool
 	}{
-		"the key is missing":   {func(t *testing.T, _ issuer, f certFiles) { os.Remove(f.Key) }, "no such file", false},
-		"no certificate in it": {func(t *testing.T, _ issuer, f certFiles) { write(t, f.Cert, "hello") }, "--api-cert", false},
-		"for another host":     {func(t *testing.T, ca issuer, f certFiles) { ca.certify(t, f, now, "other.test", "192.0.2.7") }, "does not name " + certHost, false},
-		"it has expired":       {func(t *testing.T, ca issuer, f certFiles) { ca.certify(t, f, now.AddDate(-1, 0, 0), certHost) }, "expired at", true},
-		"it has yet to begin":  {func(t *testing.T, ca issuer, f certFiles) { ca.certify(t, f, now.AddDate(1, 0, 0), certHost) }, "not valid before", true},
-		"all may read the key": {func(t *testing.T, _ issuer, f certFiles) { os.Chmod(f.Key, 0o644) }, "chmod o= ", false},
-		"the key is of another": {func(t *testing.T, ca issuer, f certFiles) {
+		"the key is missing":         {func(t *testing.T, _ issuer, f certFiles) { os.Remove(f.Key) }, "no such file", false},
+		"no certificate in the file": {func(t *testing.T, _ issuer, f certFiles) { write(t, f.Cert, "hello") }, "--api-cert", false},
+		"for another host":           {func(t *testing.T, ca issuer, f certFiles) { ca.certify(t, f, now, "other.test", "192.0.2.7") }, "does not name " + certHost, false},
+		"expired certificate":        {func(t *testing.T, ca issuer, f certFiles) { ca.certify(t, f, now.AddDate(-1, 0, 0), certHost) }, "expired at", true},
+		"not yet valid":              {func(t *testing.T, ca issuer, f certFiles) { ca.certify(t, f, now.AddDate(1, 0, 0), certHost) }, "not valid before", true},
+		"world-readable key":         {func(t *testing.T, _ issuer, f certFiles) { os.Chmod(f.Key, 0o644) }, "chmod o= ", false},
+		"mismatched key": {func(t *testing.T, ca issuer, f certFiles) {
 			ca.certify(t, certFiles{Cert: f.Cert + "2", Key: f.Key}, now, certHost)
 		}, "does not match", false},
 	} {
@@ -98,7 +98,7 @@ func TestAPICert_Invalid(t *testing.T) {
 			ca.certify(t, f, now, certHost)
 			one := apiCertificate{certFiles: f}
 			if err := one.Load(now); err != nil {
-				t.Fatalf("a good one: %v", err)
+				t.Fatalf("valid certificate: %v", err)
 			}
 			c.spoil(t, ca, f)
 			err := one.Load(now)
@@ -129,7 +129,7 @@ func TestFiles_Encodings(t *testing.T) {
 
 func TestAPICert_ClientOnly(t *testing.T) {
 	c := &x509.Certificate{DNSNames: []string{certHost}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}
-	if err := serves(c, certHost); err == nil || !strings.Contains(err.Error(), "serverAuth") {
+	if err := checkServerCert(c, certHost); err == nil || !strings.Contains(err.Error(), "serverAuth") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -142,17 +142,17 @@ func TestAPICert_ExpiryWarning(t *testing.T) {
 		t.Fatal(err)
 	}
 	if issues := one.Issues(now); len(issues) != 0 {
-		t.Errorf("it is new, and there are %q", issues)
+		t.Errorf("issues of a new certificate: %q", issues)
 	}
 	if issues := one.Issues(now.AddDate(0, 0, 80)); len(issues) != 1 || !strings.Contains(issues[0], f.Cert) {
-		t.Errorf("ten days before its end there are %q", issues)
+		t.Errorf("issues ten days before expiry: %q", issues)
 	}
 	if err := one.Load(now.AddDate(1, 0, 0)); !onlyOutOfDate(err) {
 		t.Errorf("a year later: %v", err)
 	}
 	late := apiCertificate{certFiles: f}
 	if err := late.Load(now.AddDate(1, 0, 0)); !onlyOutOfDate(err) || late.pair == nil {
-		t.Errorf("the only one that there is has to be shown, late as it is: %v", err)
+		t.Errorf("an expired certificate must be served if there is no other: %v", err)
 	}
 }
 
@@ -185,14 +185,14 @@ func TestAPICert_Choose(t *testing.T) {
 		conf *tls.Config
 		ca   issuer
 	}{
-		"by the host name":                           {&tls.Config{ServerName: certHost}, own},
-		"by a name that neither has":                 {&tls.Config{ServerName: "balancer.test"}, own},
-		"by a name that only the cluster's has":      {&tls.Config{ServerName: "localhost"}, cluster},
-		"by address, on this machine":                {&tls.Config{ServerName: "127.0.0.1"}, cluster},
-		"by the host name, and the cluster is meant": {&tls.Config{ServerName: certHost, NextProtos: []string{pki.ProtocolCluster, "http/1.1"}}, cluster},
+		"by the host name":                                 {&tls.Config{ServerName: certHost}, own},
+		"by an unknown name":                               {&tls.Config{ServerName: "balancer.test"}, own},
+		"by a name that only the cluster's has":            {&tls.Config{ServerName: "localhost"}, cluster},
+		"by address, on this machine":                      {&tls.Config{ServerName: "127.0.0.1"}, cluster},
+		"by host name, asking for the cluster certificate": {&tls.Config{ServerName: certHost, NextProtos: []string{pki.ProtocolCluster, "http/1.1"}}, cluster},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c.conf.InsecureSkipVerify = true // what is shown is looked at below
+			c.conf.InsecureSkipVerify = true // the certificate is checked below
 			conn, err := tls.Dial("tcp", l.Addr().String(), c.conf)
 			if err != nil {
 				t.Fatal(err)
@@ -203,7 +203,7 @@ func TestAPICert_Choose(t *testing.T) {
 				t.Fatal(err)
 			}
 			if err := conn.ConnectionState().PeerCertificates[0].CheckSignatureFrom(ca); err != nil {
-				t.Errorf("it is shown the certificate of the other CA: %v", err)
+				t.Errorf("got the other CA's certificate: %v", err)
 			}
 		})
 	}
@@ -213,12 +213,12 @@ func TestAPICert_Secrets(t *testing.T) {
 	dir := t.TempDir()
 	f := filesIn(dir)
 	if got := f.Secrets(); !slices.Equal(got, []string{f.Key}) {
-		t.Errorf("of a file: %q", got)
+		t.Errorf("secrets of a file: %q", got)
 	}
 	if err := os.Symlink("../archive/api1.key", f.Key); err != nil {
 		t.Fatal(err)
 	}
 	if got, want := f.Secrets(), []string{f.Key, filepath.Join(filepath.Dir(dir), "archive")}; !slices.Equal(got, want) {
-		t.Errorf("of a link: %q, want %q", got, want)
+		t.Errorf("secrets of a symlink: %q, want %q", got, want)
 	}
 }

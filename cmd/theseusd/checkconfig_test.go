@@ -29,7 +29,7 @@ func TestCheckConfig(t *testing.T) {
 			t.Errorf("%q: got %v, want %q", settings, err, want)
 		}
 		if files, _ := os.ReadDir(dir); len(files) != 1 {
-			t.Errorf("%q: the check has left %v", settings, files)
+			t.Errorf("%q: check-config created %v", settings, files)
 		}
 	}
 }

@@ -66,7 +66,7 @@ type daemon struct {
 	heartbeat *attempt.Heartbeat
 	log       *slog.Logger
 	level     *slog.LevelVar // of log
-	stderr    *logQueue      // what log writes to
+	stderr    *logQueue      // output of log
 	tail      *logtail.Tail  // the newest lines of log
 	hangups   <-chan os.Signal
 	ending    <-chan struct{} // closed when this process is asked to end
@@ -117,7 +117,7 @@ func (d *daemon) open(ctx context.Context) error {
 		}
 	}
 	for _, step := range []func(context.Context) error{
-		d.openListeners, d.saveLog, d.setAside, d.resync, d.skipEntry, d.openTraces, d.openInside, d.succeed, d.entitle, d.openCluster, d.claim, d.openUpgrader, d.openJobs,
+		d.openListeners, d.saveLog, d.setAside, d.resync, d.skipEntry, d.openTraces, d.openStore, d.recordPredecessor, d.checkBinaryVersion, d.openCluster, d.claim, d.openUpgrader, d.openJobs,
 	} {
 		if err := step(ctx); err != nil {
 			return err
@@ -127,7 +127,7 @@ func (d *daemon) open(ctx context.Context) error {
 	d.api.SetReady(api.Deps{
 		Store: d.store, Cluster: d.node, Status: u.Status, Control: u.Control, Checker: u.Checker, Verifier: u.Verifier, Absence: u.Absence, Uploads: u.Uploads,
 		Backups: u.Backups, Migrations: u.Migrations, Jobs: d.jobs, Keys: u.Keys, Notifier: u.Notifier, Services: services{u, u.Control}, Self: d.self, Contained: os.Getpid() == 1,
-		Support: d.collector(), Process: vitals{d.server, d.stderr, d.keys, d.cert, d.conf.DataDir, d.tail, d.conf.Advertise}, MetricsPublic: d.conf.MetricsPublic,
+		Support: d.collector(), Process: metricsSource{d.server, d.stderr, d.keys, d.cert, d.conf.DataDir, d.tail, d.conf.Advertise}, MetricsPublic: d.conf.MetricsPublic,
 		Restarts: restarts{u, d.jobs}, DataDir: d.conf.DataDir,
 	})
 	d.rewatch()
@@ -177,9 +177,9 @@ func (d *daemon) claim(context.Context) error {
 	return nil
 }
 
-// openInside opens the store, concurrently with the API's startup and, after a re-execution, with the
+// openStore opens the store, concurrently with the API's startup and, after a re-execution, with the
 // inspection of the binary.
-func (d *daemon) openInside(context.Context) error {
+func (d *daemon) openStore(context.Context) error {
 	var g errgroup.Group
 	g.Go(d.openAPI)
 	if d.own == nil {
@@ -209,8 +209,8 @@ func (d *daemon) openBinary() (err error) {
 	return nil
 }
 
-// succeed tells the executable's manager which file ran before the exec, if that was passed on.
-func (d *daemon) succeed(context.Context) error {
+// recordPredecessor tells the executable's manager which file ran before the exec, if that was passed on.
+func (d *daemon) recordPredecessor(context.Context) error {
 	before := d.inherited.File(inheritExe)
 	if before == nil {
 		return nil
@@ -257,22 +257,22 @@ func (d *daemon) openCluster(ctx context.Context) error {
 	}
 	c := cluster.Config{
 		Store: d.store, Keys: d.keys, Dir: d.conf.DataDir, Self: d.self, Hosts: d.conf.Hosts(d.apiListener),
-		Listener: d.raftListener, LeaderHint: d.inherited.Leader, MayJoin: mayJoin, Traces: d.traces, Log: d.log,
+		Listener: d.raftListener, LeaderHint: d.inherited.Leader, MayJoin: checkJoinerVersion, Traces: d.traces, Log: d.log,
 	}
-	if err := d.beginning(&c); err != nil {
+	if err := d.configureBootstrap(&c); err != nil {
 		return err
 	}
 	if c.Join != nil || datadir.Joining(d.conf.DataDir) {
 		d.api.Awaits(cluster.Unjoined)
 	}
 	if d.node, err = cluster.Open(ctx, c); err == nil && c.Init != nil {
-		tellFirstAdmin(d.conf.DataDir, d.log)
+		logFirstAdmin(d.conf.DataDir, d.log)
 	}
 	return err
 }
 
-// beginning configures how a member without state starts: by joining, or as a cluster of one.
-func (d *daemon) beginning(c *cluster.Config) error {
+// configureBootstrap configures how a member without state starts: by joining, or as a cluster of one.
+func (d *daemon) configureBootstrap(c *cluster.Config) error {
 	fresh, err := consensus.Fresh(d.store)
 	if err != nil {
 		return err
@@ -284,13 +284,13 @@ func (d *daemon) beginning(c *cluster.Config) error {
 		if d.inherited.Again {
 			return nil
 		}
-		return staysAlone(d.conf, d.store, d.log)
+		return warnJoinIgnored(d.conf, d.store, d.log)
 	}
 	if d.conf.Join != "" {
 		c.Join = &join.Invitation{URL: d.conf.Join, Token: d.conf.JoinToken}
 		return nil
 	}
-	if err := mayBegin(d.conf); err != nil { // an earlier start may have been cut short
+	if err := checkBootstrap(d.conf); err != nil { // an earlier start may have been cut short
 		return err
 	}
 	admin, err := firstAdmin(d.conf.DataDir)
@@ -381,7 +381,7 @@ const (
 // watcher that this is not a crash.
 func (d *daemon) stop() error {
 	d.manager.Say("STOPPING=1", "STATUS=stopping")
-	d.sayStopping()
+	d.notifyStopping()
 	d.server.LameDuck()
 	ctx, cancel := context.WithTimeout(context.Background(), stopDrain)
 	defer cancel()

@@ -27,17 +27,17 @@ func (l mainLoop) Beat(busy time.Duration) {
 
 func (l mainLoop) Leaving(quiet time.Duration) error { return l.heartbeat.Leaving(quiet) }
 
-// heedEnd notifies the watcher as soon as a stop is requested, because startup may be long and sends no
+// notifyOnStop notifies the watcher as soon as a stop is requested, because startup may be long and sends no
 // heartbeats.
-func (d *daemon) heedEnd(ctx context.Context) {
+func (d *daemon) notifyOnStop(ctx context.Context) {
 	if err := d.heartbeat.Starting(); err != nil {
 		d.log.Warn("could not remove the exit note of an earlier process", "error", err)
 	}
-	d.unnotify = context.AfterFunc(ctx, d.sayStopping)
+	d.unnotify = context.AfterFunc(ctx, d.notifyStopping)
 }
 
-// sayStopping tells the watcher that this exit is intentional. It is idempotent.
-func (d *daemon) sayStopping() {
+// notifyStopping tells the watcher that this exit is intentional. It is idempotent.
+func (d *daemon) notifyStopping() {
 	if err := d.heartbeat.Stopping(); err != nil {
 		d.log.Warn("could not notify the watcher of a clean stop", "error", err)
 	}

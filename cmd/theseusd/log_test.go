@@ -56,7 +56,7 @@ func TestLog_StalledReader(t *testing.T) {
 	w.Close()
 	p.healthy()
 	s := bufio.NewScanner(r)
-	s.Buffer(nil, 1<<20) // what fills the pipe is one line
+	s.Buffer(nil, 1<<20) // the filler is one long line
 	for s.Scan() && !strings.Contains(s.Text(), "msg=serving") {
 	}
 	if s.Err() != nil || !strings.Contains(s.Text(), "msg=serving") {
@@ -79,7 +79,7 @@ func TestLog_FirstStart(t *testing.T) {
 		}
 	}
 	if !strings.Contains(told, adminPassword) {
-		t.Errorf("before it serves it tells %q, %v", told, s.Err())
+		t.Errorf("startup log is %q, %v", told, s.Err())
 	}
 	p.stop()
 }
@@ -89,12 +89,12 @@ func TestHeal_StalledLogReader(t *testing.T) {
 	_, w := pipe(t)
 	fill(t, int(w.Fd()))
 	p := newProcess(t)
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	cmd := p.command(ctx, "heal")
 	cmd.Stderr = w
 	if err := cmd.Run(); ctx.Err() != nil || cmd.ProcessState.ExitCode() != 1 {
-		t.Errorf("it ended with %v", err)
+		t.Errorf("exit error: %v", err)
 	}
 }
 

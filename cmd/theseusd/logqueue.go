@@ -99,12 +99,12 @@ func (q *logQueue) Flush() {
 func (q *logQueue) run() {
 	missing := int64(0) // lost lines not yet reported
 	for l := range q.lines {
-		missing = q.tell(missing + l.dropped)
+		missing = q.reportLost(missing + l.dropped)
 		if l.flushed == nil {
 			missing += q.write(l.text)
 		}
 		if len(q.lines) == 0 && missing == 0 {
-			missing = q.tell(q.dropped.Swap(0)) // the next line may be a long time away
+			missing = q.reportLost(q.dropped.Swap(0)) // the next line may be a long time away
 		}
 		if l.flushed != nil {
 			close(l.flushed)
@@ -125,8 +125,8 @@ func (q *logQueue) write(line []byte) (missing int64) {
 	return missing
 }
 
-// tell logs the number of lost lines, and returns how many remain unreported.
-func (q *logQueue) tell(missing int64) int64 {
+// reportLost logs the number of lost lines, and returns how many remain unreported.
+func (q *logQueue) reportLost(missing int64) int64 {
 	h := *q.notice.Load()
 	if missing == 0 || !h.Enabled(context.Background(), slog.LevelWarn) {
 		return 0

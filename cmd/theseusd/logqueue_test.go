@@ -38,7 +38,7 @@ func TestLogQueue_CountsDropped(t *testing.T) {
 		}
 		n, err := strconv.Atoi(strings.TrimPrefix(s.Text(), "line "))
 		if err != nil || n <= last {
-			t.Fatalf("after line %d comes %q", last, s.Text())
+			t.Fatalf("line %d is followed by %q", last, s.Text())
 		}
 		read, last = read+1, n
 	}
@@ -46,7 +46,7 @@ func TestLogQueue_CountsDropped(t *testing.T) {
 		t.Errorf("%d lines were read and %d counted as dropped, of %d", read, missing, lines)
 	}
 	if q.Lost() != int64(missing) {
-		t.Errorf("%d lines are missing, and it counts %d in all", missing, q.Lost())
+		t.Errorf("%d lines are missing, but Lost() = %d", missing, q.Lost())
 	}
 }
 
@@ -67,7 +67,7 @@ func TestLogQueue_CountsWriteErrors(t *testing.T) {
 		t.Errorf("the log is %q", got)
 	}
 	if q.Lost() != 3 {
-		t.Errorf("3 lines are missing, and it counts %d in all", q.Lost())
+		t.Errorf("3 lines are missing, but Lost() = %d", q.Lost())
 	}
 	if issues := q.Issues(); issues != nil {
 		t.Errorf("once lines are written again, the issues are %q", issues)

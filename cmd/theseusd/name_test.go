@@ -23,11 +23,11 @@ func TestName_RefusedAtFirstStart(t *testing.T) {
 		{"--advertise", "zürich.example"},
 	} {
 		p.args = slices.Concat(all, args)
-		if said, err := p.ends(); err == nil || !strings.Contains(said, args[0]) || !strings.Contains(said, "ASCII") {
-			t.Errorf("%q: it ended with %v and said %s", args, err, said)
+		if output, err := p.runToExit(); err == nil || !strings.Contains(output, args[0]) || !strings.Contains(output, "ASCII") {
+			t.Errorf("%q: exit error %v, output %s", args, err, output)
 		}
 		if left := p.left(); len(left) > 0 {
-			t.Fatalf("%q left %v", args, left)
+			t.Fatalf("%q: leftover files %v", args, left)
 		}
 	}
 }
@@ -59,7 +59,7 @@ func (p *process) awaitMember(name string) {
 			return err
 		}
 		r.SetBasicAuth(adminName, "a long password")
-		answer, err := client(patience).Do(r)
+		answer, err := client(testTimeout).Do(r)
 		if err != nil {
 			return err
 		}

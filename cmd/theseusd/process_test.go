@@ -29,8 +29,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// patience is generous, to allow for a busy machine.
-const patience = 2 * time.Minute
+// testTimeout is generous, to allow for a busy machine.
+const testTimeout = 2 * time.Minute
 
 // process is a theseusd with an executable and a directory of its own.
 type process struct {
@@ -112,10 +112,10 @@ func (p *process) start(log *os.File) {
 	p.t.Cleanup(func() { cmd.Process.Kill(); cmd.Wait() })
 }
 
-// ends runs the daemon to its end and returns what it wrote.
-func (p *process) ends() (string, error) {
+// runToExit runs the daemon until it exits and returns its output.
+func (p *process) runToExit() (string, error) {
 	p.t.Helper()
-	ctx, cancel := context.WithTimeout(p.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(p.t.Context(), testTimeout)
 	defer cancel()
 	out, err := p.command(ctx, p.args...).CombinedOutput()
 	return string(out), err
@@ -128,7 +128,7 @@ func (p *process) stop() {
 		p.t.Fatal(err)
 	}
 	if err := p.cmd.Wait(); err != nil {
-		p.t.Errorf("the daemon ended badly: %v", err)
+		p.t.Errorf("unclean daemon exit: %v", err)
 	}
 }
 
@@ -157,7 +157,7 @@ func (p *process) healthy() {
 
 func (p *process) until(what string, holds func() error) {
 	p.t.Helper()
-	deadline, tick := time.Now().Add(patience), time.Tick(10*time.Millisecond)
+	deadline, tick := time.Now().Add(testTimeout), time.Tick(10*time.Millisecond)
 	for ; ; <-tick {
 		err := holds()
 		if err == nil {

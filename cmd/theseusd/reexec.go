@@ -21,8 +21,8 @@ const (
 	busyParkLimit = 8 * time.Second
 )
 
-// leftLimit caps the connections passed across an exec, because their list goes in an environment variable.
-const leftLimit = 1000
+// maxPassedConns caps the connections passed across an exec, because their list goes in an environment variable.
+const maxPassedConns = 1000
 
 // LeavingSoon asks keep-alive clients to reconnect.
 func (d *daemon) LeavingSoon(soon bool) { d.server.LeavingSoon(soon) }
@@ -52,14 +52,14 @@ func (d *daemon) Reexec(_ context.Context, swap func() error) error {
 	}
 	if err != nil {
 		d.log.Error("could not swap the binary; continuing with the running one", "error", err)
-		return d.lastResort(d.exec(leader))
+		return d.exitFatally(d.exec(leader))
 	}
 	err = crash.Point("exec", func() error { return d.exec(leader) })
 	d.log.Error("the new binary cannot be executed; restoring the previous one", "error", err)
 	if err := d.own.PutBack(fmt.Sprintf("the new binary cannot be executed: %v", err)); err != nil {
 		d.log.Error("restore the previous binary", "error", err)
 	}
-	return d.lastResort(d.exec(leader))
+	return d.exitFatally(d.exec(leader))
 }
 
 // park closes everything except the listening sockets, unread connections and the data directory's lock.
@@ -97,11 +97,11 @@ func (d *daemon) exec(leader string) error {
 	d.unnotify() // a later stop notice would apply to the next binary
 	select {
 	case <-d.ending:
-		d.stopLeaving()
+		d.stopInsteadOfExec()
 	default:
 	}
 	if d.conf.Restart == config.RestartExit {
-		d.yield()
+		d.exitForSupervisor()
 	}
 	files := map[string]syscall.Conn{
 		inheritAPI:  d.apiListener.(syscall.Conn),
@@ -112,23 +112,23 @@ func (d *daemon) exec(leader string) error {
 		defer exe.Close()
 		files[inheritExe] = exe
 	}
-	for i, c := range d.left[:min(len(d.left), leftLimit)] {
+	for i, c := range d.left[:min(len(d.left), maxPassedConns)] {
 		files[inheritLeft+strconv.Itoa(i)] = c.(syscall.Conn)
 	}
 	d.flushLog()
 	return launch.Exec(d.own.Path, launch.Handover{Files: files, Leader: leader})
 }
 
-// stopLeaving exits instead of re-executing. It does not return.
-func (d *daemon) stopLeaving() {
-	d.sayStopping()
+// stopInsteadOfExec exits instead of re-executing. It does not return.
+func (d *daemon) stopInsteadOfExec() {
+	d.notifyStopping()
 	d.log.Info("stopped; the next start runs the installed binary", "binary", d.own.Path)
 	d.flushLog()
 	os.Exit(0)
 }
 
-// yield exits the process. It does not return.
-func (d *daemon) yield() {
+// exitForSupervisor exits the process. It does not return.
+func (d *daemon) exitForSupervisor() {
 	if err := d.own.Records().Yielding(); err != nil {
 		d.log.Warn("could not notify the watcher that this exit is not a crash", "error", err)
 	}
@@ -137,8 +137,8 @@ func (d *daemon) yield() {
 	os.Exit(0)
 }
 
-// lastResort exits a process that cannot continue, leaving recovery to the watcher or supervisor.
-func (d *daemon) lastResort(err error) error {
+// exitFatally exits a process that cannot continue, leaving recovery to the watcher or supervisor.
+func (d *daemon) exitFatally(err error) error {
 	d.log.Error("execute the binary at its path", "error", err)
 	d.flushLog()
 	os.Exit(1)

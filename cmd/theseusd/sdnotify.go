@@ -18,11 +18,11 @@ import (
 // The environment that names it outlives a re-execution, as the process does; no
 // child gets it.
 type serviceManager struct {
-	listens  bool          // a supervisor is listening
-	every    time.Duration // between heartbeats
-	watchdog bool          // it kills a daemon that sends no heartbeats
-	patience time.Duration // how long the main loop may be silent
-	log      *slog.Logger
+	listens    bool          // a supervisor is listening
+	every      time.Duration // between heartbeats
+	watchdog   bool          // it kills a daemon that sends no heartbeats
+	maxSilence time.Duration // how long the main loop may be silent
+	log        *slog.Logger
 
 	serving atomic.Bool
 	beats   atomic.Uint64 // of the main loop
@@ -37,7 +37,7 @@ const (
 
 // newServiceManager returns the manager named in the environment, or one that does nothing.
 func newServiceManager(log *slog.Logger) *serviceManager {
-	m := &serviceManager{listens: os.Getenv("NOTIFY_SOCKET") != "", every: aliveEvery, patience: silenceLimit, log: log}
+	m := &serviceManager{listens: os.Getenv("NOTIFY_SOCKET") != "", every: aliveEvery, maxSilence: silenceLimit, log: log}
 	limit, err := systemd.SdWatchdogEnabled(false)
 	if err != nil {
 		log.Warn("could not read the service manager's watchdog interval", "error", err)
@@ -71,7 +71,7 @@ func (m *serviceManager) KeepAlive(ctx context.Context) {
 		if beats := m.beats.Load(); beats != heard {
 			heard, silent = beats, 0
 		}
-		if silent <= m.patience {
+		if silent <= m.maxSilence {
 			m.alive()
 		}
 		select {
@@ -95,7 +95,7 @@ func (m *serviceManager) alive() {
 // Reloading announces a reload, which READY=1 ends.
 func (m *serviceManager) Reloading() { m.Say("RELOADING=1", systemd.SdNotifyMonotonicUsec()) }
 
-// Ready says that the member serves.
+// Ready notifies the supervisor that the member is serving.
 func (m *serviceManager) Ready(status string) {
 	m.serving.Store(true)
 	m.Say("READY=1", "STATUS="+status)

@@ -34,7 +34,7 @@ func hear(t *testing.T, c *net.UnixConn) string {
 	raw := make([]byte, 4096)
 	n, err := c.Read(raw)
 	if err != nil {
-		t.Fatalf("the service manager hears nothing: %v", err)
+		t.Fatalf("no notification received: %v", err)
 	}
 	return string(raw[:n])
 }
@@ -48,7 +48,7 @@ func TestSdNotify_Ready(t *testing.T) {
 			c, m := fakeManager(t, name, nil)
 			m.Ready("serving")
 			if got := hear(t, c); got != "READY=1\nSTATUS=serving" {
-				t.Errorf("it hears %q", got)
+				t.Errorf("unexpected notification %q", got)
 			}
 		})
 	}
@@ -58,16 +58,16 @@ func TestSdNotify_Ready(t *testing.T) {
 func TestSdNotify_Heartbeats(t *testing.T) {
 	c, m := fakeManager(t, filepath.Join(t.TempDir(), "notify"), map[string]string{
 		"WATCHDOG_USEC": "20000", "WATCHDOG_PID": strconv.Itoa(os.Getpid())})
-	m.patience = 50 * time.Millisecond
+	m.maxSilence = 50 * time.Millisecond
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { m.KeepAlive(ctx); close(done) }()
 	defer func() { cancel(); <-done }()
 	if got := hear(t, c); got != "WATCHDOG=1" {
-		t.Fatalf("it hears %q", got)
+		t.Fatalf("unexpected notification %q", got)
 	}
 	if got := hear(t, c); got != "EXTEND_TIMEOUT_USEC=30000" {
-		t.Fatalf("it hears %q", got)
+		t.Fatalf("unexpected notification %q", got)
 	}
 	m.Ready("serving")
 	round, stands := context.WithCancel(ctx)
@@ -93,7 +93,7 @@ func TestSdNotify_Heartbeats(t *testing.T) {
 			return
 		}
 		if left == 0 {
-			t.Fatal("it pings still")
+			t.Fatal("heartbeats continue after the main loop stopped")
 		}
 	}
 }
@@ -101,7 +101,7 @@ func TestSdNotify_Heartbeats(t *testing.T) {
 func TestSdNotify_OtherWatchdogPID(t *testing.T) {
 	_, m := fakeManager(t, filepath.Join(t.TempDir(), "notify"), map[string]string{"WATCHDOG_USEC": "20000", "WATCHDOG_PID": "1"})
 	if m.watchdog {
-		t.Error("it feeds a watchdog that is not its own")
+		t.Error("heartbeats enabled for another process's watchdog")
 	}
 }
 

@@ -42,11 +42,11 @@ type trial struct {
 	report   int
 }
 
-// spareTrial is spareHeap for a self-check, which allocates some MiB and ends.
-const spareTrial = 16 << 20
+// trialBallast is the GC ballast for a self-check, which allocates a few MiB and exits.
+const trialBallast = 16 << 20
 
 func (t trial) run(w io.Writer, args []string) error {
-	spare := make([]byte, spareTrial)
+	spare := make([]byte, trialBallast)
 	defer runtime.KeepAlive(spare)
 	var image string
 	var hashed errgroup.Group // meanwhile

@@ -27,7 +27,7 @@ import (
 // API first, so that no request finds a closed store, then the upgrader, Raft, the store and the data
 // directory's lock.
 func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-chan os.Signal) (err error) {
-	spare := make([]byte, spareHeap) // clients may wait already
+	spare := make([]byte, heapBallast) // clients may wait already
 	defer runtime.KeepAlive(spare)
 	level := new(slog.LevelVar)
 	if err := c.SetLevel(level); err != nil {
@@ -53,7 +53,7 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 	d.heartbeat.Beat(attempt.StageOpening, startLimit)
 	go d.heartbeat.Run(ctx)
 	d.manager.Say("STATUS=starting")
-	if err := d.checkBefore(); err != nil {
+	if err := d.checkSettings(); err != nil {
 		return err
 	}
 	if locked, err := lockOrYield(ctx, c, log, d.lock); !locked {
@@ -61,11 +61,11 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 	}
 	defer func() { tail.End(err) }()
 	defer d.close()
-	d.heedEnd(ctx)
+	d.notifyOnStop(ctx)
 	if err := d.open(ctx); err != nil {
 		if ctx.Err() != nil {
 			log.Info("stopped during startup", "interrupted", err)
-			d.sayStopping()
+			d.notifyStopping()
 			return nil
 		}
 		return err
@@ -79,9 +79,9 @@ func serve(ctx context.Context, c config.Config, stderr *logQueue, hangups <-cha
 	return d.run(ctx)
 }
 
-// spareHeap is the size of the GC ballast. A member's live heap is a few MiB, so Go would otherwise collect
+// heapBallast is the size of the GC ballast. A member's live heap is a few MiB, so Go would otherwise collect
 // every few dozen writes. The ballast is never touched and costs only address space.
-const spareHeap = 24 << 20
+const heapBallast = 24 << 20
 
 // run serves until ctx is done, then stops cleanly and notifies the watcher.
 func (d *daemon) run(ctx context.Context) error {
@@ -97,12 +97,12 @@ func (d *daemon) run(ctx context.Context) error {
 	troubles := &trouble.Watcher{Records: d.store, Cluster: d.node, Grace: d.conf.TroubleGrace, Log: d.log}
 	g.Go(func() error { return troubles.Run(ctx) })
 	g.Go(func() error { return d.jobs.Run(ctx) })
-	g.Go(func() error { return d.afterRush(ctx, rush, d.node.Run) })
+	g.Go(func() error { return d.afterStartupBurst(ctx, startupBurst, d.node.Run) })
 	g.Go(func() error { return d.api.Run(ctx) })
-	around := &lookout{d.self.ID, d.node, d.heartbeat, d.upgrader.Stalled, d.log}
-	g.Go(func() error { return d.afterRush(ctx, rush, around.run) })
+	around := &clusterMonitor{d.self.ID, d.node, d.heartbeat, d.upgrader.Stalled, d.log}
+	g.Go(func() error { return d.afterStartupBurst(ctx, startupBurst, around.run) })
 	first := &firstPassword{filepath.Join(d.conf.DataDir, adminPassword), d.store, d.log}
-	g.Go(func() error { return d.afterRush(ctx, lookAgain, first.run) })
+	g.Go(func() error { return d.afterStartupBurst(ctx, passwordPoll, first.run) })
 	again := &reloader{d.hangups, d.manager, d.keys, d.cert, d.level, d.log}
 	g.Go(func() error { return again.run(ctx) })
 	g.Go(func() error {
@@ -120,12 +120,12 @@ func (d *daemon) run(ctx context.Context) error {
 	return err
 }
 
-// rush is about how long a new image needs to answer the clients that have waited for it.
-const rush = 100 * time.Millisecond
+// startupBurst is about how long a new image needs to answer the clients that have waited for it.
+const startupBurst = 100 * time.Millisecond
 
-// afterRush runs a background task. After a re-execution it pauses first, because the task begins
+// afterStartupBurst runs a background task. After a re-execution it pauses first, because the task begins
 // with handshakes or a password hash, which would delay the waiting clients.
-func (d *daemon) afterRush(ctx context.Context, pause time.Duration, task func(context.Context) error) error {
+func (d *daemon) afterStartupBurst(ctx context.Context, pause time.Duration, task func(context.Context) error) error {
 	if d.inherited.Again && !launch.Pause(ctx, pause) {
 		return ctx.Err()
 	}

@@ -51,9 +51,9 @@ func TestStart_IgnoresStaleStopNotice(t *testing.T) {
 		t.Fatal(err)
 	}
 	d := &daemon{heartbeat: heartbeat}
-	d.heedEnd(t.Context())
+	d.notifyOnStop(t.Context())
 	defer d.unnotify()
 	if _, said := records.LastWord(a, os.Getpid()); said {
-		t.Error("it holds")
+		t.Error("an earlier process's stop notice still applies")
 	}
 }

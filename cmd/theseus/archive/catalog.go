@@ -71,7 +71,7 @@ resumes it.
 	return c
 }
 
-// downloadItem does what the arguments NAME [to FILE] say.
+// downloadItem handles the arguments NAME [to FILE].
 func downloadItem(a *cli.App, c *cobra.Command, in *catalog.Catalog, args []string) error {
 	item, err := in.Find(args[0])
 	if err != nil {
@@ -103,7 +103,7 @@ func buildCatalogCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		vouchers, err := trust.beside(signer)
+		vouchers, err := trust.trustWithKey(signer)
 		if err != nil {
 			return err
 		}
@@ -135,9 +135,9 @@ catalog.yaml: they are kept when it is built again.`
 	return c
 }
 
-// beside returns the trust policy for the packages of a catalog signed by key. Without any key, signatures
+// trustWithKey returns the trust policy for the packages of a catalog signed by key. Without any key, signatures
 // are not required.
-func (t *trustFlags) beside(key *staging.Key) (staging.Trust, error) {
+func (t *trustFlags) trustWithKey(key *staging.Key) (staging.Trust, error) {
 	keys := t.keys
 	if key != nil {
 		keys = append([]string{key.Public()}, keys...)

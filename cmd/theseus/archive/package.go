@@ -236,7 +236,7 @@ func verifyCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		trust.Needs = needs
-		return judge(a, c, args[0], trust, table.Yes)
+		return verifyAndShow(a, c, args[0], trust, table.Yes)
 	})
 	c.Flags().IntVar(&needs, "signatures", 1, "how many of the trusted keys must have signed")
 	c.Flags().StringArrayVar(&keys, "trusted-key", nil, "trusted public key, or a file of keys (repeatable)")
@@ -246,12 +246,12 @@ func verifyCommand(a *cli.App) *cobra.Command {
 
 func inspectCommand(a *cli.App) *cobra.Command {
 	return cli.Leaf("inspect FILE", "Show the contents of a package, without verifying its signature", 1, 1, func(c *cobra.Command, args []string) error {
-		return judge(a, c, args[0], staging.Trust{AllowUnsigned: true}, func(bool) string { return "not checked: use theseus package verify" })
+		return verifyAndShow(a, c, args[0], staging.Trust{AllowUnsigned: true}, func(bool) string { return "not checked: use theseus package verify" })
 	})
 }
 
-// judge verifies file and prints its contents. trusted supplies the text of the "trusted" row.
-func judge(a *cli.App, c *cobra.Command, file string, trust staging.Trust, trusted func(bool) string) error {
+// verifyAndShow verifies file and prints its contents. trusted supplies the text of the "trusted" row.
+func verifyAndShow(a *cli.App, c *cobra.Command, file string, trust staging.Trust, trusted func(bool) string) error {
 	if _, err := a.Format(c); err != nil {
 		return err
 	}

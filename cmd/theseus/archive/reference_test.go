@@ -50,7 +50,7 @@ func TestOpen_CatalogReference(t *testing.T) {
 	want, errWant := os.ReadFile(filepath.Join(dir, "theseus.zip"))
 	got, errGot := io.ReadAll(in)
 	if !bytes.Equal(got, want) || errors.Join(errWant, errGot) != nil {
-		t.Errorf("%d bytes for %d, %v", len(got), len(want), errors.Join(errWant, errGot))
+		t.Errorf("got %d bytes, want %d, %v", len(got), len(want), errors.Join(errWant, errGot))
 	}
 	if err := os.WriteFile(filepath.Join(dir, "theseus.zip"), []byte("changed"), 0o600); err != nil {
 		t.Fatal(err)

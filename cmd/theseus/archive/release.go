@@ -51,7 +51,7 @@ func verifyReleaseCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		raw, err := json.Marshal(released{r.Signer, r.Files, r.Missing})
+		raw, err := json.Marshal(releaseOutput{r.Signer, r.Files, r.Missing})
 		if err != nil {
 			return err
 		}
@@ -61,15 +61,15 @@ func verifyReleaseCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-// released is the output for a verified release.
-type released struct {
+// releaseOutput is the output for a verified release.
+type releaseOutput struct {
 	Signer  string   `json:"signer"`
 	Files   []string `json:"files"`
 	Missing []string `json:"missing,omitempty"`
 }
 
 func releasedTable(w io.Writer, raw json.RawMessage) error {
-	r, err := table.Decode[released](raw)
+	r, err := table.Decode[releaseOutput](raw)
 	if err != nil {
 		return err
 	}

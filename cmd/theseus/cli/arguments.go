@@ -17,7 +17,7 @@ func Unknown(c *cobra.Command, word string) error {
 	c.SuggestionsMinimumDistance = 2
 	near := c.SuggestionsFor(word)
 	if len(near) == 0 {
-		near = elsewhere(c.Root(), word)
+		near = commandsNamed(c.Root(), word)
 	}
 	return errors.New(fmt.Sprintf("unknown command %q", word) + meant(near))
 }
@@ -29,13 +29,13 @@ func meant(near []string) string {
 	return "; did you mean " + strings.Join(near, " or ") + "?"
 }
 
-// elsewhere returns the full paths of the commands below c that have this name.
-func elsewhere(c *cobra.Command, name string) (all []string) {
+// commandsNamed returns the full paths of the commands below c that have this name.
+func commandsNamed(c *cobra.Command, name string) (all []string) {
 	for _, sub := range c.Commands() {
 		if sub.Name() == name && !sub.Hidden {
 			all = append(all, sub.CommandPath())
 		}
-		all = append(all, elsewhere(sub, name)...)
+		all = append(all, commandsNamed(sub, name)...)
 	}
 	return all
 }
@@ -88,8 +88,8 @@ func Without(c *cobra.Command, why string, names ...string) error {
 	return nil
 }
 
-// effective rejects global flags that are empty or have no effect.
-func (a *App) effective(c *cobra.Command) error {
+// checkGlobalFlags rejects global flags that are empty or have no effect.
+func (a *App) checkGlobalFlags(c *cobra.Command) error {
 	if _, err := a.Format(c); err != nil {
 		return err
 	}
@@ -120,18 +120,18 @@ func (a *App) effective(c *cobra.Command) error {
 		}
 	}
 	for parent := c; parent != nil; parent = parent.Parent() {
-		if parent.Annotations[asksNobody] != "" {
+		if parent.Annotations[offlineAnnotation] != "" {
 			return Without(c, "with "+c.CommandPath()+", which needs no member", "endpoint", "context", "via", "insecure", "ca-cert")
 		}
 	}
 	return nil
 }
 
-// asksNobody annotates a command that, like its subcommands, contacts no member.
-const asksNobody = "asks nobody"
+// offlineAnnotation annotates a command that, like its subcommands, contacts no member.
+const offlineAnnotation = "asks nobody"
 
 // Offline marks a command and its subcommands as contacting no member.
 func Offline(c *cobra.Command) *cobra.Command {
-	c.Annotations = map[string]string{asksNobody: "true"}
+	c.Annotations = map[string]string{offlineAnnotation: "true"}
 	return c
 }

@@ -86,7 +86,7 @@ func (a *App) Govern(root *cobra.Command) {
 		if err := FromEnvironment(c, a.Env); err != nil {
 			return err
 		}
-		return a.effective(c)
+		return a.checkGlobalFlags(c)
 	}
 	root.InitDefaultCompletionCmd()
 	nameVariables(root)

@@ -53,7 +53,7 @@ func (a *App) connect() (*client.Client, error) {
 	}
 	all := in.Endpoints
 	if len(all) == 0 {
-		all = members(a.endpoint())
+		all = splitEndpoints(a.endpoint())
 	}
 	if len(all) > 0 {
 		conf.Endpoint, conf.Others = all[0], all[1:]
@@ -131,14 +131,15 @@ func (a *App) From(err error, value string, variables ...string) error {
 	return fmt.Errorf("%w%s", err, from)
 }
 
-// members splits a list of endpoints.
-func members(endpoint string) []string {
+// splitEndpoints splits a list of endpoints.
+func splitEndpoints(endpoint string) []string {
 	return strings.FieldsFunc(endpoint, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 }
 
 func (a *App) endpoint() string { return cmp.Or(a.flags.endpoint, defaultEndpoint) }
 
-// login prefers what was typed, our own names to Digital Rebar's, and a token to a key.
+// login selects the credentials: prompted ones first, Theseus's variables before Digital Rebar's, and a token
+// before a key.
 func (a *App) login(conf *client.Config) error {
 	if a.typed != "" {
 		conf.User, conf.Password, _ = strings.Cut(a.typed, ":")

@@ -53,7 +53,7 @@ func (a *App) Target(typed ...string) (endpoints []string, context string, err e
 	if len(typed) > 0 { // it may belong to another cluster than the current context
 		return typed[:1], a.flags.context, nil
 	}
-	if named := members(a.flags.endpoint); len(named) > 0 {
+	if named := splitEndpoints(a.flags.endpoint); len(named) > 0 {
 		return named, a.flags.context, nil
 	}
 	book, err := contexts.Read(contexts.Path(a.Env))
@@ -95,7 +95,7 @@ func (a *App) Unused(c contexts.Context) string {
 		logins = nil // the same user
 	}
 	wrong := set(a.Env, endpointVariables()...)
-	to := strings.Join(members(a.flags.endpoint), ", ")
+	to := strings.Join(splitEndpoints(a.flags.endpoint), ", ")
 	switch name := a.Env("THESEUS_CONTEXT"); name {
 	case "":
 	case c.Name:

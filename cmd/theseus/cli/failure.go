@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// failed is the JSON form of an error: the API's error object plus the CLI's own fields.
-type failed struct {
+// jsonError is the JSON form of an error: the API's error object plus the CLI's own fields.
+type jsonError struct {
 	Model    string
 	Key      string
 	Type     string
@@ -22,10 +22,10 @@ type failed struct {
 	Remedy   []string // suggested next steps
 }
 
-func failedBy(err error) failed {
+func failedBy(err error) jsonError {
 	end := exitOf(err)
-	f := failed{Type: "CLIENT_ERROR", Kind: end.kind, Exit: end.code, Remedy: append([]string{}, advice(err)...)}
-	_, f.Messages = parts(err)
+	f := jsonError{Type: "CLIENT_ERROR", Kind: end.kind, Exit: end.code, Remedy: append([]string{}, advice(err)...)}
+	_, f.Messages = splitError(err)
 	var answer *model.Error
 	var problem *model.Problem
 	var wrong *usageError

@@ -20,7 +20,7 @@ func Report(w io.Writer, err error) {
 	if err == nil {
 		return
 	}
-	subject, messages := parts(err)
+	subject, messages := splitError(err)
 	if len(messages) == 1 || len(messages) > 1 && len(subject) == 0 {
 		subject, messages = append(subject, messages[0]), messages[1:]
 	}
@@ -30,8 +30,8 @@ func Report(w io.Writer, err error) {
 	}
 }
 
-// parts splits err into its subject and messages.
-func parts(err error) (subject, messages []string) {
+// splitError splits err into its subject and messages.
+func splitError(err error) (subject, messages []string) {
 	var answer *model.Error
 	var problem *model.Problem
 	switch {

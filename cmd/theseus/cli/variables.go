@@ -40,8 +40,8 @@ func (v *Choice) Set(text string) error {
 	return nil
 }
 
-// taken returns the variables that do not correspond to the flag of the same name.
-func taken() []string { return []string{"THESEUS_KEY", "THESEUS_TOKEN"} }
+// reservedVariables returns the variables that do not correspond to the flag of the same name.
+func reservedVariables() []string { return []string{"THESEUS_KEY", "THESEUS_TOKEN"} }
 
 // fromVariable annotates a flag that was set from the environment.
 const fromVariable = "environment"
@@ -54,7 +54,7 @@ func Variable(c *cobra.Command, f *pflag.Flag) string {
 	}
 	name := spelled(c.Root().Name(), f.Name)
 	global := c.Root().PersistentFlags().Lookup(f.Name)
-	if global != nil && global != f || slices.Contains(taken(), name) {
+	if global != nil && global != f || slices.Contains(reservedVariables(), name) {
 		return spelled(append(strings.Fields(c.CommandPath()), f.Name)...)
 	}
 	return name

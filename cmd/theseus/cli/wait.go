@@ -10,13 +10,13 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// waited is the error of a command that reached --max-wait.
-type waited struct {
+// maxWaitError is the error of a command that reached --max-wait.
+type maxWaitError struct {
 	limit time.Duration
 	goes  string // what continues in the background, and how to inspect it
 }
 
-func (e *waited) Error() string {
+func (e *maxWaitError) Error() string {
 	if e.goes == "" {
 		return fmt.Sprintf("still in progress after %s: see theseus system upgrade status", e.limit)
 	}
@@ -24,7 +24,7 @@ func (e *waited) Error() string {
 }
 
 // Unwrap makes it a timeout for the table of exit codes.
-func (e *waited) Unwrap() error { return context.DeadlineExceeded }
+func (e *maxWaitError) Unwrap() error { return context.DeadlineExceeded }
 
 // MaxWait adds --max-wait, and returns a function that runs a command's work under that limit.
 func MaxWait(f *pflag.FlagSet) func(c *cobra.Command, do func() error) error {
@@ -36,7 +36,7 @@ func MaxWait(f *pflag.FlagSet) func(c *cobra.Command, do func() error) error {
 		if *limit == 0 {
 			return do()
 		}
-		ctx, cancel := context.WithTimeoutCause(c.Context(), *limit, &waited{limit: *limit})
+		ctx, cancel := context.WithTimeoutCause(c.Context(), *limit, &maxWaitError{limit: *limit})
 		defer cancel()
 		c.SetContext(ctx)
 		return UnlessWaited(ctx, do(), "")
@@ -45,9 +45,9 @@ func MaxWait(f *pflag.FlagSet) func(c *cobra.Command, do func() error) error {
 
 // UnlessWaited returns err, or a timeout error with the message goes if --max-wait expired.
 func UnlessWaited(ctx context.Context, err error, goes string) error {
-	var told *waited
+	var told *maxWaitError
 	if err == nil || errors.As(err, &told) || !errors.As(context.Cause(ctx), &told) {
 		return err
 	}
-	return &waited{told.limit, goes}
+	return &maxWaitError{told.limit, goes}
 }

@@ -15,7 +15,7 @@ func TestContexts_OwnerOnly(t *testing.T) {
 	home := t.TempDir()
 	path := Path(func(name string) string { return map[string]string{"HOME": home}[name] })
 	if b, err := Read(path); err != nil || len(b.Contexts) != 0 {
-		t.Errorf("there is no file yet: %+v, %v", b, err)
+		t.Errorf("missing file: %+v, %v", b, err)
 	}
 	var b Book
 	b.Put(Context{Name: "test", Endpoints: []string{"https://t1"}, Token: "abc"})
@@ -34,17 +34,17 @@ func TestContexts_OwnerOnly(t *testing.T) {
 		t.Errorf("%v: %s", err, diff)
 	}
 	if got.Current != "test" || len(got.Contexts) != 2 || got.Of("https://n2").Name != "prod" || got.Of("https://t2") != nil {
-		t.Errorf("it has %+v", got)
+		t.Errorf("read back %+v", got)
 	}
 	got.Delete("test")
 	if _, err := got.Named("test"); err == nil || got.Current != "" {
-		t.Errorf("it was deleted: %+v", got)
+		t.Errorf("after Delete: %+v", got)
 	}
 	if err := os.Chmod(path, 0o640); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Read(path); err == nil {
-		t.Error("a file that others can read is used")
+		t.Error("accepted a file that other users can read")
 	}
 }
 
@@ -60,14 +60,14 @@ func TestChange_Concurrent(t *testing.T) {
 	}
 	all.Wait()
 	if b, err := Read(path); err != nil || len(b.Contexts) != 20 {
-		t.Errorf("%d are left, %v", len(b.Contexts), err)
+		t.Errorf("%d contexts remain, %v", len(b.Contexts), err)
 	}
 	no := errors.New("no")
 	if err := Change(path, func(b *Book) error { b.Contexts = nil; return no }); !errors.Is(err, no) {
 		t.Error(err)
 	}
 	if b, err := Read(path); err != nil || len(b.Contexts) != 20 {
-		t.Errorf("a change that was refused leaves %d, %v", len(b.Contexts), err)
+		t.Errorf("%d contexts after a refused change, %v", len(b.Contexts), err)
 	}
 }
 

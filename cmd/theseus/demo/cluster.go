@@ -42,7 +42,7 @@ func start(ctx context.Context, dir string, r release) (c *cluster, err error) {
 		}
 		c.members = append(c.members, m)
 	}
-	if err := c.found(ctx, r.key); err != nil {
+	if err := c.bootstrap(ctx, r.key); err != nil {
 		return nil, err
 	}
 	var invitation struct{ Token string }
@@ -65,11 +65,11 @@ func start(ctx context.Context, dir string, r release) (c *cluster, err error) {
 	if err := joining.Wait(); err != nil {
 		return nil, err
 	}
-	return c, c.voting(ctx)
+	return c, c.awaitVoters(ctx)
 }
 
-// found starts the first member and logs in.
-func (c *cluster) found(ctx context.Context, key string) error {
+// bootstrap starts the first member and logs in.
+func (c *cluster) bootstrap(ctx context.Context, key string) error {
 	first := c.members[0]
 	if err := first.start(key); err != nil {
 		return err
@@ -99,7 +99,7 @@ func (c *cluster) found(ctx context.Context, key string) error {
 
 // ready waits until a member serves.
 func (c *cluster) ready(ctx context.Context, m *member) error {
-	return until(ctx, m.name+" to be ready; the end of its log: ", m.lastLine, func() error {
+	return pollUntil(ctx, m.name+" to be ready; the end of its log: ", m.lastLine, func() error {
 		if c.trust == nil {
 			ca, err := os.ReadFile(m.data("tls/ca.pem"))
 			if err != nil {
@@ -122,10 +122,10 @@ func (c *cluster) ready(ctx context.Context, m *member) error {
 	})
 }
 
-// voting waits until every member has a vote: an upgrade needs a majority without the one
+// awaitVoters waits until every member has a vote: an upgrade needs a majority without the one
 // that restarts.
-func (c *cluster) voting(ctx context.Context) error {
-	return until(ctx, "every member to have a vote", nil, func() error {
+func (c *cluster) awaitVoters(ctx context.Context) error {
+	return pollUntil(ctx, "every member to have a vote", nil, func() error {
 		var peers []model.Peer
 		if _, err := c.api.Read(ctx, "system/consensus/peers", nil, &peers); err != nil {
 			return err
@@ -139,8 +139,8 @@ func (c *cluster) voting(ctx context.Context) error {
 	})
 }
 
-// until polls look until it succeeds.
-func until(ctx context.Context, what string, detail func() string, look func() error) error {
+// pollUntil polls look until it succeeds.
+func pollUntil(ctx context.Context, what string, detail func() string, look func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
 	var last error

@@ -14,7 +14,7 @@ const pace = 50 * time.Millisecond // between two writes of a client
 
 // load runs one client per member. Each writes continuously and never retries.
 type load struct {
-	mu      sync.Mutex // held for what follows
+	mu      sync.Mutex // guards the fields below
 	writes  int
 	failed  int
 	why     error         // the first failure

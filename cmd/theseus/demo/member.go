@@ -55,14 +55,14 @@ func (m *member) start(key string, more ...string) error {
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + m.dir}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("start %s: %w", m.name, m.forbidden(err))
+		return fmt.Errorf("start %s: %w", m.name, m.explainNoexec(err))
 	}
 	go cmd.Wait() // reaps it; how it ended is in the log
 	return nil
 }
 
-// forbidden explains a start error caused by a directory that does not allow execution.
-func (m *member) forbidden(err error) error {
+// explainNoexec explains a start error caused by a directory that does not allow execution.
+func (m *member) explainNoexec(err error) error {
 	var fs unix.Statfs_t
 	if errors.Is(err, unix.EACCES) && unix.Statfs(m.dir, &fs) == nil && fs.Flags&unix.ST_NOEXEC != 0 {
 		return fmt.Errorf("%w: its file system is mounted noexec; set TMPDIR to a directory from which programs may run", err)

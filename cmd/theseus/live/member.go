@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// way lists the steps of a turn, which a member's progress bar counts.
-var way = []model.Step{model.StepClaimed, model.StepDraining, model.StepLeaving, model.StepProbation}
+// turnSteps lists the steps of a turn, which a member's progress bar counts.
+var turnSteps = []model.Step{model.StepClaimed, model.StepDraining, model.StepLeaving, model.StepProbation}
 
 // members returns a line per member. If not all fit, active members come first and the rest are counted.
 func (s *scene) members(now time.Time, room int) []line {
@@ -26,11 +26,11 @@ func (s *scene) members(now time.Time, room int) []line {
 	}
 	rows := [][]string{{"MEMBER", "PROGRESS", "STEP", "VERSION", "TOOK", "LEFT", "OUT OF SERVICE"}}
 	colours := []string{quiet}
-	usual := usualTurn(s.upgrade.Nodes)
+	usual := meanTurn(s.upgrade.Nodes)
 	for _, n := range nodes {
 		took, left := turn(n, now), ""
-		if ours(n) && usual > took {
-			left = span(usual - took)
+		if hasTurn(n) && usual > took {
+			left = formatDuration(usual - took)
 		}
 		rows = append(rows, []string{n.Name, bar(n), step(n), model.VersionLabel(n.Version, n.DebVersion), some(took), left, outOfService(n)})
 		colours = append(colours, s.colourOf(n))
@@ -66,11 +66,11 @@ func aligned(rows [][]string) []string {
 	return lines
 }
 
-// ours reports whether a member has the turn.
-func ours(n client.Node) bool { return slices.Contains(way, model.Step(n.Step)) }
+// hasTurn reports whether a member has the turn.
+func hasTurn(n client.Node) bool { return slices.Contains(turnSteps, model.Step(n.Step)) }
 
-// through reports whether a member has reached its target version, which in a rollback is the previous one.
-func (s *scene) through(n client.Node) bool {
+// reachedTarget reports whether a member has reached its target version, which in a rollback is the previous one.
+func (s *scene) reachedTarget(n client.Node) bool {
 	switch model.Step(n.Step) {
 	case model.StepDone, model.StepSkipped:
 		return s.upgrade.RollBack == ""
@@ -84,9 +84,9 @@ func (s *scene) through(n client.Node) bool {
 func (s *scene) rank(n client.Node) int {
 	step := model.Step(n.Step)
 	switch {
-	case ours(n):
+	case hasTurn(n):
 		return 0
-	case s.through(n):
+	case s.reachedTarget(n):
 		return 3
 	case step == model.StepFailed || step == model.StepReverted:
 		return 1
@@ -112,15 +112,15 @@ func step(n client.Node) string {
 
 // bar returns a progress bar with two cells per completed step.
 func bar(n client.Node) string {
-	through := slices.Index(way, model.Step(n.Step)) + 1
+	through := slices.Index(turnSteps, model.Step(n.Step)) + 1
 	switch model.Step(n.Step) {
 	case model.StepDone, model.StepSkipped, model.StepReverted:
-		through = len(way) + 1
+		through = len(turnSteps) + 1
 	}
 	if untouched(n) {
 		through = 0
 	}
-	whole := 2 * (len(way) + 1)
+	whole := 2 * (len(turnSteps) + 1)
 	return "[" + strings.Repeat("#", 2*through) + strings.Repeat(".", whole-2*through) + "]"
 }
 
@@ -130,7 +130,7 @@ func turn(n client.Node, now time.Time) time.Duration {
 	for _, s := range n.Steps {
 		switch step := model.Step(s.Step); {
 		case step == model.StepClaimed:
-			began = moment(s.Began)
+			began = parseTime(s.Began)
 		case step == model.StepWaiting || step == model.StepReverting:
 			began = time.Time{}
 		}
@@ -138,14 +138,14 @@ func turn(n client.Node, now time.Time) time.Duration {
 	if began.IsZero() {
 		return 0
 	}
-	if !ours(n) {
-		now = moment(n.Steps[len(n.Steps)-1].Began)
+	if !hasTurn(n) {
+		now = parseTime(n.Steps[len(n.Steps)-1].Began)
 	}
 	return now.Sub(began)
 }
 
-// usualTurn returns the mean duration of the finished turns, or 0.
-func usualTurn(nodes []client.Node) (mean time.Duration) {
+// meanTurn returns the mean duration of the finished turns, or 0.
+func meanTurn(nodes []client.Node) (mean time.Duration) {
 	count := 0
 	for _, n := range nodes {
 		if took := turn(n, time.Time{}); model.Step(n.Step) == model.StepDone && took > 0 {
@@ -159,7 +159,7 @@ func some(d time.Duration) string {
 	if d <= 0 {
 		return ""
 	}
-	return span(d)
+	return formatDuration(d)
 }
 
 // outOfService describes a finished turn's impact on clients.

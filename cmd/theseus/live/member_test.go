@@ -12,10 +12,10 @@ import (
 func TestMember_UntouchedInRollback(t *testing.T) {
 	was := client.Node{Step: string(model.StepReverted), Steps: []client.StepTime{{Step: string(model.StepReverting)}}}
 	if got := step(was) + bar(was); got != "reverted[##########]" {
-		t.Errorf("one that was reverted: %s", got)
+		t.Errorf("reverted member: %s", got)
 	}
 	never := client.Node{Step: string(model.StepReverted)}
 	if got := step(never) + bar(never); !strings.HasPrefix(got, "not upgraded[..") {
-		t.Errorf("one that was never upgraded: %s", got)
+		t.Errorf("member that was never upgraded: %s", got)
 	}
 }

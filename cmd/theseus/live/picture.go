@@ -28,8 +28,8 @@ type scene struct {
 	why    string
 }
 
-// silence is how long an outage must last to be shown, since the polled member restarts too.
-const silence = 3 * time.Second
+// outageDelay is how long an outage must last to be shown, since the polled member restarts too.
+const outageDelay = 3 * time.Second
 
 // Colours only repeat what the text says.
 const (
@@ -53,10 +53,10 @@ func (s *scene) picture(now time.Time, columns, rows int) []string {
 	room := max(rows, 8) - 1 // the cursor stands on the last one
 	all := []line{{s.head(now, columns), title}}
 	facts := s.facts
-	if !s.silent.IsZero() && silent >= silence {
-		facts = append([]Fact{{Name: "no answer", Text: "for " + span(silent) + ", retrying: " + s.why, Bad: true}}, facts...)
+	if !s.silent.IsZero() && silent >= outageDelay {
+		facts = append([]Fact{{Name: "no answer", Text: "for " + formatDuration(silent) + ", retrying: " + s.why, Bad: true}}, facts...)
 	}
-	said := said(facts, now, columns)
+	said := factLines(facts, now, columns)
 	if len(s.upgrade.Nodes) > 0 {
 		all = append(all, s.members(now, max(3, room-len(said)-8))...)
 	}
@@ -91,14 +91,14 @@ func (s *scene) head(now time.Time, columns int) string {
 	case u.To != "":
 		text = fmt.Sprintf("upgrade%s from %s to %s: %s, %d %%", of, from, to, client.Standing(u.Status, u.Outcome, u.AskedBy), u.Progress)
 	}
-	if end := moment(u.ExpectedEnd); end.After(now) {
-		text += ", about " + span(end.Sub(now)) + " left"
+	if end := parseTime(u.ExpectedEnd); end.After(now) {
+		text += ", about " + formatDuration(end.Sub(now)) + " left"
 	}
 	return text + strings.Repeat(" ", max(2, columns-1-len(text)-len(at))) + at
 }
 
-// said renders the facts, each after its name.
-func said(facts []Fact, now time.Time, columns int) (all []line) {
+// factLines renders the facts, each after its name.
+func factLines(facts []Fact, now time.Time, columns int) (all []line) {
 	width := 0
 	for _, f := range facts {
 		width = max(width, len(f.Name))
@@ -109,8 +109,8 @@ func said(facts []Fact, now time.Time, columns int) (all []line) {
 			colour = bad
 		}
 		text := f.Text
-		if end := moment(f.Until); !end.IsZero() {
-			text = fmt.Sprintf("%s, in %s; %s", end.UTC().Format(time.TimeOnly), span(end.Sub(now)), text)
+		if end := parseTime(f.Until); !end.IsZero() {
+			text = fmt.Sprintf("%s, in %s; %s", end.UTC().Format(time.TimeOnly), formatDuration(end.Sub(now)), text)
 		}
 		for _, part := range table.Folded(text, columns-width-3, linesOfFact) {
 			all = append(all, line{fmt.Sprintf("%-*s  %s", width, name, part), colour})
@@ -138,20 +138,20 @@ func (s *scene) paint(l line, columns int) string {
 // clock shortens a transcript line's timestamp to the time of day.
 func clock(line string) string {
 	stamp, text, _ := strings.Cut(line, " ")
-	if at := moment(stamp); !at.IsZero() {
+	if at := parseTime(stamp); !at.IsZero() {
 		return at.UTC().Format(time.TimeOnly) + " " + text
 	}
 	return line
 }
 
-// moment parses an API timestamp. It returns the zero time if the text is invalid.
-func moment(text string) time.Time {
+// parseTime parses an API timestamp. It returns the zero time if the text is invalid.
+func parseTime(text string) time.Time {
 	at, _ := time.Parse(time.RFC3339Nano, text)
 	return at
 }
 
-// span formats a duration in whole seconds.
-func span(d time.Duration) string {
+// formatDuration formats a duration in whole seconds.
+func formatDuration(d time.Duration) string {
 	text := max(0, d).Round(time.Second).String()
 	if strings.HasSuffix(text, "m0s") {
 		text = strings.TrimSuffix(text, "0s")

@@ -42,12 +42,12 @@ func TestPicture_LongSilence(t *testing.T) {
 		s := Open(&out, false, func() (int, int) { return 80, 24 })
 		s.See(client.Upgrade{To: "1.1.0"}, nil, nil)
 		s.Lost("n1 restarts")
-		<-time.After(silence / 2)
+		<-time.After(outageDelay / 2)
 		synctest.Wait()
 		if strings.Contains(out.String(), "n1 restarts") {
 			t.Errorf("shown at once: %q", out.String())
 		}
-		<-time.After(silence)
+		<-time.After(outageDelay)
 		synctest.Wait()
 		if !strings.Contains(out.String(), "no answer  for 4s, retrying: n1 restarts") {
 			t.Errorf("not shown: %q", out.String())

@@ -42,13 +42,13 @@ func Record(w io.Writer, raw json.RawMessage) error {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(object)) {
-		Row(w, spoken(name), plainly(object[name]))
+		Row(w, fieldWords(name), formatValue(object[name]))
 	}
 	return nil
 }
 
-// plainly formats a value for a table.
-func plainly(raw json.RawMessage) string {
+// formatValue formats a value for a table.
+func formatValue(raw json.RawMessage) string {
 	var yes bool
 	var list []string
 	switch {
@@ -62,8 +62,8 @@ func plainly(raw json.RawMessage) string {
 	return cell(raw)
 }
 
-// spoken converts a field name to words.
-func spoken(name string) string {
+// fieldWords converts a field name to words.
+func fieldWords(name string) string {
 	var b strings.Builder
 	lower := false // the previous letter was lower case
 	for _, r := range name {

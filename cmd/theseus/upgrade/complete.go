@@ -33,7 +33,7 @@ If some is left, it is migrated, and the upgrade is not completed.`
 }
 
 func complete(a *cli.App, c *cobra.Command, api *client.Client, without []string) error {
-	if checked(c, api) {
+	if completionChecksData(c, api) {
 		a.Tell(nil, "the migrated data is checked first, which may take a while")
 	}
 	var raw json.RawMessage
@@ -46,8 +46,8 @@ func complete(a *cli.App, c *cobra.Command, api *client.Client, without []string
 	return a.ShowChanged(c, raw, upgradeTable)
 }
 
-// checked reports whether completion verifies migrated data. It is false if the server does not say.
-func checked(c *cobra.Command, api *client.Client) bool {
+// completionChecksData reports whether completion verifies migrated data. It is false if the server does not say.
+func completionChecksData(c *cobra.Command, api *client.Client) bool {
 	var r model.MigrationReport
 	err := api.Progress(c.Context(), &r)
 	return err == nil && r.Mode == model.ModeBackground && len(r.Migrations) > 0

@@ -98,29 +98,29 @@ type migrationFailed struct{ report model.MigrationReport }
 func (e *migrationFailed) Error() string { return e.report.What }
 
 // meter limits progress output: it prints on a change of state, and on each further percent at most every
-// meterLooks polls.
+// meterPolls polls.
 type meter struct {
 	state   string // last printed
 	percent int
 	rest    int // polls to skip
 }
 
-// meterLooks is about three seconds of polls.
-const meterLooks = 6
+// meterPolls is about three seconds of polls.
+const meterPolls = 6
 
 // line returns the line to print now, or "".
 func (m *meter) line(r model.MigrationReport) string {
 	m.rest--
 	state := r.State
 	if state == dataRunning {
-		state += " " + atWork(r).Name
+		state += " " + runningMigration(r).Name
 	} else {
 		state += " " + r.What
 	}
 	if state == m.state && (r.Percent == m.percent || m.rest > 0) {
 		return ""
 	}
-	m.state, m.percent, m.rest = state, r.Percent, meterLooks
+	m.state, m.percent, m.rest = state, r.Percent, meterPolls
 	return dataLine(r)
 }
 
@@ -129,7 +129,7 @@ func dataLine(r model.MigrationReport) string {
 	if r.State != dataRunning {
 		return "data: " + r.What
 	}
-	m := atWork(r)
+	m := runningMigration(r)
 	line := fmt.Sprintf("data: %s: %s", m.Name, counts(m.MigrationCount))
 	if m.Total > 0 {
 		line += fmt.Sprintf(", %d %%", m.Percent)
@@ -138,21 +138,21 @@ func dataLine(r model.MigrationReport) string {
 		line += ", " + rate(m.Rate)
 	}
 	if m.ETA >= 0 {
-		line += ", " + left(m.ETA) + " left"
+		line += ", " + formatTimeLeft(m.ETA) + " left"
 	}
 	return line
 }
 
-// atWork returns the running migration.
-func atWork(r model.MigrationReport) (m model.MigrationProgress) {
+// runningMigration returns the running migration.
+func runningMigration(r model.MigrationReport) (m model.MigrationProgress) {
 	if i := slices.IndexFunc(r.Migrations, func(m model.MigrationProgress) bool { return m.State == dataRunning }); i >= 0 {
 		return r.Migrations[i]
 	}
 	return m
 }
 
-// moving reports whether an upgrade has migration progress to show.
-func moving(u client.Upgrade) bool {
+// hasMigrationProgress reports whether an upgrade has migration progress to show.
+func hasMigrationProgress(u client.Upgrade) bool {
 	if u.Migration == nil {
 		return false
 	}
@@ -180,7 +180,7 @@ func progressTable(w io.Writer, raw json.RawMessage) error {
 	table.Row(w, "")
 	table.Head(w, "MIGRATION", "PHASE", "STATE", "DONE", "PERCENT", "RATE", "LEFT", "FAILED", "JOB", "ERROR")
 	for _, m := range r.Migrations {
-		table.Row(w, m.Name, string(m.Phase), m.State, counts(m.MigrationCount), strconv.Itoa(m.Percent)+" %", rate(m.Rate), left(m.ETA),
+		table.Row(w, m.Name, string(m.Phase), m.State, counts(m.MigrationCount), strconv.Itoa(m.Percent)+" %", rate(m.Rate), formatTimeLeft(m.ETA),
 			strconv.Itoa(m.Attempts), m.Job, m.Error)
 	}
 	return nil
@@ -200,8 +200,8 @@ func rate(perSecond float64) string {
 	return strconv.FormatFloat(perSecond, 'f', 0, 64) + "/s"
 }
 
-// left formats seconds in their two largest units. -1 means unknown.
-func left(seconds int64) string {
+// formatTimeLeft formats seconds in their two largest units. -1 means unknown.
+func formatTimeLeft(seconds int64) string {
 	if seconds < 0 {
 		return ""
 	}
@@ -221,9 +221,9 @@ func left(seconds int64) string {
 	return strings.Join(said[:min(2, len(said))], " ")
 }
 
-// inBackground returns advice for a migration that continues after the upgrade or awaits manual completion,
+// backgroundAdvice returns advice for a migration that continues after the upgrade or awaits manual completion,
 // or "".
-func inBackground(u client.Upgrade) string {
+func backgroundAdvice(u client.Upgrade) string {
 	if u.Completed || u.Migration == nil || u.Migration.Mode != model.ModeBackground {
 		return ""
 	}

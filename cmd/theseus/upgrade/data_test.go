@@ -20,16 +20,16 @@ func TestMeter_RateLimit(t *testing.T) {
 			told = append(told, line)
 		}
 	}
-	for percent := range 2*meterLooks + 1 {
+	for percent := range 2*meterPolls + 1 {
 		see(running(percent))
 	}
-	for range 3 * meterLooks {
-		see(running(2 * meterLooks)) // a slow one is not told again and again
+	for range 3 * meterPolls {
+		see(running(2 * meterPolls)) // unchanged progress is not printed again
 	}
 	see(model.MigrationReport{State: "paused", What: "paused by admin"})
 	see(model.MigrationReport{State: "paused", What: "paused by admin"})
 	see(model.MigrationReport{State: "paused", What: "paused by somebody else"})
-	see(running(2 * meterLooks))
+	see(running(2 * meterPolls))
 	want := []string{
 		"data: a: 0 of 100, 0 %", "data: a: 6 of 100, 6 %", "data: a: 12 of 100, 12 %",
 		"data: paused by admin", "data: paused by somebody else", "data: a: 12 of 100, 12 %",
@@ -41,7 +41,7 @@ func TestMeter_RateLimit(t *testing.T) {
 
 func TestTimeLeft_Format(t *testing.T) {
 	for seconds, want := range map[int64]string{-1: "", 0: "0s", 59: "59s", 60: "1m 0s", 150: "2m 30s", 7200: "2h 0m", 7261: "2h 1m", 200000: "2d 7h"} {
-		if got := left(seconds); got != want {
+		if got := formatTimeLeft(seconds); got != want {
 			t.Errorf("%d: %q, want %q", seconds, got, want)
 		}
 	}

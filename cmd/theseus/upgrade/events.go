@@ -18,29 +18,29 @@ import (
 
 // followEvents prints the upgrade's state, and then its events until it ends, as JSON lines.
 func followEvents(a *cli.App, c *cobra.Command, api *client.Client) error {
-	f := &feed{app: a, api: api, story: story{status: a.Stderr}}
+	f := &feed{app: a, api: api, story: transcriptPrinter{status: a.Stderr}}
 	over, err := f.begin(c.Context())
 	if err == nil && !over && (f.last.Status == "" || f.last.Over()) {
 		err = f.awaitStaging(c.Context())
 	}
 	if err == nil && !over {
-		err = client.Watcher{Client: api, Filter: "*.*." + model.TrackingProfile, After: strconv.FormatUint(f.last.Index, 10), Silence: silence, Lost: f.story.lost,
+		err = client.Watcher{Client: api, Filter: "*.*." + model.TrackingProfile, After: strconv.FormatUint(f.last.Index, 10), Silence: outageTimeout, Lost: f.story.lost,
 			See: func(e client.Event) (bool, error) { return f.see(c.Context(), e) }}.Run(c.Context())
 		if err != nil {
-			return cli.UnlessWaited(c.Context(), followEnd(f.last, err), unfollowed(f.last))
+			return cli.UnlessWaited(c.Context(), followEnd(f.last, err), detachedAdvice(f.last))
 		}
 	}
 	if err != nil {
 		return err
 	}
-	return ended(a, f.last)
+	return reportEnd(a, f.last)
 }
 
 // feed writes an upgrade's events as JSON lines.
 type feed struct {
 	app   *cli.App
 	api   *client.Client
-	story story
+	story transcriptPrinter
 	last  client.Upgrade
 	begun bool // it was seen before its end
 }
@@ -67,14 +67,14 @@ func (f *feed) begin(ctx context.Context) (over bool, err error) {
 
 // awaitStaging polls until the package is staged: a staging that is dropped sends no event.
 func (f *feed) awaitStaging(ctx context.Context) error {
-	now, err := client.Follower{Client: f.api, Every: 500 * time.Millisecond, Silence: silence, Lost: f.story.lost, Staging: f.story.staging,
+	now, err := client.Follower{Client: f.api, Every: 500 * time.Millisecond, Silence: outageTimeout, Lost: f.story.lost, Staging: f.story.staging,
 		Until: func(client.Upgrade) bool { return true }}.Run(ctx)
 	// The staging may have been dropped before the first poll.
 	if cli.Answered("", http.StatusNotFound)(err) || err == nil && now.Over() && now.Archive == f.last.Archive && now.Started == f.last.Started {
 		return client.ErrDropped
 	}
 	if err != nil {
-		return cli.UnlessWaited(ctx, followEnd(client.Upgrade{}, err), unfollowed(client.Upgrade{}))
+		return cli.UnlessWaited(ctx, followEnd(client.Upgrade{}, err), detachedAdvice(client.Upgrade{}))
 	}
 	return nil
 }
@@ -83,7 +83,7 @@ func (f *feed) awaitStaging(ctx context.Context) error {
 // being staged.
 func (f *feed) over() bool {
 	f.begun = f.begun || !f.last.Over()
-	return f.last.Over() && (f.begun || f.last.Staging == "") || stopsBefore(f.last)
+	return f.last.Over() && (f.begun || f.last.Staging == "") || needsOperator(f.last)
 }
 
 func (f *feed) see(ctx context.Context, e client.Event) (over bool, err error) {

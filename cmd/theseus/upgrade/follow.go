@@ -26,23 +26,23 @@ func followUpgrade(a *cli.App, c *cobra.Command, api *client.Client, told []stri
 	return err
 }
 
-// carryOut follows an upgrade that this command requested, and fails if another operator rolls it back.
+// followRequested follows an upgrade that this command requested, and fails if another operator rolls it back.
 // before is its state when the command began, if known.
-func carryOut(a *cli.App, c *cobra.Command, api *client.Client, before client.Upgrade) error {
-	last, err := follow(a, c, api, toldBefore(before))
+func followRequested(a *cli.App, c *cobra.Command, api *client.Client, before client.Upgrade) error {
+	last, err := follow(a, c, api, earlierTranscript(before))
 	switch {
 	case err != nil:
 		return err
 	case last.RolledBack():
-		return &undone{last}
+		return &rolledBackError{last}
 	case before.Status == "finished" && last.OfService():
-		return stillSound(c.Context(), api, last)
+		return checkInstances(c.Context(), api, last)
 	}
 	return nil
 }
 
-// stillSound fails if an instance that an earlier command has upgraded is unhealthy now, or has drift.
-func stillSound(ctx context.Context, api *client.Client, u client.Upgrade) error {
+// checkInstances fails if an instance that an earlier command has upgraded is unhealthy now, or has drift.
+func checkInstances(ctx context.Context, api *client.Client, u client.Upgrade) error {
 	services, err := api.Services(ctx)
 	if err != nil {
 		return err
@@ -71,37 +71,37 @@ func follow(a *cli.App, c *cobra.Command, api *client.Client, told []string) (cl
 	if a.Lines() != a.Stdout {
 		err = a.Show(c, last.Raw, upgradeTable)
 	}
-	return last, errors.Join(err, ended(a, last))
+	return last, errors.Join(err, reportEnd(a, last))
 }
 
 // watch writes the transcript until the upgrade ends or waits for an operator, and returns that state.
 func watch(a *cli.App, c *cobra.Command, api *client.Client, told []string) (client.Upgrade, error) {
 	lines := a.Lines()
-	s := &story{lines: lines, status: a.Stderr, told: told}
+	s := &transcriptPrinter{lines: lines, status: a.Stderr, told: told}
 	if a.OutTerminal && a.ErrTerminal {
 		s.screen = live.Open(a.Stderr, a.Colour(), a.Size)
 	}
 	last, err := client.Follower{
-		Client: api, Every: 500 * time.Millisecond, Silence: silence, See: s.see, Lost: s.lost, Staging: s.staging,
-		Until: stopsBefore,
+		Client: api, Every: 500 * time.Millisecond, Silence: outageTimeout, See: s.see, Lost: s.lost, Staging: s.staging,
+		Until: needsOperator,
 	}.Run(c.Context())
 	if s.screen != nil {
 		s.screen.Close(lines)
 	}
 	if err != nil {
-		return last, cli.UnlessWaited(c.Context(), followEnd(last, err), unfollowed(last))
+		return last, cli.UnlessWaited(c.Context(), followEnd(last, err), detachedAdvice(last))
 	}
 	return last, nil
 }
 
-// silence is how long to keep trying while no member responds.
-const silence = 5 * time.Minute
+// outageTimeout is how long to keep trying while no member responds.
+const outageTimeout = 5 * time.Minute
 
-// stopsBefore reports whether an unfinished upgrade is waiting for an operator.
-func stopsBefore(u client.Upgrade) bool { return waitsForRetry(u) || u.HeldAfter() }
+// needsOperator reports whether an unfinished upgrade is waiting for an operator.
+func needsOperator(u client.Upgrade) bool { return waitsForRetry(u) || u.HeldAfter() }
 
-// unfollowed describes how the upgrade continues after the command stops following it.
-func unfollowed(last client.Upgrade) string {
+// detachedAdvice describes how the upgrade continues after the command stops following it.
+func detachedAdvice(last client.Upgrade) string {
 	if last.Status == "" {
 		return "could not follow the upgrade; watch it with theseus system upgrade status --follow"
 	}
@@ -115,16 +115,16 @@ func unfollowed(last client.Upgrade) string {
 	return what + " continues; watch it with theseus system upgrade status --follow"
 }
 
-// toldBefore returns the transcript of a failed or finished upgrade, so that only new lines are printed.
-func toldBefore(u client.Upgrade) []string {
+// earlierTranscript returns the transcript of a failed or finished upgrade, so that only new lines are printed.
+func earlierTranscript(u client.Upgrade) []string {
 	if u.Status != "failed" && u.Status != "finished" {
 		return nil
 	}
 	return u.Transcript
 }
 
-// ended reports how a followed upgrade ended, or why it has not.
-func ended(a *cli.App, last client.Upgrade) error {
+// reportEnd reports how a followed upgrade ended, or why it has not.
+func reportEnd(a *cli.App, last client.Upgrade) error {
 	switch {
 	case last.RolledBack():
 		return a.Tell(nil, "%s, asked by %s", last.FinalState, last.AskedBy)
@@ -138,7 +138,7 @@ func ended(a *cli.App, last client.Upgrade) error {
 		return a.Tell(nil, "paused by %s: check the cluster, then theseus system upgrade resume, or rollback", last.Paused.By)
 	}
 	a.Tell(nil, "%s: %s", last.Status, last.FinalState)
-	if next := inBackground(last); next != "" {
+	if next := backgroundAdvice(last); next != "" {
 		return a.Tell(nil, "%s", next)
 	}
 	if last.Completed || last.WaitingFor == nil {
@@ -163,7 +163,7 @@ func (e *followBroken) Unwrap() error { return e.err }
 // Advice returns the remedy to print with the error.
 func (e *followBroken) Advice() string {
 	if !e.seen {
-		return unfollowed(client.Upgrade{})
+		return detachedAdvice(client.Upgrade{})
 	}
 	return "the upgrade continues without this command; follow it again with: theseus system upgrade status --follow"
 }
@@ -176,15 +176,15 @@ func followEnd(last client.Upgrade, err error) error {
 	return &followBroken{err, last.Status != ""}
 }
 
-// undone is the error for an upgrade that another operator rolled back.
-type undone struct{ last client.Upgrade }
+// rolledBackError is the error for an upgrade that another operator rolled back.
+type rolledBackError struct{ last client.Upgrade }
 
-func (e *undone) Error() string {
+func (e *rolledBackError) Error() string {
 	return "the upgrade was undone: " + e.last.AskedBy + " had it rolled back"
 }
 
-func (e *undone) WentBack() bool { return true }
-func (e *undone) Stuck() bool    { return false }
+func (e *rolledBackError) WentBack() bool { return true }
+func (e *rolledBackError) Stuck() bool    { return false }
 
 // upgradeFailed is the error for a failed upgrade.
 type upgradeFailed struct{ last client.Upgrade }
@@ -227,11 +227,11 @@ func (e *upgradeFailed) at(steps ...model.Step) (names []string) {
 	return names
 }
 
-// Stuck says that a rollback failed: a person is needed.
+// Stuck reports whether a rollback failed and needs an operator.
 func (e *upgradeFailed) Stuck() bool { return e.last.RollBack == model.BackFailed }
 
-// story prints each transcript line once, or on a terminal passes it to the live screen.
-type story struct {
+// transcriptPrinter prints each transcript line once, or on a terminal passes it to the live screen.
+type transcriptPrinter struct {
 	lines, status io.Writer
 	screen        *live.Screen // nil: there is no terminal
 
@@ -247,8 +247,8 @@ type story struct {
 // stuckAfter is how long an obstacle must last before it is printed. Most clear by themselves.
 const stuckAfter = 5 * time.Second
 
-// hindered prints a lasting obstacle once, since the transcript has no line for it.
-func (s *story) hindered(u client.Upgrade) {
+// reportObstacle prints a lasting obstacle once, since the transcript has no line for it.
+func (s *transcriptPrinter) reportObstacle(u client.Upgrade) {
 	before := s.stuck
 	if s.stuck = hindrance(u); s.stuck == "" {
 		s.said = ""
@@ -275,12 +275,12 @@ func hindrance(u client.Upgrade) string {
 	return ""
 }
 
-func (s *story) see(u client.Upgrade) {
+func (s *transcriptPrinter) see(u client.Upgrade) {
 	s.mute = false
 	if s.told == nil { // a plain follow shows only the current run
 		s.told = append([]string{}, u.Earlier()...)
 	}
-	fresh := unheard(s.told, u.Transcript)
+	fresh := newTranscriptLines(s.told, u.Transcript)
 	s.told = append(s.told, fresh...)
 	if s.screen != nil {
 		s.screen.See(u, fresh, facts(u))
@@ -289,8 +289,8 @@ func (s *story) see(u client.Upgrade) {
 	for _, line := range fresh {
 		fmt.Fprintln(s.lines, table.Printable(line))
 	}
-	s.hindered(u)
-	if u.Migration != nil && moving(u) {
+	s.reportObstacle(u)
+	if u.Migration != nil && hasMigrationProgress(u) {
 		if line := s.data.line(*u.Migration); line != "" {
 			fmt.Fprintln(s.status, table.Printable(line))
 		}
@@ -308,7 +308,7 @@ func facts(u client.Upgrade) (all []live.Fact) {
 	if u.WaitingFor == nil {
 		add("now", doing(u))
 	}
-	if moving(u) {
+	if hasMigrationProgress(u) {
 		add("data", strings.TrimPrefix(dataLine(*u.Migration), "data: "))
 	}
 	if u.Over() {
@@ -325,7 +325,7 @@ func facts(u client.Upgrade) (all []live.Fact) {
 }
 
 // staging reports once that a package is still being staged.
-func (s *story) staging(what string) {
+func (s *transcriptPrinter) staging(what string) {
 	if s.screen != nil {
 		s.screen.Await(what)
 	} else if what != s.said {
@@ -335,7 +335,7 @@ func (s *story) staging(what string) {
 }
 
 // lost reports once per outage that no member responds.
-func (s *story) lost(err error) {
+func (s *transcriptPrinter) lost(err error) {
 	if s.screen != nil {
 		s.screen.Lost(err.Error())
 	} else if !s.mute {
@@ -344,9 +344,9 @@ func (s *story) lost(err error) {
 	}
 }
 
-// unheard returns the transcript lines not yet printed. The server keeps only the last lines, so the overlap
+// newTranscriptLines returns the transcript lines not yet printed. The server keeps only the last lines, so the overlap
 // is the longest suffix of told that is a prefix of transcript.
-func unheard(told, transcript []string) []string {
+func newTranscriptLines(told, transcript []string) []string {
 	for k := range told {
 		if common := told[k:]; len(common) <= len(transcript) && slices.Equal(common, transcript[:len(common)]) {
 			return transcript[len(common):]

@@ -15,11 +15,11 @@ import (
 // Without a terminal, nothing else shows an obstacle: the transcript has no line for it.
 func TestFollow_ObstaclePrintedOnce(t *testing.T) {
 	var got strings.Builder
-	s := &story{lines: io.Discard, status: &got}
+	s := &transcriptPrinter{lines: io.Discard, status: &got}
 	u := client.Upgrade{Status: "working", WaitingFor: &client.WaitingFor{What: "the next member", Why: "n3 does not answer: start it"}}
 	s.see(u)
 	if got.Len() > 0 {
-		t.Errorf("at once: %q", got.String())
+		t.Errorf("printed too early: %q", got.String())
 	}
 	s.since = s.since.Add(-stuckAfter)
 	s.see(u)
@@ -39,7 +39,7 @@ func TestFollow_TruncatedTranscript(t *testing.T) {
 			}
 			// The last printed line remains: the server keeps more lines than arrive between two polls.
 			gone = rapid.IntRange(gone, max(gone, len(told)-1)).Draw(t, "gone")
-			told = append(told, unheard(told, all[gone:])...)
+			told = append(told, newTranscriptLines(told, all[gone:])...)
 		}
 		if diff := cmp.Diff(all, told); diff != "" {
 			t.Fatalf("(-want +got):\n%s", diff)

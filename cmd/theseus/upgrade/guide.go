@@ -39,8 +39,8 @@ func (g *guideFlags) unused(c *cobra.Command) error {
 	return nil
 }
 
-// settled fails if a prompt would be needed and there is no terminal.
-func (g *guideFlags) settled(c *cobra.Command, a *cli.App) error {
+// checkNonInteractive fails if a prompt would be needed and there is no terminal.
+func (g *guideFlags) checkNonInteractive(c *cobra.Command, a *cli.App) error {
 	switch {
 	case g.file != "" && g.staged:
 		return cli.Usage(c, errors.New("expected --file or --staged, not both"))
@@ -67,7 +67,7 @@ func (g *guide) run() error {
 	if _, err := g.app.Format(g.c); err != nil {
 		return err
 	}
-	if err := g.settled(g.c, g.app); err != nil {
+	if err := g.checkNonInteractive(g.c, g.app); err != nil {
 		return err
 	}
 	api, info, err := g.app.Reach(g.c.Context())
@@ -75,8 +75,8 @@ func (g *guide) run() error {
 		return err
 	}
 	defer api.Close()
-	if !rolls(info) {
-		return g.alone(api, info)
+	if !supportsStaging(info) {
+		return g.upgradeSingle(api, info)
 	}
 	known, err := onRecord(g.c.Context(), api)
 	if err != nil {
@@ -111,7 +111,7 @@ func (g *guide) join(api *client.Client, known client.Upgrade) error {
 			return cli.Misread(g.c, err)
 		}
 	}
-	return carryOut(g.app, g.c, api, client.Upgrade{})
+	return followRequested(g.app, g.c, api, client.Upgrade{})
 }
 
 // upgradeStaged shows the preview, asks for confirmation, and runs the upgrade.
@@ -144,7 +144,7 @@ func (g *guide) upgradeStaged(api *client.Client) error {
 			return cli.Misread(g.c, err)
 		}
 	}
-	return carryOut(g.app, g.c, api, u)
+	return followRequested(g.app, g.c, api, u)
 }
 
 // chooseMode prompts for the migration mode if there are migrations and no mode was given.
@@ -167,8 +167,8 @@ func (g *guide) chooseMode(u client.Upgrade) error {
 	}
 }
 
-// alone upgrades a single server in one step.
-func (g *guide) alone(api *client.Client, info model.Info) error {
+// upgradeSingle upgrades a single server in one step.
+func (g *guide) upgradeSingle(api *client.Client, info model.Info) error {
 	if g.staged {
 		return model.Problemf(model.Conflict, "%s stages nothing: it upgrades itself in one step, name a FILE", api.Endpoint())
 	}
@@ -180,7 +180,7 @@ func (g *guide) alone(api *client.Client, info model.Info) error {
 	if err := g.agree("Upgrade the server from "+info.Version+" now?", "nothing was sent"); err != nil {
 		return err
 	}
-	return handOver(g.app, g.c, api, in, info, g.o)
+	return upgradeWithPackage(g.app, g.c, api, in, info, g.o)
 }
 
 // declined is the error for a declined confirmation.

@@ -24,11 +24,11 @@ func historyCommand(a *cli.App) *cobra.Command {
 	})
 }
 
-// came returns the outcome, or an older server's status.
-func (p past) came() string { return cmp.Or(outcome(p.Outcome, p.AskedBy), p.Status) }
+// outcomeText returns the outcome, or an older server's status.
+func (p historyEntry) outcomeText() string { return cmp.Or(outcome(p.Outcome, p.AskedBy), p.Status) }
 
-// past is an upgrade that has ended, as the tables show it.
-type past struct {
+// historyEntry is an upgrade that has ended, as the tables show it.
+type historyEntry struct {
 	ID, Service, From, To, Status, By, Started, Ended, Took string
 
 	Final      string `json:"final-state"`
@@ -50,7 +50,7 @@ type past struct {
 }
 
 func historyTable(w io.Writer, raw json.RawMessage) error {
-	all, err := table.Decode[[]past](raw)
+	all, err := table.Decode[[]historyEntry](raw)
 	if err != nil {
 		return err
 	}
@@ -60,13 +60,13 @@ func historyTable(w io.Writer, raw json.RawMessage) error {
 		if p.Restart {
 			to = "restart"
 		}
-		table.Row(w, p.ID, strings.TrimSpace(p.Service+" "+cmp.Or(p.FromLabel, p.From)), to, p.came(), table.Seconds(p.Started), p.Took, p.By, p.Final)
+		table.Row(w, p.ID, strings.TrimSpace(p.Service+" "+cmp.Or(p.FromLabel, p.From)), to, p.outcomeText(), table.Seconds(p.Started), p.Took, p.By, p.Final)
 	}
 	return nil
 }
 
 func pastTable(w io.Writer, raw json.RawMessage) error {
-	p, err := table.Decode[past](raw)
+	p, err := table.Decode[historyEntry](raw)
 	if err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func pastTable(w io.Writer, raw json.RawMessage) error {
 	table.Optional(w, "service", p.Service)
 	table.Row(w, "version", versions(cmp.Or(p.FromLabel, p.From), cmp.Or(p.ToLabel, p.To), p.Restart))
 	table.Row(w, "status", client.Standing(p.Status, p.Outcome, p.AskedBy))
-	table.Row(w, "outcome", p.came())
+	table.Row(w, "outcome", p.outcomeText())
 	table.Row(w, "reason", p.Final)
 	table.Row(w, "completed", table.Yes(p.Completed))
 	table.Row(w, "staged by", p.By)

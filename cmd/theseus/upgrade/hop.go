@@ -16,8 +16,8 @@ import (
 
 const pollEvery = 500 * time.Millisecond
 
-// travel takes the hops in order, and stops at the first failure.
-func (j *journey) travel() (err error) {
+// runHops takes the hops in order, and stops at the first failure.
+func (j *multiHop) runHops() (err error) {
 	defer func() {
 		if j.last.Raw != nil && j.app.Lines() != j.app.Stdout {
 			err = errors.Join(err, j.app.Show(j.c, j.last.Raw, upgradeTable))
@@ -31,7 +31,7 @@ func (j *journey) travel() (err error) {
 	for i, h := range j.hops {
 		title := fmt.Sprintf("hop %d of %d: %s %s -> %s", i+1, len(j.hops), h.Item.Name, h.From, h.Item.Version)
 		j.write(title)
-		if err := j.take(h, i == len(j.hops)-1); err != nil {
+		if err := j.runHop(h, i == len(j.hops)-1); err != nil {
 			j.write("stopped in " + title + nextStep(err))
 			return cli.UnlessWaited(j.c.Context(), err, "the current hop continues; the same command takes the remaining ones")
 		}
@@ -55,9 +55,9 @@ func nextStep(err error) string {
 	return ""
 }
 
-// take runs one hop from whatever state it is in. A last hop that this command starts ends as a
+// runHop runs one hop from whatever state it is in. A last hop that this command starts ends as a
 // single upgrade does, with its rollback still possible during the soak.
-func (j *journey) take(h hops.Hop, final bool) error {
+func (j *multiHop) runHop(h hops.Hop, final bool) error {
 	api, told, err := j.begin(h)
 	if err != nil {
 		return err
@@ -65,11 +65,11 @@ func (j *journey) take(h hops.Hop, final bool) error {
 	if j.last, err = watch(j.app, j.c, api, told); err != nil {
 		return err
 	}
-	switch err := ended(j.app, j.last); {
+	switch err := reportEnd(j.app, j.last); {
 	case err != nil:
 		return err
 	case j.last.RolledBack():
-		return &undone{j.last}
+		return &rolledBackError{j.last}
 	case !j.last.Over():
 		return model.Problemf(model.Conflict, "the upgrade to %s is paused: run `theseus system upgrade resume`, then repeat this command", h.Item.Version)
 	}
@@ -87,15 +87,15 @@ func (j *journey) take(h hops.Hop, final bool) error {
 
 // begin stages and starts a hop as far as that is still needed. It returns a client that is bound
 // to the hop, and the transcript lines that are not news.
-func (j *journey) begin(h hops.Hop) (api *client.Client, told []string, err error) {
+func (j *multiHop) begin(h hops.Hop) (api *client.Client, told []string, err error) {
 	ctx, file := j.c.Context(), j.files[h.Item.SHA256]
 	if file == nil {
-		return j.api.ForUpgrade(j.record.Archive), toldBefore(*j.record), nil
+		return j.api.ForUpgrade(j.record.Archive), earlierTranscript(*j.record), nil
 	}
-	u, known, err := standing(ctx, j.api, file.Digest)
+	u, known, err := upgradeWithDigest(ctx, j.api, file.Digest)
 	if err == nil && !known {
 		if _, _, err = stage(j.app, j.c, j.api, file, nil); err == nil {
-			u, _, err = standing(ctx, j.api, file.Digest)
+			u, _, err = upgradeWithDigest(ctx, j.api, file.Digest)
 		}
 	}
 	if err != nil {
@@ -107,11 +107,11 @@ func (j *journey) begin(h hops.Hop) (api *client.Client, told []string, err erro
 			return nil, nil, cli.Misread(j.c, err)
 		}
 	}
-	return api, toldBefore(u), nil
+	return api, earlierTranscript(u), nil
 }
 
 // optionsFor drops the migration options for a hop without such migrations, which would refuse them.
-func (j *journey) optionsFor(u client.Upgrade) client.RunOptions {
+func (j *multiHop) optionsFor(u client.Upgrade) client.RunOptions {
 	o := j.o
 	var migrations []model.MigrationProgress
 	if u.Migration != nil {
@@ -132,26 +132,26 @@ func (j *journey) optionsFor(u client.Upgrade) client.RunOptions {
 }
 
 // waitsForOperator reports whether the options leave the completion of a hop to the operator.
-func (j *journey) waitsForOperator() bool { return j.o.Hold || j.o.Mode == model.ModeBackground }
+func (j *multiHop) waitsForOperator() bool { return j.o.Hold || j.o.Mode == model.ModeBackground }
 
 // leavesSoaking reports whether a finished hop soaks, and the options do not cut that short.
-func (j *journey) leavesSoaking(u client.Upgrade) bool {
+func (j *multiHop) leavesSoaking(u client.Upgrade) bool {
 	return u.Outcome == model.OutcomeSoaking && (j.o.Soak == nil || *j.o.Soak > 0)
 }
 
 // completesLast reports whether the command completes a finished last hop that an earlier one started.
-func (j *journey) completesLast(u client.Upgrade) bool {
+func (j *multiHop) completesLast(u client.Upgrade) bool {
 	return !j.waitsForOperator() && !j.leavesSoaking(u)
 }
 
 // complete waits for the end of a finished hop's soak. It completes the hop itself if an earlier
 // start held it, or if this command asks for no soak.
-func (j *journey) complete(api *client.Client) error {
+func (j *multiHop) complete(api *client.Client) error {
 	ctx, archive := j.c.Context(), j.last.Archive
 	for heard := time.Now(); ; {
 		u, err := api.Upgrade(ctx, true)
 		switch {
-		case transient(err) && time.Since(heard) < silence:
+		case transient(err) && time.Since(heard) < outageTimeout:
 		case cli.Answered("", http.StatusNotFound)(err), err == nil && u.Archive != archive:
 			return client.ErrCleared
 		case err != nil:
@@ -163,7 +163,7 @@ func (j *journey) complete(api *client.Client) error {
 			return j.undoneInSoak(api)
 		case j.leavesSoaking(u):
 			heard = time.Now()
-		case j.o.Hold, j.o.Mode == model.ModeBackground && checked(j.c, api):
+		case j.o.Hold, j.o.Mode == model.ModeBackground && completionChecksData(j.c, api):
 			return model.Problemf(model.Conflict, "the upgrade to %s waits for you: run `theseus system upgrade complete`, then repeat this command", u.To)
 		default:
 			var ignored struct{}
@@ -184,12 +184,12 @@ func completedMeanwhile(ctx context.Context, api *client.Client, archive string)
 }
 
 // undoneInSoak follows a hop that was finished and no longer is, and returns why the path ends there.
-func (j *journey) undoneInSoak(api *client.Client) (err error) {
+func (j *multiHop) undoneInSoak(api *client.Client) (err error) {
 	if j.last, err = watch(j.app, j.c, api, j.last.Transcript); err != nil {
 		return err
 	}
 	if j.last.RolledBack() {
-		return &undone{j.last}
+		return &rolledBackError{j.last}
 	}
 	return &upgradeFailed{j.last}
 }

@@ -14,25 +14,25 @@ const settleLimit = 30 * time.Second
 
 // verifyFirst refuses a path with a problem that would stop it after the first hop, which may
 // be too late for a rollback.
-func (j *journey) verifyFirst() error {
+func (j *multiHop) verifyFirst() error {
 	return j.settle("before the first hop", "nothing was changed; repair it and repeat this command", j.hops[0].Item.Services)
 }
 
 // verify verifies the cluster after the hop to a version.
-func (j *journey) verify(version string) error {
+func (j *multiHop) verify(version string) error {
 	return j.settle("on "+version, "repair it and repeat this command; `theseus system upgrade status` shows whether a rollback is still possible", nil)
 }
 
 // settle runs `theseus system upgrade verify` until it passes, for settleLimit at most. The hosts
 // of the services in next may differ in version and files.
-func (j *journey) settle(when, remedy string, next []catalog.Service) error {
+func (j *multiHop) settle(when, remedy string, next []catalog.Service) error {
 	ctx, told := j.c.Context(), false
 	for until := time.Now().Add(settleLimit); ; {
 		var report model.VerifyReport
 		err := j.api.Verify(ctx, &report)
 		var problems []string
 		for _, f := range report.Findings {
-			if !ignored(f, j.o.Ignore) && !levelled(f, next) {
+			if !ignored(f, j.o.Ignore) && !isVersionSkew(f, next) {
 				problems = append(problems, f.Name+": "+f.String())
 			}
 		}
@@ -61,9 +61,9 @@ func ignored(f model.Finding, names []string) bool {
 	return slices.Contains(names, f.Name) || (f.Name == model.FindingIssue || f.Name == model.FindingDrift) && slices.Contains(names, "issues")
 }
 
-// levelled reports whether a finding only says that a host runs another package of one of these
+// isVersionSkew reports whether a finding only says that a host runs another package of one of these
 // services.
-func levelled(f model.Finding, services []catalog.Service) bool {
+func isVersionSkew(f model.Finding, services []catalog.Service) bool {
 	return (f.Name == model.FindingVersion || f.Name == model.FindingImage) &&
 		slices.ContainsFunc(services, func(s catalog.Service) bool { return s.Name == f.Service })
 }

@@ -48,7 +48,7 @@ func position(ctx context.Context, api *client.Client, target catalog.Item) (hop
 	if _, err := api.Read(ctx, "info", nil, &info); err != nil {
 		return hops.Position{}, err
 	}
-	if !rolls(info) {
+	if !supportsStaging(info) {
 		return hops.Position{}, model.Problemf(model.Refused, "%s does not stage packages, which an upgrade over several versions needs: upgrade it to one FILE at a time", api.Endpoint())
 	}
 	at := hops.Position{Theseus: info.ClusterVersion, Services: map[string][]string{}, Hosts: map[string][]string{}}
@@ -90,12 +90,12 @@ func (p path) plan(at hops.Position, target catalog.Item, items []catalog.Item) 
 	}
 	i := slices.IndexFunc(items, func(it catalog.Item) bool { return it.Name == subject(*u) && manifest.SameVersion(it.Version, u.To) })
 	if u.Restart || i < 0 || items[i].Name != target.Name || manifest.Lower(target.Version, u.To) || !started(u) && u.Archive != "sha256:"+items[i].SHA256 {
-		return p, inTheWay(*u, target)
+		return p, pendingUpgradeError(*u, target)
 	}
 	first := items[i]
 	if !started(u) && !at.Runs(first) { // a later package may have replaced one that failed
 		if p.hops, p.warnings, err = hops.Plan(at, target, items); err == nil && p.hops[0].Item.SHA256 != first.SHA256 {
-			err = inTheWay(*u, target)
+			err = pendingUpgradeError(*u, target)
 		}
 		return p, err
 	}
@@ -108,8 +108,8 @@ func (p path) plan(at hops.Position, target catalog.Item, items []catalog.Item) 
 	return p, err
 }
 
-// inTheWay refuses a path because of another upgrade that is not completed.
-func inTheWay(u client.Upgrade, target catalog.Item) error {
+// pendingUpgradeError refuses a path because of another upgrade that is not completed.
+func pendingUpgradeError(u client.Upgrade, target catalog.Item) error {
 	what, remedy := fmt.Sprintf("an upgrade to %s %s", subject(u), u.To), "delete it with `theseus system upgrade unstage`"
 	if u.Restart {
 		what = "a restart of " + subject(u)

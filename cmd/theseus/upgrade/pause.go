@@ -15,15 +15,15 @@ func pauseCommand(a *cli.App) *cobra.Command {
 
 The current member finishes its upgrade. No other member starts, and deadlines are
 suspended. Resuming does not restart members that are already upgraded.`
-	return steering(a, c, (*client.Client).Pause)
+	return actionCommand(a, c, (*client.Client).Pause)
 }
 
 func resumeCommand(a *cli.App) *cobra.Command {
-	return steering(a, cli.Leaf("resume", "Resume a paused or held upgrade", 0, 0, nil), (*client.Client).Resume)
+	return actionCommand(a, cli.Leaf("resume", "Resume a paused or held upgrade", 0, 0, nil), (*client.Client).Resume)
 }
 
-// steering sends an action on the upgrade and prints the resulting state.
-func steering(a *cli.App, c *cobra.Command, ask func(*client.Client, context.Context) (client.Upgrade, error)) *cobra.Command {
+// actionCommand sends an action on the upgrade and prints the resulting state.
+func actionCommand(a *cli.App, c *cobra.Command, ask func(*client.Client, context.Context) (client.Upgrade, error)) *cobra.Command {
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return a.With(c, func(api *client.Client) error {
 			u, err := ask(api, c.Context())

@@ -71,19 +71,19 @@ func empty(s string) bool { return s == "" }
 
 // preflight holds the fields of a check report that all server versions send.
 type preflight struct {
-	OK       bool        `json:"ok"`
-	Findings []foundHere `json:"findings"`
+	OK       bool            `json:"ok"`
+	Findings []compatFinding `json:"findings"`
 	Members  []struct {
-		Name     string      `json:"name"`
-		Note     string      `json:"note"`
-		Findings []foundHere `json:"findings"`
+		Name     string          `json:"name"`
+		Note     string          `json:"note"`
+		Findings []compatFinding `json:"findings"`
 	} `json:"members"`
 }
 
-// foundHere decodes a finding, or the plain text that older servers send.
-type foundHere struct{ model.Finding }
+// compatFinding decodes a finding, or the plain text that older servers send.
+type compatFinding struct{ model.Finding }
 
-func (f *foundHere) UnmarshalJSON(raw []byte) error {
+func (f *compatFinding) UnmarshalJSON(raw []byte) error {
 	if json.Unmarshal(raw, &f.What) == nil {
 		f.Severity = model.Hard
 		return nil
@@ -93,7 +93,7 @@ func (f *foundHere) UnmarshalJSON(raw []byte) error {
 
 // lines returns the report's lines and the number of findings that block a start.
 func (r preflight) lines() (lines []string, refusing int) {
-	add := func(member string, f foundHere) {
+	add := func(member string, f compatFinding) {
 		f.Member = cmp.Or(f.Member, member)
 		mark := string(f.Severity)
 		if f.Ignored {

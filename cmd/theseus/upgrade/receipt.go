@@ -54,12 +54,12 @@ With several files it also verifies that each receipt follows the one before.`
 
 // showReceipt prints a stored receipt. An empty id selects the last upgrade that ended.
 func showReceipt(a *cli.App, c *cobra.Command, api *client.Client, id string) error {
-	var all []past
+	var all []historyEntry
 	if _, err := api.Read(c.Context(), "system/upgrade/history", nil, &all); err != nil {
 		return err
 	}
-	of := past{ID: id}
-	if i := slices.IndexFunc(all, func(p past) bool { return id == "" || p.ID == id }); i >= 0 {
+	of := historyEntry{ID: id}
+	if i := slices.IndexFunc(all, func(p historyEntry) bool { return id == "" || p.ID == id }); i >= 0 {
 		of = all[i]
 	} else if id == "" {
 		return model.Problemf(model.NotFound, "no upgrade has ended yet")
@@ -89,7 +89,7 @@ const (
 
 // awaitReceipt waits for an upgrade's receipt. The cluster signs it a few seconds after the end; until then
 // it is missing or has an outdated outcome.
-func awaitReceipt(ctx context.Context, api *client.Client, of past) (signed model.SignedReceipt, r model.Receipt, err error) {
+func awaitReceipt(ctx context.Context, api *client.Client, of historyEntry) (signed model.SignedReceipt, r model.Receipt, err error) {
 	for began := time.Now(); ; {
 		signed, r, err = readReceipt(ctx, api, of.ID)
 		refused := new(model.Error)
@@ -105,12 +105,14 @@ func awaitReceipt(ctx context.Context, api *client.Client, of past) (signed mode
 	}
 }
 
-func justEnded(of past) bool {
+func justEnded(of historyEntry) bool {
 	at, err := time.Parse(time.RFC3339, of.Ended)
 	return err == nil && time.Since(at) < time.Minute
 }
 
-func outdated(r model.Receipt, of past) bool { return of.Outcome != "" && r.Outcome != of.Outcome }
+func outdated(r model.Receipt, of historyEntry) bool {
+	return of.Outcome != "" && r.Outcome != of.Outcome
+}
 
 // readReceipt fetches a receipt and verifies it against the cluster's CAs.
 func readReceipt(ctx context.Context, api *client.Client, id string) (signed model.SignedReceipt, r model.Receipt, err error) {

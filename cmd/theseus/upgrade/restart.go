@@ -31,7 +31,7 @@ theseus system upgrade status, pause, resume and unstage apply to a restart too.
 				if err != nil {
 					return cli.Misread(c, err)
 				}
-				return carryOut(a, c, api.ForUpgrade(u.Archive), client.Upgrade{})
+				return followRequested(a, c, api.ForUpgrade(u.Archive), client.Upgrade{})
 			})
 		})
 	}

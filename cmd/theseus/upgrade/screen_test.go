@@ -18,7 +18,7 @@ import (
 
 var update = flag.Bool("update", false, "draw the pictures again")
 
-// The answers are those of real members; what their clients saw over time is cut out.
+// The responses were recorded from real members, without the clients' timelines.
 func TestScreen_Fits80x24(t *testing.T) {
 	for name, at := range map[string]string{"rolling": "2026-12-22T00:58:16Z", "failed": "2026-12-22T01:02:08Z"} {
 		t.Run(name, func(t *testing.T) {
@@ -38,11 +38,11 @@ func TestScreen_Fits80x24(t *testing.T) {
 			}
 			lines := strings.Split(strings.TrimSuffix(got, "\n"), "\n")
 			if len(lines) > 23 {
-				t.Errorf("%d lines, and the one of the cursor, are more than 24", len(lines))
+				t.Errorf("%d lines plus the cursor's exceed 24", len(lines))
 			}
 			for _, line := range lines {
 				if len(line) > 79 {
-					t.Errorf("%d columns of 80, so that it would wrap: %s", len(line), line)
+					t.Errorf("%d columns would wrap at 80: %s", len(line), line)
 				}
 			}
 		})
@@ -65,7 +65,7 @@ func picture(t *testing.T, file, at string) (drawn string) {
 	}
 	synctest.Test(t, func(t *testing.T) { // its clock does not go on meanwhile
 		var out bytes.Buffer
-		s := &story{screen: live.Open(&out, false, func() (int, int) { return 80, 24 }), told: []string{}}
+		s := &transcriptPrinter{screen: live.Open(&out, false, func() (int, int) { return 80, 24 }), told: []string{}}
 		profile.Params.Ahead = time.Until(then)
 		s.see(profile.Params)
 		drawn = strings.NewReplacer("\r", "", "\x1b[K", "", "\x1b[J", "").Replace(out.String())

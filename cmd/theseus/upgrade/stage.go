@@ -18,8 +18,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// uploadPatience is how long an upload is retried without progress.
-const uploadPatience = 5 * time.Minute
+// uploadRetryLimit is how long an upload is retried without progress.
+const uploadRetryLimit = 5 * time.Minute
 
 func stageCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("stage FILE", "Upload a package to every member without installing it", 1, 1, nil)
@@ -92,7 +92,7 @@ func stagedOn(exclude []string) string {
 // upload sends the bytes that the cluster lacks, and resumes after a broken connection.
 func upload(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, exclude []string, p *cli.Progress) (model.BlobInfo, bool, error) {
 	blob, created, sent, err := api.Upload(c.Context(), client.Upload{
-		Archive: in.File, Size: in.Size, Digest: in.Digest, Exclude: exclude, Patience: uploadPatience, At: p.At, Lost: p.Cut})
+		Archive: in.File, Size: in.Size, Digest: in.Digest, Exclude: exclude, Patience: uploadRetryLimit, At: p.At, Lost: p.Cut})
 	p.End()
 	if err == nil && sent.Resumed > 0 && (created || sent.Bytes > 0) {
 		err = a.Tell(nil, "resumed at %s of %s; %s sent twice", table.Size(sent.Resumed), table.Size(in.Size), table.Size(sent.Twice(in.Size)))

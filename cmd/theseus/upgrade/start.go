@@ -66,15 +66,15 @@ func runFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error) 
 		if c.Flags().Changed("exclude") {
 			o.Exclude = append([]string{}, *exclude...)
 		}
-		if err := contradiction(o); err != nil {
+		if err := checkConflicts(o); err != nil {
 			return o, cli.Usage(c, err)
 		}
 		return o, nil
 	}
 }
 
-// contradiction rejects conflicting options before a package is uploaded.
-func contradiction(o client.RunOptions) error {
+// checkConflicts rejects conflicting options before a package is uploaded.
+func checkConflicts(o client.RunOptions) error {
 	for _, one := range []struct {
 		flag  string
 		d     *time.Duration

@@ -25,7 +25,7 @@ func statusCommand(a *cli.App) *cobra.Command {
 		if followed, err := follow(c); followed || err != nil {
 			return err
 		}
-		return idle(a, c, a.Read(c, upgradeTable, "system/upgrade/status"))
+		return showNoUpgrade(a, c, a.Read(c, upgradeTable, "system/upgrade/status"))
 	}
 	return c
 }
@@ -39,7 +39,7 @@ func FollowFlags(a *cli.App, c *cobra.Command) func(c *cobra.Command) (followed 
 			return false, cli.Without(c, "without --follow", "max-wait")
 		}
 		return true, wait(c, func() error {
-			return idle(a, c, a.With(c, func(api *client.Client) error {
+			return showNoUpgrade(a, c, a.With(c, func(api *client.Client) error {
 				if a.Asked() == "json" {
 					return followEvents(a, c, api)
 				}
@@ -49,8 +49,8 @@ func FollowFlags(a *cli.App, c *cobra.Command) func(c *cobra.Command) (followed 
 	}
 }
 
-// idle handles the API's 404: it reports that there is no upgrade, and shows the cluster's issues.
-func idle(a *cli.App, c *cobra.Command, err error) error {
+// showNoUpgrade handles the API's 404: it reports that there is no upgrade, and shows the cluster's issues.
+func showNoUpgrade(a *cli.App, c *cobra.Command, err error) error {
 	var refused *model.Error
 	if !errors.As(err, &refused) || refused.Code != http.StatusNotFound || refused.Key != model.TrackingProfile && refused.Model != "uploads" {
 		return err
@@ -103,7 +103,7 @@ func upgradeTable(w io.Writer, raw json.RawMessage) error {
 	table.Optional(w, "expected end", u.ExpectedEnd)
 	table.Row(w, "completed", table.Yes(u.Completed))
 	table.Optional(w, "outcome", outcome(u.Outcome, u.AskedBy))
-	if moving(u) {
+	if hasMigrationProgress(u) {
 		table.Row(w, "data", strings.TrimPrefix(dataLine(*u.Migration), "data: "))
 	}
 	if u.Paused != nil {
@@ -126,7 +126,7 @@ func upgradeTable(w io.Writer, raw json.RawMessage) error {
 	return nil
 }
 
-// versions says from which version to which an upgrade goes.
+// versions formats an upgrade's source and target versions.
 func versions(from, to string, restart bool) string {
 	if restart {
 		return to + ", a restart"

@@ -80,8 +80,8 @@ func suggestService(err error, items []catalog.Item) error {
 	return cli.Advise(err, "--to alone means Theseus itself; for a service add "+strings.Join(flags, " or "))
 }
 
-// journey is one run of `theseus system upgrade --to`.
-type journey struct {
+// multiHop is one run of `theseus system upgrade --to`.
+type multiHop struct {
 	guide
 	path
 	api   *client.Client
@@ -98,7 +98,7 @@ func upgradeThrough(g guide, t *toFlags) error {
 		if err != nil {
 			return err
 		}
-		j := &journey{guide: g, api: api, files: map[string]*archive.File{}}
+		j := &multiHop{guide: g, api: api, files: map[string]*archive.File{}}
 		j.path, err = findPath(g.c.Context(), api, target, in.Items())
 		if errors.Is(err, hops.ErrArrived) { // the last hop may have completed after an earlier command was killed
 			j.write(err.Error())
@@ -121,12 +121,12 @@ func upgradeThrough(g guide, t *toFlags) error {
 		if err := j.agree(fmt.Sprintf("Upgrade %s from %s to %s now?", target.Name, j.hops[0].From, target.Version), "nothing was changed"); err != nil {
 			return err
 		}
-		return j.travel()
+		return j.runHops()
 	})
 }
 
 // checkOptions refuses options that a member would refuse only at the start of some hop.
-func (j *journey) checkOptions() error {
+func (j *multiHop) checkOptions() error {
 	if err := checkKind(j.o, j.hops[0].Item); err != nil {
 		return err
 	}
@@ -142,7 +142,7 @@ func (j *journey) checkOptions() error {
 }
 
 // describe returns the path and its consequences, for the operator's confirmation.
-func (j *journey) describe() []string {
+func (j *multiHop) describe() []string {
 	target := j.hops[len(j.hops)-1].Item
 	lines := []string{fmt.Sprintf("%s %s -> %s in %s", target.Name, j.hops[0].From, target.Version, model.Counted(len(j.hops), "hop"))}
 	for i, h := range j.hops {
@@ -172,7 +172,7 @@ func (j *journey) describe() []string {
 }
 
 // download fetches and verifies the package of every hop that has yet to start.
-func (j *journey) download(in *catalog.Catalog) error {
+func (j *multiHop) download(in *catalog.Catalog) error {
 	var peers []model.Peer
 	if _, err := j.api.Read(j.c.Context(), "system/consensus/peers", nil, &peers); err != nil {
 		return err
@@ -208,7 +208,7 @@ func checkRules(h hops.Hop, packaged catalog.Item) error {
 }
 
 // checkPlatforms refuses a package that a member would refuse only when its hop is staged.
-func (j *journey) checkPlatforms(it catalog.Item, peers []model.Peer) error {
+func (j *multiHop) checkPlatforms(it catalog.Item, peers []model.Peer) error {
 	var services []model.Service
 	if it.OfServices() && len(it.Platforms) > 0 {
 		var err error
@@ -228,7 +228,7 @@ func (j *journey) checkPlatforms(it catalog.Item, peers []model.Peer) error {
 	return nil
 }
 
-func (j *journey) closeFiles() {
+func (j *multiHop) closeFiles() {
 	for _, f := range j.files {
 		if f != nil {
 			f.Close()

@@ -30,7 +30,7 @@ func unstageCommand(a *cli.App) *cobra.Command {
 			return a.Tell(err, "unstaged")
 		})
 	})
-	c.Aliases = []string{"remove"} // as Digital Rebar's clients say
+	c.Aliases = []string{"remove"} // Digital Rebar's name
 	c.Long = c.Short + ".\n\nIf the upgrade has finished, unstaging completes it first, so it can no longer be\nrolled back. On a terminal the command asks for confirmation in that case."
 	return c
 }

@@ -80,13 +80,13 @@ func upgradeTo(a *cli.App, c *cobra.Command, api *client.Client, file string, o 
 		return err
 	}
 	defer in.Close()
-	return handOver(a, c, api, in, info, o)
+	return upgradeWithPackage(a, c, api, in, info, o)
 }
 
-// handOver runs a rolling or an inline upgrade, whichever the server supports.
-func handOver(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, info model.Info, o client.RunOptions) error {
+// upgradeWithPackage runs a rolling or an inline upgrade, whichever the server supports.
+func upgradeWithPackage(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, info model.Info, o client.RunOptions) error {
 	switch {
-	case rolls(info):
+	case supportsStaging(info):
 		return rolling(a, c, api, in, o)
 	case slices.Contains(info.Features, "inline-upgrade") && o.Said():
 		return cli.Usage(c, fmt.Errorf("%s upgrades itself in one step, and takes no run options: leave out %s", api.Endpoint(), strings.Join(o.Names(), ", ")))
@@ -96,15 +96,15 @@ func handOver(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File
 	return fmt.Errorf("%s cannot be upgraded this way: it has neither of the features two-phase-rolling-upgrades and inline-upgrade", api.Endpoint())
 }
 
-// rolls reports whether a server supports staging. That includes a Theseus that cannot replace its own
+// supportsStaging reports whether a server supports staging. That includes a Theseus that cannot replace its own
 // binary, as in a container: its cluster must still record a release that all members already run.
-func rolls(info model.Info) bool {
+func supportsStaging(info model.Info) bool {
 	return slices.Contains(info.Features, "two-phase-rolling-upgrades") || len(info.Features) == 0 && info.ClusterVersion != ""
 }
 
 // rolling stages the package and starts the upgrade, skipping steps already done, and follows it to its end.
 func rolling(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, o client.RunOptions) error {
-	u, known, err := standing(c.Context(), api, in.Digest)
+	u, known, err := upgradeWithDigest(c.Context(), api, in.Digest)
 	if err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func rolling(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File,
 		}
 		name = blob.Path
 		if u = (client.Upgrade{}); !created { // the digest was unknown before the upload
-			if u, _, err = standing(c.Context(), api, strings.TrimPrefix(blob.Path, "sha256:")); err != nil {
+			if u, _, err = upgradeWithDigest(c.Context(), api, strings.TrimPrefix(blob.Path, "sha256:")); err != nil {
 				return err
 			}
 		}
@@ -130,11 +130,11 @@ func rolling(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File,
 			return cli.Misread(c, err)
 		}
 	}
-	return carryOut(a, c, api, u)
+	return followRequested(a, c, api, u)
 }
 
-// standing returns the upgrade on record if its package has this digest.
-func standing(ctx context.Context, api *client.Client, digest string) (u client.Upgrade, known bool, err error) {
+// upgradeWithDigest returns the upgrade on record if its package has this digest.
+func upgradeWithDigest(ctx context.Context, api *client.Client, digest string) (u client.Upgrade, known bool, err error) {
 	if digest == "" {
 		return u, false, nil
 	}

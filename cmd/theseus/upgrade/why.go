@@ -15,7 +15,7 @@ import (
 func whyCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("why", "Explain what the upgrade is waiting for, and list your options", 0, 0, nil)
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return idle(a, c, a.Read(c, whyTable, "system/upgrade/status"))
+		return showNoUpgrade(a, c, a.Read(c, whyTable, "system/upgrade/status"))
 	}
 	return c
 }
@@ -42,10 +42,10 @@ func whyTable(w io.Writer, raw json.RawMessage) error {
 	} else {
 		table.Said(w, "waiting for", awaited(u.WaitingFor))
 		if u.WaitingFor.Since != "" {
-			table.Row(w, "since", moment(u.WaitingFor.Since))
+			table.Row(w, "since", relativeTime(u.WaitingFor.Since))
 		}
 		if u.WaitingFor.Until != "" {
-			table.Said(w, "until", moment(u.WaitingFor.Until)+"; then "+u.WaitingFor.Then)
+			table.Said(w, "until", relativeTime(u.WaitingFor.Until)+"; then "+u.WaitingFor.Then)
 		}
 		table.Said(w, "you can", u.WaitingFor.Choices...)
 	}
@@ -55,8 +55,8 @@ func whyTable(w io.Writer, raw json.RawMessage) error {
 	return nil
 }
 
-// moment formats a time with its distance from now.
-func moment(text string) string {
+// relativeTime formats a time with its distance from now.
+func relativeTime(text string) string {
 	t, err := time.Parse(time.RFC3339Nano, text)
 	if err != nil {
 		return text

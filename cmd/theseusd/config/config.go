@@ -177,7 +177,7 @@ func (c *Config) complete() (err error) {
 	}
 	for what, path := range map[string]*string{"the CLI": &c.CLIPath, "the drain hook": &c.DrainHook, "the post hook": &c.PostHook,
 		"the root of the services": &c.ServiceRoot, "the join token": &c.JoinTokenFile, "the certificate of the API": &c.APICert, "the key of the API": &c.APIKey} {
-		if err := whole(path); err != nil {
+		if err := makeAbsolute(path); err != nil {
 			return fmt.Errorf("find %s: %w", what, err)
 		}
 	}
@@ -228,8 +228,8 @@ func (c *Config) checkAdvertise() error {
 	return nil
 }
 
-// whole makes a non-empty path absolute.
-func whole(path *string) (err error) {
+// makeAbsolute makes a non-empty path absolute.
+func makeAbsolute(path *string) (err error) {
 	if *path != "" {
 		*path, err = filepath.Abs(*path)
 	}

@@ -59,20 +59,20 @@ func TestLoad_InvalidSetting(t *testing.T) {
 		file string
 		word string
 	}{
-		"an unknown one in the file": {file: "listn: x\n", word: `"listn"`},
-		"a bad one in the file":      {file: "allow-unsigned: perhaps\n", word: "line 1"},
-		"a bad one in the environment": {env: map[string]string{"THESEUS_ALLOW_UNSIGNED": "perhaps"},
+		"unknown setting in the file": {file: "listn: x\n", word: `"listn"`},
+		"bad value in the file":       {file: "allow-unsigned: perhaps\n", word: "line 1"},
+		"bad value in the environment": {env: map[string]string{"THESEUS_ALLOW_UNSIGNED": "perhaps"},
 			file: "name: x\n", word: "THESEUS_ALLOW_UNSIGNED"},
-		"an address without a port":          {args: []string{"--listen", "localhost"}, file: "name: x\n", word: `"localhost"`},
-		"a way to restart that there is not": {args: []string{"--restart", "reboot"}, file: "name: x\n", word: `"reboot"`},
-		"a collector without a scheme":       {args: []string{"--trace-endpoint", "collector:4318"}, file: "name: x\n", word: "--trace-endpoint"},
-		"a ratio above all":                  {file: "trace-ratio: 10\n", word: "--trace-ratio 10"},
-		"an origin with a path":              {file: "cors-origin: ['*', 'https://tools.example/x']\n", word: `--cors-origin "https://tools.example/x"`},
-		"an origin that means many":          {file: "cors-origin: ['https://*.example']\n", word: `"https://*.example"`},
+		"an address without a port":    {args: []string{"--listen", "localhost"}, file: "name: x\n", word: `"localhost"`},
+		"unknown restart mode":         {args: []string{"--restart", "reboot"}, file: "name: x\n", word: `"reboot"`},
+		"a collector without a scheme": {args: []string{"--trace-endpoint", "collector:4318"}, file: "name: x\n", word: "--trace-endpoint"},
+		"ratio above 1":                {file: "trace-ratio: 10\n", word: "--trace-ratio 10"},
+		"an origin with a path":        {file: "cors-origin: ['*', 'https://tools.example/x']\n", word: `--cors-origin "https://tools.example/x"`},
+		"wildcard origin":              {file: "cors-origin: ['https://*.example']\n", word: `"https://*.example"`},
 	} {
 		_, err := settings(t, c.args, c.env, c.file)
 		if err == nil || !strings.Contains(err.Error(), c.word) {
-			t.Errorf("%s: got %v, which does not say %s", name, err, c.word)
+			t.Errorf("%s: got %v, want it to contain %s", name, err, c.word)
 		}
 	}
 }
@@ -149,7 +149,7 @@ func TestLoad_YAMLForms(t *testing.T) {
 		got, err := settings(t, nil, nil, c.file)
 		if c.word != "" {
 			if err == nil || !strings.Contains(err.Error(), c.word) {
-				t.Errorf("%q: %v does not say %q", c.file, err, c.word)
+				t.Errorf("%q: error %v lacks %q", c.file, err, c.word)
 			}
 			continue
 		}
@@ -212,7 +212,7 @@ func TestSampleConfig_Complete(t *testing.T) {
 		switch flag.Name {
 		case "trace-ratio", "listen", "observer", "allow-unsigned", "restart", "supervised", "log-level", "log-format":
 			if flag.Value.String() != flag.DefValue {
-				t.Errorf("%s is %s there, its default is %s", flag.Name, flag.Value, flag.DefValue)
+				t.Errorf("%s is %s in the sample, but its default is %s", flag.Name, flag.Value, flag.DefValue)
 			}
 		}
 	})

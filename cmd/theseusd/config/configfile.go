@@ -69,7 +69,7 @@ func oneMapping(raw []byte) ([]*yaml.Node, error) {
 	if err := d.Decode(&second); !errors.Is(err, io.EOF) {
 		return nil, errors.Join(errors.New("there is a second document behind a line ---: expected one"), err)
 	}
-	root := target(first.Content[0])
+	root := resolveAlias(first.Content[0])
 	if root.Tag == "!!null" {
 		return nil, nil
 	}
@@ -79,8 +79,8 @@ func oneMapping(raw []byte) ([]*yaml.Node, error) {
 	return root.Content, nil
 }
 
-// target resolves a YAML alias. Other nodes are returned unchanged.
-func target(n *yaml.Node) *yaml.Node {
+// resolveAlias resolves a YAML alias. Other nodes are returned unchanged.
+func resolveAlias(n *yaml.Node) *yaml.Node {
 	if n.Kind == yaml.AliasNode {
 		return n.Alias
 	}
@@ -94,7 +94,7 @@ func fromNode(f *pflag.FlagSet, name string, node *yaml.Node) error {
 		return fmt.Errorf("there is no setting %.64q", name)
 	}
 	values := []*yaml.Node{node}
-	if list := target(node); list.Kind == yaml.SequenceNode {
+	if list := resolveAlias(node); list.Kind == yaml.SequenceNode {
 		if flag.Value.Type() != "stringArray" {
 			return fmt.Errorf("%s: expected one value, not a list", name)
 		}
@@ -102,7 +102,7 @@ func fromNode(f *pflag.FlagSet, name string, node *yaml.Node) error {
 	}
 	open := !flag.Changed // flags and environment override the file
 	for _, value := range values {
-		value = target(value)
+		value = resolveAlias(value)
 		if value.Kind != yaml.ScalarNode {
 			return fmt.Errorf("%s: expected a value, not settings below it", name)
 		}

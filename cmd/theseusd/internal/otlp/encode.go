@@ -29,10 +29,10 @@ func encode(process []trace.Attribute, all []trace.Span) ([]byte, error) {
 }
 
 func encoded(s trace.Span) *spans.Span {
-	one := &spans.Span{TraceId: raw(s.Trace()), SpanId: raw(s.Span()), ParentSpanId: raw(s.Parent()), Name: valid(s.Name), Kind: kinds[s.Kind],
+	one := &spans.Span{TraceId: raw(s.Trace()), SpanId: raw(s.Span()), ParentSpanId: raw(s.Parent()), Name: validUTF8(s.Name), Kind: kinds[s.Kind],
 		StartTimeUnixNano: nanos(s.Start), EndTimeUnixNano: nanos(s.End), Attributes: attributes(s.Attributes)}
 	if s.Failed {
-		one.Status = &spans.Status{Code: spans.Status_STATUS_CODE_ERROR, Message: valid(s.Failure)}
+		one.Status = &spans.Status{Code: spans.Status_STATUS_CODE_ERROR, Message: validUTF8(s.Failure)}
 	}
 	return one
 }
@@ -44,15 +44,15 @@ func attributes(all []trace.Attribute) (encoded []*common.KeyValue) {
 		case int:
 			v.Value = &common.AnyValue_IntValue{IntValue: int64(of)}
 		case string:
-			v.Value = &common.AnyValue_StringValue{StringValue: valid(of)}
+			v.Value = &common.AnyValue_StringValue{StringValue: validUTF8(of)}
 		}
 		encoded = append(encoded, &common.KeyValue{Key: a.Key, Value: v})
 	}
 	return encoded
 }
 
-// valid replaces invalid UTF-8, for which protobuf would reject the whole batch.
-func valid(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
+// validUTF8 replaces invalid UTF-8, for which protobuf would reject the whole batch.
+func validUTF8(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
 
 func nanos(t time.Time) uint64 { return uint64(t.UnixNano()) }
 

@@ -84,7 +84,7 @@ func (x *Exporter) Run(ctx context.Context) {
 		case s := <-x.spans:
 			x.batch(ctx, s)
 		case flushed := <-x.flushes:
-			x.empty(ctx)
+			x.drain(ctx)
 			close(flushed)
 		}
 	}
@@ -101,7 +101,7 @@ func (x *Exporter) batch(ctx context.Context, first trace.Span) {
 			continue
 		case flushed := <-x.flushes:
 			x.send(ctx, all)
-			x.empty(ctx)
+			x.drain(ctx)
 			close(flushed)
 			return
 		case <-end:
@@ -112,8 +112,8 @@ func (x *Exporter) batch(ctx context.Context, first trace.Span) {
 	x.send(ctx, all)
 }
 
-// empty sends all queued spans.
-func (x *Exporter) empty(ctx context.Context) {
+// drain sends all queued spans.
+func (x *Exporter) drain(ctx context.Context) {
 	for len(x.spans) > 0 {
 		var all []trace.Span
 		for len(x.spans) > 0 && len(all) < batchSpans {

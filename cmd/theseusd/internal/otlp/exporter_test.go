@@ -40,7 +40,7 @@ func TestExporter_Sends(t *testing.T) {
 			err = proto.Unmarshal(body, got)
 		}
 		if err != nil || r.Header.Get("Authorization") != "Bearer secret" || r.Header.Get("Content-Type") != "application/x-protobuf" {
-			t.Errorf("asked with %v: %v", r.Header, err)
+			t.Errorf("request headers %v: %v", r.Header, err)
 		}
 	})
 	recorder := &trace.Recorder{Take: x.Take, Ratio: 1}
@@ -97,7 +97,7 @@ func TestExporter_HangingCollector(t *testing.T) {
 	cancel()
 	<-flushed
 	if missed := x.missed.Load(); missed != queueSpans {
-		t.Errorf("%d spans had no room, want %d", missed, queueSpans)
+		t.Errorf("%d spans dropped, want %d", missed, queueSpans)
 	}
 	(*Exporter)(nil).Flush(context.Background())
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary"
 )
 
-// mayBegin returns an error if a data directory without state must not become a member.
-func mayBegin(c config.Config) error {
+// checkBootstrap returns an error if a data directory without state must not become a member.
+func checkBootstrap(c config.Config) error {
 	if c.Join != "" {
 		return join.Invitation{URL: c.Join, Token: c.JoinToken}.Check()
 	}
@@ -36,9 +36,9 @@ func mayBegin(c config.Config) error {
 		"Mount or restore that directory; or join the cluster again with --join and a join token; or remove %s to create a new cluster", c.DataDir, file)
 }
 
-// staysAlone warns that --join without a token is ignored on an existing cluster of one. It is silent for a
+// warnJoinIgnored warns that --join without a token is ignored on an existing cluster of one. It is silent for a
 // member that has joined, which keeps --join and needs no token.
-func staysAlone(c config.Config, records *store.Store, log *slog.Logger) error {
+func warnJoinIgnored(c config.Config, records *store.Store, log *slog.Logger) error {
 	j := join.Invitation{URL: c.Join, Token: c.JoinToken}
 	if c.Join == "" || j.Check() == nil {
 		return nil

@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/store"
 )
 
-// vitals supplies this process's state to the metrics.
-type vitals struct {
+// metricsSource supplies this process's state to the metrics.
+type metricsSource struct {
 	server *graceful.Server
 	stderr *logQueue
 	keys   *pki.Keys
@@ -21,21 +21,21 @@ type vitals struct {
 	host   string // by which clients know this member
 }
 
-func (v vitals) Log() []logtail.Line { return v.log.Lines() }
+func (v metricsSource) Log() []logtail.Line { return v.log.Lines() }
 
 // Certificate returns the certificate served to clients that use this member's own address.
-func (v vitals) Certificate() (*tls.Certificate, error) {
+func (v metricsSource) Certificate() (*tls.Certificate, error) {
 	return v.cert.Choose(&tls.ClientHelloInfo{ServerName: v.host}) // without a connection: there is a certificate by now
 }
 
-func (v vitals) Connections() int { return v.server.Connections() }
+func (v metricsSource) Connections() int { return v.server.Connections() }
 
-func (v vitals) LostLines() int64 { return v.stderr.Lost() }
+func (v metricsSource) LostLines() int64 { return v.stderr.Lost() }
 
-func (v vitals) Size() (store.Size, error) { return store.SizeOf(v.dir) }
+func (v metricsSource) Size() (store.Size, error) { return store.SizeOf(v.dir) }
 
 // Certificates returns the expiry times of ca, member, api and the operator's api-cert.
-func (v vitals) Certificates() map[string]time.Time {
+func (v metricsSource) Certificates() map[string]time.Time {
 	ends := v.keys.Ends()
 	if at, some := v.cert.Ends(); some {
 		ends["api-cert"] = at

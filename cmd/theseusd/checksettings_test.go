@@ -48,12 +48,12 @@ func TestStart_RefusedLeavesNoFiles(t *testing.T) {
 		{env: "THESEUS_ADMIN_PASSWORD=\r\n", word: "THESEUS_ADMIN_PASSWORD is empty"},
 	} {
 		p.args, p.env = append(all[:len(all):len(all)], c.args...), []string{c.env}
-		said, err := p.ends()
-		if err == nil || !strings.Contains(said, c.word) {
-			t.Errorf("%v %s: it ended with %v and said %s", c.args, c.env, err, said)
+		output, err := p.runToExit()
+		if err == nil || !strings.Contains(output, c.word) {
+			t.Errorf("%v %s: exit error %v, output %s", c.args, c.env, err, output)
 		}
 		if left := p.left(); len(left) > 0 {
-			t.Fatalf("%v %s left %v", c.args, c.env, left)
+			t.Fatalf("%v %s: leftover files %v", c.args, c.env, left)
 		}
 	}
 }
@@ -66,9 +66,9 @@ func TestStart_PortTaken(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	said, err := p.ends()
-	if left := p.left(); err == nil || !strings.Contains(said, p.raft) || len(left) != 2 {
-		t.Errorf("it ended with %v, said %s and left %v", err, said, left)
+	output, err := p.runToExit()
+	if left := p.left(); err == nil || !strings.Contains(output, p.raft) || len(left) != 2 {
+		t.Errorf("exit error %v, output %s, leftover files %v", err, output, left)
 	}
 }
 
@@ -86,12 +86,12 @@ func TestStart_DataLost(t *testing.T) {
 			t.Fatal(err)
 		}
 		before := len(p.left())
-		said, err := p.ends()
-		if err == nil || !strings.Contains(said, "not creating a second cluster") || !strings.Contains(said, ".theseusd.owner") {
-			t.Errorf("it ended with %v and said %s", err, said)
+		output, err := p.runToExit()
+		if err == nil || !strings.Contains(output, "not creating a second cluster") || !strings.Contains(output, ".theseusd.owner") {
+			t.Errorf("exit error %v, output %s", err, output)
 		}
 		if left := p.left(); len(left) != before {
-			t.Errorf("it left %v", left)
+			t.Errorf("leftover files: %v", left)
 		}
 	}
 	if err := os.Remove(filepath.Join(p.dir, "bin", ".theseusd.owner")); err != nil {
@@ -104,14 +104,14 @@ func TestStart_DataLost(t *testing.T) {
 
 func TestStart_TokenNotNeededWithState(t *testing.T) {
 	p := newProcess(t)
-	log, said := p.logFile()
+	log, output := p.logFile()
 	p.start(log)
 	p.healthy()
 	p.stop()
 	p.args = append(p.args, "--join", "https://first-member:8092", "--join-token-file", "/no/such")
 	p.start(log)
 	p.healthy()
-	p.logs(said, "--join is ignored: this member has data")
+	p.logs(output, "--join is ignored: this member has data")
 	p.stop()
 }
 
@@ -134,9 +134,9 @@ func TestJoin_RefusedKeepsData(t *testing.T) {
 	own := p.args
 	before := p.left()
 	p.args = append(own[:len(own):len(own)], "--join", "https://"+first.api, "--join-token", print+".expired")
-	said, err := p.ends()
-	if err == nil || !strings.Contains(said, "has expired") || !strings.Contains(said, "its previous data is restored") {
-		t.Errorf("it ended with %v and said %s", err, said)
+	output, err := p.runToExit()
+	if err == nil || !strings.Contains(output, "has expired") || !strings.Contains(output, "its previous data is restored") {
+		t.Errorf("exit error %v, output %s", err, output)
 	}
 	if diff := cmp.Diff(before, p.left()); diff != "" {
 		t.Error(diff)
@@ -164,8 +164,8 @@ func TestStart_NamesDataBeforeJoin(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	said, err := p.ends()
-	if err == nil || !strings.Contains(said, "Its data from before that is in "+filepath.Join(p.data(), "before-join-x")) {
-		t.Errorf("it ended with %v and said %s", err, said)
+	output, err := p.runToExit()
+	if err == nil || !strings.Contains(output, "Its data from before that is in "+filepath.Join(p.data(), "before-join-x")) {
+		t.Errorf("exit error %v, output %s", err, output)
 	}
 }

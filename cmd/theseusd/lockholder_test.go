@@ -48,7 +48,7 @@ func TestLockOrYield_IdentifiesHolder(t *testing.T) {
 			}
 		}
 		c := config.Config{DataDir: dir, Listen: one.listen}
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 		err := askHealth(ctx, c)
 		if one.word == "" {
 			_, err = lockOrYield(ctx, c, slog.New(slog.DiscardHandler), func() error { return &filelock.HeldError{Dir: dir, PID: 7} })
@@ -77,7 +77,7 @@ func TestLockOrYield_HolderEnds(t *testing.T) {
 			return nil
 		})
 		if !locked || err != nil {
-			t.Errorf("the lock is free at the third try, and it ends after %d: %v", tries, err)
+			t.Errorf("lock not taken after %d tries, though it is free at the third: %v", tries, err)
 		}
 	})
 }

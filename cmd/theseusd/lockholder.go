@@ -20,14 +20,14 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/filelock"
 )
 
-// secondLimit is how long the holder of the data directory has to answer or to end: it may be
+// lockHolderTimeout is how long the holder of the data directory has to answer or to end: it may be
 // starting too, or have been killed a moment ago.
-const secondLimit = 10 * time.Second
+const lockHolderTimeout = 10 * time.Second
 
 // lockOrYield locks the data directory. It returns false and no error if a healthy daemon already holds it.
 func lockOrYield(ctx context.Context, c config.Config, log *slog.Logger, lock func() error) (locked bool, err error) {
 	err = lock()
-	ctx, cancel := context.WithTimeout(ctx, secondLimit)
+	ctx, cancel := context.WithTimeout(ctx, lockHolderTimeout)
 	defer cancel()
 	for why := error(nil); ; err = lock() {
 		held, is := errors.AsType[*filelock.HeldError](err)
@@ -45,7 +45,7 @@ func lockOrYield(ctx context.Context, c config.Config, log *slog.Logger, lock fu
 		select {
 		case <-ctx.Done():
 			return false, fmt.Errorf("%w, which does not answer as healthy at the address that this one should listen on; stop it first, or start this one with its own --data-dir: %w", held, why)
-		case <-time.After(secondLimit / 100):
+		case <-time.After(lockHolderTimeout / 100):
 		}
 	}
 }
@@ -68,7 +68,7 @@ func askHealth(ctx context.Context, c config.Config) error {
 		return err
 	}
 	answer.Body.Close()
-	if err := isFrom(c.DataDir, answer.TLS.PeerCertificates[0]); err != nil {
+	if err := checkCertOwner(c.DataDir, answer.TLS.PeerCertificates[0]); err != nil {
 		return err
 	}
 	if answer.StatusCode != http.StatusOK {
@@ -77,8 +77,8 @@ func askHealth(ctx context.Context, c config.Config) error {
 	return nil
 }
 
-// isFrom returns an error unless the certificate belongs to the member that owns dir.
-func isFrom(dir string, shown *x509.Certificate) error {
+// checkCertOwner returns an error unless the certificate belongs to the member that owns dir.
+func checkCertOwner(dir string, shown *x509.Certificate) error {
 	raw, err := os.ReadFile(filepath.Join(dir, "tls", "server.pem"))
 	if err != nil {
 		return err

@@ -7,8 +7,8 @@ import (
 	"github.com/theseusd/theseus/cmd/theseusd/config"
 )
 
-// checkBefore validates the settings and the files they name, before anything is changed.
-func (d *daemon) checkBefore() (err error) {
+// checkSettings validates the settings and the files they name, before anything is changed.
+func (d *daemon) checkSettings() (err error) {
 	if d.trusted, err = d.conf.Trust(); err != nil {
 		return err
 	}
@@ -28,7 +28,7 @@ func (d *daemon) checkBefore() (err error) {
 	if err := d.checkNewName(); err != nil {
 		return err
 	}
-	return mayBegin(d.conf)
+	return checkBootstrap(d.conf)
 }
 
 // openCertificate loads the operator's API certificate. Expiry does not stop an existing member from

@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/attempt"
 )
 
-// lookout monitors the cluster from this member.
-type lookout struct {
+// clusterMonitor monitors the cluster from this member.
+type clusterMonitor struct {
 	self      string // its id
 	node      *cluster.Node
 	heartbeat *attempt.Heartbeat
@@ -19,7 +19,7 @@ type lookout struct {
 }
 
 // run monitors the cluster until ctx is done.
-func (l *lookout) run(ctx context.Context) error {
+func (l *clusterMonitor) run(ctx context.Context) error {
 	for {
 		changed, next := l.node.Leadership(), lookEvery
 		led, elsewhere := l.node.Contact(ctx)
@@ -33,7 +33,7 @@ func (l *lookout) run(ctx context.Context) error {
 			l.heartbeat.See(attempt.Alone)
 		}
 		if leader, _ := l.node.Leader(); leader == l.self && l.stalled() && len(l.node.Voters()) > 1 {
-			l.handOn(ctx)
+			l.transferLeadership(ctx)
 		}
 		select {
 		case <-ctx.Done():
@@ -44,8 +44,8 @@ func (l *lookout) run(ctx context.Context) error {
 	}
 }
 
-// handOn transfers leadership away from a member that cannot act as leader.
-func (l *lookout) handOn(ctx context.Context) {
+// transferLeadership transfers leadership away from a member that cannot act as leader.
+func (l *clusterMonitor) transferLeadership(ctx context.Context) {
 	l.log.Error("the main loop is stuck; transferring leadership")
 	ctx, cancel := context.WithTimeout(ctx, stopTransfer)
 	defer cancel()

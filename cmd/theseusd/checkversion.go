@@ -9,10 +9,10 @@ import (
 	"github.com/theseusd/theseus/upgrader/policy"
 )
 
-// entitle refuses to start a manually installed binary whose version does not fit the records. A binary that
+// checkBinaryVersion refuses to start a manually installed binary whose version does not fit the records. A binary that
 // ran here before, or that an open attempt installed, is allowed at any cluster version, so that a member
 // left behind can catch up.
-func (d *daemon) entitle(context.Context) error {
+func (d *daemon) checkBinaryVersion(context.Context) error {
 	id, err := datadir.LoadIdentity(d.conf.DataDir)
 	if err != nil {
 		return err
@@ -32,7 +32,7 @@ func (d *daemon) entitle(context.Context) error {
 	if err != nil || open && a.NewImage == d.own.Image {
 		return err
 	}
-	if err := entitled(r.Cluster, version, d.own.Path); err != nil {
+	if err := checkManualInstall(r.Cluster, version, d.own.Path); err != nil {
 		return err
 	}
 	if r.Level > fsm.Level {
@@ -42,8 +42,8 @@ func (d *daemon) entitle(context.Context) error {
 	return nil
 }
 
-// entitled checks the version of a binary installed outside an upgrade.
-func entitled(recorded, version, path string) error {
+// checkManualInstall checks the version of a binary installed outside an upgrade.
+func checkManualInstall(recorded, version, path string) error {
 	if recorded == "" || recorded == version {
 		return nil
 	}
@@ -59,8 +59,8 @@ func entitled(recorded, version, path string) error {
 		v.Reason, recorded, path)
 }
 
-// mayJoin checks a joiner that is ahead of the cluster against the version rules.
-func mayJoin(recorded, version string) error {
+// checkJoinerVersion checks a joiner that is ahead of the cluster against the version rules.
+func checkJoinerVersion(recorded, version string) error {
 	v := policy.Decide(recorded, version, policy.Options{Force: true})
 	if v.Allowed {
 		return nil

@@ -30,12 +30,12 @@ func TestEntitled_Versions(t *testing.T) {
 		{"1.0.0", "0.0.0-dev", "restore theseusd 1.0.0 at"},
 		{"0.0.0-dev", "1.4.0", ""},
 	} {
-		err := entitled(one.recorded, one.version, "/bin/theseusd")
+		err := checkManualInstall(one.recorded, one.version, "/bin/theseusd")
 		switch {
 		case one.refusal == "" && err != nil:
 			t.Errorf("%s on %s is refused: %v", one.version, one.recorded, err)
 		case one.refusal != "" && (err == nil || !strings.Contains(err.Error(), one.refusal) || !strings.Contains(err.Error(), "/bin/theseusd")):
-			t.Errorf("%s on %s: %v does not say %q and where", one.version, one.recorded, err, one.refusal)
+			t.Errorf("%s on %s: error %v lacks %q or the path", one.version, one.recorded, err, one.refusal)
 		}
 	}
 }
@@ -65,7 +65,7 @@ func TestEntitle_MemberLeftBehind(t *testing.T) {
 	}
 	for image, may := range map[string]bool{"sha256:before": true, "sha256:next": true, "sha256:other": false} {
 		d.own.Image = image
-		if err := d.entitle(t.Context()); (err == nil) != may {
+		if err := d.checkBinaryVersion(t.Context()); (err == nil) != may {
 			t.Errorf("%s: %v", image, err)
 		}
 	}
@@ -87,7 +87,7 @@ func TestEntitle_LowerProtocolLevel(t *testing.T) {
 		if a := d.store.Apply([]store.Entry{{Index: uint64(i + 1), Term: 1, Data: c.Encode()}}); a[0].Err() != nil {
 			t.Fatal(a[0].Err())
 		}
-		err := d.entitle(t.Context())
+		err := d.checkBinaryVersion(t.Context())
 		if refused := err != nil && strings.Contains(err.Error(), "the state is newer than this binary: the cluster is at protocol level"); refused != (level > fsm.Level) {
 			t.Errorf("level %d: %v", level, err)
 		}
@@ -101,7 +101,7 @@ func TestMayJoin_Versions(t *testing.T) {
 		"2.1.0": "upgrade to 2.0.x first: start it with theseusd 1.0.0",
 		"3.0.0": "skips a major version",
 	} {
-		err := mayJoin("1.0.0", version)
+		err := checkJoinerVersion("1.0.0", version)
 		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: got %v, want %q", version, err, want)
 		}
