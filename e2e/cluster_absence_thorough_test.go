@@ -11,13 +11,13 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// What is said of each member is compared with what comes of stopping it while an upgrade has one
-// of them out, and while data is migrated.
-func TestAMemberThatIsSafeToStopIsNotMissedInAnUpgrade(t *testing.T) {
+// Checks each member's safe-to-stop answer by stopping it, during another member's turn and during a
+// migration.
+func TestSafeToStop_DuringUpgrade(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 5 })
-	ctx := within(t)
-	seeded(t, c)
+	ctx := testContext(t)
+	seedAllItems(t, c)
 	const name = "item-form-0"
 	check(t, c.Staged(ctx, c.Members[0], migrating(t, v110, name)))
 	check(t, c.Run(ctx, c.Members[0], `{"probation":"30s","mode":"background","throttle":`+slow+`}`))

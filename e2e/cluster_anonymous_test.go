@@ -15,16 +15,16 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// silentFor is how long a silent client says nothing on a new connection: longer than a
-// member takes to leave and to be back.
+// silentFor is how long a silent client waits before sending on a new connection. It is longer than a
+// member's restart.
 const silentFor = 1500 * time.Millisecond
 
-// silentClients are clients that connect and begin to speak much later, to each member ten a
-// second, until end is called: it answers how many were served, and what was not.
+// silentClients opens ten connections a second to each member, and sends on each only after silentFor. end
+// stops them, and returns the number served and the failures.
 func silentClients(ctx context.Context, c *lab.Cluster) (end func() (served int, lost []error)) {
 	over, stop := context.WithCancel(ctx)
 	var clients sync.WaitGroup
-	var mu sync.Mutex // held for what follows
+	var mu sync.Mutex // guards the variables below
 	var served int
 	var lost []error
 	for _, m := range c.Members {
@@ -83,13 +83,13 @@ func askAfterSilence(ctx context.Context, c *lab.Cluster, m *lab.Member) error {
 	return nil
 }
 
-// Who has connected and not spoken yet is served by the image that comes, whatever others do
-// that have no login either.
-func TestWhoHasNotLoggedInIsServedAndHoldsNothingUp(t *testing.T) {
+// The new binary serves connections on which nothing was sent yet, and unauthenticated clients do not delay
+// the upgrade.
+func TestUpgrade_AnonymousClients(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, withFewDescriptors)
-	ctx := within(t)
-	aCrowdLocksNobodyOut(t, c)
+	ctx := testContext(t)
+	checkConnectionFlood(t, c)
 	drip(ctx, c)
 	end := silentClients(ctx, c)
 

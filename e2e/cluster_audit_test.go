@@ -15,14 +15,14 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// trail is the audit trail as a member has it, up to date.
+// trail returns a member's up-to-date audit trail.
 func trail(t *testing.T, c *lab.Cluster, m *lab.Member) (acts []model.Act) {
 	t.Helper()
-	check(t, c.Get(within(t), m, "/api/v3/audit?limit=1000&consistent=true", &acts))
+	check(t, c.Get(testContext(t), m, "/api/v3/audit?limit=1000&consistent=true", &acts))
 	return acts
 }
 
-// actOf finds the act with these words in it.
+// actOf returns the audit entry that contains words.
 func actOf(acts []model.Act, words string) (a model.Act, some bool) {
 	i := slices.IndexFunc(acts, func(a model.Act) bool { return strings.Contains(a.What, words) })
 	if i < 0 {
@@ -31,12 +31,12 @@ func actOf(acts []model.Act, words string) (a model.Act, some bool) {
 	return acts[i], true
 }
 
-// Every act comes with who, from where and through whom, on every member the same,
-// whoever led, and a member that is killed has it again.
-func TestTheAuditTrailIsTheSameOnEveryMember(t *testing.T) {
+// Every entry records the user, source address and receiving member. The trail survives a change of leader
+// and a killed member.
+func TestAudit_SameOnEveryMember(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	follower := followers(t, c)[0]
 	check(t, c.CreateProfile(ctx, follower, "web"))
 	a, err := c.Do(ctx, follower, lab.Text("POST", "/api/v3/profiles/web/params/password", "", `"hunter2"`))

@@ -10,12 +10,11 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Clients have to be given the new CA before the one that they know is retired; for the rest
-// nobody notices.
-func TestTheCAIsReplacedAndAVoterRemovedAndNoRequestIsLost(t *testing.T) {
+// Clients need the new CA before the old one is retired. No request fails.
+func TestCA_RotationAndVoterRemoval(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	out := followers(t, c)[1]
 	rest := allBut(c, out)
 	m, old := rest[0], c.CA
@@ -38,7 +37,7 @@ func TestTheCAIsReplacedAndAVoterRemovedAndNoRequestIsLost(t *testing.T) {
 	must[string](t)(c.CLI(ctx, m, "system", "ha", "remove", out.Name))
 	check(t, out.Kill(ctx))
 	cas(2)
-	servedBut(t, load, out, m)
+	checkServedExcept(t, load, out, m)
 
 	c.Members = rest
 	if _, err := c.CLI(ctx, m, "system", "ha", "retire-ca"); err == nil {
@@ -52,7 +51,7 @@ func TestTheCAIsReplacedAndAVoterRemovedAndNoRequestIsLost(t *testing.T) {
 	load = must[*lab.Load](t)(c.StartLoad(ctx, loadPace))
 	must[string](t)(c.CLI(ctx, m, "system", "ha", "retire-ca"))
 	cas(1)
-	servedBut(t, load, nil, m)
+	checkServedExcept(t, load, nil, m)
 
 	c.CA = old
 	if a, err := c.Do(ctx, m, get("/readyz")); err == nil {

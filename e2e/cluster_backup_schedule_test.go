@@ -18,7 +18,7 @@ import (
 // restored from a scheduled backup, and from the backups of each release.
 func TestBackupSchedule(t *testing.T) {
 	t.Parallel()
-	c, ctx := newCluster(t, nil), within(t)
+	c, ctx := newCluster(t, nil), testContext(t)
 	first := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
 	m := followers(t, c)[0]
 	run := func(args ...string) string { t.Helper(); return must[string](t)(c.CLI(ctx, m, args...)) }

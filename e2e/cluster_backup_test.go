@@ -11,12 +11,11 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// A backup of three members at work is restored into a cluster of three: what was
-// acknowledged before it began is in it. One of the same when nobody writes is
-// restored into a cluster of one: all of it is the same.
-func TestABackupIsRestoredIntoANewClusterOfAnySize(t *testing.T) {
+// A backup taken under load and restored into three members has every write acknowledged before it began. A
+// backup of the idle cluster, restored into one member, has identical data.
+func TestBackup_RestoreToAnySize(t *testing.T) {
 	t.Parallel()
-	ctx := within(t)
+	ctx := testContext(t)
 	c := newCluster(t, nil)
 	load := must[*lab.Load](t)(c.StartLoad(ctx, loadPace))
 	check(t, c.CreateProfile(ctx, c.Members[1], "before"))
@@ -63,11 +62,11 @@ func TestABackupIsRestoredIntoANewClusterOfAnySize(t *testing.T) {
 	}
 }
 
-// profilesOf are the profiles of the cluster, read consistently through m.
+// profilesOf returns the cluster's profiles, read consistently through m.
 func profilesOf(t *testing.T, c *lab.Cluster, m *lab.Member) map[string]any {
 	t.Helper()
 	var all []map[string]any
-	check(t, c.Get(within(t), m, "/api/v3/profiles?consistent=true", &all))
+	check(t, c.Get(testContext(t), m, "/api/v3/profiles?consistent=true", &all))
 	byName := map[string]any{}
 	for _, p := range all {
 		delete(p, "Endpoint")

@@ -21,7 +21,7 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// ownCA is a CA that no member knows, and the files with what it has signed.
+// ownCA is an operator's CA, unknown to the members, and the files of the certificate it signed.
 type ownCA struct {
 	cert              *x509.Certificate
 	key               *ecdsa.PrivateKey
@@ -46,7 +46,7 @@ func (ca *ownCA) write(t *testing.T, path, kind string, der []byte) {
 	check(t, os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600))
 }
 
-// certify writes the certificate of that number for localhost, and its key.
+// certify writes a certificate for localhost with the given serial number, and its key.
 func (ca *ownCA) certify(t *testing.T, number int64) {
 	t.Helper()
 	key := must[*ecdsa.PrivateKey](t)(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
@@ -56,8 +56,8 @@ func (ca *ownCA) certify(t *testing.T, number int64) {
 	ca.write(t, ca.keyFile, "PRIVATE KEY", must[[]byte](t)(x509.MarshalPKCS8PrivateKey(key)))
 }
 
-// shown is the number of the certificate that m shows to who asks for localhost and trusts that
-// CA alone.
+// shown returns the serial number of the certificate that m presents for localhost, verified against this CA
+// only.
 func (ca *ownCA) shown(ctx context.Context, m *lab.Member) (int64, error) {
 	roots := x509.NewCertPool()
 	roots.AddCert(ca.cert)
@@ -69,8 +69,8 @@ func (ca *ownCA) shown(ctx context.Context, m *lab.Member) (int64, error) {
 	return conn.(*tls.Conn).ConnectionState().PeerCertificates[0].SerialNumber.Int64(), nil
 }
 
-// Clients have the CA of the operator; a migration, a joiner and the harness that of the cluster.
-func TestAnOperatorsCertificateIsRenewedAndOutlivesAnUpgrade(t *testing.T) {
+// Clients trust the operator's CA. Migrations, joining members and the harness trust the cluster's CA.
+func TestCertificate_RenewAndUpgrade(t *testing.T) {
 	t.Parallel()
 	var ca *ownCA
 	c := newCluster(t, func(p *lab.Plan) {
@@ -82,7 +82,7 @@ func TestAnOperatorsCertificateIsRenewedAndOutlivesAnUpgrade(t *testing.T) {
 			return nil
 		}
 	})
-	ctx, m := within(t), c.Members[0]
+	ctx, m := testContext(t), c.Members[0]
 	endpoint := "https://localhost:" + strings.Split(m.API, ":")[1]
 	must[string](t)(c.CLI(ctx, m, "--endpoint", endpoint, "--ca-cert", ca.file, "info", "get"))
 	shows := func(number int64) {

@@ -21,7 +21,7 @@ func fillField(t *testing.T, p *browser.Page, field, text string) {
 
 func awaitValue(t *testing.T, p *browser.Page, script, want string) {
 	t.Helper()
-	check(t, lab.Until(within(t), script+" to be "+want, func() (bool, error) {
+	check(t, lab.Until(testContext(t), script+" to be "+want, func() (bool, error) {
 		got, err := p.Value("(" + script + ")")
 		return got == want, err
 	}))
@@ -41,7 +41,7 @@ func TestDashboard_ProfilesNotificationsBackups(t *testing.T) {
 	m := c.Members[0]
 	api := func(method, path, body string, status int) string {
 		t.Helper()
-		a, err := c.Do(within(t), m, lab.Text(method, "/api/v3/"+path, "", body))
+		a, err := c.Do(testContext(t), m, lab.Text(method, "/api/v3/"+path, "", body))
 		answered(t, a, err, status)
 		return string(a.Body)
 	}
@@ -57,7 +57,7 @@ func TestDashboard_ProfilesNotificationsBackups(t *testing.T) {
 		check(t, p.Await("host-49"))
 		check(t, p.Click("Next"))
 		check(t, p.Await("host-50"))
-		usable(t, p)
+		checkAccessible(t, p)
 		check(t, p.Type("search", "DB."))
 		check(t, p.Await("No profile's name contains “DB.”"))
 
@@ -67,7 +67,7 @@ func TestDashboard_ProfilesNotificationsBackups(t *testing.T) {
 		fillField(t, p, "params", "{\n  \"a\": 1,\n}")
 		check(t, p.Click("Add a profile"))
 		check(t, p.Await("Line 3, column 1: expected a key in double quotes."))
-		usable(t, p)
+		checkAccessible(t, p)
 		fillField(t, p, "params", `{"a/b~":1,"gone":true,`+kept+`}`)
 		closeWith(t, p, "Add a profile")
 		check(t, p.Await(markup))
@@ -130,7 +130,7 @@ func TestDashboard_ProfilesNotificationsBackups(t *testing.T) {
 		check(t, p.Visit("Notify"))
 		add()
 		must[string](t)(p.Value(`[...document.querySelectorAll("[name=events]")].at(-1).checked = true`))
-		usable(t, p)
+		checkAccessible(t, p)
 		closeWith(t, p, "Add a receiver")
 		check(t, p.Await("It is shown only once"))
 		check(t, p.Await(types[len(types)-1]))
@@ -140,7 +140,7 @@ func TestDashboard_ProfilesNotificationsBackups(t *testing.T) {
 		check(t, p.Click("Test"))
 		closeWith(t, p, "Test")
 		check(t, p.Await("404 Not Found"))
-		usable(t, p)
+		checkAccessible(t, p)
 		add()
 		check(t, p.Click("Add a receiver"))
 		check(t, p.Await("There is a receiver ops already"))
@@ -168,7 +168,7 @@ func TestDashboard_ProfilesNotificationsBackups(t *testing.T) {
 		fillField(t, p, "when", "often")
 		check(t, p.Click("Set the schedule"))
 		check(t, p.Await(`"often"`))
-		usable(t, p)
+		checkAccessible(t, p)
 		fillField(t, p, "when", "6h")
 		fillField(t, p, "keep", "3")
 		closeWith(t, p, "Set the schedule")
@@ -176,7 +176,7 @@ func TestDashboard_ProfilesNotificationsBackups(t *testing.T) {
 		if got := api("GET", "backups/schedule", "", 200); !strings.Contains(got, `"every":"6h"`) {
 			t.Errorf("the schedule is %s", got)
 		}
-		usable(t, p)
+		checkAccessible(t, p)
 		check(t, p.Click("Remove the schedule"))
 		closeWith(t, p, "Remove the schedule")
 		check(t, p.Await("No schedule is set."))
@@ -190,7 +190,7 @@ func TestDashboard_ProfilesNotificationsBackups(t *testing.T) {
 		closeWith(t, p, "Support bundle")
 		awaitValue(t, p, `new Response(saved.stream().pipeThrough(new DecompressionStream("gzip"))).text().then((tar) => tar.includes("members/n1/log.txt"))`, "true")
 	})
-	sound(t, p)
+	checkPagePolicy(t, p)
 
 	for role, want := range map[string][3]string{"viewer": {"", "", ""}, "operator": {"Add a profile,Delete", "", "Back up now"}} {
 		t.Run(role, func(t *testing.T) {
@@ -204,13 +204,13 @@ func TestDashboard_ProfilesNotificationsBackups(t *testing.T) {
 					t.Errorf("%s offers %s, want %q", view[0], got, want[i])
 				}
 				if role == "operator" {
-					usable(t, p)
+					checkAccessible(t, p)
 				}
 			}
 			check(t, p.Visit("Profiles"))
 			check(t, p.Click("host-00"))
 			awaitValue(t, p, `document.querySelector("textarea")?.readOnly`, fmt.Sprint(role == "viewer"))
-			sound(t, p)
+			checkPagePolicy(t, p)
 		})
 	}
 }

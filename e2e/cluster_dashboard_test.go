@@ -41,14 +41,13 @@ func adminPassword(t *testing.T, c *lab.Cluster) string {
 
 func newBrowser(t *testing.T) *browser.Browser {
 	t.Helper()
-	b := must[*browser.Browser](t)(browser.Start(within(t)))
+	b := must[*browser.Browser](t)(browser.Start(testContext(t)))
 	t.Cleanup(b.Close)
 	return b
 }
 
-// usable checks that whoever has no mouse, or does not see the page, can use it as it is now,
-// and that it fits on the screen.
-func usable(t *testing.T, p *browser.Page) {
+// checkAccessible checks that the page works by keyboard and screen reader, and fits on the screen.
+func checkAccessible(t *testing.T, p *browser.Page) {
 	t.Helper()
 	for _, barrier := range must[[]string](t)(p.Barriers()) {
 		t.Error(barrier)
@@ -58,8 +57,9 @@ func usable(t *testing.T, p *browser.Page) {
 	}
 }
 
-// sound checks that a page asked nobody but its member, and did nothing that its policy forbids.
-func sound(t *testing.T, p *browser.Page) {
+// checkPagePolicy checks that the page sent requests only to its member, and did not violate its content security
+// policy.
+func checkPagePolicy(t *testing.T, p *browser.Page) {
 	t.Helper()
 	for _, request := range p.Outside() {
 		t.Errorf("the page sent a request to %s", request)
@@ -69,24 +69,24 @@ func sound(t *testing.T, p *browser.Page) {
 	}
 }
 
-// The page is served by the leader, which restarts in the middle, too.
-func TestAnUpgradeIsMadeAndWatchedInABrowser(t *testing.T) {
+// The leader serves the page, and restarts during the upgrade.
+func TestDashboard_Upgrade(t *testing.T) {
 	t.Parallel()
 	c, b := newCluster(t, nil), newBrowser(t)
 	p := dashboard(t, b, c.Members[0], browser.Desk, "admin", adminPassword(t, c))
 	check(t, p.Await("All 3 members run 1.0.0"))
-	usable(t, p)
+	checkAccessible(t, p)
 
 	check(t, p.Drop(archive(t, v110), "Drop a package here"))
 	check(t, p.Await("Start the upgrade to 1.1.0"))
 	if text := must[string](t)(p.Text()); !strings.Contains(text, "trusted as --trusted-key") || !strings.Contains(text, "Nothing blocks the start.") {
 		t.Errorf("the start is offered without the signer or the findings:\n%s", text)
 	}
-	usable(t, p)
+	checkAccessible(t, p)
 	check(t, p.Click("Start the upgrade to 1.1.0"))
 	check(t, p.Type("probation", "1s"))
-	usable(t, p)
-	// The first request names another package than the page did, as if that had been replaced meanwhile.
+	checkAccessible(t, p)
+	// The first request names a different package, as if the staged one had just been replaced.
 	must[string](t)(p.Value(`(() => {
 		const send = window.fetch;
 		window.fetch = (url, options) => {
@@ -101,7 +101,7 @@ func TestAnUpgradeIsMadeAndWatchedInABrowser(t *testing.T) {
 	check(t, p.Click("Start the upgrade to 1.1.0"))
 
 	check(t, p.Await("Upgrading 1.0.0 → 1.1.0"))
-	check(t, lab.Until(within(t), "the start dialog to close", func() (bool, error) {
+	check(t, lab.Until(testContext(t), "the start dialog to close", func() (bool, error) {
 		open, err := p.Value(`document.querySelector("dialog") !== null`)
 		return open == "false", err
 	}))
@@ -112,32 +112,33 @@ func TestAnUpgradeIsMadeAndWatchedInABrowser(t *testing.T) {
 	check(t, p.Reload())
 	check(t, p.Await("All 3 members run 1.1.0"))
 	check(t, p.Await("Complete now"))
-	usable(t, p)
+	checkAccessible(t, p)
 	check(t, p.Visit("Story"))
 	check(t, p.Await("leader"))
-	usable(t, p)
-	sound(t, p)
+	checkAccessible(t, p)
+	checkPagePolicy(t, p)
 
-	answer, err := c.Do(within(t), c.Members[1], lab.Text("POST", "/api/v3/users", "", `{"Name":"guest","Password":"looks only"}`))
+	answer, err := c.Do(testContext(t), c.Members[1], lab.Text("POST", "/api/v3/users", "", `{"Name":"guest","Password":"looks only"}`))
 	answered(t, answer, err, 201)
 	v := dashboard(t, b, c.Members[1], browser.Phone, "guest", "looks only")
 	check(t, v.Await("All 3 members run 1.1.0"))
 	if text := must[string](t)(v.Text()); strings.Contains(text, "Complete now") || strings.Contains(text, "Roll back to") {
 		t.Errorf("a viewer is offered what is refused:\n%s", text)
 	}
-	usable(t, v)
-	sound(t, v)
+	checkAccessible(t, v)
+	checkPagePolicy(t, v)
 
 	check(t, v.Click("Log out"))
 	check(t, v.Await("Password"))
-	answer, err = c.Do(within(t), c.Members[1], get("/api/v3/users/guest/tokens"))
+	answer, err = c.Do(testContext(t), c.Members[1], get("/api/v3/users/guest/tokens"))
 	answered(t, answer, err, 200)
 	if left := strings.TrimSpace(string(answer.Body)); left != "[]" {
 		t.Errorf("the page has logged out, and its token is still valid: %s", left)
 	}
 }
 
-// behindProxy is the address of a proxy before m. A request for which answers returns true does not reach m.
+// behindProxy returns the address of a proxy for m. It does not forward requests for which answers returns
+// true.
 func behindProxy(t *testing.T, m *lab.Member, answers func(http.ResponseWriter, *http.Request) bool) string {
 	t.Helper()
 	proxy := httputil.NewSingleHostReverseProxy(must[*url.URL](t)(url.Parse(m.Endpoint())))
@@ -151,8 +152,8 @@ func behindProxy(t *testing.T, m *lab.Member, answers func(http.ResponseWriter, 
 	return between.URL + "/"
 }
 
-// A member that restarts may leave a browser without a part of the page.
-func TestAPageOfWhichAPartIsMissingLoadsAgain(t *testing.T) {
+// A script may fail to load while a member restarts.
+func TestDashboard_ReloadsMissingScript(t *testing.T) {
 	t.Parallel()
 	m := newCluster(t, func(p *lab.Plan) { p.Size = 1 }).Members[0]
 	var loads, missing atomic.Int32
@@ -176,7 +177,7 @@ func TestAPageOfWhichAPartIsMissingLoadsAgain(t *testing.T) {
 	}
 }
 
-func TestAPageLosesNothingThatIsAskedForInABadMoment(t *testing.T) {
+func TestDashboard_KeepsIllTimedActions(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 1 })
 	var refused atomic.Bool

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-func TestABuildThatFailsIsExplainedAndUnstagedInABrowser(t *testing.T) {
+func TestDashboard_FailedBuild(t *testing.T) {
 	t.Parallel()
 	c, b := newCluster(t, nil), newBrowser(t)
 	p := dashboard(t, b, c.Members[0], browser.Phone, "admin", adminPassword(t, c))
@@ -25,14 +25,14 @@ func TestABuildThatFailsIsExplainedAndUnstagedInABrowser(t *testing.T) {
 	check(t, p.Click("Now"))
 	check(t, p.Await("theseusd died 3 times in this attempt"))
 	check(t, p.Await("reverted"))
-	usable(t, p)
+	checkAccessible(t, p)
 	check(t, p.Click("Unstage 1.1.0"))
 	check(t, p.Click("Unstage 1.1.0"))
 	check(t, p.Await("All 3 members run 1.0.0"))
-	sound(t, p)
+	checkPagePolicy(t, p)
 }
 
-func TestEveryViewCanBeUsedByEverybody(t *testing.T) {
+func TestDashboard_Accessibility(t *testing.T) {
 	t.Parallel()
 	c, b := newCluster(t, nil), newBrowser(t)
 	upgraded(t, c, v110, quick)
@@ -43,13 +43,13 @@ func TestEveryViewCanBeUsedByEverybody(t *testing.T) {
 			check(t, p.Click(view))
 			check(t, p.Await(shows))
 			t.Log(view, on)
-			usable(t, p)
+			checkAccessible(t, p)
 		}
-		sound(t, p)
+		checkPagePolicy(t, p)
 	}
 }
 
-// front is one address for all members: whoever connects comes to the first that answers.
+// front returns an address that forwards each connection to the first reachable member.
 func front(t *testing.T, c *lab.Cluster) (address string) {
 	t.Helper()
 	l := must[net.Listener](t)(net.Listen("tcp", "127.0.0.1:0"))
@@ -81,7 +81,7 @@ func front(t *testing.T, c *lab.Cluster) (address string) {
 	return l.Addr().String()
 }
 
-func TestThePageContinuesThroughAnotherMemberOfTheSameName(t *testing.T) {
+func TestDashboard_Failover(t *testing.T) {
 	t.Parallel()
 	c, b := newCluster(t, nil), newBrowser(t)
 	one := &lab.Member{Name: "n1", API: front(t, c)}
@@ -89,18 +89,18 @@ func TestThePageContinuesThroughAnotherMemberOfTheSameName(t *testing.T) {
 	check(t, c.Members[0].Signal(syscall.SIGTERM))
 	check(t, p.Await("live, through n2 (before: n1)"))
 	check(t, p.Await("n1 does not answer"))
-	sound(t, p)
+	checkPagePolicy(t, p)
 }
 
-func TestThePageSaysThatItsMemberDoesNotAnswer(t *testing.T) {
+func TestDashboard_UnreachableMember(t *testing.T) {
 	t.Parallel()
 	c, b := newCluster(t, nil), newBrowser(t)
 	m := c.Members[2]
 	p := dashboard(t, b, m, browser.Desk, "admin", adminPassword(t, c))
 	check(t, m.Signal(syscall.SIGTERM))
 	check(t, p.Await("n3 does not answer"))
-	usable(t, p)
+	checkAccessible(t, p)
 	check(t, m.Start())
 	check(t, p.Await("live, through n3"))
-	sound(t, p)
+	checkPagePolicy(t, p)
 }

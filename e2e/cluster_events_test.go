@@ -18,16 +18,16 @@ import (
 )
 
 const (
-	lastEvent  = "last-event" // the profile whose creation is the last event that is looked at
-	mostEvents = 25_000       // that are looked at: members keep some more, and a slow machine makes many
+	lastEvent  = "last-event" // the creation of this profile is the last event compared
+	mostEvents = 25_000       // limit of events compared: members keep a few more, and a slow machine produces many
 )
 
-// watching has theseus events watch write what happens from now on. When the first member is done, it
-// has another one lead that is still to be upgraded: so leadership moves twice in the upgrade. What it
-// returns waits for the last event, and compares all with what each member has on record.
-func watching(t *testing.T, c *lab.Cluster) (compare func()) {
+// watchEvents runs `theseus events watch`. After the first member is done, it moves leadership to a member that
+// is not yet upgraded, so the leader changes twice. compare waits for the last event, and compares the output
+// with each member's stored events.
+func watchEvents(t *testing.T, c *lab.Cluster) (compare func()) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	begin := must[lab.Answer](t)(c.Do(ctx, c.Members[0], lab.Request{Method: "GET", Path: "/api/v3/profiles?consistent=true"})).Header.Get("X-Theseus-Index")
 	term := raftTerm(t, c)
 	cmd := exec.CommandContext(ctx, filepath.Join(binaries(t, v100), "theseus"), "events", "watch", "-o", "json", "--after", begin)
@@ -45,7 +45,7 @@ func watching(t *testing.T, c *lab.Cluster) (compare func()) {
 			e, err := eventIn(lines.Bytes())
 			if err == nil && !moved && strings.HasSuffix(e.Text, ": done") {
 				moved = true
-				otherLeader(ctx, c) // if it is too late for that, it is made up for at the end
+				otherLeader(ctx, c) // if this is too late, leadership is moved at the end
 			}
 			if got = append(got, e.String()); err != nil || e.Key == lastEvent {
 				ended <- err
@@ -91,7 +91,7 @@ func watching(t *testing.T, c *lab.Cluster) (compare func()) {
 	}
 }
 
-// otherLeader has a member lead that neither leads nor was upgraded, if there is one.
+// otherLeader moves leadership to a follower that is not yet upgraded, if there is one.
 func otherLeader(ctx context.Context, c *lab.Cluster) {
 	peers, _ := c.Peers(ctx, c.Members[0])
 	for _, p := range peers {
@@ -102,16 +102,16 @@ func otherLeader(ctx context.Context, c *lab.Cluster) {
 	}
 }
 
-// raftTerm goes up with every change of the leader.
+// raftTerm returns the Raft term, which rises with every change of leader.
 func raftTerm(t *testing.T, c *lab.Cluster) (term int) {
 	t.Helper()
-	a := must[lab.Answer](t)(c.Do(within(t), c.Members[0], lab.Request{Method: "GET", Path: "/metrics"}))
+	a := must[lab.Answer](t)(c.Do(testContext(t), c.Members[0], lab.Request{Method: "GET", Path: "/metrics"}))
 	_, value, _ := strings.Cut(string(a.Body), "\ntheseus_raft_term ")
 	value, _, _ = strings.Cut(value, "\n")
 	return must[int](t)(strconv.Atoi(value))
 }
 
-// event is one, without most of its object.
+// event holds the fields of an event that the tests compare.
 type event struct {
 	model.Event
 	Text string // of a new line of the transcript

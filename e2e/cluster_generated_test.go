@@ -32,16 +32,15 @@ func upgradedByGenerated(t *testing.T, c *lab.Cluster, b lab.Build, program stri
 	t.Helper()
 	file := archive(t, b)
 	env := []string{"AUTHORIZATION=" + c.Auth, "SSL_CERT_FILE=" + c.CAFile}
-	must[string](t)(lab.Output(within(t), t.TempDir(), env, program, followers(t, c)[0].Endpoint(), file, must[string](t)(lab.FileImage(file))))
-	asDescribed(t, c)
+	must[string](t)(lab.Output(testContext(t), t.TempDir(), env, program, followers(t, c)[0].Endpoint(), file, must[string](t)(lab.FileImage(file))))
+	checkAPIDescription(t, c)
 	return followed(t, c)
 }
 
-// asDescribed reads all that can be read of a member, and compares it with what that member says
-// of its API.
-func asDescribed(t *testing.T, c *lab.Cluster) {
+// checkAPIDescription checks the responses of a member's GET routes against its own API description.
+func checkAPIDescription(t *testing.T, c *lab.Cluster) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	read := func(path string) lab.Answer {
 		t.Helper()
 		return must[lab.Answer](t)(c.Do(ctx, c.Members[0], get(path)))

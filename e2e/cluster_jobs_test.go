@@ -12,10 +12,10 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// awaitJob waits until the job is as fits says.
+// awaitJob waits until the job satisfies fits.
 func awaitJob(t *testing.T, c *lab.Cluster, m *lab.Member, id, what string, fits func(model.Job) bool) (j model.Job) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	check(t, lab.Until(ctx, what, func() (bool, error) {
 		err := c.Get(ctx, m, "/api/v3/jobs/"+id, &j)
 		return err == nil && fits(j), nil
@@ -23,11 +23,11 @@ func awaitJob(t *testing.T, c *lab.Cluster, m *lab.Member, id, what string, fits
 	return j
 }
 
-// A member stands still, so that verifying fails; leadership moves meanwhile.
-func TestAJobIsTriedThreeTimesThenByHandWhoeverLeads(t *testing.T) {
+// A frozen member makes the verify job fail three times while leadership moves. Then it is retried manually.
+func TestJob_RetriesAcrossLeaders(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	leader := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
 	rest := followers(t, c)
 	down, next := rest[0], rest[1]

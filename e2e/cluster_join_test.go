@@ -11,13 +11,13 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// fillSize makes an archive worth compacting.
+// fillSize makes a package large enough to be worth a log compaction.
 const fillSize = 64 << 20
 
-func TestAJoinerKilledAtAnyFileOfItsSnapshotJoins(t *testing.T) {
+func TestJoin_KilledDuringSnapshot(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Bin, p.TrustedKey = binaries(t, crash100), "" })
-	ctx := within(t)
+	ctx := testContext(t)
 	big := filepath.Join(t.TempDir(), "big.zip")
 	check(t, lab.Enlarge(unsigned(t, crash110), big, fillSize))
 	check(t, c.Staged(ctx, c.Members[0], big))
@@ -25,14 +25,13 @@ func TestAJoinerKilledAtAnyFileOfItsSnapshotJoins(t *testing.T) {
 	for i, k := range joinKills(t) {
 		t.Run(k.point+"/"+k.when, func(t *testing.T) {
 			m := joiner(t, c, fmt.Sprintf("j%d", i), k)
-			joinedInSpite(t, c, m, want)
+			joinAfterCrash(t, c, m, want)
 			leave(t, c, m)
 		})
 	}
 }
 
-// joinKills are deaths while a snapshot is installed, drawn anew in every run, or all in
-// `make thorough`.
+// joinKills returns crashes during snapshot installation: a random sample, or all in `make thorough`.
 func joinKills(t *testing.T) (all []kill) {
 	t.Helper()
 	for _, point := range points(t, true) {
@@ -42,23 +41,23 @@ func joinKills(t *testing.T) (all []kill) {
 	return all[:min(joinDeaths, len(all))]
 }
 
-// joiner is a further member, told where to die.
+// joiner returns a new member that will crash at k.
 func joiner(t *testing.T, c *lab.Cluster, name string, k kill) *lab.Member {
 	t.Helper()
 	p := lab.Plan{Dir: filepath.Dir(c.Members[0].Dir), Bin: binaries(t, crash100)}
 	m := must[*lab.Member](t)(p.Install(len(c.Members)))
 	m.Name = name
-	check(t, os.Mkdir(filepath.Dir(deathNote(m)), 0o755))
-	check(t, mortal(k)(m))
+	check(t, os.Mkdir(filepath.Dir(crashMarker(m)), 0o755))
+	check(t, withCrashPoint(k)(m))
 	return m
 }
 
-// joinedInSpite joins m, which dies once on the way and is started again, until it has the archives it should have and
-// no other. The leader never heard that the first snapshot arrived, so it may send it a second time; for that long the
-// joiner holds two generations.
-func joinedInSpite(t *testing.T, c *lab.Cluster, m *lab.Member, want []string) {
+// joinAfterCrash joins m, restarts it after its one crash, and waits until it has exactly the wanted packages.
+// The first snapshot was never acknowledged, so the leader may resend it, and m briefly holds two
+// generations.
+func joinAfterCrash(t *testing.T, c *lab.Cluster, m *lab.Member, want []string) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	defer func() { check(t, m.Kill(ctx)) }()
 	check(t, c.Invite(ctx, m))
 	check(t, m.Start())
@@ -72,7 +71,7 @@ func joinedInSpite(t *testing.T, c *lab.Cluster, m *lab.Member, want []string) {
 	}))
 }
 
-// bases are the file names at the end of paths.
+// bases returns the base names of paths.
 func bases(paths []string) []string {
 	names := make([]string, len(paths))
 	for i, p := range paths {
@@ -81,10 +80,10 @@ func bases(paths []string) []string {
 	return names
 }
 
-// leave takes m out of the cluster and its directory away.
+// leave removes m from the cluster and deletes its directory.
 func leave(t *testing.T, c *lab.Cluster, m *lab.Member) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	peers, err := c.Peers(ctx, c.Members[0])
 	check(t, err)
 	for _, p := range peers {

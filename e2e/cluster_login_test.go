@@ -11,14 +11,14 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// loggedIn logs in to a member by the fingerprint of the cluster's CA. What it answers runs theseus
-// by what that remembers, and by nothing else.
+// loggedIn logs in to a member with the fingerprint of the cluster's CA. The returned function runs the CLI
+// with only that saved login.
 func loggedIn(t *testing.T, c *lab.Cluster, m *lab.Member) (theseus func(args ...string) string) {
 	t.Helper()
 	home := []string{"HOME=" + t.TempDir()}
 	run := func(env []string, args ...string) string {
 		t.Helper()
-		return must[string](t)(lab.Output(within(t), "", append(env, home...), filepath.Join(binaries(t, v100), "theseus"), args...))
+		return must[string](t)(lab.Output(testContext(t), "", append(env, home...), filepath.Join(binaries(t, v100), "theseus"), args...))
 	}
 	ca, _ := pem.Decode(must[[]byte](t)(os.ReadFile(c.CAFile)))
 	print := sha256.Sum256(ca.Bytes)

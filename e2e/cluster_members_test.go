@@ -18,11 +18,11 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestAnObserverIsUpgradedBeforeTheVoters(t *testing.T) {
+func TestObserver_UpgradedFirst(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 2 })
-	ctx := within(t)
-	o := further(t, c, "--observer")
+	ctx := testContext(t)
+	o := extraMember(t, c, "--observer")
 	check(t, c.Invite(ctx, o))
 	check(t, o.Start())
 	check(t, o.AwaitReady(ctx))
@@ -53,7 +53,7 @@ func TestAnObserverIsUpgradedBeforeTheVoters(t *testing.T) {
 	}
 }
 
-// turns are the members in the order in which they claimed their turns.
+// turns returns the members in the order in which they claimed their turns.
 func turns(transcript []string) (names []string) {
 	for _, line := range transcript {
 		if words := strings.Fields(line); len(words) == 3 && words[2] == "claimed" {
@@ -63,8 +63,8 @@ func turns(transcript []string) (names []string) {
 	return names
 }
 
-// further is one more member of c that has not been started, with flags of its own.
-func further(t *testing.T, c *lab.Cluster, flags ...string) *lab.Member {
+// extraMember installs one more member with extra flags, without starting it.
+func extraMember(t *testing.T, c *lab.Cluster, flags ...string) *lab.Member {
 	t.Helper()
 	return furtherOf(t, c, v100, flags...)
 }
@@ -87,25 +87,24 @@ func furtherOf(t *testing.T, c *lab.Cluster, b lab.Build, flags ...string) *lab.
 	return m
 }
 
-func TestAnObserverCannotBeginACluster(t *testing.T) {
+func TestObserver_CannotBootstrap(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 1 })
-	o := further(t, c, "--observer")
+	o := extraMember(t, c, "--observer")
 	check(t, o.Start())
-	check(t, lab.Until(within(t), "it to give up", func() (bool, error) {
+	check(t, lab.Until(testContext(t), "it to give up", func() (bool, error) {
 		_, runs := o.Daemon()
 		return !runs && strings.Contains(o.LogTail(20), "an observer cannot create a cluster"), nil
 	}))
 }
 
-// A stand-alone member is the first of a cluster as soon as another joins it; what
-// it had stays. What the joiner had is put aside.
-func TestAStandAloneMemberWithDataJoinsAnother(t *testing.T) {
+// The member that is joined keeps its data. The joiner's data is set aside.
+func TestJoin_StandaloneWithData(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 1 })
-	ctx := within(t)
+	ctx := testContext(t)
 	check(t, c.CreateProfile(ctx, c.Members[0], "kept"))
-	m := further(t, c)
+	m := extraMember(t, c)
 	check(t, m.Start())
 	check(t, m.AwaitReady(ctx))
 	id := must[[]byte](t)(os.ReadFile(filepath.Join(m.Data(), "member.json")))
@@ -123,16 +122,16 @@ func TestAStandAloneMemberWithDataJoinsAnother(t *testing.T) {
 	if len(aside) != 1 || !slices.Equal(must[[]byte](t)(os.ReadFile(aside[0])), id) {
 		t.Errorf("what it had is in %v", aside)
 	}
-	check(t, m.Stop(ctx)) // the same command line starts it ever after
+	check(t, m.Stop(ctx)) // the same command line works for later starts
 	check(t, m.Start())
 	check(t, m.AwaitReady(ctx))
 }
 
 // The steps are those of docs/recovery.md.
-func TestTheLastMemberOfThreeIsRecoveredWithAPeersFile(t *testing.T) {
+func TestRecovery_PeersFile(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	check(t, c.CreateProfile(ctx, c.Members[0], "kept"))
 	last := c.Members[2]
 	a, err := c.Do(ctx, last, get("/api/v3/profiles/kept?consistent=true"))
@@ -155,25 +154,25 @@ func TestTheLastMemberOfThreeIsRecoveredWithAPeersFile(t *testing.T) {
 		left, err := c.Peers(ctx, last)
 		return len(left) == 1, err
 	}))
-	m := further(t, &lab.Cluster{Members: []*lab.Member{last, nil, nil}})
+	m := extraMember(t, &lab.Cluster{Members: []*lab.Member{last, nil, nil}})
 	check(t, c.Join(ctx, m))
 	c.Members = append(c.Members, m)
 	a, err = c.Do(ctx, m, get("/api/v3/profiles/written-after?consistent=true"))
 	answered(t, a, err, http.StatusOK)
 }
 
-// It was down when it was removed, and its directory is as it was before.
-func TestARemovedMemberStaysOutWithItsOldDataAndSaysSo(t *testing.T) {
+// The member is removed while it is down, and keeps its data directory.
+func TestRemovedMember_StaysOut(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	out := followers(t, c)[1]
 	rest, api, raft := allBut(c, out), out.API, out.Raft
 	check(t, out.Kill(ctx))
 	must[string](t)(c.CLI(ctx, rest[0], "system", "ha", "remove", out.Name))
 	const says = "was removed from the cluster"
 
-	elsewhere := further(t, c)
+	elsewhere := extraMember(t, c)
 	for _, at := range []*lab.Member{out, elsewhere} {
 		out.API, out.Raft = at.API, at.Raft
 		check(t, out.Start())
@@ -184,7 +183,7 @@ func TestARemovedMemberStaysOutWithItsOldDataAndSaysSo(t *testing.T) {
 		check(t, out.Kill(ctx))
 	}
 	out.API, out.Raft = api, raft
-	check(t, os.Remove(filepath.Join(out.Data(), "raft.db"))) // a member joins again by itself then
+	check(t, os.Remove(filepath.Join(out.Data(), "raft.db"))) // this makes a member rejoin automatically
 	check(t, out.Start())
 	check(t, lab.Until(ctx, "it to give up", func() (bool, error) {
 		_, runs := out.Daemon()
@@ -200,13 +199,13 @@ func TestARemovedMemberStaysOutWithItsOldDataAndSaysSo(t *testing.T) {
 
 	check(t, os.RemoveAll(out.Data()))
 	check(t, os.Mkdir(out.Data(), 0o755))
-	check(t, c.Join(ctx, out)) // with an empty directory and a token it is welcome
+	check(t, c.Join(ctx, out)) // it may join with an empty directory and a token
 }
 
-func TestAMemberThatWasDownCleansUpWhenItIsBack(t *testing.T) {
+func TestCleanup_AfterDowntime(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	away := followers(t, c)[1]
 	check(t, c.Staged(ctx, allBut(c, away)[0], archive(t, v110)))
 	check(t, away.Signal(syscall.SIGKILL))
@@ -223,17 +222,17 @@ func TestAMemberThatWasDownCleansUpWhenItIsBack(t *testing.T) {
 	}))
 }
 
-func TestFailOverIsSafeAsLongAsAnotherVoterIsUp(t *testing.T) {
+func TestFailover_NeedsAnotherVoter(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 1 })
-	ctx := within(t)
+	ctx := testContext(t)
 	ask := func() string {
 		return strings.TrimSpace(must[string](t)(c.CLI(ctx, c.Members[0], "system", "ha", "failOverSafe", "2s", "-o", "json")))
 	}
 	if got := ask(); got != "false" {
 		t.Errorf("alone: %s", got)
 	}
-	m := further(t, c)
+	m := extraMember(t, c)
 	check(t, c.Join(ctx, m))
 	c.Members = append(c.Members, m)
 	if got := ask(); got != "true" {
@@ -247,12 +246,11 @@ func TestFailOverIsSafeAsLongAsAnotherVoterIsUp(t *testing.T) {
 	refused(t, a, http.StatusForbidden, "join token")
 }
 
-// What is said of each member is compared with what comes of stopping it, in clusters of any
-// size, also with one of them down.
-func TestAMemberThatIsSafeToStopIsNotMissed(t *testing.T) {
+// Checks each member's safe-to-stop answer by stopping it, at several cluster sizes and with one member down.
+func TestSafeToStop_ClusterSizes(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 1 })
-	ctx := within(t)
+	ctx := testContext(t)
 	for {
 		size := len(c.Members)
 		stopEach(t, c, c.Members)
@@ -265,17 +263,16 @@ func TestAMemberThatIsSafeToStopIsNotMissed(t *testing.T) {
 		if size == largestStopped {
 			return
 		}
-		m := further(t, c)
+		m := extraMember(t, c)
 		check(t, c.Join(ctx, m))
 		c.Members = append(c.Members, m)
 	}
 }
 
-// stopEach asks for each of the members that are up, and stops those that may be stopped, and
-// one that may not.
+// stopEach queries each running member, and stops all that are safe to stop and one that is not.
 func stopEach(t *testing.T, c *lab.Cluster, up []*lab.Member) {
 	t.Helper()
-	ctx, safe := within(t), len(up)-1 >= len(c.Members)/2+1
+	ctx, safe := testContext(t), len(up)-1 >= len(c.Members)/2+1
 	for i, m := range up {
 		other := up[(i+1)%len(up)]
 		check(t, lab.Until(ctx, fmt.Sprintf("%s of %d, %d of them up: safe to stop %v", m.Name, len(c.Members), len(up), safe), func() (bool, error) {
@@ -283,7 +280,7 @@ func stopEach(t *testing.T, c *lab.Cluster, up []*lab.Member) {
 			return err == nil && said.Status == map[bool]int{true: http.StatusOK, false: http.StatusConflict}[safe], err
 		}))
 		if !safe && i > 0 {
-			continue // to see that nothing can be written takes its time
+			continue // confirming that writes fail is slow
 		}
 		check(t, m.Stop(ctx))
 		err := c.CreateProfile(ctx, other, fmt.Sprintf("without-%s-of-%d-%d", m.Name, len(c.Members), len(up)))

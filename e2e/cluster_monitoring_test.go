@@ -21,7 +21,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// scraped are values by series, as a member answers Prometheus.
+// scraped maps each series of a Prometheus scrape to its value.
 type scraped map[string]float64
 
 func scrape(ctx context.Context, c *lab.Cluster, m *lab.Member) (scraped, error) {
@@ -45,7 +45,7 @@ func scrape(ctx context.Context, c *lab.Cluster, m *lab.Member) (scraped, error)
 	return all, nil
 }
 
-// lacks is the first of some series that has not the value wanted, or nil.
+// lacks returns an error for the first series that does not have the wanted value.
 func (s scraped) lacks(want scraped) error {
 	for _, series := range slices.Sorted(maps.Keys(want)) {
 		if got, has := s[series]; !has || got != want[series] {
@@ -55,10 +55,10 @@ func (s scraped) lacks(want scraped) error {
 	return nil
 }
 
-// onProbation is what m answers while another member is on probation.
+// onProbation scrapes m while other is on probation.
 func onProbation(t *testing.T, c *lab.Cluster, m, other *lab.Member) (all scraped) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	series := fmt.Sprintf(`theseus_upgrade_member_step{member="%s",step="probation"}`, other.Name)
 	check(t, lab.Until(ctx, other.Name+" to be on probation", func() (_ bool, err error) {
 		all, err = scrape(ctx, c, m)
@@ -67,11 +67,10 @@ func onProbation(t *testing.T, c *lab.Cluster, m, other *lab.Member) (all scrape
 	return all
 }
 
-// monitored checks that members state what the upgrade has come to, and what the kernel
-// says that each of them runs.
-func monitored(t *testing.T, c *lab.Cluster, s lab.Status, members ...*lab.Member) (all []scraped) {
+// checkMetrics checks that the members' metrics show the upgrade's outcome and the binary that each really runs.
+func checkMetrics(t *testing.T, c *lab.Cluster, s lab.Status, members ...*lab.Member) (all []scraped) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	seen := must[lab.Snapshot](t)(c.Look(ctx))
 	for _, m := range members {
 		want := scraped{fmt.Sprintf(`theseus_build_info{image="%s",version="%s"}`, seen.Members[m.Name].Image, seen.Members[m.Name].Version): 1}
@@ -103,15 +102,15 @@ func one(is bool) float64 {
 	return 0
 }
 
-// outage is when a member last answered as one version, and first as another.
+// outage spans from a member's last response on the old version to its first on the new one.
 type outage struct {
 	last, first time.Time
 	err         error
 }
 
-// outageOf asks m for its version until that is b's.
+// outageOf polls m's version until it is b's.
 func outageOf(t *testing.T, c *lab.Cluster, m *lab.Member, b lab.Build) <-chan outage {
-	ctx, seen := within(t), make(chan outage, 1)
+	ctx, seen := testContext(t), make(chan outage, 1)
 	go func() {
 		var o outage
 		o.err = lab.Until(ctx, m.Name+" to run "+b.Version, func() (bool, error) {
@@ -132,8 +131,7 @@ func outageOf(t *testing.T, c *lab.Cluster, m *lab.Member, b lab.Build) <-chan o
 	return seen
 }
 
-// sawOutage checks how long a member says that it was out of service, by when it left and
-// by when clients were answered.
+// sawOutage checks a member's reported downtime against the time it left and the outage that clients saw.
 func sawOutage(t *testing.T, s scraped, left time.Time, o outage) {
 	t.Helper()
 	check(t, o.err)
@@ -147,10 +145,9 @@ func sawOutage(t *testing.T, s scraped, left time.Time, o outage) {
 // scheduleMetrics need a backup schedule. TestBackupSchedule checks them.
 var scheduleMetrics = []string{"theseus_backup_due_timestamp_seconds", "theseus_backup_failed_attempts", "theseus_backup_last_success_timestamp_seconds"}
 
-// resolved checks that all that rules, dashboard and document ask for is in some scrape of
-// an upgrade, and that the document has all that is ours. It requires either the metrics of
-// services, or all others.
-func resolved(t *testing.T, ofServices bool, scrapes []scraped) {
+// checkMetricNames checks that every metric used by the alert rules, dashboard and docs appears in a scrape, and that
+// all our metrics are documented. ofServices selects the service metrics or all others.
+func checkMetricNames(t *testing.T, ofServices bool, scrapes []scraped) {
 	t.Helper()
 	required := func(name string) bool {
 		return strings.HasPrefix(name, "theseus_service_") == ofServices && !slices.Contains(scheduleMetrics, name)
@@ -163,7 +160,7 @@ func resolved(t *testing.T, ofServices bool, scrapes []scraped) {
 		}
 	}
 	for _, expr := range queries(t) {
-		names := asks(expr)
+		names := metricNames(expr)
 		if len(names) == 0 {
 			t.Errorf("%s asks for nothing", expr)
 		}
@@ -174,21 +171,21 @@ func resolved(t *testing.T, ofServices bool, scrapes []scraped) {
 		}
 	}
 	page := string(must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "docs", "monitoring.md"))))
-	told := map[string]bool{}
+	checkCompletedStatus := map[string]bool{}
 	for _, name := range regexp.MustCompile(`theseus_[a-z_]+`).FindAllString(page, -1) {
-		if told[name] = true; required(name) && !there[name] && !there[name+"_count"] {
+		if checkCompletedStatus[name] = true; required(name) && !there[name] && !there[name+"_count"] {
 			t.Errorf("docs/monitoring.md has %s, and no member", name)
 		}
 	}
 	for name := range there {
 		base := regexp.MustCompile(`_(bucket|sum|count)$`).ReplaceAllString(name, "")
-		if strings.HasPrefix(name, "theseus_") && !told[base] {
+		if strings.HasPrefix(name, "theseus_") && !checkCompletedStatus[base] {
 			t.Errorf("docs/monitoring.md lacks %s", base)
 		}
 	}
 }
 
-// queries are those of the rules and of the dashboard.
+// queries returns the queries of the alert rules and the dashboard.
 func queries(t *testing.T) (all []string) {
 	t.Helper()
 	deploy := filepath.Join(builder.Root(), "deploy")
@@ -213,23 +210,22 @@ func queries(t *testing.T) (all []string) {
 	return all
 }
 
-// asks are the names of the metrics in a query: what is neither a label, nor a function, nor a
-// word of the language.
-func asks(expr string) (names []string) {
+// metricNames returns the metric names in a PromQL query.
+func metricNames(expr string) (names []string) {
 	for _, other := range []string{`"[^"]*"`, `\{[^}]*\}`, `\[[^]]*\]`, `\b(by|without|on|ignoring|group_left|group_right) *\([^)]*\)`, `\b[a-z_]+ *\(`, `\b(and|or|unless|bool|offset)\b`} {
 		expr = regexp.MustCompile(other).ReplaceAllString(expr, " ")
 	}
 	return regexp.MustCompile(`\b[a-z_][a-z0-9_]*`).FindAllString(expr, -1)
 }
 
-func TestTheNamesInAQueryAreFound(t *testing.T) {
+func TestMetricNamesInQuery(t *testing.T) {
 	for expr, want := range map[string][]string{
 		`time() - max by (job, member) (a_seconds{x="y_z"}) > max by (job) (b_seconds)`:    {"a_seconds", "b_seconds"},
 		`count by (job) (a_info) > 1 unless on (job) b_status{status=~"working"}`:          {"a_info", "b_status"},
 		`histogram_quantile(0.95, sum by (le) (rate(a_bucket{i="$i"}[$__rate_interval])))`: {"a_bucket"},
 		`up == 0 or a{b!="c"} - time() < 14 * 86400`:                                       {"up", "a"},
 	} {
-		if got := asks(expr); !slices.Equal(got, want) {
+		if got := metricNames(expr); !slices.Equal(got, want) {
 			t.Errorf("%s asks for %q, want %q", expr, got, want)
 		}
 	}

@@ -16,19 +16,19 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// webhook is where members send messages. It is down until it is told to answer.
+// webhook receives notifications. It fails until receives is called.
 type webhook struct {
 	*httptest.Server
 
-	mu      sync.Mutex // held for what follows
+	mu      sync.Mutex // guards the fields below
 	up      bool
 	refused int
 	got     map[string]int    // how often each message was received, by id
 	types   map[string]string // by id
 }
 
-// notified is a cluster that sends messages to a webhook which is down.
-func notified(t *testing.T, c *lab.Cluster) *webhook {
+// withWebhook configures c to notify a webhook that is down.
+func withWebhook(t *testing.T, c *lab.Cluster) *webhook {
 	t.Helper()
 	h := &webhook{got: map[string]int{}, types: map[string]string{}}
 	h.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -54,8 +54,8 @@ func notified(t *testing.T, c *lab.Cluster) *webhook {
 	t.Cleanup(h.Close)
 	file := filepath.Join(t.TempDir(), "url")
 	check(t, os.WriteFile(file, []byte(h.URL+"/secret\n"), 0o600))
-	must[string](t)(c.CLI(within(t), c.Members[0], "notify", "set", "ops", "--url-file", file))
-	said, err := c.CLI(within(t), c.Members[0], "notify", "test", "ops", "-o", "table")
+	must[string](t)(c.CLI(testContext(t), c.Members[0], "notify", "set", "ops", "--url-file", file))
+	said, err := c.CLI(testContext(t), c.Members[0], "notify", "test", "ops", "-o", "table")
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if err == nil || h.refused != len(c.Members) || strings.Count(said, "503 Service Unavailable") != len(c.Members) || strings.Contains(said, "secret") {
@@ -65,24 +65,24 @@ func notified(t *testing.T, c *lab.Cluster) *webhook {
 	return h
 }
 
-// called waits until the webhook was asked in vain.
+// called waits for a failed delivery.
 func (h *webhook) called(t *testing.T) {
 	t.Helper()
-	check(t, lab.Until(within(t), "a member to call the webhook", func() (bool, error) {
+	check(t, lab.Until(testContext(t), "a member to call the webhook", func() (bool, error) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		return h.refused > 0, nil
 	}))
 }
 
-// receives has the webhook answer, and checks that it gets messages of these types, each message
-// once: the records say when nothing is left to be sent.
+// receives brings the webhook up, waits until no message is pending, and checks that it got messages of these
+// types, each once.
 func (h *webhook) receives(t *testing.T, c *lab.Cluster, types ...string) {
 	t.Helper()
 	h.mu.Lock()
 	h.up = true
 	h.mu.Unlock()
-	ctx := within(t)
+	ctx := testContext(t)
 	check(t, lab.Until(ctx, "every message to be received", func() (bool, error) {
 		var all []model.ReceiverStatus
 		err := c.Get(ctx, c.Members[0], "/api/v3/notifications", &all)

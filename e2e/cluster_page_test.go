@@ -13,14 +13,14 @@ import (
 	"github.com/theseusd/theseus/e2e/browser"
 )
 
-// pageMember is one that the functions of the page are tried with.
+// pageMember returns a member fixture for the dashboard's functions.
 func pageMember(step, version string, more string) string {
 	return fmt.Sprintf(`{step: %q, version: %q, voter: true, %s}`, step, version, more)
 }
 
-// Each row is a script with the functions of a module, and what it makes. There is no cluster: the
-// states are those that last for a moment, or that take an accident.
-func TestWhatThePageMakesOfStatesThatAreRare(t *testing.T) {
+// Each row is a script that calls a module's functions, and its expected result. No cluster is used, because
+// these states are brief or need a fault.
+func TestDashboard_RareStates(t *testing.T) {
 	t.Parallel()
 	router := rest.New(slog.New(slog.DiscardHandler), func(err error) error { return err })
 	router.Get("/", router.Endpoint(page.Index))

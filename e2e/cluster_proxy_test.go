@@ -19,9 +19,9 @@ import (
 	"github.com/theseusd/theseus/internal/localrun"
 )
 
-// nginxBefore runs nginx with the configuration of docs/install.md before the first member of c.
+// startNginxProxy runs nginx with the configuration of docs/install.md before the first member of c.
 // It returns the proxy as a member, and the file of its certificate.
-func nginxBefore(t *testing.T, c *lab.Cluster) (proxy *lab.Member, cert string) {
+func startNginxProxy(t *testing.T, c *lab.Cluster) (proxy *lab.Member, cert string) {
 	t.Helper()
 	dir := t.TempDir()
 	server := httptest.NewTLSServer(nil) // for its certificate, which names 127.0.0.1
@@ -43,12 +43,12 @@ func nginxBefore(t *testing.T, c *lab.Cluster) (proxy *lab.Member, cert string) 
 	}
 	check(t, os.WriteFile(filepath.Join(dir, "nginx.conf"), []byte(conf+"}\n"), 0o600))
 
-	// The copy lies where the reaper finds its process.
+	// Copy nginx to a directory whose processes the reaper kills.
 	program := must[string](t)(builder.Once("nginx", func(path string) error {
 		return lab.CopyFile(must[string](t)(exec.LookPath("nginx")), path)
 	}))
 	args := []string{"-p", dir, "-c", "nginx.conf", "-e", "stderr"}
-	must[string](t)(lab.Output(within(t), dir, nil, program, append(args, "-t")...))
+	must[string](t)(lab.Output(testContext(t), dir, nil, program, append(args, "-t")...))
 	nginx := exec.CommandContext(t.Context(), program, args...)
 	nginx.Stderr = t.Output()
 	check(t, nginx.Start())
@@ -59,8 +59,8 @@ func nginxBefore(t *testing.T, c *lab.Cluster) (proxy *lab.Member, cert string) 
 func TestProxy_Nginx(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size, p.Env = 1, []string{"THESEUS_TRUSTED_PROXY=127.0.0.1"} })
-	ctx := within(t)
-	proxy, cert := nginxBefore(t, c)
+	ctx := testContext(t)
+	proxy, cert := startNginxProxy(t, c)
 	behind := *c
 	behind.CAFile, behind.CA = cert, must[*x509.CertPool](t)(lab.Trust(cert))
 	check(t, lab.Until(ctx, "nginx to answer", func() (bool, error) {

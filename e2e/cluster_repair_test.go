@@ -12,14 +12,15 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// command is what a member says that has stopped.
+// command matches the repair command that a stopped member prints.
 var command = regexp.MustCompile("theseusd (repair --skip [0-9]+ --digest [0-9a-f]{64})")
 
-// The leader is of a build that lets everything into the log.
-func TestMembersThatStopAtALogEntryContinueOnceAnOperatorHasTwoOfThemSkipIt(t *testing.T) {
+// The leader's build appends commands without validation. Members stop at a bad entry, and continue once two
+// of them skip it.
+func TestRepair_SkipLogEntry(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Bin = binaries(t, lab.Build{Version: "1.0.0", Fault: "poison"}) })
-	ctx := within(t)
+	ctx := testContext(t)
 	check(t, c.CreateProfile(ctx, c.Members[0], "before"))
 	if err := c.CreateProfile(ctx, c.Members[0], "poison"); err == nil {
 		t.Fatal("a command that no member can apply is answered with yes")

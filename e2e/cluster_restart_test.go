@@ -38,7 +38,7 @@ func hookRuns(c *lab.Cluster) string {
 
 func restartFails(t *testing.T, c *lab.Cluster, code int, words ...string) {
 	t.Helper()
-	_, err := c.CLI(within(t), c.Members[0], "system", "restart")
+	_, err := c.CLI(testContext(t), c.Members[0], "system", "restart")
 	if exit := new(exec.ExitError); !errors.As(err, &exit) || exit.ExitCode() != code {
 		t.Fatalf("got %v, want exit code %d", err, code)
 	}
@@ -53,13 +53,13 @@ func metricsPublic(t *testing.T, c *lab.Cluster, m *lab.Member) bool {
 	t.Helper()
 	anonymous := *c
 	anonymous.Auth = ""
-	return must[lab.Answer](t)(anonymous.Do(within(t), m, get("/metrics"))).Status == http.StatusOK
+	return must[lab.Answer](t)(anonymous.Do(testContext(t), m, get("/metrics"))).Status == http.StatusOK
 }
 
 func TestRestart_TypoThenChangedSetting(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, withConfigFile)
-	ctx, n1, n3 := within(t), c.Members[0], c.Members[2]
+	ctx, n1, n3 := testContext(t), c.Members[0], c.Members[2]
 	load := must[*lab.Load](t)(c.StartLoad(ctx, 50*time.Millisecond))
 	for _, m := range c.Members {
 		check(t, configure(m, "metrics-public: true\n"))

@@ -20,7 +20,7 @@ func onDrain(t *testing.T, m *lab.Member, script string) {
 func TestRestart_UpgradeAndLostLeader(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, withConfigFile)
-	ctx, leader := within(t), must[*lab.Member](t)(c.Leader(within(t), c.Members[0]))
+	ctx, leader := testContext(t), must[*lab.Member](t)(c.Leader(testContext(t), c.Members[0]))
 	m := followers(t, c)[0]
 	check(t, c.Staged(ctx, m, archive(t, v110)))
 	gate := filepath.Join(t.TempDir(), "open")
@@ -56,7 +56,7 @@ func TestRestart_UpgradeAndLostLeader(t *testing.T) {
 func TestRestart_LateFailures(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, withConfigFile)
-	ctx, m := within(t), followers(t, c)[0]
+	ctx, m := testContext(t), followers(t, c)[0]
 	onDrain(t, m, "echo 'typo: 1' > config.yaml")
 	restartFails(t, c, 1, m.Name+" was not restarted, and keeps serving", `no setting "typo"`)
 	check(t, m.AwaitReady(ctx))
@@ -74,7 +74,7 @@ func TestRestart_LateFailures(t *testing.T) {
 func TestRestart_MemberDoesNotStart(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, withConfigFile)
-	ctx, m := within(t), followers(t, c)[0]
+	ctx, m := testContext(t), followers(t, c)[0]
 	onDrain(t, m, "mv data/tls/member.key key; mkdir data/tls/member.key")
 	restartFails(t, c, 1, m.Name+" is not back after 5m")
 	if !strings.HasSuffix(hookRuns(c), "drain "+m.Name+"\n") {
@@ -89,7 +89,7 @@ func TestRestart_SingleVoter(t *testing.T) {
 	m := c.Members[0]
 	check(t, configure(m, "metrics-public: true\n"))
 	restartFails(t, c, 6, "--ignore quorum")
-	must[string](t)(c.CLI(within(t), m, "system", "restart", "--ignore", "quorum"))
+	must[string](t)(c.CLI(testContext(t), m, "system", "restart", "--ignore", "quorum"))
 	if !metricsPublic(t, c, m) {
 		t.Error("the setting is not applied")
 	}

@@ -66,7 +66,7 @@ func supportBundle(t *testing.T, c *lab.Cluster, m *lab.Member, args ...string) 
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "bundle.tar.gz")
 	var index model.BundleIndex
-	check(t, json.Unmarshal([]byte(must[string](t)(c.CLI(within(t), m, append([]string{"support-bundle", path}, args...)...))), &index))
+	check(t, json.Unmarshal([]byte(must[string](t)(c.CLI(testContext(t), m, append([]string{"support-bundle", path}, args...)...))), &index))
 	f := must[*os.File](t)(os.Open(path))
 	defer f.Close()
 	if mode := must[fs.FileInfo](t)(f.Stat()).Mode(); mode != 0o600 {
@@ -118,7 +118,7 @@ func plantInMembers(t *testing.T, secrets planted, host, leak string) (prepare f
 
 // plantInRecords sends secrets through the API, also in requests that fail.
 func plantInRecords(t *testing.T, c *lab.Cluster, secrets planted, host string) (printed []string) {
-	ctx, m := within(t), c.Members[0]
+	ctx, m := testContext(t), c.Members[0]
 	send := func(method, path, body string, status int) string {
 		a, err := c.Do(ctx, m, lab.Text(method, "/api/v3/"+path, "", body))
 		answered(t, a, err, status)
@@ -163,7 +163,7 @@ func TestSupportBundle_NoSecretsAndNoLeader(t *testing.T) {
 	secrets, host, leak := planted{}, outside.Listener.Addr().String(), filepath.Join(t.TempDir(), "leak")
 	prepare, printed := plantInMembers(t, secrets, host, leak)
 	c, kv := newKV(t, func(p *lab.Plan) { p.Prepare = prepare })
-	ctx, m := within(t), c.Members[0]
+	ctx, m := testContext(t), c.Members[0]
 	printed = append(printed, plantInRecords(t, c, secrets, host)...)
 	secrets.keyFile(t, key(t, "release"))
 	printed = append(printed, string(must[[]byte](t)(os.ReadFile(key(t, "release")))))

@@ -10,20 +10,19 @@ import (
 	"github.com/theseusd/theseus/internal/testrig/otlptest"
 )
 
-// collecting has the members of a plan send their spans to a collector.
-func collecting(t *testing.T) (c *otlptest.Collector, change func(*lab.Plan)) {
+// withCollector starts a collector, and returns a plan change that sends the members' spans to it.
+func withCollector(t *testing.T) (c *otlptest.Collector, change func(*lab.Plan)) {
 	c = &otlptest.Collector{}
 	s := httptest.NewServer(c)
 	t.Cleanup(s.Close)
 	return c, func(p *lab.Plan) { p.Env = append(p.Env, "OTEL_EXPORTER_OTLP_ENDPOINT="+s.URL) }
 }
 
-// traced checks that the steps of a member's turn are in the trace of a run, from the process before its
-// re-execution and from the one after it. A process that ends does not wait long for a collector: on a
-// busy machine that misses some of them.
-func traced(t *testing.T, c *otlptest.Collector, b lab.Build, members ...*lab.Member) {
+// checkTrace checks that a run's trace has the steps of a member's turn, from both before and after its re-exec.
+// An exiting process waits only briefly for the collector, so a busy machine may lose some spans.
+func checkTrace(t *testing.T, c *otlptest.Collector, b lab.Build, members ...*lab.Member) {
 	t.Helper()
-	check(t, lab.Until(within(t), "the spans of a member's turn", func() (bool, error) {
+	check(t, lab.Until(testContext(t), "the spans of a member's turn", func() (bool, error) {
 		all := c.Spans()
 		whole := slices.ContainsFunc(members, func(m *lab.Member) bool {
 			return !slices.ContainsFunc([]string{"draining", "leaving", "probation"}, func(step string) bool {
@@ -34,8 +33,7 @@ func traced(t *testing.T, c *otlptest.Collector, b lab.Build, members ...*lab.Me
 	}))
 }
 
-// sent reports whether a process has sent one span with the first name, which is a part of one with the
-// next name, and so on.
+// sent reports whether a process sent a chain of spans with these names, each a child of the next.
 func sent(all []otlptest.Span, process string, names ...string) bool {
 	at := slices.IndexFunc(all, func(s otlptest.Span) bool { return s.Process == process && s.Name == names[0] })
 	for _, name := range names[1:] {

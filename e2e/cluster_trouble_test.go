@@ -41,7 +41,7 @@ func newInbox(t *testing.T, c *lab.Cluster, name string, flags ...string) *inbox
 	t.Cleanup(server.Close)
 	file := filepath.Join(t.TempDir(), "url")
 	check(t, os.WriteFile(file, []byte(server.URL), 0o600))
-	must[string](t)(c.CLI(within(t), c.Members[0], append([]string{"notify", "set", name, "--url-file", file}, flags...)...))
+	must[string](t)(c.CLI(testContext(t), c.Members[0], append([]string{"notify", "set", name, "--url-file", file}, flags...)...))
 	return in
 }
 
@@ -54,7 +54,7 @@ func (in *inbox) all() []model.Notice {
 // await waits for a message of a type about a member, which is "" for backups.
 func (in *inbox) await(t *testing.T, kind, member string) {
 	t.Helper()
-	check(t, lab.Until(within(t), kind+" "+member, func() (bool, error) {
+	check(t, lab.Until(testContext(t), kind+" "+member, func() (bool, error) {
 		return slices.ContainsFunc(in.all(), func(n model.Notice) bool { return n.Type == kind && n.About.Member == member }), nil
 	}))
 }
@@ -64,7 +64,7 @@ func (in *inbox) await(t *testing.T, kind, member string) {
 func TestTroubles(t *testing.T) {
 	t.Parallel()
 	c, kv := newKV(t, func(p *lab.Plan) { p.Env = append(p.Env, "THESEUS_TROUBLE_GRACE=1s") })
-	ctx := within(t)
+	ctx := testContext(t)
 	all, filtered := newInbox(t, c, "all"), newInbox(t, c, "backups", "--events", model.NoticeBackupFailed)
 	first, second, last := kv.Hosts[0], kv.Hosts[1], kv.Hosts[2]
 	run := func(args ...string) { t.Helper(); must[string](t)(c.CLI(ctx, first.Member, args...)) }

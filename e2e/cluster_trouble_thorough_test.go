@@ -16,7 +16,7 @@ import (
 func TestTroubles_DuringTurn(t *testing.T) {
 	t.Parallel()
 	c, _ := newKV(t, func(p *lab.Plan) { p.Size, p.Env = 1, append(p.Env, "THESEUS_TROUBLE_GRACE=2s") })
-	ctx, m := within(t), c.Members[0]
+	ctx, m := testContext(t), c.Members[0]
 	check(t, c.Staged(ctx, m, kvPackage(t, "1.0.1", "never-healthy", "safe-to-stop:", "hand-over:", "leader:")))
 	check(t, c.Run(ctx, m, noProbation))
 	check(t, lab.Until(ctx, "the new version to be unhealthy", func() (bool, error) {

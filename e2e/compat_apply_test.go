@@ -62,7 +62,7 @@ func TestRelease_SameRecordsFromSameCommands(t *testing.T) {
 			want := must[replay.Replayed](t)(ours.Replay(commands))
 			check(t, ours.Close())
 
-			out := must[string](t)(lab.Output(within(t), dir, []string{"HOME=" + dir}, theseusd, "self-check", "--records", file("theirs"), "--commands", file("commands"),
+			out := must[string](t)(lab.Output(testContext(t), dir, []string{"HOME=" + dir}, theseusd, "self-check", "--records", file("theirs"), "--commands", file("commands"),
 				"--", "--data-dir", dir, "--advertise", "127.0.0.1", "--listen", "127.0.0.1:1", "--raft-listen", "127.0.0.1:2"))
 			var report selfcheck.Report
 			check(t, json.Unmarshal([]byte(out), &report))

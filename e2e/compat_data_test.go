@@ -43,7 +43,7 @@ func largestParam(r released.Release) string {
 // Profiles that the checks compare have names that begin with "kept".
 func populate(t *testing.T, c *lab.Cluster, r released.Release) {
 	t.Helper()
-	ctx, m := within(t), c.Members[0]
+	ctx, m := testContext(t), c.Members[0]
 	send := func(method, path, body string, status int) {
 		t.Helper()
 		a, err := c.Do(ctx, m, lab.Text(method, "/api/v3"+path, "", body))
@@ -84,7 +84,7 @@ type stored struct {
 // are not in a backup. The login token that it uses is itself stored data.
 func storedIn(t *testing.T, c *lab.Cluster, m *lab.Member) stored {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	s := stored{backup: filepath.Join(t.TempDir(), "backup"), records: map[string]string{}, lists: map[string][]string{}}
 	must[string](t)(c.CLI(ctx, m, "backup", "create", "--to", s.backup))
 	_, err := backupfile.Read(bytes.NewReader(must[[]byte](t)(os.ReadFile(s.backup))), func(_ model.BackupHeader, r backupfile.Record) error {
@@ -122,7 +122,7 @@ type listItem map[string]json.RawMessage
 // listed returns all items of a list of the API.
 func listed(t *testing.T, c *lab.Cluster, m *lab.Member, list string) (items []listItem) {
 	t.Helper()
-	ctx, path := within(t), "/api/v3/"+list
+	ctx, path := testContext(t), "/api/v3/"+list
 	switch list {
 	case "backups":
 		var answer struct{ Backups []listItem }

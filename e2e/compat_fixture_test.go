@@ -34,7 +34,7 @@ func writeFixtures(t *testing.T, r released.Release, c *lab.Cluster, phase model
 		return
 	}
 	m, db := c.Members[0], string(phase)+".db.gz"
-	check(t, m.Stop(within(t)))
+	check(t, m.Stop(testContext(t)))
 	check(t, os.MkdirAll(fixture(r, ""), 0o755))
 	records := must[[]string](t)(filepath.Glob(filepath.Join(m.Data(), "state", "*", "records.db")))
 	if len(records) != 1 {
@@ -49,7 +49,7 @@ func writeFixtures(t *testing.T, r released.Release, c *lab.Cluster, phase model
 	}
 	args := append([]string{"self-check", "--records", unpacked(t, fixture(r, db)), "--"}, m.Flags()...)
 	var report selfcheck.Report
-	check(t, json.Unmarshal([]byte(must[string](t)(lab.Output(within(t), "", nil, m.Binary(), args...))), &report))
+	check(t, json.Unmarshal([]byte(must[string](t)(lab.Output(testContext(t), "", nil, m.Binary(), args...))), &report))
 	check(t, os.WriteFile(fixture(r, string(phase)+".digest"), []byte(report.Digest+"\n"), 0o644))
 }
 

@@ -50,7 +50,7 @@ func runWith(t *testing.T, c *lab.Cluster, r released.Release, hold bool) lab.St
 	case r.Level >= 4:
 		args = append(args, "--soak", "0s")
 	}
-	must[string](t)(c.CLI(within(t), c.Members[0], args...))
+	must[string](t)(c.CLI(testContext(t), c.Members[0], args...))
 	s := until(t, c, c.Members[0], "the upgrade to end", func(s lab.Status) bool {
 		now, err := c.UpToDate(t.Context(), c.Members[0])
 		return err == nil && now.Status == s.Status && (s.Status == "failed" || s.Status == "finished" && (hold || s.Completed))
@@ -64,7 +64,7 @@ func runWith(t *testing.T, c *lab.Cluster, r released.Release, hold bool) lab.St
 // awaitFeatures waits until the cluster has reached this build's protocol level.
 func awaitFeatures(t *testing.T, c *lab.Cluster) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	for _, m := range c.Members {
 		check(t, lab.Until(ctx, "every feature to be active on "+m.Name, func() (bool, error) {
 			var all []model.Feature
@@ -90,11 +90,11 @@ func useCLI(t *testing.T, c *lab.Cluster) {
 		"jobs list":                       "verify",
 		"backup list":                     "manual-",
 	} {
-		if out, err := c.CLI(within(t), c.Members[1], strings.Fields(command)...); err != nil || !strings.Contains(out, want) {
+		if out, err := c.CLI(testContext(t), c.Members[1], strings.Fields(command)...); err != nil || !strings.Contains(out, want) {
 			t.Errorf("theseus %s does not print %q: %.500s %v", command, want, out, err)
 		}
 	}
-	must[string](t)(c.CLI(within(t), c.Members[1], "profiles", "destroy", "made-by-old-cli"))
+	must[string](t)(c.CLI(testContext(t), c.Members[1], "profiles", "destroy", "made-by-old-cli"))
 }
 
 // Three members of a release go to this build, back, here again and on to the next version,
@@ -103,7 +103,7 @@ func TestRelease_RollingUpgrade(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, r released.Release) {
 		old := buildOf(r, "1.0.0")
 		c := newCluster(t, func(p *lab.Plan) { p.Bin, p.Prepare = binaries(t, old), setcap(caps) })
-		ctx, m := within(t), c.Members[0]
+		ctx, m := testContext(t), c.Members[0]
 		populate(t, c, r)
 		this, next := archive(t, thisBuild), archive(t, nextBuild)
 		token := moved(t, c, old)
@@ -172,7 +172,7 @@ func TestRelease_RollingUpgrade(t *testing.T) {
 // swapAll stops all members, replaces their binaries by hand, and starts them again.
 func swapAll(t *testing.T, c *lab.Cluster, b lab.Build) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	check(t, c.Stop(ctx))
 	for _, m := range c.Members {
 		check(t, os.Remove(m.Binary()))
@@ -194,7 +194,7 @@ func TestRelease_ColdSwapAndRestore(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, r released.Release) {
 		old, patch := buildOf(r, "1.0.0"), buildOf(r, "1.0.1")
 		c := newCluster(t, func(p *lab.Plan) { p.Bin = binaries(t, old) })
-		ctx, m := within(t), c.Members[0]
+		ctx, m := testContext(t), c.Members[0]
 		populate(t, c, r)
 		check(t, c.Staged(ctx, m, archive(t, patch)))
 		runWith(t, c, r, true)
@@ -248,11 +248,11 @@ func TestRelease_ColdSwapAndRestore(t *testing.T) {
 	})
 }
 
-// moved lets members come and go, and leadership with them. It leaves one member
-// more in c, an observer, and answers a join token that nobody has used.
+// moved adds and removes members and moves leadership. It leaves one extra observer in c, and returns an
+// unused join token.
 func moved(t *testing.T, c *lab.Cluster, b lab.Build) (token string) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	gone, o := furtherOf(t, c, b), furtherOf(t, &lab.Cluster{Members: append(c.Members, nil)}, b, "--observer")
 	check(t, c.Join(ctx, gone))
 	check(t, c.Transfer(ctx, followers(t, c)[0]))
@@ -264,11 +264,10 @@ func moved(t *testing.T, c *lab.Cluster, b lab.Build) (token string) {
 	return must[string](t)(c.CLI(ctx, c.Members[0], "system", "ha", "join-token", "--ttl", "1h"))
 }
 
-// configuration is what of raft's configuration every member shows, in its order,
-// once all show the same.
+// configuration waits until all members show the same Raft configuration, and returns it in order.
 func configuration(t *testing.T, c *lab.Cluster) (shown []string) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	check(t, lab.Until(ctx, "the members to have one configuration", func() (bool, error) {
 		seen := map[string]bool{}
 		for _, m := range c.Members {
@@ -290,9 +289,9 @@ func configuration(t *testing.T, c *lab.Cluster) (shown []string) {
 	return shown
 }
 
-// served checks the requests made while members left an old image so many times. Such an
-// image gives a client half a second to send its request. On an overloaded machine ours are
-// slower, so each of a member's two clients may be cut off once. No answer may be wrong.
+// served checks the requests made while members restarted from an old binary the given number of times. Old
+// binaries allow half a second to send a request, so on an overloaded machine each of a member's two clients
+// may be cut off once. No response may be wrong.
 func served(t *testing.T, tallies lab.Tallies, times int) {
 	t.Helper()
 	if tallies.Failed() > 2*times || tallies.Requests() == 0 {
@@ -309,7 +308,7 @@ func served(t *testing.T, tallies lab.Tallies, times int) {
 func TestRelease_StagingThroughOldMember(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, r released.Release) {
 		c := newCluster(t, func(p *lab.Plan) { p.Bin, p.Size = binaries(t, buildOf(r, "1.0.0")), 2 })
-		ctx, old := within(t), c.Members[0]
+		ctx, old := testContext(t), c.Members[0]
 		swapAll(t, &lab.Cluster{Members: c.Members[1:], CA: c.CA, Auth: c.Auth}, v100)
 		must[string](t)(c.CLI(ctx, old, "system", "ha", "transfer", "n2"))
 		check(t, c.Staged(ctx, old, archive(t, thisBuild)))

@@ -8,10 +8,10 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// They are lines of one script; cmd/theseus has a test that no command is without.
-func TestTheExamplesOfTheHelpWork(t *testing.T) {
+// The examples run as one script. A test in cmd/theseus checks that every command has one.
+func TestHelpExamples(t *testing.T) {
 	t.Parallel()
-	dir, ctx := t.TempDir(), within(t)
+	dir, ctx := t.TempDir(), testContext(t)
 	for _, name := range []string{"packages.key", "packages.key.pub"} {
 		from := key(t, "release") + map[string]string{"packages.key.pub": ".pub"}[name]
 		check(t, os.WriteFile(filepath.Join(dir, name), must[[]byte](t)(os.ReadFile(from)), 0o600))

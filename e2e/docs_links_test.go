@@ -15,10 +15,10 @@ var (
 	sample  = regexp.MustCompile("(?ms)^```.*?^```")
 	link    = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	heading = regexp.MustCompile(`(?m)^#+ (.+)$`)
-	unnamed = regexp.MustCompile(`[^\w\- ]`) // what the name of a heading in a link is without
+	unnamed = regexp.MustCompile(`[^\w\- ]`) // characters that are dropped from a heading's anchor
 )
 
-// linked returns the links in documents below a directory that lead to no file, or no heading, in it.
+// linked returns an error that lists the broken file and heading links in the documents below root.
 func linked(root string) error {
 	var dead []error
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
@@ -41,7 +41,7 @@ func linked(root string) error {
 	return errors.Join(append(dead, err)...)
 }
 
-// reaches reports whether there is what a document links to.
+// reaches reports whether a link's target exists.
 func reaches(from, to string) bool {
 	file, name, _ := strings.Cut(to, "#")
 	path := from
@@ -61,6 +61,6 @@ func reaches(from, to string) bool {
 	return false
 }
 
-func TestEveryLinkInTheDocumentsLeadsSomewhere(t *testing.T) {
+func TestDocs_Links(t *testing.T) {
 	check(t, linked(builder.Root()))
 }

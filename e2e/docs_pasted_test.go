@@ -16,7 +16,7 @@ import (
 // document is a page, or one section of it, whose blocks are pasted into one shell in order.
 type document struct {
 	name   string // below docs: "page.md", or "page.md#Heading of level 2"
-	before string // what its reader has done already
+	before string // setup that the page assumes
 }
 
 // The quickstart starts its own cluster. The others need machines, which `make thorough` has.
@@ -54,11 +54,11 @@ func TestQuickstart_Pasted(t *testing.T) {
 	t.Parallel()
 	dir := sourceCopy(t)
 	t.Cleanup(func() { check(t, lab.KillBelow(context.WithoutCancel(t.Context()), "the quickstart's members", dir)) })
-	paste(t, dir, append(os.Environ(), quickstartEnv...), "docs/"+quickstart, "", "sh", "-euv") // what anyone's shell takes
+	paste(t, dir, append(os.Environ(), quickstartEnv...), "docs/"+quickstart, "", "sh", "-euv") // plain POSIX shell
 }
 
-// A member that runs is not started when the same line is typed again, whoever has started it: after a bad
-// build that was its watcher.
+// Repeating the start command must not start a second process, even if the watcher started the first after a
+// bad build.
 func TestQuickstart_MemberStartsOnce(t *testing.T) {
 	t.Parallel()
 	_, rest, found := strings.Cut(string(must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "docs", quickstart)))), "\nmember() {")
@@ -82,11 +82,11 @@ member n1 127.0.0.1
 wait $!
 grep -q started try/n1/log
 `
-	_, err := lab.Output(within(t), dir, nil, "bash", "-euc", script)
+	_, err := lab.Output(testContext(t), dir, nil, "bash", "-euc", script)
 	check(t, err)
 }
 
-func TestTheDocumentsWorkWhenPasted(t *testing.T) {
+func TestDocs_Pasted(t *testing.T) {
 	t.Parallel()
 	dir, env := sourceCopy(t), []string{"PATH=" + binaries(t, v100) + ":" + os.Getenv("PATH"), "HOME=" + t.TempDir()}
 	env = append(env, goCaches(t)...)
@@ -102,19 +102,19 @@ func TestTheDocumentsWorkWhenPasted(t *testing.T) {
 	}
 }
 
-// goCaches are the variables by which the go command finds its caches in another home:
-// without them it downloads and compiles everything again.
+// goCaches returns the variables that locate Go's caches under another HOME, to avoid downloading and
+// compiling again.
 func goCaches(t *testing.T) (env []string) {
 	t.Helper()
 	for _, name := range []string{"GOCACHE", "GOMODCACHE"} {
-		path := must[string](t)(lab.Output(within(t), "", nil, "go", "env", name))
+		path := must[string](t)(lab.Output(testContext(t), "", nil, "go", "env", name))
 		env = append(env, name+"="+strings.TrimSpace(path))
 	}
 	return env
 }
 
 // A block that is in no list would never be run.
-func TestEveryDocumentWithBlocksThatRunIsPasted(t *testing.T) {
+func TestDocs_AllBlocksListed(t *testing.T) {
 	listed := []string{quickstart, installCluster, installDeb, installAnsible, inContainers}
 	for _, d := range slices.Concat(onPackages, onClusters, onReleases) {
 		listed = append(listed, d.name)
@@ -177,8 +177,8 @@ func paste(t *testing.T, dir string, env []string, name, before string, shell ..
 	check(t, os.WriteFile(file, []byte(script), 0o600))
 	out, err := os.CreateTemp(t.TempDir(), "out")
 	check(t, err)
-	cmd := exec.CommandContext(within(t), shell[0], append(shell[1:], file)...)
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, env, out, out // a file: what is left in the background holds no pipe
+	cmd := exec.CommandContext(testContext(t), shell[0], append(shell[1:], file)...)
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, env, out, out // a file, so that background processes hold no pipe open
 	err = cmd.Run()
 	shown, _ := os.ReadFile(out.Name())
 	t.Logf("%s:\n%s", name, shown)
@@ -187,8 +187,7 @@ func paste(t *testing.T, dir string, env []string, name, before string, shell ..
 	}
 }
 
-// showFiles writes what a document shows as a file: a block of YAML that begins with
-// a comment which names it.
+// showFiles writes each YAML block that begins with a file name comment to that file.
 func showFiles(t *testing.T, path, dir string) {
 	t.Helper()
 	_, rest, found := strings.Cut(string(must[[]byte](t)(os.ReadFile(path))), "```yaml\n# ")
@@ -201,11 +200,11 @@ func showFiles(t *testing.T, path, dir string) {
 	}
 }
 
-// sourceCopy is a directory with the source as it is here, and nothing else.
+// sourceCopy returns a clean copy of the working source tree.
 func sourceCopy(t *testing.T) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
-	_, err := lab.Output(within(t), builder.Root(), nil, "bash", "-euo", "pipefail", "-c", `git ls-files -z | xargs -0 cp --parents -t "$0"`, dir)
+	_, err := lab.Output(testContext(t), builder.Root(), nil, "bash", "-euo", "pipefail", "-c", `git ls-files -z | xargs -0 cp --parents -t "$0"`, dir)
 	check(t, err)
 	return dir
 }

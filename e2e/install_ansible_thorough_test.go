@@ -13,21 +13,20 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// instead stands in for ssh: it runs the command, which comes last, in the machine of the host
-// before it.
-const instead = `#!/bin/sh
+// fakeSSH replaces ssh: it runs the last argument in the machine named by the one before it.
+const fakeSSH = `#!/bin/sh
 while [ $# -gt 2 ]; do shift; done
 exec $(cat "$MACHINES/$1") sh -c "$2"
 `
 
-func TestTheAnsibleRoleInstallsAndUpgradesThreeMembers(t *testing.T) {
+func TestAnsible_InstallAndUpgrade(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	release := directoryOf(t, []string{"1.4.0", "1.5.0"})
 	for name, to := range map[string]string{"docs": filepath.Join(builder.Root(), "docs"), "deploy": filepath.Join(builder.Root(), "deploy"), "release": release} {
 		check(t, os.Symlink(to, filepath.Join(dir, name)))
 	}
-	check(t, os.WriteFile(filepath.Join(dir, "ssh"), []byte(instead), 0o755))
+	check(t, os.WriteFile(filepath.Join(dir, "ssh"), []byte(fakeSSH), 0o755))
 	check(t, os.Mkdir(filepath.Join(dir, "host_vars"), 0o755))
 	var machines []*lab.Machine
 	for i := range 3 {
@@ -46,39 +45,39 @@ func TestTheAnsibleRoleInstallsAndUpgradesThreeMembers(t *testing.T) {
 
 	paste(t, dir, env, "docs/"+installAnsible, "", "bash", "-euvo", "pipefail")
 
-	again := must[string](t)(lab.Output(within(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/upgrade.yml", "-e", "theseus_version=1.5.0"))
+	again := must[string](t)(lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/upgrade.yml", "-e", "theseus_version=1.5.0"))
 	if strings.Count(again, "changed=0 ") != 3 {
 		t.Errorf("run again it changes something:\n%s", again)
 	}
 	// A typo changes nothing. A setting that fails only at the start stops one member, also when the play is repeated.
 	const samePort = "listen: '127.0.1.1:8093', raft-listen: '127.0.1.1:8093'"
 	for _, setting := range []string{"log-levl: debug", samePort, samePort} {
-		out, err := lab.Output(within(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.5.0", "-e", "{theseus_settings: {"+setting+"}}")
+		out, err := lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.5.0", "-e", "{theseus_settings: {"+setting+"}}")
 		if err == nil {
 			t.Errorf("the play has ended well with %s:\n%s", setting, out)
 		}
 		for i, m := range machines {
-			state := must[string](t)(m.Property(within(t), "theseusd", "ActiveState"))
+			state := must[string](t)(m.Property(testContext(t), "theseusd", "ActiveState"))
 			if state != "active" && (i > 0 || strings.HasPrefix(setting, "log")) {
 				t.Fatalf("after %s member %d is %s:\n%s", setting, i+1, state, out)
 			}
 		}
 	}
-	must[string](t)(lab.Output(within(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.5.0"))
+	must[string](t)(lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.5.0"))
 
 	// Another setting is applied by a rolling restart, which keeps the processes.
-	pid := must[string](t)(machines[1].Property(within(t), "theseusd", "MainPID"))
+	pid := must[string](t)(machines[1].Property(testContext(t), "theseusd", "MainPID"))
 	for i := range machines {
 		file := filepath.Join(dir, "host_vars", fmt.Sprintf("node%d.example.com.yml", i+1))
 		check(t, os.WriteFile(file, []byte(strings.Replace(string(must[[]byte](t)(os.ReadFile(file))), "{listen", "{log-format: json, listen", 1)), 0o644))
 	}
-	must[string](t)(lab.Output(within(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.5.0"))
-	must[string](t)(machines[1].Output(within(t), "sh", "-c", `test ! -e /etc/theseus/restart-pending && grep 'restarting to read the settings again' /var/lib/theseus/recent.log`))
-	if now := must[string](t)(machines[1].Property(within(t), "theseusd", "MainPID")); now != pid {
+	must[string](t)(lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/install.yml", "-e", "theseus_version=1.5.0"))
+	must[string](t)(machines[1].Output(testContext(t), "sh", "-c", `test ! -e /etc/theseus/restart-pending && grep 'restarting to read the settings again' /var/lib/theseus/recent.log`))
+	if now := must[string](t)(machines[1].Property(testContext(t), "theseusd", "MainPID")); now != pid {
 		t.Errorf("the process was %s, and is %s", pid, now)
 	}
 
-	shown := must[string](t)(machines[0].Output(within(t), "sh", "-c", `THESEUS_KEY="admin:$(cat /var/lib/theseus/admin-password)" \
+	shown := must[string](t)(machines[0].Output(testContext(t), "sh", "-c", `THESEUS_KEY="admin:$(cat /var/lib/theseus/admin-password)" \
 		THESEUS_ENDPOINT=https://127.0.1.1:8092 THESEUS_CA_CERT=/var/lib/theseus/tls/ca.pem theseus status -o json`))
 	var cluster struct {
 		Version string

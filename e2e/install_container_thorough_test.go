@@ -12,13 +12,13 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// ownPodman goes on in a network of its own, where podman keeps all that it has in one directory.
+// ownPodman continues in a new network namespace, with all of podman's state in one directory.
 const ownPodman = `
 ip link set lo up
 mount -t cgroup2 cgroup2 /sys/fs/cgroup
 exec bash -euvo pipefail "$0"`
 
-func TestTheContainersPageWorksWhenPasted(t *testing.T) {
+func TestContainers_Pasted(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	check(t, os.Symlink(filepath.Join(builder.Root(), "docs"), filepath.Join(dir, "docs")))
@@ -32,7 +32,7 @@ func TestTheContainersPageWorksWhenPasted(t *testing.T) {
 		"unshare", "--mount", "--net", "--propagation", "private", "sh", "-ec", ownPodman)
 }
 
-// podman is an environment in which it works without control groups, and below dir.
+// podman returns an environment in which podman runs without cgroups and keeps its state below dir.
 func podman(t *testing.T, dir string) (env []string) {
 	t.Helper()
 	check(t, os.Mkdir(dir, 0o755))

@@ -14,44 +14,43 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// debian is the root of a new Debian with systemd. What its units want at boot is for a machine
-// with devices.
+// debian returns the root of a new Debian with systemd. Its default boot units assume a machine with devices.
 func debian(t *testing.T, more ...string) (dir string) {
 	t.Helper()
 	return must[string](t)(builder.Once(strings.Join(append([]string{"debian"}, more...), "-"), func(path string) error {
-		_, err := lab.Output(within(t), "/", os.Environ(), "mmdebstrap", "--quiet", "--variant=minbase", "--include=systemd,python3,python3-apt,"+strings.Join(more, ","),
+		_, err := lab.Output(testContext(t), "/", os.Environ(), "mmdebstrap", "--quiet", "--variant=minbase", "--include=systemd,python3,python3-apt,"+strings.Join(more, ","),
 			"--customize-hook=rm -rf \"$1\"/lib/systemd/system/*.wants", "bookworm", path)
 		return err
 	}))
 }
 
-// shipped is a directory with the packages of a build, for Debian and Red Hat.
+// shipped returns a directory with the deb and rpm of a version.
 func shipped(t *testing.T, version string) (dir string) {
 	t.Helper()
 	bin := must[string](t)(builder.Once("shipped/"+version, func(path string) error {
-		_, err := lab.Output(within(t), builder.Root(), nil, "make", "--no-print-directory", "deb", "rpm", "VERSION="+version, "BIN="+path)
+		_, err := lab.Output(testContext(t), builder.Root(), nil, "make", "--no-print-directory", "deb", "rpm", "VERSION="+version, "BIN="+path)
 		return err
 	}))
 	return filepath.Join(bin, "release")
 }
 
-// onDebian is an operator at a new machine of its own that has these packages at hand.
+// onDebian returns a shell on a new Debian machine that has the packages of these versions.
 func onDebian(t *testing.T, versions ...string) operator {
 	t.Helper()
 	dir := directoryOf(t, versions)
 	return operator{t, booted(t, dir, true), dir}
 }
 
-// booted is a new Debian that shares dir with this machine.
+// booted boots a new Debian that shares dir with the host.
 func booted(t *testing.T, dir string, alone bool) *lab.Machine {
 	t.Helper()
-	m, err := lab.BootRoot(within(t), t.TempDir(), dir, debian(t), alone)
+	m, err := lab.BootRoot(testContext(t), t.TempDir(), dir, debian(t), alone)
 	t.Cleanup(func() { check(t, m.Halt(context.Background())) })
 	check(t, err)
 	return m
 }
 
-// directoryOf has what is published of these versions, and the key that signed it.
+// directoryOf returns a directory with the release files of these versions and their signing key.
 func directoryOf(t *testing.T, versions []string) string {
 	t.Helper()
 	dir := must[string](t)(os.MkdirTemp("/opt", "theseus-e2e-"))
@@ -65,7 +64,7 @@ func directoryOf(t *testing.T, versions []string) string {
 	return dir
 }
 
-// runs is the SHA-256 of what the member runs.
+// runs returns the SHA-256 of the member's running binary.
 func (o operator) runs() string {
 	o.t.Helper()
 	sum := o.types(`until [ "$(systemctl is-active theseusd)" = active ]; do sleep 0.1; done
@@ -73,7 +72,7 @@ func (o operator) runs() string {
 	return "sha256:" + strings.Fields(sum)[0]
 }
 
-func TestADebianPackageLeavesAMemberWhatItRuns(t *testing.T) {
+func TestDeb_KeepsRunningBinary(t *testing.T) {
 	t.Parallel()
 	o := onDebian(t, "1.4.0", "1.5.0")
 	var session, removal string
@@ -114,20 +113,20 @@ func TestADebianPackageLeavesAMemberWhatItRuns(t *testing.T) {
 	}
 }
 
-func TestThePackagesAreAsDebianAndRedHatAsk(t *testing.T) {
+func TestPackages_FollowDistroPolicy(t *testing.T) {
 	t.Parallel()
 	dir := shipped(t, "1.4.0")
-	out, err := lab.Output(within(t), dir, os.Environ(), "lintian", "--allow-root", "--fail-on", "error,warning", "theseus_1.4.0-1_amd64.deb")
+	out, err := lab.Output(testContext(t), dir, os.Environ(), "lintian", "--allow-root", "--fail-on", "error,warning", "theseus_1.4.0-1_amd64.deb")
 	if err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 	root := filepath.Join(t.TempDir(), "root")
 	rpm := func(args ...string) {
-		_, err := lab.Output(within(t), dir, os.Environ(), "unshare", append([]string{"--mount", "sh", "-ec",
+		_, err := lab.Output(testContext(t), dir, os.Environ(), "unshare", append([]string{"--mount", "sh", "-ec",
 			`mount --bind /proc "$0/proc"; exec rpm --root "$0" --nodeps "$@"`, root}, args...)...)
 		check(t, err)
 	}
-	_, err = lab.Output(within(t), "", os.Environ(), "cp", "--archive", debian(t), root)
+	_, err = lab.Output(testContext(t), "", os.Environ(), "cp", "--archive", debian(t), root)
 	check(t, err)
 	rpm("--install", "theseus-1.4.0-1.x86_64.rpm")
 	copyOf(t, filepath.Join(root, "usr/lib/theseus/theseusd"), filepath.Join(dir, "..", "theseusd"))

@@ -14,11 +14,10 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// exported are the variables that `theseus demo` says to set.
+// exported matches the variables that `theseus demo` prints.
 var exported = regexp.MustCompile(`(THESEUS_[A-Z_]+)='?([^' ]+)`)
 
-// The cluster of `theseus demo` puts a bad build back and takes a good one, and its clients
-// notice neither. Nothing is left of it.
+// The demo reverts a bad build and installs a good one without client errors, and leaves nothing behind.
 func TestDemo(t *testing.T) {
 	t.Parallel()
 	tryDemo(t, binaries(t, v100))
@@ -26,7 +25,7 @@ func TestDemo(t *testing.T) {
 
 // tryDemo runs the demo of the programs in dir, and upgrades to both of its packages.
 func tryDemo(t *testing.T, dir string) {
-	demo := exec.CommandContext(within(t), filepath.Join(dir, "theseus"), "demo")
+	demo := exec.CommandContext(testContext(t), filepath.Join(dir, "theseus"), "demo")
 	demo.Cancel = func() error { return demo.Process.Signal(syscall.SIGINT) }
 	demo.Stderr = t.Output()
 	said, err := demo.StdoutPipe()
@@ -47,7 +46,7 @@ func tryDemo(t *testing.T, dir string) {
 	}
 
 	run := func(args ...string) (string, error) {
-		return lab.Output(within(t), dir, env, filepath.Join(dir, "theseus"), append([]string{"system", "upgrade"}, args...)...)
+		return lab.Output(testContext(t), dir, env, filepath.Join(dir, "theseus"), append([]string{"system", "upgrade"}, args...)...)
 	}
 	out, err := run(packages[0], "--soak", "0", "--probation", "1s")
 	if err == nil || !strings.Contains(out+err.Error(), "died 3 times") {
@@ -75,9 +74,9 @@ func tryDemo(t *testing.T, dir string) {
 	}
 }
 
-func TestTheDemoSaysThatNothingCanRunWhereItIs(t *testing.T) {
+func TestDemo_NoexecDirectory(t *testing.T) {
 	t.Parallel()
-	_, err := lab.Output(within(t), binaries(t, v100), []string{"PATH=" + os.Getenv("PATH"), "TMPDIR=" + t.TempDir()},
+	_, err := lab.Output(testContext(t), binaries(t, v100), []string{"PATH=" + os.Getenv("PATH"), "TMPDIR=" + t.TempDir()},
 		"unshare", "--mount", "sh", "-ec", `mount -t tmpfs -o noexec tmpfs "$TMPDIR"; exec ./theseus demo`)
 	if err == nil || !strings.Contains(err.Error(), "mounted noexec; set TMPDIR") {
 		t.Errorf("it says %v", err)

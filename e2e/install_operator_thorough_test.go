@@ -102,19 +102,19 @@ func TestGoInstall(t *testing.T) {
 	endsAs(t, upgradedWith(t, c, dir+"/next.zip", noProbation), model.OutcomeCompleted, "1.5.0")
 }
 
-// tarball is the tar.gz that is published of a version.
+// tarball returns the published tar.gz of a version.
 func tarball(t *testing.T, version string) (path string) {
 	t.Helper()
 	made := must[string](t)(builder.Once("tarball/"+version, func(bin string) error {
-		_, err := lab.Output(within(t), builder.Root(), os.Environ(), "sh", "-ec", `mkdir -p "$1"; cp "$0"/theseus* "$1"; exec make --no-print-directory publish VERSION="$2" BIN="$1"`,
+		_, err := lab.Output(testContext(t), builder.Root(), os.Environ(), "sh", "-ec", `mkdir -p "$1"; cp "$0"/theseus* "$1"; exec make --no-print-directory publish VERSION="$2" BIN="$1"`,
 			binaries(t, lab.Build{Version: version}), bin, version)
 		return err
 	}))
 	return filepath.Join(made, "release", "theseus-"+version+"-"+strings.ReplaceAll(lab.Platform(), "/", "-")+".tar.gz")
 }
 
-// connected are operators at machines that have these files, with a network between them and names
-// in it: the first one has the switch.
+// connected boots n networked machines that have these files and resolve each other's names. The first has
+// the bridge.
 func connected(t *testing.T, n int, root string, files map[string]string) (all []operator) {
 	t.Helper()
 	hosts := "127.0.0.1 localhost\n"
@@ -126,14 +126,14 @@ func connected(t *testing.T, n int, root string, files map[string]string) (all [
 		for name, file := range files {
 			check(t, lab.CopyFile(file, filepath.Join(dir, name)))
 		}
-		m, err := lab.BootRoot(within(t), t.TempDir(), dir, root, true)
+		m, err := lab.BootRoot(testContext(t), t.TempDir(), dir, root, true)
 		t.Cleanup(func() { check(t, m.Halt(context.Background())) })
 		check(t, err)
 		all = append(all, operator{t, m, dir})
 		all[i].types(fmt.Sprintf("hostname node%d; printf %%b %q >/etc/hosts", i+1, hosts))
 	}
 	ip := func(m *lab.Machine, args string) {
-		_, err := lab.Output(within(t), "", os.Environ(), "nsenter", append([]string{"--net=" + m.Network(), "ip"}, strings.Fields(args)...)...)
+		_, err := lab.Output(testContext(t), "", os.Environ(), "nsenter", append([]string{"--net=" + m.Network(), "ip"}, strings.Fields(args)...)...)
 		check(t, err)
 	}
 	first := all[0].m
@@ -166,7 +166,7 @@ func numberedSteps(t *testing.T, name string) map[int]string {
 func TestUnversionedCluster(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size, p.Bin = 1, binaries(t, lab.Build{Version: buildstamp.None}) })
-	ctx, m := within(t), c.Members[0]
+	ctx, m := testContext(t), c.Members[0]
 	if !strings.Contains(m.LogTail(100), "this build has no version") {
 		t.Error("the member does not say that it has no version")
 	}

@@ -13,9 +13,9 @@ import (
 	"github.com/theseusd/theseus/internal/localrun"
 )
 
-// The same programs make the same files, wherever they are and however old. That the same source
-// makes the same programs is tried by `make thorough`.
-func TestAReleaseIsPublishedInTheSameBytesAndVerifies(t *testing.T) {
+// The same binaries give the same release files, regardless of path and file times. `make thorough` checks
+// that the binaries are reproducible.
+func TestPublish_ReproducibleAndSigned(t *testing.T) {
 	t.Parallel()
 	first, again := published(t, "077", "LC_ALL=C"), published(t, "022", "LC_ALL=C.UTF-8")
 	sums := must[[]byte](t)(os.ReadFile(filepath.Join(first, "SHA256SUMS")))
@@ -24,10 +24,10 @@ func TestAReleaseIsPublishedInTheSameBytesAndVerifies(t *testing.T) {
 	}
 	copyOf(t, filepath.Join(again, "SHA256SUMS.minisig"), filepath.Join(first, "SHA256SUMS.minisig"))
 
-	// Errors name this page, and who reads them has no source.
+	// Error messages name this page, and users may not have the source.
 	name := "theseus-1.0.0-" + strings.ReplaceAll(lab.Platform(), "/", "-")
 	unpacked := t.TempDir()
-	_, err := lab.Output(within(t), unpacked, os.Environ(), "tar", "-xzf", filepath.Join(first, name+".tar.gz"))
+	_, err := lab.Output(testContext(t), unpacked, os.Environ(), "tar", "-xzf", filepath.Join(first, name+".tar.gz"))
 	check(t, err)
 	check(t, linked(filepath.Join(unpacked, name)))
 
@@ -38,7 +38,7 @@ func TestAReleaseIsPublishedInTheSameBytesAndVerifies(t *testing.T) {
 	}
 }
 
-// published is a directory with what is published of 1.0.0.
+// published returns a directory with the release files of 1.0.0.
 func published(t *testing.T, umask string, env ...string) (dir string) {
 	t.Helper()
 	bin := t.TempDir()
@@ -46,7 +46,7 @@ func published(t *testing.T, umask string, env ...string) (dir string) {
 	// A script with the daemon's stamp stands in for it: 20 MB would be compressed six times.
 	script := "#!/bin/sh\n# " + buildstamp.Text("theseusd", v100.Version) + "\nexec " + binaries(t, v100) + "/theseusd \"$@\"\n"
 	check(t, localrun.WriteProgram(filepath.Join(bin, "theseusd"), strings.NewReader(script)))
-	_, err := lab.Output(within(t), builder.Root(), append(os.Environ(), env...), "sh", "-c", `umask "$0"; exec make --no-print-directory publish "$@"`,
+	_, err := lab.Output(testContext(t), builder.Root(), append(os.Environ(), env...), "sh", "-c", `umask "$0"; exec make --no-print-directory publish "$@"`,
 		umask, "VERSION="+v100.Version, "BIN="+bin, "KEY="+key(t, "release"))
 	check(t, err)
 	return filepath.Join(bin, "release")

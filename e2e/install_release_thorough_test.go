@@ -12,13 +12,13 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// Each source is in a directory of its own, and the second one is compiled from nothing.
-func TestOneSourceMakesOneRelease(t *testing.T) {
+// The two sources are in different directories, and the second is compiled without a cache.
+func TestPublish_Reproducible(t *testing.T) {
 	t.Parallel()
 	var sums []string
 	for _, cache := range []string{"", "GOCACHE=" + t.TempDir()} {
 		dir := sourceCopy(t)
-		_, err := lab.Output(within(t), dir, append(os.Environ(), cache), "make", "--no-print-directory", "release",
+		_, err := lab.Output(testContext(t), dir, append(os.Environ(), cache), "make", "--no-print-directory", "release",
 			"VERSION=1.4.0", "BIN=bin/1.4.0", "KEY="+key(t, "release"), "SOURCE_DATE_EPOCH=1")
 		check(t, err)
 		sums = append(sums, string(must[[]byte](t)(os.ReadFile(filepath.Join(dir, "bin/1.4.0/release/SHA256SUMS")))))

@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// caps are what the tests give to binaries.
+// caps are the file capabilities that tests set on binaries.
 const caps = "cap_net_bind_service,cap_setfcap=ep"
 
 // setcap gives a member's binary the capabilities in text.
@@ -27,8 +27,7 @@ func setcap(text string) func(*lab.Member) error {
 	}
 }
 
-// faults are the builds that pass their self-check and do not live, and what is
-// said of each.
+// faults maps builds that pass their self-check and then fail to their expected reasons.
 var faults = map[string]string{
 	"exit":       "died 3 times",
 	"exit-early": "died 3 times",
@@ -38,7 +37,7 @@ var faults = map[string]string{
 	"hang-late":  "stopped sending heartbeats while serving",
 }
 
-func TestABuildThatDoesNotLiveIsPutBack(t *testing.T) {
+func TestBadBuild_Reverted(t *testing.T) {
 	t.Parallel()
 	kinds := slices.Sorted(maps.Keys(faults))
 	seed(t).Shuffle(len(kinds), func(i, j int) { kinds[i], kinds[j] = kinds[j], kinds[i] })
@@ -47,18 +46,18 @@ func TestABuildThatDoesNotLiveIsPutBack(t *testing.T) {
 		t.Run(fault, func(t *testing.T) {
 			t.Parallel()
 			c := newCluster(t, func(p *lab.Plan) { p.Prepare = setcap(caps) })
-			ctx := within(t)
+			ctx := testContext(t)
 			before := must[lab.Snapshot](t)(c.Look(ctx))
 			had := capabilities(t, c)
 			bad := lab.Build{Version: "1.1.0", Fault: fault}
-			archive(t, bad) // it takes a while to build, under no load
+			archive(t, bad) // build it before the load starts
 			load := must[*lab.Load](t)(c.StartLoad(ctx, loadPace))
 
 			end := upgraded(t, c, bad, endless)
 
-			putBack(t, c, end, reason)
+			checkReverted(t, c, end, reason)
 			tallies := load.Stop()
-			felt(t, c, end, tallies)
+			checkDowntime(t, c, end, tallies)
 			if fault == "exit-early" && tallies.Failed() > 0 {
 				t.Errorf("requests failed, though the build that was put back has taken none: %v", tallies.Failures())
 			}
@@ -75,11 +74,11 @@ func TestABuildThatDoesNotLiveIsPutBack(t *testing.T) {
 	}
 }
 
-// putBack checks that an upgrade ended because one member was reverted for a
-// reason, that it says which, and that every member takes writes again.
-func putBack(t *testing.T, c *lab.Cluster, end lab.Status, reason string) {
+// checkReverted checks that the upgrade failed with one member reverted for reason, that it names the member, and
+// that all members accept writes again.
+func checkReverted(t *testing.T, c *lab.Cluster, end lab.Status, reason string) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	if end.Status != "failed" || end.InStep("reverted") != 1 {
 		t.Errorf("the upgrade ended %+v", end)
 	}
@@ -93,10 +92,10 @@ func putBack(t *testing.T, c *lab.Cluster, end lab.Status, reason string) {
 		check(t, m.AwaitReady(ctx))
 		check(t, c.CreateProfile(ctx, m, "after-"+m.Name))
 	}
-	monitored(t, c, end, c.Members...)
+	checkMetrics(t, c, end, c.Members...)
 }
 
-// moment is when the transcript says something first.
+// moment returns the time of the first transcript line that contains what.
 func moment(t *testing.T, s lab.Status, what string) time.Time {
 	t.Helper()
 	for _, line := range s.Transcript {

@@ -9,10 +9,10 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-func TestABuildThatCannotReadTheStateIsRefusedInChecking(t *testing.T) {
+func TestBadBuild_RefusedInCheck(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	before := must[lab.Snapshot](t)(c.Look(within(t)))
+	before := must[lab.Snapshot](t)(c.Look(testContext(t)))
 
 	end := upgraded(t, c, lab.Build{Version: "1.1.0", Fault: "badstate"}, quick)
 

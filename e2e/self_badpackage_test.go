@@ -17,8 +17,8 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// box is an archive taken apart, to be spoiled and put together again.
-type box struct {
+// unpackedPackage is an unpacked package that a test can corrupt and repack.
+type unpackedPackage struct {
 	entries []entry
 	sealed  bool // keep sha256sums as it is
 }
@@ -30,11 +30,11 @@ type entry struct {
 	data    []byte
 }
 
-func unpack(t *testing.T, file string) *box {
+func unpack(t *testing.T, file string) *unpackedPackage {
 	t.Helper()
 	r := must[*zip.ReadCloser](t)(zip.OpenReader(file))
 	defer r.Close()
-	b := &box{}
+	b := &unpackedPackage{}
 	for _, f := range r.File {
 		in := must[io.ReadCloser](t)(f.Open())
 		b.entries = append(b.entries, entry{name: f.Name, mode: f.Mode(), data: must[[]byte](t)(io.ReadAll(in))})
@@ -43,26 +43,26 @@ func unpack(t *testing.T, file string) *box {
 	return b
 }
 
-func (b *box) at(name string) *entry {
+func (b *unpackedPackage) at(name string) *entry {
 	i := slices.IndexFunc(b.entries, func(e entry) bool { return e.name == name })
 	return &b.entries[i]
 }
 
-func (b *box) add(name, data string) {
+func (b *unpackedPackage) add(name, data string) {
 	b.entries = append(b.entries, entry{name: name, mode: 0o644, data: []byte(data)})
 }
 
-func (b *box) remove(name string) {
+func (b *unpackedPackage) remove(name string) {
 	b.entries = slices.DeleteFunc(b.entries, func(e entry) bool { return e.name == name })
 }
 
-func (b *box) replace(name, old, with string) {
+func (b *unpackedPackage) replace(name, old, with string) {
 	e := b.at(name)
 	e.data = bytes.ReplaceAll(e.data, []byte(old), []byte(with))
 }
 
-// pack writes the box to a file, with sums that fit unless it is sealed.
-func (b *box) pack(t *testing.T) (file string) {
+// pack writes the package to a file, with recomputed checksums unless it is sealed.
+func (b *unpackedPackage) pack(t *testing.T) (file string) {
 	t.Helper()
 	if !b.sealed {
 		b.at("sha256sums").data = b.sums()
@@ -83,7 +83,7 @@ func (b *box) pack(t *testing.T) (file string) {
 	return f.Name()
 }
 
-func (b *box) sums() []byte {
+func (b *unpackedPackage) sums() []byte {
 	var lines bytes.Buffer
 	for _, e := range b.entries {
 		if !strings.HasPrefix(e.name, "sha256sums") {
@@ -93,57 +93,60 @@ func (b *box) sums() []byte {
 	return lines.Bytes()
 }
 
-// spoiled are the archives that must be refused, each made from a good one.
-var spoiled = []struct {
+// corruptions lists corruptions of a good package that must be refused.
+var corruptions = []struct {
 	name   string
-	spoil  func(b *box)
+	spoil  func(b *unpackedPackage)
 	status int
 	words  []string
 }{
-	{"a wrong checksum of one entry", func(b *box) { b.sealed = true; b.at(theseusd).data[4096] ^= 1 },
+	{"a wrong checksum of one entry", func(b *unpackedPackage) { b.sealed = true; b.at(theseusd).data[4096] ^= 1 },
 		http.StatusUnprocessableEntity, []string{theseusd}},
-	{"an entry that no checksum covers", func(b *box) { b.sealed = true; b.add("extra", "x") },
+	{"an entry that no checksum covers", func(b *unpackedPackage) { b.sealed = true; b.add("extra", "x") },
 		http.StatusUnprocessableEntity, []string{"extra"}},
-	{"an entry missing that has a checksum", func(b *box) { b.sealed = true; b.remove(theseusd) },
+	{"an entry missing that has a checksum", func(b *unpackedPackage) { b.sealed = true; b.remove(theseusd) },
 		http.StatusUnprocessableEntity, []string{theseusd}},
-	{"no checksums", func(b *box) { b.sealed = true; b.remove("sha256sums") },
+	{"no checksums", func(b *unpackedPackage) { b.sealed = true; b.remove("sha256sums") },
 		http.StatusUnprocessableEntity, []string{"sha256sums"}},
-	{"no manifest", func(b *box) { b.remove("manifest.yaml") },
+	{"no manifest", func(b *unpackedPackage) { b.remove("manifest.yaml") },
 		http.StatusUnprocessableEntity, []string{"manifest.yaml"}},
-	{"a manifest with an unknown field", func(b *box) { b.at("manifest.yaml").data = append(b.at("manifest.yaml").data, "colour: red\n"...) },
+	{"a manifest with an unknown field", func(b *unpackedPackage) {
+		b.at("manifest.yaml").data = append(b.at("manifest.yaml").data, "colour: red\n"...)
+	},
 		http.StatusUnprocessableEntity, []string{"colour"}},
-	{"a manifest with a bad version", func(b *box) { b.replace("manifest.yaml", "1.1.0", "one") },
+	{"a manifest with a bad version", func(b *unpackedPackage) { b.replace("manifest.yaml", "1.1.0", "one") },
 		http.StatusUnprocessableEntity, []string{"version"}},
-	{"programs of a version that is not the manifest's", func(b *box) { b.replace("manifest.yaml", "1.1.0", "1.0.9") },
+	{"programs of a version that is not the manifest's", func(b *unpackedPackage) { b.replace("manifest.yaml", "1.1.0", "1.0.9") },
 		http.StatusUnprocessableEntity, []string{theseusd, "1.1.0", "1.0.9"}},
-	{"a program that does not state its version", func(b *box) { b.replace(theseusd, "theseus-version:theseusd=", "theseus-version:theseusd:") },
+	{"a program that does not state its version", func(b *unpackedPackage) {
+		b.replace(theseusd, "theseus-version:theseusd=", "theseus-version:theseusd:")
+	},
 		http.StatusUnprocessableEntity, []string{theseusd, "does not state its version"}},
-	{"no binary for the members' platform", func(b *box) { b.move("linux/amd64", "linux/riscv64") },
+	{"no binary for the members' platform", func(b *unpackedPackage) { b.move("linux/amd64", "linux/riscv64") },
 		http.StatusUnprocessableEntity, []string{"n1", "n2", "n3", "linux/amd64"}},
-	{"a path that climbs out", func(b *box) { b.add("../escape", "x") },
+	{"a path that climbs out", func(b *unpackedPackage) { b.add("../escape", "x") },
 		http.StatusUnprocessableEntity, []string{"../escape"}},
-	{"an absolute path", func(b *box) { b.add("/etc/escape", "x") },
+	{"an absolute path", func(b *unpackedPackage) { b.add("/etc/escape", "x") },
 		http.StatusUnprocessableEntity, []string{"/etc/escape"}},
-	{"a link", func(b *box) {
+	{"a link", func(b *unpackedPackage) {
 		b.entries = append(b.entries, entry{name: "bin/link", mode: os.ModeSymlink | 0o777, data: []byte("/etc/passwd")})
 	}, http.StatusUnprocessableEntity, []string{"bin/link"}},
-	{"a name that is there twice", func(b *box) { b.add("extra", "x"); b.add("extra", "x") },
+	{"a name that is there twice", func(b *unpackedPackage) { b.add("extra", "x"); b.add("extra", "x") },
 		http.StatusUnprocessableEntity, []string{"extra"}},
-	{"too many entries", func(b *box) {
+	{"too many entries", func(b *unpackedPackage) {
 		for i := range 10_001 {
 			b.add(fmt.Sprintf("extra/%d", i), "")
 		}
 	}, http.StatusRequestEntityTooLarge, []string{"10000"}},
-	{"too high a ratio", func(b *box) {
+	{"too high a ratio", func(b *unpackedPackage) {
 		b.entries = append(b.entries, entry{name: "zeros", mode: 0o644, deflate: true, data: make([]byte, 32<<20)})
 	}, http.StatusRequestEntityTooLarge, []string{"zeros"}},
 }
 
 const theseusd = "bin/linux/amd64/theseusd"
 
-// move makes a box for amd64 one for riscv64, its programs too: the machine that
-// they are built for stands in the nineteenth byte of an ELF file.
-func (b *box) move(from, to string) {
+// move changes an amd64 package to riscv64, including the machine field (the 19th byte) of its ELF files.
+func (b *unpackedPackage) move(from, to string) {
 	for i, e := range b.entries {
 		if strings.HasPrefix(e.name, "bin/") {
 			e.data[18] = byte(elf.EM_RISCV)
@@ -153,29 +156,29 @@ func (b *box) move(from, to string) {
 	b.replace("manifest.yaml", from, to)
 }
 
-// call makes a package of 1.1.0 one of another version, its daemon too.
-func (b *box) call(version string) {
+// call changes the version of a 1.1.0 package and of its daemon.
+func (b *unpackedPackage) call(version string) {
 	b.replace("manifest.yaml", "1.1.0", version)
 	b.replace(theseusd, "theseus-version:theseusd=1.1.0;", "theseus-version:theseusd="+version+";")
 }
 
-func TestABadArchiveIsRefusedAndChangesNothing(t *testing.T) {
+func TestStage_BadPackage(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.TrustedKey = "" })
 	good := unsigned(t, v110)
-	before := still(t, c)
-	for _, row := range spoiled {
+	before := clusterState(t, c)
+	for _, row := range corruptions {
 		t.Run(row.name, func(t *testing.T) {
 			b := unpack(t, good)
 			row.spoil(b)
-			a := must[lab.Answer](t)(c.Stage(within(t), c.Members[1], b.pack(t)))
+			a := must[lab.Answer](t)(c.Stage(testContext(t), c.Members[1], b.pack(t)))
 			refused(t, a, row.status, row.words...)
 			unchanged(t, c, before)
 		})
 	}
 	for _, row := range append(unreadable(t, good), badTars(t)...) {
 		t.Run(row.name, func(t *testing.T) {
-			a := must[lab.Answer](t)(c.Do(within(t), c.Members[1], lab.Request{Method: "POST", Path: lab.StagePath, Body: row.body, Size: row.size}))
+			a := must[lab.Answer](t)(c.Do(testContext(t), c.Members[1], lab.Request{Method: "POST", Path: lab.StagePath, Body: row.body, Size: row.size}))
 			refused(t, a, row.status)
 			unchanged(t, c, before)
 		})
@@ -184,18 +187,18 @@ func TestABadArchiveIsRefusedAndChangesNothing(t *testing.T) {
 		t.Run("version "+row.version, func(t *testing.T) {
 			b := unpack(t, good)
 			b.call(row.version)
-			a := must[lab.Answer](t)(c.Stage(within(t), c.Members[1], b.pack(t)))
+			a := must[lab.Answer](t)(c.Stage(testContext(t), c.Members[1], b.pack(t)))
 			refused(t, a, http.StatusUnprocessableEntity, row.words...)
 			unchanged(t, c, before)
 		})
 	}
 	t.Run("announced as too large", func(t *testing.T) {
-		s := must[*lab.Sending](t)(c.BeginUpload(within(t), c.Members[1], strings.Repeat("ab", 32), 0, tooLarge))
+		s := must[*lab.Sending](t)(c.BeginUpload(testContext(t), c.Members[1], strings.Repeat("ab", 32), 0, tooLarge))
 		refused(t, must[lab.Answer](t)(s.Answer()), http.StatusRequestEntityTooLarge)
 		check(t, s.Cut())
 		unchanged(t, c, before)
 	})
-	a := must[lab.Answer](t)(c.Stage(within(t), c.Members[1], unsigned(t, v100)))
+	a := must[lab.Answer](t)(c.Stage(testContext(t), c.Members[1], unsigned(t, v100)))
 	refused(t, a, http.StatusUnprocessableEntity, "already")
 	unchanged(t, c, before)
 }
@@ -210,7 +213,7 @@ type upload struct {
 	status int
 }
 
-// unreadable are uploads that are no archive at all.
+// unreadable returns uploads that are not valid archives.
 func unreadable(t *testing.T, good string) []upload {
 	t.Helper()
 	whole := must[[]byte](t)(os.ReadFile(good))
@@ -222,8 +225,8 @@ func unreadable(t *testing.T, good string) []upload {
 	}
 }
 
-// badVersions are steps that the version rules forbid. From 1.0.0 the rest of
-// the table cannot be asked for; it is a test of the rules themselves.
+// badVersions are upgrades that the version rules forbid. The other rules cannot be reached from 1.0.0, and
+// have their own test.
 var badVersions = []struct {
 	version string
 	words   []string
@@ -235,11 +238,11 @@ var badVersions = []struct {
 	{"1.0.0", []string{"n1", "1.0.0"}}, // another build of it
 }
 
-func TestAnArchiveThatNobodyTrustedSignedIsRefused(t *testing.T) {
+func TestStage_UntrustedSigner(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 1 })
-	ctx := within(t)
-	before := still(t, c)
+	ctx := testContext(t)
+	before := clusterState(t, c)
 	stranger := must[string](t)(builder.Package(ctx, cli(t), "1.1.0", binaries(t, v110), key(t, "stranger")))
 	for _, file := range []string{unsigned(t, v110), stranger} {
 		a := must[lab.Answer](t)(c.Stage(ctx, c.Members[0], file))
@@ -251,7 +254,7 @@ func TestAnArchiveThatNobodyTrustedSignedIsRefused(t *testing.T) {
 	f := must[*os.File](t)(os.Open(stranger))
 	defer f.Close()
 	check(t, s.Send(io.LimitReader(f, 64<<10)))
-	refused(t, must[lab.Answer](t)(s.Answer()), http.StatusUnprocessableEntity, "sign") // nobody sends the rest
+	refused(t, must[lab.Answer](t)(s.Answer()), http.StatusUnprocessableEntity, "sign") // the rest of the body is never sent
 	check(t, s.Cut())
 	if _, err := c.CLI(ctx, c.Members[0], "system", "upgrade", "stage", stranger); err == nil || !strings.Contains(err.Error(), "which is not trusted here") {
 		t.Errorf("the command says: %v", err)

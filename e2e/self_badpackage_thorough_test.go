@@ -14,8 +14,8 @@ import (
 func TestStage_TooLarge(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	before := still(t, c)
-	a := must[lab.Answer](t)(c.Do(within(t), c.Members[1], lab.Request{Method: "POST", Path: lab.StagePath, Body: io.LimitReader(zeros{}, tooLarge), Size: -1}))
+	before := clusterState(t, c)
+	a := must[lab.Answer](t)(c.Do(testContext(t), c.Members[1], lab.Request{Method: "POST", Path: lab.StagePath, Body: io.LimitReader(zeros{}, tooLarge), Size: -1}))
 	refused(t, a, http.StatusRequestEntityTooLarge)
 	unchanged(t, c, before)
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// A build that lives and does not work is stopped at the first member.
-func TestACanaryThatDoesNotWorkStopsTheRollout(t *testing.T) {
+// A build that starts but does not work is stopped at the first member.
+func TestCanary_FailureStopsRollout(t *testing.T) {
 	t.Parallel()
 	for _, row := range []struct{ fault, want string }{
 		{"schema", "/api/v3/info.cluster_version is missing"},
@@ -22,7 +22,7 @@ func TestACanaryThatDoesNotWorkStopsTheRollout(t *testing.T) {
 		t.Run(fault, func(t *testing.T) {
 			t.Parallel()
 			c := newCluster(t, nil)
-			before := must[lab.Snapshot](t)(c.Look(within(t)))
+			before := must[lab.Snapshot](t)(c.Look(testContext(t)))
 
 			end := upgraded(t, c, lab.Build{Version: "1.1.0", Fault: fault}, `{"probation":"0s","onFailure":"rollback"}`)
 
@@ -37,12 +37,11 @@ func TestACanaryThatDoesNotWorkStopsTheRollout(t *testing.T) {
 	}
 }
 
-// A halt halts the rollout; the member on which the new version does not work goes
-// back by itself, as any that failed.
-func TestF20AMemberThatDoesNotWorkGoesBackByItself(t *testing.T) {
+// The rollout halts, and the member on which the new version does not work reverts automatically.
+func TestHalt_RevertsBrokenMember(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	m := c.Members[0]
 	check(t, c.Staged(ctx, m, archive(t, lab.Build{Version: "1.1.0", Fault: "shadow"})))
@@ -63,14 +62,14 @@ func TestF20AMemberThatDoesNotWorkGoesBackByItself(t *testing.T) {
 	}
 }
 
-// What the new version wrote cannot be read by the old one: the first member
-// tells, before another one goes, and a rollback restarts nobody.
-func TestAReleaseWithoutAWayBackStopsAtTheFirstMember(t *testing.T) {
+// The old version cannot read the new version's data. The first member reports this before a second is
+// upgraded, and a rollback restarts no member.
+func TestCanary_NoRollbackPath(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
 	bad := lab.Build{Version: "1.1.0", Fault: "oneway"}
-	archive(t, bad) // it takes a while to build, under no load
-	load := must[*lab.Load](t)(c.StartLoad(within(t), loadPace))
+	archive(t, bad) // build it before the load starts
+	load := must[*lab.Load](t)(c.StartLoad(testContext(t), loadPace))
 
 	end := upgraded(t, c, bad, `{"probation":"0s","onFailure":"rollback"}`)
 
@@ -79,12 +78,12 @@ func TestAReleaseWithoutAWayBackStopsAtTheFirstMember(t *testing.T) {
 	if end.Status != "failed" || end.Back != "failed" || !strings.Contains(end.Final, want) || len(turns(end.Transcript)) != 1 {
 		t.Errorf("it ended %+v", end)
 	}
-	if err := load.Lost(within(t), c.Members[0]); err != nil {
+	if err := load.Lost(testContext(t), c.Members[0]); err != nil {
 		t.Error(err)
 	}
 
-	// What it offers then is done as it says.
-	first, ctx := c.Named(turns(end.Transcript)[0]), within(t)
+	// Follow the suggested remedy.
+	first, ctx := c.Named(turns(end.Transcript)[0]), testContext(t)
 	if w := end.WaitingFor; w == nil || !strings.Contains(w.Choices[0], "named resync in the data directory of "+first.Name) {
 		t.Errorf("it offers %+v", w)
 	}

@@ -13,12 +13,11 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// nobody is an ordinary user.
+// nobody returns the credentials of an unprivileged user.
 func nobody() *syscall.Credential { return &syscall.Credential{Uid: 65534, Gid: 65534} }
 
-// onLowPort makes a cluster of an ordinary user's members on a port that such a
-// user may not bind without a capability. The tests run beside each other on the
-// same addresses, so each has a port of its own.
+// onLowPort starts unprivileged members on a port that needs a capability. Parallel tests share addresses, so
+// each needs its own port.
 func onLowPort(t *testing.T, lowPort int, text string) *lab.Cluster {
 	t.Helper()
 	raw := must[[]byte](t)(os.ReadFile("/proc/sys/net/ipv4/ip_unprivileged_port_start"))
@@ -33,10 +32,10 @@ func onLowPort(t *testing.T, lowPort int, text string) *lab.Cluster {
 	})
 }
 
-func TestAnOrdinaryUserKeepsItsCapabilitiesAndItsLowPort(t *testing.T) {
+func TestCapabilities_KeptOnUpgrade(t *testing.T) {
 	t.Parallel()
 	c := onLowPort(t, 443, caps)
-	ctx := within(t)
+	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	had, effective := capabilities(t, c), effective(t, c)
 	check(t, c.Staged(ctx, c.Members[1], unsigned(t, v110)))
@@ -89,12 +88,12 @@ func effectiveOf(t *testing.T, c *lab.Cluster) map[string]string {
 	return all
 }
 
-func TestWithoutAWayToRestoreCapabilitiesNothingIsStaged(t *testing.T) {
+func TestCapabilities_CannotRestore(t *testing.T) {
 	t.Parallel()
 	c := onLowPort(t, 444, "cap_net_bind_service=ep")
-	before := still(t, c)
+	before := clusterState(t, c)
 
-	a := must[lab.Answer](t)(c.Stage(within(t), c.Members[1], unsigned(t, v110)))
+	a := must[lab.Answer](t)(c.Stage(testContext(t), c.Members[1], unsigned(t, v110)))
 
 	refused(t, a, http.StatusUnprocessableEntity, "n1", "n2", "n3", c.Members[0].Binary(), "setcap")
 	unchanged(t, c, before)

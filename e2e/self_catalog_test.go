@@ -15,54 +15,52 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// newCatalog is a directory that the release key made a catalog of 1.0.0 and 1.1.0.
+// newCatalog returns a signed catalog directory with 1.0.0 and 1.1.0.
 func newCatalog(t *testing.T) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
 	for _, b := range []lab.Build{v100, v110} {
 		check(t, lab.CopyFile(archive(t, b), filepath.Join(dir, "theseus-"+b.Version+".zip")))
 	}
-	must[string](t)(lab.Output(within(t), "", nil, cli(t), "catalog", "build", dir, "--key", key(t, "release")))
+	must[string](t)(lab.Output(testContext(t), "", nil, cli(t), "catalog", "build", dir, "--key", key(t, "release")))
 	return dir
 }
 
-// download is what the command line is asked for; it is to end with the package of
-// 1.1.0 in the file to.
+// download returns the CLI arguments that download 1.1.0 to the file to.
 func download(t *testing.T, where, to string) (args []string) {
 	t.Helper()
 	return []string{"catalog", "item", "download", "theseus", "to", to,
 		"--catalog", where, "--trusted-key", key(t, "release") + ".pub"}
 }
 
-func TestACatalogIsADirectoryOrAnAddress(t *testing.T) {
+func TestCatalog_DirectoryOrURL(t *testing.T) {
 	t.Parallel()
 	dir := newCatalog(t)
 	server := httptest.NewServer(http.FileServer(http.Dir(dir)))
 	defer server.Close()
 	for _, where := range []string{dir, server.URL} {
 		to := filepath.Join(t.TempDir(), "upgrade.zip")
-		out := must[string](t)(lab.Output(within(t), "", nil, cli(t), download(t, where, to)...))
+		out := must[string](t)(lab.Output(testContext(t), "", nil, cli(t), download(t, where, to)...))
 		var item struct{ Version, SHA256 string }
 		check(t, json.Unmarshal([]byte(out), &item))
 		got := must[string](t)(lab.FileImage(to))
 		if want := must[string](t)(lab.FileImage(archive(t, v110))); got != want || got != "sha256:"+item.SHA256 || item.Version != v110.Version {
 			t.Errorf("%s: got %s, want %s; it said %s", where, got, want, out)
 		}
-		must[string](t)(lab.Output(within(t), "", nil, cli(t), "package", "verify", to, "--trusted-key", key(t, "release")+".pub"))
+		must[string](t)(lab.Output(testContext(t), "", nil, cli(t), "package", "verify", to, "--trusted-key", key(t, "release")+".pub"))
 	}
 }
 
-// halving is a server that answers the first request for a package with half of
-// it and then nothing, as long as the client is there. It counts the bytes of
-// packages that it has sent.
-type halving struct {
+// stallingServer is a server that sends half of the first package requested, and then stalls until the client
+// disconnects. It counts the package bytes sent.
+type stallingServer struct {
 	files http.Handler
 	half  int64
 	begun atomic.Bool
 	sent  atomic.Int64
 }
 
-func (h *halving) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (h *stallingServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !strings.HasSuffix(r.URL.Path, ".zip") {
 		h.files.ServeHTTP(w, r)
 		return
@@ -77,7 +75,7 @@ func (h *halving) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 type measured struct {
 	http.ResponseWriter
 	r    *http.Request
-	left int64 // bytes until it stands still
+	left int64 // bytes until it stalls
 	sent *atomic.Int64
 }
 
@@ -93,19 +91,19 @@ func (c *measured) Write(b []byte) (int, error) {
 	return n, err
 }
 
-func TestADownloadThatWasKilledGoesOnWhereItWas(t *testing.T) {
+func TestCatalog_ResumeDownload(t *testing.T) {
 	t.Parallel()
 	dir := newCatalog(t)
 	size := fileSize(t, archive(t, v110))
-	h := &halving{files: http.FileServer(http.Dir(dir)), half: size / 2}
+	h := &stallingServer{files: http.FileServer(http.Dir(dir)), half: size / 2}
 	server := httptest.NewServer(h)
 	defer server.Close()
 	to := filepath.Join(t.TempDir(), "upgrade.zip")
 	part := filepath.Join(filepath.Dir(to), ".upgrade.zip.part")
 
-	cmd := exec.CommandContext(within(t), cli(t), download(t, server.URL, to)...)
+	cmd := exec.CommandContext(testContext(t), cli(t), download(t, server.URL, to)...)
 	check(t, cmd.Start())
-	err := lab.Until(within(t), "half of the package on the disk", func() (bool, error) {
+	err := lab.Until(testContext(t), "half of the package on the disk", func() (bool, error) {
 		info, err := os.Stat(part)
 		return err == nil && info.Size() == h.half, err
 	})
@@ -116,7 +114,7 @@ func TestADownloadThatWasKilledGoesOnWhereItWas(t *testing.T) {
 		t.Errorf("half of it has the name of the whole: %v", err)
 	}
 
-	must[string](t)(lab.Output(within(t), "", nil, cli(t), download(t, server.URL, to)...))
+	must[string](t)(lab.Output(testContext(t), "", nil, cli(t), download(t, server.URL, to)...))
 	if got, want := must[string](t)(lab.FileImage(to)), must[string](t)(lab.FileImage(archive(t, v110))); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

@@ -16,25 +16,24 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// The builds that can be told to die.
+// Builds with crash points.
 var (
 	crash100 = lab.Build{Version: "1.0.0", Tags: "fault"}
 	crash110 = lab.Build{Version: "1.1.0", Tags: "fault,era"}
 )
 
-// kill is one death: at a crash point, before or after its effect, of the member
-// that leads when the upgrade starts or of one that follows.
+// kill describes a crash before or after a crash point's effect, on the initial leader or a follower.
 type kill struct {
 	point string
 	when  string
 	role  string
 }
 
-// dice is what the seed chooses for one run.
-type dice struct{ leader, follower int }
+// crashRoles holds the random choices of one run.
+type crashRoles struct{ leader, follower int }
 
-// leads chooses who leads. A leader that dies is the last in the order of the
-// plan, so that another member waits for its turn when it is dead.
+// leads picks the leader. A leader that crashes is last in the plan, so another member is waiting for its
+// turn at that time.
 func leads(k kill, random *rand.Rand) int {
 	if k.role == "leader" {
 		return 2
@@ -44,7 +43,7 @@ func leads(k kill, random *rand.Rand) int {
 
 func (k kill) String() string { return k.point + "/" + k.when + "/" + k.role }
 
-// points are the crash points whose names begin with install-, or the others.
+// points returns the crash points whose names begin with install-, or all others.
 func points(t *testing.T, install bool) (some []string) {
 	t.Helper()
 	out := must[string](t)(lab.Output(t.Context(), "", nil, filepath.Join(binaries(t, crash100), "theseusd"), "crash-points"))
@@ -59,9 +58,8 @@ func points(t *testing.T, install bool) (some []string) {
 	return some
 }
 
-// kills are deaths at some points, or at all in `make thorough`. Which, whether before or
-// after its effect, and who dies where not only a leader passes it, is chosen anew in every
-// run: over the runs it is all of them, and in those of chaos.
+// kills returns crashes at a sample of the points, or at all in `make thorough`. The point, its side and the
+// victim's role are random, so repeated runs cover all cases.
 func kills(t *testing.T, random *rand.Rand) (all []kill) {
 	t.Helper()
 	for _, point := range points(t, false) {
@@ -75,8 +73,7 @@ func kills(t *testing.T, random *rand.Rand) (all []kill) {
 	return all[:min(deaths, len(all))]
 }
 
-// seed chooses who leads, who follows and who receives; the environment can set
-// it again.
+// seed returns the random source that picks the members' roles. The environment can fix it.
 func seed(t *testing.T) *rand.Rand {
 	t.Helper()
 	s := rand.Uint64()
@@ -87,15 +84,15 @@ func seed(t *testing.T) *rand.Rand {
 	return rand.New(rand.NewPCG(s, s))
 }
 
-func TestAGoodBuildKilledOnceAnywhereFinishesUnaided(t *testing.T) {
+func TestUpgrade_RecoversFromCrash(t *testing.T) {
 	t.Parallel()
 	random := seed(t)
-	var mu sync.Mutex // held for reached and ran
+	var mu sync.Mutex // guards reached and ran
 	reached, ran := map[string]bool{}, 0
 	all := kills(t, random)
 	t.Run("kill", func(t *testing.T) {
 		for _, k := range all {
-			pick := dice{leader: leads(k, random), follower: random.IntN(2)}
+			pick := crashRoles{leader: leads(k, random), follower: random.IntN(2)}
 			t.Run(k.String(), func(t *testing.T) {
 				t.Parallel()
 				died := killedOnce(t, k, pick)
@@ -113,11 +110,11 @@ func TestAGoodBuildKilledOnceAnywhereFinishesUnaided(t *testing.T) {
 	}
 }
 
-// killedOnce runs an upgrade in which one member dies, and reports whether it did:
-// a point that only a leader passes is not reached on a follower.
-func killedOnce(t *testing.T, k kill, pick dice) (died bool) {
-	c := newCluster(t, func(p *lab.Plan) { p.Bin, p.Prepare = binaries(t, crash100), mortal(k) })
-	ctx := within(t)
+// killedOnce runs an upgrade with one crash, and reports whether the crash happened: a follower does not
+// reach leader-only points.
+func killedOnce(t *testing.T, k kill, pick crashRoles) (died bool) {
+	c := newCluster(t, func(p *lab.Plan) { p.Bin, p.Prepare = binaries(t, crash100), withCrashPoint(k) })
+	ctx := testContext(t)
 	victim := c.Members[pick.leader]
 	if pick.leader != 0 {
 		check(t, c.Transfer(ctx, victim))
@@ -127,10 +124,10 @@ func killedOnce(t *testing.T, k kill, pick dice) (died bool) {
 	}
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	survivors := slices.DeleteFunc(slices.Clone(c.Members), func(m *lab.Member) bool { return m == victim })
-	archive(t, crash110) // it takes a while to build, under no load
+	archive(t, crash110) // build it before the load starts
 	load := must[*lab.Load](t)(c.StartLoad(ctx, loadPace))
 	check(t, c.Staged(ctx, survivors[pick.follower], archive(t, crash110)))
-	check(t, os.Mkdir(filepath.Dir(deathNote(victim)), 0o755))
+	check(t, os.Mkdir(filepath.Dir(crashMarker(victim)), 0o755))
 	watch := c.Watch(ctx)
 	revived := revive(ctx, c, victim, survivors)
 
@@ -154,25 +151,24 @@ func killedOnce(t *testing.T, k kill, pick dice) (died bool) {
 	return died
 }
 
-// deathNote is where a process writes that it dies at a crash point. It dies
-// only if it can, and once: the directory is made when its time has come.
-func deathNote(m *lab.Member) string { return filepath.Join(m.Dir, "crash", "note") }
+// crashMarker returns the file in which a process records its crash. It crashes only if it can create the file,
+// so creating the directory arms the crash once.
+func crashMarker(m *lab.Member) string { return filepath.Join(m.Dir, "crash", "note") }
 
-// mortal tells every member where to die; a deathNote's directory says who does.
-func mortal(k kill) func(*lab.Member) error {
+// withCrashPoint sets the crash point on every member. Only members with a crashMarker directory crash.
+func withCrashPoint(k kill) func(*lab.Member) error {
 	return func(m *lab.Member) error {
-		m.Env = append(m.Env, "THESEUS_CRASH="+k.point+":"+k.when, "THESEUS_CRASH_LOG="+deathNote(m))
+		m.Env = append(m.Env, "THESEUS_CRASH="+k.point+":"+k.when, "THESEUS_CRASH_LOG="+crashMarker(m))
 		return nil
 	}
 }
 
-// temptation is how many times the members that are left are looked at before
-// the one that died is started again: time to do what they should not.
-const temptation = 20
+// pollsBeforeRestart is how many times the survivors are polled before the victim is restarted, to give them time to
+// misbehave.
+const pollsBeforeRestart = 20
 
-// revive starts victim again when it has died and the others have had a leader
-// for a while. Its watcher may be faster. The answer ends the wait and says
-// whether the member died.
+// revive restarts victim after it has crashed and the others have had a leader for a while, unless its
+// watcher is faster. The returned function stops waiting and reports whether it crashed.
 func revive(ctx context.Context, c *lab.Cluster, victim *lab.Member, survivors []*lab.Member) func() (died bool, err error) {
 	waiting, stop := context.WithCancel(ctx)
 	var err error
@@ -187,7 +183,7 @@ func revive(ctx context.Context, c *lab.Cluster, victim *lab.Member, survivors [
 			if err == nil {
 				led++
 			}
-			return led == temptation, err
+			return led == pollsBeforeRestart, err
 		})
 		if err == nil {
 			err = victim.Start()
@@ -196,12 +192,12 @@ func revive(ctx context.Context, c *lab.Cluster, victim *lab.Member, survivors [
 	return func() (bool, error) {
 		stop()
 		done.Wait()
-		_, noted := os.Stat(deathNote(victim))
+		_, noted := os.Stat(crashMarker(victim))
 		return !errors.Is(noted, fs.ErrNotExist), err
 	}
 }
 
 func dead(m *lab.Member) bool {
-	_, err := os.Stat(deathNote(m))
+	_, err := os.Stat(crashMarker(m))
 	return err == nil
 }

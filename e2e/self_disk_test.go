@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-func TestAMemberWhoseDiskIsTooSmallIsNamedAtStage(t *testing.T) {
+func TestStage_DiskTooSmall(t *testing.T) {
 	t.Parallel()
 	if syscall.Geteuid() != 0 {
 		t.Fatal("run as root: one member gets a small file system for its data")
@@ -25,13 +25,13 @@ func TestAMemberWhoseDiskIsTooSmallIsNamedAtStage(t *testing.T) {
 	})
 	small := c.Named("n3")
 	t.Cleanup(func() { check(t, syscall.Unmount(small.Data(), syscall.MNT_DETACH)) })
-	ctx := within(t)
-	before := still(t, c)
+	ctx := testContext(t)
+	before := clusterState(t, c)
 
 	a := must[lab.Answer](t)(c.Stage(ctx, c.Members[0], archive(t, v110)))
 
 	refused(t, a, http.StatusUnprocessableEntity, "n3", small.Data(), "free or add disk space")
 	check(t, lab.Until(ctx, "every member to look as before", func() (bool, error) {
-		return cmp.Equal(before, still(t, c)), nil
+		return cmp.Equal(before, clusterState(t, c)), nil
 	}))
 }

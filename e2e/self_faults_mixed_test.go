@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// fillUp writes a file into the file system of dir until nothing more fits.
+// fillUp fills the file system of dir with one file.
 func fillUp(t *testing.T, dir string) (path string) {
 	t.Helper()
 	f, err := os.Create(filepath.Join(dir, "filler"))
@@ -31,33 +31,33 @@ func fillUp(t *testing.T, dir string) (path string) {
 	return f.Name()
 }
 
-// writeUntilSaid writes records through m until it complains of all of words: a log takes
-// entries for a while in the room that it has.
-func writeUntilSaid(t *testing.T, c *lab.Cluster, m *lab.Member, words ...string) {
+// writeUntilError writes records through m until its errors contain all of words. The log can use already
+// allocated space for a while.
+func writeUntilError(t *testing.T, c *lab.Cluster, m *lab.Member, words ...string) {
 	t.Helper()
-	ctx, big := within(t), strings.Repeat("x", 256<<10)
+	ctx, big := testContext(t), strings.Repeat("x", 256<<10)
 	check(t, lab.Until(ctx, m.Name+" to say "+strings.Join(words, ", "), func() (bool, error) {
 		body := fmt.Sprintf(`{"Name":"big-%d","Params":{"big":%q}}`, time.Now().UnixNano(), big)
 		_, err := c.Do(ctx, m, lab.Text("POST", "/api/v3/profiles", "", body))
-		all, sick := complaints(ctx, c, m)
+		all, sick := infoErrors(ctx, c, m)
 		missing := slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(all, w) })
 		return !missing, errors.Join(err, sick, errors.New("it says "+all))
 	}))
 }
 
-// saysWhyUnready waits until m says why it is not ready, in the words of why.
-func saysWhyUnready(t *testing.T, m *lab.Member, why string) {
+// awaitUnready waits until m reports why as its reason for not being ready.
+func awaitUnready(t *testing.T, m *lab.Member, why string) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	check(t, lab.Until(ctx, m.Name+" to say why it is not ready", func() (bool, error) {
 		_, err := m.Ready(ctx)
 		return err != nil && strings.Contains(err.Error(), why), err
 	}))
 }
 
-// The disk of the leader fills while others take their turn, whoever reads the log of
-// another member ends, and a third is sent SIGHUP.
-func TestAnUpgradeEndsWellThroughThreeHarmsAndSaysEach(t *testing.T) {
+// The leader's disk fills during other members' turns, a second member's log reader exits, and a third gets
+// SIGHUP. The upgrade finishes and each fault is reported.
+func TestUpgrade_ThreeFaults(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) {
 		p.Prepare = func(m *lab.Member) error {
@@ -72,7 +72,7 @@ func TestAnUpgradeEndsWellThroughThreeHarmsAndSaysEach(t *testing.T) {
 	})
 	full, unread, hungUp := c.Members[0], c.Members[1], c.Members[2]
 	t.Cleanup(func() { check(t, syscall.Unmount(full.Data(), syscall.MNT_DETACH)) })
-	ctx := within(t)
+	ctx := testContext(t)
 	check(t, c.Transfer(ctx, full))
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	check(t, c.Staged(ctx, unread, archive(t, v110)))
@@ -82,8 +82,8 @@ func TestAnUpgradeEndsWellThroughThreeHarmsAndSaysEach(t *testing.T) {
 	check(t, lab.Until(ctx, "a member in its probation", func() (bool, error) { return c.AnyInStep(ctx, unread, model.StepProbation) }))
 	filler := fillUp(t, full.Data())
 	reloads(t, hungUp)
-	writeUntilSaid(t, c, unread, full.Name, "no space left on device")
-	saysWhyUnready(t, full, "no space left on device")
+	writeUntilError(t, c, unread, full.Name, "no space left on device")
+	awaitUnready(t, full, "no space left on device")
 	check(t, os.Remove(filler))
 	end := followed(t, c)
 
@@ -95,14 +95,14 @@ func TestAnUpgradeEndsWellThroughThreeHarmsAndSaysEach(t *testing.T) {
 	}
 	runs(t, c, before, v110, samePID)
 	check(t, full.AwaitReady(ctx))
-	complains(t, c, full, unread.Name, "its log cannot be written")
+	awaitInfoErrors(t, c, full, unread.Name, "its log cannot be written")
 }
 
-// reloads sends SIGHUP to m until its log says that it reloaded. One that is just restarting
-// ignores it: it reads everything anew.
+// reloads sends SIGHUP to m until it logs a reload. A restarting member ignores the signal, because it
+// rereads everything anyway.
 func reloads(t *testing.T, m *lab.Member) {
 	t.Helper()
-	check(t, lab.Until(within(t), m.Name+" to reload", func() (bool, error) {
+	check(t, lab.Until(testContext(t), m.Name+" to reload", func() (bool, error) {
 		if err := m.Signal(syscall.SIGHUP); err != nil {
 			return false, err
 		}

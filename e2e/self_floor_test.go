@@ -9,15 +9,15 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// heldAfter begins an upgrade that pauses when n members are done.
+// heldAfter starts an upgrade that pauses when n members are done.
 func heldAfter(t *testing.T, c *lab.Cluster, m *lab.Member, options string) lab.Status {
 	t.Helper()
-	check(t, c.Staged(within(t), m, archive(t, v110)))
-	check(t, c.Run(within(t), m, options))
+	check(t, c.Staged(testContext(t), m, archive(t, v110)))
+	check(t, c.Run(testContext(t), m, options))
 	return until(t, c, m, "the upgrade to pause", func(s lab.Status) bool { return s.Paused != nil && s.Working == "" })
 }
 
-// done are the members that s shows as done.
+// done returns the members that s shows as done.
 func done(c *lab.Cluster, s lab.Status) (all []*lab.Member) {
 	for _, n := range s.Nodes {
 		if n.Step == "done" {
@@ -27,10 +27,10 @@ func done(c *lab.Cluster, s lab.Status) (all []*lab.Member) {
 	return all
 }
 
-func TestS8AnOlderLeaderHandsOverOnceANewerOneHasLed(t *testing.T) {
+func TestS8_OlderLeaderHandsOver(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	old := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
 	newer := done(c, heldAfter(t, c, old, `{"probation":"0s","holdAfter":2}`))
 	check(t, c.Transfer(ctx, newer[0]))
@@ -50,10 +50,10 @@ func TestS8AnOlderLeaderHandsOverOnceANewerOneHasLed(t *testing.T) {
 	}
 }
 
-func TestS5AMemberThatIsDoneAndRunsTheOldImageGoesAgain(t *testing.T) {
+func TestS5_DoneOnOldBinaryRepeats(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	m := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
 	first := done(c, heldAfter(t, c, m, `{"probation":"0s","holdAfter":1}`))[0]
@@ -71,7 +71,7 @@ func TestS5AMemberThatIsDoneAndRunsTheOldImageGoesAgain(t *testing.T) {
 	runs(t, c, before, v110, anyPID)
 }
 
-// logged reports whether a member has said what in its log.
+// logged reports whether m's log contains what.
 func logged(m *lab.Member, what string) (bool, error) {
 	raw, err := os.ReadFile(m.Log())
 	return strings.Contains(string(raw), what), err

@@ -10,11 +10,11 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// Beyond the floor somebody has to lead all the same.
-func TestS8WithoutANewerMemberAnOlderOneLeadsAndServes(t *testing.T) {
+// An older member leads if none at the minimum leader version is available.
+func TestS8_OlderLeaderAsLastResort(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 5 })
-	ctx := within(t)
+	ctx := testContext(t)
 	old := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
 	newer := done(c, heldAfter(t, c, old, `{"probation":"0s","holdAfter":2}`))
 	check(t, c.Transfer(ctx, newer[0]))
@@ -37,10 +37,10 @@ func TestS8WithoutANewerMemberAnOlderOneLeadsAndServes(t *testing.T) {
 	}
 }
 
-func TestS5AMemberThatFailedAndRunsTheNewImageGoesBack(t *testing.T) {
+func TestS5_FailedOnNewBinaryReverts(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	m := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
 	check(t, c.Staged(ctx, m, archive(t, v110)))
@@ -61,8 +61,7 @@ func TestS5AMemberThatFailedAndRunsTheNewImageGoesBack(t *testing.T) {
 	runs(t, c, before, v100, anyPID)
 }
 
-// killWatchers ends what watches over the daemon, and would put the old executable
-// back before the record says anything.
+// killWatchers kills m's watchers, which would restore the old binary before the failure is recorded.
 func killWatchers(m *lab.Member) error {
 	all, err := m.Processes()
 	for _, p := range all {
@@ -73,7 +72,7 @@ func killWatchers(m *lab.Member) error {
 	return err
 }
 
-// upgrading is the member that is being upgraded in s.
+// upgrading returns the member that is being upgraded in s.
 func upgrading(c *lab.Cluster, s lab.Status) *lab.Member {
 	for _, n := range s.Nodes {
 		if n.Step == "probation" || n.Out() {

@@ -12,10 +12,10 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// inProbation waits for a member to be in probation and answers it.
+// inProbation waits for a member to be on probation, and returns it.
 func inProbation(t *testing.T, c *lab.Cluster) *lab.Member {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	var out *lab.Member
 	check(t, lab.Until(ctx, "a member in probation", func() (bool, error) {
 		s, err := c.Status(ctx, c.Members[0])
@@ -29,12 +29,12 @@ func inProbation(t *testing.T, c *lab.Cluster) *lab.Member {
 	return out
 }
 
-// A process that is stopped cannot be told from a build that hangs: the build is
-// put back and remembered, and force says that it was not to blame.
-func TestAGoodBuildThatIsStoppedInProbationIsPutBackAndCanBeForced(t *testing.T) {
+// A frozen process looks like a hung build, so the build is reverted and recorded as bad. Force overrides
+// that.
+func TestProbation_FrozenThenForced(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Prepare = setcap(caps) })
-	ctx := within(t)
+	ctx := testContext(t)
 	before, had := must[lab.Snapshot](t)(c.Look(ctx)), capabilities(t, c)
 	m := followers(t, c)[0]
 	load := must[*lab.Load](t)(c.StartWriters(ctx, loadPace))
@@ -46,7 +46,7 @@ func TestAGoodBuildThatIsStoppedInProbationIsPutBackAndCanBeForced(t *testing.T)
 
 	end := followed(t, c)
 
-	putBack(t, c, end, "stopped sending heartbeats")
+	checkReverted(t, c, end, "stopped sending heartbeats")
 	load.Stop()
 	if err := load.Lost(ctx, victim); err != nil {
 		t.Error(err)

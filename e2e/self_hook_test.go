@@ -17,9 +17,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// hooked makes members whose hooks add a line to a file each, then do what text
-// says. It answers the hook and the file, once there is a cluster.
-func hooked(hook, file *string, text string) func(*lab.Plan) {
+// withHooks returns a plan change that installs hooks which append a line to a file and then run text. It sets
+// hook and file to their paths when the cluster is created.
+func withHooks(hook, file *string, text string) func(*lab.Plan) {
 	return func(p *lab.Plan) {
 		*hook, *file = filepath.Join(p.Dir, "hook"), filepath.Join(p.Dir, "hooks")
 		p.Prepare = func(m *lab.Member) error {
@@ -39,8 +39,7 @@ func toldHooks(t *testing.T, file string) []string {
 	return strings.Split(strings.TrimSuffix(string(raw), "\n"), "\n")
 }
 
-// hangUp sends SIGHUP to everything that a cluster runs, now and then until stop is
-// called.
+// hangUp periodically sends SIGHUP to the cluster's processes until stop is called.
 func hangUp(t *testing.T, c *lab.Cluster) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var done sync.WaitGroup
@@ -50,7 +49,7 @@ func hangUp(t *testing.T, c *lab.Cluster) (stop func()) {
 		for sent := 0; ctx.Err() == nil; sent++ {
 			<-tick.C
 			m := c.Members[sent%len(c.Members)]
-			m.Signal(syscall.SIGHUP) // an error is that the member is not there just now
+			m.Signal(syscall.SIGHUP) // fails while the member restarts
 			all, _ := m.Processes()
 			for _, p := range all {
 				if !p.Serves() {
@@ -62,14 +61,13 @@ func hangUp(t *testing.T, c *lab.Cluster) (stop func()) {
 	return func() { cancel(); done.Wait() }
 }
 
-// The log of one member is read no more after its first line, and everybody is sent
-// SIGHUP: no upgrade notices.
-func TestHooksRunAroundEachTurnAndNoTwoMembersAreOutAtOnce(t *testing.T) {
+// Only one member is out at a time. Neither SIGHUP nor a closed log pipe affects the upgrade.
+func TestHooks_RunAroundEachTurn(t *testing.T) {
 	t.Parallel()
 	client := buildGeneratedClient(t)
 	var hook, file string
 	c := newCluster(t, func(p *lab.Plan) {
-		hooked(&hook, &file, `[ $THESEUS_HOOK = drain ] || sleep 1`)(p)
+		withHooks(&hook, &file, `[ $THESEUS_HOOK = drain ] || sleep 1`)(p)
 		prepare := p.Prepare
 		p.Prepare = func(m *lab.Member) error {
 			if m.Name == "n2" {
@@ -78,7 +76,7 @@ func TestHooksRunAroundEachTurnAndNoTwoMembersAreOutAtOnce(t *testing.T) {
 			return prepare(m)
 		}
 	})
-	before := must[lab.Snapshot](t)(c.Look(within(t)))
+	before := must[lab.Snapshot](t)(c.Look(testContext(t)))
 
 	stop := hangUp(t, c)
 	end := upgradedByGenerated(t, c, v110, client)
@@ -97,11 +95,11 @@ func TestHooksRunAroundEachTurnAndNoTwoMembersAreOutAtOnce(t *testing.T) {
 	}
 }
 
-func TestADrainHookThatFailsFailsTheUpgradeAndSwapsNothingThere(t *testing.T) {
+func TestHooks_DrainFailure(t *testing.T) {
 	t.Parallel()
 	var hook, file string
-	c := newCluster(t, hooked(&hook, &file, `[ $THESEUS_HOOK = post ] || [ $THESEUS_MEMBER != $(cat $0.fails) ] || { echo the balancer says no >&2; exit 3; }`))
-	ctx := within(t)
+	c := newCluster(t, withHooks(&hook, &file, `[ $THESEUS_HOOK = post ] || [ $THESEUS_MEMBER != $(cat $0.fails) ] || { echo the balancer says no >&2; exit 3; }`))
+	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	m := followers(t, c)[0]
 	check(t, os.WriteFile(hook+".fails", []byte(m.Name), 0o644))

@@ -46,12 +46,12 @@ func (h *hopper) publish(t *testing.T, bad int) {
 	for hop := 1; hop < len(h.versions); hop++ {
 		check(t, os.WriteFile(h.file(hop), must[[]byte](t)(os.ReadFile(h.pack(hop, hop == bad))), 0o644))
 	}
-	must[string](t)(lab.Output(within(t), "", nil, cli(t), "catalog", "build", h.dir, "--key", key(t, "release")))
+	must[string](t)(lab.Output(testContext(t), "", nil, cli(t), "catalog", "build", h.dir, "--key", key(t, "release")))
 }
 
 // command returns `theseus system upgrade` with the catalog and any member as its endpoint.
 func (h *hopper) command(t *testing.T, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(within(t), cli(t), slices.Concat([]string{"system", "upgrade"}, args, []string{"--catalog", h.dir, "--trusted-key", key(t, "release") + ".pub"})...)
+	cmd := exec.CommandContext(testContext(t), cli(t), slices.Concat([]string{"system", "upgrade"}, args, []string{"--catalog", h.dir, "--trusted-key", key(t, "release") + ".pub"})...)
 	cmd.Env = h.c.Environment(h.c.Members[0])
 	return cmd
 }
@@ -92,7 +92,7 @@ func (h *hopper) fourHops(t *testing.T) {
 	h.exits(t, 6, []string{"catalog:" + h.name}, "theseus system upgrade --to "+v[4])
 	check(t, os.Truncate(h.file(4), 100))
 	h.exits(t, 6, h.to(4), "nothing was changed", "changed or damaged")
-	if a := must[lab.Answer](t)(h.c.Do(within(t), h.c.Members[0], get(lab.StatusPath))); a.Status != 404 {
+	if a := must[lab.Answer](t)(h.c.Do(testContext(t), h.c.Members[0], get(lab.StatusPath))); a.Status != 404 {
 		t.Fatalf("a refused command left an upgrade: %s", a.Body)
 	}
 
@@ -131,10 +131,10 @@ func TestRelease_Catalog(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, r released.Release) {
 		dir, old := newCatalog(t), filepath.Join(binaries(t, buildOf(r, "1.0.0")), "theseus")
 		show := []string{"catalog", "item", "show", "theseus", "--catalog", dir, "--trusted-key", key(t, "release") + ".pub"}
-		must[string](t)(lab.Output(within(t), "", nil, old, show...))
+		must[string](t)(lab.Output(testContext(t), "", nil, old, show...))
 		check(t, lab.CopyFile(kvPackage(t, "1.1.0", ""), filepath.Join(dir, "kv.zip")))
-		must[string](t)(lab.Output(within(t), "", nil, cli(t), "catalog", "build", dir, "--key", key(t, "release")))
-		_, err := lab.Output(within(t), "", nil, old, show...)
+		must[string](t)(lab.Output(testContext(t), "", nil, cli(t), "catalog", "build", dir, "--key", key(t, "release")))
+		_, err := lab.Output(testContext(t), "", nil, old, show...)
 		if knowsServices := r.Level >= 7; knowsServices != (err == nil) || err != nil && !strings.Contains(err.Error(), "get a newer one") {
 			t.Errorf("an index with a service: %v", err)
 		}

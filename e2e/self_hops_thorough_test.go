@@ -24,9 +24,9 @@ func theseusHopper(t *testing.T, change func(*lab.Plan)) *hopper {
 	h.runs = func(version string) {
 		t.Helper()
 		for _, m := range h.c.Members {
-			check(t, m.AwaitReady(within(t)))
+			check(t, m.AwaitReady(testContext(t)))
 			var info model.Info
-			if check(t, h.c.Get(within(t), m, "/api/v3/info", &info)); info.Version != version {
+			if check(t, h.c.Get(testContext(t), m, "/api/v3/info", &info)); info.Version != version {
 				t.Fatalf("%s runs %s, want %s", m.Name, info.Version, version)
 			}
 		}
@@ -44,7 +44,7 @@ func TestHops_ThreeMembers(t *testing.T) { forEachHopper(t, nil, (*hopper).fourH
 
 func TestHops_KilledThenBadHop(t *testing.T) {
 	forEachHopper(t, nil, func(h *hopper, t *testing.T) {
-		ctx, v, m := within(t), h.versions, h.c.Members[0]
+		ctx, v, m := testContext(t), h.versions, h.c.Members[0]
 		h.publish(t, 3)
 		args := h.to(4, "--probation", "3s")
 		cmd := h.command(t, args...)
@@ -83,7 +83,7 @@ func TestHops_KilledThenBadHop(t *testing.T) {
 // The command resumes from a hop that is staged, held, soaking or running.
 func TestHops_Resume(t *testing.T) {
 	forEachHopper(t, single, func(h *hopper, t *testing.T) {
-		ctx, v, m := within(t), h.versions, h.c.Members[0]
+		ctx, v, m := testContext(t), h.versions, h.c.Members[0]
 		h.publish(t, 0)
 		to := func(hop int, more ...string) []string {
 			return append([]string{"--to", v[hop], "--service", h.name, "--yes", "--probation", "0s"}, more...)

@@ -10,10 +10,10 @@ import (
 
 const inlinePath = "/api/v3/system/upgrade"
 
-func TestASingleStepUpgradesAClusterOfOne(t *testing.T) {
+func TestSingleStep_OneMember(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 1 })
-	ctx := within(t)
+	ctx := testContext(t)
 	m := c.Members[0]
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	r := staging(t, archive(t, v110), "")
@@ -33,13 +33,13 @@ func TestASingleStepUpgradesAClusterOfOne(t *testing.T) {
 	}
 }
 
-func TestASingleStepIsRefusedInALargerClusterBeforeTheBodyIsRead(t *testing.T) {
+func TestSingleStep_RefusedInCluster(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 2 })
-	ctx := within(t)
-	before := still(t, c)
+	ctx := testContext(t)
+	before := clusterState(t, c)
 
-	// A length is promised and nothing sent: who waited for it would not answer.
+	// The body is never sent, so a member that read it first would not respond.
 	s := must[*lab.Sending](t)(c.BeginPost(ctx, c.Members[1], inlinePath, "Content-Length: 1073741824\r\n"))
 	a := must[lab.Answer](t)(s.Answer())
 	check(t, s.Cut())

@@ -18,10 +18,10 @@ type keyring struct {
 
 func (k keyring) run(args ...string) string {
 	k.Helper()
-	return must[string](k.T)(k.c.CLI(within(k.T), k.c.Members[0], args...))
+	return must[string](k.T)(k.c.CLI(testContext(k.T), k.c.Members[0], args...))
 }
 
-// install has a list be made with these flags, signed by a key, and taken by the member.
+// install builds a key list with these flags, signs it with signer, and installs it on the member.
 func (k keyring) install(name, signer string, flags ...string) string {
 	k.Helper()
 	file := filepath.Join(k.dir, name)
@@ -31,22 +31,22 @@ func (k keyring) install(name, signer string, flags ...string) string {
 	return file
 }
 
-func TestRootBeginsANewListWhenAllKeysAreLost(t *testing.T) {
+func TestKeys_AllLost(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 1 })
-	ctx, m := within(t), c.Members[0]
+	ctx, m := testContext(t), c.Members[0]
 	k := keyring{t, c, t.TempDir()}
 	trust := func(name string) string { return "--trust=" + name + "=" + key(t, name) + ".pub" }
 	first := k.install("keys-1.json", "release", trust("release"), trust("stranger"))
 
-	// What was signed with a key that is revoked is not started, though it is staged.
+	// A staged package cannot be started once its key is revoked.
 	check(t, c.Staged(ctx, m, archive(t, v110)))
 	k.install("keys-2.json", "stranger", "--after="+first, "--revoke=release")
 	a := must[lab.Answer](t)(c.Do(ctx, m, lab.Request{Method: "POST", Path: lab.RunPath}))
 	refused(t, a, http.StatusConflict, "not in list 2 of trusted keys")
 	answered(t, must[lab.Answer](t)(c.Unstage(ctx, m)), nil, http.StatusOK)
 
-	// Root gives the machine another key. It is the only one from then on.
+	// Root installs a new key, which replaces all others.
 	check(t, m.Stop(ctx))
 	m.Args = []string{"--trusted-key", key(t, "found") + ".pub"}
 	check(t, m.Start())

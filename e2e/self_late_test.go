@@ -12,13 +12,13 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// v120 comes after 1.1.0 and reads what that writes.
+// v120 follows 1.1.0 and can read its data.
 var v120 = lab.Build{Version: "1.2.0", Tags: "era"}
 
-func TestAMemberThatWasDownForTheWholeRolloutFollowsByItself(t *testing.T) {
+func TestLateMember_CatchesUp(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	away := followers(t, c)[1]
 	check(t, away.Stop(ctx))
@@ -36,12 +36,12 @@ func TestAMemberThatWasDownForTheWholeRolloutFollowsByItself(t *testing.T) {
 	runs(t, c, before, v110, anyPID)
 }
 
-// The member comes back to a log that was compacted away and to records that it
-// cannot read; the archives are unstaged everywhere.
-func TestAMemberThatSleptThroughTwoCompletedReleasesTakesTheSecondFromAPeer(t *testing.T) {
+// The member returns to a compacted log and unreadable records, with no package staged. It gets the second
+// release from a peer.
+func TestLateMember_MissedTwoReleases(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	away := followers(t, c)[1]
 	check(t, c.CreateProfile(ctx, away, "kept"))
@@ -77,7 +77,7 @@ func TestAMemberThatSleptThroughTwoCompletedReleasesTakesTheSecondFromAPeer(t *t
 	}))
 }
 
-// allBut are the members but for one.
+// allBut returns all members except away.
 func allBut(c *lab.Cluster, away *lab.Member) []*lab.Member {
 	var rest []*lab.Member
 	for _, m := range c.Members {
@@ -88,10 +88,10 @@ func allBut(c *lab.Cluster, away *lab.Member) []*lab.Member {
 	return rest
 }
 
-// upgradedWithout upgrades all members but one that is down, to the end.
+// upgradedWithout runs an upgrade to its end while away is down.
 func upgradedWithout(t *testing.T, c *lab.Cluster, b lab.Build, away *lab.Member) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	m := allBut(c, away)[0]
 	f := must[*os.File](t)(os.Open(archive(t, b)))
 	defer f.Close()
@@ -107,7 +107,7 @@ func upgradedWithout(t *testing.T, c *lab.Cluster, b lab.Build, away *lab.Member
 	}))
 }
 
-// askAny is the status from whichever member answers.
+// askAny returns the status from any member that responds.
 func askAny(ctx context.Context, c *lab.Cluster, away *lab.Member) (s lab.Status, err error) {
 	for _, m := range allBut(c, away) {
 		ask, cancel := context.WithTimeout(ctx, lab.StaleAfter)
@@ -120,11 +120,11 @@ func askAny(ctx context.Context, c *lab.Cluster, away *lab.Member) (s lab.Status
 	return s, err
 }
 
-// completed completes the upgrade without a member, and waits until what that
-// opens is in use: only a build that knows it can go on reading.
+// completed completes the upgrade without away, and waits until a new feature is in use that older builds
+// cannot read.
 func completed(t *testing.T, c *lab.Cluster, away *lab.Member) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	m := allBut(c, away)[0]
 	a, err := c.Do(ctx, m, lab.Text("POST", "/api/v3/system/upgrade/complete", "", ""))
 	check(t, err)
@@ -133,10 +133,10 @@ func completed(t *testing.T, c *lab.Cluster, away *lab.Member) {
 	answered(t, a, err, http.StatusOK)
 }
 
-func TestAMemberThatJoinsWhileAnArchiveIsStagedGetsItAndGoesWithTheRest(t *testing.T) {
+func TestJoin_WhileStaged(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 2 })
-	ctx := within(t)
+	ctx := testContext(t)
 	check(t, c.Staged(ctx, c.Members[0], archive(t, v110)))
 	m := must[*lab.Member](t)(lab.Plan{Dir: filepath.Dir(c.Members[0].Dir), Bin: binaries(t, v100), TrustedKey: key(t, "release") + ".pub"}.Install(2))
 	c.Members = append(c.Members, m)

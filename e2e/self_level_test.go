@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// What it cannot read would stop it; it is told so before it is sent anything.
-func TestAJoinerThatIsTooOldOrTooNewIsRefusedWithAdvice(t *testing.T) {
+// A joiner would stop at data that it cannot read, so it is refused with advice before any is sent.
+func TestJoin_IncompatibleVersion(t *testing.T) {
 	t.Parallel()
 	for _, one := range []struct {
 		cluster, build lab.Build
@@ -21,7 +21,7 @@ func TestAJoinerThatIsTooOldOrTooNewIsRefusedWithAdvice(t *testing.T) {
 		{v110, behind, "start n2 with the theseusd that the members run"},
 	} {
 		c := newCluster(t, func(p *lab.Plan) { p.Size, p.Bin = 1, binaries(t, one.cluster) })
-		ctx := within(t)
+		ctx := testContext(t)
 		m := furtherOf(t, c, one.build)
 		check(t, c.Invite(ctx, m))
 		check(t, m.Start())
@@ -38,21 +38,21 @@ func TestAJoinerThatIsTooOldOrTooNewIsRefusedWithAdvice(t *testing.T) {
 		release := filepath.Join(binaries(t, one.cluster), "theseusd")
 		_, err := lab.Output(ctx, "", nil, release, "seed", "--binary", m.Binary())
 		check(t, err)
-		copyOf(t, m.Binary(), release) // the package of that version replaces it
+		copyOf(t, m.Binary(), release) // that version's package replaces the binary
 		_, err = lab.Output(ctx, "", nil, filepath.Join(binaries(t, one.build), "theseusd"), "seed", "--binary", c.Members[0].Binary())
 		check(t, err)
-		copyOf(t, c.Members[0].Binary(), release) // and no package that of a member
+		copyOf(t, c.Members[0].Binary(), release) // but does not replace a member's binary
 	}
 }
 
 // behind has a higher version than v110, and a lower protocol level.
 var behind = lab.Build{Version: "1.1.1"}
 
-// Its version is higher, and its code is older than what the cluster has reached.
-func TestABuildThatCannotReadTheClusterIsFoundOutBeforeAnythingChanges(t *testing.T) {
+// The build has a higher version, but a lower protocol level than the cluster.
+func TestCheck_LowerProtocolLevel(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Bin = binaries(t, v110) })
-	before := must[lab.Snapshot](t)(c.Look(within(t)))
+	before := must[lab.Snapshot](t)(c.Look(testContext(t)))
 	end := upgraded(t, c, behind, quick)
 	if end.Status != string(model.PhaseFailed) || !strings.Contains(end.Final, "level") || len(turns(end.Transcript)) != 0 {
 		t.Errorf("it ended %+v", end)

@@ -31,8 +31,8 @@ func withFewDescriptors(p *lab.Plan) {
 	}
 }
 
-// hostile is one way to hold a connection without a login: what is sent first, over TLS or
-// before it, and then a byte now and then.
+// hostile describes an unauthenticated client that holds a connection: it sends a prefix, with or without
+// TLS, and then occasional bytes.
 type hostile struct {
 	bare  bool // no TLS
 	first string
@@ -72,10 +72,10 @@ func (h hostile) hold(ctx context.Context, c *lab.Cluster, m *lab.Member, begun 
 	io.Copy(io.Discard, conn)
 }
 
-// aCrowdLocksNobodyOut has more clients than the leader has descriptors hold connections to
-// it, and an operator work with it, from another address and from theirs.
-func aCrowdLocksNobodyOut(t *testing.T, c *lab.Cluster) {
-	ctx, disperse := context.WithCancel(within(t))
+// checkConnectionFlood opens more connections than the leader has file descriptors, and checks that an
+// operator is still served, from the same address and from another.
+func checkConnectionFlood(t *testing.T, c *lab.Cluster) {
+	ctx, disperse := context.WithCancel(testContext(t))
 	defer disperse()
 	m := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
 	begun := make(chan bool)
@@ -109,8 +109,8 @@ func aCrowdLocksNobodyOut(t *testing.T, c *lab.Cluster) {
 	}
 }
 
-// drip has five clients without a login begin a request to each member, again and again, and
-// never end it. One of them is always in its first seconds.
+// drip keeps five unauthenticated clients per member sending requests that never end. At any time, one
+// request is only seconds old.
 func drip(ctx context.Context, c *lab.Cluster) {
 	for _, m := range c.Members {
 		for i := range 5 {
@@ -127,7 +127,7 @@ func drip(ctx context.Context, c *lab.Cluster) {
 	}
 }
 
-// drainsWereShort checks how long each member was draining, as the transcript says.
+// drainsWereShort checks each member's drain time in the transcript.
 func drainsWereShort(t *testing.T, s lab.Status) {
 	began, drains := map[string]time.Time{}, 0
 	for _, line := range s.Transcript {

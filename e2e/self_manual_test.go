@@ -14,8 +14,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// swap puts the theseusd of b in the place of m's, by rename: the one that is
-// there may run.
+// swap replaces m's theseusd with b's by rename, since the old one may be running.
 func swap(t *testing.T, m *lab.Member, b lab.Build) {
 	t.Helper()
 	next := m.Binary() + ".new"
@@ -41,19 +40,19 @@ func startContained(m *lab.Member) error {
 	return nil
 }
 
-// complaints are what m has to say in its info.
-func complaints(ctx context.Context, c *lab.Cluster, m *lab.Member) (string, error) {
+// infoErrors returns the errors in m's info.
+func infoErrors(ctx context.Context, c *lab.Cluster, m *lab.Member) (string, error) {
 	var info model.Info
 	err := c.Get(ctx, m, "/api/v3/info", &info)
 	return strings.Join(info.Errors, "\n"), err
 }
 
-// complains waits until m complains of all of words.
-func complains(t *testing.T, c *lab.Cluster, m *lab.Member, words ...string) {
+// awaitInfoErrors waits until m's errors contain all of words.
+func awaitInfoErrors(t *testing.T, c *lab.Cluster, m *lab.Member, words ...string) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	check(t, lab.Until(ctx, m.Name+" to say "+strings.Join(words, ", "), func() (bool, error) {
-		all, err := complaints(ctx, c, m)
+		all, err := infoErrors(ctx, c, m)
 		for _, w := range words {
 			if !strings.Contains(all, w) {
 				return false, errors.Join(err, errors.New("it says "+all))
@@ -63,11 +62,11 @@ func complains(t *testing.T, c *lab.Cluster, m *lab.Member, words ...string) {
 	}))
 }
 
-// The route is that of docs/manual-upgrade.md; one of the members is in a container.
-func TestAContainerIsRefusedAndTheManualRouteWorks(t *testing.T) {
+// Follows docs/manual-upgrade.md, because a member in a container refuses a rolling upgrade.
+func TestManual_ContainerMember(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Prepare = setcap(caps) })
-	ctx := within(t)
+	ctx := testContext(t)
 	contained := followers(t, c)[1]
 	check(t, contained.Stop(ctx))
 	check(t, startContained(contained))
@@ -100,7 +99,7 @@ func TestAContainerIsRefusedAndTheManualRouteWorks(t *testing.T) {
 		}
 		check(t, start())
 		check(t, m.AwaitReady(ctx))
-		complains(t, c, m, m.Name+": runs 1.1.0, and the cluster is at 1.0.0")
+		awaitInfoErrors(t, c, m, m.Name+": runs 1.1.0, and the cluster is at 1.0.0")
 	}
 	byHand := must[lab.Snapshot](t)(c.Look(ctx))
 	out := must[string](t)(c.CLI(ctx, contained, "system", "upgrade", archive(t, v110), "--soak", "0", "-o", "json"))
@@ -110,18 +109,18 @@ func TestAContainerIsRefusedAndTheManualRouteWorks(t *testing.T) {
 		t.Errorf("the upgrade ended %+v\n%s", end, out)
 	}
 	runs(t, c, byHand, v110, samePID)
-	if said := must[string](t)(complaints(ctx, c, c.Members[0])); said != "" {
+	if said := must[string](t)(infoErrors(ctx, c, c.Members[0])); said != "" {
 		t.Errorf("it says still: %s", said)
 	}
 }
 
-func TestABinaryReplacedByHandIsShownAndServesOnlyIfItMayFollow(t *testing.T) {
+func TestManual_ReplacedBinary(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 1 })
-	ctx := within(t)
+	ctx := testContext(t)
 	m := c.Members[0]
 	swap(t, m, v120)
-	complains(t, c, m, "n1: its executable "+m.Binary()+" was replaced while it runs")
+	awaitInfoErrors(t, c, m, "n1: its executable "+m.Binary()+" was replaced while it runs")
 	check(t, m.Stop(ctx))
 	refuses(t, m, "skips a minor version", "upgrade to 1.1.x first", "restore theseusd 1.0.0")
 
@@ -139,10 +138,10 @@ func TestABinaryReplacedByHandIsShownAndServesOnlyIfItMayFollow(t *testing.T) {
 	refuses(t, m, "the state is newer than this binary", "put theseusd 1.1.0 there")
 	swap(t, m, crash110)
 	serves(t, m)
-	complains(t, c, m, "n1: runs 1.1.0 (sha256:", "`theseus system upgrade unstage`", "the same build of 1.1.0", "`theseus system upgrade FILE`")
+	awaitInfoErrors(t, c, m, "n1: runs 1.1.0 (sha256:", "`theseus system upgrade unstage`", "the same build of 1.1.0", "`theseus system upgrade FILE`")
 	must[string](t)(c.CLI(ctx, m, "system", "upgrade", "unstage"))
 	must[string](t)(c.CLI(ctx, m, "system", "upgrade", archive(t, v110), "--soak", "0"))
-	if said := must[string](t)(complaints(ctx, c, m)); said != "" {
+	if said := must[string](t)(infoErrors(ctx, c, m)); said != "" {
 		t.Errorf("it says still: %s", said)
 	}
 }
@@ -150,13 +149,13 @@ func TestABinaryReplacedByHandIsShownAndServesOnlyIfItMayFollow(t *testing.T) {
 func serves(t *testing.T, m *lab.Member) {
 	t.Helper()
 	check(t, m.Start())
-	check(t, m.AwaitReady(within(t)))
+	check(t, m.AwaitReady(testContext(t)))
 }
 
-// refuses runs the daemon to its end, which comes at once, and checks what it says.
+// refuses checks that the daemon exits at once with all of words in its output.
 func refuses(t *testing.T, m *lab.Member, words ...string) {
 	t.Helper()
-	_, err := lab.Output(within(t), m.Dir, nil, m.Binary(), m.Flags()...)
+	_, err := lab.Output(testContext(t), m.Dir, nil, m.Binary(), m.Flags()...)
 	var failed *lab.CommandError
 	if !errors.As(err, &failed) {
 		t.Fatalf("it ended with %v", err)

@@ -9,15 +9,14 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// From the command line: an upgrade in mode background, its migration paused, told
-// to go faster and followed to its end, and the completion.
-func TestAMigrationIsSteeredFromTheCommandLine(t *testing.T) {
+// Runs an upgrade in background mode, pauses, speeds up and follows its migration, and completes it.
+func TestMigration_CLI(t *testing.T) {
 	t.Parallel()
 	const name = "item-form-0"
 	faster := fmt.Sprint(allItems / 10)
 	c := newCluster(t, single)
-	ctx := within(t)
-	seeded(t, c)
+	ctx := testContext(t)
+	seedAllItems(t, c)
 	m := c.Members[0]
 	theseus := func(args ...string) string {
 		t.Helper()
@@ -44,7 +43,7 @@ func TestAMigrationIsSteeredFromTheCommandLine(t *testing.T) {
 	if _, err := c.CLI(ctx, m, "system", "upgrade", "complete"); err == nil {
 		t.Error("an upgrade whose migration rests is completed")
 	}
-	// Faster, and still for seconds: its speed is known from the second checkpoint on.
+	// The faster rate must still take seconds: speed is reported only from the second checkpoint.
 	says(theseus("jobs", "pace", j.ID, "--rate", faster, "-o", "table"), "paused by admin", "at most "+faster+"/s")
 	theseus("jobs", "resume", j.ID)
 	says(theseus("system", "upgrade", "progress", "--follow"), "data: "+name+": ", fmt.Sprintf(" of %d, ", allItems), "/s, ", "left", "theseus system upgrade complete")

@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// What is migrated: itemProfiles of so many items each.
+// The migrated data is itemProfiles profiles of itemsPerProfile items.
 const (
 	itemsPerProfile = 100
 	allItems        = itemProfiles * itemsPerProfile
@@ -23,8 +23,7 @@ const (
 	itemsPerCheckpoint = 1000
 )
 
-// item is a parameter in the old form, where N is a number, or in the new one,
-// where it is a text.
+// item is a param. N is a number in the old format and a string in the new one.
 type item struct {
 	Form  int `json:"form"`
 	N     any `json:"n"`
@@ -35,13 +34,13 @@ type item struct {
 func itemProfile(i int) string { return fmt.Sprintf("item-%04d", i) }
 func itemKey(j int) string     { return fmt.Sprintf("k%02d", j) }
 
-// seeded puts all items into the cluster, in the old form.
-func seeded(t *testing.T, c *lab.Cluster) {
+// seedAllItems creates all items in the old format.
+func seedAllItems(t *testing.T, c *lab.Cluster) {
 	t.Helper()
 	var seeds sync.WaitGroup
 	errs := make([]error, 2*len(c.Members))
 	for i := range errs {
-		seeds.Go(func() { errs[i] = seedItems(within(t), c, c.Members[i%len(c.Members)], i, len(errs)) })
+		seeds.Go(func() { errs[i] = seedItems(testContext(t), c, c.Members[i%len(c.Members)], i, len(errs)) })
 	}
 	seeds.Wait()
 	check(t, errors.Join(errs...))
@@ -74,15 +73,14 @@ func seedItems(ctx context.Context, c *lab.Cluster, m *lab.Member, first, step i
 	return nil
 }
 
-// items are all items by profile and key, read consistently through m. Each is
-// what it was made as.
+// items returns all items by profile and key, read consistently through m.
 func items(t *testing.T, c *lab.Cluster, m *lab.Member) map[string]item {
 	t.Helper()
 	var profiles []struct {
 		Name   string
 		Params map[string]json.RawMessage
 	}
-	check(t, c.Get(within(t), m, "/api/v3/profiles?consistent=true", &profiles))
+	check(t, c.Get(testContext(t), m, "/api/v3/profiles?consistent=true", &profiles))
 	all := map[string]item{}
 	for _, p := range profiles {
 		for key, raw := range p.Params {
@@ -149,13 +147,13 @@ func migrating(t *testing.T, b lab.Build, names ...string) (path string) {
 // editor is a user who writes to items that are about to be moved.
 type editor struct {
 	cluster *lab.Cluster
-	near    *atomic.Int64 // how many items are moved
+	near    *atomic.Int64 // number of items migrated
 
-	acked map[string]int // what was acknowledged last, by profile and key
-	sent  map[string]int // what was sent last
-	// How many edits were taken, and how many were not as somebody was faster.
+	acked map[string]int // last acknowledged value, by profile and key
+	sent  map[string]int // last value sent
+	// Counts of accepted edits, and of edits that lost a race.
 	taken, faster int
-	odd           []error // answers that no edit may get
+	odd           []error // unexpected responses
 }
 
 // startEditor lets an editor work until stop is called.
@@ -215,7 +213,7 @@ func (e *editor) edit(ctx context.Context, n int) {
 	}
 }
 
-// lost is an error unless all holds the edits that were acknowledged.
+// lost returns an error if all lacks an acknowledged edit.
 func (e *editor) lost(all map[string]item) error {
 	errs := e.odd
 	for name, acked := range e.acked {

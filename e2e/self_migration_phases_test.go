@@ -14,8 +14,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// noteVersion is a migration in a few lines of shell: it notes in a profile which
-// version the member runs that it runs on. It fails if it can read what is the member's.
+// noteVersion is a shell migration that records its member's version in a profile. It fails if it can read
+// the member's files.
 const noteVersion = `#!/bin/sh
 set -eu
 lock=${THESEUS_CA_CERT%/tls/ca.pem}/lock
@@ -28,12 +28,12 @@ echo "checkpoint 1 1 noted"
 read go
 `
 
-// A package of all phases: each runs once, in its time; and when the upgrade is
-// completed the store brings its own records to the form of the new version.
-func TestDataIsExpandedMigratedAndContractedInItsTime(t *testing.T) {
+// Each phase runs once, at the right time. On completion the store converts its own records to the new
+// format.
+func TestMigration_AllPhases(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx, m := within(t), c.Members[0]
+	ctx, m := testContext(t), c.Members[0]
 	check(t, c.CreateProfile(ctx, m, "phases"))
 	check(t, c.Staged(ctx, m, inPhases(t, v110)))
 	check(t, c.Run(ctx, m, quick))
@@ -61,11 +61,11 @@ func TestDataIsExpandedMigratedAndContractedInItsTime(t *testing.T) {
 	}
 }
 
-// notedInPhases checks what the migrations of inPhases have noted.
+// notedInPhases checks the versions that the migrations of inPhases recorded.
 func notedInPhases(t *testing.T, c *lab.Cluster, m *lab.Member) {
 	t.Helper()
 	var params map[string]string
-	check(t, c.Get(within(t), m, "/api/v3/profiles/phases/params?consistent=true", &params))
+	check(t, c.Get(testContext(t), m, "/api/v3/profiles/phases/params?consistent=true", &params))
 	if diff := cmp.Diff(map[string]string{"expand": "1.0.0", "migrate": "1.1.0", "contract": "1.1.0", "task": "1.1.0"}, params); diff != "" {
 		t.Errorf("the phases were noted by other versions: %s", diff)
 	}

@@ -13,20 +13,20 @@ import (
 
 const completePath = "/api/v3/system/upgrade/complete"
 
-// pace has a migration take some seconds, so that other writes meet it.
+// pace is a rate at which a migration takes several seconds, so that it overlaps other writes.
 var pace = fmt.Sprint(allItems / 6)
 
-// slow has one take longer than the members take to be upgraded, fast a second or two.
+// At the rate slow a migration outlasts the rollout; at fast it takes a second or two.
 var slow, fast = fmt.Sprint(allItems / 30), fmt.Sprint(allItems)
 
-// In the background: two attempts fail, and the leader is killed in the third.
-func TestABackgroundMigrationFailsTwiceLosesItsLeaderAndMovesEveryItemOnce(t *testing.T) {
+// In background mode two attempts fail, and the leader is killed in the third. Every item is migrated once.
+func TestMigration_RetriesAndLostLeader(t *testing.T) {
 	t.Parallel()
 	const name = "item-wait-2"
 	c := newCluster(t, nil)
-	ctx := within(t)
-	seeded(t, c)
-	later := archive(t, v120) // which may have to be built
+	ctx := testContext(t)
+	seedAllItems(t, c)
+	later := archive(t, v120) // may need building
 	load := must[*lab.Load](t)(c.StartLoad(ctx, loadPace))
 	check(t, c.Staged(ctx, c.Members[0], migrating(t, v110, name)))
 	check(t, c.Run(ctx, c.Members[0], `{"probation":"0s","mode":"background","throttle":`+pace+`}`))
@@ -62,14 +62,14 @@ func TestABackgroundMigrationFailsTwiceLosesItsLeaderAndMovesEveryItemOnce(t *te
 	if err := edits.lost(all); err != nil || edits.taken == 0 {
 		t.Errorf("of %d edits: %v", edits.taken, err)
 	}
-	servedBut(t, load, killed, m)
+	checkServedExcept(t, load, killed, m)
 	t.Logf("%d edits were taken, and %d met the migration", edits.taken, edits.faster)
 }
 
 // stillOpen checks what is refused and what is served while data is unmigrated.
 func stillOpen(t *testing.T, c *lab.Cluster, m *lab.Member, name, later string) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	a := must[lab.Answer](t)(c.Do(ctx, m, lab.Request{Method: "POST", Path: completePath}))
 	refused(t, a, http.StatusConflict, name, "%", "theseus system upgrade progress")
 	if era := feature(t, c, m, "era"); era.Active || !strings.Contains(era.Reason, "1.1.0") {
@@ -84,7 +84,7 @@ func stillOpen(t *testing.T, c *lab.Cluster, m *lab.Member, name, later string) 
 // again.
 func loseLeader(t *testing.T, c *lab.Cluster, name string) (killed *lab.Member) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	before := awaitMigration(t, c, c.Members[0], name, "the third attempt to wait", func(j model.Job) bool {
 		return j.Attempts == 2 && j.State == model.JobRunning && j.Done >= allItems*8/10
 	})
@@ -93,7 +93,7 @@ func loseLeader(t *testing.T, c *lab.Cluster, name string) (killed *lab.Member) 
 		t.Errorf("the leader runs %v", children(t, killed))
 	}
 	check(t, killed.Kill(ctx))
-	childless(t, killed)
+	awaitNoMigration(t, killed)
 	after := awaitMigration(t, c, allBut(c, killed)[0], name, "another attempt", func(j model.Job) bool { return j.Epoch > before.Epoch })
 	if after.Attempts != 2 || after.Runner == before.Runner || after.State == model.JobRunning && after.Checkpoint == "" {
 		t.Errorf("after the leader was killed the job is %+v", after)
@@ -107,7 +107,7 @@ func loseLeader(t *testing.T, c *lab.Cluster, name string) (killed *lab.Member) 
 func triedThrice(t *testing.T, c *lab.Cluster, m *lab.Member, id string) {
 	t.Helper()
 	var j model.Job
-	check(t, c.Get(within(t), m, "/api/v3/jobs/"+id+"?consistent=true", &j))
+	check(t, c.Get(testContext(t), m, "/api/v3/jobs/"+id+"?consistent=true", &j))
 	if j.State != model.JobDone || j.Attempts != 2 || j.Done != allItems || j.Total != allItems {
 		t.Errorf("the job is %+v", j)
 	}
@@ -122,9 +122,8 @@ func triedThrice(t *testing.T, c *lab.Cluster, m *lab.Member, id string) {
 	t.Log(text)
 }
 
-// servedBut checks that nobody noticed anything but who talks to a member that was
-// killed, and that nothing is lost.
-func servedBut(t *testing.T, load *lab.Load, killed, m *lab.Member) {
+// checkServedExcept checks that only clients of the killed member saw failures, and that no write is lost.
+func checkServedExcept(t *testing.T, load *lab.Load, killed, m *lab.Member) {
 	t.Helper()
 	tallies := load.Stop()
 	if tallies.Requests() == 0 {
@@ -135,18 +134,18 @@ func servedBut(t *testing.T, load *lab.Load, killed, m *lab.Member) {
 			t.Errorf("%d of %d requests of %s failed: %v", tally.Failed, tally.Requests, tally.Client, tally.Failures)
 		}
 	}
-	if err := load.Lost(within(t), m); err != nil {
+	if err := load.Lost(testContext(t), m); err != nil {
 		t.Error(err)
 	}
 }
 
-// In mode complete nobody else writes; what is lost and fails is the same.
-func TestAMigrationInModeCompleteHoldsTheWritesOfOthers(t *testing.T) {
+// Mode complete blocks other writes. The faults are the same as in background mode.
+func TestMigration_CompleteBlocksWrites(t *testing.T) {
 	t.Parallel()
 	const name = "item-wait-2"
 	c := newCluster(t, nil)
-	ctx := within(t)
-	seeded(t, c)
+	ctx := testContext(t)
+	seedAllItems(t, c)
 	load, held := heldLoad(t, c)
 	check(t, c.Staged(ctx, c.Members[0], migrating(t, v110, name)))
 	check(t, c.Run(ctx, c.Members[0], `{"probation":"0s","throttle":`+pace+`}`))
@@ -178,15 +177,14 @@ func TestAMigrationInModeCompleteHoldsTheWritesOfOthers(t *testing.T) {
 	if held.Load() == 0 {
 		t.Error("no write of the load was held")
 	}
-	servedBut(t, load, killed, m)
+	checkServedExcept(t, load, killed, m)
 }
 
-// heldLoad is load whose writes may be refused while data is migrated, and how
-// many were.
+// heldLoad starts a load that tolerates writes refused during a migration, and counts them.
 func heldLoad(t *testing.T, c *lab.Cluster) (*lab.Load, *atomic.Int64) {
 	t.Helper()
 	held := &atomic.Int64{}
-	load := must[*lab.Load](t)(c.StartTolerantLoad(within(t), loadPace, func(a lab.Answer) bool {
+	load := must[*lab.Load](t)(c.StartTolerantLoad(testContext(t), loadPace, func(a lab.Answer) bool {
 		if a.Status == http.StatusServiceUnavailable && strings.Contains(string(a.Body), "migrating the data") {
 			held.Add(1)
 			return true
@@ -196,11 +194,10 @@ func heldLoad(t *testing.T, c *lab.Cluster) (*lab.Load, *atomic.Int64) {
 	return load, held
 }
 
-// writesHeld checks that every member refuses the writes of people, says when to
-// come again, and serves reads.
+// writesHeld checks that every member refuses user writes with a retry time, and serves reads.
 func writesHeld(t *testing.T, c *lab.Cluster) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	for _, m := range c.Members {
 		path := "/api/v3/profiles/" + itemProfile(0)
 		for _, r := range []lab.Request{
@@ -222,15 +219,15 @@ func writesHeld(t *testing.T, c *lab.Cluster) {
 	}
 }
 
-// Members are rolled back while data is moved: the migration ends, and the version before
-// reads what it has left. The next package can undo its work: nothing is left of it.
-func TestARollBackEndsABackgroundMigration(t *testing.T) {
+// A rollback ends the migration, and the previous version reads the partly migrated data. The next package
+// can undo the migration entirely.
+func TestMigration_EndedByRollback(t *testing.T) {
 	t.Parallel()
 	const name = "item-wait-0"
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
-	seeded(t, c)
+	seedAllItems(t, c)
 	load := must[*lab.Load](t)(c.StartLoad(ctx, loadPace))
 	m := c.Members[0]
 	check(t, c.Staged(ctx, m, migrating(t, v110, name)))
@@ -249,7 +246,7 @@ func TestARollBackEndsABackgroundMigration(t *testing.T) {
 		t.Errorf("the job is %+v", j)
 	}
 	for _, m := range c.Members {
-		childless(t, m)
+		awaitNoMigration(t, m)
 		all := items(t, c, m)
 		if n := inForm(all, 2); n < int(j.Done) || n > int(j.Done)+itemsPerCheckpoint {
 			t.Errorf("%s has %d items in the new form, and the job moved %d", m.Name, n, j.Done)
@@ -275,17 +272,16 @@ func TestARollBackEndsABackgroundMigration(t *testing.T) {
 			t.Errorf("%s has %d of %d items in the old form", m.Name, n, allItems)
 		}
 	}
-	servedBut(t, load, nil, m)
+	checkServedExcept(t, load, nil, m)
 }
 
-// Somebody writes an item in the old form when all are moved: the completion finds
-// it, and the migration runs once more.
-func TestTheCompletionFindsWhatAMigrationLeftOver(t *testing.T) {
+// An item is written in the old format after the migration. Completion finds it and reruns the migration.
+func TestMigration_RerunAtCompletion(t *testing.T) {
 	t.Parallel()
 	const name = "item-form-0"
 	c := newCluster(t, single)
-	ctx := within(t)
-	seeded(t, c)
+	ctx := testContext(t)
+	seedAllItems(t, c)
 	m := c.Members[0]
 	check(t, c.Staged(ctx, m, migrating(t, v110, name)))
 	check(t, c.Run(ctx, m, `{"probation":"0s","mode":"background"}`))

@@ -12,13 +12,13 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Three attempts fail: others may write until a person has it tried again.
-func TestAMigrationThatFailsThreeTimesWaitsForAPerson(t *testing.T) {
+// After three failed attempts, writes are allowed until an operator retries.
+func TestMigration_FailsThreeTimes(t *testing.T) {
 	t.Parallel()
 	const name = "item-form-3"
 	c := newCluster(t, nil)
-	ctx := within(t)
-	seeded(t, c)
+	ctx := testContext(t)
+	seedAllItems(t, c)
 	load, held := heldLoad(t, c)
 	m := c.Members[0]
 	check(t, c.Staged(ctx, m, migrating(t, v110, name)))
@@ -59,5 +59,5 @@ func TestAMigrationThatFailsThreeTimesWaitsForAPerson(t *testing.T) {
 	if held.Load() == 0 {
 		t.Error("no write of the load was held")
 	}
-	servedBut(t, load, nil, m)
+	checkServedExcept(t, load, nil, m)
 }

@@ -18,18 +18,17 @@ import (
 
 const progressPath = "/api/v3/system/upgrade/progress"
 
-// trace is what the members said of how far a migration is, look by look.
+// trace records the migration progress that members report at each poll.
 type trace struct {
 	cluster *lab.Cluster
-	done    atomic.Int64 // at the last look
+	done    atomic.Int64 // at the last poll
 
 	cancel  context.CancelFunc
 	wait    sync.WaitGroup
-	reports []model.MigrationReport // owned by the goroutine that looks, until the end
+	reports []model.MigrationReport // owned by the polling goroutine until it stops
 }
 
-// startTrace looks until the trace is stopped. It asks the members in turn: one
-// may be away.
+// startTrace polls until stop is called. It rotates through the members, since one may be down.
 func startTrace(ctx context.Context, c *lab.Cluster) *trace {
 	tr := &trace{cluster: c}
 	ctx, tr.cancel = context.WithCancel(ctx)
@@ -57,8 +56,8 @@ func (tr *trace) look(ctx context.Context, m *lab.Member) {
 	}
 }
 
-// stop ends the trace and checks that it never fell by more than one
-// checkpoint, and that the numbers of each look agree.
+// stop ends the polling, and checks that progress never fell by more than one checkpoint and that each report
+// is consistent.
 func (tr *trace) stop(t *testing.T) {
 	t.Helper()
 	tr.cancel()
@@ -84,17 +83,17 @@ func (tr *trace) stop(t *testing.T) {
 	t.Logf("looked %d times, at the states %v", len(tr.reports), states)
 }
 
-// progress is what m says of how far the migration is.
+// progress returns m's migration report.
 func progress(t *testing.T, c *lab.Cluster, m *lab.Member) (r model.MigrationReport) {
 	t.Helper()
-	check(t, c.Get(within(t), m, progressPath+"?consistent=true", &r))
+	check(t, c.Get(testContext(t), m, progressPath+"?consistent=true", &r))
 	return r
 }
 
-// awaitMigration waits until the newest job of a migration is as fits says.
+// awaitMigration waits until a migration's newest job satisfies fits.
 func awaitMigration(t *testing.T, c *lab.Cluster, m *lab.Member, name, what string, fits func(model.Job) bool) (found model.Job) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	err := lab.Until(ctx, what, func() (bool, error) {
 		var all []model.Job
 		if err := c.Get(ctx, m, "/api/v3/jobs", &all); err != nil {
@@ -120,7 +119,7 @@ func children(t *testing.T, m *lab.Member) (pids []string) {
 	return processesWith(t, "THESEUS_MIGRATION=", "THESEUS_ENDPOINT="+m.Endpoint()+"\x00")
 }
 
-// processesWith are the processes in whose environments are variables that begin so.
+// processesWith returns the processes that have environment variables with these prefixes.
 func processesWith(t *testing.T, variables ...string) (pids []string) {
 	t.Helper()
 	environs := must[[]string](t)(filepath.Glob("/proc/[0-9]*/environ"))
@@ -137,8 +136,8 @@ func processesWith(t *testing.T, variables ...string) (pids []string) {
 	return pids
 }
 
-// childless waits until no migration runs for m.
-func childless(t *testing.T, m *lab.Member) {
+// awaitNoMigration waits until no migration runs for m.
+func awaitNoMigration(t *testing.T, m *lab.Member) {
 	t.Helper()
-	check(t, lab.Until(within(t), "the migration of "+m.Name+" to be gone", func() (bool, error) { return len(children(t, m)) == 0, nil }))
+	check(t, lab.Until(testContext(t), "the migration of "+m.Name+" to be gone", func() (bool, error) { return len(children(t, m)) == 0, nil }))
 }

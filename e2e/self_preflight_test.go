@@ -18,9 +18,9 @@ import (
 // ahead is a build whose wall clock is an hour ahead.
 var ahead = lab.Build{Version: "1.0.0", Fault: "clock-ahead"}
 
-// Each member has another ailment: where n1 keeps its data nothing can be made any
-// more, the clock of n2 is ahead, and the disk of n3 is full.
-func TestOneReportNamesEveryMemberAndFindingAndChangesNothing(t *testing.T) {
+// Each member has a different fault: n1 cannot create files in its data directory, n2's clock is ahead, and
+// n3's disk is full.
+func TestCheck_ReportsAllFindings(t *testing.T) {
 	t.Parallel()
 	if syscall.Geteuid() != 0 {
 		t.Fatal("run as root: members get file systems of their own")
@@ -39,7 +39,7 @@ func TestOneReportNamesEveryMemberAndFindingAndChangesNothing(t *testing.T) {
 			return nil
 		}
 	})
-	ctx := within(t)
+	ctx := testContext(t)
 	m, full, closed := c.Named("n2"), c.Named("n3"), c.Named("n1")
 	t.Cleanup(func() { check(t, syscall.Unmount(full.Data(), syscall.MNT_DETACH)) })
 	check(t, c.Staged(ctx, m, archive(t, v110)))
@@ -51,7 +51,7 @@ func TestOneReportNamesEveryMemberAndFindingAndChangesNothing(t *testing.T) {
 	r := checkReport(ctx, t, c, "POST")
 
 	want := []string{"n1 read-only hard", "n2 clock-offset soft", "n3 disk hard", "n3 inodes hard"}
-	if diff := cmp.Diff(want, refusing(t, r)); diff != "" || r.OK {
+	if diff := cmp.Diff(want, blockingFindings(t, r)); diff != "" || r.OK {
 		t.Errorf("%+v: %s", r, diff)
 	}
 	table, err := c.CLI(ctx, m, "system", "upgrade", "check", "-o", "table")
@@ -74,7 +74,7 @@ func TestOneReportNamesEveryMemberAndFindingAndChangesNothing(t *testing.T) {
 	check(t, os.RemoveAll(filler))
 	a = must[lab.Answer](t)(c.Do(ctx, m, lab.Text("POST", lab.RunPath, "", quick)))
 	refused(t, a, http.StatusConflict, "--ignore clock-offset")
-	if diff := cmp.Diff([]string{"n2 clock-offset soft"}, refusing(t, checkReport(ctx, t, c, "GET"))); diff != "" {
+	if diff := cmp.Diff([]string{"n2 clock-offset soft"}, blockingFindings(t, checkReport(ctx, t, c, "GET"))); diff != "" {
 		t.Error(diff)
 	}
 	check(t, c.Run(ctx, m, `{"probation":"1s","ignore":["clock-offset"]}`))
@@ -89,22 +89,22 @@ func TestOneReportNamesEveryMemberAndFindingAndChangesNothing(t *testing.T) {
 	}
 }
 
-// What a package asks for is held against what operators keep, on one report; when
-// they have put it right, the upgrade goes.
-func TestWhatAPackageAsksForIsHeldAgainstWhatOperatorsKeep(t *testing.T) {
+// One report lists all of a package's requirements that the cluster's data violates. Once they are met, the
+// upgrade runs.
+func TestCheck_PackageRequirements(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	m := c.Members[0]
-	check(t, c.Staged(ctx, m, demanding(t, v110, "requires:\n  memory: 4000TiB\n")))
-	if diff := cmp.Diff([]string{"n1 memory hard", "n2 memory hard", "n3 memory hard"}, refusing(t, checkReport(ctx, t, c, "POST"))); diff != "" {
+	check(t, c.Staged(ctx, m, packageWithManifest(t, v110, "requires:\n  memory: 4000TiB\n")))
+	if diff := cmp.Diff([]string{"n1 memory hard", "n2 memory hard", "n3 memory hard"}, blockingFindings(t, checkReport(ctx, t, c, "POST"))); diff != "" {
 		t.Error(diff)
 	}
 	a := must[lab.Answer](t)(c.Unstage(ctx, m))
 	if a.Status != http.StatusOK {
 		t.Fatalf("unstage: %d %s", a.Status, a.Body)
 	}
-	check(t, c.Staged(ctx, m, demanding(t, v110, `requires:
+	check(t, c.Staged(ctx, m, packageWithManifest(t, v110, `requires:
   backup: 24h
   companions: {mke: ">= 3.4, < 3.6"}
   settings: {content-trust: "off"}
@@ -114,12 +114,12 @@ func TestWhatAPackageAsksForIsHeldAgainstWhatOperatorsKeep(t *testing.T) {
 		must[string](t)(c.CLI(ctx, m, "profiles", "set", profile, "param", param, "to", value))
 	}
 
-	missing := refusing(t, checkReport(ctx, t, c, "POST"))
+	missing := blockingFindings(t, checkReport(ctx, t, c, "POST"))
 	check(t, c.CreateProfile(ctx, m, model.CompanionsProfile))
 	check(t, c.CreateProfile(ctx, m, model.SettingsProfile))
 	set(model.CompanionsProfile, "mke", "3.7.1")
 	set(model.SettingsProfile, "content-trust", "on")
-	wrong := refusing(t, checkReport(ctx, t, c, "POST"))
+	wrong := blockingFindings(t, checkReport(ctx, t, c, "POST"))
 
 	want := []string{" backup soft", " companion soft", " setting soft"}
 	if diff := cmp.Diff([][]string{want, want}, [][]string{missing, wrong}); diff != "" {
@@ -139,20 +139,20 @@ func TestWhatAPackageAsksForIsHeldAgainstWhatOperatorsKeep(t *testing.T) {
 	}
 }
 
-// A package lists the line from which it may be reached past the version table, and
-// the version below which it may not.
-func TestAnUpgradeByAListedException(t *testing.T) {
+// A package may allow upgrades from a release line that the version rules forbid, starting at a minimum
+// version.
+func TestUpgrade_VersionException(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, single)
-	ctx := within(t)
+	ctx := testContext(t)
 	m := c.Members[0]
 	before := must[lab.Snapshot](t)(c.Look(ctx))
-	a := must[lab.Answer](t)(c.Stage(ctx, m, demanding(t, v120, "")))
+	a := must[lab.Answer](t)(c.Stage(ctx, m, packageWithManifest(t, v120, "")))
 	refused(t, a, http.StatusUnprocessableEntity, "n1: 1.0.0 → 1.2.0 skips a minor version: upgrade to 1.1.x first")
-	a = must[lab.Answer](t)(c.Stage(ctx, m, demanding(t, v120, "reachable: {from: 1.0.7, skips: [1.0]}\n")))
+	a = must[lab.Answer](t)(c.Stage(ctx, m, packageWithManifest(t, v120, "reachable: {from: 1.0.7, skips: [1.0]}\n")))
 	refused(t, a, http.StatusUnprocessableEntity, "n1: ", "1.0.7")
 
-	check(t, c.Staged(ctx, m, demanding(t, v120, "reachable: {skips: [1.0]}\n")))
+	check(t, c.Staged(ctx, m, packageWithManifest(t, v120, "reachable: {skips: [1.0]}\n")))
 	check(t, c.Run(ctx, m, quick))
 	end := followed(t, c)
 
@@ -161,12 +161,12 @@ func TestAnUpgradeByAListedException(t *testing.T) {
 	}
 	runs(t, c, before, v120, samePID)
 	check(t, m.Stop(ctx))
-	check(t, m.Start()) // a version that the table would not let follow is at home now
+	check(t, m.Start()) // it now starts on a version that the rules would otherwise forbid
 	check(t, m.AwaitReady(ctx))
 }
 
-// demanding is a signed package of b whose manifest has more in it.
-func demanding(t *testing.T, b lab.Build, more string) (path string) {
+// packageWithManifest returns a signed package of b with more added to its manifest.
+func packageWithManifest(t *testing.T, b lab.Build, more string) (path string) {
 	t.Helper()
 	dir := t.TempDir()
 	extra, path := filepath.Join(dir, "extra.yaml"), filepath.Join(dir, "theseus.zip")
@@ -176,7 +176,7 @@ func demanding(t *testing.T, b lab.Build, more string) (path string) {
 	return path
 }
 
-// crowd leaves a small file system with little room and few inodes.
+// crowd leaves a small file system with little free space and few inodes.
 func crowd(t *testing.T, dir string) (filler string) {
 	t.Helper()
 	filler = filepath.Join(dir, "filler")
@@ -191,9 +191,8 @@ func crowd(t *testing.T, dir string) (filler string) {
 	return filler
 }
 
-// refusing are the findings that refuse an upgrade, in short. Each has a limit and a
-// remedy, where there is one.
-func refusing(t *testing.T, r model.CheckReport) (short []string) {
+// blockingFindings summarizes the blocking findings, and checks that each has a limit and a remedy where one applies.
+func blockingFindings(t *testing.T, r model.CheckReport) (short []string) {
 	t.Helper()
 	for _, f := range r.Refusals() {
 		short = append(short, fmt.Sprintf("%s %s %s", f.Member, f.Name, f.Severity))

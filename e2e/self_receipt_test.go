@@ -15,10 +15,10 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// receiptOf is the receipt of the last upgrade, and the file that it is in.
+// receiptOf returns the last upgrade's receipt and its file.
 func receiptOf(t *testing.T, c *lab.Cluster) (r model.Receipt, file string) {
 	t.Helper()
-	ctx, m := within(t), c.Members[0]
+	ctx, m := testContext(t), c.Members[0]
 	t.Log(must[string](t)(c.Receipt(ctx, m)))
 	raw := must[string](t)(c.CLI(ctx, m, "system", "upgrade", "receipt", "-o", "json"))
 	file = filepath.Join(t.TempDir(), "receipt.json")
@@ -29,11 +29,11 @@ func receiptOf(t *testing.T, c *lab.Cluster) (r model.Receipt, file string) {
 	return r, file
 }
 
-// receipted checks the receipt of an upgrade that clients did not notice: it says the same, and
-// nobody can change it.
-func receipted(t *testing.T, c *lab.Cluster, seen lab.Tallies) {
+// checkReceipt checks that the receipt agrees with the clients, which saw no failures, and that tampering is
+// detected.
+func checkReceipt(t *testing.T, c *lab.Cluster, seen lab.Tallies) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	r, file := receiptOf(t, c)
 	if r.Approved.By != "admin" || r.Outcome != model.OutcomeCompleted || len(r.Members) != len(c.Members) {
 		t.Errorf("the receipt says %+v", r)
@@ -58,13 +58,13 @@ func receipted(t *testing.T, c *lab.Cluster, seen lab.Tallies) {
 	}
 }
 
-// told checks what a page shows of an upgrade that was completed.
-func told(t *testing.T, s lab.Status) {
+// checkCompletedStatus checks the status fields that the dashboard shows for a completed upgrade.
+func checkCompletedStatus(t *testing.T, s lab.Status) {
 	t.Helper()
 	if len(s.Actions) != 1 || s.Actions[0].ID != "unstage" {
 		t.Errorf("completed, it offers %+v", s.Actions)
 	}
-	if len(s.HandOvers) == 0 { // whoever led when only that member was left
+	if len(s.HandOvers) == 0 { // the leader hands over when it is the last member left
 		t.Error("leadership was not handed over")
 	}
 	for _, h := range s.HandOvers {
@@ -83,21 +83,21 @@ func told(t *testing.T, s lab.Status) {
 	}
 }
 
-// felt checks that the members saw for how long the one that was reverted did not serve. Where it
-// was back at once, how busy the machine is says more than the upgrade.
-func felt(t *testing.T, c *lab.Cluster, s lab.Status, seen lab.Tallies) {
+// checkDowntime checks that the members measured the reverted member's downtime. A very short downtime mostly reflects
+// machine load.
+func checkDowntime(t *testing.T, c *lab.Cluster, s lab.Status, seen lab.Tallies) {
 	t.Helper()
 	for _, n := range s.Nodes {
 		gap := seen.Of(c.Named(n.Name).API).LongestGap()
 		t.Logf("%s, %s: members saw %+v, and clients a gap of %s", n.Name, n.Step, n.Impact, gap)
 		if n.Step == string(model.StepReverted) && gap >= 5*time.Second {
-			check(t, lab.Until(within(t), "members to report how long "+n.Name+" did not serve", func() (bool, error) { return sawOut(t, c, n.Name, gap) }))
+			check(t, lab.Until(testContext(t), "members to report how long "+n.Name+" did not serve", func() (bool, error) { return sawOut(t, c, n.Name, gap) }))
 		}
 	}
 }
 
-// sawOut reports whether members say of one of them that it did not serve for about as long as clients
-// saw. The last answer may come when the upgrade has ended.
+// sawOut reports whether a member's recorded downtime is close to the gap that clients saw. The last response
+// may arrive after the upgrade ends.
 func sawOut(t *testing.T, c *lab.Cluster, name string, gap time.Duration) (bool, error) {
 	s, err := c.Status(t.Context(), c.Members[0])
 	if err != nil {

@@ -18,16 +18,15 @@ import (
 
 const manyUpgrades = 20
 
-// settledAfter upgrades everything that is there only once is there: pools,
-// caches, the records of the first round. It is an even number, as manyUpgrades is:
-// two members lead in turns, and who leads needs more memory.
+// settledAfter is the number of upgrades after which pools, caches and records are warm. Like manyUpgrades it
+// is even, because two members alternate as leader, and the leader uses more memory.
 const settledAfter = 2
 
 // passwords is the memory of two checks of a password, in bytes, which a member keeps until
 // it collects garbage.
 const passwords = 2 * 19 << 20
 
-// footprint is what a member takes of its machine.
+// footprint is a member's resource usage.
 type footprint struct {
 	pid            int
 	files, sockets int   // open descriptors: sockets, and all others
@@ -36,14 +35,14 @@ type footprint struct {
 	beside         int64 // files beside its binary
 }
 
-// Whatever an upgrade leaves behind adds up.
-func TestManyUpgradesInARowLeaveNothingBehind(t *testing.T) {
+// Repeated upgrades make small leaks visible.
+func TestRepeatedUpgrades_NoLeaks(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
 	var settled map[string]footprint
 	for i := range manyUpgrades {
 		b := lab.Build{Version: fmt.Sprintf("1.0.%d", i+1), Tags: "era"} // the other version's code
-		ctx := within(t)
+		ctx := testContext(t)
 		m := followers(t, c)[i%2]
 		check(t, c.Staged(ctx, m, archive(t, b)))
 		check(t, c.Run(ctx, m, `{"probation":"0s"}`))
@@ -63,8 +62,8 @@ func TestManyUpgradesInARowLeaveNothingBehind(t *testing.T) {
 		if is.files > was.files+2 { // one may be read at this moment
 			t.Errorf("%s: %d files and pipes open, after %d upgrades %d", name, is.files, settledAfter, was.files)
 		}
-		// Members keep up to so many connections to each other, or fewer: that each upgrade leaves
-		// one more shows after the many upgrades of `make thorough`.
+		// Members pool up to this many connections to each other. A leak of one per upgrade exceeds it in
+		// `make thorough`.
 		const pooled = 8
 		if is.sockets > was.sockets+pooled {
 			t.Errorf("%s: %d sockets open, after %d upgrades %d", name, is.sockets, settledAfter, was.sockets)

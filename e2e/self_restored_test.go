@@ -13,7 +13,7 @@ import (
 // snapshotDisks copies the disks of a member, and returns a function that restarts it from the copy.
 func snapshotDisks(t *testing.T, m *lab.Member) (restore func()) {
 	t.Helper()
-	ctx, saved := within(t), t.TempDir()
+	ctx, saved := testContext(t), t.TempDir()
 	whileStopped := func(do func()) {
 		check(t, m.Stop(ctx))
 		do()
@@ -34,7 +34,7 @@ func snapshotDisks(t *testing.T, m *lab.Member) (restore func()) {
 func TestRestoredMember_AfterRollback(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	through, restored := c.Members[0], c.Members[2]
 	check(t, c.Staged(ctx, through, archive(t, v110)))
 	check(t, c.Run(ctx, through, `{"probation":"0s","hold":true}`))

@@ -9,14 +9,14 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-func TestAFailedUpgradeGoesOnWhereItStopped(t *testing.T) {
+func TestRetry_ResumesFailedUpgrade(t *testing.T) {
 	t.Parallel()
-	spans, collected := collecting(t)
+	spans, collected := withCollector(t)
 	c := newCluster(t, collected)
-	ctx := within(t)
+	ctx := testContext(t)
 	rest := followers(t, c)
 	slices.SortFunc(rest, func(a, b *lab.Member) int { return strings.Compare(a.Name, b.Name) })
-	first, last := rest[0], rest[1] // in the order in which they go
+	first, last := rest[0], rest[1] // in upgrade order
 	through := c.Named(must[lab.Snapshot](t)(c.Look(ctx)).Leader)
 	check(t, c.Staged(ctx, through, archive(t, v110)))
 	back := outageOf(t, c, first, v110)
@@ -35,7 +35,7 @@ func TestAFailedUpgradeGoesOnWhereItStopped(t *testing.T) {
 	}
 	check(t, last.Signal(syscall.SIGCONT))
 	check(t, last.AwaitReady(ctx))
-	scrapes = append(scrapes, monitored(t, c, failed, c.Members...)...)
+	scrapes = append(scrapes, checkMetrics(t, c, failed, c.Members...)...)
 	sawOutage(t, must[scraped](t)(scrape(ctx, c, first)), moment(t, failed, first.Name+": restarting ("), <-back)
 	middle := must[lab.Snapshot](t)(c.Look(ctx))
 	check(t, c.Run(ctx, through, quick))
@@ -48,6 +48,6 @@ func TestAFailedUpgradeGoesOnWhereItStopped(t *testing.T) {
 	if claims != 1 {
 		t.Errorf("%s, which was done, claimed %d times", first.Name, claims)
 	}
-	traced(t, spans, v110, c.Members...)
-	resolved(t, false, append(scrapes, monitored(t, c, end, c.Members...)...))
+	checkTrace(t, spans, v110, c.Members...)
+	checkMetricNames(t, false, append(scrapes, checkMetrics(t, c, end, c.Members...)...))
 }

@@ -19,17 +19,17 @@ const (
 	rollbackPath = "/api/v3/system/upgrade/rollback"
 )
 
-// asked posts to path through m and wants it taken.
+// asked posts to path through m and requires success.
 func asked(t *testing.T, c *lab.Cluster, m *lab.Member, path string) {
 	t.Helper()
-	a, err := c.Do(within(t), m, lab.Request{Method: "POST", Path: path})
+	a, err := c.Do(testContext(t), m, lab.Request{Method: "POST", Path: path})
 	answered(t, a, err, http.StatusAccepted)
 }
 
 // until waits for a status that fits.
 func until(t *testing.T, c *lab.Cluster, m *lab.Member, what string, fits func(lab.Status) bool) (s lab.Status) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	err := lab.Until(ctx, what, func() (bool, error) {
 		now, err := c.Status(ctx, m)
 		if err == nil {
@@ -43,10 +43,10 @@ func until(t *testing.T, c *lab.Cluster, m *lab.Member, what string, fits func(l
 	return s
 }
 
-func TestAHeldUpgradeGoesBackAndForthAndLosesNothing(t *testing.T) {
+func TestHold_RollbackAndRerun(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Prepare = setcap(caps) })
-	ctx := within(t)
+	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	had := capabilities(t, c)
 	m := followers(t, c)[0]
@@ -97,13 +97,13 @@ func TestAHeldUpgradeGoesBackAndForthAndLosesNothing(t *testing.T) {
 	refused(t, a, http.StatusConflict, "completed", "cannot be rolled back any more")
 }
 
-func TestAPausedUpgradeGoesOnWithoutRestartingWhoIsDone(t *testing.T) {
+func TestPause_ResumeSkipsDone(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	m := followers(t, c)[0]
-	hook := notified(t, c)
+	hook := withWebhook(t, c)
 	check(t, c.Staged(ctx, m, archive(t, v110)))
 
 	check(t, c.Run(ctx, m, `{"probation":"0s","holdAfter":1}`))
@@ -129,22 +129,22 @@ func TestAPausedUpgradeGoesOnWithoutRestartingWhoIsDone(t *testing.T) {
 		}
 	}
 	runs(t, c, before, v110, samePID)
-	hook.receives(t, c, model.NoticeWaiting, model.NoticeFinished) // from whoever leads by now
+	hook.receives(t, c, model.NoticeWaiting, model.NoticeFinished) // from the current leader
 	a := must[lab.Answer](t)(c.Do(ctx, m, lab.Request{Method: "POST", Path: pausePath}))
 	refused(t, a, http.StatusConflict, "only one in progress can be paused")
 }
 
-func TestADeadMemberNeedsADecisionAndTheQuorumIsCounted(t *testing.T) {
+func TestDeadMember_NeedsDecision(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	dead := followers(t, c)[1]
 	m := allBut(c, dead)[0]
 	check(t, c.Staged(ctx, m, archive(t, v110)))
 	theseus := loggedIn(t, c, dead)
 	check(t, dead.Stop(ctx))
-	theseus("info", "get") // by the others, which it remembers
+	theseus("info", "get") // the CLI falls back to the other members that it remembers
 
 	run := func(body string) lab.Answer {
 		return must[lab.Answer](t)(c.Do(ctx, m, lab.Text("POST", lab.RunPath, "", body)))
@@ -170,14 +170,14 @@ func TestADeadMemberNeedsADecisionAndTheQuorumIsCounted(t *testing.T) {
 	runs(t, c, before, v110, anyPID)
 }
 
-// One voter and two lose their quorum at each restart; that is allowed (S16).
-func TestS16ClustersWithoutASpareVoterGoBackToo(t *testing.T) {
+// Clusters of one or two voters lose quorum at each restart, which rule S16 allows.
+func TestS16_RollbackWithoutSpareVoter(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{1, 2} {
 		t.Run(strconv.Itoa(size), func(t *testing.T) {
 			t.Parallel()
 			c := newCluster(t, func(p *lab.Plan) { p.Size = size })
-			ctx := within(t)
+			ctx := testContext(t)
 			before := must[lab.Snapshot](t)(c.Look(ctx))
 			m := c.Members[0]
 			check(t, c.CreateProfile(ctx, m, "kept"))
@@ -188,12 +188,12 @@ func TestS16ClustersWithoutASpareVoterGoBackToo(t *testing.T) {
 				t.Errorf("it soaks as %+v", s)
 			}
 
-			told := must[string](t)(c.CLI(ctx, m, "system", "upgrade", "rollback", "-o", "table"))
+			checkCompletedStatus := must[string](t)(c.CLI(ctx, m, "system", "upgrade", "rollback", "-o", "table"))
 			back := must[lab.Status](t)(c.Status(ctx, m))
 
 			if back.Status != "failed" || back.Back != model.BackDone || back.Outcome != model.OutcomeRolledBack ||
-				!strings.Contains(told, "rolled back to 1.0.0, as admin requested") || strings.Contains(told, "staged 1.1.0") {
-				t.Errorf("it ended %+v, and was told as %s", back, told)
+				!strings.Contains(checkCompletedStatus, "rolled back to 1.0.0, as admin requested") || strings.Contains(checkCompletedStatus, "staged 1.1.0") {
+				t.Errorf("it ended %+v, and was told as %s", back, checkCompletedStatus)
 			}
 			runs(t, c, before, v100, samePID)
 			a, err := c.Do(ctx, m, get("/api/v3/profiles/kept?consistent=true"))
@@ -202,11 +202,11 @@ func TestS16ClustersWithoutASpareVoterGoBackToo(t *testing.T) {
 	}
 }
 
-// feature is what m says of a feature by name.
+// feature returns m's state of the named feature.
 func feature(t *testing.T, c *lab.Cluster, m *lab.Member, name string) model.Feature {
 	t.Helper()
 	var all []model.Feature
-	check(t, c.Get(within(t), m, "/api/v3/features?consistent=true", &all))
+	check(t, c.Get(testContext(t), m, "/api/v3/features?consistent=true", &all))
 	i := slices.IndexFunc(all, func(f model.Feature) bool { return f.Name == name })
 	if i < 0 {
 		t.Fatalf("%s is not among %+v", name, all)

@@ -10,10 +10,10 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestAMemberThatFailsTakesTheRolloutBackIfThatIsWanted(t *testing.T) {
+func TestRollback_OnFailure(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	leader := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
 	check(t, c.Staged(ctx, leader, archive(t, v110)))

@@ -15,14 +15,14 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestARollingUpgradeIsNoticedByNobody(t *testing.T) {
+func TestUpgrade_NoClientErrors(t *testing.T) {
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	file := fullArchive(t, v110)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	load := must[*lab.Load](t)(c.StartLoad(ctx, 20*time.Millisecond))
 	watch := c.Watch(ctx)
-	compare := watching(t, c)
+	compare := watchEvents(t, c)
 
 	end := upgradedWith(t, c, file, quick)
 
@@ -42,9 +42,9 @@ func TestARollingUpgradeIsNoticedByNobody(t *testing.T) {
 		t.Error(err)
 	}
 	runs(t, c, before, v110, samePID)
-	verified(t, c, v110.Version)
-	receipted(t, c, tallies)
-	told(t, end)
+	checkVerify(t, c, v110.Version)
+	checkReceipt(t, c, tallies)
+	checkCompletedStatus(t, end)
 	loggedNoError(t, c)
 	var kept model.BackupList
 	check(t, c.Get(ctx, c.Members[0], "/api/v3/backups", &kept))
@@ -71,10 +71,10 @@ const (
 	anyPID  = false
 )
 
-// runs checks that every member runs b: the kernel, the member and the disk say so.
+// runs checks that every member runs b, according to the kernel, the API and the file on disk.
 func runs(t *testing.T, c *lab.Cluster, before lab.Snapshot, b lab.Build, same bool) {
 	t.Helper()
-	after := must[lab.Snapshot](t)(c.Look(within(t)))
+	after := must[lab.Snapshot](t)(c.Look(testContext(t)))
 	image := must[string](t)(lab.FileImage(filepath.Join(binaries(t, b), "theseusd")))
 	for _, m := range c.Members {
 		was, is := before.Members[m.Name], after.Members[m.Name]
@@ -91,10 +91,10 @@ func runs(t *testing.T, c *lab.Cluster, before lab.Snapshot, b lab.Build, same b
 	}
 }
 
-func TestAllMembersKilledAtOnceFinishWhenStartedAgain(t *testing.T) {
+func TestUpgrade_AllMembersKilled(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	m := followers(t, c)[0]
 	check(t, c.Staged(ctx, m, archive(t, v110)))
@@ -112,10 +112,10 @@ func TestAllMembersKilledAtOnceFinishWhenStartedAgain(t *testing.T) {
 	runs(t, c, before, v110, anyPID)
 }
 
-func TestUnstagingWhileWorkingEndsTheStepAndClearsEverything(t *testing.T) {
+func TestUnstage_DuringRollout(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	m := followers(t, c)[0]
 	check(t, c.Staged(ctx, m, archive(t, v110)))
 	check(t, c.Run(ctx, m, `{"probation":"10s"}`))
@@ -141,10 +141,10 @@ func TestUnstagingWhileWorkingEndsTheStepAndClearsEverything(t *testing.T) {
 	}
 }
 
-func TestAConsistentReadThroughADeposedLeaderIsNotStale(t *testing.T) {
+func TestConsistentRead_DeposedLeader(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	leader := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
 	follower := followers(t, c)[0]
 	check(t, c.CreateProfile(ctx, follower, "fresh"))
@@ -162,8 +162,8 @@ func TestAConsistentReadThroughADeposedLeaderIsNotStale(t *testing.T) {
 		return err == nil && now != leader, err
 	}))
 	write(`"new"`)
-	// The question waits in the socket when the old leader wakes up, so that it
-	// is answered before anything else can be learnt.
+	// The request is already in the socket when the old leader resumes, so it arrives before news of the
+	// election.
 	question := get("/api/v3/profiles/fresh/params/k?consistent=true")
 	question.Auth = c.Auth
 	check(t, conn.Send(question))

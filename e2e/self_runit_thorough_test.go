@@ -27,7 +27,7 @@ func underRunit(t *testing.T, flags ...string) (*lab.Cluster, supervisors) {
 			return setcap(caps)(m)
 		}
 	})
-	ctx := within(t)
+	ctx := testContext(t)
 	for _, m := range c.Members {
 		check(t, m.Stop(ctx))
 	}
@@ -45,7 +45,7 @@ func underRunit(t *testing.T, flags ...string) (*lab.Cluster, supervisors) {
 // supervisors are the PIDs of the runsv above the members, by name.
 type supervisors map[string]int
 
-// intact checks that every daemon is a child of its runsv: nobody else started it.
+// intact checks that every daemon is a child of its runsv.
 func (s supervisors) intact(t *testing.T, c *lab.Cluster) {
 	t.Helper()
 	for _, m := range c.Members {
@@ -82,13 +82,13 @@ func runsv(t *testing.T, m *lab.Member) (pid int) {
 	return cmd.Process.Pid
 }
 
-func TestUnderRunitGoodBuildsAreTaken(t *testing.T) {
+func TestRunit_Upgrade(t *testing.T) {
 	t.Parallel()
 	for _, way := range []string{"exec", "exit"} {
 		t.Run(way, func(t *testing.T) {
 			t.Parallel()
 			c, above := underRunit(t, "--restart", way)
-			before, had := must[lab.Snapshot](t)(c.Look(within(t))), capabilities(t, c)
+			before, had := must[lab.Snapshot](t)(c.Look(testContext(t))), capabilities(t, c)
 
 			if end := upgraded(t, c, v110, quick); end.Status != "finished" || !end.Completed {
 				t.Errorf("the upgrade ended %+v", end)
@@ -97,7 +97,7 @@ func TestUnderRunitGoodBuildsAreTaken(t *testing.T) {
 			same := way == "exec"
 			runs(t, c, before, v110, same)
 			above.intact(t, c)
-			after := must[lab.Snapshot](t)(c.Look(within(t)))
+			after := must[lab.Snapshot](t)(c.Look(testContext(t)))
 			for _, m := range c.Members {
 				if (before.Members[m.Name].PID == after.Members[m.Name].PID) != same {
 					t.Errorf("%s was process %d and is %d", m.Name, before.Members[m.Name].PID, after.Members[m.Name].PID)
@@ -110,7 +110,7 @@ func TestUnderRunitGoodBuildsAreTaken(t *testing.T) {
 	}
 }
 
-func TestABuildThatDoesNotLiveUnderRunitIsPutBack(t *testing.T) {
+func TestRunit_BadBuildReverted(t *testing.T) {
 	t.Parallel()
 	for _, bad := range []struct{ fault, says string }{
 		{"exit", "died 3 times"},
@@ -120,7 +120,7 @@ func TestABuildThatDoesNotLiveUnderRunitIsPutBack(t *testing.T) {
 		t.Run(bad.fault, func(t *testing.T) {
 			t.Parallel()
 			c, above := underRunit(t)
-			ctx := within(t)
+			ctx := testContext(t)
 			before, had := must[lab.Snapshot](t)(c.Look(ctx)), capabilities(t, c)
 
 			end := upgraded(t, c, lab.Build{Version: "1.1.0", Fault: bad.fault}, quick)

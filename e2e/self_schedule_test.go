@@ -12,10 +12,10 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestAScheduledStartIsMadeByWhoeverLeadsThen(t *testing.T) {
+func TestSchedule_SurvivesLeaderChange(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	rest := followers(t, c)
 	m := rest[0]
 	check(t, c.Staged(ctx, m, archive(t, v110)))
@@ -45,7 +45,7 @@ func TestAScheduledStartIsMadeByWhoeverLeadsThen(t *testing.T) {
 	}
 }
 
-// stamps are the times of the lines of a transcript that say what.
+// stamps returns the times of the transcript lines that contain what.
 func stamps(t *testing.T, s lab.Status, what string) (all []time.Time) {
 	t.Helper()
 	for _, line := range s.Transcript {
@@ -56,16 +56,16 @@ func stamps(t *testing.T, s lab.Status, what string) (all []time.Time) {
 	return all
 }
 
-func TestMembersGoInTheirWindowAndTheHistoryTellsOfIt(t *testing.T) {
+func TestSchedule_WindowAndHistory(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	m := followers(t, c)[0]
 	bad := upgraded(t, c, lab.Build{Version: "1.1.0", Fault: "badstate"}, quick)
 	a, err := c.Unstage(ctx, m)
 	answered(t, a, err, http.StatusOK)
 	check(t, c.Staged(ctx, m, archive(t, v110)))
-	now := time.Now().UTC().Truncate(time.Second) // as fine as a window is written
+	now := time.Now().UTC().Truncate(time.Second) // windows have a resolution of one second
 	closes, opens := now.Add(4*time.Second), now.Add(7*time.Second)
 	window := between(now, closes) + ";" + between(opens, opens.Add(time.Hour))
 
@@ -81,7 +81,7 @@ func TestMembersGoInTheirWindowAndTheHistoryTellsOfIt(t *testing.T) {
 		}
 	}
 	turns := stamps(t, end, ": its turn")
-	const stampLag = time.Second // from the look at the clock to the stamp
+	const stampLag = time.Second // between reading the clock and writing the timestamp
 	if slices.ContainsFunc(turns, func(at time.Time) bool { return at.After(closes.Add(stampLag)) && at.Before(opens) }) {
 		t.Errorf("closed from %s to %s, and turns were given at %v", closes, opens, turns)
 	}
@@ -95,8 +95,7 @@ func between(from, to time.Time) string {
 	return from.Format(time.TimeOnly) + "-" + to.Format(time.TimeOnly)
 }
 
-// history checks that m lists what ended first and second, the last one first,
-// and tells all of it, by the command line too.
+// history checks that the API and the CLI list both upgrades in full, newest first.
 func history(t *testing.T, c *lab.Cluster, first, second lab.Status) {
 	t.Helper()
 	type past struct {
@@ -111,7 +110,7 @@ func history(t *testing.T, c *lab.Cluster, first, second lab.Status) {
 			Out  string `json:"out"`
 		} `json:"members"`
 	}
-	ctx := within(t)
+	ctx := testContext(t)
 	const path = "/api/v3/system/upgrade/history"
 	var all []past
 	check(t, c.Get(ctx, c.Members[1], path+"?consistent=true", &all))
@@ -133,15 +132,15 @@ func history(t *testing.T, c *lab.Cluster, first, second lab.Status) {
 	if !strings.Contains(shown, first.Final) {
 		t.Errorf("history shows\n%s", shown)
 	}
-	asData(t, c, path+"/"+all[0].ID+"/transcript")
+	checkUpgradeData(t, c, path+"/"+all[0].ID+"/transcript")
 }
 
-// asData checks what programs make of an upgrade that went well: where the members stood at its end,
-// and how long the next one takes.
-func asData(t *testing.T, c *lab.Cluster, path string) {
+// checkUpgradeData checks the machine-readable results of a successful upgrade: the members' final states and the
+// estimate for the next one.
+func checkUpgradeData(t *testing.T, c *lab.Cluster, path string) {
 	t.Helper()
 	var lines []struct{ Kind, Member, Step, Phase, Leader string }
-	check(t, c.Get(within(t), c.Members[1], path, &lines))
+	check(t, c.Get(testContext(t), c.Members[1], path, &lines))
 	steps := map[string]string{}
 	for _, l := range lines {
 		steps[l.Member] = l.Step
@@ -155,7 +154,7 @@ func asData(t *testing.T, c *lab.Cluster, path string) {
 		}
 	}
 	var plan model.Plan
-	check(t, c.Get(within(t), c.Members[1], "/api/v3/system/upgrade/plan?to=1.2.0&known=1.2.0", &plan))
+	check(t, c.Get(testContext(t), c.Members[1], "/api/v3/system/upgrade/plan?to=1.2.0&known=1.2.0", &plan))
 	for _, s := range plan.Steps {
 		if took, err := time.ParseDuration(s.Takes); err != nil || took <= 0 || took > time.Hour {
 			t.Errorf("%s is expected to take %q", s.Step, s.Takes)

@@ -9,14 +9,13 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// One voter, or one of two, takes the quorum with it when it restarts: the
-// upgrade goes on all the same, by the records on its own disk.
-func TestAClusterWithoutASpareVoterIsUpgraded(t *testing.T) {
+// With one or two voters, a restart loses quorum. The member continues the upgrade from its local records.
+func TestUpgrade_WithoutSpareVoter(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{1, 2} { // members
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			c := newCluster(t, func(p *lab.Plan) { p.Size = size })
-			ctx := within(t)
+			ctx := testContext(t)
 			before := must[lab.Snapshot](t)(c.Look(ctx))
 			check(t, c.Staged(ctx, c.Members[0], archive(t, v110)))
 			check(t, c.Run(ctx, c.Members[0], quick))

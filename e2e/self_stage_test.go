@@ -11,11 +11,11 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-func TestAnArchiveCanBeStagedAndClearedThroughEachMember(t *testing.T) {
+func TestStage_ThroughEachMember(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
-	before := still(t, c)
+	ctx := testContext(t)
+	before := clusterState(t, c)
 	for i, m := range c.Members {
 		other := c.Members[(i+1)%len(c.Members)]
 		a, err := c.Stage(ctx, m, archive(t, v110))
@@ -43,16 +43,16 @@ func TestAnArchiveCanBeStagedAndClearedThroughEachMember(t *testing.T) {
 		a, err = c.Unstage(ctx, other)
 		answered(t, a, err, http.StatusOK)
 		check(t, lab.Until(ctx, "every member to look as before", func() (bool, error) {
-			return cmp.Equal(before, still(t, c)), nil
+			return cmp.Equal(before, clusterState(t, c)), nil
 		}))
 	}
 }
 
-func TestNothingStagedIsAnsweredEverywhere(t *testing.T) {
+func TestStage_NothingStaged(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 1 })
-	ctx := within(t)
-	before := still(t, c)
+	ctx := testContext(t)
+	before := clusterState(t, c)
 	for _, r := range []lab.Request{
 		{Method: "POST", Path: lab.RunPath},
 		{Method: "DELETE", Path: lab.StagePath},
@@ -65,13 +65,13 @@ func TestNothingStagedIsAnsweredEverywhere(t *testing.T) {
 	unchanged(t, c, before)
 }
 
-func TestRunOptionsThatAreNotKnownAreRefused(t *testing.T) {
+func TestRun_UnknownOptions(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 1 })
-	ctx := within(t)
+	ctx := testContext(t)
 	m := c.Members[0]
 	check(t, c.Staged(ctx, m, archive(t, v110)))
-	before := still(t, c)
+	before := clusterState(t, c)
 	for _, row := range []struct {
 		body   string
 		status int
@@ -91,14 +91,14 @@ func TestRunOptionsThatAreNotKnownAreRefused(t *testing.T) {
 	unchanged(t, c, before)
 }
 
-func TestAMemberThatIsDownIsNamedAtStage(t *testing.T) {
+func TestStage_MemberDown(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	up, down := c.Members[0], c.Members[2]
 	check(t, down.Kill(ctx))
 	check(t, lab.Until(ctx, "a leader", func() (bool, error) { _, err := c.Leader(ctx, up); return err == nil, err }))
-	before := still(t, c)
+	before := clusterState(t, c)
 
 	a := must[lab.Answer](t)(c.Stage(ctx, up, archive(t, v110)))
 
@@ -106,16 +106,16 @@ func TestAMemberThatIsDownIsNamedAtStage(t *testing.T) {
 	unchanged(t, c, before)
 }
 
-func TestAPrerequisiteLostSinceStagingKeepsTheUpgradeStaged(t *testing.T) {
+func TestRun_PrerequisiteLost(t *testing.T) {
 	t.Parallel()
 	if syscall.Geteuid() != 0 {
 		t.Fatal("run as root: the members run as another user, whose directory is taken away")
 	}
 	c := newCluster(t, func(p *lab.Plan) { p.User = nobody() })
-	ctx := within(t)
+	ctx := testContext(t)
 	m := c.Members[1]
 	check(t, c.Staged(ctx, c.Members[0], archive(t, v110)))
-	before := still(t, c)
+	before := clusterState(t, c)
 	check(t, syscall.Chown(m.Bin(), 0, 0))
 
 	a := must[lab.Answer](t)(c.Do(ctx, c.Members[0], lab.Request{Method: "POST", Path: lab.RunPath}))
@@ -124,13 +124,12 @@ func TestAPrerequisiteLostSinceStagingKeepsTheUpgradeStaged(t *testing.T) {
 	unchanged(t, c, before)
 }
 
-// unchanged checks that nothing is other than before. What was refused by a member
-// after it was on its way is cleared by every member in its own time.
+// unchanged waits until the state equals before. Members clean up a refused upload asynchronously.
 func unchanged(t *testing.T, c *lab.Cluster, before []string) {
 	t.Helper()
 	diff := ""
-	err := lab.Until(within(t), "everything to be as before", func() (bool, error) {
-		diff = cmp.Diff(before, still(t, c))
+	err := lab.Until(testContext(t), "everything to be as before", func() (bool, error) {
+		diff = cmp.Diff(before, clusterState(t, c))
 		return diff == "", nil
 	})
 	if err != nil {

@@ -9,15 +9,15 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-func TestAMemberThatIsDownIsNamedAtRun(t *testing.T) {
+func TestRun_MemberDown(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	up, down := c.Members[0], c.Members[2]
 	check(t, c.Staged(ctx, up, archive(t, v110)))
 	check(t, down.Kill(ctx))
 	check(t, lab.Until(ctx, "a leader", func() (bool, error) { _, err := c.Leader(ctx, up); return err == nil, err }))
-	before := still(t, c)
+	before := clusterState(t, c)
 
 	a := must[lab.Answer](t)(c.Do(ctx, up, lab.Request{Method: "POST", Path: lab.RunPath}))
 

@@ -51,7 +51,7 @@ func (s *supervisor) stop() {
 	s.done.Wait()
 }
 
-// exiting gives m capabilities, a supervisor to rely on and a CLI to look after.
+// exiting configures m with capabilities, a supervisor to restart it, and a CLI to upgrade.
 func exiting(m *lab.Member) error {
 	m.Args = append(m.Args, "--restart", "exit", "--cli-path", cliOf(m))
 	return setcap(caps)(m)
@@ -59,10 +59,10 @@ func exiting(m *lab.Member) error {
 
 func cliOf(m *lab.Member) string { return filepath.Join(m.Bin(), "theseus") }
 
-func TestMembersThatExitAreStartedBySupervisorsAndTheirCLIsFollow(t *testing.T) {
+func TestSupervisor_ExitAndCLIUpgrade(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Prepare = exiting })
-	ctx := within(t)
+	ctx := testContext(t)
 	before, had := must[lab.Snapshot](t)(c.Look(ctx)), capabilities(t, c)
 	supervisors := map[string]*supervisor{}
 	for _, m := range c.Members {
@@ -95,10 +95,10 @@ func TestMembersThatExitAreStartedBySupervisorsAndTheirCLIsFollow(t *testing.T) 
 	check(t, c.Members[0].Stop(ctx)) // and nothing starts it again
 }
 
-func TestABuildThatDiesUnderASupervisorIsPutBack(t *testing.T) {
+func TestSupervisor_BadBuildReverted(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size, p.Prepare = 1, exiting })
-	ctx := within(t)
+	ctx := testContext(t)
 	m, before, had := c.Members[0], must[lab.Snapshot](t)(c.Look(ctx)), capabilities(t, c)
 	check(t, c.Staged(ctx, m, fullArchive(t, lab.Build{Version: "1.1.0", Fault: "exit"})))
 	s := supervise(ctx, m)

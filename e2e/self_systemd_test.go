@@ -17,15 +17,14 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// underSystemd is a cluster whose members all run from the unit that we ship, in
-// one systemd, as an ordinary user. Change may be nil. Lines of settings beat those of
-// the unit.
+// underSystemd starts unprivileged members from the shipped unit, under one systemd. change may be nil.
+// settings override the unit's lines.
 func underSystemd(t *testing.T, change func(*lab.Plan), settings ...string) (*lab.Cluster, *lab.Machine) {
 	t.Helper()
 	if os.Geteuid() != 0 {
 		t.Fatal("run as root: systemd is booted in namespaces of its own")
 	}
-	// The unit hides /tmp and makes all but a few places read-only: so not there.
+	// The unit hides /tmp and makes most other paths read-only.
 	dir := must[string](t)(os.MkdirTemp("/opt", "theseus-e2e-"))
 	check(t, after.Include(dir))
 	t.Cleanup(func() { os.RemoveAll(dir) })
@@ -36,7 +35,7 @@ func underSystemd(t *testing.T, change func(*lab.Plan), settings ...string) (*la
 			change(p)
 		}
 	})
-	ctx := within(t)
+	ctx := testContext(t)
 	units := map[string]string{}
 	for _, m := range c.Members {
 		units[unit(m)] = serviceOf(t, m) + strings.Join(settings, "\n") + "\n"
@@ -68,7 +67,7 @@ func halt(t *testing.T, s *lab.Machine, c *lab.Cluster) {
 			t.Logf("%s: %s %v", m.Name, out, err)
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, testTimeout)
 	defer cancel()
 	if err := s.Halt(ctx); err != nil {
 		t.Error(err)
@@ -77,7 +76,7 @@ func halt(t *testing.T, s *lab.Machine, c *lab.Cluster) {
 
 func unit(m *lab.Member) string { return "theseusd-" + m.Name + ".service" }
 
-// serviceOf is the shipped unit, at the places of m.
+// serviceOf returns the shipped unit with m's paths.
 func serviceOf(t *testing.T, m *lab.Member) string {
 	t.Helper()
 	raw := must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "docs/systemd/theseusd.service")))
@@ -88,13 +87,13 @@ func serviceOf(t *testing.T, m *lab.Member) string {
 
 func property(t *testing.T, s *lab.Machine, m *lab.Member, name string) string {
 	t.Helper()
-	return must[string](t)(s.Property(within(t), unit(m), name))
+	return must[string](t)(s.Property(testContext(t), unit(m), name))
 }
 
-// active waits until systemd has heard that m serves.
+// active waits until m has notified systemd that it is ready.
 func active(t *testing.T, s *lab.Machine, m *lab.Member) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	check(t, lab.Until(ctx, m.Name+" to be active", func() (bool, error) {
 		state, err := s.Property(ctx, unit(m), "ActiveState")
 		if err == nil && state != "active" {
@@ -104,21 +103,20 @@ func active(t *testing.T, s *lab.Machine, m *lab.Member) {
 	}))
 }
 
-// watchful is a watchdog that would end a daemon within each of these tests, if
-// it did not hear from it.
-const watchful = "WatchdogSec=5s"
+// shortWatchdog is short enough that missing watchdog pings kill the daemon within a test.
+const shortWatchdog = "WatchdogSec=5s"
 
-func TestTheUnitIsRatedAsTheDocsSay(t *testing.T) {
+func TestSystemd_SecurityRating(t *testing.T) {
 	t.Parallel()
 	const most = 3.0
-	out := must[string](t)(lab.Output(within(t), builder.Root(), []string{"PATH=" + os.Getenv("PATH"), "LANG=C"},
+	out := must[string](t)(lab.Output(testContext(t), builder.Root(), []string{"PATH=" + os.Getenv("PATH"), "LANG=C"},
 		"systemd-analyze", "security", "--offline=true", "--no-pager", "docs/systemd/theseusd.service"))
 	_, end, _ := strings.Cut(out, "Overall exposure level for theseusd.service: ")
 	rating, _, _ := strings.Cut(end, " ")
 	if n, err := strconv.ParseFloat(rating, 64); err != nil || n > most {
 		t.Errorf("it is rated %q, more than %v:\n%s", rating, most, out)
 	}
-	out = must[string](t)(lab.Output(within(t), "", nil, "systemd-analyze", "--version"))
+	out = must[string](t)(lab.Output(testContext(t), "", nil, "systemd-analyze", "--version"))
 	with := " with systemd " + strings.Fields(out)[1]
 	docs := string(must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "docs/install.md"))))
 	if said := "rates its exposure " + rating + with; strings.Contains(docs, with+" (10 is the worst") && !strings.Contains(docs, said) {
@@ -126,16 +124,16 @@ func TestTheUnitIsRatedAsTheDocsSay(t *testing.T) {
 	}
 }
 
-// leavesOneBehind is a hook that starts a process in a session of its own, and ends when
-// that is there. It can be told by its environment.
+// leavesOneBehind is a hook that starts a process in a new session, and exits once it runs. Its environment
+// identifies that process.
 const leavesOneBehind = `#!/bin/sh
 mark=$(mktemp -u)
 LEFT=$0 setsid sh -c ': >"$0"; exec sleep 86400' "$mark" >/dev/null 2>&1 &
 until [ -e "$mark" ]; do sleep 0.01; done
 `
 
-// The first package has migrations of all phases, which can reach nothing of the member's.
-func TestUnderSystemdUpgradesKeepTheProcess(t *testing.T) {
+// The first package has migrations of all phases, which must not reach the member's files.
+func TestSystemd_UpgradeKeepsPID(t *testing.T) {
 	t.Parallel()
 	hook := ""
 	c, s := underSystemd(t, func(p *lab.Plan) {
@@ -145,8 +143,8 @@ func TestUnderSystemdUpgradesKeepTheProcess(t *testing.T) {
 			m.Args = append(m.Args, "--drain-hook", hook)
 			return nil
 		}
-	}, watchful, "Environment=THESEUS_ADMIN_PASSWORD=once")
-	ctx := within(t)
+	}, shortWatchdog, "Environment=THESEUS_ADMIN_PASSWORD=once")
+	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	main := map[string]string{}
 	for _, m := range c.Members {
@@ -157,7 +155,7 @@ func TestUnderSystemdUpgradesKeepTheProcess(t *testing.T) {
 	for i, b := range []lab.Build{v110, v120} {
 		check(t, c.Staged(ctx, c.Members[1], packages[i]))
 		if i == 0 {
-			confined(t, c)
+			checkSandbox(t, c)
 		}
 		check(t, c.Run(ctx, c.Members[1], quick))
 
@@ -182,17 +180,16 @@ func TestUnderSystemdUpgradesKeepTheProcess(t *testing.T) {
 	leastPrivilege(t, c, hook)
 }
 
-// confined checks that no member lacks anything to confine migrations and hooks by.
-func confined(t *testing.T, c *lab.Cluster) {
+// checkSandbox checks that every member can fully sandbox migrations and hooks.
+func checkSandbox(t *testing.T, c *lab.Cluster) {
 	t.Helper()
-	a := must[lab.Answer](t)(c.Do(within(t), c.Members[0], get("/api/v3/system/upgrade/check")))
+	a := must[lab.Answer](t)(c.Do(testContext(t), c.Members[0], get("/api/v3/system/upgrade/check")))
 	if a.Status != http.StatusOK || strings.Contains(string(a.Body), `"confinement"`) {
 		t.Errorf("the check is answered %d %s", a.Status, a.Body)
 	}
 }
 
-// leastPrivilege checks what the members are left with after upgrades, and that nothing is
-// left of a hook.
+// leastPrivilege checks the members' privileges after upgrades, and that no hook process remains.
 func leastPrivilege(t *testing.T, c *lab.Cluster, hook string) {
 	t.Helper()
 	for _, m := range c.Members {
@@ -206,14 +203,14 @@ func leastPrivilege(t *testing.T, c *lab.Cluster, hook string) {
 	if left := processesWith(t, "LEFT="+hook); len(left) > 0 {
 		t.Errorf("hooks have left %v", left)
 	}
-	if told := processesWith(t, "THESEUS_ADMIN_PASSWORD=once"); len(told) > 0 {
-		t.Errorf("after an upgrade the first password is in %v", told)
+	if checkCompletedStatus := processesWith(t, "THESEUS_ADMIN_PASSWORD=once"); len(checkCompletedStatus) > 0 {
+		t.Errorf("after an upgrade the first password is in %v", checkCompletedStatus)
 	}
 }
 
-// systemd ends the watcher with the daemon: what heals one that dies is
-// ExecStartPre. One that hangs is reverted by the watcher, and ended once.
-func TestABuildThatDoesNotLiveUnderSystemdIsPutBack(t *testing.T) {
+// systemd kills the watcher with the daemon, so ExecStartPre reverts a build that crashes. The watcher
+// reverts a build that hangs, and kills it once.
+func TestSystemd_BadBuildReverted(t *testing.T) {
 	t.Parallel()
 	for _, bad := range []struct{ fault, says, restarts string }{
 		{"exit", "died 3 times", "3"},
@@ -224,7 +221,7 @@ func TestABuildThatDoesNotLiveUnderSystemdIsPutBack(t *testing.T) {
 		t.Run(bad.fault, func(t *testing.T) {
 			t.Parallel()
 			c, s := underSystemd(t, nil)
-			ctx := within(t)
+			ctx := testContext(t)
 			before := must[lab.Snapshot](t)(c.Look(ctx))
 			check(t, c.Staged(ctx, c.Members[0], unsigned(t, lab.Build{Version: "1.1.0", Fault: bad.fault})))
 			check(t, c.Run(ctx, c.Members[0], endless))
@@ -234,16 +231,16 @@ func TestABuildThatDoesNotLiveUnderSystemdIsPutBack(t *testing.T) {
 			if end.Status != "failed" || !strings.Contains(end.Final, bad.says) {
 				t.Errorf("the upgrade ended %+v", end)
 			}
-			healed(t, c, s, before, bad.restarts)
+			checkRecovered(t, c, s, before, bad.restarts)
 		})
 	}
 }
 
-// healed checks that one member was started again so many times, the others never,
-// and that the cluster is as it was before and takes writes.
-func healed(t *testing.T, c *lab.Cluster, s *lab.Machine, before lab.Snapshot, restarts string) {
+// checkRecovered checks that only one member was restarted, the given number of times, and that the cluster is
+// unchanged and accepts writes.
+func checkRecovered(t *testing.T, c *lab.Cluster, s *lab.Machine, before lab.Snapshot, restarts string) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	var got []string
 	for _, m := range c.Members {
 		check(t, m.AwaitReady(ctx))
@@ -259,10 +256,10 @@ func healed(t *testing.T, c *lab.Cluster, s *lab.Machine, before lab.Snapshot, r
 	check(t, c.CreateProfile(ctx, c.Members[0], "after"))
 }
 
-func TestADaemonThatStandsStillIsEndedBySystemdsWatchdog(t *testing.T) {
+func TestSystemd_Watchdog(t *testing.T) {
 	t.Parallel()
-	c, s := underSystemd(t, nil, watchful, "TimeoutAbortSec=1s")
-	ctx := within(t)
+	c, s := underSystemd(t, nil, shortWatchdog, "TimeoutAbortSec=1s")
+	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	m := followers(t, c)[0]
 	check(t, m.Signal(syscall.SIGSTOP))
@@ -280,7 +277,7 @@ func TestADaemonThatStandsStillIsEndedBySystemdsWatchdog(t *testing.T) {
 	}
 }
 
-// operator types at a machine, as root in the directory that it shares.
+// operator is a root shell on a machine, in its shared directory.
 type operator struct {
 	t   *testing.T
 	m   *lab.Machine
@@ -289,7 +286,7 @@ type operator struct {
 
 func (o operator) types(script string) string {
 	o.t.Helper()
-	out, err := o.m.Output(within(o.t), "bash", "-euo", "pipefail", "-c", "exec 2>&1; cd "+o.dir+"; "+script)
+	out, err := o.m.Output(testContext(o.t), "bash", "-euo", "pipefail", "-c", "exec 2>&1; cd "+o.dir+"; "+script)
 	o.t.Logf("%s\n%s", script, out)
 	check(o.t, err)
 	return strings.TrimSpace(out)

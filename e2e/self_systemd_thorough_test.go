@@ -12,13 +12,13 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// The members listen on a port that they may use by the unit's word alone.
-func TestOneKillUnderSystemdIsNoVerdict(t *testing.T) {
+// Only the unit's capabilities let the members bind their port.
+func TestSystemd_OneKillDoesNotRevert(t *testing.T) {
 	t.Parallel()
 	const grant = "CAP_NET_BIND_SERVICE"
 	c, s := underSystemd(t, func(p *lab.Plan) { p.APIPort, p.Prepare = 445, setcap("cap_net_bind_service=ep") },
 		"CapabilityBoundingSet="+grant, "AmbientCapabilities="+grant)
-	ctx := within(t)
+	ctx := testContext(t)
 	before, effective := must[lab.Snapshot](t)(c.Look(ctx)), effective(t, c)
 	check(t, c.Staged(ctx, c.Members[0], unsigned(t, v110)))
 	check(t, c.Run(ctx, c.Members[0], `{"probation":"5s"}`))

@@ -12,9 +12,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// tarred is a package of b as a tar.gz, with a name that says zip; by "" it is
-// not signed.
-func tarred(t *testing.T, b lab.Build, by string) (path string) {
+// tarGzPackage returns a tar.gz package of b with a .zip name. It is unsigned if by is "".
+func tarGzPackage(t *testing.T, b lab.Build, by string) (path string) {
 	t.Helper()
 	bin, with := daemonOnly(t, b), cli(t)
 	args := []string{"package", "build", "--version", b.Version, "--bin", lab.Platform() + "=" + bin, "--format", "tar.gz"}
@@ -27,13 +26,13 @@ func tarred(t *testing.T, b lab.Build, by string) (path string) {
 	}))
 }
 
-func TestATarGzThatIsCalledZipIsStagedAndUpgradedTo(t *testing.T) {
+func TestStage_TarGzNamedZip(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, single)
-	ctx := within(t)
+	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	m := c.Members[0]
-	check(t, c.Staged(ctx, m, tarred(t, v110, "release")))
+	check(t, c.Staged(ctx, m, tarGzPackage(t, v110, "release")))
 	check(t, c.Run(ctx, m, quick))
 	if end := followed(t, c); end.Status != string(model.PhaseFinished) || end.To != "1.1.0" {
 		t.Errorf("the upgrade ended %+v", end)
@@ -44,7 +43,7 @@ func TestATarGzThatIsCalledZipIsStagedAndUpgradedTo(t *testing.T) {
 // badTars are uploads that begin as a tar.gz.
 func badTars(t *testing.T) []upload {
 	t.Helper()
-	whole := must[[]byte](t)(os.ReadFile(tarred(t, v110, "")))
+	whole := must[[]byte](t)(os.ReadFile(tarGzPackage(t, v110, "")))
 	send := func(name string, body []byte, status int) upload {
 		return upload{name, bytes.NewReader(body), int64(len(body)), status}
 	}

@@ -24,7 +24,7 @@ func checkReport(ctx context.Context, t *testing.T, c *lab.Cluster, method strin
 	return r
 }
 
-// written is n params written through a member, for the log.
+// written writes n params, to add entries to the log.
 func written(ctx context.Context, t *testing.T, c *lab.Cluster, n int) {
 	t.Helper()
 	const profile = "/api/v3/profiles"
@@ -36,10 +36,10 @@ func written(ctx context.Context, t *testing.T, c *lab.Cluster, n int) {
 	}
 }
 
-func TestCheckTriesTheStagedVersionOutOnEveryMemberAndChangesNothing(t *testing.T) {
+func TestTrial_RunsOnEveryMember(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	m := c.Members[0]
 	if r := checkReport(ctx, t, c, "POST"); r.OK || r.Version != "" || len(r.Members) != 3 || !strings.Contains(r.Members[0].Note, "no trial run") {
 		t.Errorf("with nothing staged the report is %+v", r)
@@ -83,10 +83,10 @@ func TestCheckTriesTheStagedVersionOutOnEveryMemberAndChangesNothing(t *testing.
 	}
 }
 
-func TestCheckFindsABuildThatCannotReadTheState(t *testing.T) {
+func TestTrial_UnreadableState(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	check(t, c.Staged(ctx, c.Members[0], archive(t, lab.Build{Version: "1.1.0", Fault: "badstate"})))
 	for _, method := range []string{"GET", "POST"} {
@@ -111,14 +111,14 @@ func TestCheckFindsABuildThatCannotReadTheState(t *testing.T) {
 	runs(t, c, before, v100, samePID)
 }
 
-func TestABuildThatMakesOtherRecordsOfTheLogIsCaughtBeforeAnythingChanges(t *testing.T) {
+func TestTrial_DivergentRecords(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, nil)
-	ctx := within(t)
+	ctx := testContext(t)
 	before := must[lab.Snapshot](t)(c.Look(ctx))
 	check(t, c.Staged(ctx, c.Members[0], archive(t, lab.Build{Version: "1.1.0", Fault: "badreplay"})))
 	r := checkReport(ctx, t, c, "POST")
-	for _, one := range r.Members { // nobody has written yet: the drill tells
+	for _, one := range r.Members { // there are no writes yet, so the drill finds it
 		if found := one.Refusals(); len(found) != 1 || !strings.Contains(found[0].What, "makes other records than 1.0.0 of command param.set at index") {
 			t.Errorf("before any write: %+v", one)
 		}

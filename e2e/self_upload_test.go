@@ -14,8 +14,8 @@ import (
 // batch is how much a member that is killed may lose of an upload.
 const batch = 8 << 20
 
-// fat is an unsigned archive of v110 with size bytes more, and its digest.
-func fat(t *testing.T, size int64) (file, digest string) {
+// paddedPackage returns an unsigned package of v110 padded by size bytes, and its digest.
+func paddedPackage(t *testing.T, size int64) (file, digest string) {
 	t.Helper()
 	file = filepath.Join(t.TempDir(), "fat.zip")
 	check(t, lab.Enlarge(unsigned(t, v110), file, size))
@@ -24,11 +24,11 @@ func fat(t *testing.T, size int64) (file, digest string) {
 
 func allowUnsigned(p *lab.Plan) { p.TrustedKey = "" }
 
-// cutAt sends the first part of file through m, and leaves the connection open
-// when m has taken it in.
+// cutAt sends the first part of file through m, waits until m has received it, and leaves the connection
+// open.
 func cutAt(t *testing.T, c *lab.Cluster, m *lab.Member, file, digest string, part int64) *lab.Sending {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	f := must[*os.File](t)(os.Open(file))
 	defer f.Close()
 	info := must[os.FileInfo](t)(f.Stat())
@@ -46,11 +46,11 @@ func sizeOf(t *testing.T, file string) int64 {
 	return must[os.FileInfo](t)(os.Stat(file)).Size()
 }
 
-func TestAnUploadThroughAMemberThatIsStoppedGoesOnThroughAnotherWithoutAByteSentTwice(t *testing.T) {
+func TestUpload_ResumeOnOtherMember(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, allowUnsigned)
-	ctx := within(t)
-	file, digest := fat(t, resumedUpload)
+	ctx := testContext(t)
+	file, digest := paddedPackage(t, resumedUpload)
 	size := sizeOf(t, file)
 	first, second := followers(t, c)[0], followers(t, c)[1]
 
@@ -88,14 +88,14 @@ func staging(t *testing.T, file, query string) lab.Request {
 	return lab.Request{Method: "POST", Path: lab.StagePath + query, Body: f, Size: -1}
 }
 
-func TestAnUploadIsHeldToItsDigestAndItsPlace(t *testing.T) {
+func TestUpload_ChecksDigestAndOffset(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size = 1 })
-	ctx := within(t)
+	ctx := testContext(t)
 	m, file := c.Members[0], archive(t, v110)
 	size, digest := sizeOf(t, file), must[string](t)(lab.FileDigest(file))
 	other := archive(t, lab.Build{Version: "1.0.1"})
-	before := still(t, c)
+	before := clusterState(t, c)
 
 	wrong := must[lab.Answer](t)(c.Do(ctx, m, staging(t, other, "?sha256="+digest)))
 	refused(t, wrong, http.StatusUnprocessableEntity, digest, "from the beginning")

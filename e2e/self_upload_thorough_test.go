@@ -12,11 +12,11 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-func TestAnUploadOutlivesAKillAndChangesOfLeader(t *testing.T) {
+func TestUpload_KillAndLeaderChanges(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, allowUnsigned)
-	ctx := within(t)
-	file, digest := fat(t, 64<<20)
+	ctx := testContext(t)
+	file, digest := paddedPackage(t, 64<<20)
 	size := sizeOf(t, file)
 	leader := must[*lab.Member](t)(c.Leader(ctx, c.Members[0]))
 	first, second := followers(t, c)[0], followers(t, c)[1]

@@ -8,11 +8,10 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// verified has the cluster verify itself through each member, as an operator does
-// who only knows the address of one.
-func verified(t *testing.T, c *lab.Cluster, version string) {
+// checkVerify runs verify through each member, given only that member's address.
+func checkVerify(t *testing.T, c *lab.Cluster, version string) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	for _, m := range c.Members {
 		said, err := c.CLI(ctx, c.Members[0], "system", "upgrade", "verify", "--via", m.Name, "-o", "table")
 		if err != nil {

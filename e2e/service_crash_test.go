@@ -31,7 +31,7 @@ func killInTurns(t *testing.T, with loss, points ...string) {
 	}
 	running := "1.0.0"
 	for i, point := range points {
-		ctx, died := within(t), filepath.Join(t.TempDir(), "died")
+		ctx, died := testContext(t), filepath.Join(t.TempDir(), "died")
 		for _, m := range c.Members {
 			check(t, m.Stop(ctx))
 			m.Env = []string{"THESEUS_CRASH=" + point, "THESEUS_CRASH_LOG=" + died}
@@ -84,7 +84,7 @@ func newCrashingKV(t *testing.T, point string) (*lab.Cluster, *lab.KV) {
 // awaitDeath returns the index of the first host whose member no longer runs.
 func awaitDeath(t *testing.T, kv *lab.KV) (dead int) {
 	t.Helper()
-	check(t, lab.Until(within(t), "a member to die", func() (bool, error) {
+	check(t, lab.Until(testContext(t), "a member to die", func() (bool, error) {
 		dead = slices.IndexFunc(kv.Hosts, func(h *lab.KVHost) bool { _, runs := h.Daemon(); return !runs })
 		return dead >= 0, nil
 	}))
@@ -94,7 +94,7 @@ func awaitDeath(t *testing.T, kv *lab.KV) (dead int) {
 // restartAlone starts a dead member while the others are down. If its version is good, it must
 // bring its instance up without them.
 func restartAlone(t *testing.T, kv *lab.KV, dead *lab.KVHost, good bool) {
-	ctx, others := within(t), slices.DeleteFunc(slices.Clone(kv.Hosts), func(h *lab.KVHost) bool { return h == dead })
+	ctx, others := testContext(t), slices.DeleteFunc(slices.Clone(kv.Hosts), func(h *lab.KVHost) bool { return h == dead })
 	for _, h := range others {
 		check(t, h.Kill(ctx))
 	}
@@ -117,7 +117,7 @@ func TestService_KilledInTurn(t *testing.T) {
 func TestService_AsksAgainAfterCrash(t *testing.T) {
 	t.Parallel()
 	c, kv := newCrashingKV(t, "service-leaving:after")
-	ctx := within(t)
+	ctx := testContext(t)
 	check(t, c.Staged(ctx, c.Members[0], kvPackage(t, "1.1.0", "")))
 	check(t, c.Run(ctx, c.Members[0], noProbation))
 	dead := awaitDeath(t, kv)
@@ -139,7 +139,7 @@ func TestService_AsksAgainAfterCrash(t *testing.T) {
 func TestService_FailedStartSurvivesReboot(t *testing.T) {
 	t.Parallel()
 	c, kv := newCrashingKV(t, "switch-done:after")
-	ctx := within(t)
+	ctx := testContext(t)
 	check(t, c.Staged(ctx, c.Members[0], kvPackage(t, "1.1.0", "start-fails")))
 	check(t, c.Run(ctx, c.Members[0], noProbation))
 	dead := kv.Hosts[awaitDeath(t, kv)]

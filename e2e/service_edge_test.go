@@ -14,7 +14,7 @@ import (
 func TestService_EarlyFailover(t *testing.T) {
 	t.Parallel()
 	c, kv := newKV(t, nil)
-	ctx, m := within(t), c.Members[0]
+	ctx, m := testContext(t), c.Members[0]
 	check(t, c.Staged(ctx, m, kvPackage(t, "1.1.0", "", "rollback: until-leader")))
 	check(t, c.Run(ctx, m, `{"probation":"0s","hold":true}`))
 	statusWhen(t, c, m, "the hold", func(s lab.Status) bool {
@@ -51,7 +51,7 @@ func TestService_EarlyFailover(t *testing.T) {
 func TestService_LateForBoth(t *testing.T) {
 	t.Parallel()
 	c, kv := newKV(t, nil)
-	ctx, m, late := within(t), c.Members[0], kv.Hosts[2]
+	ctx, m, late := testContext(t), c.Members[0], kv.Hosts[2]
 	check(t, late.Member.Stop(ctx))
 	for _, file := range []string{archive(t, v110), kvPackage(t, "1.1.0", "")} {
 		check(t, lab.Until(ctx, "the staging without n3", func() (bool, error) {
@@ -73,7 +73,7 @@ func TestService_LateForBoth(t *testing.T) {
 func TestService_ReleasedDuringUpgrade(t *testing.T) {
 	t.Parallel()
 	c, kv := newKV(t, nil)
-	ctx, m := within(t), c.Members[0]
+	ctx, m := testContext(t), c.Members[0]
 	check(t, c.Staged(ctx, m, kvPackage(t, "1.1.0", "")))
 	check(t, c.Run(ctx, m, `{"probation":"1h"}`))
 	statusWhen(t, c, m, "a probation", func(s lab.Status) bool { return s.InStep("probation") == 1 })

@@ -88,7 +88,7 @@ func TestService_Etcd(t *testing.T) {
 	}
 	writes.stop()
 	for _, h := range f.hosts {
-		check(t, h.m.Reboot(within(t)))
+		check(t, h.m.Reboot(testContext(t)))
 		h.run("test -L /etc/systemd/system/multi-user.target.wants/etcd.service; units etcd; systemctl start etcd; " + healthy)
 	}
 	f.want(runningSum("etcd"), packaged)

@@ -76,7 +76,7 @@ func fromDebian(t *testing.T, names ...string) (p debianPackages) {
 	var offers [2][]string
 	for _, name := range names {
 		var versions []string // newest first
-		for line := range strings.Lines(must[string](t)(lab.Output(within(t), "/", os.Environ(), "apt-cache", "madison", name))) {
+		for line := range strings.Lines(must[string](t)(lab.Output(testContext(t), "/", os.Environ(), "apt-cache", "madison", name))) {
 			if fields := strings.Split(line, "|"); strings.HasSuffix(strings.TrimSpace(line), "Packages") {
 				versions = append(versions, strings.TrimSpace(fields[1]))
 			}
@@ -89,7 +89,7 @@ func fromDebian(t *testing.T, names ...string) (p debianPackages) {
 	t.Logf("Debian offers %s to %s", offers[0], offers[1])
 	fetch := func(offer []string) (files []string, version string) {
 		dir := t.TempDir()
-		must[string](t)(lab.Output(within(t), dir, os.Environ(), "apt-get", append([]string{"download"}, offer...)...))
+		must[string](t)(lab.Output(testContext(t), dir, os.Environ(), "apt-get", append([]string{"download"}, offer...)...))
 		version = offer[0][strings.LastIndexAny(offer[0], "=:")+1 : strings.LastIndex(offer[0], "-")]
 		return must[[]string](t)(filepath.Glob(filepath.Join(dir, "*.deb"))), version
 	}
@@ -104,7 +104,7 @@ func fromCondaForge(t *testing.T, spec string) string {
 		t.Fatalf("this test takes %s from conda-forge: install micromamba, and put it on the PATH", spec)
 	}
 	dir := filepath.Join(t.TempDir(), "env")
-	must[string](t)(lab.Output(within(t), "/", os.Environ(), "micromamba", "create", "-y", "-p", dir, "-c", "conda-forge", spec))
+	must[string](t)(lab.Output(testContext(t), "/", os.Environ(), "micromamba", "create", "-y", "-p", dir, "-c", "conda-forge", spec))
 	return filepath.Join(dir, "bin")
 }
 
@@ -116,7 +116,7 @@ func bootFleet(t *testing.T, subnet string, debs []string) *fleet {
 	for i := 1; i <= 3; i++ {
 		dir := directoryOf(t, nil)
 		check(t, os.Chmod(dir, 0o755))
-		m, err := lab.BootSystemd(within(t), t.TempDir(), dir, map[string]string{helper: shippedFile(t, "deploy/package/"+helper)})
+		m, err := lab.BootSystemd(testContext(t), t.TempDir(), dir, map[string]string{helper: shippedFile(t, "deploy/package/"+helper)})
 		check(t, err)
 		t.Cleanup(func() { check(t, m.Halt(context.Background())) })
 		h := fleetHost{operator{t, m, dir}, fmt.Sprint("n", i), fmt.Sprint(subnet, ".", i)}
@@ -251,8 +251,8 @@ func (f *fleet) status(fits func(lab.Status) bool) lab.Status {
 	f.t.Helper()
 	var profile struct{ Params lab.Status }
 	s, h := &profile.Params, f.hosts[0]
-	err := lab.Until(within(f.t), "the upgrade", func() (bool, error) {
-		out, err := h.m.Output(within(f.t), "bash", "-c", ". "+h.dir+`/functions; login
+	err := lab.Until(testContext(f.t), "the upgrade", func() (bool, error) {
+		out, err := h.m.Output(testContext(f.t), "bash", "-c", ". "+h.dir+`/functions; login
 			curl -fsS --noproxy '*' --cacert $THESEUS_CA_CERT -u "$THESEUS_KEY" "$THESEUS_ENDPOINT`+lab.StatusPath+`?consistent=true"`)
 		if *s = (lab.Status{}); err == nil {
 			err = json.Unmarshal([]byte(out), &profile)
@@ -302,7 +302,7 @@ type traffic struct {
 
 // startTraffic calls send with the keys 0, 1, 2 and so on until the traffic is stopped.
 func startTraffic(t *testing.T, send func(key int) error) *traffic {
-	ctx, cancel := context.WithCancel(within(t))
+	ctx, cancel := context.WithCancel(testContext(t))
 	var sending sync.WaitGroup
 	c := &traffic{stop: func() { cancel(); sending.Wait() }}
 	t.Cleanup(c.stop)

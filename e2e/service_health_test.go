@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// moody is a service whose health a test sets by files: blip fails one probe, and sick all.
-var moody = lab.ShellService{Name: "moody", Fields: `start: rm -f "$THESEUS_ROOT/sick"
+// healthByFiles is a service whose health a test sets by files: blip fails one probe, and sick all.
+var healthByFiles = lab.ShellService{Name: "moody", Fields: `start: rm -f "$THESEUS_ROOT/sick"
 stop: exit 0
 probe-timeout: 5m
 healthy: |
@@ -22,7 +22,7 @@ healthy: |
 
 func newMoody(t *testing.T) *lab.Cluster {
 	c := newCluster(t, func(p *lab.Plan) { p.TrustedKey, p.Prepare = "", lab.WithServices })
-	check(t, moody.Adopt(within(t), c))
+	check(t, healthByFiles.Adopt(testContext(t), c))
 	return c
 }
 
@@ -36,20 +36,20 @@ func awaitProbes(t *testing.T, m *lab.Member, n int) {
 	t.Helper()
 	count := func() int { return len(must[[]byte](t)(os.ReadFile(m.Root() + "/probes"))) }
 	goal := count() + n
-	check(t, lab.Until(within(t), "more probes", func() (bool, error) { return count() >= goal, nil }))
+	check(t, lab.Until(testContext(t), "more probes", func() (bool, error) { return count() >= goal, nil }))
 }
 
 func TestService_HealthInSoak(t *testing.T) {
 	t.Parallel()
 	c := newMoody(t)
-	ctx, m, other := within(t), c.Members[0], c.Members[2]
+	ctx, m, other := testContext(t), c.Members[0], c.Members[2]
 	soaking := func(when string) {
 		t.Helper()
 		if s := statusWhen(t, c, m, "the status", func(lab.Status) bool { return true }); s.Outcome != model.OutcomeSoaking {
 			t.Fatalf("after %s:\n%s", when, strings.Join(s.Transcript, "\n"))
 		}
 	}
-	check(t, c.Staged(ctx, m, must[string](t)(moody.Build(ctx, c, "1.0.1"))))
+	check(t, c.Staged(ctx, m, must[string](t)(healthByFiles.Build(ctx, c, "1.0.1"))))
 	check(t, c.Run(ctx, m, `{"probation":"0s","soak":"1h","onFailure":"rollback"}`))
 	statusWhen(t, c, m, "the soak", func(s lab.Status) bool { return s.Outcome != "" })
 
@@ -66,7 +66,7 @@ func TestService_HealthInSoak(t *testing.T) {
 	soaking("a reboot")
 	statusWhen(t, c, m, "the report", func(s lab.Status) bool { return strings.HasSuffix(s.Final, "not healthy now: moody on n3") })
 	check(t, os.Remove(other.Root()+"/sick"))
-	check(t, c.AwaitService(ctx, moody.Name, 3))
+	check(t, c.AwaitService(ctx, healthByFiles.Name, 3))
 
 	mark(t, other, "sick")
 	s := statusWhen(t, c, m, "the rollback", func(s lab.Status) bool { return s.Status == "failed" })
@@ -80,11 +80,11 @@ func TestService_HealthInSoak(t *testing.T) {
 func TestService_SickAtCompletion(t *testing.T) {
 	t.Parallel()
 	c := newMoody(t)
-	ctx, m, late := within(t), c.Members[0], c.Members[2]
-	file := must[string](t)(moody.Build(ctx, c, "1.0.1"))
+	ctx, m, late := testContext(t), c.Members[0], c.Members[2]
+	file := must[string](t)(healthByFiles.Build(ctx, c, "1.0.1"))
 
-	must[string](t)(c.CLI(ctx, m, "service", "release", moody.Name, "--root", late.Root()))
-	check(t, c.AwaitService(ctx, moody.Name, 2))
+	must[string](t)(c.CLI(ctx, m, "service", "release", healthByFiles.Name, "--root", late.Root()))
+	check(t, c.AwaitService(ctx, healthByFiles.Name, 2))
 	check(t, c.Staged(ctx, m, file))
 	check(t, lab.Until(ctx, "the release to be on record", func() (bool, error) {
 		out, _ := c.CLI(ctx, m, "system", "upgrade", "check", "--ignore", "unadopted")
@@ -95,7 +95,7 @@ func TestService_SickAtCompletion(t *testing.T) {
 		t.Errorf("verify: %v\n%s", err, out)
 	}
 	must[string](t)(c.CLI(ctx, late, "service", "adopt", file, "--root", late.Root(), "--yes"))
-	check(t, c.AwaitService(ctx, moody.Name, 3))
+	check(t, c.AwaitService(ctx, healthByFiles.Name, 3))
 
 	check(t, late.Stop(ctx))
 	check(t, lab.Until(ctx, "the start without n3", func() (bool, error) {
@@ -113,8 +113,8 @@ func TestService_SickAtCompletion(t *testing.T) {
 func TestService_ProbesAskAnotherHost(t *testing.T) {
 	t.Parallel()
 	c := newMoody(t)
-	ctx, m := within(t), c.Members[0]
-	must[string](t)(moody.Build(ctx, c, "1.0.1"))
+	ctx, m := testContext(t), c.Members[0]
+	must[string](t)(healthByFiles.Build(ctx, c, "1.0.1"))
 	text := strings.Replace(string(must[[]byte](t)(os.ReadFile(m.Dir+"/service.yaml"))), "$THESEUS_ROOT/opt", m.Root()+"/opt", 1)
 	check(t, os.WriteFile(m.Dir+"/service.yaml", []byte(strings.Replace(text, "1.0.1", "1.0.0", 1)), 0o644))
 	for _, version := range []string{"1.0.0", "1.0.1"} {
@@ -132,7 +132,7 @@ func TestService_BreaksNeighbour(t *testing.T) {
 	t.Parallel()
 	c := newMoody(t)
 	front := lab.ShellService{Name: "front", Fields: "start: exit 0\nstop: exit 0\nprobe-timeout: 5m\nhealthy: grep -qv 1.0.1 \"$THESEUS_ROOT/opt/moody/version\"\n"}
-	check(t, front.Adopt(within(t), c))
-	s := upgradedWith(t, c, must[string](t)(moody.Build(within(t), c, "1.0.1")), `{"probation":"0s","healthWait":"1s","soak":"0s"}`)
+	check(t, front.Adopt(testContext(t), c))
+	s := upgradedWith(t, c, must[string](t)(healthByFiles.Build(testContext(t), c, "1.0.1")), `{"probation":"0s","healthWait":"1s","soak":"0s"}`)
 	endsAs(t, s, model.OutcomeFailed, "front was healthy on this host before the restart of moody")
 }

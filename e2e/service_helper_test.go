@@ -70,7 +70,7 @@ func shippedFile(t *testing.T, path string) string {
 func startNginx(o operator) nginxHost {
 	t := o.t
 	member := must[string](t)(builder.Once("servicecall", func(path string) error {
-		_, err := lab.Output(within(t), builder.Root(), nil, "go", "build", "-o", path, "./e2e/testdata/servicecall")
+		_, err := lab.Output(testContext(t), builder.Root(), nil, "go", "build", "-o", path, "./e2e/testdata/servicecall")
 		return err
 	}))
 	check(t, os.Chmod(o.dir, 0o755))
@@ -115,7 +115,7 @@ func (h nginxHost) upgradeTo(script, timeout string) string {
 }
 
 func (h nginxHost) reboot() {
-	check(h.t, h.m.Reboot(within(h.t)))
+	check(h.t, h.m.Reboot(testContext(h.t)))
 	h.run("units; systemctl start nginx")
 }
 
@@ -131,7 +131,7 @@ func TestRootHelper_Nginx(t *testing.T) {
 	for name, from := range map[string]string{"theseus": cli(t), "theseusd": filepath.Join(binaries(t, v100), "theseusd"), "nginx": must[string](t)(exec.LookPath("nginx"))} {
 		check(t, lab.CopyFile(from, filepath.Join(dir, name)))
 	}
-	m, err := lab.BootSystemd(within(t), t.TempDir(), dir, units)
+	m, err := lab.BootSystemd(testContext(t), t.TempDir(), dir, units)
 	check(t, err)
 	t.Cleanup(func() { check(t, m.Halt(context.Background())) })
 	o := operator{t, m, dir}

@@ -14,7 +14,7 @@ import (
 func TestRootHelper_Debian(t *testing.T) {
 	t.Parallel()
 	dir := directoryOf(t, []string{"1.4.0"})
-	m, err := lab.BootRoot(within(t), t.TempDir(), dir, debian(t, "nginx", "curl"), true)
+	m, err := lab.BootRoot(testContext(t), t.TempDir(), dir, debian(t, "nginx", "curl"), true)
 	check(t, err)
 	t.Cleanup(func() { check(t, m.Halt(context.Background())) })
 	o := operator{t, m, dir}

@@ -34,7 +34,7 @@ func writePostgreSQL(f *fleet) *traffic {
 		queries io.Writer
 		answers *bufio.Reader
 	)
-	ctx := within(f.t)
+	ctx := testContext(f.t)
 	return startTraffic(f.t, func(key int) error {
 		if psql == nil {
 			cmd := exec.CommandContext(ctx, "psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-h", f.hosts[0].ip, "-p", "5432", "-U", "postgres")

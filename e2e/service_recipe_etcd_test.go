@@ -26,7 +26,7 @@ const (
 // repeats runs a script until it succeeds, and returns its output.
 func (in *recipeInstance) repeats(script string) (out string) {
 	in.t.Helper()
-	check(in.t, lab.Until(within(in.t), script, func() (_ bool, err error) {
+	check(in.t, lab.Until(testContext(in.t), script, func() (_ bool, err error) {
 		out, err = in.try(script, `set -e; cd "$DIR"; `+script)
 		return err == nil, err
 	}))
@@ -56,7 +56,7 @@ func TestRecipe_Etcd(t *testing.T) {
 	in.succeeds(manifest.Check, manifest.Backup, manifest.SafeToStop)
 	in.sh("head -c 20 etcd.db | tail -c 4 | od -An -tx1 | grep 'ed da 0c ed'") // the magic number of bbolt
 	in.reports("usr/bin/etcd --version | sed -n 's/^etcd Version: //p'")
-	check(t, lab.Until(within(t), "one member to lead", func() (bool, error) {
+	check(t, lab.Until(testContext(t), "one member to lead", func() (bool, error) {
 		leaders := slices.DeleteFunc(slices.Clone(members), func(m *recipeInstance) bool { _, err := m.run(manifest.Leader); return err != nil })
 		return len(leaders) == 1, nil
 	}))
@@ -72,7 +72,7 @@ func TestRecipe_Etcd(t *testing.T) {
 	members[2].unhealthyOnceStopped()
 	members[2].fails(manifest.Leader, "")
 	members[2].succeeds(manifest.Check) // the upgrade may be the cure
-	in.comesToFail(manifest.SafeToStop, "only 1 of 3 voters would be left")
+	in.awaitFailure(manifest.SafeToStop, "only 1 of 3 voters would be left")
 }
 
 // One voter, with TLS, a login, and a peer URL that is not an address of its host.
@@ -87,12 +87,12 @@ func TestRecipe_EtcdAlone(t *testing.T) {
 	in = in.with("ETCDCTL_USER=root", "ETCDCTL_PASSWORD=secret")
 
 	in.succeeds(manifest.Healthy, manifest.Leader, manifest.RunningVersion, manifest.Backup)
-	in.comesToFail(manifest.Check, "URL leads to the member 'far'")
-	in.with("MEMBER_NAME=near").comesToFail(manifest.Check, "URL leads to the member 'far'")
+	in.awaitFailure(manifest.Check, "URL leads to the member 'far'")
+	in.with("MEMBER_NAME=near").awaitFailure(manifest.Check, "URL leads to the member 'far'")
 	in.with("MEMBER_NAME=far").succeeds(manifest.Check)
-	in.comesToFail(manifest.SafeToStop, "ALLOW_OUTAGE=yes in etcd.env")
+	in.awaitFailure(manifest.SafeToStop, "ALLOW_OUTAGE=yes in etcd.env")
 	in.with("ALLOW_OUTAGE=yes").succeeds(manifest.SafeToStop)
 
 	in.sh("! head -c 300000 /dev/zero | " + etcdCLI + "put large")
-	in.comesToFail(manifest.SafeToStop, "NOSPACE")
+	in.awaitFailure(manifest.SafeToStop, "NOSPACE")
 }

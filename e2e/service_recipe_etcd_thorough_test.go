@@ -12,9 +12,9 @@ func TestRecipe_EtcdUnstartedVoter(t *testing.T) {
 	t.Parallel()
 	members, _ := startRecipeEtcd(t, 2, "http")
 	in := members[0]
-	in.comesToFail(manifest.SafeToStop, "with 2 voter(s)")
+	in.awaitFailure(manifest.SafeToStop, "with 2 voter(s)")
 	in.repeats(etcdCLI + "member add new --peer-urls http://" + recipeHost + ":" + recipePort(t))
-	in.comesToFail(manifest.SafeToStop, "only 1 of 3 voters")
+	in.awaitFailure(manifest.SafeToStop, "only 1 of 3 voters")
 }
 
 // A member that advertises localhost is asked at the wrong host, whose answer must not count for it.
@@ -30,7 +30,7 @@ func TestRecipe_EtcdSharedClientURL(t *testing.T) {
 		moved.succeeds(manifest.Healthy)
 		in.succeeds(manifest.SafeToStop)
 		moved.stop()
-		in.comesToFail(manifest.SafeToStop, "not healthy: member")
+		in.awaitFailure(manifest.SafeToStop, "not healthy: member")
 	}
 }
 
@@ -40,5 +40,5 @@ func TestRecipe_EtcdFiveVoters(t *testing.T) {
 	members[4].stop()
 	members[0].succeeds(manifest.SafeToStop)
 	members[3].stop()
-	members[0].comesToFail(manifest.SafeToStop, "only 2 of 5 voters")
+	members[0].awaitFailure(manifest.SafeToStop, "only 2 of 5 voters")
 }

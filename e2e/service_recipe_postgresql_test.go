@@ -64,14 +64,14 @@ func TestRecipe_PostgreSQL(t *testing.T) {
 	standby.fails(manifest.Leader, "")
 
 	primary.synchronous("east")
-	standby.comesToFail(manifest.SafeToStop, "cannot ask the primary")
-	standby.with("PRIMARY_LOGIN=user=postgres").comesToFail(manifest.SafeToStop, "commits need 1 synchronous standby(s), and 0 would be left")
+	standby.awaitFailure(manifest.SafeToStop, "cannot ask the primary")
+	standby.with("PRIMARY_LOGIN=user=postgres").awaitFailure(manifest.SafeToStop, "commits need 1 synchronous standby(s), and 0 would be left")
 	standby.with("ALLOW_OUTAGE=yes").succeeds(manifest.SafeToStop)
 	primary.succeeds(manifest.SafeToStop)
 
 	manager := primary.with("PGAPPNAME=Patroni heartbeat")
 	manager.start("psql -Xw -c 'select pg_sleep(3600)'")
-	primary.comesToFail(manifest.Check, "patroni manages this server")
+	primary.awaitFailure(manifest.Check, "patroni manages this server")
 	primary.with("FAILOVER_PAUSED=yes").succeeds(manifest.Check)
 	manager.stop()
 	primary.sql("select pg_terminate_backend(pid) from pg_stat_activity where application_name ~ 'Patroni'")
@@ -80,6 +80,6 @@ func TestRecipe_PostgreSQL(t *testing.T) {
 	standby.succeeds(manifest.Drain, manifest.Check)
 	standby.sh("echo no_such_setting = 1 >> data/postgresql.conf")
 	standby.fails(manifest.Check, "no_such_setting")
-	primary.comesToFail(manifest.SafeToStop, "and 0 would be left")
+	primary.awaitFailure(manifest.SafeToStop, "and 0 would be left")
 	primary.unhealthyOnceStopped()
 }

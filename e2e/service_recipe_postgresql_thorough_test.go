@@ -23,7 +23,7 @@ func TestRecipe_PostgreSQLSynchronous(t *testing.T) {
 	}
 
 	primary.synchronous("ANY 1 (east, west)")
-	east.comesToFail(manifest.SafeToStop, "copier may not read pg_stat_replication")
+	east.awaitFailure(manifest.SafeToStop, "copier may not read pg_stat_replication")
 	primary.sql("grant pg_read_all_stats to copier")
 	east.synchronous("cascaded") // without effect on a standby
 	for _, c := range []struct {
@@ -46,7 +46,7 @@ func TestRecipe_PostgreSQLSynchronous(t *testing.T) {
 			in.succeeds(manifest.SafeToStop)
 		}
 		for _, in := range c.needed {
-			in.comesToFail(manifest.SafeToStop, "commits need")
+			in.awaitFailure(manifest.SafeToStop, "commits need")
 		}
 	}
 
@@ -54,7 +54,7 @@ func TestRecipe_PostgreSQLSynchronous(t *testing.T) {
 	receiver := west.sh("psql -XAtw -c 'select pid from pg_stat_wal_receiver'")
 	west.sh("kill -STOP " + receiver)
 	primary.sql("create table written ()")
-	east.comesToFail(manifest.SafeToStop, "0 would be left")
+	east.awaitFailure(manifest.SafeToStop, "0 would be left")
 	west.sh("kill -CONT " + receiver)
 	east.succeeds(manifest.SafeToStop)
 
@@ -64,5 +64,5 @@ func TestRecipe_PostgreSQLSynchronous(t *testing.T) {
 	primary.synchronous("east")
 	east.succeeds(manifest.SafeToStop)
 	west.stop()
-	east.comesToFail(manifest.SafeToStop, "0 would be left")
+	east.awaitFailure(manifest.SafeToStop, "0 would be left")
 }

@@ -113,9 +113,9 @@ func TestRecipe_RedisForeignGroup(t *testing.T) {
 	primary := r.primary.with("MASTER_NAME=")
 	primary.fails(manifest.HandOver, "does not list this instance in the group mymaster")
 	primary.sh(redisCLI + "role | grep -x master;" + redisCLI + "get key | grep -x value")
-	primary.comesToFail(manifest.Check, "mymaster at "+recipeHost)
-	r.replica.with("MASTER_NAME=").comesToFail(manifest.Check, "is not this instance's: set MASTER_NAME in redis.env")
-	primary.comesToFail(manifest.SafeToStop, "not this instance's")
+	primary.awaitFailure(manifest.Check, "mymaster at "+recipeHost)
+	r.replica.with("MASTER_NAME=").awaitFailure(manifest.Check, "is not this instance's: set MASTER_NAME in redis.env")
+	primary.awaitFailure(manifest.SafeToStop, "not this instance's")
 
 	// A sentinel is asked about all of its groups.
 	r.sentinel.sh(sentinelCLI + "set cache quorum 9")
@@ -136,7 +136,7 @@ func TestRecipe_RedisRefusals(t *testing.T) {
 		"REDIS_CONF=":                    "REDIS_CONF=" + in.dir + "/conf",
 		"REDIS_DIR=/":                    "REDIS_DIR=" + in.dir,
 	} {
-		in.with(env).comesToFail(manifest.Check, reason)
+		in.with(env).awaitFailure(manifest.Check, reason)
 	}
 	const acl, set = redisCLI + "acl setuser default ", redisCLI + "config set "
 	const sentinelACL = "REDISCLI_AUTH=watch redis-cli -e -h $SENTINEL_HOST -p $SENTINEL_PORT acl setuser default "
@@ -155,20 +155,20 @@ func TestRecipe_RedisRefusals(t *testing.T) {
 		{manifest.SafeToStop, sentinelCLI + "set cache quorum 9", sentinelCLI + "set cache quorum 1", "NOQUORUM"},
 	} {
 		in.sh(c.fault)
-		in.comesToFail(c.command, c.reason)
+		in.awaitFailure(c.command, c.reason)
 		in.sh(c.mend)
 		in.succeeds(c.command)
 	}
 
 	in.sh(set + "min-replicas-to-write 1")
-	r.replica.comesToFail(manifest.SafeToStop, "min-replicas-to-write is 1")
+	r.replica.awaitFailure(manifest.SafeToStop, "min-replicas-to-write is 1")
 	r.replica.with("ALLOW_OUTAGE=yes").succeeds(manifest.SafeToStop)
 	second := r.server(t, recipePort(t), follows(in))
 	r.sentinel.logs("+slave slave " + second.sh("echo $REDIS_HOST:$REDIS_PORT"))
 	r.replica.succeeds(manifest.SafeToStop)
 	in.sh(set + "min-replicas-to-write 0")
 	second.stop()
-	r.replica.comesToFail(manifest.SafeToStop, "no replica to promote; down or out of sync")
+	r.replica.awaitFailure(manifest.SafeToStop, "no replica to promote; down or out of sync")
 
 	r.sentinel.logs("+sentinel ")
 	r.sentinel.succeeds(manifest.SafeToStop)
@@ -176,7 +176,7 @@ func TestRecipe_RedisRefusals(t *testing.T) {
 	r.sentinel.repeats(sentinelCLI + "ckquorum cache | grep 'OK 3'")
 	r.sentinel.succeeds(manifest.SafeToStop)
 	third.stop()
-	r.sentinel.comesToFail(manifest.SafeToStop, "too few sentinels would be left to fail over cache")
+	r.sentinel.awaitFailure(manifest.SafeToStop, "too few sentinels would be left to fail over cache")
 }
 
 // A primary without persistence is restarted without a hand-over, as where no other host has adopted Redis.

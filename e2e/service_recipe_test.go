@@ -60,7 +60,7 @@ func recipePort(t *testing.T) string {
 }
 
 func (in *recipeInstance) try(name, line string) (string, error) {
-	o := shell.Run(within(in.t), shell.Command{Name: name, Line: line, Env: in.env, User: in.user, Timeout: patience})
+	o := shell.Run(testContext(in.t), shell.Command{Name: name, Line: line, Env: in.env, User: in.user, Timeout: testTimeout})
 	if o.Failure != "" {
 		return "", errors.New(o.Failure)
 	}
@@ -106,7 +106,7 @@ func (in *recipeInstance) start(line string) (pid int) {
 // logs waits until the server has written a text.
 func (in *recipeInstance) logs(text string) {
 	in.t.Helper()
-	check(in.t, lab.Until(within(in.t), text+" in the log", func() (bool, error) {
+	check(in.t, lab.Until(testContext(in.t), text+" in the log", func() (bool, error) {
 		log, err := os.ReadFile(filepath.Join(in.dir, "log"))
 		return strings.Contains(string(log), text), err
 	}))
@@ -123,7 +123,7 @@ func (in *recipeInstance) run(c manifest.Command) (string, error) {
 func (in *recipeInstance) succeeds(commands ...manifest.Command) (out string) {
 	in.t.Helper()
 	for _, c := range commands {
-		check(in.t, lab.Until(within(in.t), string(c), func() (_ bool, err error) {
+		check(in.t, lab.Until(testContext(in.t), string(c), func() (_ bool, err error) {
 			out, err = in.run(c)
 			return err == nil, err
 		}))
@@ -138,10 +138,10 @@ func (in *recipeInstance) fails(c manifest.Command, reason string) {
 	}
 }
 
-// comesToFail repeats a command until it fails for a reason, as it does once the service has noticed a fault.
-func (in *recipeInstance) comesToFail(c manifest.Command, reason string) {
+// awaitFailure repeats a command until it fails for a reason, as it does once the service has noticed a fault.
+func (in *recipeInstance) awaitFailure(c manifest.Command, reason string) {
 	in.t.Helper()
-	check(in.t, lab.Until(within(in.t), string(c)+" to fail with "+reason, func() (bool, error) {
+	check(in.t, lab.Until(testContext(in.t), string(c)+" to fail with "+reason, func() (bool, error) {
 		_, err := in.run(c)
 		return err != nil && strings.Contains(err.Error(), reason), err
 	}))

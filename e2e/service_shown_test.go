@@ -24,7 +24,7 @@ import (
 // prints requires that the table of a command has each of some texts.
 func prints(t *testing.T, c *lab.Cluster, command string, texts ...string) {
 	t.Helper()
-	out := must[string](t)(c.CLI(within(t), c.Members[0], append(strings.Fields(command), "-o", "table")...))
+	out := must[string](t)(c.CLI(testContext(t), c.Members[0], append(strings.Fields(command), "-o", "table")...))
 	for _, text := range texts {
 		if !strings.Contains(out, text) {
 			t.Errorf("%s lacks %q:\n%s", command, text, out)
@@ -35,7 +35,7 @@ func prints(t *testing.T, c *lab.Cluster, command string, texts ...string) {
 // awaitMetrics waits until a member has some series, and returns all that it has.
 func awaitMetrics(t *testing.T, c *lab.Cluster, m *lab.Member, want scraped) (got scraped) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	check(t, lab.Until(ctx, "the metrics of "+m.Name, func() (_ bool, err error) {
 		if got, err = scrape(ctx, c, m); err == nil {
 			err = got.lacks(want)
@@ -45,12 +45,12 @@ func awaitMetrics(t *testing.T, c *lab.Cluster, m *lab.Member, want scraped) (go
 	return got
 }
 
-// kvMeasured checks the metrics of n1 while every host runs kv 1.1.0 in the soak.
-func kvMeasured(t *testing.T, c *lab.Cluster) {
+// checkKVMetrics checks the metrics of n1 while every host runs kv 1.1.0 in the soak.
+func checkKVMetrics(t *testing.T, c *lab.Cluster) {
 	t.Helper()
 	m := c.Members[0]
 	var s model.Service
-	check(t, c.Get(within(t), m, "/api/v3/services/kv", &s))
+	check(t, c.Get(testContext(t), m, "/api/v3/services/kv", &s))
 	image := s.Members[0].Image
 	host := fmt.Sprintf(`{member="%s",service="kv"}`, m.Name)
 	got := awaitMetrics(t, c, m, scraped{
@@ -65,20 +65,20 @@ func kvMeasured(t *testing.T, c *lab.Cluster) {
 			t.Errorf("%s is about theseusd, which is not upgraded", series)
 		}
 	}
-	check(t, lab.Until(within(t), "the metrics to name one leader", func() (bool, error) {
+	check(t, lab.Until(testContext(t), "the metrics to name one leader", func() (bool, error) {
 		leaders := 0.0
 		for _, m := range c.Members {
 			leaders += awaitMetrics(t, c, m, nil)[fmt.Sprintf(`theseus_service_leader{member="%s",service="kv"}`, m.Name)]
 		}
 		return leaders == 1, nil
 	}))
-	resolved(t, true, []scraped{got})
+	checkMetricNames(t, true, []scraped{got})
 }
 
-// kvReceipted checks the receipt of the last upgrade: the versions that every host went through.
-func kvReceipted(t *testing.T, c *lab.Cluster, outcome model.Outcome, versions ...string) (r model.Receipt) {
+// checkKVReceipt checks the receipt of the last upgrade: the versions that every host went through.
+func checkKVReceipt(t *testing.T, c *lab.Cluster, outcome model.Outcome, versions ...string) (r model.Receipt) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	check(t, lab.Until(ctx, "the receipt", func() (bool, error) {
 		signed, err := c.CLI(ctx, c.Members[0], "system", "upgrade", "receipt", "-o", "json")
 		if err != nil {
@@ -103,11 +103,11 @@ func kvReceipted(t *testing.T, c *lab.Cluster, outcome model.Outcome, versions .
 	return r
 }
 
-// kvVerified requires that verify accepts kv 1.1.0, and finds a changed file in a tree.
-func kvVerified(t *testing.T, c *lab.Cluster, h *lab.KVHost) {
+// checkKVVerify requires that verify accepts kv 1.1.0, and finds a changed file in a tree.
+func checkKVVerify(t *testing.T, c *lab.Cluster, h *lab.KVHost) {
 	t.Helper()
 	verify := func() (r model.VerifyReport) {
-		out, _ := c.CLI(within(t), c.Members[0], "system", "upgrade", "verify", "-o", "json") // its exit code is r.OK
+		out, _ := c.CLI(testContext(t), c.Members[0], "system", "upgrade", "verify", "-o", "json") // its exit code is r.OK
 		check(t, json.NewDecoder(strings.NewReader(out)).Decode(&r))
 		return r
 	}
@@ -131,7 +131,7 @@ func kvVerified(t *testing.T, c *lab.Cluster, h *lab.KVHost) {
 // historyRestored requires that a new cluster has the same history after it has restored a backup of c.
 func historyRestored(t *testing.T, c *lab.Cluster) {
 	t.Helper()
-	ctx, file := within(t), filepath.Join(t.TempDir(), "backup")
+	ctx, file := testContext(t), filepath.Join(t.TempDir(), "backup")
 	must[string](t)(c.CLI(ctx, c.Members[0], "backup", "create", "--to", file))
 	fresh := newCluster(t, func(p *lab.Plan) { p.Size = 1 })
 	must[string](t)(fresh.CLI(ctx, fresh.Members[0], "backup", "restore", "--yes", file))
@@ -158,7 +158,7 @@ func shows(t *testing.T, p *browser.Page, texts ...string) {
 	for _, text := range texts {
 		check(t, p.Await(text))
 	}
-	usable(t, p)
+	checkAccessible(t, p)
 }
 
 // hides requires that the page shows none of some texts.
@@ -177,7 +177,7 @@ func confirm(t *testing.T, p *browser.Page, button string, fields ...string) {
 	t.Helper()
 	check(t, p.Click(button))
 	dialog := func(open string) {
-		check(t, lab.Until(within(t), "the dialog of "+button, func() (bool, error) {
+		check(t, lab.Until(testContext(t), "the dialog of "+button, func() (bool, error) {
 			is, err := p.Value(`document.querySelector("dialog[open]") !== null`)
 			return is == open, err
 		}))

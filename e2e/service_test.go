@@ -34,7 +34,7 @@ func newKV(t *testing.T, change func(*lab.Plan)) (*lab.Cluster, *lab.KV) {
 			change(p)
 		}
 	})
-	kv, err := c.StartKV(within(t), must[string](t)(builder.KVProgram(t.Context())), "1.0.0")
+	kv, err := c.StartKV(testContext(t), must[string](t)(builder.KVProgram(t.Context())), "1.0.0")
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 		defer cancel()
@@ -42,7 +42,7 @@ func newKV(t *testing.T, change func(*lab.Plan)) (*lab.Cluster, *lab.KV) {
 		check(t, kv.Close(ctx))
 	})
 	check(t, err)
-	check(t, kv.Adopt(within(t), kvPackage(t, "1.0.0", ""), key(t, "release")+".pub"))
+	check(t, kv.Adopt(testContext(t), kvPackage(t, "1.0.0", ""), key(t, "release")+".pub"))
 	return c, kv
 }
 
@@ -65,8 +65,8 @@ func underLoad(t *testing.T, kv *lab.KV) {
 
 func runsKV(t *testing.T, kv *lab.KV, want ...string) {
 	t.Helper()
-	check(t, kv.AwaitHealthy(within(t)))
-	got := kv.Versions(within(t))
+	check(t, kv.AwaitHealthy(testContext(t)))
+	got := kv.Versions(testContext(t))
 	if slices.Sort(got); !slices.Equal(got, want) {
 		t.Fatalf("the instances run %q, want %q", got, want)
 	}
@@ -75,8 +75,8 @@ func runsKV(t *testing.T, kv *lab.KV, want ...string) {
 // statusWhen waits until the status, as new as the cluster, fits.
 func statusWhen(t *testing.T, c *lab.Cluster, m *lab.Member, what string, fits func(lab.Status) bool) (s lab.Status) {
 	t.Helper()
-	err := lab.Until(within(t), what, func() (_ bool, err error) {
-		s, err = c.UpToDate(within(t), m)
+	err := lab.Until(testContext(t), what, func() (_ bool, err error) {
+		s, err = c.UpToDate(testContext(t), m)
 		return err == nil && fits(s), err
 	})
 	if err != nil {
@@ -87,12 +87,12 @@ func statusWhen(t *testing.T, c *lab.Cluster, m *lab.Member, what string, fits f
 
 func steer(t *testing.T, c *lab.Cluster, action, body string) lab.Answer {
 	t.Helper()
-	return must[lab.Answer](t)(c.Do(within(t), c.Members[0], lab.Text("POST", "/api/v3/system/upgrade/"+action, "", body)))
+	return must[lab.Answer](t)(c.Do(testContext(t), c.Members[0], lab.Text("POST", "/api/v3/system/upgrade/"+action, "", body)))
 }
 
 func unstageNow(t *testing.T, c *lab.Cluster) {
 	t.Helper()
-	a, err := c.Unstage(within(t), c.Members[0])
+	a, err := c.Unstage(testContext(t), c.Members[0])
 	answered(t, a, err, http.StatusOK)
 }
 
@@ -121,7 +121,7 @@ func claims(s lab.Status) (names []string) {
 func TestService_UpgradeRollbackRestart(t *testing.T) {
 	t.Parallel()
 	c, kv := newKV(t, nil)
-	ctx, m := within(t), c.Members[0]
+	ctx, m := testContext(t), c.Members[0]
 	underLoad(t, kv)
 	daemons := must[lab.Snapshot](t)(c.Look(ctx))
 
@@ -140,7 +140,7 @@ func TestService_UpgradeRollbackRestart(t *testing.T) {
 	if _, err := os.Stat(s.ServiceBackups[0].Path + "/kv.json"); err != nil {
 		t.Errorf("the backup: %v", err)
 	}
-	kvMeasured(t, c)
+	checkKVMetrics(t, c)
 
 	answered(t, steer(t, c, "rollback", ""), nil, http.StatusAccepted)
 	endsAs(t, statusWhen(t, c, m, "the rollback", func(s lab.Status) bool { return s.Status == "failed" }), model.OutcomeRolledBack)
@@ -149,7 +149,7 @@ func TestService_UpgradeRollbackRestart(t *testing.T) {
 	check(t, c.Run(ctx, m, noProbation))
 	endsAs(t, followed(t, c), model.OutcomeCompleted)
 	runsKV(t, kv, "1.1.0", "1.1.0", "1.1.0")
-	kvReceipted(t, c, model.OutcomeCompleted, "1.0.0", "1.1.0")
+	checkKVReceipt(t, c, model.OutcomeCompleted, "1.0.0", "1.1.0")
 	prints(t, c, "system upgrade receipt", "SERVICE", "1.0.0 -> 1.1.0")
 	refused(t, must[lab.Answer](t)(c.Stage(ctx, m, kvPackage(t, "1.0.0", ""))), http.StatusUnprocessableEntity, "1.0.0 is lower than 1.1.0")
 
@@ -160,10 +160,10 @@ func TestService_UpgradeRollbackRestart(t *testing.T) {
 	if shown := must[string](t)(c.CLI(ctx, m, "service", "show", "kv", "-o", "table")); strings.Count(shown, "1.1.0") < 3 {
 		t.Errorf("service show:\n%s", shown)
 	}
-	kvVerified(t, c, kv.Hosts[1])
+	checkKVVerify(t, c, kv.Hosts[1])
 	s = statusWhen(t, c, m, "the restart", func(s lab.Status) bool { return s.Completed || s.Status == "failed" })
 	endsAs(t, s, model.OutcomeCompleted, "kv was restarted on every host")
-	if r := kvReceipted(t, c, model.OutcomeCompleted, "1.1.0"); !r.Restart || r.Archive != "" {
+	if r := checkKVReceipt(t, c, model.OutcomeCompleted, "1.1.0"); !r.Restart || r.Archive != "" {
 		t.Errorf("the receipt of the restart says %+v", r)
 	}
 	prints(t, c, "audit --limit 100", "handed in kv 1.1.0", "started by admin: kv 1.0.0 -> 1.1.0", "rollback of kv 1.1.0 asked by admin", "restart of kv started by admin")
@@ -219,7 +219,7 @@ func TestService_BadVersions(t *testing.T) {
 func TestService_PointOfNoReturn(t *testing.T) {
 	t.Parallel()
 	c, kv := newKV(t, nil)
-	ctx, m := within(t), c.Members[0]
+	ctx, m := testContext(t), c.Members[0]
 	atPoint := func(s lab.Status) bool {
 		return s.Outcome != "" || s.WaitingFor != nil && strings.Contains(s.WaitingFor.What, "before the point of no return")
 	}
@@ -266,7 +266,7 @@ func TestService_PointOfNoReturn(t *testing.T) {
 	shows(t, p, "drift: it reports version <b>0.0.1</b>")
 	hides(t, p, "Restart kv")
 	awaitMetrics(t, c, last.Member, scraped{`theseus_service_upgrade_irreversible{service="kv"}`: 1, `theseus_service_drift{member="` + last.Name + `",service="kv"}`: 1})
-	if r := kvReceipted(t, c, model.OutcomeFailed, "1.0.0", "1.1.0"); r.NoReturn != s.Point.Passed {
+	if r := checkKVReceipt(t, c, model.OutcomeFailed, "1.0.0", "1.1.0"); r.NoReturn != s.Point.Passed {
 		t.Errorf("the receipt has the point of no return at %q, want %q", r.NoReturn, s.Point.Passed)
 	}
 
@@ -279,13 +279,13 @@ func TestService_PointOfNoReturn(t *testing.T) {
 	check(t, p.Await("The last upgrade was a restart of kv"))
 	check(t, p.Visit("Story"))
 	shows(t, p, "kv 1.0.0 → 1.1.0", "kv was restarted on every host")
-	sound(t, p)
+	checkPagePolicy(t, p)
 }
 
 func TestService_LateHost(t *testing.T) {
 	t.Parallel()
 	c, kv := newKV(t, nil)
-	ctx, m, late := within(t), c.Members[0], kv.Hosts[2]
+	ctx, m, late := testContext(t), c.Members[0], kv.Hosts[2]
 	check(t, late.Member.Stop(ctx)) // its instance runs on
 	file := kvPackage(t, "1.1.0", "")
 	check(t, lab.Until(ctx, "the staging without n3", func() (bool, error) {
@@ -309,7 +309,7 @@ func TestService_LateHost(t *testing.T) {
 func TestService_TwoPasses(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size, p.Prepare = 2, lab.WithServices })
-	ctx, m, dir := within(t), c.Members[0], t.TempDir()
+	ctx, m, dir := testContext(t), c.Members[0], t.TempDir()
 	build := func(version, secondReports string) string {
 		manifest := `name: pair
 version: ` + version + `

@@ -32,7 +32,7 @@ func newUnitHost(t *testing.T, helper lab.Build) operator {
 	} {
 		check(t, lab.CopyFile(from, filepath.Join(dir, name)))
 	}
-	m, err := lab.BootAlone(within(t), t.TempDir(), dir, map[string]string{
+	m, err := lab.BootAlone(testContext(t), t.TempDir(), dir, map[string]string{
 		"theseusd.service":               shippedFile(t, "docs/systemd/theseusd.service") + "[Service]\nTimeoutStartSec=infinity\nWatchdogSec=0\n",
 		"theseus-service-helper.socket":  shippedFile(t, "deploy/package/theseus-service-helper.socket"),
 		"theseus-service-helper.service": shippedFile(t, "deploy/package/theseus-service-helper.service"),

@@ -45,7 +45,7 @@ func wavesIn(s lab.Status) (waves []string) {
 func TestService_Waves(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, func(p *lab.Plan) { p.Size, p.Voters, p.TrustedKey, p.Prepare = 5, 3, "", lab.WithServices })
-	ctx, n1 := within(t), c.Members[0]
+	ctx, n1 := testContext(t), c.Members[0]
 	check(t, webService.Adopt(ctx, c))
 	mark := func(name string, hosts ...*lab.Member) (unmark func()) {
 		for _, m := range hosts {

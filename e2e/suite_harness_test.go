@@ -16,12 +16,10 @@ import (
 	"github.com/theseusd/theseus/internal/localrun"
 )
 
-// harnessEnv has the test binary play a harness of a cluster; it holds the
-// directory of the binaries.
+// harnessEnv makes the test binary act as a harness. It holds the directory of the binaries.
 const harnessEnv = "E2E_HARNESS"
 
-// playHarness starts a member that the kernel does not end with its parent, prints
-// the directory that it is in, and waits to be killed.
+// playHarness starts a member without a parent-death signal, prints its directory, and waits to be killed.
 func playHarness(bin string) error {
 	after, err := localrun.StartReaper("theseus-harness-")
 	if err != nil {
@@ -35,7 +33,7 @@ func playHarness(bin string) error {
 	select {}
 }
 
-func TestAHarnessThatIsKilledTakesItsMembersAlong(t *testing.T) {
+func TestHarness_KilledLeavesNoMembers(t *testing.T) {
 	t.Parallel()
 	cmd := exec.Command("/proc/self/exe")
 	cmd.Env = append(os.Environ(), harnessEnv+"="+binaries(t, v100))
@@ -50,7 +48,7 @@ func TestAHarnessThatIsKilledTakesItsMembersAlong(t *testing.T) {
 	check(t, cmd.Process.Kill())
 	cmd.Wait()
 
-	check(t, lab.Until(within(t), "nothing to be left", func() (bool, error) {
+	check(t, lab.Until(testContext(t), "nothing to be left", func() (bool, error) {
 		all, err := lab.ProcessesIn(dir)
 		_, stat := os.Stat(dir)
 		return err == nil && len(all) == 0 && os.IsNotExist(stat), err

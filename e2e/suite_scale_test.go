@@ -10,9 +10,9 @@ const (
 	chaosRuns      = 1        // of 25 kinds, drawn by the seed
 	deaths         = 1        // at a crash point that is drawn by the seed
 	joinDeaths     = 1        // the same while a joiner installs its first snapshot
-	badBuilds      = 1        // of those that do not live, drawn by the seed
+	badBuilds      = 1        // builds that fail to run, chosen by the seed
 	badUnits       = 1        // the same under systemd: one that dies
-	badCanaries    = 1        // of those that live and do not work
+	badCanaries    = 1        // builds that run but do not work
 	largestStopped = 3        // members of a cluster in which each is stopped once
 	resumedUpload  = 16 << 20 // bytes added to the package whose upload is resumed
 

@@ -4,7 +4,7 @@ package e2e
 
 import "github.com/theseusd/theseus/e2e/lab"
 
-// How much `make thorough` does.
+// The test sizes in `make thorough`.
 const (
 	itemProfiles   = 1000
 	chaosRuns      = 25  // one of each kind

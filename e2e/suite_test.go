@@ -16,8 +16,8 @@ import (
 	"github.com/theseusd/theseus/internal/localrun"
 )
 
-// patience is how long one test may take; none takes it when all is well.
-const patience = 20 * time.Minute
+// testTimeout is the timeout of one test.
+const testTimeout = 20 * time.Minute
 
 // The two versions that most tests go between. 1.1.0 knows one command and one
 // field of a record more than 1.0.0.
@@ -36,7 +36,7 @@ const endless = `{"probation":"1h"}`
 // single makes a cluster of one, for tests in which further members add nothing.
 func single(p *lab.Plan) { p.Size = 1 }
 
-// builder makes what the tests share, and after them comes the reaper; TestMain sets them.
+// TestMain sets the shared builder, and the reaper that kills leftover processes.
 var (
 	builder *lab.Builder
 	after   *localrun.Reaper
@@ -50,7 +50,7 @@ func TestMain(m *testing.M) {
 	os.Exit(withBuilder(m.Run))
 }
 
-// withBuilder runs the tests, and ends what they leave, whatever ends them.
+// withBuilder runs the tests, and kills leftover processes however the tests end.
 func withBuilder(run func() int) (code int) {
 	var err error
 	if after, err = localrun.StartReaper("theseus-e2e-"); err == nil {
@@ -67,10 +67,10 @@ func withBuilder(run func() int) (code int) {
 	return code
 }
 
-// within is a context for one test.
-func within(t *testing.T) context.Context {
+// testContext returns a context with the test timeout.
+func testContext(t *testing.T) context.Context {
 	t.Helper()
-	ctx, cancel := context.WithTimeoutCause(t.Context(), patience, fmt.Errorf("the test took longer than %s", patience))
+	ctx, cancel := context.WithTimeoutCause(t.Context(), testTimeout, fmt.Errorf("the test took longer than %s", testTimeout))
 	t.Cleanup(cancel)
 	return ctx
 }
@@ -143,8 +143,8 @@ func unsigned(t *testing.T, b lab.Build) (path string) {
 	return must[string](t)(builder.Package(t.Context(), cli(t), b.Version, daemonOnly(t, b), ""))
 }
 
-// newCluster starts three members of 1.0.0 that trust the release key, changed
-// by change. What they logged is shown when the test fails.
+// newCluster starts three members of 1.0.0 that trust the release key, after change has edited the plan.
+// Their logs are printed if the test fails.
 func newCluster(t *testing.T, change func(*lab.Plan)) *lab.Cluster {
 	t.Helper()
 	p := lab.Plan{Bin: binaries(t, v100), TrustedKey: key(t, "release") + ".pub"}
@@ -154,7 +154,7 @@ func newCluster(t *testing.T, change func(*lab.Plan)) *lab.Cluster {
 	if change != nil {
 		change(&p)
 	}
-	c, err := lab.Start(within(t), p)
+	c, err := lab.Start(testContext(t), p)
 	t.Cleanup(func() { end(t, c, dir) })
 	check(t, err)
 	return c
@@ -185,7 +185,7 @@ func upgraded(t *testing.T, c *lab.Cluster, b lab.Build, options string) lab.Sta
 // upgradedWith is upgraded for a package file.
 func upgradedWith(t *testing.T, c *lab.Cluster, file, options string) lab.Status {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	m := followers(t, c)[0]
 	check(t, c.Staged(ctx, m, file))
 	check(t, c.Run(ctx, m, options))
@@ -194,18 +194,18 @@ func upgradedWith(t *testing.T, c *lab.Cluster, file, options string) lab.Status
 
 func followers(t *testing.T, c *lab.Cluster) []*lab.Member {
 	t.Helper()
-	return must[[]*lab.Member](t)(c.Followers(within(t)))
+	return must[[]*lab.Member](t)(c.Followers(testContext(t)))
 }
 
 func followed(t *testing.T, c *lab.Cluster) lab.Status {
 	t.Helper()
-	s, err := c.Follow(within(t), func(line string) { fmt.Fprintln(t.Output(), line) })
+	s, err := c.Follow(testContext(t), func(line string) { fmt.Fprintln(t.Output(), line) })
 	check(t, err)
 	return s
 }
 
-// refused checks that a is a refusal with status, in the shape that clients
-// know, and that its messages say all of words.
+// refused checks that a is a standard error response with this status, and that its messages contain all of
+// words.
 func refused(t *testing.T, a lab.Answer, status int, words ...string) {
 	t.Helper()
 	err := a.Problem()
@@ -230,11 +230,10 @@ func answered(t *testing.T, a lab.Answer, err error, status int) {
 	}
 }
 
-// still is what must not change when something is refused: what the API shows
-// and the files of every member, the binaries with their content.
-func still(t *testing.T, c *lab.Cluster) (all []string) {
+// clusterState returns the state that a refused request must not change: API responses, and every member's files.
+func clusterState(t *testing.T, c *lab.Cluster) (all []string) {
 	t.Helper()
-	ctx := within(t)
+	ctx := testContext(t)
 	for _, m := range c.Members {
 		if _, runs := m.Daemon(); runs {
 			all = append(all, m.Name+" "+must[string](t)(c.State(ctx, m)))
@@ -246,10 +245,8 @@ func still(t *testing.T, c *lab.Cluster) (all []string) {
 	return all
 }
 
-// files are those of m, the binaries with their content.
-//
-// A member that lags when the leader cuts its log gets a snapshot, and with it
-// another generation of the same records: its name is left out.
+// files lists m's files, with the content of binaries. It omits the name of the records' generation, which
+// changes when a lagging member gets a snapshot.
 func files(t *testing.T, m *lab.Member) (all []string) {
 	t.Helper()
 	generation := regexp.MustCompile(`/state/g[^/]+/`)
@@ -272,7 +269,7 @@ func files(t *testing.T, m *lab.Member) (all []string) {
 	return all
 }
 
-// archives are the archive files on the disk of m.
+// archives returns the package files on m's disk.
 func archives(t *testing.T, m *lab.Member) []string {
 	t.Helper()
 	return must[[]string](t)(filepath.Glob(filepath.Join(m.Data(), "state", "*", "archives", "*")))

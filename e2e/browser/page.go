@@ -24,7 +24,7 @@ type Page struct {
 	origin string
 	screen Screen
 
-	mu       sync.Mutex // held for what follows
+	mu       sync.Mutex // guards the fields below
 	outside  []string   // requests that left the origin
 	troubles []string
 }

@@ -11,7 +11,7 @@ import (
 
 // journal remembers who is harmed just now, and what was done.
 type journal struct {
-	mu      sync.Mutex           // held for what follows
+	mu      sync.Mutex           // guards the fields below
 	targets map[string]bool      // members that may be dead by our doing
 	down    map[string]time.Time // since when a member cannot answer by our doing
 	notes   []string             // what was done, for whoever reads the logs

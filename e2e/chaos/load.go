@@ -31,7 +31,7 @@ type load struct {
 	stop  context.CancelFunc
 	done  sync.WaitGroup
 
-	mu  sync.Mutex // held for what follows
+	mu  sync.Mutex // guards the fields below
 	ops []operation
 }
 

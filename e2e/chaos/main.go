@@ -96,7 +96,7 @@ func (o options) numbers() func() int {
 	if o.run != 0 {
 		o.runs = 1
 	}
-	var mu sync.Mutex // held for n
+	var mu sync.Mutex // guards n
 	began, n := time.Now(), max(o.run, 1)-1
 	return func() int {
 		mu.Lock()

@@ -28,7 +28,7 @@ type report struct {
 	o     options
 	began time.Time
 
-	mu  sync.Mutex // held for all
+	mu  sync.Mutex // guards all
 	all []result
 }
 

@@ -32,7 +32,7 @@ type watch struct {
 	stop context.CancelFunc
 	done sync.WaitGroup
 
-	mu    sync.Mutex // held for what follows
+	mu    sync.Mutex // guards the fields below
 	last  lab.Status
 	steps map[string]bool
 	wrong []string

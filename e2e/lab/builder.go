@@ -18,7 +18,7 @@ type Builder struct {
 	Dir  string
 	root string // of the source tree
 
-	mu     sync.Mutex // held for things
+	mu     sync.Mutex // guards things
 	things map[string]*thing
 }
 

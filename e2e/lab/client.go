@@ -33,7 +33,7 @@ type Client struct {
 
 	conn *Conn
 
-	mu        sync.Mutex // held for what follows
+	mu        sync.Mutex // guards the fields below
 	t         Tally
 	lastWrite time.Time
 }

@@ -15,7 +15,7 @@ type Watch struct {
 	stop context.CancelFunc
 	done sync.WaitGroup
 
-	mu   sync.Mutex // held for what follows
+	mu   sync.Mutex // guards the fields below
 	seen int
 	two  []string
 }

@@ -85,7 +85,7 @@ func connect(endpoint string) (*clientv3.Client, error) {
 
 func together(all []*clientv3.Client, span time.Duration, reads bool) (t tally) {
 	end := time.Now().Add(span)
-	var mu sync.Mutex // held for t
+	var mu sync.Mutex // guards t
 	var done sync.WaitGroup
 	for i, c := range all {
 		done.Go(func() {
