@@ -25,7 +25,7 @@ func TestBackup_RestoreToAnySize(t *testing.T) {
 	must[string](t)(c.CLI(ctx, c.Members[2], "backup", "create", "--to", file))
 	load.Stop()
 	if said := must[string](t)(c.CLI(ctx, c.Members[0], "backup", "list")); !strings.Contains(said, "manual-") {
-		t.Errorf("it is not in the list of another member: %s", said)
+		t.Errorf("missing from the list of another member: %s", said)
 	}
 	must[string](t)(c.CLI(ctx, c.Members[0], "backup", "verify", file))
 	if said, err := c.CLI(ctx, c.Members[0], "backup", "restore", "--yes", file); err == nil || !strings.Contains(said+err.Error(), "in use") {
@@ -50,7 +50,7 @@ func TestBackup_RestoreToAnySize(t *testing.T) {
 		for _, m := range fresh.Members {
 			got := profilesOf(t, fresh, m)
 			if _, there := got["before"]; !there {
-				t.Errorf("what was acknowledged before is not in %s of %d", m.Name, size)
+				t.Errorf("an acknowledged write is missing from %s of %d", m.Name, size)
 			}
 			if first == nil {
 				first = got

@@ -123,7 +123,7 @@ func TestDashboard_Upgrade(t *testing.T) {
 	v := dashboard(t, b, c.Members[1], browser.Phone, "guest", "looks only")
 	check(t, v.Await("All 3 members run 1.1.0"))
 	if text := must[string](t)(v.Text()); strings.Contains(text, "Complete now") || strings.Contains(text, "Roll back to") {
-		t.Errorf("a viewer is offered what is refused:\n%s", text)
+		t.Errorf("a viewer is offered forbidden actions:\n%s", text)
 	}
 	checkAccessible(t, v)
 	checkPagePolicy(t, v)

@@ -81,7 +81,7 @@ func watchEvents(t *testing.T, c *lab.Cluster) (compare func()) {
 				}
 			}
 			if diff := cmp.Diff(want, got); diff != "" {
-				t.Errorf("what %s has on record -, what the client got +:\n%s", m.Name, diff)
+				t.Errorf("events stored on %s (-) and received (+):\n%s", m.Name, diff)
 			}
 		}
 		after := raftTerm(t, c)

@@ -120,7 +120,7 @@ func TestJoin_StandaloneWithData(t *testing.T) {
 	answered(t, a, err, http.StatusOK)
 	aside := must[[]string](t)(filepath.Glob(filepath.Join(m.Data(), "before-join-*", "member.json")))
 	if len(aside) != 1 || !slices.Equal(must[[]byte](t)(os.ReadFile(aside[0])), id) {
-		t.Errorf("what it had is in %v", aside)
+		t.Errorf("the old data is in %v", aside)
 	}
 	check(t, m.Stop(ctx)) // the same command line works for later starts
 	check(t, m.Start())
@@ -213,7 +213,7 @@ func TestCleanup_AfterDowntime(t *testing.T) {
 	a, err := c.Unstage(ctx, allBut(c, away)[0])
 	answered(t, a, err, http.StatusOK)
 	if len(archives(t, away)) != 1 {
-		t.Fatal("it has nothing to clean up")
+		t.Fatal("the member has nothing to clean up")
 	}
 	check(t, away.Start())
 	check(t, lab.Until(ctx, "its disk to be clean", func() (bool, error) {

@@ -138,7 +138,7 @@ func sawOutage(t *testing.T, s scraped, left time.Time, o outage) {
 	said, has := s["theseus_out_of_service_seconds"]
 	least, most := max(0, o.last.Sub(left).Seconds()), o.first.Sub(left).Seconds()
 	if !has || said <= least || said > most {
-		t.Errorf("it says that it was out of service for %v s (there: %t), and clients saw more than %v and up to %v", said, has, least, most)
+		t.Errorf("reported downtime is %v s (present: %t), but clients saw more than %v and up to %v", said, has, least, most)
 	}
 }
 

@@ -23,7 +23,7 @@ func TestRepair_SkipLogEntry(t *testing.T) {
 	ctx := testContext(t)
 	check(t, c.CreateProfile(ctx, c.Members[0], "before"))
 	if err := c.CreateProfile(ctx, c.Members[0], "poison"); err == nil {
-		t.Fatal("a command that no member can apply is answered with yes")
+		t.Fatal("a command that no member can apply was accepted")
 	}
 	said := map[string]string{} // by member
 	check(t, lab.Until(ctx, "two members to say which command helps", func() (bool, error) {
@@ -37,13 +37,13 @@ func TestRepair_SkipLogEntry(t *testing.T) {
 	}))
 	words := slices.Compact(slices.Collect(maps.Values(said)))
 	if len(words) != 1 {
-		t.Fatalf("they name different entries: %v", said)
+		t.Fatalf("the members name different entries: %v", said)
 	}
 	args := strings.Fields(words[0])
 	for _, m := range c.Members[:2] {
 		said := must[string](t)(lab.Output(ctx, "", nil, filepath.Join(m.Bin(), "theseusd"), append(args, "--data-dir", m.Data())...))
 		if !strings.Contains(said, "restart") {
-			t.Errorf("it says %q", said)
+			t.Errorf("unexpected result: %q", said)
 		}
 		check(t, m.Stop(ctx))
 		check(t, m.Start())

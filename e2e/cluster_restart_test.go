@@ -44,7 +44,7 @@ func restartFails(t *testing.T, c *lab.Cluster, code int, words ...string) {
 	}
 	for _, w := range words {
 		if !strings.Contains(err.Error(), w) {
-			t.Errorf("%v\nsays nothing of %q", err, w)
+			t.Errorf("%v\nlacks %q", err, w)
 		}
 	}
 }

@@ -47,7 +47,7 @@ func TestAnsible_InstallAndUpgrade(t *testing.T) {
 
 	again := must[string](t)(lab.Output(testContext(t), dir, env, "ansible-playbook", "-i", "inventory.yml", "deploy/ansible/upgrade.yml", "-e", "theseus_version=1.5.0"))
 	if strings.Count(again, "changed=0 ") != 3 {
-		t.Errorf("run again it changes something:\n%s", again)
+		t.Errorf("a second run made changes:\n%s", again)
 	}
 	// A typo changes nothing. A setting that fails only at the start stops one member, also when the play is repeated.
 	const samePort = "listen: '127.0.1.1:8093', raft-listen: '127.0.1.1:8093'"

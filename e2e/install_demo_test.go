@@ -63,7 +63,7 @@ func tryDemo(t *testing.T, dir string) {
 	check(t, err)
 	check(t, demo.Wait())
 	if !strings.Contains(string(end), " writes, 0 failed") {
-		t.Errorf("it ends with %q", end)
+		t.Errorf("unexpected ending: %q", end)
 	}
 	for _, v := range env {
 		if at, is := strings.CutPrefix(v, "THESEUS_CA_CERT="); is {
@@ -79,6 +79,6 @@ func TestDemo_NoexecDirectory(t *testing.T) {
 	_, err := lab.Output(testContext(t), binaries(t, v100), []string{"PATH=" + os.Getenv("PATH"), "TMPDIR=" + t.TempDir()},
 		"unshare", "--mount", "sh", "-ec", `mount -t tmpfs -o noexec tmpfs "$TMPDIR"; exec ./theseus demo`)
 	if err == nil || !strings.Contains(err.Error(), "mounted noexec; set TMPDIR") {
-		t.Errorf("it says %v", err)
+		t.Errorf("unexpected result: %v", err)
 	}
 }

@@ -20,7 +20,7 @@ func TestPublish_ReproducibleAndSigned(t *testing.T) {
 	first, again := published(t, "077", "LC_ALL=C"), published(t, "022", "LC_ALL=C.UTF-8")
 	sums := must[[]byte](t)(os.ReadFile(filepath.Join(first, "SHA256SUMS")))
 	if diff := cmp.Diff(string(sums), string(must[[]byte](t)(os.ReadFile(filepath.Join(again, "SHA256SUMS"))))); diff != "" {
-		t.Errorf("the second time it is other files: %s", diff)
+		t.Errorf("the second build has different files: %s", diff)
 	}
 	copyOf(t, filepath.Join(again, "SHA256SUMS.minisig"), filepath.Join(first, "SHA256SUMS.minisig"))
 

@@ -24,6 +24,6 @@ func TestPublish_Reproducible(t *testing.T) {
 		sums = append(sums, string(must[[]byte](t)(os.ReadFile(filepath.Join(dir, "bin/1.4.0/release/SHA256SUMS")))))
 	}
 	if diff := cmp.Diff(sums[0], sums[1]); diff != "" {
-		t.Errorf("the second time it is other files: %s", diff)
+		t.Errorf("the second build has different files: %s", diff)
 	}
 }

@@ -59,7 +59,7 @@ func TestBadBuild_Reverted(t *testing.T) {
 			tallies := load.Stop()
 			checkDowntime(t, c, end, tallies)
 			if fault == "exit-early" && tallies.Failed() > 0 {
-				t.Errorf("requests failed, though the build that was put back has taken none: %v", tallies.Failures())
+				t.Errorf("requests failed, though the reverted build served none: %v", tallies.Failures())
 			}
 			if err := load.Lost(ctx, c.Members[0]); err != nil {
 				t.Error(err)
@@ -84,7 +84,7 @@ func checkReverted(t *testing.T, c *lab.Cluster, end lab.Status, reason string) 
 	}
 	for _, n := range end.Nodes {
 		if n.Step == "reverted" && !(strings.Contains(end.Final, n.Name) && strings.Contains(end.Final, reason)) {
-			t.Errorf("the end is %q, and says nothing of %s and %q", end.Final, n.Name, reason)
+			t.Errorf("the final message %q lacks %s and %q", end.Final, n.Name, reason)
 		}
 	}
 	t.Logf("%s after it left, that is put back", moment(t, end, ": reverted").Sub(moment(t, end, ": restarting (")))
@@ -104,7 +104,7 @@ func moment(t *testing.T, s lab.Status, what string) time.Time {
 			return must[time.Time](t)(time.Parse(time.RFC3339Nano, stamp))
 		}
 	}
-	t.Fatalf("the transcript says nothing of %q", what)
+	t.Fatalf("the transcript lacks %q", what)
 	return time.Time{}
 }
 

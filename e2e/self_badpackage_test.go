@@ -257,7 +257,7 @@ func TestStage_UntrustedSigner(t *testing.T) {
 	refused(t, must[lab.Answer](t)(s.Answer()), http.StatusUnprocessableEntity, "sign") // the rest of the body is never sent
 	check(t, s.Cut())
 	if _, err := c.CLI(ctx, c.Members[0], "system", "upgrade", "stage", stranger); err == nil || !strings.Contains(err.Error(), "which is not trusted here") {
-		t.Errorf("the command says: %v", err)
+		t.Errorf("command failed: %v", err)
 	}
 	unchanged(t, c, before)
 }

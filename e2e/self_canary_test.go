@@ -27,7 +27,7 @@ func TestCanary_FailureStopsRollout(t *testing.T) {
 			end := upgraded(t, c, lab.Build{Version: "1.1.0", Fault: fault}, `{"probation":"0s","onFailure":"rollback"}`)
 
 			if end.Status != "failed" || end.Back != "done" || !strings.Contains(strings.Join(end.Transcript, "\n"), want) {
-				t.Errorf("it ended %+v", end)
+				t.Errorf("upgrade ended as %+v", end)
 			}
 			if turns(end.Transcript)[0] != turns(end.Transcript)[1] || len(turns(end.Transcript)) != 2 {
 				t.Errorf("others went too: %v", turns(end.Transcript))
@@ -50,7 +50,7 @@ func TestHalt_RevertsBrokenMember(t *testing.T) {
 	end := until(t, c, m, "its first member to be back", func(s lab.Status) bool { return s.InStep("reverted") == 1 })
 
 	if order := turns(end.Transcript); end.Status != "failed" || end.Back != "" || len(order) != 2 || order[0] != order[1] || !strings.Contains(end.Final, "its writes are lost") {
-		t.Errorf("it ended %+v", end)
+		t.Errorf("upgrade ended as %+v", end)
 	}
 	runs(t, c, before, v100, samePID)
 	again := must[lab.Answer](t)(c.Do(ctx, m, lab.Request{Method: "POST", Path: lab.RunPath}))
@@ -76,7 +76,7 @@ func TestCanary_NoRollbackPath(t *testing.T) {
 	load.Stop()
 	const want = "cannot be rolled back to 1.0.0"
 	if end.Status != "failed" || end.Back != "failed" || !strings.Contains(end.Final, want) || len(turns(end.Transcript)) != 1 {
-		t.Errorf("it ended %+v", end)
+		t.Errorf("upgrade ended as %+v", end)
 	}
 	if err := load.Lost(testContext(t), c.Members[0]); err != nil {
 		t.Error(err)
@@ -85,7 +85,7 @@ func TestCanary_NoRollbackPath(t *testing.T) {
 	// Follow the suggested remedy.
 	first, ctx := c.Named(turns(end.Transcript)[0]), testContext(t)
 	if w := end.WaitingFor; w == nil || !strings.Contains(w.Choices[0], "named resync in the data directory of "+first.Name) {
-		t.Errorf("it offers %+v", w)
+		t.Errorf("unexpected actions: %+v", w)
 	}
 	check(t, os.WriteFile(filepath.Join(first.Data(), "resync"), nil, 0o600))
 	check(t, first.Stop(ctx))

@@ -45,7 +45,7 @@ func TestCatalog_DirectoryOrURL(t *testing.T) {
 		check(t, json.Unmarshal([]byte(out), &item))
 		got := must[string](t)(lab.FileImage(to))
 		if want := must[string](t)(lab.FileImage(archive(t, v110))); got != want || got != "sha256:"+item.SHA256 || item.Version != v110.Version {
-			t.Errorf("%s: got %s, want %s; it said %s", where, got, want, out)
+			t.Errorf("%s: got %s, want %s; output: %s", where, got, want, out)
 		}
 		must[string](t)(lab.Output(testContext(t), "", nil, cli(t), "package", "verify", to, "--trusted-key", key(t, "release")+".pub"))
 	}
@@ -111,7 +111,7 @@ func TestCatalog_ResumeDownload(t *testing.T) {
 	cmd.Wait()
 	check(t, err)
 	if _, err := os.Stat(to); !os.IsNotExist(err) {
-		t.Errorf("half of it has the name of the whole: %v", err)
+		t.Errorf("the partial download has the final name: %v", err)
 	}
 
 	must[string](t)(lab.Output(testContext(t), "", nil, cli(t), download(t, server.URL, to)...))

@@ -46,7 +46,7 @@ func TestS8_OlderLeaderHandsOver(t *testing.T) {
 	}))
 	asked(t, c, old, resumePath)
 	if end := followed(t, c); end.Status != "finished" || !end.Completed {
-		t.Errorf("it ended %+v", end)
+		t.Errorf("upgrade ended as %+v", end)
 	}
 }
 
@@ -66,7 +66,7 @@ func TestS5_DoneOnOldBinaryRepeats(t *testing.T) {
 	end := followed(t, c)
 
 	if end.Status != "finished" || !end.Completed {
-		t.Errorf("it ended %+v", end)
+		t.Errorf("upgrade ended as %+v", end)
 	}
 	runs(t, c, before, v110, anyPID)
 }

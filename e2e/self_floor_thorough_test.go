@@ -33,7 +33,7 @@ func TestS8_OlderLeaderAsLastResort(t *testing.T) {
 	}
 	asked(t, c, old, resumePath)
 	if end := followed(t, c); end.Status != "finished" || !end.Completed {
-		t.Errorf("it ended %+v", end)
+		t.Errorf("upgrade ended as %+v", end)
 	}
 }
 
@@ -56,7 +56,7 @@ func TestS5_FailedOnNewBinaryReverts(t *testing.T) {
 	back := until(t, c, m, "it to be back", func(s lab.Status) bool { return s.InStep("reverted") == 1 })
 
 	if back.Status != "failed" {
-		t.Errorf("it ended %+v", back)
+		t.Errorf("upgrade ended as %+v", back)
 	}
 	runs(t, c, before, v100, anyPID)
 }

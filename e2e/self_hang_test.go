@@ -56,7 +56,7 @@ func TestProbation_FrozenThenForced(t *testing.T) {
 		t.Errorf("capabilities are not as before: %s", diff)
 	}
 	if !strings.Contains(end.Final, victim.Name) {
-		t.Errorf("the end is %q, and says nothing of %s", end.Final, victim.Name)
+		t.Errorf("the final message %q lacks %s", end.Final, victim.Name)
 	}
 	a := must[lab.Answer](t)(c.Do(ctx, m, lab.Text("POST", lab.RunPath, "", quick)))
 	refused(t, a, http.StatusConflict, "failed before")

@@ -91,7 +91,7 @@ func TestHooks_RunAroundEachTurn(t *testing.T) {
 		want = append(want, name+" drain 1.0.0 1.1.0", name+" post 1.0.0 1.1.0")
 	}
 	if diff := cmp.Diff(want, toldHooks(t, file)); diff != "" || len(want) != 6 {
-		t.Errorf("the hooks were told: %s", diff)
+		t.Errorf("hook input: %s", diff)
 	}
 }
 
@@ -115,7 +115,7 @@ func TestHooks_DrainFailure(t *testing.T) {
 
 	reason := "drain hook " + hook + ": exit status 3: the balancer says no"
 	if end.Status != string(model.PhaseFailed) || !strings.Contains(end.Final, m.Name+": "+reason) {
-		t.Errorf("it ended %s: %s", end.Status, end.Final)
+		t.Errorf("upgrade ended as %s: %s", end.Status, end.Final)
 	}
 	after := must[lab.Snapshot](t)(c.Look(ctx))
 	if diff := cmp.Diff(before.Members[m.Name], after.Members[m.Name]); diff != "" {

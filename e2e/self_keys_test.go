@@ -52,11 +52,11 @@ func TestKeys_AllLost(t *testing.T) {
 	check(t, m.Start())
 	check(t, m.AwaitReady(ctx))
 	if shown := k.run("system", "keys", "show", "-o", "table"); !strings.Contains(shown, "none of its own trusted keys begins a list") {
-		t.Errorf("it does not say that it follows no list: %s", shown)
+		t.Errorf("the member does not report that it has no key list: %s", shown)
 	}
 	k.install("keys-new.json", "found", trust("release"))
 	if shown := k.run("system", "keys", "show", "-o", "table"); !strings.Contains(shown, "list 1") || strings.Contains(shown, "stranger") || strings.Contains(shown, "issue") {
-		t.Errorf("it does not follow the new list: %s", shown)
+		t.Errorf("the member does not use the new key list: %s", shown)
 	}
 	check(t, c.Staged(ctx, m, archive(t, v110)))
 }

@@ -25,7 +25,7 @@ func TestLateMember_CatchesUp(t *testing.T) {
 
 	upgradedWithout(t, c, v110, away)
 	if s := must[lab.Status](t)(c.Status(ctx, allBut(c, away)[0])); s.Completed {
-		t.Error("it is completed although a member has not followed")
+		t.Error("the upgrade completed before a member caught up")
 	}
 	check(t, away.Start())
 
@@ -66,7 +66,7 @@ func TestLateMember_MissedTwoReleases(t *testing.T) {
 	}))
 	check(t, away.AwaitReady(ctx))
 	if log := away.LogTail(1000); !strings.Contains(log, "store stopped") || !strings.Contains(log, "catching up with the cluster") {
-		t.Error("it did not stop at what it cannot read, or did not take the release from a peer")
+		t.Error("the member did not stop at unreadable data, or did not take the release from a peer")
 	}
 	runs(t, c, before, v120, anyPID)
 	a, err := c.Do(ctx, away, get("/api/v3/profiles/kept?consistent=true"))
@@ -101,7 +101,7 @@ func upgradedWithout(t *testing.T, c *lab.Cluster, b lab.Build, away *lab.Member
 	check(t, lab.Until(ctx, "the others to finish", func() (bool, error) {
 		s, err := askAny(ctx, c, away)
 		if s.Status == string(model.PhaseFailed) {
-			t.Fatalf("it failed: %s", s.Final)
+			t.Fatalf("failed: %s", s.Final)
 		}
 		return s.Status == string(model.PhaseFinished), err
 	}))

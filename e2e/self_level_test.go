@@ -30,10 +30,10 @@ func TestJoin_IncompatibleVersion(t *testing.T) {
 			return !runs, nil
 		}))
 		if log := m.LogTail(20); !strings.Contains(log, one.says) {
-			t.Errorf("%s: it does not say %q", one.build.Version, one.says)
+			t.Errorf("%s: output lacks %q", one.build.Version, one.says)
 		}
 		if peers := must[[]model.Peer](t)(c.Peers(ctx, c.Members[0])); len(peers) != 1 {
-			t.Errorf("%s: it slipped in: %v", one.build.Version, peers)
+			t.Errorf("%s: was not refused: %v", one.build.Version, peers)
 		}
 		release := filepath.Join(binaries(t, one.cluster), "theseusd")
 		_, err := lab.Output(ctx, "", nil, release, "seed", "--binary", m.Binary())
@@ -55,7 +55,7 @@ func TestCheck_LowerProtocolLevel(t *testing.T) {
 	before := must[lab.Snapshot](t)(c.Look(testContext(t)))
 	end := upgraded(t, c, behind, quick)
 	if end.Status != string(model.PhaseFailed) || !strings.Contains(end.Final, "level") || len(turns(end.Transcript)) != 0 {
-		t.Errorf("it ended %+v", end)
+		t.Errorf("upgrade ended as %+v", end)
 	}
 	runs(t, c, before, v110, samePID)
 }

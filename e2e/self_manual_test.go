@@ -110,7 +110,7 @@ func TestManual_ContainerMember(t *testing.T) {
 	}
 	runs(t, c, byHand, v110, samePID)
 	if said := must[string](t)(infoErrors(ctx, c, c.Members[0])); said != "" {
-		t.Errorf("it says still: %s", said)
+		t.Errorf("still reported: %s", said)
 	}
 }
 
@@ -142,7 +142,7 @@ func TestManual_ReplacedBinary(t *testing.T) {
 	must[string](t)(c.CLI(ctx, m, "system", "upgrade", "unstage"))
 	must[string](t)(c.CLI(ctx, m, "system", "upgrade", archive(t, v110), "--soak", "0"))
 	if said := must[string](t)(infoErrors(ctx, c, m)); said != "" {
-		t.Errorf("it says still: %s", said)
+		t.Errorf("still reported: %s", said)
 	}
 }
 
@@ -158,11 +158,11 @@ func refuses(t *testing.T, m *lab.Member, words ...string) {
 	_, err := lab.Output(testContext(t), m.Dir, nil, m.Binary(), m.Flags()...)
 	var failed *lab.CommandError
 	if !errors.As(err, &failed) {
-		t.Fatalf("it ended with %v", err)
+		t.Fatalf("ended with error %v", err)
 	}
 	for _, w := range words {
 		if !strings.Contains(failed.Stderr, w) {
-			t.Errorf("it says nothing of %q: %s", w, failed.Stderr)
+			t.Errorf("output lacks %q: %s", w, failed.Stderr)
 		}
 	}
 }

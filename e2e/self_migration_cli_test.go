@@ -26,7 +26,7 @@ func TestMigration_CLI(t *testing.T) {
 		t.Helper()
 		for _, w := range words {
 			if !strings.Contains(strings.Join(strings.Fields(said), " "), w) {
-				t.Errorf("it says nothing of %q:\n%s", w, said)
+				t.Errorf("output lacks %q:\n%s", w, said)
 			}
 		}
 	}
@@ -34,7 +34,7 @@ func TestMigration_CLI(t *testing.T) {
 	theseus("system", "upgrade", migrating(t, v110, name), "--mode", "background", "--throttle", slow, "--probation", "0s")
 
 	if s := must[lab.Status](t)(c.Status(ctx, m)); s.Status != "finished" || s.Completed {
-		t.Errorf("followed to its end it is %+v", s)
+		t.Errorf("final state: %+v", s)
 	}
 	j := awaitMigration(t, c, m, name, "some items to be moved", func(j model.Job) bool { return j.Done > 0 })
 	says(theseus("jobs", "show", j.ID, "-o", "table"), "migration migrate", "at most "+slow+"/s")

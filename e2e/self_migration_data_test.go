@@ -115,7 +115,7 @@ func intact(t *testing.T, all map[string]item) {
 		}
 	}
 	if wrong > 0 || len(all) != allItems {
-		t.Errorf("%d of %d items are not as they have to be", wrong, len(all))
+		t.Errorf("%d of %d items are wrong", wrong, len(all))
 	}
 }
 

@@ -47,7 +47,7 @@ func TestMigration_AllPhases(t *testing.T) {
 		"completed:", "note-contract: begins", "note-contract: done", "note-task: begins", "note-task: done"} {
 		next := strings.Index(story, line)
 		if next <= at || strings.Count(story, line) != 1 {
-			t.Errorf("%q is not where it has to be, once:\n%s", line, story)
+			t.Errorf("%q is not in its place exactly once:\n%s", line, story)
 		}
 		at = next
 	}

@@ -45,10 +45,10 @@ func TestMigration_RetriesAndLostLeader(t *testing.T) {
 
 	triedThrice(t, c, m, j.ID)
 	if r := progress(t, c, m); r.State != "done" || r.Percent != 100 || r.Done != allItems {
-		t.Errorf("it says %+v", r)
+		t.Errorf("unexpected result: %+v", r)
 	}
 	if s := must[lab.Status](t)(c.Status(ctx, m)); s.Status != "finished" || s.Completed {
-		t.Errorf("without a word of anybody it is %+v", s)
+		t.Errorf("status without operator action: %+v", s)
 	}
 	if era := feature(t, c, m, "era"); era.Active {
 		t.Errorf("before completion there is %+v", era)
@@ -115,7 +115,7 @@ func triedThrice(t *testing.T, c *lab.Cluster, m *lab.Member, id string) {
 	for _, failedAt := range []int{allItems * 3 / 10, allItems * 6 / 10} {
 		for _, want := range []string{fmt.Sprintf("after %d of %d", failedAt, allItems), fmt.Sprintf("continues from checkpoint %d/", failedAt-itemsPerCheckpoint)} {
 			if !strings.Contains(text, want) {
-				t.Errorf("its log says nothing of %q", want)
+				t.Errorf("the log lacks %q", want)
 			}
 		}
 	}
@@ -155,7 +155,7 @@ func TestMigration_CompleteBlocksWrites(t *testing.T) {
 
 	writesHeld(t, c)
 	if s := must[lab.Status](t)(c.Status(ctx, m)); s.Status != "working" || s.Completed || s.WaitingFor == nil || !strings.Contains(s.WaitingFor.What, name) {
-		t.Errorf("while data is migrated it is %+v, waiting for %+v", s, s.WaitingFor)
+		t.Errorf("status during the migration: %+v, waiting for %+v", s, s.WaitingFor)
 	}
 	killed := loseLeader(t, c, name)
 	m = allBut(c, killed)[0]
@@ -165,7 +165,7 @@ func TestMigration_CompleteBlocksWrites(t *testing.T) {
 
 	triedThrice(t, c, m, j.ID)
 	if end.Status != "finished" || !end.Completed {
-		t.Errorf("it ended %+v", end)
+		t.Errorf("upgrade ended as %+v", end)
 	}
 	if era := feature(t, c, m, "era"); !era.Active {
 		t.Errorf("after completion there is %+v", era)
@@ -209,7 +209,7 @@ func writesHeld(t *testing.T, c *lab.Cluster) {
 			a := must[lab.Answer](t)(c.Do(ctx, m, r))
 			refused(t, a, http.StatusServiceUnavailable, "migrating the data", "theseus system upgrade progress")
 			if a.Header.Get("Retry-After") == "" {
-				t.Errorf("%s %s says nothing of when to come again", r.Method, r.Path)
+				t.Errorf("%s %s has no retry time", r.Method, r.Path)
 			}
 		}
 		for _, query := range []string{"", "?consistent=true"} {
@@ -238,7 +238,7 @@ func TestMigration_EndedByRollback(t *testing.T) {
 	back := until(t, c, m, "all to be back", func(s lab.Status) bool { return s.Status == "failed" })
 
 	if back.Final != "rolled back to 1.0.0" || back.Back != model.BackDone {
-		t.Errorf("it went back as %+v", back)
+		t.Errorf("status after rollback: %+v", back)
 	}
 	runs(t, c, before, v100, samePID)
 	j = awaitMigration(t, c, m, name, "the job to be over", func(now model.Job) bool { return now.ID == j.ID && now.State.Over() })
@@ -253,7 +253,7 @@ func TestMigration_EndedByRollback(t *testing.T) {
 		}
 	}
 	if r := progress(t, c, m); r.State == "running" {
-		t.Errorf("it says %+v", r)
+		t.Errorf("unexpected result: %+v", r)
 	}
 
 	const undoes = "item-undo-0"
@@ -265,7 +265,7 @@ func TestMigration_EndedByRollback(t *testing.T) {
 	asked(t, c, m, rollbackPath)
 	back = until(t, c, m, "all to be rolled back again", func(s lab.Status) bool { return s.Status == "failed" })
 	if back.Back != model.BackDone || !strings.Contains(strings.Join(back.Transcript, "\n"), undoes+": moved back") {
-		t.Errorf("it was rolled back as %+v", back)
+		t.Errorf("status after rollback: %+v", back)
 	}
 	for _, m := range c.Members {
 		if n := inForm(items(t, c, m), 1); n != allItems {

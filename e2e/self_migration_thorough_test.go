@@ -31,10 +31,10 @@ func TestMigration_FailsThreeTimes(t *testing.T) {
 	s := must[lab.Status](t)(c.Status(ctx, m))
 	if s.Status != "working" || s.WaitingFor == nil || !strings.Contains(s.WaitingFor.What, name) ||
 		!strings.Contains(strings.Join(s.WaitingFor.Choices, "\n"), "theseus jobs run "+name) {
-		t.Errorf("it is %+v, waiting for %+v", s, s.WaitingFor)
+		t.Errorf("unexpected state %+v, waiting for %+v", s, s.WaitingFor)
 	}
 	if r := progress(t, c, m); r.State != "failed" || r.Percent != (allItems*9/10-itemsPerCheckpoint)*100/allItems || !strings.Contains(r.What, name) {
-		t.Errorf("it says %+v", r)
+		t.Errorf("unexpected result: %+v", r)
 	}
 	for _, m := range c.Members {
 		check(t, c.CreateProfile(ctx, m, "written-while-it-waits-"+m.Name))
@@ -44,16 +44,16 @@ func TestMigration_FailsThreeTimes(t *testing.T) {
 	a, err := byUser.Do(ctx, followers(t, c)[0], lab.Text("POST", "/api/v0/jobs", "", `{"action":"`+name+`"}`))
 	answered(t, a, err, http.StatusAccepted)
 	if !strings.Contains(string(a.Body), `"id":"`+j.ID+`"`) {
-		t.Errorf("it was answered %s", a.Body)
+		t.Errorf("unexpected response: %s", a.Body)
 	}
 	end := followed(t, c)
 
 	if end.Status != "finished" || !end.Completed {
-		t.Errorf("it ended %+v", end)
+		t.Errorf("upgrade ended as %+v", end)
 	}
 	log := must[string](t)(c.CLI(ctx, m, "jobs", "log", j.ID))
 	if !strings.Contains(log, "continues from checkpoint "+j.Checkpoint) {
-		t.Errorf("it went on from elsewhere:\n%s", log)
+		t.Errorf("resumed from the wrong place:\n%s", log)
 	}
 	movedOnce(t, c, m)
 	if held.Load() == 0 {

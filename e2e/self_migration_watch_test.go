@@ -68,17 +68,17 @@ func (tr *trace) stop(t *testing.T) {
 		states[r.State]++
 		furthest = max(furthest, r.Done)
 		if r.Done < furthest-itemsPerCheckpoint {
-			t.Errorf("after %d items were done it says %+v", furthest, r)
+			t.Errorf("after %d items were done, the report is %+v", furthest, r)
 		}
 		if r.Total != 0 && r.Total != allItems || r.Done > allItems || r.Percent < 0 || r.Percent > 100 {
-			t.Errorf("it says %+v", r)
+			t.Errorf("unexpected result: %+v", r)
 		}
 		if r.Percent == 100 && r.State != "done" && r.State != "completed" {
-			t.Errorf("before the end it says %+v", r)
+			t.Errorf("report before the end: %+v", r)
 		}
 	}
 	if states["running"] == 0 || furthest < itemsPerCheckpoint {
-		t.Errorf("it was seen in the states %v, at %d at most", states, furthest)
+		t.Errorf("observed states %v, highest progress %d", states, furthest)
 	}
 	t.Logf("looked %d times, at the states %v", len(tr.reports), states)
 }

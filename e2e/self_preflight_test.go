@@ -80,7 +80,7 @@ func TestCheck_ReportsAllFindings(t *testing.T) {
 	check(t, c.Run(ctx, m, `{"probation":"1s","ignore":["clock-offset"]}`))
 	end := followed(t, c)
 	if text := strings.Join(end.Transcript, "\n"); end.Status != "finished" || !strings.Contains(text, "accepted by admin: clock-offset (n2: its clock is ahead of the others', 1h0m0s)") {
-		t.Errorf("it ended %+v", end)
+		t.Errorf("upgrade ended as %+v", end)
 	}
 	for _, each := range c.Members {
 		if a, some := actOf(trail(t, c, each), "accepted by admin: clock-offset (n2: "); !some || a.By != "admin" || a.Through != m.Name {
@@ -131,11 +131,11 @@ func TestCheck_PackageRequirements(t *testing.T) {
 	set(model.SettingsProfile, "content-trust", "off")
 	must[string](t)(c.CLI(ctx, m, "backup", "create"))
 	if r := checkReport(ctx, t, c, "POST"); !r.OK {
-		t.Errorf("put right, it reports %+v", r)
+		t.Errorf("report after the fixes: %+v", r)
 	}
 	check(t, c.Run(ctx, m, quick))
 	if end := followed(t, c); end.Status != "finished" || !end.Completed {
-		t.Errorf("it ended %+v", end)
+		t.Errorf("upgrade ended as %+v", end)
 	}
 }
 
@@ -157,7 +157,7 @@ func TestUpgrade_VersionException(t *testing.T) {
 	end := followed(t, c)
 
 	if end.Status != "finished" || !end.Completed || !strings.Contains(strings.Join(end.Transcript, "\n"), "backup") {
-		t.Errorf("it ended %+v", end)
+		t.Errorf("upgrade ended as %+v", end)
 	}
 	runs(t, c, before, v120, samePID)
 	check(t, m.Stop(ctx))
@@ -197,7 +197,7 @@ func blockingFindings(t *testing.T, r model.CheckReport) (short []string) {
 	for _, f := range r.Refusals() {
 		short = append(short, fmt.Sprintf("%s %s %s", f.Member, f.Name, f.Severity))
 		if f.Remedy == "" || f.Name != "read-only" && (f.Measured == "" || f.Limit == "") {
-			t.Errorf("it says too little: %+v", f)
+			t.Errorf("incomplete report: %+v", f)
 		}
 	}
 	return short

@@ -41,7 +41,7 @@ func checkReceipt(t *testing.T, c *lab.Cluster, seen lab.Tallies) {
 	for _, m := range r.Members {
 		its := seen.Of(c.Named(m.Name).API)
 		if m.Probes == 0 || m.Failed != its.Failed() || len(m.Ran) != 2 || m.Ran[0].Version != v100.Version || m.Ran[1].Version != v110.Version {
-			t.Errorf("the receipt says of %s %+v, and %d of the clients' requests failed", m.Name, m, its.Failed())
+			t.Errorf("the receipt for %s is %+v, and %d of the clients' requests failed", m.Name, m, its.Failed())
 		}
 		t.Logf("%s: members saw it out for %s, and a stall of %s; clients a gap of %s, and a stall of %s", m.Name, m.Out, m.Stall, its.LongestGap(), its.LongestStall())
 	}
@@ -62,7 +62,7 @@ func checkReceipt(t *testing.T, c *lab.Cluster, seen lab.Tallies) {
 func checkCompletedStatus(t *testing.T, s lab.Status) {
 	t.Helper()
 	if len(s.Actions) != 1 || s.Actions[0].ID != "unstage" {
-		t.Errorf("completed, it offers %+v", s.Actions)
+		t.Errorf("actions after completion: %+v", s.Actions)
 	}
 	if len(s.HandOvers) == 0 { // the leader hands over when it is the last member left
 		t.Error("leadership was not handed over")

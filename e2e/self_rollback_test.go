@@ -56,7 +56,7 @@ func TestHold_RollbackAndRerun(t *testing.T) {
 	check(t, c.Run(ctx, m, `{"probation":"0s","hold":true}`))
 	held := until(t, c, m, "the upgrade to be held", func(s lab.Status) bool { return s.Status == "finished" })
 	if held.Completed || held.WaitingFor == nil || !strings.Contains(held.WaitingFor.What, "hold") || !held.Proof.WayBack {
-		t.Errorf("it is held as %+v", held)
+		t.Errorf("held status: %+v", held)
 	}
 	runs(t, c, before, v110, samePID)
 	if era := feature(t, c, m, "era"); era.Active || !strings.Contains(era.Reason, "until the upgrade to 1.1.0 is completed") {
@@ -66,7 +66,7 @@ func TestHold_RollbackAndRerun(t *testing.T) {
 	back := until(t, c, m, "all to be back", func(s lab.Status) bool { return s.Status == "failed" })
 
 	if back.Final != "rolled back to 1.0.0" || back.Back != model.BackDone {
-		t.Errorf("it went back as %+v", back)
+		t.Errorf("status after rollback: %+v", back)
 	}
 	runs(t, c, before, v100, samePID)
 	if diff := cmp.Diff(had, capabilities(t, c)); diff != "" {
@@ -81,7 +81,7 @@ func TestHold_RollbackAndRerun(t *testing.T) {
 	again := followed(t, c)
 	tallies := load.Stop()
 	if again.Status != "finished" || !again.Completed {
-		t.Errorf("forward again it ended %+v", again)
+		t.Errorf("the second upgrade ended as %+v", again)
 	}
 	runs(t, c, before, v110, samePID)
 	if era := feature(t, c, m, "era"); !era.Active {
@@ -109,7 +109,7 @@ func TestPause_ResumeSkipsDone(t *testing.T) {
 	check(t, c.Run(ctx, m, `{"probation":"0s","holdAfter":1}`))
 	held := until(t, c, m, "the upgrade to pause", func(s lab.Status) bool { return s.Paused != nil })
 	if held.InStep("done") != 1 || held.WaitingFor == nil || !slices.Contains(held.WaitingFor.Choices, "theseus system upgrade resume") {
-		t.Errorf("it paused as %+v", held)
+		t.Errorf("paused status: %+v", held)
 	}
 	hook.called(t)
 	asked(t, c, m, resumePath)
@@ -119,7 +119,7 @@ func TestPause_ResumeSkipsDone(t *testing.T) {
 	end := followed(t, c)
 
 	if end.Status != "finished" || !end.Completed {
-		t.Errorf("it ended %+v", end)
+		t.Errorf("upgrade ended as %+v", end)
 	}
 	for _, n := range paused.Nodes {
 		for _, later := range end.Nodes {
@@ -159,13 +159,13 @@ func TestDeadMember_NeedsDecision(t *testing.T) {
 		return strings.Count(strings.Join(s.Transcript, "\n"), "passed its trial run") == 2
 	})
 	if s.WaitingFor == nil || !strings.Contains(s.WaitingFor.What, dead.Name) || s.WaitingFor.Until == "" {
-		t.Errorf("it waits for %+v", s.WaitingFor)
+		t.Errorf("waiting for %+v", s.WaitingFor)
 	}
 	check(t, dead.Start())
 	end := followed(t, c)
 
 	if end.Status != "finished" || !end.Completed {
-		t.Errorf("it ended %+v", end)
+		t.Errorf("upgrade ended as %+v", end)
 	}
 	runs(t, c, before, v110, anyPID)
 }
@@ -185,7 +185,7 @@ func TestS16_RollbackWithoutSpareVoter(t *testing.T) {
 			check(t, c.Run(ctx, m, `{"probation":"0s","soak":"1h"}`))
 			s := until(t, c, m, "the upgrade to soak", func(s lab.Status) bool { return s.Status == "finished" })
 			if s.Completed || s.WaitingFor == nil || !strings.Contains(s.WaitingFor.What, "the soak of 1h") || s.WaitingFor.Until == "" {
-				t.Errorf("it soaks as %+v", s)
+				t.Errorf("soak status: %+v", s)
 			}
 
 			checkCompletedStatus := must[string](t)(c.CLI(ctx, m, "system", "upgrade", "rollback", "-o", "table"))
@@ -193,7 +193,7 @@ func TestS16_RollbackWithoutSpareVoter(t *testing.T) {
 
 			if back.Status != "failed" || back.Back != model.BackDone || back.Outcome != model.OutcomeRolledBack ||
 				!strings.Contains(checkCompletedStatus, "rolled back to 1.0.0, as admin requested") || strings.Contains(checkCompletedStatus, "staged 1.1.0") {
-				t.Errorf("it ended %+v, and was told as %s", back, checkCompletedStatus)
+				t.Errorf("upgrade ended as %+v, with transcript %s", back, checkCompletedStatus)
 			}
 			runs(t, c, before, v100, samePID)
 			a, err := c.Do(ctx, m, get("/api/v3/profiles/kept?consistent=true"))

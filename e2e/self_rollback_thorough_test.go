@@ -30,7 +30,7 @@ func TestRollback_OnFailure(t *testing.T) {
 	end := until(t, c, leader, "all to be back", func(s lab.Status) bool { return s.Status == "failed" })
 
 	if end.Back != model.BackDone {
-		t.Errorf("it ended %+v", end)
+		t.Errorf("upgrade ended as %+v", end)
 	}
 	runs(t, c, before, v100, anyPID)
 }

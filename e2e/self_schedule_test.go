@@ -40,7 +40,7 @@ func TestSchedule_SurvivesLeaderChange(t *testing.T) {
 	}
 	for _, line := range []string{"schedule cancelled by admin", "started by admin, as scheduled"} {
 		if !strings.Contains(strings.Join(s.Transcript, "\n"), line) {
-			t.Errorf("the transcript does not say %q", line)
+			t.Errorf("the transcript lacks %q", line)
 		}
 	}
 }
@@ -120,7 +120,7 @@ func history(t *testing.T, c *lab.Cluster, first, second lab.Status) {
 	var one past
 	check(t, c.Get(ctx, c.Members[2], path+"/"+all[0].ID+"?consistent=true", &one))
 	if !slices.Equal(one.Transcript, second.Transcript) || len(one.Members) != 3 || one.Took != all[0].Took {
-		t.Errorf("the history tells of the last one: %+v", one)
+		t.Errorf("last history entry: %+v", one)
 	}
 	for _, m := range one.Members {
 		if out, err := time.ParseDuration(m.Out); err != nil || out < 2*time.Second {

@@ -114,7 +114,7 @@ func TestSystemd_SecurityRating(t *testing.T) {
 	_, end, _ := strings.Cut(out, "Overall exposure level for theseusd.service: ")
 	rating, _, _ := strings.Cut(end, " ")
 	if n, err := strconv.ParseFloat(rating, 64); err != nil || n > most {
-		t.Errorf("it is rated %q, more than %v:\n%s", rating, most, out)
+		t.Errorf("the unit is rated %q, more than %v:\n%s", rating, most, out)
 	}
 	out = must[string](t)(lab.Output(testContext(t), "", nil, "systemd-analyze", "--version"))
 	with := " with systemd " + strings.Fields(out)[1]

@@ -61,7 +61,7 @@ func TestTrial_RunsOnEveryMember(t *testing.T) {
 	}
 	now := must[lab.Status](t)(c.Status(ctx, m))
 	if now.Status != "staged" || len(now.Transcript) != len(was.Transcript) {
-		t.Errorf("it is %+v now", now)
+		t.Errorf("state is now %+v", now)
 	}
 	runs(t, c, before, v100, samePID)
 	table := must[string](t)(c.CLI(ctx, m, "system", "upgrade", "check", "-o", "table"))
@@ -106,7 +106,7 @@ func TestTrial_UnreadableState(t *testing.T) {
 		t.Errorf("the CLI ended %v, want code 6", err)
 	}
 	if s := must[lab.Status](t)(c.Status(ctx, c.Members[0])); s.Status != "staged" {
-		t.Errorf("it is %+v", s)
+		t.Errorf("unexpected state %+v", s)
 	}
 	runs(t, c, before, v100, samePID)
 }

@@ -136,7 +136,7 @@ func TestUpload_ChecksDigestAndOffset(t *testing.T) {
 	}))
 	answered(t, a, nil, http.StatusCreated)
 	if rest != 1 {
-		t.Errorf("%d bytes were sent of the one that lacked", rest)
+		t.Errorf("%d bytes were sent of the missing package", rest)
 	}
 
 	again := must[*lab.Sending](t)(c.BeginUpload(ctx, m, digest, 0, size))

@@ -28,7 +28,7 @@ func TestService_EarlyFailover(t *testing.T) {
 	}
 	s := statusWhen(t, c, m, "the point of no return", func(s lab.Status) bool { return s.Point.Passed != "" })
 	if s.RollbackPossible {
-		t.Errorf("a rollback is said to be possible: %+v", s)
+		t.Errorf("a rollback is reported as possible: %+v", s)
 	}
 	refused(t, steer(t, c, "rollback", ""), http.StatusConflict, "once it leads", s.ServiceBackups[0].Path)
 	endsAs(t, followed(t, c), model.OutcomeCompleted)

@@ -103,7 +103,7 @@ func endsAs(t *testing.T, s lab.Status, outcome model.Outcome, words ...string) 
 	}
 	for _, w := range words {
 		if !strings.Contains(s.Final, w) {
-			t.Errorf("%q says nothing of %q", s.Final, w)
+			t.Errorf("%q lacks %q", s.Final, w)
 		}
 	}
 }

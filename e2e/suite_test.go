@@ -217,7 +217,7 @@ func refused(t *testing.T, a lab.Answer, status int, words ...string) {
 	}
 	for _, w := range words {
 		if !strings.Contains(err.Error(), w) {
-			t.Errorf("%v\nsays nothing of %q", err, w)
+			t.Errorf("%v\nlacks %q", err, w)
 		}
 	}
 }

@@ -23,7 +23,7 @@ import (
 // bareArg makes this command the bare server.
 const bareArg = "serve-bare"
 
-// bareConfig is what the bare server is told on its stdin.
+// bareConfig is the configuration that the bare server reads from stdin.
 type bareConfig struct {
 	Host, Certificate, Key string
 	Auth                   string
@@ -87,8 +87,7 @@ func serveBare(in io.Reader, out io.Writer) error {
 	return errors.Join(err, s.Close())
 }
 
-// bareHandler knows one token by its hash and answers one body, with the
-// headers that theseusd sends: the same bytes.
+// bareHandler checks one token by its hash, and responds with the same headers and body as theseusd.
 func bareHandler(c bareConfig) http.Handler {
 	known := sha256.Sum256([]byte(c.Auth))
 	body := []byte(c.Body)

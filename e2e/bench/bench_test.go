@@ -8,7 +8,7 @@ import (
 
 func at(ms int) time.Time { return time.Unix(1000, 0).Add(time.Duration(ms) * time.Millisecond) }
 
-func TestTheLongestGapCountsBothEndsAndNothingOutside(t *testing.T) {
+func TestLongestGap_Bounds(t *testing.T) {
 	moments := []time.Time{at(1), at(10), at(12), at(19), at(90)}
 	for _, c := range []struct{ from, to, want int }{
 		{10, 20, 7},  // between 12 and 19
@@ -22,7 +22,7 @@ func TestTheLongestGapCountsBothEndsAndNothingOutside(t *testing.T) {
 	}
 }
 
-func TestTheClusterStallsOnlyWhileNobodyIsAcknowledged(t *testing.T) {
+func TestStall_AcrossWriters(t *testing.T) {
 	ws := &writers{each: []*writer{{acked: []time.Time{at(0), at(30)}}, {acked: []time.Time{at(10), at(20)}}}}
 	cluster, worst := ws.stall(at(0), at(30))
 	if cluster != 10*time.Millisecond || worst != 30*time.Millisecond {
@@ -30,26 +30,26 @@ func TestTheClusterStallsOnlyWhileNobodyIsAcknowledged(t *testing.T) {
 	}
 }
 
-func TestMomentsComeFromTheTranscript(t *testing.T) {
+func TestTimesFromTranscript(t *testing.T) {
 	transcript := []string{
 		"2026-01-02T03:04:05.5Z n1: turn granted, attempt 1",
 		"2026-01-02T03:04:06.25Z n1: claimed",
 		"2026-01-02T03:04:07Z n2: claimed",
 	}
-	got, err := momentsOf(transcript, ": claimed")
+	got, err := timesOf(transcript, ": claimed")
 	if err != nil || len(got) != 2 || got[1].Sub(got[0]) != 750*time.Millisecond {
 		t.Errorf("got %v, %v", got, err)
 	}
-	if _, err := momentsOf(transcript, ": done"); err == nil {
-		t.Error("a moment that is not told of was found")
+	if _, err := timesOf(transcript, ": done"); err == nil {
+		t.Error("found a time for text that is not in the transcript")
 	}
 }
 
-func TestANumberThatMissesItsAimIsMarked(t *testing.T) {
+func TestTable_MarksMissedTarget(t *testing.T) {
 	var tab table
 	tab.aim("met", "%.0f ms", 20, 20)
 	tab.aim("missed", "%.0f ms", 21, 20)
-	tab.floor("low", "%.2f", 0.79, 0.8)
+	tab.atLeast("low", "%.2f", 0.79, 0.8)
 	var out strings.Builder
 	tab.print(&out)
 	for _, line := range strings.Split(out.String(), "\n") {

@@ -17,9 +17,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// crowd gives a cluster that is new so many profiles, by a backup of its own that has
-// them too: one after the other would take minutes.
-func (b *bench) crowd(ctx context.Context, c *lab.Cluster, profiles int) error {
+// fillWithProfiles fills a new cluster with profiles by restoring an edited backup. Creating them one by one would take
+// minutes.
+func (b *bench) fillWithProfiles(ctx context.Context, c *lab.Cluster, profiles int) error {
 	m := c.Members[0]
 	file := filepath.Join(b.dir, fmt.Sprintf("backup-%d", profiles))
 	defer os.Remove(file)
@@ -30,7 +30,7 @@ func (b *bench) crowd(ctx context.Context, c *lab.Cluster, profiles int) error {
 	if err != nil {
 		return err
 	}
-	if raw, err = crowded(raw, profiles); err != nil {
+	if raw, err = backupWithProfiles(raw, profiles); err != nil {
 		return err
 	}
 	if err := os.WriteFile(file, raw, 0o600); err != nil {
@@ -42,7 +42,7 @@ func (b *bench) crowd(ctx context.Context, c *lab.Cluster, profiles int) error {
 	if err := logInAgain(ctx, c); err != nil {
 		return err
 	}
-	return restart(ctx, m) // what the restore took is no part of what is measured
+	return restart(ctx, m) // keep the restore's cost out of the measurement
 }
 
 func restart(ctx context.Context, m *lab.Member) error {
@@ -55,7 +55,7 @@ func restart(ctx context.Context, m *lab.Member) error {
 	return m.AwaitReady(ctx)
 }
 
-// logInAgain is needed behind a restore, which ends all logins.
+// logInAgain logs in after a restore, which ends all sessions.
 func logInAgain(ctx context.Context, c *lab.Cluster) error {
 	password, err := c.Members[0].Password()
 	if err != nil {
@@ -70,9 +70,9 @@ func logInAgain(ctx context.Context, c *lab.Cluster) error {
 	return nil
 }
 
-// crowded is a backup without profiles, with so many in it. A backup is lines of JSON: a
-// header, the records in their order, and a trailer.
-func crowded(backup []byte, profiles int) ([]byte, error) {
+// backupWithProfiles adds profiles to a backup that has none. A backup is JSON lines: a header, the sorted records, and
+// a trailer.
+func backupWithProfiles(backup []byte, profiles int) ([]byte, error) {
 	lines := bytes.SplitAfter(bytes.TrimSuffix(backup, []byte("\n")), []byte("\n"))
 	if len(lines) < 2 {
 		return nil, errors.New("the backup has no lines")
@@ -114,7 +114,7 @@ func writeProfiles(out *bytes.Buffer, n int) error {
 	return nil
 }
 
-// selfChecks are the processes that try out an executable for a member.
+// selfChecks returns a member's self-check processes.
 func selfChecks(m *lab.Member) (some []lab.Process, err error) {
 	all, err := lab.ProcessesIn(m.Dir)
 	for _, p := range all {

@@ -9,9 +9,8 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// companies are who is connected to each member while it drains: one client that keeps its
-// connection and writes at that pace.
-var companies = []struct {
+// drainLoads are the loads during a drain: one keep-alive writer per member at the given pace.
+var drainLoads = []struct {
 	who  string
 	pace time.Duration // 0: there is no client
 }{
@@ -22,11 +21,11 @@ var companies = []struct {
 	{"with one that does 50 times a second", 20 * time.Millisecond},
 }
 
-// drain is how long a member serves on once it has said that it drains.
+// drain measures how long a member serves after it starts draining.
 func drain(ctx context.Context, b *bench) error {
 	t := table{title: "drain of a member, until it leaves, the median of three members"}
 	requests, failed := 0, 0
-	for _, company := range companies {
+	for _, company := range drainLoads {
 		err := b.with(ctx, members, func(c *lab.Cluster) error {
 			took, tallies, err := drainsBeside(ctx, c, b.archive, company.pace)
 			if err != nil {
@@ -45,8 +44,7 @@ func drain(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// drainsBeside upgrades a cluster beside a client on each member, and answers how long each
-// member drained.
+// drainsBeside upgrades a cluster with a client on each member, and returns each member's drain time.
 func drainsBeside(ctx context.Context, c *lab.Cluster, archive string, pace time.Duration) (took []time.Duration, all lab.Tallies, err error) {
 	followers, err := c.Followers(ctx)
 	if err != nil {
@@ -66,8 +64,8 @@ func drainsBeside(ctx context.Context, c *lab.Cluster, archive string, pace time
 	if err != nil {
 		return nil, nil, err
 	}
-	began, err := momentsOf(end.Transcript, ": draining")
-	left, err2 := momentsOf(end.Transcript, ": restarting (")
+	began, err := timesOf(end.Transcript, ": draining")
+	left, err2 := timesOf(end.Transcript, ": restarting (")
 	if err := errors.Join(err, err2); err != nil {
 		return nil, nil, err
 	}

@@ -109,11 +109,11 @@ func timeTurns(ctx context.Context, c *lab.Cluster, file string, flags ...string
 	if err != nil {
 		return 0, err
 	}
-	rolling, err := momentsOf(s.Transcript, "rolling")
+	rolling, err := timesOf(s.Transcript, "rolling")
 	if err != nil {
 		return 0, err
 	}
-	done, err := momentsOf(s.Transcript, ": done")
+	done, err := timesOf(s.Transcript, ": done")
 	if err != nil {
 		return 0, err
 	}

@@ -11,18 +11,18 @@ import (
 
 const peerTime = time.Second
 
-// demand is what clients ask one member for, as fast as they can, and what came of it here and there.
-type demand struct {
+// workload is a full-speed workload on one member, and its results for Theseus and etcd.
+type workload struct {
 	what    string
-	follows bool // the member; the leader otherwise
-	reads   bool // linearizable ones; writes otherwise
+	follows bool // send to a follower, not the leader
+	reads   bool // linearizable reads, not writes
 	clients int
 
-	here, there toll
+	here, there burstResult
 }
 
-func demands() []*demand {
-	return []*demand{
+func demands() []*workload {
+	return []*workload{
 		{what: "writes through the leader", clients: 1},
 		{what: "writes through a follower", clients: 1, follows: true},
 		{what: "writes through the leader", clients: 8},
@@ -32,8 +32,8 @@ func demands() []*demand {
 	}
 }
 
-// etcd sets writes and linearizable reads beside those of a cluster of etcd on the same machine,
-// in turns. To build that takes minutes the first time.
+// etcd compares writes and linearizable reads with an etcd cluster on the same machine, in alternating
+// rounds. The first build of etcd takes minutes.
 func etcd(ctx context.Context, b *bench) (err error) {
 	other, err := startPeers(ctx, b.dir)
 	defer func() { err = errors.Join(err, other.stop()) }()
@@ -61,7 +61,7 @@ func etcd(ctx context.Context, b *bench) (err error) {
 				if d.follows {
 					at = followers[0]
 				}
-				v := volley{addr: at.API, clients: d.clients, next: d.next(c.Auth)}
+				v := burst{addr: at.API, clients: d.clients, next: d.next(c.Auth)}
 				if err := errors.Join(v.fire(ctx, c, peerTime, &d.here), other.ask(ctx, d)); err != nil {
 					return fmt.Errorf("%s: %w", d.what, err)
 				}
@@ -78,7 +78,7 @@ func etcd(ctx context.Context, b *bench) (err error) {
 	})
 }
 
-func (d *demand) next(auth string) func(client, n int) lab.Request {
+func (d *workload) next(auth string) func(client, n int) lab.Request {
 	if d.reads {
 		return reading("?consistent=true")(auth)
 	}

@@ -14,10 +14,10 @@ const (
 	idleTime   = 30 * time.Second
 	idleRest   = 3 * time.Second // after the last member has joined
 	lossRounds = 5
-	lossTime   = 5 * time.Second // for others to write again
+	lossTime   = 5 * time.Second // time for the other members to accept writes again
 )
 
-// idle is what a cluster uses that has nothing to do.
+// idle measures the resource usage of an idle cluster.
 func idle(ctx context.Context, b *bench) error {
 	small, err := b.idleOnce(ctx, members)
 	if err != nil {
@@ -67,7 +67,7 @@ func (b *bench) idleOnce(ctx context.Context, size int) (s share, err error) {
 	return s, err
 }
 
-// used is the CPU time of each member so far. A meter would wake them up.
+// used returns each member's CPU time so far. A meter would wake them up.
 func used(c *lab.Cluster) (all []int64, err error) {
 	for _, m := range c.Members {
 		p, runs := m.Daemon()
@@ -83,7 +83,7 @@ func used(c *lab.Cluster) (all []int64, err error) {
 	return all, nil
 }
 
-// usedBy is the CPU time of all members while do runs. A process that replaces its image keeps its count.
+// usedBy returns the CPU time of all members while do runs. The count survives an exec.
 func usedBy(c *lab.Cluster, do func() error) (all time.Duration, err error) {
 	before, err := used(c)
 	if err != nil {
@@ -99,8 +99,8 @@ func usedBy(c *lab.Cluster, do func() error) (all time.Duration, err error) {
 	return all, err
 }
 
-// loss is how long nobody acknowledges a write after the leader is lost: its process by a
-// kill, and its machine, which answers nothing any more, as a stopped process does.
+// loss measures the write outage after the leader is lost, by a kill and by a machine failure, which a
+// stopped process simulates.
 func loss(ctx context.Context, b *bench) error {
 	var killed, stopped []time.Duration
 	err := b.with(ctx, members, func(c *lab.Cluster) error {
@@ -127,7 +127,7 @@ func loss(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// lose sends the leader a signal beside a writer on every member, and has it back at the end.
+// lose signals the leader while a writer runs on every member, and restores it at the end.
 func lose(ctx context.Context, c *lab.Cluster, how syscall.Signal, back func(*lab.Member) error) (stall time.Duration, err error) {
 	leader, err := c.Leader(ctx, c.Members[0])
 	if err != nil {

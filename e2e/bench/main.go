@@ -29,10 +29,10 @@ import (
 	"github.com/theseusd/theseus/internal/localrun"
 )
 
-// limit is for the whole, building included.
+// limit is the overall timeout, including builds.
 const limit = time.Hour
 
-// growth has a run of its own: it takes as long as many others.
+// growth names the measure that runs only on request, because it is slow.
 const growth = "scale"
 
 type measure struct {
@@ -40,7 +40,7 @@ type measure struct {
 	run  func(context.Context, *bench) error
 }
 
-// measures are all there are, in the order in which they run.
+// measures lists all measures in the order in which they run.
 var measures = []measure{
 	{"service", service},
 	{"turn", turn},
@@ -106,7 +106,7 @@ func run(ctx context.Context, w io.Writer, names []string) (err error) {
 	return nil
 }
 
-// named are the measures of these names; without any, all but growth.
+// named returns the measures with these names, or by default all but growth.
 func named(names []string) (some []measure, err error) {
 	for _, m := range measures {
 		if len(names) == 0 && m.name != growth || slices.Contains(names, m.name) {
@@ -178,8 +178,8 @@ func (b *bench) withPlan(ctx context.Context, plan lab.Plan, do func(*lab.Cluste
 	return do(c)
 }
 
-// fat is the archive filled up to size bytes, less than a KiB more.
-func (b *bench) fat(size int64) (file string, err error) {
+// paddedPackage returns the package padded to size bytes, plus less than a KiB.
+func (b *bench) paddedPackage(size int64) (file string, err error) {
 	info, err := os.Stat(b.archive)
 	if err != nil {
 		return "", err

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// meter notes what a member's process uses between its start and Stop.
+// meter records a member's resource usage until Stop.
 type meter struct {
 	process lab.Process
 	cpu     int64
@@ -21,19 +21,19 @@ type meter struct {
 	stop context.CancelFunc
 	done sync.WaitGroup
 	from int64 // RssAnon in KiB, at the start
-	peak int64 // the highest; the sampler's until done
+	peak int64 // highest sample; owned by the sampler until done
 	err  error
 }
 
-// use is what a process used.
+// use is a process's resource usage.
 type use struct {
 	cpu     time.Duration
 	written int64 // bytes to the disk
 	from    int64 // bytes of anonymous memory before
-	peak    int64 // and the most
+	peak    int64 // peak anonymous memory
 }
 
-// more is how much anonymous memory came to what was there.
+// more returns the growth of anonymous memory.
 func (u use) more() int64 { return u.peak - u.from }
 
 // startMeters puts a meter on every member.
@@ -49,7 +49,7 @@ func startMeters(ctx context.Context, c *lab.Cluster) (all []*meter, err error) 
 	return all, nil
 }
 
-// stopMeters ends all and answers what they found, unless err is there already.
+// stopMeters stops all meters and returns their results, or err if it is not nil.
 func stopMeters(all []*meter, err error) (uses []use, _ error) {
 	for _, t := range all {
 		u, stopErr := t.Stop()

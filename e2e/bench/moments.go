@@ -6,20 +6,19 @@ import (
 	"time"
 )
 
-// The moments between the public ones are read from what the members write down
-// anyway: the log of one, and the transcript. All are on this machine's clock.
+// Internal timings are read from a member's log and the transcript, which both use this machine's clock.
 
-// toldAt is when the transcript first says what.
-func toldAt(transcript []string, what string) (time.Time, error) {
-	all, err := momentsOf(transcript, what)
+// firstTimeOf returns the time of the first transcript line that contains what.
+func firstTimeOf(transcript []string, what string) (time.Time, error) {
+	all, err := timesOf(transcript, what)
 	if err != nil {
 		return time.Time{}, err
 	}
 	return all[0], nil
 }
 
-// momentsOf are all the times at which the transcript says what; there is one at least.
-func momentsOf(transcript []string, what string) (all []time.Time, err error) {
+// timesOf returns the times of all transcript lines that contain what, or an error if there is none.
+func timesOf(transcript []string, what string) (all []time.Time, err error) {
 	for _, line := range transcript {
 		stamp, text, _ := strings.Cut(line, " ")
 		if !strings.Contains(text, what) {

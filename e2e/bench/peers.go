@@ -87,8 +87,8 @@ func (p *peers) order(ctx context.Context) error {
 	return err
 }
 
-// ask has etcd's own clients make one round of a demand.
-func (p *peers) ask(ctx context.Context, d *demand) error {
+// ask runs one round of a workload with etcd's own clients.
+func (p *peers) ask(ctx context.Context, d *workload) error {
 	at := p.urls[0]
 	if d.follows {
 		at = p.urls[1]

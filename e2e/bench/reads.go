@@ -17,7 +17,7 @@ const (
 	readRounds = 11
 )
 
-// server is one that is read from.
+// server is the target of a read benchmark.
 type server struct {
 	addr    string
 	process lab.Process
@@ -27,8 +27,8 @@ type server struct {
 	cpu   int64 // clock ticks
 }
 
-// reads sets reads of the status beside a bare handler that answers the same
-// bytes, with the same TLS and the same kind of login, from a process of its own.
+// reads compares status reads with a bare handler in a separate process, with the same response, TLS and kind
+// of login.
 func reads(ctx context.Context, b *bench) error {
 	return b.with(ctx, 1, func(c *lab.Cluster) error {
 		m := c.Members[0]
@@ -69,8 +69,7 @@ func inTurns(ctx context.Context, ca *x509.CertPool, r lab.Request, servers ...*
 	return nil
 }
 
-// compare prints the median of what each pair of rounds says: two rounds that
-// follow each other had the same machine.
+// compare prints the median over pairs of rounds, since consecutive rounds see the same machine load.
 func compare(b *bench, size int, bare, ours *server) {
 	ratios := make([]float64, readRounds)
 	for i := range ratios {
@@ -80,7 +79,7 @@ func compare(b *bench, size int, bare, ours *server) {
 	t := table{title: fmt.Sprintf("reads of the status, %d bytes, %d connections, medians of %d rounds in turns", size, readers, readRounds)}
 	t.add("a bare handler", "%.0f a second", median(bare.rates, same))
 	t.add("theseusd", "%.0f a second", median(ours.rates, same))
-	t.floor("  times the bare handler", "%.2f", median(ratios, same), 0.8)
+	t.atLeast("  times the bare handler", "%.2f", median(ratios, same), 0.8)
 	t.add("CPU of the bare handler", "%.1f µs a request", bare.cost())
 	t.add("CPU of theseusd", "%.1f µs a request", ours.cost())
 	t.print(b)
@@ -89,7 +88,7 @@ func compare(b *bench, size int, bare, ours *server) {
 // cost is the CPU time of one request in microseconds.
 func (s *server) cost() float64 { return float64(s.cpu) * 10_000 / float64(s.good) }
 
-// read is one round: readers clients, each as fast as it can.
+// read runs one round with readers clients at full speed.
 func (s *server) read(ctx context.Context, ca *x509.CertPool, r lab.Request) error {
 	ctx, cancel := context.WithTimeout(ctx, readTime)
 	defer cancel()

@@ -12,11 +12,11 @@ import (
 
 const (
 	rollRounds = 3
-	calmTime   = time.Second // of the same writers without a rollout, beside it
+	calmTime   = time.Second // duration of the baseline without a rollout
 )
 
-// rolled is one rollout as its writers and the transcript saw it.
-type rolled struct {
+// rolloutResult holds one rollout's measurements, from its writers and its transcript.
+type rolloutResult struct {
 	whole       time.Duration // from the first claim to the last done
 	out         []time.Duration
 	stall, own  time.Duration // of the cluster; of the writer that waited longest
@@ -26,15 +26,15 @@ type rolled struct {
 	failed      int
 }
 
-// rollout is a whole rolling upgrade without probation, under a writer on every
-// member, beside the same writers when nothing happens. The old code runs an upgrade, so the
-// last release is measured in an upgrade to itself.
+// rollout measures a rolling upgrade without probation, with a writer on every member, against the same
+// writers without an upgrade. The old code runs an upgrade, so the last release is measured in an upgrade to
+// itself.
 func rollout(ctx context.Context, b *bench) error {
 	released, err := b.ofLastRelease(ctx)
 	if err != nil {
 		return err
 	}
-	var runs, before []rolled
+	var runs, before []rolloutResult
 	for range rollRounds {
 		r, err := b.rollOnce(ctx, members, func(context.Context, *lab.Cluster) {})
 		old, errOld := released.rollOnce(ctx, members, func(context.Context, *lab.Cluster) {})
@@ -43,9 +43,9 @@ func rollout(ctx context.Context, b *bench) error {
 		}
 		runs, before = append(runs, r), append(before, old)
 	}
-	whole := func(r rolled) float64 { return millis(r.whole) }
-	own := func(r rolled) float64 { return millis(r.own) }
-	alone := func(r rolled) float64 { return millis(r.alone) }
+	whole := func(r rolloutResult) float64 { return millis(r.whole) }
+	own := func(r rolloutResult) float64 { return millis(r.own) }
+	alone := func(r rolloutResult) float64 { return millis(r.alone) }
 	requests, failed := 0, 0
 	for _, r := range runs {
 		requests, failed = requests+r.requests, failed+r.failed
@@ -55,10 +55,10 @@ func rollout(ctx context.Context, b *bench) error {
 	t.add(fmt.Sprintf("  the same with %.7s", lastRelease.Commit), "%.0f ms", median(before, whole))
 	t.aim("  times that", "%.2f", median(runs, whole)/median(before, whole), 0.5)
 	for i := range members {
-		t.aim(fmt.Sprintf("n%d out of service", i+1), "%.0f ms", median(runs, func(r rolled) float64 { return millis(r.out[i]) }), 1000)
+		t.aim(fmt.Sprintf("n%d out of service", i+1), "%.0f ms", median(runs, func(r rolloutResult) float64 { return millis(r.out[i]) }), 1000)
 	}
-	t.aim("longest write stall, the cluster", "%.0f ms", median(runs, func(r rolled) float64 { return millis(r.stall) }), 20)
-	t.add("  the same without a rollout", "%.0f ms", median(runs, func(r rolled) float64 { return millis(r.calm) }))
+	t.aim("longest write stall, the cluster", "%.0f ms", median(runs, func(r rolloutResult) float64 { return millis(r.stall) }), 20)
+	t.add("  the same without a rollout", "%.0f ms", median(runs, func(r rolloutResult) float64 { return millis(r.calm) }))
 	t.add("longest wait of a client of a member that restarts", "%.0f ms", median(runs, own))
 	t.add(fmt.Sprintf("  the same with %.7s", lastRelease.Commit), "%.0f ms", median(before, own))
 	t.add("  the same without a rollout", "%.0f ms", median(runs, alone))
@@ -82,8 +82,8 @@ func (b *bench) ofLastRelease(ctx context.Context) (released *bench, err error) 
 	return released, err
 }
 
-// rollOnce upgrades a cluster of its own, beside whoever beset sends there until the end.
-func (b *bench) rollOnce(ctx context.Context, size int, beset func(context.Context, *lab.Cluster)) (r rolled, err error) {
+// rollOnce upgrades a new cluster while the clients that beset starts are connected.
+func (b *bench) rollOnce(ctx context.Context, size int, disturb func(context.Context, *lab.Cluster)) (r rolloutResult, err error) {
 	err = b.with(ctx, size, func(c *lab.Cluster) error {
 		ctx, stop := context.WithCancel(ctx)
 		defer stop()
@@ -91,20 +91,20 @@ func (b *bench) rollOnce(ctx context.Context, size int, beset func(context.Conte
 		if err != nil {
 			return err
 		}
-		through := append(followers, c.Members[0])[0] // one that is alone has no followers
+		through := append(followers, c.Members[0])[0] // a single member has no followers
 		if err := c.Staged(ctx, through, b.archive); err != nil {
 			return err
 		}
-		beset(ctx, c)
+		disturb(ctx, c)
 		r, err = rollBeside(ctx, c, through)
 		return err
 	})
 	return r, err
 }
 
-// rollBeside runs the staged upgrade beside a writer on every member. All of them together write as
-// often, however many there are.
-func rollBeside(ctx context.Context, c *lab.Cluster, through *lab.Member) (r rolled, err error) {
+// rollBeside runs the staged upgrade with a writer on every member. The total write rate is the same for any
+// size.
+func rollBeside(ctx context.Context, c *lab.Cluster, through *lab.Member) (r rolloutResult, err error) {
 	ws, err := startWriters(ctx, c, writePace*time.Duration(len(c.Members))/members)
 	if err != nil {
 		return r, err
@@ -126,7 +126,7 @@ func rollBeside(ctx context.Context, c *lab.Cluster, through *lab.Member) (r rol
 	return r, r.read(ws, calm, end.Transcript, ended)
 }
 
-// span is from one moment to another.
+// span is a time interval.
 type span struct{ from, to time.Time }
 
 // undisturbed lets the writers write for a while.
@@ -152,10 +152,10 @@ func roll(ctx context.Context, c *lab.Cluster, m *lab.Member) (lab.Status, error
 	return end, err
 }
 
-// read takes the numbers out of what was noted.
-func (r *rolled) read(ws *writers, calm span, transcript []string, ended time.Time) error {
-	claims, err := momentsOf(transcript, ": claimed")
-	dones, err2 := momentsOf(transcript, ": done")
+// read computes the results from the recorded times.
+func (r *rolloutResult) read(ws *writers, calm span, transcript []string, ended time.Time) error {
+	claims, err := timesOf(transcript, ": claimed")
+	dones, err2 := timesOf(transcript, ": done")
 	if err := errors.Join(err, err2); err != nil {
 		return err
 	}

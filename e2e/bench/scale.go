@@ -8,9 +8,9 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// scale is how costs grow. The time of an upgrade may grow in proportion to the members: that for each
-// one does not rise then. Each turn costs all members something, which is no matter where each has a
-// machine of its own. Here they share one, so that the CPU time tells more than the clock.
+// scale measures how costs grow with the number of members. Upgrade time may grow linearly, so the time per
+// member should be constant. Every turn costs each member some CPU. Here they share one machine, so CPU time
+// is more meaningful than elapsed time.
 func scale(ctx context.Context, b *bench) error {
 	for _, grow := range []func(context.Context, *bench) error{growingCluster, growingIdle} {
 		if err := grow(ctx, b); err != nil {
@@ -20,10 +20,10 @@ func scale(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// growingCluster is the same rolling upgrade of clusters of several sizes, in turns.
+// growingCluster runs the same rolling upgrade at several cluster sizes, in alternating rounds.
 func growingCluster(ctx context.Context, b *bench) error {
 	sizes := []int{1, 3, 5, 7}
-	runs := make([][]rolled, len(sizes))
+	runs := make([][]rolloutResult, len(sizes))
 	for range rollRounds {
 		for i, size := range sizes {
 			r, err := b.rollOnce(ctx, size, func(context.Context, *lab.Cluster) {})
@@ -34,19 +34,19 @@ func growingCluster(ctx context.Context, b *bench) error {
 		}
 	}
 	t := table{title: fmt.Sprintf("rolling upgrade by the number of members, probation 0, as many writes for all sizes, medians of %d", rollRounds)}
-	each, turn := make([]float64, len(sizes)), make([]float64, len(sizes)) // ms for each member; of CPU for each turn of one
+	each, turn := make([]float64, len(sizes)), make([]float64, len(sizes)) // ms per member; CPU per member and turn
 	requests, failed := 0, 0
 	for i, size := range sizes {
-		of := func(f func(rolled) time.Duration) float64 {
-			return median(runs[i], func(r rolled) float64 { return millis(f(r)) })
+		of := func(f func(rolloutResult) time.Duration) float64 {
+			return median(runs[i], func(r rolloutResult) float64 { return millis(f(r)) })
 		}
-		whole := of(func(r rolled) time.Duration { return r.whole })
+		whole := of(func(r rolloutResult) time.Duration { return r.whole })
 		each[i] = whole / float64(size)
 		t.add(fmt.Sprintf("%d: from the first claim to the last done", size), "%.0f ms, %.0f for each member", whole, each[i])
-		turn[i] = of(func(r rolled) time.Duration { return r.cpu }) / float64(size*size)
+		turn[i] = of(func(r rolloutResult) time.Duration { return r.cpu }) / float64(size*size)
 		t.add("  CPU of each member for each one upgraded", "%.0f ms", turn[i])
 		t.add("  longest write stall, the cluster and the worst member", "%.0f and %.0f ms",
-			of(func(r rolled) time.Duration { return r.stall }), of(func(r rolled) time.Duration { return r.own }))
+			of(func(r rolloutResult) time.Duration { return r.stall }), of(func(r rolloutResult) time.Duration { return r.own }))
 		for _, r := range runs[i] {
 			requests, failed = requests+r.requests, failed+r.failed
 		}
@@ -58,7 +58,7 @@ func growingCluster(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// growingIdle is what the leader of a cluster uses that has nothing to do.
+// growingIdle measures an idle leader at several cluster sizes.
 func growingIdle(ctx context.Context, b *bench) error {
 	sizes := []int{3, 5, 7}
 	t := table{title: fmt.Sprintf("CPU of an idle leader over %s, in %% of a core", idleTime)}

@@ -23,7 +23,7 @@ const (
 	members     = 3
 )
 
-// staged is one package's way onto every member.
+// staged holds the measurements of staging one package.
 type staged struct {
 	whole time.Duration // from the first byte sent to the answer
 	uses  []use
@@ -37,7 +37,7 @@ func (s staged) cpu() (sum time.Duration) {
 	return sum
 }
 
-// most is the largest of what f finds in each member's use.
+// most returns the maximum of f over all members.
 func (s staged) most(f func(use) float64) (most float64) {
 	for _, u := range s.uses {
 		most = max(most, f(u))
@@ -55,7 +55,7 @@ type stageRound struct {
 // stage compares the staging of 256 MiB with the last release's, and with bare transfers.
 func stage(ctx context.Context, b *bench) error {
 	released, errReleased := b.released(ctx)
-	file, err := b.fat(stageSize)
+	file, err := b.paddedPackage(stageSize)
 	if err := errors.Join(errReleased, err); err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func memory(ctx context.Context, b *bench) error {
 	t := table{title: "stage a small and the largest package"}
 	var perMiB []float64
 	for _, size := range []int64{stageSize, 2047 * mib} {
-		file, err := b.fat(size)
+		file, err := b.paddedPackage(size)
 		if err != nil {
 			return err
 		}

@@ -10,8 +10,7 @@ import (
 	"time"
 )
 
-// table is what one measure prints: each row one number, and the aim for it if
-// there is one.
+// table is a measure's output. Each row has a number and an optional target.
 type table struct {
 	title string
 	rows  []row
@@ -28,8 +27,8 @@ func (t *table) aim(what, unit string, got, limit float64) {
 	t.judge(what, unit, got, limit, "at most", got <= limit, "over the aim")
 }
 
-// floor adds a number that should be at least limit.
-func (t *table) floor(what, unit string, got, limit float64) {
+// atLeast adds a number that should be at least limit.
+func (t *table) atLeast(what, unit string, got, limit float64) {
 	t.judge(what, unit, got, limit, "at least", got >= limit, "under the aim")
 }
 
@@ -50,7 +49,7 @@ func (t *table) print(w io.Writer) {
 	tab.Flush()
 }
 
-// load is what the machine does over the last minute, this run included.
+// load returns the one-minute load average, which includes this run.
 func load() string {
 	raw, err := os.ReadFile("/proc/loadavg")
 	if err != nil {
@@ -60,7 +59,7 @@ func load() string {
 	return one
 }
 
-// median is the middle of what f finds in each of several runs.
+// median returns the median of f over runs.
 func median[T any](runs []T, f func(T) float64) float64 {
 	var xs []float64
 	for _, r := range runs {

@@ -18,11 +18,11 @@ const (
 
 // way is one kind of traffic, through one member.
 type way struct {
-	what    string
-	follows bool // the member; the leader otherwise
-	clients int
-	next    func(auth string) func(client, n int) lab.Request
-	toll    toll
+	what        string
+	follows     bool // send to a follower, not the leader
+	clients     int
+	next        func(auth string) func(client, n int) lab.Request
+	burstResult burstResult
 }
 
 func traffics() (all []*way) {
@@ -53,7 +53,7 @@ func reading(query string) func(auth string) func(client, n int) lab.Request {
 
 func trafficProfile(client int) string { return fmt.Sprintf("traffic-%d", client) }
 
-// syncRate is how often a second a file below dir takes a few bytes more and has them on the disk.
+// syncRate returns how many small synced appends per second a file below dir sustains.
 func syncRate(dir string, long time.Duration) (float64, error) {
 	f, err := os.CreateTemp(dir, "syncs-")
 	if err != nil {
@@ -72,8 +72,7 @@ func syncRate(dir string, long time.Duration) (float64, error) {
 	return float64(n) / time.Since(start).Seconds(), nil
 }
 
-// traffic sets writes of three members beside a bare file, and consistent reads beside those that
-// ask no other member.
+// traffic compares writes on three members with a bare file, and consistent reads with local ones.
 func traffic(ctx context.Context, b *bench) error {
 	return b.with(ctx, 3, func(c *lab.Cluster) error {
 		leader, err := c.Leader(ctx, c.Members[0])
@@ -107,8 +106,8 @@ func traffic(ctx context.Context, b *bench) error {
 				if w.follows {
 					at = followers[0]
 				}
-				v := volley{addr: at.API, clients: w.clients, next: w.next(c.Auth), processes: processes}
-				if err := v.fire(ctx, c, trafficTime, &w.toll); err != nil {
+				v := burst{addr: at.API, clients: w.clients, next: w.next(c.Auth), processes: processes}
+				if err := v.fire(ctx, c, trafficTime, &w.burstResult); err != nil {
 					return err
 				}
 			}
@@ -117,7 +116,7 @@ func traffic(ctx context.Context, b *bench) error {
 		t.add("a bare file: append 100 bytes and sync them", "%.0f a second", median(syncs, func(r float64) float64 { return r }))
 		for _, w := range all {
 			t.add(fmt.Sprintf("%s, %d at a time", w.what, w.clients), "%.0f a second, %.2f ms, %.0f µs of CPU and %.1f KiB written of all members each",
-				w.toll.rate(), w.toll.latency(), w.toll.cost(), w.toll.written())
+				w.burstResult.rate(), w.burstResult.latency(), w.burstResult.cost(), w.burstResult.written())
 		}
 		t.print(b)
 		return nil

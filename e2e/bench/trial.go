@@ -11,9 +11,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// tried is what it costs one member to try out a version, and then to prove that it can be
-// rolled back.
-type tried struct {
+// trialResult holds one member's cost of a trial run and of the rollback proof.
+type trialResult struct {
 	trial, proof time.Duration
 	list         time.Duration // of all profiles
 	cost         use           // of trials in the check
@@ -21,12 +20,12 @@ type tried struct {
 	check        int64 // anonymous memory of the largest self-check, in bytes
 }
 
-// trial tries out a version on members that have many records.
+// trial measures trial runs on members with many records.
 func trial(ctx context.Context, b *bench) error {
 	for _, profiles := range []int{10_000, 100_000} {
-		var r tried
+		var r trialResult
 		err := b.with(ctx, 1, func(c *lab.Cluster) (err error) {
-			if err := b.crowd(ctx, c, profiles); err != nil {
+			if err := b.fillWithProfiles(ctx, c, profiles); err != nil {
 				return err
 			}
 			r, err = b.tryOnce(ctx, c)
@@ -50,7 +49,7 @@ func trial(ctx context.Context, b *bench) error {
 }
 
 // tryOnce stages an upgrade, changes some records, tries it, and then runs it.
-func (b *bench) tryOnce(ctx context.Context, c *lab.Cluster) (r tried, err error) {
+func (b *bench) tryOnce(ctx context.Context, c *lab.Cluster) (r trialResult, err error) {
 	m := c.Members[0]
 	if r.list, r.listed, err = listed(ctx, c); err != nil {
 		return r, err
@@ -73,11 +72,11 @@ func (b *bench) tryOnce(ctx context.Context, c *lab.Cluster) (r tried, err error
 		return r, err
 	}
 	r.cost = cost
-	r.proof, err = proven(ctx, c)
+	r.proof, err = timeProof(ctx, c)
 	return r, err
 }
 
-// stageAndWrite leaves some commands behind the staging for trials to replay.
+// stageAndWrite stages, and then writes commands for the trial runs to replay.
 func (b *bench) stageAndWrite(ctx context.Context, c *lab.Cluster) error {
 	if err := c.Staged(ctx, c.Members[0], b.archive); err != nil {
 		return err
@@ -90,7 +89,7 @@ func (b *bench) stageAndWrite(ctx context.Context, c *lab.Cluster) error {
 	return nil
 }
 
-// listed reads all profiles, through a member that has answered before.
+// listed times a read of all profiles through a warmed-up member.
 func listed(ctx context.Context, c *lab.Cluster) (took time.Duration, u use, err error) {
 	if _, err := c.Do(ctx, c.Members[0], lab.Request{Method: "GET", Path: "/api/v3/profiles?limit=1000"}); err != nil {
 		return 0, u, err
@@ -109,8 +108,8 @@ func listed(ctx context.Context, c *lab.Cluster) (took time.Duration, u use, err
 	return took, u, errors.Join(err, stopErr)
 }
 
-// checkTook is how long the trial run took in a check of the staged upgrade. Commands are replayed to a
-// copy of the records that the member makes soon after the staging: what came before that does not count.
+// checkTook returns the duration of the trial run in a check of the staged upgrade. It replays commands on a
+// copy of the records made soon after staging, so earlier commands do not count.
 func checkTook(ctx context.Context, c *lab.Cluster) (took time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -151,8 +150,8 @@ func largestCheck(ctx context.Context, m *lab.Member) (largest int64) {
 	}
 }
 
-// proven runs the upgrade, and reads how long its proof took.
-func proven(ctx context.Context, c *lab.Cluster) (time.Duration, error) {
+// timeProof runs the upgrade, and returns the duration of its rollback proof.
+func timeProof(ctx context.Context, c *lab.Cluster) (time.Duration, error) {
 	end, err := roll(ctx, c, c.Members[0])
 	if err != nil {
 		return 0, err
@@ -160,12 +159,12 @@ func proven(ctx context.Context, c *lab.Cluster) (time.Duration, error) {
 	return proofTook(end.Transcript)
 }
 
-// proofTook is how long the first member was done before it had proven that it can be rolled back.
+// proofTook returns the time from the first member being done to its rollback proof.
 func proofTook(transcript []string) (time.Duration, error) {
-	done, err := toldAt(transcript, ": done")
+	done, err := firstTimeOf(transcript, ": done")
 	if err != nil {
 		return 0, err
 	}
-	proof, err := toldAt(transcript, "is proven")
+	proof, err := firstTimeOf(transcript, "is proven")
 	return proof.Sub(done), err
 }

@@ -11,24 +11,24 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// volley is clients that send requests to one server, each as fast as it is answered.
-type volley struct {
+// burst is a set of clients that send requests to one server at full speed.
+type burst struct {
 	addr      string
 	clients   int
 	next      func(client, n int) lab.Request
-	processes []lab.Process // whose CPU time it costs
+	processes []lab.Process // their CPU time is measured
 }
 
-// toll is what volleys of one kind have cost.
-type toll struct {
+// burstResult holds the accumulated results of one kind of volley.
+type burstResult struct {
 	rates []float64 // answers a second, of each round
 	took  []time.Duration
 	cpu   int64 // clock ticks of all processes
 	bytes int64 // that all processes have written to disk
 }
 
-// fire sends for a time and adds what came of it to t. The connections are there before.
-func (v volley) fire(ctx context.Context, c *lab.Cluster, long time.Duration, t *toll) error {
+// fire opens the connections, sends for the given time, and adds the results to t.
+func (v burst) fire(ctx context.Context, c *lab.Cluster, long time.Duration, t *burstResult) error {
 	conns := make([]*lab.Conn, v.clients)
 	for i := range conns {
 		var err error
@@ -73,7 +73,7 @@ func (v volley) fire(ctx context.Context, c *lab.Cluster, long time.Duration, t 
 	return err
 }
 
-func (v volley) once(ctx context.Context, conn *lab.Conn, r lab.Request) (time.Duration, error) {
+func (v burst) once(ctx context.Context, conn *lab.Conn, r lab.Request) (time.Duration, error) {
 	start := time.Now()
 	a, err := conn.Do(ctx, r)
 	if err == nil && a.Status != http.StatusOK && a.Status != http.StatusCreated {
@@ -82,7 +82,7 @@ func (v volley) once(ctx context.Context, conn *lab.Conn, r lab.Request) (time.D
 	return time.Since(start), err
 }
 
-// spent is the CPU time of processes in clock ticks, and what they have written to disk.
+// spent returns the CPU time of processes in clock ticks, and the bytes that they wrote to disk.
 func spent(processes []lab.Process) (cpu, bytes int64, err error) {
 	for _, p := range processes {
 		ticks, err := p.CPU()
@@ -98,12 +98,12 @@ func spent(processes []lab.Process) (cpu, bytes int64, err error) {
 	return cpu, bytes, nil
 }
 
-func (t *toll) rate() float64 { return median(t.rates, func(r float64) float64 { return r }) }
+func (t *burstResult) rate() float64 { return median(t.rates, func(r float64) float64 { return r }) }
 
-func (t *toll) latency() float64 { return median(t.took, millis) }
+func (t *burstResult) latency() float64 { return median(t.took, millis) }
 
-// written is what one answer has written to the disks, in KiB.
-func (t *toll) written() float64 { return float64(t.bytes) / 1024 / float64(len(t.took)) }
+// written returns the KiB written to disk per response.
+func (t *burstResult) written() float64 { return float64(t.bytes) / 1024 / float64(len(t.took)) }
 
 // cost is the CPU time of one answer in microseconds.
-func (t *toll) cost() float64 { return float64(t.cpu) * 10_000 / float64(len(t.took)) }
+func (t *burstResult) cost() float64 { return float64(t.cpu) * 10_000 / float64(len(t.took)) }

@@ -69,7 +69,7 @@ func newWriter(c *lab.Cluster, m *lab.Member, path string) *writer {
 	return w
 }
 
-// Stop ends the writers and answers what came of them.
+// Stop ends the writers and returns their results.
 func (ws *writers) Stop() (all lab.Tallies) {
 	ws.stop()
 	ws.done.Wait()
@@ -92,7 +92,7 @@ func (ws *writers) stall(from, to time.Time) (cluster, worst time.Duration) {
 	return longestGap(all, from, to), worst
 }
 
-// longestGap is the longest pause in sorted moments, from and to being two.
+// longestGap returns the longest interval between sorted moments, counting from and to as moments.
 func longestGap(moments []time.Time, from, to time.Time) (gap time.Duration) {
 	last := from
 	for _, at := range moments {

@@ -13,13 +13,12 @@ import (
 //go:embed axe.min.js.gz
 var axe []byte
 
-// findings has axe-core look at the page, and makes a line of each serious finding.
+// findings runs axe-core on the page, and returns a line for each serious finding.
 const findings = `axe.run().then(({violations}) => violations
 	.filter((found) => ["serious", "critical"].includes(found.impact))
 	.map((found) => found.id + ": " + found.help + ": " + found.nodes.map((node) => node.html).join(" ")))`
 
-// Barriers are what keeps people from using the page as it is shown now who do not see it, or
-// have no mouse.
+// Barriers returns the accessibility problems of the current view, for screen reader and keyboard users.
 func (p *Page) Barriers() ([]string, error) {
 	packed, err := gzip.NewReader(bytes.NewReader(axe))
 	if err != nil {

@@ -31,20 +31,20 @@ func Start(ctx context.Context) (*Browser, error) {
 // Close ends the browser with all its pages.
 func (b *Browser) Close() { b.close() }
 
-// Screen is what a page is seen on.
+// Screen describes a display.
 type Screen struct {
 	Width, Height int64
 	Dark          bool
 }
 
-// The screens of a desk and of a phone.
+// Desktop and phone screens.
 var (
 	Desk  = Screen{Width: 1280, Height: 800}
 	Phone = Screen{Width: 390, Height: 844}
 )
 
-// Open opens a page that knows nothing of other pages: it has no login of theirs. It is asked
-// not to move, so that what is seen of it is at rest.
+// Open opens a page in a new session, without other pages' logins. It requests reduced motion, so that the
+// page is stable.
 func (b *Browser) Open(url string, on Screen) (*Page, error) {
 	p := &Page{origin: url, screen: on}
 	p.ctx, p.close = chromedp.NewContext(b.ctx, chromedp.WithNewBrowserContext())
@@ -70,5 +70,5 @@ func (b *Browser) Open(url string, on Screen) (*Page, error) {
 	return p, nil
 }
 
-// patience is how long something may take to be there.
-const patience = 5 * time.Minute
+// waitTimeout is the timeout for waiting on a page.
+const waitTimeout = 5 * time.Minute

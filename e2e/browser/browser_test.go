@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Each thing that the tests look for is wrong with this page.
+// bad is a page with every defect that the tests look for.
 const bad = `<!doctype html><title>A page</title><p>read me</p><img src="/picture">
 <button onclick="document.querySelector('p').textContent = 'clicked'">Press</button>
 <script>fetch("http://127.0.0.2:1/elsewhere").catch(() => {}); setTimeout(() => { throw new Error("broken") })</script>`
@@ -32,7 +32,7 @@ func open(t *testing.T, page string) *Page {
 	return p
 }
 
-func TestWhatIsWrongWithAPageIsFound(t *testing.T) {
+func TestPage_FindsDefects(t *testing.T) {
 	p := open(t, bad)
 	if err := p.Click("Press"); err != nil {
 		t.Fatal(err)
@@ -51,14 +51,14 @@ func TestWhatIsWrongWithAPageIsFound(t *testing.T) {
 	}
 }
 
-// This page shows another view as late as one does on a busy machine.
+// slow is a page that changes its view late, as on a busy machine.
 const slow = `<!doctype html><title>A page</title><a href="#/next">Next</a><p>first view</p>
 <script>onhashchange = () => setTimeout(() => {
 	document.querySelector("a").ariaCurrent = "page"
 	document.querySelector("p").textContent = "second view"
 }, 1000)</script>`
 
-func TestAViewThatWasVisitedIsShown(t *testing.T) {
+func TestVisit_WaitsForView(t *testing.T) {
 	p := open(t, slow)
 	if err := p.Visit("Next"); err != nil {
 		t.Fatal(err)

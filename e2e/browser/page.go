@@ -39,7 +39,7 @@ func (p *Page) note(event any) {
 	switch e := event.(type) {
 	case *network.EventRequestWillBeSent:
 		at := e.Request.URL
-		if strings.HasPrefix(at, "http") && !strings.HasPrefix(at, p.origin) { // the browser has data: of its own
+		if strings.HasPrefix(at, "http") && !strings.HasPrefix(at, p.origin) { // ignore the browser's own data: URLs
 			p.outside = append(p.outside, at)
 		}
 	case *runtime.EventExceptionThrown:
@@ -51,15 +51,15 @@ func (p *Page) note(event any) {
 	}
 }
 
-// Outside are the requests of the page that left its origin.
+// Outside returns the page's requests to other origins.
 func (p *Page) Outside() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.outside
 }
 
-// Troubles are exceptions, and what the policy of the page has forbidden. A request without
-// a good answer is none: the page may expect that.
+// Troubles returns exceptions and violations of the page's security policy. Failed requests are not included,
+// since the page may expect them.
 func (p *Page) Troubles() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -67,27 +67,27 @@ func (p *Page) Troubles() []string {
 }
 
 func (p *Page) do(step chromedp.Action[chromedp.Void]) error {
-	ctx, cancel := context.WithTimeout(p.ctx, patience)
+	ctx, cancel := context.WithTimeout(p.ctx, waitTimeout)
 	defer cancel()
 	return chromedp.Do(ctx, step)
 }
 
-// Text is all that the page shows.
+// Text returns the page's visible text.
 func (p *Page) Text() (string, error) {
 	return chromedp.Run(p.ctx, chromedp.Evaluate[string](`document.body?.innerText ?? ""`))
 }
 
-// Await waits until the page shows a text. While it loads again it cannot be read.
+// Await waits until the page shows a text. The page cannot be read while it reloads.
 func (p *Page) Await(text string) error {
 	shown, unread := "", error(nil)
-	for end := time.Now().Add(patience); time.Now().Before(end); {
+	for end := time.Now().Add(waitTimeout); time.Now().Before(end); {
 		if shown, unread = p.Text(); strings.Contains(shown, text) {
 			return nil
 		}
 		select {
 		case <-p.ctx.Done():
 			return context.Cause(p.ctx)
-		case <-time.After(lookEvery):
+		case <-time.After(pollInterval):
 		}
 	}
 	if unread != nil {
@@ -96,8 +96,8 @@ func (p *Page) Await(text string) error {
 	return fmt.Errorf("the page never showed %q, but\n%s", text, shown)
 }
 
-// lookEvery is how often a page is looked at.
-const lookEvery = 100 * time.Millisecond
+// pollInterval is the polling interval.
+const pollInterval = 100 * time.Millisecond
 
 // Click clicks the button or the link that has this text.
 func (p *Page) Click(text string) error {
@@ -109,8 +109,8 @@ func (p *Page) Click(text string) error {
 	return nil
 }
 
-// Visit clicks the link to another view of the page, and waits until that is the current one. A
-// browser tells the page of the new address a moment after the click: until then the view before is shown.
+// Visit clicks the link to another view, and waits until that view is current. The page learns the new
+// address shortly after the click, and shows the old view until then.
 func (p *Page) Visit(link string) error {
 	if err := p.Click(link); err != nil {
 		return err
@@ -118,7 +118,7 @@ func (p *Page) Visit(link string) error {
 	return p.AwaitView(link)
 }
 
-// AwaitView waits until the page marks the link with this text as that of the view which it shows.
+// AwaitView waits until the page marks the link with this text as the current view.
 func (p *Page) AwaitView(link string) error {
 	if err := p.do(chromedp.WaitVisible(fmt.Sprintf(`//a[@aria-current="page"][contains(., %q)]`, link))); err != nil {
 		return fmt.Errorf("wait for the view %q: %w", link, err)
@@ -134,7 +134,7 @@ func (p *Page) Type(field, text string) error {
 	return nil
 }
 
-// Choose has the page take a file, as if it had been chosen.
+// Choose selects a file in the page's file input.
 func (p *Page) Choose(file string) error {
 	if err := p.do(chromedp.SetUploadFiles(chromedp.CSS("input[type=file]"), []string{file}, chromedp.NodeReady)); err != nil {
 		return fmt.Errorf("choose %s: %w", file, err)
@@ -142,7 +142,7 @@ func (p *Page) Choose(file string) error {
 	return nil
 }
 
-// Drop has a file dragged from elsewhere dropped onto the element that shows text.
+// Drop drops a file onto the element that shows text.
 func (p *Page) Drop(file, text string) error {
 	if err := p.Await(text); err != nil {
 		return err
@@ -171,7 +171,7 @@ func (p *Page) Drop(file, text string) error {
 // Reload loads the page again.
 func (p *Page) Reload() error { return p.do(chromedp.Reload()) }
 
-// Picture writes all of the page to a file, as PNG: as it is on a screen that has room for it.
+// Picture writes a PNG screenshot of the whole page to a file.
 func (p *Page) Picture(file string) error {
 	height, err := chromedp.Run(p.ctx, chromedp.Evaluate[int64](`document.documentElement.scrollHeight`))
 	if err == nil {
@@ -188,7 +188,7 @@ func (p *Page) Picture(file string) error {
 	return os.WriteFile(file, png, 0o644)
 }
 
-// Value is what a script of the page makes, as JSON. It may be a promise.
+// Value evaluates a script in the page, and returns its result as JSON. The result may be a promise.
 func (p *Page) Value(script string) (string, error) {
 	said, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](`Promise.resolve(`+script+`).then(JSON.stringify)`, chromedp.EvalAwaitPromise))
 	if err != nil {

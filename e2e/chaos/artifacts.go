@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// The builds that runs go between, and those of them that can be told to die.
+// The old and new builds, with and without crash points.
 var (
 	v100     = lab.Build{Version: "1.0.0"}
 	v110     = lab.Build{Version: "1.1.0", Tags: "era"}
@@ -22,13 +22,13 @@ var (
 	crash110 = lab.Build{Version: "1.1.0", Tags: "fault,era"}
 )
 
-// artifacts makes what the runs need, each thing once.
+// artifacts builds and caches binaries and packages for the runs.
 type artifacts struct {
 	builder *lab.Builder
 	faults  []string // kinds of FAULT, as the Makefile lists them
 	points  []string // names of crash points that an upgrade passes
 
-	mu      sync.Mutex // held while a package of a spoiled binary is made
+	mu      sync.Mutex // held while a corrupt package is built
 	spoiled map[string]string
 }
 
@@ -59,8 +59,7 @@ func faults(root string) ([]string, error) {
 	return nil, fmt.Errorf("the Makefile in %s lists no faults", root)
 }
 
-// crashPoints are those of an upgrade; a member that a snapshot is sent to
-// passes the others.
+// crashPoints returns the crash points of an upgrade, without those of snapshot installation.
 func (a *artifacts) crashPoints() (names []string, err error) {
 	dir, err := a.builder.Binaries(context.Background(), crash100)
 	if err != nil {
@@ -78,7 +77,7 @@ func (a *artifacts) crashPoints() (names []string, err error) {
 	return names, err
 }
 
-// key is that of the releases; the members trust its public half.
+// key returns the release key, which the members trust.
 func (a *artifacts) key(ctx context.Context) (string, error) {
 	cli, err := a.cli(ctx)
 	if err != nil {
@@ -110,7 +109,7 @@ func (a *artifacts) archive(ctx context.Context, b lab.Build) (string, error) {
 	return a.pack(ctx, dir, b.Version)
 }
 
-// tools are what packages are made with.
+// tools returns the CLI and the key for building packages.
 func (a *artifacts) tools(ctx context.Context) (cli, key string, err error) {
 	if cli, err = a.cli(ctx); err == nil {
 		key, err = a.key(ctx)
@@ -118,7 +117,7 @@ func (a *artifacts) tools(ctx context.Context) (cli, key string, err error) {
 	return cli, key, err
 }
 
-// moving is a signed package of b that brings a migration.
+// moving returns a signed package of b with a migration.
 func (a *artifacts) moving(ctx context.Context, b lab.Build, name string) (string, error) {
 	cli, key, err := a.tools(ctx)
 	if err != nil {
@@ -135,20 +134,19 @@ func (a *artifacts) pack(ctx context.Context, dir, version string) (string, erro
 	return a.builder.Package(ctx, cli, version, dir, key)
 }
 
-// spoil is a way of making a binary that this machine cannot run.
-type spoil string
+// corruption is a kind of corruption that keeps a binary from running.
+type corruption string
 
 const (
-	misdirected spoil = "an entry point that is none"
-	garbage     spoil = "garbage"
-	truncated   spoil = "half of it"
+	misdirected corruption = "an entry point that is none"
+	garbage     corruption = "garbage"
+	truncated   corruption = "half of it"
 )
 
-func spoils() []spoil { return []spoil{misdirected, garbage, truncated} }
+func spoils() []corruption { return []corruption{misdirected, garbage, truncated} }
 
-// of changes the bytes of a good binary. It states its version all the same: else
-// nobody would pack it.
-func (s spoil) of(raw []byte) []byte {
+// of corrupts a good binary. It keeps the version stamp, which packing requires.
+func (s corruption) of(raw []byte) []byte {
 	raw = s.bytes(raw)
 	if says := []byte("theseus-version:theseusd=" + v110.Version + ";"); !bytes.Contains(raw, says) {
 		raw = append(raw, says...)
@@ -156,9 +154,9 @@ func (s spoil) of(raw []byte) []byte {
 	return raw
 }
 
-func (s spoil) bytes(raw []byte) []byte {
+func (s corruption) bytes(raw []byte) []byte {
 	switch s {
-	case misdirected: // its header is in order, so that it is packed and staged
+	case misdirected: // the header stays valid, so it is packed and staged
 		binary.LittleEndian.PutUint64(raw[24:], 0)
 	case garbage:
 		for i := range raw {
@@ -171,7 +169,7 @@ func (s spoil) bytes(raw []byte) []byte {
 }
 
 // spoiledArchive is a signed package of 1.1.0 whose theseusd is spoiled.
-func (a *artifacts) spoiledArchive(ctx context.Context, s spoil) (string, error) {
+func (a *artifacts) spoiledArchive(ctx context.Context, s corruption) (string, error) {
 	from, err := a.builder.Binaries(ctx, v110)
 	if err != nil {
 		return "", err

@@ -12,13 +12,13 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// jump is the clock of one member set to another time for a while.
+// jump is a temporary offset of one member's clock.
 type jump struct {
 	ahead, long time.Duration
 }
 
 func drawClock(a *artifacts, r *rand.Rand, n int, s *scenario) {
-	at, w := drawMoment(r, s), who{leads: r.IntN(4) > 0, nth: r.IntN(size - 1)}
+	at, w := drawMoment(r, s), memberRole{leads: r.IntN(4) > 0, nth: r.IntN(size - 1)}
 	s.what = w.String()
 	var all []jump
 	for range 1 + r.IntN(3) {
@@ -28,11 +28,11 @@ func drawClock(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	}
 	s.what += ", " + at.String()
 	s.strike, s.verdict = []strike{jumps(at, w, all)}, finishes
-	s.options = strings.Replace(s.options, `"20s"`, `"1m"`, 1) // no time of a slow machine, and less than any jump
+	s.options = strings.Replace(s.options, `"20s"`, `"1m"`, 1) // enough for a slow machine, and less than any jump
 }
 
-// jumps sets the clock of a member to one time after the other, and right again.
-func jumps(at moment, w who, all []jump) strike {
+// jumps applies each clock offset to a member in turn, and then resets the clock.
+func jumps(at moment, w memberRole, all []jump) strike {
 	return func(ctx context.Context, t *trial) error {
 		if !at.await(ctx, t) {
 			return nil
@@ -49,7 +49,7 @@ func jumps(at moment, w who, all []jump) strike {
 	}
 }
 
-// hold keeps the clock wrong, also when the member becomes another program.
+// hold keeps the offset applied, also across an exec.
 func (j jump) hold(ctx context.Context, m *lab.Member) error {
 	for end := time.Now().Add(j.long); time.Now().Before(end); {
 		if err := setClock(m, j.ahead); err != nil {
@@ -62,7 +62,7 @@ func (j jump) hold(ctx context.Context, m *lab.Member) error {
 	return nil
 }
 
-// setClock sets it for all processes of m. One may end meanwhile, or become another program.
+// setClock offsets the clock of all processes of m. A process may exit or exec meanwhile.
 func setClock(m *lab.Member, ahead time.Duration) error {
 	all, err := m.Processes()
 	for _, p := range all {

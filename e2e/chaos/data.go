@@ -13,20 +13,19 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// What a migration moves: so many profiles of so many items each, and at most so
-// many items a second, for there to be a moment to strike.
+// The size and maximum rate of a migration, which must last long enough to inject a fault.
 const (
 	itemProfiles    = 50
 	itemsPerProfile = 10
 	itemsPerSecond  = 150
 )
 
-// drawData harms a cluster while its data is moved.
+// drawData injects a fault during a migration.
 func drawData(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	mode, fails := one(r, []string{model.ModeComplete, model.ModeBackground}), r.IntN(2)
 	s.moves = fmt.Sprintf("item-form-%d", fails)
 	s.options = strings.Replace(s.options, "}", fmt.Sprintf(`,"mode":%q,"throttle":%d}`, mode, itemsPerSecond), 1)
-	after, w := between(r, 0, 4*time.Second), who{leads: r.IntN(3) > 0, nth: r.IntN(size - 1)}
+	after, w := between(r, 0, 4*time.Second), memberRole{leads: r.IntN(3) > 0, nth: r.IntN(size - 1)}
 	at, what := moment{moving: true, after: after}, ""
 	switch r.IntN(3) {
 	case 0:
@@ -43,7 +42,7 @@ func drawData(a *artifacts, r *rand.Rand, n int, s *scenario) {
 }
 
 // killOne kills the daemon of a member, but not its watcher.
-func killOne(at moment, w who, rest time.Duration) strike {
+func killOne(at moment, w memberRole, rest time.Duration) strike {
 	return func(ctx context.Context, t *trial) error {
 		if !at.await(ctx, t) {
 			return nil
@@ -52,7 +51,7 @@ func killOne(at moment, w who, rest time.Duration) strike {
 	}
 }
 
-// moving reports whether data is moved just now, or was.
+// moving reports whether the migration has started.
 func (t *trial) moving(ctx context.Context) bool {
 	for _, m := range t.c.Members {
 		ask, cancel := context.WithTimeout(ctx, askFor)
@@ -98,7 +97,7 @@ func (t *trial) seed(ctx context.Context) error {
 	return nil
 }
 
-// movedOnce: when the upgrade is through, every item was moved, and once.
+// movedOnce checks that a finished upgrade migrated every item exactly once.
 func (t *trial) movedOnce(ctx context.Context, outcome string) error {
 	if t.moves == "" || !strings.HasSuffix(outcome, "finished") {
 		return nil

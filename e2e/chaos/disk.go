@@ -10,12 +10,12 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// small puts dir, with what is in it, on a file system of its own.
+// small moves dir and its contents to a small file system.
 func small(dir string) error {
 	return mounted(dir, func() error { return syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=192m,mode=755") })
 }
 
-// mounted puts dir, with what is in it, on what mount mounts there.
+// mounted calls mount, and copies the contents of dir to the new file system.
 func mounted(dir string, mount func() error) error {
 	kept, err := content(dir)
 	if err != nil {
@@ -46,7 +46,7 @@ func content(dir string) (map[string][]byte, error) {
 	return all, nil
 }
 
-// filler is what fills a disk.
+// filler returns the path of the file that fills a disk.
 func filler(dir string) string { return filepath.Join(dir, "filler") }
 
 // fill fills the file system of dir to its last byte; spare undoes it.

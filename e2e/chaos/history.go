@@ -46,17 +46,15 @@ func register() porcupine.Model {
 	}
 }
 
-// enough is how long the check of one key may take; what is not decided then is
-// reported as that.
-const enough = 20 * time.Second
+// checkTimeout is the timeout for checking one key. A key that exceeds it is reported as undecided.
+const checkTimeout = 20 * time.Second
 
-// linearizable says for what keys the history has no order in which it could
-// have happened one after the other, and which keys it could not decide.
+// linearizable returns the keys whose history is not linearizable, and the undecided ones.
 func linearizable(all []operation) (bad, open []string) {
 	for key := range keys {
 		some := slices.DeleteFunc(slices.Clone(all), func(o operation) bool { return o.key != key })
-		some = heard(some)
-		result, info := porcupine.CheckOperationsVerbose(register(), events(some), enough)
+		some = dropUnobserved(some)
+		result, info := porcupine.CheckOperationsVerbose(register(), events(some), checkTimeout)
 		switch result {
 		case porcupine.Illegal:
 			bad = append(bad, fmt.Sprintf("%s is not linearizable: %s", param(key), where(some, info)))
@@ -67,9 +65,8 @@ func linearizable(all []operation) (bad, open []string) {
 	return bad, open
 }
 
-// heard leaves out the writes that were not acknowledged and that nobody read:
-// put last, each fits any order.
-func heard(ops []operation) []operation {
+// dropUnobserved drops writes that were neither acknowledged nor read. They can always be ordered last.
+func dropUnobserved(ops []operation) []operation {
 	read := map[int]bool{}
 	for _, o := range ops {
 		if !o.write {
@@ -79,8 +76,7 @@ func heard(ops []operation) []operation {
 	return slices.DeleteFunc(ops, func(o operation) bool { return o.write && !o.acked && !read[o.value] })
 }
 
-// events is the history in the words of the checker. What was not acknowledged
-// may take effect at any time later.
+// events converts the history for Porcupine. An unacknowledged write may take effect at any later time.
 func events(ops []operation) (all []porcupine.Operation) {
 	for _, o := range ops {
 		back := o.back
@@ -92,7 +88,7 @@ func events(ops []operation) (all []porcupine.Operation) {
 	return all
 }
 
-// where is the operations around the first that no order of those before allows.
+// where formats the operations around the first one that cannot be linearized.
 func where(ops []operation, info porcupine.LinearizationInfo) string {
 	longest := 0
 	for _, partition := range info.PartialLinearizations() {

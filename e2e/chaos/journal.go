@@ -9,17 +9,17 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// journal remembers who is harmed just now, and what was done.
+// journal records the active faults and a log of actions.
 type journal struct {
-	mu      sync.Mutex           // guards the fields below
-	targets map[string]bool      // members that may be dead by our doing
-	down    map[string]time.Time // since when a member cannot answer by our doing
-	notes   []string             // what was done, for whoever reads the logs
-	said    string               // the last of them
+	mu       sync.Mutex           // guards the fields below
+	targets  map[string]bool      // members that an injected fault may have killed
+	down     map[string]time.Time // since when an injected fault has kept a member down
+	notes    []string             // log of actions
+	lastNote string               // the last of them
 }
 
-// harm notes that m does not answer by our doing.
-func (j *journal) harm(m *lab.Member, what string) {
+// markDown records that an injected fault has taken m down.
+func (j *journal) markDown(m *lab.Member, what string) {
 	j.target(m)
 	j.note("%s: %s", m.Name, what)
 	j.mu.Lock()
@@ -27,16 +27,16 @@ func (j *journal) harm(m *lab.Member, what string) {
 	j.down[m.Name] = time.Now()
 }
 
-// target notes that m may be dead by our doing from now on.
+// target records that an injected fault may kill m from now on.
 func (j *journal) target(m *lab.Member) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.targets[m.Name] = true
 }
 
-// mend notes that m may answer again from now on. It is called before m can: what the
-// others do as soon as it answers is right.
-func (j *journal) mend(m *lab.Member) {
+// markUp records that m may be up again. Call it before the fault is removed, because the others may react as
+// soon as m responds.
+func (j *journal) markUp(m *lab.Member) {
 	j.note("%s: healed", m.Name)
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -49,7 +49,7 @@ func (j *journal) harmed(name string) bool {
 	return j.targets[name]
 }
 
-// downFor are the members that at a time had been harmed for more than d.
+// downFor returns the members that had been down for more than d at a given time.
 func (j *journal) downFor(d time.Duration, at time.Time) (names []string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -61,15 +61,15 @@ func (j *journal) downFor(d time.Duration, at time.Time) (names []string) {
 	return names
 }
 
-// note remembers what happened, for run.txt; the same again only once.
+// note adds a line to run.txt, unless it repeats the last one.
 func (j *journal) note(format string, args ...any) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	line := fmt.Sprintf(format, args...)
-	if line != j.said {
+	if line != j.lastNote {
 		j.notes = append(j.notes, time.Now().UTC().Format("15:04:05.000 ")+line)
 	}
-	j.said = line
+	j.lastNote = line
 }
 
 func (j *journal) String() string {

@@ -12,12 +12,10 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// tracking is the profile that is rendered from the record: members of two
-// versions may word it differently.
+// tracking is the profile rendered from the upgrade's record. Its text may differ between versions.
 const tracking = "rackn-system-upgrade-tracking"
 
-// judge says what is not as promised. A run that did not get to its end is only
-// asked whether anything was lost.
+// judge checks the invariants. An incomplete run is only checked for lost data.
 func (t *trial) judge(ctx context.Context, outcome string, whole bool, r *result) (wrong []string) {
 	last, two := t.w.end()
 	wrong = append(wrong, two...)
@@ -41,19 +39,18 @@ func (t *trial) judge(ctx context.Context, outcome string, whole bool, r *result
 	if err != nil || !whole {
 		return wrong
 	}
-	if outcome != "cleared" { // else there is nothing to look at any more
+	if outcome != "cleared" { // a cleared upgrade has no status
 		last = t.settled(ctx, last)
 	}
-	complain(t.tidied(last, outcome))
+	complain(t.checkEnded(last, outcome))
 	complain(t.runsAllowed(ctx, outcome))
 	complain(t.movedOnce(ctx, outcome))
 	complain(t.same(ctx))
-	complain(t.sparesEach(ctx))
+	complain(t.checkEachCanStop(ctx))
 	return wrong
 }
 
-// ready waits until every member serves. One that we harmed is started again
-// when it is dead; the others have nobody who would.
+// ready waits until every member serves. It restarts only members that an injected fault killed.
 func (t *trial) ready(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, time.Minute, fmt.Errorf("not within a minute"))
 	defer cancel()
@@ -76,8 +73,8 @@ func (t *trial) ready(ctx context.Context) error {
 	return nil
 }
 
-// settled is last, or what came of it: a member may still be on its way back when the
-// upgrade has failed. One that does not arrive within a minute is left where it is.
+// settled waits up to a minute for members that are still reverting after a failure, and returns the latest
+// status.
 func (t *trial) settled(ctx context.Context, last lab.Status) lab.Status {
 	out := func() bool {
 		return slices.ContainsFunc(last.Nodes, func(n lab.Node) bool { return slices.Contains(outSteps, n.Step) })
@@ -96,8 +93,8 @@ func (t *trial) settled(ctx context.Context, last lab.Status) lab.Status {
 	return last
 }
 
-// tidied: an upgrade that ended leaves nobody on the way, and says why it failed.
-func (t *trial) tidied(s lab.Status, outcome string) error {
+// checkEnded checks that an ended upgrade has no member in mid-turn, and that a failed one has a reason.
+func (t *trial) checkEnded(s lab.Status, outcome string) error {
 	for _, n := range s.Nodes {
 		if slices.Contains(outSteps, n.Step) && outcome != "cleared" {
 			return fmt.Errorf("the upgrade ended %s and leaves %s at %s", outcome, n.Name, n.Step)
@@ -122,7 +119,7 @@ func (t *trial) runsAllowed(ctx context.Context, outcome string) error {
 	return t.run(ctx, outcome, t.old, t.good())
 }
 
-// run checks that every member runs one of builds: the kernel and the member say so.
+// run checks that every member runs one of builds, according to the kernel and the API.
 func (t *trial) run(ctx context.Context, outcome string, builds ...lab.Build) error {
 	var images []string
 	for _, b := range builds {

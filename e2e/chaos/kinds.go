@@ -12,29 +12,28 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// verdict is what a run must come to.
+// verdict is the required outcome of a run.
 type verdict int
 
 const (
-	// recovers: the build is good. It finishes, or it fails because of what was
-	// done to it; then it finishes when it is started once more.
+	// recovers: the build is good. The upgrade finishes, or fails because of the fault and then finishes on a
+	// retry.
 	recovers verdict = iota
-	// stays: the build is bad. It is refused, or it fails and every member runs the
-	// old one; a good build then goes everywhere.
+	// stays: the build is bad. It is refused, or it fails and every member runs the old one. A good build
+	// must then succeed.
 	stays
-	// halts: the build is bad in a way that only its work shows. It goes no further
-	// than the first member.
+	// halts: the build starts but does not work. It goes no further than the first member.
 	halts
-	// finishes: the build is good, and what is done is no reason to fail.
+	// finishes: the build is good, and the fault must not fail the upgrade.
 	finishes
 )
 
-// scenario is what one run does, all of it drawn before it begins.
+// scenario describes one run. All random choices are made before it starts.
 type scenario struct {
 	what    string
-	leader  int // who leads when it begins
-	via     int // who is asked to stage and to start
-	starts  int // through how many further members it is started at once
+	leader  int // the initial leader
+	via     int // the member that receives the stage and start requests
+	starts  int // further members that get a concurrent start request
 	old     lab.Build
 	next    lab.Build
 	archive func(context.Context, *artifacts) (string, error) // nil: a package of next
@@ -50,7 +49,7 @@ type scenario struct {
 	lossy    bool // the build loses writes: its history proves nothing
 	clears   bool // it may end unstaged
 	controls bool // it may be left paused or held
-	restage  bool // going on takes the archive once more
+	restage  bool // continuing requires staging again
 
 	stageFor time.Duration // the limit of one attempt to stage
 
@@ -94,11 +93,10 @@ func kinds() []kind {
 	return append(all, serviceKinds()...)
 }
 
-// draw draws run n. The first runs are one of each kind, so that few runs show
-// many of them, and begin with another one for each seed; which fault, whom and
-// when is drawn for these, too.
+// draw generates run n. The first runs cover each kind once, starting at one that depends on the seed. The
+// fault, its target and its timing are always random.
 func (o options) draw(a *artifacts, n int) (name string, s scenario) {
-	r := o.dice(n)
+	r := o.random(n)
 	k := o.pick(r, n)
 	s = scenario{old: v100, next: v110, leader: r.IntN(size), via: r.IntN(size), stageFor: 20 * time.Second}
 	s.options = fmt.Sprintf(`{"probation":"%ds","deadline":"20s"}`, r.IntN(2))
@@ -142,8 +140,7 @@ func between(r *rand.Rand, least, most time.Duration) time.Duration {
 	return (least + time.Duration(r.Int64N(int64(most-least)))).Round(time.Millisecond)
 }
 
-// drawMoment: while it is staged, at any time after the start, or when a member
-// comes to a step.
+// drawMoment picks a time during staging, after the start, or when a member reaches a step.
 func drawMoment(r *rand.Rand, s *scenario) moment {
 	switch r.IntN(5) {
 	case 0:
@@ -152,17 +149,19 @@ func drawMoment(r *rand.Rand, s *scenario) moment {
 	case 1, 2:
 		return moment{after: between(r, 0, 3*time.Second)}
 	}
-	return moment{step: one(r, way), after: between(r, 0, 300*time.Millisecond)}
+	return moment{step: one(r, turnSteps), after: between(r, 0, 300*time.Millisecond)}
 }
 
-func drawWho(r *rand.Rand) who { return who{leads: r.IntN(2) == 0, nth: r.IntN(size - 1)} }
+func drawWho(r *rand.Rand) memberRole {
+	return memberRole{leads: r.IntN(2) == 0, nth: r.IntN(size - 1)}
+}
 
 func drawCrash(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	point, side, w := one(r, a.points), one(r, []string{"before", "after"}), drawWho(r)
 	s.old, s.next = crash100, crash110
 	s.what = fmt.Sprintf("%s:%s, %s", point, side, w)
 	s.prepare = func(m *lab.Member) error {
-		m.Env = append(m.Env, "THESEUS_CRASH="+point+":"+side, "THESEUS_CRASH_LOG="+deathNote(m))
+		m.Env = append(m.Env, "THESEUS_CRASH="+point+":"+side, "THESEUS_CRASH_LOG="+crashMarker(m))
 		return nil
 	}
 	s.strike = []strike{crash(w, s.leader, between(r, 0, 3*time.Second))}
@@ -174,9 +173,9 @@ func drawBad(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	switch fault {
 	case "oneway", "schema":
 		s.verdict = halts
-	case "shadow": // what clients write through its first member is answered and lost: that is the fault
+	case "shadow": // this build loses acknowledged writes through its first member
 		s.verdict, s.lossy = halts, true
-	case "hang-late": // two seconds after it was there; what hangs after its probation is nobody's to put back
+	case "hang-late": // hangs after two seconds; a hang after probation is not reverted
 		s.options = strings.Replace(s.options, `"probation":"0s"`, `"probation":"5s"`, 1)
 		s.options = strings.Replace(s.options, `"probation":"1s"`, `"probation":"5s"`, 1)
 	}
@@ -256,7 +255,7 @@ func drawControl(a *artifacts, r *rand.Rand, n int, s *scenario) {
 		at = later(r, at)
 	}
 	s.controls, s.what = true, strings.Join(words, ", ")
-	if r.IntN(2) == 0 { // so that the way back stays open long enough
+	if r.IntN(2) == 0 { // keeps a rollback possible for long enough
 		s.options = strings.Replace(s.options, "}", `,"hold":true}`, 1)
 		s.what += ", held"
 	}
@@ -280,7 +279,7 @@ func drawStorm(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	s.what, s.verdict, s.between = fmt.Sprintf("%d times", stormKills), finishes, inOrder(all)
 }
 
-// drawMixed puts two others together.
+// drawMixed combines two other kinds.
 func drawMixed(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	var words []string
 	for range 2 {

@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// leave ends the cluster and takes everything of the run away, but for the logs
-// of one that failed.
+// leave stops the cluster and deletes the run's files, except the logs of a failed run.
 func (t *trial) leave(r *result, keep string) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()

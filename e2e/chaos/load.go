@@ -14,17 +14,16 @@ import (
 )
 
 const (
-	profile = "chaos"
-	keys    = 4                     // params that all clients write and read
-	pace    = 75 * time.Millisecond // from the end of a request to the next: the machine has other clusters, too
-	lurkers = 4
-	lurker  = size            // the client that they are in a history
-	answer  = 4 * time.Second // when a client gives a request up
-	paths   = "/api/v3/profiles/" + profile + "/params"
+	profile     = "chaos"
+	keys        = 4                     // params that all clients write and read
+	pace        = 75 * time.Millisecond // from the end of a request to the next: the machine has other clusters, too
+	lurkers     = 4
+	staleReader = size            // client ID of lurk's reads in the history
+	answer      = 4 * time.Second // request timeout
+	paths       = "/api/v3/profiles/" + profile + "/params"
 )
 
-// load is clients that write and read the params of one profile, and what came
-// of every request.
+// load is a set of clients that write and read one profile's params, and their history.
 type load struct {
 	c     *lab.Cluster
 	began time.Time
@@ -43,13 +42,13 @@ func startLoad(ctx context.Context, c *lab.Cluster, seed uint64) (*load, error) 
 	l := &load{c: c, began: time.Now()}
 	ctx, l.stop = context.WithCancel(ctx)
 	for i, m := range c.Members {
-		cl := &client{load: l, id: i, m: m, dice: rand.New(rand.NewPCG(seed, uint64(i)))}
+		cl := &client{load: l, id: i, m: m, random: rand.New(rand.NewPCG(seed, uint64(i)))}
 		l.done.Go(func() { cl.run(ctx) })
 	}
 	return l, nil
 }
 
-// end stops the clients and answers what came of their requests.
+// end stops the clients and returns their history.
 func (l *load) end() []operation {
 	l.stop()
 	l.done.Wait()
@@ -62,11 +61,10 @@ func (l *load) note(o ...operation) {
 	l.ops = append(l.ops, o...)
 }
 
-// lurk opens connections to m before it is stopped. What it answers sends a
-// consistent read over each, to be found by m first thing when it goes on: a
-// member that led must not answer from what it knew before. Call its answer
-// after that to note what came.
-func (l *load) lurk(ctx context.Context, m *lab.Member) (ask func() (hear func())) {
+// prepareStaleReads opens connections to m before it is frozen. ask sends a consistent read over each, which m finds as
+// soon as it resumes: a former leader must not answer from stale state. The function that ask returns records
+// the responses.
+func (l *load) prepareStaleReads(ctx context.Context, m *lab.Member) (ask func() (hear func())) {
 	var conns []*lab.Conn
 	for range lurkers {
 		if conn, err := lab.Dial(ctx, m.API, l.c.CA); err == nil {
@@ -76,7 +74,7 @@ func (l *load) lurk(ctx context.Context, m *lab.Member) (ask func() (hear func()
 	return func() func() {
 		var done sync.WaitGroup
 		for _, conn := range conns {
-			c := &client{load: l, id: lurker, m: m, conn: conn}
+			c := &client{load: l, id: staleReader, m: m, conn: conn}
 			done.Go(func() {
 				defer c.hangUp()
 				c.read()
@@ -90,19 +88,19 @@ func (l *load) now() int64 { return int64(time.Since(l.began)) }
 
 // client sends its requests one after the other, to one member.
 type client struct {
-	load *load
-	id   int
-	m    *lab.Member
-	dice *rand.Rand
-	conn *lab.Conn
-	sent int
+	load   *load
+	id     int
+	m      *lab.Member
+	random *rand.Rand
+	conn   *lab.Conn
+	sent   int
 }
 
 func (c *client) run(ctx context.Context) {
 	defer c.hangUp()
 	for ctx.Err() == nil {
-		if c.dice.IntN(2) == 0 {
-			c.write(c.dice.IntN(keys))
+		if c.random.IntN(2) == 0 {
+			c.write(c.random.IntN(keys))
 		} else {
 			c.read()
 		}
@@ -113,8 +111,7 @@ func (c *client) run(ctx context.Context) {
 	}
 }
 
-// write writes a value that nobody else writes. If it is not acknowledged, it
-// may have been applied, or may still be.
+// write writes a unique value. An unacknowledged write may have been applied, or may be later.
 func (c *client) write(key int) {
 	c.sent++
 	o := operation{client: c.id, write: true, key: key, value: c.sent*10 + c.id + 1, call: c.load.now()}
@@ -122,7 +119,7 @@ func (c *client) write(key int) {
 	a, err := c.do(lab.Text("POST", path, "", fmt.Sprint(o.value)))
 	o.back = c.load.now()
 	if err == nil && a.Status == http.StatusServiceUnavailable && strings.Contains(string(a.Body), "migrating the data") {
-		return // it was refused by all members alike, and is not written
+		return // definitely refused, so not written
 	}
 	o.acked = err == nil && (a.Status == http.StatusOK || a.Status == http.StatusCreated)
 	c.load.note(o)
@@ -135,12 +132,12 @@ func (c *client) read() {
 	back := c.load.now()
 	var got map[string]int
 	if err != nil || a.Status != http.StatusOK || json.Unmarshal(a.Body, &got) != nil {
-		return // it says nothing
+		return // a failed read proves nothing
 	}
 	c.load.note(seen(c.id, got, call, back)...)
 }
 
-// seen is one read of every key.
+// seen returns one read operation for each key.
 func seen(client int, got map[string]int, call, back int64) (ops []operation) {
 	for key := range keys {
 		ops = append(ops, operation{client: client, key: key, value: got[param(key)], acked: true, call: call, back: back})

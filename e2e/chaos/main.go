@@ -25,13 +25,13 @@ import (
 type options struct {
 	seed     uint64
 	run      int // only this one; 0: all
-	runs     int // as many; 0: as there is time for
+	runs     int // number of runs; 0: until the time is up
 	duration time.Duration
 	side     int // clusters at once
 	only     string
-	dir      string // for everything that is made; empty: a temporary one
+	dir      string // working directory; empty: a temporary one
 	keep     string // where the logs of a run that failed go
-	all      bool   // the logs of every run
+	all      bool   // keep the logs of every run
 	forgets  string // files whose syncs do nothing
 }
 
@@ -58,8 +58,8 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	err := enter(ctx, &o)
-	var told *exec.ExitError // by the one that did the work
-	if err != nil && !errors.As(err, &told) {
+	var exitErr *exec.ExitError // the worker has printed the error
+	if err != nil && !errors.As(err, &exitErr) {
 		fmt.Fprintln(os.Stderr, "chaos:", err)
 	}
 	if err != nil {
@@ -67,10 +67,10 @@ func main() {
 	}
 }
 
-// errViolations is returned when a run did not keep what is promised.
+// errViolations is returned when a run violated an invariant.
 var errViolations = errors.New("not all runs kept what is promised")
 
-// all makes the runs and prints what came of them.
+// all executes the runs and prints their results.
 func all(ctx context.Context, o options) error {
 	a, err := newArtifacts(o.dir)
 	if err != nil {
@@ -91,7 +91,7 @@ func all(ctx context.Context, o options) error {
 	return r.end()
 }
 
-// numbers answers the number of the next run, or 0 when there is none.
+// numbers returns a function that yields the next run's number, or 0 at the end.
 func (o options) numbers() func() int {
 	if o.run != 0 {
 		o.runs = 1
@@ -110,5 +110,5 @@ func (o options) numbers() func() int {
 	}
 }
 
-// dice are those of run n: nothing else decides what it does.
-func (o options) dice(n int) *rand.Rand { return rand.New(rand.NewPCG(o.seed, uint64(n))) }
+// random returns the random source that determines all of run n.
+func (o options) random(n int) *rand.Rand { return rand.New(rand.NewPCG(o.seed, uint64(n))) }

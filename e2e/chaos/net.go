@@ -33,8 +33,8 @@ func (n network) others(i int) [2]string {
 	return [2]string{n.host((i + 1) % size), n.host((i + 2) % size)}
 }
 
-// lay makes the network; drop removes all of it.
-func (n network) lay() error {
+// create creates the network; drop removes it.
+func (n network) create() error {
 	steps := [][]string{
 		{"link", "add", n.bridge(), "type", "bridge"},
 		{"addr", "add", n.gate(), "dev", n.bridge()},
@@ -61,7 +61,7 @@ func (n network) lay() error {
 
 func (n network) drop() {
 	for i := range size {
-		ip("netns", "del", n.space(i)) // its end of the cable goes with it
+		ip("netns", "del", n.space(i)) // this also removes its veth
 		ip("link", "del", n.cable(i))
 	}
 	ip("link", "del", n.bridge())
@@ -73,7 +73,7 @@ func (n network) settle(m *lab.Member) {
 	m.API, m.Raft, m.Under = n.host(i)+":8092", n.host(i)+":8093", n.inside(i)
 }
 
-// cut is a way of cutting a member off.
+// cut is a kind of network partition.
 type cut string
 
 const (

@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/internal/testrig/lossyfs"
 )
 
-// power is disks that lose at a power cut what was not synced: two for each member, for
-// its data and for its binaries.
+// power simulates disks that lose unsynced data at a power cut. Each member has one for data and one for
+// binaries.
 type power struct {
 	seed    uint64
 	forgets string // syncs of files of this name do nothing
@@ -56,7 +56,7 @@ func drawPower(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	}
 	s.what += "members, " + at.String()
 	s.strike = []strike{outages(at, all)}
-	if r.IntN(3) == 0 { // so that what is acknowledged is on two members only
+	if r.IntN(3) == 0 { // so that acknowledged writes are on two members only
 		other := *s
 		drawPartition(a, r, n, &other)
 		s.strike, s.early = append(s.strike, other.strike...), s.early || other.early
@@ -81,7 +81,7 @@ func outages(at moment, all []outage) strike {
 func (o outage) strike(ctx context.Context, t *trial) error {
 	var disks []*lossyfs.Disk
 	for i := range o.rests {
-		t.journal.harm(t.c.Members[i], "power cut")
+		t.journal.markDown(t.c.Members[i], "power cut")
 		disks = append(disks, t.power.disks[i]...)
 	}
 	lossyfs.Cut(disks...)

@@ -11,9 +11,9 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// sparesEach stops each member in turn, once the cluster calls that safe, and writes through the
+// checkEachCanStop stops each member in turn, once the cluster calls that safe, and writes through the
 // others. The member that was started last goes last: a restart would hide that it does not append.
-func (t *trial) sparesEach(ctx context.Context) error {
+func (t *trial) checkEachCanStop(ctx context.Context) error {
 	if err := t.ready(ctx); err != nil {
 		return err
 	}
@@ -42,7 +42,7 @@ func (t *trial) spares(ctx context.Context, m *lab.Member) error {
 	if err != nil {
 		return err
 	}
-	t.journal.harm(m, "stopped by the judge")
+	t.journal.markDown(m, "stopped by the judge")
 	if err := m.Stop(ctx); err != nil {
 		return err
 	}

@@ -10,11 +10,11 @@ import (
 	"time"
 )
 
-// result is what came of one run.
+// result is the outcome of one run.
 type result struct {
 	n              int
 	kind           string
-	what           string // what was drawn
+	what           string // description of the scenario
 	outcome        string
 	requests, open int
 	took           time.Duration
@@ -22,7 +22,7 @@ type result struct {
 	logs           string // where the logs are, when something is wrong
 }
 
-// report prints a line per run, and adds up.
+// report prints a line per run, and totals.
 type report struct {
 	out   io.Writer
 	o     options
@@ -53,7 +53,7 @@ func (r *report) again(x result) string {
 	return fmt.Sprintf("make chaos SEED=%d RUN=%d%s", r.o.seed, x.n, r.o.kind())
 }
 
-// end prints what the runs were and reports whether one was bad.
+// end prints the summary, and returns an error if a run failed.
 func (r *report) end() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -90,7 +90,7 @@ func counts(of map[string]int) string {
 	return strings.Join(parts, ", ")
 }
 
-// kind is the restriction to one kind, as make takes it.
+// kind returns the make argument that selects the same kinds.
 func (o options) kind() string {
 	if o.only == "" {
 		return ""

@@ -45,7 +45,7 @@ func (s *scenario) ofService() {
 	s.options = strings.Replace(s.options, "}", `,"healthWait":"15s"}`, 1)
 }
 
-// drawServiceFault does to an upgrade of the service what other kinds do to one of theseusd.
+// drawServiceFault injects the faults of other kinds into a service upgrade.
 func drawServiceFault(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	s.ofService()
 	k := one(r, []kind{{name: "partition", draw: drawPartition}, {name: "freeze", draw: drawFreeze}, {name: "disk-full", draw: drawFull},
@@ -70,7 +70,7 @@ func drawServiceCrash(a *artifacts, r *rand.Rand, n int, s *scenario) {
 		s.service.rollback = "until-last"
 	}
 	s.prepare = func(m *lab.Member) error {
-		m.Env = append(m.Env, "THESEUS_CRASH="+point+":"+side, "THESEUS_CRASH_LOG="+deathNote(m))
+		m.Env = append(m.Env, "THESEUS_CRASH="+point+":"+side, "THESEUS_CRASH_LOG="+crashMarker(m))
 		return nil
 	}
 	var withoutQuorum time.Duration
@@ -116,7 +116,7 @@ func reboot(at moment, hosts []int, rest time.Duration) strike {
 			return nil
 		}
 		for _, i := range hosts {
-			t.journal.harm(t.c.Members[i], "powered off")
+			t.journal.markDown(t.c.Members[i], "powered off")
 			err = errors.Join(err, t.service.kv.Hosts[i].PowerOff(context.WithoutCancel(ctx)))
 		}
 		pass(ctx, rest)
@@ -131,7 +131,7 @@ func reboot(at moment, hosts []int, rest time.Duration) strike {
 func arm(_ context.Context, t *trial) (err error) {
 	for _, m := range t.c.Members {
 		t.journal.target(m)
-		err = errors.Join(err, os.Mkdir(filepath.Dir(deathNote(m)), 0o755))
+		err = errors.Join(err, os.Mkdir(filepath.Dir(crashMarker(m)), 0o755))
 	}
 	return err
 }
@@ -141,19 +141,19 @@ func arm(_ context.Context, t *trial) (err error) {
 func crashInTurn(rest, withoutQuorum time.Duration) strike {
 	return func(ctx context.Context, t *trial) (err error) {
 		for died := map[*lab.Member]bool{}; err == nil && pass(ctx, lookEvery); {
-			i := slices.IndexFunc(t.c.Members, func(m *lab.Member) bool { return !died[m] && there(deathNote(m)) })
+			i := slices.IndexFunc(t.c.Members, func(m *lab.Member) bool { return !died[m] && there(crashMarker(m)) })
 			if i < 0 {
 				continue
 			}
 			m := t.c.Members[i]
 			died[m] = true
-			t.journal.harm(m, "died at its crash point")
+			t.journal.markDown(m, "died at its crash point")
 			var others []*lab.Member
 			if withoutQuorum > 0 && len(died) == 1 {
 				others = t.others(m)
 			}
 			for _, other := range others {
-				t.journal.harm(other, "killed")
+				t.journal.markDown(other, "killed")
 				err = errors.Join(err, other.Kill(context.WithoutCancel(ctx)))
 			}
 			pass(ctx, rest)

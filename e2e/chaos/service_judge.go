@@ -108,12 +108,12 @@ func (s *service) revertedPastPoint() error {
 		if err != nil {
 			return err
 		}
-		for _, found := range kvStart.FindAllStringSubmatch(string(log), -1) {
-			at, err := time.Parse("2006/01/02 15:04:05.000000", found[1])
+		for _, startCluster := range kvStart.FindAllStringSubmatch(string(log), -1) {
+			at, err := time.Parse("2006/01/02 15:04:05.000000", startCluster[1])
 			if err != nil {
 				return err
 			}
-			starts = append(starts, start{at, h.Name, found[2]})
+			starts = append(starts, start{at, h.Name, startCluster[2]})
 		}
 	}
 	if len(starts) < size {

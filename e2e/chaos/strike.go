@@ -23,11 +23,10 @@ const (
 	rollbackPath = "/api/v3/system/upgrade/rollback"
 )
 
-// strike harms a cluster and heals it again. When ctx ends it stops harming; it
-// always heals.
+// strike injects a fault and removes it. It stops early when ctx ends, and always removes the fault.
 type strike func(ctx context.Context, t *trial) error
 
-// strikes makes all strikes of the scenario, beside each other.
+// strikes runs all strikes of the scenario concurrently.
 func (t *trial) strikes(ctx context.Context) error {
 	errs := make(chan error, len(t.strike))
 	for _, s := range t.strike {
@@ -40,11 +39,11 @@ func (t *trial) strikes(ctx context.Context) error {
 	return all
 }
 
-// moment is when a strike begins: a while after the start, after a member was
-// first seen in a step, or after data was first seen to be moved.
+// moment is when a strike begins: a delay after the start, after a member first reaches a step, or after the
+// migration starts.
 type moment struct {
 	step   string
-	moving bool // once data is moved
+	moving bool // wait for the migration
 	after  time.Duration
 }
 
@@ -58,7 +57,7 @@ func (m moment) String() string {
 	return m.after.String() + " after " + m.step
 }
 
-// await waits for the moment; false: the upgrade ended before it came.
+// await waits for the moment. It returns false if the upgrade ends first.
 func (m moment) await(ctx context.Context, t *trial) bool {
 	for m.step != "" && !t.w.saw(m.step) || m.moving && !t.moving(ctx) {
 		if !pass(ctx, lookEvery) {
@@ -68,7 +67,7 @@ func (m moment) await(ctx context.Context, t *trial) bool {
 	return pass(ctx, m.after)
 }
 
-// pass lets time pass, and reports whether ctx still goes on.
+// pass sleeps for d, and reports whether ctx is still live.
 func pass(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):
@@ -78,21 +77,21 @@ func pass(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// who is a member by its role when it is struck.
-type who struct {
+// memberRole selects a member by its role at the time of the strike.
+type memberRole struct {
 	leads bool
 	nth   int // of the others
 }
 
-func (w who) String() string {
+func (w memberRole) String() string {
 	if w.leads {
 		return "the leader"
 	}
 	return "a follower"
 }
 
-// find is the member. While nobody leads, any will do.
-func (w who) find(ctx context.Context, t *trial) *lab.Member {
+// find returns the selected member, or any member while there is no leader.
+func (w memberRole) find(ctx context.Context, t *trial) *lab.Member {
 	for _, asked := range t.c.Members {
 		ask, cancel := context.WithTimeout(ctx, askFor)
 		leader, err := t.c.Leader(ask, asked)
@@ -118,11 +117,11 @@ func (t *trial) dead() (names []string) {
 }
 
 func (t *trial) story() string {
-	return fmt.Sprintf("%s\n%s\n%s\n", t.what, t.journal, t.say())
+	return fmt.Sprintf("%s\n%s\n%s\n", t.what, t.journal, t.describeStatus())
 }
 
-// say is the upgrade as it was last seen.
-func (t *trial) say() string {
+// describeStatus describes the last known status of the upgrade.
+func (t *trial) describeStatus() string {
 	if t.w == nil {
 		return "not begun"
 	}
@@ -134,14 +133,14 @@ func (t *trial) say() string {
 
 // revive starts m unless its watcher already has.
 func (t *trial) revive(m *lab.Member) error {
-	t.journal.mend(m)
+	t.journal.markUp(m)
 	if _, runs := m.Daemon(); runs {
 		return nil
 	}
 	return m.Start()
 }
 
-// heal undoes every harm that a strike may have left.
+// heal removes any fault that a strike has left.
 func (t *trial) heal(context.Context) (err error) {
 	for i, m := range t.c.Members {
 		err = errors.Join(err, t.net.join(i), spare(m.Data()), spare(m.Bin()))
@@ -155,7 +154,7 @@ func (t *trial) heal(context.Context) (err error) {
 	return err
 }
 
-// resumeAll lets every process go on that was stopped.
+// resumeAll resumes all stopped processes.
 func (t *trial) resumeAll() {
 	for _, m := range t.c.Members {
 		all, _ := m.Processes()
@@ -166,30 +165,30 @@ func (t *trial) resumeAll() {
 }
 
 // crash lets a member die at a crash point, and starts it again after a while.
-func crash(w who, leader int, rest time.Duration) strike {
+func crash(w memberRole, leader int, rest time.Duration) strike {
 	return func(ctx context.Context, t *trial) error {
 		m := t.c.Members[leader]
 		if !w.leads {
 			m = t.c.Members[(leader+1+w.nth)%size]
 		}
 		t.journal.target(m)
-		if err := os.Mkdir(filepath.Dir(deathNote(m)), 0o755); err != nil {
+		if err := os.Mkdir(filepath.Dir(crashMarker(m)), 0o755); err != nil {
 			return err
 		}
-		for !there(deathNote(m)) {
+		for !there(crashMarker(m)) {
 			if !pass(ctx, lookEvery) {
-				return nil // it does not come there
+				return nil // the crash point was not reached
 			}
 		}
-		t.journal.harm(m, "died at its crash point")
+		t.journal.markDown(m, "died at its crash point")
 		pass(ctx, rest)
 		return t.revive(m)
 	}
 }
 
-// deathNote is where a process writes that it dies. It dies only if it can, and
-// once: the directory is made when its time has come.
-func deathNote(m *lab.Member) string { return filepath.Join(m.Dir, "crash", "note") }
+// crashMarker returns the file in which a process records its crash. It crashes only if it can create the file,
+// so creating the directory arms the crash once.
+func crashMarker(m *lab.Member) string { return filepath.Join(m.Dir, "crash", "note") }
 
 func there(path string) bool {
 	_, err := os.Stat(path)
@@ -197,28 +196,28 @@ func there(path string) bool {
 }
 
 // partition cuts a member off for a while.
-func partition(at moment, w who, c cut, long time.Duration) strike {
+func partition(at moment, w memberRole, c cut, long time.Duration) strike {
 	return func(ctx context.Context, t *trial) error {
 		if !at.await(ctx, t) {
 			return nil
 		}
 		m := w.find(ctx, t)
-		t.journal.harm(m, "cut off "+string(c))
+		t.journal.markDown(m, "cut off "+string(c))
 		i := t.net.of(m)
 		if err := t.net.sever(i, c); err != nil {
 			return err
 		}
 		pass(ctx, long)
-		t.journal.mend(m)
+		t.journal.markUp(m)
 		return t.net.join(i)
 	}
 }
 
-// onTheirWay is what requests on loopback get to arrive before a process goes on.
-const onTheirWay = 30 * time.Millisecond
+// deliveryDelay is the time allowed for loopback requests to arrive before a process resumes.
+const deliveryDelay = 30 * time.Millisecond
 
 // freeze stops a member's process for a while.
-func freeze(at moment, w who, long time.Duration) strike {
+func freeze(at moment, w memberRole, long time.Duration) strike {
 	return func(ctx context.Context, t *trial) error {
 		if !at.await(ctx, t) {
 			return nil
@@ -228,13 +227,13 @@ func freeze(at moment, w who, long time.Duration) strike {
 		if !runs {
 			return nil
 		}
-		t.journal.harm(m, fmt.Sprintf("process %d stopped", p.PID))
-		ask := t.l.lurk(ctx, m)
+		t.journal.markDown(m, fmt.Sprintf("process %d stopped", p.PID))
+		ask := t.l.prepareStaleReads(ctx, m)
 		syscall.Kill(p.PID, syscall.SIGSTOP)
 		pass(ctx, long)
 		hear := ask()
-		pass(context.WithoutCancel(ctx), onTheirWay)
-		t.journal.mend(m)
+		pass(context.WithoutCancel(ctx), deliveryDelay)
+		t.journal.markUp(m)
 		syscall.Kill(p.PID, syscall.SIGCONT)
 		hear()
 		return nil
@@ -248,7 +247,7 @@ func full(at moment, nth int, dir func(*lab.Member) string, long time.Duration) 
 			return nil
 		}
 		m := t.c.Members[nth]
-		t.journal.target(m) // and not down: until it writes it knows nothing of it
+		t.journal.target(m) // not down: it notices only when it writes
 		t.journal.note("%s: full: %s", m.Name, dir(m))
 		err := fill(dir(m))
 		pass(ctx, long)
@@ -265,7 +264,7 @@ func kill(at moment, victims []int, watchers bool, rest time.Duration) strike {
 		var killed []lab.Process
 		for _, i := range victims {
 			m := t.c.Members[i]
-			t.journal.harm(m, "killed")
+			t.journal.markDown(m, "killed")
 			if p, runs := m.Daemon(); runs && !watchers {
 				syscall.Kill(p.PID, syscall.SIGKILL)
 				killed = append(killed, p)
@@ -275,7 +274,7 @@ func kill(at moment, victims []int, watchers bool, rest time.Duration) strike {
 			}
 		}
 		pass(ctx, rest)
-		for slices.ContainsFunc(killed, lab.Process.Runs) { // else it would not be started
+		for slices.ContainsFunc(killed, lab.Process.Runs) { // a live process would prevent the restart
 			pass(context.WithoutCancel(ctx), time.Millisecond)
 		}
 		for _, i := range victims {
@@ -297,8 +296,7 @@ func inOrder(all []strike) strike {
 	}
 }
 
-// act asks for something through a member, once, and takes any answer that is
-// one; what comes of it the end shows.
+// act sends one request through a member and accepts any valid response. Its effect is checked at the end.
 func act(at moment, through int, method, path string) strike {
 	return func(ctx context.Context, t *trial) error {
 		if !at.await(ctx, t) {
@@ -321,7 +319,7 @@ func flip(nth int, where float64, of func(*lab.Member) []string) strike {
 		m := t.c.Members[nth]
 		file := big(ctx, m, of)
 		if file == "" {
-			return nil // the staging is over, and nothing of it here
+			return nil // staging is over and left no file here
 		}
 		f, err := os.OpenFile(file, os.O_RDWR, 0)
 		if err != nil {
@@ -344,8 +342,7 @@ func flip(nth int, where float64, of func(*lab.Member) []string) strike {
 	}
 }
 
-// big waits for one of a member's files that is large: for some of it, if it is
-// still on its way.
+// big waits for a large file of a member, which may be partly written.
 func big(ctx context.Context, m *lab.Member, of func(*lab.Member) []string) string {
 	for {
 		for _, file := range of(m) {
@@ -365,13 +362,13 @@ func archives(m *lab.Member) []string {
 	return files
 }
 
-// unpacked are the binaries that a member has made ready beside its own.
+// unpacked returns the staged binaries beside a member's own.
 func unpacked(m *lab.Member) []string {
 	files, _ := filepath.Glob(filepath.Join(m.Bin(), ".*"))
 	return slices.DeleteFunc(files, func(f string) bool { return strings.Contains(f, "previous") })
 }
 
-// later is a moment for the next of several acts.
+// later returns a moment for the next action of a sequence.
 func later(r *rand.Rand, at moment) moment {
 	at.after += time.Duration(r.IntN(1500)) * time.Millisecond
 	return at

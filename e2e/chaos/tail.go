@@ -56,7 +56,7 @@ func drawCompaction(a *artifacts, r *rand.Rand, n int, s *scenario) {
 		if err != nil {
 			return err
 		}
-		return t.sparesEach(ctx)
+		return t.checkEachCanStop(ctx)
 	}
 }
 
@@ -87,15 +87,15 @@ func (tl tail) at(when moment) strike {
 }
 
 func (tl tail) leave(ctx context.Context, t *trial) (err error) {
-	former := who{leads: true}.find(ctx, t)
+	former := memberRole{leads: true}.find(ctx, t)
 	followers := t.others(former)
 	send := t.burst(ctx, former, "uncommitted", tl.bytes)
 	for _, m := range followers {
-		t.journal.harm(m, "killed")
+		t.journal.markDown(m, "killed")
 		m.Signal(syscall.SIGKILL) // at once: the leader steps down within half a second. Kill follows
 	}
 	send(time.Second)
-	t.journal.harm(former, "killed with an uncommitted tail")
+	t.journal.markDown(former, "killed with an uncommitted tail")
 	for _, m := range t.c.Members {
 		err = errors.Join(err, m.Kill(context.WithoutCancel(ctx)))
 	}
@@ -106,7 +106,7 @@ func (tl tail) leave(ctx context.Context, t *trial) (err error) {
 		return err
 	}
 	if tl.away != nil {
-		if err := tl.away(ctx, t, who{leads: true}.find(ctx, t)); err != nil {
+		if err := tl.away(ctx, t, memberRole{leads: true}.find(ctx, t)); err != nil {
 			return err
 		}
 	}

@@ -17,12 +17,12 @@ import (
 
 const (
 	size       = 3
-	patience   = 8 * time.Minute  // for a whole run, beyond one attempt to stage
-	endWithin  = 3 * time.Minute  // from the last harm healed to an end: the machine is busy
-	controlFor = 10 * time.Second // for what a scenario asks for
+	runTimeout = 8 * time.Minute  // timeout of a run, plus one attempt to stage
+	endWithin  = 3 * time.Minute  // from the removal of the last fault to the end, on a busy machine
+	controlFor = 10 * time.Second // timeout for a scenario's control requests
 )
 
-// trial is one run: a cluster, and what harms it.
+// trial is one run: a cluster and its faults.
 type trial struct {
 	scenario
 	artifacts *artifacts
@@ -51,7 +51,7 @@ func (o options) try(ctx context.Context, a *artifacts, place, n int) (r result)
 		r.outcome, r.wrong = "not begun", []string{err.Error()}
 		return r
 	}
-	limit := patience + t.stageFor
+	limit := runTimeout + t.stageFor
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the run took longer than %s", limit))
 	defer cancel()
 	outcome, wrong, err := t.play(ctx, o.seed+uint64(n), &r)
@@ -65,7 +65,7 @@ func (o options) try(ctx context.Context, a *artifacts, place, n int) (r result)
 	return r
 }
 
-// make makes what the run needs: to build takes as long as it takes.
+// make builds the run's binaries and packages, without a timeout.
 func (t *trial) make(ctx context.Context) (err error) {
 	if t.bin, err = t.artifacts.builder.Binaries(ctx, t.old); err != nil {
 		return err
@@ -84,7 +84,7 @@ func (t *trial) make(ctx context.Context) (err error) {
 	return err
 }
 
-// goodPackage is the package that must go everywhere in the end.
+// goodPackage returns the package that every member must run in the end.
 func (t *trial) goodPackage(ctx context.Context) (string, error) {
 	if t.service != nil {
 		return t.servicePackage(ctx, kvNew, "")
@@ -100,9 +100,9 @@ func (t *trial) pack(ctx context.Context, b lab.Build) (string, error) {
 	return t.artifacts.archive(ctx, b)
 }
 
-// play is a run from its first member to its verdict.
+// play executes a run, from starting the cluster to the verdict.
 func (t *trial) play(ctx context.Context, seed uint64, r *result) (outcome string, wrong []string, err error) {
-	if err := t.found(ctx); err != nil {
+	if err := t.startCluster(ctx); err != nil {
 		return "not begun", nil, fmt.Errorf("make the cluster: %w", err)
 	}
 	if err := t.seed(ctx); err != nil {
@@ -130,18 +130,18 @@ func (t *trial) play(ctx context.Context, seed uint64, r *result) (outcome strin
 		outcome, err = t.once(ctx, outcome)
 	}
 	if err != nil {
-		err = fmt.Errorf("%w; it was %s", err, t.say())
+		err = fmt.Errorf("%w; it was %s", err, t.describeStatus())
 	}
 	return outcome, t.judge(ctx, outcome, err == nil, r), err
 }
 
-// found makes the cluster that the scenario wants.
-func (t *trial) found(ctx context.Context) error {
+// startCluster starts the scenario's cluster.
+func (t *trial) startCluster(ctx context.Context) error {
 	key, err := t.artifacts.key(ctx)
 	if err != nil {
 		return err
 	}
-	if err := t.net.lay(); err != nil {
+	if err := t.net.create(); err != nil {
 		return err
 	}
 	t.c, err = lab.Start(ctx, lab.Plan{Dir: t.dir, Bin: t.bin, TrustedKey: key + ".pub", Prepare: func(m *lab.Member) error {
@@ -179,24 +179,23 @@ func (t *trial) upgrade(ctx context.Context) (outcome string, err error) {
 	if t.early {
 		begin()
 	}
-	outcome, err = t.begun(ctx)
+	outcome, err = t.stageAndStart(ctx)
 	begin()
 	if err == nil && outcome == "" && !t.controls {
 		outcome, err = t.ends(ctx, done)
 	}
 	if t.controls {
-		t.controlled(over, done)
+		t.awaitControls(over, done)
 	}
 	stop()
 	if err := errors.Join(err, <-struck, t.heal(ctx)); err != nil || outcome == "refused" {
 		return outcome, err
 	}
-	return t.ends(ctx, done) // what was done last may have changed it
+	return t.ends(ctx, done) // the last action may have changed it
 }
 
-// controlled waits until everything was asked for that a scenario asks for, or
-// until that cannot come any more.
-func (t *trial) controlled(ctx context.Context, done <-chan struct{}) {
+// awaitControls waits until the scenario has sent all its control requests, or no longer can.
+func (t *trial) awaitControls(ctx context.Context, done <-chan struct{}) {
 	select {
 	case <-done:
 	case <-time.After(controlFor):
@@ -204,9 +203,9 @@ func (t *trial) controlled(ctx context.Context, done <-chan struct{}) {
 	}
 }
 
-// begun stages and starts, as often as it takes while members are harmed. The
-// outcome is refused when an archive was that must be.
-func (t *trial) begun(ctx context.Context) (outcome string, err error) {
+// stageAndStart stages and starts the upgrade, retrying while faults are active. The outcome is refused if a bad
+// package was rightly refused.
+func (t *trial) stageAndStart(ctx context.Context) (outcome string, err error) {
 	if refused, err := t.staged(ctx, t.file); err != nil || refused {
 		return "refused", err
 	}
@@ -240,15 +239,15 @@ func (t *trial) staged(ctx context.Context, file string) (refused bool, err erro
 		return t.isOver(ctx), fmt.Errorf("stage: %d %.300s", a.Status, a.Body)
 	})
 	if there {
-		return false, errThere
+		return false, errAlreadyUpgraded
 	}
 	return refused, err
 }
 
-// errThere is of an upgrade that was over before it was unstaged.
-var errThere = errors.New("every member runs the archive's build already")
+// errAlreadyUpgraded means that the upgrade finished before it was unstaged.
+var errAlreadyUpgraded = errors.New("every member runs the archive's build already")
 
-// started starts it through as many members at once as the scenario says.
+// started sends concurrent start requests through the scenario's members.
 func (t *trial) started(ctx context.Context, options string) error {
 	return lab.Until(ctx, "the upgrade to start", func() (bool, error) {
 		answers := make(chan error, t.starts+1)
@@ -269,15 +268,13 @@ func (t *trial) started(ctx context.Context, options string) error {
 	})
 }
 
-// isOver reports whether the upgrade is past its start or was cleared by the
-// scenario: starting it is in vain.
+// isOver reports whether the upgrade has already started or was cleared by the scenario.
 func (t *trial) isOver(ctx context.Context) bool {
 	outcome, _, err := t.look(ctx, t.c.Members[(t.via+1)%size])
 	return err == nil && (outcome == "working" || outcome == "finished" || outcome == "cleared" && t.clears)
 }
 
-// look is the upgrade in one word, as m has it: staged, working, paused,
-// completing, finished, failed or cleared.
+// look returns m's status of the upgrade: staged, working, paused, completing, finished, failed or cleared.
 func (t *trial) look(ctx context.Context, m *lab.Member) (outcome string, s lab.Status, err error) {
 	ask, cancel := context.WithTimeout(ctx, askFor)
 	defer cancel()
@@ -298,8 +295,8 @@ func (t *trial) look(ctx context.Context, m *lab.Member) (outcome string, s lab.
 	return s.Status, s, nil
 }
 
-// ends waits for an end that every member sees. Its time begins when healed is closed: nobody
-// promises an end while members are harmed.
+// ends waits until all members see the upgrade end. The timeout starts when healed is closed, since progress
+// is not guaranteed during a fault.
 func (t *trial) ends(ctx context.Context, healed <-chan struct{}) (outcome string, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -319,7 +316,7 @@ func (t *trial) ends(ctx context.Context, healed <-chan struct{}) (outcome strin
 			if err != nil {
 				return false, err
 			}
-			t.goOn(ctx, m, one)
+			t.resumeUpgrade(ctx, m, one)
 			if !slices.Contains(t.allowed(), one) || outcome != "" && one != outcome {
 				return false, fmt.Errorf("%s says %s, waiting for %+v", m.Name, one, s.WaitingFor)
 			}
@@ -330,8 +327,8 @@ func (t *trial) ends(ctx context.Context, healed <-chan struct{}) (outcome strin
 	return outcome, err
 }
 
-// goOn lets an upgrade go on that a scenario left paused or held.
-func (t *trial) goOn(ctx context.Context, m *lab.Member, outcome string) {
+// resumeUpgrade resumes an upgrade that a scenario left paused or held.
+func (t *trial) resumeUpgrade(ctx context.Context, m *lab.Member, outcome string) {
 	path := map[string]string{"paused": resumePath, "completing": completePath}[outcome]
 	if (t.controls || t.moves != "") && path != "" {
 		a, err := t.c.Do(ctx, m, lab.Request{Method: "POST", Path: path})
@@ -353,16 +350,16 @@ func (t *trial) allowed() []string {
 	return some
 }
 
-// once more, with nobody harmed: a good build must go everywhere after whatever
-// happened to it, also where a bad one was tried.
+// once upgrades again without faults. A good build must then reach every member, even after a bad one was
+// tried.
 func (t *trial) once(ctx context.Context, outcome string) (string, error) {
 	t.verdict, t.starts, t.clears = recovers, 0, false
-	if err := t.stillOld(ctx, outcome); err != nil {
+	if err := t.checkUnchanged(ctx, outcome); err != nil {
 		return outcome, err
 	}
 	if t.restage || t.bad() || outcome == "cleared" {
-		err := t.anew(ctx, outcome)
-		if errors.Is(err, errThere) {
+		err := t.restageGood(ctx, outcome)
+		if errors.Is(err, errAlreadyUpgraded) {
 			return outcome, nil
 		}
 		if err != nil {
@@ -381,8 +378,8 @@ func (t *trial) once(ctx context.Context, outcome string) (string, error) {
 	return outcome + ", then " + end, err
 }
 
-// stillOld: a bad build must have left every member as it was.
-func (t *trial) stillOld(ctx context.Context, outcome string) error {
+// checkUnchanged checks that a bad build left every member unchanged.
+func (t *trial) checkUnchanged(ctx context.Context, outcome string) error {
 	if !t.bad() {
 		return nil
 	}
@@ -395,8 +392,8 @@ func (t *trial) stillOld(ctx context.Context, outcome string) error {
 	return t.run(ctx, outcome, t.old)
 }
 
-// anew clears the upgrade away and stages the good build.
-func (t *trial) anew(ctx context.Context, outcome string) error {
+// restageGood unstages the upgrade and stages the good build.
+func (t *trial) restageGood(ctx context.Context, outcome string) error {
 	if outcome == "failed" {
 		err := lab.Until(ctx, "the failed upgrade to be deleted", func() (bool, error) {
 			a, err := t.c.Unstage(ctx, t.c.Members[t.via])
@@ -414,7 +411,7 @@ func (t *trial) anew(ctx context.Context, outcome string) error {
 	return err
 }
 
-// good is the build that a bad one of the same version should have been.
+// good returns the working build with the same version as the bad one.
 func (t *trial) good() lab.Build {
 	if t.bad() {
 		return v110

@@ -13,20 +13,19 @@ import (
 const (
 	lookEvery = 40 * time.Millisecond
 	askFor    = 1500 * time.Millisecond
-	// longDown is how long a member must have been harmed before the upgrade is
-	// blamed for sending another one away: it may have looked just before.
+	// longDown is how long a member must be down before it is a violation to restart another. The upgrade may
+	// have checked just before the fault.
 	longDown = 6 * time.Second
 )
 
 // outSteps are those of a member that has left or is about to.
 var outSteps = []string{"claimed", "draining", "leaving"}
 
-// way is the steps of a member that a strike can wait for, in their order.
-var way = []string{"claimed", "draining", "leaving", "probation", "done"}
+// turnSteps lists, in order, the member steps that a strike can wait for.
+var turnSteps = []string{"claimed", "draining", "leaving", "probation", "done"}
 
-// watch looks at a cluster all the time. It keeps the record that it saw last,
-// the steps that members were seen in, and every time that more than one member
-// was out by the upgrade's doing.
+// watch polls a cluster. It keeps the last status, the steps seen, and each case in which the upgrade had
+// more than one member out.
 type watch struct {
 	t    *trial
 	stop context.CancelFunc
@@ -36,7 +35,7 @@ type watch struct {
 	last  lab.Status
 	steps map[string]bool
 	wrong []string
-	left  map[string]bool // "member attempt" whose leaving was looked at
+	left  map[string]bool // the "member attempt" pairs whose leaving was checked
 }
 
 func startWatch(ctx context.Context, t *trial) *watch {
@@ -80,7 +79,7 @@ func (w *watch) note(by *lab.Member, s lab.Status, dead []string) {
 		w.steps[n.Step] = true
 		if slices.Contains(outSteps, n.Step) {
 			out = append(out, n.Name)
-			w.blame(n)
+			w.checkTurn(n)
 		}
 	}
 	for _, name := range dead {
@@ -93,9 +92,9 @@ func (w *watch) note(by *lab.Member, s lab.Status, dead []string) {
 	}
 }
 
-// blame notes that a member claimed its turn, or left, while another had been down
-// for long. When that was, the record says: it may be seen late. The caller holds mu.
-func (w *watch) blame(n lab.Node) {
+// checkTurn records a violation if a member claimed its turn or left while another was long down. It uses the
+// record's timestamps, since polling may be late. The caller holds mu.
+func (w *watch) checkTurn(n lab.Node) {
 	step := fmt.Sprint(n.Name, " ", n.Attempt, " ", n.Step)
 	at, err := time.Parse(time.RFC3339Nano, n.Since)
 	if n.Step == "draining" || w.left[step] || err != nil {
@@ -109,12 +108,11 @@ func (w *watch) blame(n lab.Node) {
 	}
 }
 
-// saw reports whether any member was seen in step, or in one that comes after it:
-// some are over before anybody looks.
+// saw reports whether any member was seen in step or a later one. Polling may miss short steps.
 func (w *watch) saw(step string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.ContainsFunc(way[slices.Index(way, step):], func(s string) bool { return w.steps[s] })
+	return slices.ContainsFunc(turnSteps[slices.Index(turnSteps, step):], func(s string) bool { return w.steps[s] })
 }
 
 func (w *watch) end() (last lab.Status, wrong []string) {

@@ -12,14 +12,12 @@ import (
 	"github.com/theseusd/theseus/internal/localrun"
 )
 
-// worldEnv says which of three processes this is: the one that was started, the
-// first process of a world of its own, or the one that does the work in it.
-const worldEnv = "THESEUS_CHAOS_WORLD"
+// roleEnv selects this process's role: the launcher, PID 1 of the new namespaces, or the worker in them.
+const roleEnv = "THESEUS_CHAOS_WORLD"
 
-// enter does the work in a world of its own: processes, mounts and the network
-// are in namespaces that end with their first process, whatever ended that.
+// enter runs the worker in new PID, mount and network namespaces, which disappear with their first process.
 func enter(ctx context.Context, o *options) error {
-	switch os.Getenv(worldEnv) {
+	switch os.Getenv(roleEnv) {
 	case "first":
 		return first()
 	case "inside":
@@ -43,16 +41,15 @@ func enter(ctx context.Context, o *options) error {
 	return cmd.Run()
 }
 
-// again is this program once more, with the flags in more after its own.
+// again returns a command that reruns this program with more flags.
 func again(ctx context.Context, as string, more ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "/proc/self/exe", append(os.Args[1:], more...)...)
-	cmd.Env = append(os.Environ(), worldEnv+"="+as)
+	cmd.Env = append(os.Environ(), roleEnv+"="+as)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	return cmd
 }
 
-// first is process 1 of the world: it furnishes it, starts the one that does the
-// work, and reaps what loses its parent.
+// first runs as PID 1: it sets up the namespaces, starts the worker, and reaps orphans.
 func first() error {
 	if err := furnish(); err != nil {
 		return err

@@ -22,12 +22,12 @@ import (
 )
 
 const (
-	limit    = 30 * time.Minute      // for the whole, building included
+	limit    = 30 * time.Minute      // overall timeout, including builds
 	pace     = 17 * time.Millisecond // of each client: 58 requests a second
-	requests = 10_000                // the load goes on until there are so many,
+	requests = 10_000                // the load runs until it has made this many requests,
 	longer   = time.Minute           // but no longer than this after the upgrade
-	idleRate = 50.0                  // of a client, on a machine that does nothing else
-	idleOut  = time.Second           // there a member is out of service for less
+	idleRate = 50.0                  // requests a second of one client on an idle machine
+	idleOut  = time.Second           // upper bound of a member's downtime on an idle machine
 )
 
 func main() {
@@ -57,7 +57,7 @@ func run(ctx context.Context, w io.Writer, keep bool) (err error) {
 	return d.upgrade(ctx)
 }
 
-// demo is one run of it.
+// demo is the state of one run.
 type demo struct {
 	out     io.Writer
 	dir     string
@@ -65,10 +65,10 @@ type demo struct {
 	old     string // directory of the binaries of 1.0.0
 	next    string // and of 1.1.0
 	archive string
-	key     string // that signs every package
+	key     string // signs every package
 	builder *lab.Builder
 	cluster *lab.Cluster
-	shown   bool // the table is out
+	shown   bool // the table was printed
 }
 
 func (d *demo) say(format string, args ...any) { fmt.Fprintf(d.out, format+"\n", args...) }
@@ -155,8 +155,7 @@ func (d *demo) roll(ctx context.Context, follower *lab.Member) (lab.Status, erro
 	return d.cluster.Follow(ctx, func(line string) { d.say("  %s", line) })
 }
 
-// close ends every process unless they are to be kept, and leaves the directory
-// where there is still something to see.
+// close stops all processes unless keep is set. It keeps the directory if it is still of interest.
 func (d *demo) close(ctx context.Context, keep bool, err error) error {
 	if d.cluster == nil {
 		return errors.Join(err, d.after.End())

@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// report is what was seen of one upgrade.
+// report holds the observations of one upgrade.
 type report struct {
 	before, after lab.Snapshot
 	end           lab.Status
@@ -53,7 +53,7 @@ func millis(d time.Duration) string {
 	return fmt.Sprintf("%.0f ms", float64(d)/float64(time.Millisecond))
 }
 
-// broken is every promise that was not kept, or nil.
+// broken returns an error that lists every violated guarantee.
 func (r report) broken(c *lab.Cluster) error {
 	var errs []error
 	promise := func(kept bool, format string, args ...any) {
@@ -74,7 +74,7 @@ func (r report) broken(c *lab.Cluster) error {
 	return errors.Join(append(errs, r.failures(), r.lost)...)
 }
 
-// failures are the requests that failed, or nil.
+// failures returns an error that lists the failed requests.
 func (r report) failures() error {
 	var errs []error
 	for _, f := range r.tallies.Failures() {

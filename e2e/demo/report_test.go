@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// How fast a machine is decides nothing; a request that failed does.
-func TestASlowDemoHasDoneItsJob(t *testing.T) {
+// A failed request fails the demo; a slow machine does not.
+func TestReport_SlowIsNoFailure(t *testing.T) {
 	c := &lab.Cluster{Members: []*lab.Member{{Name: "n1", API: "127.0.0.1:8092"}}}
 	at := func(version, image string) lab.Snapshot {
 		return lab.Snapshot{Leader: "n1", Members: map[string]lab.Running{"n1": {PID: 7, Version: version, Image: image, Says: image}}}
@@ -22,10 +22,10 @@ func TestASlowDemoHasDoneItsJob(t *testing.T) {
 	var out bytes.Buffer
 	r.print(&out, c)
 	if err := r.broken(c); err != nil || !strings.Contains(out.String(), "21 requests a second\n") || !strings.Contains(out.String(), "This machine is busy") {
-		t.Errorf("it ended with %v and said\n%s", err, &out)
+		t.Errorf("exited with %v, output:\n%s", err, &out)
 	}
 	r.tallies[0].Failed = 1
 	if err := r.broken(c); err == nil {
-		t.Error("a request failed, and it ended well")
+		t.Error("a request failed, but no error was returned")
 	}
 }

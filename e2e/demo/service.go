@@ -12,8 +12,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// upgradeService adopts the example service, and under load heals a bad version of it and
-// installs a good one.
+// upgradeService adopts the example service, and under load reverts a bad version and installs a good one.
 func (d *demo) upgradeService(ctx context.Context) (err error) {
 	d.say("\nstart the example service kv 1.0.0 on the three hosts, and adopt it")
 	program, err := d.builder.KVProgram(ctx)

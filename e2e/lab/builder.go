@@ -12,38 +12,38 @@ import (
 	"sync"
 )
 
-// Builder makes builds, a signing key and packages below one directory, each
-// once however often it is asked for. Its methods may be called at once.
+// Builder creates and caches builds, signing keys and packages below one directory. It is safe for concurrent
+// use.
 type Builder struct {
 	Dir  string
 	root string // of the source tree
 
-	mu     sync.Mutex // guards things
-	things map[string]*thing
+	mu       sync.Mutex // guards things
+	products map[string]*product
 }
 
-// thing is what a builder makes, or has made.
-type thing struct {
-	mu   sync.Mutex // held while it is made
+// product is one cached build product.
+type product struct {
+	mu   sync.Mutex // held while it is built
 	made bool
 }
 
-// Build is what `make build` is asked for.
+// Build holds the arguments of `make build`.
 type Build struct {
 	Version string
 	Fault   string // empty: none
 	Tags    string // further build tags
-	Commit  string // of the source; empty: the source as it is here
+	Commit  string // empty: the working tree
 }
 
-// NewBuilder makes things below dir from the source tree around the working directory.
+// NewBuilder returns a Builder that writes below dir and uses the source tree around the working directory.
 func NewBuilder(dir string) (*Builder, error) {
 	root, err := sourceTree()
 	if err != nil {
 		return nil, err
 	}
 	dir, err = filepath.Abs(dir)
-	return &Builder{Dir: dir, root: root, things: map[string]*thing{}}, err
+	return &Builder{Dir: dir, root: root, products: map[string]*product{}}, err
 }
 
 func sourceTree() (string, error) {
@@ -64,10 +64,10 @@ func sourceTree() (string, error) {
 // Root is the directory of the source tree.
 func (b *Builder) Root() string { return b.root }
 
-// Once makes the thing called name by make, and returns its path.
+// Once returns the path of the named product, and calls make to create it if it does not exist yet.
 func (b *Builder) Once(name string, make func(path string) error) (string, error) {
-	path, it := filepath.Join(b.Dir, name), b.thing(name)
-	it.mu.Lock() // who needs something else does not wait
+	path, it := filepath.Join(b.Dir, name), b.product(name)
+	it.mu.Lock() // a lock per product, so that other builds do not wait
 	defer it.mu.Unlock()
 	if it.made {
 		return path, nil
@@ -82,13 +82,13 @@ func (b *Builder) Once(name string, make func(path string) error) (string, error
 	return path, nil
 }
 
-func (b *Builder) thing(name string) *thing {
+func (b *Builder) product(name string) *product {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.things[name] == nil {
-		b.things[name] = &thing{}
+	if b.products[name] == nil {
+		b.products[name] = &product{}
 	}
-	return b.things[name]
+	return b.products[name]
 }
 
 // Binaries returns a directory with the theseusd and theseus of build.
@@ -120,10 +120,10 @@ func (b *Builder) Binaries(ctx context.Context, build Build) (dir string, err er
 	})
 }
 
-// linked is a directory with the programs of build, with placeholders for its version and fault.
-// Linking takes seconds, and its results differ only in these two texts and the build ID.
+// linked returns a directory with the programs of build, with placeholders for version and fault. Linking
+// takes seconds, and its results differ only in these two strings and the build ID.
 func (b *Builder) linked(ctx context.Context, source string, build Build) (dir string, err error) {
-	version := neutral(build.Version)
+	version := versionPlaceholder(build.Version)
 	if build.stampsFault() {
 		build.Fault = faultPlaceholder
 	}
@@ -194,7 +194,7 @@ func Output(ctx context.Context, dir string, env []string, name string, args ...
 	return stdout.String(), nil
 }
 
-// CommandError is a program that did not end well.
+// CommandError describes a failed command.
 type CommandError struct {
 	Command string
 	Err     error // an *exec.ExitError when it ran

@@ -9,18 +9,17 @@ import (
 	"time"
 )
 
-// RequestLimit is when a client gives a request up as failed.
+// RequestLimit is the timeout of a request.
 const RequestLimit = 15 * time.Second
 
-// maxBehind is how much of its pace a client makes up for.
+// maxBehind limits how much lost time a client catches up on.
 const maxBehind = time.Second
 
-// keptFailures is how many failures of a client are kept in words.
+// keptFailures is how many failures a client keeps in detail.
 const keptFailures = 20
 
-// Client sends requests to one member at a steady pace and notes what came of
-// each. It never sends a request twice, and it opens a new connection only when
-// it is of that kind or when the member's last answer said that it closes.
+// Client sends requests to one member at a steady pace and records the results. It never retries. It opens a
+// new connection only if Fresh is set or the last response announced a close.
 type Client struct {
 	Name   string
 	Addr   string
@@ -29,7 +28,7 @@ type Client struct {
 	Pace   time.Duration // from the start of one request to that of the next, on average; 0: at once
 	Next   func(n int) Request
 	Writes func(n int) bool            // whether request n writes; nil: none does
-	Accept func(n int, a Answer) error // what is wrong with the answer to request n
+	Accept func(n int, a Answer) error // validates the response to request n
 
 	conn *Conn
 
@@ -38,7 +37,7 @@ type Client struct {
 	lastWrite time.Time
 }
 
-// Tally is what came of a client's requests.
+// Tally summarizes a client's requests.
 type Tally struct {
 	Client   string
 	Addr     string
@@ -51,11 +50,11 @@ type Tally struct {
 	Gap      time.Duration // the longest time without a good answer
 	GapEnd   time.Time     // and when it ended
 	Stall    time.Duration // the longest time without an acknowledged write
-	Slowest  time.Duration // the longest that one answer took
+	Slowest  time.Duration // the longest response time
 	Dials    int
 }
 
-// Failure is one request that did not get the answer it should have.
+// Failure is a request that did not get the expected response.
 type Failure struct {
 	At     time.Time
 	Client string
@@ -66,7 +65,7 @@ func (f Failure) String() string {
 	return fmt.Sprintf("%s %s: %s", f.At.Format("15:04:05.000"), f.Client, f.What)
 }
 
-// Run sends until ctx ends; the request then under way is finished.
+// Run sends requests until ctx ends, and finishes the one in flight.
 func (c *Client) Run(ctx context.Context) {
 	defer c.hangUp()
 	wait := c.pacer(ctx)
@@ -78,8 +77,8 @@ func (c *Client) Run(ctx context.Context) {
 	}
 }
 
-// pacer waits for the start of the next request. A client that fell behind goes
-// on at once until it has caught up, but for no more than maxBehind of it.
+// pacer returns a function that waits until the next request is due. A late client sends without delay to
+// catch up, by at most maxBehind.
 func (c *Client) pacer(ctx context.Context) (wait func()) {
 	next := time.Now()
 	return func() {
@@ -97,7 +96,7 @@ func (c *Client) pacer(ctx context.Context) (wait func()) {
 	}
 }
 
-// Tally is a copy of what came of the requests so far.
+// Tally returns a copy of the results so far.
 func (c *Client) Tally() Tally {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -182,8 +181,7 @@ func (c *Client) fail(now time.Time, err error) {
 	}
 }
 
-// Rate is how many requests a second the client made, from its first request to
-// its last answer.
+// Rate returns the requests per second, from the first request to the last response.
 func (t Tally) Rate() float64 {
 	seconds := t.Last.Sub(t.First).Seconds()
 	if seconds <= 0 {

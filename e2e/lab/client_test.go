@@ -15,8 +15,7 @@ import (
 	"time"
 )
 
-// server is an httptest server whose answers a test chooses, and the request it
-// has read last.
+// server starts a TLS test server with handler h.
 func server(t *testing.T, h http.HandlerFunc) (addr string, ca *x509.CertPool) {
 	t.Helper()
 	s := httptest.NewUnstartedServer(h)
@@ -67,7 +66,7 @@ func counted(next func(int) Request, count func()) func(int) Request {
 
 func ok(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "{}") }
 
-func TestAKeepAliveClientUsesOneConnectionForAllItsRequests(t *testing.T) {
+func TestClient_KeepAlive(t *testing.T) {
 	addr, ca := server(t, ok)
 	got := runFor(t, client(addr, ca), 20)
 	if got.Failed != 0 || got.Dials != 1 {
@@ -75,7 +74,7 @@ func TestAKeepAliveClientUsesOneConnectionForAllItsRequests(t *testing.T) {
 	}
 }
 
-func TestANewConnectionClientDialsForEveryRequest(t *testing.T) {
+func TestClient_FreshConnections(t *testing.T) {
 	addr, ca := server(t, ok)
 	c := client(addr, ca)
 	c.Fresh = true
@@ -85,7 +84,7 @@ func TestANewConnectionClientDialsForEveryRequest(t *testing.T) {
 	}
 }
 
-func TestAConnectionThatTheServerSaysItClosesIsNoFailure(t *testing.T) {
+func TestClient_AnnouncedClose(t *testing.T) {
 	addr, ca := server(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Connection", "close")
 		ok(w, r)
@@ -96,7 +95,7 @@ func TestAConnectionThatTheServerSaysItClosesIsNoFailure(t *testing.T) {
 	}
 }
 
-func TestARequestWhoseConnectionBreaksIsAFailureAndIsNotSentAgain(t *testing.T) {
+func TestClient_NoRetryOnBrokenConn(t *testing.T) {
 	var received atomic.Int32
 	addr, ca := server(t, func(w http.ResponseWriter, r *http.Request) {
 		received.Add(1)
@@ -108,7 +107,7 @@ func TestARequestWhoseConnectionBreaksIsAFailureAndIsNotSentAgain(t *testing.T) 
 	}
 }
 
-func TestAKeptConnectionThatClosesUnannouncedIsAFailure(t *testing.T) {
+func TestClient_UnannouncedClose(t *testing.T) {
 	var conns atomic.Int32
 	addr, ca := server(t, func(w http.ResponseWriter, r *http.Request) {
 		ok(w, r)
@@ -125,7 +124,7 @@ func TestAKeptConnectionThatClosesUnannouncedIsAFailure(t *testing.T) {
 	}
 }
 
-func TestAnUnexpectedStatusIsAFailure(t *testing.T) {
+func TestClient_UnexpectedStatus(t *testing.T) {
 	addr, ca := server(t, func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "away", http.StatusServiceUnavailable) })
 	got := runFor(t, client(addr, ca), 2)
 	if got.Failed != 2 || !strings.Contains(got.Failures[0].What, "503: away") {
@@ -133,7 +132,7 @@ func TestAnUnexpectedStatusIsAFailure(t *testing.T) {
 	}
 }
 
-func TestTheLongestGapSpansAnOutage(t *testing.T) {
+func TestClient_GapSpansOutage(t *testing.T) {
 	var n atomic.Int32
 	held := make(chan time.Duration, 1)
 	addr, ca := server(t, func(w http.ResponseWriter, r *http.Request) {
@@ -150,7 +149,7 @@ func TestTheLongestGapSpansAnOutage(t *testing.T) {
 	}
 }
 
-func TestRefusedConnectionsAreFailures(t *testing.T) {
+func TestClient_ConnectionRefused(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -172,7 +171,7 @@ func TestRefusedConnectionsAreFailures(t *testing.T) {
 	}
 }
 
-func TestAnEarlyAnswerToALongUploadIsReadToItsEnd(t *testing.T) {
+func TestConn_EarlyResponseToUpload(t *testing.T) {
 	addr, ca := server(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Connection", "close")
 		http.Error(w, "too large", http.StatusRequestEntityTooLarge)
@@ -182,14 +181,14 @@ func TestAnEarlyAnswerToALongUploadIsReadToItsEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	endless := filling(1 << 40)
+	endless := padding(1 << 40)
 	a, err := conn.Do(t.Context(), Request{Method: "POST", Path: "/", Body: endless, Size: -1})
 	if err != nil || a.Status != http.StatusRequestEntityTooLarge {
 		t.Errorf("an upload that is refused early: %d, %v", a.Status, err)
 	}
 }
 
-func TestAChunkedUploadArrivesWhole(t *testing.T) {
+func TestConn_ChunkedUpload(t *testing.T) {
 	const size = 3<<20 + 7
 	addr, ca := server(t, func(w http.ResponseWriter, r *http.Request) {
 		n, err := io.Copy(io.Discard, r.Body)
@@ -200,13 +199,13 @@ func TestAChunkedUploadArrivesWhole(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	a, err := conn.Do(t.Context(), Request{Method: "POST", Path: "/", Body: filling(size), Size: -1})
+	a, err := conn.Do(t.Context(), Request{Method: "POST", Path: "/", Body: padding(size), Size: -1})
 	if want := fmt.Sprint(size, nil); err != nil || string(a.Body) != want {
 		t.Errorf("got %q, %v; want %q", a.Body, err, want)
 	}
 }
 
-func TestUntilSaysWhatItWaitedForAndWhatWentWrong(t *testing.T) {
+func TestUntil_ErrorText(t *testing.T) {
 	ctx, cancel := context.WithTimeoutCause(t.Context(), time.Millisecond, errors.New("out of time"))
 	defer cancel()
 	err := Until(ctx, "the moon", func() (bool, error) { return false, errors.New("clouds") })

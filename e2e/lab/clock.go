@@ -14,9 +14,8 @@ import (
 	"time"
 )
 
-// SetClock sets the wall clock of p ahead of the machine's, or behind it; its monotonic clock
-// goes on as it was. A process reads its clocks by code that the kernel maps into it (vDSO):
-// that is changed, in this process only, and until it becomes another program.
+// SetClock offsets the wall clock of p, and leaves its monotonic clock alone. It patches the vDSO, so it
+// affects only this process, until its next exec.
 func (p Process) SetClock(ahead time.Duration) error {
 	if runtime.GOARCH != "amd64" {
 		return errors.New("set the clock of a process: this works on amd64 only")
@@ -44,7 +43,7 @@ func (p Process) SetClock(ahead time.Duration) error {
 	})
 }
 
-// clockAhead is clock_gettime(2), with seconds added to what CLOCK_REALTIME says.
+// clockAhead returns machine code for a clock_gettime(2) that adds an offset to CLOCK_REALTIME.
 func clockAhead(by time.Duration) []byte {
 	code := []byte{
 		0xb8, 228, 0, 0, 0, // mov eax, SYS_clock_gettime
@@ -57,7 +56,7 @@ func clockAhead(by time.Duration) []byte {
 	return append(code, 0xc3) // ret
 }
 
-// mapping is where something is in the memory of p.
+// mapping returns the address range of a named mapping of p.
 func (p Process) mapping(name string) (from, to int64, err error) {
 	maps, err := os.ReadFile(procPath(p.PID, "maps"))
 	if err != nil {
@@ -109,7 +108,7 @@ func (p Process) between(from, to int64, f func() error) error {
 	return fmt.Errorf("process %d does not stop, or reads its clock all the time", p.PID)
 }
 
-// threads reports whether all threads have stopped, and whether one has between two addresses.
+// threads reports whether all threads have stopped, and whether one is executing between two addresses.
 func (p Process) threads(from, to int64) (stopped, inside bool, err error) {
 	threads, err := filepath.Glob(procPath(p.PID, "task/*"))
 	for _, thread := range threads {
@@ -125,7 +124,7 @@ func (p Process) threads(from, to int64) (stopped, inside bool, err error) {
 			return false, inside, nil // it has not seen the signal yet
 		}
 		var at int64
-		fields := strings.Fields(string(call)) // the last one is where it is
+		fields := strings.Fields(string(call)) // the last field is the program counter
 		if _, err := fmt.Sscanf(fields[len(fields)-1], "0x%x", &at); err != nil {
 			return false, false, err
 		}

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-func TestTheClockOfOneProcessIsSet(t *testing.T) {
+func TestProcess_SetClock(t *testing.T) {
 	const ask = "THESEUS_TEST_CLOCK"
 	if os.Getenv(ask) != "" {
 		began := time.Now()

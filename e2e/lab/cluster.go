@@ -18,9 +18,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Plan is what a cluster is made of.
+// Plan configures a cluster.
 type Plan struct {
-	Dir        string // everything of it lies below
+	Dir        string // holds all of the cluster's files
 	Bin        string // with the theseusd and theseus that its members start with
 	TrustedKey string // file; empty: unsigned packages are allowed
 	Size       int    // 0: three
@@ -32,7 +32,7 @@ type Plan struct {
 	Prepare func(*Member) error
 }
 
-// Cluster is members that were joined, and an operator's login.
+// Cluster is a set of joined members and an admin login.
 type Cluster struct {
 	Members []*Member
 	CA      *x509.CertPool
@@ -42,9 +42,8 @@ type Cluster struct {
 	cli     string
 }
 
-// Start makes a cluster: the first member alone, the others joined by token. A
-// cluster that could not be made whole is returned with the error, so that its
-// logs can be read; Stop it all the same.
+// Start starts the first member and joins the others by token. On error it also returns the partial cluster,
+// so that its logs can be read; the caller must still Stop it.
 func Start(ctx context.Context, p Plan) (*Cluster, error) {
 	c := &Cluster{cli: filepath.Join(p.Bin, "theseus")}
 	if p.Size == 0 {
@@ -57,7 +56,7 @@ func Start(ctx context.Context, p Plan) (*Cluster, error) {
 		}
 		c.Members = append(c.Members, m)
 	}
-	if err := c.found(ctx, c.Members[0]); err != nil {
+	if err := c.bootstrap(ctx, c.Members[0]); err != nil {
 		return c, fmt.Errorf("start the first member: %w", err)
 	}
 	for _, m := range c.Members[1:] {
@@ -78,7 +77,7 @@ func (p Plan) Install(i int) (*Member, error) {
 	if p.Voters > 0 && i >= p.Voters {
 		m.Args = append(m.Args, "--observer")
 	}
-	if err := m.settle(host, p.APIPort); err != nil {
+	if err := m.assignAddresses(host, p.APIPort); err != nil {
 		return nil, err
 	}
 	if err := m.install(p.Bin); err != nil || p.Prepare == nil {
@@ -87,8 +86,8 @@ func (p Plan) Install(i int) (*Member, error) {
 	return m, p.Prepare(m)
 }
 
-// found starts the member that makes the cluster and logs in.
-func (c *Cluster) found(ctx context.Context, m *Member) error {
+// bootstrap starts the first member and logs in.
+func (c *Cluster) bootstrap(ctx context.Context, m *Member) error {
 	if err := m.Start(); err != nil {
 		return err
 	}
@@ -103,7 +102,7 @@ func (c *Cluster) found(ctx context.Context, m *Member) error {
 	return c.logIn(ctx, m)
 }
 
-// logIn asks once for a token: a password is slow to check on purpose.
+// logIn fetches one token for reuse, because password checks are deliberately slow.
 func (c *Cluster) logIn(ctx context.Context, m *Member) error {
 	password, err := m.Password()
 	if err != nil {
@@ -118,7 +117,7 @@ func (c *Cluster) logIn(ctx context.Context, m *Member) error {
 	return nil
 }
 
-// Password is the admin's, as the first start of m wrote it.
+// Password returns the admin password that m generated at its first start.
 func (m *Member) Password() (string, error) {
 	raw, err := os.ReadFile(filepath.Join(m.Data(), "admin-password"))
 	return strings.TrimSpace(string(raw)), err
@@ -157,7 +156,7 @@ func (c *Cluster) InviteWith(m *Member, token string) error {
 	return m.give(file)
 }
 
-// AwaitVoter waits until m is one of those that vote.
+// AwaitVoter waits until m is a voter.
 func (c *Cluster) AwaitVoter(ctx context.Context, m *Member) error {
 	return Until(ctx, m.Name+" to vote", func() (bool, error) {
 		peers, err := c.Peers(ctx, c.Members[0])
@@ -183,7 +182,7 @@ func (c *Cluster) Stop(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// Close stops c for good: what was kept for its members is free again.
+// Close stops c and releases its members' reserved ports.
 func (c *Cluster) Close(ctx context.Context) error {
 	errs := []error{c.Stop(ctx)}
 	for _, m := range c.Members {
@@ -230,13 +229,13 @@ func (c *Cluster) CreateProfile(ctx context.Context, m *Member, name string) err
 	return err
 }
 
-// Peers is the cluster as m shows it.
+// Peers returns m's view of the cluster's members.
 func (c *Cluster) Peers(ctx context.Context, m *Member) (peers []model.Peer, err error) {
 	err = c.Get(ctx, m, "/api/v3/system/consensus/peers", &peers)
 	return peers, err
 }
 
-// Leader is the member that m says leads.
+// Leader returns the leader according to m.
 func (c *Cluster) Leader(ctx context.Context, m *Member) (*Member, error) {
 	peers, err := c.Peers(ctx, m)
 	if err != nil {
@@ -250,9 +249,9 @@ func (c *Cluster) Leader(ctx context.Context, m *Member) (*Member, error) {
 	return nil, errors.New("there is no leader")
 }
 
-// leadsWithin is for a member that was given the leadership. On a busy machine another one may be elected
-// right behind it, and it is asked for again.
-const leadsWithin = 20 * time.Second
+// transferTimeout is how long Transfer waits before it asks again. On a busy machine another member may be
+// elected right after the transfer.
+const transferTimeout = 20 * time.Second
 
 // Transfer hands leadership to m, and waits until every member says so.
 func (c *Cluster) Transfer(ctx context.Context, m *Member) error {
@@ -263,7 +262,7 @@ func (c *Cluster) Transfer(ctx context.Context, m *Member) error {
 	return Until(ctx, m.Name+" to lead", func() (bool, error) {
 		for _, one := range c.Members {
 			leader, err := c.Leader(ctx, one)
-			if err == nil && leader != m && time.Since(asked) > leadsWithin {
+			if err == nil && leader != m && time.Since(asked) > transferTimeout {
 				asked, err = time.Now(), c.HandOver(ctx, m)
 			}
 			if err != nil || leader != m {
@@ -283,7 +282,7 @@ func (c *Cluster) HandOver(ctx context.Context, to *Member) error {
 	return err
 }
 
-// Named is the member of that name, or nil.
+// Named returns the member of that name, or nil.
 func (c *Cluster) Named(name string) *Member {
 	for _, m := range c.Members {
 		if m.Name == name {
@@ -293,7 +292,7 @@ func (c *Cluster) Named(name string) *Member {
 	return nil
 }
 
-// Followers are the members that do not lead.
+// Followers returns all members but the leader.
 func (c *Cluster) Followers(ctx context.Context) ([]*Member, error) {
 	leader, err := c.Leader(ctx, c.Members[0])
 	if err != nil {
@@ -313,7 +312,7 @@ func (c *Cluster) CLI(ctx context.Context, m *Member, args ...string) (string, e
 	return Output(ctx, "", c.Environment(m), c.cli, args...)
 }
 
-// Environment is what theseus needs to talk to m as an operator.
+// Environment returns the CLI's environment variables for talking to m as admin.
 func (c *Cluster) Environment(m *Member) []string {
 	return []string{"PATH=" + os.Getenv("PATH"), "HOME=" + m.Dir,
 		"THESEUS_ENDPOINT=" + m.Endpoint(), "THESEUS_TOKEN=" + c.Token, "THESEUS_CA_CERT=" + c.CAFile}

@@ -37,11 +37,10 @@ type Request struct {
 	Size   int64
 }
 
-// errUnsent is of a request of which the member cannot have got the whole: its
-// connection ended before.
+// errUnsent means that the connection ended before the whole request was sent.
 var errUnsent = errors.New("not sent")
 
-// small says that r goes out in one write, head and body.
+// small reports whether r's head and body fit in one write.
 func (r Request) small() bool { return r.Body != nil && r.Size >= 0 && r.Size <= 4<<10 }
 
 // Answer is one HTTP response, read to its end.
@@ -52,7 +51,7 @@ type Answer struct {
 	Close  bool // the member said that it closes the connection
 }
 
-// Problem is a refusal in the shape that clients know, as an error.
+// Problem returns a standard error response as an error.
 func (a Answer) Problem() error {
 	var e model.Error
 	if err := json.Unmarshal(a.Body, &e); err != nil || e.Code != a.Status || len(e.Messages) == 0 {
@@ -61,7 +60,7 @@ func (a Answer) Problem() error {
 	return &e
 }
 
-// Unexpected is a as an error, with the beginning of its body.
+// Unexpected returns an error with a's status and the start of its body.
 func (a Answer) Unexpected() error {
 	return fmt.Errorf("answer %d: %.300s", a.Status, a.Body)
 }
@@ -106,8 +105,7 @@ func DialFrom(ctx context.Context, from, addr string, ca *x509.CertPool) (*Conn,
 // Close closes the connection.
 func (c *Conn) Close() error { return c.tls.Close() }
 
-// Do sends r and reads its answer. A member may answer before it has read the
-// whole body; the answer counts, not the rest of the body.
+// Do sends r and reads the response. A response that arrives before the whole body was sent is valid.
 func (c *Conn) Do(ctx context.Context, r Request) (Answer, error) {
 	stop := context.AfterFunc(ctx, func() { c.tls.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
@@ -137,7 +135,7 @@ func (c *Conn) finish(ctx context.Context, r Request, err error) (Answer, error)
 	return a, explain(ctx, err)
 }
 
-// explain names the end of ctx rather than the deadline that it set.
+// explain replaces a deadline error caused by ctx with ctx's own error.
 func explain(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return fmt.Errorf("%w (%v)", context.Cause(ctx), err)

@@ -12,8 +12,8 @@ import (
 
 const fillingName = "assets/filling"
 
-// Enlarge writes the archive in from to a file, with size bytes more that nothing
-// can compress. What it makes is not signed.
+// Enlarge copies the package from to the file to, padded with size incompressible bytes. The copy is
+// unsigned.
 func Enlarge(from, to string, size int64) error {
 	in, err := zip.OpenReader(from)
 	if err != nil {
@@ -41,7 +41,7 @@ func Enlarge(from, to string, size int64) error {
 	return errors.Join(fill(out, size), out.Close(), f.Close())
 }
 
-// addSum copies sha256sums and adds the line of the filling.
+// addSum copies sha256sums and adds the padding's checksum.
 func addSum(out *zip.Writer, sums *zip.File, size int64) error {
 	r, err := sums.Open()
 	if err != nil {
@@ -56,7 +56,7 @@ func addSum(out *zip.Writer, sums *zip.File, size int64) error {
 		return err
 	}
 	h := sha256.New()
-	if _, err := io.Copy(h, filling(size)); err != nil {
+	if _, err := io.Copy(h, padding(size)); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(w, "%x  %s\n", h.Sum(nil), fillingName)
@@ -68,11 +68,11 @@ func fill(out *zip.Writer, size int64) error {
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(w, filling(size))
+	_, err = io.Copy(w, padding(size))
 	return err
 }
 
-// filling is size bytes that look random and are the same each time.
-func filling(size int64) io.Reader {
+// padding returns size deterministic pseudo-random bytes.
+func padding(size int64) io.Reader {
 	return io.LimitReader(rand.NewChaCha8([32]byte{}), size)
 }

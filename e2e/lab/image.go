@@ -27,7 +27,7 @@ var images = struct {
 	of map[fileState]string
 }{of: map[fileState]string{}}
 
-// FileImage is sha256:<hex> of a file.
+// FileImage returns a file's digest as sha256:<hex>.
 func FileImage(path string) (string, error) {
 	f, err := os.Open(path)
 	if err != nil {

@@ -12,22 +12,21 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// ringSize is how many params a writer writes in turn. Each must hold, in the
-// end, the last value that was acknowledged for it.
+// ringSize is how many params a writer cycles through. At the end each must hold its last acknowledged value.
 const ringSize = 16
 
-// Load is raw clients on every member of a cluster.
+// Load is a set of raw clients on every member of a cluster.
 type Load struct {
 	cluster *Cluster
-	talkers []*talker
+	talkers []*loadClient
 
 	stop context.CancelFunc
 	done sync.WaitGroup
 }
 
-// talker is a client with a profile of its own that it writes and reads. It
-// remembers what was acknowledged; its goroutine owns that until the load ends.
-type talker struct {
+// loadClient is a client that reads and writes its own profile, and records acknowledged values. Its goroutine
+// owns them until the load ends.
+type loadClient struct {
 	Client
 	profile string
 	every   int           // which of its requests write: 1 all, 2 every other
@@ -75,7 +74,7 @@ func (c *Cluster) StartTolerantLoad(ctx context.Context, pace time.Duration, tol
 }
 
 func (l *Load) add(m *Member, kind string, pace time.Duration, every int) *Client {
-	t := &talker{profile: "load-" + m.Name + "-" + kind, every: every}
+	t := &loadClient{profile: "load-" + m.Name + "-" + kind, every: every}
 	t.Client = Client{Name: m.Name + " " + kind, Addr: m.API, CA: l.cluster.CA, Pace: pace,
 		Next: t.next(l.cluster.Auth), Writes: t.writes, Accept: t.accept}
 	l.talkers = append(l.talkers, t)
@@ -98,12 +97,12 @@ func (l *Load) start(ctx context.Context) error {
 	return nil
 }
 
-func (t *talker) writes(n int) bool { return n%t.every == 0 }
+func (t *loadClient) writes(n int) bool { return n%t.every == 0 }
 
 // slot is the param that request n writes.
-func (t *talker) slot(n int) int { return n / t.every % ringSize }
+func (t *loadClient) slot(n int) int { return n / t.every % ringSize }
 
-func (t *talker) next(auth string) func(int) Request {
+func (t *loadClient) next(auth string) func(int) Request {
 	path := "/api/v3/profiles/" + t.profile
 	return func(n int) Request {
 		if !t.writes(n) {
@@ -114,7 +113,7 @@ func (t *talker) next(auth string) func(int) Request {
 	}
 }
 
-func (t *talker) accept(n int, a Answer) error {
+func (t *loadClient) accept(n int, a Answer) error {
 	switch {
 	case t.writes(n) && (a.Status == http.StatusOK || a.Status == http.StatusCreated):
 		t.acked[t.slot(n)] = n + 1
@@ -129,14 +128,14 @@ func (t *talker) accept(n int, a Answer) error {
 	return nil
 }
 
-// Stop ends the load, lets requests under way finish, and adds up.
+// Stop ends the load, waits for requests in flight, and returns the results.
 func (l *Load) Stop() Tallies {
 	l.stop()
 	l.done.Wait()
 	return l.Tallies()
 }
 
-// Tallies is what came of all requests so far.
+// Tallies returns the results so far.
 func (l *Load) Tallies() Tallies {
 	var all Tallies
 	for _, t := range l.talkers {
@@ -161,7 +160,7 @@ func (l *Load) Lost(ctx context.Context, m *Member) error {
 	return errors.Join(errs...)
 }
 
-func (t *talker) lost(params map[string]int) error {
+func (t *loadClient) lost(params map[string]int) error {
 	var errs []error
 	for i, acked := range t.acked {
 		// A write that was sent and not acknowledged may have been applied.

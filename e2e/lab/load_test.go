@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// wrote is a talker whose writes up to n were acknowledged.
-func wrote(n int) *talker {
-	t := &talker{profile: "p", every: 2}
+// wrote returns a talker whose writes up to n were acknowledged.
+func wrote(n int) *loadClient {
+	t := &loadClient{profile: "p", every: 2}
 	next := t.next("")
 	for i := range n {
 		next(i)
@@ -17,8 +17,8 @@ func wrote(n int) *talker {
 	return t
 }
 
-// holds is what a cluster holds that lost nothing of t's.
-func holds(t *talker) map[string]int {
+// holds returns the params of a cluster that lost none of t's writes.
+func holds(t *loadClient) map[string]int {
 	params := map[string]int{}
 	for i, value := range t.acked {
 		if value != 0 {
@@ -28,7 +28,7 @@ func holds(t *talker) map[string]int {
 	return params
 }
 
-func TestAnAcknowledgedWriteThatIsGoneIsFound(t *testing.T) {
+func TestLoad_FindsLostWrite(t *testing.T) {
 	w := wrote(9) // five writes: 1, 3, 5, 7, 9
 	if err := w.lost(holds(w)); err != nil {
 		t.Errorf("nothing is lost: %v", err)
@@ -40,24 +40,24 @@ func TestAnAcknowledgedWriteThatIsGoneIsFound(t *testing.T) {
 	}
 }
 
-func TestAWriteWithoutAnAnswerMayHaveBeenApplied(t *testing.T) {
+func TestLoad_UnacknowledgedWrite(t *testing.T) {
 	w := wrote(9)
 	w.next("")(10)
 	params := holds(w)
 	if err := w.lost(params); err != nil {
-		t.Errorf("it was not applied: %v", err)
+		t.Errorf("the write was not applied: %v", err)
 	}
 	params["p5"] = 11
 	if err := w.lost(params); err != nil {
-		t.Errorf("it was applied: %v", err)
+		t.Errorf("the write was applied: %v", err)
 	}
 	params["p5"] = 12
 	if err := w.lost(params); err == nil {
-		t.Error("a value that nobody sent was taken")
+		t.Error("a value that was never sent was accepted")
 	}
 }
 
-func TestTheLongestStallCountsWritesOnly(t *testing.T) {
+func TestLoad_StallCountsWritesOnly(t *testing.T) {
 	addr, ca := server(t, ok)
 	c := client(addr, ca)
 	c.Writes = func(n int) bool { return n == 19 }

@@ -18,9 +18,8 @@ import (
 	"github.com/theseusd/theseus/internal/localrun"
 )
 
-// Member is one member of a cluster: a directory of its own with its own copy of
-// the binaries, and a theseusd process once it is started. The process may
-// become another one, when a watcher starts it again.
+// Member is one member of a cluster, with its own directory and copy of the binaries. Its process changes
+// when a watcher restarts it.
 type Member struct {
 	Name string
 	API  string // host:port
@@ -28,12 +27,12 @@ type Member struct {
 	Dir  string
 	Args []string // flags beside those that every member gets
 	Env  []string
-	User *syscall.Credential // nil: who runs the harness
-	// Under is a command that becomes the daemon, such as one that enters a namespace.
+	User *syscall.Credential // nil: the harness's user
+	// Under is a command prefix that execs the daemon, for example to enter a namespace.
 	Under []string
 
-	ports  []*os.File   // kept for it
-	served atomic.Int64 // the process that was found to serve last
+	ports  []*os.File   // reserved ports
+	served atomic.Int64 // cached PID of the daemon
 }
 
 // Bin is the directory of its binaries, Data its data directory.
@@ -49,8 +48,8 @@ func (m *Member) Log() string { return filepath.Join(m.Dir, "log") }
 // Endpoint is the URL of its API.
 func (m *Member) Endpoint() string { return "https://" + m.API }
 
-// settle gives m its addresses on host. An apiPort of 0 is a free one.
-func (m *Member) settle(host string, apiPort int) error {
+// assignAddresses assigns m's addresses on host. An apiPort of 0 picks a free port.
+func (m *Member) assignAddresses(host string, apiPort int) error {
 	raft, err := localrun.ReservePort(host)
 	if err != nil {
 		return err
@@ -83,15 +82,14 @@ func (m *Member) install(from string) error {
 	return m.own()
 }
 
-// own gives everything of m to the user that runs it. A binary loses its
-// capabilities by that.
+// own changes the owner of m's files to its user. This clears file capabilities.
 func (m *Member) own() error {
 	return filepath.WalkDir(m.Dir, func(path string, _ os.DirEntry, err error) error {
 		return errors.Join(err, m.give(path))
 	})
 }
 
-// give gives one file to the user that runs m.
+// give changes the owner of one file to m's user.
 func (m *Member) give(path string) error {
 	if m.User == nil {
 		return nil
@@ -102,8 +100,7 @@ func (m *Member) give(path string) error {
 // CopyFile copies a file that may be started at once.
 func CopyFile(from, to string) error { return localrun.CopyProgram(from, to) }
 
-// Start starts the process and does not wait for anything. A member that runs
-// already makes the new process give way.
+// Start starts the process without waiting. If the member is already running, the new process exits.
 func (m *Member) Start() error {
 	log, err := os.OpenFile(m.Log(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
@@ -119,24 +116,23 @@ func (m *Member) Start() error {
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("start %s: %w", m.Name, err)
 	}
-	go cmd.Wait() // reaps it; how it ended is in the log
+	go cmd.Wait() // reaps it; the log shows how it ended
 	return nil
 }
 
-// Flags are all that its theseusd is started with.
+// Flags returns the command line flags of m's theseusd.
 func (m *Member) Flags() []string {
 	host, _, _ := strings.Cut(m.API, ":")
 	return append([]string{"--data-dir", m.Data(), "--name", m.Name, "--advertise", host,
 		"--listen", m.API, "--raft-listen", m.Raft}, m.Args...)
 }
 
-// Processes are all processes that run a binary of m, watchers included.
+// Processes returns all processes that run a binary of m, including watchers.
 func (m *Member) Processes() ([]Process, error) { return ProcessesIn(m.Bin()) }
 
-// Daemon is the process that serves, if there is one. What it has just forked looks
-// like it until it becomes something else.
+// Daemon returns the serving process, if any. A newly forked child looks the same until it execs.
 func (m *Member) Daemon() (Process, bool) {
-	// To look through all processes of a busy machine costs more than what is watched.
+	// Try the cached PID first: scanning all processes of a busy machine is expensive.
 	if p, runs := processIn(m.Bin(), int(m.served.Load())); runs && p.Serves() {
 		return p, true
 	}
@@ -198,7 +194,7 @@ func (m *Member) Gone() (bool, error) {
 	return err == nil && len(all) == 0, err
 }
 
-// Ready reports whether m answers /readyz with 200, and if not, what it answers.
+// Ready reports whether m answers /readyz with 200. Otherwise the error has the response.
 func (m *Member) Ready(ctx context.Context) (bool, error) {
 	ca, err := Trust(filepath.Join(m.Data(), "tls", "ca.pem"))
 	if err != nil {
@@ -224,7 +220,7 @@ func (m *Member) AwaitReady(ctx context.Context) error {
 	return Until(ctx, m.Name+" to be ready", func() (bool, error) { return m.Ready(ctx) })
 }
 
-// Capabilities is what getcap says of its binary.
+// Capabilities returns getcap's output for m's binary.
 func (m *Member) Capabilities(ctx context.Context) (string, error) {
 	out, err := Output(ctx, "", nil, "getcap", m.Binary())
 	_, caps, _ := strings.Cut(strings.TrimSpace(out), " ")

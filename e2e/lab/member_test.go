@@ -23,7 +23,7 @@ func pretend(t *testing.T, m *Member, args ...string) *exec.Cmd {
 	return cmd
 }
 
-func TestADaemonIsFoundAfterItsFileWasReplaced(t *testing.T) {
+func TestDaemon_BinaryReplaced(t *testing.T) {
 	m := &Member{Name: "n1", Dir: t.TempDir()}
 	pretend(t, m, "watch")
 	if p, runs := m.Daemon(); runs {
@@ -39,11 +39,11 @@ func TestADaemonIsFoundAfterItsFileWasReplaced(t *testing.T) {
 		t.Fatalf("found %+v, %v; want process %d", p, runs, cmd.Process.Pid)
 	}
 	if got := must[string](t)(p.Image()); got != image {
-		t.Errorf("it runs %s, not %s", got, image)
+		t.Errorf("running %s, want %s", got, image)
 	}
 }
 
-func TestKillEndsEverythingThatRunsABinaryOfTheMember(t *testing.T) {
+func TestKill_AllProcesses(t *testing.T) {
 	m, other := &Member{Name: "n1", Dir: t.TempDir()}, &Member{Name: "n2", Dir: t.TempDir()}
 	pretend(t, m, "watch")
 	pretend(t, m, "--listen", "x")
@@ -59,7 +59,7 @@ func TestKillEndsEverythingThatRunsABinaryOfTheMember(t *testing.T) {
 	}
 }
 
-func TestTheKernelsNumbersOfAProcessAreRead(t *testing.T) {
+func TestProcess_ReadsProcStats(t *testing.T) {
 	m := &Member{Name: "n1", Dir: t.TempDir()}
 	pretend(t, m, "--listen", "x")
 	p, _ := m.Daemon()

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Migrating is a package of build, signed with a key, that brings the migrations of
-// these names. A name ends in how many attempts fail.
+// Migrating returns a signed package of build with the named migrations. A name ends in the number of
+// attempts that fail.
 func (b *Builder) Migrating(ctx context.Context, cli string, build Build, key string, names ...string) (path string, err error) {
 	program, err := b.migration(ctx)
 	if err != nil {

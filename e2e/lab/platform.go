@@ -2,5 +2,5 @@ package lab
 
 import "runtime"
 
-// Platform is the one, such as linux/amd64, that everything here is built for and runs on.
+// Platform returns the current platform, such as linux/amd64.
 func Platform() string { return runtime.GOOS + "/" + runtime.GOARCH }

@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// LookEvery is how often a condition is looked at that nothing announces.
+// LookEvery is the polling interval.
 const LookEvery = 100 * time.Millisecond
 
-// Until returns when cond holds. When ctx ends first, the error says what was
-// waited for and what cond last complained of; an error of cond is no end.
+// Until polls until cond holds. An error from cond does not stop it. If ctx ends first, the error includes
+// what and cond's last error.
 func Until(ctx context.Context, what string, cond func() (bool, error)) error {
 	tick := time.NewTicker(LookEvery)
 	defer tick.Stop()
@@ -20,7 +20,7 @@ func Until(ctx context.Context, what string, cond func() (bool, error)) error {
 		if ok {
 			return nil
 		}
-		if last == nil || ctx.Err() == nil { // what fails because ctx is over says nothing new
+		if last == nil || ctx.Err() == nil { // keep the last error that ctx did not cause
 			last = err
 		}
 		select {

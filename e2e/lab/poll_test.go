@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-func TestUntilSaysWhatWasWrongAndNotThatTheTimeIsOver(t *testing.T) {
+func TestUntil_KeepsLastRealError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		wrong := errors.New("the disk is full")
-		for range 50 { // both a look and the end are due: either may come first
+		for range 50 { // the poll and the timeout are both due, and either may win
 			ctx, cancel := context.WithCancel(t.Context())
 			err := Until(ctx, "room", func() (bool, error) {
 				if ctx.Err() != nil {

@@ -10,7 +10,7 @@ import (
 	"syscall"
 )
 
-// Process is what the kernel knows of a running process.
+// Process describes a running process.
 type Process struct {
 	PID  int
 	Exe  string // the path it was started from, even if another file is there now
@@ -23,19 +23,19 @@ func ProcessesIn(dir string) ([]Process, error) {
 	if err != nil {
 		return nil, err
 	}
-	var found []Process
+	var bootstrap []Process
 	for _, e := range entries {
 		if pid, err := strconv.Atoi(e.Name()); err == nil {
 			if p, ok := processIn(dir, pid); ok {
-				found = append(found, p)
+				bootstrap = append(bootstrap, p)
 			}
 		}
 	}
-	return found, nil
+	return bootstrap, nil
 }
 
-// processIn is process pid, if its executable lies below dir. It is not if it is a kernel thread,
-// another user's, or has ended.
+// processIn returns process pid if its executable is below dir. It returns false for kernel threads, other
+// users' processes and exited ones.
 func processIn(dir string, pid int) (Process, bool) {
 	exe, err := os.Readlink(procPath(pid, "exe"))
 	if err != nil || !strings.HasPrefix(exe, dir+"/") {
@@ -56,12 +56,12 @@ func procPath(pid int, name string) string {
 	return filepath.Join("/proc", strconv.Itoa(pid), name)
 }
 
-// Serves reports whether p serves, as opposed to watching or trying out.
+// Serves reports whether p is the daemon, rather than a watcher or a trial run.
 func (p Process) Serves() bool {
 	return len(p.Args) < 2 || strings.HasPrefix(p.Args[1], "-")
 }
 
-// Image is sha256:<hex> of what p runs, as the kernel has it.
+// Image returns the digest of p's running executable as sha256:<hex>.
 func (p Process) Image() (string, error) { return FileImage(procPath(p.PID, "exe")) }
 
 // Status is one field of /proc/PID/status, such as CapEff or RssAnon.
@@ -89,15 +89,14 @@ func (p Process) field(file, name string) (string, error) {
 	return "", fmt.Errorf("%s has no %s", procPath(p.PID, file), name)
 }
 
-// Ended reports whether p holds no file any more: its executable is gone from /proc
-// before that, and its lock on the data directory with the files.
+// Ended reports whether p has closed all files, and so released its lock on the data directory. Its
+// executable disappears from /proc earlier.
 func (p Process) Ended() bool {
 	state, err := p.Status("State")
 	return err != nil || strings.HasPrefix(state, "Z")
 }
 
-// CPU is the user and system time that p has used, and those of its children that have
-// ended, in clock ticks of 10 ms.
+// CPU returns the user and system time of p and its exited children, in clock ticks of 10 ms.
 func (p Process) CPU() (ticks int64, err error) {
 	raw, err := os.ReadFile(procPath(p.PID, "stat"))
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Status is the tracking profile's params, as far as the harness reads them.
+// Status holds the params of the tracking profile that the harness reads.
 type Status struct {
 	Status     string   `json:"status"`
 	Final      string   `json:"final-state"`
@@ -36,7 +36,7 @@ type Status struct {
 	} `json:"point-of-no-return"`
 
 	HandOvers []struct{ From, To, At, Took string } `json:"hand-overs"`
-	Actions   []struct{ ID string }                 `json:"actions"` // that can be asked for now
+	Actions   []struct{ ID string }                 `json:"actions"` // currently available
 
 	Paused     *model.Pause `json:"paused"`
 	WaitingFor *WaitingFor  `json:"waiting-for"`
@@ -45,7 +45,7 @@ type Status struct {
 	} `json:"proof"`
 }
 
-// WaitingFor is what an upgrade waits for, as people see it.
+// WaitingFor describes why an upgrade is waiting.
 type WaitingFor struct {
 	What    string   `json:"what"`
 	Until   string   `json:"until"`
@@ -86,7 +86,7 @@ const (
 	StatusPath = "/api/v3/system/upgrade/status"
 )
 
-// Stage uploads the archive in file to m, and returns what m answers.
+// Stage uploads the package in file to m, and returns the response.
 func (c *Cluster) Stage(ctx context.Context, m *Member, file string) (Answer, error) {
 	f, err := os.Open(file)
 	if err != nil {
@@ -96,7 +96,7 @@ func (c *Cluster) Stage(ctx context.Context, m *Member, file string) (Answer, er
 	return c.Do(ctx, m, Request{Method: "POST", Path: StagePath, Body: f, Size: -1})
 }
 
-// Staged uploads the archive in file to m and is an error unless it was taken.
+// Staged uploads the package in file to m, and returns an error unless it was accepted.
 func (c *Cluster) Staged(ctx context.Context, m *Member, file string) error {
 	a, err := c.Stage(ctx, m, file)
 	if err != nil {
@@ -111,7 +111,7 @@ func (c *Cluster) Staged(ctx context.Context, m *Member, file string) error {
 // Run starts the staged upgrade through m, with the options in body. It completes at
 // once unless body says how it is completed.
 func (c *Cluster) Run(ctx context.Context, m *Member, body string) error {
-	a, err := c.Do(ctx, m, Text("POST", RunPath, "", atOnce(body)))
+	a, err := c.Do(ctx, m, Text("POST", RunPath, "", withoutSoak(body)))
 	if err != nil {
 		return err
 	}
@@ -121,9 +121,8 @@ func (c *Cluster) Run(ctx context.Context, m *Member, body string) error {
 	return nil
 }
 
-// atOnce adds to the options of a run that it does not soak, unless they say how it is
-// completed.
-func atOnce(body string) string {
+// withoutSoak disables the soak in a run's options, unless they already configure completion.
+func withoutSoak(body string) string {
 	for _, said := range []string{`"soak"`, `"hold":`, `"background"`} {
 		if strings.Contains(body, said) {
 			return body
@@ -136,32 +135,31 @@ func atOnce(body string) string {
 	return `{"soak":"0s",` + rest
 }
 
-// Unstage asks m to clear the upgrade away, and returns what m answers.
+// Unstage asks m to clear the upgrade, and returns the response.
 func (c *Cluster) Unstage(ctx context.Context, m *Member) (Answer, error) {
 	return c.Do(ctx, m, Request{Method: "DELETE", Path: StagePath})
 }
 
-// Status is the upgrade as m has it.
+// Status returns m's local view of the upgrade.
 func (c *Cluster) Status(ctx context.Context, m *Member) (Status, error) {
 	var p struct{ Params Status }
 	err := c.Get(ctx, m, StatusPath, &p)
 	return p.Params, err
 }
 
-// UpToDate is Status, as new as the cluster was at the call: what was asked for
-// through another member shows.
+// UpToDate is Status with a consistent read, so it reflects requests made through other members.
 func (c *Cluster) UpToDate(ctx context.Context, m *Member) (Status, error) {
 	var p struct{ Params Status }
 	err := c.Get(ctx, m, StatusPath+"?consistent=true", &p)
 	return p.Params, err
 }
 
-// StaleAfter is how long one question may take while an upgrade is followed, and
-// a second more after each that was in vain: the machine may have other work.
+// StaleAfter is the timeout of one status request in Follow. It grows by a second after each failure, in case
+// the machine is busy.
 const StaleAfter = 2 * time.Second
 
-// Follow waits until the upgrade has ended, well or badly, and hands each new
-// line of the transcript to tell. It asks the members in turn: one may be away.
+// Follow waits until the upgrade has ended, and passes each new transcript line to tell. It rotates through
+// the members, since one may be down.
 func (c *Cluster) Follow(ctx context.Context, tell func(line string)) (Status, error) {
 	var last Status
 	told, asked, inVain := 0, 0, 0
@@ -185,7 +183,7 @@ func (c *Cluster) Follow(ctx context.Context, tell func(line string)) (Status, e
 	return last, err
 }
 
-// Receipt is that of the last upgrade, which was completed, as the command line shows it to a person.
+// Receipt returns the CLI's text for the receipt of the last completed upgrade.
 func (c *Cluster) Receipt(ctx context.Context, m *Member) (text string, err error) {
 	err = Until(ctx, "the receipt of the upgrade", func() (bool, error) {
 		text, err = c.CLI(ctx, m, "system", "upgrade", "receipt", "-o", "table")
@@ -204,17 +202,17 @@ func (s Status) InStep(step string) (n int) {
 	return n
 }
 
-// Mentions reports whether the transcript says what.
+// Mentions reports whether the transcript contains what.
 func (s Status) Mentions(what string) bool {
 	return strings.Contains(strings.Join(s.Transcript, "\n"), what)
 }
 
-// ended: a finished upgrade is over when completion is, too.
+// ended reports whether the upgrade is over. A finished upgrade must also be completed.
 func (s Status) ended() bool {
 	return s.Status == string(model.PhaseFailed) || s.Status == string(model.PhaseFinished) && s.Completed
 }
 
-// Snapshot is what the cluster is, seen from the kernel and from its own API.
+// Snapshot is the cluster's state according to the kernel and the API.
 type Snapshot struct {
 	Leader  string
 	Members map[string]Running // by name
@@ -224,8 +222,8 @@ type Snapshot struct {
 type Running struct {
 	PID     int
 	Image   string // of the running executable, as the kernel has it
-	Version string // as the member says
-	Says    string // the image that the member says it runs
+	Version string // as reported by the member
+	Says    string // the image that the member reports
 }
 
 // Look takes a snapshot of the cluster.
@@ -262,7 +260,7 @@ func (c *Cluster) running(ctx context.Context, m *Member) (Running, error) {
 	return Running{PID: p.PID, Image: image}, err
 }
 
-// State is all profiles as m has them, the records that users see.
+// State returns all profiles as m has them.
 func (c *Cluster) State(ctx context.Context, m *Member) (string, error) {
 	var profiles []json.RawMessage
 	if err := c.Get(ctx, m, "/api/v3/profiles?consistent=true", &profiles); err != nil {

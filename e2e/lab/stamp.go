@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/internal/localrun"
 )
 
-// neutral is a version as long as version, and one that no build has.
-func neutral(version string) string { return strings.Repeat("0", len(version)) }
+// versionPlaceholder returns a placeholder as long as version.
+func versionPlaceholder(version string) string { return strings.Repeat("0", len(version)) }
 
 // faultPlaceholder is linked into a build in the place of its fault; see internal/fault.
 const faultPlaceholder = "theseus-fault-placeholder"
@@ -27,7 +27,7 @@ func restamp(from, to string, build Build) error {
 	if err != nil {
 		return err
 	}
-	err = overwrite(image, stamp(name, neutral(build.Version)), stamp(name, build.Version))
+	err = overwrite(image, stamp(name, versionPlaceholder(build.Version)), stamp(name, build.Version))
 	if err == nil && name == "theseusd" && build.stampsFault() {
 		err = overwrite(image, []byte(faultPlaceholder), fmt.Appendf(nil, "%-*s", len(faultPlaceholder), build.Fault))
 	}

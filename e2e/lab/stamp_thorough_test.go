@@ -8,9 +8,8 @@ import (
 	"testing"
 )
 
-// A build that states another version than it was linked for is the one that `make build` makes,
-// but for the build ID.
-func TestARestampedProgramIsWhatMakeBuildMakes(t *testing.T) {
+// A restamped program equals the output of `make build`, except for the build ID.
+func TestRestamp_MatchesMakeBuild(t *testing.T) {
 	b := must[*Builder](t)(NewBuilder(t.TempDir()))
 	restamped := must[string](t)(b.Binaries(t.Context(), Build{Version: "1.4.7"}))
 	must[string](t)(Output(t.Context(), b.Root(), nil, "make", "build", "VERSION=1.4.7", "BIN="+filepath.Join(b.Dir, "made")))

@@ -12,21 +12,20 @@ import (
 	"syscall"
 )
 
-// Machine is a systemd that is PID 1 in namespaces of its own, with a control
-// group of its own, on an overlay of this machine's files. It knows no units but
-// its own, and its /proc/sys is read-only: nothing that it does reaches beyond,
-// but into the directory it shares and over the network.
+// Machine is a systemd running as PID 1 in its own namespaces and cgroup, on an overlay of the host's files.
+// It has only its own units and a read-only /proc/sys, so it affects the host only through the shared
+// directory and the network.
 type Machine struct {
-	dir    string   // of its own
-	shared string   // the one directory it has in common with this machine
-	own    []string // variables of its scripts: what it is made from
+	dir    string   // private directory
+	shared string   // the only directory shared with the host
+	own    []string // environment of the boot scripts
 	cmd    *exec.Cmd
-	ended  chan struct{} // closed when cmd has
-	pid    int           // of its systemd, as seen from here
+	ended  chan struct{} // closed when cmd exits
+	pid    int           // host PID of its systemd
 }
 
-// machine1 makes a control group for the machine and goes on in it.
-const machine1 = `
+// enterCgroupScript creates the machine's cgroup and enters it.
+const enterCgroupScript = `
 mount -t cgroup2 cgroup2 "$DIR/cgroup"
 mkdir "$DIR/cgroup/$GROUP"
 echo $$ > "$DIR/cgroup/$GROUP/cgroup.procs"
@@ -34,8 +33,8 @@ umount "$DIR/cgroup"
 exec unshare --cgroup --mount --pid --uts --ipc $NET --propagation private --fork --kill-child sh -e -c "$SCRIPT" "$DIR/boot"
 `
 
-// machine2 makes the machine's root and becomes its systemd.
-const machine2 = `
+// bootScript sets up the machine's root and execs systemd.
+const bootScript = `
 [ -z "$NET" ] || ip link set lo up
 mount -t tmpfs -o mode=755 tmpfs "$DIR/layer"
 mkdir "$DIR/layer/upper" "$DIR/layer/work" "$DIR/layer/root"
@@ -72,7 +71,7 @@ exec env -i container=theseus PATH="$PATH" LANG=C \
 	/lib/systemd/systemd --system --unit=basic.target --show-status=no --log-target=null
 `
 
-// targets are all that a service with default dependencies wants of a machine.
+// targets are the targets that a service with default dependencies needs.
 var targets = []string{"sysinit", "basic", "shutdown", "network-online", "multi-user"}
 
 // BootSystemd boots a machine below dir that shares the directory shared, with
@@ -88,8 +87,8 @@ func BootAlone(ctx context.Context, dir, shared string, units map[string]string)
 	return m, m.bootWith(ctx, units)
 }
 
-// BootRoot boots a machine on an overlay of root, with the units that are installed there. One that
-// is alone has a network of its own, which is a loopback device.
+// BootRoot boots a machine on an overlay of root, with the units installed there. With alone it gets its own
+// loopback-only network.
 func BootRoot(ctx context.Context, dir, shared, root string, alone bool) (*Machine, error) {
 	m := &Machine{dir: dir, shared: shared, own: []string{"ROOT=" + root, "UNITS=/run/units:/etc/systemd/system:/lib/systemd/system"}}
 	if alone {
@@ -125,8 +124,8 @@ func (m *Machine) boot(ctx context.Context) error {
 		return err
 	}
 	defer log.Close()
-	m.cmd = exec.Command("unshare", "--mount", "--propagation", "private", "sh", "-e", "-c", machine1, m.dir+"/boot") // named for the reaper
-	m.cmd.Env = append([]string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "DIR=" + m.dir, "SHARED=" + m.shared, "GROUP=" + m.group(), "SCRIPT=" + machine2}, m.own...)
+	m.cmd = exec.Command("unshare", "--mount", "--propagation", "private", "sh", "-e", "-c", enterCgroupScript, m.dir+"/boot") // named for the reaper
+	m.cmd.Env = append([]string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "DIR=" + m.dir, "SHARED=" + m.shared, "GROUP=" + m.group(), "SCRIPT=" + bootScript}, m.own...)
 	m.cmd.Stdout, m.cmd.Stderr = log, log
 	m.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := m.cmd.Start(); err != nil {
@@ -154,7 +153,7 @@ func (m *Machine) boot(ctx context.Context) error {
 	return nil
 }
 
-// group is the name of its control group, as unlike others as the shared directory.
+// group returns the cgroup's name, which is as unique as the shared directory's.
 func (m *Machine) group() string { return filepath.Base(m.shared) }
 
 // child is the only child of process pid.
@@ -177,15 +176,15 @@ func (m *Machine) Output(ctx context.Context, name string, args ...string) (stri
 	return Output(ctx, "/", []string{"PATH=" + os.Getenv("PATH"), "LANG=C"}, enter[0], append(enter[1:], args...)...)
 }
 
-// Enter is the beginning of a command line that runs what follows in the machine.
+// Enter returns a command prefix that runs a program in the machine.
 func (m *Machine) Enter() []string {
 	return []string{"nsenter", "--target", strconv.Itoa(m.pid), "--mount", "--pid", "--uts", "--cgroup", "--net"}
 }
 
-// Network is the file that stands for its network.
+// Network returns the path of its network namespace.
 func (m *Machine) Network() string { return procPath(m.pid, "ns/net") }
 
-// Property is what systemd says of a unit, such as NRestarts.
+// Property returns a systemd property of a unit, such as NRestarts.
 func (m *Machine) Property(ctx context.Context, unit, name string) (string, error) {
 	out, err := m.Systemctl(ctx, "show", unit, "--property", name, "--value")
 	return strings.TrimSpace(out), err
@@ -216,7 +215,7 @@ find "$DIR/cgroup/$GROUP" -depth -type d -exec rmdir {} +
 
 // Halt ends everything that runs in the machine at once.
 func (m *Machine) Halt(ctx context.Context) error {
-	err := m.cmd.Process.Kill() // and its child with it, and so all
+	err := m.cmd.Process.Kill() // also kills its child, PID 1, and so all others
 	if errors.Is(err, os.ErrProcessDone) {
 		err = nil
 	}

@@ -2,7 +2,7 @@ package lab
 
 import "time"
 
-// Tallies is what came of the requests of several clients.
+// Tallies holds the results of several clients.
 type Tallies []Tally
 
 // Requests is how many requests were made.
@@ -13,7 +13,7 @@ func (ts Tallies) Requests() (n int) {
 	return n
 }
 
-// Failed is how many requests did not get the answer they should have.
+// Failed returns how many requests did not get the expected response.
 func (ts Tallies) Failed() (n int) {
 	for _, t := range ts {
 		n += t.Failed
@@ -39,8 +39,8 @@ func (ts Tallies) Of(addr string) (some Tallies) {
 	return some
 }
 
-// LongestGap is the longest time that one of the clients was without a good
-// answer: of one member's clients, its time out of service.
+// LongestGap returns the longest time that any client had no good response. For one member's clients, this is
+// its downtime.
 func (ts Tallies) LongestGap() (longest time.Duration) {
 	for _, t := range ts {
 		longest = max(longest, t.Gap)

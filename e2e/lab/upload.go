@@ -11,8 +11,7 @@ import (
 	"strings"
 )
 
-// Sending is one upload under way through one member, over a connection of its
-// own that can be cut at any byte.
+// Sending is an upload in progress on its own connection, which can be cut at any byte.
 type Sending struct {
 	conn *Conn
 	Sent int64 // bytes of the archive
@@ -44,13 +43,13 @@ func (s *Sending) Send(from io.Reader) error {
 	return err
 }
 
-// Answer reads what the member answers.
+// Answer reads the response.
 func (s *Sending) Answer() (Answer, error) { return s.conn.Receive("POST") }
 
 // Cut closes the connection.
 func (s *Sending) Cut() error { return s.conn.Close() }
 
-// Received is how much of an upload the cluster has, as m says.
+// Received returns how many bytes of an upload the cluster has, according to m.
 func (c *Cluster) Received(ctx context.Context, m *Member, digest string) (int64, error) {
 	a, err := c.Do(ctx, m, Request{Method: "GET", Path: StagePath + "?sha256=" + digest})
 	if err != nil {
@@ -66,8 +65,7 @@ func (c *Cluster) Received(ctx context.Context, m *Member, digest string) (int64
 	return 0, a.Problem()
 }
 
-// SendRest uploads what the cluster lacks of the archive in file through m, and
-// returns what m answers and how many bytes that took.
+// SendRest uploads the missing part of file through m, and returns the response and the number of bytes sent.
 func (c *Cluster) SendRest(ctx context.Context, m *Member, file, digest string) (a Answer, sent int64, err error) {
 	f, err := os.Open(file)
 	if err != nil {

@@ -7,9 +7,8 @@ import (
 	"time"
 )
 
-// Watch looks at a cluster all the time and notes when more than one member
-// is out: its process is dead, or the record says that it has claimed its turn
-// and is not back.
+// Watch polls a cluster and records when more than one member is out: its process is dead, or it has claimed
+// its turn and is not back.
 type Watch struct {
 	c    *Cluster
 	stop context.CancelFunc
@@ -39,9 +38,8 @@ func (c *Cluster) Watch(ctx context.Context) *Watch {
 	return w
 }
 
-// look asks m for the record, and counts a member as dead only if it was so both
-// before and after: then it was dead at the moment that the answer speaks of, or
-// the answer is older than its death by no more than m lags behind.
+// look reads the status from m. A member counts as dead only if it was dead both before and after the
+// request, so the status is older than its death by at most m's lag.
 func (w *Watch) look(ctx context.Context, m *Member) {
 	dead := w.dead()
 	if dead[m.Name] {
@@ -51,7 +49,7 @@ func (w *Watch) look(ctx context.Context, m *Member) {
 	defer cancel()
 	s, err := w.c.Status(ctx, m)
 	if err != nil {
-		return // away, or nothing staged: the next look tells
+		return // down, or nothing staged
 	}
 	after := w.dead()
 	away := map[string]string{}
@@ -87,8 +85,8 @@ func (w *Watch) note(by *Member, away map[string]string) {
 	}
 }
 
-// Stop ends the watch. It returns how often it could look, and every time that
-// it saw more than one member out.
+// Stop ends the watch. It returns the number of successful polls, and each case of more than one member being
+// out.
 func (w *Watch) Stop() (looks int, two []string) {
 	w.stop()
 	w.done.Wait()

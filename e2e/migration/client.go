@@ -19,11 +19,11 @@ import (
 // pageSize is how many profiles are read and written at once.
 const pageSize = 10
 
-// maxConflicts is how often a page is read anew.
+// maxConflicts limits how often a page is reread after a conflict.
 const maxConflicts = 100
 
-// errMeanwhile is answered to a write when an item is not as it was read.
-var errMeanwhile = errors.New("an item is not as it was read")
+// errConflict means that an item changed between the read and the write.
+var errConflict = errors.New("an item is not as it was read")
 
 // client talks to the member that runs the migration.
 type client struct {
@@ -42,9 +42,9 @@ type change struct {
 	Was, Now     json.RawMessage
 }
 
-// page is what is in some profiles that follow each other.
+// page holds the items of consecutive profiles.
 type page struct {
-	last       string // name of the last profile; "" there was none
+	last       string // name of the last profile; empty if there is none
 	items, old int
 }
 
@@ -62,7 +62,7 @@ func newClient() (*client, error) {
 	return c, nil
 }
 
-// each shows all pages, from the first on.
+// each calls show for every page, in order.
 func (c *client) each(show func(page)) error {
 	for after := ""; ; {
 		profiles, err := c.read(after)
@@ -91,40 +91,39 @@ func look(profiles []profile) (p page) {
 	return p
 }
 
-// way is a change of every item: those of the old form get the new one, or back.
-type way struct {
+// direction is the direction of a migration: from the old form to the new one, or back.
+type direction struct {
 	from, to int // forms
 	step     int // what it adds to the count of moves
 	number   func(any) any
 }
 
-func forth() way {
-	return way{from: 1, to: 2, step: 1, number: func(n any) any { return fmt.Sprint(n) }}
+func forth() direction {
+	return direction{from: 1, to: 2, step: 1, number: func(n any) any { return fmt.Sprint(n) }}
 }
 
-func back() way {
-	return way{from: 2, to: 1, step: -1, number: func(n any) any { return json.Number(fmt.Sprint(n)) }}
+func back() direction {
+	return direction{from: 2, to: 1, step: -1, number: func(n any) any { return json.Number(fmt.Sprint(n)) }}
 }
 
-// movePage moves the items of the profiles behind after. When somebody else wrote
-// to one of them meanwhile, it reads them anew.
-func (c *client) movePage(after string, way way) (p page, conflicts int, err error) {
+// movePage converts the items of the profiles that follow after. It rereads them after a conflicting write.
+func (c *client) movePage(after string, direction direction) (p page, conflicts int, err error) {
 	for ; ; conflicts++ {
 		profiles, err := c.read(after)
 		if err != nil {
 			return p, conflicts, err
 		}
-		changes, err := way.changesOf(profiles)
+		changes, err := direction.changesOf(profiles)
 		if err != nil {
 			return p, conflicts, err
 		}
-		if err = c.write(changes); !errors.Is(err, errMeanwhile) || conflicts == maxConflicts {
+		if err = c.write(changes); !errors.Is(err, errConflict) || conflicts == maxConflicts {
 			return look(profiles), conflicts, err
 		}
 	}
 }
 
-func (w way) changesOf(profiles []profile) (all []change, err error) {
+func (w direction) changesOf(profiles []profile) (all []change, err error) {
 	for _, p := range profiles {
 		for _, key := range slices.Sorted(maps.Keys(p.Params)) {
 			was := p.Params[key]
@@ -141,7 +140,7 @@ func (w way) changesOf(profiles []profile) (all []change, err error) {
 	return all, nil
 }
 
-// form is the form of an item; 0: it is no item.
+// form returns the form of an item, or 0 if value is not an item.
 func form(value json.RawMessage) int {
 	var item struct {
 		Form int `json:"form"`
@@ -152,9 +151,8 @@ func form(value json.RawMessage) int {
 	return item.Form
 }
 
-// moved is an item in the other form: in the new one its number is a text. What else it
-// holds stays.
-func (w way) moved(was json.RawMessage) (json.RawMessage, error) {
+// moved returns an item in the other form, keeping its other fields. In the new form its number is a string.
+func (w direction) moved(was json.RawMessage) (json.RawMessage, error) {
 	item := map[string]any{}
 	d := json.NewDecoder(bytes.NewReader(was))
 	d.UseNumber()
@@ -195,7 +193,7 @@ func (c *client) write(changes []change) error {
 	case err != nil:
 		return err
 	case status == http.StatusConflict:
-		return errMeanwhile
+		return errConflict
 	case status != http.StatusOK:
 		return fmt.Errorf("write %d items: %d %s", len(changes), status, body)
 	}

@@ -40,8 +40,8 @@ func run(args []string) error {
 	return fmt.Errorf("want run, undo, estimate or check, not %q", args)
 }
 
-// move moves every item that way, from the checkpoint on.
-func move(c *client, way way) error {
+// move converts every item in the given direction, starting at the checkpoint.
+func move(c *client, direction direction) error {
 	at, err := begin(c)
 	if err != nil {
 		return err
@@ -54,7 +54,7 @@ func move(c *client, way way) error {
 	waitAt := at.total * 8 / 10
 	waits := strings.Contains(os.Getenv("THESEUS_MIGRATION"), "wait") && at.done < waitAt
 	for {
-		passed, conflicts, err := c.movePage(at.name, way)
+		passed, conflicts, err := c.movePage(at.name, direction)
 		if conflicts > 0 {
 			fmt.Printf("log %d times somebody else wrote to an item behind %q\n", conflicts, at.name)
 		}
@@ -65,7 +65,7 @@ func move(c *client, way way) error {
 			return fmt.Errorf("fails on purpose after %d of %d items", at.done, at.total)
 		}
 		at.name = passed.last
-		if err := at.tell(in); err != nil {
+		if err := at.reportProgress(in); err != nil {
 			return err
 		}
 		if waits && at.done >= waitAt {
@@ -75,7 +75,7 @@ func move(c *client, way way) error {
 	}
 }
 
-// begin is where this attempt goes on; the first counts the items.
+// begin returns this attempt's starting point. The first attempt counts the items.
 func begin(c *client) (at checkpoint, err error) {
 	if token := os.Getenv("THESEUS_CHECKPOINT"); token != "" {
 		return parseCheckpoint(token)
@@ -85,7 +85,7 @@ func begin(c *client) (at checkpoint, err error) {
 	return at, err
 }
 
-// failsAt is after how many items this attempt fails on purpose; 0: it does not.
+// failsAt returns the number of items after which this attempt fails on purpose, or 0.
 func failsAt(total int) (int, error) {
 	_, times, _ := cutLast(os.Getenv("THESEUS_MIGRATION"), "-")
 	limit, err := strconv.Atoi(times)
@@ -99,7 +99,7 @@ func failsAt(total int) (int, error) {
 	return total * 3 * attempt / 10, nil
 }
 
-// estimate says how many items are to be moved, in how many writes.
+// estimate prints the number of items to convert, and of writes.
 func estimate(c *client) error {
 	items, commits := 0, 0
 	err := c.each(func(p page) {
@@ -113,7 +113,7 @@ func estimate(c *client) error {
 	return err
 }
 
-// check is an error while an item has the old form.
+// check returns an error if any item has the old form.
 func check(c *client) error {
 	left := 0
 	if err := c.each(func(p page) { left += p.old }); err != nil {
@@ -125,14 +125,14 @@ func check(c *client) error {
 	return nil
 }
 
-// checkpoint is how far a move came: all profiles up to name.
+// checkpoint records progress: all profiles up to name are converted.
 type checkpoint struct {
 	done, total int
 	name        string
 }
 
-// tell says how far it came and waits until that is on record.
-func (c checkpoint) tell(in *bufio.Reader) error {
+// reportProgress reports the checkpoint and waits until it is stored.
+func (c checkpoint) reportProgress(in *bufio.Reader) error {
 	fmt.Printf("checkpoint %d %d %d/%d/%s\n", c.done, c.total, c.done, c.total, c.name)
 	line, err := in.ReadString('\n')
 	if err != nil {

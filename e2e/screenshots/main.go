@@ -22,7 +22,7 @@ import (
 	"github.com/theseusd/theseus/internal/localrun"
 )
 
-// limit is for the whole, building included.
+// limit is the overall timeout, including builds.
 const limit = 20 * time.Minute
 
 func main() {
@@ -136,7 +136,7 @@ func (s *studio) close(ctx context.Context) {
 		s.browser.Close()
 	}
 	if s.cluster != nil {
-		s.cluster.Close(ctx) // the reaper ends what does not end here
+		s.cluster.Close(ctx) // the reaper kills any leftovers
 	}
 	if s.kv != nil {
 		s.kv.Close(ctx)

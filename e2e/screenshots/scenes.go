@@ -7,13 +7,12 @@ import (
 	"github.com/theseusd/theseus/e2e/browser"
 )
 
-// scene is one state of the dashboard. What is done is done on the light screen; the others show
-// the same view.
+// scene is one state of the dashboard. Actions happen on the light screen; the others show the same view.
 type scene struct {
 	name    string
-	view    string // "": it has been opened
+	view    string // empty: already open
 	do      func(s *studio, p *browser.Page) error
-	shows   string // and when it does the pictures are taken
+	shows   string // the pictures are taken once this text appears
 	screens []string
 }
 
@@ -87,7 +86,7 @@ func asks(button string) func(*studio, *browser.Page) error {
 	}
 }
 
-// goesBack answers the question that is open, and has the good build rolled back from the first member.
+// goesBack answers the pending question, and rolls the good build back from the first member.
 func goesBack(s *studio, p *browser.Page) error {
 	return inTurn(
 		func() error { return p.Click("Unstage 1.0.1") },

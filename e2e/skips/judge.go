@@ -53,22 +53,22 @@ func (j *judge) read(in io.Reader) error {
 	}
 }
 
-// said is a line that a test printed by t.Error, t.Fatal or t.Log. test2json does not tell
-// them apart, so logs that are long are printed by t.Output.
-var said = regexp.MustCompile(`^ +[a-z0-9_]+_test\.go:\d+: `)
+// messageLine matches a line printed by t.Error, t.Fatal or t.Log. test2json does not distinguish them, so
+// tests print long logs with t.Output.
+var messageLine = regexp.MustCompile(`^ +[a-z0-9_]+_test\.go:\d+: `)
 
-// A message of several lines is indented further from the second on; so many of those are repeated.
+// Continuation lines of a message are indented further. Only a limited number are repeated.
 const (
 	indent    = "        "
 	moreLines = 30
 )
 
-// failure is the name of what failed, and the lines that it said.
+// failure returns the name of a failed test or package, and its messages.
 func (j *judge) failure(name string) string {
 	failure, left := name+" failed", 0
 	for _, line := range j.output[name] {
 		switch text := strings.TrimSpace(line); {
-		case said.MatchString(line):
+		case messageLine.MatchString(line):
 			failure, left = failure+"\n  "+text, moreLines
 		case !strings.HasPrefix(line, indent):
 			left = 0
@@ -104,7 +104,7 @@ func (j *judge) take(e event) {
 	}
 }
 
-// end shows a test's output if somebody wants to see it, and one line a package.
+// end prints a test's output if show is set, and one line per package.
 func (j *judge) end(e event, show bool) {
 	name := e.name() + e.ImportPath
 	if show {

@@ -37,7 +37,7 @@ func TestRun_NamesFailuresOfAllGroups(t *testing.T) {
 	}
 }
 
-func TestWhatFailsTheRun(t *testing.T) {
+func TestRun_Failures(t *testing.T) {
 	for _, row := range []struct{ name, events, list, want string }{
 		{"all passed", passed, "", ""},
 		{"a failed test", passed + `{"Action":"fail","Package":"p","Test":"TestB"}`, "", "p TestB failed"},
@@ -59,7 +59,7 @@ func TestWhatFailsTheRun(t *testing.T) {
 	}
 }
 
-func TestTheOutputOfAFailedTestIsShown(t *testing.T) {
+func TestRun_ShowsFailedOutput(t *testing.T) {
 	var out strings.Builder
 	judged(`{"Action":"output","Package":"p","Test":"TestB","Output":"it broke\n"}
 {"Action":"fail","Package":"p","Test":"TestB"}`, nil, &out)
@@ -68,7 +68,7 @@ func TestTheOutputOfAFailedTestIsShown(t *testing.T) {
 	}
 }
 
-func TestTheLinesByWhichATestFailedAreSaidAtTheEnd(t *testing.T) {
+func TestRun_RepeatsFailureMessages(t *testing.T) {
 	err := judged(`{"Action":"output","Package":"p","Test":"TestB","Output":"a long log\n"}
 {"Action":"output","Package":"p","Test":"TestB","Output":"    b_test.go:7: it broke\n"}
 {"Action":"output","Package":"p","Test":"TestB","Output":"        in this way\n"}
@@ -80,7 +80,7 @@ func TestTheLinesByWhichATestFailedAreSaidAtTheEnd(t *testing.T) {
 	}
 }
 
-func TestTheLongestTestsAreNamed(t *testing.T) {
+func TestRun_NamesSlowestTests(t *testing.T) {
 	var out strings.Builder
 	judged(`{"Action":"pass","Package":"p","Test":"TestQuick","Elapsed":1}
 {"Action":"pass","Package":"p","Test":"TestLong","Elapsed":30}

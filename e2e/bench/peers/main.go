@@ -38,7 +38,7 @@ func main() {
 	}
 }
 
-// tally is what came of all clients. The benchmark reads it.
+// tally holds the results of all clients, for the benchmark to read.
 type tally struct {
 	Took   []time.Duration // of each good request
 	Failed int
@@ -65,7 +65,7 @@ func load(args []string) error {
 	return json.NewEncoder(os.Stdout).Encode(together(all, *span, *reads))
 }
 
-// connect makes a client that has done one request, so that its connection stands.
+// connect returns a client whose connection is established by one request.
 func connect(endpoint string) (*clientv3.Client, error) {
 	c, err := clientv3.New(clientv3.Config{
 		Endpoints: []string{endpoint},
@@ -99,8 +99,8 @@ func together(all []*clientv3.Client, span time.Duration, reads bool) (t tally) 
 	return t
 }
 
-// repeat makes one request after the other, and leaves out the one that is under way at the end. The
-// end is no deadline of the requests: etcd gives up a little before it, and that would be a failure.
+// repeat sends requests in sequence, and ignores the one in flight at end. end is not used as a deadline,
+// because etcd gives up slightly early, which would count as a failure.
 func repeat(end time.Time, c *clientv3.Client, key string, reads bool) (took []time.Duration, failed int) {
 	ctx, cancel := context.WithDeadline(context.Background(), end.Add(time.Minute))
 	defer cancel()
