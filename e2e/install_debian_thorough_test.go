@@ -14,7 +14,8 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// debian returns the root of a new Debian with systemd. Its default boot units assume a machine with devices.
+// debian returns the root of a new Debian with systemd. Its default boot units are disabled, because they
+// need devices.
 func debian(t *testing.T, more ...string) (dir string) {
 	t.Helper()
 	return must[string](t)(builder.Once(strings.Join(append([]string{"debian"}, more...), "-"), func(path string) error {

@@ -135,7 +135,7 @@ func (c *Conn) finish(ctx context.Context, r Request, err error) (Answer, error)
 	return a, explain(ctx, err)
 }
 
-// explain replaces a deadline error caused by ctx with ctx's own error.
+// explain wraps an error in ctx's cause if ctx has ended, since the connection reports only a deadline.
 func explain(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return fmt.Errorf("%w (%v)", context.Cause(ctx), err)
