@@ -23,10 +23,10 @@ import (
 
 func today() time.Time { return time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC) }
 
-// in is a time as commands have it, from today on.
+// in returns the timestamp d after today.
 func in(d time.Duration) string { return model.Stamp(today().Add(d)) }
 
-// recordsOf have it that one member runs the job, receives the upload and has the turn.
+// recordsOf returns records in which member runs the job, receives the upload and holds the turn.
 func recordsOf(t testing.TB, member string) *bolt.DB {
 	t.Helper()
 	db, err := bolt.Open(filepath.Join(t.TempDir(), "records.db"), 0o600, &bolt.Options{NoSync: true})
@@ -64,7 +64,7 @@ func archive() model.Archive {
 	return model.Archive{Digest: strings.Repeat("00", 32), Size: fsm.ChunkSize + 2}
 }
 
-// admit has a member propose an entry, to a leader with these records.
+// admit submits a member's entry to a leader with the records in db.
 func admit(t testing.TB, db *bolt.DB, by Proposer, data []byte) (entry []byte, err error) {
 	t.Helper()
 	viewed := db.View(func(tx *bolt.Tx) error {
@@ -82,7 +82,7 @@ func dated(c fsm.Command) fsm.Command {
 	return c
 }
 
-// bodies are those of commands that speak of a member, or that a sample does not do for.
+// bodies returns bodies for the commands that name a member, or whose sample is unsuitable.
 func bodies(member string) map[fsm.Op]any {
 	ref, vote, one := fsm.StageRef{ID: "s"}, fsm.StageVote{Member: member}, fsm.UpgradeMember{Member: member}
 	token := model.Token{Expires: in(time.Hour)}
@@ -137,7 +137,7 @@ func TestWhoMayProposeWhat(t *testing.T) {
 	samples := fsm.NewTable().Samples()
 	for _, sample := range samples {
 		if sample.Op == fsm.OpAct || sample.Op == fsm.OpAudit {
-			continue // it is as what is in it
+			continue // authorized by the command that it wraps
 		}
 		if len(expected[sample.Op]) != len(columns) {
 			t.Errorf("%s is not in testdata/who.txt", sample.Op)
@@ -172,12 +172,12 @@ func TestWhoMayProposeWhat(t *testing.T) {
 			}
 		}
 	}
-	if known := slices.Sorted(maps.Keys(expected)); len(known) != len(samples)-1 { // which have two acts, and the file its head
+	if known := slices.Sorted(maps.Keys(expected)); len(known) != len(samples)-1 { // the samples have two acts, and the file has a header
 		t.Errorf("testdata/who.txt has %d commands, and there are %d", len(known)-1, len(samples)-2)
 	}
 }
 
-func TestATimeInACommandHasALimit(t *testing.T) {
+func TestAdmit_TimeLimits(t *testing.T) {
 	db, by := recordsOf(t, "n2"), Proposer{ID: "n2", Name: "n2"}
 	token := func(expires string) any { return fsm.TokenIssue{Token: model.Token{User: "admin", Expires: expires}} }
 	const day = 24 * time.Hour
@@ -204,7 +204,7 @@ func TestATimeInACommandHasALimit(t *testing.T) {
 	}
 }
 
-func TestACommandOfAMemberHasASize(t *testing.T) {
+func TestAdmit_SizeLimit(t *testing.T) {
 	db := recordsOf(t, "n2")
 	note := dated(fsm.New(fsm.OpUpgradeNote, fsm.UpgradeRef{Note: "n2: " + strings.Repeat("x", small)})).Encode()
 	if _, err := admit(t, db, Proposer{ID: "n2", Name: "n2"}, note); err == nil || !strings.Contains(err.Error(), "the limit is 65536") {
@@ -221,8 +221,8 @@ func TestACommandOfAMemberHasASize(t *testing.T) {
 	}
 }
 
-// The audit trail is written by the leader, but for who it was.
-func TestAMemberCannotLieInTheAuditTrailAboutWhatWasDoneAndWhere(t *testing.T) {
+// The leader writes every field of an audit line except the user.
+func TestAdmit_RewritesForgedAct(t *testing.T) {
 	db := recordsOf(t, "n2")
 	who := model.Actor{By: "eve", From: "192.0.2.1", Through: "n1"}
 	create := fsm.New(fsm.OpUserCreate, fsm.UserCreate{User: model.User{Name: "mallory", Role: "admin"}})
@@ -246,7 +246,7 @@ func TestAMemberCannotLieInTheAuditTrailAboutWhatWasDoneAndWhere(t *testing.T) {
 	}
 }
 
-func TestNobodyIsEnrolledWithTheKeyOfAnother(t *testing.T) {
+func TestAdmit_EnrolWithOthersKey(t *testing.T) {
 	db := recordsOf(t, "n2")
 	for _, c := range []struct {
 		what    string
@@ -266,7 +266,7 @@ func TestNobodyIsEnrolledWithTheKeyOfAnother(t *testing.T) {
 	}
 }
 
-func TestAMemberTakesNoNameOfAnother(t *testing.T) {
+func TestAdmit_DuplicateMemberName(t *testing.T) {
 	db := recordsOf(t, "n2")
 	for name, allowed := range map[string]bool{"n2": true, "n1": false, "new": true} {
 		report := dated(fsm.New(fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: "n2", Name: name}}))
@@ -276,7 +276,7 @@ func TestAMemberTakesNoNameOfAnother(t *testing.T) {
 	}
 }
 
-func TestOnlyTheReceiverBringsChunksAndOnlyThoseOfItsArchive(t *testing.T) {
+func TestAdmit_Chunks(t *testing.T) {
 	db := recordsOf(t, "n2")
 	for _, c := range []struct {
 		what    string

@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// What the leader writes in another form can be read by all, and is the same command still.
+// An entry that the leader rewrites stays decodable, and remains the same command.
 func FuzzAdmit(f *testing.F) {
 	for _, c := range fsm.NewTable().Samples() {
 		f.Add(c.Encode())
@@ -38,7 +38,7 @@ func FuzzAdmit(f *testing.F) {
 	})
 }
 
-// content is what of a command only its proposer says.
+// content is the part of a command that the leader must not rewrite.
 type content struct {
 	op, inner    fsm.Op
 	id, by, from string

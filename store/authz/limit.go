@@ -9,18 +9,18 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// How many bytes the body of a command may have that a member proposes who does not lead.
+// Limits in bytes for the body of a command from a follower.
 const (
-	small  = 64 << 10
-	wordy  = 256 << 10 // with what a program said in it
-	likely = 3 << 19   // with what users keep, or a row for each member: as much as fits into a question
+	small       = 64 << 10
+	outputLimit = 256 << 10 // bodies with program output
+	dataLimit   = 3 << 19   // bodies with user data or a row per member; the most that fits in a request
 )
 
-// nameLimit is for the name of a user and the address that they come from.
+// nameLimit caps a user's name and address.
 const nameLimit = 4 << 10
 
-// drift is how far the clocks of two members may be apart.
-const drift = time.Hour
+// maxClockSkew is the tolerated clock skew between members.
+const maxClockSkew = time.Hour
 
 // until limits how far ahead a time in a command may be.
 func until[B any](what string, most time.Duration, of func(B) string) func(claim) error {
@@ -33,7 +33,7 @@ func until[B any](what string, most time.Duration, of func(B) string) func(claim
 		if err != nil {
 			return fmt.Errorf("%s: %w", what, err)
 		}
-		if last := c.now.Add(most + drift); at.After(last) {
+		if last := c.now.Add(most + maxClockSkew); at.After(last) {
 			return fmt.Errorf("%s is %s, and the latest that is possible is %s: check the clock of that member", what, at.UTC().Format(time.RFC3339), last.UTC().Format(time.RFC3339))
 		}
 		return nil
@@ -59,7 +59,7 @@ func inviteEnds() func(claim) error {
 	}
 }
 
-// nameTaken refuses a member that takes the name of another one: acts name members.
+// nameTaken refuses a member that uses another member's name, since audit lines identify members by name.
 func nameTaken(c claim) error {
 	var body fsm.MemberReport
 	if err := json.Unmarshal(c.body, &body); err != nil {

@@ -4,5 +4,5 @@ package authz
 
 import "github.com/theseusd/theseus/store/fsm"
 
-// ofNext are the rules of the commands that only the next version knows.
-func ofNext() map[fsm.Op]rule { return nil }
+// nextRules returns the rules for commands that only the next version knows.
+func nextRules() map[fsm.Op]rule { return nil }

@@ -9,24 +9,23 @@ import (
 // rule is a row of the table.
 type rule struct {
 	may  []who             // any of them
-	size int               // of the body, in bytes
-	also func(claim) error // why it may not be all the same
+	size int               // maximum body size in bytes
+	also func(claim) error // an additional check
 }
 
 func onlyBy(may ...who) rule { return rule{may: may, size: small} }
 
-// by is for what the leader may propose, too: it decides what concerns all members, and does much
-// for others.
+// by returns a rule that allows the given proposers and the leader, which often acts for other members.
 func by(may ...who) rule { return onlyBy(append(may, leader())...) }
 
 func (r rule) upTo(size int) rule { r.size = size; return r }
 
 func (r rule) unless(why func(claim) error) rule { r.also = why; return r }
 
-// rules is the table: who may propose what. Each command of the log has a row here.
+// rules returns the authorization table, with a row for each log command.
 func rules() map[fsm.Op]rule {
 	all := map[fsm.Op]rule{}
-	for _, part := range []map[fsm.Op]rule{ofMembers(), ofUsers(), ofData(), ofStaging(), ofUpgrade(), ofControl(), ofTurn(), ofServices(), ofJobs(), ofNext()} {
+	for _, part := range []map[fsm.Op]rule{ofMembers(), ofUsers(), ofData(), ofStaging(), ofUpgrade(), controlRules(), ofTurn(), ofServices(), ofJobs(), nextRules()} {
 		maps.Copy(all, part)
 	}
 	return all
@@ -39,11 +38,11 @@ func ofMembers() map[fsm.Op]rule {
 		fsm.OpClusterFloor: onlyBy(leader()),
 		fsm.OpAuthorityPut: onlyBy(leader()),
 		fsm.OpStoreConvert: onlyBy(leader()),
-		fsm.OpStateDigest:  by(everyMember()), // whoever compares the members' records
+		fsm.OpStateDigest:  by(everyMember()), // any member may compare the members' records
 		fsm.OpProbe:        by(itself(func(c fsm.Probe) string { return c.Member })),
 		fsm.OpCanaryWrite:  by(itself(func(c fsm.CanaryWrite) string { return c.Canary.Member })),
 
-		fsm.OpMemberReport: by(itself(func(c fsm.MemberReport) string { return c.Member.ID })).unless(nameTaken), // the leader: of a newcomer
+		fsm.OpMemberReport: by(itself(func(c fsm.MemberReport) string { return c.Member.ID })).unless(nameTaken), // the leader reports new members
 		fsm.OpMemberEnrol:  by(itself(func(c fsm.MemberEnrol) string { return c.Enrolment.ID }), host()),
 		fsm.OpMemberRevoke: onlyBy(leader()),
 		fsm.OpMemberRemove: onlyBy(leader()),
@@ -59,8 +58,8 @@ func ofUsers() map[fsm.Op]rule {
 		fsm.OpTokenPut:       onlyBy(user()).unless(tokenEnds()),
 		fsm.OpTokenIssue:     onlyBy(user()).unless(tokenEnds()),
 		fsm.OpTokenRevoke:    onlyBy(user()),
-		fsm.OpTokenPrune:     by(everyMember()).unless(pruneBefore()), // at a login now and then
-		fsm.OpKeysPut:        onlyBy(user()).upTo(wordy),              // each member checks the list itself
+		fsm.OpTokenPrune:     by(everyMember()).unless(pruneBefore()), // occasionally, at a login
+		fsm.OpKeysPut:        onlyBy(user()).upTo(outputLimit),        // each member checks the list itself
 		fsm.OpReceiverPut:    onlyBy(user()),
 		fsm.OpReceiverDelete: onlyBy(user()),
 		fsm.OpInviteMake:     onlyBy(user()).unless(inviteEnds()),
@@ -71,33 +70,33 @@ func ofUsers() map[fsm.Op]rule {
 func ofData() map[fsm.Op]rule {
 	backup := itself(func(c fsm.BackupMade) string { return c.Backup.Member })
 	return map[fsm.Op]rule{
-		fsm.OpProfileCreate: by(user()).upTo(likely),
-		fsm.OpProfilePut:    by(user()).upTo(likely),
-		fsm.OpProfileChange: by(user()).upTo(likely),
+		fsm.OpProfileCreate: by(user()).upTo(dataLimit),
+		fsm.OpProfilePut:    by(user()).upTo(dataLimit),
+		fsm.OpProfileChange: by(user()).upTo(dataLimit),
 		fsm.OpProfileDelete: by(user()),
-		fsm.OpParamSet:      by(user()).upTo(likely),
+		fsm.OpParamSet:      by(user()).upTo(dataLimit),
 		fsm.OpParamRemove:   by(user()),
-		fsm.OpParamsReplace: by(user()).upTo(likely),
-		fsm.OpParamsChange:  by(user()).upTo(likely),
-		fsm.OpEventPost:     by(user()).upTo(likely),
+		fsm.OpParamsReplace: by(user()).upTo(dataLimit),
+		fsm.OpParamsChange:  by(user()).upTo(dataLimit),
+		fsm.OpEventPost:     by(user()).upTo(dataLimit),
 
 		fsm.OpBackupMade:    by(backup),
 		fsm.OpRestoreBegin:  by(everyMember()), // for a user, whom the commit names
-		fsm.OpRestorePut:    by(everyMember()).upTo(likely),
+		fsm.OpRestorePut:    by(everyMember()).upTo(dataLimit),
 		fsm.OpRestoreDrop:   by(everyMember()),
 		fsm.OpRestoreCommit: by(user()),
 
 		fsm.OpBackupSchedule:   onlyBy(user()),
 		fsm.OpBackupUnschedule: onlyBy(user()),
 		fsm.OpBackupAttempt:    onlyBy(leader()),
-		fsm.OpProfilesRestore:  onlyBy(user()).upTo(likely),
+		fsm.OpProfilesRestore:  onlyBy(user()).upTo(dataLimit),
 	}
 }
 
 func ofStaging() map[fsm.Op]rule {
 	vote := itself(func(c fsm.StageVote) string { return c.Member })
 	return map[fsm.Op]rule{
-		fsm.OpStageAnnounce: by(recipient()).upTo(likely),
+		fsm.OpStageAnnounce: by(recipient()).upTo(dataLimit),
 		fsm.OpStageAnswer:   by(vote),
 		fsm.OpStageRenew:    by(receiver()),
 		fsm.OpStageSeal:     by(receiver()),
@@ -112,7 +111,7 @@ func ofUpgrade() map[fsm.Op]rule {
 		fsm.OpUpgradeMove:     onlyBy(leader()),
 		fsm.OpUpgradeElapsed:  onlyBy(leader()),
 		fsm.OpUpgradeWait:     by(holder()),
-		fsm.OpUpgradeNote:     by(author()), // of its post hook
+		fsm.OpUpgradeNote:     by(author()), // for its post hook's output
 		fsm.OpUpgradeEvent:    by(itself(func(c fsm.UpgradeEvent) string { return c.Member })),
 		fsm.OpUpgradeBackup:   onlyBy(leader()),
 		fsm.OpUpgradeProof:    onlyBy(leader()),
@@ -122,7 +121,7 @@ func ofUpgrade() map[fsm.Op]rule {
 		fsm.OpNoticePut:       onlyBy(leader()),
 		fsm.OpNoticeClaim:     onlyBy(leader()),
 		fsm.OpTroublesPut:     onlyBy(leader()),
-		fsm.OpNoticeEnd:       by(itself(func(c fsm.NoticeEnd) string { return c.Member })), // it may lead no more
+		fsm.OpNoticeEnd:       by(itself(func(c fsm.NoticeEnd) string { return c.Member })), // it may no longer be the leader
 		fsm.OpUpgradeRevert:   onlyBy(leader()),
 		fsm.OpRollbackBegin:   onlyBy(leader()),
 		fsm.OpUpgradeReverted: onlyBy(leader()),
@@ -132,16 +131,17 @@ func ofUpgrade() map[fsm.Op]rule {
 	}
 }
 
-// ofControl is what people ask of an upgrade, and the leader does by itself where it is due.
-func ofControl() map[fsm.Op]rule {
+// controlRules returns the rules for operators' requests on an upgrade, which the leader also makes when they
+// are due.
+func controlRules() map[fsm.Op]rule {
 	return map[fsm.Op]rule{
-		fsm.OpUpgradeStart:    by(user()).upTo(likely),
-		fsm.OpUpgradeRun:      by(user()).upTo(likely),
-		fsm.OpUpgradeBegin:    by(user()).upTo(likely),
-		fsm.OpRunStart:        by(user()).upTo(likely),
-		fsm.OpUpgradeSchedule: by(user()).upTo(likely),
-		fsm.OpUpgradeOrder:    by(user()).upTo(likely),
-		fsm.OpRunOrder:        by(user()).upTo(likely),
+		fsm.OpUpgradeStart:    by(user()).upTo(dataLimit),
+		fsm.OpUpgradeRun:      by(user()).upTo(dataLimit),
+		fsm.OpUpgradeBegin:    by(user()).upTo(dataLimit),
+		fsm.OpRunStart:        by(user()).upTo(dataLimit),
+		fsm.OpUpgradeSchedule: by(user()).upTo(dataLimit),
+		fsm.OpUpgradeOrder:    by(user()).upTo(dataLimit),
+		fsm.OpRunOrder:        by(user()).upTo(dataLimit),
 		fsm.OpUpgradePause:    by(user()),
 		fsm.OpUpgradeResume:   by(user()),
 		fsm.OpUpgradeStop:     by(user()),
@@ -161,12 +161,12 @@ func ofTurn() map[fsm.Op]rule {
 		fsm.OpTurnBack:        onlyBy(leader()),
 		fsm.OpTurnWithdraw:    onlyBy(leader()),
 		fsm.OpTurnClaim:       by(itself(func(c fsm.TurnClaim) string { return c.Member })),
-		fsm.OpTurnStep:        by(itself(func(c fsm.TurnStep) string { return c.Member })).upTo(wordy),
-		fsm.OpUpgradeChecked:  by(checked).upTo(wordy),
+		fsm.OpTurnStep:        by(itself(func(c fsm.TurnStep) string { return c.Member })).upTo(outputLimit),
+		fsm.OpUpgradeChecked:  by(checked).upTo(outputLimit),
 		fsm.OpUpgradeVerified: by(member),
 		fsm.OpUpgradeBack:     by(member),
-		fsm.OpUpgradeProbed:   by(itself(func(c fsm.UpgradeProbed) string { return c.Member })).upTo(likely),
-		fsm.OpUpgradeLate:     by(everyMember()), // for one whose store has stopped
+		fsm.OpUpgradeProbed:   by(itself(func(c fsm.UpgradeProbed) string { return c.Member })).upTo(dataLimit),
+		fsm.OpUpgradeLate:     by(everyMember()), // for a member whose store has stopped
 		fsm.OpUpgradeSkip:     onlyBy(leader()),
 		fsm.OpUpgradeCorrect:  onlyBy(leader()),
 	}
@@ -175,12 +175,12 @@ func ofTurn() map[fsm.Op]rule {
 func ofServices() map[fsm.Op]rule {
 	return map[fsm.Op]rule{
 		fsm.OpUpgradePass:    onlyBy(leader()),
-		fsm.OpTurnWave:       onlyBy(leader()).upTo(likely),
+		fsm.OpTurnWave:       onlyBy(leader()).upTo(dataLimit),
 		fsm.OpUpgradeSick:    onlyBy(leader()),
 		fsm.OpUpgradePoint:   by(everyMember()), // any host may be the first to see the new version lead
 		fsm.OpUpgradeApprove: by(user()),
-		fsm.OpServiceRestart: by(user()).upTo(likely),
-		fsm.OpUpgradeRecall:  by(everyMember()), // also for one whose store has stopped
+		fsm.OpServiceRestart: by(user()).upTo(dataLimit),
+		fsm.OpUpgradeRecall:  by(everyMember()), // also for a member whose store has stopped
 		fsm.OpServiceBackup:  by(itself(func(c fsm.ServiceBackup) string { return c.Member })),
 	}
 }
@@ -189,14 +189,14 @@ func ofJobs() map[fsm.Op]rule {
 	return map[fsm.Op]rule{
 		fsm.OpJobMake:          by(user()),
 		fsm.OpJobTake:          onlyBy(leader()),
-		fsm.OpJobProgress:      by(runner(func(c fsm.JobProgress) string { return c.ID })).upTo(likely),
-		fsm.OpJobEnd:           by(runner(func(c fsm.JobEnd) string { return c.ID })).upTo(wordy),
-		fsm.OpJobWrite:         by(runner(func(c fsm.JobWrite) string { return c.ID })).upTo(likely),
+		fsm.OpJobProgress:      by(runner(func(c fsm.JobProgress) string { return c.ID })).upTo(dataLimit),
+		fsm.OpJobEnd:           by(runner(func(c fsm.JobEnd) string { return c.ID })).upTo(outputLimit),
+		fsm.OpJobWrite:         by(runner(func(c fsm.JobWrite) string { return c.ID })).upTo(dataLimit),
 		fsm.OpJobTrigger:       by(user()),
 		fsm.OpJobCancel:        by(user()),
 		fsm.OpJobPace:          by(user()),
-		fsm.OpJobMigrate:       by(everyMember()), // a user may ask for one that is left
+		fsm.OpJobMigrate:       by(everyMember()), // a user may request a pending migration
 		fsm.OpJobUndo:          onlyBy(leader()),
-		fsm.OpUpgradeRemigrate: by(everyMember()).upTo(wordy), // a user may ask for the completion
+		fsm.OpUpgradeRemigrate: by(everyMember()).upTo(outputLimit), // a user may ask for the completion
 	}
 }

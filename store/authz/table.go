@@ -16,16 +16,16 @@ import (
 // Proposer is the member that proposes a command.
 type Proposer struct {
 	ID    string
-	Name  string // not needed of the leader
+	Name  string // not needed for the leader
 	Leads bool
 }
 
-// claim is a command that a member wants to have in the log.
+// claim is a command that a member proposes.
 type claim struct {
 	by    Proposer
 	op    fsm.Op
 	body  json.RawMessage
-	given bool // by a user, whom an act names
+	given bool // wrapped in an act that names a user
 	now   time.Time
 	on    *fsm.View
 }
@@ -40,17 +40,15 @@ func (e *RefusedError) Error() string {
 	return cmp.Or(string(e.Command), "a chunk of an archive") + ": " + e.Reason
 }
 
-// Table is who may propose what. It is made once, by NewTable, and does not change.
+// Table decides which member may propose which command. It is immutable.
 type Table struct{ rules map[fsm.Op]rule }
 
-// NewTable makes the table of this build.
+// NewTable returns this build's table.
 func NewTable() Table { return Table{rules: rules()} }
 
-// Admit returns an entry as a member may have it in the log, or a RefusedError. The entry can be
-// read: fsm.Table.Gate has said so. On are the records of the leader, whose time is now.
-//
-// What the leader knows better it writes itself: when something was proposed, where a member's
-// clock is wrong, and of an act what was done, and through which member.
+// Admit returns the entry to append to the log, or a RefusedError. The entry must have passed fsm.Table.Gate.
+// on and now are the leader's records and time. Admit corrects the timestamp if the member's clock is wrong,
+// and rewrites an act's description and member.
 func (t Table) Admit(by Proposer, data []byte, now time.Time, on *fsm.View) ([]byte, error) {
 	if fsm.IsChunk(data) {
 		return data, mayBring(by, data, on)
@@ -60,14 +58,14 @@ func (t Table) Admit(by Proposer, data []byte, now time.Time, on *fsm.View) ([]b
 		return nil, fmt.Errorf("read a proposal: %w", err)
 	}
 	one := claim{by: by, op: c.Op, body: c.Body, now: now, on: on}
-	moved := redated(&c, now)
+	moved := fixTimestamp(&c, now)
 	if c.Op != fsm.OpAct && c.Op != fsm.OpAudit {
 		if err := t.check(one); err != nil || !moved {
 			return data, err
 		}
 		return c.Encode(), nil
 	}
-	var a fsm.Audit // which has all that the other one has
+	var a fsm.Audit // a superset of fsm.Act
 	if err := json.Unmarshal(c.Body, &a); err != nil {
 		return nil, fmt.Errorf("read an act: %w", err)
 	}
@@ -82,10 +80,10 @@ func (t Table) Admit(by Proposer, data []byte, now time.Time, on *fsm.View) ([]b
 	if by.Leads && !moved {
 		return data, nil
 	}
-	return told(c, a, by), nil
+	return rewriteAct(c, a, by), nil
 }
 
-// check asks the row of a command.
+// check applies the command's rule.
 func (t Table) check(c claim) error {
 	refuse := func(format string, args ...any) error {
 		return &RefusedError{Command: c.op, Reason: fmt.Sprintf(format, args...)}
@@ -102,7 +100,7 @@ func (t Table) check(c claim) error {
 		return err
 	}
 	if !may {
-		return refuse("%s", r.whom())
+		return refuse("%s", r.allowedText())
 	}
 	if r.also != nil {
 		if err := r.also(c); err != nil {
@@ -121,8 +119,8 @@ func (r rule) allows(c claim) (bool, error) {
 	return false, nil
 }
 
-// whom says in words who may propose a command.
-func (r rule) whom() string {
+// allowedText lists the allowed proposers for an error message.
+func (r rule) allowedText() string {
 	var names []string
 	for _, w := range r.may {
 		names = append(names, w.name)
@@ -133,19 +131,19 @@ func (r rule) whom() string {
 	return "only " + strings.Join(names, " or ") + " may propose it"
 }
 
-// redated reports whether the time of a command was far from now, and is that since.
-func redated(c *fsm.Command, now time.Time) bool {
+// fixTimestamp sets the command's time to now if it is far off, and reports whether it did.
+func fixTimestamp(c *fsm.Command, now time.Time) bool {
 	at, err := time.Parse(time.RFC3339, c.At)
-	if err == nil && at.Sub(now).Abs() <= drift {
+	if err == nil && at.Sub(now).Abs() <= maxClockSkew {
 		return false
 	}
 	c.At = model.Stamp(now)
 	return true
 }
 
-// told is an act as the leader tells it: another member might say that something else was
-// done, or elsewhere. Who did it the leader cannot know.
-func told(c fsm.Command, a fsm.Audit, by Proposer) []byte {
+// rewriteAct returns the act with the leader's own description and member name, which the proposer could have
+// forged. The leader cannot verify the user.
+func rewriteAct(c fsm.Command, a fsm.Audit, by Proposer) []byte {
 	if by.Name != "" { // it is on record
 		a.Through = by.Name
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// who is one answer to the question who may propose a command.
+// who is a class of proposer that a rule allows.
 type who struct {
 	name string // as in "only NAME may propose it"
 	is   func(claim) (bool, error)
@@ -24,19 +24,19 @@ func leader() who {
 	return who{"the leader", func(c claim) (bool, error) { return c.by.Leads, nil }}
 }
 
-// user is somebody who has logged in at the member. The act that the command is in names them.
+// user matches a user who is logged in at the member, and named by the enclosing act.
 func user() who {
 	return who{"a user, in an act", func(c claim) (bool, error) { return c.given, nil }}
 }
 
-// itself is the member that a command is about.
+// itself matches the member that a command is about.
 func itself[B any](member func(B) string) who {
 	return who{"the member that it is about", about(func(c claim, body B) (bool, error) {
 		return member(body) == c.by.ID, nil
 	})}
 }
 
-// about is a question whose answer depends on what a command says.
+// about adapts a predicate on a typed command body.
 func about[B any](is func(claim, B) (bool, error)) func(claim) (bool, error) {
 	return func(c claim) (bool, error) {
 		var body B
@@ -47,25 +47,25 @@ func about[B any](is func(claim, B) (bool, error)) func(claim) (bool, error) {
 	}
 }
 
-// runner is the member that runs a job, as is on record.
+// runner matches the job's recorded runner.
 func runner[B any](job func(B) string) who {
 	return who{"the member that runs the job", about(func(c claim, body B) (bool, error) {
 		j, err := c.on.Job(job(body))
 		if errors.Is(err, fsm.ErrNotFound) {
-			return true, nil // it is over, and forgotten: the command has no effect
+			return true, nil // the job has ended and was evicted, so the command has no effect
 		}
 		return j.Runner == c.by.ID, err
 	})}
 }
 
-// recipient is a user who hands in an archive at this very member.
+// recipient matches a user who uploads a package to the proposing member.
 func recipient() who {
 	return who{"the member that receives the upload, for a user", about(func(c claim, body fsm.StageAnnounce) (bool, error) {
 		return c.given && body.Staging.Receiver == c.by.ID, nil
 	})}
 }
 
-// receiver is the member that receives the upload of a staging.
+// receiver matches the member that receives a staging's upload.
 func receiver() who {
 	return who{"the member that receives the upload", about(func(c claim, body fsm.StageRef) (bool, error) {
 		s, err := c.on.Staging()
@@ -73,7 +73,7 @@ func receiver() who {
 	})}
 }
 
-// holder is the member whose turn it is.
+// holder matches the member that holds the turn.
 func holder() who {
 	return who{"the member whose turn it is", about(func(c claim, body fsm.UpgradeWait) (bool, error) {
 		current, err := c.on.Upgrade()
@@ -87,7 +87,7 @@ func holder() who {
 	})}
 }
 
-// author is the member that a note is about, while the cluster cannot read upgrade.event.
+// author matches the member that a note is about, while the cluster cannot read upgrade.event.
 func author() who {
 	return who{"the member that it is about, below protocol level 7", about(func(c claim, body fsm.UpgradeRef) (bool, error) {
 		r, err := c.on.Recorded("")
@@ -95,8 +95,7 @@ func author() who {
 	})}
 }
 
-// host is a member at which somebody has used a join token who is no other member: that one
-// has its own key.
+// host matches a member that enrols a joiner, unless the joiner is another member, which has its own key.
 func host() who {
 	return who{"the member that was shown a join token, for whom the cluster does not know by another key", about(func(c claim, body fsm.MemberEnrol) (bool, error) {
 		if !c.given || body.Enrolment.Token == "" {

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// Format is what a Writer writes, and the only one there is.
+	// Format is the only backup format so far.
 	Format = 1
 	// KeyLimit bounds the key of a record, which is a name in the store.
 	KeyLimit = 1024
@@ -32,7 +32,7 @@ const (
 	Users    = "users"
 )
 
-// Kinds are all of them, in the order in which they are in a backup.
+// Kinds returns the record kinds in the order in which a backup holds them.
 func Kinds() []string { return []string{History, Profiles, Users} }
 
 // Record is one record: a line of a backup.
@@ -42,7 +42,7 @@ type Record struct {
 	Value  json.RawMessage `json:"value"`
 }
 
-// Place orders records, and is where one lies until a restore is committed.
+// Place returns the record's sort key, which is also its key in the store until a restore is committed.
 func (r Record) Place() []byte {
 	return append([]byte(r.Bucket+"\x00"), r.Key...)
 }
@@ -69,14 +69,14 @@ type Writer struct {
 	err     error
 }
 
-// NewWriter begins a backup with its header.
+// NewWriter starts a backup by writing its header.
 func NewWriter(w io.Writer, h model.BackupHeader) *Writer {
 	b := &Writer{to: bufio.NewWriter(w), sum: sha256.New()}
 	b.line(h)
 	return b
 }
 
-// Add writes a record, whose place is behind that of the one before.
+// Add writes a record, which must sort after the previous one.
 func (b *Writer) Add(r Record) error {
 	if r.Bucket == History && b.err == nil {
 		r.Value, b.err = foldNewer(r.Value)

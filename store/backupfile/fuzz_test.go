@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// sealed is a backup with the trailer that its lines ask for: a fuzzer does not find sums.
+// sealed appends a valid trailer to lines, since a fuzzer cannot guess checksums.
 func sealed(lines []byte) []byte {
 	b := NewWriter(nil, model.BackupHeader{})
 	b.sum.Reset()
@@ -23,7 +23,7 @@ func sealed(lines []byte) []byte {
 	return out.Bytes()
 }
 
-// What can be read can be written again, and has the same records then.
+// Any backup that can be read survives a round trip.
 func FuzzBackup(f *testing.F) {
 	var real bytes.Buffer
 	w := NewWriter(&real, model.BackupHeader{Format: Format, Version: "1.0.0", Level: 5})

@@ -16,9 +16,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Read reads a backup to its end, checks each line and hands each record to
-// f, which may be nil. What it returns is good only without an error: what f was
-// handed may have been of a damaged file.
+// Read reads a whole backup, checks each line and passes each record to f, which may be nil. If it returns an
+// error, discard the result and the records that f received: the file may be damaged.
 func Read(r io.Reader, f func(model.BackupHeader, Record) error) (model.BackupContents, error) {
 	b := &reader{from: bufio.NewReaderSize(r, 64<<10), sum: sha256.New(), digest: sha256.New()}
 	err := b.header()
@@ -36,11 +35,11 @@ type reader struct {
 	sum    hash.Hash // of the lines before this one
 	digest hash.Hash
 	lines  int
-	last   []byte // place of the record before
+	last   []byte // sort key of the previous record
 	found  model.BackupContents
 }
 
-// line is the next one without its end; the last one has an end too.
+// line returns the next line without its newline, which the last line must also have.
 func (b *reader) line() (line []byte, err error) {
 	b.lines++
 	for {
@@ -93,7 +92,7 @@ func (b *reader) header() error {
 	return nil
 }
 
-// next reads a record, or the trailer and the end.
+// next reads a record, or the trailer and EOF.
 func (b *reader) next(f func(model.BackupHeader, Record) error) (more bool, err error) {
 	line, err := b.line()
 	if err != nil {
@@ -154,7 +153,7 @@ func readStrictly(r *Record) (err error) {
 	return errors.New("records of this kind do not belong in a backup")
 }
 
-// named reads a record that lies under its own name.
+// named decodes a record whose key must equal its name.
 func named[R any](r Record, name func(*R) string) error {
 	var v R
 	if err := strictjson.Known(r.Value, &v); err != nil {
@@ -202,5 +201,5 @@ func Peek(r io.ReaderAt, size int64) (h model.BackupHeader, sum string, err erro
 	return b.found.Header, t.SHA256, nil
 }
 
-// tailSize is more than a trailer takes.
+// tailSize is an upper bound on the trailer's size.
 const tailSize = 256

@@ -8,8 +8,8 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// The errors that a command can be answered with. Every member computes the same answer, and the
-// proposer turns it into a message.
+// Errors that a command can return. Every member computes the same answer, and the proposer turns it into a
+// message.
 var (
 	ErrConflict = errors.New("conflict: the record is not in the state the command asks for")
 	ErrNotFound = errors.New("not found")

@@ -14,15 +14,15 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// A command of a person is another command, and the line in the audit trail that says who
-// gave it. Both are applied or neither.
+// An act wraps a user's command together with the audit line that names the user. Both are applied, or
+// neither.
 const (
 	OpAudit Op = "audit"
 	OpAct   Op = "act" // without a chain: from members at an earlier protocol level, and for repairs
 )
 
-// Audit is the body of OpAudit. Without a command in it, it is nothing but the line. The class
-// is the proposer's choice, so that another version may have another, but for what classIn says.
+// Audit is the body of OpAudit. Without a wrapped command it only adds the audit line. The proposer chooses
+// the class, so versions may differ in it; classIn makes one exception.
 type Audit struct {
 	model.Actor
 	Class model.AuditClass `json:"class"`
@@ -34,8 +34,8 @@ type Audit struct {
 
 func (c Audit) carried() (Op, json.RawMessage, error) { return carriedBy(c.Op, c.Body) }
 
-// classIn is the class by the records, which alone say who is an admin: what others do with their
-// own password must not drive out that an admin's was changed.
+// classIn returns the line's class, using the records to tell whether the user is an admin. Other users'
+// password changes must not evict the line about an admin's.
 func (c Audit) classIn(tx *bolt.Tx) (model.AuditClass, error) {
 	if c.Class != model.AuditPassword {
 		return c.Class, nil
@@ -68,8 +68,7 @@ func notOfOperator(name Op) error {
 	return fmt.Errorf("this version does not know that an operator may give the command %q", name)
 }
 
-// NewAudit is the line alone, for what is done without a command, in a cluster at a
-// protocol level.
+// NewAudit returns a command that only adds an audit line, in the form for the given protocol level.
 func NewAudit(level int, a model.Act) Command {
 	if behaviourAt(level).chainsAudit {
 		return New(OpAudit, Audit{Actor: a.Actor, Class: a.Class, What: shortened(a.What), Sum: a.Sum})
@@ -77,18 +76,18 @@ func NewAudit(level int, a model.Act) Command {
 	return New(OpAct, Act{Actor: a.Actor, What: shortened(a.What)})
 }
 
-// wordsLimit is how many bytes of a line are kept: it may quote what came in a request.
-const wordsLimit = 4096
+// auditTextLimit caps the bytes of an audit line's text, which may quote a request.
+const auditTextLimit = 4096
 
 func shortened(what string) string {
-	if len(what) <= wordsLimit {
+	if len(what) <= auditTextLimit {
 		return what
 	}
-	return strings.ToValidUTF8(what[:wordsLimit], "") + " ..."
+	return strings.ToValidUTF8(what[:auditTextLimit], "") + " ..."
 }
 
-// GivenBy is c as a command of a person, with its id and time, in a cluster at a protocol
-// level. What members do by themselves stays as it is, whoever was the cause.
+// GivenBy wraps c in an act by a, keeping its ID and time, in the form for the given protocol level. A
+// command that is not audited is returned unchanged.
 func (c Command) GivenBy(a model.Actor, level int) Command {
 	d, some := audited()[c.Op]
 	if !some {
@@ -104,28 +103,28 @@ func (c Command) GivenBy(a model.Actor, level int) Command {
 	return given
 }
 
-// Skipped takes the place of an entry of the log that no member can apply, once an operator
-// has decided so. It is a line in the audit trail and nothing else, which members of every
-// version can read, and it is the same on whichever member it is made: all that is in it
-// comes from the entry, at is when that was proposed.
+// Skipped returns the replacement for a log entry that no member can apply and an operator has decided to
+// skip. It is a bare audit line, which every version can read. It is identical on every member, because all
+// arguments come from the entry: at is the time of its proposal.
 func Skipped(index uint64, digest string, at time.Time) Command {
-	c := New(OpAct, Act{Actor: model.Actor{By: "theseusd repair"}, What: wordsOfSkipped(index, digest)})
+	c := New(OpAct, Act{Actor: model.Actor{By: "theseusd repair"}, What: skippedText(index, digest)})
 	c.ID, c.At = fmt.Sprintf("skipped-%d-%s", index, digest), at.UTC().Truncate(time.Second).Format(time.RFC3339)
 	return c
 }
 
-// wordsOfSkipped are in the records, and members look for them there: they stay.
-func wordsOfSkipped(index uint64, digest string) string {
+// skippedText returns the audit text for a skipped entry. Members search the records for it, so it must
+// not change.
+func skippedText(index uint64, digest string) string {
 	return fmt.Sprintf("skipped log entry %d (sha256:%s)", index, digest)
 }
 
-// IsSkipped reports whether the entry with that index and digest is on record as skipped.
-// acts are the lines of the audit trail up to its index, the newest first.
+// IsSkipped reports whether the entry with that index and digest is recorded as skipped. acts is the audit
+// trail up to its index, newest first.
 func IsSkipped(acts []model.Act, index uint64, digest string) bool {
-	return len(acts) > 0 && acts[0].Index == index && acts[0].What == wordsOfSkipped(index, digest)
+	return len(acts) > 0 && acts[0].Index == index && acts[0].What == skippedText(index, digest)
 }
 
-// actOps needs the table of all other commands: one of them is in each act.
+// actOps returns the rows for acts. table holds the commands that an act can wrap.
 func actOps(table map[Op]op) map[Op]op {
 	all := audited()
 	inner := func(e entry, name Op, body json.RawMessage) error {
@@ -139,14 +138,14 @@ func actOps(table map[Op]op) map[Op]op {
 	}
 	return map[Op]op{
 		OpAct: with(func(e entry, c Act) error {
-			e.isBy(c.Actor)
+			e.setActor(c.Actor)
 			if err := inner(e, c.Op, c.Body); err != nil {
 				return err
 			}
 			return addAct(e, all[c.Op].kind(), model.Act{Index: e.index, At: e.at, Actor: c.Actor, What: c.What})
 		}, Act{What: "sample"}),
 		OpAudit: with(func(e entry, c Audit) error {
-			e.isBy(c.Actor)
+			e.setActor(c.Actor)
 			class, err := c.classIn(e.tx)
 			if err == nil {
 				err = mayChain(e.tx, class)
@@ -162,25 +161,24 @@ func actOps(table map[Op]op) map[Op]op {
 	}
 }
 
-// isBy notes for the change feed who gave a command.
-func (e entry) isBy(a model.Actor) {
+// setActor records the command's actor in the change feed.
+func (e entry) setActor(a model.Actor) {
 	if e.feed != nil {
 		e.feed.By = a.By
 	}
 }
 
-// auditedOp is how the audit trail takes a command that people give.
+// auditedOp describes how a user command appears in the audit trail.
 type auditedOp struct {
 	class model.AuditClass
 	words func(json.RawMessage) string
-	own   model.AuditClass             // where somebody does it with the own login
-	whose func(json.RawMessage) string // the user whose login it is about; nil: it is about none
+	own   model.AuditClass             // the class when users change their own login
+	whose func(json.RawMessage) string // returns the user whose login it changes; may be nil
 }
 
-// ofOwn is d for what users may do with their own login: that is in another class than what
-// admins do with it.
-func ofOwn[B any](own model.AuditClass, d auditedOp, user func(B) string) auditedOp {
-	d.own, d.whose = own, inWords(user)
+// withOwnClass returns d with a separate class for users who change their own login.
+func withOwnClass[B any](own model.AuditClass, d auditedOp, user func(B) string) auditedOp {
+	d.own, d.whose = own, describer(user)
 	return d
 }
 
@@ -191,7 +189,7 @@ func (d auditedOp) classFor(a model.Actor, body json.RawMessage) model.AuditClas
 	return d.class
 }
 
-// kind is the one of two places that an act without a chain has.
+// kind returns the key prefix for an unchained act.
 func (d auditedOp) kind() byte {
 	if d.class == model.AuditData || d.class == model.AuditLogin {
 		return actOnData
@@ -199,8 +197,8 @@ func (d auditedOp) kind() byte {
 	return actOnCluster
 }
 
-// audited are all of them, made once: every write asks for one, several times. What a parameter
-// is set to is left out of the words: it may be a secret.
+// audited returns the table of audited commands. It is built once, since every write reads it several times.
+// The texts omit param values, which may be secret.
 var audited = sync.OnceValue(func() map[Op]auditedOp {
 	return map[Op]auditedOp{
 		OpProfileCreate: in(model.AuditData, func(c ProfileCreate) string { return "created profile " + c.Profile.Name }),
@@ -219,9 +217,9 @@ var audited = sync.OnceValue(func() map[Op]auditedOp {
 			return fmt.Sprintf("created user %s with the role %s", c.User.Name, c.User.Role)
 		}),
 		OpUserRole:     in(model.AuditAdmin, func(c UserRole) string { return fmt.Sprintf("gave user %s the role %s", c.Name, c.Role) }),
-		OpUserPassword: ofOwn(model.AuditPassword, in(model.AuditAdmin, func(c UserPassword) string { return "changed the password of user " + c.Name }), func(c UserPassword) string { return c.Name }),
+		OpUserPassword: withOwnClass(model.AuditPassword, in(model.AuditAdmin, func(c UserPassword) string { return "changed the password of user " + c.Name }), func(c UserPassword) string { return c.Name }),
 		OpUserDelete:   in(model.AuditAdmin, func(c UserDelete) string { return "deleted user " + c.Name }),
-		OpTokenRevoke:  ofOwn(model.AuditLogin, in(model.AuditAdmin, func(c TokenRevoke) string { return fmt.Sprintf("revoked token %s of user %s", c.ID, c.User) }), func(c TokenRevoke) string { return c.User }),
+		OpTokenRevoke:  withOwnClass(model.AuditLogin, in(model.AuditAdmin, func(c TokenRevoke) string { return fmt.Sprintf("revoked token %s of user %s", c.ID, c.User) }), func(c TokenRevoke) string { return c.User }),
 		OpKeysPut: in(model.AuditAdmin, func(c KeysPut) string {
 			return "installed a list of trusted keys (sha256:" + EntryDigest([]byte(c.List.List)) + ")"
 		}),
@@ -265,12 +263,12 @@ var audited = sync.OnceValue(func() map[Op]auditedOp {
 })
 
 func in[B any](class model.AuditClass, say func(B) string) auditedOp {
-	return auditedOp{class: class, words: inWords(say)}
+	return auditedOp{class: class, words: describer(say)}
 }
 
-// inWords puts the body of one type of command into words. One that cannot be read is
-// refused by whoever applies it.
-func inWords[B any](say func(B) string) func(json.RawMessage) string {
+// describer adapts a function that describes a typed command body. An undecodable body is refused later, when
+// it is applied.
+func describer[B any](say func(B) string) func(json.RawMessage) string {
 	return func(raw json.RawMessage) string {
 		var body B
 		if err := strictjson.Known(raw, &body); err != nil {

@@ -16,7 +16,7 @@ import (
 
 func somebody() model.Actor { return model.Actor{By: "admin", From: "192.0.2.1", Through: "n1"} }
 
-func TestWhatWasRefusedIsNoAct(t *testing.T) {
+func TestAudit_OmitsRefusedCommand(t *testing.T) {
 	c := newCommands(t)
 	give := func(op Op, body any) error { return c.give(New(op, body).GivenBy(somebody(), FirstLevel)).Err() }
 	if err := give(OpProfileCreate, ProfileCreate{Profile: model.Profile{Name: "web"}}); err != nil {
@@ -40,7 +40,7 @@ func TestWhatWasRefusedIsNoAct(t *testing.T) {
 	}
 }
 
-// trail is what there is of the audit trail, as it is exported.
+// trail returns the audit trail as exported.
 func (c *commands) trail() (lines [][]byte) {
 	c.t.Helper()
 	err := c.View(func(v *View) error {
@@ -69,7 +69,7 @@ func (c *commands) verified() *auditfile.Trail {
 	return trail
 }
 
-// note has a person do something that needs no other command.
+// note adds an audit line without a command.
 func (c *commands) note(class model.AuditClass, what string) {
 	c.t.Helper()
 	if err := c.give(NewAudit(Level, model.Act{Actor: somebody(), Class: class, What: what})).Err(); err != nil {
@@ -77,11 +77,11 @@ func (c *commands) note(class model.AuditClass, what string) {
 	}
 }
 
-// A trail that was kept without chains is taken into one as it is, and so is what members and
-// repairs add to it later in the old form.
-func TestATrailFromBeforeThereWereChainsIsTakenIntoOne(t *testing.T) {
+// Unchained lines move into a chain unchanged, including those that members and repairs add later in the old
+// form.
+func TestAudit_ChainsOldLines(t *testing.T) {
 	c := newCommands(t)
-	const long = takenAtOnce + 10
+	const long = chainBatchSize + 10
 	for i := range long {
 		if err := c.give(New(OpProfileCreate, ProfileCreate{Profile: model.Profile{Name: fmt.Sprint(i)}}).GivenBy(somebody(), FirstLevel)).Err(); err != nil {
 			t.Fatal(err)
@@ -117,8 +117,8 @@ func TestATrailFromBeforeThereWereChainsIsTakenIntoOne(t *testing.T) {
 	}
 }
 
-// Whoever can change the records cannot do so without being seen by who has an export.
-func TestAChangedAuditTrailDoesNotFitTogether(t *testing.T) {
+// Anyone who holds an export can detect tampering with the records.
+func TestAudit_DetectsTampering(t *testing.T) {
 	c := newCommands(t)
 	for i := range 5 {
 		c.note(model.AuditAdmin, fmt.Sprint("act ", i))
@@ -147,7 +147,7 @@ func TestAChangedAuditTrailDoesNotFitTogether(t *testing.T) {
 		t.Errorf("as it is: %v", err)
 	}
 
-	again := newCommands(t) // made anew from the beginning, so that it fits together
+	again := newCommands(t) // rebuilt from the start, so its chain is consistent
 	for i := range 5 {
 		again.note(model.AuditAdmin, fmt.Sprint("act ", i%3))
 		again.note(model.AuditData, fmt.Sprint("write ", i))
@@ -162,8 +162,8 @@ func TestAChangedAuditTrailDoesNotFitTogether(t *testing.T) {
 	}
 }
 
-// A viewer can revoke tokens of their own all day, and that is not to drive out what admins did.
-func TestWhatUsersDoWithTheirOwnLoginIsInAClassOfItsOwn(t *testing.T) {
+// A viewer who keeps revoking their own tokens must not evict admins' lines.
+func TestAudit_OwnLoginClass(t *testing.T) {
 	for _, c := range []struct {
 		command Command
 		class   model.AuditClass
@@ -180,8 +180,8 @@ func TestWhatUsersDoWithTheirOwnLoginIsInAClassOfItsOwn(t *testing.T) {
 	}
 }
 
-// A viewer can change the own password all day, too.
-func TestTheChangeOfAnAdminsPasswordIsWhereNoViewerCanDriveItOut(t *testing.T) {
+// Nor must a viewer who keeps changing their own password.
+func TestAudit_AdminPasswordClass(t *testing.T) {
 	c := newCommands(t)
 	for name, role := range map[string]string{"admin": model.AdminRole, "bob": "viewer"} {
 		c.must(OpUserCreate, UserCreate{User: model.User{Name: name, Role: role}})

@@ -9,8 +9,8 @@ import (
 // OpAuthorityPut changes the CAs of the API.
 const OpAuthorityPut Op = "authority.put"
 
-// AuthorityPut is how they are from now on, if nobody has changed them meanwhile. Each change
-// counts one.
+// AuthorityPut replaces the API's CAs, unless they have changed in the meantime. Each change increments their
+// number.
 type AuthorityPut struct {
 	Authorities model.Authorities `json:"authorities"`
 }
@@ -21,8 +21,8 @@ func authorityOps() map[Op]op {
 	return map[Op]op{OpAuthorityPut: with(putAuthorities, AuthorityPut{}).from(6)}
 }
 
-// putAuthorities ends the CA of protocol level 5, whose key was for all to read, and the join
-// tokens that name a CA which is retired.
+// putAuthorities also removes the CA of protocol level 5, whose key was readable by all, and the join tokens
+// that name a retired CA.
 func putAuthorities(e entry, c AuthorityPut) error {
 	before, _, err := get[model.Authorities](e.tx, bucketRecords, keyAuthorities)
 	if err != nil {
@@ -32,7 +32,7 @@ func putAuthorities(e entry, c AuthorityPut) error {
 		return ErrConflict
 	}
 	if len(c.Authorities.Retired) > len(before.Retired) {
-		if err := endInvites(e); err != nil {
+		if err := deleteJoinTokens(e); err != nil {
 			return err
 		}
 	}
@@ -45,8 +45,8 @@ func putAuthorities(e entry, c AuthorityPut) error {
 	return e.put(bucketRecords, keyAuthorities, c.Authorities)
 }
 
-// endInvites deletes all join tokens: each names the CA that signed when it was made.
-func endInvites(e entry) error {
+// deleteJoinTokens deletes all join tokens, since each names the CA that was signing when it was created.
+func deleteJoinTokens(e entry) error {
 	all, err := NewView(e.tx).JoinTokens()
 	for _, t := range all {
 		err = errors.Join(err, e.tx.Bucket(bucketInvites).Delete([]byte(t.Hash)), e.tx.Bucket(bucketTokens).Delete([]byte(t.Hash)))
@@ -54,8 +54,8 @@ func endInvites(e entry) error {
 	return err
 }
 
-// Authorities are the CAs of the API. A cluster that has the one of protocol level 5 has none, and
-// their number is 0.
+// Authorities returns the API's CAs. For a cluster that still has the CA of protocol level 5, the list is
+// empty and its number is 0.
 func Authorities(v *View) (model.Authorities, error) {
 	all, _, err := get[model.Authorities](v.tx, bucketRecords, keyAuthorities)
 	return all, err

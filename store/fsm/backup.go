@@ -10,12 +10,11 @@ import (
 	"github.com/theseusd/theseus/store/backupfile"
 )
 
-// backedUp reports whether the records of a bucket belong into a backup. What is
-// left out belongs to this cluster and its members, or is a secret: its identity
-// with the CA's key, members, tokens, what is under way, answers.
+// backedUp reports whether a bucket is included in backups. The others are specific to this cluster or
+// secret: its identity with the CA's key, members, tokens, work in progress and answers.
 func backedUp(bucket []byte) bool { return slices.Contains(backupfile.Kinds(), string(bucket)) }
 
-// WriteBackup writes the records of one moment to w and answers their SHA-256.
+// WriteBackup writes a consistent backup to w and returns its SHA-256.
 func (v *View) WriteBackup(w io.Writer, h model.BackupHeader) (sum string, err error) {
 	b := backupfile.NewWriter(w, h)
 	if err := eachBackedUp(v.tx, b.Add); err != nil {
@@ -36,12 +35,12 @@ func eachBackedUp(tx *bolt.Tx, f func(backupfile.Record) error) error {
 	return nil
 }
 
-// BackupMade notes a backup that a member has made.
+// BackupMade records a backup that a member has made.
 type BackupMade struct {
 	Backup model.Backup `json:"backup"`
 }
 
-// UpgradeBackup notes the backup that was made before anything changes in a run.
+// UpgradeBackup records the backup taken before a run changes anything.
 type UpgradeBackup struct {
 	ID     string `json:"id"`
 	Run    int    `json:"run"`
@@ -49,8 +48,8 @@ type UpgradeBackup struct {
 	Note   string `json:"note"`
 }
 
-// backupsNoted is how many backups stay on record: the oldest go first.
-const backupsNoted = 20
+// backupsKept is the number of backups kept on record. The oldest are evicted.
+const backupsKept = 20
 
 var keyBackups = []byte("backups")
 
@@ -67,7 +66,7 @@ func noteBackup(e entry, c BackupMade) error {
 		return err
 	}
 	all = append([]model.Backup{c.Backup}, all...)
-	return e.put(bucketRecords, keyBackups, all[:min(len(all), backupsNoted)])
+	return e.put(bucketRecords, keyBackups, all[:min(len(all), backupsKept)])
 }
 
 func backupUpgrade(e entry, c UpgradeBackup) error {
@@ -80,8 +79,7 @@ func backupUpgrade(e entry, c UpgradeBackup) error {
 	})
 }
 
-// Backups are the backups that were made last, the newest first. Whether their
-// files are still there is another question.
+// Backups returns the most recent backups, newest first. Their files may no longer exist.
 func (v *View) Backups() ([]model.Backup, error) {
 	all, _, err := get[[]model.Backup](v.tx, bucketRecords, keyBackups)
 	return all, err

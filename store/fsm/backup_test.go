@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm/profiles"
 )
 
-// inUse is a cluster in use, with everything that a backup has to deal with.
+// inUse returns a cluster with every kind of record that a backup must handle.
 func inUse(t *testing.T) *commands {
 	c := newCommands(t)
 	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "old", Version: "1.0.0", Level: Level, CAKey: []byte("the key of the CA")},
@@ -61,7 +61,7 @@ func readAll(file []byte) (all []backupfile.Record, found model.BackupContents, 
 	return all, found, err
 }
 
-// fresh is a new cluster of another version and build.
+// fresh returns a new cluster of another version and build.
 func fresh(t *testing.T) *commands {
 	c := newCommands(t)
 	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "new", Version: "1.1.0", Level: Level, CAKey: []byte("another")},
@@ -81,7 +81,7 @@ func (c *commands) put(id string, all []backupfile.Record) {
 	}
 }
 
-func TestABackupIsRestoredAsItWas(t *testing.T) {
+func TestRestore_RoundTrip(t *testing.T) {
 	old := inUse(t)
 	all, found, err := readAll(old.backup())
 	if err != nil || found.Profiles != 60 || found.Users != 1 || found.Records != 62 || found.Digest != old.recordsDigest() {
@@ -117,9 +117,9 @@ func TestABackupIsRestoredAsItWas(t *testing.T) {
 	}
 }
 
-// The log of the cluster that a backup is of may have been longer: by its index alone a new upgrade
-// would be the oldest in the history, and the first to be forgotten.
-func TestWhatIsUpgradedAfterARestoreIsFirstInTheHistory(t *testing.T) {
+// The backed-up cluster may have had a longer log. Sorted by index alone, a new upgrade would then be the
+// oldest in the history, and be evicted first.
+func TestRestore_HistoryOrder(t *testing.T) {
 	old := inUse(t)
 	for n := range historyKept {
 		id := fmt.Sprint("old-", n)
@@ -159,7 +159,7 @@ func TestWhatIsUpgradedAfterARestoreIsFirstInTheHistory(t *testing.T) {
 	}
 }
 
-func TestTheLongestNameIsRestored(t *testing.T) {
+func TestRestore_LongestName(t *testing.T) {
 	old, name := inUse(t), strings.Repeat("x", keyLimit)
 	old.must(OpProfileCreate, ProfileCreate{Profile: model.Profile{Name: name}})
 	all, found, err := readAll(old.backup())
@@ -174,7 +174,7 @@ func TestTheLongestNameIsRestored(t *testing.T) {
 	}
 }
 
-func TestABackupHoldsNoKeyNoTokenAndNothingUnderWay(t *testing.T) {
+func TestBackup_OmitsSecretsAndActiveWork(t *testing.T) {
 	file := string(inUse(t).backup())
 	for _, secret := range []string{"dGhlIGtleSBvZiB0aGUgQ0E", "the key of the CA", "a hash of a token", "a member", "a job"} {
 		if strings.Contains(file, secret) {
@@ -186,8 +186,8 @@ func TestABackupHoldsNoKeyNoTokenAndNothingUnderWay(t *testing.T) {
 	}
 }
 
-// Every bucket is decided on: a new kind of record is carried, or named here.
-func TestEveryKindOfRecordIsInABackupOrLeftOutOnPurpose(t *testing.T) {
+// Every bucket must be either backed up or listed here.
+func TestBackup_EveryBucketClassified(t *testing.T) {
 	left := [][]byte{bucketMeta, bucketRecords, bucketMembers, bucketTokens, bucketJobs, bucketActs, bucketRestore, bucketAnswers, bucketOrder,
 		bucketEnrolled, bucketRemoved, bucketInvites, bucketAudit, bucketChains, bucketReceipts, profiles.ParamsBucket} // params come with their profiles
 	for _, bucket := range Buckets() {
@@ -201,14 +201,14 @@ func TestEveryKindOfRecordIsInABackupOrLeftOutOnPurpose(t *testing.T) {
 	}
 }
 
-func TestAFormatOfALaterVersionIsRefusedByItsNumber(t *testing.T) {
+func TestBackup_NewerFormatRefused(t *testing.T) {
 	_, _, err := readAll([]byte(`{"format":2,"what":"is new"}` + "\n"))
 	if err == nil || !strings.Contains(err.Error(), "format 2 is not known to this version") {
 		t.Errorf("%v", err)
 	}
 }
 
-func TestOnlyANewClusterIsRestoredInto(t *testing.T) {
+func TestRestore_NeedsNewCluster(t *testing.T) {
 	for name, use := range map[string]func(*commands){
 		"a profile":  func(c *commands) { c.must(OpProfileCreate, ProfileCreate{Profile: model.Profile{Name: "p"}}) },
 		"an upgrade": func(c *commands) { c.staged("u") },
@@ -237,7 +237,7 @@ func TestOnlyANewClusterIsRestoredInto(t *testing.T) {
 	}
 }
 
-func TestAHalfRestoreChangesNothing(t *testing.T) {
+func TestRestore_PartialChangesNothing(t *testing.T) {
 	all, found, _ := readAll(inUse(t).backup())
 	c := fresh(t)
 	before := c.recordsDigest()
@@ -255,7 +255,7 @@ func TestAHalfRestoreChangesNothing(t *testing.T) {
 	if c.recordsDigest() != before {
 		t.Error("records changed before the commit")
 	}
-	c.put("s", all) // drops the half one
+	c.put("s", all) // drops the partial restore
 	refused("put by the one before", OpRestorePut, RestorePut{ID: "r", Have: 62, Records: all[:1]})
 	commit.ID, commit.Digest = "s", before
 	refused("committed with another digest", OpRestoreCommit, commit)
@@ -266,7 +266,7 @@ func TestAHalfRestoreChangesNothing(t *testing.T) {
 	}
 }
 
-func TestARestoreTakesOnlyWhatABackupHolds(t *testing.T) {
+func TestRestore_OnlyBackupKinds(t *testing.T) {
 	c := fresh(t)
 	c.must(OpRestoreBegin, RestoreBegin{ID: "r"})
 	for _, r := range []backupfile.Record{
@@ -280,16 +280,16 @@ func TestARestoreTakesOnlyWhatABackupHolds(t *testing.T) {
 	}
 }
 
-func TestTheLastBackupsAreOnRecord(t *testing.T) {
+func TestBackups_KeepsNewest(t *testing.T) {
 	c := newCommands(t)
-	for n := range backupsNoted + 5 {
+	for n := range backupsKept + 5 {
 		c.must(OpBackupMade, BackupMade{Backup: model.Backup{Name: fmt.Sprint(n)}})
 	}
 	var all []model.Backup
 	if err := c.View(func(v *View) (err error) { all, err = v.Backups(); return err }); err != nil {
 		t.Fatal(err)
 	}
-	if len(all) != backupsNoted || all[0].Name != "24" || all[backupsNoted-1].Name != "5" {
+	if len(all) != backupsKept || all[0].Name != "24" || all[backupsKept-1].Name != "5" {
 		t.Errorf("%d on record: %+v", len(all), all)
 	}
 }

@@ -14,15 +14,15 @@ import (
 	"github.com/theseusd/theseus/store/auditfile"
 )
 
-// actPart is where acts of one kind are: keys with a prefix, and the index behind it.
+// actPart locates the acts of one kind. Their keys are a prefix followed by the log index.
 type actPart struct{ bucket, prefix []byte }
 
-// What programs do all day must not drive out who started an upgrade: each kind of act has its
-// own part, and its own share. Those without a chain have two.
+// Each kind of act has its own key range and quota, so that frequent automated writes cannot evict the start
+// of an upgrade. Unchained acts have two kinds.
 const (
 	actOnData    byte = 'd' // profiles, their params, and logins
 	actOnCluster byte = 'k'
-	actsKept          = 10_000 // of each of the two
+	actsKept          = 10_000 // per kind
 )
 
 func looseActs(kind byte) actPart { return actPart{bucketActs, []byte{kind}} }
@@ -33,7 +33,7 @@ func (p actPart) key(index uint64) []byte {
 	return binary.BigEndian.AppendUint64(slices.Clip(p.prefix), index)
 }
 
-// before is the newest record before an index, and the cursor there; no key: there is none.
+// before returns the newest record before index, and a cursor at it. key is nil if there is none.
 func (p actPart) before(tx *bolt.Tx, index uint64) (c *bolt.Cursor, key, raw []byte) {
 	c = tx.Bucket(p.bucket).Cursor()
 	if key, _ = c.Seek(p.key(index)); key == nil {
@@ -47,7 +47,7 @@ func (p actPart) before(tx *bolt.Tx, index uint64) (c *bolt.Cursor, key, raw []b
 	return c, key, raw
 }
 
-// from is the oldest record from an index on.
+// from returns the oldest record at or after index.
 func (p actPart) from(tx *bolt.Tx, index uint64) (key, raw []byte) {
 	key, raw = tx.Bucket(p.bucket).Cursor().Seek(p.key(index))
 	if !bytes.HasPrefix(key, p.prefix) {
@@ -56,14 +56,13 @@ func (p actPart) from(tx *bolt.Tx, index uint64) (key, raw []byte) {
 	return key, raw
 }
 
-// actRecord is an act without a chain as it is kept.
+// actRecord is the stored form of an unchained act.
 type actRecord struct {
 	model.Act
-	Number uint64 `json:"number"` // among those of its kind, without gaps
+	Number uint64 `json:"number"` // sequence number within its kind, without gaps
 }
 
-// addAct adds a line that is in no chain, and forgets the oldest of its kind when there are
-// too many.
+// addAct adds an unchained line, and evicts the oldest of its kind beyond the quota.
 func addAct(e entry, kind byte, a model.Act) error {
 	part, r := looseActs(kind), actRecord{Act: a}
 	if _, key, raw := part.before(e.tx, math.MaxUint64); key != nil {
@@ -84,8 +83,8 @@ func addAct(e entry, kind byte, a model.Act) error {
 	return e.tx.Bucket(bucketActs).Delete(key)
 }
 
-// chainEnd is the last line of a chain. It is on record by the class, and not looked for among the
-// lines: a cursor that goes backwards misses some where the same transaction has deleted others.
+// chainEnd is the last line of a chain. It is stored per class, because a backward cursor misses lines after
+// deletions in the same transaction.
 type chainEnd struct {
 	Seq    uint64 `json:"seq"`
 	Index  uint64 `json:"index"`
@@ -93,21 +92,21 @@ type chainEnd struct {
 }
 
 const (
-	chainsMost  = 32  // there are far fewer
-	takenAtOnce = 100 // acts of each kind: a trail from before there were chains may be long, and nobody is to wait for it
+	maxChains      = 32  // far more than exist
+	chainBatchSize = 100 // unchained acts of each kind moved per command, so that a long old trail delays no write
 )
 
-// mayChain refuses a class that cannot have a chain.
+// mayChain returns an error if the class cannot have a chain.
 func mayChain(tx *bolt.Tx, c model.AuditClass) error {
 	known := c != "" && tx.Bucket(bucketChains).Get([]byte(c)) != nil
-	if known || c != "" && len(c) <= 32 && !strings.Contains(string(c), "\x00") && fewer(tx, bucketChains, chainsMost) {
+	if known || c != "" && len(c) <= 32 && !strings.Contains(string(c), "\x00") && fewer(tx, bucketChains, maxChains) {
 		return nil
 	}
 	return ErrInvalid
 }
 
-// chainAct adds a line to the chain of its class, and takes in some that have none: those from
-// before there were chains, and what came in the old form since.
+// chainAct appends a line to its class's chain. It also moves some unchained lines into chains: those that
+// predate chains, and those written in the old form since.
 func chainAct(e entry, a model.Act) error {
 	if key, _ := e.tx.Bucket(bucketActs).Cursor().First(); key != nil {
 		if err := takeIn(e); err != nil {
@@ -127,7 +126,7 @@ func takeIn(e entry) error {
 				return err
 			}
 			key, raw := looseActs(kind).from(e.tx, end.Index+1)
-			if left = left || key != nil && n == takenAtOnce; key == nil || n == takenAtOnce {
+			if left = left || key != nil && n == chainBatchSize; key == nil || n == chainBatchSize {
 				break
 			}
 			var r actRecord
@@ -153,8 +152,8 @@ func classOfLoose(kind byte) model.AuditClass {
 	return model.AuditEarlier
 }
 
-// link has a new line hold the digest of the last one in its chain. The oldest goes when there
-// are too many: its digest stays, in the one behind it.
+// link appends a line that holds the digest of its predecessor. Beyond the quota it evicts the oldest line,
+// whose digest survives in the next one.
 func link(tx *bolt.Tx, a model.Act) error {
 	last, _, err := get[chainEnd](tx, bucketChains, []byte(a.Class))
 	if err != nil {
@@ -178,7 +177,7 @@ func link(tx *bolt.Tx, a model.Act) error {
 	return tx.Bucket(bucketAudit).Delete(key)
 }
 
-// ActsOf are the lines of one class before index, as Acts has those of all.
+// ActsOf is like Acts for a single class.
 func (p Past) ActsOf(class model.AuditClass, before uint64, limit int) (acts []model.Act, err error) {
 	acts = []model.Act{}
 	part := chainOf(class)
@@ -193,14 +192,14 @@ func (p Past) ActsOf(class model.AuditClass, before uint64, limit int) (acts []m
 	return acts, nil
 }
 
-// Acts are the lines of the audit trail before index, the newest first, limit of
-// them at most; 0 is from the newest on. No others are read.
+// Acts returns up to limit audit lines before the given index, newest first, and reads no others. Index 0
+// starts at the newest.
 func (v *View) Acts(before uint64, limit int) ([]model.Act, error) {
 	acts := []model.Act{}
 	read := func(part actPart, after uint64) error {
 		c, key, raw := part.before(v.tx, cmp.Or(before, math.MaxUint64))
 		for n := 0; n < limit && bytes.HasPrefix(key, part.prefix) && bytes.Compare(key, part.key(after)) > 0; n++ {
-			var r actRecord // in a chain it has no number
+			var r actRecord // chained lines have no number
 			if err := decodeRecord(part.bucket, key, raw, &r); err != nil {
 				return err
 			}

@@ -15,64 +15,63 @@ type ClusterLevel struct {
 	Level  int `json:"level"`
 }
 
-// ClusterFloor notes which version leads now. It applies only to the floor that
-// it was decided on.
+// ClusterFloor records the leader's version. It is a compare-and-set on the previous floor.
 type ClusterFloor struct {
 	Before  string `json:"before"`
 	Version string `json:"version"`
 }
 
-// ClusterInit is the first command of a cluster's life.
+// ClusterInit is a cluster's first command.
 type ClusterInit struct {
 	Cluster model.Cluster `json:"cluster"`
 	Admin   model.User    `json:"admin"`
 }
 
-// Probe changes nothing: a write that shows that writes work.
+// Probe is a no-op that tests whether writes work.
 type Probe struct {
 	Member string `json:"member"`
 }
 
-// MemberReport is what a member says of itself, at every start and change.
+// MemberReport is a member's description of itself, sent at every start and change.
 type MemberReport struct {
 	Member model.Member `json:"member"`
 }
 
-// MemberRemove forgets a member that has left the Raft configuration.
+// MemberRemove deletes a member that has left the Raft configuration.
 type MemberRemove struct {
 	ID string `json:"id"`
 }
 
-// MemberEnrol notes who has a certificate and may be added.
+// MemberEnrol records a joiner that has a certificate and may be added.
 type MemberEnrol struct {
 	Enrolment model.Enrolment `json:"enrolment"`
 }
 
-// InviteMake keeps a join token, and forgets those that expired before a moment, as RFC 3339
-// in UTC, and whom they have enrolled that is no member yet.
+// InviteMake stores a join token. It deletes the tokens that expired before a given time (RFC 3339, UTC), and
+// their enrolments that have not become members.
 type InviteMake struct {
 	Token   model.JoinToken `json:"token"`
 	Before  string          `json:"before"`
-	Retired int             `json:"retired,omitempty"` // how many CAs of the API were so when it was made
+	Retired int             `json:"retired,omitempty"` // number of retired API CAs when it was created
 }
 
-// InviteRevoke forgets a join token, and whom it has enrolled that is no member yet.
+// InviteRevoke deletes a join token, and its enrolments that have not become members.
 type InviteRevoke struct {
 	Hash string `json:"hash"`
 }
 
-// MemberRevoke notes that a member is removed for good: nothing that it has of the
-// cluster, such as its certificate, is taken from it any more.
+// MemberRevoke marks a member as permanently removed. Its credentials, such as its certificate, are no longer
+// accepted.
 type MemberRevoke struct {
 	ID string `json:"id"`
 }
 
-// TokenPut keeps a login or join token by its hash.
+// TokenPut stores a login or join token under its hash.
 type TokenPut struct {
 	Token model.Token `json:"token"`
 }
 
-// TokenPrune forgets tokens that expired before a moment, as RFC 3339 in UTC.
+// TokenPrune deletes the tokens that expired before a given time (RFC 3339, UTC).
 type TokenPrune struct {
 	Before string `json:"before"`
 }
@@ -84,7 +83,7 @@ func clusterOps() map[Op]op {
 		OpInviteMake:   with(makeInvite, InviteMake{Token: model.JoinToken{Hash: "sample"}}).from(6),
 		OpInviteRevoke: with(revokeInvite, InviteRevoke{Hash: "sample"}).from(6),
 		OpClusterInit:  with(initCluster, ClusterInit{Admin: model.User{Name: "sample"}}),
-		OpProbe:        ofUsers(with(func(entry, Probe) error { return nil }, Probe{})), // it stands for a write of theirs
+		OpProbe:        userData(with(func(entry, Probe) error { return nil }, Probe{})), // simulates a user's write
 		OpMemberReport: with(reportMember, MemberReport{Member: model.Member{ID: "sample"}}),
 		OpMemberRemove: with(removeMember, MemberRemove{ID: "sample"}),
 		OpTokenPut:     with(putToken, TokenPut{Token: model.Token{Hash: "sample"}}),
@@ -106,7 +105,7 @@ func initCluster(e entry, c ClusterInit) error {
 	return e.put(bucketRecords, keyCluster, c.Cluster)
 }
 
-// reportMember takes nobody new in while an upgrade works: its plan is made.
+// reportMember refuses new members during an upgrade, whose plan is already fixed.
 func reportMember(e entry, c MemberReport) error {
 	if e.tx.Bucket(bucketMembers).Get([]byte(c.Member.ID)) == nil {
 		u, ok, err := get[model.Upgrade](e.tx, bucketRecords, keyUpgrade)
@@ -120,8 +119,8 @@ func reportMember(e entry, c MemberReport) error {
 	return e.put(bucketMembers, []byte(c.Member.ID), c.Member)
 }
 
-// removeMember also takes the member out of an upgrade's plan and turn: nobody
-// waits for what is gone.
+// removeMember also removes the member from an upgrade's plan and turn, so that the upgrade does not wait for
+// it.
 func removeMember(e entry, c MemberRemove) error {
 	for _, key := range [][]byte{keyUpgrade, keyRelease} {
 		u, ok, err := get[model.Upgrade](e.tx, bucketRecords, key)
@@ -162,7 +161,7 @@ func without(u model.Upgrade, id string) model.Upgrade {
 func makeInvite(e entry, c InviteMake) error {
 	cas, err := Authorities(NewView(e.tx))
 	if err == nil && len(cas.Retired) != c.Retired {
-		err = ErrConflict // it names a CA that signs no more
+		err = ErrConflict // it names a CA that no longer signs
 	}
 	if err != nil {
 		return err
@@ -188,7 +187,7 @@ func revokeInvite(e entry, c InviteRevoke) error {
 	return forgetInvite(e, c.Hash)
 }
 
-// forgetInvite deletes a join token, and the enrolments by it of those that are no members yet.
+// forgetInvite deletes a join token, and its enrolments that have not become members.
 func forgetInvite(e entry, hash string) error {
 	enrolled, err := list[model.Enrolment](e.tx, bucketEnrolled)
 	if err != nil {
@@ -214,14 +213,13 @@ func enrolMember(e entry, c MemberEnrol) error {
 	return put(e.tx, bucketEnrolled, []byte(c.Enrolment.ID), c.Enrolment)
 }
 
-// MayEnrol is why an enrolment does not go on record, or nil. ErrExists is that it is there, so
-// that a joiner has one line in the audit trail however often it asks; ErrConflict is that the
-// join token was used as often as it may be, or is gone.
+// MayEnrol returns an error if an enrolment would be refused. ErrExists means that it is already recorded, so
+// a joiner that retries gets only one audit line. ErrConflict means that the join token is used up or gone.
 func MayEnrol(v *View, joiner model.Enrolment) error {
 	if before, err := v.Enrolment(joiner.ID); err == nil && before == joiner {
 		return ErrExists
 	}
-	if joiner.Token == "" { // it was a member before
+	if joiner.Token == "" { // a former member
 		return nil
 	}
 	t, err := invite(v.tx, joiner.Token)
@@ -231,8 +229,7 @@ func MayEnrol(v *View, joiner model.Enrolment) error {
 	return err
 }
 
-// invite is a join token by its hash. Those of the protocol level before were good for any
-// number of members.
+// invite looks up a join token by its hash. Tokens of the previous protocol level have no usage limit.
 func invite(tx *bolt.Tx, hash string) (model.JoinToken, error) {
 	t, counts, err := get[model.JoinToken](tx, bucketInvites, []byte(hash))
 	if err != nil || counts {
@@ -257,7 +254,7 @@ func countInvite(e entry, hash string) error {
 	return errors.Join(e.tx.Bucket(bucketTokens).Delete([]byte(hash)), put(e.tx, bucketInvites, []byte(hash), t))
 }
 
-// revokeMember leaves the member in its place until Raft's configuration is without it.
+// revokeMember keeps the member's record until it has left the Raft configuration.
 func revokeMember(e entry, c MemberRevoke) error {
 	m, _, err := get[model.Member](e.tx, bucketMembers, []byte(c.ID))
 	if err != nil {
@@ -292,7 +289,6 @@ func pruneTokens(e entry, c TokenPrune) error {
 	return nil
 }
 
-// changeCluster changes the record of the cluster.
 func changeCluster(e entry, change func(*model.Cluster) error) error {
 	c, err := must[model.Cluster](e.tx, bucketRecords, keyCluster)
 	if err != nil {

@@ -9,8 +9,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// commands applies one command after the other to records of its own, and answers what
-// the last one was answered with.
+// commands applies commands in sequence to its own records and returns their answers.
 type commands struct {
 	t     testing.TB
 	path  string
@@ -64,7 +63,7 @@ func (c *commands) digest() (digest string) {
 	return digest
 }
 
-// give applies a command, and ends the test where that is a fault.
+// give applies a command, and fails the test on a fault.
 func (c *commands) give(command Command) (a Answer) {
 	c.t.Helper()
 	err := c.db.Update(func(tx *bolt.Tx) (err error) {
@@ -92,7 +91,7 @@ func (c *commands) must(op Op, body any) {
 	}
 }
 
-func TestRequestIDsAreInTheOrderOfTime(t *testing.T) {
+func TestRequestID_SortsByTime(t *testing.T) {
 	before := ""
 	for at := time.Unix(1, 0); at.Year() < 2500; at = at.Add(at.Sub(time.Unix(0, 0))) {
 		id := requestID(at)

@@ -6,8 +6,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// truths is a cluster of one, at 1.1.0, that runs an image.
-func truths(t *testing.T, version, image string) *commands {
+// singleMember returns a one-member cluster at 1.1.0 whose member runs the given image.
+func singleMember(t *testing.T, version, image string) *commands {
 	t.Helper()
 	c := newCommands(t)
 	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.1.0", Level: Level}, Admin: model.User{Name: "admin"}})
@@ -15,7 +15,7 @@ func truths(t *testing.T, version, image string) *commands {
 	return c
 }
 
-// bring has the image "sha256:new" of a version staged in an archive, and started.
+// bring stages and starts a package with the image "sha256:new".
 func (c *commands) bring(digest, version string) (id string) {
 	c.t.Helper()
 	a := model.Archive{Digest: digest, Version: version, Images: map[string]string{"linux/amd64": "sha256:new", "linux/arm64": "sha256:other"}}
@@ -30,7 +30,7 @@ func (c *commands) finish(id string) {
 	c.must(OpUpgradeMove, UpgradeMove{ID: id, From: model.PhaseChecking, To: model.PhaseFinished})
 }
 
-// failed has n1 reverted from the build that is staged, and that unstaged.
+// failed reverts n1 from the staged build, and unstages it.
 func (c *commands) failed(id string) {
 	c.t.Helper()
 	c.must(OpUpgradeMove, UpgradeMove{ID: id, From: model.PhaseChecking, To: model.PhaseRolling})
@@ -41,8 +41,8 @@ func (c *commands) failed(id string) {
 	c.must(OpUpgradeClear, UpgradeRef{ID: id})
 }
 
-func TestAFailedBuildIsRememberedByItsImageUntilItIsCompleted(t *testing.T) {
-	c := truths(t, "1.1.0", "sha256:old")
+func TestFailedBuild_KeptUntilCompletion(t *testing.T) {
+	c := singleMember(t, "1.1.0", "sha256:old")
 	c.failed(c.bring("one", "1.2.0"))
 	again := model.Archive{Digest: "packed-again", Images: map[string]string{"linux/amd64": "sha256:new"}}
 	if why := c.cluster().FailedBefore(again); why != "it died" {
@@ -60,10 +60,10 @@ func TestAFailedBuildIsRememberedByItsImageUntilItIsCompleted(t *testing.T) {
 	}
 }
 
-// The members decide, whoever proposes it and however the archive is called.
-func TestACompletionRestsOnWhatMembersRunAndNeverLowersTheClusterVersion(t *testing.T) {
+// Completion depends on what the members run, not on the proposer or the package's name.
+func TestComplete_ChecksVersions(t *testing.T) {
 	for _, row := range []struct {
-		what, says, runs string // the archive, and the member that has its image
+		what, says, runs string // the versions of the package and of the member with its image
 		allowed          bool
 	}{
 		{"a label that is true", "1.2.0", "1.2.0", true},
@@ -72,7 +72,7 @@ func TestACompletionRestsOnWhatMembersRunAndNeverLowersTheClusterVersion(t *test
 		{"a label that is lower than what runs", "1.1.0", "1.2.0", false},
 		{"a version below the cluster's", "1.0.0", "1.0.0", false},
 	} {
-		c := truths(t, row.runs, "sha256:new")
+		c := singleMember(t, row.runs, "sha256:new")
 		c.finish(c.bring("one", row.says))
 		err := c.do(OpUpgradeComplete, UpgradeComplete{ID: "one", Version: row.says})
 		if (err == nil) != row.allowed {

@@ -6,8 +6,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// UpgradePause has nothing new begin; Run is of the hold-after that asked for
-// it, 0 when a person did.
+// UpgradePause stops new steps from starting. Run is the run whose hold-after requested the pause, or 0 if a
+// user did.
 type UpgradePause struct {
 	ID   string `json:"id"`
 	By   string `json:"by"`
@@ -15,15 +15,15 @@ type UpgradePause struct {
 	Note string `json:"note"`
 }
 
-// UpgradeAbort asks that an upgrade ends after the step under way.
+// UpgradeAbort ends an upgrade after the current step.
 type UpgradeAbort struct {
 	ID   string `json:"id"`
 	By   string `json:"by"`
 	Note string `json:"note"`
 }
 
-// UpgradeSchedule orders a start for later, or with no Schedule takes the order
-// back. It applies only to what it was decided on: the schedule before.
+// UpgradeSchedule schedules a start, or cancels it if Schedule is nil. It is a compare-and-set on the
+// previous schedule.
 type UpgradeSchedule struct {
 	ID       string          `json:"id"`
 	Before   *model.Schedule `json:"before,omitempty"`
@@ -32,7 +32,7 @@ type UpgradeSchedule struct {
 	Dropped  bool            `json:"dropped,omitempty"` // the start was missed; Note says why
 }
 
-// ScheduleDue starts an upgrade as its schedule says, if that still stands.
+// ScheduleDue starts a scheduled upgrade, if the schedule is unchanged.
 type ScheduleDue struct {
 	ID       string           `json:"id"`
 	Schedule model.Schedule   `json:"schedule"`
@@ -40,7 +40,7 @@ type ScheduleDue struct {
 	Note     string           `json:"note"`
 }
 
-// controlOps are what people ask of an upgrade, but for a rollback.
+// controlOps returns the operators' commands for an upgrade, except rollback.
 func controlOps() map[Op]op {
 	ref, order, due := UpgradeRef{ID: "sample"}, UpgradeSchedule{ID: "sample"}, ScheduleDue{ID: "sample"}
 	return map[Op]op{
@@ -120,8 +120,8 @@ func scheduleUpgrade(e entry, c UpgradeSchedule) error {
 	})
 }
 
-// startScheduled excludes a schedule that was taken back meanwhile: whoever was
-// told that it is cancelled sees nothing start.
+// startScheduled refuses a schedule that was cancelled in the meantime, so that nothing starts after a
+// confirmed cancellation.
 func startScheduled(e entry, c ScheduleDue) error {
 	err := changeRecord(e, c.ID, func(u *model.Upgrade) error {
 		if u.Schedule == nil || !reflect.DeepEqual(*u.Schedule, c.Schedule) {

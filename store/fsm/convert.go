@@ -12,33 +12,30 @@ import (
 // ConvertAction is the job that runs the conversions.
 const ConvertAction = "convert-records"
 
-// Conversion brings one kind of the store's own records to the form of a new
-// version. It runs after the completion of the upgrade to that version, since the
-// one before could not read what it leaves; until it is done, readers take both
-// forms. The list only grows, as that of the commands does.
+// Conversion rewrites one kind of internal record in the format of a new version. It runs after the upgrade
+// to that version is completed, since the previous version cannot read the result. Until it is done, readers
+// accept both formats. Conversions, like commands, are never removed.
 type Conversion struct {
 	Name   string
-	Since  string // the cluster version from which on it runs
+	Since  string // the lowest cluster version at which it runs
 	Bucket []byte
-	// Each is a record in its new form. It is called once for each record that is
-	// there, on every member, and has to answer the same everywhere; one that is in the
-	// new form already it answers as it is. The record of a large profile has no params.
+	// Each returns a record in the new format, and a converted record unchanged. Every member calls it once
+	// per record, so it must be deterministic. The record of a large profile has no params.
 	Each func(raw []byte) ([]byte, error)
 }
 
-// Conversions are all, in the order in which they run.
+// Conversions returns all conversions in the order in which they run.
 func Conversions() []Conversion { return nextConversions() }
 
-// Converted is how far a conversion is.
+// Converted is the progress of a conversion.
 type Converted struct {
 	Name  string `json:"name"`
-	After []byte `json:"after"` // the last key that was done
-	Count int64  `json:"count"` // of records done
+	After []byte `json:"after"` // the last converted key
+	Count int64  `json:"count"` // records converted
 	Done  bool   `json:"done"`
 }
 
-// Convert is the next batch of a conversion: so many records behind a key, which
-// has to be the one that was reached.
+// Convert converts the next batch of records after a key, which must be the last one converted.
 type Convert struct {
 	Name  string `json:"name"`
 	After []byte `json:"after"`
@@ -52,7 +49,7 @@ func convertOps() map[Op]op {
 }
 
 func convertBatch(e entry, c Convert) error {
-	if c.Name == "" { // of a scenario: there may be no conversion
+	if c.Name == "" { // sent by a scenario, since a build may have no conversions
 		return nil
 	}
 	conversion, known := conversionOf(c.Name)
@@ -76,7 +73,7 @@ func unknownConversion(name string) error {
 	return fmt.Errorf("this version does not know the conversion %q", name)
 }
 
-// gate: a member whose version does not have the conversion could not go on.
+// gate refuses a conversion that some member's version may lack.
 func (c Convert) gate(cluster model.Cluster) error {
 	if c.Name == "" {
 		return nil
@@ -88,7 +85,7 @@ func (c Convert) gate(cluster model.Cluster) error {
 	return conversion.gate(cluster)
 }
 
-// gate reports whether a conversion may run in a cluster: only after the completion.
+// gate returns an error until the upgrade that brings the conversion is completed.
 func (c Conversion) gate(cluster model.Cluster) error {
 	return op{since: c.Since}.gate("conversion "+c.Name, cluster)
 }
@@ -102,7 +99,7 @@ func conversionOf(name string) (Conversion, bool) {
 	return Conversion{}, false
 }
 
-// convertedIn is how far the conversion of that name is, and how far all others are.
+// convertedIn returns the progress of the named conversion, and of all others.
 func convertedIn(tx *bolt.Tx, name string) (others []Converted, one Converted, err error) {
 	all, _, err := get[[]Converted](tx, bucketRecords, keyConverted)
 	one.Name = name
@@ -116,11 +113,11 @@ func convertedIn(tx *bolt.Tx, name string) (others []Converted, one Converted, e
 	return others, one, err
 }
 
-// batch converts the next records, and notes how far that came.
+// batch converts the next records and updates at.
 func (c Conversion) batch(tx *bolt.Tx, at *Converted, limit int) error {
 	bucket := tx.Bucket(c.Bucket)
 	type record struct{ key, value []byte }
-	var batch []record // a bucket must not be written while it is gone through
+	var batch []record // a bucket must not be written during iteration
 	cursor := bucket.Cursor()
 	key, value := cursor.Seek(at.After)
 	if at.After != nil && bytes.Equal(key, at.After) {
@@ -143,8 +140,8 @@ func (c Conversion) batch(tx *bolt.Tx, at *Converted, limit int) error {
 	return nil
 }
 
-// Unconverted are the conversions that may run in a cluster and are not done, in
-// their order, and of the first how many records there are.
+// Unconverted returns the pending conversions that the cluster allows, in order, and the number of records
+// that the first one covers.
 func (v *View) Unconverted(cluster model.Cluster) (left []Converted, total int64, err error) {
 	for _, c := range Conversions() {
 		if c.gate(cluster) != nil {

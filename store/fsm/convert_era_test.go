@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestAConversionOpensWithTheClusterVersionAndIsDoneOnce(t *testing.T) {
+func TestConversion_GatedAndRunOnce(t *testing.T) {
 	c := newCommands(t)
 	cluster := model.Cluster{ID: "c", Version: "1.0.0", Level: Level}
 	c.must(OpClusterInit, ClusterInit{Cluster: cluster, Admin: model.User{Name: "admin"}})

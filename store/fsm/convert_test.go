@@ -13,7 +13,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// described gives profiles a description.
+// described returns a conversion that gives profiles a description.
 func described() Conversion {
 	return Conversion{Name: "described", Bucket: bucketProfiles, Each: func(raw []byte) ([]byte, error) {
 		var p model.Profile
@@ -28,7 +28,7 @@ func described() Conversion {
 	}}
 }
 
-func TestAConversionGoesThroughEveryRecordOnceInBatches(t *testing.T) {
+func TestConversion_Batches(t *testing.T) {
 	const records, limit = 25, 10
 	c := newCommands(t)
 	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}})
@@ -45,7 +45,7 @@ func TestAConversionGoesThroughEveryRecordOnceInBatches(t *testing.T) {
 		if want := min(batch*limit, records); at.Count != int64(want) || bytes.Equal(before, at.After) {
 			t.Fatalf("after batch %d it is %+v", batch, at)
 		}
-		if batch == 1 { // one that comes meanwhile, before and behind
+		if batch == 1 { // add profiles on both sides of the cursor
 			c.must(OpProfileCreate, ProfileCreate{Profile: model.Profile{Name: "p00a", Description: "+"}})
 		}
 	}
@@ -63,7 +63,7 @@ func TestAConversionGoesThroughEveryRecordOnceInBatches(t *testing.T) {
 	}
 }
 
-func TestAConversionOfARecordThatItCannotReadChangesNothing(t *testing.T) {
+func TestConversion_UnreadableRecord(t *testing.T) {
 	c := newCommands(t)
 	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}})
 	c.must(OpProfileCreate, ProfileCreate{Profile: model.Profile{Name: "a"}})

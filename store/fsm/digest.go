@@ -12,19 +12,18 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// DigestScheme is raised when a digest is made in another way: digests of two schemes
-// cannot be compared.
+// DigestScheme is raised whenever the digest algorithm changes. Digests of different schemes cannot be
+// compared.
 const DigestScheme = 1
 
-// Digest is the SHA-256, in hex, of all records: the same on every member that
-// has applied the same commands. How far that is does not go into it, since
-// entries that change no record count there too.
+// Digest returns the hex SHA-256 of all records. It is equal on members that have applied the same commands.
+// It excludes the log position, which also advances on entries that change no record.
 func (v *View) Digest() (string, error) { return v.DigestUntil(nil) }
 
-// ErrInterrupted is returned for a digest that was not taken to its end.
+// ErrInterrupted is returned if a digest is cancelled.
 var ErrInterrupted = errors.New("the store closes")
 
-// DigestUntil is Digest that returns an error as soon as quit is closed.
+// DigestUntil is like Digest, but returns an error as soon as quit is closed.
 func (v *View) DigestUntil(quit <-chan struct{}) (string, error) {
 	return digestOf(func(sum *bufio.Writer) error {
 		return v.tx.ForEach(func(name []byte, b *bolt.Bucket) error {
@@ -36,8 +35,8 @@ func (v *View) DigestUntil(quit <-chan struct{}) (string, error) {
 	})
 }
 
-// addBucket adds the records of a bucket, each behind the names of where it is. Of a bucket inside
-// it the sequence counts too.
+// addBucket hashes a bucket's records, each prefixed with its bucket path. For a nested bucket it also hashes
+// the sequence.
 func addBucket(sum *bufio.Writer, b *bolt.Bucket, quit <-chan struct{}, names ...[]byte) error {
 	at := len(names)
 	parts := append(slices.Clone(names), nil, nil)
@@ -60,14 +59,13 @@ func addBucket(sum *bufio.Writer, b *bolt.Bucket, quit <-chan struct{}, names ..
 	})
 }
 
-// digestPiece is how many bytes are digested at once: record by record takes several times
-// as long.
-const digestPiece = 32 << 10
+// digestBufferSize is the size of the hash buffer. Hashing record by record is several times slower.
+const digestBufferSize = 32 << 10
 
-// digestOf is the SHA-256, in hex, of what fill writes.
+// digestOf returns the hex SHA-256 of the bytes that fill writes.
 func digestOf(fill func(sum *bufio.Writer) error) (string, error) {
 	sum := sha256.New()
-	pieces := bufio.NewWriterSize(sum, digestPiece)
+	pieces := bufio.NewWriterSize(sum, digestBufferSize)
 	if err := fill(pieces); err != nil {
 		return "", err
 	}
@@ -75,7 +73,7 @@ func digestOf(fill func(sum *bufio.Writer) error) (string, error) {
 	return hex.EncodeToString(sum.Sum(nil)), err
 }
 
-// addSized writes each part after its length, so that no two lists look alike.
+// addSized writes each part with a length prefix, so that the encoding is unambiguous.
 func addSized(sum *bufio.Writer, parts ...[]byte) error {
 	for _, part := range parts {
 		if _, err := sum.Write(binary.BigEndian.AppendUint64(sum.AvailableBuffer(), uint64(len(part)))); err != nil {
@@ -92,10 +90,10 @@ func addSized(sum *bufio.Writer, parts ...[]byte) error {
 // records, so that members of different versions can be compared.
 const OpStateDigest Op = "state.digest"
 
-// StateDigest says nothing: where it stands in the log is all.
+// StateDigest has no fields: only its log index matters.
 type StateDigest struct{}
 
-// IsMark reports whether an entry of the log is a mark.
+// IsMark reports whether a log entry is an OpStateDigest.
 func IsMark(data []byte) bool {
 	if IsChunk(data) || !bytes.Contains(data, []byte(OpStateDigest)) {
 		return false

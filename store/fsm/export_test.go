@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/store/backupfile"
 )
 
-// Bodies are the types of the bodies of all commands.
+// Bodies returns the body type of every command.
 func (t Table) Bodies() map[Op]reflect.Type {
 	all := map[Op]reflect.Type{}
 	for name, row := range t.rows {
@@ -17,8 +17,7 @@ func (t Table) Bodies() map[Op]reflect.Type {
 	return all
 }
 
-// RecordsDigest is the SHA-256 of the records that a backup of v holds: equal
-// digests are equal contents.
+// RecordsDigest returns the SHA-256 of the records that a backup of v would hold.
 func (v *View) RecordsDigest() (string, error) {
 	sum := sha256.New()
 	err := eachBackedUp(v.tx, func(r backupfile.Record) error {
@@ -28,7 +27,7 @@ func (v *View) RecordsDigest() (string, error) {
 	return hex.EncodeToString(sum.Sum(nil)), err
 }
 
-// Restoring is the id of the restore under way and when it began, or "".
+// Restoring returns the ID and start time of the restore in progress, or "".
 func (v *View) Restoring() (id, begun string, err error) {
 	r, _, err := get[restoring](v.tx, bucketRecords, keyRestore)
 	return r.ID, r.Begun, err

@@ -21,13 +21,12 @@ import (
 	"github.com/theseusd/theseus/store/replay"
 )
 
-// What a leader lets into the log it has tried on the records as they were. Others may change
-// them before it is applied, and then it must not be a fault either: so no command is one,
-// whatever it says, if only it can be read. Each kind of command, filled with anything, is
-// tried after each step of a cluster's life.
-func TestNoCommandThatCanBeReadIsAFaultWhateverTheRecordsAre(t *testing.T) {
+// The leader tries a command before it proposes it, but the records may change before it is applied. So no
+// decodable command may cause a fault in any state. This test tries every type of command, with random
+// bodies, after each step of the scenario.
+func TestApply_RandomBodiesNeverFault(t *testing.T) {
 	cluster := model.Cluster{Version: "1.0.0", Level: fsm.Level}
-	life := replay.Scenario(cluster)
+	scenario := replay.Scenario(cluster)
 	db, err := bolt.Open(filepath.Join(t.TempDir(), "records.db"), 0o600, &bolt.Options{NoSync: true})
 	if err != nil {
 		t.Fatal(err)
@@ -45,12 +44,12 @@ func TestNoCommandThatCanBeReadIsAFaultWhateverTheRecordsAre(t *testing.T) {
 	bodies := table.Bodies()
 	names := slices.Sorted(maps.Keys(bodies))
 	seed := rand.Uint64()
-	f := filler{Rand: rand.New(rand.NewPCG(seed, 0)), words: words(life)}
-	given := bodiesIn(life)
+	f := filler{Rand: rand.New(rand.NewPCG(seed, 0)), words: words(scenario)}
+	given := bodiesIn(scenario)
 	tried, found := 0, map[string]bool{}
-	for i := range life.Count() {
+	for i := range scenario.Count() {
 		try(t, db, func(tx *bolt.Tx) error {
-			_, err := table.Apply(tx, uint64(i+1), life.Data(i))
+			_, err := table.Apply(tx, uint64(i+1), scenario.Data(i))
 			return err
 		})
 		for _, name := range names {
@@ -79,7 +78,7 @@ func try(t *testing.T, db *bolt.DB, f func(*bolt.Tx) error) {
 
 var errTried = errors.New("tried")
 
-// fault is why a command cannot be applied; nothing is left of it.
+// fault tries a command, rolls it back, and returns its fault, if any.
 func fault(db *bolt.DB, table fsm.Table, index uint64, data []byte) (err error) {
 	defer func() {
 		if what := recover(); what != nil {
@@ -98,9 +97,9 @@ func fault(db *bolt.DB, table fsm.Table, index uint64, data []byte) (err error) 
 	return err
 }
 
-// words are all texts in the commands of a life, so that some of what is tried is about
-// records that are there.
-func words(life *replay.Commands) []string {
+// words returns all strings in the scenario's commands, so that some random commands refer to existing
+// records.
+func words(scenario *replay.Commands) []string {
 	all := map[string]bool{"": true, strings.Repeat("long", 1000): true, "\x00": true}
 	var collect func(any)
 	collect = func(v any) {
@@ -118,22 +117,22 @@ func words(life *replay.Commands) []string {
 			}
 		}
 	}
-	for i := range life.Count() {
+	for i := range scenario.Count() {
 		var v map[string]any
-		if json.Unmarshal(life.Data(i), &v) == nil {
+		if json.Unmarshal(scenario.Data(i), &v) == nil {
 			collect(v["body"])
 		}
 	}
 	return slices.Sorted(maps.Keys(all))
 }
 
-// bodiesIn are the bodies of the commands of a life.
-func bodiesIn(life *replay.Commands) map[fsm.Op][]json.RawMessage {
+// bodiesIn returns the scenario's command bodies by type.
+func bodiesIn(scenario *replay.Commands) map[fsm.Op][]json.RawMessage {
 	all := map[fsm.Op][]json.RawMessage{}
-	for i := range life.Count() {
+	for i := range scenario.Count() {
 		var c fsm.Command
 		var inner fsm.Act
-		if json.Unmarshal(life.Data(i), &c) != nil {
+		if json.Unmarshal(scenario.Data(i), &c) != nil {
 			continue
 		}
 		all[c.Op] = append(all[c.Op], c.Body)
@@ -144,8 +143,7 @@ func bodiesIn(life *replay.Commands) map[fsm.Op][]json.RawMessage {
 	return all
 }
 
-// filler gives bodies any values: mostly one that was given, with something else in it, so
-// that it comes further than to a conflict.
+// filler generates random bodies. Most are mutations of real ones, so that they get past the conflict checks.
 type filler struct {
 	*rand.Rand
 	words []string
@@ -172,7 +170,7 @@ func (f filler) body(of reflect.Type, given []json.RawMessage) any {
 
 func (f filler) word() string { return f.words[f.IntN(len(f.words))] }
 
-// fill gives v any value of its type.
+// fill sets v to a random value.
 func (f filler) fill(v reflect.Value, depth int) {
 	if v.Type() == reflect.TypeFor[json.RawMessage]() {
 		raws := []string{`{}`, `null`, `1`, `"x"`, `[]`, `{"a":1}`}

@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm/changes"
 )
 
-// note adds what became of a record to the change feed, by what the API shows of it. The upgrade
-// is shown as the tracking profile, which has members and jobs in it too.
+// note adds a record's change to the change feed, under the name that the API uses. The upgrade, members and
+// jobs appear in the tracking profile.
 func (e entry) note(bucket, key []byte, action changes.Action) {
 	if e.feed == nil {
 		return
@@ -33,14 +33,14 @@ func (e entry) note(bucket, key []byte, action changes.Action) {
 	}
 }
 
-// KindTranscript is what the change feed calls a new line of the transcript. Its key is that of the
-// tracking profile, so that both can be followed by it, and its detail is a Line.
+// KindTranscript is the change feed's kind for a new transcript line. Its key is the tracking profile's, so
+// one filter follows both. Its detail is a Line.
 const KindTranscript = "transcript"
 
-// OpEventPost tells who follows the change feed of something that is on record nowhere.
+// OpEventPost sends an event to the change feed without changing a record.
 const OpEventPost Op = "event.post"
 
-// EventPost is an event of somebody's own.
+// EventPost is a user-defined event.
 type EventPost struct {
 	Type   string          `json:"type"`
 	Action string          `json:"action"`
@@ -48,11 +48,11 @@ type EventPost struct {
 	Object json.RawMessage `json:"object,omitempty"`
 }
 
-// KindPosted is what the change feed calls these; its detail is an EventPost.
+// KindPosted is the change feed's kind for posted events. Its detail is an EventPost.
 const KindPosted = "event"
 
 func eventOps() map[Op]op {
-	return map[Op]op{OpEventPost: ofUsers(with(postEvent, EventPost{Type: "sample"}).from(6))}
+	return map[Op]op{OpEventPost: userData(with(postEvent, EventPost{Type: "sample"}).from(6))}
 }
 
 func postEvent(e entry, c EventPost) error {
@@ -67,7 +67,7 @@ func postEvent(e entry, c EventPost) error {
 	return nil
 }
 
-// publish adds to the change feed what a command has changed.
+// publish adds a command's changes to the change feed.
 func (e entry) publish(lines []Line) error {
 	for _, l := range lines {
 		raw, err := json.Marshal(l)
@@ -87,7 +87,7 @@ func feedIn(tx *bolt.Tx) changes.Feed {
 	return changes.Feed{Bucket: Meta(tx), Position: Meta(tx).Get(keyPosition)}
 }
 
-// Changes is what the entries of the log after an index changed, see changes.Feed.After.
+// Changes returns the changes made after a log index. See changes.Feed.After.
 func (v *View) Changes(after uint64, limit int) ([]changes.Entry, error) {
 	return feedIn(v.tx).After(after, limit)
 }

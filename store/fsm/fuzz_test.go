@@ -13,16 +13,15 @@ import (
 	"github.com/theseusd/theseus/store/replay"
 )
 
-// What the leader lets through, every member can apply, whatever is in it; and the records are
-// readable still.
+// Every member can apply any entry that the leader accepts, and the records stay readable.
 func FuzzCommand(f *testing.F) {
 	cluster := model.Cluster{Version: "1.0.0", Level: fsm.Level}
-	life := replay.Scenario(cluster)
-	for i := range life.Count() {
-		f.Add(life.Data(i))
+	scenario := replay.Scenario(cluster)
+	for i := range scenario.Count() {
+		f.Add(scenario.Data(i))
 	}
 	table := fsm.NewTable()
-	db := lived(f, table, life)
+	db := midScenario(f, table, scenario)
 	errTried := errors.New("tried")
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if table.Gate(data, cluster) != nil {
@@ -47,8 +46,8 @@ func FuzzCommand(f *testing.F) {
 	})
 }
 
-// lived are the records in the middle of a life: there is something to change.
-func lived(f *testing.F, table fsm.Table, life *replay.Commands) *bolt.DB {
+// midScenario returns the records from the middle of the scenario, so that commands have something to change.
+func midScenario(f *testing.F, table fsm.Table, scenario *replay.Commands) *bolt.DB {
 	f.Helper()
 	db, err := bolt.Open(filepath.Join(f.TempDir(), "records.db"), 0o600, &bolt.Options{NoSync: true})
 	if err != nil {
@@ -61,8 +60,8 @@ func lived(f *testing.F, table fsm.Table, life *replay.Commands) *bolt.DB {
 				return err
 			}
 		}
-		for i := range life.Count() / 2 {
-			if _, err := table.Apply(tx, uint64(i+1), life.Data(i)); err != nil {
+		for i := range scenario.Count() / 2 {
+			if _, err := table.Apply(tx, uint64(i+1), scenario.Data(i)); err != nil {
 				return err
 			}
 		}

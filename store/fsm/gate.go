@@ -14,12 +14,11 @@ import (
 // ErrGate is returned for a command that the cluster version does not allow yet.
 var ErrGate = errors.New("closed until the upgrade is completed")
 
-// Gate reports whether a command may be proposed in a cluster. The leader asks
-// before it proposes: an older member could not read the entry.
+// Gate returns an error if the cluster does not allow a command yet. The leader checks this before it
+// proposes, since an older member could not read the entry.
 func Gate(name Op, cluster model.Cluster) error { return gateIn(gates(), name, cluster) }
 
-// gates is the table for Gate, which is asked in each pass of the loop of an upgrade: made anew,
-// it took most of that.
+// gates caches the table for Gate. Rebuilding it dominated each pass of the upgrade loop.
 var gates = sync.OnceValue(ops)
 
 func gateIn(table map[Op]op, name Op, cluster model.Cluster) error {
@@ -30,7 +29,7 @@ func gateIn(table map[Op]op, name Op, cluster model.Cluster) error {
 	return row.gate("command "+string(name), cluster)
 }
 
-// older reports whether version a is lower than b; one that cannot be read is not.
+// older reports whether version a is lower than b. It returns false for an invalid version.
 func older(a, b string) bool {
 	one, err := semver.NewVersion(a)
 	if err != nil {
@@ -40,7 +39,7 @@ func older(a, b string) bool {
 	return err == nil && one.LessThan(other)
 }
 
-// gate reports whether a row is open; what is how it is called.
+// gate returns an error if the cluster does not allow the row. what names it in the error.
 func (row op) gate(what string, cluster model.Cluster) error {
 	if row.level > cluster.Level {
 		return fmt.Errorf("%s needs protocol level %d, the cluster is at %d: %w", what, row.level, cluster.Level, ErrGate)
@@ -62,20 +61,19 @@ func (row op) gate(what string, cluster model.Cluster) error {
 	return nil
 }
 
-// carrier is the body of a command that has another one in it.
+// carrier is a command body that wraps another command.
 type carrier interface {
-	// carried is the command inside, or none. The error is that this one cannot have it.
+	// carried returns the wrapped command, if any, or an error if that command cannot be wrapped.
 	carried() (name Op, body json.RawMessage, err error)
 }
 
-// gated is the body of a command that may be closed in a cluster, by what it says.
+// gated is a command body whose contents decide whether the cluster allows it.
 type gated interface {
 	gate(cluster model.Cluster) error
 }
 
-// Gate reports whether an entry of the log may be proposed in a cluster: whether every
-// member can read all of it, also a command inside another. It does not depend on the
-// records, so that nothing that is committed before the entry changes the answer.
+// Gate returns an error unless every member can read the whole log entry, including a wrapped command. It
+// does not read the records, so entries committed in the meantime cannot change the result.
 func (t Table) Gate(data []byte, cluster model.Cluster) error {
 	if IsChunk(data) {
 		_, err := DecodeChunk(data)

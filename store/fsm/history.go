@@ -9,19 +9,19 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// historyKept is how many upgrades the history holds: the oldest go first.
+// historyKept is the number of upgrades in the history. The oldest are evicted.
 const historyKept = 20
 
 // historyKey counts down, so that the newest comes first.
 func historyKey(index uint64) []byte { return fmt.Appendf(nil, "%020d", math.MaxUint64-index) }
 
-// restoredKey is for an upgrade from a backup, which was restored at an index: whatever this cluster
-// adds comes before it, though the log of the other one may have been longer.
+// restoredKey returns the key of an upgrade restored from a backup at index. This cluster's later upgrades
+// sort before it, even if the backed-up cluster had a longer log.
 func restoredKey(index uint64, number int) []byte {
 	return fmt.Appendf(historyKey(index), "-%06d", number)
 }
 
-// addToHistory keeps an upgrade that ended, or was ended, in the history.
+// addToHistory adds an ended upgrade to the history.
 func addToHistory(e entry, u model.Upgrade) error {
 	if u.Ended == "" {
 		u.Ended = e.at
@@ -44,8 +44,8 @@ func addToHistory(e entry, u model.Upgrade) error {
 	return nil
 }
 
-// updateHistory updates the release's entry in the history with what has come of it since
-// it was unstaged, before another release takes its place.
+// updateHistory copies the release's current state into its history entry, before another release replaces
+// it.
 func (e entry) updateHistory() error {
 	b, err := behaviourIn(e.tx)
 	if err != nil || !b.updatesHistory {
@@ -74,8 +74,7 @@ func replaceInHistory(e entry, latest model.Upgrade) (replaced bool, err error) 
 	return false, nil
 }
 
-// History are the upgrades that have ended, the newest first, with what has come since of
-// members that follow the release late.
+// History returns the ended upgrades, newest first, including the progress of members that caught up late.
 func (v *View) History() ([]model.Upgrade, error) {
 	all, err := list[model.Upgrade](v.tx, bucketHistory)
 	if err != nil {
@@ -93,7 +92,7 @@ func (v *View) History() ([]model.Upgrade, error) {
 	return all, nil
 }
 
-// withLatest has u in the place of what the history says of it, or else first.
+// withLatest replaces u's entry in all, or prepends u if it has none.
 func withLatest(all []model.Upgrade, u model.Upgrade) []model.Upgrade {
 	for i := range all {
 		if all[i].SameRun(u) {
@@ -104,11 +103,11 @@ func withLatest(all []model.Upgrade, u model.Upgrade) []model.Upgrade {
 	return append([]model.Upgrade{u}, all...)
 }
 
-// Past is what the receipt of an upgrade that has ended is made of, beside the upgrade.
+// Past reads the records, other than the upgrade itself, from which a receipt is built.
 type Past struct{ *View }
 
-// Newest is the newest upgrade of this cluster that was put into the history, unless its key there
-// is seen; nil is none.
+// Newest returns this cluster's newest history entry and its key. u is nil if there is none, or if its key
+// equals seen.
 func (p Past) Newest(seen string) (u *model.Upgrade, key string, err error) {
 	k, raw := p.tx.Bucket(bucketHistory).Cursor().First()
 	if k == nil || string(k) == seen || len(k) > len(historyKey(0)) { // that is a restoredKey
@@ -118,7 +117,7 @@ func (p Past) Newest(seen string) (u *model.Upgrade, key string, err error) {
 	return u, string(k), decodeRecord(bucketHistory, k, raw, u)
 }
 
-// HistoryItem is one of View.History by the id of its run or, the last one, of its upgrade.
+// HistoryItem finds an entry of View.History by run ID, or the latest run by upgrade ID.
 func HistoryItem(all []model.Upgrade, id string) (u model.Upgrade, found bool) {
 	i := slices.IndexFunc(all, func(u model.Upgrade) bool { return u.RunID() == id })
 	if i < 0 {

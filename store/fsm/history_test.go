@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// staged is an upgrade that is staged.
+// staged stages an upgrade.
 func (c *commands) staged(id string) {
 	c.t.Helper()
 	archive := model.Archive{Digest: id}
@@ -19,7 +19,7 @@ func (c *commands) staged(id string) {
 	c.must(OpStageCommit, StageCommit{ID: id, Upgrade: model.Upgrade{ID: id, Archive: archive, Phase: model.PhaseStaged}})
 }
 
-// ended is one that ran and ended in phase.
+// ended runs an upgrade and ends it in the given phase.
 func (c *commands) ended(id string, phase model.Phase) {
 	c.t.Helper()
 	c.staged(id)
@@ -49,7 +49,7 @@ func (c *commands) wantHistory(ids ...string) {
 	}
 }
 
-func TestHistoryKeepsWhatRanAndEnded(t *testing.T) {
+func TestHistory_KeepsEndedUpgrades(t *testing.T) {
 	c := newCommands(t)
 	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}})
 	c.staged("never started")
@@ -90,7 +90,7 @@ func TestHistoryKeepsWhatRanAndEnded(t *testing.T) {
 	}
 }
 
-func TestHistoryForgetsTheOldest(t *testing.T) {
+func TestHistory_EvictsOldest(t *testing.T) {
 	c := newCommands(t)
 	var want []string
 	for i := range historyKept + 3 {
@@ -102,7 +102,7 @@ func TestHistoryForgetsTheOldest(t *testing.T) {
 	c.wantHistory(want[:historyKept]...)
 }
 
-func TestHistoryShowsWhatCameOfLaggingMembersSince(t *testing.T) {
+func TestHistory_LaggingMembers(t *testing.T) {
 	c := newCommands(t)
 	c.ended("a", model.PhaseFinished)
 	c.must(OpUpgradeClear, UpgradeRef{ID: "a"})
@@ -120,7 +120,7 @@ func TestHistoryShowsWhatCameOfLaggingMembersSince(t *testing.T) {
 	c.wantHistory("a")
 }
 
-func TestWhatCameOfAReleaseStaysInTheHistoryWhenTheNextOneEnds(t *testing.T) {
+func TestHistory_SupersededRelease(t *testing.T) {
 	c := newCommands(t)
 	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}})
 	for _, id := range []string{"a", "b"} {
@@ -141,7 +141,7 @@ func TestWhatCameOfAReleaseStaysInTheHistoryWhenTheNextOneEnds(t *testing.T) {
 	c.wantHistory("b", "a")
 }
 
-func TestTheTrialRunReadsTheHistory(t *testing.T) {
+func TestCheck_ReadsHistory(t *testing.T) {
 	c := newCommands(t)
 	c.ended("a", model.PhaseFailed)
 	c.must(OpUpgradeClear, UpgradeRef{ID: "a"})
@@ -163,12 +163,12 @@ func TestTheTrialRunReadsTheHistory(t *testing.T) {
 	}
 }
 
-func TestEachRunOfAnUpgradeIsInTheHistory(t *testing.T) {
+func TestHistory_EntryPerRun(t *testing.T) {
 	c := newCommands(t)
 	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}})
 	c.ended("a", model.PhaseFailed)
 	c.must(OpUpgradeStart, UpgradeStart{ID: "a"})
-	c.wantHistory("a") // the second run works
+	c.wantHistory("a") // the second run is in progress
 	c.must(OpUpgradeMove, UpgradeMove{ID: "a", From: model.PhaseChecking, To: model.PhaseFinished, Final: "all is well"})
 	c.wantHistory("a", "a")
 	c.must(OpUpgradeClear, UpgradeRef{ID: "a"})

@@ -6,10 +6,10 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// OpUpgradeProbed adds to what is known of the impact that an upgrade has.
+// OpUpgradeProbed adds probe results to an upgrade's impact record.
 const OpUpgradeProbed Op = "upgrade.probed"
 
-// UpgradeProbed is what a member saw of others since it last reported that, and what it runs.
+// UpgradeProbed holds a member's probes of the others since its last report, and the binary that it runs.
 type UpgradeProbed struct {
 	ID     string                  `json:"id"`
 	Run    int                     `json:"run"`
@@ -31,14 +31,14 @@ func noteProbed(e entry, c UpgradeProbed) error {
 			return ErrConflict
 		}
 		own := impactOn(u, c.Member)
-		if n := len(own.Ran); n < ranKept && (n == 0 || own.Ran[n-1] != c.Runs) {
+		if n := len(own.Ran); n < binariesKept && (n == 0 || own.Ran[n-1] != c.Runs) {
 			own.Ran = append(slices.Clip(own.Ran), c.Runs)
 		}
 		for _, row := range u.Members {
 			if p, some := c.Seen[row.ID]; some {
 				i := impactOn(u, row.ID)
 				i.Add(p)
-				i.Series = thinned(append(slices.Clip(i.Series), model.Moment{At: e.at, Probes: p}), max(seriesLeast, seriesKept/len(u.Members)))
+				i.Series = downsample(append(slices.Clip(i.Series), model.Moment{At: e.at, Probes: p}), max(seriesMin, seriesKept/len(u.Members)))
 			}
 		}
 		return nil
@@ -46,12 +46,12 @@ func noteProbed(e entry, c UpgradeProbed) error {
 }
 
 const (
-	ranKept     = 20  // executables of a member: each attempt has two
-	seriesKept  = 360 // moments of all members together: the record is written again with each command
-	seriesLeast = 4   // of one
+	binariesKept = 20  // binaries per member; each attempt has two
+	seriesKept   = 360 // samples across all members, since every command rewrites the record
+	seriesMin    = 4   // minimum samples per member
 )
 
-// impactOn is the one on a member, which u has from then on.
+// impactOn returns a member's impact record in u, creating it if necessary.
 func impactOn(u *model.Upgrade, member string) *model.Impact {
 	i := slices.IndexFunc(u.Impact, func(one model.Impact) bool { return one.Member == member })
 	if i < 0 {
@@ -61,8 +61,8 @@ func impactOn(u *model.Upgrade, member string) *model.Impact {
 	return &u.Impact[i]
 }
 
-// thinned makes one moment of each two when there are more than limit.
-func thinned(all []model.Moment, limit int) (half []model.Moment) {
+// downsample merges the samples in pairs if there are more than limit.
+func downsample(all []model.Moment, limit int) (half []model.Moment) {
 	if len(all) <= limit {
 		return all
 	}

@@ -11,12 +11,12 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// saw is a report of n1 on n2.
+// saw returns n1's report on n2.
 func saw(run int, runs string, p model.Probes) UpgradeProbed {
 	return UpgradeProbed{ID: "u", Run: run, Member: "n1", Runs: model.Executable{Version: runs}, Seen: map[string]model.Probes{"n2": p, "gone": p}}
 }
 
-func TestWhatMembersSawOfEachOtherAddsUp(t *testing.T) {
+func TestProbes_Accumulate(t *testing.T) {
 	c := rolling(t)
 	c.must(OpUpgradeProbed, saw(1, "1.0.0", model.Probes{Sent: 3, Out: time.Second, Stall: 2}))
 	c.must(OpUpgradeProbed, saw(1, "1.0.0", model.Probes{Sent: 3, Failed: 1, Out: 1, Stall: 4}))
@@ -38,7 +38,7 @@ func TestWhatMembersSawOfEachOtherAddsUp(t *testing.T) {
 	}
 }
 
-func TestReceiptsHaveNumbersWithoutGapsAndTheOldestGo(t *testing.T) {
+func TestReceipts_NumberingAndEviction(t *testing.T) {
 	c := newCommands(t)
 	for n := 1; n <= receiptsKept+2; n++ {
 		c.must(OpReceiptPut, ReceiptPut{Number: n, Upgrade: fmt.Sprint("u", n)})
@@ -61,8 +61,9 @@ func TestReceiptsHaveNumbersWithoutGapsAndTheOldestGo(t *testing.T) {
 	}
 }
 
-// Two members that set a new receiver at once have each made a key: one of them must not show it.
-func TestOneOfTwoKeysForAReceiverIsRefused(t *testing.T) {
+// Two members that create the same receiver concurrently each generate a key. One must fail, so that it does
+// not display an unused key.
+func TestReceiver_ConcurrentKeys(t *testing.T) {
 	c := rolling(t)
 	put := func(key, was string) error {
 		return c.do(OpReceiverPut, ReceiverPut{Receiver: model.Receiver{Name: "ops", Secret: key}, Was: KeyDigest(was)})

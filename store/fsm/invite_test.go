@@ -8,7 +8,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// enrolled are the ids of those who may be added.
+// enrolled returns the IDs of the enrolled joiners.
 func (c *commands) enrolled() (ids []string) {
 	c.t.Helper()
 	err := c.View(func(v *View) error {
@@ -24,7 +24,8 @@ func (c *commands) enrolled() (ids []string) {
 	return ids
 }
 
-// invited has a token "early", by which a member and somebody else are enrolled, and "late".
+// invited returns a cluster with two join tokens: "early", which has enrolled a member and a joiner, and
+// "late".
 func invited(t *testing.T) *commands {
 	c := newUsers(t)
 	c.must(OpInviteMake, InviteMake{Token: model.JoinToken{Hash: "early", Expires: "2001-01-01T00:00:00Z", Uses: 9}})
@@ -36,7 +37,7 @@ func invited(t *testing.T) *commands {
 	return c
 }
 
-func TestWithAJoinTokenGoesWhomItHasEnrolled(t *testing.T) {
+func TestJoinToken_DeletesEnrolments(t *testing.T) {
 	for how, forget := range map[string]func(*commands) error{
 		"expired": func(c *commands) error {
 			return c.do(OpInviteMake, InviteMake{Token: model.JoinToken{Hash: "new"}, Before: "2002-01-01T00:00:00Z"})
@@ -53,8 +54,8 @@ func TestWithAJoinTokenGoesWhomItHasEnrolled(t *testing.T) {
 	}
 }
 
-// It may have joined with a token that is gone: one that a peers file left out.
-func TestWhoWasAMemberIsEnrolledWithoutAToken(t *testing.T) {
+// A former member may have joined with a token that is gone, and then been left out of a peers file.
+func TestEnrol_FormerMemberNeedsNoToken(t *testing.T) {
 	c := invited(t)
 	again := MemberEnrol{Enrolment: model.Enrolment{ID: "member"}}
 	if err := errors.Join(c.do(OpInviteRevoke, InviteRevoke{Hash: "early"}), c.do(OpMemberEnrol, again)); err != nil {
@@ -62,7 +63,7 @@ func TestWhoWasAMemberIsEnrolledWithoutAToken(t *testing.T) {
 	}
 }
 
-func TestAnEnrolmentThatChangesNothingIsNotCounted(t *testing.T) {
+func TestEnrol_RepeatNotCounted(t *testing.T) {
 	c := newUsers(t)
 	c.must(OpInviteMake, InviteMake{Token: model.JoinToken{Hash: "twice", Uses: 2}})
 	c.must(OpTokenPut, TokenPut{Token: model.Token{Hash: "of the level before", Join: true}})

@@ -11,15 +11,14 @@ import (
 )
 
 const (
-	// jobsKept is how many jobs that are over stay on record: the oldest go first.
+	// jobsKept is the number of ended jobs kept on record. The oldest are evicted.
 	jobsKept = 50
-	// jobLines is how many lines of its log a job keeps, and jobLine the bytes of one.
+	// jobLines caps the lines in a job's log, and jobLine the bytes per line.
 	jobLines = 500
 	jobLine  = 1000
 )
 
-// JobMake adds a job. There is one of an action at a time: while another is not
-// over it is answered with ErrExists.
+// JobMake adds a job. It returns ErrExists while another job of the same action has not ended.
 type JobMake struct {
 	ID     string `json:"id"`
 	Action string `json:"action"`
@@ -29,16 +28,16 @@ type JobMake struct {
 	IgnoreQuorum bool `json:"ignore-quorum,omitempty"`
 }
 
-// JobTake gives a job to a runner, if nobody took it since the epoch before.
+// JobTake assigns a job to a runner, if its epoch is unchanged.
 type JobTake struct {
 	ID     string `json:"id"`
-	Epoch  int    `json:"epoch"` // before
+	Epoch  int    `json:"epoch"` // the expected current epoch
 	Runner string `json:"runner"`
 	Boot   string `json:"boot"`
 	Note   string `json:"note"`
 }
 
-// JobProgress is what the runner of one epoch has done so far.
+// JobProgress reports the progress of an epoch's runner.
 type JobProgress struct {
 	ID         string   `json:"id"`
 	Epoch      int      `json:"epoch"`
@@ -48,8 +47,8 @@ type JobProgress struct {
 	Lines      []string `json:"lines"`
 }
 
-// JobEnd ends an attempt of one epoch; with an error it failed, and To says
-// whether there is another.
+// JobEnd ends an epoch's attempt. If it has an error, the attempt failed, and To decides whether it is
+// retried.
 type JobEnd struct {
 	ID    string         `json:"id"`
 	Epoch int            `json:"epoch"`
@@ -58,7 +57,7 @@ type JobEnd struct {
 	Note  string         `json:"note"`
 }
 
-// JobAsk is what a person wants of a job.
+// JobAsk is a user's request to trigger or cancel a job.
 type JobAsk struct {
 	ID   string `json:"id"`
 	Note string `json:"note"`
@@ -85,15 +84,15 @@ func makeJob(e entry, c JobMake) error {
 			return ErrExists
 		}
 	}
-	if err := forgetJobs(e, all); err != nil {
+	if err := evictJobs(e, all); err != nil {
 		return err
 	}
 	return e.put(bucketJobs, []byte(c.ID), model.Job{
 		ID: c.ID, Number: e.index, Action: c.Action, State: model.JobWaiting, By: c.By, Reason: c.Reason, Made: e.at, IgnoreQuorum: c.IgnoreQuorum})
 }
 
-// forgetJobs leaves room for one more; all is in their order.
-func forgetJobs(e entry, all []model.Job) error {
+// evictJobs evicts ended jobs to make room for one more. all must be sorted oldest first.
+func evictJobs(e entry, all []model.Job) error {
 	over := slices.DeleteFunc(all, func(j model.Job) bool { return !j.State.Over() })
 	for i := 0; i <= len(over)-jobsKept; i++ {
 		if err := e.drop(bucketJobs, []byte(over[i].ID)); err != nil {
@@ -157,7 +156,7 @@ func endJob(e entry, c JobEnd) error {
 	})
 }
 
-// triggerJob has a job that waits for a person tried again, where it stopped.
+// triggerJob resumes a job that is waiting for an operator.
 func triggerJob(e entry, c JobAsk) error {
 	return changeJob(e, c.ID, func(j *model.Job) error {
 		if j.State != model.JobFailed {
@@ -169,7 +168,7 @@ func triggerJob(e entry, c JobAsk) error {
 	})
 }
 
-// cancelJob ends a job. Its runner is refused from here on.
+// cancelJob ends a job. Further commands from its runner are refused.
 func cancelJob(e entry, c JobAsk) error {
 	return changeJob(e, c.ID, func(j *model.Job) error {
 		if j.State.Over() {
@@ -192,10 +191,10 @@ func changeJob(e entry, id string, change func(*model.Job) error) error {
 	if err := e.put(bucketJobs, []byte(id), j); err != nil {
 		return err
 	}
-	return migrationMoved(e, &j)
+	return syncMigrationState(e, &j)
 }
 
-// logJob adds lines to a job's log; what is too long is cut, and the oldest go.
+// logJob appends to a job's log, truncating long lines and evicting the oldest.
 func logJob(e entry, j *model.Job, lines ...string) {
 	for _, line := range lines {
 		if len(line) > jobLine {
@@ -214,7 +213,7 @@ func jobsIn(tx *bolt.Tx) ([]model.Job, error) {
 	return all, err
 }
 
-// Jobs are all jobs on record, the oldest first.
+// Jobs returns all jobs, oldest first.
 func (v *View) Jobs() ([]model.Job, error) { return jobsIn(v.tx) }
 
 // Resting reports whether a migration is paused, by itself or with its upgrade.
@@ -226,7 +225,7 @@ func (v *View) Resting(j model.Job) (bool, error) {
 	return err == nil && u != nil && u.ID == j.Migration.Upgrade && u.Paused != nil, err
 }
 
-// Job is one job by id, or ErrNotFound.
+// Job returns a job by ID, or ErrNotFound.
 func (v *View) Job(id string) (model.Job, error) {
 	return must[model.Job](v.tx, bucketJobs, []byte(id))
 }

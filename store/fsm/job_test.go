@@ -35,13 +35,13 @@ func (c *commands) stale(id string, op Op, body any) {
 	}
 }
 
-func TestS29WhatAnEarlierRunnerSaysIsRefused(t *testing.T) {
+func TestS29_StaleRunnerRefused(t *testing.T) {
 	c := newCommands(t)
 	c.must(OpJobMake, JobMake{ID: "j", Action: "a", By: "admin"})
 	c.stale("j", OpJobProgress, JobProgress{ID: "j", Checkpoint: "1"})
 	c.must(OpJobTake, JobTake{ID: "j", Runner: "n1"})
 	c.must(OpJobProgress, JobProgress{ID: "j", Epoch: 1, Done: 5, Total: 9, Checkpoint: "5"})
-	c.stale("j", OpJobTake, JobTake{ID: "j", Runner: "n3"}) // it looked before n1 took it
+	c.stale("j", OpJobTake, JobTake{ID: "j", Runner: "n3"}) // decided before n1 took the job
 	c.must(OpJobTake, JobTake{ID: "j", Epoch: 1, Runner: "n2"})
 
 	c.stale("j", OpJobProgress, JobProgress{ID: "j", Epoch: 1, Done: 6, Checkpoint: "6"})
@@ -56,7 +56,7 @@ func TestS29WhatAnEarlierRunnerSaysIsRefused(t *testing.T) {
 	c.stale("j", OpJobCancel, JobAsk{ID: "j"})
 }
 
-func TestAJobThatFailsKeepsItsCheckpointAndWaits(t *testing.T) {
+func TestJob_FailureKeepsCheckpoint(t *testing.T) {
 	c := newCommands(t)
 	c.must(OpJobMake, JobMake{ID: "j", Action: "a"})
 	for n := range 3 {
@@ -79,7 +79,7 @@ func TestAJobThatFailsKeepsItsCheckpointAndWaits(t *testing.T) {
 	}
 }
 
-func TestOfAnActionThereIsOneJobAtATime(t *testing.T) {
+func TestJob_OnePerAction(t *testing.T) {
 	c := newCommands(t)
 	c.must(OpJobMake, JobMake{ID: "1", Action: "a"})
 	for _, state := range []model.JobState{model.JobWaiting, model.JobRunning, model.JobFailed} {
@@ -98,7 +98,7 @@ func TestOfAnActionThereIsOneJobAtATime(t *testing.T) {
 	c.must(OpJobMake, JobMake{ID: "2", Action: "a"})
 }
 
-func TestJobsOnRecordAndTheirLogsAreBounded(t *testing.T) {
+func TestJob_RetentionLimits(t *testing.T) {
 	c := newCommands(t)
 	c.must(OpJobMake, JobMake{ID: "kept", Action: "other"})
 	for n := range jobsKept + 10 {

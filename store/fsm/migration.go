@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// JobMigrate adds the job of a migration that an upgrade has yet to run, MigrationJob
-// says of which id. Again runs one once more that is done.
+// JobMigrate adds the job for one of an upgrade's pending migrations; MigrationJob returns its ID. Again
+// reruns a finished migration.
 type JobMigrate struct {
 	Upgrade string `json:"upgrade"`
 	Action  string `json:"action"` // the name of the migration
@@ -23,7 +23,7 @@ type JobMigrate struct {
 	Note    string `json:"note"` // for the transcript of the upgrade
 }
 
-// JobPace says how fast the migration of a job may go, from now on.
+// JobPace sets the speed of a migration job.
 type JobPace struct {
 	ID     string `json:"id"`
 	Rate   int64  `json:"rate"`
@@ -31,12 +31,11 @@ type JobPace struct {
 	Note   string `json:"note"`
 }
 
-// JobWrite is a write of a job's runner. From one that is not the runner any more
-// it is refused (S29).
+// JobWrite is a write by a job's runner. It is refused if the runner has been replaced (S29).
 type JobWrite struct {
 	ID    string          `json:"id"`
 	Epoch int             `json:"epoch"`
-	Op    Op              `json:"op"` // one that changes profiles
+	Op    Op              `json:"op"` // a command that changes profiles
 	Body  json.RawMessage `json:"body"`
 }
 
@@ -51,15 +50,14 @@ func notOfJob(name Op) error {
 	return fmt.Errorf("this version does not know that a job may write %q", name)
 }
 
-// UpgradeRemigrate says that the final check found data left over by migrations
-// that were done: they are not.
+// UpgradeRemigrate marks finished migrations as pending again, because the final check found unmigrated data.
 type UpgradeRemigrate struct {
 	ID    string   `json:"id"`
 	Names []string `json:"names"`
 	Note  string   `json:"note"`
 }
 
-// keyHeld is there while nobody but a migration writes; it names the job.
+// keyHeld exists while a migration blocks other writes. It names the job.
 var keyHeld = []byte("held")
 
 func migrationOps() map[Op]op {
@@ -96,13 +94,13 @@ func migrateJob(e entry, c JobMigrate) error {
 	})
 }
 
-// MigrationJob is the id of the job that the command at an index made.
+// MigrationJob returns the ID of the job created by the command at index.
 func MigrationJob(action string, index uint64) string { return fmt.Sprintf("%s-%d", action, index) }
 
 func minus(names []string, name string) []string {
 	rest := slices.DeleteFunc(slices.Clone(names), func(n string) bool { return n == name })
 	if len(rest) == 0 {
-		return nil // as it is read back
+		return nil // matches the value after decoding
 	}
 	return rest
 }
@@ -130,18 +128,18 @@ func paceJob(e entry, c JobPace) error {
 	if err != nil {
 		return err
 	}
-	return tellUpgrade(e, paced, c.Note)
+	return noteInTranscript(e, paced, c.Note)
 }
 
-// tellUpgrade has a note about a migration be in the transcript of its upgrade too.
-func tellUpgrade(e entry, j model.Job, note string) error {
+// noteInTranscript copies a note about a migration into its upgrade's transcript.
+func noteInTranscript(e entry, j model.Job, note string) error {
 	b, err := behaviourIn(e.tx)
 	if err != nil || !b.transcribesJob || note == "" {
 		return err
 	}
 	err = changeUpgrade(e.about(model.LineMigration), j.Migration.Upgrade, j.Action+": "+note, func(*model.Upgrade) error { return nil })
 	if errors.Is(err, ErrConflict) {
-		return nil // it is gone
+		return nil // the upgrade is gone
 	}
 	return err
 }
@@ -149,7 +147,7 @@ func tellUpgrade(e entry, j model.Job, note string) error {
 func writeForJob(e entry, c JobWrite) error {
 	j, err := must[model.Job](e.tx, bucketJobs, []byte(c.ID))
 	if errors.Is(err, ErrNotFound) {
-		return ErrStale // it is over, and forgotten
+		return ErrStale // the job has ended and was evicted
 	}
 	if err != nil {
 		return err
@@ -177,9 +175,9 @@ func remigrate(e entry, c UpgradeRemigrate) error {
 	})
 }
 
-// migrationMoved keeps what follows from the state of a migration's job: whether
-// others may write, and what the upgrade knows to be done.
-func migrationMoved(e entry, j *model.Job) error {
+// syncMigrationState updates the state that depends on a migration's job: the write block, and the upgrade's list
+// of finished migrations.
+func syncMigrationState(e entry, j *model.Job) error {
 	m := j.Migration
 	if m == nil {
 		return nil
@@ -194,7 +192,7 @@ func migrationMoved(e entry, j *model.Job) error {
 	if err := holdFor(e, j, u.Paused != nil); err != nil || !j.State.Over() || u.Job != j.ID {
 		return err
 	}
-	note, know := migrationOver(j)
+	note, know := migrationResult(j)
 	return changeUpgrade(e.about(model.LineMigration), m.Upgrade, note, func(u *model.Upgrade) error {
 		u.Job = ""
 		know(u)
@@ -202,8 +200,8 @@ func migrationMoved(e entry, j *model.Job) error {
 	})
 }
 
-// holdFor refuses the writes of others while a job is at work that holds them. One
-// that is paused, by itself or with its upgrade, or waits for a person does not.
+// holdFor blocks other writes while a blocking job is active. It lifts the block while the job or its upgrade
+// is paused, or the job waits for an operator.
 func holdFor(e entry, j *model.Job, paused bool) error {
 	works := (j.State == model.JobWaiting || j.State == model.JobRunning) && j.Migration.Paused == "" && !paused
 	if j.Migration.Holds && works {
@@ -216,7 +214,7 @@ func holdFor(e entry, j *model.Job, paused bool) error {
 	return e.drop(bucketRecords, keyHeld)
 }
 
-// updateHold is holdFor when an upgrade is paused or goes on.
+// updateHold calls holdFor when an upgrade is paused or resumed.
 func updateHold(e entry, u *model.Upgrade) error {
 	j, some, err := get[model.Job](e.tx, bucketJobs, []byte(u.Job))
 	if err != nil || !some {
@@ -225,8 +223,8 @@ func updateHold(e entry, u *model.Upgrade) error {
 	return holdFor(e, &j, u.Paused != nil)
 }
 
-// endMigration ends the job at work for an upgrade that is rolled back, stops or is
-// started anew; with forget nothing counts as done any more.
+// endMigration ends the active job of an upgrade that is rolled back, stopped or restarted. If forget is set,
+// it also clears the finished migrations.
 func endMigration(e entry, u *model.Upgrade, forget bool, note string) error {
 	id := u.Job
 	u.Job = ""
@@ -238,12 +236,12 @@ func endMigration(e entry, u *model.Upgrade, forget bool, note string) error {
 	}
 	err := cancelJob(e, JobAsk{ID: id, Note: note})
 	if errors.Is(err, ErrConflict) || errors.Is(err, ErrNotFound) {
-		return nil // it is over
+		return nil // the job has already ended
 	}
 	return err
 }
 
-// held refuses a write while a migration holds all but its own.
+// held wraps a row so that it is refused while a migration blocks writes.
 func held(row op) op {
 	apply := row.apply
 	row.apply = func(e entry, body json.RawMessage) error {
@@ -255,15 +253,14 @@ func held(row op) op {
 	return row
 }
 
-// unmigrated reports whether an upgrade has data to migrate yet before it may be completed.
+// unmigrated reports whether an upgrade must still migrate data before completion.
 func unmigrated(u *model.Upgrade) bool {
 	return slices.ContainsFunc(u.Archive.Migrations, func(m model.Migration) bool {
 		return m.Phase == model.Migrate && !slices.Contains(u.Migrated, m.Name)
 	})
 }
 
-// JobUndo adds the job that moves back what a migration has moved, for a rollback that is
-// asked for. A migration at work is ended.
+// JobUndo adds the job that reverses a migration for a requested rollback. It ends any active migration.
 type JobUndo struct {
 	Upgrade string `json:"upgrade"`
 	Action  string `json:"action"` // the name of the migration
@@ -304,9 +301,8 @@ func undoMigration(e entry, c JobUndo) error {
 	})
 }
 
-// migrationOver is what an upgrade knows when the job of a migration is over, with the
-// line of the transcript.
-func migrationOver(j *model.Job) (note string, know func(*model.Upgrade)) {
+// migrationResult returns the transcript line and the update to the upgrade for a migration job that has ended.
+func migrationResult(j *model.Job) (note string, know func(*model.Upgrade)) {
 	switch {
 	case j.State != model.JobDone:
 		return "", func(*model.Upgrade) {}

@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// migrating is an upgrade "u" in its phase migrating, whose package brings two
-// migrations, and a profile of one parameter.
+// migrating returns a cluster with a one-param profile and an upgrade "u" in the migrating phase, whose
+// package has two migrations.
 func migrating(t *testing.T) *commands { return migratingAt(t, Level) }
 
 func migratingAt(t *testing.T, level int) *commands {
@@ -51,7 +51,7 @@ func (c *commands) answers(want error, op Op, body any) {
 	}
 }
 
-// begin has a migration begin, and answers its job.
+// begin starts a migration and returns its job ID.
 func (c *commands) begin(name string, holds bool) string {
 	c.t.Helper()
 	c.must(OpJobMigrate, JobMigrate{Upgrade: "u", Action: name, By: "admin", Holds: holds})
@@ -62,7 +62,7 @@ func setOne(profile, key string, value any) (Op, ParamSet) {
 	return OpParamSet, ParamSet{Profile: profile, Key: key, Value: value}
 }
 
-func TestAMigrationHoldsTheWritesOfOthersWhileItIsAtWork(t *testing.T) {
+func TestMigration_BlocksOtherWrites(t *testing.T) {
 	c := migrating(t)
 	op, write := setOne("data", "k", 2)
 	c.must(op, write)
@@ -77,7 +77,7 @@ func TestAMigrationHoldsTheWritesOfOthersWhileItIsAtWork(t *testing.T) {
 	c.must(OpJobTake, JobTake{ID: job, Runner: "n1"})
 	held(ErrHeld)
 	c.must(OpJobEnd, JobEnd{ID: job, Epoch: 1, To: model.JobWaiting, Error: "not yet"})
-	held(ErrHeld) // it is tried again
+	held(ErrHeld) // the job will be retried
 	c.must(OpJobPace, JobPace{ID: job, Paused: "admin"})
 	held(nil)
 	c.must(OpUpgradePause, UpgradePause{ID: "u", By: "admin"})
@@ -87,7 +87,7 @@ func TestAMigrationHoldsTheWritesOfOthersWhileItIsAtWork(t *testing.T) {
 	held(ErrHeld)
 	c.must(OpJobTake, JobTake{ID: job, Epoch: 1, Runner: "n1"})
 	c.must(OpJobEnd, JobEnd{ID: job, Epoch: 2, To: model.JobFailed, Error: "never"})
-	held(nil) // it waits for a person, who may take their time
+	held(nil) // waiting for an operator may take long
 	c.must(OpJobTrigger, JobAsk{ID: job})
 	held(ErrHeld)
 	c.must(OpJobTake, JobTake{ID: job, Epoch: 2, Runner: "n1"})
@@ -100,7 +100,7 @@ func TestAMigrationHoldsTheWritesOfOthersWhileItIsAtWork(t *testing.T) {
 	held(nil)
 }
 
-func TestS29AMigrationWritesOnlyWhileItsAttemptIsOnRecord(t *testing.T) {
+func TestS29_StaleMigrationWrite(t *testing.T) {
 	c := migrating(t)
 	job := c.begin("first", true)
 	write := func(epoch int, value string) JobWrite {
@@ -120,7 +120,7 @@ func TestS29AMigrationWritesOnlyWhileItsAttemptIsOnRecord(t *testing.T) {
 	}
 }
 
-func TestOneMigrationRunsAtATimeAndOnce(t *testing.T) {
+func TestMigration_SerialAndOnce(t *testing.T) {
 	c := migrating(t)
 	ask := func(name string) JobMigrate { return JobMigrate{Upgrade: "u", Action: name} }
 	c.answers(ErrConflict, OpJobMigrate, ask("third"))
@@ -137,7 +137,7 @@ func TestOneMigrationRunsAtATimeAndOnce(t *testing.T) {
 	}
 }
 
-func TestAnUpgradeIsNotCompletedBeforeItsDataIsMigrated(t *testing.T) {
+func TestComplete_WaitsForMigrations(t *testing.T) {
 	c := migrating(t)
 	c.must(OpUpgradeMove, UpgradeMove{ID: "u", From: model.PhaseMigrating, To: model.PhaseFinished})
 	done := UpgradeComplete{ID: "u", Version: "1.1.0"}
@@ -157,7 +157,7 @@ func TestAnUpgradeIsNotCompletedBeforeItsDataIsMigrated(t *testing.T) {
 	c.answers(ErrConflict, OpUpgradeRemigrate, UpgradeRemigrate{ID: "u", Names: []string{"second"}})
 }
 
-func TestGoingBackOrStoppingEndsAMigration(t *testing.T) {
+func TestMigration_EndsOnRollbackOrStop(t *testing.T) {
 	back := func(c *commands) {
 		c.must(OpUpgradeRollback, UpgradeRollback{ID: "u", By: "admin"})
 		c.must(OpUpgradeRevert, UpgradeRevert{ID: "u", From: model.PhaseMigrating})
@@ -181,15 +181,15 @@ func TestGoingBackOrStoppingEndsAMigration(t *testing.T) {
 			c.answers(ErrStale, OpJobWrite, JobWrite{ID: job, Epoch: 1, Op: OpParamSet, Body: json.RawMessage(`{"profile":"data","key":"k","value":1}`)})
 			op, write := setOne("data", "k", 3)
 			c.must(op, write)
-			if u := atHand(t, c); u != nil && (u.Job != "" || len(u.Migrated) != 0) {
+			if u := currentUpgrade(t, c); u != nil && (u.Job != "" || len(u.Migrated) != 0) {
 				t.Errorf("the upgrade has job %q, migrated %q", u.Job, u.Migrated)
 			}
 		})
 	}
 }
 
-// atHand is the upgrade on record, or nil.
-func atHand(t *testing.T, c *commands) (u *model.Upgrade) {
+// currentUpgrade returns the recorded upgrade, or nil.
+func currentUpgrade(t *testing.T, c *commands) (u *model.Upgrade) {
 	t.Helper()
 	err := c.View(func(v *View) (err error) {
 		u, err = v.Upgrade()
@@ -201,7 +201,7 @@ func atHand(t *testing.T, c *commands) (u *model.Upgrade) {
 	return u
 }
 
-func TestAMigrationIsPausedAndPaced(t *testing.T) {
+func TestMigration_PauseAndPace(t *testing.T) {
 	c := migrating(t)
 	job := c.begin("first", true)
 	c.must(OpJobPace, JobPace{ID: job, Rate: 500, Paused: "admin", Note: "paused by admin"})
@@ -217,7 +217,7 @@ func TestAMigrationIsPausedAndPaced(t *testing.T) {
 	c.answers(ErrConflict, OpJobPace, JobPace{ID: job})
 }
 
-func TestABatchOfChangesIsAppliedWholeOrNotAtAll(t *testing.T) {
+func TestParamsChange_Atomic(t *testing.T) {
 	c := migrating(t)
 	c.must(OpProfileCreate, ProfileCreate{Profile: model.Profile{Name: "other"}})
 	raw := func(text string) json.RawMessage { return json.RawMessage(text) }

@@ -12,12 +12,11 @@ import (
 // Level is the highest protocol level that this build reads and writes.
 const Level = 9
 
-// OpEraMark is the one command that a build with the tag era has besides. Such
-// builds stand for a next version in tests: one more command type and one more
-// field in a record, both closed until completion opens them.
+// OpEraMark is the extra command of builds with the era tag. In tests such builds simulate the next version:
+// they add one command and one record field, both refused until completion.
 const OpEraMark Op = "era.mark"
 
-// EraMark notes in the record of the cluster when its version last moved.
+// EraMark records when the cluster version last changed.
 type EraMark struct {
 	Era model.Era `json:"era"`
 }
@@ -44,7 +43,7 @@ func nextFeatures() []Feature {
 	}
 }
 
-// eraUsers is the one conversion of such builds.
+// eraUsers is the only conversion of era builds.
 const eraUsers = "era-users"
 
 func nextConversions() []Conversion {

@@ -5,7 +5,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm/outbox"
 )
 
-// Commands about messages to operators, see store/fsm/outbox.
+// Commands for notifications. See store/fsm/outbox.
 const (
 	OpReceiverPut    Op = "receiver.put"
 	OpReceiverDelete Op = "receiver.delete"
@@ -14,14 +14,14 @@ const (
 	OpNoticeEnd      Op = "notice.end"
 )
 
-// ReceiverPut adds a receiver, or takes the place of the one of its name, if the key of that is
-// still the one that it was made from: two requests at once must not each make one.
+// ReceiverPut adds or replaces a receiver. It is a compare-and-set on the receiver's key, so that two
+// concurrent requests cannot both create one.
 type ReceiverPut struct {
 	Receiver model.Receiver `json:"receiver"`
 	Was      string         `json:"was,omitempty"` // KeyDigest of the one on record
 }
 
-// KeyDigest names the key of a receiver; "" is none.
+// KeyDigest returns the digest of a receiver's key, or "" if there is no key.
 func KeyDigest(secret string) string {
 	if secret == "" {
 		return ""
@@ -52,16 +52,16 @@ type ReceiverDelete struct {
 	Name string `json:"name"`
 }
 
-// NoticePut is a message, if it is not on record. What is to become of it is not the proposer's say.
+// NoticePut queues a notification unless it is already recorded. The proposer cannot set its delivery state.
 type NoticePut struct {
 	Notice model.Notice `json:"notice"`
 }
 
-// NoticeEnd is how an attempt to send a message has ended.
+// NoticeEnd records the result of a delivery attempt.
 type NoticeEnd struct {
 	outbox.Attempt
-	Error string `json:"error,omitempty"` // "": it was received
-	Last  bool   `json:"last,omitempty"`  // it is given up
+	Error string `json:"error,omitempty"` // "" if delivered
+	Last  bool   `json:"last,omitempty"`  // no more retries
 }
 
 func noticeOps() map[Op]op {
@@ -85,7 +85,7 @@ func noticeOps() map[Op]op {
 
 var keyOutbox = []byte("outbox")
 
-// changeOutbox keeps what change does, or answers no when it does nothing.
+// changeOutbox applies change and stores the result. It returns the error no if nothing changed.
 func (e entry) changeOutbox(no error, change func(*outbox.Box) bool) error {
 	b, _, err := get[outbox.Box](e.tx, bucketRecords, keyOutbox)
 	if err != nil {
@@ -97,7 +97,7 @@ func (e entry) changeOutbox(no error, change func(*outbox.Box) bool) error {
 	return e.put(bucketRecords, keyOutbox, b)
 }
 
-// Outbox are the receivers of messages, with their secrets, and the newest messages.
+// Outbox returns the receivers, with their secrets, and the newest notifications.
 func (p Past) Outbox() (outbox.Box, error) {
 	b, _, err := get[outbox.Box](p.tx, bucketRecords, keyOutbox)
 	return b, err

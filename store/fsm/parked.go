@@ -19,7 +19,7 @@ func (v *View) Parked() ([]model.Upgrade, error) {
 	return all, err
 }
 
-// changeParked rewrites the parked upgrades, and forgets those that no host lags behind.
+// changeParked rewrites the parked upgrades, and drops those with no lagging host.
 func changeParked(e entry, change func([]model.Upgrade) []model.Upgrade) error {
 	all, err := NewView(e.tx).Parked()
 	if err != nil {

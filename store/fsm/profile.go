@@ -17,12 +17,12 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// ProfileCreate adds a profile that is not there yet.
+// ProfileCreate adds a new profile.
 type ProfileCreate struct {
 	Profile model.Profile `json:"profile"`
 }
 
-// ProfilePut replaces a profile that is there.
+// ProfilePut replaces an existing profile.
 type ProfilePut struct {
 	Profile model.Profile `json:"profile"`
 }
@@ -51,24 +51,23 @@ type ParamsReplace struct {
 	Params  map[string]any `json:"params"`
 }
 
-// ProfileChange replaces a profile that is as it was read: ErrConflict when another command
-// came in between.
+// ProfileChange replaces a profile, or returns ErrConflict if it has changed since it was read.
 type ProfileChange struct {
 	Profile model.Profile `json:"profile"`
-	Was     string        `json:"was"` // Stored.Digest of it
+	Was     string        `json:"was"` // Stored.Digest when it was read
 }
 
-// profileOps are the writes of people, which wait for a migration that holds them.
+// profileOps returns the users' profile writes, which a migration can block.
 func profileOps() map[Op]op {
 	table := dataOps()
 	for name, row := range table {
-		table[name] = ofUsers(held(row))
+		table[name] = userData(held(row))
 	}
 	return table
 }
 
-// ofUsers notes what a command changes, see Answer.
-func ofUsers(row op) op {
+// userData marks a command as changing only user data. See Answer.Users.
+func userData(row op) op {
 	apply := row.apply
 	row.apply = func(e entry, body json.RawMessage) error {
 		*e.users = true
@@ -77,7 +76,7 @@ func ofUsers(row op) op {
 	return row
 }
 
-// dataOps are what changes profiles, whoever does it.
+// dataOps returns the commands that change profiles, for users and jobs alike.
 func dataOps() map[Op]op {
 	return map[Op]op{
 		OpProfileCreate: with(createProfile, ProfileCreate{Profile: model.Profile{Name: "sample"}}),
@@ -95,14 +94,14 @@ func createProfile(e entry, c ProfileCreate) error {
 	if profiles.In(e.tx).Has([]byte(c.Profile.Name)) {
 		return ErrExists
 	}
-	return e.keepProfile(c.Profile)
+	return e.storeProfile(c.Profile)
 }
 
 func putProfile(e entry, c ProfilePut) error {
 	if !profiles.In(e.tx).Has([]byte(c.Profile.Name)) {
 		return ErrNotFound
 	}
-	return e.keepProfile(c.Profile)
+	return e.storeProfile(c.Profile)
 }
 
 func changeProfile(e entry, c ProfileChange) error {
@@ -113,7 +112,7 @@ func changeProfile(e entry, c ProfileChange) error {
 	case EntryDigest(raw) != c.Was:
 		return ErrConflict
 	}
-	return e.keepProfile(c.Profile)
+	return e.storeProfile(c.Profile)
 }
 
 func deleteProfile(e entry, c ProfileDelete) error {
@@ -160,11 +159,11 @@ func replaceParams(e entry, c ParamsReplace) error {
 	p.Fill()
 	clear(p.Params)
 	maps.Copy(p.Params, c.Params)
-	return e.keepProfile(p)
+	return e.storeProfile(p)
 }
 
-// ParamChange is one parameter as it has to be and as it becomes. Without Was
-// there must be none; without Now there is none after it.
+// ParamChange is a compare-and-set on one param. Without Was the param must not exist; without Now it is
+// deleted.
 type ParamChange struct {
 	Profile string          `json:"profile"`
 	Key     string          `json:"key"`
@@ -172,8 +171,8 @@ type ParamChange struct {
 	Now     json.RawMessage `json:"now,omitempty"`
 }
 
-// ParamsChange changes parameters of any profiles, all or none: ErrConflict when
-// one of them is not as it has to be.
+// ParamsChange atomically changes params of several profiles. It returns ErrConflict if any param differs
+// from its expected value.
 type ParamsChange struct {
 	Changes []ParamChange `json:"changes"`
 }
@@ -191,8 +190,7 @@ func changeBatch(e entry, c ParamsChange) error {
 	return nil
 }
 
-// apply is what the changes make of profiles, none of which is kept; first is the change that the
-// error is about.
+// apply returns the changed profiles without storing them. On error, first is the index of the failed change.
 func (c ParamsChange) apply(tx *bolt.Tx) (changed map[string]*opened, first int, err error) {
 	keys := map[string][]string{}
 	for _, one := range c.Changes {
@@ -237,7 +235,7 @@ func (c ParamChange) apply(params map[string]any) error {
 	return err
 }
 
-// value reads a parameter as it is read in a record: numbers stay as they are written.
+// value decodes a param like a stored record, preserving the text of numbers.
 func value(raw json.RawMessage) (v any, err error) {
 	if strictjson.Known(raw, &v) != nil {
 		return nil, ErrInvalid
@@ -245,15 +243,15 @@ func value(raw json.RawMessage) (v any, err error) {
 	return v, nil
 }
 
-// opened is a profile that is being changed. Of one whose params are records of their own only
-// those are there that were asked for, and nothing else of it.
+// opened is a profile being changed. If its params are separate records, only the requested params are
+// loaded.
 type opened struct {
 	model.Profile
 	keys  []string
-	split *profiles.Params // nil: all of the profile is there
+	split *profiles.Params // nil if the whole profile is loaded
 }
 
-// openProfile reads a profile to change some params of it.
+// openProfile loads a profile in order to change the given params.
 func openProfile(tx *bolt.Tx, name string, keys ...string) (*opened, error) {
 	split := profiles.In(tx).Params([]byte(name))
 	if split == nil || slices.ContainsFunc(keys, func(key string) bool { return !split.Takes(key) }) {
@@ -278,7 +276,7 @@ func openProfile(tx *bolt.Tx, name string, keys ...string) (*opened, error) {
 
 func (p *opened) keep(e entry) error {
 	if p.split == nil {
-		return e.keepProfile(p.Profile)
+		return e.storeProfile(p.Profile)
 	}
 	for _, key := range p.keys {
 		if v, there := p.Params[key]; !there {
@@ -293,8 +291,8 @@ func (p *opened) keep(e entry) error {
 	return nil
 }
 
-// keepProfile keeps all of a profile, as entry.put does.
-func (e entry) keepProfile(p model.Profile) error {
+// storeProfile stores a whole profile and updates the change feed, like entry.put.
+func (e entry) storeProfile(p model.Profile) error {
 	action := changes.Update
 	if !profiles.In(e.tx).Has([]byte(p.Name)) {
 		action = changes.Create
@@ -306,8 +304,8 @@ func (e entry) keepProfile(p model.Profile) error {
 	return nil
 }
 
-// writeProfile writes all of a profile. The params of a large one become records, once no member can
-// be rolled back to the release that does not know this.
+// writeProfile stores a whole profile. It splits a large profile's params into separate records, once no
+// member can roll back to a release that cannot read them.
 func writeProfile(tx *bolt.Tx, p model.Profile) error {
 	if len(p.Name) == 0 || len(p.Name) > keyLimit {
 		return ErrInvalid

@@ -20,7 +20,7 @@ type ProfilesRestore struct {
 
 func profileRestoreOps() map[Op]op {
 	sample := ProfilesRestore{Profiles: []model.Profile{{Name: "sample"}}}
-	return map[Op]op{OpProfilesRestore: ofUsers(held(with(restoreProfiles, sample).from(7)))}
+	return map[Op]op{OpProfilesRestore: userData(held(with(restoreProfiles, sample).from(7)))}
 }
 
 func restoreProfiles(e entry, c ProfilesRestore) error {
@@ -30,7 +30,7 @@ func restoreProfiles(e entry, c ProfilesRestore) error {
 		}
 	}
 	for _, p := range c.Profiles {
-		if err := e.keepProfile(p); err != nil {
+		if err := e.storeProfile(p); err != nil {
 			return err
 		}
 	}

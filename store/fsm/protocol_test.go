@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestEveryCommandIsInTheProtocolDocument(t *testing.T) {
+func TestProtocolDoc_ListsEveryCommand(t *testing.T) {
 	raw, err := os.ReadFile("../../docs/dev/protocol.md")
 	if err != nil {
 		t.Fatal(err)

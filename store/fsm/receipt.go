@@ -5,7 +5,8 @@ import "github.com/theseusd/theseus/model"
 // OpReceiptPut adds the receipt of an upgrade.
 const OpReceiptPut Op = "receipt.put"
 
-// ReceiptPut is a receipt, if nobody has added one meanwhile: the next has the digest of it.
+// ReceiptPut adds a receipt, unless another was added in the meantime: each receipt holds its predecessor's
+// digest.
 type ReceiptPut struct {
 	Number  int                 `json:"number"`
 	Upgrade string              `json:"upgrade"` // id of the run
@@ -13,7 +14,7 @@ type ReceiptPut struct {
 	Receipt model.SignedReceipt `json:"receipt"`
 }
 
-// receiptsKept is how many there are at most: the oldest go first.
+// receiptsKept is the number of receipts kept. The oldest are evicted.
 const receiptsKept = 100
 
 func putReceipt(e entry, c ReceiptPut) error {
@@ -30,7 +31,7 @@ func putReceipt(e entry, c ReceiptPut) error {
 	return e.tx.Bucket(bucketReceipts).Delete(sequence(uint64(c.Number - receiptsKept)))
 }
 
-// LastReceipt is the newest one; ok is false when there is none.
+// LastReceipt returns the newest receipt. ok is false if there is none.
 func (p Past) LastReceipt() (r ReceiptPut, ok bool, err error) {
 	key, raw := p.tx.Bucket(bucketReceipts).Cursor().Last()
 	if key == nil {
@@ -39,7 +40,7 @@ func (p Past) LastReceipt() (r ReceiptPut, ok bool, err error) {
 	return r, true, decodeRecord(bucketReceipts, key, raw, &r)
 }
 
-// Receipt is the newest receipt of a run, or ErrNotFound.
+// Receipt returns the newest receipt of a run, or ErrNotFound.
 func (p Past) Receipt(run string) (r ReceiptPut, err error) {
 	c := p.tx.Bucket(bucketReceipts).Cursor()
 	for key, raw := c.Last(); key != nil; key, raw = c.Prev() {

@@ -26,21 +26,21 @@ var (
 	bucketMeta     = []byte("meta")
 	bucketRecords  = []byte("records")
 	bucketMembers  = []byte("members")
-	bucketEnrolled = []byte("enrolled") // who may be added
+	bucketEnrolled = []byte("enrolled") // joiners that may be added
 	bucketRemoved  = []byte("removed")  // members that were removed, by id
 	bucketInvites  = []byte("invites")  // join tokens
 	bucketUsers    = []byte("users")
 	bucketTokens   = []byte("tokens")
-	bucketProfiles = profiles.Bucket   // read by recordIn and eachRecord, written by entry.keepProfile
+	bucketProfiles = profiles.Bucket   // read by recordIn and eachRecord, written by entry.storeProfile
 	bucketHistory  = []byte("history") // upgrades that ended, newest first
 	bucketJobs     = []byte("jobs")
 	bucketAudit    = []byte("audit")  // the audit trail, in chains
-	bucketChains   = []byte("chains") // and the last line of each
-	bucketActs     = []byte("acts")   // lines of it that are in no chain yet
+	bucketChains   = []byte("chains") // the last line of each chain
+	bucketActs     = []byte("acts")   // audit lines that are not chained yet
 	bucketReceipts = []byte("receipts")
 	bucketRestore  = []byte("restore") // records of a backup that are not swapped in yet
 	bucketAnswers  = []byte("answers") // request id to answer
-	bucketOrder    = []byte("order")   // and in which order to forget them
+	bucketOrder    = []byte("order")   // eviction order of the answers
 )
 
 var (
@@ -52,14 +52,14 @@ var (
 	keyKeys    = []byte("keys")    // lists of trusted keys
 )
 
-// Buckets are the buckets of a fresh records.db.
+// Buckets returns the buckets of a new records.db.
 func Buckets() [][]byte {
 	return [][]byte{bucketMeta, bucketRecords, bucketMembers, bucketUsers, bucketTokens,
 		bucketProfiles, bucketHistory, bucketJobs, bucketActs, bucketRestore, bucketAnswers, bucketOrder,
 		bucketEnrolled, bucketRemoved, bucketInvites, bucketAudit, bucketChains, bucketReceipts, profiles.ParamsBucket}
 }
 
-// recordIn is one record as it is written, nil when there is none.
+// recordIn returns a record's JSON, or nil if it does not exist.
 func recordIn(tx *bolt.Tx, bucket, key []byte) []byte {
 	if bytes.Equal(bucket, bucketProfiles) {
 		return profiles.In(tx).Get(key)
@@ -67,7 +67,7 @@ func recordIn(tx *bolt.Tx, bucket, key []byte) []byte {
 	return tx.Bucket(bucket).Get(key)
 }
 
-// eachRecord goes through a whole bucket in the order of its keys.
+// eachRecord iterates over a bucket in key order.
 func eachRecord(tx *bolt.Tx, bucket []byte, do func(key, raw []byte) error) error {
 	if bytes.Equal(bucket, bucketProfiles) {
 		return profiles.In(tx).Each(nil, func(p profiles.Entry) (bool, error) { return true, do(p.Name, p.Record()) })
@@ -98,7 +98,7 @@ func decodeRecord(bucket, key, raw []byte, r any) error {
 // ErrUnreadable is returned for a record that this version cannot read.
 var ErrUnreadable = errors.New("this version cannot read it")
 
-// must is get for a record that a command is about: none is ErrNotFound.
+// must is like get, but returns ErrNotFound for a missing record.
 func must[R any](tx *bolt.Tx, bucket, key []byte) (R, error) {
 	r, ok, err := get[R](tx, bucket, key)
 	if err == nil && !ok {
@@ -107,8 +107,8 @@ func must[R any](tx *bolt.Tx, bucket, key []byte) (R, error) {
 	return r, err
 }
 
-// keyLimit bounds the names of records, far below what bbolt takes: a name that
-// bbolt refused would be a fault, and stop every member.
+// keyLimit caps record names far below bbolt's limit. A name that bbolt refused would be a fault, and stop
+// every member.
 const keyLimit = 1024
 
 func put(tx *bolt.Tx, bucket, key []byte, r any) error {
@@ -122,7 +122,8 @@ func put(tx *bolt.Tx, bucket, key []byte, r any) error {
 	return tx.Bucket(bucket).Put(key, raw)
 }
 
-// put is put that shows in the change feed, and so is drop. Whatever people see is written by them.
+// put stores a record and adds it to the change feed. All user-visible records are written through put and
+// drop.
 func (e entry) put(bucket, key []byte, r any) error {
 	action := changes.Update
 	if e.tx.Bucket(bucket).Get(key) == nil {
@@ -156,7 +157,7 @@ func list[R any](tx *bolt.Tx, bucket []byte) ([]R, error) {
 	return all, err
 }
 
-// Archives are the digests that the records speak of: no other archive is kept.
+// Archives returns the digests of the packages that the records refer to. No other package is kept.
 func (v *View) Archives() ([]string, error) {
 	var known []string
 	if s, ok, err := get[model.Staging](v.tx, bucketRecords, keyStaging); err != nil {
@@ -178,7 +179,7 @@ func (v *View) Archives() ([]string, error) {
 	return known, err
 }
 
-// Check reads every record there is; the trial run's first question.
+// Check decodes every record. It is the first step of a trial run.
 func (v *View) Check() error {
 	tx := v.tx
 	for _, check := range []func() error{
@@ -216,7 +217,7 @@ func (v *View) Check() error {
 	return nil
 }
 
-// readable reads a whole bucket, one record after the other, and keeps none.
+// readable decodes and discards every record in a bucket.
 func readable[R any](tx *bolt.Tx, bucket []byte) error {
 	form := skim.Of[R]()
 	return eachRecord(tx, bucket, func(k, raw []byte) error {
@@ -228,14 +229,13 @@ func readable[R any](tx *bolt.Tx, bucket []byte) error {
 	})
 }
 
-// Meta is what the records know of themselves: how far the log is applied to them,
-// and what else the store keeps of it. It changes in the same transaction as they do,
-// which makes them a snapshot at any moment, and is no part of their digest.
+// Meta returns the bucket with the applied log position and the store's other log metadata. It changes in the
+// same transaction as the records, so the file is always a valid snapshot. The digest excludes it.
 func Meta(tx *bolt.Tx) *bolt.Bucket { return tx.Bucket(bucketMeta) }
 
 var keyPosition = []byte("position")
 
-// Position is an entry of the log by index and term.
+// Position identifies a log entry by index and term.
 type Position struct {
 	Index, Term uint64
 }
@@ -244,7 +244,7 @@ func (p Position) bytes() []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, p.Index), p.Term)
 }
 
-// PositionIn is the last entry that is applied to the records.
+// PositionIn returns the position of the last applied entry.
 func PositionIn(tx *bolt.Tx) Position {
 	raw := Meta(tx).Get(keyPosition)
 	if len(raw) != 16 {
@@ -253,7 +253,7 @@ func PositionIn(tx *bolt.Tx) Position {
 	return Position{Index: binary.BigEndian.Uint64(raw), Term: binary.BigEndian.Uint64(raw[8:])}
 }
 
-// PutPosition notes that entries are applied up to p.
+// PutPosition records p as the last applied entry.
 func PutPosition(tx *bolt.Tx, p Position) error {
 	if err := feedIn(tx).Move(p.bytes()); err != nil {
 		return err
@@ -261,5 +261,5 @@ func PutPosition(tx *bolt.Tx, p Position) error {
 	return Meta(tx).Put(keyPosition, p.bytes())
 }
 
-// Index is the index in Raft's log that v shows the records at.
+// Index returns the index of the last log entry that v reflects.
 func (v *View) Index() uint64 { return PositionIn(v.tx).Index }

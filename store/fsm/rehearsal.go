@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Rehearsal applies commands to a copy, one after the other, and takes all of
-// them back at its end: the records as they would be, without a disk's time.
+// Rehearsal applies commands to a copy of the records in one transaction, which is rolled back. It shows
+// their effect without disk writes.
 type Rehearsal struct {
 	tx    *bolt.Tx
 	table Table
@@ -33,11 +33,11 @@ func (r *Rehearsal) Apply(c Command) error {
 	return a.Err()
 }
 
-// View is the records as they are by now; a later command shows in it.
+// View returns a view of the current records, which also reflects later commands.
 func (r *Rehearsal) View() *View { return &View{tx: r.tx, known: r.known} }
 
-// known are upgrades, by their keys, beside the bytes that they are kept as. To
-// decode the plan of a thousand members for every command takes too long.
+// known caches decoded upgrades by key, with their stored bytes. Decoding the plan of a thousand members for
+// every command is too slow.
 type known map[string]decoded
 
 type decoded struct {
@@ -54,7 +54,7 @@ func upgradeIn(tx *bolt.Tx, k known, key []byte) (u model.Upgrade, ok bool, err 
 	return get[model.Upgrade](tx, bucketRecords, key)
 }
 
-// putUpgrade keeps the upgrade under key.
+// putUpgrade stores the upgrade under key.
 func (e entry) putUpgrade(key []byte, u model.Upgrade) error {
 	if err := e.put(bucketRecords, key, u); err != nil || e.known == nil {
 		return err
@@ -63,7 +63,7 @@ func (e entry) putUpgrade(key []byte, u model.Upgrade) error {
 	return nil
 }
 
-// copyOf is u with its own copy of what commands change in place.
+// copyOf returns u with copies of the fields that commands modify in place.
 func copyOf(u model.Upgrade) model.Upgrade {
 	u.Members, u.Transcript, u.Impact = slices.Clone(u.Members), slices.Clip(u.Transcript), slices.Clone(u.Impact)
 	u.Events, u.MoreTurns = slices.Clip(u.Events), slices.Clone(u.MoreTurns)

@@ -11,28 +11,27 @@ import (
 	"github.com/theseusd/theseus/store/backupfile"
 )
 
-// RestoreBegin begins to bring the records of a backup into a cluster that is
-// new. A restore that was begun before and not committed is dropped with it.
+// RestoreBegin starts restoring a backup into a new cluster. It drops any uncommitted restore.
 type RestoreBegin struct {
 	ID     string             `json:"id"`
 	By     string             `json:"by"`
 	Backup model.BackupHeader `json:"backup"`
 }
 
-// RestorePut adds records to a restore that has so many.
+// RestorePut adds records to a restore that currently has Have records.
 type RestorePut struct {
 	ID      string              `json:"id"`
-	Have    int                 `json:"have"` // before
+	Have    int                 `json:"have"`
 	Records []backupfile.Record `json:"records"`
 }
 
-// RestoreCommit puts what has come in the place of the cluster's own records, if
-// it is all there and the cluster is still new.
+// RestoreCommit replaces the cluster's records with the restored ones, if all have arrived and the cluster is
+// still new.
 type RestoreCommit struct {
 	ID      string `json:"id"`
 	Records int    `json:"records"`
 	Digest  string `json:"digest"`
-	Cluster string `json:"cluster"` // the id that the cluster has from then on
+	Cluster string `json:"cluster"` // the cluster's new ID
 }
 
 // RestoreRef names a restore.
@@ -40,7 +39,7 @@ type RestoreRef struct {
 	ID string `json:"id"`
 }
 
-// restoring is the record of a restore under way.
+// restoring is the record of a restore in progress.
 type restoring struct {
 	ID      string             `json:"id"`
 	By      string             `json:"by"`
@@ -60,8 +59,7 @@ func restoreOps() map[Op]op {
 	}
 }
 
-// Untouched reports whether a cluster is new: nothing was made in it yet but its
-// first user and its members.
+// Untouched reports whether a cluster is new: it has only its members and its first user.
 func (v *View) Untouched() (bool, error) { return untouched(v.tx), nil }
 
 func untouched(tx *bolt.Tx) bool {
@@ -73,7 +71,7 @@ func untouched(tx *bolt.Tx) bool {
 	return fewer(tx, bucketProfiles, 1) && fewer(tx, bucketHistory, 1) && fewer(tx, bucketUsers, 2)
 }
 
-// fewer reports whether a bucket holds fewer than so many records.
+// fewer reports whether a bucket's record count is below the given number.
 func fewer(tx *bolt.Tx, bucket []byte, than int) bool {
 	n, c := 0, tx.Bucket(bucket).Cursor()
 	for k, _ := c.First(); k != nil && n < than; k, _ = c.Next() {
@@ -92,7 +90,7 @@ func beginRestore(e entry, c RestoreBegin) error {
 	return e.put(bucketRecords, keyRestore, restoring{ID: c.ID, By: c.By, Begun: e.at, Backup: c.Backup})
 }
 
-// restoreIn is the restore under way, if it is the one of that id.
+// restoreIn returns the restore in progress, if it has the given ID.
 func restoreIn(tx *bolt.Tx, id string) (restoring, error) {
 	r, ok, err := get[restoring](tx, bucketRecords, keyRestore)
 	if err == nil && (!ok || r.ID != id) {
@@ -127,9 +125,8 @@ func putRestore(e entry, c RestorePut) error {
 	return e.put(bucketRecords, keyRestore, r)
 }
 
-// commitRestore is one transaction on each member: the records are the old ones
-// or the restored ones. What belongs to the cluster that they came from does not
-// come, and what is under way here ends.
+// commitRestore swaps in the restored records in one transaction on each member. It omits records specific to
+// the source cluster, and ends work in progress in this one.
 func commitRestore(e entry, c RestoreCommit) error {
 	r, err := restoreIn(e.tx, c.ID)
 	if err != nil {
@@ -154,7 +151,7 @@ func commitRestore(e entry, c RestoreCommit) error {
 	if err := swapIn(e, cluster.Level); err != nil {
 		return err
 	}
-	if err := e.drop(bucketRecords, keyConverted); err != nil { // they may be of any form
+	if err := e.drop(bucketRecords, keyConverted); err != nil { // restored records may be in any format
 		return err
 	}
 	if err := feedIn(e.tx).Forget(e.index); err != nil {
@@ -164,7 +161,7 @@ func commitRestore(e entry, c RestoreCommit) error {
 	return e.put(bucketRecords, keyCluster, cluster)
 }
 
-// swapIn moves what has come to where it belongs.
+// swapIn moves the received records into their buckets.
 func swapIn(e entry, level int) error {
 	upgrades := 0
 	err := e.tx.Bucket(bucketRestore).ForEach(func(place, value []byte) error {
@@ -203,7 +200,7 @@ func emptyBucket(tx *bolt.Tx, bucket []byte) error {
 	return err
 }
 
-// bucketDigest is the digest of a backup's records where they lie in one bucket.
+// bucketDigest returns the backup digest of the records collected in one bucket.
 func bucketDigest(tx *bolt.Tx, bucket []byte) (string, error) {
 	return digestOf(func(sum *bufio.Writer) error {
 		return tx.Bucket(bucket).ForEach(func(place, value []byte) error { return addSized(sum, place, value) })

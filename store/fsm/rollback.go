@@ -22,8 +22,7 @@ type UpgradeRevert struct {
 	Note  string      `json:"note"`
 }
 
-// UpgradeReverted ends the rollback, well or badly. Floor is the version that the
-// members are at now.
+// UpgradeReverted ends a rollback, successful or not. Floor is the version that the members now run.
 type UpgradeReverted struct {
 	ID    string `json:"id"`
 	Back  string `json:"back"` // model.BackDone or model.BackFailed
@@ -32,12 +31,12 @@ type UpgradeReverted struct {
 	Note  string `json:"note"`
 }
 
-// UpgradeUnfit says that the new version does not work on a member that was done: its
-// build has failed, and the member has to be reverted.
+// UpgradeUnfit reports that the new version does not work on an upgraded member. The build is marked as
+// failed, and the member must be reverted.
 type UpgradeUnfit struct {
 	ID     string `json:"id"`
 	Member string `json:"member"`
-	Why    string `json:"why"` // what was found, as the build is remembered by
+	Why    string `json:"why"` // the reason, stored with the failed build
 	Note   string `json:"note"`
 }
 
@@ -69,7 +68,7 @@ func askRollback(e entry, c UpgradeRollback) error {
 	})
 }
 
-// beginRollback is revertUpgrade, and has only members that failed say why, and when.
+// beginRollback is like revertUpgrade, but only failed members keep a reason and its time.
 func beginRollback(e entry, c UpgradeRevert) error {
 	return startRollback(e, c, func(p *model.Progress) {
 		if p.Step != model.StepFailed && p.Step != model.StepReverted {
@@ -79,20 +78,20 @@ func beginRollback(e entry, c UpgradeRevert) error {
 	})
 }
 
-// revertUpgrade begins the rollback as clusters below protocol level 6 have it.
+// revertUpgrade begins a rollback in clusters below protocol level 6.
 func revertUpgrade(e entry, c UpgradeRevert) error {
 	return startRollback(e, c, func(p *model.Progress) { p.Step, p.Since = model.StepReverted, e.at })
 }
 
-// startRollback begins the rollback when no member is being upgraded. Members that run what
-// they ran before are through at once, as stay says.
+// startRollback begins the rollback if no turn is open. It calls stay for members that still run their
+// previous binary, which are done immediately.
 func startRollback(e entry, c UpgradeRevert, stay func(*model.Progress)) error {
 	b, err := behaviourIn(e.tx)
 	if err != nil {
 		return err
 	}
 	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
-		if !reversible(e, u) || u.Phase != c.From || u.Turn != nil || len(u.Moved) > 0 { // whose data is moved back first
+		if !reversible(e, u) || u.Phase != c.From || u.Turn != nil || len(u.Moved) > 0 { // migrations are undone first
 			return ErrConflict
 		}
 		if b.recordsRequester {
@@ -118,7 +117,7 @@ func startRollback(e entry, c UpgradeRevert, stay func(*model.Progress)) error {
 	})
 }
 
-// revertUnfit remembers the build as any that a member was reverted from.
+// revertUnfit records the build as failed, as any revert does.
 func revertUnfit(e entry, c UpgradeUnfit) error {
 	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
 		if u.Phase != model.PhaseRolling || u.Turn != nil || p.Step != model.StepDone {
@@ -149,8 +148,8 @@ func endRevert(e entry, c UpgradeReverted) error {
 	})
 }
 
-// cancelRollback cancels a rollback while only data was moved for it: the upgrade goes
-// on, and all of that data is migrated again.
+// cancelRollback cancels a rollback that has only undone migrations so far. The upgrade resumes, and migrates
+// that data again.
 func cancelRollback(e entry, c UpgradeRef) error {
 	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
 		if u.Rollback == "" || u.Stop || len(u.Moved) == 0 {

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// rolling is an upgrade "u" of three members, of whom n1 is done.
+// rolling returns an upgrade "u" of three members, of which n1 is done.
 func rolling(t *testing.T) *commands {
 	t.Helper()
 	c := newCommands(t)
@@ -33,8 +33,8 @@ func (c *commands) cluster() (cluster model.Cluster) {
 	return cluster
 }
 
-// goingBack is rolling, turned round.
-func goingBack(t *testing.T) *commands {
+// inRollback is like rolling, but the rollback has begun.
+func inRollback(t *testing.T) *commands {
 	t.Helper()
 	c := rolling(t)
 	c.must(OpUpgradeRollback, UpgradeRollback{ID: "u", By: "admin"})
@@ -46,7 +46,7 @@ func grantOf(member string, attempt int) TurnRef {
 	return TurnRef{ID: "u", Member: member, Attempt: attempt}
 }
 
-func TestTheLevelGoesUpOnce(t *testing.T) {
+func TestLevel_RaisedOnce(t *testing.T) {
 	c := newCommands(t)
 	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0"}, Admin: model.User{Name: "admin"}})
 	c.must(OpClusterLevel, ClusterLevel{Before: 0, Level: 1})
@@ -60,7 +60,7 @@ func TestTheLevelGoesUpOnce(t *testing.T) {
 	}
 }
 
-func TestTheFloorMovesFromWhatWasSeen(t *testing.T) {
+func TestFloor_CompareAndSet(t *testing.T) {
 	c := rolling(t)
 	c.must(OpClusterFloor, ClusterFloor{Version: "1.1.0"})
 	c.conflicts(OpClusterFloor, ClusterFloor{Version: "1.2.0"})
@@ -70,7 +70,7 @@ func TestTheFloorMovesFromWhatWasSeen(t *testing.T) {
 	}
 }
 
-func TestWhilePausedNothingNewBegins(t *testing.T) {
+func TestPause_BlocksNewTurns(t *testing.T) {
 	c := rolling(t)
 	c.must(OpTurnGrant, grantOf("n2", 1))
 	c.must(OpUpgradePause, UpgradePause{ID: "u", By: "admin", Note: "paused"})
@@ -84,7 +84,7 @@ func TestWhilePausedNothingNewBegins(t *testing.T) {
 	c.must(OpTurnGrant, grantOf("n2", 2))
 }
 
-func TestAMemberThatIsOutEndsItsTurnWhilePaused(t *testing.T) {
+func TestPause_OpenTurnFinishes(t *testing.T) {
 	c := rolling(t)
 	c.must(OpTurnGrant, grantOf("n2", 1))
 	c.must(OpTurnClaim, TurnClaim{ID: "u", Member: "n2", Attempt: 1, Boot: "b"})
@@ -92,13 +92,13 @@ func TestAMemberThatIsOutEndsItsTurnWhilePaused(t *testing.T) {
 	c.must(OpTurnStep, TurnStep{ID: "u", Member: "n2", Attempt: 1, From: model.StepClaimed, To: model.StepDone})
 }
 
-func TestThereIsOneTurn(t *testing.T) {
+func TestTurn_Exclusive(t *testing.T) {
 	c := rolling(t)
 	c.must(OpTurnGrant, grantOf("n2", 1))
 	c.conflicts(OpTurnGrant, grantOf("n2", 2))
 }
 
-func TestAHoldIsUsedOnceInARun(t *testing.T) {
+func TestHold_OncePerRun(t *testing.T) {
 	c := rolling(t)
 	c.conflicts(OpUpgradePause, UpgradePause{ID: "u", By: "hold-after 1", Run: 2}) // of another run
 	c.must(OpUpgradePause, UpgradePause{ID: "u", By: "hold-after 1", Run: 1})
@@ -107,13 +107,13 @@ func TestAHoldIsUsedOnceInARun(t *testing.T) {
 	}
 }
 
-func TestOnlyWhatWorksIsPaused(t *testing.T) {
+func TestPause_NeedsActiveUpgrade(t *testing.T) {
 	c := rolling(t)
 	c.must(OpUpgradeMove, UpgradeMove{ID: "u", From: model.PhaseRolling, To: model.PhaseFailed})
 	c.conflicts(OpUpgradePause, UpgradePause{ID: "u", By: "admin"})
 }
 
-func TestAskedToGoBackNobodyGoesForward(t *testing.T) {
+func TestRollback_BlocksForwardTurns(t *testing.T) {
 	c := rolling(t)
 	c.must(OpTurnGrant, grantOf("n2", 1))
 	c.must(OpUpgradeRollback, UpgradeRollback{ID: "u", By: "admin"})
@@ -133,7 +133,7 @@ func TestAskedToGoBackNobodyGoesForward(t *testing.T) {
 	}
 }
 
-func TestThereIsNoWayBackFromSomewhere(t *testing.T) {
+func TestRollback_Irreversible(t *testing.T) {
 	for name, reach := range map[string]func(*commands){
 		"staged": func(c *commands) {
 			c.must(OpUpgradeStop, UpgradeRef{ID: "u"})
@@ -156,11 +156,11 @@ func TestThereIsNoWayBackFromSomewhere(t *testing.T) {
 	}
 }
 
-func TestGoingBackIsOneTurnAtATime(t *testing.T) {
-	c := goingBack(t)
-	c.conflicts(OpTurnGrant, grantOf("n1", 2)) // that is forward
-	c.conflicts(OpTurnBack, grantOf("n2", 1))  // it is back
-	c.conflicts(OpTurnBack, grantOf("n1", 1))  // an attempt of before
+func TestRollback_OneTurnAtATime(t *testing.T) {
+	c := inRollback(t)
+	c.conflicts(OpTurnGrant, grantOf("n1", 2)) // a forward turn
+	c.conflicts(OpTurnBack, grantOf("n2", 1))  // already on the old version
+	c.conflicts(OpTurnBack, grantOf("n1", 1))  // an earlier attempt
 	c.must(OpTurnBack, grantOf("n1", 2))
 	c.conflicts(OpTurnBack, grantOf("n1", 3))
 	c.conflicts(OpUpgradeReverted, UpgradeReverted{ID: "u", Back: model.BackDone})
@@ -174,8 +174,8 @@ func TestGoingBackIsOneTurnAtATime(t *testing.T) {
 	}
 }
 
-func TestAPausedWayBackIsNotClaimed(t *testing.T) {
-	c := goingBack(t)
+func TestRollback_PauseBlocksClaim(t *testing.T) {
+	c := inRollback(t)
 	c.must(OpTurnBack, grantOf("n1", 2))
 	c.must(OpUpgradePause, UpgradePause{ID: "u", By: "admin"})
 	c.conflicts(OpTurnClaim, TurnClaim{ID: "u", Member: "n1", Attempt: 2, Boot: "b"})
@@ -183,7 +183,7 @@ func TestAPausedWayBackIsNotClaimed(t *testing.T) {
 	c.conflicts(OpTurnBack, grantOf("n1", 3))
 }
 
-func TestTheEndOfGoingBackSetsTheFloor(t *testing.T) {
+func TestRollback_EndSetsFloor(t *testing.T) {
 	for back, floor := range map[string]string{model.BackDone: "1.0.0", model.BackFailed: "1.1.0"} {
 		c := rolling(t)
 		c.must(OpClusterFloor, ClusterFloor{Version: "1.1.0"})
@@ -196,8 +196,8 @@ func TestTheEndOfGoingBackSetsTheFloor(t *testing.T) {
 	}
 }
 
-func TestAStartForgetsHowItWentBackBefore(t *testing.T) {
-	c := goingBack(t)
+func TestStart_ClearsRollbackState(t *testing.T) {
+	c := inRollback(t)
 	c.must(OpUpgradeReverted, UpgradeReverted{ID: "u", Back: model.BackDone, Floor: "1.0.0"})
 	c.must(OpUpgradeRun, UpgradeStart{ID: "u", Members: c.upgrade().Members})
 	if u := c.upgrade(); u.Back != "" || u.Rollback != "" || u.Proof != nil || u.Final != "" {
@@ -205,7 +205,7 @@ func TestAStartForgetsHowItWentBackBefore(t *testing.T) {
 	}
 }
 
-func TestAFailedMemberGoesBackAfterTheEnd(t *testing.T) {
+func TestRevert_FailedMemberAfterEnd(t *testing.T) {
 	c := rolling(t)
 	c.must(OpTurnGrant, grantOf("n2", 1))
 	c.must(OpTurnStep, TurnStep{ID: "u", Member: "n2", Attempt: 1, From: model.StepWaiting, To: model.StepFailed})
@@ -213,13 +213,13 @@ func TestAFailedMemberGoesBackAfterTheEnd(t *testing.T) {
 	c.must(OpUpgradeMove, UpgradeMove{ID: "u", From: model.PhaseRolling, To: model.PhaseFailed})
 	c.conflicts(OpTurnBack, grantOf("n1", 2)) // done is not failed
 	c.must(OpTurnBack, grantOf("n2", 2))
-	c.conflicts(OpUpgradeRun, UpgradeStart{ID: "u"}) // it is out
+	c.conflicts(OpUpgradeRun, UpgradeStart{ID: "u"}) // n2 holds the turn
 	c.conflicts(OpUpgradeClear, UpgradeRef{ID: "u"})
 	c.must(OpTurnStep, TurnStep{ID: "u", Member: "n2", Attempt: 2, From: model.StepReverting, To: model.StepReverted})
 	c.must(OpUpgradeRun, UpgradeStart{ID: "u"})
 }
 
-func TestACorrectionNeverTouchesAMemberThatIsOut(t *testing.T) {
+func TestCorrect_RefusedDuringTurn(t *testing.T) {
 	c := rolling(t)
 	fix := UpgradeCorrect{ID: "u", Member: "n1", From: model.StepDone, To: model.StepWaiting, Reason: "runs its old image"}
 	c.conflicts(OpUpgradeCorrect, UpgradeCorrect{ID: "u", Member: "n1", From: model.StepReverted, To: model.StepWaiting})
@@ -232,7 +232,7 @@ func TestACorrectionNeverTouchesAMemberThatIsOut(t *testing.T) {
 	}
 }
 
-func TestAProofIsOfItsRunWhileItRolls(t *testing.T) {
+func TestProof_CurrentRunOnly(t *testing.T) {
 	c := rolling(t)
 	proof := model.Proof{Run: 1, Member: "n1", Findings: []string{"a finding"}}
 	c.conflicts(OpUpgradeProof, UpgradeProof{ID: "u", Proof: model.Proof{Run: 2, Member: "n1"}})
@@ -244,7 +244,7 @@ func TestAProofIsOfItsRunWhileItRolls(t *testing.T) {
 	c.conflicts(OpUpgradeProof, UpgradeProof{ID: "u", Proof: proof})
 }
 
-func TestAWaitSaysWhyAndNeverGrowsYounger(t *testing.T) {
+func TestWait_ReasonAndElapsedTime(t *testing.T) {
 	c := rolling(t)
 	wait := func(key string, passed time.Duration, why string) UpgradeWait {
 		return UpgradeWait{ID: "u", Wait: model.Wait{For: key, Passed: passed, Why: why}}
@@ -258,9 +258,9 @@ func TestAWaitSaysWhyAndNeverGrowsYounger(t *testing.T) {
 	}
 }
 
-// A build that lives and loses writes is no better than one that dies.
-func TestABuildThatDoesNotWorkIsRememberedAndItsMemberReverted(t *testing.T) {
-	c := truths(t, "1.1.0", "sha256:old")
+// A build that stays up but loses writes counts as failed, like one that crashes.
+func TestUnfit_RecordsBuildAndReverts(t *testing.T) {
+	c := singleMember(t, "1.1.0", "sha256:old")
 	id := c.bring("one", "1.2.0")
 	c.must(OpUpgradeMove, UpgradeMove{ID: id, From: model.PhaseChecking, To: model.PhaseRolling})
 	unfit := UpgradeUnfit{ID: id, Member: "n1", Why: "its writes are lost"}
@@ -277,8 +277,8 @@ func TestABuildThatDoesNotWorkIsRememberedAndItsMemberReverted(t *testing.T) {
 	c.must(OpTurnBack, TurnRef{ID: id, Member: "n1", Attempt: 2})
 }
 
-// What is read as a failure of a member is one, and of its own time.
-func TestARollbackKeepsTheReasonsOfMembersThatFailedAndNoOthers(t *testing.T) {
+// After a rollback only failed members have a reason, with the time of their failure.
+func TestRollback_KeepsFailureReasons(t *testing.T) {
 	c := newCommands(t)
 	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}})
 	c.staged("u")

@@ -39,7 +39,7 @@ func schedule(at string) *model.Schedule {
 	return &model.Schedule{At: at, By: "admin", Options: model.Options{Deadline: time.Minute, Exclude: []string{"3"}, Window: "22:00-04:00"}}
 }
 
-func TestAScheduleIsChangedOnlyByWhoSawIt(t *testing.T) {
+func TestSchedule_CompareAndSet(t *testing.T) {
 	c := newCommands(t)
 	c.staged("u")
 	a, b := schedule("a"), schedule("b")
@@ -55,7 +55,7 @@ func TestAScheduleIsChangedOnlyByWhoSawIt(t *testing.T) {
 	}
 }
 
-func TestAScheduleThatWasCancelledStartsNothing(t *testing.T) {
+func TestSchedule_CancelledDoesNotStart(t *testing.T) {
 	c := newCommands(t)
 	c.staged("u")
 	a, b := schedule("a"), schedule("b")
@@ -70,10 +70,10 @@ func TestAScheduleThatWasCancelledStartsNothing(t *testing.T) {
 		t.Errorf("started as %+v", u)
 	}
 	c.conflicts(OpScheduleDue, ScheduleDue{ID: "u", Schedule: *b})
-	c.conflicts(OpUpgradeSchedule, UpgradeSchedule{ID: "u", Schedule: a}) // at work
+	c.conflicts(OpUpgradeSchedule, UpgradeSchedule{ID: "u", Schedule: a}) // already running
 }
 
-func TestAStartTakesTheScheduleAway(t *testing.T) {
+func TestStart_ClearsSchedule(t *testing.T) {
 	c := newCommands(t)
 	c.staged("u")
 	c.must(OpUpgradeSchedule, UpgradeSchedule{ID: "u", Schedule: schedule("a")})

@@ -22,10 +22,10 @@ const (
 // serviceLevel is the protocol level that has services.
 const serviceLevel = 7
 
-// UpgradePass makes another service the one whose hosts take turns.
+// UpgradePass moves the upgrade on to the next service.
 type UpgradePass struct {
 	ID   string `json:"id"`
-	From string `json:"from"` // the pass that it was decided in
+	From string `json:"from"` // the expected current pass
 	To   string `json:"to"`
 	Note string `json:"note"`
 }
@@ -120,7 +120,7 @@ func approvePoint(e entry, c UpgradeApprove) error {
 	})
 }
 
-// failSick also takes a finished upgrade back to rolling, whose rows deal with a failed host.
+// failSick also moves a finished upgrade back to the rolling phase, which handles failed hosts.
 func failSick(e entry, c UpgradeSick) error {
 	return changeUpgradeOf(e, c.ID, c.Member, c.Note, func(u *model.Upgrade) error {
 		soaks := u.Phase == model.PhaseRolling || u.Phase == model.PhaseFinished && !u.Completed
@@ -192,7 +192,7 @@ func completeServices(e entry, c UpgradeComplete) error {
 // lags reports whether a host has yet to follow a finished upgrade.
 func lags(p model.Progress) bool { return p.Step != model.StepDone && p.Step != model.StepSkipped }
 
-// hostReturned has every instance of a member that was left out, or has failed, wait for a turn.
+// hostReturned queues every instance of a skipped or failed member for a turn.
 func hostReturned(e entry, u *model.Upgrade, member string) error {
 	err := ErrConflict
 	for i := range u.Members {

@@ -6,9 +6,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// What is staged next takes the place of the last upgrade: its rollback would be gone
-// without anybody having asked for that.
-func TestNothingIsAnnouncedBeforeTheLastUpgradeIsCompleted(t *testing.T) {
+// Staging replaces the last upgrade, which would silently make its rollback impossible.
+func TestAnnounce_NeedsCompletion(t *testing.T) {
 	c := newCommands(t)
 	c.must(OpClusterInit, ClusterInit{Cluster: model.Cluster{ID: "c", Version: "1.0.0", Level: Level}, Admin: model.User{Name: "admin"}})
 	next := StageAnnounce{Staging: model.Staging{ID: "next"}}

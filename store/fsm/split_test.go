@@ -22,7 +22,7 @@ func atLevel(t testing.TB, level int) *commands {
 	return c
 }
 
-// large is a profile with so many params.
+// large returns a profile with the given number of params.
 func large(name string, params int) model.Profile {
 	p := model.Profile{Name: name, Params: map[string]any{}}
 	for n := range params {
@@ -32,23 +32,23 @@ func large(name string, params int) model.Profile {
 	return p
 }
 
-// anyChange makes any commands about few profiles and params.
-type anyChange struct{ *rand.Rand }
+// randomChange generates random commands on a few profiles and params.
+type randomChange struct{ *rand.Rand }
 
-func (r anyChange) name() string { return []string{"a", "aa", "b", "none"}[r.IntN(4)] }
+func (r randomChange) name() string { return []string{"a", "aa", "b", "none"}[r.IntN(4)] }
 
-func (r anyChange) key() string {
+func (r randomChange) key() string {
 	if r.IntN(50) == 0 { // these cannot be records
 		return []string{"", strings.Repeat("long", 300)}[r.IntN(2)]
 	}
 	return fmt.Sprintf("<\"%d\u00e9>", r.IntN(9))
 }
 
-func (r anyChange) value() any {
+func (r randomChange) value() any {
 	return []any{nil, json.Number("1.50"), "<&>", map[string]any{"b": true, "a": []any{}}, strings.Repeat("y", r.IntN(3000))}[r.IntN(5)]
 }
 
-func (r anyChange) params() map[string]any {
+func (r randomChange) params() map[string]any {
 	all := map[string]any{}
 	for range r.IntN(9) {
 		all[r.key()] = r.value()
@@ -56,13 +56,13 @@ func (r anyChange) params() map[string]any {
 	return all
 }
 
-func (r anyChange) profile() model.Profile {
+func (r randomChange) profile() model.Profile {
 	p := model.Profile{Name: r.name(), Description: strings.Repeat(`"Params":null`, r.IntN(500)), Params: r.params()}
 	p.Fill()
 	return p
 }
 
-func (r anyChange) next(c *commands) (Op, any) {
+func (r randomChange) next(c *commands) (Op, any) {
 	switch r.IntN(12) {
 	case 0, 1:
 		return OpProfileCreate, ProfileCreate{Profile: r.profile()}
@@ -80,8 +80,8 @@ func (r anyChange) next(c *commands) (Op, any) {
 	return OpParamSet, ParamSet{Profile: r.name(), Key: r.key(), Value: r.value()}
 }
 
-// batch fits the records but for some of its changes.
-func (r anyChange) batch(c *commands) (all ParamsChange) {
+// batch returns changes of which most match the records.
+func (r randomChange) batch(c *commands) (all ParamsChange) {
 	for range 1 + r.IntN(3) {
 		one := ParamChange{Profile: r.name(), Key: r.key()}
 		_ = c.View(func(v *View) error {
@@ -97,10 +97,10 @@ func (r anyChange) batch(c *commands) (all ParamsChange) {
 	return all
 }
 
-// A profile is the same to everybody whether its params are records of their own or not.
-func TestALargeProfileIsTheSameHoweverItIsKept(t *testing.T) {
+// A profile behaves the same whether or not its params are separate records.
+func TestSplitProfile_MatchesUnsplit(t *testing.T) {
 	seed := rand.Uint64()
-	r := anyChange{rand.New(rand.NewPCG(seed, 0))}
+	r := randomChange{rand.New(rand.NewPCG(seed, 0))}
 	whole, split := atLevel(t, FirstLevel), atLevel(t, Level)
 	were := 0
 	for n := range 500 {
@@ -129,7 +129,7 @@ func TestALargeProfileIsTheSameHoweverItIsKept(t *testing.T) {
 	}
 }
 
-// seen is all that can be read of profiles.
+// seen returns everything that can be read about the profiles.
 func (c *commands) seen() string {
 	c.t.Helper()
 	var all strings.Builder
@@ -159,7 +159,7 @@ func (c *commands) seen() string {
 	return all.String()
 }
 
-// records are the profiles as they are read, by name.
+// records returns the profiles' JSON by name.
 func (c *commands) records() map[string]string {
 	c.t.Helper()
 	all := map[string]string{}
@@ -172,7 +172,7 @@ func (c *commands) records() map[string]string {
 	return all
 }
 
-// last is what the change feed has of the last entry.
+// last returns the change feed of the last entry.
 func (c *commands) last() (noted []changes.Change) {
 	c.t.Helper()
 	err := c.View(func(v *View) error {
@@ -190,7 +190,7 @@ func (c *commands) last() (noted []changes.Change) {
 
 func (c *commands) events() string { return fmt.Sprint(c.last()) }
 
-// missed is what is wrong with the events of the last entry, before which the profiles were as given.
+// missed describes any error in the last entry's events, given the profiles before it.
 func (c *commands) missed(before map[string]string) string {
 	c.t.Helper()
 	now, noted := c.records(), map[string]changes.Action{}
@@ -204,7 +204,7 @@ func (c *commands) missed(before map[string]string) string {
 		was, is := before[name], now[name]
 		want := changes.Update
 		switch {
-		case was == is: // it may have been written as it was
+		case was == is: // it may have been rewritten unchanged
 			continue
 		case was == "":
 			want = changes.Create
@@ -225,7 +225,7 @@ func (c *commands) splits() (n int) {
 	return n
 }
 
-func TestAWriteOfOneParamCostsTheSameHoweverManyThereAre(t *testing.T) {
+func TestSplitProfile_ConstantWriteCost(t *testing.T) {
 	c := atLevel(t, Level)
 	for _, params := range []int{100, 8000} {
 		p := large(fmt.Sprint("p", params), params)
@@ -239,7 +239,7 @@ func TestAWriteOfOneParamCostsTheSameHoweverManyThereAre(t *testing.T) {
 	}
 }
 
-func TestADigestIsOfEachParamToo(t *testing.T) {
+func TestDigest_CoversSplitParams(t *testing.T) {
 	c := atLevel(t, Level)
 	c.must(OpProfileCreate, ProfileCreate{Profile: large("p", 100)})
 	err := c.db.Update(func(tx *bolt.Tx) error {

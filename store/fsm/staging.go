@@ -6,7 +6,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// StageAnnounce says that an archive is coming.
+// StageAnnounce announces the upload of a package.
 type StageAnnounce struct {
 	Staging model.Staging `json:"staging"`
 }
@@ -18,7 +18,7 @@ type StageVote struct {
 	Vote   model.Vote `json:"vote"`
 }
 
-// StageRef names a staging: renew its lease, or say that all its chunks are in the log.
+// StageRef names a staging, to renew its lease or to report that all its chunks are in the log.
 type StageRef struct {
 	ID string `json:"id"`
 }
@@ -42,7 +42,7 @@ func stageOps() map[Op]op {
 	}
 }
 
-// announce takes the one place for a staging.
+// announce starts a staging. There is only one at a time.
 func announce(e entry, c StageAnnounce) error {
 	if err := mayStage(e); err != nil {
 		return err
@@ -81,7 +81,7 @@ func vacate(e entry) error {
 	return keepAsRelease(e, before)
 }
 
-// changeStaging changes the staging of that id, and no other.
+// changeStaging changes the staging, if it has the given ID.
 func changeStaging(e entry, id string, change func(*model.Staging) error) error {
 	s, ok, err := get[model.Staging](e.tx, bucketRecords, keyStaging)
 	if err != nil {

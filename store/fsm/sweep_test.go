@@ -18,8 +18,8 @@ import (
 	"github.com/theseusd/theseus/store/auditfile"
 )
 
-// Programs that write all day do not drive out what was done to the cluster.
-func TestTheTrailForgetsTheOldestOfEachKind(t *testing.T) {
+// Frequent data writes do not evict the audit lines about the cluster.
+func TestAudit_EvictsPerKind(t *testing.T) {
 	c := newCommands(t)
 	const more = 5
 	err := c.db.Update(func(tx *bolt.Tx) error {
@@ -67,14 +67,13 @@ func TestTheTrailForgetsTheOldestOfEachKind(t *testing.T) {
 	}
 }
 
-// A program that writes all day drives out its own lines and no others, and what is left still
-// shows what was before.
-func TestEachClassForgetsItsOwnOldestAndKeepsItsDigest(t *testing.T) {
+// Frequent writes evict only their own class's lines, and the chain keeps the digest of the evicted ones.
+func TestAudit_EvictsPerClass(t *testing.T) {
 	c := newCommands(t)
 	c.note(model.AuditAdmin, "removed a member")
 	c.note(model.AuditData, "the first write")
 	first := c.verified()
-	const more = 100 // several pages of the file: what is behind them has to be found all the same
+	const more = 100 // spans several pages of the file; lines after them must still be found
 	add := func(class model.AuditClass, index, lines uint64) {
 		err := c.db.Update(func(tx *bolt.Tx) error {
 			for i := range lines {
@@ -108,7 +107,7 @@ func TestEachClassForgetsItsOwnOldestAndKeepsItsDigest(t *testing.T) {
 	}
 }
 
-func TestADamagedBackupIsRefused(t *testing.T) {
+func TestBackup_DamageRefused(t *testing.T) {
 	file := inUse(t).backup()
 	for at := 0; at < len(file); at += 1 + len(file)/199 {
 		for _, bit := range []byte{1, 4, 128} {
@@ -140,9 +139,9 @@ func TestADamagedBackupIsRefused(t *testing.T) {
 	}
 }
 
-func TestTheSeriesOfProbesIsBoundedAndLosesNoPeak(t *testing.T) {
+func TestProbes_BoundedAndKeepPeak(t *testing.T) {
 	c := rolling(t)
-	const peak = 70 // of the reports, the one that has it
+	const peak = 70 // the report that contains the peak
 	for i := range 1000 {
 		p := model.Probes{Sent: 1, Stall: 1}
 		if i == peak {

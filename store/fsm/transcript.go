@@ -6,14 +6,14 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Line is a line that the transcript of an upgrade got, with what it is about.
+// Line is a new line of an upgrade's transcript, with its context.
 type Line struct {
 	Text    string `json:"text"`
 	Upgrade string `json:"upgrade"`           // id
 	Member  string `json:"member,omitempty"`  // id; "" when it is about the whole cluster
 	Name    string `json:"name,omitempty"`    // of the member
 	Step    string `json:"step"`              // the member's, or the phase of the upgrade
-	From    string `json:"from"`              // version that the member, or the cluster, comes from
+	From    string `json:"from"`              // the member's or cluster's previous version
 	To      string `json:"to"`                // version of the archive
 	Attempt int    `json:"attempt,omitempty"` // of the member, in this run
 	Reason  string `json:"reason,omitempty"`
@@ -21,7 +21,7 @@ type Line struct {
 	Service string `json:"service,omitempty"` // of the member's row, or the name of the package; "" is theseusd
 }
 
-// addLine adds a line of the transcript to what the command is answered with.
+// addLine adds a transcript line to the command's answer.
 func (e entry) addLine(u model.Upgrade, member, text string) error {
 	if text == "" || e.lines == nil {
 		return nil
@@ -75,13 +75,14 @@ func noteEvent(e entry, c UpgradeEvent) error {
 	})
 }
 
-// about returns e for a command whose line is of a kind that the change of the record does not show.
+// about returns e with an explicit line kind, for commands whose kind cannot be derived from the change to
+// the record.
 func (e entry) about(kind model.LineKind) entry {
 	e.event.Kind = kind
 	return e
 }
 
-// position is where an upgrade and one of its members stand.
+// position is the state of an upgrade and one of its members.
 type position struct {
 	phase model.Phase
 	step  model.Step
@@ -98,7 +99,7 @@ func positionOf(u *model.Upgrade, member string) position {
 // transcriptKept bounds the transcript: its oldest lines go first.
 const transcriptKept = 1000
 
-// appendLine adds a line to the transcript of u, which a command has moved on from before.
+// appendLine adds a line to u's transcript. before is u's state before the command.
 func (e entry) appendLine(u *model.Upgrade, before position, member, note string) error {
 	if note == "" {
 		return nil

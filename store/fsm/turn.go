@@ -5,7 +5,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// TurnRef names one attempt of one member: grant it the turn, or withdraw it.
+// TurnRef names a member's attempt, to grant or withdraw its turn.
 type TurnRef struct {
 	ID      string `json:"id"`
 	Member  string `json:"member"`
@@ -13,7 +13,7 @@ type TurnRef struct {
 	Note    string `json:"note"`
 }
 
-// TurnClaim is a member taking the turn that it was granted.
+// TurnClaim claims a granted turn.
 type TurnClaim struct {
 	ID      string `json:"id"`
 	Member  string `json:"member"`
@@ -22,8 +22,7 @@ type TurnClaim struct {
 	Note    string `json:"note"`
 }
 
-// TurnStep moves the member whose turn it is from one step, if it is still
-// there, to another. A step that ends the attempt gives the turn back.
+// TurnStep is a compare-and-set on the turn holder's step. A step that ends the attempt releases the turn.
 type TurnStep struct {
 	ID      string     `json:"id"`
 	Member  string     `json:"member"`
@@ -36,7 +35,7 @@ type TurnStep struct {
 	Failed  bool       `json:"failed"` // the build itself failed: remember its digest
 }
 
-// UpgradeChecked is what a member's trial run in this run of the upgrade found.
+// UpgradeChecked is the result of a member's trial run in this run of the upgrade.
 type UpgradeChecked struct {
 	ID       string   `json:"id"`
 	Run      int      `json:"run"`
@@ -45,15 +44,14 @@ type UpgradeChecked struct {
 	Note     string   `json:"note"`
 }
 
-// UpgradeMember is a fact about one member: it is skipped, it is back, or it is verified.
+// UpgradeMember reports that a member was skipped, has returned or is verified.
 type UpgradeMember struct {
 	ID     string `json:"id"`
 	Member string `json:"member"`
 	Note   string `json:"note"`
 }
 
-// UpgradeLate is a member that is upgraded after the others: it is out of service
-// already, so that its claim is proposed for it.
+// UpgradeLate claims a turn on behalf of a lagging member that is already out of service.
 type UpgradeLate struct {
 	ID     string `json:"id"`
 	Member string `json:"member"`
@@ -61,8 +59,8 @@ type UpgradeLate struct {
 	Note   string `json:"note"`
 }
 
-// UpgradeCorrect says that a step on record is not what the member's running
-// image says. No turn is open then.
+// UpgradeCorrect fixes a recorded step that contradicts the member's running image. No turn is open at that
+// time.
 type UpgradeCorrect struct {
 	ID     string     `json:"id"`
 	Member string     `json:"member"`
@@ -89,7 +87,7 @@ func turnOps() map[Op]op {
 	}
 }
 
-// grantTurn gives the one turn to a member, if nobody has it.
+// grantTurn grants the turn to a member, if it is free.
 func grantTurn(e entry, c TurnRef) error {
 	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
 		if !mayTakeTurn(e, u) || u.Turn != nil || p.Step != model.StepWaiting || c.Attempt != p.Attempt+1 {
@@ -101,8 +99,8 @@ func grantTurn(e entry, c TurnRef) error {
 	})
 }
 
-// grantRollback gives the one turn to a member that has to be reverted: in a rollback, or
-// because its own attempt failed and it runs the new image all the same (S5).
+// grantRollback grants the turn to a member that must be reverted: during a rollback, or because its attempt
+// failed but it still runs the new image (S5).
 func grantRollback(e entry, c TurnRef) error {
 	return changeMember(e.about(model.LineStep), c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
 		if !mayRollBack(e, u) || u.Turn != nil || !revertDue(u, p) || c.Attempt != p.Attempt+1 {
@@ -118,7 +116,7 @@ func revertDue(u *model.Upgrade, p *model.Progress) bool {
 	return p.Step == model.StepReverting || u.Phase == model.PhaseFailed && p.Step == model.StepFailed
 }
 
-// claimTurn is the lease: one member, one attempt, one process.
+// claimTurn binds the turn to one member, attempt and process.
 func claimTurn(e entry, c TurnClaim) error {
 	return changeMember(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
 		turn := u.TurnOf(c.Member)
@@ -132,7 +130,7 @@ func claimTurn(e entry, c TurnClaim) error {
 	})
 }
 
-// mayClaim reports whether the turn that is granted may be claimed still.
+// mayClaim reports whether the granted turn may still be claimed.
 func mayClaim(e entry, u *model.Upgrade) bool {
 	if u.Turn.Back {
 		return mayRollBack(e, u)
@@ -140,8 +138,8 @@ func mayClaim(e entry, u *model.Upgrade) bool {
 	return mayTakeTurn(e, u)
 }
 
-// mayTakeTurn reports whether members may be upgraded: in turn, and after the end those that
-// are late, unless a newer upgrade has taken over from this one.
+// mayTakeTurn reports whether members may be upgraded: during the rollout, or late, after its end, unless a
+// newer upgrade has superseded it.
 func mayTakeTurn(e entry, u *model.Upgrade) bool {
 	return !u.Stop && u.Paused == nil && u.Rollback == "" && (u.Phase == model.PhaseRolling || u.Phase == model.PhaseFinished && isNewest(e, u))
 }
@@ -151,7 +149,7 @@ func mayRollBack(e entry, u *model.Upgrade) bool {
 	return !u.Stop && u.Paused == nil && u.NoReturn == nil && isNewest(e, u) && (u.Phase == model.PhaseReverting || u.Phase == model.PhaseFailed && u.Rollback == "")
 }
 
-// isNewest reports whether nothing is staged or on its way that came after u.
+// isNewest reports whether no later upgrade than u is staged or being staged.
 func isNewest(e entry, u *model.Upgrade) bool {
 	if e.tx.Bucket(bucketRecords).Get(keyStaging) != nil {
 		return false
@@ -183,8 +181,8 @@ func stepTurn(e entry, c TurnStep) error {
 	})
 }
 
-// rememberFailed keeps the image of a build that a member was reverted from: the
-// same build in another archive is no better.
+// rememberFailed records the image that a member was reverted from, so that the same build is also recognized
+// in another package.
 func rememberFailed(e entry, c TurnStep) error {
 	if !c.Failed {
 		return nil
@@ -197,7 +195,7 @@ func rememberFailed(e entry, c TurnStep) error {
 	})
 }
 
-// rememberBuild keeps why the build that a member runs has failed.
+// rememberBuild records why a member's build failed.
 func rememberBuild(e entry, u *model.Upgrade, member, why string) error {
 	cluster, err := must[model.Cluster](e.tx, bucketRecords, keyCluster)
 	if err != nil {
@@ -274,8 +272,8 @@ func skipMember(e entry, c UpgradeMember) error {
 	})
 }
 
-// memberReturned has a member that was left out, that joined since or that did not
-// come back, wait for a turn after all others.
+// memberReturned queues a member for a turn after all others. It was skipped, joined later or did not come
+// back in time.
 func memberReturned(e entry, c UpgradeMember) error {
 	if _, u, err := findUpgrade(e, c.ID); err == nil && !kind.Of(&u).MovesCluster {
 		return changeUpgradeOf(e, c.ID, c.Member, c.Note, func(u *model.Upgrade) error {
@@ -294,12 +292,12 @@ func memberReturned(e entry, c UpgradeMember) error {
 	})
 }
 
-// lateMember is grant, claim and leaving in one, for a member that cannot write
-// for itself: its store has stopped at what only a later version can read.
+// lateMember combines grant, claim and the leaving step, for a member that cannot write because its store has
+// stopped at an entry of a later version.
 func lateMember(e entry, c UpgradeLate) error {
 	return changeLate(e, c.ID, c.Member, c.Note, func(u *model.Upgrade, p *model.Progress) error {
 		if u.Turn != nil && u.Turn.Member == c.Member && u.Turn.Boot == c.Boot {
-			return nil // asked again
+			return nil // a retry
 		}
 		again := u.Turn != nil && u.Turn.Member == c.Member && u.Turn.Claimed // it died before it swapped
 		first := u.Turn == nil && (p.Step == model.StepExcluded || p.Step == model.StepWaiting || p.Step == model.StepFailed)
@@ -314,8 +312,8 @@ func lateMember(e entry, c UpgradeLate) error {
 	})
 }
 
-// changeLate changes the progress of a member after the end of an upgrade that
-// nothing newer follows. One that joined since gets its place in it.
+// changeLate changes a member's progress in an ended upgrade that has not been superseded. It adds a member
+// that joined later to the plan.
 func changeLate(e entry, id, member, note string, change func(*model.Upgrade, *model.Progress) error) error {
 	return changeUpgradeOf(e, id, member, note, func(u *model.Upgrade) error {
 		if u.Phase != model.PhaseFinished || !isNewest(e, u) || !kind.Of(u).MovesCluster {

@@ -10,13 +10,13 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// UpgradeRef names an upgrade: stop it, or clear it away.
+// UpgradeRef names an upgrade, for example to stop or unstage it.
 type UpgradeRef struct {
 	ID   string `json:"id"`
 	Note string `json:"note"`
 }
 
-// UpgradeStart begins a staged upgrade, or goes on with a failed one.
+// UpgradeStart starts a staged upgrade, or retries a failed one.
 type UpgradeStart struct {
 	ID      string           `json:"id"`
 	Options model.Options    `json:"options"`
@@ -24,36 +24,36 @@ type UpgradeStart struct {
 	Note    string           `json:"note"`
 }
 
-// UpgradeMove moves an upgrade from a phase, if it is still in it, to another.
+// UpgradeMove is a compare-and-set on an upgrade's phase.
 type UpgradeMove struct {
 	ID    string      `json:"id"`
 	From  model.Phase `json:"from"`
 	To    model.Phase `json:"to"`
 	Note  string      `json:"note"`
-	Final string      `json:"final"` // one line, when To is an end
+	Final string      `json:"final"` // a one-line summary, if To is a final phase
 }
 
-// UpgradeElapsed is how long a wait has lasted, over all leaders.
+// UpgradeElapsed records the duration of a wait, summed across leaders.
 type UpgradeElapsed struct {
 	ID     string        `json:"id"`
 	For    string        `json:"for"`
 	Passed time.Duration `json:"passed"`
 }
 
-// UpgradeWait is UpgradeElapsed with what stands in the way.
+// UpgradeWait is UpgradeElapsed with the reason for the wait.
 type UpgradeWait struct {
 	ID   string     `json:"id"`
 	Wait model.Wait `json:"wait"`
 }
 
-// UpgradeProof is what was found out about the new version at work.
+// UpgradeProof records a test result of the running new version.
 type UpgradeProof struct {
 	ID    string      `json:"id"`
 	Proof model.Proof `json:"proof"`
 	Note  string      `json:"note"`
 }
 
-// UpgradeSoak is how much of the soak has passed, over all leaders.
+// UpgradeSoak records the elapsed soak time, summed across leaders.
 type UpgradeSoak struct {
 	ID     string        `json:"id"`
 	Run    int           `json:"run"`
@@ -122,13 +122,12 @@ func startUpgrade(e entry, c UpgradeStart) error {
 	})
 }
 
-// rollingBack reports whether a member that failed is being reverted, or a rollback of all
-// is asked for.
+// rollingBack reports whether a failed member is being reverted, or a full rollback was requested.
 func rollingBack(u *model.Upgrade) bool {
 	return u.Rollback != "" || u.Turn != nil && u.Turn.Back
 }
 
-// moveUpgrade never moves while a member is being upgraded: a phase ends with its turns.
+// moveUpgrade refuses to change the phase while a turn is open.
 func moveUpgrade(e entry, c UpgradeMove) error {
 	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
 		if u.Phase != c.From || u.Turn != nil {
@@ -150,7 +149,7 @@ func noteUpgrade(e entry, c UpgradeRef) error {
 	return changeUpgrade(e, c.ID, c.Note, func(*model.Upgrade) error { return nil })
 }
 
-// noteElapsed never lets a wait grow younger.
+// noteElapsed never decreases the elapsed time.
 func noteElapsed(e entry, c UpgradeElapsed) error {
 	return changeUpgrade(e, c.ID, "", func(u *model.Upgrade) error {
 		if u.Wait.For == c.For && u.Wait.Passed >= c.Passed {
@@ -160,7 +159,7 @@ func noteElapsed(e entry, c UpgradeElapsed) error {
 	})
 }
 
-// noteWait never lets a wait grow younger.
+// noteWait never decreases the elapsed time.
 func noteWait(e entry, c UpgradeWait) error {
 	return changeUpgrade(e, c.ID, "", func(u *model.Upgrade) error {
 		if u.Wait.For == c.Wait.For && u.Wait.Passed > c.Wait.Passed {
@@ -189,7 +188,7 @@ func noteProof(e entry, c UpgradeProof) error {
 	})
 }
 
-// soakUpgrade never lets a soak get shorter again.
+// soakUpgrade never decreases the elapsed time.
 func soakUpgrade(e entry, c UpgradeSoak) error {
 	return changeUpgrade(e, c.ID, "", func(u *model.Upgrade) error {
 		beforePoint := kind.Of(u).HasPasses && u.Phase == model.PhaseRolling
@@ -201,9 +200,9 @@ func soakUpgrade(e entry, c UpgradeSoak) error {
 	})
 }
 
-// completeUpgrade asks of the records themselves that every member runs the
-// target, but for those that an operator named. It never lowers the cluster version,
-// and forgets that the build failed before: it runs everywhere.
+// completeUpgrade checks in the records that every member runs the target, except those that an operator
+// named. It never lowers the cluster version. It clears earlier failures of the build, which now runs
+// everywhere.
 func completeUpgrade(e entry, c UpgradeComplete) error {
 	if _, u, err := findUpgrade(e, c.ID); err == nil && !kind.Of(&u).MovesCluster {
 		return completeServices(e, c)
@@ -243,18 +242,17 @@ func completeUpgrade(e entry, c UpgradeComplete) error {
 	return e.put(bucketRecords, keyCluster, cluster)
 }
 
-// clearUpgrade removes the record, but never while a member is being upgraded or may
-// still claim: the claim and this exclude each other by the order of the log. One that
-// finished becomes the release that runs.
+// clearUpgrade removes the record, unless a member is being upgraded or may still claim a turn. The log order
+// decides a race with a claim. A finished upgrade becomes the release.
 func clearUpgrade(e entry, c UpgradeRef) error {
 	key, u, err := findUpgrade(e, c.ID)
 	switch {
 	case err != nil:
 		return err
 	case !bytes.Equal(key, keyUpgrade):
-		return ErrConflict // unstaged before
+		return ErrConflict // already unstaged
 	case u.Phase == model.PhaseFinished && u.Rollback != "":
-		return ErrConflict // it is to be rolled back
+		return ErrConflict // a rollback is pending
 	case !kind.Of(&u).MovesCluster && u.Turn != nil:
 		return ErrConflict // a late host would lose its turn in the middle
 	case u.Phase != model.PhaseFinished && (u.Turn != nil || u.Phase.Status() == "working" && !u.Stop):
@@ -278,8 +276,8 @@ func clearUpgrade(e entry, c UpgradeRef) error {
 	return addToHistory(e, u)
 }
 
-// keepAsRelease keeps a finished upgrade where late members still find it. It cannot be
-// rolled back any more, so that there is nothing to hold its completion for.
+// keepAsRelease stores a finished upgrade for lagging members. It can no longer be rolled back, so there is
+// no reason to hold its completion.
 func keepAsRelease(e entry, u model.Upgrade) error {
 	if !kind.Of(&u).MovesCluster {
 		return park(e, u)
@@ -298,8 +296,8 @@ func keepAsRelease(e entry, u model.Upgrade) error {
 	return e.put(bucketRecords, keyRelease, u)
 }
 
-// findUpgrade is where the upgrade of that id is kept: the one people deal with, or
-// the release that runs since one was unstaged.
+// findUpgrade returns the upgrade with the given ID and its key. That is the current upgrade or the unstaged
+// release.
 func findUpgrade(e entry, id string) (key []byte, u model.Upgrade, err error) {
 	for _, key := range [][]byte{keyUpgrade, keyRelease} {
 		u, ok, err := upgradeIn(e.tx, e.known, key)
@@ -313,13 +311,12 @@ func findUpgrade(e entry, id string) (key []byte, u model.Upgrade, err error) {
 	return nil, u, ErrConflict
 }
 
-// changeUpgrade changes the upgrade of that id, and no other, and adds a line
-// to its transcript if there is something to tell.
+// changeUpgrade changes the upgrade with the given ID, and adds note, if any, to its transcript.
 func changeUpgrade(e entry, id, note string, change func(*model.Upgrade) error) error {
 	return changeUpgradeOf(e, id, "", note, change)
 }
 
-// changeUpgradeOf is changeUpgrade for what is about one member.
+// changeUpgradeOf is like changeUpgrade for a change that concerns one member.
 func changeUpgradeOf(e entry, id, member, note string, change func(*model.Upgrade) error) error {
 	key, u, err := findUpgrade(e, id)
 	if err != nil {

@@ -9,18 +9,18 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// UserCreate takes in a user who is not there yet.
+// UserCreate adds a new user.
 type UserCreate struct {
 	User model.User `json:"user"`
 }
 
-// UserRole gives a user another role.
+// UserRole changes a user's role.
 type UserRole struct {
 	Name string `json:"name"`
 	Role string `json:"role"`
 }
 
-// UserPassword gives a user another password, by its hash, and ends the user's tokens.
+// UserPassword sets a user's password hash, and revokes the user's tokens.
 type UserPassword struct {
 	Name     string `json:"name"`
 	Password string `json:"password"`
@@ -31,24 +31,24 @@ type UserDelete struct {
 	Name string `json:"name"`
 }
 
-// TokenIssue keeps a login token that says what it is for, and where it is from: another token,
-// its parent, or else the password with this hash.
+// TokenIssue stores a login token with its purpose and origin: a parent token, or else the password with the
+// given hash.
 type TokenIssue struct {
 	Token    model.Token `json:"token"`
 	Password string      `json:"password,omitempty"`
 }
 
-// TokenRevoke ends a token of a user, and all that were got with it.
+// TokenRevoke revokes a user's token and all tokens derived from it.
 type TokenRevoke struct {
 	User string `json:"user"`
 	ID   string `json:"id"`
 }
 
-// KeysPut keeps a list of trusted keys behind those that are there, if there are so many.
-// Each member checks for itself whether the list counts.
+// KeysPut appends a list of trusted keys, if there are currently Have lists. Each member verifies the list
+// itself.
 type KeysPut struct {
 	List model.KeyList `json:"list"`
-	Have int           `json:"have"` // before
+	Have int           `json:"have"`
 }
 
 func userOps() map[Op]op {
@@ -88,7 +88,7 @@ func changeRole(e entry, c UserRole) error {
 		return err
 	}
 	if c.Role != model.AdminRole {
-		if err := dispensable(e.tx, u); err != nil {
+		if err := checkNotLastAdmin(e.tx, u); err != nil {
 			return err
 		}
 	}
@@ -105,7 +105,7 @@ func changePassword(e entry, c UserPassword) error {
 	if err := e.put(bucketUsers, []byte(c.Name), u); err != nil {
 		return err
 	}
-	return endTokens(e.tx, c.Name, func(model.Token) bool { return true })
+	return deleteTokens(e.tx, c.Name, func(model.Token) bool { return true })
 }
 
 func deleteUser(e entry, c UserDelete) error {
@@ -113,17 +113,17 @@ func deleteUser(e entry, c UserDelete) error {
 	if err != nil {
 		return err
 	}
-	if err := dispensable(e.tx, u); err != nil {
+	if err := checkNotLastAdmin(e.tx, u); err != nil {
 		return err
 	}
 	if err := e.drop(bucketUsers, []byte(c.Name)); err != nil {
 		return err
 	}
-	return endTokens(e.tx, c.Name, func(model.Token) bool { return true })
+	return deleteTokens(e.tx, c.Name, func(model.Token) bool { return true })
 }
 
-// dispensable answers a conflict for the last admin who can log in: nobody could make another one.
-func dispensable(tx *bolt.Tx, u model.User) error {
+// checkNotLastAdmin returns a conflict for the last admin who can log in, since no one else could create another.
+func checkNotLastAdmin(tx *bolt.Tx, u model.User) error {
 	if u.Role != model.AdminRole {
 		return nil
 	}
@@ -137,8 +137,8 @@ func dispensable(tx *bolt.Tx, u model.User) error {
 	return ErrConflict
 }
 
-// issueToken refuses a token that was got with a login that has ended: who revoked a token, or
-// changed a password, ended all that were got with it, and this would be one more.
+// issueToken refuses a token whose parent was revoked or whose password was changed in the meantime. It would
+// otherwise escape the revocation.
 func issueToken(e entry, c TokenIssue) error {
 	if c.Token.Parent != "" {
 		if err := tokenOf(e.tx, c.Token.User, c.Token.Parent); err != nil {
@@ -156,7 +156,7 @@ func issueToken(e entry, c TokenIssue) error {
 	return putToken(e, TokenPut{Token: c.Token})
 }
 
-// tokenOf finds a login token of a user by its ID, with which its key begins.
+// tokenOf finds a user's login token by its ID, which is a prefix of its key.
 func tokenOf(tx *bolt.Tx, user, id string) error {
 	all := tx.Bucket(bucketTokens).Cursor()
 	for k, raw := all.Seek([]byte(id)); bytes.HasPrefix(k, []byte(id)); k, raw = all.Next() {
@@ -191,11 +191,11 @@ func revokeToken(e entry, c TokenRevoke) error {
 			}
 		}
 	}
-	return endTokens(e.tx, c.User, func(t model.Token) bool { return ended[t.ID()] })
+	return deleteTokens(e.tx, c.User, func(t model.Token) bool { return ended[t.ID()] })
 }
 
-// endTokens deletes login tokens of a user.
-func endTokens(tx *bolt.Tx, user string, ends func(model.Token) bool) error {
+// deleteTokens deletes login tokens of a user.
+func deleteTokens(tx *bolt.Tx, user string, ends func(model.Token) bool) error {
 	tokens, err := loginTokens(tx, user)
 	if err != nil {
 		return err
@@ -227,17 +227,16 @@ func putKeys(e entry, c KeysPut) error {
 	return e.put(bucketRecords, keyKeys, append(all, c.List))
 }
 
-// KeyLists are all lists of trusted keys, as they came: whether one counts is the
-// caller's question.
+// KeyLists returns all lists of trusted keys in the order received. The caller must verify them.
 func (v *View) KeyLists() ([]model.KeyList, error) {
 	all, _, err := get[[]model.KeyList](v.tx, bucketRecords, keyKeys)
 	return all, err
 }
 
-// Users are all users by name.
+// Users returns all users, sorted by name.
 func (v *View) Users() ([]model.User, error) { return list[model.User](v.tx, bucketUsers) }
 
-// LoginTokens are those of a user, in no order that means anything.
+// LoginTokens returns a user's login tokens in no particular order.
 func (v *View) LoginTokens(user string) ([]model.Token, error) { return loginTokens(v.tx, user) }
 
 func wordsOfIssue(c TokenIssue) string {

@@ -14,7 +14,7 @@ func newUsers(t *testing.T) *commands {
 	return c
 }
 
-func TestTheLastAdminStays(t *testing.T) {
+func TestUser_LastAdminProtected(t *testing.T) {
 	c := newUsers(t)
 	c.must(OpUserCreate, UserCreate{User: model.User{Name: "bob", Role: "operator"}})
 	refused := func(name string) {
@@ -40,7 +40,7 @@ func TestTheLastAdminStays(t *testing.T) {
 	refused("bob")
 }
 
-func TestAUserIsCreatedOnce(t *testing.T) {
+func TestUser_DuplicateRefused(t *testing.T) {
 	c := newUsers(t)
 	if err := c.do(OpUserCreate, UserCreate{User: model.User{Name: "admin", Role: "viewer"}}); !errors.Is(err, ErrExists) {
 		t.Errorf("a second admin by that name: %v", err)
@@ -52,7 +52,7 @@ func TestAUserIsCreatedOnce(t *testing.T) {
 	}
 }
 
-// left are the hashes of the login tokens that a user has.
+// left returns the hashes of a user's login tokens.
 func (c *commands) left(user string) (hashes []string) {
 	c.t.Helper()
 	err := c.View(func(v *View) error {
@@ -68,7 +68,7 @@ func (c *commands) left(user string) (hashes []string) {
 	return hashes
 }
 
-func TestTokensEndWithWhatTheyCameFrom(t *testing.T) {
+func TestToken_RevocationCascades(t *testing.T) {
 	c := newUsers(t)
 	c.must(OpUserCreate, UserCreate{User: model.User{Name: "bob", Role: "operator"}})
 	begin := func() {
@@ -103,7 +103,7 @@ func TestTokensEndWithWhatTheyCameFrom(t *testing.T) {
 	}
 }
 
-func TestATokenThatHasEndedGetsNoOther(t *testing.T) {
+func TestToken_RevokedParent(t *testing.T) {
 	c := newUsers(t)
 	c.must(OpTokenIssue, TokenIssue{Token: model.Token{Hash: "a", User: "admin"}})
 	c.must(OpTokenRevoke, TokenRevoke{User: "admin", ID: "a"})
@@ -123,7 +123,7 @@ func TestATokenThatHasEndedGetsNoOther(t *testing.T) {
 	c.must(OpTokenIssue, TokenIssue{Token: model.Token{Hash: "b", User: "bob"}, Password: "new"})
 }
 
-func TestListsOfKeysStandInTheOrderInWhichTheyWereDecided(t *testing.T) {
+func TestKeyLists_Order(t *testing.T) {
 	c := newCommands(t)
 	put := func(text string, have int) error {
 		return c.do(OpKeysPut, KeysPut{List: model.KeyList{List: text, Signatures: "s"}, Have: have})

@@ -18,7 +18,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestAPageIsReadFromWhereItBegins(t *testing.T) {
+func TestProfilesAfter_Start(t *testing.T) {
 	c := newCommands(t)
 	names := []string{"", "b", "a", "c", strings.Repeat("x", keyLimit)}
 	for _, name := range names[1:] {
@@ -49,7 +49,7 @@ func TestAPageIsReadFromWhereItBegins(t *testing.T) {
 	}
 }
 
-func TestAPageEndsWhereItIsLargeEnough(t *testing.T) {
+func TestProfilesAfter_SizeLimit(t *testing.T) {
 	c := newCommands(t)
 	for _, name := range []string{"a", "b", "c"} {
 		c.must(OpProfileCreate, ProfileCreate{Profile: model.Profile{Name: name, Params: map[string]any{"k": strings.Repeat("x", 1000)}}})
@@ -77,8 +77,8 @@ func TestAPageEndsWhereItIsLargeEnough(t *testing.T) {
 	}
 }
 
-// What Misfit says of changes is what becomes of them.
-func TestAMisfitIsWhatTheCommandIsRefusedFor(t *testing.T) {
+// Misfit predicts the result of applying the changes.
+func TestMisfit_MatchesApply(t *testing.T) {
 	c := newCommands(t)
 	c.must(OpProfileCreate, ProfileCreate{Profile: model.Profile{Name: "p", Params: map[string]any{"k": json.Number("1")}}})
 	c.must(OpProfileCreate, ProfileCreate{Profile: model.Profile{Name: "bare"}})
@@ -125,7 +125,7 @@ func TestAMisfitIsWhatTheCommandIsRefusedFor(t *testing.T) {
 	}
 }
 
-func TestACheckFindsTheOneRecordThatCannotBeRead(t *testing.T) {
+func TestCheck_FindsUnreadableRecord(t *testing.T) {
 	c := newCommands(t)
 	for _, name := range []string{"first", "second", "third"} {
 		c.must(OpProfileCreate, ProfileCreate{Profile: model.Profile{Name: name, Params: map[string]any{"a": 1}}})
@@ -148,10 +148,10 @@ func TestACheckFindsTheOneRecordThatCannotBeRead(t *testing.T) {
 	}
 }
 
-// Members of two versions compare digests: one that is made in another way needs a new scheme.
-func TestADigestIsOfEachPartBehindItsLength(t *testing.T) {
+// Members of different versions compare digests, so a change to the algorithm needs a new scheme.
+func TestDigest_LengthPrefixes(t *testing.T) {
 	c := newCommands(t)
-	for name, size := range map[string]int{"small": 1, "large": 3 * digestPiece} {
+	for name, size := range map[string]int{"small": 1, "large": 3 * digestBufferSize} {
 		c.must(OpProfileCreate, ProfileCreate{Profile: model.Profile{Name: name, Description: strings.Repeat("x", size)}})
 	}
 	err := c.db.View(func(tx *bolt.Tx) error {
@@ -180,8 +180,8 @@ func TestADigestIsOfEachPartBehindItsLength(t *testing.T) {
 	}
 }
 
-// A profile that is on disk in another way than people get it is written again.
-func TestAPageHasProfilesAsTheyWouldBeWritten(t *testing.T) {
+// A profile whose stored form differs from its API encoding is re-encoded.
+func TestProfilesAfter_APIEncoding(t *testing.T) {
 	c := newCommands(t)
 	bare := model.Profile{Name: "bare"}
 	full := model.Profile{Name: "full", Description: "a <b> \u00e9", Params: map[string]any{"b": json.Number("1.50"), "a": []any{nil}}}
@@ -206,9 +206,8 @@ func TestAPageHasProfilesAsTheyWouldBeWritten(t *testing.T) {
 	}
 }
 
-// What is made of a profile takes its place only while it is there: the changes of others in
-// between would be lost.
-func TestAProfileIsChangedAsItWasRead(t *testing.T) {
+// A change based on an outdated read is refused, since it would overwrite other changes.
+func TestProfileChange_CompareAndSet(t *testing.T) {
 	c := newCommands(t)
 	c.must(OpProfileCreate, ProfileCreate{Profile: model.Profile{Name: "p"}})
 	read := func() (digest string) {

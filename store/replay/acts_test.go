@@ -18,7 +18,7 @@ import (
 
 func somebody() model.Actor { return model.Actor{By: "admin", From: "192.0.2.1", Through: "n1"} }
 
-// commandOf reads a command as it is in the log.
+// commandOf decodes a log entry.
 func commandOf(t *testing.T, data []byte) (c fsm.Command) {
 	t.Helper()
 	if err := json.Unmarshal(data, &c); err != nil {
@@ -27,8 +27,8 @@ func commandOf(t *testing.T, data []byte) (c fsm.Command) {
 	return c
 }
 
-// applied applies commands to nothing, each as change makes it, and answers the
-// records after each without the audit trail, and the trail.
+// applied passes each command through change and applies it, starting from empty records. It returns the
+// digest after each command, excluding the audit trail, and the final trail.
 func applied(t *testing.T, commands []fsm.Command, change func(fsm.Command) fsm.Command) (digests []string, acts []model.Act) {
 	t.Helper()
 	c, err := New(filepath.Join(t.TempDir(), "copy.db"))
@@ -61,7 +61,7 @@ func applied(t *testing.T, commands []fsm.Command, change func(fsm.Command) fsm.
 	return digests, acts
 }
 
-// digestWithoutActs is the digest of all records but the audit trail.
+// digestWithoutActs returns the digest of all records except the audit trail.
 func digestWithoutActs(tx *bolt.Tx) (string, error) {
 	sum := sha256.New()
 	err := tx.ForEach(func(name []byte, b *bolt.Bucket) error {
@@ -76,8 +76,8 @@ func digestWithoutActs(tx *bolt.Tx) (string, error) {
 	return hex.EncodeToString(sum.Sum(nil)), err
 }
 
-// Who gave a command makes no difference to what it does.
-func TestAnActDoesWhatItsCommandDoes(t *testing.T) {
+// Wrapping a command in an act does not change its effect.
+func TestAct_SameEffectAsCommand(t *testing.T) {
 	var commands []fsm.Command
 	for _, e := range Scenario(model.Cluster{Version: scenarioOld, Level: fsm.Level}).entries {
 		commands = append(commands, commandOf(t, e.Data))

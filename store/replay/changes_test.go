@@ -13,7 +13,7 @@ import (
 
 type object struct{ kind, key string }
 
-// shown are the records that people see, by what the change feed calls them.
+// shown returns the user-visible records, keyed as in the change feed.
 func shown(tx *bolt.Tx) map[object]string {
 	all := map[object]string{}
 	for _, kind := range []string{"profiles", "members", "jobs", "users"} {
@@ -28,7 +28,7 @@ func shown(tx *bolt.Tx) map[object]string {
 	return all
 }
 
-// difference is what the feed has to say when the records were one thing and are another.
+// difference returns the changes that the feed must report between two states.
 func difference(was, is map[object]string) map[object]changes.Action {
 	all := map[object]changes.Action{}
 	for one, value := range is {
@@ -48,7 +48,7 @@ func difference(was, is map[object]string) map[object]changes.Action {
 	return all
 }
 
-func TestTheChangeFeedHasWhateverACommandChanges(t *testing.T) {
+func TestChangeFeed_Complete(t *testing.T) {
 	c, table := newCopy(t), fsm.NewTable()
 	err := c.db.Update(func(tx *bolt.Tx) error {
 		was, lines := shown(tx), 0
@@ -58,7 +58,7 @@ func TestTheChangeFeedHasWhateverACommandChanges(t *testing.T) {
 				return err
 			}
 			is, op := shown(tx), commandOf(t, e.Data).Op
-			if op == fsm.OpRestoreCommit { // all is new: whoever follows has to read again
+			if op == fsm.OpRestoreCommit { // everything changes, so subscribers must reload
 				if _, err := fsm.NewView(tx).Changes(e.Index-1, 1); err != changes.ErrForgotten {
 					t.Errorf("after a restore: got %v, want %v", err, changes.ErrForgotten)
 				}

@@ -12,9 +12,8 @@ import (
 	"github.com/theseusd/theseus/store/raftlog"
 )
 
-// A file of commands is what one version has applied and another is to apply to
-// a copy of the records: JSON, a fileHead and then a fileEntry for each. See
-// docs/dev/protocol.md.
+// A command file passes commands from one version to another, which applies them to a copy of the records. It
+// is JSON: a fileHead, then one fileEntry per command. See docs/dev/protocol.md.
 const fileVersion = 1
 
 type fileHead struct {
@@ -32,21 +31,21 @@ type fileEntry struct {
 // Commands is a list of commands in the order of their indexes, for a replay.
 type Commands struct {
 	After   uint64
-	each    bool // digest the records after each of them: they are few, and so are the records
+	each    bool // take a digest after each command; only for short lists and few records
 	entries []fileEntry
 }
 
-// Count is how many commands there are.
+// Count returns the number of commands.
 func (c *Commands) Count() int { return len(c.entries) }
 
-// Log is what commands are read from.
+// Log is a source of commands.
 type Log interface {
-	// Commands hands out the commands after an index, up to another, in their order.
+	// Commands calls each for the commands in the index range (after, through], in order.
 	Commands(after, through uint64, each func(index uint64, data []byte) error) error
 }
 
-// Since reads the commands applied after an index, up to another, of limit bytes at most:
-// from the log, and those that are retained of it.
+// Since reads at most limit bytes of the commands in the index range (after, through], from the log and its
+// retained entries.
 func Since(log Log, after, through uint64, limit int) (*Commands, error) {
 	c, size := &Commands{After: after}, 0
 	err := log.Commands(after, through, func(index uint64, data []byte) error {
@@ -62,12 +61,12 @@ func Since(log Log, after, through uint64, limit int) (*Commands, error) {
 	return c, nil
 }
 
-// Name is the type of command number i, from 0, and its index.
+// Name returns the type and log index of command i, counted from 0.
 func (c *Commands) Name(i int) string {
 	return fmt.Sprintf("%s at index %d", nameOf(c.entries[i].Data), c.entries[i].Index)
 }
 
-// Sampled is c and then, as if they had come after index through, the samples.
+// Sampled returns c followed by the samples, indexed after through.
 func (c *Commands) Sampled(through uint64, samples []fsm.Command) *Commands {
 	all := &Commands{After: c.After, entries: append([]fileEntry{}, c.entries...)}
 	for i, s := range samples {
@@ -76,8 +75,8 @@ func (c *Commands) Sampled(through uint64, samples []fsm.Command) *Commands {
 	return all
 }
 
-// WriteFile writes the file that ReadCommands reads. It is not synced: like the copy that the
-// commands are for, it does not outlive a crash of the machine.
+// WriteFile writes the file that ReadCommands reads. It does not sync: like the copy, the file need not
+// survive a crash.
 func (c *Commands) WriteFile(path string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err == nil {
@@ -103,7 +102,7 @@ func (c *Commands) write(to io.Writer) error {
 	return w.Flush()
 }
 
-// ReadCommands reads what WriteFile wrote, perhaps of another version.
+// ReadCommands reads a file written by WriteFile, possibly by another version.
 func ReadCommands(path string) (*Commands, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -141,7 +140,7 @@ func readCommands(r io.Reader) (*Commands, error) {
 	}
 }
 
-// nameOf is the type of a command, even of one that cannot be read strictly.
+// nameOf returns a command's type, even if strict decoding fails.
 func nameOf(data []byte) string {
 	var c struct {
 		Op fsm.Op `json:"op"`
@@ -152,5 +151,5 @@ func nameOf(data []byte) string {
 	return "command " + string(c.Op)
 }
 
-// Data is command number i, from 0, as it is in the log.
+// Data returns the log entry of command i, counted from 0.
 func (c *Commands) Data(i int) []byte { return c.entries[i].Data }

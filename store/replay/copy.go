@@ -11,11 +11,11 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Copy is a copy of records, opened alone.
+// Copy is a standalone copy of the records.
 type Copy struct{ db *boltfile.File }
 
-// Open opens what Store.Copy wrote, perhaps of another version. What is
-// changed in it is not synced: a copy does not outlive a crash of the machine.
+// Open opens a file written by Store.Copy, possibly by another version. Changes are not synced, since a copy
+// need not survive a crash.
 func Open(path string) (*Copy, error) {
 	if _, err := os.Stat(path); err != nil {
 		return nil, fmt.Errorf("open copy of the records: %w", err)
@@ -30,7 +30,7 @@ func Open(path string) (*Copy, error) {
 	return &Copy{db: db}, nil
 }
 
-// New makes records with nothing in them.
+// New creates empty records.
 func New(path string) (*Copy, error) {
 	if err := boltfile.Create(path); err != nil {
 		return nil, fmt.Errorf("make records: %w", err)
@@ -46,7 +46,7 @@ func (c *Copy) View(f func(*fsm.View) error) error {
 	return c.db.View(func(tx *bolt.Tx) error { return f(fsm.NewView(tx)) })
 }
 
-// Index is the index in Raft's log that the copy is as of.
+// Index returns the index of the last log entry that the copy reflects.
 func (c *Copy) Index() (index uint64, err error) {
 	err = c.View(func(v *fsm.View) error {
 		index = v.Index()
@@ -55,7 +55,7 @@ func (c *Copy) Index() (index uint64, err error) {
 	return index, err
 }
 
-// Digest is View.Digest of the copy.
+// Digest returns the copy's View.Digest.
 func (c *Copy) Digest() (digest string, err error) {
 	err = c.View(func(v *fsm.View) error {
 		digest, err = v.Digest()
@@ -67,9 +67,8 @@ func (c *Copy) Digest() (digest string, err error) {
 // Check reads every record.
 func (c *Copy) Check() error { return c.View((*fsm.View).Check) }
 
-// Try applies one command of every type that this version knows, each in a
-// transaction that is taken back. What they are answered does not matter: the
-// error is the first that could not be applied.
+// Try applies one command of every type that this version knows, each in a transaction that is rolled back.
+// It ignores their answers, and returns the first fault.
 func (c *Copy) Try() error {
 	table := fsm.NewTable()
 	for _, command := range table.Samples() {
@@ -85,27 +84,27 @@ func (c *Copy) try(table fsm.Table, command fsm.Command) error {
 		if _, err := table.Apply(tx, fsm.PositionIn(tx).Index+1, command.Encode()); err != nil {
 			return err
 		}
-		return errJustTrying
+		return errRollback
 	})
-	if errors.Is(err, errJustTrying) {
+	if errors.Is(err, errRollback) {
 		return nil
 	}
 	return err
 }
 
-// Rehearse hands out a rehearsal. It is good only inside f.
+// Rehearse calls f with a rehearsal, which is valid only during the call.
 func (c *Copy) Rehearse(f func(*fsm.Rehearsal) error) error {
 	err := c.db.Update(func(tx *bolt.Tx) error {
 		if err := f(fsm.NewTable().Rehearse(tx)); err != nil {
 			return err
 		}
-		return errJustTrying
+		return errRollback
 	})
-	if errors.Is(err, errJustTrying) {
+	if errors.Is(err, errRollback) {
 		return nil
 	}
 	return err
 }
 
-// errJustTrying ends a transaction that must not last.
-var errJustTrying = errors.New("just trying")
+// errRollback rolls back a transaction.
+var errRollback = errors.New("just trying")

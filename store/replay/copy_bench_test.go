@@ -14,9 +14,9 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// BenchmarkCopy is what a trial run does with 100,000 profiles.
+// BenchmarkCopy measures a trial run's work on 100,000 profiles.
 func BenchmarkCopy(b *testing.B) {
-	c := crowded(b, 100_000)
+	c := copyWithProfiles(b, 100_000)
 	for _, part := range []struct {
 		name string
 		do   func() error
@@ -33,7 +33,7 @@ func BenchmarkCopy(b *testing.B) {
 					b.Fatal(err)
 				}
 			}
-			b.ReportMetric(float64((cpu(b)-began).Milliseconds())/float64(b.N), "cpu-ms/op") // a machine has other work
+			b.ReportMetric(float64((cpu(b)-began).Milliseconds())/float64(b.N), "cpu-ms/op") // CPU time is less affected by other load
 		})
 	}
 }
@@ -46,8 +46,8 @@ func cpu(b *testing.B) time.Duration {
 	return time.Duration(use.Utime.Nano() + use.Stime.Nano())
 }
 
-// crowded is a copy of the records of a cluster with so many profiles.
-func crowded(tb testing.TB, profiles int) *Copy {
+// copyWithProfiles returns a copy with the given number of profiles.
+func copyWithProfiles(tb testing.TB, profiles int) *Copy {
 	tb.Helper()
 	c, err := New(filepath.Join(tb.TempDir(), "records.db"))
 	if err != nil {

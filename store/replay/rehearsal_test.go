@@ -11,9 +11,9 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// A rehearsal of a cluster's whole life shows after each command what a copy
-// has that the same commands were applied to, and leaves nothing behind.
-func TestARehearsalIsWhatWouldBe(t *testing.T) {
+// After each command of the scenario, a rehearsal matches a copy that applied the same commands. It leaves no
+// changes behind.
+func TestRehearsal_MatchesReplay(t *testing.T) {
 	commands := Scenario(model.Cluster{Version: "1.0.0", Level: fsm.Level})
 	lived, err := New(filepath.Join(t.TempDir(), "lived.db"))
 	if err != nil {
@@ -64,7 +64,7 @@ func TestARehearsalIsWhatWouldBe(t *testing.T) {
 	}
 }
 
-// seen is the upgrade, or else the release that is left of one.
+// seen returns the upgrade, or else the release.
 func seen(t *testing.T, v *fsm.View) *model.Upgrade {
 	t.Helper()
 	u, err := v.Upgrade()
@@ -86,7 +86,7 @@ func digestSeen(t *testing.T, v *fsm.View) string {
 	return d
 }
 
-func TestARehearsalAnswersAsTheStoreDoes(t *testing.T) {
+func TestRehearsal_Answers(t *testing.T) {
 	c, err := New(filepath.Join(t.TempDir(), "records.db"))
 	if err != nil {
 		t.Fatal(err)
@@ -102,7 +102,7 @@ func TestARehearsalAnswersAsTheStoreDoes(t *testing.T) {
 	}
 }
 
-func TestWhatARehearsalShowsMayBeChanged(t *testing.T) {
+func TestRehearsal_ViewReturnsCopies(t *testing.T) {
 	c, err := New(filepath.Join(t.TempDir(), "records.db"))
 	if err != nil {
 		t.Fatal(err)

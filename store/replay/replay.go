@@ -9,19 +9,19 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Replayed is what a replay came to.
+// Replayed is the result of a replay.
 type Replayed struct {
-	Count  int      // commands, the samples not among them
+	Count  int      // commands, excluding samples
 	Digest string   // of the records after them
-	Tried  string   // and after the samples
-	Steps  []string // the beginnings of the digests after each command, if asked for
+	Tried  string   // digest after the samples
+	Steps  []string // digest prefixes after each command, if requested
 }
 
 // batchSize is how many commands go into one transaction.
 const batchSize = 256
 
-// Replay applies commands to the copy, for good. The error is the first that
-// could not be applied; what they are answered goes into the digest.
+// Replay applies commands to the copy and commits them. It returns the first fault. The commands' answers are
+// part of the digest.
 func (c *Copy) Replay(commands *Commands) (r Replayed, err error) {
 	if at, err := c.Index(); err != nil || at != commands.After {
 		return r, errors.Join(err, fmt.Errorf("the commands follow index %d, and the copy is at %d", commands.After, at))
@@ -41,8 +41,7 @@ func (c *Copy) Replay(commands *Commands) (r Replayed, err error) {
 	return r, err
 }
 
-// DigestAfter is the digest of the records as they would be after commands, which are not
-// applied for good.
+// DigestAfter returns the digest that the records would have after commands, without committing them.
 func (c *Copy) DigestAfter(commands *Commands) (digest string, err error) {
 	table := fsm.NewTable()
 	err = c.db.Update(func(tx *bolt.Tx) error {
@@ -52,9 +51,9 @@ func (c *Copy) DigestAfter(commands *Commands) (digest string, err error) {
 		if digest, err = fsm.NewView(tx).Digest(); err != nil {
 			return err
 		}
-		return errJustTrying
+		return errRollback
 	})
-	if errors.Is(err, errJustTrying) {
+	if errors.Is(err, errRollback) {
 		err = nil
 	}
 	return digest, err
@@ -69,7 +68,7 @@ func (c *Commands) split() (known, samples []fileEntry) {
 	return c.entries, nil
 }
 
-// stepSize is how much of a digest tells one from another in a list of them.
+// stepSize is the length of the digest prefixes in Replayed.Steps.
 const stepSize = 12
 
 func (c *Copy) applyAll(entries []fileEntry, each bool) (steps []string, err error) {

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func TestACommandThatCannotBeAppliedIsNamedWithItsIndex(t *testing.T) {
+func TestReplay_FaultNamesCommand(t *testing.T) {
 	for want, data := range map[string][]byte{
 		"command later.op at index 7":            fsm.Command{Op: "later.op", Body: []byte("{}")}.Encode(),
 		"command cluster.probe at index 7: read": []byte(`{"op":"cluster.probe","id":"i","at":"","body":{},"later":1}`),
@@ -22,7 +22,7 @@ func TestACommandThatCannotBeAppliedIsNamedWithItsIndex(t *testing.T) {
 	}
 }
 
-func TestAFileOfCommandsIsReadStrictly(t *testing.T) {
+func TestReadCommands_Strict(t *testing.T) {
 	for name, text := range map[string]string{
 		"empty": "", "another version": `{"v":2,"after":1}`, "unknown field": `{"v":1,"after":1,"later":1}`,
 		"cut": `{"v":1,"after":1}{"index":2,"da`, "no base64": `{"v":1,"after":1}{"index":2,"data":"?"}`,

@@ -11,10 +11,9 @@ import (
 	"github.com/theseusd/theseus/store/fsm/outbox"
 )
 
-// Scenario is the life of a cluster in commands, from nothing: one of every type at
-// least that does something, of those that may be proposed in a cluster like this
-// one. Two versions that apply it to empty records have the same after each. It is the same
-// bytes whenever one version makes it for such a cluster.
+// Scenario returns a cluster's whole history, starting from empty records. Every type of command that the
+// given cluster allows takes effect at least once. Two versions that apply it must have equal records after
+// each command. For a given version and cluster the bytes are always the same.
 func Scenario(cluster model.Cluster) *Commands {
 	c := &Commands{each: true}
 	needs := func(op fsm.Op, part func(int) []fsm.Command) func(int) []fsm.Command {
@@ -46,8 +45,8 @@ func scenarioMember(id, version string) fsm.Command {
 		ID: id, Name: id, Version: version, Image: "sha256:" + version, Platform: "linux/amd64", Boot: id + version}})
 }
 
-// scenarioBegin is a new cluster, at the level of the one it stands for: a member that
-// is rolled back may know no higher one.
+// scenarioBegin creates a cluster at the same protocol level as like, since a member that is rolled back may
+// support no higher one.
 func scenarioBegin(like model.Cluster) func(int) []fsm.Command {
 	return func(int) []fsm.Command {
 		return []fsm.Command{
@@ -57,7 +56,7 @@ func scenarioBegin(like model.Cluster) func(int) []fsm.Command {
 	}
 }
 
-// scenarioRecords is what is there before any upgrade.
+// scenarioRecords creates the records that exist before any upgrade.
 func scenarioRecords(int) []fsm.Command {
 	const profile = "drill"
 	other := model.Profile{Name: "other"}
@@ -81,11 +80,11 @@ func scenarioRecords(int) []fsm.Command {
 	}
 }
 
-// scenarioLarge is a profile whose params are records of their own.
+// scenarioLarge creates a profile whose params are separate records.
 func scenarioLarge(like model.Cluster) func(int) []fsm.Command {
 	return func(int) []fsm.Command {
 		if like.Level < 6 {
-			return nil // a digest of what this level makes is on record
+			return nil // this level's digest is fixed
 		}
 		const profile = "large"
 		return []fsm.Command{
@@ -107,7 +106,7 @@ func scenarioPlan() []model.Progress {
 		{ID: "n2", Step: model.StepWaiting, From: scenarioOld, Image: "sha256:" + scenarioOld}}
 }
 
-// scenarioStaged brings an archive to every member.
+// scenarioStaged stages a package on every member.
 func scenarioStaged(id string) []fsm.Command { return scenarioStagedWith(id, scenarioArchive()) }
 
 func scenarioStagedWith(id string, archive model.Archive) []fsm.Command {
@@ -125,7 +124,7 @@ func scenarioStagedWith(id string, archive model.Archive) []fsm.Command {
 	}
 }
 
-// scenarioTurn is one member's way through, with a grant that is taken back before.
+// scenarioTurn runs one member's turn, after a grant that is withdrawn.
 func scenarioTurn(id, member string, attempt int, grant fsm.Op, to model.Step) []fsm.Command {
 	ref := fsm.TurnRef{ID: id, Member: member, Attempt: attempt}
 	step := func(from, to model.Step) fsm.Command {
@@ -191,8 +190,7 @@ func scenarioBack(int) []fsm.Command {
 	})
 }
 
-// scenarioUnfit is an upgrade to what does not work on the first member, for clusters that
-// remember it.
+// scenarioUnfit is an upgrade whose build fails on the first member, for clusters that record this.
 func scenarioUnfit(int) []fsm.Command {
 	const id = "unfit"
 	ref := fsm.UpgradeRef{ID: id}
@@ -205,7 +203,7 @@ func scenarioUnfit(int) []fsm.Command {
 	})
 }
 
-// scenarioLate is an upgrade that a member follows after its end.
+// scenarioLate is an upgrade that a member catches up with after its end.
 func scenarioLate(int) []fsm.Command {
 	const id = "late"
 	plan := scenarioPlan()
@@ -234,8 +232,8 @@ func scenarioJobs(int) []fsm.Command {
 	}
 }
 
-// scenarioData is an upgrade whose data is migrated, and found not to be; before are
-// the commands until then.
+// scenarioData is an upgrade whose migration finishes but fails the final check. before is the number of
+// preceding commands.
 func scenarioData(before int) []fsm.Command {
 	const id, name = "data", "drill"
 	archive := scenarioArchive()
@@ -261,7 +259,7 @@ func scenarioData(before int) []fsm.Command {
 	})
 }
 
-// scenarioUsers is a user who comes, gets tokens and goes, and the keys that packages are trusted by.
+// scenarioUsers creates a user, issues tokens, deletes the user, and sets the trusted package keys.
 func scenarioUsers(int) []fsm.Command {
 	const name = "drill"
 	token := func(hash, parent, password string) fsm.Command {
@@ -278,7 +276,7 @@ func scenarioUsers(int) []fsm.Command {
 	}
 }
 
-// scenarioActs are commands of a person: without a chain first, then in one.
+// scenarioActs returns user commands, first unchained and then chained.
 func scenarioActs(int) []fsm.Command {
 	who := model.Actor{By: "admin", From: "192.0.2.1", Through: "n1"}
 	note := model.Act{Actor: who, What: "drill", Class: model.AuditWork}
@@ -293,8 +291,7 @@ func scenarioActs(int) []fsm.Command {
 	}
 }
 
-// scenarioSoak is an upgrade that was ordered, soaks and is rolled back, and is ended
-// by a person in its next run.
+// scenarioSoak is a scheduled upgrade that soaks and is rolled back. An operator aborts its next run.
 func scenarioSoak(int) []fsm.Command {
 	const id = "soak"
 	at := model.Schedule{At: "2030-01-01T00:00:00Z", By: "admin", Options: model.Options{Soak: 2}}
@@ -311,8 +308,7 @@ func scenarioSoak(int) []fsm.Command {
 	})
 }
 
-// scenarioRun is an upgrade that was ordered with a limit for a stall, and
-// started again with them.
+// scenarioRun is an upgrade that is scheduled with a stall limit, and restarted with the same options.
 func scenarioRun(int) []fsm.Command {
 	const id = "run"
 	at := model.Schedule{At: "2030-01-01T00:00:00Z", By: "admin", Options: model.Options{Stall: 2}}
@@ -325,8 +321,8 @@ func scenarioRun(int) []fsm.Command {
 	})
 }
 
-// scenarioUndo is an upgrade whose data is moved back for a rollback, which is cancelled
-// the first time; before are the commands until then.
+// scenarioUndo is an upgrade whose migration is undone for a rollback, which is cancelled the first time.
+// before is the number of preceding commands.
 func scenarioUndo(before int) []fsm.Command {
 	const id, name = "undo", "drill"
 	archive := scenarioArchive()
@@ -352,7 +348,7 @@ func scenarioUndo(before int) []fsm.Command {
 	})
 }
 
-// scenarioMembers is one that may come, and one that goes for good.
+// scenarioMembers enrols one member and permanently removes one.
 func scenarioMembers(int) []fsm.Command {
 	return []fsm.Command{
 		fsm.New(fsm.OpInviteMake, fsm.InviteMake{Token: model.JoinToken{Hash: "c", Expires: "2001-01-01T00:00:00Z", Uses: 1}}),
@@ -367,7 +363,7 @@ func scenarioMembers(int) []fsm.Command {
 	}
 }
 
-// scenarioNotices is a message that is received at the second attempt, and one that is given up.
+// scenarioNotices has one notification delivered at the second attempt, and one abandoned.
 func scenarioNotices(int) []fsm.Command {
 	attempt := func(number int) outbox.Attempt {
 		return outbox.Attempt{ID: "a", To: "sample", Number: number, Member: "n1"}

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// scenarioRestore is a restore into a new cluster, one that is dropped before.
+// scenarioRestore restores a backup into a new cluster, after an abandoned restore.
 func scenarioRestore(int) []fsm.Command {
 	const dropped, id = "dropped", "restored"
 	records := []backupfile.Record{

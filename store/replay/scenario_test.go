@@ -20,7 +20,7 @@ func newCopy(t *testing.T) *Copy {
 	return c
 }
 
-func TestTheScenarioHasEveryTypeOfCommandDoSomething(t *testing.T) {
+func TestScenario_CoversEveryCommand(t *testing.T) {
 	c := newCopy(t)
 	did, table := map[fsm.Op]bool{}, fsm.NewTable()
 	err := c.db.Update(func(tx *bolt.Tx) error {
