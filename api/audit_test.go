@@ -22,7 +22,7 @@ func (m *member) acts(t *testing.T, query string) (acts []model.Act) {
 	return acts
 }
 
-func TestWhatPeopleChangeIsInTheAuditTrail(t *testing.T) {
+func TestAudit_RecordsUserChanges(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "GET", "/api/v3/audit", "", 200, "[]")
 	m.want(t, "POST", "/api/v3/profiles", `{"Name":"web"}`, 201, "")
@@ -55,7 +55,7 @@ func TestWhatPeopleChangeIsInTheAuditTrail(t *testing.T) {
 	}
 }
 
-func TestTheAuditTrailIsReadInPages(t *testing.T) {
+func TestAudit_Paging(t *testing.T) {
 	m := newMemberOf(t, model.Cluster{ID: "c1", Version: "1.0.0", Level: fsm.Level})
 	m.SetReady(m.deps())
 	for i := range 5 {
@@ -71,7 +71,7 @@ func TestTheAuditTrailIsReadInPages(t *testing.T) {
 		t.Errorf("of one class: %+v", few)
 	}
 	if none := m.acts(t, "?class=upgrade"); len(none) != 0 {
-		t.Errorf("of a class without acts: %+v", none)
+		t.Errorf("empty class: %+v", none)
 	}
 	for query, says := range map[string]string{
 		"class=none": "expected one of admin upgrade",
@@ -83,7 +83,7 @@ func TestTheAuditTrailIsReadInPages(t *testing.T) {
 	}
 }
 
-func TestARefusedJoinIsInTheAuditTrail(t *testing.T) {
+func TestAudit_RefusedJoin(t *testing.T) {
 	m := newMemberOf(t, model.Cluster{ID: "c1", Version: "1.0.0", Level: fsm.Level})
 	m.SetReady(m.deps())
 	m.cluster.refuse = model.Problemf(model.Unauthorized, "join: the token has expired")

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// backupScript is backups that answer what a test says of the upgrade.
+// backupScript is a fake Backups that shares the results of script.
 type backupScript struct{ *script }
 
 func (s backupScript) Make(_ context.Context, reason, by string) (model.Backup, error) {
@@ -28,7 +28,7 @@ func (s backupScript) Restore(_ context.Context, body io.Reader, by string) (r m
 	return r, s.err
 }
 
-func TestABackupIsMadeListedSentAndRemoved(t *testing.T) {
+func TestBackups_Lifecycle(t *testing.T) {
 	m := readyMember(t)
 	for _, body := range []string{"", `{"reason":"before the move"}`} {
 		if got := m.want(t, "POST", "/api/v3/backups", body, 201, "").Body.String(); !strings.Contains(got, `"by":"admin"`) {
@@ -52,11 +52,11 @@ func TestABackupIsMadeListedSentAndRemoved(t *testing.T) {
 	m.want(t, "POST", "/api/v3/backups/restore", "the bytes", 409, "")
 }
 
-func TestWhoFetchesABackupIsInTheAuditTrailFirst(t *testing.T) {
+func TestBackups_AuditedBeforeDownload(t *testing.T) {
 	m := readyMember(t)
 	m.cluster.refuse = model.Problemf(model.Unavailable, "no leader")
 	if got := m.want(t, "GET", "/api/v3/backups/manual-1.backup", "", 503, "").Body.String(); !strings.Contains(got, "no leader") {
-		t.Errorf("while no line can be written it answers %s", got)
+		t.Errorf("response while the audit trail is unwritable: %s", got)
 	}
 	m.cluster.refuse = nil
 	if got := m.do("GET", "/api/v3/backups/manual-1.backup", ""); got.Code != 200 {

@@ -12,7 +12,7 @@ import (
 
 const patched = "/api/v3/profiles"
 
-func TestChangesAreAllOrNone(t *testing.T) {
+func TestChanges_Atomic(t *testing.T) {
 	m := readyMember(t)
 	for _, name := range []string{"p1", "p2"} {
 		m.want(t, "POST", patched, `{"Name":"`+name+`","Params":{"n":12345678901234567890,"x":{"b":1.10}}}`, 201, "")
@@ -45,7 +45,7 @@ func TestChangesAreAllOrNone(t *testing.T) {
 	m.want(t, "GET", patched+"/p1/params", "", 200, `{"n":98765432109876543210,"x":{"b":1.10}}`)
 }
 
-func TestAChangeThatFitsByNowIsToBeTriedAgain(t *testing.T) {
+func TestChanges_TransientConflict(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "POST", patched, sent, 201, "")
 	m.cluster.refuse = fsm.ErrConflict
@@ -55,7 +55,7 @@ func TestAChangeThatFitsByNowIsToBeTriedAgain(t *testing.T) {
 	}
 }
 
-func TestAMalformedChangeIsNamed(t *testing.T) {
+func TestChanges_Malformed(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "POST", patched, sent, 201, "")
 	const good = `{"Profile":"p1","Key":"a/b","Was":1,"Now":2}`
@@ -90,7 +90,7 @@ func TestAMalformedChangeIsNamed(t *testing.T) {
 }
 
 // encoding/json reads 10,000 levels: an entry of more would stop every member.
-func TestABodyThatIsNestedTooDeepIsRefused(t *testing.T) {
+func TestBody_NestedTooDeep(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "POST", patched, sent, 201, "")
 	nested := func(n int) string { return strings.Repeat("[", n) + strings.Repeat("]", n) }
@@ -105,7 +105,7 @@ func TestABodyThatIsNestedTooDeepIsRefused(t *testing.T) {
 	}
 }
 
-func TestProfilesComeInPages(t *testing.T) {
+func TestProfiles_Paging(t *testing.T) {
 	m := readyMember(t)
 	for _, name := range []string{"pb", "pa", "pc", "p d", "Pz"} {
 		m.want(t, "POST", patched, `{"Name":"`+name+`"}`, 201, "")

@@ -14,10 +14,10 @@ import (
 	"github.com/theseusd/theseus/internal/textfile"
 )
 
-// contract is openapi.yaml, which every request and answer of the tests is held to.
+// contract is openapi.yaml. Every request and response in the tests is validated against it.
 var contract = sync.OnceValues(func() (*apitest.Contract, error) { return apitest.Read(openAPI) })
 
-// ServeHTTP has a request answered, and compares both with the description.
+// ServeHTTP serves a request, and validates it and the response.
 func (m *member) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	answer, whole := w.(*httptest.ResponseRecorder)
 	if _, measured := m.t.(*testing.B); measured || !whole {

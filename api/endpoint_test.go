@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// watched is a body that knows whether it was read.
+// watched is a body that records whether it was read.
 type watched struct {
 	io.Reader
 	read bool
@@ -28,11 +28,10 @@ func (w *watched) Read(p []byte) (int, error) {
 
 func (w *watched) Close() error { return nil }
 
-// through sends a request to e in the place of the endpoint of r, and returns what
-// was logged, and whether the body was read.
+// through sends route r's request to e instead. It returns the log output, and whether the body was read.
 func (m *member) through(r rest.Route, e rest.Endpoint) (logged string, read bool) {
-	alone := rest.New(newQuiet(), translated)
-	alone.Handle(r.Method, r.Path, e)
+	soloCluster := rest.New(newQuiet(), translated)
+	soloCluster.Handle(r.Method, r.Path, e)
 	body := &watched{Reader: strings.NewReader("{}")}
 	q := httptest.NewRequest(r.Method, filled(r), body)
 	if slices.Contains(e.Params, "once") {
@@ -40,13 +39,13 @@ func (m *member) through(r rest.Route, e rest.Endpoint) (logged string, read boo
 	}
 	q.Header.Set("Authorization", m.basic)
 	m.logged.Reset()
-	alone.ServeHTTP(httptest.NewRecorder(), q)
+	soloCluster.ServeHTTP(httptest.NewRecorder(), q)
 	return m.logged.String(), body.read
 }
 
-// What a route names is all that its handler reads, and all of it is read: with a
-// parameter taken from the names its handler is caught reading it.
-func TestEachRouteTakesWhatItsHandlerReads(t *testing.T) {
+// A route declares exactly the inputs that its handler reads. The test removes each declaration and expects
+// the handler to be caught reading it.
+func TestRoutes_DeclareTheirInputs(t *testing.T) {
 	const caught = "the handler reads the query parameter "
 	m := readyMember(t)
 	m.upgrader.profile = &model.Profile{}
@@ -70,14 +69,14 @@ func TestEachRouteTakesWhatItsHandlerReads(t *testing.T) {
 	}
 }
 
-// operation is what the description says that a route takes.
+// operation is a route's inputs according to the description.
 type operation struct {
-	ID          string `yaml:"operationId"` // what generated clients call it
+	ID          string `yaml:"operationId"` // its name in generated clients
 	Parameters  []struct{ Name, In, Ref string }
 	RequestBody any `yaml:"requestBody"`
 }
 
-func TestTheDescriptionSaysWhatEachRouteTakes(t *testing.T) {
+func TestOpenAPI_MatchesRouteInputs(t *testing.T) {
 	m := readyMember(t)
 	text := strings.ReplaceAll(m.want(t, "GET", "/openapi.yaml", "", 200, "").Body.String(), "$ref", "ref")
 	var doc struct {

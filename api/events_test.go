@@ -22,7 +22,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// events are those that a client gets that does not wait for more, with how far it is then.
+// events returns the events available without waiting, and the position after them.
 func (m *member) events(t *testing.T, query string, header ...string) (all []model.Event, last string) {
 	t.Helper()
 	w := m.do("GET", "/api/v3/events?"+query, "", header...)
@@ -48,7 +48,7 @@ func (m *member) events(t *testing.T, query string, header ...string) (all []mod
 	return all, last
 }
 
-// names are what events say in a few words.
+// names returns a short description of each event.
 func names(all []model.Event) (said []string) {
 	for _, e := range all {
 		said = append(said, fmt.Sprintf("%s.%s.%s by %s", e.Type, e.Action, e.Key, e.Principal))
@@ -56,7 +56,7 @@ func names(all []model.Event) (said []string) {
 	return said
 }
 
-func TestAClientThatGoesOnMissesNothingAndGetsNothingTwice(t *testing.T) {
+func TestEvents_ResumeExactlyOnce(t *testing.T) {
 	m := readyMember(t)
 	from := strconv.FormatUint(m.cluster.store.Applied(), 10)
 	m.want(t, "POST", "/api/v3/profiles", `{"Name":"pa"}`, 201, "")
@@ -86,7 +86,7 @@ func TestAClientThatGoesOnMissesNothingAndGetsNothingTwice(t *testing.T) {
 
 func first(all []model.Event, _ string) []model.Event { return all }
 
-func TestAClientGetsTheEventsThatItAsksFor(t *testing.T) {
+func TestEvents_Filters(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "POST", "/api/v3/profiles", `{"Name":"my.own"}`, 201, "")
 	m.want(t, "POST", "/api/v3/profiles", `{"Name":"pb"}`, 201, "")
@@ -107,7 +107,7 @@ func TestAClientGetsTheEventsThatItAsksFor(t *testing.T) {
 		if strings.Join(got, " ") != want {
 			t.Errorf("%s: got %v, want %s", filter, got, want)
 		}
-		// What it does not want it need not go through again.
+		// The position also advances past filtered events.
 		if last != strconv.FormatUint(m.cluster.store.Applied(), 10) {
 			t.Errorf("%s: it ends at %s", filter, last)
 		}
@@ -118,11 +118,11 @@ func TestAClientGetsTheEventsThatItAsksFor(t *testing.T) {
 	}
 	wrong := m.want(t, "GET", "/api/v3/events?filter=profiles.*.*.Name=Re(()", "", 400, "").Body.String()
 	if strings.Contains(wrong, "no such field") || !strings.Contains(wrong, "Re(") {
-		t.Errorf("what is wrong is the expression, and the answer is %s", wrong)
+		t.Errorf("the error does not blame the expression: %s", wrong)
 	}
 }
 
-func TestOnlyWhoMayReadAnObjectLearnsOfIt(t *testing.T) {
+func TestEvents_NeedReadPermission(t *testing.T) {
 	for role, want := range map[string]string{"viewer": "profiles", "operator": "profiles", "admin": "users profiles"} {
 		m := newMemberFor(t, model.Cluster{ID: "c1", Version: "1.0.0"}, role)
 		m.SetReady(m.deps())
@@ -139,7 +139,7 @@ func TestOnlyWhoMayReadAnObjectLearnsOfIt(t *testing.T) {
 }
 
 // As drpcli sends it, with all fields.
-func TestAPostedEventReachesWhoFollows(t *testing.T) {
+func TestEvents_Post(t *testing.T) {
 	m := patching(t)
 	from := strconv.FormatUint(m.cluster.store.Applied(), 10)
 	m.want(t, "POST", "/api/v3/events", `{"Time":"0001-01-01T00:00:00Z","Type":"deploys","Action":"begin","Key":"web 1","Principal":"somebody else","Object":{"n":1},"Original":null}`, 204, "")
@@ -156,10 +156,10 @@ func TestAPostedEventReachesWhoFollows(t *testing.T) {
 	} {
 		m.want(t, "POST", "/api/v3/events", body, status, "")
 	}
-	readyMember(t).want(t, "POST", "/api/v3/events", `{"Type":"deploys","Action":"end"}`, 409, "") // members of the release before could not read it
+	readyMember(t).want(t, "POST", "/api/v3/events", `{"Type":"deploys","Action":"end"}`, 409, "") // members of the previous release could not read it
 }
 
-func TestWhoMissesEventsIsToldWhatToReadAgain(t *testing.T) {
+func TestEvents_ResetAfterGap(t *testing.T) {
 	m := readyMember(t)
 	for name, at := range map[string]string{"an index that the log has not reached": "99999"} {
 		all, last := m.events(t, "after="+at)
@@ -173,8 +173,8 @@ func TestWhoMissesEventsIsToldWhatToReadAgain(t *testing.T) {
 	}
 }
 
-// A member that leaves for its own upgrade ends the stream, and the client comes back.
-func TestAStreamHasEventsAsTheyComeAndEndsWithTheMember(t *testing.T) {
+// A member that restarts for its upgrade ends the stream, and the client reconnects.
+func TestEvents_StreamEndsOnDrain(t *testing.T) {
 	m := readyMember(t)
 	s := newSite(t)
 	server := s.serve(t, m.API)
@@ -200,7 +200,7 @@ func TestAStreamHasEventsAsTheyComeAndEndsWithTheMember(t *testing.T) {
 	server.LameDuck()
 	for lines.Scan() {
 		if strings.Contains(lines.Text(), "data:") {
-			t.Errorf("behind the end comes %s", lines.Text())
+			t.Errorf("unexpected %s after the end", lines.Text())
 		}
 	}
 	if err := lines.Err(); err != nil {
@@ -208,7 +208,7 @@ func TestAStreamHasEventsAsTheyComeAndEndsWithTheMember(t *testing.T) {
 	}
 }
 
-func TestAStreamEndsWithTheLogin(t *testing.T) {
+func TestEvents_StreamEndsWithLogin(t *testing.T) {
 	m := patching(t)
 	s := newSite(t)
 	s.serve(t, m.API)
@@ -228,7 +228,7 @@ func TestAStreamEndsWithTheLogin(t *testing.T) {
 	must(t, m.cluster, fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: "pa"}})
 	for lines.Scan() {
 		if strings.Contains(lines.Text(), "data:") {
-			t.Errorf("after the login has ended comes %s", lines.Text())
+			t.Errorf("received %s after the login ended", lines.Text())
 		}
 	}
 }
@@ -260,8 +260,8 @@ func (l *listener) say(text string) {
 	}
 }
 
-// hears is the next event in a few words, or why there is none.
-func (l *listener) hears() string {
+// nextEvent returns a short description of the next event, or the error.
+func (l *listener) nextEvent() string {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	_, raw, err := l.Read(ctx)
@@ -278,14 +278,14 @@ func (l *listener) hears() string {
 func (l *listener) want(all ...string) {
 	l.t.Helper()
 	for _, want := range all {
-		if got := l.hears(); got != want {
+		if got := l.nextEvent(); got != want {
 			l.t.Fatalf("got %s, want %s", got, want)
 		}
 	}
 }
 
 // As drpcli v4.8.0 does it in "profiles wait": it hangs if one of its messages is not answered.
-func TestDrpcliWaitsForAProfile(t *testing.T) {
+func TestWebsocket_DrpcliWait(t *testing.T) {
 	m := patching(t)
 	s := newSite(t)
 	server := s.serve(t, m.API)
@@ -312,7 +312,7 @@ func TestDrpcliWaitsForAProfile(t *testing.T) {
 	l.want("closed with 1012")
 }
 
-func TestWhoeverMayNotListenIsRefused(t *testing.T) {
+func TestWebsocket_Refused(t *testing.T) {
 	m := patching(t)
 	if err := m.AllowOrigins([]string{"https://tools.example"}); err != nil {
 		t.Fatal(err)

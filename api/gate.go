@@ -69,20 +69,20 @@ func (g *gate) whenStarted(next rest.Handler) rest.Handler {
 	}
 }
 
-// atOnce is like whenStarted and whenSound, but refuses instead of waiting.
+// atOnce is like whenStarted and unlessStopped, but refuses instead of waiting.
 func (g *gate) atOnce(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		select {
 		case <-g.started:
-			return g.whenSound(next)(h, r)
+			return g.unlessStopped(next)(h, r)
 		default:
 			return 0, nil, g.starting()
 		}
 	}
 }
 
-// whenSound refuses every request if the store has stopped (S11).
-func (g *gate) whenSound(next rest.Handler) rest.Handler {
+// unlessStopped refuses every request if the store has stopped (S11).
+func (g *gate) unlessStopped(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		if err := g.store.Fault(); err != nil {
 			return 0, nil, err

@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func TestARequestWaitsUntilTheStoreIsOpen(t *testing.T) {
+func TestGate_WaitsForStore(t *testing.T) {
 	m := newMember(t)
 	m.want(t, "GET", "/healthz", "", 200, `{"status":"ok"}`)
 	m.want(t, "GET", "/readyz", "", 503, "")
@@ -32,7 +32,7 @@ func TestARequestWaitsUntilTheStoreIsOpen(t *testing.T) {
 	m.want(t, "GET", "/readyz", "", 200, `{"status":"ready"}`)
 }
 
-func TestAWaitingRequestEndsWithItsClient(t *testing.T) {
+func TestGate_ClientDisconnects(t *testing.T) {
 	m := newMember(t)
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
@@ -43,7 +43,7 @@ func TestAWaitingRequestEndsWithItsClient(t *testing.T) {
 	}
 }
 
-func TestReadyNamesWhatIsMissing(t *testing.T) {
+func TestReadyz_NamesFailedChecks(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "GET", "/readyz?verbose", "", 200, `{"status":"ready","checks":["serving: ok","started: ok","store: ok","log: ok","leader: ok"]}`)
 	m.cluster.unable = map[string]string{"m1": "cannot write to its log", "m2": "neither can another"}
@@ -70,7 +70,7 @@ func TestReadyNamesWhatIsMissing(t *testing.T) {
 	}
 }
 
-func TestAMemberThatStartsSaysWhatItWaitsFor(t *testing.T) {
+func TestGate_ReportsStartupReason(t *testing.T) {
 	m := newMember(t)
 	for _, what := range []string{"its store is not open yet", "it waits for the leader"} {
 		if w := m.want(t, "GET", "/readyz", "", 503, ""); !strings.Contains(w.Body.String(), "this member is starting: "+what) {
@@ -80,7 +80,7 @@ func TestAMemberThatStartsSaysWhatItWaitsFor(t *testing.T) {
 	}
 }
 
-func TestAReadSaysHowNewItIs(t *testing.T) {
+func TestRead_ReportsIndex(t *testing.T) {
 	m := readyMember(t)
 	before := m.want(t, "GET", "/api/v3/profiles", "", 200, "").Header().Get("X-Theseus-Index")
 	wrote := m.want(t, "POST", "/api/v3/profiles", sent, 201, "").Header().Get("X-Theseus-Index")
@@ -90,7 +90,7 @@ func TestAReadSaysHowNewItIs(t *testing.T) {
 	}
 }
 
-func TestAConsistentReadAsksTheClusterFirst(t *testing.T) {
+func TestRead_Consistent(t *testing.T) {
 	m := readyMember(t)
 	for query, reads := range map[string]int{"": 0, "?consistent=false": 0, "?consistent=true": 1} {
 		m.cluster.reads = 0
@@ -106,8 +106,8 @@ func TestAConsistentReadAsksTheClusterFirst(t *testing.T) {
 }
 
 // The member may be behind, or cut off from the others.
-func TestWhatIsToBeDeletedIsMissingOnlyIfTheClusterHasNone(t *testing.T) {
-	m := peopled(t)
+func TestDelete_OnLaggingMember(t *testing.T) {
+	m := memberWithUsers(t)
 	for _, path := range []string{users + "/nobody", "/api/v3/profiles/none/params/k", "/api/v3/jobs/none"} {
 		m.cluster.noIndex = nil
 		m.want(t, "DELETE", path, "", 404, "")
@@ -118,13 +118,13 @@ func TestWhatIsToBeDeletedIsMissingOnlyIfTheClusterHasNone(t *testing.T) {
 	}
 }
 
-// S11: a member whose store has stopped says so on all but what helps to mend it.
-func TestS11AStoppedMemberSaysWhyOnAllButItsVitalRoutes(t *testing.T) {
+// S11: a member whose store has stopped reports that on all routes but those needed for repair.
+func TestS11_StoppedStoreRefuses(t *testing.T) {
 	m := readyMember(t)
 	m.upgrader.profile = &model.Profile{Params: map[string]any{"status": "staged"}}
 	m.cluster.apply([]byte(`{"op":"from.the.future","id":"1","at":"","body":{}}`))
 	if m.cluster.store.Fault() == nil {
-		t.Fatal("the store goes on")
+		t.Fatal("the store did not stop")
 	}
 	m.want(t, "GET", "/readyz", "", 503, "")
 	for _, path := range []string{"/healthz", "/api/v3/info", "/api/v3/system/consensus/peers", "/api/v3/system/upgrade/status", "/metrics"} {
@@ -144,11 +144,11 @@ func TestS11AStoppedMemberSaysWhyOnAllButItsVitalRoutes(t *testing.T) {
 		}
 	}
 	if err := translated(&store.StoppedError{Index: 7, Reason: "x"}); model.KindOf(err) != model.Unavailable {
-		t.Errorf("a stopped store below is %v", err)
+		t.Errorf("with a stopped store: %v", err)
 	}
 }
 
-func TestAnAnswerOfTheStoreIsAConflict(t *testing.T) {
+func TestErrors_StoreConflict(t *testing.T) {
 	for err, kind := range map[error]model.Kind{fsm.ErrConflict: model.Conflict, fsm.ErrGate: model.Conflict,
 		fsm.ErrNotFound: model.NotFound, context.Canceled: model.Unavailable} {
 		if said := translated(errors.Join(errors.New("propose"), err)); model.KindOf(said) != kind {
@@ -156,6 +156,6 @@ func TestAnAnswerOfTheStoreIsAConflict(t *testing.T) {
 		}
 	}
 	if said := translated(strconv.ErrRange); model.KindOf(said) != "" {
-		t.Errorf("an inner error is shown: %v", said)
+		t.Errorf("an internal error is exposed: %v", said)
 	}
 }

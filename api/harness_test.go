@@ -44,35 +44,35 @@ import (
 	"github.com/theseusd/theseus/upgrader/verify"
 )
 
-// What a request's body may be.
+// Limits of a request body.
 const (
 	bodyLimit = 1 << 20 // bytes
-	nestLimit = 1000    // values in each other
+	nestLimit = 1000    // nesting depth
 )
 
-// What a profile may be, and its list.
+// Limits of a profile and of the profile list.
 const (
 	paramLimit = model.ProfileLimit / 2 // bytes of a value
 	listPiece  = 1 << 20                // bytes that are sent at once
 )
 
-// alone is a cluster of one without raft: what is proposed is applied here.
-type alone struct {
+// soloCluster is a one-member cluster that applies proposals directly, without Raft.
+type soloCluster struct {
 	store *store.Store
 
-	mu      sync.Mutex // held for what follows
+	mu      sync.Mutex // guards the fields below
 	index   uint64
 	reads   int   // consistent reads
-	noIndex error // what ReadIndex answers
+	noIndex error // returned by ReadIndex
 	noLead  bool
 	removed bool
 	unable  map[string]string
 	unled   string
-	refuse  error // what everything else answers
+	refuse  error // returned by all other methods
 	asked   []string
 }
 
-func (c *alone) Propose(ctx context.Context, cmd fsm.Command) (fsm.Answer, error) {
+func (c *soloCluster) Propose(ctx context.Context, cmd fsm.Command) (fsm.Answer, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if actor, some := commit.ActorOf(ctx); some {
@@ -88,19 +88,19 @@ func (c *alone) Propose(ctx context.Context, cmd fsm.Command) (fsm.Answer, error
 	return c.apply(cmd.Encode()), nil
 }
 
-func (c *alone) apply(data []byte) fsm.Answer {
+func (c *soloCluster) apply(data []byte) fsm.Answer {
 	c.index++
 	return c.store.Apply([]store.Entry{{Index: c.index, Term: 1, Data: data}})[0]
 }
 
-func (c *alone) ReadIndex(context.Context) error {
+func (c *soloCluster) ReadIndex(context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.reads++
 	return c.noIndex
 }
 
-func (c *alone) Leader() (string, bool) {
+func (c *soloCluster) Leader() (string, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.noLead {
@@ -109,62 +109,66 @@ func (c *alone) Leader() (string, bool) {
 	return "m1", true
 }
 
-func (c *alone) State() consensus.State {
+func (c *soloCluster) State() consensus.State {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return consensus.State{Term: 1, Committed: c.index, Applied: c.index, Last: c.index, Leader: "m1", Leads: true, Silent: -1, Members: 1, Voters: 1}
 }
 
-func (c *alone) Quorum() (there, known bool) { return !c.noLead, true }
+func (c *soloCluster) Quorum() (there, known bool) { return !c.noLead, true }
 
-func (c *alone) Removed() bool { return c.removed }
+func (c *soloCluster) Removed() bool { return c.removed }
 
-func (c *alone) Unable() map[string]string { return c.unable }
+func (c *soloCluster) Unable() map[string]string { return c.unable }
 
-func (c *alone) NoLeader() string { return c.unled }
+func (c *soloCluster) NoLeader() string { return c.unled }
 
-func (c *alone) ask(what string) error {
+func (c *soloCluster) ask(what string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.asked = append(c.asked, what)
 	return c.refuse
 }
 
-func (c *alone) Peers(context.Context) ([]model.Peer, error) {
+func (c *soloCluster) Peers(context.Context) ([]model.Peer, error) {
 	return []model.Peer{{ConsensusID: "m1", Leader: true}}, nil
 }
-func (c *alone) Remove(_ context.Context, member string) error { return c.ask("remove " + member) }
-func (c *alone) HandOver(_ context.Context, to string) error   { return c.ask("hand over to " + to) }
-func (c *alone) NewJoinToken(_ context.Context, ttl time.Duration, uses int) (string, time.Time, error) {
+func (c *soloCluster) Remove(_ context.Context, member string) error {
+	return c.ask("remove " + member)
+}
+func (c *soloCluster) HandOver(_ context.Context, to string) error {
+	return c.ask("hand over to " + to)
+}
+func (c *soloCluster) NewJoinToken(_ context.Context, ttl time.Duration, uses int) (string, time.Time, error) {
 	return "print.secret", time.Unix(0, 0).Add(ttl), c.ask(fmt.Sprintf("join token for %s and %d", ttl, uses))
 }
-func (c *alone) RevokeJoinToken(_ context.Context, name string) error {
+func (c *soloCluster) RevokeJoinToken(_ context.Context, name string) error {
 	return c.ask("revoke join token " + name)
 }
-func (c *alone) CAs(context.Context) ([]model.CA, error) {
+func (c *soloCluster) CAs(context.Context) ([]model.CA, error) {
 	return []model.CA{{Fingerprint: "ab", State: "current", Until: "2046-01-01T00:00:00Z", Pending: []string{}}}, nil
 }
-func (c *alone) RotateCA(context.Context) error { return c.ask("rotate the CA") }
-func (c *alone) RetireCA(context.Context) error { return c.ask("retire the CA") }
-func (c *alone) Enrol(_ context.Context, r join.Request) (join.Answer, error) {
+func (c *soloCluster) RotateCA(context.Context) error { return c.ask("rotate the CA") }
+func (c *soloCluster) RetireCA(context.Context) error { return c.ask("retire the CA") }
+func (c *soloCluster) Enrol(_ context.Context, r join.Request) (join.Answer, error) {
 	if r.CSR == "" {
 		return join.Answer{}, model.Problemf(model.Malformed, "join: there is no CSR")
 	}
 	return join.Answer{ClusterID: "c1", Peers: []join.Peer{}}, c.ask("enrol " + r.ID + " with " + r.Token)
 }
 
-// joiner asks to join, with the token tk.
+// joiner is a join request with the token tk.
 const joiner = `{"Token":"tk","ID":"m4","Name":"n4","API":"https://127.0.0.4:8092","Raft":"127.0.0.4:8093","Version":"1.0.0","Platform":"linux/amd64","Incarnation":"i","CSR":"PEM"}`
 
-// leading is a member that leads for ever.
-type leading struct{ *alone }
+// leading is a member that is always the leader.
+type leading struct{ *soloCluster }
 
 func (leading) Leading() bool               { return true }
 func (leading) Leadership() <-chan struct{} { return nil }
 
-// script is an upgrade that answers what a test says.
+// script is a fake upgrader whose results the test sets.
 type script struct {
-	mu       sync.Mutex // held for what follows
+	mu       sync.Mutex // guards the fields below
 	profile  *model.Profile
 	came     upload.Outcome
 	unstaged model.Unstaged
@@ -172,9 +176,9 @@ type script struct {
 	err      error
 	got      []byte // the last body
 	by       string
-	in       upload.Request                                  // the last
-	upload   func(ctx context.Context, body io.Reader) error // takes the place of reading an upload whole
-	asked    int                                             // for the status
+	in       upload.Request                                  // the last upload request
+	upload   func(ctx context.Context, body io.Reader) error // if set, replaces reading the whole upload
+	asked    int                                             // number of status queries
 	issues   []string
 	report   model.CheckReport
 
@@ -186,7 +190,7 @@ type script struct {
 	figures  report.Figures
 }
 
-// newScript has an upgrade that nothing is known of.
+// newScript returns a script with default results.
 func newScript() *script {
 	return &script{report: model.CheckReport{Findings: []model.Finding{}, Members: []model.CheckMember{}},
 		verified: model.VerifyReport{Findings: []model.Finding{}, Members: []model.VerifyMember{}, Notes: []string{}},
@@ -283,7 +287,7 @@ func (s *script) steered(how, by string) error {
 
 func (s *script) Figures() (report.Figures, error) { return s.figures, s.err }
 
-// process is one with nothing out of the ordinary.
+// process is a fake Process with normal values.
 type process struct{}
 
 func (process) Connections() int          { return 2 }
@@ -320,7 +324,7 @@ func (s *script) Profile() (model.Profile, error) {
 	return p, nil
 }
 
-// steered are the jobs of a runner, and keep what is asked of a migration.
+// steered wraps a runner's jobs, and records the requests to control a migration.
 type steered struct {
 	*jobs.Runner
 	asked string
@@ -341,20 +345,19 @@ func (s *steered) ask(what, id string) (model.Job, error) {
 	return model.Job{ID: id, State: model.JobRunning}, s.err
 }
 
-// secretHash is the hash of "secret" at the least cost there is: the race detector makes a
-// real one take half a second.
+// secretHash is the hash of "secret" at minimum cost. A real one takes half a second under the race detector.
 const secretHash = "$argon2id$v=19$m=8,t=1,p=1$c2FsdHNhbHRzYWx0c2FsdA$fIbdC2xakJ6cNlONBQKde0ZQtJof49m9l+7mj3O30mA"
 
 // member is an API on a real store, with user admin, password "secret".
 type member struct {
 	*API
 	t        testing.TB
-	cluster  *alone
+	cluster  *soloCluster
 	upgrader *script
 	jobs     *steered
-	work     chan error // what the next attempt at the job "work" ends with
+	work     chan error // the result of the next attempt of the job "work"
 	logged   *bytes.Buffer
-	level    *slog.LevelVar // of what is logged
+	level    *slog.LevelVar // the log level
 	basic    string
 }
 
@@ -377,7 +380,7 @@ func newMemberFor(t testing.TB, c model.Cluster, role string) *member {
 			t.Errorf("close the store: %v", err)
 		}
 	})
-	m := &member{t: t, cluster: &alone{store: s}, upgrader: newScript(), logged: &bytes.Buffer{}, level: new(slog.LevelVar), work: make(chan error)}
+	m := &member{t: t, cluster: &soloCluster{store: s}, upgrader: newScript(), logged: &bytes.Buffer{}, level: new(slog.LevelVar), work: make(chan error)}
 	m.jobs = &steered{Runner: jobs.New(jobs.Config{Store: s, Cluster: leading{m.cluster}, Self: model.Member{ID: "m1", Name: "n1", Boot: "b"},
 		Actions: map[string]jobs.Action{"work": m.doWork},
 		Carried: func(string) (c fsm.JobMigrate, known bool, err error) { return c, false, nil }, Log: newQuiet()})}
@@ -390,7 +393,7 @@ func newMemberFor(t testing.TB, c model.Cluster, role string) *member {
 	return m
 }
 
-// doWork says that it began, and ends as the test says.
+// doWork logs its start, and returns the result that the test sends.
 func (m *member) doWork(ctx context.Context, a *jobs.Attempt) error {
 	a.Log("it began")
 	if err := a.Save(ctx, 1, 2, "half"); err != nil {
@@ -416,24 +419,24 @@ func (m *member) runJobs(t testing.TB) {
 	})
 }
 
-// newSecret is shaped as a token, and nobody knows it.
+// newSecret returns a well-formed but unknown token.
 func newSecret() string {
 	return base64.RawURLEncoding.EncodeToString([]byte((rand.Text() + rand.Text())[:32]))
 }
 
-// newQuiet logs as a daemon does by default: no requests.
+// newQuiet returns a logger at the daemon's default level, which omits requests.
 func newQuiet() *slog.Logger {
 	return slog.New(slog.NewTextHandler(io.Discard, &slog.HandlerOptions{Level: slog.LevelInfo}))
 }
 
-// readyMember is a member that is open and serves.
+// readyMember returns a member that is ready to serve.
 func readyMember(t testing.TB) *member {
 	m := newMember(t)
 	m.SetReady(m.deps())
 	return m
 }
 
-// notifier knows who is on record, and sends nothing.
+// notifier lists the recorded receivers, and sends nothing.
 type notifier struct{ *notify.Sender }
 
 func (notifier) Test(context.Context, string) ([]model.NotifyTest, error) {
@@ -459,7 +462,7 @@ func (oneService) Restart(_ context.Context, name string, _ []byte, _ string) er
 	return model.Problemf(model.NotFound, "no host has adopted a service %q", name)
 }
 
-func must(t testing.TB, c *alone, op fsm.Op, body any) {
+func must(t testing.TB, c *soloCluster, op fsm.Op, body any) {
 	t.Helper()
 	answer, err := c.Propose(context.Background(), fsm.New(op, body))
 	if err := errors.Join(err, answer.Err()); err != nil {
@@ -467,9 +470,9 @@ func must(t testing.TB, c *alone, op fsm.Op, body any) {
 	}
 }
 
-// locked is a writer for many goroutines.
+// locked is a writer that is safe for concurrent use.
 type locked struct {
-	mu sync.Mutex // held for w
+	mu sync.Mutex // guards w
 	w  io.Writer
 }
 
@@ -479,7 +482,7 @@ func (l *locked) Write(p []byte) (int, error) {
 	return l.w.Write(p)
 }
 
-// do sends one request, logged in, past the network.
+// do sends an authenticated request directly to the handler.
 func (m *member) do(method, path, body string, header ...string) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(method, path, strings.NewReader(body))
 	finite(r)
@@ -492,7 +495,7 @@ func (m *member) do(method, path, body string, header ...string) *httptest.Respo
 	return w
 }
 
-// finite has an answer end that would go on until its client leaves.
+// finite makes a streaming request end on its own.
 func finite(r *http.Request) {
 	if r.Method == http.MethodGet && r.URL.Path == "/api/v3/events" {
 		r.URL.RawQuery += "&once=true"
@@ -513,12 +516,12 @@ func (m *member) want(t *testing.T, method, path, body string, status int, answe
 	return w
 }
 
-// checkShape checks what must be true of every answer.
+// checkShape checks the invariants of every response.
 func checkShape(t *testing.T, what string, r *http.Response, body []byte) {
 	t.Helper()
 	kind := r.Header.Get("Content-Type")
 	if kind == "text/event-stream" && r.StatusCode == http.StatusOK {
-		return // its end is not known when it begins
+		return // a stream has no known length
 	}
 	others := []string{rest.TextKind, metrics.Kind, "text/html; charset=utf-8", "application/octet-stream"}
 	if kind != "application/json" && kind != "application/yaml" && !(slices.Contains(others, kind) && r.StatusCode < 400) {
@@ -534,7 +537,7 @@ func checkShape(t *testing.T, what string, r *http.Response, body []byte) {
 	d := json.NewDecoder(bytes.NewReader(body))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&e); err != nil {
-		t.Errorf("%s: %d %q is not an error of ours: %v", what, r.StatusCode, body, err)
+		t.Errorf("%s: %d %q is not a model.Error: %v", what, r.StatusCode, body, err)
 		return
 	}
 	if e.Code != r.StatusCode || e.Type == "" || len(e.Messages) == 0 || e.Messages[0] == "" {
@@ -542,7 +545,7 @@ func checkShape(t *testing.T, what string, r *http.Response, body []byte) {
 	}
 }
 
-// site is a listener with a certificate, and the API's server that is on it now.
+// site is a TLS listener with the current API server.
 type site struct{ *gracefultest.Site }
 
 func newSite(t testing.TB) site { return site{gracefultest.New(t)} }
@@ -558,7 +561,7 @@ func (s site) serve(t testing.TB, a *API, left ...net.Conn) *graceful.Server {
 	return srv
 }
 
-// eventually waits until the records are as they have to be, five minutes at most.
+// eventually waits up to five minutes for a condition.
 func (m *member) eventually(t testing.TB, what string, is func() bool) {
 	t.Helper()
 	over := time.After(5 * time.Minute)
@@ -570,12 +573,12 @@ func (m *member) eventually(t testing.TB, what string, is func() bool) {
 		select {
 		case <-changed:
 		case <-over:
-			t.Fatalf("waited for %s in vain", what)
+			t.Fatalf("timed out waiting for %s", what)
 		}
 	}
 }
 
-// The floors below are what the API asks for.
+// The real implementations satisfy the API's interfaces.
 var (
 	_ Cluster  = (*cluster.Node)(nil)
 	_ Control  = (*control.Service)(nil)

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	actsUnasked = 100  // default page size of the audit trail
+	actsDefault = 100  // default page size of the audit trail
 	actsLimit   = 1000 // maximum page size
 )
 
@@ -27,7 +27,7 @@ type historyRoutes struct{ records records }
 
 // listActs returns the newest audit lines, optionally before an index or of one class.
 func (a *historyRoutes) listActs(_ http.Header, r *http.Request) (int, any, error) {
-	limit, err := rest.QueryNumber(r, "limit", actsUnasked, 1, actsLimit)
+	limit, err := rest.QueryNumber(r, "limit", actsDefault, 1, actsLimit)
 	if err != nil {
 		return 0, nil, err
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-func TestCancelTakesTheScheduleBack(t *testing.T) {
+func TestCancel_RemovesSchedule(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "DELETE", "/api/v3/system/upgrade/run", "", 200, `{}`)
 	if m.upgrader.by != "admin" {
@@ -20,7 +20,7 @@ func TestCancelTakesTheScheduleBack(t *testing.T) {
 	m.want(t, "DELETE", "/api/v3/system/upgrade/run", "", 409, "")
 }
 
-func TestHistoryListsWhatEnded(t *testing.T) {
+func TestHistory_ListsEndedUpgrades(t *testing.T) {
 	m := readyMember(t)
 	const path = "/api/v3/system/upgrade/history"
 	m.want(t, "GET", path, "", 200, `[]`)
@@ -53,7 +53,7 @@ func TestHistoryListsWhatEnded(t *testing.T) {
 	m.want(t, "GET", path+"/u2/transcript", "", 404, "")
 }
 
-func TestATranscriptIsAnsweredAsData(t *testing.T) {
+func TestTranscript_ParsedLines(t *testing.T) {
 	m := readyMember(t)
 	const now = "/api/v3/system/upgrade/transcript"
 	m.want(t, "GET", now, "", 404, "")

@@ -24,7 +24,7 @@ type memberRoutes struct {
 	store     *store.Store
 	leader    func() (id string, ok bool)
 	issues    func() ([]string, error)
-	issue     func(r *http.Request, life time.Duration, role access.Role) (token string, err error)
+	issue     func(r *http.Request, lifetime time.Duration, role access.Role) (token string, err error)
 }
 
 // features returns the feature flags that clients test for. A container's first process cannot

@@ -22,7 +22,7 @@ func TestBody_Encodings(t *testing.T) {
 func TestBody_Refused(t *testing.T) {
 	m := patching(t)
 	const profiles = "/api/v3/profiles"
-	before := m.touched()
+	before := m.stateSnapshot()
 	for _, c := range []struct{ method, path, body, says string }{
 		{"POST", profiles, "{\"Name\":\"M\xfcller\"}", "line 1, column 11: byte 0xfc is not UTF-8"},
 		{"PATCH", profiles + "/p1", "{\"Description\":\"M\xfcller\"}", "not UTF-8"},
@@ -38,8 +38,8 @@ func TestBody_Refused(t *testing.T) {
 			t.Errorf("%q: %s, want %q", c.body, got, c.says)
 		}
 	}
-	if after := m.touched(); after != before {
-		t.Errorf("it was %s, and is %s", before, after)
+	if after := m.stateSnapshot(); after != before {
+		t.Errorf("changed from %s to %s", before, after)
 	}
 	m.want(t, "POST", profiles, `{"Name":"web","Meta":null,"MetaVersion":2,"CreatedBy":"a newer client"}`, 201, "")
 }
@@ -77,7 +77,7 @@ func TestUpload_Form(t *testing.T) {
 		}
 	}
 	if w := m.do("POST", stagePath, part, "Content-Type", kind); w.Code < 400 {
-		t.Errorf("a form without its end: %d %s", w.Code, w.Body)
+		t.Errorf("truncated form: %d %s", w.Code, w.Body)
 	}
 }
 

@@ -37,8 +37,8 @@ type tokenRequest struct {
 	Uses int    `json:"uses"`
 }
 
-// madeToken is the response with a new token. Its secret is never stored or logged.
-type madeToken struct {
+// newJoinToken is the response with a new token. Its secret is never stored or logged.
+type newJoinToken struct {
 	Token   string
 	Expires string
 }
@@ -48,15 +48,15 @@ func (a *inviteRoutes) create(_ http.Header, r *http.Request) (int, any, error) 
 	if err := rest.ReadStrict(r, &ask); err != nil {
 		return 0, nil, err
 	}
-	var life time.Duration // 0 selects the default
+	var lifetime time.Duration // 0 selects the default
 	if ask.TTL != "" {
 		var err error
-		if life, err = timetext.Duration(ask.TTL); err != nil || life <= 0 {
+		if lifetime, err = timetext.Duration(ask.TTL); err != nil || lifetime <= 0 {
 			return 0, nil, model.Problemf(model.Malformed, "ttl %q: expected a duration such as 1h or 30m", ask.TTL)
 		}
 	}
-	token, expires, err := a.cluster.NewJoinToken(r.Context(), life, ask.Uses)
-	return http.StatusCreated, madeToken{Token: token, Expires: expires.UTC().Format(time.RFC3339)}, err
+	token, expires, err := a.cluster.NewJoinToken(r.Context(), lifetime, ask.Uses)
+	return http.StatusCreated, newJoinToken{Token: token, Expires: expires.UTC().Format(time.RFC3339)}, err
 }
 
 // shownToken is a join token without its secret.

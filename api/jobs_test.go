@@ -21,7 +21,7 @@ func (m *member) jobOf(t *testing.T, method, path, body string, status int) (j m
 	return j
 }
 
-func TestAJobThatWaitsForAPersonIsTriggeredAsInDockerTrustedRegistry(t *testing.T) {
+func TestJobs_RegistryTrigger(t *testing.T) {
 	m := readyMember(t)
 	m.runJobs(t)
 	id := m.jobOf(t, "POST", "/api/v3/jobs", `{"action":"work"}`, 201).ID
@@ -53,7 +53,7 @@ func TestAJobThatWaitsForAPersonIsTriggeredAsInDockerTrustedRegistry(t *testing.
 	}
 }
 
-func TestATokenIsNoPasswordOfAnotherUser(t *testing.T) {
+func TestLogin_TokenOfAnotherUser(t *testing.T) {
 	m := readyMember(t)
 	token := m.token(t, "")
 	for user, status := range map[string]int{"admin": 200, "eve": 401} {
@@ -64,7 +64,7 @@ func TestATokenIsNoPasswordOfAnotherUser(t *testing.T) {
 	}
 }
 
-func TestAJobsLogIsFollowedToItsEnd(t *testing.T) {
+func TestJobs_FollowLog(t *testing.T) {
 	m := readyMember(t)
 	m.runJobs(t)
 	s := newSite(t)
@@ -90,7 +90,7 @@ func TestAJobsLogIsFollowedToItsEnd(t *testing.T) {
 	want("n1: done")
 	for lines.Scan() {
 		if text := lines.Text(); text != "" && text != "0" && len(text) > 4 {
-			t.Errorf("behind the end comes %q", text)
+			t.Errorf("unexpected %q after the end", text)
 		}
 	}
 	if text := m.want(t, "GET", "/api/v3/jobs/"+id+"/log", "", 200, "").Body.String(); strings.Count(text, "\n") != 3 {
@@ -99,7 +99,7 @@ func TestAJobsLogIsFollowedToItsEnd(t *testing.T) {
 	m.want(t, "GET", "/api/v3/jobs/"+id+"/log?follow=perhaps", "", 400, "")
 }
 
-func TestAJobIsCanceledOnce(t *testing.T) {
+func TestJobs_CancelOnce(t *testing.T) {
 	m := readyMember(t)
 	m.runJobs(t)
 	id := m.jobOf(t, "POST", "/api/v3/jobs", `{"action":"work"}`, 201).ID

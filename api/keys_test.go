@@ -27,7 +27,7 @@ func newKey(t *testing.T) staging.Key {
 	return key
 }
 
-// listBody is a request with a list of keys, signed by some.
+// listBody returns a request body with a key list signed by signers.
 func listBody(t *testing.T, l keylist.List, signers ...staging.Key) string {
 	t.Helper()
 	text, err := l.Text()
@@ -49,8 +49,8 @@ func trusting(name string, key staging.Key) keylist.List {
 	return keylist.List{Number: 1, Threshold: 1, Keys: []model.TrustedKey{{Name: name, Key: key.Public()}}}
 }
 
-// Every request here is that of an admin.
-func TestAnAdminAloneCannotAddATrustedKey(t *testing.T) {
+// Every request here is made by an admin.
+func TestKeys_AdminCannotAddUnsigned(t *testing.T) {
 	root, build, thief := newKey(t), newKey(t), newKey(t)
 	own, err := staging.LoadTrust([]string{root.Public()}, false)
 	if err != nil {
@@ -59,12 +59,12 @@ func TestAnAdminAloneCannotAddATrustedKey(t *testing.T) {
 	m := memberTrusting(t, own, "1.0.0")
 	stage := func(key staging.Key, says string) {
 		t.Helper()
-		w := m.want(t, "POST", stagePath, anotherTools(t, key, "1.1.0", buildstamp.Text("theseusd", "1.1.0")), 422, "")
+		w := m.want(t, "POST", stagePath, foreignPackage(t, key, "1.1.0", buildstamp.Text("theseusd", "1.1.0")), 422, "")
 		if !strings.Contains(w.Body.String(), says) {
 			t.Errorf("staged: %s, want %s", w.Body, says)
 		}
 	}
-	taken := errPast.Error() // it is past all checks of the package
+	taken := errPassedRules.Error() // the package has passed all checks
 	for _, signers := range [][]staging.Key{nil, {thief}} {
 		m.want(t, "PUT", keysPath, listBody(t, trusting("thief", thief), signers...), 422, "")
 	}
@@ -75,7 +75,7 @@ func TestAnAdminAloneCannotAddATrustedKey(t *testing.T) {
 	stage(build, taken)
 	stage(root, "not in list 1 of trusted keys")
 
-	// The key of the machine has begun a list, and decides nothing after it.
+	// The host's key signs the first list, and has no authority after that.
 	m.want(t, "PUT", keysPath, listBody(t, trusting("thief", thief), root), 409, "")
 	var now model.TrustedKeys
 	if err := json.Unmarshal(m.want(t, "GET", keysPath, "", 200, "").Body.Bytes(), &now); err != nil {

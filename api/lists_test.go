@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// listed are the profiles a, b, c and d, and the tracking profile.
+// listed returns a member with the profiles a, b, c and d, and the tracking profile.
 func listed(t *testing.T) *member {
 	t.Helper()
 	m := patching(t)
@@ -29,7 +29,7 @@ func listed(t *testing.T) *member {
 }
 
 // As Digital Rebar's client v4.8.0 sends them.
-func TestAListIsFilteredAndSortedAsDrpcliAsks(t *testing.T) {
+func TestList_DrpcliFilterAndSort(t *testing.T) {
 	m := listed(t)
 	const all, tracking = "pa pb pc pd", " " + model.TrackingProfile
 	for query, want := range map[string]string{
@@ -86,7 +86,7 @@ func TestAListIsFilteredAndSortedAsDrpcliAsks(t *testing.T) {
 	}
 }
 
-func TestAListRefusesWhatItDoesNotUnderstand(t *testing.T) {
+func TestList_InvalidQuery(t *testing.T) {
 	m := listed(t)
 	m.want(t, "GET", "/api/v3/profiles?limit=0", "", 200, "[]")
 	for query, says := range map[string]string{
@@ -109,8 +109,8 @@ func TestAListRefusesWhatItDoesNotUnderstand(t *testing.T) {
 	}
 }
 
-// What is left out is empty, not null, and the object says so.
-func TestObjectsAreSlimmedAsDrpcliAsks(t *testing.T) {
+// Omitted fields are empty, not null, and the object is marked as partial.
+func TestList_DrpcliSlim(t *testing.T) {
 	m := listed(t)
 	for path, want := range map[string]string{
 		"/api/v3/profiles?Name=pa&slim=Params%2CMeta": `true map[] map[]`,
@@ -130,8 +130,8 @@ func TestObjectsAreSlimmedAsDrpcliAsks(t *testing.T) {
 	}
 }
 
-// Every list takes the same.
-func TestEveryListIsFilteredAndHasATag(t *testing.T) {
+// Every list accepts the same parameters.
+func TestList_AllHaveFiltersAndETag(t *testing.T) {
 	m := patching(t)
 	for _, name := range []string{"eve", "bob"} {
 		must(t, m.cluster, fsm.OpUserCreate, fsm.UserCreate{User: model.User{Name: name, Role: "viewer"}})

@@ -25,7 +25,7 @@ func (m *member) token(t testing.TB, query string) string {
 	return answer.Token
 }
 
-func TestATokenIsGivenToItsOwnUserOnly(t *testing.T) {
+func TestToken_OwnUserOnly(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "GET", "/api/v3/users/eve/token", "", 403, "")
 	if w := m.do("HEAD", "/api/v3/users/admin/token", ""); w.Code != 405 {
@@ -33,7 +33,7 @@ func TestATokenIsGivenToItsOwnUserOnly(t *testing.T) {
 	}
 }
 
-func TestATokensLifeIsBounded(t *testing.T) {
+func TestToken_LifetimeLimit(t *testing.T) {
 	m := readyMember(t)
 	for query, status := range map[string]int{"?ttl=1": 200, "?ttl=2592000": 200, "?ttl=2592001": 400, "?ttl=0": 400,
 		"?ttl=-1": 400, "?ttl=8h": 400, "?ttl=99999999999999999999": 400, "?ttl=60&scope=profiles": 400} {
@@ -41,7 +41,7 @@ func TestATokensLifeIsBounded(t *testing.T) {
 	}
 }
 
-func TestExpiredTokensAreClearedOutNowAndThen(t *testing.T) {
+func TestToken_ExpiredArePruned(t *testing.T) {
 	m := readyMember(t)
 	old := model.Token{Hash: "old", User: "admin", Expires: "2001-01-01T00:00:00Z"}
 	must(t, m.cluster, fsm.OpTokenPut, fsm.TokenPut{Token: old})
@@ -52,7 +52,7 @@ func TestExpiredTokensAreClearedOutNowAndThen(t *testing.T) {
 	}
 }
 
-// held is a body whose client has something happen before it sends the end.
+// held is a body that runs a function before it ends.
 type held struct {
 	io.Reader
 	first func()
@@ -67,7 +67,7 @@ func (h *held) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// late sends a request in whose body something happens, and wants the login refused.
+// late applies a command while a request's body is being read, and expects the login to be refused.
 func (m *member) late(t *testing.T, auth, method, path, body string, op fsm.Op, first any) {
 	t.Helper()
 	r := httptest.NewRequest(method, path, &held{strings.NewReader(body), func() { must(t, m.cluster, op, first) }})
@@ -78,8 +78,8 @@ func (m *member) late(t *testing.T, auth, method, path, body string, op fsm.Op, 
 	}
 }
 
-func TestALoginThatEndsBeforeTheBodyDoesNothing(t *testing.T) {
-	m := peopled(t)
+func TestLogin_EndsDuringBody(t *testing.T) {
+	m := memberWithUsers(t)
 	operator, token := passwordOf("operator", "operatoroperator"), users+"/operator/token"
 	for _, q := range []struct{ method, path, body string }{
 		{"GET", token, ""}, {"POST", "/api/v3/profiles", `{"Name":"late"}`},

@@ -9,8 +9,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// Routes are counted by their patterns, and what a client makes up is one.
-func TestRequestsAreCountedByRoute(t *testing.T) {
+// Routes are counted by pattern. Unknown paths share one label.
+func TestMetrics_RequestsByRoute(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "GET", "/api/v3/profiles/nobody", "", http.StatusNotFound, "")
 	m.want(t, "GET", "/made/up", "", http.StatusNotFound, "")
@@ -31,11 +31,11 @@ func TestRequestsAreCountedByRoute(t *testing.T) {
 		}
 	}
 	if strings.Contains(text, "nobody") || strings.Contains(text, "made") {
-		t.Errorf("it has what a client has made up:\n%s", text)
+		t.Errorf("the metrics contain a client-chosen label:\n%s", text)
 	}
 }
 
-func TestMetricsNeedALoginUnlessTheyArePublic(t *testing.T) {
+func TestMetrics_LoginUnlessPublic(t *testing.T) {
 	for _, public := range []bool{false, true} {
 		m := newMember(t)
 		d := m.deps()
@@ -51,8 +51,8 @@ func TestMetricsNeedALoginUnlessTheyArePublic(t *testing.T) {
 	}
 }
 
-// An upgrade leaves no gap: a scrape that comes while the next image opens is answered by it.
-func TestAScrapeWaitsForAMemberThatStarts(t *testing.T) {
+// An upgrade leaves no gap: a scrape that arrives during the restart is served by the new binary.
+func TestMetrics_ScrapeWaitsForStart(t *testing.T) {
 	m := newMember(t)
 	answer := make(chan int)
 	go func() { answer <- m.do("GET", "/metrics", "").Code }()
@@ -63,7 +63,7 @@ func TestAScrapeWaitsForAMemberThatStarts(t *testing.T) {
 	}
 }
 
-// figures is a Status that tells when it is asked for its figures.
+// figures is a Status that signals calls of Figures.
 type figures struct {
 	Status
 	asked func()
@@ -74,8 +74,8 @@ func (f figures) Figures() (report.Figures, error) {
 	return f.Status.Figures()
 }
 
-// Who is answered already must not see less time pass than what the metrics say.
-func TestAMemberMeasuresHowLongItWasOutBeforeItAnswers(t *testing.T) {
+// The reported downtime must not exceed what a client observes.
+func TestMetrics_DowntimeEndsBeforeServing(t *testing.T) {
 	m := newMember(t)
 	d, asked := m.deps(), false
 	d.Status = figures{d.Status, func() {
@@ -88,12 +88,12 @@ func TestAMemberMeasuresHowLongItWasOutBeforeItAnswers(t *testing.T) {
 	}}
 	m.SetReady(d)
 	if !asked {
-		t.Error("it did not measure it")
+		t.Error("the downtime was not measured")
 	}
 }
 
-// What is wrong with a member is what the metrics are there for.
-func TestAMemberThatIsNotReadyIsScraped(t *testing.T) {
+// Metrics matter most when a member is unhealthy.
+func TestMetrics_MemberNotReady(t *testing.T) {
 	m := readyMember(t)
 	m.cluster.noLead, m.cluster.noIndex = true, model.Problemf(model.Unavailable, "nobody leads")
 	text := m.want(t, "GET", "/metrics", "", http.StatusOK, "").Body.String()
@@ -103,6 +103,6 @@ func TestAMemberThatIsNotReadyIsScraped(t *testing.T) {
 		}
 	}
 	if m.cluster.reads != 0 {
-		t.Error("it asked the leader")
+		t.Error("the member asked the leader")
 	}
 }

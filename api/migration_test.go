@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// migrating is a member of a cluster that migrates data: the first attempt of the
-// job has the pass in its hands, and nobody else may write.
+// migrating returns a member with a running migration. The job's first attempt holds the pass, and other
+// writes are blocked.
 func migrating(t *testing.T, pass string) *member {
 	t.Helper()
 	m := patching(t)
@@ -25,7 +25,7 @@ func migrating(t *testing.T, pass string) *member {
 	return m
 }
 
-// take begins an attempt, and hands it a pass.
+// take begins an attempt with the given pass.
 func (m *member) take(t *testing.T, pass string, epoch int) {
 	t.Helper()
 	id := m.migration(t)
@@ -33,7 +33,7 @@ func (m *member) take(t *testing.T, pass string, epoch int) {
 	m.upgrader.passes = map[string]model.Pass{pass: {Job: id, Epoch: epoch + 1, Action: "item-form"}}
 }
 
-// migration is the id of the one job that there is.
+// migration returns the ID of the only job.
 func (m *member) migration(t *testing.T) string {
 	t.Helper()
 	all, err := m.jobs.Jobs()
@@ -45,7 +45,7 @@ func (m *member) migration(t *testing.T) string {
 
 func as(secret string) []string { return []string{"Authorization", "Bearer " + secret} }
 
-// profileWrites are all routes that change profiles, each with a body that it takes.
+// profileWrites returns all routes that change profiles, each with a valid body.
 func profileWrites() map[string]string {
 	return map[string]string{
 		"POST /api/v3/profiles":                  `{"Name":"p2"}`,
@@ -62,7 +62,7 @@ func profileWrites() map[string]string {
 	}
 }
 
-func TestEveryWriteRouteOfProfilesIsTried(t *testing.T) {
+func TestMigration_AllWriteRoutesCovered(t *testing.T) {
 	m := readyMember(t)
 	for _, r := range routes(t, m) {
 		if !strings.HasPrefix(r.Path, "/api/v3/profiles") || r.Method == "GET" || r.Method == "HEAD" {
@@ -70,12 +70,12 @@ func TestEveryWriteRouteOfProfilesIsTried(t *testing.T) {
 		}
 		path := strings.NewReplacer("{name}", "p1", "*", "a/b").Replace(r.Path)
 		if _, tried := profileWrites()[r.Method+" "+path]; !tried {
-			t.Errorf("%s %s is not among those that wait for a migration", r.Method, path)
+			t.Errorf("%s %s is missing from profileWrites", r.Method, path)
 		}
 	}
 }
 
-func TestPeopleWaitForAMigrationAndReadMeanwhile(t *testing.T) {
+func TestMigration_BlocksWritesNotReads(t *testing.T) {
 	m := migrating(t, newSecret())
 	for write, body := range profileWrites() {
 		method, path, _ := strings.Cut(write, " ")
@@ -89,11 +89,11 @@ func TestPeopleWaitForAMigrationAndReadMeanwhile(t *testing.T) {
 	m.want(t, "POST", "/api/v3/profiles/p1/params/a/b", "2", 200, "2")
 	m.cluster.noLead = true
 	if w := m.want(t, "GET", "/readyz", "", 503, ""); w.Header().Get("Retry-After") != "1" {
-		t.Errorf("an election is waited for %s s", w.Header().Get("Retry-After"))
+		t.Errorf("Retry-After during an election is %s s", w.Header().Get("Retry-After"))
 	}
 }
 
-func TestAMigrationWritesWhileOthersWait(t *testing.T) {
+func TestMigration_WritesWithPass(t *testing.T) {
 	for write, body := range profileWrites() {
 		t.Run(write, func(t *testing.T) {
 			pass := newSecret()
@@ -112,14 +112,14 @@ func TestAMigrationWritesWhileOthersWait(t *testing.T) {
 			if fault := m.cluster.store.Fault(); fault != nil {
 				t.Error(fault)
 			}
-			if acts := m.acts(t, ""); len(acts) != 1 { // the profile that there is
-				t.Errorf("what a migration writes is no act of a person: %+v", acts)
+			if acts := m.acts(t, ""); len(acts) != 1 { // the profile's creation
+				t.Errorf("a migration's writes were audited: %+v", acts)
 			}
 		})
 	}
 }
 
-func TestAPassComesInThePlaceOfAPasswordToo(t *testing.T) {
+func TestPass_AsPassword(t *testing.T) {
 	pass := newSecret()
 	m := migrating(t, pass)
 	basic := "Basic " + base64.StdEncoding.EncodeToString([]byte("job:"+pass))
@@ -131,8 +131,8 @@ func TestAPassComesInThePlaceOfAPasswordToo(t *testing.T) {
 	}
 }
 
-// S29: what an attempt writes that is not the one on record any more is refused.
-func TestS29AnAttemptThatIsOverWritesNothing(t *testing.T) {
+// S29: writes of a superseded attempt are refused.
+func TestS29_StaleAttemptRefused(t *testing.T) {
 	pass, next := newSecret(), newSecret()
 	m := migrating(t, pass)
 	late := m.upgrader.passes[pass]
@@ -151,11 +151,11 @@ func TestS29AnAttemptThatIsOverWritesNothing(t *testing.T) {
 	}
 	delete(m.upgrader.passes, next)
 	if w := m.do("GET", "/api/v3/profiles", "", as(next)...); w.Code != 401 {
-		t.Errorf("a pass that was given back: %d %s", w.Code, w.Body)
+		t.Errorf("released pass: %d %s", w.Code, w.Body)
 	}
 }
 
-func TestAPassIsGoodForProfilesAndNothingElse(t *testing.T) {
+func TestPass_OnlyProfiles(t *testing.T) {
 	pass := newSecret()
 	m := migrating(t, pass)
 	for _, r := range routes(t, m) {
@@ -182,7 +182,7 @@ func TestAPassIsGoodForProfilesAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestAMigrationIsPausedAndPaced(t *testing.T) {
+func TestMigration_PauseAndPace(t *testing.T) {
 	m := readyMember(t)
 	for what, body := range map[string]string{"pause": "", "resume": "", "pace": `{"rate":500}`} {
 		j := m.jobOf(t, "POST", "/api/v3/jobs/j1/"+what, body, 200)
@@ -208,7 +208,7 @@ func TestAMigrationIsPausedAndPaced(t *testing.T) {
 	}
 }
 
-func TestProgressIsForThoseLoggedInAndItsNumbersForAll(t *testing.T) {
+func TestProgress_PublicAndPrivate(t *testing.T) {
 	m := migrating(t, newSecret())
 	m.upgrader.progress = model.MigrationReport{Version: "1.1.0", Mode: model.ModeComplete, State: "failed", What: "a word to people",
 		MigrationCount: model.MigrationCount{Done: 30, Total: 100, Percent: 30, Rate: 2.5, ETA: 28},
@@ -227,7 +227,7 @@ func TestProgressIsForThoseLoggedInAndItsNumbersForAll(t *testing.T) {
 		m.want(t, "GET", "/upgradeprogress", "", 200, want)
 	}
 	if m.upgrader.asked != 0 {
-		t.Errorf("it was made %d times more of one state", m.upgrader.asked)
+		t.Errorf("rendered %d more times without a change", m.upgrader.asked)
 	}
 	m.upgrader.progress.Percent = 31
 	must(t, m.cluster, fsm.OpProbe, fsm.Probe{})
@@ -239,7 +239,7 @@ func TestProgressIsForThoseLoggedInAndItsNumbersForAll(t *testing.T) {
 	}
 }
 
-func TestProgressNeverWaits(t *testing.T) {
+func TestProgress_NeverWaits(t *testing.T) {
 	m := newMember(t)
 	if w := m.want(t, "GET", "/upgradeprogress", "", 503, ""); w.Header().Get("Retry-After") == "" {
 		t.Errorf("while it starts: %s", w.Body)

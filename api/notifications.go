@@ -32,15 +32,15 @@ type notificationRoutes struct {
 
 var receiverName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9._-]{0,63}$`) })
 
-// receiverAsked is a receiver in a request.
-type receiverAsked struct {
+// receiverRequest is a receiver in a request.
+type receiverRequest struct {
 	URL    string   `json:"url"`
 	Secret string   `json:"secret"`
 	Events []string `json:"events"`
 }
 
-// receiverMade is the response to put. It shows a generated secret, only this once.
-type receiverMade struct {
+// receiverResponse is the response to put. It shows a generated secret, only this once.
+type receiverResponse struct {
 	Name   string   `json:"name"`
 	Place  string   `json:"place"`
 	Events []string `json:"events"`
@@ -64,7 +64,7 @@ func (a *notificationRoutes) troubles(http.Header, *http.Request) (int, any, err
 
 // put sets a receiver. A webhook without a secret keeps its old one, or gets a new one.
 func (a *notificationRoutes) put(_ http.Header, r *http.Request) (int, any, error) {
-	var ask receiverAsked
+	var ask receiverRequest
 	if err := rest.ReadStrict(r, &ask); err != nil {
 		return 0, nil, err
 	}
@@ -106,7 +106,7 @@ func (a *notificationRoutes) put(_ http.Header, r *http.Request) (int, any, erro
 	case errors.Is(err, fsm.ErrConflict):
 		err = model.Problemf(model.Conflict, "there are %d receivers, which is the limit: delete one first", outbox.ReceiversMost)
 	}
-	return http.StatusOK, receiverMade{Name: is.Name, Place: post.Place(is), Events: append([]string{}, is.Events...), Secret: made}, err
+	return http.StatusOK, receiverResponse{Name: is.Name, Place: post.Place(is), Events: append([]string{}, is.Events...), Secret: made}, err
 }
 
 // secretOf returns a receiver's secret, or "".

@@ -6,12 +6,12 @@ import (
 	"testing"
 )
 
-func TestWhatIsSecretOfAReceiverIsShownOnceAtMost(t *testing.T) {
-	m := peopled(t)
+func TestReceiver_SecretShownOnce(t *testing.T) {
+	m := memberWithUsers(t)
 	const hook = "/api/v3/notifications/ops"
 	put := func(body string) (secret string) {
 		t.Helper()
-		var made receiverMade
+		var made receiverResponse
 		if err := json.Unmarshal(m.want(t, "PUT", hook, body, 200, "").Body.Bytes(), &made); err != nil {
 			t.Fatal(err)
 		}
@@ -35,8 +35,8 @@ func TestWhatIsSecretOfAReceiverIsShownOnceAtMost(t *testing.T) {
 	m.want(t, "DELETE", hook, "", 404, "")
 }
 
-func TestAReceiverThatCannotWorkIsRefused(t *testing.T) {
-	m := peopled(t)
+func TestReceiver_Invalid(t *testing.T) {
+	m := memberWithUsers(t)
 	for body, says := range map[string]string{
 		`{"url":"nonsense://SECRET"}`:                              "url",
 		`{"url":"https://x.example.com/SECRET","secret":"SECRET"}`: "secret",

@@ -11,7 +11,7 @@ import (
 
 func text(size int) string { return `"` + strings.Repeat("x", size-2) + `"` }
 
-func TestWritesAtOnceDoNotGetAProfileOverItsLimit(t *testing.T) {
+func TestParams_ConcurrentSizeLimit(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "POST", "/api/v3/profiles", `{"Name":"p1"}`, 201, "")
 	var all sync.WaitGroup

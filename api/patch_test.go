@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// patching is a member with the profile p1, which can be patched.
+// patching returns a member that supports patches and has the profile p1.
 func patching(t testing.TB) *member {
 	t.Helper()
 	m := newMemberOf(t, model.Cluster{ID: "c1", Version: "1.0.0", Level: fsm.Level})
@@ -24,7 +24,7 @@ func patching(t testing.TB) *member {
 
 // Digital Rebar's client v4.8.0 writes all four keys in each operation, with "from":"" and
 // "value":null where there is none, and begins with a test of what it has read.
-func TestAProfileIsPatchedAsDrpcliDoes(t *testing.T) {
+func TestPatch_DrpcliProfile(t *testing.T) {
 	m := patching(t)
 	const p1 = "/api/v3/profiles/p1"
 	changed := strings.Replace(answered, `"d1"`, `"e"`, 1)
@@ -45,11 +45,11 @@ func TestAProfileIsPatchedAsDrpcliDoes(t *testing.T) {
 	m.want(t, "GET", p1+"/params", "", 200, `{"a/b":1,"t":5}`)
 }
 
-func TestAPatchThatDoesNotFitChangesNothing(t *testing.T) {
+func TestPatch_FailureChangesNothing(t *testing.T) {
 	m := patching(t)
 	const p1, tracking = "/api/v3/profiles/p1", "/api/v3/profiles/" + model.TrackingProfile
 	const failed = `{"Model":"profiles","Key":"p1","Type":"PATCH","Messages":["Patch error at line 0: Test op failed.","Patch: [\n  {\n    \"op\": \"test\"`
-	before := m.touched()
+	before := m.stateSnapshot()
 	for _, row := range []struct {
 		path, body string
 		status     int
@@ -71,13 +71,13 @@ func TestAPatchThatDoesNotFitChangesNothing(t *testing.T) {
 			t.Errorf("%s: %s, want %q", row.body, got, row.says)
 		}
 	}
-	if after := m.touched(); after != before {
-		t.Errorf("it was %s, and is %s", before, after)
+	if after := m.stateSnapshot(); after != before {
+		t.Errorf("changed from %s to %s", before, after)
 	}
 }
 
-// The client reads numbers into 64 bits, and sends them back as it has them.
-func TestATestInAPatchTakesNumbersAsClientsReadThem(t *testing.T) {
+// The client decodes numbers as 64-bit floats, and sends them back rounded.
+func TestPatch_TestRoundedNumbers(t *testing.T) {
 	m := patching(t)
 	const params = "/api/v3/profiles/p1/params"
 	m.want(t, "POST", params, `{"a":1.50,"b":12345678901234567890,"c":"1.0"}`, 200, "")
@@ -87,24 +87,24 @@ func TestATestInAPatchTakesNumbersAsClientsReadThem(t *testing.T) {
 	m.want(t, "PATCH", params, `[{"op":"test","path":"/c","from":"","value":"1"}]`, 409, "")
 }
 
-// hurried is a cluster in which others come first, as often as there are of them.
-type hurried struct {
-	*alone
+// contendedCluster is a cluster that applies a competing write before each proposal, until it has none left.
+type contendedCluster struct {
+	*soloCluster
 	others []func()
 }
 
-func (h *hurried) Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error) {
+func (h *contendedCluster) Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error) {
 	if len(h.others) > 0 {
 		first := h.others[0]
 		h.others = h.others[1:]
 		first()
 	}
-	return h.alone.Propose(ctx, c)
+	return h.soloCluster.Propose(ctx, c)
 }
 
-func TestAPatchLosesNoChangeOfSomebodyElse(t *testing.T) {
+func TestPatch_ConcurrentChange(t *testing.T) {
 	m := newMemberOf(t, model.Cluster{ID: "c1", Version: "1.0.0", Level: fsm.Level})
-	busy := &hurried{alone: m.cluster}
+	busy := &contendedCluster{soloCluster: m.cluster}
 	d := m.deps()
 	d.Cluster = busy
 	m.SetReady(d)
@@ -126,7 +126,7 @@ func TestAPatchLosesNoChangeOfSomebodyElse(t *testing.T) {
 	m.want(t, "GET", params, "", 200, fmt.Sprintf(`{"a":1,"other":%d}`, others))
 }
 
-func TestProfilesArePatchedOnceEveryMemberCanReadThat(t *testing.T) {
+func TestPatch_NeedsProtocolLevel(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "POST", "/api/v3/profiles", sent, 201, "")
 	if w := m.want(t, "PATCH", "/api/v3/profiles/p1", `[]`, 409, ""); !strings.Contains(w.Body.String(), "once the upgrade to this version is completed") {

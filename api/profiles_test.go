@@ -8,13 +8,13 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// sent is a create as Digital Rebar's client was seen to send it.
+// sent is a create request captured from Digital Rebar's client.
 const sent = `{"Validated":false,"Available":false,"Errors":null,"ReadOnly":false,"Meta":null,"Endpoint":"","Bundle":"","Partial":false,"Name":"p1","Description":"d1","Documentation":"","Params":{"a/b":1},"Profiles":null}`
 
-// answered is what the server owns filled in.
+// answered is sent with the server-owned fields filled in.
 const answered = `{"Validated":true,"Available":true,"Errors":[],"ReadOnly":false,"Meta":{},"Endpoint":"","Bundle":"","Partial":false,"Name":"p1","Description":"d1","Documentation":"","Params":{"a/b":1},"Profiles":[]}`
 
-func TestAProfileLivesAndDies(t *testing.T) {
+func TestProfile_Lifecycle(t *testing.T) {
 	m := readyMember(t)
 	const p1 = "/api/v3/profiles/p1"
 	m.want(t, "GET", p1, "", 404, `{"Model":"profiles","Key":"p1","Type":"GET","Messages":["Not Found"],"Code":404}`)
@@ -31,7 +31,7 @@ func TestAProfileLivesAndDies(t *testing.T) {
 	m.want(t, "GET", "/api/v3/profiles", "", 200, "[]")
 }
 
-func TestAProfileNeedsAName(t *testing.T) {
+func TestProfile_NameRequired(t *testing.T) {
 	m := readyMember(t)
 	for _, name := range []string{"", "x", "1a", "-a", "a/b", "a\\u0000b", "a*"} {
 		w := m.want(t, "POST", "/api/v3/profiles", `{"Name":"`+name+`"}`, 422, "")
@@ -45,7 +45,7 @@ func TestAProfileNeedsAName(t *testing.T) {
 	m.want(t, "PUT", "/api/v3/profiles/p1", `{"Description":"the name is in the path"}`, 200, "")
 }
 
-func TestAProfileIsNotReadFromKeysThatAreThereTwice(t *testing.T) {
+func TestProfile_DuplicateKeys(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "POST", "/api/v3/profiles", `{"Name":"p1","Name":"p2"}`, 400, "")
 	m.want(t, "POST", "/api/v3/profiles", `{"Name":"p1","Params":{"a":1,"a":2}}`, 400, "")
@@ -58,7 +58,7 @@ func TestAProfileIsNotReadFromKeysThatAreThereTwice(t *testing.T) {
 	m.want(t, "POST", "/api/v3/profiles/p1/params", `{"a":1,"A":2}`, 200, `{"A":2,"a":1}`)
 }
 
-func TestParamsKeepTheirKeysAndNumbers(t *testing.T) {
+func TestParams_PreserveKeysAndNumbers(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "POST", "/api/v3/profiles", sent, 201, "")
 	const params = "/api/v3/profiles/p1/params"
@@ -81,7 +81,7 @@ func TestParamsKeepTheirKeysAndNumbers(t *testing.T) {
 	m.want(t, "POST", "/api/v3/profiles/p2/params", "{}", 404, "")
 }
 
-func TestHEADCountsAndTags(t *testing.T) {
+func TestProfiles_HeadCountAndETag(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "POST", "/api/v3/profiles", sent, 201, "")
 	w := m.do("HEAD", "/api/v3/profiles", "")
@@ -104,7 +104,7 @@ func TestHEADCountsAndTags(t *testing.T) {
 	}
 }
 
-func TestTheTrackingProfileIsShownAndNotChanged(t *testing.T) {
+func TestTrackingProfile_ReadOnly(t *testing.T) {
 	m := readyMember(t)
 	const tracking = "/api/v3/profiles/" + model.TrackingProfile
 	m.want(t, "GET", tracking, "", 404, "")
@@ -119,7 +119,7 @@ func TestTheTrackingProfileIsShownAndNotChanged(t *testing.T) {
 	m.want(t, "GET", tracking+"/params/status", "", 200, `"staged"`)
 	m.want(t, "GET", tracking+"/params/working-node", "", 200, `null`)
 	if list := m.want(t, "GET", "/api/v3/profiles", "", 200, "").Body.String(); !strings.Contains(list, `"status":"staged"`) {
-		t.Errorf("the list has it not: %s", list)
+		t.Errorf("missing from the list: %s", list)
 	}
 	for _, write := range []string{"PUT " + tracking, "DELETE " + tracking, "POST " + tracking + "/params",
 		"POST " + tracking + "/params/status", "DELETE " + tracking + "/params/status", "POST /api/v3/profiles"} {
@@ -133,7 +133,7 @@ func TestTheTrackingProfileIsShownAndNotChanged(t *testing.T) {
 	m.want(t, "GET", tracking+"/params", "", 200, `{"status":"staged"}`)
 }
 
-func TestNoBodyEmptiesAProfileByMistake(t *testing.T) {
+func TestProfile_NotEmptiedByBadBody(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "POST", "/api/v3/profiles", `{"Name":"p1","Params":{"x":1}}`, 201, "")
 	for _, body := range []string{"null", " null\n", "", "[]", `"x"`} {

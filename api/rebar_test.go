@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// What Digital Rebar's client v4.8.0 asks for beside profiles and users.
-func TestDrpcliFindsWhatItAsksFor(t *testing.T) {
+// The requests of Digital Rebar's client v4.8.0, other than for profiles and users.
+func TestDrpcli_OtherRoutes(t *testing.T) {
 	m := patching(t)
 	for _, row := range []struct {
 		what, method, path, body string
@@ -61,7 +61,7 @@ func TestDrpcliFindsWhatItAsksFor(t *testing.T) {
 	}
 }
 
-func TestEachObjectTypeCanBeListed(t *testing.T) {
+func TestObjects_AllListable(t *testing.T) {
 	m := readyMember(t)
 	var types []string
 	if err := json.Unmarshal(m.want(t, "GET", "/api/v3/objects", "", 200, "").Body.Bytes(), &types); err != nil {
@@ -80,11 +80,11 @@ func TestEachObjectTypeCanBeListed(t *testing.T) {
 	}
 }
 
-func TestActiveAndPassiveMoveTheLeadership(t *testing.T) {
+func TestLeadership_ActiveAndPassive(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "POST", "/api/v3/system/active", "", 200, "{}")
 	m.want(t, "POST", "/api/v3/system/passive", "", 200, "{}")
-	m.cluster.noLead = true // as in an election: it could take the leadership from another member, and be given it
+	m.cluster.noLead = true // as during an election, which this member could still win
 	m.want(t, "POST", "/api/v3/system/passive", "", 503, "")
 	if got := strings.Join(m.cluster.asked, ", "); got != "hand over to m1, hand over to " {
 		t.Errorf("it asked to %s", got)
@@ -92,7 +92,7 @@ func TestActiveAndPassiveMoveTheLeadership(t *testing.T) {
 }
 
 // As `drpcli profiles show NAME --wait 2` does.
-func TestAReadWaitsForAnotherAnswer(t *testing.T) {
+func TestRead_LongPoll(t *testing.T) {
 	m := patching(t)
 	const p1 = "/api/v3/profiles/p1"
 	tag := m.do("HEAD", p1, "").Header().Get("ETag")
@@ -117,7 +117,7 @@ func TestAReadWaitsForAnotherAnswer(t *testing.T) {
 		return w
 	}
 	w := waits(func() {
-		must(t, m.cluster, fsm.OpProbe, fsm.Probe{}) // something else
+		must(t, m.cluster, fsm.OpProbe, fsm.Probe{}) // an unrelated write
 		must(t, m.cluster, fsm.OpParamSet, fsm.ParamSet{Profile: "p1", Key: "k", Value: "new"})
 	})
 	if w.Code != 200 || !strings.Contains(w.Body.String(), `"new"`) || w.Header().Get("Preference-Applied") != "wait" {

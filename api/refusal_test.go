@@ -14,28 +14,27 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// touched is all that a request can have changed of m.
-func (m *member) touched() string {
+// stateSnapshot returns all of m's state that a request could change.
+func (m *member) stateSnapshot() string {
 	return fmt.Sprint(m.cluster.store.Applied(), m.upgrader.by, string(m.upgrader.got), m.cluster.asked, m.jobs.asked)
 }
 
-// refused sends a request that must be refused with 400 for what it names, and
-// change nothing.
+// refused expects a request to change nothing, and to get a 400 that mentions names.
 func (m *member) refused(t *testing.T, r *http.Request, names string) {
 	t.Helper()
 	what := fmt.Sprintf("%s %s %v", r.Method, r.URL, r.Header)
 	r.Header.Set("Authorization", m.basic)
-	before, w := m.touched(), httptest.NewRecorder()
+	before, w := m.stateSnapshot(), httptest.NewRecorder()
 	m.ServeHTTP(w, r)
 	if w.Code != http.StatusBadRequest || r.Method != http.MethodHead && !strings.Contains(w.Body.String(), names) {
 		t.Errorf("%s: got %d %s, want 400 and %s", what, w.Code, w.Body, names)
 	}
-	if after := m.touched(); after != before {
+	if after := m.stateSnapshot(); after != before {
 		t.Errorf("%s: changed %s to %s", what, before, after)
 	}
 }
 
-func TestEveryRouteRefusesAQueryParameterThatItDoesNotSupport(t *testing.T) {
+func TestQuery_UnknownRefusedEverywhere(t *testing.T) {
 	m := readyMember(t)
 	for _, r := range routes(t, m) {
 		for name, value := range map[string]string{"Name": "Eq(p1)", "offset": "1", "slim": "Params", "sort": "Name", "params": "a", "Limit": "1", "": ""} {
@@ -47,7 +46,7 @@ func TestEveryRouteRefusesAQueryParameterThatItDoesNotSupport(t *testing.T) {
 	}
 }
 
-func TestARefusedParameterIsNamedWithThoseThatTheRouteTakes(t *testing.T) {
+func TestQuery_ErrorListsSupported(t *testing.T) {
 	m := readyMember(t)
 	for request, says := range map[string]string{
 		"GET /api/v3/features?limit=1&of=0&what=p&Name=p":    `query parameter \"Name\", \"of\": not supported by GET /api/v3/features, which takes consistent, limit, offset, params, reverse, slim, sort, and filters by name, what, active, reason; nothing was changed`,
@@ -72,7 +71,7 @@ func TestARefusedParameterIsNamedWithThoseThatTheRouteTakes(t *testing.T) {
 }
 
 // A real drpcli sends them.
-func TestParametersThatChangeNothingAreAccepted(t *testing.T) {
+func TestQuery_IgnoredParameters(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "POST", "/api/v3/profiles?force=true", sent, 201, answered)
 	m.want(t, "GET", "/api/v3/profiles?decode=true&aggregate=true&compose=true", "", 200, "["+answered+"]")
@@ -80,7 +79,7 @@ func TestParametersThatChangeNothingAreAccepted(t *testing.T) {
 	m.want(t, "DELETE", "/api/v3/profiles/p1?force=true", "", 200, answered)
 }
 
-func TestABodyIsRefusedWhereNoneIsTaken(t *testing.T) {
+func TestBody_UnexpectedRefused(t *testing.T) {
 	m := readyMember(t)
 	for _, r := range [][2]string{
 		{"GET", "/api/v3/profiles"}, {"DELETE", "/api/v3/profiles/p1"}, {"DELETE", stagePath}, {"GET", "/healthz"},
@@ -101,7 +100,7 @@ func TestABodyIsRefusedWhereNoneIsTaken(t *testing.T) {
 	}
 }
 
-func TestAHeaderThatAsksForWhatIsNotDoneIsRefused(t *testing.T) {
+func TestHeader_UnsupportedRefused(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "POST", "/api/v3/profiles", sent, 201, "")
 	const p1 = "/api/v3/profiles/p1"
@@ -128,7 +127,7 @@ func TestAHeaderThatAsksForWhatIsNotDoneIsRefused(t *testing.T) {
 	}
 }
 
-func TestAnExpectationThatCannotBeMetIsRefused(t *testing.T) {
+func TestHeader_UnsupportedExpect(t *testing.T) {
 	m, s := readyMember(t), newSite(t)
 	s.serve(t, m.API)
 	c := s.MustDial(t)

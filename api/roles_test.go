@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// expected is testdata/roles.txt: by route, the least role that may use it.
+// expected reads each route's minimum role from testdata/roles.txt.
 func expected(t *testing.T) map[string]string {
 	t.Helper()
 	raw, err := os.ReadFile("testdata/roles.txt")
@@ -33,9 +33,9 @@ func expected(t *testing.T) map[string]string {
 	return least
 }
 
-func TestEachRoleMayUseTheRoutesThatItShould(t *testing.T) {
+func TestRoles_ByRoute(t *testing.T) {
 	want := expected(t)
-	// What comes later may do what comes before; nobody knows the first one.
+	// Each role includes the earlier ones. The first is an unknown role.
 	order := []string{"janitor", "viewer", "operator", "admin"}
 	for i, role := range order {
 		m := newMemberFor(t, model.Cluster{ID: "c1", Version: "1.0.0"}, role)
@@ -59,7 +59,7 @@ func TestEachRoleMayUseTheRoutesThatItShould(t *testing.T) {
 			}
 			refused := strings.Contains(strings.Join(answer.Messages, ""), said)
 			if may := least == "anybody" || i >= slices.Index(order, least); refused == may || w.Code == http.StatusUnauthorized {
-				t.Errorf("%s as %s: got %d %s, and %s may", route, role, w.Code, w.Body, least)
+				t.Errorf("%s as %s: got %d %s; the minimum role is %s", route, role, w.Code, w.Body, least)
 			}
 		}
 	}
@@ -72,25 +72,25 @@ func TestEachRoleMayUseTheRoutesThatItShould(t *testing.T) {
 	}
 }
 
-func TestWhoHasTooLittleChangesNothing(t *testing.T) {
+func TestRoles_ForbiddenChangesNothing(t *testing.T) {
 	m := newMemberFor(t, model.Cluster{ID: "c1", Version: "1.0.0"}, "viewer")
 	m.SetReady(m.deps())
-	before := m.touched()
+	before := m.stateSnapshot()
 	for _, r := range routes(t, m) {
 		if r.Method != http.MethodGet && r.Path != "/api/v3/system/consensus/enroll" {
 			m.do(r.Method, filled(r), "{}")
 		}
 	}
-	if after := m.touched(); after != before {
+	if after := m.stateSnapshot(); after != before {
 		t.Errorf("a viewer changed %s to %s", before, after)
 	}
 }
 
-func TestARoleThatIsNotKnownMayDoNothing(t *testing.T) {
+func TestRoles_UnknownRole(t *testing.T) {
 	for _, role := range []access.Role{"", "Admin", "root"} {
 		for _, needed := range append(access.Roles(), role) {
 			if role.Covers(needed) || access.Admin.Covers(role) {
-				t.Errorf("%q may do what needs %q, or is needed", role, needed)
+				t.Errorf("role %q covers %q, or is covered by it", role, needed)
 			}
 		}
 	}

@@ -47,7 +47,7 @@ func (a *API) known(needed access.Role, h rest.Handler) rest.Endpoint {
 }
 
 func (a *API) read(needed access.Role, h rest.Handler) rest.Endpoint {
-	return a.known(needed, a.gate.whenSound(a.gate.current(h))).Asks("consistent")
+	return a.known(needed, a.gate.unlessStopped(a.gate.current(h))).Asks("consistent")
 }
 
 // waiting lets a client long-poll for a response that differs from the one it has.
@@ -70,7 +70,7 @@ func (a *API) vital(needed access.Role, h rest.Handler) rest.Endpoint {
 }
 
 func (a *API) write(needed access.Role, h rest.Handler) rest.Endpoint {
-	return a.known(needed, a.gate.whenSound(a.gate.indexed(h)))
+	return a.known(needed, a.gate.unlessStopped(a.gate.indexed(h)))
 }
 
 // patch makes a write that depends on the current records.
@@ -205,7 +205,7 @@ func (a *API) routeJobs() {
 // routeEvents registers the event streams. They never end, and other sites may not open them.
 func (a *API) routeEvents() {
 	follow := func(h rest.Handler) rest.Endpoint {
-		return a.router.Endpoint(a.gate.whenSound(h), access.ByQuery, a.gate.whenStarted, a.withLogin(viewer)).ThatIsCostly()
+		return a.router.Endpoint(a.gate.unlessStopped(h), access.ByQuery, a.gate.whenStarted, a.withLogin(viewer)).ThatIsCostly()
 	}
 	a.router.Handle(http.MethodGet, rest.Root+"/events", follow(a.events.Stream).Asks(events.StreamParams()...))
 	a.router.Post(rest.Root+"/events", a.write(operator, a.events.Post).WithBody())
@@ -280,7 +280,7 @@ func (a *API) routeConsensus() {
 	r.Get(consensus+"/tokens", a.list(admin, listing.Of[shownToken]("tokens", "Name"), a.invites.list))
 	r.Post(consensus+"/tokens", a.write(admin, a.invites.create).WithBody())
 	r.Delete(consensus+"/tokens/{name}", a.write(admin, a.invites.revoke))
-	r.Post(consensus+"/enroll", a.open(a.gate.whenStarted(a.gate.whenSound(a.invites.enroll))).WithBody())
+	r.Post(consensus+"/enroll", a.open(a.gate.whenStarted(a.gate.unlessStopped(a.invites.enroll))).WithBody())
 	r.Post(consensus+"/transfer", a.write(operator, c.transfer).WithBody())
 	r.Delete(consensus+"/node/{id}", a.write(admin, c.removeMember))
 }

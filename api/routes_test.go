@@ -17,7 +17,7 @@ import (
 // open routes need no login.
 var open = []string{"/healthz", "/livez", "/readyz", "/openapi.yaml", "/openapi.json", "/upgradeprogress", "/", "/page/*", "/api/v3/system/consensus/enroll"}
 
-// filled is the path of a route with something in the place of its variables.
+// filled returns a route's path with sample values for its variables.
 func filled(r rest.Route) string {
 	return strings.NewReplacer("{name}", "nosuch", "{id}", "nosuch", "{type}", "machines", "*", "a/key").Replace(r.Path)
 }
@@ -45,14 +45,14 @@ func checkRefusal(t *testing.T, what, method string, w *httptest.ResponseRecorde
 	checkShape(t, what, w.Result(), w.Body.Bytes())
 }
 
-func TestAnUnknownRouteIsADigitalRebarError(t *testing.T) {
+func TestRoutes_NotFoundFormat(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "GET", "/api/v3/ships", "", 404, `{"Model":"ships","Key":"","Type":"GET","Messages":["Not Found"],"Code":404}`)
 	m.want(t, "GET", "/dashboard", "", 404, "")
 	m.want(t, "GET", "/api/v3/system/upgrade/stage/x", "", 404, "")
 }
 
-func TestAnotherMethodNamesThoseThatAreAllowed(t *testing.T) {
+func TestRoutes_MethodNotAllowed(t *testing.T) {
 	m := readyMember(t)
 	w := m.want(t, "POST", "/api/v3/profiles/p1", "[]", 405, "")
 	if got := w.Header().Get("Allow"); got != "GET, HEAD, PUT, PATCH, DELETE" {
@@ -77,7 +77,7 @@ func TestAnotherMethodNamesThoseThatAreAllowed(t *testing.T) {
 	}
 }
 
-func TestTheDescriptionNamesEveryRouteAndNoOther(t *testing.T) {
+func TestOpenAPI_MatchesRoutes(t *testing.T) {
 	m := readyMember(t)
 	var doc struct {
 		Paths map[string]map[string]any
@@ -105,7 +105,7 @@ func TestTheDescriptionNamesEveryRouteAndNoOther(t *testing.T) {
 	}
 }
 
-func TestTheDescriptionIsTheSameInJSON(t *testing.T) {
+func TestOpenAPI_JSONMatchesYAML(t *testing.T) {
 	m := readyMember(t)
 	var inYAML, inJSON any
 	if err := yaml.Unmarshal(m.want(t, "GET", "/openapi.yaml", "", 200, "").Body.Bytes(), &inYAML); err != nil {
@@ -119,11 +119,11 @@ func TestTheDescriptionIsTheSameInJSON(t *testing.T) {
 	}
 }
 
-func TestASecondSlashAfterTheEndpointDoesNoHarm(t *testing.T) {
+func TestRoutes_DoubleSlash(t *testing.T) {
 	readyMember(t).want(t, "GET", "//api/v3/system/consensus/id", "", 200, `"m1"`)
 }
 
-func TestAnotherSiteCannotMakeABrowserWrite(t *testing.T) {
+func TestCrossSite_WriteRefused(t *testing.T) {
 	m := readyMember(t)
 	w := m.do("POST", "/api/v3/system/upgrade/run", "", "Sec-Fetch-Site", "cross-site")
 	checkShape(t, "cross-site", w.Result(), w.Body.Bytes())
@@ -132,9 +132,9 @@ func TestAnotherSiteCannotMakeABrowserWrite(t *testing.T) {
 	}
 }
 
-// Whatever reading does, a page of another site does not get a browser to do it. Programs
-// that are no browser send neither header.
-func TestAnotherSiteCannotMakeABrowserChangeAnythingByReading(t *testing.T) {
+// Another site's page cannot trigger a read with side effects. Clients other than browsers send neither
+// header.
+func TestCrossSite_CostlyReadRefused(t *testing.T) {
 	m := readyMember(t)
 	refused := 0
 	for _, r := range routes(t, m) {
@@ -158,7 +158,7 @@ func TestAnotherSiteCannotMakeABrowserChangeAnythingByReading(t *testing.T) {
 	m.want(t, "GET", "/api/v3/users/admin/token", "", 200, "")
 }
 
-func TestARequestIDGoesRoundUnlessItIsUnfitForALog(t *testing.T) {
+func TestRequestID_EchoedIfSafe(t *testing.T) {
 	m := readyMember(t)
 	for sent, back := range map[string]bool{"abc-1.2_Z": true, "a b": false, "a\nb": false, strings.Repeat("x", 65): false, "": false} {
 		got := m.do("GET", "/healthz", "", "X-Request-Id", sent).Header().Get("X-Request-Id")
@@ -168,7 +168,7 @@ func TestARequestIDGoesRoundUnlessItIsUnfitForALog(t *testing.T) {
 	}
 }
 
-func TestNoSecretIsLogged(t *testing.T) {
+func TestLog_OmitsSecrets(t *testing.T) {
 	m := readyMember(t)
 	var answer struct{ Token string }
 	w := m.want(t, "GET", "/api/v3/users/admin/token?ttl=60", "", 200, "")

@@ -27,13 +27,13 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files")
 
-// errPast is what members answer who are asked after the rules have been held.
-var errPast = errors.New("past the rules")
+// errPassedRules is the members' reply, and shows that a package has passed the version rules.
+var errPassedRules = errors.New("past the rules")
 
 // silent is a cluster whose members answer nothing.
 type silent struct {
 	upgrader.Cluster
-	alone *alone
+	soloCluster *soloCluster
 }
 
 func (silent) Handle(string, func(context.Context, json.RawMessage) (any, error)) {}
@@ -42,13 +42,13 @@ func (silent) HandleStream(string, func(context.Context, json.RawMessage) (io.Re
 func (silent) Unable() map[string]string                            { return nil }
 func (silent) NoLeader() string                                     { return "" }
 func (silent) Voters() []string                                     { return nil }
-func (silent) Call(context.Context, string, string, any, any) error { return errPast }
+func (silent) Call(context.Context, string, string, any, any) error { return errPassedRules }
 func (s silent) Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error) {
-	return s.alone.Propose(ctx, c)
+	return s.soloCluster.Propose(ctx, c)
 }
-func (s silent) ReadIndex(ctx context.Context) error { return s.alone.ReadIndex(ctx) }
+func (s silent) ReadIndex(ctx context.Context) error { return s.soloCluster.ReadIndex(ctx) }
 
-// ruledMember is a ready member with a real upgrader, of a cluster at a version.
+// ruledMember returns a ready member with a real upgrader, in a cluster at the given version.
 func ruledMember(t *testing.T, version string) *member {
 	return memberTrusting(t, staging.Trust{AllowUnsigned: true}, version)
 }
@@ -56,7 +56,7 @@ func ruledMember(t *testing.T, version string) *member {
 func memberTrusting(t *testing.T, trust staging.Trust, version string) *member {
 	m := newMemberOf(t, model.Cluster{ID: "c1", Version: version, Level: fsm.Level})
 	d := m.deps()
-	u := upgrader.New(upgrader.Config{Store: m.cluster.store, Cluster: silent{alone: m.cluster}, Self: d.Self, Log: newQuiet(),
+	u := upgrader.New(upgrader.Config{Store: m.cluster.store, Cluster: silent{soloCluster: m.cluster}, Self: d.Self, Log: newQuiet(),
 		Trust: trust, Limits: archivefile.DefaultLimits()})
 	d.Control, d.Uploads, d.Status, d.Keys = u.Control, u.Uploads, u.Status, u.Keys
 	m.SetReady(d)
@@ -64,14 +64,14 @@ func memberTrusting(t *testing.T, trust staging.Trust, version string) *member {
 	return m
 }
 
-// report has the member say that it runs version.
+// report records that the member runs version.
 func (m *member) report(t *testing.T, version string) {
 	t.Helper()
 	must(t, m.cluster, fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: "m1", Name: "n1", Raft: "127.0.0.1:8093",
 		Version: version, Platform: "linux/amd64", Image: "sha256:" + version}})
 }
 
-// packageOf is an unsigned package of a version with further fields in its manifest.
+// packageOf returns an unsigned package with extra manifest fields.
 func packageOf(t *testing.T, version, rules string) string {
 	t.Helper()
 	bin := t.TempDir()
@@ -86,8 +86,8 @@ func packageOf(t *testing.T, version, rules string) string {
 	return archive.String()
 }
 
-// The golden file has a line for each refusal, and says so of what is let through.
-func TestTheVersionTableIsHeldAtTheStage(t *testing.T) {
+// The golden file has a line for each refusal and each accepted package.
+func TestStage_VersionRules(t *testing.T) {
 	const quay = "reachable: {from: 2.9.5, skips: [3.3, 3.4]}"
 	m := ruledMember(t, "1.0.0")
 	var got strings.Builder
@@ -122,7 +122,7 @@ func TestTheVersionTableIsHeldAtTheStage(t *testing.T) {
 			t.Fatalf("%s: %v: %s", row.what, err, w.Body)
 		}
 		said := fmt.Sprintf("%d %s", w.Code, e.Messages[0])
-		if strings.Contains(said, errPast.Error()) {
+		if strings.Contains(said, errPassedRules.Error()) {
 			said = "may go"
 		}
 		fmt.Fprintf(&got, "%s: %s to %s: %s\n", row.what, row.from, row.to, said)
@@ -147,8 +147,8 @@ func goldenFile(t *testing.T, path, got string) {
 	}
 }
 
-// A package need not come from our builder: what its programs state is held on the member.
-func TestAStagedPackageIsWhatItsProgramsAreWhateverItsLabelSays(t *testing.T) {
+// A package may come from another builder, so the member checks what its binaries report.
+func TestStage_ChecksBinariesNotLabel(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "key")
 	if err := staging.Keygen(path, ""); err != nil {
 		t.Fatal(err)
@@ -163,20 +163,20 @@ func TestAStagedPackageIsWhatItsProgramsAreWhateverItsLabelSays(t *testing.T) {
 	}
 	m := memberTrusting(t, trust, "1.0.0")
 	for program, says := range map[string]string{
-		buildstamp.Text("theseusd", "1.1.0"): errPast.Error(),
+		buildstamp.Text("theseusd", "1.1.0"): errPassedRules.Error(),
 		buildstamp.Text("theseusd", "1.0.1"): "bin/linux/amd64/theseusd: it is version 1.0.1, and the package states 1.1.0",
 		"\x7fELF\x02\x01\x01" + strings.Repeat("\x00", 9) + "\x02\x00\xb7\x00" + buildstamp.Text("theseusd", "1.1.0"): "bin/linux/amd64/theseusd: it is built for linux/arm64, and the package has it for linux/amd64",
 		"a daemon that does not say": "bin/linux/amd64/theseusd: it does not state its version",
 	} {
-		w := m.want(t, "POST", stagePath, anotherTools(t, key, "1.1.0", program), 422, "")
+		w := m.want(t, "POST", stagePath, foreignPackage(t, key, "1.1.0", program), 422, "")
 		if !strings.Contains(w.Body.String(), says) {
 			t.Errorf("%s: %s", program, w.Body)
 		}
 	}
 }
 
-// anotherTools is a signed package that our builder did not make.
-func anotherTools(t *testing.T, key staging.Key, version, program string) string {
+// foreignPackage returns a signed package that our builder did not make.
+func foreignPackage(t *testing.T, key staging.Key, version, program string) string {
 	t.Helper()
 	var archive, sums bytes.Buffer
 	z := zip.NewWriter(&archive)
@@ -210,7 +210,7 @@ func (m *member) staged(t *testing.T, u model.Upgrade) {
 
 const planPath = "/api/v3/system/upgrade/plan"
 
-func TestThePlanOverWhatIsNamed(t *testing.T) {
+func TestPlan_ThroughNamedVersions(t *testing.T) {
 	m := ruledMember(t, "3.0.5")
 	w := m.want(t, "GET", planPath+"?to=3.4.1&known=3.1.3,3.2.2&known=3.3.4,%20v3.4.1", "", 200, "")
 	goldenFile(t, "testdata/plan-named.json", w.Body.String())
@@ -218,7 +218,7 @@ func TestThePlanOverWhatIsNamed(t *testing.T) {
 	goldenFile(t, "testdata/plan-nothing-known.json", w.Body.String())
 }
 
-func TestThePlanToWhatIsStaged(t *testing.T) {
+func TestPlan_ToStagedVersion(t *testing.T) {
 	m := ruledMember(t, "3.2.2")
 	m.want(t, "GET", planPath, "", 404, "")
 	m.staged(t, model.Upgrade{ID: "u", Phase: model.PhaseStaged, Archive: model.Archive{Digest: "ab", Version: "3.6.0",
@@ -227,7 +227,7 @@ func TestThePlanToWhatIsStaged(t *testing.T) {
 	goldenFile(t, "testdata/plan-staged.json", w.Body.String())
 }
 
-func TestAPlanThatCannotBeMadeSaysWhy(t *testing.T) {
+func TestPlan_Impossible(t *testing.T) {
 	m := ruledMember(t, "3.0.5")
 	for query, says := range map[string]string{
 		"?to=3.4":                   `400 to: "3.4" is not a semantic version such as 1.2.3`,

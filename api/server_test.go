@@ -15,9 +15,8 @@ import (
 	"github.com/theseusd/theseus/internal/testrig/gracefultest"
 )
 
-// S3: not one request is lost while one server after the other leaves the
-// listener, as images of the daemon do.
-func TestS3NoRequestIsLostWhenTheServerIsExchanged(t *testing.T) {
+// S3: no request is lost while successive servers take over the listener, as the daemon's binaries do.
+func TestS3_ServerSwapLosesNoRequest(t *testing.T) {
 	m := readyMember(t)
 	s := newSite(t)
 	m.want(t, "POST", "/api/v3/profiles", sent, 201, "")
@@ -26,7 +25,7 @@ func TestS3NoRequestIsLostWhenTheServerIsExchanged(t *testing.T) {
 	var over atomic.Bool
 	var group sync.WaitGroup
 	callers := make([]*gracefultest.Caller, 8)
-	served := make(chan bool, 1) // somebody was, since this was looked at
+	served := make(chan bool, 1) // signals that a request was served since the last check
 	for i := range callers {
 		c := &gracefultest.Caller{Site: s.Site, Fresh: i%2 == 0, Text: texts[i/2%2]}
 		pace := []time.Duration{1, 30 * time.Millisecond}[i/4]
@@ -76,7 +75,7 @@ func TestS3NoRequestIsLostWhenTheServerIsExchanged(t *testing.T) {
 	}
 }
 
-func TestALameDuckEndsEveryConnectionAfterItsAnswer(t *testing.T) {
+func TestLameDuck_ClosesConnections(t *testing.T) {
 	m := readyMember(t)
 	s := newSite(t)
 	srv := s.serve(t, m.API)
@@ -109,7 +108,7 @@ func TestALameDuckEndsEveryConnectionAfterItsAnswer(t *testing.T) {
 	}
 }
 
-func TestShutdownSaysWhatItCut(t *testing.T) {
+func TestShutdown_ReportsCutConnections(t *testing.T) {
 	m := readyMember(t)
 	s := newSite(t)
 	started, ended := make(chan struct{}), make(chan error, 1)
@@ -132,6 +131,6 @@ func TestShutdownSaysWhatItCut(t *testing.T) {
 		t.Errorf("shut down: %v", err)
 	}
 	if err := <-ended; err == nil {
-		t.Errorf("the upload ended well")
+		t.Errorf("the upload succeeded, want an error")
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/api/rest"
 )
 
-func TestShapesAreTypesByPlaceAndNothingOfAnybody(t *testing.T) {
+func TestShapes_TypesWithoutUserData(t *testing.T) {
 	m := readyMember(t)
 	shapes, err := m.Shapes(t.Context())
 	if err != nil {
@@ -32,8 +32,8 @@ func TestShapesAreTypesByPlaceAndNothingOfAnybody(t *testing.T) {
 	}
 }
 
-// Nobody leads for a moment at each election: that is no loss of a route.
-func TestShapesAreNotToldWhileARouteCannotAnswer(t *testing.T) {
+// The brief lack of a leader during an election must not look like a removed route.
+func TestShapes_FailWhileRouteUnavailable(t *testing.T) {
 	m := readyMember(t)
 	m.cluster.noLead = true
 	shapes, err := m.Shapes(t.Context())
@@ -42,8 +42,8 @@ func TestShapesAreNotToldWhileARouteCannotAnswer(t *testing.T) {
 	}
 }
 
-// Whoever comes over the network logs in, also with what requests of its own carry.
-func TestOnlyThisProcessReadsWithoutALogin(t *testing.T) {
+// A network request needs a login, even if it imitates an in-process one.
+func TestShapes_NetworkNeedsLogin(t *testing.T) {
 	m := readyMember(t)
 	r := httptest.NewRequest(http.MethodGet, "/api/v3/profiles", http.NoBody)
 	w := httptest.NewRecorder()

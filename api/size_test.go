@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func TestAProfileAndAParamHaveLimitsThatAreNamed(t *testing.T) {
+func TestProfile_SizeLimits(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "POST", "/api/v3/profiles", `{"Name":"p1"}`, 201, "")
 	const params = "/api/v3/profiles/p1/params"
@@ -45,8 +45,8 @@ func TestAProfileAndAParamHaveLimitsThatAreNamed(t *testing.T) {
 	m.want(t, "POST", params+"/l", text(paramLimit), 200, "")
 }
 
-// One from before there was a limit.
-func TestAProfileOverItsLimitCanBeReadAndMadeSmaller(t *testing.T) {
+// The profile predates the limit.
+func TestProfile_OversizedCanShrink(t *testing.T) {
 	m := readyMember(t)
 	p := model.Profile{Name: "p1", Params: map[string]any{"a": strings.Repeat("x", 2*model.ProfileLimit), "b": strings.Repeat("x", 1000)}}
 	p.Fill()
@@ -60,7 +60,7 @@ func TestAProfileOverItsLimitCanBeReadAndMadeSmaller(t *testing.T) {
 	m.want(t, "POST", params+"/c", "1", 200, "")
 }
 
-// pieces is a client that notes how much it is sent at once.
+// pieces is a response writer that records the size of its writes.
 type pieces struct {
 	*httptest.ResponseRecorder
 	largest int
@@ -71,7 +71,7 @@ func (p *pieces) Write(b []byte) (int, error) {
 	return p.ResponseRecorder.Write(b)
 }
 
-func TestALongListIsSentInPiecesAndIsWhole(t *testing.T) {
+func TestProfiles_LongListInPieces(t *testing.T) {
 	m := readyMember(t)
 	m.upgrader.profile = &model.Profile{Name: model.TrackingProfile, Params: map[string]any{"status": "staged"}}
 	var names []string

@@ -12,8 +12,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// BenchmarkStatus reads the state of an upgrade over one connection, beside a
-// handler that writes the same bytes, with the same TLS and login.
+// BenchmarkStatus reads an upgrade's status over one connection. The baseline is a handler that writes the
+// same bytes, with the same TLS and login.
 func BenchmarkStatus(b *testing.B) {
 	m := readyMember(b)
 	m.level.Set(slog.LevelInfo)
@@ -37,7 +37,7 @@ func BenchmarkStatus(b *testing.B) {
 	b.Run("status", func(b *testing.B) { readAgain(b, m.API, secret) })
 }
 
-// undrained is a handler that does not care whether its server leaves.
+// undrained is a handler that ignores the drain.
 type undrained struct{ http.Handler }
 
 func (undrained) SetDraining(bool) {}

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-func TestEveryRouteRefusesInOneShape(t *testing.T) {
+func TestRoutes_UniformErrorFormat(t *testing.T) {
 	m := readyMember(t)
 	good := "Bearer " + m.token(t, "") // a password would be hashed for each address
 	m.cluster.refuse = errors.New("a secret of the inside")

@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/upload"
 )
 
-func TestStageAnswersWhetherTheArchiveIsNew(t *testing.T) {
+func TestStage_NewOrExisting(t *testing.T) {
 	m := readyMember(t)
 	const stage = "/api/v3/system/upgrade/stage"
 	m.upgrader.came = upload.NewlyStaged
@@ -29,7 +29,7 @@ func TestStageAnswersWhetherTheArchiveIsNew(t *testing.T) {
 	m.want(t, "POST", stage, "bytes", 422, `{"Model":"system","Key":"upgrade/stage","Type":"ValidationError","Messages":["n2: too small","n3: no binary"],"Code":422}`)
 }
 
-func TestUnstageSaysWhetherAStepEndsFirst(t *testing.T) {
+func TestUnstage_ImmediateOrDeferred(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "DELETE", "/api/v3/system/upgrade/stage", "", 200, `{}`)
 	m.upgrader.unstaged = model.Unstaged{Completed: "1.1.0"}
@@ -38,7 +38,7 @@ func TestUnstageSaysWhetherAStepEndsFirst(t *testing.T) {
 	m.want(t, "DELETE", "/api/v3/system/upgrade/stage", "", 202, `{}`)
 }
 
-func TestRunHandsItsBodyOnAndAnswersTheState(t *testing.T) {
+func TestRun_PassesBodyAndReturnsState(t *testing.T) {
 	m := readyMember(t)
 	m.upgrader.profile = &model.Profile{Name: model.TrackingProfile, Params: map[string]any{"status": "working"}}
 	w := m.want(t, "POST", "/api/v3/system/upgrade/run", `{"deadline":"1h"}`, 202, "")
@@ -48,7 +48,7 @@ func TestRunHandsItsBodyOnAndAnswersTheState(t *testing.T) {
 	m.want(t, "POST", "/api/v3/system/upgrade/run", "", 202, "")
 }
 
-func TestExecSaysHowTheMemberStands(t *testing.T) {
+func TestExec_ReturnsMemberState(t *testing.T) {
 	m := readyMember(t)
 	const exec = "/api/v3/system/upgrade/exec"
 	w := m.do("POST", exec, "")
@@ -61,7 +61,7 @@ func TestExecSaysHowTheMemberStands(t *testing.T) {
 	m.want(t, "POST", exec, "", 409, "")
 }
 
-func TestTheStatusIsRenderedOncePerChange(t *testing.T) {
+func TestStatus_CachedUntilChange(t *testing.T) {
 	m := readyMember(t)
 	m.upgrader.profile = &model.Profile{Params: map[string]any{"status": "staged"}}
 	for range 5 {
@@ -84,11 +84,11 @@ func TestTheStatusIsRenderedOncePerChange(t *testing.T) {
 		m.want(t, "GET", "/api/v3/system/upgrade/status", "", 200, "")
 	}
 	if m.upgrader.asked != 2 {
-		t.Errorf("an end that has passed was rendered %d times", m.upgrader.asked)
+		t.Errorf("an expired page was rendered %d times", m.upgrader.asked)
 	}
 }
 
-func TestTheClusterIsAskedForWhatIsItsOwn(t *testing.T) {
+func TestConsensus_DelegatesToCluster(t *testing.T) {
 	m := readyMember(t)
 	const c = "/api/v3/system/consensus/"
 	m.want(t, "GET", c+"id", "", 200, `"m1"`)
@@ -118,7 +118,7 @@ func TestTheClusterIsAskedForWhatIsItsOwn(t *testing.T) {
 	}
 }
 
-func TestJoinTokensAreListedWithoutTheirSecretsUntilTheyExpire(t *testing.T) {
+func TestJoinTokens_List(t *testing.T) {
 	m := readyMember(t)
 	must(t, m.cluster, fsm.OpInviteMake, fsm.InviteMake{Token: model.JoinToken{Hash: "0123456789abcdef", By: "admin", Expires: "2999-01-01T00:00:00Z", Uses: 2}})
 	must(t, m.cluster, fsm.OpInviteMake, fsm.InviteMake{Token: model.JoinToken{Hash: "old", Expires: "2020-01-01T00:00:00Z", Uses: 1}})
@@ -128,7 +128,7 @@ func TestJoinTokensAreListedWithoutTheirSecretsUntilTheyExpire(t *testing.T) {
 		`{"Name":"level5","By":"","Expires":"2999-01-01T00:00:00Z","Uses":0,"Used":0}]`)
 }
 
-func TestPeersAreAList(t *testing.T) {
+func TestPeers_List(t *testing.T) {
 	m := readyMember(t)
 	var peers []model.Peer
 	if err := json.Unmarshal(m.want(t, "GET", "/api/v3/system/consensus/peers", "", 200, "").Body.Bytes(), &peers); err != nil || len(peers) != 1 {
@@ -138,7 +138,7 @@ func TestPeersAreAList(t *testing.T) {
 
 // The fields are those that a client of Digital Rebar was seen to accept; it
 // refuses any other.
-func TestTheStateHasDigitalRebarsFieldsAndNoOther(t *testing.T) {
+func TestState_OnlyDigitalRebarFields(t *testing.T) {
 	m := readyMember(t)
 	must(t, m.cluster, fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: "m1", API: "https://127.0.0.1:8092"}})
 	must(t, m.cluster, fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: "m2"}})
@@ -155,7 +155,7 @@ func TestTheStateHasDigitalRebarsFieldsAndNoOther(t *testing.T) {
 	}
 }
 
-func TestInfoDescribesTheMember(t *testing.T) {
+func TestInfo_DescribesMember(t *testing.T) {
 	m := readyMember(t)
 	want := model.Info{Arch: "amd64", OS: "linux", Version: "1.0.0", ID: "m1", LocalID: "m1", HaID: "c1", ServerHostname: "n1",
 		Address: "127.0.0.1", APIPort: 8092, HaIsActive: true, HaStatus: "Up", HaActiveID: "m1",
@@ -174,7 +174,7 @@ func TestInfoDescribesTheMember(t *testing.T) {
 	}
 }
 
-func TestAWayToUpgradeIsAdvertisedOnlyWhereItWorks(t *testing.T) {
+func TestInfo_UpgradeFeatures(t *testing.T) {
 	for _, row := range []struct {
 		members   int
 		contained bool
@@ -198,7 +198,7 @@ func TestAWayToUpgradeIsAdvertisedOnlyWhereItWorks(t *testing.T) {
 	}
 }
 
-func TestWithoutALeaderTheWayToRecoverIsNamed(t *testing.T) {
+func TestNoLeader_NamesRecovery(t *testing.T) {
 	m := readyMember(t)
 	m.cluster.noLead = true
 	w := m.want(t, "GET", "/api/v3/system/consensus/leader", "", 503, "")
@@ -209,7 +209,7 @@ func TestWithoutALeaderTheWayToRecoverIsNamed(t *testing.T) {
 	}
 }
 
-func TestAWriteWithoutALeaderSaysWhenToTryAgain(t *testing.T) {
+func TestNoLeader_RetryAfter(t *testing.T) {
 	m := readyMember(t)
 	m.cluster.refuse = model.Problemf(model.Unavailable, "there is no leader")
 	w := m.want(t, "POST", "/api/v3/profiles", sent, 503, "")

@@ -7,7 +7,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestSteeringAnswersTheProfile(t *testing.T) {
+func TestSteering_ReturnsProfile(t *testing.T) {
 	for _, how := range []string{"pause", "resume", "rollback"} {
 		t.Run(how, func(t *testing.T) {
 			m := readyMember(t)
@@ -29,7 +29,7 @@ func TestSteeringAnswersTheProfile(t *testing.T) {
 	}
 }
 
-func TestCheckAnswersTheReport(t *testing.T) {
+func TestCheck_ReturnsReport(t *testing.T) {
 	m := readyMember(t)
 	const path = "/api/v3/system/upgrade/check"
 	m.upgrader.report = model.CheckReport{Version: "1.1.0", Archive: "sha256:ab", Findings: []model.Finding{}, Members: []model.CheckMember{
@@ -39,7 +39,7 @@ func TestCheckAnswersTheReport(t *testing.T) {
 	}
 	m.want(t, "POST", path, `{"hold":true}`, 200, "")
 	if string(m.upgrader.got) != `{"hold":true}` {
-		t.Errorf("the run options came as %s", m.upgrader.got)
+		t.Errorf("run options = %s", m.upgrader.got)
 	}
 	m.upgrader.err = model.Problemf(model.NotFound, "nothing is staged")
 	m.want(t, "POST", path, "", 404, `{"Model":"system","Key":"upgrade/check","Type":"POST","Messages":["nothing is staged"],"Code":404}`)
@@ -47,7 +47,7 @@ func TestCheckAnswersTheReport(t *testing.T) {
 	m.want(t, "GET", path, "", 409, "")
 }
 
-func TestVerifyAnswersTheReport(t *testing.T) {
+func TestVerify_ReturnsReport(t *testing.T) {
 	m := readyMember(t)
 	const path = "/api/v3/system/upgrade/verify"
 	m.upgrader.verified = model.VerifyReport{Version: "1.1.0", Cluster: "1.0.0", Archive: "sha256:ab", Notes: []string{},
@@ -60,7 +60,7 @@ func TestVerifyAnswersTheReport(t *testing.T) {
 	m.want(t, "GET", path, "", 409, `{"Model":"system","Key":"upgrade/verify","Type":"GET","Messages":["the upgrade is in progress"],"Code":409}`)
 }
 
-func TestNobodyVerifiesTheClusterToSeeWhatTheAPILooksLike(t *testing.T) {
+func TestShapes_SkipVerify(t *testing.T) {
 	shapes, err := readyMember(t).Shapes(t.Context())
 	if err != nil {
 		t.Fatal(err)

@@ -20,7 +20,7 @@ const stagePath = "/api/v3/system/upgrade/stage"
 
 var someDigest = strings.Repeat("ab", 32)
 
-func TestAPartIsReadFromItsHeader(t *testing.T) {
+func TestUpload_ContentRange(t *testing.T) {
 	m := readyMember(t)
 	for _, c := range []struct {
 		query, span string
@@ -46,7 +46,7 @@ func TestAPartIsReadFromItsHeader(t *testing.T) {
 	}
 }
 
-func TestAPartThatCannotBeReadIsRefusedByName(t *testing.T) {
+func TestUpload_MalformedRange(t *testing.T) {
 	m := readyMember(t)
 	m.upgrader.upload = func(context.Context, io.Reader) error { return errors.New("it was read") }
 	named := "?sha256=" + someDigest
@@ -71,7 +71,7 @@ func TestAPartThatCannotBeReadIsRefusedByName(t *testing.T) {
 	}
 }
 
-func TestAGapSaysWhereToGoOnFrom(t *testing.T) {
+func TestUpload_GapReportsOffset(t *testing.T) {
 	m := readyMember(t)
 	m.upgrader.err = errors.Join(&upload.Gap{From: 9, Size: 7})
 	w := m.want(t, "POST", stagePath+"?sha256="+someDigest, "bytes", http.StatusRequestedRangeNotSatisfiable, "")
@@ -88,7 +88,7 @@ func TestAGapSaysWhereToGoOnFrom(t *testing.T) {
 	}
 }
 
-func TestHowMuchHasComeIsAskedByDigest(t *testing.T) {
+func TestUpload_ProgressByDigest(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "GET", stagePath+"?sha256="+someDigest, "", 200, `{"Path":"sha256:`+someDigest+`","Size":3,"Total":5}`)
 	m.want(t, "GET", stagePath, "", 400, "")
@@ -96,7 +96,7 @@ func TestHowMuchHasComeIsAskedByDigest(t *testing.T) {
 	m.want(t, "GET", stagePath+"?sha256="+someDigest, "", 404, "")
 }
 
-func TestTheSingleStepAnswersAsStageDoes(t *testing.T) {
+func TestInline_RespondsLikeStage(t *testing.T) {
 	m := readyMember(t)
 	m.upgrader.came = upload.NewlyStaged
 	m.want(t, "POST", "/api/v3/system/upgrade", "bytes", 201, `{"Path":"sha256:00","Size":5}`)
@@ -127,7 +127,7 @@ func wantAnswer(t *testing.T, c *gracefultest.Conn, status int, word string) {
 	}
 }
 
-func TestAMemberThatStopsEndsUploadsAndSaysWhetherTheyAreResumed(t *testing.T) {
+func TestUpload_EndedByDrain(t *testing.T) {
 	m, s := readyMember(t), newSite(t)
 	s.serve(t, m.API).LameDuck()
 	wantAnswer(t, s.begun(t, m, resumable, 10, "bytes"), http.StatusServiceUnavailable, "what it received is kept")

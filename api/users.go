@@ -36,8 +36,8 @@ func (*empty) UnmarshalJSON(raw []byte) error {
 	return errors.New("a user has a Name, Roles and a Password, and the other fields have to be empty")
 }
 
-// userAsked is a user in a request.
-type userAsked struct {
+// userRequest is a user in a request.
+type userRequest struct {
 	Name     string
 	Roles    []string
 	Password string
@@ -47,15 +47,15 @@ type userAsked struct {
 }
 
 // role returns the requested role.
-func (u userAsked) role() (string, error) {
+func (u userRequest) role() (string, error) {
 	if len(u.Roles) == 1 && access.Role(u.Roles[0]).Covers(access.Viewer) {
 		return u.Roles[0], nil
 	}
 	return "", model.Problemf(model.Malformed, "Roles %q: expected one of %q", u.Roles, access.Roles())
 }
 
-// aboutUser translates a command's error into a problem about the user.
-func aboutUser(name string, err error) error {
+// userError translates a command's error into a problem about the user.
+func userError(name string, err error) error {
 	switch {
 	case errors.Is(err, fsm.ErrNotFound):
 		return model.Problemf(model.NotFound, "Not Found").About("users", name)
@@ -78,7 +78,7 @@ func (a *userRoutes) account(name string) (model.Account, error) {
 		u, err = v.User(name)
 		return err
 	})
-	return accountOf(u), aboutUser(name, err)
+	return accountOf(u), userError(name, err)
 }
 
 func (a *userRoutes) list(http.Header, *http.Request) (int, any, error) {
@@ -107,7 +107,7 @@ func (a *userRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
 // create adds a user. The default role is viewer, and a user without a password cannot log in with
 // one.
 func (a *userRoutes) create(_ http.Header, r *http.Request) (int, any, error) {
-	var ask userAsked
+	var ask userRequest
 	if err := rest.ReadStrict(r, &ask); err != nil {
 		return 0, nil, err
 	}
@@ -131,16 +131,16 @@ func (a *userRoutes) create(_ http.Header, r *http.Request) (int, any, error) {
 		}
 	}
 	err = a.access.Write(r, fsm.OpUserCreate, fsm.UserCreate{User: u})
-	return http.StatusCreated, accountOf(u), aboutUser(u.Name, err)
+	return http.StatusCreated, accountOf(u), userError(u.Name, err)
 }
 
 // changeRole replaces a user's role, the only field that can be replaced.
 func (a *userRoutes) changeRole(_ http.Header, r *http.Request) (int, any, error) {
-	var ask userAsked
+	var ask userRequest
 	if err := rest.ReadStrict(r, &ask); err != nil {
 		return 0, nil, err
 	}
-	return a.become(r, ask)
+	return a.updateUser(r, ask)
 }
 
 // patch is changeRole for a request with a patch.
@@ -153,18 +153,18 @@ func (a *userRoutes) patch(_ http.Header, r *http.Request) (int, any, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	var ask userAsked
+	var ask userRequest
 	if err := patch.Apply(u, &ask); err != nil {
 		return 0, nil, err
 	}
 	if ask.Name == u.Name && ask.Password == "" && slices.Equal(ask.Roles, u.Roles) {
 		return http.StatusOK, u, nil
 	}
-	return a.become(r, ask)
+	return a.updateUser(r, ask)
 }
 
-// become applies the replaceable fields of ask to a user.
-func (a *userRoutes) become(r *http.Request, ask userAsked) (int, any, error) {
+// updateUser applies the replaceable fields of ask to a user.
+func (a *userRoutes) updateUser(r *http.Request, ask userRequest) (int, any, error) {
 	name := r.PathValue("name")
 	if ask.Name != "" && ask.Name != name {
 		return 0, nil, model.Problemf(model.Refused, "Name %q: a user cannot be renamed", ask.Name).About("users", name)
@@ -187,7 +187,7 @@ func (a *userRoutes) change(r *http.Request, op fsm.Op, body any) (int, any, err
 		err = a.access.Write(r, op, body)
 	}
 	if err != nil {
-		return 0, nil, aboutUser(name, err)
+		return 0, nil, userError(name, err)
 	}
 	u, err := a.account(name)
 	return http.StatusOK, u, err
@@ -204,7 +204,7 @@ func (a *userRoutes) delete(_ http.Header, r *http.Request) (int, any, error) {
 		return 0, nil, err
 	}
 	err = a.access.Write(r, fsm.OpUserDelete, fsm.UserDelete{Name: name})
-	return http.StatusOK, u, aboutUser(name, err)
+	return http.StatusOK, u, userError(name, err)
 }
 
 // managed returns the user that the request names, if the caller may manage that user's login.
@@ -216,15 +216,15 @@ func managed(r *http.Request) (name string, err error) {
 	return name, err
 }
 
-// passwordAsked is a new password.
-type passwordAsked struct{ Password string }
+// passwordRequest is a new password.
+type passwordRequest struct{ Password string }
 
 func (a *userRoutes) changePassword(_ http.Header, r *http.Request) (int, any, error) {
 	name, err := managed(r)
 	if err != nil {
 		return 0, nil, err
 	}
-	var ask passwordAsked
+	var ask passwordRequest
 	if err := rest.ReadStrict(r, &ask); err != nil {
 		return 0, nil, err
 	}
@@ -258,7 +258,7 @@ func (a *userRoutes) listTokens(_ http.Header, r *http.Request) (int, any, error
 	slices.SortFunc(all, func(a, b model.TokenInfo) int {
 		return cmp.Or(cmp.Compare(a.Expires, b.Expires), cmp.Compare(a.ID, b.ID))
 	})
-	return http.StatusOK, all, aboutUser(name, err)
+	return http.StatusOK, all, userError(name, err)
 }
 
 // currentToken is the alias for the request's own token.

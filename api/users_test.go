@@ -16,8 +16,8 @@ import (
 
 const users = rest.Root + "/users"
 
-// peopled is a member with a user of each role; the password of each is its name twice.
-func peopled(t *testing.T) *member {
+// memberWithUsers returns a member with a user of each role. Each password is the user's name twice.
+func memberWithUsers(t *testing.T) *member {
 	t.Helper()
 	m := newMemberOf(t, model.Cluster{ID: "c1", Version: "1.0.0", Level: fsm.Level})
 	m.SetReady(m.deps())
@@ -44,7 +44,7 @@ func passwordOf(user, password string) string {
 	return r.Header.Get("Authorization")
 }
 
-// tokenOf is a token that a login gets.
+// tokenOf requests a token with the given login.
 func (m *member) tokenOf(t *testing.T, auth, user, query string) string {
 	t.Helper()
 	var answer struct{ Token string }
@@ -62,8 +62,8 @@ func (m *member) tokensOf(t *testing.T, user string) (all []model.TokenInfo) {
 	return all
 }
 
-func TestUsersComeChangeAndGo(t *testing.T) {
-	m := peopled(t)
+func TestUsers_Lifecycle(t *testing.T) {
+	m := memberWithUsers(t)
 	const bob = `{"Validated":true,"Available":true,"ReadOnly":false,"Errors":[],"Name":"bob","Roles":["viewer"]}`
 	m.want(t, "POST", users, `{"Name":"bob","Meta":{},"Description":"","Validated":false}`, 201, bob) // as a real drpcli does
 	m.want(t, "POST", users, `{"Name":"bob"}`, 409, "")
@@ -88,8 +88,8 @@ func TestUsersComeChangeAndGo(t *testing.T) {
 	m.want(t, "PUT", users+"/bob", `{"Roles":["viewer"]}`, 404, "")
 }
 
-func TestAUserIsPatchedAsDrpcliDoes(t *testing.T) {
-	m := peopled(t)
+func TestUsers_DrpcliPatch(t *testing.T) {
+	m := memberWithUsers(t)
 	path := users + "/viewer"
 	m.want(t, "PATCH", path, `[{"op":"test","path":"/Roles","from":"","value":["viewer"]},{"op":"replace","path":"/Roles","from":"","value":["operator"]}]`, 200, "")
 	for _, row := range []struct {
@@ -117,9 +117,9 @@ func TestAUserIsPatchedAsDrpcliDoes(t *testing.T) {
 	m.want(t, "PATCH", users+"/nobody", `[]`, 404, "")
 }
 
-func TestWhatIsNoUserIsRefusedAndChangesNothing(t *testing.T) {
-	m := peopled(t)
-	before := m.touched()
+func TestUsers_InvalidChangesNothing(t *testing.T) {
+	m := memberWithUsers(t)
+	before := m.stateSnapshot()
 	for _, row := range []struct {
 		method, path, body string
 		status             int
@@ -144,16 +144,16 @@ func TestWhatIsNoUserIsRefusedAndChangesNothing(t *testing.T) {
 			t.Errorf("%s %s %s: %s", row.method, row.path, row.body, got)
 		}
 		if row.status == 409 {
-			before = m.touched() // refused by the records themselves
+			before = m.stateSnapshot() // refused by the records themselves
 		}
 	}
-	if after := m.touched(); after != before {
+	if after := m.stateSnapshot(); after != before {
 		t.Errorf("changed %s to %s", before, after)
 	}
 }
 
-func TestATokenIsNeverMoreThanWhatItWasGotWith(t *testing.T) {
-	m := peopled(t)
+func TestToken_LimitedByParent(t *testing.T) {
+	m := memberWithUsers(t)
 	short := m.tokenOf(t, m.basic, "admin", "?ttl=60&role=operator")
 	m.as(t, short, "GET", users, "", 403)
 	m.as(t, short, "GET", users+"/admin/token?role=admin", "", 403)
@@ -164,7 +164,7 @@ func TestATokenIsNeverMoreThanWhatItWasGotWith(t *testing.T) {
 	m.as(t, next, "GET", "/api/v3/profiles", "", 200)
 	tokens := m.tokensOf(t, "admin")
 	if len(tokens) != 2 || tokens[0].Expires != tokens[1].Expires || tokens[0].Role != "operator" || tokens[1].Role != "operator" {
-		t.Errorf("a token of a minute has the next one: %+v", tokens)
+		t.Errorf("token derived from a one-minute token: %+v", tokens)
 	}
 
 	old := m.tokenOf(t, passwordOf("operator", "operatoroperator"), "operator", "")
@@ -174,8 +174,8 @@ func TestATokenIsNeverMoreThanWhatItWasGotWith(t *testing.T) {
 	m.as(t, old, "GET", users, "", 403)
 }
 
-func TestAUserHasSoManyValidTokensAndNoMore(t *testing.T) {
-	m := peopled(t)
+func TestToken_CountLimit(t *testing.T) {
+	m := memberWithUsers(t)
 	const limit = 5000
 	hold := func(from, until int, expires string) {
 		var entries []store.Entry
@@ -202,8 +202,8 @@ func TestAUserHasSoManyValidTokensAndNoMore(t *testing.T) {
 	m.as(t, viewer, "GET", path, "", 200)
 }
 
-func TestARevokedTokenEndsWithThoseThatWereGotWithIt(t *testing.T) {
-	m := peopled(t)
+func TestToken_RevocationCascades(t *testing.T) {
+	m := memberWithUsers(t)
 	password := passwordOf("viewer", "viewerviewer")
 	first := m.tokenOf(t, password, "viewer", "")
 	next := m.tokenOf(t, first, "viewer", "")
@@ -227,8 +227,8 @@ func TestARevokedTokenEndsWithThoseThatWereGotWithIt(t *testing.T) {
 	m.as(t, password, "GET", "/api/v3/info", "", 401)
 }
 
-func TestWhoeverHasATokenCanLogOut(t *testing.T) {
-	m := peopled(t)
+func TestToken_Logout(t *testing.T) {
+	m := memberWithUsers(t)
 	password := passwordOf("viewer", "viewerviewer")
 	mine, other := m.tokenOf(t, password, "viewer", ""), m.tokenOf(t, password, "viewer", "")
 	const current = "/tokens/current"
@@ -239,8 +239,8 @@ func TestWhoeverHasATokenCanLogOut(t *testing.T) {
 	m.as(t, other, "GET", "/api/v3/info", "", 200)
 }
 
-// Members of the build before read no commands of this one.
-func TestUsersAndTokensWaitForTheCompletionOfTheUpgrade(t *testing.T) {
+// Members of the previous release cannot read these commands.
+func TestUsers_NeedProtocolLevel(t *testing.T) {
 	m := newMemberOf(t, model.Cluster{ID: "c1", Version: "1.0.0", Level: fsm.FirstLevel})
 	m.SetReady(m.deps())
 	for _, request := range [][3]string{{"POST", "", `{"Name":"bob"}`}, {"PUT", "/admin", `{"Roles":["admin"]}`}, {"DELETE", "/admin", ""},

@@ -16,14 +16,14 @@ import (
 	"github.com/theseusd/theseus/upgrader/upload"
 )
 
-// exchange is a request of drpcli, and the status that it needs.
+// exchange is a request of drpcli, and the status that it expects.
 type exchange struct {
 	method, path, body string
-	header             []string // names and values, in turns
+	header             []string // alternating names and values
 	status             int
 }
 
-// command is one of drpcli, with all that it sends.
+// command is a drpcli command with all its requests.
 type command struct {
 	row   string // its group in testdata/drpcli.txt
 	words string
@@ -61,8 +61,8 @@ func recorded(t *testing.T) (all []command) {
 	return all
 }
 
-// The commands go in their order: later ones need what earlier ones have made.
-func TestDrpcliIsAnsweredAsItNeeds(t *testing.T) {
+// The commands run in order, since later ones use objects that earlier ones create.
+func TestDrpcli_RecordedCommands(t *testing.T) {
 	m := newMemberOf(t, model.Cluster{ID: "c1", Version: "1.0.0", Level: fsm.Level})
 	m.SetReady(m.deps())
 	m.upgrader.came = upload.NewlyStaged

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// maxMemberName is that of a DNS name.
+// maxMemberName is the maximum length of a DNS name.
 const maxMemberName = 253
 
 // CheckMemberName fails for a name that cannot go into a certificate, a log line or a table.

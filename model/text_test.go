@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestTextsOfTimesAreInTheirOrder(t *testing.T) {
+func TestStamp_SortsChronologically(t *testing.T) {
 	at := time.Date(2026, 12, 1, 9, 0, 0, 0, time.FixedZone("", 3600))
 	var texts []string
 	for _, after := range []time.Duration{0, time.Millisecond, 100 * time.Millisecond, time.Second} {
@@ -17,7 +17,7 @@ func TestTextsOfTimesAreInTheirOrder(t *testing.T) {
 	}
 }
 
-func TestOneMemberIsOneMember(t *testing.T) {
+func TestCounted_Singular(t *testing.T) {
 	for n, want := range map[int]string{0: "0 members", 1: "1 member", 3: "3 members"} {
 		if got := Counted(n, "member"); got != want {
 			t.Errorf("got %s, want %s", got, want)

@@ -8,11 +8,11 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// stillIn refuses a login that has ended, or become less, since it was checked: a client can
-// hold back the end of its body for as long as it likes, and what it sent is done after that.
-// So can who reads a stream. It goes by what is on record, and hashes no password.
-func (a *Control) stillIn(who Login) error {
-	role, err := a.roleNow(who)
+// recheckLogin returns an error if a login has ended or lost its role since it was checked. A client can delay the
+// end of its body, or read a stream, for as long as it likes. It uses only the records and hashes no
+// password.
+func (a *Control) recheckLogin(who Login) error {
+	role, err := a.currentRole(who)
 	switch {
 	case err != nil && !errors.Is(err, fsm.ErrNotFound):
 		return model.Problemf(model.Unavailable, "this member cannot check the login: %v", err)
@@ -26,8 +26,8 @@ func loginEnded() error {
 	return unauthorized("the login ended, or its role was changed, before the whole request had come: nothing was changed; log in again")
 }
 
-// roleNow is what a login may do by now. One that has ended is not found.
-func (a *Control) roleNow(who Login) (Role, error) {
+// currentRole returns a login's current role, or a not-found error if the login has ended.
+func (a *Control) currentRole(who Login) (Role, error) {
 	if who.Token != "" {
 		t, err := a.tokenAt(who.hash)
 		return t.role, err

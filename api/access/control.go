@@ -12,54 +12,53 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Records are the users and the tokens that the cluster knows, as this member has them.
+// Records reads this member's copy of the users and tokens.
 type Records interface {
 	View(read func(*fsm.View) error) error
-	// Applied is the index of the newest command in them.
+	// Applied returns the index of the last applied command.
 	Applied() uint64
 	Fault() error
 }
 
-// Cluster is the cluster, as who asks may change its records.
+// Cluster proposes commands and makes consistent reads.
 type Cluster interface {
 	Propose(ctx context.Context, c fsm.Command) (fsm.Answer, error)
-	// ReadIndex returns when the records here are as new as the cluster's were at the call.
+	// ReadIndex waits until the local records are as new as the cluster's were at the time of the call.
 	ReadIndex(ctx context.Context) error
 }
 
-// Config is what access control asks of the floors below.
+// Config holds the dependencies of a Control.
 type Config struct {
 	Records Records
 	Cluster Cluster
-	Pass    func(secret string) (model.Pass, bool) // what the migration may do that was handed the secret
+	Pass    func(secret string) (model.Pass, bool) // returns the permissions of the migration that holds secret
 	Through string                                 // the name of this member, for the audit trail
 	Log     *slog.Logger
 	DataDir string // of this member, for the token of its host; "" accepts none
 }
 
-// Control finds out who sent a request, and commits commands in their name.
+// Control authenticates requests, and commits commands in the caller's name.
 type Control struct {
 	config  Config
 	logins  *logins
 	refused *refusals
 }
 
-// New makes an access control that remembers no login yet.
+// New returns a Control with empty login caches.
 func New(c Config) *Control {
-	return &Control{config: c, logins: newLogins(), refused: &refusals{sums: map[refusal]tallied{}}}
+	return &Control{config: c, logins: newLogins(), refused: &refusals{sums: map[refusal]refusalCount{}}}
 }
 
-// LogIn finds out who asks, and whether they have the role that is needed, and returns r on
-// their behalf. A pass is looked for first: it is in memory, and must not count as a token
-// that nobody knows.
+// LogIn authenticates the caller, checks the role, and returns r with the login attached. It looks for a
+// migration's pass first: passes are in memory, and must not count as unknown tokens.
 func (a *Control) LogIn(r *http.Request, needed Role) (*http.Request, error) {
 	if pass := a.passOf(r); pass != nil {
 		rest.SetUser(r, "job:"+pass.Action)
-		return r.WithContext(context.WithValue(r.Context(), passKey{}, pass)), withPass(*pass, r)
+		return r.WithContext(context.WithValue(r.Context(), passKey{}, pass)), checkPass(*pass, r)
 	}
 	if a.fromHost(r) {
 		rest.SetUser(r, "host:"+a.config.Through)
-		return r, asHost(r)
+		return r, checkHostRequest(r)
 	}
 	who, err := a.WhoIs(r)
 	rest.SetUser(r, who.User)
@@ -73,7 +72,7 @@ func (a *Control) LogIn(r *http.Request, needed Role) (*http.Request, error) {
 	}
 	rest.SetLogin(r, who)
 	if sent := r; !rest.Inside(r) {
-		rest.Recheck(r, func() error { return a.stillIn(LoginOf(sent)) })
+		rest.Recheck(r, func() error { return a.recheckLogin(LoginOf(sent)) })
 	}
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		r = a.Acting(r, who.User)
@@ -81,7 +80,7 @@ func (a *Control) LogIn(r *http.Request, needed Role) (*http.Request, error) {
 	return r, nil
 }
 
-// Acting is r on behalf of somebody: what it changes goes into the audit trail.
+// Acting returns r with by as its actor, so that its changes are audited.
 func (a *Control) Acting(r *http.Request, by string) *http.Request {
 	return r.WithContext(commit.WithActor(r.Context(), a.actor(r, by)))
 }
@@ -90,13 +89,13 @@ func (a *Control) actor(r *http.Request, by string) model.Actor {
 	return model.Actor{By: by, From: rest.RemoteHost(r), Through: a.config.Through}
 }
 
-// Note puts a line into the audit trail for what who sent r does without a command.
+// Note adds an audit line for an action by r's caller that needs no command.
 func (a *Control) Note(r *http.Request, class model.AuditClass, what string) error {
 	return a.line(r.Context(), model.Act{Actor: a.actor(r, rest.User(r)), Class: class, What: what})
 }
 
-// line writes one of the audit trail, in the form that the cluster has. Sums are in none before
-// the trail has chains.
+// line writes an audit line in the form for the cluster's protocol level. It drops lines with a Sum until the
+// trail has chains.
 func (a *Control) line(ctx context.Context, act model.Act) error {
 	var cluster model.Cluster
 	err := a.config.Records.View(func(v *fsm.View) (err error) {
@@ -110,7 +109,7 @@ func (a *Control) line(ctx context.Context, act model.Act) error {
 	return errors.Join(err, answer.Err())
 }
 
-// Write commits a command in the name of who sent r.
+// Write commits a command in the name of r's caller.
 func (a *Control) Write(r *http.Request, op fsm.Op, body any) error {
 	c, err := command(r, op, body)
 	if err != nil {
@@ -126,7 +125,7 @@ func (a *Control) Write(r *http.Request, op fsm.Op, body any) error {
 	return answer.Err()
 }
 
-// Opened refuses what needs a command that members of the build before cannot read yet.
+// Opened returns an error if members of the previous release cannot read the command yet.
 func (a *Control) Opened(op fsm.Op) error {
 	var closed error
 	err := a.config.Records.View(func(v *fsm.View) error {

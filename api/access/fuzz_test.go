@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// A text that looks like a token is looked for among them, and by others too: there is one text
-// for each secret, so that nobody gets more tries by writing it in another way.
+// Each secret has exactly one valid encoding, so that alternative encodings give no extra guesses.
 func FuzzLoginToken(f *testing.F) {
 	good := newSecret()
 	f.Add("Bearer " + good)

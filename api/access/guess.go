@@ -21,7 +21,7 @@ const (
 	hashers    = 2    // passwords hashed at once: each takes a core and 19 MiB
 )
 
-// guess is a password that somebody shows, with the hash that it has to fit.
+// guess is a submitted password and the hash that it must match.
 type guess struct {
 	from     netip.Prefix
 	name     string
@@ -29,50 +29,49 @@ type guess struct {
 	phc      string
 }
 
-// finding is what is remembered of a guess.
-type finding int
+// guessResult is the cached result of a guess.
+type guessResult int
 
 const (
-	unknown finding = iota
+	unknown guessResult = iota
 	right
 	wrong
 )
 
-// digest names a guess without keeping any of it.
+// digest identifies a guess without revealing it.
 type digest [sha256.Size]byte
 
-// logins is what this process remembers of logins. Everything in it can be
-// found out again.
+// logins caches login results. All of its state can be rebuilt.
 type logins struct {
-	key     [32]byte           // of the HMAC; this process's own
+	key     [32]byte           // HMAC key, private to this process
 	checks  singleflight.Group // by digest
 	hashing chan struct{}
 
-	mu       sync.Mutex // held for what follows
-	throttle throttle
-	rights   *lru.Cache[digest, struct{}] // apart from the wrong ones, so that guessing displaces nobody
-	wrongs   *lru.Cache[digest, struct{}]
-	tokens   *lru.Cache[string, verifiedToken]
-	pruned   time.Time // when this process last had expired tokens cleared out
+	mu           sync.Mutex // guards the fields below
+	throttle     throttle
+	validGuesses *lru.Cache[digest, struct{}] // separate from wrong guesses, so that guessing evicts no valid login
+	wrongs       *lru.Cache[digest, struct{}]
+	tokens       *lru.Cache[string, verifiedToken]
+	pruned       time.Time // when this process last pruned expired tokens
 }
 
 func newLogins() *logins {
 	l := &logins{hashing: make(chan struct{}, hashers), throttle: newThrottle(),
-		rights: newCache[digest, struct{}](loginsKept), wrongs: newCache[digest, struct{}](loginsKept), tokens: newCache[string, verifiedToken](loginsKept)}
+		validGuesses: newCache[digest, struct{}](loginsKept), wrongs: newCache[digest, struct{}](loginsKept), tokens: newCache[string, verifiedToken](loginsKept)}
 	rand.Read(l.key[:]) // never fails, says crypto/rand
 	return l
 }
 
-// newCache keeps those that were used last.
+// newCache returns an LRU cache.
 func newCache[K comparable, V any](size int) *lru.Cache[K, V] {
 	c, err := lru.New[K, V](size)
 	if err != nil {
-		panic(err) // the size is not above 0
+		panic(err) // size is not positive
 	}
 	return c
 }
 
-// digest holds for one network, and until the user has another password.
+// digest returns the cache key of a guess. It depends on the network and the user's current password hash.
 func (l *logins) digest(g guess) digest {
 	m := hmac.New(sha256.New, l.key[:])
 	for _, part := range []string{g.from.String(), g.name, g.password, g.phc} {
@@ -82,7 +81,7 @@ func (l *logins) digest(g guess) digest {
 	return digest(m.Sum(nil))
 }
 
-// fits reports whether a guess is right. Requests that show the same one wait for one answer.
+// fits reports whether a guess is right. Concurrent requests with the same guess share one check.
 func (l *logins) fits(ctx context.Context, g guess) (bool, error) {
 	key := l.digest(g)
 	answer := l.checks.DoChan(string(key[:]), func() (any, error) { return l.check(key, g) })
@@ -95,7 +94,7 @@ func (l *logins) fits(ctx context.Context, g guess) (bool, error) {
 }
 
 func (l *logins) check(key digest, g guess) (bool, error) {
-	if found, err := l.recall(key, g.from, time.Now()); found != unknown || err != nil {
+	if found, err := l.cachedResult(key, g.from, time.Now()); found != unknown || err != nil {
 		return found == right, err
 	}
 	l.hashing <- struct{}{}
@@ -105,7 +104,7 @@ func (l *logins) check(key digest, g guess) (bool, error) {
 	defer l.mu.Unlock()
 	switch {
 	case fits:
-		l.rights.Add(key, struct{}{})
+		l.validGuesses.Add(key, struct{}{})
 		l.throttle.of(g.from).failures.forgive()
 	case err == nil:
 		l.wrongs.Add(key, struct{}{})
@@ -113,14 +112,11 @@ func (l *logins) check(key digest, g guess) (bool, error) {
 	return fits, err
 }
 
-// recall finds what is remembered of a guess, or refuses it. One that is unknown counts as
-// a failure from here on, so that many at once are not more than one after the other.
-//
-// The same wrong password again teaches nobody anything, so it costs nothing: a program that
-// has an old one locks nobody out. After too many failures those who logged in from that
-// network before still can, until too many other passwords were refused there: a door that
-// always opens to the right one says which it is.
-func (l *logins) recall(key digest, from netip.Prefix, now time.Time) (finding, error) {
+// cachedResult returns the cached result of a guess, or an error if its network is throttled. A new guess counts as
+// a failure immediately, so parallel guesses gain nothing. A repeated wrong password is free, so a program
+// with an old password locks no one out. A throttled network's earlier valid logins keep working, but only
+// until too many other passwords were refused: always accepting the right one would reveal it.
+func (l *logins) cachedResult(key digest, from netip.Prefix, now time.Time) (guessResult, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	left := l.throttle.of(from)
@@ -128,7 +124,7 @@ func (l *logins) recall(key digest, from netip.Prefix, now time.Time) (finding, 
 	if closed := left.refusals.wait(now); wait > 0 && closed > 0 {
 		return unknown, throttled(max(wait, closed))
 	}
-	if _, ok := l.rights.Get(key); ok {
+	if _, ok := l.validGuesses.Get(key); ok {
 		return right, nil
 	}
 	_, again := l.wrongs.Get(key)
@@ -145,13 +141,13 @@ func (l *logins) recall(key digest, from netip.Prefix, now time.Time) (finding, 
 	return unknown, nil
 }
 
-// passwordLeast is how many bytes a new password has at least.
-const passwordLeast = 8
+// minPasswordLength is the minimum length of a new password in bytes.
+const minPasswordLength = 8
 
-// Hash makes the hash of a new password, few at a time.
+// Hash hashes a new password, with limited concurrency.
 func (a *Control) Hash(ctx context.Context, password string) (string, error) {
-	if len(password) < passwordLeast {
-		return "", model.Problemf(model.Malformed, "Password: it has %d characters, and needs at least %d", len(password), passwordLeast)
+	if len(password) < minPasswordLength {
+		return "", model.Problemf(model.Malformed, "Password: it has %d characters, and needs at least %d", len(password), minPasswordLength)
 	}
 	select {
 	case a.logins.hashing <- struct{}{}:
@@ -162,5 +158,5 @@ func (a *Control) Hash(ctx context.Context, password string) (string, error) {
 	}
 }
 
-// NoPassword is the hash of a user who cannot log in with a password yet.
+// NoPassword returns the hash for a user who has no password yet.
 func NoPassword() string { return passhash.Nobody() }

@@ -19,21 +19,21 @@ import (
 
 const basic = "Basic YWRtaW46c2VjcmV0" // admin:secret
 
-// member is access control before two routes, on a real store with user admin, password
-// "secret". It is a cluster of one without raft: what is proposed is applied here.
+// member serves two routes behind access control, on a real store with user admin, password "secret". It
+// applies proposals directly, without Raft.
 type member struct {
 	control *Control
 	router  *rest.Router
 	store   *store.Store
 	passes  map[string]model.Pass // by secret
 
-	mu      sync.Mutex // held for what follows
+	mu      sync.Mutex // guards the fields below
 	index   uint64
 	reads   int    // consistent reads
-	noIndex error  // what ReadIndex answers
-	late    func() // what this member applies by that, and had not before
+	noIndex error  // returned by ReadIndex
+	late    func() // run by ReadIndex, to apply entries that this member lacked
 
-	noPropose error // and Propose
+	noPropose error // returned by Propose
 }
 
 func newMember(t *testing.T) *member {
@@ -113,10 +113,10 @@ func (m *member) get(path, auth string) *httptest.ResponseRecorder {
 	return w
 }
 
-// status is what a login gets.
+// status returns the HTTP status of a request with the given login.
 func (m *member) status(auth string) int { return m.get("/info", auth).Code }
 
-// token is one that a login gets.
+// token requests a token with the given login.
 func (m *member) token(t *testing.T, auth string) string {
 	t.Helper()
 	w := m.get("/token", auth)

@@ -23,8 +23,8 @@ func (a *Control) fromHost(r *http.Request) bool {
 	return err == nil && subtle.ConstantTimeCompare([]byte(shown), []byte(token)) == 1
 }
 
-// asHost refuses all that the host's token may not do.
-func asHost(r *http.Request) error {
+// checkHostRequest returns an error unless the host's token may make request r.
+func checkHostRequest(r *http.Request) error {
 	if r.Method != http.MethodGet || !slices.Contains(hostRoutes, strings.TrimPrefix(rest.Pattern(r), rest.Root)) {
 		return unauthorized("without a login, root on a member's host may only read the status")
 	}

@@ -14,29 +14,29 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Login is who is logged in.
+// Login describes an authenticated caller.
 type Login struct {
 	User  string
 	Role  Role
-	Token string    // the ID of the token; "": with a password
-	Ends  time.Time // of the token
-	hash  string    // on record, that the login was checked with: of the token, or of the password
+	Token string    // the token's ID; "" for a password login
+	Ends  time.Time // the token's expiry
+	hash  string    // the stored token or password hash that the login matched
 }
 
-// LoginOf is who sent r, once LogIn has returned it.
+// LoginOf returns the login of a request that LogIn has returned.
 func LoginOf(r *http.Request) Login {
 	who, _ := rest.Login(r).(Login)
 	return who
 }
 
-// Manages reports whether who is logged in may change the login of a user: admins may, and
-// the user with the password. The token of a viewer or an operator alone must not become
-// more than it is; that of an admin can make users.
+// Manages reports whether the caller may change a user's login. Admins may, and so may the user when logged
+// in with a password. A viewer's or operator's token must not be able to gain rights; an admin's token can
+// create users anyway.
 func (who Login) Manages(user string) bool {
 	return who.Role == Admin || who.User == user && who.Token == ""
 }
 
-// WhoIs logs in with a password or a token (Basic), or with a token (Bearer).
+// WhoIs authenticates r by password or token (Basic), or by token (Bearer).
 func (a *Control) WhoIs(r *http.Request) (Login, error) {
 	if rest.Inside(r) {
 		return Login{User: "theseusd", Role: Admin}, nil
@@ -50,13 +50,13 @@ func (a *Control) WhoIs(r *http.Request) (Login, error) {
 	return Login{}, unauthorized("log in with a user and password, or with a token")
 }
 
-// bearer is the token that came as one.
+// bearer returns r's bearer token.
 func bearer(r *http.Request) (token string, ok bool) {
 	kind, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	return strings.TrimSpace(token), strings.EqualFold(kind, "Bearer")
 }
 
-// badCredentials is the same for every user and password that is wrong, known or not.
+// badCredentials returns the same error for an unknown user and a wrong password.
 func badCredentials() error {
 	return unauthorized("bad credentials: the user or the password is wrong; the first password, of admin, is in the file admin-password in the data directory of the first member until it is changed")
 }
@@ -65,8 +65,7 @@ func unauthorized(message string) error {
 	return &model.Problem{Kind: model.Unauthorized, Messages: []string{message}}
 }
 
-// byBasic takes a password, or one of the user's tokens in its place, as Docker
-// Trusted Registry does.
+// byBasic accepts a password or, as Docker Trusted Registry does, one of the user's tokens.
 func (a *Control) byBasic(ctx context.Context, host, name, secret string) (Login, error) {
 	if !tokenShaped(secret) {
 		return a.byPassword(ctx, host, name, secret)
@@ -74,7 +73,7 @@ func (a *Control) byBasic(ctx context.Context, host, name, secret string) (Login
 	if _, err := a.findToken(ctx, guess{from: graceful.Network(host), password: secret}, tokenHash(secret)); err != nil {
 		who, wrong := a.byPassword(ctx, host, name, secret)
 		if model.KindOf(wrong) == model.Unauthorized && model.KindOf(err) == model.Unavailable {
-			wrong = err // it may be a token all the same
+			wrong = err // it may still be a token
 		}
 		return who, wrong
 	}
@@ -85,8 +84,8 @@ func (a *Control) byBasic(ctx context.Context, host, name, secret string) (Login
 	return who, err
 }
 
-// byPassword checks a user and password. The record is read each time, so that
-// a new password holds at once; what is remembered is bound to the hash in it.
+// byPassword checks a user's password. It reads the record each time, so a new password takes effect
+// immediately. Cached results are tied to the stored hash.
 func (a *Control) byPassword(ctx context.Context, host, name, password string) (Login, error) {
 	u := model.User{Password: passhash.Nobody()}
 	err := a.config.Records.View(func(v *fsm.View) error {

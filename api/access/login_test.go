@@ -14,12 +14,12 @@ import (
 	"github.com/theseusd/theseus/internal/graceful"
 )
 
-// basicOf is a login as user admin.
+// basicOf returns the Basic login of user admin.
 func basicOf(password string) string {
 	return "Basic " + base64.StdEncoding.EncodeToString([]byte("admin:"+password))
 }
 
-// seen is all that a client can tell an answer by.
+// seen returns everything that a client can observe of a login's response.
 func (m *member) seen(host, password string) string {
 	r := httptest.NewRequest(http.MethodGet, rest.Root+"/info", nil)
 	r.RemoteAddr = host + ":1234"
@@ -30,7 +30,7 @@ func (m *member) seen(host, password string) string {
 	return fmt.Sprint(w.Code, w.Header(), w.Body)
 }
 
-// throttle has the network of a host wait for an hour.
+// throttle blocks a host's network for an hour.
 func (m *member) throttle(host string) {
 	m.control.logins.throttle.of(graceful.Network(host)).failures.until = time.Now().Add(time.Hour)
 }
@@ -40,22 +40,22 @@ const (
 	guesser  = "198.51.100.1"
 )
 
-func TestAThrottledNetworkLearnsNothingFromItsGuesses(t *testing.T) {
+func TestThrottle_HidesGuessResults(t *testing.T) {
 	m := newMember(t)
 	if got := m.status(basic); got != 200 { // from the operator's network
 		t.Fatalf("good login: %d", got)
 	}
 	m.throttle(guesser)
-	for i := range 3 * failuresAtOnce {
+	for i := range 3 * failureBurst {
 		if good, bad := m.seen(guesser, "secret"), m.seen(guesser, fmt.Sprint("wrong", i)); good != bad || bad[:3] != "429" {
 			t.Fatalf("after %d guesses the right password gets\n%s, and a wrong one\n%s", i, good, bad)
 		}
 	}
 }
 
-// Whoever shares the network of an operator cannot be told from them: the right password
-// is let in, so it is found by whoever may show enough others.
-func TestFewGuessesAreAnsweredWhereSomebodyHasLoggedIn(t *testing.T) {
+// An attacker on an operator's network is indistinguishable from the operator. The right password is accepted
+// there, so the number of guesses must be limited.
+func TestThrottle_KnownNetworkLimit(t *testing.T) {
 	m := newMember(t)
 	token := m.token(t, basic)
 	m.throttle(operator)
@@ -67,28 +67,28 @@ func TestFewGuessesAreAnsweredWhereSomebodyHasLoggedIn(t *testing.T) {
 			t.Fatal("guesses are answered without a limit")
 		}
 	}
-	if answered < failuresAtOnce {
-		t.Errorf("the operator was locked out after %d passwords of others", answered)
+	if answered < failureBurst {
+		t.Errorf("the operator was locked out after %d guesses by others", answered)
 	}
 	if got := m.status("Bearer " + token); got != 200 {
 		t.Errorf("a token of the same network: %d", got)
 	}
 }
 
-func TestManyGuessesAtOnceAreNoMoreThanOneAfterTheOther(t *testing.T) {
+func TestThrottle_ParallelGuesses(t *testing.T) {
 	l := newLogins()
 	phc, now := passhash.New("secret"), time.Now()
 	for i := range 100 { // none of them is checked yet
 		g := guess{from: graceful.Network(guesser), name: "admin", password: fmt.Sprint(i), phc: phc}
-		if _, err := l.recall(l.digest(g), g.from, now); (err == nil) != (i < failuresAtOnce) {
+		if _, err := l.cachedResult(l.digest(g), g.from, now); (err == nil) != (i < failureBurst) {
 			t.Fatalf("guess %d: %v", i, err)
 		}
 	}
 }
 
-func TestAProgramWithAnOldPasswordLocksNobodyOut(t *testing.T) {
+func TestThrottle_RepeatedWrongPassword(t *testing.T) {
 	m := newMember(t)
-	for range 10 * failuresAtOnce {
+	for range 10 * failureBurst {
 		if got := m.status(basicOf("old")); got != 401 {
 			t.Fatalf("the old password: %d", got)
 		}
@@ -101,9 +101,10 @@ func TestAProgramWithAnOldPasswordLocksNobodyOut(t *testing.T) {
 	}
 }
 
-func TestLoginsThatFailAreThrottledByNetwork(t *testing.T) {
+func TestThrottle_ByNetwork(t *testing.T) {
 	m := newMember(t)
-	// Each takes as long as it is held against the network on a busy machine, so a wait is not waited for.
+	// On a busy machine a check can take as long as a failure is counted, so loop until the network is
+	// throttled.
 	for i := 0; m.seen(guesser, fmt.Sprint("wrong", i))[:3] == "401"; i++ {
 		if i > 1000 {
 			t.Fatal("a thousand failed logins are allowed")
@@ -119,7 +120,7 @@ func TestLoginsThatFailAreThrottledByNetwork(t *testing.T) {
 	}
 }
 
-func TestANewPasswordHoldsAtOnce(t *testing.T) {
+func TestLogin_NewPasswordTakesEffect(t *testing.T) {
 	l := newLogins()
 	one := guess{from: graceful.Network(operator), name: "admin", password: "secret", phc: "hash one"}
 	if again := one; l.digest(one) != l.digest(again) {
@@ -134,6 +135,6 @@ func TestANewPasswordHoldsAtOnce(t *testing.T) {
 		}
 	}
 	if l.digest(one) == newLogins().digest(one) {
-		t.Errorf("another process makes the same of it")
+		t.Errorf("another process computes the same digest")
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// passOf is the pass of the migration that asks, if it is one: the secret of a
-// pass comes as any token does, and is good on the member that gave it out.
+// passOf returns the pass of the calling migration, or nil. A pass is sent like a token, and is valid only on
+// the member that issued it.
 func (a *Control) passOf(r *http.Request) *model.Pass {
 	_, secret, basic := r.BasicAuth()
 	if !basic {
@@ -24,12 +24,12 @@ func (a *Control) passOf(r *http.Request) *model.Pass {
 	if !ok {
 		return nil
 	}
-	found := pass // what is returned by address is on the heap, for each request
+	found := pass // copy here, so that only requests with a pass allocate
 	return &found
 }
 
-// withPass lets a migration do what it is there for, and nothing else.
-func withPass(pass model.Pass, r *http.Request) error {
+// checkPass returns an error unless the pass allows request r.
+func checkPass(pass model.Pass, r *http.Request) error {
 	at := strings.TrimPrefix(rest.Pattern(r), rest.Root)
 	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
 	switch {
@@ -42,23 +42,23 @@ func withPass(pass model.Pass, r *http.Request) error {
 	return nil
 }
 
-// jobMayWrite are the commands that a migration may have written for it.
-func jobMayWrite() []fsm.Op {
+// migrationOps returns the commands that a migration may propose.
+func migrationOps() []fsm.Op {
 	return []fsm.Op{fsm.OpProfileCreate, fsm.OpProfilePut, fsm.OpProfileChange, fsm.OpProfileDelete,
 		fsm.OpParamSet, fsm.OpParamRemove, fsm.OpParamsReplace, fsm.OpParamsChange}
 }
 
-// passKey is the pass of a request; there is none: somebody else asks.
+// passKey is the context key for a migration's pass.
 type passKey struct{}
 
-// command is what a request proposes: what a migration writes names its attempt,
-// so that it is refused once that is over (S29).
+// command builds the command for a request. A migration's write names its attempt, so that it is refused once
+// the attempt is over (S29).
 func command(r *http.Request, op fsm.Op, body any) (fsm.Command, error) {
 	pass, _ := r.Context().Value(passKey{}).(*model.Pass)
 	if pass == nil {
 		return fsm.New(op, body), nil
 	}
-	if !slices.Contains(jobMayWrite(), op) {
+	if !slices.Contains(migrationOps(), op) {
 		return fsm.Command{}, model.Problemf(model.Forbidden, "the migration %s may not propose %s", pass.Action, op)
 	}
 	return fsm.New(fsm.OpJobWrite, fsm.JobWrite{ID: pass.Job, Epoch: pass.Epoch, Op: op, Body: fsm.New(op, body).Body}), nil

@@ -11,12 +11,12 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// A migration asks often: it must not have whoever comes from its address wait.
-func TestAPassIsNoFailedLogin(t *testing.T) {
+// A migration's frequent requests must not throttle other clients at its address.
+func TestPass_NotCountedAsFailure(t *testing.T) {
 	pass := newSecret()
 	m := newMember(t)
 	m.passes[pass] = model.Pass{Job: "j1", Epoch: 1, Action: "item-form"}
-	for range 3 * failuresAtOnce {
+	for range 3 * failureBurst {
 		if got := m.status("Bearer " + pass); got != 200 {
 			t.Fatalf("got %d", got)
 		}
@@ -27,7 +27,7 @@ func TestAPassIsNoFailedLogin(t *testing.T) {
 }
 
 // A job's command of another kind would stop every member.
-func TestAMigrationProposesNothingButProfiles(t *testing.T) {
+func TestPass_OnlyProfileCommands(t *testing.T) {
 	pass := &model.Pass{Job: "j1", Epoch: 1, Action: "item-form"}
 	r := httptest.NewRequest("POST", "/", nil).WithContext(context.WithValue(t.Context(), passKey{}, pass))
 	if _, err := command(r, fsm.OpTokenPut, fsm.TokenPut{}); model.KindOf(err) != model.Forbidden {

@@ -8,8 +8,8 @@ import (
 	"github.com/theseusd/theseus/api/rest"
 )
 
-// ByQuery has a login in the query, Token=TOKEN or Token=USER:PASSWORD, count as one in the header: a
-// browser sends no header of a page's own with a websocket or a stream of events.
+// ByQuery accepts a login in the query, as Token=TOKEN or Token=USER:PASSWORD. Browsers cannot set headers on
+// websockets or event streams.
 func ByQuery(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		query := r.URL.Query()

@@ -19,7 +19,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// What is refused costs whoever sends it nothing, so it is summed up, by kind and network.
+// Refused requests cost their sender nothing, so they are aggregated by kind and network instead of logged
+// one by one.
 const (
 	failedLogin    = "failed login"
 	throttledLogin = "throttled login" // too many had failed
@@ -28,28 +29,28 @@ const (
 )
 
 const (
-	refusalsEvery = time.Minute // of lines
-	refusalsLines = 5           // at a time, from each member
-	refusalsKept  = 1024        // of kind and network, in memory
-	refusalsLast  = time.Second // for the last lines, when this member stops
-	nameLimit     = 64          // bytes of a name that somebody sends
-	reasonLimit   = 300
+	refusalsInterval     = time.Minute // interval between audit lines
+	refusalsLines        = 5           // lines per interval and member
+	refusalsKept         = 1024        // counters in memory, by kind and network
+	refusalsFlushTimeout = time.Second // timeout for the final lines at shutdown
+	nameLimit            = 64          // bytes of a client-supplied name
+	reasonLimit          = 300
 )
 
-// refusal is one sum; the zero value is for all others.
+// refusal is the key of a counter. The zero value collects the overflow.
 type refusal struct {
 	kind string
 	from netip.Prefix
 }
 
-type tallied struct {
+type refusalCount struct {
 	count       int
 	first, last time.Time
-	by          string // the last, and why
+	by          string // the last sender's name and reason
 }
 
-// and is both as one, with what is known of the later one.
-func (t tallied) and(o tallied) tallied {
+// and merges two counters, keeping the details of the later one.
+func (t refusalCount) and(o refusalCount) refusalCount {
 	switch {
 	case t.count == 0:
 		return o
@@ -65,13 +66,13 @@ func (t tallied) and(o tallied) tallied {
 	return o
 }
 
-// refusals are those that no line was written for yet.
+// refusals holds the counters that have not been written yet.
 type refusals struct {
-	mu   sync.Mutex // held for what follows
-	sums map[refusal]tallied
+	mu   sync.Mutex // guards the fields below
+	sums map[refusal]refusalCount
 }
 
-func (r *refusals) add(what refusal, t tallied) {
+func (r *refusals) add(what refusal, t refusalCount) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if _, known := r.sums[what]; !known && len(r.sums) >= refusalsKept {
@@ -80,11 +81,11 @@ func (r *refusals) add(what refusal, t tallied) {
 	r.sums[what] = r.sums[what].and(t)
 }
 
-// take are the largest sums, and in one all others.
-func (r *refusals) take() map[refusal]tallied {
+// take removes and returns the largest counters, with all others merged into one.
+func (r *refusals) take() map[refusal]refusalCount {
 	r.mu.Lock()
 	all := r.sums
-	r.sums = map[refusal]tallied{}
+	r.sums = map[refusal]refusalCount{}
 	r.mu.Unlock()
 	if len(all) <= refusalsLines {
 		return all
@@ -102,18 +103,17 @@ func (r *refusals) take() map[refusal]tallied {
 	return all
 }
 
-// Refused notes that a request was refused, whose sender calls itself by a name. why is what
-// the kind does not say.
+// Refused counts a refused request. by is the name that its sender claims, and why adds detail to kind.
 func (a *Control) Refused(r *http.Request, kind, by string, why error) {
 	now := time.Now()
-	t := tallied{count: 1, first: now, last: now, by: by}
+	t := refusalCount{count: 1, first: now, last: now, by: by}
 	if why != nil {
 		t.by += ": " + cut(why.Error(), reasonLimit)
 	}
 	a.refused.add(refusal{kind, graceful.Network(rest.RemoteHost(r))}, t)
 }
 
-// refusedLogin notes a login that shows something and is refused for it.
+// refusedLogin counts a request whose credentials were refused.
 func (a *Control) refusedLogin(r *http.Request, err error) {
 	name, _, basic := r.BasicAuth()
 	_, token := bearer(r)
@@ -122,7 +122,7 @@ func (a *Control) refusedLogin(r *http.Request, err error) {
 	}
 	by := "with a token"
 	switch {
-	case basic && tokenShaped(name): // many programs send a token as the user: everybody who reads the trail would have it
+	case basic && tokenShaped(name): // many programs send a token as the user name; keep it out of the audit trail
 		by = "with a token as the user"
 	case basic:
 		by = "as " + Quoted(name)
@@ -136,7 +136,7 @@ func (a *Control) refusedLogin(r *http.Request, err error) {
 	}
 }
 
-// Quoted is a name that anybody may have sent, fit for a log and for a line of the audit trail.
+// Quoted truncates and quotes an untrusted name for the log and the audit trail.
 func Quoted(name string) string { return strconv.QuoteToASCII(cut(name, nameLimit)) }
 
 func cut(text string, limit int) string {
@@ -146,16 +146,16 @@ func cut(text string, limit int) string {
 	return strings.ToValidUTF8(text[:limit], "") + "..."
 }
 
-// Run writes down what was refused, every minute until ctx is over.
+// Run writes the refusal counters every minute until ctx is done.
 func (a *Control) Run(ctx context.Context) error {
-	every := time.NewTicker(refusalsEvery)
+	every := time.NewTicker(refusalsInterval)
 	defer every.Stop()
 	for {
 		select {
 		case <-every.C:
 			a.writeRefused(ctx)
 		case <-ctx.Done():
-			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), refusalsLast)
+			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), refusalsFlushTimeout)
 			defer cancel()
 			a.writeRefused(last)
 			return ctx.Err()
@@ -163,8 +163,8 @@ func (a *Control) Run(ctx context.Context) error {
 	}
 }
 
-// writeRefused has a line for each sum in the log and in the audit trail. What the cluster does not
-// take now is counted on.
+// writeRefused writes each counter to the log and the audit trail. A counter that cannot be committed is kept
+// for the next time.
 func (a *Control) writeRefused(ctx context.Context) {
 	var failed error
 	for what, t := range a.refused.take() {
@@ -182,7 +182,7 @@ func (a *Control) writeRefused(ctx context.Context) {
 	}
 }
 
-func (a *Control) actOf(what refusal, t tallied) model.Act {
+func (a *Control) actOf(what refusal, t refusalCount) model.Act {
 	said := fmt.Sprintf("%s, the last %s", model.Counted(t.count, what.kind), t.by)
 	from := what.from.Addr().String()
 	switch {

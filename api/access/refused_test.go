@@ -22,7 +22,7 @@ func chained(t *testing.T) *member {
 	return m
 }
 
-// try sends a request from a host, and answers its status.
+// try sends a request from a host, and returns its status.
 func (m *member) try(host, auth string) int {
 	r := httptest.NewRequest(http.MethodGet, rest.Root+"/info", nil)
 	r.RemoteAddr = host + ":1234"
@@ -46,7 +46,7 @@ func (m *member) acts(t *testing.T) (acts []model.Act) {
 	return acts
 }
 
-func TestWhatIsRefusedIsSummedUp(t *testing.T) {
+func TestRefusals_Aggregated(t *testing.T) {
 	m := chained(t)
 	before := m.store.Applied()
 	name := `eve" ` + strings.Repeat("x", 500)
@@ -56,9 +56,9 @@ func TestWhatIsRefusedIsSummedUp(t *testing.T) {
 	for i := range 2 * refusalsKept {
 		m.try(fmt.Sprintf("10.0.%d.%d", i>>8, i&255), "Bearer nonsense")
 	}
-	m.try("203.0.113.1", "") // shows nothing: a program that learns what to show
+	m.try("203.0.113.1", "") // no credentials: a client that waits for the challenge
 	if m.store.Applied() != before {
-		t.Error("a refused request is an entry of the log")
+		t.Error("a refused request added a log entry")
 	}
 
 	m.control.writeRefused(t.Context())
@@ -75,15 +75,15 @@ func TestWhatIsRefusedIsSummedUp(t *testing.T) {
 	}
 	i := slices.IndexFunc(acts, func(a model.Act) bool { return a.From == guesser })
 	if i < 0 || acts[i].Sum.Count != 30 || !strings.HasPrefix(acts[i].What, `30 failed logins, the last as "eve\" xxx`) || len(acts[i].What) > 120 {
-		t.Errorf("of the guesser there is %+v", acts)
+		t.Errorf("audit lines for the guesser: %+v", acts)
 	}
 	m.control.writeRefused(t.Context())
 	if len(m.acts(t)) != len(acts) {
-		t.Error("it is written twice")
+		t.Error("written twice")
 	}
 }
 
-func TestALockOutAndALackOfARoleAreInTheAuditTrail(t *testing.T) {
+func TestRefusals_ThrottleAndRoleAudited(t *testing.T) {
 	m := chained(t)
 	m.throttle(guesser)
 	if got := m.try(guesser, basicOf("wrong")); got != http.StatusTooManyRequests {
@@ -100,7 +100,7 @@ func TestALockOutAndALackOfARoleAreInTheAuditTrail(t *testing.T) {
 	}
 }
 
-func TestWhatIsRefusedWhileNobodyLeadsIsWrittenLater(t *testing.T) {
+func TestRefusals_RetriedWithoutLeader(t *testing.T) {
 	m := chained(t)
 	m.try(guesser, "Bearer nonsense")
 	m.noPropose = model.Problemf(model.Unavailable, "no leader")
@@ -113,8 +113,8 @@ func TestWhatIsRefusedWhileNobodyLeadsIsWrittenLater(t *testing.T) {
 	}
 }
 
-// Other servers take a token as the user, without a password: who tries that here shows one that is valid.
-func TestATokenInThePlaceOfTheUserIsNotInTheAuditTrail(t *testing.T) {
+// Other servers accept a token as the user name, so a client that tries this here exposes a valid token.
+func TestRefusals_HideTokenAsUserName(t *testing.T) {
 	m := chained(t)
 	secret := m.token(t, basic)
 	if got := m.try(guesser, "Basic "+base64.StdEncoding.EncodeToString([]byte(secret+":"))); got != http.StatusUnauthorized {

@@ -6,7 +6,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Role is what a user may do. Each role may do all that those before it may.
+// Role is a user's permission level. Each role includes those before it.
 type Role string
 
 const (
@@ -15,17 +15,16 @@ const (
 	Admin    Role = model.AdminRole // also users, members, and the cluster's records as a whole
 )
 
-// Roles are all there are, the least first.
+// Roles returns all roles, least privileged first.
 func Roles() []Role { return []Role{Viewer, Operator, Admin} }
 
-// Covers reports whether who has role r may do what the role needed may. A role that is
-// not known may do nothing, and nobody may do what needs one that is not known.
+// Covers reports whether role r includes the role needed. It returns false if either is unknown.
 func (r Role) Covers(needed Role) bool {
 	least := slices.Index(Roles(), needed)
 	return least >= 0 && slices.Index(Roles(), r) >= least
 }
 
-// permit refuses who has too little.
+// permit returns an error if the caller lacks the needed role.
 func permit(who Login, needed Role) error {
 	if who.Role.Covers(needed) {
 		return nil
@@ -33,7 +32,7 @@ func permit(who Login, needed Role) error {
 	return model.Problemf(model.Forbidden, "this needs the role %s, and %s has the role %q: ask an admin", needed, who.User, who.Role)
 }
 
-// RoleOf is what a token may do: no more than its user, and no more than it was made for.
+// RoleOf returns a token's effective role: the lower of its own and its user's.
 func RoleOf(t model.Token, u model.User) Role {
 	made, has := Role(t.Role), Role(u.Role)
 	switch {

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	failuresAtOnce  = 10              // logins that may fail in a row, for each network
-	failureForgiven = 2 * time.Second // and how long it takes until one more may
+	failureBurst    = 10              // burst of failed logins allowed per network
+	failureForgiven = 2 * time.Second // time until one more failure is allowed
 	networksKept    = 4096
 )
 
@@ -27,13 +27,13 @@ func newThrottle() throttle {
 	return throttle{networks: newCache[netip.Prefix, *tally](networksKept)}
 }
 
-// tally is what is held against a network.
+// tally counts a network's failures.
 type tally struct {
 	failures debt
-	refusals debt // other passwords that came while it had to wait
+	refusals debt // new passwords tried while throttled
 }
 
-// of is what is held against a network.
+// of returns a network's tally.
 func (t throttle) of(from netip.Prefix) *tally {
 	held, ok := t.networks.Get(from)
 	if !ok {
@@ -46,12 +46,12 @@ func (t throttle) of(from netip.Prefix) *tally {
 // debt is the time at which all failures are forgiven.
 type debt struct{ until time.Time }
 
-// wait is how long it takes until one more failure is allowed; 0: it is.
+// wait returns the time until another failure is allowed, or 0.
 func (d *debt) wait(now time.Time) time.Duration {
 	if d.until.Before(now) {
 		return 0 // the zero time too, from which Sub would saturate
 	}
-	return max(0, d.until.Sub(now)-(failuresAtOnce-1)*failureForgiven)
+	return max(0, d.until.Sub(now)-(failureBurst-1)*failureForgiven)
 }
 
 // add counts one failure.
@@ -65,9 +65,9 @@ func (d *debt) add(now time.Time) {
 // forgive takes one failure back.
 func (d *debt) forgive() { d.until = d.until.Add(-failureForgiven) }
 
-// throttled refuses a login because too many failed before.
+// throttled returns the error for a throttled login.
 func throttled(wait time.Duration) error {
-	wait = wait.Truncate(time.Second) + time.Second // the header knows whole seconds only
+	wait = wait.Truncate(time.Second) + time.Second // Retry-After takes whole seconds
 	return &rest.Refusal{Status: http.StatusTooManyRequests, Header: map[string]string{"Retry-After": strconv.Itoa(int(wait / time.Second))},
 		Message: fmt.Sprintf("too many failed logins from this address: try again in %s, or use a token", wait)}
 }

@@ -19,18 +19,18 @@ import (
 )
 
 const (
-	tokenSize = 32              // bytes of chance in a token
-	lookLimit = 2 * time.Second // for a look whether others know a token
+	tokenSize     = 32              // random bytes in a token
+	lookupTimeout = 2 * time.Second // timeout for looking up an unknown token in the cluster
 
-	// lookEvery is how often others are asked for the unknown tokens of networks that have to wait:
-	// all that came in the meantime are one question (see cluster/round).
-	lookEvery = 100 * time.Millisecond
+	// lookupInterval is the interval between cluster lookups for throttled networks' unknown tokens. All tokens of
+	// an interval share one lookup (see cluster/round).
+	lookupInterval = 100 * time.Millisecond
 )
 
-// verifiedToken is a token as it was found at one index of the store.
+// verifiedToken is a token as read at one store index.
 type verifiedToken struct {
 	token model.Token
-	role  Role // what it may do
+	role  Role // the effective role
 	index uint64
 }
 
@@ -54,18 +54,18 @@ func (a *Control) byToken(ctx context.Context, host, secret string) (Login, erro
 	return Login{User: t.token.User, Role: t.role, Token: t.token.ID(), Ends: expires, hash: hash}, nil
 }
 
-// findToken reads a token by its hash. One that another member has just given out may not be
-// applied here yet, so one that is unknown is looked for again once this member is up to date.
+// findToken reads a token by its hash. Another member may have just issued it, so an unknown token is looked
+// up again after this member has caught up.
 func (a *Control) findToken(ctx context.Context, shown guess, hash string) (verifiedToken, error) {
 	t, err := a.tokenAt(hash)
 	if !errors.Is(err, fsm.ErrNotFound) || a.logins.wrongs.Contains(a.logins.digest(shown)) {
 		return t, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, lookLimit)
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	if !a.logins.mayLook(shown.from, time.Now()) {
+	if !a.logins.mayLookUp(shown.from, time.Now()) {
 		select {
-		case <-time.After(time.Until(time.Now().Truncate(lookEvery).Add(lookEvery))):
+		case <-time.After(time.Until(time.Now().Truncate(lookupInterval).Add(lookupInterval))):
 		case <-ctx.Done():
 		}
 	}
@@ -78,8 +78,8 @@ func (a *Control) findToken(ctx context.Context, shown guess, hash string) (veri
 	return t, err
 }
 
-// tokenShaped reports whether a text may be a token. There is one for each secret: line breaks,
-// which base64 passes over, make it another text.
+// tokenShaped reports whether a string has the form of a token. Each secret has one encoding: line breaks,
+// which base64 ignores, are refused.
 func tokenShaped(secret string) bool {
 	raw, err := base64.RawURLEncoding.Strict().DecodeString(secret)
 	return err == nil && len(raw) == tokenSize && len(secret) == base64.RawURLEncoding.EncodedLen(tokenSize)
@@ -89,7 +89,7 @@ func badToken() error {
 	return unauthorized("the token is not valid or has expired: log in again")
 }
 
-// tokenAt reads a token whose user is there, from memory while nothing changed.
+// tokenAt reads a token whose user exists. The result is cached until the records change.
 func (a *Control) tokenAt(hash string) (verifiedToken, error) {
 	index := a.config.Records.Applied()
 	if t, ok := a.logins.tokens.Get(hash); ok && t.index == index {
@@ -110,9 +110,9 @@ func (a *Control) tokenAt(hash string) (verifiedToken, error) {
 	return t, err
 }
 
-// mayLook reports whether others may be asked at once for a token that is unknown here. It
-// counts as a failed login.
-func (l *logins) mayLook(from netip.Prefix, now time.Time) bool {
+// mayLookUp reports whether an unknown token may be looked up in the cluster immediately. The lookup counts as
+// a failed login.
+func (l *logins) mayLookUp(from netip.Prefix, now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	failures := &l.throttle.of(from).failures
@@ -128,39 +128,38 @@ func tokenHash(secret string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// Issue gives out a token for who sent r, which is good for life, and may do what role says;
-// "" is all that they may. It never is more than the token that they logged in with, if it
-// was one: neither longer nor with another role.
-func (a *Control) Issue(r *http.Request, life time.Duration, role Role) (secret string, err error) {
+// Issue creates a token for r's caller with the given lifetime and role; "" means the caller's role. If the
+// caller logged in with a token, the new one exceeds neither its expiry nor its role.
+func (a *Control) Issue(r *http.Request, ttl time.Duration, role Role) (secret string, err error) {
 	who, now := LoginOf(r), time.Now()
 	if role != "" && !who.Role.Covers(role) {
 		return "", model.Problemf(model.Forbidden, "role %q: %s has the role %q, and can make tokens for that or a lesser one (%s, %s, %s)", role, who.User, who.Role, Viewer, Operator, Admin)
 	}
-	if err := a.roomForToken(who.User, now); err != nil {
+	if err := a.checkTokenLimit(who.User, now); err != nil {
 		return "", err
 	}
-	ends := now.Add(life)
+	ends := now.Add(ttl)
 	if who.Token != "" && who.Ends.Before(ends) {
 		ends = who.Ends
 	}
 	secret = newSecret()
 	t := model.Token{Hash: tokenHash(secret), User: who.User, Expires: ends.UTC().Format(time.RFC3339)}
-	if err := a.keep(a.Acting(r, who.User), t, role, now); err != nil {
+	if err := a.storeToken(a.Acting(r, who.User), t, role, now); err != nil {
 		return "", err
 	}
 	if a.logins.pruneDue(now) {
-		// A failure is no loss: the next login after an hour does it.
+		// A failure is harmless: a login retries it an hour later.
 		_ = a.Write(r, fsm.OpTokenPrune, fsm.TokenPrune{Before: now.UTC().Format(time.RFC3339)})
 	}
 	return secret, nil
 }
 
-// tokensLimit is how many valid tokens a user has at most: more than a client needs that logs in
-// for each of its commands, a few times a minute.
+// tokensLimit caps a user's valid tokens. It is enough for a client that logs in for every command, a few
+// times a minute.
 const tokensLimit = 5000
 
-// roomForToken refuses one more token for a user who has as many as the limit.
-func (a *Control) roomForToken(user string, now time.Time) error {
+// checkTokenLimit returns an error if the user has reached tokensLimit.
+func (a *Control) checkTokenLimit(user string, now time.Time) error {
 	var all []model.Token
 	err := a.config.Records.View(func(v *fsm.View) (err error) {
 		all, err = v.LoginTokens(user)
@@ -177,9 +176,9 @@ func (a *Control) roomForToken(user string, now time.Time) error {
 		user, len(valid), user, user).About("users", user)
 }
 
-// keep puts a token on record. While members of the build before are there, which know
-// one role only, it is in their form.
-func (a *Control) keep(r *http.Request, t model.Token, role Role, now time.Time) error {
+// storeToken stores a token. It uses the old format while members of the previous release, which know only one
+// role, may be present.
+func (a *Control) storeToken(r *http.Request, t model.Token, role Role, now time.Time) error {
 	who := LoginOf(r)
 	if closed := a.Opened(fsm.OpTokenIssue); closed != nil {
 		if role != "" && role != who.Role {
@@ -205,7 +204,7 @@ func newSecret() string {
 	return base64.RawURLEncoding.EncodeToString(b[:])
 }
 
-// pruneEvery is how often expired tokens are cleared out of the records.
+// pruneEvery is the interval at which expired tokens are deleted.
 const pruneEvery = time.Hour
 
 func (l *logins) pruneDue(now time.Time) bool {

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func TestATokenLogsInAndGetsTheNextToken(t *testing.T) {
+func TestToken_LoginAndRenewal(t *testing.T) {
 	m := newMember(t)
 	first := m.token(t, basic)
 	next := m.token(t, "Bearer "+first)
@@ -25,7 +25,7 @@ func TestATokenLogsInAndGetsTheNextToken(t *testing.T) {
 	}
 }
 
-// records are the tokens that a test gave out.
+// records returns the tokens that the test has issued.
 func (m *member) records(t *testing.T) (all []model.Token) {
 	t.Helper()
 	for _, v := range m.control.logins.tokens.Values() {
@@ -44,7 +44,7 @@ func (m *member) records(t *testing.T) (all []model.Token) {
 	return all
 }
 
-func TestInfoRefusesABadToken(t *testing.T) {
+func TestToken_InvalidRefused(t *testing.T) {
 	m := newMember(t)
 	past := model.Token{Hash: tokenHash(strings.Repeat("A", 43)), User: "admin", Expires: "2001-01-01T00:00:00Z"}
 	join := model.Token{Hash: tokenHash(strings.Repeat("E", 43)), User: "admin", Join: true, Expires: "2999-01-01T00:00:00Z"}
@@ -63,30 +63,30 @@ func TestInfoRefusesABadToken(t *testing.T) {
 	}
 }
 
-func TestATokenThatIsNotHereYetIsWaitedFor(t *testing.T) {
+func TestToken_NotYetApplied(t *testing.T) {
 	m := newMember(t)
 	m.status("Bearer " + newSecret())
 	if m.reads != 1 {
-		t.Errorf("an unknown token was looked for %d times", m.reads)
+		t.Errorf("an unknown token was looked up %d times", m.reads)
 	}
 	m.noIndex = errors.New("no leader")
 	for _, kind := range []func(string) string{func(secret string) string { return "Bearer " + secret }, basicOf} {
 		if got := m.status(kind(newSecret())); got != 503 {
-			t.Errorf("a token that cannot be looked for: %d", got)
+			t.Errorf("failed token lookup: %d", got)
 		}
 	}
 	w := m.get("/info", "Bearer "+newSecret())
 	if w.Code != 503 || !strings.Contains(w.Body.String(), "user and password") {
-		t.Errorf("a token that cannot be looked for: %d %s", w.Code, w.Body)
+		t.Errorf("failed token lookup: %d %s", w.Code, w.Body)
 	}
 	if got := m.status(basicOf("secret")); got != 200 {
-		t.Errorf("the password, as that answer proposes: %d", got)
+		t.Errorf("login with the password, as the error suggests: %d", got)
 	}
 }
 
-// A member may lag behind the one that gave the token out, and somebody else may have guessed at
-// the client's address.
-func TestANewTokenIsGoodAtOnceEverywhereAndFromEverywhere(t *testing.T) {
+// A member may lag behind the token's issuer, and the client's address may be throttled by someone else's
+// guesses.
+func TestToken_NewFromThrottledNetwork(t *testing.T) {
 	m := newMember(t)
 	for _, kind := range []func(string) string{func(secret string) string { return "Bearer " + secret }, basicOf} {
 		secret := newSecret()
@@ -100,7 +100,7 @@ func TestANewTokenIsGoodAtOnceEverywhereAndFromEverywhere(t *testing.T) {
 	}
 }
 
-func TestAnExpiredTokenIsRefusedThoughItIsRemembered(t *testing.T) {
+func TestToken_ExpiredWhileCached(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMember(t)
 		secret := newSecret()

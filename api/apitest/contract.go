@@ -14,10 +14,10 @@ import (
 	"github.com/go-chi/chi/v5"
 )
 
-// Contract is what a description says. It may be used by many goroutines at once.
+// Contract is a parsed OpenAPI description. It is safe for concurrent use.
 type Contract struct {
 	doc   *openapi3.T
-	paths *chi.Mux // those of doc, only to find them
+	paths *chi.Mux // matches requests to the paths of doc
 }
 
 // Read reads a description, and returns an error unless it is valid OpenAPI.
@@ -35,7 +35,7 @@ func Read(description []byte) (*Contract, error) {
 	return c, doc.Validate(context.Background())
 }
 
-// Readable are the paths of JSON that can be read without knowing more.
+// Readable returns the paths that serve JSON without any parameters.
 func (c *Contract) Readable() (paths []string) {
 	for path, item := range c.doc.Paths.Map() {
 		if item.Get == nil || strings.Contains(path, "{") {
@@ -49,25 +49,26 @@ func (c *Contract) Readable() (paths []string) {
 	return paths
 }
 
-// Answer is what came to a request.
+// Answer is an HTTP response.
 type Answer struct {
 	Status int
 	Header http.Header
 	Body   []byte
 }
 
-// Compare returns an error unless both are described. A request has to be only if it was accepted.
+// Compare validates a request and its response against the description. The request is validated only if it
+// was accepted.
 func (c *Contract) Compare(asked *http.Request, answer Answer) error {
 	in := c.find(asked)
 	if in == nil {
-		return nil // the tests of unknown routes and methods say what is answered
+		return nil // other tests cover unknown routes and methods
 	}
 	if answer.Status < 400 {
 		if err := openapi3filter.ValidateRequest(asked.Context(), in); err != nil {
 			return fmt.Errorf("the request was accepted: %w", err)
 		}
 	}
-	// A stream has no end to read to, and openapi3filter does not know what is in one.
+	// A stream never ends, and openapi3filter cannot parse it.
 	in.Options.ExcludeResponseBody = asked.Method == http.MethodHead || answer.Header.Get("Content-Type") == "text/event-stream"
 	out := &openapi3filter.ResponseValidationInput{RequestValidationInput: in, Status: answer.Status, Header: answer.Header, Options: in.Options}
 	if err := openapi3filter.ValidateResponse(asked.Context(), out.SetBodyBytes(answer.Body)); err != nil {
@@ -93,10 +94,10 @@ func (c *Contract) find(r *http.Request) *openapi3filter.RequestValidationInput 
 	operation := item.GetOperation(method)
 	if operation.RequestBody != nil && r.Header.Get("Content-Type") == "" {
 		for kind := range operation.RequestBody.Value.Content {
-			r.Header.Set("Content-Type", kind) // the API does not ask for it
+			r.Header.Set("Content-Type", kind) // the API does not require it
 		}
 	}
-	query, _ := url.ParseQuery(r.URL.RawQuery) // one that is malformed is refused
+	query, _ := url.ParseQuery(r.URL.RawQuery) // the API refuses a malformed query
 	return &openapi3filter.RequestValidationInput{Request: r, PathParams: variables, QueryParams: query,
 		Route:   &routers.Route{Spec: c.doc, Path: path, PathItem: item, Method: method, Operation: operation},
 		Options: &openapi3filter.Options{IncludeResponseStatus: true, AuthenticationFunc: openapi3filter.NoopAuthenticationFunc, SkipSettingDefaults: true}}

@@ -24,7 +24,7 @@ components:
     Ship: {type: object, properties: {name: {type: string}}}
 `
 
-func TestWhatIsNotDescribedIsFound(t *testing.T) {
+func TestCompare_FindsUndescribed(t *testing.T) {
 	c, err := Read([]byte(description))
 	if err != nil {
 		t.Fatal(err)
@@ -33,7 +33,7 @@ func TestWhatIsNotDescribedIsFound(t *testing.T) {
 		path   string
 		status int
 		body   string
-		says   string // "": it is described
+		says   string // the expected error; "" if valid
 	}{
 		{"/ships/a/b?limit=1", 200, `{"name":"x","planks":[{"name":"y"}]}`, ""},
 		{"/boats", 500, "anything", ""},
@@ -49,6 +49,6 @@ func TestWhatIsNotDescribedIsFound(t *testing.T) {
 		}
 	}
 	if _, err := Read([]byte(strings.Replace(description, "description: d", "describe: d", 1))); err == nil {
-		t.Error("an answer without a description is not valid, and is read")
+		t.Error("Read accepted a response without a description")
 	}
 }

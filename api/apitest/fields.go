@@ -11,8 +11,8 @@ import (
 	"github.com/getkin/kin-openapi/openapi3"
 )
 
-// onlyKnownFields returns an error that names the fields that are not described: a schema allows
-// any, and a generated client drops them.
+// onlyKnownFields returns an error that lists undescribed fields. A schema allows them, but a generated
+// client would drop them.
 func (a Answer) onlyKnownFields(of *openapi3.Operation) error {
 	described := of.Responses.Status(a.Status)
 	if described == nil && a.Status != http.StatusNotModified {
@@ -57,7 +57,7 @@ func undescribed(s *openapi3.SchemaRef, at string, v any) (unknown []string) {
 	return unknown
 }
 
-// partsOf returns what get has of s and of all that it is composed of.
+// partsOf applies get to s and to all schemas that s is composed of.
 func partsOf(s *openapi3.SchemaRef, get func(*openapi3.Schema) *openapi3.SchemaRef) (all []*openapi3.SchemaRef) {
 	if one := get(s.Value); one != nil {
 		all = append(all, one)

@@ -8,26 +8,26 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// filter is which events a client wants, as Digital Rebar's clients say it: TYPE.ACTION.KEY, each of
-// them * or a list with commas, and perhaps what a field of the object has to be.
+// filter selects events, in Digital Rebar's syntax: TYPE.ACTION.KEY, each * or a comma-separated list, and
+// optionally a condition on a field of the object.
 type filter struct {
 	types, actions, keys []string                            // nil: any
 	objects              map[string]func(object []byte) bool // by type; nil: any
-	since                uint64                              // the index that the log was at when the client said it
+	since                uint64                              // the log index when the client registered it
 }
 
-// filterOf reads a filter. A name may have dots in it: what stands before a field is the key.
-func (s *Source) filterOf(said string) (f filter, err error) {
-	parts := strings.SplitN(said, ".", 3)
+// parseFilter parses a filter. Keys may contain dots: everything before the field condition is the key.
+func (s *Source) parseFilter(input string) (f filter, err error) {
+	parts := strings.SplitN(input, ".", 3)
 	if len(parts) < 3 {
-		return f, malformed(said)
+		return f, malformed(input)
 	}
 	f.types, f.actions = wanted(parts[0]), wanted(parts[1])
 	key := parts[2]
 	if name, value, some := strings.Cut(key, "="); some {
 		i := strings.LastIndex(name, ".")
 		if i < 0 {
-			return f, malformed(said)
+			return f, malformed(input)
 		}
 		key = name[:i]
 		if f.objects, err = s.objectsWith(f.types, name[i+1:], value); err != nil {
@@ -35,17 +35,17 @@ func (s *Source) filterOf(said string) (f filter, err error) {
 		}
 	}
 	if parts[0] == "" || parts[1] == "" || key == "" {
-		return f, malformed(said)
+		return f, malformed(input)
 	}
 	f.keys = wanted(key)
 	return f, nil
 }
 
-func malformed(said string) error {
-	return model.Problemf(model.Malformed, "filter %q: expected TYPE.ACTION.KEY, such as profiles.update.* or *.*.*, or TYPE.ACTION.KEY.FIELD=VALUE", said)
+func malformed(input string) error {
+	return model.Problemf(model.Malformed, "filter %q: expected TYPE.ACTION.KEY, such as profiles.update.* or *.*.*, or TYPE.ACTION.KEY.FIELD=VALUE", input)
 }
 
-// objectsWith is a filter by a field for each of the types that has one; nil: any type.
+// objectsWith returns a field filter for each of the types that has the field. nil types means all.
 func (s *Source) objectsWith(types []string, name, value string) (map[string]func([]byte) bool, error) {
 	var refused error = model.Problemf(model.Malformed, "filter by %s=%s: events of the types %q have no fields: expected one of the cluster's own types", name, value, types)
 	fits := map[string]func([]byte) bool{}
@@ -66,22 +66,22 @@ func (s *Source) objectsWith(types []string, name, value string) (map[string]fun
 	return fits, nil
 }
 
-func wanted(said string) []string {
-	all := strings.Split(said, ",")
+func wanted(input string) []string {
+	all := strings.Split(input, ",")
 	if slices.Contains(all, "*") {
 		return nil
 	}
 	return all
 }
 
-// names reports whether the filter is for events like e, whose object is not read yet.
+// names reports whether e's type, action and key match. It does not need e's object.
 func (f filter) names(e model.Event) bool {
 	return (f.types == nil || slices.Contains(f.types, e.Type)) &&
 		(f.actions == nil || slices.Contains(f.actions, e.Action)) &&
 		(f.keys == nil || slices.Contains(f.keys, e.Key))
 }
 
-// fits reports whether the object of e is as it has to be, too.
+// fits reports whether e's object matches as well.
 func (f filter) fits(e model.Event) bool {
 	if f.objects == nil {
 		return true

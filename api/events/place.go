@@ -7,16 +7,15 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// place is how far somebody has read in the log: behind the first changes of an entry, or behind
-// all of them.
-type place struct {
+// position is a client's position in the log: after some or all of an entry's changes.
+type position struct {
 	index uint64
-	part  int // how many of its changes; 0: all
+	part  int // number of the entry's changes read; 0 means all
 }
 
-// String is the id of the event before the place. One entry of the log may have several: the last
-// one has the index alone, so that an index stands for all that it changed.
-func (p place) String() string {
+// String returns the ID of the event before the position. A log entry may have several events. The last one's
+// ID is the bare index, so an index covers all of its changes.
+func (p position) String() string {
 	id := strconv.FormatUint(p.index, 10)
 	if p.part > 0 {
 		id += "." + strconv.Itoa(p.part)
@@ -24,8 +23,8 @@ func (p place) String() string {
 	return id
 }
 
-// placeOf reads what String returns; where is what names it for people.
-func placeOf(where, id string) (p place, err error) {
+// parsePosition parses the result of String. where names the input in errors.
+func parsePosition(where, id string) (p position, err error) {
 	index, part, several := strings.Cut(id, ".")
 	if p.index, err = strconv.ParseUint(index, 10, 63); err == nil && several {
 		p.part, err = strconv.Atoi(part)
@@ -36,8 +35,8 @@ func placeOf(where, id string) (p place, err error) {
 	return p, nil
 }
 
-// after is the index behind which the changes lie that are left.
-func (p place) after() uint64 {
+// after returns the index after which the unread changes begin.
+func (p position) after() uint64 {
 	if p.part > 0 {
 		return p.index - 1
 	}

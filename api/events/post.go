@@ -16,7 +16,7 @@ const (
 	objectLimit = 4 << 10 // bytes: events are kept for a while
 )
 
-// Post tells all who follow of an event of the client's own. Who did it, and when, is not up to it.
+// Post publishes a client's own event to all subscribers. The server sets its principal and time.
 func (s *Source) Post(_ http.Header, r *http.Request) (int, any, error) {
 	var e struct {
 		model.Event
@@ -34,7 +34,7 @@ func (s *Source) Post(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusNoContent, nil, s.Write(r, fsm.OpEventPost, fsm.EventPost{Type: e.Type, Action: e.Action, Key: e.Key, Object: e.Object})
 }
 
-// mayPost refuses what a filter could not name, and what could be taken for an event of the cluster.
+// mayPost refuses an event that no filter could name, or that could be mistaken for one of the cluster's.
 func (s *Source) mayPost(e model.Event, object json.RawMessage) error {
 	refuse := func(format string, args ...any) error {
 		return model.Problemf(model.Refused, format, args...).About("events", e.Key)
@@ -56,7 +56,7 @@ func (s *Source) mayPost(e model.Event, object json.RawMessage) error {
 	return nil
 }
 
-// posted makes e what a client has posted, and returns its object.
+// posted fills e from a posted event, and returns its object.
 func posted(e *model.Event, detail json.RawMessage) json.RawMessage {
 	var p fsm.EventPost
 	if json.Unmarshal(detail, &p) != nil {

@@ -19,13 +19,13 @@ import (
 )
 
 const (
-	typeSocket   = "websocket"      // of the events that answer a client
-	sendLimit    = 30 * time.Second // for a client to take a message, or to answer a ping
+	typeSocket   = "websocket"      // type of the events that reply to a client
+	sendTimeout  = 30 * time.Second // for a client to take a message, or to answer a ping
 	filtersLimit = 1000             // of one client
 )
 
-// Socket answers with a websocket, as Digital Rebar's clients expect it: they register for events by
-// messages, and each of these is answered by an event of the type websocket.
+// Socket serves Digital Rebar's websocket protocol. Clients register for events with messages, and each
+// message gets an event of type websocket in reply.
 func (s *Source) Socket(_ http.Header, r *http.Request) (int, any, error) {
 	if !strings.EqualFold(r.Header.Get("Upgrade"), "websocket") {
 		return 0, nil, &rest.Refusal{Status: http.StatusUpgradeRequired, Header: map[string]string{"Upgrade": "websocket"},
@@ -42,14 +42,14 @@ func (s *Source) Socket(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusSwitchingProtocols, rest.Takeover(func(ctx context.Context, w http.ResponseWriter, r *http.Request, allowed func() error) {
 		conn, err := websocket.Accept(w, r, &websocket.AcceptOptions{InsecureSkipVerify: true}) // the route has checked the origin
 		if err != nil {
-			return // Accept has answered
+			return // Accept has written the response
 		}
 		c.conn = conn
 		c.serve(ctx, f, allowed)
 	}), nil
 }
 
-// fits refuses what the library would answer as plain text.
+// fits checks the handshake first, because the library would refuse it with a plain-text error.
 func fits(h http.Header) error {
 	refuse := func(what string) error {
 		return &rest.Refusal{Status: http.StatusBadRequest, Header: map[string]string{"Sec-Websocket-Version": "13"}, Message: what}
@@ -77,7 +77,7 @@ type socket struct {
 	source *Source
 	conn   *websocket.Conn
 
-	mu         sync.Mutex // held for what follows
+	mu         sync.Mutex // guards the fields below
 	registered map[string]filter
 }
 
@@ -90,16 +90,16 @@ func (c *socket) wants() (all []filter) {
 	return all
 }
 
-// ending is why a websocket is closed, as its client is told.
-type ending struct {
+// closeReason is the close code and reason sent to a client.
+type closeReason struct {
 	code   websocket.StatusCode
 	reason string // 123 bytes at most
 }
 
-func (e *ending) Error() string { return e.reason }
+func (e *closeReason) Error() string { return e.reason }
 
-// serve lasts until the client leaves, its login ends, or ctx does: the member stops. The connection
-// itself does not go by ctx, or it would break off without a word.
+// serve runs until the client disconnects, its login ends, or ctx is done because the member stops. The
+// connection does not use ctx, which would close it without a close frame.
 func (c *socket) serve(ctx context.Context, f *follower, allowed func() error) {
 	ctx, leave := context.WithCancelCause(ctx)
 	defer leave(nil)
@@ -108,12 +108,12 @@ func (c *socket) serve(ctx context.Context, f *follower, allowed func() error) {
 	if errors.Is(err, context.Canceled) {
 		err = context.Cause(ctx)
 	}
-	end := &ending{websocket.StatusServiceRestart, "this member is stopping or restarting: connect again"}
+	end := &closeReason{websocket.StatusServiceRestart, "this member is stopping or restarting: connect again"}
 	errors.As(err, &end)
 	c.conn.Close(end.code, end.reason) // the client may have left
 }
 
-// listen does what the client's messages say, until the connection is closed.
+// listen handles the client's messages until the connection is closed.
 func (c *socket) listen() error {
 	for {
 		_, message, err := c.conn.Read(context.Background())
@@ -127,40 +127,39 @@ func (c *socket) listen() error {
 }
 
 func (c *socket) heed(message string) error {
-	word, said, _ := strings.Cut(strings.TrimSpace(message), " ")
+	word, input, _ := strings.Cut(strings.TrimSpace(message), " ")
 	switch word {
 	case "register":
-		f, err := c.source.filterOf(said)
-		if err != nil || !c.register(said, f) {
-			return &ending{websocket.StatusPolicyViolation, "register: expected TYPE.ACTION.KEY or TYPE.ACTION.KEY.FIELD=VALUE, 1000 at most"}
+		f, err := c.source.parseFilter(input)
+		if err != nil || !c.register(input, f) {
+			return &closeReason{websocket.StatusPolicyViolation, "register: expected TYPE.ACTION.KEY or TYPE.ACTION.KEY.FIELD=VALUE, 1000 at most"}
 		}
 	case "deregister":
-		c.deregister(said)
+		c.deregister(input)
 	default:
-		return &ending{websocket.StatusPolicyViolation, "expected register or deregister, and TYPE.ACTION.KEY"}
+		return &closeReason{websocket.StatusPolicyViolation, "expected register or deregister, and TYPE.ACTION.KEY"}
 	}
-	return c.write(model.Event{Time: model.Stamp(time.Now()), Type: typeSocket, Action: word, Key: said})
+	return c.write(model.Event{Time: model.Stamp(time.Now()), Type: typeSocket, Action: word, Key: input})
 }
 
-func (c *socket) register(said string, f filter) bool {
+func (c *socket) register(input string, f filter) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.registered == nil {
 		c.registered = map[string]filter{}
 	}
 	f.since = c.source.Records.Applied()
-	c.registered[said] = f
+	c.registered[input] = f
 	return len(c.registered) <= filtersLimit
 }
 
-func (c *socket) deregister(said string) {
+func (c *socket) deregister(input string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	delete(c.registered, said)
+	delete(c.registered, input)
 }
 
-// send writes the events, and now and then a ping: a client that has left without a word does not
-// answer that.
+// send writes events, and periodic pings to detect dead clients.
 func (c *socket) send(ctx context.Context, f *follower, allowed func() error) error {
 	for {
 		e, err := f.next(ctx)
@@ -168,7 +167,7 @@ func (c *socket) send(ctx context.Context, f *follower, allowed func() error) er
 			return err
 		}
 		if allowed() != nil {
-			return &ending{websocket.StatusPolicyViolation, "the login has ended: log in again"}
+			return &closeReason{websocket.StatusPolicyViolation, "the login has ended: log in again"}
 		}
 		if e.Type == "" {
 			err = c.ping()
@@ -182,7 +181,7 @@ func (c *socket) send(ctx context.Context, f *follower, allowed func() error) er
 }
 
 func (c *socket) ping() error {
-	ctx, cancel := context.WithTimeout(context.Background(), sendLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), sendTimeout)
 	defer cancel()
 	return c.conn.Ping(ctx)
 }
@@ -192,7 +191,7 @@ func (c *socket) write(e model.Event) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), sendLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), sendTimeout)
 	defer cancel()
 	return c.conn.Write(ctx, websocket.MessageText, raw)
 }

@@ -15,68 +15,69 @@ import (
 	"github.com/theseusd/theseus/store/fsm/changes"
 )
 
-// Records are what the cluster has agreed on, as this member has it.
+// Records reads this member's copy of the replicated records.
 type Records interface {
 	View(read func(*fsm.View) error) error
-	// Changed is closed at the next change of the records.
+	// Changed returns a channel that is closed at the next change.
 	Changed() <-chan struct{}
-	// Applied is the index of the newest entry of the log in them.
+	// Applied returns the index of the last applied log entry.
 	Applied() uint64
-	// Fault is why they do not change any more.
+	// Fault returns the error that stopped the store, or nil.
 	Fault() error
 }
 
-// Kind is a type of objects that people see.
+// Kind is a type of object that has events.
 type Kind struct {
-	List  listing.Kind // its name is their type
-	Path  string       // where they are read
-	Needs access.Role  // to read them
-	// Object is one as it is read; model.NotFound: it is gone. Nil: the event itself has it.
+	List  listing.Kind // its name is the event type
+	Path  string       // the route that lists the objects
+	Needs access.Role  // the role needed to read them
+	// Object returns an object as the API shows it, or model.NotFound if it was deleted. If Object is nil,
+	// the event carries the object.
 	Object func(key string) (any, error)
 }
 
-// Source is what followers read from.
+// Source provides the events for followers.
 type Source struct {
 	Records Records
 	Kinds   []Kind
-	// Write commits a command in the name of who sent r.
+	// Write commits a command in the name of r's caller.
 	Write func(r *http.Request, op fsm.Op, body any) error
 	// Opened returns why a command cannot be proposed yet.
 	Opened func(op fsm.Op) error
-	// Committed is how far the log is, as far as this member knows.
+	// Committed returns the commit index known to this member.
 	Committed func() uint64
-	// ReadIndex returns when this member knows and has as much as the cluster had at the call.
+	// ReadIndex waits until this member has applied all that the cluster had at the time of the call.
 	ReadIndex func(ctx context.Context) error
 }
 
 const (
-	heartbeat  = 15 * time.Second // a follower returns at least so often
-	batch      = 256              // changes that are read at once
-	reachLimit = 10 * time.Second // for a member to learn how far the log is
+	heartbeat        = 15 * time.Second // a follower returns at least so often
+	batch            = 256              // changes that are read at once
+	readIndexTimeout = 10 * time.Second // timeout for learning the cluster's commit index
 )
 
 // follower reads the changes for one client. It belongs to one goroutine.
 type follower struct {
 	source *Source
 	role   access.Role
-	wants  func() []filter // one of which has to fit
-	once   bool            // it does not wait for what comes later
-	over   bool            // then: there is nothing left
-	at     place
+	wants  func() []filter // at least one must match
+	once   bool            // do not wait for future events
+	over   bool            // with once: all events were read
+	at     position
 	queue  []change
-	lost   string // why there is a gap behind at; "": there is none
+	lost   string // the reason for a gap after at, or ""
 }
 
-// change is one that was read and not looked at yet.
+// change is a change that was read but not filtered yet.
 type change struct {
 	changes.Change
 	entry changes.Entry
-	at    place // behind it
+	at    position // the position after it
 }
 
-// follow makes a follower that goes on behind a place; nil: with what comes from now on.
-func (s *Source) follow(ctx context.Context, role access.Role, after *place, wants func() []filter) (*follower, error) {
-	f := &follower{source: s, role: role, wants: wants, at: place{index: s.Records.Applied()}}
+// follow returns a follower that resumes after a position, or starts now if after is nil.
+func (s *Source) follow(ctx context.Context, role access.Role, after *position, wants func() []filter) (*follower, error) {
+	f := &follower{source: s, role: role, wants: wants, at: position{index: s.Records.Applied()}}
 	if after == nil {
 		return f, nil
 	}
@@ -84,7 +85,7 @@ func (s *Source) follow(ctx context.Context, role access.Role, after *place, wan
 	if f.at.index <= s.Committed() {
 		return f, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, reachLimit)
+	ctx, cancel := context.WithTimeout(ctx, readIndexTimeout)
 	defer cancel()
 	if err := s.ReadIndex(ctx); err != nil {
 		return nil, err
@@ -95,8 +96,8 @@ func (s *Source) follow(ctx context.Context, role access.Role, after *place, wan
 	return f, nil
 }
 
-// next waits for an event that the client may see and wants. One without a type is none: it only
-// says that some time has passed, or that f is over, and that f.at has moved on.
+// next waits for a matching event that the client may see. An event without a type is a heartbeat: time has
+// passed or f is done, and f.at may have advanced.
 func (f *follower) next(ctx context.Context) (model.Event, error) {
 	for began := time.Now(); ; {
 		changed := f.source.Records.Changed()
@@ -125,7 +126,7 @@ func (f *follower) next(ctx context.Context) (model.Event, error) {
 	}
 }
 
-// take looks at what was read. To look at the objects may take long.
+// take returns the next matching event among the changes read. Loading their objects may be slow.
 func (f *follower) take(ctx context.Context) (e model.Event, some bool, err error) {
 	if f.lost != "" {
 		return f.reset(), true, nil
@@ -153,7 +154,7 @@ func (f *follower) take(ctx context.Context) (e model.Event, some bool, err erro
 	return e, false, ctx.Err()
 }
 
-// kind is that of an event, if the client may see it.
+// kind returns the named kind, if the client may see it.
 func (f *follower) kind(name string) (Kind, bool) {
 	i := slices.IndexFunc(f.source.Kinds, func(k Kind) bool { return k.List.Name == name && f.role.Covers(k.Needs) })
 	if i < 0 {
@@ -173,9 +174,9 @@ func (k Kind) object(c changes.Change) (any, error) {
 	return o, err
 }
 
-// reset stands for what is missing. The client has to read again, and misses nothing after that.
+// reset returns the event that reports a gap. The client must reload, and misses nothing after that.
 func (f *follower) reset() model.Event {
-	f.at = place{index: f.source.Records.Applied()}
+	f.at = position{index: f.source.Records.Applied()}
 	what := model.Reset{Reason: f.lost, Read: []string{}}
 	f.queue, f.lost = nil, ""
 	for _, k := range f.source.Kinds {
@@ -186,7 +187,7 @@ func (f *follower) reset() model.Event {
 	return model.Event{ID: f.at.String(), Time: model.Stamp(time.Now()), Type: model.EventReset, Object: what}
 }
 
-// read brings in what has changed since, and reports whether there is something to look at.
+// read loads new changes, and reports whether there are any to process.
 func (f *follower) read() (more bool, err error) {
 	if err := f.source.Records.Fault(); err != nil {
 		return false, err
@@ -213,7 +214,7 @@ func (f *follower) read() (more bool, err error) {
 
 func (f *follower) add(e changes.Entry) {
 	for i, one := range e.Changes {
-		at := place{index: e.Index, part: i + 1}
+		at := position{index: e.Index, part: i + 1}
 		if e.Index == f.at.index && at.part <= f.at.part {
 			continue
 		}

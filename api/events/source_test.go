@@ -21,14 +21,13 @@ import (
 
 func all() []filter { return []filter{{}} }
 
-// log is what a cluster has committed, and its members have applied as far as they are.
+// log is a cluster's committed log, which each member applies at its own pace.
 type log struct{ entries []store.Entry }
 
 func (l *log) add(op fsm.Op, body any) {
 	l.entries = append(l.entries, store.Entry{Index: uint64(len(l.entries) + 1), Term: 1, Data: fsm.New(op, body).Encode()})
 }
 
-// member is one of the cluster.
 type member struct {
 	*store.Store
 	log *log
@@ -48,7 +47,7 @@ func newMember(t *testing.T, l *log) *member {
 	return &member{Store: s, log: l}
 }
 
-// catchUp applies so many entries, or all.
+// catchUp applies up to most entries.
 func (m *member) catchUp(most int) {
 	rest := m.log.entries[m.Applied():]
 	m.Apply(rest[:min(len(rest), most)])
@@ -59,8 +58,8 @@ func (m *member) source() *Source {
 		ReadIndex: func(context.Context) error { m.catchUp(len(m.log.entries)); return nil }}
 }
 
-// follow reads what there is behind a place, up to some events.
-func (m *member) follow(at place, most int) (ids []string, _ place, err error) {
+// follow reads up to most events after a position.
+func (m *member) follow(at position, most int) (ids []string, _ position, err error) {
 	f, err := m.source().follow(context.Background(), access.Viewer, &at, all)
 	if err != nil {
 		return nil, at, err
@@ -76,12 +75,12 @@ func (m *member) follow(at place, most int) (ids []string, _ place, err error) {
 	return ids, f.at, nil
 }
 
-// Whoever follows goes to another member whenever it likes, also one that is behind.
-func TestAFollowerSeesEachEventOnceWhereverItGoesOn(t *testing.T) {
+// A client may resume on any member, even one that lags behind.
+func TestFollower_ResumesOnAnyMember(t *testing.T) {
 	l := &log{}
 	members := []*member{newMember(t, l), newMember(t, l), newMember(t, l)}
 	var want, got []string
-	var at place
+	var at position
 	made := 0
 	rapid.Check(t, func(t *rapid.T) {
 		for range rapid.IntRange(0, 4).Draw(t, "writes") {
@@ -104,7 +103,7 @@ func TestAFollowerSeesEachEventOnceWhereverItGoesOn(t *testing.T) {
 		}
 		m := members[rapid.IntRange(0, len(members)-1).Draw(t, "member")]
 		m.catchUp(rapid.IntRange(0, 9).Draw(t, "applied"))
-		from, err := placeOf("", at.String())
+		from, err := parsePosition("", at.String())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -130,7 +129,7 @@ func TestAFollowerSeesEachEventOnceWhereverItGoesOn(t *testing.T) {
 	}
 }
 
-func TestAFollowerEndsWithTheStoreAndWithItsClient(t *testing.T) {
+func TestFollower_EndsWithStoreOrClient(t *testing.T) {
 	l := &log{}
 	m := newMember(t, l)
 	f, err := m.source().follow(context.Background(), access.Viewer, nil, all)
@@ -148,8 +147,8 @@ func TestAFollowerEndsWithTheStoreAndWithItsClient(t *testing.T) {
 	}
 }
 
-// To look at the objects of many events may take longer than a client is left without a sign.
-func TestWhoDoesNotWaitForMoreStillGetsAllThatThereIs(t *testing.T) {
+// Loading the objects of many events may take longer than the heartbeat interval.
+func TestFollower_OnceGetsAllEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &log{}
 		m := newMember(t, l)
@@ -163,31 +162,31 @@ func TestWhoDoesNotWaitForMoreStillGetsAllThatThereIs(t *testing.T) {
 			return model.Profile{Name: name}, nil
 		}
 		last := fmt.Sprintf("p%04d", 3*batch-1)
-		only, err := s.filterOf("profiles.*.*.Name=" + last)
+		only, err := s.parseFilter("profiles.*.*.Name=" + last)
 		if err != nil {
 			t.Fatal(err)
 		}
-		f, err := s.follow(t.Context(), access.Viewer, &place{}, func() []filter { return []filter{only} })
+		f, err := s.follow(t.Context(), access.Viewer, &position{}, func() []filter { return []filter{only} })
 		if err != nil {
 			t.Fatal(err)
 		}
 		f.once = true
-		said, w := "", &stream{follower: f}
+		output, w := "", &stream{follower: f}
 		for more := true; more; {
 			var piece []byte
 			if piece, more, err = w.next(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			said += string(piece)
+			output += string(piece)
 		}
-		if !strings.Contains(said, `"Key":"`+last) {
-			t.Errorf("it ended with\n%s", said)
+		if !strings.Contains(output, `"Key":"`+last) {
+			t.Errorf("it ended with\n%s", output)
 		}
 	})
 }
 
-// A member that stops waits for its streams, and a client that has left costs nothing more.
-func TestAFollowerEndsWhileItLooksForWhatFits(t *testing.T) {
+// A stopping member waits for its streams, and a disconnected client must cause no more work.
+func TestFollower_CancelWhileFiltering(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &log{}
 		m := newMember(t, l)
@@ -200,11 +199,11 @@ func TestAFollowerEndsWhileItLooksForWhatFits(t *testing.T) {
 			<-time.After(time.Second)
 			return model.Profile{Name: name}, nil
 		}
-		none, err := s.filterOf("profiles.*.*.Name=none")
+		none, err := s.parseFilter("profiles.*.*.Name=none")
 		if err != nil {
 			t.Fatal(err)
 		}
-		f, err := s.follow(t.Context(), access.Viewer, &place{}, func() []filter { return []filter{none} })
+		f, err := s.follow(t.Context(), access.Viewer, &position{}, func() []filter { return []filter{none} })
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,11 +11,10 @@ import (
 	"github.com/theseusd/theseus/api/rest"
 )
 
-// StreamParams are the query parameters of Stream.
+// StreamParams returns the query parameters of Stream.
 func StreamParams() []string { return []string{"after", "filter", "once"} }
 
-// Stream answers with the events as server-sent events, from now on or behind the last one that
-// the client has seen.
+// Stream serves server-sent events, from now on or after the last event that the client has seen.
 func (s *Source) Stream(h http.Header, r *http.Request) (int, any, error) {
 	after, err := seen(r)
 	if err != nil {
@@ -34,36 +33,36 @@ func (s *Source) Stream(h http.Header, r *http.Request) (int, any, error) {
 		return 0, nil, err
 	}
 	f.once = once
-	h.Set("X-Accel-Buffering", "no") // a proxy is not to collect them
+	h.Set("X-Accel-Buffering", "no") // tell proxies not to buffer
 	t := &stream{follower: f}
 	return http.StatusOK, rest.Stream{Kind: "text/event-stream", Next: t.next}, nil
 }
 
-// seen is the last event that the client has seen: a browser says it in a header when it comes
-// again, with the address that it had first.
-func seen(r *http.Request) (*place, error) {
+// seen returns the client's last event. A browser that reconnects repeats its original URL, and sends the
+// last event in a header.
+func seen(r *http.Request) (*position, error) {
 	where, id := "the header Last-Event-ID", r.Header.Get("Last-Event-ID")
 	if id == "" {
-		said, came, err := rest.QueryValue(r, "after")
+		input, came, err := rest.QueryValue(r, "after")
 		if !came || err != nil {
 			return nil, err
 		}
-		where, id = "the query parameter after", said
+		where, id = "the query parameter after", input
 	}
-	p, err := placeOf(where, id)
+	p, err := parsePosition(where, id)
 	return &p, err
 }
 
-// asked is the filter in the query, or one that all events fit.
+// asked returns the query's filter, or one that matches all events.
 func (s *Source) asked(r *http.Request) (func() []filter, error) {
-	said, came, err := rest.QueryValue(r, "filter")
+	input, came, err := rest.QueryValue(r, "filter")
 	if err != nil {
 		return nil, err
 	}
 	if !came {
-		said = "*.*.*"
+		input = "*.*.*"
 	}
-	f, err := s.filterOf(said)
+	f, err := s.parseFilter(input)
 	return func() []filter { return []filter{f} }, err
 }
 
@@ -73,11 +72,10 @@ type stream struct {
 	begun    bool
 }
 
-// retry has browsers come again after a second, and not after their own three or more.
+// retry makes browsers reconnect after one second instead of their default of three or more.
 const retry = "retry: 1000\n"
 
-// next is an event, or what says how far the client has come when there is none: it need not read
-// the same again later.
+// next returns an event, or else the client's position, so that it need not scan the same entries again.
 func (t *stream) next(ctx context.Context) ([]byte, bool, error) {
 	var b bytes.Buffer
 	if !t.begun {

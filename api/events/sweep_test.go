@@ -16,13 +16,13 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Nobody who writes waits for a follower: what it was too slow for is gone, and it is told so.
-func TestAFollowerThatIsTooSlowIsToldWhatToReadAgain(t *testing.T) {
+// Writers never wait for a follower. A slow follower loses events, and is told so.
+func TestFollower_SlowGetsReset(t *testing.T) {
 	l := &log{}
 	m := newMember(t, l)
 	l.add(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: "pa"}})
 	m.catchUp(1)
-	f, err := m.source().follow(context.Background(), access.Viewer, &place{}, all)
+	f, err := m.source().follow(context.Background(), access.Viewer, &position{}, all)
 	if err != nil {
 		t.Fatal(err)
 	}

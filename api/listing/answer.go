@@ -9,49 +9,48 @@ import (
 	"github.com/theseusd/theseus/api/rest"
 )
 
-// pieceSize is how many bytes of a list are held in memory, but for one object.
+// pieceSize caps the bytes of a list held in memory, plus one object.
 const pieceSize = 1 << 20
 
-// Item is an object of a list as it is answered.
+// Item is an encoded object of a list.
 type Item struct {
 	Key  string
 	JSON []byte
 }
 
-// Source has the objects of a list.
+// Source provides the objects of a list.
 type Source interface {
-	// Next are the next ones, in their order; none is left behind the last.
+	// Next returns the next objects in order, or none at the end.
 	Next() ([]Item, error)
-	// Item is one of them as it is now; ok is false if there is none any more.
+	// Item returns an object's current state. ok is false if it was deleted.
 	Item(key string) (item Item, ok bool, err error)
 }
 
-// Named is a Source whose keys are the names of its objects, and who has them without reading
-// the objects.
+// Named is a Source whose keys are its objects' names, and which can list them without reading the objects.
 type Named interface {
 	Source
 	Names() ([]string, error)
 }
 
-// Count says in h how many objects are in the answer.
+// Count sets the header with the number of objects in the response.
 func Count(h http.Header, answered int) {
 	h.Set("X-DRP-LIST-FILTER-COUNT", strconv.Itoa(answered))
 }
 
-// CountAll says also how many there are.
+// CountAll is like Count, and also sets the total.
 func CountAll(h http.Header, answered, all int) {
 	Count(h, answered)
 	h.Set("X-DRP-LIST-TOTAL-COUNT", strconv.Itoa(all))
 }
 
-// found is an object that is asked for: what it is sorted by, and its name.
+// found is a matching object's sort value and name.
 type found struct {
 	by  any
 	key string
 }
 
-// Answer answers what q asks of s. Objects are gone through once to choose them, and those that
-// were chosen are read again while their client takes them.
+// Answer runs q on s. It scans the objects once to select them, and reads the selected ones again while it
+// sends them.
 func (q Query) Answer(h http.Header, s Source) (int, any, error) {
 	chosen, all, err := q.choose(s)
 	if err != nil {
@@ -78,7 +77,7 @@ func (q Query) choose(s Source) (chosen []found, all int, err error) {
 	if n, is := s.(Named); is && q.byName() {
 		names, err := n.Names()
 		for _, name := range names {
-			raw, _ := json.Marshal(name) // a string always has JSON
+			raw, _ := json.Marshal(name) // a string always encodes
 			q.add(&chosen, name, object{q.kind.Key: raw})
 		}
 		return chosen, len(names), err
@@ -99,7 +98,7 @@ func (q Query) choose(s Source) (chosen []found, all int, err error) {
 	}
 }
 
-// byName reports whether q asks for nothing of an object but its name.
+// byName reports whether q needs only the objects' names.
 func (q Query) byName() bool {
 	return (q.sort == "" || q.sort == q.kind.Key) && !slices.ContainsFunc(q.filters, func(f filter) bool { return f.name != q.kind.Key })
 }
@@ -115,7 +114,7 @@ func (q Query) add(chosen *[]found, key string, o object) {
 	*chosen = append(*chosen, one)
 }
 
-// read takes an object apart, if anything of it is asked for.
+// read decodes an object, if the query needs any of its fields.
 func (q Query) read(item Item) (o object, err error) {
 	if len(q.filters) > 0 || q.sort != "" {
 		err = json.Unmarshal(item.JSON, &o)
@@ -123,7 +122,7 @@ func (q Query) read(item Item) (o object, err error) {
 	return o, err
 }
 
-// answer is a list on its way to a client.
+// answer is a list response being sent.
 type answer struct {
 	query  Query
 	source Source
@@ -133,8 +132,8 @@ type answer struct {
 	over   bool
 }
 
-// next is the next piece of the list; none is left behind the last. What was changed since and
-// does not fit any more is left out.
+// next returns the next piece of the list, or none at the end. It omits objects that have changed and no
+// longer match.
 func (l *answer) next() (piece []byte, err error) {
 	if l.over {
 		return nil, nil

@@ -14,15 +14,15 @@ import (
 // patternLimit bounds a regular expression, in bytes.
 const patternLimit = 1024
 
-// filter is what a value has to be.
+// filter is a condition on a field.
 type filter struct {
 	name string
-	fits func(value any) bool // nil: the object has none
+	fits func(value any) bool // value is nil if the object lacks the field
 }
 
-// operation is a filter in the query: Op(ARGUMENTS).
-func operation(said string) (op, arguments string, is bool) {
-	op, rest, some := strings.Cut(said, "(")
+// parseOperation parses a filter of the form Op(ARGUMENTS).
+func parseOperation(input string) (op, arguments string, is bool) {
+	op, rest, some := strings.Cut(input, "(")
 	word := op != "" && strings.Trim(op, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz") == ""
 	if !some || !word || !strings.HasSuffix(rest, ")") {
 		return "", "", false
@@ -30,19 +30,19 @@ func operation(said string) (op, arguments string, is bool) {
 	return op, strings.TrimSuffix(rest, ")"), true
 }
 
-// operated reports whether all values name an operator.
-func operated(values []string) bool {
-	return !slices.ContainsFunc(values, func(said string) bool { _, _, is := operation(said); return !is })
+// allHaveOperators reports whether all values name an operator.
+func allHaveOperators(values []string) bool {
+	return !slices.ContainsFunc(values, func(input string) bool { _, _, is := parseOperation(input); return !is })
 }
 
-// filterBy reads one filter; a value without an operator has to be equal.
-func (k Kind) filterBy(name, said string) (filter, error) {
+// filterBy parses one filter. A value without an operator tests for equality.
+func (k Kind) filterBy(name, input string) (filter, error) {
 	refuse := func(why string) (filter, error) {
-		return filter{}, model.Problemf(model.Malformed, "%s=%q: %s", name, said, why)
+		return filter{}, model.Problemf(model.Malformed, "%s=%q: %s", name, input, why)
 	}
-	op, arguments, is := operation(said)
+	op, arguments, is := parseOperation(input)
 	if !is {
-		op, arguments = "Eq", said
+		op, arguments = "Eq", input
 	}
 	if op == "Re" {
 		if t := k.fields[name]; t != "" && t != text {
@@ -76,7 +76,7 @@ func (k Kind) filterBy(name, said string) (filter, error) {
 	return filter{name, fits}, nil
 }
 
-// unfit says why a field cannot have a value; "": it can.
+// unfit returns why a value is invalid for a field, or "".
 func (k Kind) unfit(name, value string) string {
 	switch k.fields[name] {
 	case boolean:
@@ -91,7 +91,7 @@ func (k Kind) unfit(name, value string) string {
 	return ""
 }
 
-// comparison is what an operator asks of a value; nil: there is no such operator.
+// comparison returns an operator's predicate, or nil for an unknown operator.
 func comparison(op string, values []string) func(v any) bool {
 	equal := func(v any) bool {
 		return slices.ContainsFunc(values, func(value string) bool { c, can := compare(v, value); return can && c == 0 })
@@ -114,23 +114,22 @@ func comparison(op string, values []string) func(v any) bool {
 	}[op]
 }
 
-// compare is how v stands to what a query says; can is false where v is no single value, or of
-// another type.
-func compare(v any, said string) (c int, can bool) {
+// compare compares v with a value from the query. can is false if v is not a scalar, or has another type.
+func compare(v any, input string) (c int, can bool) {
 	switch v := v.(type) {
 	case string:
-		return strings.Compare(v, said), true
+		return strings.Compare(v, input), true
 	case bool:
-		b, err := strconv.ParseBool(said)
+		b, err := strconv.ParseBool(input)
 		return order(v, b), err == nil
 	case json.Number:
-		_, err := strconv.ParseFloat(said, 64)
-		return order(v, json.Number(said)), err == nil
+		_, err := strconv.ParseFloat(input, 64)
+		return order(v, json.Number(input)), err == nil
 	}
 	return 0, false
 }
 
-// order compares values to sort by them: of one type by what they are, and others by their type.
+// order compares values for sorting. Values of different types sort by type.
 func order(a, b any) int {
 	if x, is := a.(string); is {
 		if y, is := b.(string); is {

@@ -11,10 +11,10 @@ import (
 // Kind is a type of objects that the API lists.
 type Kind struct {
 	Name   string // of its list, as in the path
-	Key    string // the field that names an object; "": none does
+	Key    string // the field that names an object, or ""
 	fields map[string]fieldType
-	names  []string // of the fields, as they are in the type
-	params bool     // an object has Params, with values that users name
+	names  []string // field names as declared in the type
+	params bool     // objects have user-defined Params
 }
 
 type fieldType string
@@ -25,7 +25,7 @@ const (
 	number  fieldType = "integer"
 )
 
-// Of is the kind of objects that are of type T: it has the fields that have one value.
+// Of returns the Kind for objects of type T, with T's scalar fields.
 func Of[T any](name, key string) Kind {
 	k := Kind{Name: name, Key: key, fields: map[string]fieldType{}}
 	k.add(reflect.TypeFor[T]())
@@ -58,15 +58,15 @@ func (k *Kind) add(t reflect.Type) {
 	}
 }
 
-// Index is what clients may do with a field, in Digital Rebar's words.
+// Index describes a filterable field in Digital Rebar's format.
 type Index struct {
 	Type      string
 	Unique    bool
-	Unordered bool // never here
+	Unordered bool // always false
 	Regex     bool
 }
 
-// Indexes are the fields that a list may be filtered and sorted by.
+// Indexes returns the fields that a list can be filtered and sorted by.
 func (k Kind) Indexes() map[string]Index {
 	all := map[string]Index{}
 	for name, t := range k.fields {
@@ -75,15 +75,15 @@ func (k Kind) Indexes() map[string]Index {
 	return all
 }
 
-// Endpoint is e with the parameters that a list takes.
+// Endpoint returns e with the query parameters of a list.
 func (k Kind) Endpoint(e rest.Endpoint) rest.Endpoint {
-	return e.Asks("limit", "offset", "sort", "reverse", "slim", "params").AsksFields(rest.Fields{Names: k.names, Other: func(values []string) bool { return k.params && operated(values) }})
+	return e.Asks("limit", "offset", "sort", "reverse", "slim", "params").AsksFields(rest.Fields{Names: k.names, Other: func(values []string) bool { return k.params && allHaveOperators(values) }})
 }
 
-// object is one of a list, of which the parts are read that are asked for.
+// object is a list item whose fields are decoded on demand.
 type object map[string]json.RawMessage
 
-// value is that of a field, or of a param; nil: there is none.
+// value returns the value of a field or param, or nil.
 func (k Kind) value(of object, name string) any {
 	raw := of[name]
 	if k.fields[name] == "" {

@@ -11,20 +11,20 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Query is what a client asks of a list.
+// Query holds the filters, order and paging of a list request.
 type Query struct {
-	Limit  int // math.MaxInt: none
+	Limit  int // math.MaxInt for no limit
 	Offset int
-	Page   bool // nothing was asked for but a limit
+	Page   bool // only a limit was requested
 
 	kind    Kind
 	filters []filter
-	sort    string // a field; "": as they come
+	sort    string // the field to sort by; "" keeps the source's order
 	reverse bool
 	slim    slimming
 }
 
-// Ask reads the query of r.
+// Ask parses r's query.
 func (k Kind) Ask(r *http.Request) (q Query, err error) {
 	q = Query{kind: k}
 	if q.Limit, err = count(r, "limit", "Limit cannot be negative", math.MaxInt); err != nil {
@@ -46,8 +46,8 @@ func (k Kind) Ask(r *http.Request) (q Query, err error) {
 		return q, err
 	}
 	for name, values := range rest.AskedFields(r) {
-		for _, said := range values {
-			f, err := k.filterBy(name, said)
+		for _, input := range values {
+			f, err := k.filterBy(name, input)
 			if err != nil {
 				return q, err
 			}
@@ -59,11 +59,11 @@ func (k Kind) Ask(r *http.Request) (q Query, err error) {
 	return q, err
 }
 
-// count is a number in the words of Digital Rebar, which its clients know.
-func count(r *http.Request, name, negative string, unasked int) (int, error) {
+// count parses a numeric parameter, with the error messages that Digital Rebar's clients expect.
+func count(r *http.Request, name, negative string, fallback int) (int, error) {
 	text, came, err := rest.QueryValue(r, name)
 	if !came || err != nil {
-		return unasked, err
+		return fallback, err
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil {
@@ -75,19 +75,19 @@ func count(r *http.Request, name, negative string, unasked int) (int, error) {
 	return n, nil
 }
 
-// Filter is a filter of one field, as the query of a list has it, for an object by itself.
-func (k Kind) Filter(name, said string) (fits func(raw []byte) bool, err error) {
-	if k.fields[name] == "" && !(k.params && operated([]string{said})) {
-		return nil, model.Problemf(model.Malformed, "%s=%q: %s have no such field: expected one of %q", name, said, k.Name, k.names)
+// Filter returns a predicate that applies one field filter, in list syntax, to a single object.
+func (k Kind) Filter(name, input string) (fits func(raw []byte) bool, err error) {
+	if k.fields[name] == "" && !(k.params && allHaveOperators([]string{input})) {
+		return nil, model.Problemf(model.Malformed, "%s=%q: %s have no such field: expected one of %q", name, input, k.Name, k.names)
 	}
-	f, err := k.filterBy(name, said)
+	f, err := k.filterBy(name, input)
 	return func(raw []byte) bool {
 		var o object
 		return json.Unmarshal(raw, &o) == nil && f.fits(k.value(o, name))
 	}, err
 }
 
-// Plain reports whether q asks for objects as they are and come, if not for all of them.
+// Plain reports whether q wants unmodified objects in source order. It may still ask for a page.
 func (q Query) Plain() bool {
 	return len(q.filters) == 0 && q.sort == "" && !q.reverse && q.Offset == 0 && !q.slim.some()
 }

@@ -9,11 +9,10 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// slimming is what is left out of objects. Clients take null for another value than {}, so
-// what is left out is empty.
+// slimming says which fields to omit. Omitted fields are sent empty, since clients distinguish null from {}.
 type slimming struct {
 	without []string // Params, Meta
-	only    []string // the params that are left; nil: all
+	only    []string // the params to keep; nil keeps all
 }
 
 func slimmed(r *http.Request) (s slimming, err error) {
@@ -28,7 +27,7 @@ func slimmed(r *http.Request) (s slimming, err error) {
 
 func (s slimming) some() bool { return len(s.without)+len(s.only) > 0 }
 
-// of is an object without what is left out. It is marked as Partial, if it has that field.
+// of returns the slimmed object, with Partial set if it has that field.
 func (s slimming) of(raw []byte) ([]byte, error) {
 	var o object
 	if !s.some() {
@@ -64,7 +63,7 @@ func (s slimming) of(raw []byte) ([]byte, error) {
 	return json.Marshal(o)
 }
 
-// Slim makes e show one object, with less of it where a client asks for that.
+// Slim wraps a handler for one object, and omits fields if the client asks for that.
 func Slim(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		s, err := slimmed(r)

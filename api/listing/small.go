@@ -9,13 +9,13 @@ import (
 	"github.com/theseusd/theseus/api/rest"
 )
 
-// small is a list that is in memory as a whole. Its objects have their place as a key.
-type small struct {
+// memoryList is a list held entirely in memory. Its keys are the objects' positions.
+type memoryList struct {
 	all  []json.RawMessage
 	read bool
 }
 
-func (s *small) Next() (items []Item, err error) {
+func (s *memoryList) Next() (items []Item, err error) {
 	if s.read {
 		return nil, nil
 	}
@@ -26,12 +26,12 @@ func (s *small) Next() (items []Item, err error) {
 	return items, nil
 }
 
-func (s *small) Item(key string) (Item, bool, error) {
+func (s *memoryList) Item(key string) (Item, bool, error) {
 	i, err := strconv.Atoi(key)
 	return Item{Key: key, JSON: s.all[i]}, true, err
 }
 
-// Of makes a list of the whole one that next answers.
+// Of adds filtering, sorting and paging to a handler that returns a whole list.
 func (k Kind) Of(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		q, err := k.Ask(r)
@@ -46,7 +46,7 @@ func (k Kind) Of(next rest.Handler) rest.Handler {
 		if err != nil {
 			return 0, nil, err
 		}
-		s := &small{}
+		s := &memoryList{}
 		if err := json.Unmarshal(raw, &s.all); err != nil {
 			return 0, nil, fmt.Errorf("list %s: %w", k.Name, err)
 		}

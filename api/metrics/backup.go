@@ -13,7 +13,7 @@ func (s scrape) backups(v *fsm.View) error {
 	if err != nil {
 		return err
 	}
-	s.moment("backup_last_success_timestamp_seconds", "When the newest backup of any kind was made.", last)
+	s.timestamp("backup_last_success_timestamp_seconds", "When the newest backup of any kind was made.", last)
 	record, err := v.ScheduledBackups()
 	if err != nil || record.Schedule == nil {
 		return err
@@ -25,7 +25,7 @@ func (s scrape) backups(v *fsm.View) error {
 	s.gauge("backup_failed_attempts", "Failed attempts since the last good scheduled backup.", float64(failures))
 	due, err := backupschedule.Due(record, time.Now())
 	if err == nil {
-		s.moment("backup_due_timestamp_seconds", "When the schedule asks for the backup after the last good one.", due)
+		s.timestamp("backup_due_timestamp_seconds", "When the schedule asks for the backup after the last good one.", due)
 	}
 	return err
 }

@@ -4,8 +4,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// member adds what this member and its process are.
-func (s scrape) member(o *own) {
+// member adds the metrics of this member and its process.
+func (s scrape) member(o *memberState) {
 	s.is("build_info", "The theseusd that runs.", "version", o.Self.Version, "image", o.Self.Image)
 	ready := true
 	for check, holds := range o.Checks() {
@@ -13,19 +13,19 @@ func (s scrape) member(o *own) {
 		ready = ready && holds
 	}
 	s.flag("ready", "Whether this member should be sent requests, as /readyz.", ready)
-	s.span("out_of_service_seconds", "From when this member recorded that it restarts for the last upgrade or rollback until it served again.", o.away)
+	s.span("out_of_service_seconds", "From when this member recorded that it restarts for the last upgrade or rollback until it served again.", o.downtime)
 	for what, at := range o.Process.Certificates() {
-		s.moment("certificate_expiry_timestamp_seconds", "When a certificate expires.", at, "certificate", what)
+		s.timestamp("certificate_expiry_timestamp_seconds", "When a certificate expires.", at, "certificate", what)
 	}
 	s.gauge("http_connections", "Open connections of clients.", float64(o.Process.Connections()))
 	s.add(prometheus.CounterValue, "log_lines_dropped_total", "Lines that the log lacks because it was not read fast enough, or could not be written.", float64(o.Process.LostLines()), nil)
 }
 
-// disk adds how much of it this member takes.
+// disk adds this member's disk usage.
 func (s scrape) disk(from Process) {
 	size, err := from.Size()
 	if err != nil {
-		return // readiness says so
+		return // readiness reports the error
 	}
 	const name, help = "store_size_bytes", "Size of the files in the data directory."
 	s.gauge(name, help, float64(size.Records), "part", "records")

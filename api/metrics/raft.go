@@ -1,6 +1,6 @@
 package metrics
 
-// raft adds where this member is in the cluster's log.
+// raft adds this member's Raft state.
 func (s scrape) raft(from Cluster) {
 	at := from.State()
 	s.flag("raft_leader", "Whether this member leads the cluster.", at.Leads)

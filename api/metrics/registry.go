@@ -22,57 +22,57 @@ import (
 // Kind is the content type of Text.
 const Kind = "text/plain; version=0.0.4; charset=utf-8"
 
-// Process is what the process knows of itself.
+// Process provides the process's own metrics.
 type Process interface {
-	// Connections is how many clients have open.
+	// Connections returns the number of open client connections.
 	Connections() int
-	// LostLines is how many lines the log lacks.
+	// LostLines returns the number of dropped log lines.
 	LostLines() int64
-	// Certificates are when those that this member shows expire, by what they are for.
+	// Certificates returns the expiry of this member's certificates, by purpose.
 	Certificates() map[string]time.Time
-	// Size is how much of the disk the data of this member takes.
+	// Size returns the disk usage of this member's data.
 	Size() (store.Size, error)
 }
 
-// Cluster is this member's place in it.
+// Cluster provides this member's view of the cluster.
 type Cluster interface {
 	State() consensus.State
-	// Quorum reports whether enough voters are there to write, if that is known.
+	// Quorum reports whether enough voters are reachable to write, and whether that is known.
 	Quorum() (there, known bool)
 }
 
-// Status is how the upgrade is.
+// Status provides the upgrade's state.
 type Status interface {
 	Figures() (report.Figures, error)
 }
 
-// Sources are what a Registry asks at each scrape. None of them waits.
+// Sources are queried at each scrape. None of them blocks.
 type Sources struct {
 	Self    model.Member
 	Process Process
 	Cluster Cluster
 	Status  Status
 	Records ledger.Records // optional
-	// Checks are the conditions of being ready, and whether they hold.
+	// Checks returns whether each readiness condition holds.
 	Checks func() map[string]bool
 	// Restart, if set, returns the latest rolling restart of the members, or nil.
 	Restart func() (*model.Job, error)
 }
 
-// Registry has all figures of one member. Its methods may be called at once.
+// Registry holds a member's metrics. It is safe for concurrent use.
 type Registry struct {
 	*requests
-	all *prometheus.Registry
-	own atomic.Pointer[own] // nil: the member is not open yet
+	all    *prometheus.Registry
+	member atomic.Pointer[memberState] // nil until Open
 }
 
-// own are the figures beside those of requests.
-type own struct {
+// memberState holds the state for all metrics other than requests.
+type memberState struct {
 	Sources
-	away time.Duration // how long this member was out of service for its upgrade; 0: not known
+	downtime time.Duration // this member's downtime during its upgrade; 0 if unknown
 }
 
-// New makes a registry that knows nothing of the member yet but its requests and its process.
+// New returns a registry with only request and process metrics.
 func New() *Registry {
 	r := &Registry{requests: newRequests(), all: prometheus.NewRegistry()}
 	r.all.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
@@ -80,18 +80,18 @@ func New() *Registry {
 	return r
 }
 
-// Open is for a member that is about to serve. It is called once.
+// Open adds the member's metrics. Call it once, before serving.
 func (r *Registry) Open(s Sources) {
-	o := &own{Sources: s}
+	o := &memberState{Sources: s}
 	if f, err := s.Status.Figures(); err == nil { // without records there is no upgrade
 		if since, out := f.Left(s.Self.ID); out {
-			o.away = time.Since(since)
+			o.downtime = time.Since(since)
 		}
 	}
-	r.own.Store(o)
+	r.member.Store(o)
 }
 
-// Text is what a scrape is answered with.
+// Text returns the response to a scrape.
 func (r *Registry) Text() ([]byte, error) {
 	families, err := r.all.Gather()
 	if err != nil {
@@ -107,12 +107,12 @@ func (r *Registry) Text() ([]byte, error) {
 	return text.Bytes(), nil
 }
 
-// Describe names nothing: which series there are depends on what is known.
+// Describe sends no descriptors, since the set of series varies.
 func (r *Registry) Describe(chan<- *prometheus.Desc) {}
 
 // Collect is called by each scrape.
 func (r *Registry) Collect(out chan<- prometheus.Metric) {
-	o := r.own.Load()
+	o := r.member.Load()
 	if o == nil {
 		return
 	}

@@ -18,14 +18,14 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files")
 
-// scripted is a member that answers what a test says.
+// scripted is a fake member whose values the test sets.
 type scripted struct {
 	state   consensus.State
 	quorum  bool
 	asked   bool
 	size    store.Size
 	figures report.Figures
-	broken  error // what reading the disk answers
+	broken  error // returned by Size
 }
 
 func (s scripted) Connections() int { return 3 }
@@ -40,7 +40,7 @@ func (s scripted) Figures() (report.Figures, error) { return s.figures, s.broken
 
 func at(seconds int) time.Time { return time.Unix(1_800_000_000+int64(seconds), 0) }
 
-// scraped is what a member answers, without what is of Go and of the process.
+// scraped returns a scrape without the Go and process metrics.
 func scraped(t *testing.T, r *Registry) string {
 	t.Helper()
 	text, err := r.Text()
@@ -64,7 +64,7 @@ func opened(s scripted) *Registry {
 }
 
 // The second of three members has the turn; the first was reverted once.
-func TestAScrapeInTheMiddleOfAnUpgrade(t *testing.T) {
+func TestScrape_DuringUpgrade(t *testing.T) {
 	r := opened(scripted{
 		state:  consensus.State{Term: 7, Committed: 41, Applied: 40, Last: 42, Leader: "3", Silent: 250 * time.Millisecond, Members: 3, Voters: 3},
 		quorum: true, asked: true,
@@ -83,16 +83,16 @@ func TestAScrapeInTheMiddleOfAnUpgrade(t *testing.T) {
 	golden(t, "upgrade.txt", scraped(t, r))
 }
 
-// What is not known is no 0.
-func TestWhatIsNotKnownIsLeftOut(t *testing.T) {
+// An unknown value is omitted, not reported as 0.
+func TestScrape_OmitsUnknownValues(t *testing.T) {
 	golden(t, "unknown.txt", scraped(t, opened(scripted{state: consensus.State{Silent: -1}, broken: errors.New("the disk does not answer")})))
 	if got := scraped(t, New()); strings.Count(got, "\n") != 3 || !strings.Contains(got, "in_flight 0") {
-		t.Errorf("a member that is not open knows:\n%s", got)
+		t.Errorf("metrics before Open:\n%s", got)
 	}
 }
 
-// It left for another executable, and is back as this process.
-func TestAMemberMeasuresHowLongItWasOutOfService(t *testing.T) {
+// The member restarted into another binary, which is this process.
+func TestScrape_Downtime(t *testing.T) {
 	left := func(step model.Step) string {
 		return scraped(t, opened(scripted{figures: report.Figures{Members: []report.MemberFigures{
 			{ID: "1", Name: "n1", Step: step, Since: time.Now().Add(-time.Hour)}}}}))
@@ -102,7 +102,7 @@ func TestAMemberMeasuresHowLongItWasOutOfService(t *testing.T) {
 		t.Errorf("it lacks %q:\n%s", series, got)
 	}
 	if got := left(model.StepDone); strings.Contains(got, "out_of_service") {
-		t.Errorf("it was not out of service:\n%s", got)
+		t.Errorf("downtime reported without a restart:\n%s", got)
 	}
 }
 

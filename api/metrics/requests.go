@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// requests counts what clients send.
+// requests counts HTTP requests.
 type requests struct {
 	total    *prometheus.CounterVec
 	took     *prometheus.HistogramVec
@@ -25,10 +25,10 @@ func newRequests() *requests {
 	}
 }
 
-// Began counts a request that has come.
+// Began counts the start of a request.
 func (r *requests) Began() { r.inFlight.Inc() }
 
-// Ended counts its answer. Method and route are among those that there are.
+// Ended counts a response. Method and route come from a fixed set.
 func (r *requests) Ended(method, route string, status int, took time.Duration) {
 	r.inFlight.Dec()
 	r.total.WithLabelValues(method, route, strconv.Itoa(status)).Inc()

@@ -6,12 +6,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// scrape is one answer on its way.
+// scrape collects the metrics of one response.
 type scrape struct {
 	out chan<- prometheus.Metric
 }
 
-// gauge adds a value that goes up and down. Labels are names and values in turns.
+// gauge adds a gauge. labels alternates names and values.
 func (s scrape) gauge(name, help string, value float64, labels ...string) {
 	s.add(prometheus.GaugeValue, name, help, value, labels)
 }
@@ -33,24 +33,24 @@ func (s scrape) flag(name, help string, is bool, labels ...string) {
 	s.gauge(name, help, value, labels...)
 }
 
-// number adds one that counts from 1, unless it is not known.
+// number adds a gauge, unless n is 0, which means unknown.
 func (s scrape) number(name, help string, n uint64) {
 	if n > 0 {
 		s.gauge(name, help, float64(n))
 	}
 }
 
-// is adds that the labels are so.
+// is adds an info metric, whose value is always 1.
 func (s scrape) is(name, help string, labels ...string) { s.gauge(name, help, 1, labels...) }
 
-// moment adds a time, unless it is not known.
-func (s scrape) moment(name, help string, at time.Time, labels ...string) {
+// timestamp adds a timestamp, if it is known.
+func (s scrape) timestamp(name, help string, at time.Time, labels ...string) {
 	if !at.IsZero() {
 		s.gauge(name, help, float64(at.UnixMilli())/1000, labels...)
 	}
 }
 
-// span adds how long something took, unless that is not known.
+// span adds a duration, if it is known.
 func (s scrape) span(name, help string, took time.Duration, labels ...string) {
 	if took > 0 {
 		s.gauge(name, help, took.Seconds(), labels...)

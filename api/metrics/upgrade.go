@@ -6,7 +6,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// cluster adds which versions there are.
+// cluster adds the version metrics.
 func (s scrape) cluster(f report.Figures) {
 	s.is("cluster_info", "The version that the cluster is at: an upgrade moves it when it is completed.", "version", f.Version)
 	for _, m := range f.Members {
@@ -16,8 +16,8 @@ func (s scrape) cluster(f report.Figures) {
 	}
 }
 
-// upgrade adds the one on record. The series about versions and binaries of theseusd are left
-// out for an upgrade of services.
+// upgrade adds the current upgrade. For an upgrade of services it omits the series about theseusd's versions
+// and binaries.
 func (s scrape) upgrade(f report.Figures) {
 	up := f.Upgrade
 	if up == nil {
@@ -31,7 +31,7 @@ func (s scrape) upgrade(f report.Figures) {
 	s.gauge("upgrade_progress_ratio", "How much of the upgrade is done, from 0 to 1.", up.Progress)
 	s.flag("upgrade_needs_operator", "Whether the upgrade continues only after an operator has done something.", up.Stuck)
 	s.flag("upgrade_rollback_requested", "Whether an operator has requested the rollback of this upgrade.", up.RollbackRequested)
-	s.moment("upgrade_start_time_seconds", "When the upgrade was started.", up.Began)
+	s.timestamp("upgrade_start_time_seconds", "When the upgrade was started.", up.Began)
 	s.span("upgrade_duration_seconds", "From the start of the upgrade to its end, or until now.", up.Took(time.Now()))
 	for _, m := range f.Members {
 		s.progress(m, up.Turn)
@@ -41,7 +41,7 @@ func (s scrape) upgrade(f report.Figures) {
 	}
 }
 
-// progress adds a member's way through the upgrade.
+// progress adds a member's progress in the upgrade.
 func (s scrape) progress(m report.MemberFigures, limit time.Duration) {
 	if m.Step == "" {
 		return
@@ -49,7 +49,7 @@ func (s scrape) progress(m report.MemberFigures, limit time.Duration) {
 	s.is("upgrade_member_step", "Where a member is in the upgrade.", "member", m.Name, "step", string(m.Step))
 	s.span("upgrade_member_turn_seconds", "How long the last turn of a member took, with its probation.", m.Took, "member", m.Name)
 	if !m.Turn.IsZero() {
-		s.moment("upgrade_turn_start_time_seconds", "When the turn began that a member has now.", m.Turn, "member", m.Name)
+		s.timestamp("upgrade_turn_start_time_seconds", "When the turn began that a member has now.", m.Turn, "member", m.Name)
 		s.span("upgrade_turn_limit_seconds", "How long that turn may take, with its probation.", limit, "member", m.Name)
 	}
 }

@@ -19,7 +19,7 @@ import (
 //go:embed assets
 var assets embed.FS
 
-// kinds are the content types of assets, by the end of their names.
+// kinds maps file extensions to content types.
 var kinds = map[string]string{
 	".css":  "text/css; charset=utf-8",
 	".html": "text/html; charset=utf-8",
@@ -28,7 +28,7 @@ var kinds = map[string]string{
 	".svg":  "image/svg+xml",
 }
 
-// Index answers the page itself.
+// Index serves the dashboard's HTML.
 func Index(h http.Header, _ *http.Request) (int, any, error) {
 	status, body, err := answer(h, "index.html")
 	if p, is := body.(rest.Page); is {
@@ -37,10 +37,10 @@ func Index(h http.Header, _ *http.Request) (int, any, error) {
 	return status, body, err
 }
 
-// Asset answers what the page loads.
+// Asset serves the dashboard's other files.
 func Asset(h http.Header, r *http.Request) (int, any, error) { return answer(h, r.PathValue("*")) }
 
-// answer has the browser ask each time whether a file has changed: after an upgrade it has.
+// answer serves a file that the browser must revalidate each time, since an upgrade changes it.
 func answer(h http.Header, name string) (int, any, error) {
 	kind := kinds[path.Ext(name)]
 	data, err := assets.ReadFile("assets/" + name)
@@ -54,11 +54,11 @@ func answer(h http.Header, name string) (int, any, error) {
 	return http.StatusOK, rest.TaggedPage(kind, data), nil
 }
 
-// policy lets the page load what this member serves, and nothing else. The scripts that are in the
-// page itself are named by their digests.
+// policy returns a content security policy that allows only this member's files. It lists inline scripts by
+// digest.
 func policy(index []byte) string {
 	allowed := []string{"script-src 'self'"}
-	for _, script := range inside().FindAllSubmatch(index, -1) {
+	for _, script := range inlineScript().FindAllSubmatch(index, -1) {
 		sum := sha256.Sum256(script[1])
 		allowed = append(allowed, "'sha256-"+base64.StdEncoding.EncodeToString(sum[:])+"'")
 	}
@@ -76,7 +76,7 @@ func policy(index []byte) string {
 	}, "; ")
 }
 
-// inside finds the scripts that are in a page, not in a file of their own.
-var inside = sync.OnceValue(func() *regexp.Regexp {
+// inlineScript matches inline scripts.
+var inlineScript = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?s)<script(?: type="importmap")?>(.*?)</script>`)
 })

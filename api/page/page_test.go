@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/api/rest"
 )
 
-// sizeLimit is for all that a browser loads: the dashboard is opened over slow lines, too.
+// sizeLimit caps the total download, since the dashboard is also used over slow links.
 const sizeLimit = 150 << 10 // bytes, compressed
 
 func get(t *testing.T, at string, header ...string) *httptest.ResponseRecorder {
@@ -32,7 +32,7 @@ func get(t *testing.T, at string, header ...string) *httptest.ResponseRecorder {
 	return w
 }
 
-// everyAsset calls see with the name and the contents of each.
+// everyAsset calls see with each asset's name and contents.
 func everyAsset(t *testing.T, see func(name, text string)) {
 	t.Helper()
 	err := fs.WalkDir(assets, "assets", func(at string, d fs.DirEntry, err error) error {
@@ -48,7 +48,7 @@ func everyAsset(t *testing.T, see func(name, text string)) {
 	}
 }
 
-func TestABrowserAsksAgainOnlyForWhatHasChanged(t *testing.T) {
+func TestAssets_Revalidation(t *testing.T) {
 	w := get(t, "/page/app.js")
 	if kind := w.Header().Get("Content-Type"); w.Code != 200 || !strings.HasPrefix(kind, "text/javascript") || w.Header().Get("Cache-Control") != "no-cache" {
 		t.Fatalf("%d %v", w.Code, w.Header())
@@ -58,7 +58,7 @@ func TestABrowserAsksAgainOnlyForWhatHasChanged(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoAssetIsNotFound(t *testing.T) {
+func TestAssets_NotFound(t *testing.T) {
 	for _, name := range []string{"nosuch.js", "", "style", "../page.go", "vendor/htm.LICENSE"} {
 		if w := get(t, "/page/"+name); w.Code != http.StatusNotFound {
 			t.Errorf("%s: %d", name, w.Code)
@@ -68,8 +68,8 @@ func TestWhatIsNoAssetIsNotFound(t *testing.T) {
 
 var link = regexp.MustCompile(`(?:from|import|href=|src=) ?"([^"#$]+)`)
 
-// A name that is written wrong would leave the page empty.
-func TestEverythingThatAnAssetLoadsIsThere(t *testing.T) {
+// A misspelled import would leave the page empty.
+func TestAssets_ImportsResolve(t *testing.T) {
 	count := 0
 	everyAsset(t, func(name, text string) {
 		if strings.HasPrefix(name, "vendor/") {
@@ -93,7 +93,7 @@ func TestEverythingThatAnAssetLoadsIsThere(t *testing.T) {
 	}
 }
 
-func TestTheDashboardIsSmall(t *testing.T) {
+func TestAssets_SizeLimit(t *testing.T) {
 	total := 0
 	everyAsset(t, func(_, text string) {
 		var packed bytes.Buffer
@@ -107,8 +107,8 @@ func TestTheDashboardIsSmall(t *testing.T) {
 	}
 }
 
-// What the policy forbids fails in silence: nothing happens.
-func TestTheAssetsNeedNothingThatThePolicyForbids(t *testing.T) {
+// A violation of the content security policy fails silently.
+func TestAssets_ObeySecurityPolicy(t *testing.T) {
 	csp := get(t, "/").Header().Get("Content-Security-Policy")
 	for _, word := range []string{"unsafe", "http:", "https:", "*"} {
 		if strings.Contains(csp, word) {

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/crypto/argon2"
 )
 
-// cost is what a password hash takes: OWASP's first choice for argon2id.
+// cost holds the argon2id parameters. New hashes use OWASP's first recommendation.
 type cost struct {
 	memory uint32 // KiB
 	time   uint32
@@ -25,13 +25,12 @@ const (
 	saltSize   = 16
 	hashSize   = 32
 
-	// maxMemory and maxTime bound what a stored hash may ask for.
+	// maxMemory and maxTime cap the parameters of a stored hash.
 	maxMemory = 256 * 1024
 	maxTime   = 16
 )
 
-// New makes the argon2id hash of a password in PHC form, as the record
-// of a user keeps it. It takes some ten milliseconds and 19 MiB.
+// New returns a password's argon2id hash in PHC format. It takes tens of milliseconds and 19 MiB.
 func New(password string) string {
 	salt := make([]byte, saltSize)
 	rand.Read(salt) // never fails, says crypto/rand
@@ -48,14 +47,14 @@ func (c cost) format(salt, hash []byte) string {
 	return fmt.Sprintf("$argon2id$v=%d$m=%d,t=%d,p=%d$%s$%s", argon2.Version, c.memory, c.time, c.lanes, b64(salt), b64(hash))
 }
 
-// Nobody is the hash that stands in for the one of a user who is not there, so
-// that a login takes as long either way. No password fits it.
+// Nobody returns a hash that matches no password. It is checked for unknown users, so that their logins take
+// as long as others.
 func Nobody() string {
 	c := cost{memory: hashMemory, time: hashTime, lanes: hashLanes}
 	return c.format(make([]byte, saltSize), make([]byte, hashSize))
 }
 
-// Fits reports whether password is the one behind a hash in PHC form.
+// Fits reports whether password matches a hash in PHC format.
 func Fits(phc, password string) (bool, error) {
 	c, salt, want, err := parsePHC(phc)
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestAPasswordFitsItsHashOnly(t *testing.T) {
+func TestFits_OnlyRightPassword(t *testing.T) {
 	phc := New("secret")
 	if other := New("secret"); other == phc {
 		t.Errorf("two hashes are the same: no salt")
@@ -20,7 +20,7 @@ func TestAPasswordFitsItsHashOnly(t *testing.T) {
 	}
 }
 
-func TestAHashThatIsNotOursIsAnError(t *testing.T) {
+func TestFits_UnsupportedHash(t *testing.T) {
 	good := New("x")
 	for _, phc := range []string{"", "secret", "$2b$10$abc", strings.Replace(good, "v=19", "v=16", 1),
 		strings.Replace(good, "m=19456", "m=99999999", 1), strings.Replace(good, "t=2", "t=0", 1),

@@ -12,13 +12,13 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// changesRequest asks for params of any profiles to be changed, all or none.
+// changesRequest asks to change params of several profiles atomically.
 type changesRequest struct {
 	Changes []json.RawMessage
 }
 
-// changeRequest is one of them: the param as it has to be and as it becomes.
-// Without Was there must be none; without Now there is none after it.
+// changeRequest is a compare-and-set on one param. Without Was the param must not exist; without Now it is
+// deleted.
 type changeRequest struct {
 	Profile string
 	Key     string
@@ -26,21 +26,21 @@ type changeRequest struct {
 	Now     json.RawMessage
 }
 
-// ChangeParams changes params that are as the caller knows them.
+// ChangeParams changes params if they have the values that the caller expects.
 func (a *Routes) ChangeParams(_ http.Header, r *http.Request) (int, any, error) {
 	changes, err := readChanges(r)
 	if err != nil {
 		return 0, nil, err
 	}
-	err = a.growth.write(becoming(changes), func() error { return a.Write(r, fsm.OpParamsChange, changes) })
+	err = a.sizeLimiter.write(sizeFuncs(changes), func() error { return a.Write(r, fsm.OpParamsChange, changes) })
 	if errors.Is(err, fsm.ErrNotFound) || errors.Is(err, fsm.ErrConflict) {
-		err = a.misfit(changes)
+		err = a.explainConflict(changes)
 	}
 	return http.StatusOK, rest.Empty{}, err
 }
 
-// becoming is what changes make of each profile, if they fit.
-func becoming(changes fsm.ParamsChange) map[string]become {
+// sizeFuncs returns, by profile, a function that computes its size after the changes.
+func sizeFuncs(changes fsm.ParamsChange) map[string]sizeFunc {
 	values := map[string]map[string]int{}
 	for _, c := range changes.Changes {
 		if values[c.Profile] == nil {
@@ -48,10 +48,10 @@ func becoming(changes fsm.ParamsChange) map[string]become {
 		}
 		values[c.Profile][c.Key] = 0
 		if c.Now != nil {
-			values[c.Profile][c.Key] = sized(c.Now)
+			values[c.Profile][c.Key] = encodedSize(c.Now)
 		}
 	}
-	all := map[string]become{}
+	all := map[string]sizeFunc{}
 	for name, some := range values {
 		all[name] = changed(some)
 	}
@@ -82,23 +82,23 @@ func readChange(i int, raw []byte) (fsm.ParamChange, error) {
 	c := fsm.ParamChange{Profile: q.Profile, Key: q.Key, Was: q.Was, Now: q.Now}
 	switch {
 	case err != nil:
-		return c, model.Problemf(model.Malformed, "%s: %v", naming(i, c), err)
+		return c, model.Problemf(model.Malformed, "%s: %v", describeChange(i, c), err)
 	case c.Profile == "":
-		return c, model.Problemf(model.Malformed, "%s: Profile is missing", naming(i, c))
+		return c, model.Problemf(model.Malformed, "%s: Profile is missing", describeChange(i, c))
 	case c.Key == "":
-		return c, model.Problemf(model.Malformed, "%s: Key is missing", naming(i, c))
+		return c, model.Problemf(model.Malformed, "%s: Key is missing", describeChange(i, c))
 	}
 	return c, writable(c.Profile)
 }
 
-// naming names a change for people.
-func naming(i int, c fsm.ParamChange) string {
+// describeChange identifies a change in an error message.
+func describeChange(i int, c fsm.ParamChange) string {
 	return fmt.Sprintf("Changes[%d] (Profile %q, Key %q)", i, c.Profile, c.Key)
 }
 
-// misfit says which of the changes was refused, as far as the records tell it
-// afterwards. The values stay where they are.
-func (a *Routes) misfit(changes fsm.ParamsChange) error {
+// explainConflict returns an error that names the refused change, as far as the current records show it. It does not
+// include values.
+func (a *Routes) explainConflict(changes fsm.ParamsChange) error {
 	var i int
 	err := a.Records.View(func(v *fsm.View) (err error) {
 		i, err = v.Misfit(changes)
@@ -109,11 +109,11 @@ func (a *Routes) misfit(changes fsm.ParamsChange) error {
 	case err == nil:
 		return model.Problemf(model.Conflict, "another request changed the same params at the same time: nothing was changed, try again")
 	case errors.Is(err, fsm.ErrNotFound):
-		return model.Problemf(model.NotFound, "%s: there is no such profile: nothing was changed", naming(i, c)).About("profiles", c.Profile)
+		return model.Problemf(model.NotFound, "%s: there is no such profile: nothing was changed", describeChange(i, c)).About("profiles", c.Profile)
 	case errors.Is(err, fsm.ErrConflict) && c.Was == nil:
-		return model.Problemf(model.Conflict, "%s: the param exists already, so Was must name its value: nothing was changed", naming(i, c)).About("profiles", c.Profile)
+		return model.Problemf(model.Conflict, "%s: the param exists already, so Was must name its value: nothing was changed", describeChange(i, c)).About("profiles", c.Profile)
 	case errors.Is(err, fsm.ErrConflict):
-		return model.Problemf(model.Conflict, "%s: the param does not exist, or its value is not Was: nothing was changed", naming(i, c)).About("profiles", c.Profile)
+		return model.Problemf(model.Conflict, "%s: the param does not exist, or its value is not Was: nothing was changed", describeChange(i, c)).About("profiles", c.Profile)
 	}
 	return err
 }

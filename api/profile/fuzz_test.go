@@ -13,8 +13,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// What a client may send as changes of params, every member can read in the log; sent again
-// as it was understood, it is the same.
+// Any accepted request becomes a log entry that every member can decode, and survives a round trip.
 func FuzzChanges(f *testing.F) {
 	f.Add([]byte(`{"Changes": [{"Profile": "p", "Key": "k", "Was": 1, "Now": 2}]}`))
 	f.Add([]byte(`{"Changes": [{"Profile": "p", "Key": "k", "Now": {"a": [1e400, null]}}, {"Profile": "q", "Key": "k", "Was": "x"}]}`))
@@ -62,7 +61,7 @@ func FuzzChanges(f *testing.F) {
 		once, _ := json.Marshal(all)
 		twice, _ := json.Marshal(again)
 		if !bytes.Equal(once, twice) {
-			t.Errorf("it was %s, and is %s", once, twice)
+			t.Errorf("changed from %s to %s", once, twice)
 		}
 	})
 }

@@ -12,14 +12,13 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// listPiece is how many bytes of profiles an answer holds in memory, but for one profile.
+// listPiece caps the bytes of a list held in memory, plus one profile.
 const listPiece = 1 << 20
 
-// Kind is what profiles can be filtered by.
+// Kind returns the fields that profiles can be filtered by.
 func Kind() listing.Kind { return listing.Of[model.Profile]("profiles", "Name") }
 
-// List answers all profiles, or those that the query asks for. A list without filters is sent as
-// it is on disk.
+// List returns the profiles that match the query. An unfiltered list is sent as stored.
 func (a *Routes) List(h http.Header, r *http.Request) (int, any, error) {
 	q, err := Kind().Ask(r)
 	if err != nil {
@@ -34,7 +33,7 @@ func (a *Routes) List(h http.Header, r *http.Request) (int, any, error) {
 	case paged && !q.Page:
 		return 0, nil, model.Problemf(model.Malformed, "after=%q: it needs limit too, the number of profiles in the answer", after)
 	case q.Page:
-		// It is without the tracking profile, which is no record, and not to be worked on.
+		// A page omits the tracking profile, which is not a record and cannot be changed.
 		return (&list{records: a.Records, after: after, left: q.Limit}).answer(h, true)
 	}
 	l := &list{records: a.Records, left: math.MaxInt}
@@ -50,13 +49,13 @@ func (a *Routes) List(h http.Header, r *http.Request) (int, any, error) {
 	return q.Answer(h, &source{list: l, profile: a.Profile})
 }
 
-// list is a part of the profiles in the order of their names, as JSON. One that is longer than
-// a piece is read while its client takes it, each piece as of its own moment.
+// list is a range of profiles as JSON, sorted by name. A list longer than one piece is read while it is sent,
+// each piece in its own transaction.
 type list struct {
 	records  Records
-	after    string         // they come behind it
-	left     int            // so many more at most
-	tracking *model.Profile // is yet to come among them; nil: it is not
+	after    string         // the name to start after
+	left     int            // maximum number still to send
+	tracking *model.Profile // still to be merged in; may be nil
 	written  int
 	over     bool
 }
@@ -83,7 +82,7 @@ func (l *list) answer(h http.Header, paged bool) (int, any, error) {
 	return http.StatusOK, rest.Long{First: first, Next: l.piece}, nil
 }
 
-// count is how many profiles the whole list has, when the first piece was read.
+// count returns the length of the whole list. Call it after reading the first piece.
 func (l *list) count() (n int, err error) {
 	err = l.records.View(func(v *fsm.View) error {
 		for range v.ProfileSizes(l.after) {
@@ -98,7 +97,7 @@ func (l *list) count() (n int, err error) {
 	return n, err
 }
 
-// piece is the next part of the list as it is sent; none is left behind the last.
+// piece returns the next part of the response, or none at the end.
 func (l *list) piece() ([]byte, error) {
 	if l.over {
 		return nil, nil
@@ -107,7 +106,7 @@ func (l *list) piece() ([]byte, error) {
 	return l.render(some), err
 }
 
-// next are the next profiles.
+// next returns the next profiles.
 func (l *list) next() (some []fsm.ProfileJSON, err error) {
 	more := false
 	err = l.records.View(func(v *fsm.View) (err error) {
@@ -148,7 +147,7 @@ func (l *list) render(some []fsm.ProfileJSON) (piece []byte) {
 	return piece
 }
 
-// source is the list for who asks for some of it.
+// source adapts the list to listing.Source, for filtered queries.
 type source struct {
 	list    *list
 	profile func(name string) (model.Profile, error)

@@ -7,13 +7,13 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Meta answers what clients note of a profile for themselves.
+// Meta returns a profile's client-defined metadata.
 func (a *Routes) Meta(_ http.Header, r *http.Request) (int, any, error) {
 	p, err := a.Profile(rest.Name(r))
 	return http.StatusOK, p.Meta, err
 }
 
-// PatchMeta changes that alone.
+// PatchMeta patches a profile's metadata.
 func (a *Routes) PatchMeta(_ http.Header, r *http.Request) (int, any, error) {
 	p, err := a.patched(r, func(patch rest.Patch, was model.Profile) (model.Profile, error) {
 		p := was
@@ -23,7 +23,7 @@ func (a *Routes) PatchMeta(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, p.Meta, err
 }
 
-// Actions are what can be done with a profile by name: nothing.
+// Actions returns an empty list, since profiles have no actions.
 func (a *Routes) Actions(_ http.Header, r *http.Request) (int, any, error) {
 	_, err := a.Profile(rest.Name(r))
 	return http.StatusOK, []rest.Empty{}, err

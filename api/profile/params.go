@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// paramKey is everything after params/: keys may hold slashes.
+// paramKey returns the path after params/, since keys may contain slashes.
 func paramKey(r *http.Request) (string, error) {
 	key := r.PathValue("*")
 	if key == "" {
@@ -32,7 +32,7 @@ func (a *Routes) Params(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, p.Params, err
 }
 
-// ReplaceParams sets all params at once and answers them.
+// ReplaceParams replaces all params and returns them.
 func (a *Routes) ReplaceParams(_ http.Header, r *http.Request) (int, any, error) {
 	name := rest.Name(r)
 	if err := writable(name); err != nil {
@@ -42,13 +42,13 @@ func (a *Routes) ReplaceParams(_ http.Header, r *http.Request) (int, any, error)
 	if err := rest.ReadLoose(r, &params); err != nil {
 		return 0, nil, err
 	}
-	err := a.growth.write(map[string]become{name: replaced(func(p *model.Profile) { p.Params = params })}, func() error {
+	err := a.sizeLimiter.write(map[string]sizeFunc{name: replaced(func(p *model.Profile) { p.Params = params })}, func() error {
 		return a.Write(r, fsm.OpParamsReplace, fsm.ParamsReplace{Profile: name, Params: params})
 	})
-	return http.StatusOK, params, aboutProfile(name, err)
+	return http.StatusOK, params, profileError(name, err)
 }
 
-// Param answers the bare value; null when the profile does not have it.
+// Param returns a param's bare value, or null if the profile lacks it.
 func (a *Routes) Param(_ http.Header, r *http.Request) (int, any, error) {
 	key, err := paramKey(r)
 	if err != nil {
@@ -58,7 +58,7 @@ func (a *Routes) Param(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, value, err
 }
 
-// param is the value of one param, nil when the profile does not have it.
+// param returns a param's value, or nil if the profile lacks it.
 func (a *Routes) param(name, key string) (value any, err error) {
 	if name == model.TrackingProfile {
 		p, err := a.Tracking()
@@ -69,7 +69,7 @@ func (a *Routes) param(name, key string) (value any, err error) {
 		value = json.RawMessage(bytes.Clone(all[key]))
 		return err
 	})
-	return value, aboutProfile(name, err)
+	return value, profileError(name, err)
 }
 
 func (a *Routes) SetParam(_ http.Header, r *http.Request) (int, any, error) {
@@ -85,13 +85,13 @@ func (a *Routes) SetParam(_ http.Header, r *http.Request) (int, any, error) {
 	if err := rest.ReadLoose(r, &value); err != nil {
 		return 0, nil, err
 	}
-	err = a.growth.write(map[string]become{name: changed(map[string]int{key: sized(value)})}, func() error {
+	err = a.sizeLimiter.write(map[string]sizeFunc{name: changed(map[string]int{key: encodedSize(value)})}, func() error {
 		return a.Write(r, fsm.OpParamSet, fsm.ParamSet{Profile: name, Key: key, Value: value})
 	})
-	return http.StatusOK, value, aboutProfile(name, err)
+	return http.StatusOK, value, profileError(name, err)
 }
 
-// RemoveParam answers the value as it was.
+// RemoveParam deletes a param and returns its last value.
 func (a *Routes) RemoveParam(_ http.Header, r *http.Request) (int, any, error) {
 	name := rest.Name(r)
 	key, err := paramKey(r)
@@ -114,7 +114,7 @@ func (a *Routes) remove(r *http.Request, name, key string) error {
 }
 
 func aboutParam(name, key string, err error) error {
-	if err = aboutProfile(name, err); model.KindOf(err) == model.NotFound {
+	if err = profileError(name, err); model.KindOf(err) == model.NotFound {
 		return model.Problemf(model.NotFound, "Not Found: the profile %s has no such param", name).About("params", key)
 	}
 	return err
@@ -123,25 +123,27 @@ func aboutParam(name, key string, err error) error {
 // paramLimit bounds the value of a param, as JSON in bytes.
 const paramLimit = model.ProfileLimit / 2
 
-// growth keeps profiles below their limits. One that is over a limit, from before there was
-// one, can be read and made smaller.
-type growth struct {
+// sizeLimiter enforces the size limits of profiles. An older profile that exceeds a limit can still be read and
+// shrunk.
+type sizeLimiter struct {
 	records Records
 
-	mu     sync.Mutex     // held for what follows
-	coming map[string]int // bytes that are being written into each profile
+	mu       sync.Mutex     // guards the fields below
+	reserved map[string]int // bytes reserved by pending writes, by profile
 }
 
-func newGrowth(r Records) *growth { return &growth{records: r, coming: map[string]int{}} }
+func newSizeLimiter(r Records) *sizeLimiter {
+	return &sizeLimiter{records: r, reserved: map[string]int{}}
+}
 
-// become is what a write makes of a profile.
-type become func(v *fsm.View, name string) (sizes, error)
+// sizeFunc computes a profile's sizes for a write.
+type sizeFunc func(v *fsm.View, name string) (sizes, error)
 
-// sizes are those of a profile, as JSON in bytes, before a write and after it.
+// sizes holds a profile's JSON size in bytes before and after a write.
 type sizes struct {
 	was, is int
-	key     string // of a param whose value is over its limit, and was not so large before
-	value   int    // how large that is; 0: there is none
+	key     string // a param whose value grows beyond its limit
+	value   int    // that value's size, or 0
 }
 
 func (s *sizes) look(key string, was, is int) {
@@ -150,8 +152,8 @@ func (s *sizes) look(key string, was, is int) {
 	}
 }
 
-// replaced is of a write that brings all params.
-func replaced(change func(*model.Profile)) become {
+// replaced returns the size function for a write that replaces all params.
+func replaced(change func(*model.Profile)) sizeFunc {
 	return func(v *fsm.View, name string) (sizes, error) {
 		before, err := v.Profile(name)
 		if err != nil && !errors.Is(err, fsm.ErrNotFound) {
@@ -160,18 +162,19 @@ func replaced(change func(*model.Profile)) become {
 		before.Fill()
 		after := before
 		change(&after)
-		s := sizes{was: v.Stored(name).Size(), is: sized(after)}
+		s := sizes{was: v.Stored(name).Size(), is: encodedSize(after)}
 		for key, value := range after.Params {
 			if s.is > paramLimit {
-				s.look(key, sized(before.Params[key]), sized(value))
+				s.look(key, encodedSize(before.Params[key]), encodedSize(value))
 			}
 		}
 		return s, nil
 	}
 }
 
-// changed is of a write that brings some params, by how large their values are; 0: it removes it.
-func changed(values map[string]int) become {
+// changed returns the size function for a write of some params. values holds their new sizes; 0 means
+// deleted.
+func changed(values map[string]int) sizeFunc {
 	return func(v *fsm.View, name string) (sizes, error) {
 		before, err := v.Stored(name).Params(slices.Collect(maps.Keys(values))...)
 		if err != nil && !errors.Is(err, fsm.ErrNotFound) {
@@ -188,16 +191,16 @@ func changed(values map[string]int) become {
 	}
 }
 
-// pairSize is how much a param takes in a profile.
+// pairSize returns the bytes that a param takes in a profile.
 func pairSize(key string, value int) int {
 	if value == 0 {
 		return 0
 	}
-	return sized(key) + len(":,") + value
+	return encodedSize(key) + len(":,") + value
 }
 
-// write commits what changes profiles, by name, if none of them becomes too large.
-func (g *growth) write(all map[string]become, commit func() error) error {
+// write calls commit, unless one of the named profiles would become too large.
+func (g *sizeLimiter) write(all map[string]sizeFunc, commit func() error) error {
 	for name, change := range all {
 		by, err := g.reserve(name, change)
 		if err != nil {
@@ -208,8 +211,8 @@ func (g *growth) write(all map[string]become, commit func() error) error {
 	return commit()
 }
 
-// reserve answers by how much a profile grows. Of one that is not there the write says so.
-func (g *growth) reserve(name string, change become) (by int, err error) {
+// reserve reserves and returns a profile's growth. A missing profile is left for the write to report.
+func (g *sizeLimiter) reserve(name string, change sizeFunc) (by int, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	var s sizes
@@ -221,14 +224,14 @@ func (g *growth) reserve(name string, change become) (by int, err error) {
 		return 0, err
 	}
 	by = max(0, s.is-s.was)
-	if err := s.fit(s.is + g.coming[name]); err != nil {
+	if err := s.fit(s.is + g.reserved[name]); err != nil {
 		return 0, err.About("profiles", name)
 	}
-	g.coming[name] += by
+	g.reserved[name] += by
 	return by, nil
 }
 
-// fit refuses a value or a profile that is over its limit, unless it was so and does not grow.
+// fit refuses a value or profile that exceeds its limit, unless it already did and does not grow.
 func (s sizes) fit(size int) *model.Problem {
 	if s.value > 0 {
 		return model.Problemf(model.TooLarge, "param %s: its value has %d bytes as JSON, more than %d, the limit: nothing was changed", s.key, s.value, paramLimit)
@@ -240,16 +243,16 @@ func (s sizes) fit(size int) *model.Problem {
 	return nil
 }
 
-// sized is how long v is in a record. What cannot be written is refused for that later.
-func sized(v any) int {
+// encodedSize returns v's encoded size. A value that cannot be encoded is refused later.
+func encodedSize(v any) int {
 	raw, _ := json.Marshal(v)
 	return len(raw)
 }
 
-func (g *growth) release(name string, by int) {
+func (g *sizeLimiter) release(name string, by int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.coming[name] -= by; g.coming[name] == 0 {
-		delete(g.coming, name)
+	if g.reserved[name] -= by; g.reserved[name] == 0 {
+		delete(g.reserved, name)
 	}
 }

@@ -10,10 +10,10 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// patchTries is how often a patch is applied anew while others change the same profile.
+// patchTries limits the attempts to apply a patch during concurrent changes.
 const patchTries = 10
 
-// Patch changes a profile, and answers what became of it.
+// Patch patches a profile and returns the result.
 func (a *Routes) Patch(_ http.Header, r *http.Request) (int, any, error) {
 	p, err := a.patched(r, func(patch rest.Patch, was model.Profile) (p model.Profile, err error) {
 		err = patch.Apply(was, &p)
@@ -26,7 +26,7 @@ func (a *Routes) Patch(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, p, err
 }
 
-// PatchParams does it to the params alone.
+// PatchParams patches a profile's params.
 func (a *Routes) PatchParams(_ http.Header, r *http.Request) (int, any, error) {
 	p, err := a.patched(r, func(patch rest.Patch, was model.Profile) (model.Profile, error) {
 		p := was
@@ -36,8 +36,8 @@ func (a *Routes) PatchParams(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, p.Params, err
 }
 
-// patched applies the patch in r to the profile that is on record. Where another command comes
-// first, the patch meets what that has made of it: the tests in the patch decide.
+// patched applies r's patch to the stored profile. After a concurrent change it retries on the new state,
+// where the patch's test operations decide.
 func (a *Routes) patched(r *http.Request, apply func(rest.Patch, model.Profile) (model.Profile, error)) (p model.Profile, err error) {
 	name := rest.Name(r)
 	if err := writable(name); err != nil {
@@ -53,14 +53,14 @@ func (a *Routes) patched(r *http.Request, apply func(rest.Patch, model.Profile) 
 	for range patchTries {
 		p, err = a.patchOnce(r, func(p model.Profile) (model.Profile, error) { return apply(patch, p) })
 		if !errors.Is(err, fsm.ErrConflict) {
-			return p, ofProfile(name, aboutProfile(name, err))
+			return p, withProfileName(name, profileError(name, err))
 		}
 	}
 	return p, model.Problemf(model.Conflict, "other requests changed the profile %d times before this one could: nothing was changed, try again", patchTries).About("profiles", name)
 }
 
-// ofProfile names the profile in an error that names nothing.
-func ofProfile(name string, err error) error {
+// withProfileName adds the profile's name to an error that has no subject.
+func withProfileName(name string, err error) error {
 	var p *model.Problem
 	if errors.As(err, &p) && p.Model == "" {
 		return p.About("profiles", name)

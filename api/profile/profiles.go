@@ -14,35 +14,34 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// Records are what the cluster has agreed on, as this member has it.
+// Records reads this member's copy of the replicated records.
 type Records interface {
 	View(read func(*fsm.View) error) error
 }
 
-// Config is what the routes ask of others.
+// Config holds the routes' dependencies.
 type Config struct {
 	Records Records
-	// Write commits a command in the name of who sent r.
+	// Write commits a command in the name of r's caller.
 	Write func(r *http.Request, op fsm.Op, body any) error
 	// Opened returns why a command cannot be proposed yet.
 	Opened func(op fsm.Op) error
 
-	// The tracking profile is no record: it shows the upgrade.
+	// The tracking profile is rendered from the upgrade, not stored.
 	Tracking     func() (model.Profile, error)
 	TrackingPage func() (rest.Page, error)
 }
 
-// Routes are for profiles and their params.
+// Routes serves profiles and their params.
 type Routes struct {
 	Config
-	growth *growth
+	sizeLimiter *sizeLimiter
 }
 
-// New makes the routes.
-func New(c Config) Routes { return Routes{Config: c, growth: newGrowth(c.Records)} }
+// New returns the routes.
+func New(c Config) Routes { return Routes{Config: c, sizeLimiter: newSizeLimiter(c.Records)} }
 
-// Profile is one profile by name: the tracking profile is rendered from the
-// upgrade, the others are records.
+// Profile returns a stored profile, or the tracking profile, by name.
 func (a *Routes) Profile(name string) (p model.Profile, err error) {
 	if name == model.TrackingProfile {
 		return a.Tracking()
@@ -52,11 +51,11 @@ func (a *Routes) Profile(name string) (p model.Profile, err error) {
 		return err
 	})
 	p.Fill()
-	return p, aboutProfile(name, err)
+	return p, profileError(name, err)
 }
 
-// aboutProfile says in Digital Rebar's words what a record's answer means.
-func aboutProfile(name string, err error) error {
+// profileError translates a command's error into Digital Rebar's wording.
+func profileError(name string, err error) error {
 	switch {
 	case errors.Is(err, fsm.ErrNotFound):
 		return model.Problemf(model.NotFound, "Not Found").About("profiles", name)
@@ -66,7 +65,7 @@ func aboutProfile(name string, err error) error {
 	return err
 }
 
-// writable refuses what would change the tracking profile.
+// writable returns an error for the tracking profile, which is read-only.
 func writable(name string) error {
 	if name == model.TrackingProfile {
 		return model.Problemf(model.Forbidden, "it shows the system upgrade and is read-only: stage, run and unstage under /api/v3/system/upgrade").About("profiles", name)
@@ -88,12 +87,12 @@ func (a *Routes) Get(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, body, err
 }
 
-// profileName is what Digital Rebar takes for a name: it begins with a letter.
+// profileName matches the names that Digital Rebar accepts, which begin with a letter.
 var profileName = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^\pL([- _.]|\pN|\pL)+$`)
 })
 
-// readProfile reads a profile and gives it the fields that the server owns.
+// readProfile decodes a profile and sets the server-owned fields.
 func readProfile(r *http.Request) (p model.Profile, err error) {
 	var body json.RawMessage
 	if err := rest.ReadLoose(r, &body); err != nil {
@@ -123,7 +122,7 @@ func (a *Routes) Create(_ http.Header, r *http.Request) (int, any, error) {
 		return 0, nil, model.Problemf(model.Refused, "Name %q: it must begin with a letter, followed by letters, digits, - _ . or blanks, and have two characters at least", p.Name).About("profiles", p.Name)
 	}
 	err = a.replace(p, func() error { return a.Write(r, fsm.OpProfileCreate, fsm.ProfileCreate{Profile: p}) })
-	return http.StatusCreated, p, aboutProfile(p.Name, err)
+	return http.StatusCreated, p, profileError(p.Name, err)
 }
 
 func (a *Routes) Put(_ http.Header, r *http.Request) (int, any, error) {
@@ -142,15 +141,15 @@ func (a *Routes) Put(_ http.Header, r *http.Request) (int, any, error) {
 		return 0, nil, model.Problemf(model.Refused, "Name %q: a profile cannot be renamed", p.Name).About("profiles", name)
 	}
 	err = a.replace(p, func() error { return a.Write(r, fsm.OpProfilePut, fsm.ProfilePut{Profile: p}) })
-	return http.StatusOK, p, aboutProfile(name, err)
+	return http.StatusOK, p, profileError(name, err)
 }
 
-// replace commits what makes a profile p, if that is not too large.
+// replace calls commit, unless p would be too large.
 func (a *Routes) replace(p model.Profile, commit func() error) error {
-	return a.growth.write(map[string]become{p.Name: replaced(func(is *model.Profile) { *is = p })}, commit)
+	return a.sizeLimiter.write(map[string]sizeFunc{p.Name: replaced(func(is *model.Profile) { *is = p })}, commit)
 }
 
-// Delete answers the profile as it was.
+// Delete removes a profile and returns its last state.
 func (a *Routes) Delete(_ http.Header, r *http.Request) (int, any, error) {
 	name := rest.Name(r)
 	if err := writable(name); err != nil {
@@ -160,8 +159,8 @@ func (a *Routes) Delete(_ http.Header, r *http.Request) (int, any, error) {
 	if err != nil && model.KindOf(err) != model.NotFound {
 		return 0, nil, err
 	}
-	// What this member does not see may have been created a moment ago elsewhere.
+	// Another member may have just created it.
 	p.Name = name
 	err = a.Write(r, fsm.OpProfileDelete, fsm.ProfileDelete{Name: name})
-	return http.StatusOK, p, aboutProfile(name, err)
+	return http.StatusOK, p, profileError(name, err)
 }

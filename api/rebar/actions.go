@@ -9,15 +9,15 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Runner has the cluster run something once.
+// Runner starts jobs.
 type Runner interface {
-	// Known are the actions that there are, by name.
+	// Known returns the names of all actions.
 	Known() []string
-	// Trigger runs one; made is false if it continues a job that there was.
+	// Trigger runs an action. made is false if it resumes an existing job.
 	Trigger(ctx context.Context, action, by, reason string) (j model.Job, made bool, err error)
 }
 
-// action is one in Digital Rebar's form.
+// action describes an action in Digital Rebar's format.
 type action struct {
 	Provider       string
 	Model          string
@@ -30,7 +30,7 @@ func actionOf(name string) action {
 	return action{Provider: "theseus", Model: "system", Command: name, RequiredParams: []string{}, OptionalParams: []string{}}
 }
 
-// Actions are what can be run: the jobs that an operator can start.
+// Actions lists the jobs that an operator can start.
 func (a *Routes) Actions(http.Header, *http.Request) (int, any, error) {
 	all := []action{}
 	for _, name := range a.Runner.Known() {
@@ -39,7 +39,7 @@ func (a *Routes) Actions(http.Header, *http.Request) (int, any, error) {
 	return http.StatusOK, all, nil
 }
 
-// Action is one of them.
+// Action returns one action.
 func (a *Routes) Action(_ http.Header, r *http.Request) (int, any, error) {
 	name := r.PathValue("name")
 	if !slices.Contains(a.Runner.Known(), name) {
@@ -48,7 +48,7 @@ func (a *Routes) Action(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, actionOf(name), nil
 }
 
-// Run starts one as a job, and answers the job.
+// Run starts an action and returns its job.
 func (a *Routes) Run(h http.Header, r *http.Request) (int, any, error) {
 	params := map[string]any{}
 	if err := rest.ReadStrict(r, &params); err != nil {

@@ -9,13 +9,13 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// absent are the types of objects that Digital Rebar has and Theseus has not.
+// absent returns the object types that Digital Rebar has and Theseus lacks.
 func absent() []string {
 	return []string{"bootenvs", "catalog_items", "contents", "contexts", "endpoints", "files", "interfaces", "isos", "leases", "machines",
 		"params", "plugin_providers", "plugins", "pools", "reservations", "roles", "stages", "subnets", "tasks", "templates", "tenants", "version_sets", "workflows"}
 }
 
-// Objects are the types that can be listed.
+// Objects returns the types that can be listed.
 func (a *Routes) Objects(http.Header, *http.Request) (int, any, error) {
 	all := absent()
 	for _, k := range a.Kinds {
@@ -25,9 +25,9 @@ func (a *Routes) Objects(http.Header, *http.Request) (int, any, error) {
 	return http.StatusOK, all, nil
 }
 
-// Absent is the list of a type of which there are no objects.
+// Absent returns the empty list for a type that Theseus lacks.
 func Absent(h http.Header, r *http.Request) (int, any, error) {
-	if r.PathValue("type") == "prefs" { // an object there, of settings that Theseus has none of
+	if r.PathValue("type") == "prefs" { // in Digital Rebar an object of settings, not a list
 		return http.StatusOK, rest.Empty{}, nil
 	}
 	if !slices.Contains(absent(), r.PathValue("type")) {
@@ -37,7 +37,7 @@ func Absent(h http.Header, r *http.Request) (int, any, error) {
 	return http.StatusOK, rest.TaggedJSON([]byte("[]\n")), nil
 }
 
-// Indexes are what each type can be filtered and sorted by.
+// Indexes returns the fields that each type can be filtered and sorted by.
 func (a *Routes) Indexes(http.Header, *http.Request) (int, any, error) {
 	all := map[string]map[string]listing.Index{}
 	for _, name := range absent() {
@@ -49,7 +49,7 @@ func (a *Routes) Indexes(http.Header, *http.Request) (int, any, error) {
 	return http.StatusOK, all, nil
 }
 
-// Index is that of one type.
+// Index returns those fields for one type.
 func (a *Routes) Index(_ http.Header, r *http.Request) (int, any, error) {
 	name := r.PathValue("type")
 	if slices.Contains(absent(), name) {

@@ -10,34 +10,33 @@ import (
 	"github.com/theseusd/theseus/internal/logtail"
 )
 
-// Process is the member that answers.
+// Process gives access to this member's log and certificate.
 type Process interface {
-	// Log has the newest lines of its log, the oldest first.
+	// Log returns the most recent log lines, oldest first.
 	Log() []logtail.Line
-	// Certificate is what it shows to clients of the API.
+	// Certificate returns the API's server certificate.
 	Certificate() (*tls.Certificate, error)
 }
 
-// Config is what the routes ask of others.
+// Config holds the routes' dependencies.
 type Config struct {
-	Kinds   []listing.Kind // of the objects that there are
+	Kinds   []listing.Kind // the object types that exist
 	Runner  Runner
 	Process Process
 }
 
-// Routes are for Digital Rebar's clients.
+// Routes serves Digital Rebar's clients.
 type Routes struct{ Config }
 
-// Logs answers the newest lines of this member's log.
+// Logs returns this member's most recent log lines.
 func (a *Routes) Logs(http.Header, *http.Request) (int, any, error) {
 	return http.StatusOK, a.Process.Log(), nil
 }
 
-// certificate is one in Digital Rebar's form, which has the private key too. Here that leaves no
-// member, and is empty.
+// certificate is Digital Rebar's format, which includes the private key. Key is always empty here.
 type certificate struct{ Cert, Key []byte }
 
-// Certificate answers what clients are shown.
+// Certificate returns the API's server certificate.
 func (a *Routes) Certificate(http.Header, *http.Request) (int, any, error) {
 	c, err := a.Process.Certificate()
 	if err != nil {

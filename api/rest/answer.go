@@ -62,7 +62,7 @@ func (s *Router) write(w http.ResponseWriter, r *http.Request, v *request, statu
 		return
 	}
 	if pieces, ok := body.(Stream); ok {
-		s.logAccess(r, v, status, s.pour(w, r, pieces))
+		s.logAccess(r, v, status, s.writeStream(w, r, pieces))
 		return
 	}
 	if t, ok := body.(Takeover); ok {

@@ -16,7 +16,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// answerTo returns what a router answers whose only handler is h, and what it logs.
+// answerTo serves r with a router whose only handler is h, and returns the response and the log.
 func answerTo(t *testing.T, h Handler, r *http.Request) (w *httptest.ResponseRecorder, logged string) {
 	t.Helper()
 	var log bytes.Buffer
@@ -27,7 +27,7 @@ func answerTo(t *testing.T, h Handler, r *http.Request) (w *httptest.ResponseRec
 	return w, log.String()
 }
 
-// wantError checks that an answer has a status, and an error for its body.
+// wantError checks that a response has the status and an error body.
 func wantError(t *testing.T, w *httptest.ResponseRecorder, status int) (e model.Error) {
 	t.Helper()
 	if err := json.Unmarshal(w.Body.Bytes(), &e); err != nil || w.Code != status || e.Code != status || e.Type == "" || len(e.Messages) == 0 {
@@ -36,7 +36,7 @@ func wantError(t *testing.T, w *httptest.ResponseRecorder, status int) (e model.
 	return e
 }
 
-func TestAPanicIsLoggedAndNotShown(t *testing.T) {
+func TestHandler_PanicLoggedAndHidden(t *testing.T) {
 	w, log := answerTo(t, func(http.Header, *http.Request) (int, any, error) { panic("the inside") }, httptest.NewRequest("GET", "/it", nil))
 	wantError(t, w, 500)
 	if strings.Contains(w.Body.String(), "inside") {
@@ -47,12 +47,12 @@ func TestAPanicIsLoggedAndNotShown(t *testing.T) {
 	}
 }
 
-func TestWhatHasNoJSONIsAnInternalError(t *testing.T) {
+func TestHandler_UnencodableBody(t *testing.T) {
 	w, _ := answerTo(t, func(http.Header, *http.Request) (int, any, error) { return 200, make(chan int), nil }, httptest.NewRequest("GET", "/it", nil))
 	wantError(t, w, 500)
 }
 
-func TestAnErrorOfNoKindIsLoggedAndNotShown(t *testing.T) {
+func TestHandler_InternalErrorHidden(t *testing.T) {
 	w, log := answerTo(t, func(http.Header, *http.Request) (int, any, error) { return 200, "well", errors.New("a secret") }, httptest.NewRequest("GET", "/it", nil))
 	wantError(t, w, 500)
 	if strings.Contains(w.Body.String(), "secret") || !strings.Contains(log, "secret") {
@@ -60,7 +60,7 @@ func TestAnErrorOfNoKindIsLoggedAndNotShown(t *testing.T) {
 	}
 }
 
-func TestARefusalSetsItsStatusAndHeader(t *testing.T) {
+func TestRefusal_StatusAndHeader(t *testing.T) {
 	refused := &Refusal{Status: 416, Header: map[string]string{"Range": "bytes=0-6"}, Message: "continue from byte 7"}
 	w, _ := answerTo(t, func(http.Header, *http.Request) (int, any, error) { return 0, nil, errors.Join(refused) }, httptest.NewRequest("GET", "/it", nil))
 	if e := wantError(t, w, 416); e.Messages[0] != refused.Message || w.Header().Get("Range") != "bytes=0-6" {
@@ -68,7 +68,7 @@ func TestARefusalSetsItsStatusAndHeader(t *testing.T) {
 	}
 }
 
-func TestAKindOfProblemHasOneStatus(t *testing.T) {
+func TestProblem_StatusByKind(t *testing.T) {
 	want := map[model.Kind]int{model.Malformed: 400, model.Unauthorized: 401, model.Forbidden: 403, model.NotFound: 404,
 		model.Conflict: 409, model.TooLarge: 413, model.Refused: 422, model.Unavailable: 503, "": 500}
 	for kind, status := range want {
@@ -78,8 +78,8 @@ func TestAKindOfProblemHasOneStatus(t *testing.T) {
 	}
 }
 
-// Who leads is asked on behalf of the same trace.
-func TestATraceIsInTheLogAndInTheContext(t *testing.T) {
+// A call to the leader continues the same trace.
+func TestTrace_InLogAndContext(t *testing.T) {
 	const sent = "0af7651916cd43dd8448eb211c80319c"
 	r := httptest.NewRequest("GET", "/it", nil)
 	r.Header.Set("traceparent", "00-"+sent+"-b7ad6b7169203331-01")
@@ -94,7 +94,7 @@ func TestATraceIsInTheLogAndInTheContext(t *testing.T) {
 	}
 }
 
-func TestASpanHasTheRouteAndNothingThatMayBeSecret(t *testing.T) {
+func TestSpan_HasRouteButNoSecrets(t *testing.T) {
 	var got []string
 	s := New(slog.New(slog.DiscardHandler), func(err error) error { return err })
 	s.Trace(&trace.Recorder{Ratio: 1, Take: func(one trace.Span) {

@@ -12,24 +12,24 @@ import (
 )
 
 const (
-	// uploadIdle is the timeout for each leastBytes of a body. There is no overall limit, since a
+	// uploadIdle is the timeout for each minProgressBytes of a body. There is no overall limit, since a
 	// package may be large and the link slow.
-	uploadIdle = 60 * time.Second
-	leastBytes = 64 << 10
+	uploadIdle       = 60 * time.Second
+	minProgressBytes = 64 << 10
 
-	// strangerTime is the timeout for the whole body of a request without a login.
-	strangerTime = 10 * time.Second
+	// anonymousTimeout is the timeout for the whole body of a request without a login.
+	anonymousTimeout = 10 * time.Second
 
-	// senderTime is how long an authenticated request may keep sending once the drain has begun.
+	// drainTimeout is how long an authenticated request may keep sending once the drain has begun.
 	// The member keeps serving meanwhile.
-	senderTime = 2 * time.Second
+	drainTimeout = 2 * time.Second
 
-	// lastLimit applies instead to resumable requests, and those that start during the drain. It is
+	// shortDrainTimeout applies instead to resumable requests, and those that start during the drain. It is
 	// shorter than the member's wait for connections (stopDrain in cmd/theseusd).
-	lastLimit = time.Second
+	shortDrainTimeout = time.Second
 
-	dropLimit = time.Second      // for discarding an unread body
-	heedLimit = 10 * time.Second // for an authenticated client to stop sending after the response
+	discardTimeout = time.Second      // for discarding an unread body
+	lingerTimeout  = 10 * time.Second // for an authenticated client to stop sending after the response
 )
 
 // body wraps a request's body with read deadlines, and tracks whether it was read to its end.
@@ -48,7 +48,7 @@ type body struct {
 	resumable bool      // the client can resume later
 	limit     time.Time // deadline set by the drain; zero for none
 
-	came   int           // bytes received of the current leastBytes
+	came   int           // bytes received of the current minProgressBytes
 	waited time.Duration // time spent waiting for them, excluding the handler's own time
 }
 
@@ -77,11 +77,11 @@ func (b *body) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// count restarts the idle timeout after every leastBytes.
+// count restarts the idle timeout after every minProgressBytes.
 func (b *body) count(n int, waited time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.came, b.waited = b.came+n, b.waited+waited; b.came >= leastBytes {
+	if b.came, b.waited = b.came+n, b.waited+waited; b.came >= minProgressBytes {
 		b.came, b.waited = 0, 0
 	}
 }
@@ -127,7 +127,7 @@ func (s *Router) interrupt(h http.Header, v *request, control *http.ResponseCont
 		return func() {}
 	}
 	h.Set("Connection", "close")
-	control.SetReadDeadline(time.Now().Add(dropLimit))
+	control.SetReadDeadline(time.Now().Add(discardTimeout))
 	if v.user == "" || s.drain.isOn() || control.EnableFullDuplex() != nil {
 		return func() {}
 	}
@@ -137,10 +137,10 @@ func (s *Router) interrupt(h http.Header, v *request, control *http.ResponseCont
 	}
 }
 
-// discard drains the body for at most heedLimit, or until the server drains.
+// discard drains the body for at most lingerTimeout, or until the server drains.
 func (b *body) discard() {
 	b.mu.Lock()
-	b.idle, b.waited = heedLimit, 0
+	b.idle, b.waited = lingerTimeout, 0
 	b.mu.Unlock()
 	b.extend()
 	io.Copy(io.Discard, b.ReadCloser)
@@ -159,14 +159,14 @@ func (b *body) late() error {
 	if b.within > 0 && time.Since(b.began) >= b.within {
 		return model.Problemf(model.Malformed, "receive the request: it was not complete after %s, the limit without a login", b.within)
 	}
-	return model.Problemf(model.Malformed, "receive the request: %d bytes came in %s: send at least %d KiB in that time", b.came, b.idle, leastBytes>>10)
+	return model.Problemf(model.Malformed, "receive the request: %d bytes came in %s: send at least %d KiB in that time", b.came, b.idle, minProgressBytes>>10)
 }
 
 // Resumable marks r's body as one that the client can resume, so that a drain ends it early.
 func Resumable(r *http.Request) {
 	if v := requestOf(r); v.body != nil {
 		v.body.setResumable()
-		v.endBody(lastLimit)
+		v.endBody(shortDrainTimeout)
 	}
 }
 
@@ -176,11 +176,11 @@ func (b *body) setResumable() {
 	b.resumable = true
 }
 
-// endBody limits the body to within after the drain begins, or to lastLimit if it has begun. The
+// endBody limits the body to within after the drain begins, or to shortDrainTimeout if it has begun. The
 // grace period lets data that the kernel already holds be read, so it need not be sent again.
 func (v *request) endBody(within time.Duration) {
 	if v.drain.isOn() {
-		within = lastLimit
+		within = shortDrainTimeout
 	}
 	v.drain.add(v, func() { v.body.end(within) })
 }

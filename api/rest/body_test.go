@@ -14,21 +14,22 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// site is a server whose only route takes what is posted to it.
+// site is a server with a single POST route.
 type site struct {
 	*gracefultest.Site
 	*graceful.Server
 	router *Router
 }
 
-// newSite serves who has logged in until the end of the test. A body may stand still for idle;
-// 0 is as long as outside of tests.
+// newSite serves an authenticated route until the test ends. idle is the body's idle timeout; 0 selects the
+// default.
 func newSite(t *testing.T, idle time.Duration, take Handler) site {
 	t.Helper()
 	return siteFor(t, "somebody", idle, take)
 }
 
-// siteFor is newSite for whom a login finds; "" is nobody, whose whole body has limit.
+// siteFor is like newSite for the given user. "" is anonymous, and then limit is the timeout for the whole
+// body.
 func siteFor(t *testing.T, user string, limit time.Duration, take Handler) site {
 	t.Helper()
 	log := slog.New(slog.DiscardHandler)
@@ -55,7 +56,7 @@ func siteFor(t *testing.T, user string, limit time.Duration, take Handler) site 
 	return site{Site: s, Server: srv, router: router}
 }
 
-// begun begins a request with a body of size bytes with text.
+// begun starts a request with a body of size bytes, and sends text as its first part.
 func (s site) begun(t *testing.T, size int, text string) *gracefultest.Conn {
 	t.Helper()
 	c := s.MustDial(t)
@@ -82,8 +83,8 @@ func wantAnswer(t *testing.T, c *gracefultest.Conn, status int, word string) *ht
 	return r
 }
 
-// It is refused, say, and learns that only when it has sent more than the kernel holds for the server.
-func TestAClientThatSendsOnGetsItsAnswer(t *testing.T) {
+// A refused client may read the response only after it has sent more than the kernel buffers.
+func TestBody_ResponseWhileSending(t *testing.T) {
 	s := newSite(t, 0, func(http.Header, *http.Request) (int, any, error) {
 		return 0, nil, model.Problemf(model.Refused, "nobody takes this")
 	})
@@ -91,8 +92,8 @@ func TestAClientThatSendsOnGetsItsAnswer(t *testing.T) {
 	wantAnswer(t, s.begun(t, size, strings.Repeat("x", size)), http.StatusUnprocessableEntity, "nobody takes this")
 }
 
-// Otherwise it would leave, and its next image begin, ten seconds later.
-func TestAServerThatLeavesDoesNotWaitForAClientThatHasItsAnswer(t *testing.T) {
+// Otherwise the restart would be delayed by ten seconds.
+func TestDrain_SkipsAnsweredClient(t *testing.T) {
 	s := newSite(t, 0, func(http.Header, *http.Request) (int, any, error) {
 		return 0, nil, model.Problemf(model.Refused, "nobody takes this")
 	})
@@ -101,12 +102,12 @@ func TestAServerThatLeavesDoesNotWaitForAClientThatHasItsAnswer(t *testing.T) {
 	wantAnswer(t, c, http.StatusUnprocessableEntity, "nobody takes this")
 	began := time.Now()
 	s.LameDuck()
-	if _, _, err := c.Receive("POST"); err == nil || time.Since(began) > heedLimit/2 {
+	if _, _, err := c.Receive("POST"); err == nil || time.Since(began) > lingerTimeout/2 {
 		t.Errorf("after %s: %v", time.Since(began), err)
 	}
 }
 
-func TestAServerThatLeavesTakesInWhatHasComeOfAnUploadAndEndsIt(t *testing.T) {
+func TestDrain_ReadsBufferedUpload(t *testing.T) {
 	got := make(chan int64, 1)
 	called, begin := make(chan bool), make(chan bool)
 	s := newSite(t, 0, func(_ http.Header, r *http.Request) (int, any, error) {
@@ -124,11 +125,11 @@ func TestAServerThatLeavesTakesInWhatHasComeOfAnUploadAndEndsIt(t *testing.T) {
 	close(begin)
 	wantAnswer(t, c, http.StatusServiceUnavailable, "what it received is kept")
 	if n := <-got; n != int64(len(came)) {
-		t.Errorf("%d bytes were taken in of %d that were sent", n, len(came))
+		t.Errorf("read %d of the %d bytes sent", n, len(came))
 	}
 }
 
-func TestAServerThatLeavesEndsAnUploadThatGoesOn(t *testing.T) {
+func TestDrain_EndsActiveUpload(t *testing.T) {
 	called := make(chan bool)
 	s := newSite(t, 0, func(_ http.Header, r *http.Request) (int, any, error) {
 		Resumable(r)
@@ -149,8 +150,8 @@ func TestAServerThatLeavesEndsAnUploadThatGoesOn(t *testing.T) {
 	wantAnswer(t, c, http.StatusServiceUnavailable, "what it received is kept")
 }
 
-// Its client can be slow on purpose. What has come whole is answered however long that takes.
-func TestAServerThatLeavesRefusesWhatIsNotHereInTimeAndDoesNothingOfIt(t *testing.T) {
+// A client can be slow on purpose. A complete request is served however long that takes.
+func TestDrain_RefusesSlowBody(t *testing.T) {
 	called, done := make(chan bool, 2), false
 	s := newSite(t, 0, func(_ http.Header, r *http.Request) (int, any, error) {
 		called <- true
@@ -179,7 +180,7 @@ func TestAServerThatLeavesRefusesWhatIsNotHereInTimeAndDoesNothingOfIt(t *testin
 	}
 }
 
-func TestAServerThatLeavesGivesWhatCannotBeResumedMoreTime(t *testing.T) {
+func TestDrain_NonResumableGetsLonger(t *testing.T) {
 	called := make(chan bool, 2)
 	s := newSite(t, 0, func(_ http.Header, r *http.Request) (int, any, error) {
 		if r.ContentLength > 10 {
@@ -202,7 +203,7 @@ func TestAServerThatLeavesGivesWhatCannotBeResumedMoreTime(t *testing.T) {
 	wantAnswer(t, c, http.StatusOK, "")
 }
 
-func TestABodyThatCameWholeSetsItsRequestNoTime(t *testing.T) {
+func TestBody_CompleteClearsDeadline(t *testing.T) {
 	for _, leaves := range []bool{false, true} {
 		read := make(chan bool)
 		s := newSite(t, 50*time.Millisecond, func(_ http.Header, r *http.Request) (int, any, error) {
@@ -214,7 +215,7 @@ func TestABodyThatCameWholeSetsItsRequestNoTime(t *testing.T) {
 			select {
 			case <-r.Context().Done():
 				return 0, nil, r.Context().Err()
-			case <-time.After(lastLimit + lastLimit/2):
+			case <-time.After(shortDrainTimeout + shortDrainTimeout/2):
 				return http.StatusOK, Empty{}, nil
 			}
 		})
@@ -227,7 +228,7 @@ func TestABodyThatCameWholeSetsItsRequestNoTime(t *testing.T) {
 	}
 }
 
-func TestABodyRefusedEarlyIsAnsweredAndHungUpOn(t *testing.T) {
+func TestBody_EarlyRefusalCloses(t *testing.T) {
 	s := newSite(t, 0, func(http.Header, *http.Request) (int, any, error) {
 		return 0, nil, model.Problemf(model.Unauthorized, "log in")
 	})
@@ -235,13 +236,13 @@ func TestABodyRefusedEarlyIsAnsweredAndHungUpOn(t *testing.T) {
 	for name, more := range map[string]string{
 		"length":  "Content-Length: 60000000\r\n\r\n" + begun,
 		"chunked": "Transfer-Encoding: chunked\r\n\r\n10000\r\n" + begun,
-		// One that asks sends nothing before it is told to: the server may hang up at once.
+		// With Expect the client sends no body until told to, so the server may close at once.
 		"asking": "Expect: 100-continue\r\nContent-Length: 60000000\r\n\r\n",
 	} {
 		c := s.MustDial(t)
 		send(t, c, more)
 		if r := wantAnswer(t, c, http.StatusUnauthorized, "log in"); !r.Close {
-			t.Errorf("%s: the connection goes on", name)
+			t.Errorf("%s: the connection stayed open", name)
 		}
 		if rest, err := io.ReadAll(c.In); len(rest) > 0 {
 			t.Errorf("%s: went on with %q, %v", name, rest, err)
@@ -249,7 +250,7 @@ func TestABodyRefusedEarlyIsAnsweredAndHungUpOn(t *testing.T) {
 	}
 }
 
-func TestAConnectionGoesOnAfterARequestThatWasReadWhole(t *testing.T) {
+func TestBody_CompleteKeepsConnection(t *testing.T) {
 	count := 0
 	s := newSite(t, 0, func(_ http.Header, r *http.Request) (int, any, error) {
 		var into map[string]int
@@ -270,18 +271,18 @@ func TestAConnectionGoesOnAfterARequestThatWasReadWhole(t *testing.T) {
 	}
 }
 
-func TestABodyThatStandsStillIsGivenUp(t *testing.T) {
+func TestBody_IdleTimeout(t *testing.T) {
 	s := newSite(t, 50*time.Millisecond, func(_ http.Header, r *http.Request) (int, any, error) {
 		_, err := ReadBody(r)
 		return http.StatusOK, Empty{}, err
 	})
 	if r := wantAnswer(t, s.begun(t, 1000, "the beginning"), http.StatusBadRequest, "bytes came in 50ms"); !r.Close {
-		t.Error("the connection goes on")
+		t.Error("the connection stayed open")
 	}
 }
 
-// Who has logged in may take as long as it takes, but not hold an upload with a byte now and then.
-func TestABodyThatDripsIsGivenUp(t *testing.T) {
+// An authenticated upload has no overall timeout, but must keep a minimum rate.
+func TestBody_MinimumRate(t *testing.T) {
 	s := newSite(t, 200*time.Millisecond, func(_ http.Header, r *http.Request) (int, any, error) {
 		n, err := io.Copy(io.Discard, r.Body)
 		return http.StatusOK, n, err
@@ -298,33 +299,33 @@ func TestABodyThatDripsIsGivenUp(t *testing.T) {
 
 	slow := body{}
 	for range 3 {
-		slow.count(leastBytes-1, time.Minute)
+		slow.count(minProgressBytes-1, time.Minute)
 		if slow.waited != time.Minute {
 			t.Errorf("%s are counted", slow.waited)
 		}
 		if slow.count(1, time.Second); slow.waited != 0 {
-			t.Error("what came in time gives the next no time of its own")
+			t.Error("the idle timeout was not reset by progress")
 		}
 	}
 }
 
-func TestABodyWithoutALoginHasALimitAndIsHereBeforeAnythingIsDone(t *testing.T) {
+func TestBody_AnonymousSizeLimit(t *testing.T) {
 	called := false
 	s := siteFor(t, "", 0, func(_ http.Header, r *http.Request) (int, any, error) {
 		called = true
 		raw, err := ReadBody(r)
 		return http.StatusOK, len(raw), err
 	})
-	wantAnswer(t, s.begun(t, strangerLimit, strings.Repeat("x", strangerLimit)), http.StatusOK, fmt.Sprint(strangerLimit))
+	wantAnswer(t, s.begun(t, anonymousLimit, strings.Repeat("x", anonymousLimit)), http.StatusOK, fmt.Sprint(anonymousLimit))
 	called = false
-	wantAnswer(t, s.begun(t, 1<<30, strings.Repeat("x", strangerLimit+1)), http.StatusRequestEntityTooLarge, "65536 bytes, the limit without a login")
+	wantAnswer(t, s.begun(t, 1<<30, strings.Repeat("x", anonymousLimit+1)), http.StatusRequestEntityTooLarge, "65536 bytes, the limit without a login")
 	if called {
 		t.Error("it was handled")
 	}
 }
 
-// A body that drips never stands still, and ends all the same.
-func TestABodyWithoutALoginHasToComeInTime(t *testing.T) {
+// A trickling body never hits the idle timeout, but must still time out.
+func TestBody_AnonymousTimeout(t *testing.T) {
 	s := siteFor(t, "", 50*time.Millisecond, func(_ http.Header, r *http.Request) (int, any, error) { return http.StatusOK, Empty{}, nil })
 	c := s.begun(t, 1000, "x")
 	go func() {

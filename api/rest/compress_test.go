@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestAnAnswerIsCompressedForWhoTakesThat(t *testing.T) {
+func TestCompress_WhenAccepted(t *testing.T) {
 	large := strings.Repeat("a line of a transcript, ", 200)
 	pieces := func() Long {
 		left := 3
@@ -62,8 +62,8 @@ func TestAnAnswerIsCompressedForWhoTakesThat(t *testing.T) {
 	}
 }
 
-// Whoever has the answer in one form has it in the other too.
-func TestTheTagOfACompressedAnswerIsKnownAgain(t *testing.T) {
+// An ETag matches both the compressed and the uncompressed form.
+func TestCompress_ETagMatches(t *testing.T) {
 	page := TaggedJSON([]byte(`"` + strings.Repeat("x", 2*packet) + `"`))
 	tags := map[string]string{}
 	for _, takes := range []string{"", "gzip"} {

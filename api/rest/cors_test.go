@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// As browsers ask for the pages of other origins. The first line is what an answer may be read by.
-func TestPagesOfOtherOriginsMayDoWhatIsAllowed(t *testing.T) {
+// The requests are those of a browser on a page of another origin.
+func TestCORS_AllowedOrigins(t *testing.T) {
 	const mine, other = "https://tools.example", "https://elsewhere.example"
 	for name, row := range map[string]struct {
 		allowed      []string

@@ -100,15 +100,15 @@ func (s *Router) sameSite(next Handler) Handler {
 	}
 }
 
-// fitting refuses inputs that the endpoint does not declare. Ignoring them would suggest that they
+// checkInputs refuses inputs that the endpoint does not declare. Ignoring them would suggest that they
 // had been honoured.
-func fitting(next Handler) Handler {
+func checkInputs(next Handler) Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		v := requestOf(r)
 		if err := v.takeQuery(r); err != nil {
 			return 0, nil, err
 		}
-		if err := v.at.headersFit(r); err != nil {
+		if err := v.at.checkHeaders(r); err != nil {
 			return 0, nil, err
 		}
 		if err := v.at.takeBody(r); err != nil {
@@ -134,10 +134,10 @@ func (e Endpoint) takeBody(r *http.Request) error {
 	return err
 }
 
-// headersFit refuses unsupported headers that are unsafe to ignore: conditions on a write, a method
+// checkHeaders refuses unsupported headers that are unsafe to ignore: conditions on a write, a method
 // override, and an encoded or partial body. Any server may ignore Range and Prefer, and the
 // response shows it.
-func (e Endpoint) headersFit(r *http.Request) error {
+func (e Endpoint) checkHeaders(r *http.Request) error {
 	refuse := func(name, why string) error {
 		return model.Problemf(model.Malformed, "the header %s is not supported here: %s; nothing was changed", name, why)
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// harmless returns the parameters of Digital Rebar's clients that have no meaning here, since
+// ignoredParams returns the parameters of Digital Rebar's clients that have no meaning here, since
 // nothing is forced, encrypted or aggregated.
-func harmless() []string { return []string{"force", "decode", "aggregate", "compose"} }
+func ignoredParams() []string { return []string{"force", "decode", "aggregate", "compose"} }
 
 // cacheBuster is the parameter that polling clients add to a read to get past caches.
 const cacheBuster = "_"
@@ -67,7 +67,7 @@ func (e Endpoint) ignores(r *http.Request, name string) bool {
 	if name == cacheBuster {
 		return r.Method == http.MethodGet || r.Method == http.MethodHead
 	}
-	return strings.HasPrefix(r.URL.Path, Root+"/") && slices.Contains(harmless(), name) && !(e.options && name == "force")
+	return strings.HasPrefix(r.URL.Path, Root+"/") && slices.Contains(ignoredParams(), name) && !(e.options && name == "force")
 }
 
 // known describes the parameters that the route accepts.
@@ -110,10 +110,10 @@ func QueryValue(r *http.Request, name string) (value string, came bool, err erro
 
 // QueryNumber returns a number from least to most, or the default unasked. math.MaxInt means no
 // limit.
-func QueryNumber(r *http.Request, name string, unasked, least, most int) (int, error) {
+func QueryNumber(r *http.Request, name string, fallback, least, most int) (int, error) {
 	text, came, err := QueryValue(r, name)
 	if !came || err != nil {
-		return unasked, err
+		return fallback, err
 	}
 	n, err := strconv.Atoi(text)
 	switch {

@@ -17,8 +17,8 @@ import (
 // bodyLimit bounds every body except uploads, since its content becomes one log entry.
 const bodyLimit = 1 << 20
 
-// strangerLimit bounds a body without a login. A joiner's request is a tenth of it.
-const strangerLimit = 64 << 10
+// anonymousLimit bounds a body without a login. A joiner's request is a tenth of it.
+const anonymousLimit = 64 << 10
 
 // nestLimit bounds a body's nesting depth. encoding/json reads at most 10,000 levels, and a log
 // entry adds some. An entry that no member can read would stop them all.
@@ -47,7 +47,7 @@ func ReadBody(r *http.Request) ([]byte, error) {
 func readLimited(r *http.Request) ([]byte, error) {
 	limit, who := bodyLimit, ""
 	if User(r) == "" {
-		limit, who = strangerLimit, " without a login"
+		limit, who = anonymousLimit, " without a login"
 	}
 	raw, err := receive(r, int64(limit))
 	if err == nil && len(raw) > limit {

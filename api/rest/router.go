@@ -38,7 +38,7 @@ type Router struct {
 // Refusal. Errors that it leaves unchanged are logged and hidden from the client.
 func New(log *slog.Logger, translate func(error) error) *Router {
 	s := &Router{log: log, translate: translate, routes: chi.NewRouter(), drain: &drain{ends: map[*request]func(){}},
-		idle: uploadIdle, whole: strangerTime, leaving: senderTime, origins: http.NewCrossOriginProtection(), secure: secure()}
+		idle: uploadIdle, whole: anonymousTimeout, leaving: drainTimeout, origins: http.NewCrossOriginProtection(), secure: secure()}
 	s.front = http.HandlerFunc(s.accept)
 	s.routes.NotFound(s.answer(unknownRoute))
 	s.routes.MethodNotAllowed(s.answer(s.otherMethod))
@@ -89,7 +89,7 @@ func (s *Router) Routes() (all []Route) {
 
 // Endpoint wraps h in middleware, which runs before the query and body are checked.
 func (s *Router) Endpoint(h Handler, middleware ...func(Handler) Handler) Endpoint {
-	h = fitting(h)
+	h = checkInputs(h)
 	for _, before := range slices.Backward(middleware) {
 		h = before(h)
 	}

@@ -43,7 +43,7 @@ func (s *Router) shapeOf(ctx context.Context, path string, shapes map[string]str
 	if err != nil {
 		return fmt.Errorf("read %s from this member: %w", path, err)
 	}
-	w := &echo{header: http.Header{}}
+	w := &memoryResponse{header: http.Header{}}
 	s.ServeHTTP(w, r)
 	if w.status == http.StatusServiceUnavailable {
 		return fmt.Errorf("read %s from this member: it cannot answer now: %s", path, bytes.TrimSpace(w.body.Bytes()))
@@ -75,7 +75,7 @@ func addShape(shapes map[string]string, at string, v any) {
 	case map[string]any:
 		kind = "object"
 		for name, member := range v {
-			if !free(name) {
+			if !hasDynamicKeys(name) {
 				addShape(shapes, at+"."+name, member)
 			}
 		}
@@ -87,16 +87,16 @@ func addShape(shapes map[string]string, at string, v any) {
 	}
 }
 
-// free reports whether a field's keys are user-defined or transient.
-func free(name string) bool { return slices.Contains([]string{"Params", "Meta"}, name) }
+// hasDynamicKeys reports whether a field's keys are user-defined or transient.
+func hasDynamicKeys(name string) bool { return slices.Contains([]string{"Params", "Meta"}, name) }
 
-// echo records a response in memory.
-type echo struct {
+// memoryResponse records a response in memory.
+type memoryResponse struct {
 	header http.Header
 	status int
 	body   bytes.Buffer
 }
 
-func (w *echo) Header() http.Header         { return w.header }
-func (w *echo) WriteHeader(status int)      { w.status = status }
-func (w *echo) Write(p []byte) (int, error) { return w.body.Write(p) }
+func (w *memoryResponse) Header() http.Header         { return w.header }
+func (w *memoryResponse) WriteHeader(status int)      { w.status = status }
+func (w *memoryResponse) Write(p []byte) (int, error) { return w.body.Write(p) }

@@ -15,9 +15,9 @@ type Stream struct {
 	Next func(context.Context) (piece []byte, more bool, err error)
 }
 
-// pour writes a stream until it ends, the login expires, or the member drains. After a drain the
+// writeStream writes a stream until it ends, the login expires, or the member drains. After a drain the
 // client reconnects to any member.
-func (s *Router) pour(w http.ResponseWriter, r *http.Request, body Stream) (size int) {
+func (s *Router) writeStream(w http.ResponseWriter, r *http.Request, body Stream) (size int) {
 	w.Header().Set("Content-Type", body.Kind)
 	w.Header().Set("Connection", "close") // a drain does not wait for streams
 	control := http.NewResponseController(w)

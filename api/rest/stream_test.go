@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-func TestAServerThatLeavesEndsAStreamThatWaits(t *testing.T) {
+func TestDrain_EndsIdleStream(t *testing.T) {
 	waits := make(chan bool)
 	s := newSite(t, 0, func(http.Header, *http.Request) (int, any, error) {
 		pieces := []string{"one ", "two"}
@@ -34,7 +34,7 @@ func TestAServerThatLeavesEndsAStreamThatWaits(t *testing.T) {
 	}
 }
 
-func TestAStreamEndsWithTheLogin(t *testing.T) {
+func TestStream_EndsWithLogin(t *testing.T) {
 	pieces := 0
 	s := newSite(t, 0, func(_ http.Header, r *http.Request) (int, any, error) {
 		Recheck(r, func() error {

@@ -33,7 +33,7 @@ func FuzzAdmit(f *testing.F) {
 			return
 		}
 		if was, is := parts(t, data), parts(t, entry); was != is {
-			t.Errorf("it was %+v, and is %+v", was, is)
+			t.Errorf("changed from %+v to %+v", was, is)
 		}
 	})
 }

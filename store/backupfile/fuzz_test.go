@@ -63,11 +63,11 @@ func FuzzBackup(f *testing.F) {
 			}
 			same, err := Read(&again, nil)
 			if err != nil || same.Digest != found.Digest || same.Records != found.Records || same.Header != found.Header {
-				t.Fatalf("%+v is written again as %+v: %v", found, same, err)
+				t.Fatalf("%+v was re-encoded as %+v: %v", found, same, err)
 			}
 			h, sum, err := Peek(bytes.NewReader(file), int64(len(file)))
 			if err != nil || h != found.Header || sum != found.SHA256 {
-				t.Fatalf("at a glance it is %+v with %s: %v", h, sum, err)
+				t.Fatalf("Peek returned %+v with %s: %v", h, sum, err)
 			}
 		}
 	})

@@ -127,7 +127,7 @@ func TestAudit_DetectsTampering(t *testing.T) {
 	export := c.verified()
 	c.note(model.AuditAdmin, "later")
 	if err := c.verified().Continues(export); err != nil {
-		t.Errorf("a trail that went on: %v", err)
+		t.Errorf("extended trail: %v", err)
 	}
 	whole := c.trail()
 	changed := slices.Clone(whole)

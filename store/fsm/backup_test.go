@@ -94,7 +94,7 @@ func TestRestore_RoundTrip(t *testing.T) {
 	if same := slices.EqualFunc(restored, all, func(a, b backupfile.Record) bool {
 		return a.Bucket == b.Bucket && bytes.Equal(a.Value, b.Value) && (a.Bucket == backupfile.History || bytes.Equal(a.Key, b.Key))
 	}); !same || err != nil {
-		t.Errorf("%d records were restored, of %d, or others: %v", len(restored), len(all), err)
+		t.Errorf("restored %d of %d records, or different ones: %v", len(restored), len(all), err)
 	}
 	err = c.View(func(v *View) error {
 		cluster, err := v.Cluster()
@@ -102,7 +102,7 @@ func TestRestore_RoundTrip(t *testing.T) {
 			t.Errorf("the cluster is %+v: %v", cluster, err)
 		}
 		if _, err := v.Token("another"); !errors.Is(err, ErrNotFound) {
-			t.Errorf("a login goes on: %v", err)
+			t.Errorf("a login is still valid: %v", err)
 		}
 		if _, err := v.Member("another"); err != nil {
 			t.Errorf("a member is gone: %v", err)
@@ -149,7 +149,7 @@ func TestRestore_HistoryOrder(t *testing.T) {
 		return id
 	}
 	if id := newest(); id != "" {
-		t.Errorf("%s, which another cluster has had, is taken for one of this cluster", id)
+		t.Errorf("restored upgrade %s was treated as this cluster's own", id)
 	}
 	c.ended("new", model.PhaseFailed)
 	c.must(OpUpgradeClear, UpgradeRef{ID: "new"})
@@ -229,10 +229,10 @@ func TestRestore_NeedsNewCluster(t *testing.T) {
 		use(c)
 		before := c.recordsDigest()
 		if err := c.do(OpRestoreCommit, RestoreCommit{ID: "r", Records: found.Records, Digest: found.Digest, Cluster: "x"}); !errors.Is(err, ErrConflict) {
-			t.Errorf("with %s made meanwhile it is committed: %v", name, err)
+			t.Errorf("commit after %s was created: %v", name, err)
 		}
 		if before != c.recordsDigest() {
-			t.Errorf("with %s made meanwhile records changed", name)
+			t.Errorf("records changed after %s was created", name)
 		}
 	}
 }

@@ -96,7 +96,7 @@ func TestRequestID_SortsByTime(t *testing.T) {
 	for at := time.Unix(1, 0); at.Year() < 2500; at = at.Add(at.Sub(time.Unix(0, 0))) {
 		id := requestID(at)
 		if id <= before || id == requestID(at) {
-			t.Errorf("%s comes after %s, and another one of the same moment must differ", id, before)
+			t.Errorf("IDs %s and %s are out of order, or not unique", id, before)
 		}
 		before = id
 	}

@@ -50,13 +50,13 @@ func TestFailedBuild_KeptUntilCompletion(t *testing.T) {
 	}
 	elsewhere := model.Archive{Digest: "x", Images: map[string]string{"linux/arm64": "sha256:other"}}
 	if why := c.cluster().FailedBefore(elsewhere); why != "" {
-		t.Errorf("a build of the same archive that no member ran: %q", why)
+		t.Errorf("a build that no member ran is marked as failed: %q", why)
 	}
 	c.finish(c.bring("packed-again", "1.2.0"))
 	c.must(OpMemberReport, MemberReport{Member: model.Member{ID: "n1", Platform: "linux/amd64", Version: "1.2.0", Image: "sha256:new"}})
 	c.must(OpUpgradeComplete, UpgradeComplete{ID: "packed-again", Version: "1.2.0"})
 	if why := c.cluster().FailedBefore(again); why != "" {
-		t.Errorf("it runs everywhere, and is still said to have failed: %q", why)
+		t.Errorf("the completed build is still marked as failed: %q", why)
 	}
 }
 

@@ -28,14 +28,14 @@ func TestConversion_GatedAndRunOnce(t *testing.T) {
 	}
 	cluster.Version = "1.1.0"
 	if all := left(cluster); len(all) != 1 || all[0].Name != eraUsers {
-		t.Fatalf("after it there is %+v", all)
+		t.Fatalf("state afterwards: %+v", all)
 	}
 	c.answers(ErrConflict, OpStoreConvert, Convert{Name: eraUsers, After: []byte("x"), Limit: 1})
 	c.must(OpStoreConvert, Convert{Name: eraUsers, Limit: 1})
 	c.answers(ErrConflict, OpStoreConvert, Convert{Name: eraUsers, Limit: 1})
 	c.must(OpStoreConvert, Convert{Name: eraUsers, After: []byte("admin"), Limit: 1})
 	if all := left(cluster); len(all) != 0 {
-		t.Errorf("it is done, and there is %+v", all)
+		t.Errorf("after finishing: %+v", all)
 	}
 	err := c.View(func(v *View) error {
 		u, err := v.User("admin")

@@ -154,7 +154,7 @@ func TestCheck_ReadsHistory(t *testing.T) {
 			return err
 		}
 		if err := NewView(tx).Check(); err == nil {
-			t.Error("a record in the history that cannot be read was passed over")
+			t.Error("an unreadable history record was ignored")
 		}
 		return refused
 	})

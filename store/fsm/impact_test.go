@@ -34,7 +34,7 @@ func TestProbes_Accumulate(t *testing.T) {
 		t.Error(diff)
 	}
 	if err := c.do(OpUpgradeProbed, saw(2, "1.0.0", model.Probes{Sent: 1})); !errors.Is(err, ErrConflict) {
-		t.Errorf("what is of another run was answered %v", err)
+		t.Errorf("command for another run returned %v", err)
 	}
 }
 
@@ -44,7 +44,7 @@ func TestReceipts_NumberingAndEviction(t *testing.T) {
 		c.must(OpReceiptPut, ReceiptPut{Number: n, Upgrade: fmt.Sprint("u", n)})
 	}
 	if err := c.do(OpReceiptPut, ReceiptPut{Number: receiptsKept}); !errors.Is(err, ErrConflict) {
-		t.Errorf("one that another has overtaken was answered %v", err)
+		t.Errorf("outdated command returned %v", err)
 	}
 	err := c.View(func(v *View) error {
 		if _, err := (Past{v}).Receipt("u2"); !errors.Is(err, ErrNotFound) {

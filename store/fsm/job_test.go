@@ -84,7 +84,7 @@ func TestJob_OnePerAction(t *testing.T) {
 	c.must(OpJobMake, JobMake{ID: "1", Action: "a"})
 	for _, state := range []model.JobState{model.JobWaiting, model.JobRunning, model.JobFailed} {
 		if err := c.do(OpJobMake, JobMake{ID: "2", Action: "a"}); !errors.Is(err, ErrExists) {
-			t.Errorf("made another while one is %s: %v", state, err)
+			t.Errorf("creating a second job while one is %s: %v", state, err)
 		}
 		switch state {
 		case model.JobWaiting:

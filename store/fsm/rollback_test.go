@@ -170,7 +170,7 @@ func TestRollback_OneTurnAtATime(t *testing.T) {
 	c.must(OpTurnClaim, TurnClaim{ID: "u", Member: "n1", Attempt: 2, Boot: "b"})
 	c.must(OpTurnStep, TurnStep{ID: "u", Member: "n1", Attempt: 2, From: model.StepClaimed, To: model.StepReverting})
 	if u := c.upgrade(); u.Turn != nil {
-		t.Errorf("it gave its turn back and holds %+v", u.Turn)
+		t.Errorf("after releasing its turn the member holds %+v", u.Turn)
 	}
 }
 
@@ -265,7 +265,7 @@ func TestUnfit_RecordsBuildAndReverts(t *testing.T) {
 	c.must(OpUpgradeMove, UpgradeMove{ID: id, From: model.PhaseChecking, To: model.PhaseRolling})
 	unfit := UpgradeUnfit{ID: id, Member: "n1", Why: "its writes are lost"}
 	if err := c.do(OpUpgradeUnfit, unfit); !errors.Is(err, ErrConflict) {
-		t.Errorf("of a member that has not run it: %v", err)
+		t.Errorf("member that has not run the build: %v", err)
 	}
 	c.must(OpTurnGrant, TurnRef{ID: id, Member: "n1", Attempt: 1})
 	c.must(OpTurnStep, TurnStep{ID: id, Member: "n1", Attempt: 1, From: model.StepWaiting, To: model.StepDone})
@@ -287,9 +287,9 @@ func TestRollback_KeepsFailureReasons(t *testing.T) {
 	c.must(OpRollbackBegin, UpgradeRevert{ID: "u", From: model.PhaseChecking})
 	failed, waited := c.upgrade().Members[0], c.upgrade().Members[1]
 	if failed.Step != model.StepReverted || failed.Reason != "not back" || failed.Since != "then" {
-		t.Errorf("of the one that failed: %+v", failed)
+		t.Errorf("failed member: %+v", failed)
 	}
 	if waited.Step != model.StepReverted || waited.Reason != "" || waited.Since == "then" {
-		t.Errorf("of the one that waited: %+v", waited)
+		t.Errorf("waiting member: %+v", waited)
 	}
 }

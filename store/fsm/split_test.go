@@ -120,7 +120,7 @@ func TestSplitProfile_MatchesUnsplit(t *testing.T) {
 			t.Fatalf("seed %d: command %d, %s %.300v: %s", seed, n, op, body, missed)
 		}
 		if whole.splits() > 0 {
-			t.Fatal("the release before could not read it")
+			t.Fatal("the previous release could not read it")
 		}
 		were += split.splits()
 	}

@@ -100,10 +100,10 @@ func TestAudit_EvictsPerClass(t *testing.T) {
 		t.Errorf("after a gap: %v", err)
 	}
 	if err := now.Continues(early); err != nil {
-		t.Errorf("after most of it has gone: %v", err)
+		t.Errorf("after most lines were evicted: %v", err)
 	}
 	if _, err := auditfile.Read(slices.Delete(c.trail(), 1, 2)); err == nil || !strings.Contains(err.Error(), "class data: it begins with line 102 and has only 9999: older ones were deleted") {
-		t.Errorf("without the oldest that is left: %v", err)
+		t.Errorf("without the oldest remaining line: %v", err)
 	}
 }
 
@@ -114,18 +114,18 @@ func TestBackup_DamageRefused(t *testing.T) {
 			damaged := bytes.Clone(file)
 			damaged[at] ^= bit
 			if _, _, err := readAll(damaged); err == nil {
-				t.Errorf("bit %d of byte %d of %d flipped: read all the same", bit, at, len(file))
+				t.Errorf("bit %d of byte %d of %d flipped: accepted", bit, at, len(file))
 			}
 		}
 		if _, _, err := readAll(file[:at]); err == nil {
-			t.Errorf("cut to %d of %d bytes: read all the same", at, len(file))
+			t.Errorf("cut to %d of %d bytes: accepted", at, len(file))
 		}
 	}
 	if _, _, err := readAll(file[:len(file)-1]); err == nil {
-		t.Error("without its last byte: read all the same")
+		t.Error("a backup without its last byte was accepted")
 	}
 	if _, _, err := readAll(append(bytes.Clone(file), '\n')); err == nil {
-		t.Error("with a byte more: read all the same")
+		t.Error("a backup with an extra byte was accepted")
 	}
 	lines := bytes.SplitAfter(file, []byte("\n"))
 	for name, other := range map[string][][]byte{
@@ -134,7 +134,7 @@ func TestBackup_DamageRefused(t *testing.T) {
 		"two swapped":    slices.Concat(lines[:5], [][]byte{lines[6], lines[5]}, lines[7:]),
 	} {
 		if _, _, err := readAll(bytes.Join(other, nil)); err == nil {
-			t.Errorf("%s: read all the same", name)
+			t.Errorf("%s: accepted, want an error", name)
 		}
 	}
 }
@@ -154,7 +154,7 @@ func TestProbes_BoundedAndKeepPeak(t *testing.T) {
 	u := c.upgrade()
 	series := u.Impact[1].Series
 	if limit := seriesKept / len(u.Members); len(series) > limit || len(series) < limit/4 {
-		t.Errorf("%d moments are kept, and the limit is %d", len(series), limit)
+		t.Errorf("%d samples kept, want at most %d", len(series), limit)
 	}
 	all, at := model.Probes{}, ""
 	for i, m := range series {

@@ -117,7 +117,7 @@ func TestToken_RevokedParent(t *testing.T) {
 	c.must(OpUserPassword, UserPassword{Name: "bob", Password: "new"})
 	for _, one := range []TokenIssue{{Token: model.Token{Hash: "b", User: "bob"}, Password: "old"}, {Token: model.Token{Hash: "b", User: "nobody"}}} {
 		if err := c.do(OpTokenIssue, one); !errors.Is(err, ErrNotFound) {
-			t.Errorf("%s with the password before: %v", one.Token.User, err)
+			t.Errorf("%s with the old password: %v", one.Token.User, err)
 		}
 	}
 	c.must(OpTokenIssue, TokenIssue{Token: model.Token{Hash: "b", User: "bob"}, Password: "new"})
@@ -132,7 +132,7 @@ func TestKeyLists_Order(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := put("other", 1); !errors.Is(err, ErrConflict) {
-		t.Errorf("of two that were decided on the same list both are kept: %v", err)
+		t.Errorf("two concurrent key lists were both stored: %v", err)
 	}
 	if err := c.View(func(v *View) error {
 		all, err := v.KeyLists()

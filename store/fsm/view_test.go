@@ -68,7 +68,7 @@ func TestProfilesAfter_SizeLimit(t *testing.T) {
 		}
 		sizes := maps.Collect(v.ProfileSizes("a"))
 		if size := len(recordIn(v.tx, bucketProfiles, []byte("b"))); len(sizes) != 2 || sizes["b"] != size || size < 1000 {
-			t.Errorf("%v behind a, b has %d bytes", sizes, size)
+			t.Errorf("%v after a, b has %d bytes", sizes, size)
 		}
 		return nil
 	})
@@ -221,7 +221,7 @@ func TestProfileChange_CompareAndSet(t *testing.T) {
 	c.must(OpParamSet, ParamSet{Profile: "p", Key: "k", Value: 1})
 	changed := model.Profile{Name: "p", Description: "changed"}
 	if err := c.do(OpProfileChange, ProfileChange{Profile: changed, Was: was}); !errors.Is(err, ErrConflict) || len(c.params("p")) != 1 {
-		t.Errorf("over the change of somebody else: %v, %v", err, c.params("p"))
+		t.Errorf("after a concurrent change: %v, %v", err, c.params("p"))
 	}
 	c.must(OpProfileChange, ProfileChange{Profile: changed, Was: read()})
 	if len(c.params("p")) != 0 {
@@ -229,6 +229,6 @@ func TestProfileChange_CompareAndSet(t *testing.T) {
 	}
 	changed.Name = "q"
 	if err := c.do(OpProfileChange, ProfileChange{Profile: changed, Was: read()}); !errors.Is(err, ErrNotFound) {
-		t.Errorf("one that is not there: %v", err)
+		t.Errorf("missing object: %v", err)
 	}
 }

@@ -94,7 +94,7 @@ func TestRehearsal_Answers(t *testing.T) {
 	defer c.Close()
 	if err := c.Rehearse(func(r *fsm.Rehearsal) error {
 		if err := r.Apply(fsm.New(fsm.OpTurnGrant, fsm.TurnRef{ID: "u", Member: "n1"})); err != fsm.ErrConflict {
-			t.Errorf("a turn of no upgrade: %v", err)
+			t.Errorf("turn for an unknown upgrade: %v", err)
 		}
 		return nil
 	}); err != nil {
