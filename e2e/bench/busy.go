@@ -21,7 +21,7 @@ func busy(ctx context.Context, b *bench) error {
 		if err != nil {
 			return err
 		}
-		pause(ctx, calmTime)
+		pause(ctx, baselineTime)
 		began := time.Now()
 		_, err = roll(ctx, c, through)
 		took, tallies := time.Since(began), ws.Stop()

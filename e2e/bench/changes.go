@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// changes measures the bytes between members for a large tree, and for its next version, in which
-// every twentieth file has other bytes and another size.
+// changes measures the bytes sent between members for a large tree, and for its next version, in which every
+// twentieth file differs in content and size.
 func changes(ctx context.Context, b *bench) error {
 	const files = 500 * mib / fileSize
 	return b.withService(ctx, empty, members, func(c *lab.Cluster) error {
@@ -38,8 +38,8 @@ func changes(ctx context.Context, b *bench) error {
 	})
 }
 
-// sentBetween stages a version of the empty service. It returns the bytes on the loopback interface,
-// less the upload, in percent of one copy for each other member.
+// sentBetween stages a version of the empty service. It returns the loopback traffic without the upload, as a
+// percentage of one full copy per other member.
 func sentBetween(ctx context.Context, c *lab.Cluster, version string) (float64, error) {
 	file, err := empty.Build(ctx, c, version)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 
 const probeEvery = 100 * time.Millisecond
 
-// probeDisk appends to a file and syncs it until stop is called, which returns each sync. That tells
-// a stall of the shared disk from one of Theseus.
+// probeDisk appends to a file and syncs it until stop is called. stop returns the time span of each sync, to
+// distinguish a stall of the shared disk from a stall of Theseus.
 func probeDisk(ctx context.Context, dir string) (stop func() ([]span, error)) {
 	ctx, cancel := context.WithCancel(ctx)
 	var syncs []span
@@ -38,10 +38,10 @@ func probeDisk(ctx context.Context, dir string) (stop func() ([]span, error)) {
 	}
 }
 
-// prime gives each timed transfer of a file the same start. It syncs earlier writes, and fills and
-// frees the page cache for three copies and a margin, since a virtual machine pays several times as
-// much for memory that it has not used lately.
-func (b *bench) prime(file string) error {
+// warmPageCache gives each timed transfer the same starting conditions. It syncs earlier writes, then fills and frees
+// enough page cache for three copies and a margin, because a virtual machine is several times slower on
+// memory that it has not used recently.
+func (b *bench) warmPageCache(file string) error {
 	syscall.Sync()
 	info, err := os.Stat(file)
 	if err != nil {

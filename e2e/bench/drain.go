@@ -11,32 +11,32 @@ import (
 
 // drainLoads are the loads during a drain: one keep-alive writer per member at the given pace.
 var drainLoads = []struct {
-	who  string
-	pace time.Duration // 0: there is no client
+	label string
+	pace  time.Duration // 0: there is no client
 }{
 	{"with no client", 0},
-	{"with a connection that is kept and silent", time.Hour},
+	{"with an idle keep-alive connection", time.Hour},
 	{"with a client that writes once a second", time.Second},
-	{"with one that does 5 times a second", 200 * time.Millisecond},
-	{"with one that does 50 times a second", 20 * time.Millisecond},
+	{"with a client that writes 5 times a second", 200 * time.Millisecond},
+	{"with a client that writes 50 times a second", 20 * time.Millisecond},
 }
 
 // drain measures how long a member serves after it starts draining.
 func drain(ctx context.Context, b *bench) error {
 	t := table{title: "drain of a member, until it leaves, the median of three members"}
 	requests, failed := 0, 0
-	for _, company := range drainLoads {
+	for _, drainLoad := range drainLoads {
 		err := b.with(ctx, members, func(c *lab.Cluster) error {
-			took, tallies, err := drainsBeside(ctx, c, b.archive, company.pace)
+			took, tallies, err := measureDrains(ctx, c, b.archive, drainLoad.pace)
 			if err != nil {
 				return err
 			}
 			requests, failed = requests+tallies.Requests(), failed+tallies.Failed()
-			t.aim(company.who, "%.0f ms", median(took, millis), 40)
+			t.aim(drainLoad.label, "%.0f ms", median(took, millis), 40)
 			return nil
 		})
 		if err != nil {
-			return fmt.Errorf("%s: %w", company.who, err)
+			return fmt.Errorf("%s: %w", drainLoad.label, err)
 		}
 	}
 	t.aim(fmt.Sprintf("writes that failed, of %d", requests), "%.0f", float64(failed), 0)
@@ -44,8 +44,8 @@ func drain(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// drainsBeside upgrades a cluster with a client on each member, and returns each member's drain time.
-func drainsBeside(ctx context.Context, c *lab.Cluster, archive string, pace time.Duration) (took []time.Duration, all lab.Tallies, err error) {
+// measureDrains upgrades a cluster with a client on each member, and returns each member's drain time.
+func measureDrains(ctx context.Context, c *lab.Cluster, archive string, pace time.Duration) (took []time.Duration, all lab.Tallies, err error) {
 	followers, err := c.Followers(ctx)
 	if err != nil {
 		return nil, nil, err

@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// empty has every command, and each of them does next to nothing.
+// empty is a service whose commands all return immediately.
 var empty = lab.ShellService{Name: "empty", Fields: `start: "true"
 stop: "true"
 healthy: "true"
@@ -53,10 +53,10 @@ func turn(ctx context.Context, b *bench) error {
 	})
 }
 
-// fileSize is that of the files of a large tree.
+// fileSize is the size of each file in a large tree.
 const fileSize = 21 << 10
 
-// writeTree fills every nth of a number of files in the service's sources with random bytes.
+// writeTree writes random bytes to every nth file in the service's source directory.
 func writeTree(c *lab.Cluster, files, nth, size int) error {
 	for i := 0; i < files; i += nth {
 		dir, content := fmt.Sprint(c.Members[0].Dir, "/dist/", i/500), make([]byte, size)

@@ -13,22 +13,22 @@ const peerTime = time.Second
 
 // workload is a full-speed workload on one member, and its results for Theseus and etcd.
 type workload struct {
-	what    string
-	follows bool // send to a follower, not the leader
-	reads   bool // linearizable reads, not writes
-	clients int
+	what        string
+	viaFollower bool // send to a follower, not the leader
+	reads       bool // linearizable reads, not writes
+	clients     int
 
-	here, there burstResult
+	theseusResult, etcdResult burstResult
 }
 
-func demands() []*workload {
+func workloads() []*workload {
 	return []*workload{
 		{what: "writes through the leader", clients: 1},
-		{what: "writes through a follower", clients: 1, follows: true},
+		{what: "writes through a follower", clients: 1, viaFollower: true},
 		{what: "writes through the leader", clients: 8},
-		{what: "writes through the leader", clients: mostClients},
+		{what: "writes through the leader", clients: maxClients},
 		{what: "linearizable reads through the leader", clients: 8, reads: true},
-		{what: "linearizable reads through the leader", clients: mostClients, reads: true},
+		{what: "linearizable reads through the leader", clients: maxClients, reads: true},
 	}
 }
 
@@ -49,29 +49,29 @@ func etcd(ctx context.Context, b *bench) (err error) {
 		if err != nil {
 			return err
 		}
-		for i := range mostClients {
+		for i := range maxClients {
 			if err := c.CreateProfile(ctx, leader, trafficProfile(i)); err != nil {
 				return err
 			}
 		}
-		all := demands()
+		all := workloads()
 		for range trafficRounds {
 			for _, d := range all {
 				at := leader
-				if d.follows {
+				if d.viaFollower {
 					at = followers[0]
 				}
 				v := burst{addr: at.API, clients: d.clients, next: d.next(c.Auth)}
-				if err := errors.Join(v.fire(ctx, c, peerTime, &d.here), other.ask(ctx, d)); err != nil {
+				if err := errors.Join(v.fire(ctx, c, peerTime, &d.theseusResult), other.ask(ctx, d)); err != nil {
 					return fmt.Errorf("%s: %w", d.what, err)
 				}
 			}
 		}
-		t := table{title: fmt.Sprintf("three members beside three of etcd %s, medians of %d rounds in turns", other.version, trafficRounds)}
+		t := table{title: fmt.Sprintf("three members beside three of etcd %s, medians of %d alternating rounds", other.version, trafficRounds)}
 		for _, d := range all {
-			t.add(fmt.Sprintf("%s, %d at a time", d.what, d.clients), "%.0f a second, %.2f ms", d.here.rate(), d.here.latency())
-			t.add("  etcd", "%.0f a second, %.2f ms", d.there.rate(), d.there.latency())
-			t.add("  times etcd", "%.2f", d.here.rate()/d.there.rate())
+			t.add(fmt.Sprintf("%s, %d at a time", d.what, d.clients), "%.0f a second, %.2f ms", d.theseusResult.rate(), d.theseusResult.latency())
+			t.add("  etcd", "%.0f a second, %.2f ms", d.etcdResult.rate(), d.etcdResult.latency())
+			t.add("  times etcd", "%.2f", d.theseusResult.rate()/d.etcdResult.rate())
 		}
 		t.print(b)
 		return nil

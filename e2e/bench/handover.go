@@ -114,7 +114,7 @@ func (ws *writers) waitsOver(limit time.Duration) (starts []time.Time) {
 	return starts
 }
 
-// slowest is the longest time that one request took.
+// slowest returns the longest response time.
 func slowest(tallies lab.Tallies) (longest time.Duration) {
 	for _, t := range tallies {
 		longest = max(longest, t.Slowest)

@@ -41,9 +41,9 @@ func hostile(ctx context.Context, b *bench) error {
 		failed += r.failed
 	}
 	t := table{title: fmt.Sprintf("the same upgrade beside %d connections without a login, medians of %d", hostileClients, rollRounds)}
-	t.add("longest out of service, nobody disturbs", "%.0f ms", median(calm, worst))
-	t.add("longest out of service, beside them", "%.0f ms", median(disturb, worst))
-	t.aim("  times the one that nobody disturbs", "%.2f", median(disturb, worst)/median(calm, worst), 1.5)
+	t.add("longest out of service, baseline", "%.0f ms", median(calm, worst))
+	t.add("longest out of service, with those connections", "%.0f ms", median(disturb, worst))
+	t.aim("  times the baseline", "%.2f", median(disturb, worst)/median(calm, worst), 1.5)
 	t.aim("writes that failed", "%.0f", float64(failed), 0)
 	t.print(b)
 	return nil
@@ -83,20 +83,20 @@ func disturb(ctx context.Context, c *lab.Cluster, i int, connected func()) {
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	if i%4 > 1 {
-		secured := tls.Client(conn, &tls.Config{InsecureSkipVerify: true}) // the client trusts nothing that it receives
+		secured := tls.Client(conn, &tls.Config{InsecureSkipVerify: true}) // the response is discarded
 		if secured.HandshakeContext(ctx) != nil {
 			return
 		}
 		conn = secured
 	}
 	if i%4 == 3 {
-		go drip(ctx, conn)
+		go sendSlowly(ctx, conn)
 	}
 	io.Copy(io.Discard, conn) // until the member closes it
 }
 
-// drip sends the body of an enrolment request one byte at a time.
-func drip(ctx context.Context, to io.Writer) {
+// sendSlowly sends the body of an enrolment request one byte at a time.
+func sendSlowly(ctx context.Context, to io.Writer) {
 	_, err := fmt.Fprintf(to, "POST %s HTTP/1.1\r\nHost: hostile\r\nContent-Type: application/json\r\nContent-Length: 1000\r\n\r\n", enrolPath)
 	for err == nil && ctx.Err() == nil {
 		pause(ctx, hostilePause)

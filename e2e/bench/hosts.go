@@ -18,7 +18,7 @@ type host struct {
 	dir      string // shared with the machine; its scripts run there
 }
 
-// hosts are those of one etcd cluster.
+// hosts are the machines of one etcd cluster.
 type hosts []host
 
 const installEtcd = `
@@ -35,7 +35,7 @@ END
 cp /lib/systemd/system/etcd.service /run/units
 systemctl daemon-reload; systemctl start --no-block etcd`
 
-// installTheseus puts the files where the deb does.
+// installTheseus installs the files at the same paths as the deb package.
 const installTheseus = `
 id theseus 2>/dev/null || useradd --system theseus
 install -d -o theseus /opt/theseus/bin; install -o theseus theseusd /opt/theseus/bin
@@ -65,7 +65,7 @@ func (b *bench) bootHosts(ctx context.Context, subnet string, debs []string) (al
 	for i := 1; i <= members; i++ {
 		h := host{name: fmt.Sprint("n", i), ip: fmt.Sprint(subnet, ".", i)}
 		h.dir = filepath.Join(b.dir, filepath.Base(b.dir)+"-"+h.ip) // it also names the control group
-		if err := errors.Join(os.Mkdir(h.dir, 0o755), h.give(debs...)); err != nil {
+		if err := errors.Join(os.Mkdir(h.dir, 0o755), h.copyIn(debs...)); err != nil {
 			return all, err
 		}
 		if h.Machine, err = lab.BootSystemd(ctx, h.dir+".machine", h.dir, units); err != nil {
@@ -79,8 +79,8 @@ func (b *bench) bootHosts(ctx context.Context, subnet string, debs []string) (al
 	return all, all.each(ctx, "systemctl start etcd")
 }
 
-// give copies files to the host's directory.
-func (h host) give(files ...string) (err error) {
+// copyIn copies files to the host's directory.
+func (h host) copyIn(files ...string) (err error) {
 	for _, file := range files {
 		to := filepath.Join(h.dir, filepath.Base(file))
 		err = errors.Join(err, os.RemoveAll(to), lab.CopyFile(file, to))
@@ -103,7 +103,7 @@ func (all hosts) each(ctx context.Context, script string) error {
 	return nil
 }
 
-// joinTheseus makes the hosts a cluster of Theseus that trusts a key.
+// joinTheseus forms a Theseus cluster on the hosts, with key as the trusted key.
 func (b *bench) joinTheseus(ctx context.Context, all hosts, key string) error {
 	for i, h := range all {
 		files, script := []string{b.old + "/theseus", b.old + "/theseusd"}, installTheseus
@@ -112,7 +112,7 @@ func (b *bench) joinTheseus(ctx context.Context, all hosts, key string) error {
 		} else if err := lab.CopyFile(all[0].dir+"/token", h.dir+"/join-token"); err != nil {
 			return err
 		}
-		if err := errors.Join(h.give(files...), lab.CopyFile(key+".pub", h.dir+"/release.key.pub")); err != nil {
+		if err := errors.Join(h.copyIn(files...), lab.CopyFile(key+".pub", h.dir+"/release.key.pub")); err != nil {
 			return err
 		}
 		if _, err := h.run(ctx, script); err != nil {
@@ -122,7 +122,7 @@ func (b *bench) joinTheseus(ctx context.Context, all hosts, key string) error {
 	return nil
 }
 
-// runs is an error unless etcd runs the program in file on every host.
+// runs returns an error unless etcd runs the binary in file on every host.
 func (all hosts) runs(ctx context.Context, file string) error {
 	image, err := lab.FileImage(file)
 	if err != nil {

@@ -30,27 +30,27 @@ func idle(ctx context.Context, b *bench) error {
 	t := table{title: fmt.Sprintf("CPU of an idle cluster over %s, in %% of a core", idleTime)}
 	t.aim("the leader of 3", "%.2f %%", small.leader, 0.5)
 	t.add("a follower of 3", "%.2f %%", small.follower)
-	t.aim("the leader, for each member more", "%.2f %%", (large.leader-small.leader)/2, 0.05)
+	t.aim("the leader, per additional member", "%.2f %%", (large.leader-small.leader)/2, 0.05)
 	t.print(b)
 	return nil
 }
 
-// share is in % of a core.
-type share struct{ leader, follower float64 }
+// cpuShare holds CPU usage as a percentage of one core.
+type cpuShare struct{ leader, follower float64 }
 
-func (b *bench) idleOnce(ctx context.Context, size int) (s share, err error) {
+func (b *bench) idleOnce(ctx context.Context, size int) (s cpuShare, err error) {
 	err = b.with(ctx, size, func(c *lab.Cluster) error {
 		leader, err := c.Leader(ctx, c.Members[0])
 		if err != nil {
 			return err
 		}
 		pause(ctx, idleRest)
-		before, err := used(c)
+		before, err := cpuTicks(c)
 		if err != nil {
 			return err
 		}
 		pause(ctx, idleTime)
-		after, err := used(c)
+		after, err := cpuTicks(c)
 		if err != nil {
 			return err
 		}
@@ -67,8 +67,8 @@ func (b *bench) idleOnce(ctx context.Context, size int) (s share, err error) {
 	return s, err
 }
 
-// used returns each member's CPU time so far. A meter would wake them up.
-func used(c *lab.Cluster) (all []int64, err error) {
+// cpuTicks returns each member's CPU time so far. A meter would wake them up.
+func cpuTicks(c *lab.Cluster) (all []int64, err error) {
 	for _, m := range c.Members {
 		p, runs := m.Daemon()
 		if !runs {
@@ -83,16 +83,16 @@ func used(c *lab.Cluster) (all []int64, err error) {
 	return all, nil
 }
 
-// usedBy returns the CPU time of all members while do runs. The count survives an exec.
-func usedBy(c *lab.Cluster, do func() error) (all time.Duration, err error) {
-	before, err := used(c)
+// cpuTimeDuring returns the CPU time of all members while do runs. The count survives an exec.
+func cpuTimeDuring(c *lab.Cluster, do func() error) (all time.Duration, err error) {
+	before, err := cpuTicks(c)
 	if err != nil {
 		return 0, err
 	}
 	if err := do(); err != nil {
 		return 0, err
 	}
-	after, err := used(c)
+	after, err := cpuTicks(c)
 	for i := range after {
 		all += time.Duration(after[i]-before[i]) * 10 * time.Millisecond // a tick is a hundredth of a second
 	}
@@ -105,11 +105,11 @@ func loss(ctx context.Context, b *bench) error {
 	var killed, stopped []time.Duration
 	err := b.with(ctx, members, func(c *lab.Cluster) error {
 		for range lossRounds {
-			a, err := lose(ctx, c, syscall.SIGKILL, (*lab.Member).Start)
+			a, err := loseLeader(ctx, c, syscall.SIGKILL, (*lab.Member).Start)
 			if err != nil {
 				return err
 			}
-			z, err := lose(ctx, c, syscall.SIGSTOP, func(m *lab.Member) error { return m.Signal(syscall.SIGCONT) })
+			z, err := loseLeader(ctx, c, syscall.SIGSTOP, func(m *lab.Member) error { return m.Signal(syscall.SIGCONT) })
 			if err != nil {
 				return err
 			}
@@ -127,8 +127,8 @@ func loss(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// lose signals the leader while a writer runs on every member, and restores it at the end.
-func lose(ctx context.Context, c *lab.Cluster, how syscall.Signal, back func(*lab.Member) error) (stall time.Duration, err error) {
+// loseLeader signals the leader while a writer runs on every member, and restores it at the end.
+func loseLeader(ctx context.Context, c *lab.Cluster, how syscall.Signal, back func(*lab.Member) error) (stall time.Duration, err error) {
 	leader, err := c.Leader(ctx, c.Members[0])
 	if err != nil {
 		return 0, err
@@ -137,12 +137,12 @@ func lose(ctx context.Context, c *lab.Cluster, how syscall.Signal, back func(*la
 	if err != nil {
 		return 0, err
 	}
-	pause(ctx, calmTime)
+	pause(ctx, baselineTime)
 	lost := time.Now()
 	err = leader.Signal(how)
 	pause(ctx, lossTime)
 	ended := time.Now()
-	err = errors.Join(err, back(leader)) // before the writers end: one may wait for it
+	err = errors.Join(err, back(leader)) // before stopping the writers, which may be waiting for the leader
 	ws.Stop()
 	if err != nil {
 		return 0, err

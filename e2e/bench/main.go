@@ -32,8 +32,8 @@ import (
 // limit is the overall timeout, including builds.
 const limit = time.Hour
 
-// growth names the measure that runs only on request, because it is slow.
-const growth = "scale"
+// scaleMeasure names the measure that runs only on request, because it is slow.
+const scaleMeasure = "scale"
 
 type measure struct {
 	name string
@@ -60,7 +60,7 @@ var measures = []measure{
 	{"idle", idle},
 	{"loss", loss},
 	{"trial", trial},
-	{growth, scale},
+	{scaleMeasure, scale},
 }
 
 func main() {
@@ -106,10 +106,10 @@ func run(ctx context.Context, w io.Writer, names []string) (err error) {
 	return nil
 }
 
-// named returns the measures with these names, or by default all but growth.
+// named returns the measures with these names, or by default all but scale.
 func named(names []string) (some []measure, err error) {
 	for _, m := range measures {
-		if len(names) == 0 && m.name != growth || slices.Contains(names, m.name) {
+		if len(names) == 0 && m.name != scaleMeasure || slices.Contains(names, m.name) {
 			some = append(some, m)
 		}
 	}
@@ -121,13 +121,13 @@ func named(names []string) (some []measure, err error) {
 	return some, nil
 }
 
-// bench is what the measures share.
+// bench holds the builds and the output that all benchmarks share.
 type bench struct {
 	io.Writer
 	builder *lab.Builder
 	dir     string
 	old     string // directory of the binaries of 1.0.0
-	archive string // unsigned, of 1.1.0
+	archive string // unsigned package of 1.1.0
 }
 
 func newBench(ctx context.Context, w io.Writer, dir string) (*bench, error) {
@@ -154,12 +154,12 @@ func (b *bench) released(ctx context.Context) (string, error) {
 
 var lastRelease = released.All[len(released.All)-1]
 
-// with runs do on a cluster of its own.
+// with runs do on a new cluster.
 func (b *bench) with(ctx context.Context, size int, do func(*lab.Cluster) error) error {
 	return b.withPlan(ctx, lab.Plan{Size: size}, do)
 }
 
-// withPlan is with for a plan. It sets the plan's directory, and its binaries unless it has some.
+// withPlan runs do on a new cluster started from plan. It sets plan.Dir, and plan.Bin if that is empty.
 func (b *bench) withPlan(ctx context.Context, plan lab.Plan, do func(*lab.Cluster) error) (err error) {
 	dir, err := os.MkdirTemp(b.dir, "cluster-")
 	if err != nil {

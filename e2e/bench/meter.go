@@ -25,16 +25,16 @@ type meter struct {
 	err  error
 }
 
-// use is a process's resource usage.
-type use struct {
+// usage is a process's resource usage.
+type usage struct {
 	cpu     time.Duration
 	written int64 // bytes to the disk
 	from    int64 // bytes of anonymous memory before
 	peak    int64 // peak anonymous memory
 }
 
-// more returns the growth of anonymous memory.
-func (u use) more() int64 { return u.peak - u.from }
+// memoryGrowth returns the growth of anonymous memory.
+func (u usage) memoryGrowth() int64 { return u.peak - u.from }
 
 // startMeters puts a meter on every member.
 func startMeters(ctx context.Context, c *lab.Cluster) (all []*meter, err error) {
@@ -50,7 +50,7 @@ func startMeters(ctx context.Context, c *lab.Cluster) (all []*meter, err error) 
 }
 
 // stopMeters stops all meters and returns their results, or err if it is not nil.
-func stopMeters(all []*meter, err error) (uses []use, _ error) {
+func stopMeters(all []*meter, err error) (uses []usage, _ error) {
 	for _, t := range all {
 		u, stopErr := t.Stop()
 		err = errors.Join(err, stopErr)
@@ -104,7 +104,7 @@ func (t *meter) anon() (kib int64, err error) {
 	return strconv.ParseInt(strings.TrimSuffix(text, " kB"), 10, 64)
 }
 
-func (t *meter) Stop() (u use, err error) {
+func (t *meter) Stop() (u usage, err error) {
 	t.stop()
 	t.done.Wait()
 	if t.err != nil {
@@ -116,5 +116,5 @@ func (t *meter) Stop() (u use, err error) {
 	}
 	written, err := t.process.IO("write_bytes")
 	const tick = 10 * time.Millisecond // USER_HZ is 100 on every Linux that Go runs on
-	return use{cpu: time.Duration(cpu-t.cpu) * tick, written: written - t.written, from: t.from << 10, peak: t.peak << 10}, err
+	return usage{cpu: time.Duration(cpu-t.cpu) * tick, written: written - t.written, from: t.from << 10, peak: t.peak << 10}, err
 }

@@ -16,15 +16,15 @@ import (
 	"github.com/theseusd/theseus/internal/localrun"
 )
 
-// peers are three members of etcd, with TLS on both ports and otherwise as etcd is by default.
+// peers is a three-member etcd cluster with TLS on both ports and otherwise default settings.
 type peers struct {
 	program, version string
-	urls             []string // for clients, the leader's first
+	urls             []string // client URLs, the leader's first
 	running          []*exec.Cmd
 	ports            []io.Closer
 }
 
-// startPeers builds etcd and starts three members below dir. Stop them also after an error.
+// startPeers builds etcd and starts three members below dir. Call stop even after an error.
 func startPeers(ctx context.Context, dir string) (*peers, error) {
 	p := &peers{program: filepath.Join(dir, "peers")}
 	builder, err := lab.NewBuilder(dir)
@@ -47,7 +47,7 @@ func startPeers(ctx context.Context, dir string) (*peers, error) {
 }
 
 func (p *peers) start(dir string) error {
-	var own, cluster []string // URLs for members
+	var own, cluster []string // peer URLs
 	for i := range members {
 		var urls [2]string
 		for j := range urls {
@@ -90,7 +90,7 @@ func (p *peers) order(ctx context.Context) error {
 // ask runs one round of a workload with etcd's own clients.
 func (p *peers) ask(ctx context.Context, d *workload) error {
 	at := p.urls[0]
-	if d.follows {
+	if d.viaFollower {
 		at = p.urls[1]
 	}
 	out, err := lab.Output(ctx, "", nil, p.program, "load", "-endpoint", at,
@@ -98,18 +98,18 @@ func (p *peers) ask(ctx context.Context, d *workload) error {
 	if err != nil {
 		return err
 	}
-	var came struct {
-		Took   []time.Duration // of each good request
+	var reply struct {
+		Took   []time.Duration // latency of each successful request
 		Failed int
 	}
-	if err := json.Unmarshal([]byte(out), &came); err != nil {
+	if err := json.Unmarshal([]byte(out), &reply); err != nil {
 		return err
 	}
-	if len(came.Took) == 0 || came.Failed > 0 {
-		return fmt.Errorf("%d requests to etcd were good, %d failed", len(came.Took), came.Failed)
+	if len(reply.Took) == 0 || reply.Failed > 0 {
+		return fmt.Errorf("%d requests to etcd were good, %d failed", len(reply.Took), reply.Failed)
 	}
-	d.there.rates = append(d.there.rates, float64(len(came.Took))/peerTime.Seconds())
-	d.there.took = append(d.there.took, came.Took...)
+	d.etcdResult.rates = append(d.etcdResult.rates, float64(len(reply.Took))/peerTime.Seconds())
+	d.etcdResult.took = append(d.etcdResult.took, reply.Took...)
 	return nil
 }
 

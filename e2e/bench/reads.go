@@ -22,7 +22,7 @@ type server struct {
 	addr    string
 	process lab.Process
 
-	rates []float64 // good answers a second, of each round
+	rates []float64 // successful responses per second, for each round
 	good  int
 	cpu   int64 // clock ticks
 }
@@ -50,7 +50,7 @@ func reads(ctx context.Context, b *bench) error {
 			return fmt.Errorf("%s does not run", m.Name)
 		}
 		ours := &server{addr: m.API, process: daemon}
-		if err := inTurns(ctx, c.CA, request, bare, ours); err != nil {
+		if err := alternateReads(ctx, c.CA, request, bare, ours); err != nil {
 			return err
 		}
 		compare(b, len(a.Body), bare, ours)
@@ -58,7 +58,7 @@ func reads(ctx context.Context, b *bench) error {
 	})
 }
 
-func inTurns(ctx context.Context, ca *x509.CertPool, r lab.Request, servers ...*server) error {
+func alternateReads(ctx context.Context, ca *x509.CertPool, r lab.Request, servers ...*server) error {
 	for range readRounds {
 		for _, s := range servers {
 			if err := s.read(ctx, ca, r); err != nil {
@@ -76,7 +76,7 @@ func compare(b *bench, size int, bare, ours *server) {
 		ratios[i] = ours.rates[i] / bare.rates[i]
 	}
 	same := func(r float64) float64 { return r }
-	t := table{title: fmt.Sprintf("reads of the status, %d bytes, %d connections, medians of %d rounds in turns", size, readers, readRounds)}
+	t := table{title: fmt.Sprintf("reads of the status, %d bytes, %d connections, medians of %d alternating rounds", size, readers, readRounds)}
 	t.add("a bare handler", "%.0f a second", median(bare.rates, same))
 	t.add("theseusd", "%.0f a second", median(ours.rates, same))
 	t.atLeast("  times the bare handler", "%.2f", median(ratios, same), 0.8)
@@ -85,7 +85,7 @@ func compare(b *bench, size int, bare, ours *server) {
 	t.print(b)
 }
 
-// cost is the CPU time of one request in microseconds.
+// cost returns the CPU time per request in microseconds.
 func (s *server) cost() float64 { return float64(s.cpu) * 10_000 / float64(s.good) }
 
 // read runs one round with readers clients at full speed.

@@ -11,17 +11,17 @@ import (
 )
 
 const (
-	rollRounds = 3
-	calmTime   = time.Second // duration of the baseline without a rollout
+	rollRounds   = 3
+	baselineTime = time.Second // duration of the baseline without a rollout
 )
 
 // rolloutResult holds one rollout's measurements, from its writers and its transcript.
 type rolloutResult struct {
 	whole       time.Duration // from the first claim to the last done
 	out         []time.Duration
-	stall, own  time.Duration // of the cluster; of the writer that waited longest
+	stall, own  time.Duration // longest write stall of the cluster, and of any one writer
 	calm, alone time.Duration // the same without a rollout
-	cpu         time.Duration // of all members together, from the start to the end
+	cpu         time.Duration // total of all members during the upgrade
 	requests    int
 	failed      int
 }
@@ -82,7 +82,7 @@ func (b *bench) ofLastRelease(ctx context.Context) (released *bench, err error) 
 	return released, err
 }
 
-// rollOnce upgrades a new cluster while the clients that beset starts are connected.
+// rollOnce upgrades a new cluster while the clients that disturb starts are connected.
 func (b *bench) rollOnce(ctx context.Context, size int, disturb func(context.Context, *lab.Cluster)) (r rolloutResult, err error) {
 	err = b.with(ctx, size, func(c *lab.Cluster) error {
 		ctx, stop := context.WithCancel(ctx)
@@ -96,23 +96,23 @@ func (b *bench) rollOnce(ctx context.Context, size int, disturb func(context.Con
 			return err
 		}
 		disturb(ctx, c)
-		r, err = rollBeside(ctx, c, through)
+		r, err = rollUnderLoad(ctx, c, through)
 		return err
 	})
 	return r, err
 }
 
-// rollBeside runs the staged upgrade with a writer on every member. The total write rate is the same for any
+// rollUnderLoad runs the staged upgrade with a writer on every member. The total write rate is the same for any
 // size.
-func rollBeside(ctx context.Context, c *lab.Cluster, through *lab.Member) (r rolloutResult, err error) {
+func rollUnderLoad(ctx context.Context, c *lab.Cluster, through *lab.Member) (r rolloutResult, err error) {
 	ws, err := startWriters(ctx, c, writePace*time.Duration(len(c.Members))/members)
 	if err != nil {
 		return r, err
 	}
-	calm, err := undisturbed(ctx)
+	calm, err := awaitBaseline(ctx)
 	var end lab.Status
 	if err == nil {
-		r.cpu, err = usedBy(c, func() (err error) {
+		r.cpu, err = cpuTimeDuring(c, func() (err error) {
 			end, err = roll(ctx, c, through)
 			return err
 		})
@@ -129,11 +129,11 @@ func rollBeside(ctx context.Context, c *lab.Cluster, through *lab.Member) (r rol
 // span is a time interval.
 type span struct{ from, to time.Time }
 
-// undisturbed lets the writers write for a while.
-func undisturbed(ctx context.Context) (s span, err error) {
+// awaitBaseline waits for baselineTime and returns that interval.
+func awaitBaseline(ctx context.Context) (s span, err error) {
 	s.from = time.Now()
 	select {
-	case <-time.After(calmTime):
+	case <-time.After(baselineTime):
 	case <-ctx.Done():
 		err = ctx.Err()
 	}

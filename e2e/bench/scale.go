@@ -12,7 +12,7 @@ import (
 // member should be constant. Every turn costs each member some CPU. Here they share one machine, so CPU time
 // is more meaningful than elapsed time.
 func scale(ctx context.Context, b *bench) error {
-	for _, grow := range []func(context.Context, *bench) error{growingCluster, growingIdle} {
+	for _, grow := range []func(context.Context, *bench) error{scaleRollout, scaleIdle} {
 		if err := grow(ctx, b); err != nil {
 			return err
 		}
@@ -20,8 +20,8 @@ func scale(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// growingCluster runs the same rolling upgrade at several cluster sizes, in alternating rounds.
-func growingCluster(ctx context.Context, b *bench) error {
+// scaleRollout runs the same rolling upgrade at several cluster sizes, in alternating rounds.
+func scaleRollout(ctx context.Context, b *bench) error {
 	sizes := []int{1, 3, 5, 7}
 	runs := make([][]rolloutResult, len(sizes))
 	for range rollRounds {
@@ -58,8 +58,8 @@ func growingCluster(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// growingIdle measures an idle leader at several cluster sizes.
-func growingIdle(ctx context.Context, b *bench) error {
+// scaleIdle measures an idle leader at several cluster sizes.
+func scaleIdle(ctx context.Context, b *bench) error {
 	sizes := []int{3, 5, 7}
 	t := table{title: fmt.Sprintf("CPU of an idle leader over %s, in %% of a core", idleTime)}
 	leaders := make([]float64, len(sizes))
@@ -71,7 +71,7 @@ func growingIdle(ctx context.Context, b *bench) error {
 		leaders[i] = s.leader
 		t.add(fmt.Sprintf("of %d members", size), "%.2f %%", s.leader)
 	}
-	t.aim("for each member more", "%.2f %%", (leaders[2]-leaders[0])/4, 0.05)
+	t.aim("per additional member", "%.2f %%", (leaders[2]-leaders[0])/4, 0.05)
 	t.print(b)
 	return nil
 }

@@ -18,7 +18,7 @@ import (
 
 const serviceRounds = 5
 
-// playbook is what an operator would write without Theseus.
+// playbook is the equivalent rolling upgrade in Ansible.
 const playbook = `- hosts: all
   serial: 1
   gather_facts: false
@@ -33,32 +33,32 @@ const playbook = `- hosts: all
       delay: 1
 `
 
-// withoutSSH stands in for ssh, so that the playbook pays nothing for connections.
+// withoutSSH replaces ssh, so that the playbook has no connection overhead.
 const withoutSSH = `#!/bin/sh
 while [ $# -gt 2 ]; do shift; done
 exec $(cat "$HOME/$1") sh -c "$2"
 `
 
-// contest is two etcd clusters: Theseus upgrades one, and a playbook the other.
-type contest struct {
+// comparison is two etcd clusters: Theseus upgrades one, and a playbook the other.
+type comparison struct {
 	*bench
-	dir, key       string
-	ours, theirs   hosts
-	theseus, rival []disturbance
+	dir, key         string
+	ours, theirs     hosts
+	theseus, ansible []disturbance
 }
 
-// disturbance is what a client of etcd saw during one upgrade.
+// disturbance holds an upgrade's duration and its effect on an etcd client.
 type disturbance struct {
 	took, stall time.Duration
 	failed      int
 }
 
-// service upgrades Debian's etcd under systemd with Theseus and with Ansible, in turns.
+// service upgrades Debian's etcd under systemd, alternately with Theseus and with Ansible.
 func service(ctx context.Context, b *bench) (err error) {
 	if _, err := exec.LookPath("ansible-playbook"); err != nil || os.Geteuid() != 0 {
 		return errors.New("it needs root, systemd and ansible-playbook: run `make bench` as root on Debian")
 	}
-	c := &contest{bench: b, dir: filepath.Join(b.dir, "contest")}
+	c := &comparison{bench: b, dir: filepath.Join(b.dir, "contest")}
 	defer func() { err = errors.Join(err, c.ours.halt(ctx), c.theirs.halt(ctx)) }()
 	if err := c.prepare(ctx); err != nil {
 		return err
@@ -68,21 +68,21 @@ func service(ctx context.Context, b *bench) (err error) {
 			return err
 		}
 	}
-	t := table{title: fmt.Sprintf("a patch of etcd on three systemd hosts, beside a playbook with serial: 1, medians of %d rounds in turns", serviceRounds)}
+	t := table{title: fmt.Sprintf("a patch of etcd on three systemd hosts, beside a playbook with serial: 1, medians of %d alternating rounds", serviceRounds)}
 	took := func(d disturbance) float64 { return d.took.Seconds() }
 	failed := func(d disturbance) float64 { return float64(d.failed) }
 	stall := func(d disturbance) float64 { return millis(d.stall) }
-	t.add("playbook", "%.1f s", median(c.rival, took))
-	t.add("  failed writes", "%.0f", median(c.rival, failed))
-	t.add("  longest stall", "%.0f ms", median(c.rival, stall))
-	t.aim("Theseus, with staging, probation 0, no backup", "%.1f s", median(c.theseus, took), median(c.rival, took)/3)
-	t.aim("  failed writes", "%.0f", median(c.theseus, failed), median(c.rival, failed))
-	t.aim("  longest stall", "%.0f ms", median(c.theseus, stall), median(c.rival, stall))
+	t.add("playbook", "%.1f s", median(c.ansible, took))
+	t.add("  failed writes", "%.0f", median(c.ansible, failed))
+	t.add("  longest stall", "%.0f ms", median(c.ansible, stall))
+	t.aim("Theseus, with staging, probation 0, no backup", "%.1f s", median(c.theseus, took), median(c.ansible, took)/3)
+	t.aim("  failed writes", "%.0f", median(c.theseus, failed), median(c.ansible, failed))
+	t.aim("  longest stall", "%.0f ms", median(c.theseus, stall), median(c.ansible, stall))
 	t.print(b)
 	return nil
 }
 
-func (c *contest) sh(ctx context.Context, script string) error {
+func (c *comparison) sh(ctx context.Context, script string) error {
 	env := append(os.Environ(), "PATH="+c.old+":"+os.Getenv("PATH"), "HOME="+c.dir, "KEY="+c.key, "LC_ALL=C.UTF-8",
 		"ANSIBLE_SSH_EXECUTABLE="+c.dir+"/ssh", "ANSIBLE_SSH_TRANSFER_METHOD=piped", "ANSIBLE_PIPELINING=true", "ANSIBLE_PYTHON_INTERPRETER=/usr/bin/python3")
 	_, err := lab.Output(ctx, c.dir, env, "sh", "-ec", script)
@@ -91,7 +91,7 @@ func (c *contest) sh(ctx context.Context, script string) error {
 
 // prepare boots both clusters, and adopts etcd on ours. The manifest is the recipe, with its
 // files taken from the directory dist.
-func (c *contest) prepare(ctx context.Context) (err error) {
+func (c *comparison) prepare(ctx context.Context) (err error) {
 	if c.key, err = c.builder.Key(ctx, c.old+"/theseus", "release"); err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func (c *contest) prepare(ctx context.Context) (err error) {
 		return err
 	}
 	for i, h := range c.theirs {
-		err = errors.Join(err, os.WriteFile(c.dir+"/"+h.ip, []byte(strings.Join(h.Enter(), " ")), 0o644), c.ours[i].give(c.dir+"/etcd.zip"))
+		err = errors.Join(err, os.WriteFile(c.dir+"/"+h.ip, []byte(strings.Join(h.Enter(), " ")), 0o644), c.ours[i].copyIn(c.dir+"/etcd.zip"))
 	}
 	if err := errors.Join(err, c.joinTheseus(ctx, c.ours, c.key)); err != nil {
 		return err
@@ -126,28 +126,28 @@ func (c *contest) prepare(ctx context.Context) (err error) {
 	})
 }
 
-// round makes both programs one byte longer, and has each side upgrade to them.
-func (c *contest) round(ctx context.Context) error {
+// round appends a byte to both binaries, and upgrades both clusters to them.
+func (c *comparison) round(ctx context.Context) error {
 	err := c.sh(ctx, `echo >> dist/etcd; echo >> dist/etcdctl; rm etcd.zip; theseus package build etcd.yaml --key "$KEY" -o etcd.zip`)
-	if err := errors.Join(err, c.ours[0].give(c.dir+"/etcd.zip")); err != nil {
+	if err := errors.Join(err, c.ours[0].copyIn(c.dir+"/etcd.zip")); err != nil {
 		return err
 	}
-	ours, err := c.ours.disturbed(func() error {
+	ours, err := c.ours.timeUpgrade(func() error {
 		_, err := c.ours[0].run(ctx, login+"theseus system upgrade etcd.zip --probation 0s --soak 0 --no-backup")
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	theirs, err := c.theirs.disturbed(func() error {
+	theirs, err := c.theirs.timeUpgrade(func() error {
 		return c.sh(ctx, fmt.Sprintf("ansible-playbook -i %s,%s,%s play.yml", c.theirs[0].ip, c.theirs[1].ip, c.theirs[2].ip))
 	})
-	c.theseus, c.rival = append(c.theseus, ours), append(c.rival, theirs)
+	c.theseus, c.ansible = append(c.theseus, ours), append(c.ansible, theirs)
 	return errors.Join(err, c.ours.runs(ctx, c.dir+"/dist/etcd"), c.theirs.runs(ctx, c.dir+"/dist/etcd"))
 }
 
-// disturbed times an upgrade, while a client writes to each instance in turn every 10 ms.
-func (all hosts) disturbed(upgrade func() error) (d disturbance, err error) {
+// timeUpgrade times an upgrade, while a client writes to each instance in turn every 10 ms.
+func (all hosts) timeUpgrade(upgrade func() error) (d disturbance, err error) {
 	client := http.Client{Timeout: 2 * time.Second, Transport: &http.Transport{}}
 	defer client.CloseIdleConnections()
 	body, err := json.Marshal(map[string][]byte{"key": []byte("bench"), "value": []byte("x")})

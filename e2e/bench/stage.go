@@ -26,10 +26,10 @@ const (
 // staged holds the measurements of staging one package.
 type staged struct {
 	whole time.Duration // from the first byte sent to the answer
-	uses  []use
+	uses  []usage
 }
 
-// cpu is what all members used.
+// cpu returns the total CPU time of all members.
 func (s staged) cpu() (sum time.Duration) {
 	for _, u := range s.uses {
 		sum += u.cpu
@@ -38,7 +38,7 @@ func (s staged) cpu() (sum time.Duration) {
 }
 
 // most returns the maximum of f over all members.
-func (s staged) most(f func(use) float64) (most float64) {
+func (s staged) most(f func(usage) float64) (most float64) {
 	for _, u := range s.uses {
 		most = max(most, f(u))
 	}
@@ -79,7 +79,7 @@ func stage(ctx context.Context, b *bench) error {
 // printStaged prints medians. A ratio is taken in each round, since the machine's speed varies.
 func printStaged(b *bench, rounds []stageRound) {
 	of := func(f func(stageRound) float64) float64 { return median(rounds, f) }
-	t := table{title: fmt.Sprintf("stage %d MiB on three members, medians of %d rounds in turns", stageSize/mib, stageRounds)}
+	t := table{title: fmt.Sprintf("stage %d MiB on three members, medians of %d alternating rounds", stageSize/mib, stageRounds)}
 	t.add("the same bytes to three files at once, each synced", "%.2f s", of(func(r stageRound) float64 { return r.three.Seconds() }))
 	t.add("the limit: three servers receive them over TLS, hash, write and sync", "%.2f s", of(func(r stageRound) float64 { return r.limit.Seconds() }))
 	t.add(lastRelease.Name(), "%.2f s, with %.2f s of CPU", of(func(r stageRound) float64 { return r.released.whole.Seconds() }),
@@ -90,7 +90,7 @@ func printStaged(b *bench, rounds []stageRound) {
 	t.aim("  CPU, times that of "+lastRelease.Name(), "%.2f", of(func(r stageRound) float64 { return r.cpu().Seconds() / r.released.cpu().Seconds() }), 0.5)
 	t.aim("  bytes written by a member, times the package", "%.2f",
 		of(func(r stageRound) float64 {
-			return r.most(func(u use) float64 { return float64(u.written) / stageSize })
+			return r.most(func(u usage) float64 { return float64(u.written) / stageSize })
 		}), 1.2)
 	t.print(b)
 }
@@ -112,17 +112,17 @@ func memory(ctx context.Context, b *bench) error {
 		perMiB = append(perMiB, s.whole.Seconds()/float64(size/mib))
 		t.add(fmt.Sprintf("%d MiB", size/mib), "%.1f s, with %.1f s of CPU", s.whole.Seconds(), s.cpu().Seconds())
 		t.aim("  times the limit", "%.1f", s.whole.Seconds()/limit.Seconds(), 1.5)
-		t.aim("  peak of anonymous memory, the member that needs most", "%.0f MiB", s.most(func(u use) float64 { return float64(u.peak) / mib }), 160)
+		t.aim("  peak of anonymous memory, the member that needs most", "%.0f MiB", s.most(func(u usage) float64 { return float64(u.peak) / mib }), 160)
 	}
 	t.aim("time per MiB, the largest times the small", "%.2f", perMiB[1]/perMiB[0], 1.1)
 	t.print(b)
 	return nil
 }
 
-// stageOnce stages file through a follower of a new cluster of some binaries.
+// stageOnce starts a cluster with the binaries in bin, and stages file through a follower.
 func (b *bench) stageOnce(ctx context.Context, bin, file string) (s staged, err error) {
 	err = b.withPlan(ctx, lab.Plan{Size: members, Bin: bin}, func(c *lab.Cluster) error {
-		if err := b.prime(file); err != nil {
+		if err := b.warmPageCache(file); err != nil {
 			return err
 		}
 		meters, err := startMeters(ctx, c)
@@ -150,7 +150,7 @@ func upload(ctx context.Context, c *lab.Cluster, file string) (time.Duration, er
 // receiveThree sends a file over TLS to three servers at once. Each hashes it once, writes it and
 // syncs it, which is the least that a member must do.
 func (b *bench) receiveThree(file string) (time.Duration, error) {
-	if err := b.prime(file); err != nil {
+	if err := b.warmPageCache(file); err != nil {
 		return 0, err
 	}
 	dir, err := os.MkdirTemp(b.dir, "limit-")
@@ -194,7 +194,7 @@ func (b *bench) receiveThree(file string) (time.Duration, error) {
 // writeThree writes the bytes of file to three files at once.
 func (b *bench) writeThree(file string) (time.Duration, error) {
 	content, err := os.ReadFile(file)
-	if err := errors.Join(err, b.prime(file)); err != nil {
+	if err := errors.Join(err, b.warmPageCache(file)); err != nil {
 		return 0, err
 	}
 	dir, err := os.MkdirTemp(b.dir, "bare-")

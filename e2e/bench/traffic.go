@@ -13,26 +13,26 @@ import (
 const (
 	trafficTime   = 700 * time.Millisecond
 	trafficRounds = 3
-	mostClients   = 64
+	maxClients    = 64
 )
 
-// way is one kind of traffic, through one member.
-type way struct {
+// trafficKind is one kind of traffic, through one member.
+type trafficKind struct {
 	what        string
-	follows     bool // send to a follower, not the leader
+	viaFollower bool // send to a follower, not the leader
 	clients     int
 	next        func(auth string) func(client, n int) lab.Request
 	burstResult burstResult
 }
 
-func traffics() (all []*way) {
-	for _, clients := range []int{1, 8, mostClients} {
-		all = append(all, &way{what: "writes through the leader", clients: clients, next: writing}, &way{what: "writes through a follower", follows: true, clients: clients, next: writing})
+func trafficKinds() (all []*trafficKind) {
+	for _, clients := range []int{1, 8, maxClients} {
+		all = append(all, &trafficKind{what: "writes through the leader", clients: clients, next: writing}, &trafficKind{what: "writes through a follower", viaFollower: true, clients: clients, next: writing})
 	}
-	for _, clients := range []int{8, mostClients} {
-		all = append(all, &way{what: "reads of what this member has", clients: clients, next: reading("")},
-			&way{what: "consistent reads through the leader", clients: clients, next: reading("?consistent=true")},
-			&way{what: "consistent reads through a follower", follows: true, clients: clients, next: reading("?consistent=true")})
+	for _, clients := range []int{8, maxClients} {
+		all = append(all, &trafficKind{what: "local reads", clients: clients, next: reading("")},
+			&trafficKind{what: "consistent reads through the leader", clients: clients, next: reading("?consistent=true")},
+			&trafficKind{what: "consistent reads through a follower", viaFollower: true, clients: clients, next: reading("?consistent=true")})
 	}
 	return all
 }
@@ -72,7 +72,7 @@ func syncRate(dir string, long time.Duration) (float64, error) {
 	return float64(n) / time.Since(start).Seconds(), nil
 }
 
-// traffic compares writes on three members with a bare file, and consistent reads with local ones.
+// traffic compares replicated writes with synced appends to a file, and consistent reads with local reads.
 func traffic(ctx context.Context, b *bench) error {
 	return b.with(ctx, 3, func(c *lab.Cluster) error {
 		leader, err := c.Leader(ctx, c.Members[0])
@@ -88,12 +88,12 @@ func traffic(ctx context.Context, b *bench) error {
 			p, _ := m.Daemon()
 			processes = append(processes, p)
 		}
-		for i := range mostClients {
+		for i := range maxClients {
 			if err := c.CreateProfile(ctx, leader, trafficProfile(i)); err != nil {
 				return err
 			}
 		}
-		all := traffics()
+		all := trafficKinds()
 		var syncs []float64
 		for range trafficRounds {
 			bare, err := syncRate(b.dir, trafficTime)
@@ -103,7 +103,7 @@ func traffic(ctx context.Context, b *bench) error {
 			syncs = append(syncs, bare)
 			for _, w := range all {
 				at := leader
-				if w.follows {
+				if w.viaFollower {
 					at = followers[0]
 				}
 				v := burst{addr: at.API, clients: w.clients, next: w.next(c.Auth), processes: processes}
@@ -112,7 +112,7 @@ func traffic(ctx context.Context, b *bench) error {
 				}
 			}
 		}
-		t := table{title: fmt.Sprintf("writes and consistent reads, three members, medians of %d rounds in turns", trafficRounds)}
+		t := table{title: fmt.Sprintf("writes and consistent reads, three members, medians of %d alternating rounds", trafficRounds)}
 		t.add("a bare file: append 100 bytes and sync them", "%.0f a second", median(syncs, func(r float64) float64 { return r }))
 		for _, w := range all {
 			t.add(fmt.Sprintf("%s, %d at a time", w.what, w.clients), "%.0f a second, %.2f ms, %.0f µs of CPU and %.1f KiB written of all members each",

@@ -14,9 +14,9 @@ import (
 // trialResult holds one member's cost of a trial run and of the rollback proof.
 type trialResult struct {
 	trial, proof time.Duration
-	list         time.Duration // of all profiles
-	cost         use           // of trials in the check
-	listed       use
+	list         time.Duration // time to list all profiles
+	cost         usage         // resource usage of the trial runs during the check
+	listed       usage
 	check        int64 // anonymous memory of the largest self-check, in bytes
 }
 
@@ -40,9 +40,9 @@ func trial(ctx context.Context, b *bench) error {
 		t.add("  CPU of it, self-checks too", "%.0f ms", millis(r.cost.cpu))
 		t.add("  written by the member", "%.1f MiB", float64(r.cost.written)/mib)
 		t.aim("  anonymous memory of a self-check", "%.0f MiB", float64(r.check)/mib, 64)
-		t.add("  and what the member takes more than before", "%.0f MiB", float64(r.cost.more())/mib)
+		t.add("  memory growth of the member", "%.0f MiB", float64(r.cost.memoryGrowth())/mib)
 		t.add("a list of all profiles", "%.0f ms", millis(r.list))
-		t.aim("  anonymous memory that the member takes more than before", "%.0f MiB", float64(r.listed.more())/mib, 32)
+		t.aim("  anonymous memory growth of the member", "%.0f MiB", float64(r.listed.memoryGrowth())/mib, 32)
 		t.print(b)
 	}
 	return nil
@@ -63,7 +63,7 @@ func (b *bench) tryOnce(ctx context.Context, c *lab.Cluster) (r trialResult, err
 	}
 	watching, stop := context.WithCancel(ctx)
 	largest := make(chan int64, 1)
-	go func() { largest <- largestCheck(watching, m) }()
+	go func() { largest <- peakCheckMemory(watching, m) }()
 	r.trial, err = checkTook(ctx, c)
 	stop()
 	r.check = <-largest
@@ -90,7 +90,7 @@ func (b *bench) stageAndWrite(ctx context.Context, c *lab.Cluster) error {
 }
 
 // listed times a read of all profiles through a warmed-up member.
-func listed(ctx context.Context, c *lab.Cluster) (took time.Duration, u use, err error) {
+func listed(ctx context.Context, c *lab.Cluster) (took time.Duration, u usage, err error) {
 	if _, err := c.Do(ctx, c.Members[0], lab.Request{Method: "GET", Path: "/api/v3/profiles?limit=1000"}); err != nil {
 		return 0, u, err
 	}
@@ -122,7 +122,7 @@ func checkTook(ctx context.Context, c *lab.Cluster) (took time.Duration, err err
 			return false, err
 		}
 		if !report.OK || len(report.Members) != 1 || report.Members[0].Replayed == 0 {
-			return false, fmt.Errorf("the check has found or tried something else: %+v", report)
+			return false, fmt.Errorf("unexpected check report: %+v", report)
 		}
 		var err error
 		took, err = time.ParseDuration(report.Members[0].Took)
@@ -131,8 +131,8 @@ func checkTook(ctx context.Context, c *lab.Cluster) (took time.Duration, err err
 	return took, err
 }
 
-// largestCheck is the anonymous memory of the largest self-check until ctx ends.
-func largestCheck(ctx context.Context, m *lab.Member) (largest int64) {
+// peakCheckMemory samples the self-check processes until ctx ends, and returns their peak anonymous memory.
+func peakCheckMemory(ctx context.Context, m *lab.Member) (largest int64) {
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
 	for {

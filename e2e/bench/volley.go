@@ -19,12 +19,12 @@ type burst struct {
 	processes []lab.Process // their CPU time is measured
 }
 
-// burstResult holds the accumulated results of one kind of volley.
+// burstResult accumulates the results of one kind of burst.
 type burstResult struct {
-	rates []float64 // answers a second, of each round
+	rates []float64 // responses per second, for each round
 	took  []time.Duration
 	cpu   int64 // clock ticks of all processes
-	bytes int64 // that all processes have written to disk
+	bytes int64 // written to disk by all processes
 }
 
 // fire opens the connections, sends for the given time, and adds the results to t.
@@ -40,7 +40,7 @@ func (v burst) fire(ctx context.Context, c *lab.Cluster, long time.Duration, t *
 			return err
 		}
 	}
-	cpu, bytes, err := spent(v.processes)
+	cpu, bytes, err := cpuAndWrites(v.processes)
 	if err != nil {
 		return err
 	}
@@ -62,7 +62,7 @@ func (v burst) fire(ctx context.Context, c *lab.Cluster, long time.Duration, t *
 	if err != nil {
 		return err
 	}
-	cpuAfter, bytesAfter, err := spent(v.processes)
+	cpuAfter, bytesAfter, err := cpuAndWrites(v.processes)
 	answers := 0
 	for _, each := range took {
 		answers += len(each)
@@ -82,8 +82,8 @@ func (v burst) once(ctx context.Context, conn *lab.Conn, r lab.Request) (time.Du
 	return time.Since(start), err
 }
 
-// spent returns the CPU time of processes in clock ticks, and the bytes that they wrote to disk.
-func spent(processes []lab.Process) (cpu, bytes int64, err error) {
+// cpuAndWrites returns the CPU time of processes in clock ticks, and the bytes that they wrote to disk.
+func cpuAndWrites(processes []lab.Process) (cpu, bytes int64, err error) {
 	for _, p := range processes {
 		ticks, err := p.CPU()
 		if err != nil {
@@ -105,5 +105,5 @@ func (t *burstResult) latency() float64 { return median(t.took, millis) }
 // written returns the KiB written to disk per response.
 func (t *burstResult) written() float64 { return float64(t.bytes) / 1024 / float64(len(t.took)) }
 
-// cost is the CPU time of one answer in microseconds.
+// cost returns the CPU time per response in microseconds.
 func (t *burstResult) cost() float64 { return float64(t.cpu) * 10_000 / float64(len(t.took)) }

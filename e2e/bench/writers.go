@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// writePace is that of each writer beside a rollout.
+// writePace is the interval between a writer's requests during a rollout.
 const writePace = 5 * time.Millisecond
 
 // writers are raw clients that keep their connections and only write. They never retry.
@@ -21,14 +21,13 @@ type writers struct {
 	done sync.WaitGroup
 }
 
-// writer notes when each of its writes was acknowledged. The client's goroutine
-// owns that until the writers end.
+// writer records when each write was acknowledged. The client's goroutine owns acked until Stop.
 type writer struct {
 	lab.Client
 	acked []time.Time
 }
 
-// startWriters starts one on each member, at a pace.
+// startWriters starts one writer per member.
 func startWriters(ctx context.Context, c *lab.Cluster, pace time.Duration) (*writers, error) {
 	return spreadWriters(ctx, c, len(c.Members), pace)
 }
@@ -37,7 +36,7 @@ func startWriters(ctx context.Context, c *lab.Cluster, pace time.Duration) (*wri
 func spreadWriters(ctx context.Context, c *lab.Cluster, count int, pace time.Duration) (*writers, error) {
 	ws := &writers{}
 	for i, m := range c.Members {
-		profile := fmt.Sprintf("bench-%s-%d", m.Name, time.Now().UnixNano()) // there may have been others
+		profile := fmt.Sprintf("bench-%s-%d", m.Name, time.Now().UnixNano()) // unique across calls
 		if err := c.CreateProfile(ctx, m, profile); err != nil {
 			return nil, err
 		}
@@ -79,9 +78,8 @@ func (ws *writers) Stop() (all lab.Tallies) {
 	return all
 }
 
-// stall is the longest time between from and to in which the cluster
-// acknowledged no write; worst is that of the one writer that waited longest.
-// Call it after Stop.
+// stall returns the longest time between from and to without an acknowledged write, for the whole cluster and
+// for the worst single writer. Call it after Stop.
 func (ws *writers) stall(from, to time.Time) (cluster, worst time.Duration) {
 	var all []time.Time
 	for _, w := range ws.each {

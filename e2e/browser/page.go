@@ -17,22 +17,22 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// Page is one page, with a session of its own.
+// Page is a browser tab with its own session.
 type Page struct {
 	ctx    context.Context
 	close  context.CancelFunc
 	origin string
 	screen Screen
 
-	mu       sync.Mutex // guards the fields below
-	outside  []string   // requests that left the origin
-	troubles []string
+	mu         sync.Mutex // guards the fields below
+	outside    []string   // requests that left the origin
+	pageErrors []string
 }
 
 // Close closes the page.
 func (p *Page) Close() { p.close() }
 
-// note is called for every event of the page.
+// note records external requests and errors from the page's events.
 func (p *Page) note(event any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -43,10 +43,10 @@ func (p *Page) note(event any) {
 			p.outside = append(p.outside, at)
 		}
 	case *runtime.EventExceptionThrown:
-		p.troubles = append(p.troubles, fmt.Sprintf("%s: %s", e.ExceptionDetails.URL, e.ExceptionDetails.Text))
+		p.pageErrors = append(p.pageErrors, fmt.Sprintf("%s: %s", e.ExceptionDetails.URL, e.ExceptionDetails.Text))
 	case *log.EventEntryAdded:
 		if e.Entry.Level == log.EntryLevelError && e.Entry.Source != log.EntrySourceNetwork {
-			p.troubles = append(p.troubles, e.Entry.Text)
+			p.pageErrors = append(p.pageErrors, e.Entry.Text)
 		}
 	}
 }
@@ -63,7 +63,7 @@ func (p *Page) Outside() []string {
 func (p *Page) Troubles() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.troubles
+	return p.pageErrors
 }
 
 func (p *Page) do(step chromedp.Action[chromedp.Void]) error {
@@ -79,9 +79,9 @@ func (p *Page) Text() (string, error) {
 
 // Await waits until the page shows a text. The page cannot be read while it reloads.
 func (p *Page) Await(text string) error {
-	shown, unread := "", error(nil)
+	shown, readErr := "", error(nil)
 	for end := time.Now().Add(waitTimeout); time.Now().Before(end); {
-		if shown, unread = p.Text(); strings.Contains(shown, text) {
+		if shown, readErr = p.Text(); strings.Contains(shown, text) {
 			return nil
 		}
 		select {
@@ -90,8 +90,8 @@ func (p *Page) Await(text string) error {
 		case <-time.After(pollInterval):
 		}
 	}
-	if unread != nil {
-		return fmt.Errorf("wait for %q: read the page: %w", text, unread)
+	if readErr != nil {
+		return fmt.Errorf("wait for %q: read the page: %w", text, readErr)
 	}
 	return fmt.Errorf("the page never showed %q, but\n%s", text, shown)
 }
@@ -103,8 +103,8 @@ const pollInterval = 100 * time.Millisecond
 func (p *Page) Click(text string) error {
 	at := fmt.Sprintf(`(//dialog//*[self::button][contains(., %[1]q)] | //*[self::button or self::a][not(ancestor::dialog)][not(//dialog)][contains(., %[1]q)])[1]`, text)
 	if err := p.do(chromedp.Click(at)); err != nil {
-		shown, unread := p.Text()
-		return fmt.Errorf("click %q: %w; the page shows\n%s", text, errors.Join(err, unread), shown)
+		shown, readErr := p.Text()
+		return fmt.Errorf("click %q: %w; the page shows\n%s", text, errors.Join(err, readErr), shown)
 	}
 	return nil
 }
@@ -190,9 +190,9 @@ func (p *Page) Picture(file string) error {
 
 // Value evaluates a script in the page, and returns its result as JSON. The result may be a promise.
 func (p *Page) Value(script string) (string, error) {
-	said, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](`Promise.resolve(`+script+`).then(JSON.stringify)`, chromedp.EvalAwaitPromise))
+	result, err := chromedp.Run(p.ctx, chromedp.Evaluate[string](`Promise.resolve(`+script+`).then(JSON.stringify)`, chromedp.EvalAwaitPromise))
 	if err != nil {
 		return "", fmt.Errorf("evaluate %s: %w", script, err)
 	}
-	return said, nil
+	return result, nil
 }

@@ -28,8 +28,8 @@ type artifacts struct {
 	faults  []string // kinds of FAULT, as the Makefile lists them
 	points  []string // names of crash points that an upgrade passes
 
-	mu      sync.Mutex // held while a corrupt package is built
-	spoiled map[string]string
+	mu        sync.Mutex // held while a corrupt package is built
+	corrupted map[string]string
 }
 
 func newArtifacts(dir string) (*artifacts, error) {
@@ -37,7 +37,7 @@ func newArtifacts(dir string) (*artifacts, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &artifacts{builder: builder, spoiled: map[string]string{}}
+	a := &artifacts{builder: builder, corrupted: map[string]string{}}
 	if a.faults, err = faults(builder.Root()); err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func newArtifacts(dir string) (*artifacts, error) {
 	return a, err
 }
 
-// faults reads the kinds of bad builds off the Makefile.
+// faults reads the list of FAULT values from the Makefile.
 func faults(root string) ([]string, error) {
 	raw, err := os.ReadFile(filepath.Join(root, "Makefile"))
 	if err != nil {
@@ -91,7 +91,7 @@ func (a *artifacts) cli(ctx context.Context) (string, error) {
 	return filepath.Join(dir, "theseus"), err
 }
 
-// image is the digest of the theseusd of b.
+// image returns the digest of b's theseusd.
 func (a *artifacts) image(ctx context.Context, b lab.Build) (string, error) {
 	dir, err := a.builder.Binaries(ctx, b)
 	if err != nil {
@@ -100,7 +100,7 @@ func (a *artifacts) image(ctx context.Context, b lab.Build) (string, error) {
 	return lab.FileImage(filepath.Join(dir, "theseusd"))
 }
 
-// archive is a signed package of b.
+// archive returns a signed package of b.
 func (a *artifacts) archive(ctx context.Context, b lab.Build) (string, error) {
 	dir, err := a.builder.Binaries(ctx, b)
 	if err != nil {
@@ -138,12 +138,12 @@ func (a *artifacts) pack(ctx context.Context, dir, version string) (string, erro
 type corruption string
 
 const (
-	misdirected corruption = "an entry point that is none"
-	garbage     corruption = "garbage"
-	truncated   corruption = "half of it"
+	badEntryPoint corruption = "an invalid entry point"
+	garbage       corruption = "garbage"
+	truncated     corruption = "half of it"
 )
 
-func spoils() []corruption { return []corruption{misdirected, garbage, truncated} }
+func corruptions() []corruption { return []corruption{badEntryPoint, garbage, truncated} }
 
 // of corrupts a good binary. It keeps the version stamp, which packing requires.
 func (s corruption) of(raw []byte) []byte {
@@ -156,7 +156,7 @@ func (s corruption) of(raw []byte) []byte {
 
 func (s corruption) bytes(raw []byte) []byte {
 	switch s {
-	case misdirected: // the header stays valid, so it is packed and staged
+	case badEntryPoint: // the header stays valid, so it is packed and staged
 		binary.LittleEndian.PutUint64(raw[24:], 0)
 	case garbage:
 		for i := range raw {
@@ -168,15 +168,15 @@ func (s corruption) bytes(raw []byte) []byte {
 	return raw
 }
 
-// spoiledArchive is a signed package of 1.1.0 whose theseusd is spoiled.
-func (a *artifacts) spoiledArchive(ctx context.Context, s corruption) (string, error) {
+// corruptArchive returns a signed package of 1.1.0 with a corrupt theseusd.
+func (a *artifacts) corruptArchive(ctx context.Context, s corruption) (string, error) {
 	from, err := a.builder.Binaries(ctx, v110)
 	if err != nil {
 		return "", err
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if file, made := a.spoiled[string(s)]; made {
+	if file, made := a.corrupted[string(s)]; made {
 		return file, nil
 	}
 	dir := filepath.Join(a.builder.Dir, "spoiled", strings.ReplaceAll(string(s), " ", "-"))
@@ -197,7 +197,7 @@ func (a *artifacts) spoiledArchive(ctx context.Context, s corruption) (string, e
 	}
 	file, err := a.pack(ctx, dir, v110.Version)
 	if err == nil {
-		a.spoiled[string(s)] = file
+		a.corrupted[string(s)] = file
 	}
 	return file, err
 }

@@ -14,7 +14,7 @@ import (
 
 // jump is a temporary offset of one member's clock.
 type jump struct {
-	ahead, long time.Duration
+	ahead, length time.Duration
 }
 
 func drawClock(a *artifacts, r *rand.Rand, n int, s *scenario) {
@@ -22,8 +22,8 @@ func drawClock(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	s.what = w.String()
 	var all []jump
 	for range 1 + r.IntN(3) {
-		j := jump{ahead: (between(r, time.Hour, 48*time.Hour) * time.Duration(1-2*r.IntN(2))).Round(time.Minute), long: between(r, 500*time.Millisecond, 5*time.Second)}
-		s.what += fmt.Sprintf(", %s for %s", j.ahead, j.long)
+		j := jump{ahead: (between(r, time.Hour, 48*time.Hour) * time.Duration(1-2*r.IntN(2))).Round(time.Minute), length: between(r, 500*time.Millisecond, 5*time.Second)}
+		s.what += fmt.Sprintf(", %s for %s", j.ahead, j.length)
 		all = append(all, j)
 	}
 	s.what += ", " + at.String()
@@ -51,11 +51,11 @@ func jumps(at moment, w memberRole, all []jump) strike {
 
 // hold keeps the offset applied, also across an exec.
 func (j jump) hold(ctx context.Context, m *lab.Member) error {
-	for end := time.Now().Add(j.long); time.Now().Before(end); {
+	for end := time.Now().Add(j.length); time.Now().Before(end); {
 		if err := setClock(m, j.ahead); err != nil {
 			return err
 		}
-		if !pass(ctx, 5*lookEvery) {
+		if !sleep(ctx, 5*pollInterval) {
 			return nil
 		}
 	}

@@ -23,38 +23,38 @@ const (
 // drawData injects a fault during a migration.
 func drawData(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	mode, fails := one(r, []string{model.ModeComplete, model.ModeBackground}), r.IntN(2)
-	s.moves = fmt.Sprintf("item-form-%d", fails)
+	s.migration = fmt.Sprintf("item-form-%d", fails)
 	s.options = strings.Replace(s.options, "}", fmt.Sprintf(`,"mode":%q,"throttle":%d}`, mode, itemsPerSecond), 1)
 	after, w := between(r, 0, 4*time.Second), memberRole{leads: r.IntN(3) > 0, nth: r.IntN(size - 1)}
 	at, what := moment{moving: true, after: after}, ""
 	switch r.IntN(3) {
 	case 0:
-		rest := between(r, 0, 2*time.Second)
-		what, s.strike = fmt.Sprintf("%s killed, back after %s", w, rest), []strike{killOne(at, w, rest)}
+		downtime := between(r, 0, 2*time.Second)
+		what, s.strike = fmt.Sprintf("%s killed, back after %s", w, downtime), []strike{killOne(at, w, downtime)}
 	case 1:
-		long := between(r, 1500*time.Millisecond, 6*time.Second)
-		what, s.strike = fmt.Sprintf("%s stopped for %s", w, long), []strike{freeze(at, w, long)}
+		length := between(r, 1500*time.Millisecond, 6*time.Second)
+		what, s.strike = fmt.Sprintf("%s stopped for %s", w, length), []strike{freeze(at, w, length)}
 	case 2:
-		c, long := one(r, cuts()), between(r, 300*time.Millisecond, 6*time.Second)
-		what, s.strike = fmt.Sprintf("%s %s for %s", w, c, long), []strike{partition(at, w, c, long)}
+		c, length := one(r, cuts()), between(r, 300*time.Millisecond, 6*time.Second)
+		what, s.strike = fmt.Sprintf("%s %s for %s", w, c, length), []strike{partition(at, w, c, length)}
 	}
 	s.what = fmt.Sprintf("mode %s, %d attempts fail, %s %s", mode, fails, what, at)
 }
 
 // killOne kills the daemon of a member, but not its watcher.
-func killOne(at moment, w memberRole, rest time.Duration) strike {
+func killOne(at moment, w memberRole, downtime time.Duration) strike {
 	return func(ctx context.Context, t *trial) error {
 		if !at.await(ctx, t) {
 			return nil
 		}
-		return kill(moment{}, []int{t.net.of(w.find(ctx, t))}, false, rest)(ctx, t)
+		return kill(moment{}, []int{t.net.of(w.find(ctx, t))}, false, downtime)(ctx, t)
 	}
 }
 
 // moving reports whether the migration has started.
 func (t *trial) moving(ctx context.Context) bool {
 	for _, m := range t.c.Members {
-		ask, cancel := context.WithTimeout(ctx, askFor)
+		ask, cancel := context.WithTimeout(ctx, pollTimeout)
 		var r model.MigrationReport
 		err := t.c.Get(ask, m, "/api/v3/system/upgrade/progress", &r)
 		cancel()
@@ -67,9 +67,9 @@ func (t *trial) moving(ctx context.Context) bool {
 
 func itemProfile(i int) string { return fmt.Sprintf("item-%02d", i) }
 
-// seed makes the items, in their old form.
+// seed creates the items to migrate, in their old form.
 func (t *trial) seed(ctx context.Context) error {
-	if t.moves == "" {
+	if t.migration == "" {
 		return nil
 	}
 	conn, err := lab.Dial(ctx, t.c.Members[0].API, t.c.CA)
@@ -97,9 +97,9 @@ func (t *trial) seed(ctx context.Context) error {
 	return nil
 }
 
-// movedOnce checks that a finished upgrade migrated every item exactly once.
-func (t *trial) movedOnce(ctx context.Context, outcome string) error {
-	if t.moves == "" || !strings.HasSuffix(outcome, "finished") {
+// checkMigratedOnce checks that a finished upgrade migrated every item exactly once.
+func (t *trial) checkMigratedOnce(ctx context.Context, outcome string) error {
+	if t.migration == "" || !strings.HasSuffix(outcome, "finished") {
 		return nil
 	}
 	for i := range itemProfiles {

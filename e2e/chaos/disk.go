@@ -10,13 +10,13 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// small moves dir and its contents to a small file system.
-func small(dir string) error {
-	return mounted(dir, func() error { return syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=192m,mode=755") })
+// mountSmallDisk moves dir and its contents to a small file system.
+func mountSmallDisk(dir string) error {
+	return mountWithContents(dir, func() error { return syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=192m,mode=755") })
 }
 
-// mounted calls mount, and copies the contents of dir to the new file system.
-func mounted(dir string, mount func() error) error {
+// mountWithContents calls mount, and copies the contents of dir to the new file system.
+func mountWithContents(dir string, mount func() error) error {
 	kept, err := content(dir)
 	if err != nil {
 		return err
@@ -49,7 +49,7 @@ func content(dir string) (map[string][]byte, error) {
 // filler returns the path of the file that fills a disk.
 func filler(dir string) string { return filepath.Join(dir, "filler") }
 
-// fill fills the file system of dir to its last byte; spare undoes it.
+// fill fills the file system of dir completely; removeFiller undoes it.
 func fill(dir string) error {
 	f, err := os.Create(filler(dir))
 	if err != nil {
@@ -68,7 +68,7 @@ func fill(dir string) error {
 	return nil
 }
 
-func spare(dir string) error {
+func removeFiller(dir string) error {
 	err := os.Remove(filler(dir))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
@@ -76,7 +76,7 @@ func spare(dir string) error {
 	return err
 }
 
-// unmount takes the file systems of m away.
+// unmount detaches m's file systems.
 func unmount(m *lab.Member) {
 	for _, dir := range dirs(m) {
 		syscall.Unmount(dir, syscall.MNT_DETACH)

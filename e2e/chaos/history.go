@@ -15,7 +15,7 @@ type operation struct {
 	client     int
 	write      bool
 	key, value int
-	acked      bool  // the client was told that it is done
+	acked      bool  // the client received a success response
 	call, back int64 // nanoseconds since the load began
 }
 
@@ -31,7 +31,7 @@ func (o operation) String() string {
 		time.Duration(o.back).Round(time.Millisecond), o.client, verb, param(o.key), o.value, fate)
 }
 
-// register is one param: a read answers the last value written, 0 before any.
+// register returns the model of one param: a read returns the last value written, or 0.
 func register() porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return 0 },

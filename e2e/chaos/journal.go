@@ -13,7 +13,7 @@ import (
 type journal struct {
 	mu       sync.Mutex           // guards the fields below
 	targets  map[string]bool      // members that an injected fault may have killed
-	down     map[string]time.Time // since when an injected fault has kept a member down
+	down     map[string]time.Time // when an injected fault took each member down
 	notes    []string             // log of actions
 	lastNote string               // the last of them
 }
@@ -43,7 +43,7 @@ func (j *journal) markUp(m *lab.Member) {
 	delete(j.down, m.Name)
 }
 
-func (j *journal) harmed(name string) bool {
+func (j *journal) targeted(name string) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.targets[name]

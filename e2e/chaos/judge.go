@@ -16,12 +16,12 @@ import (
 const tracking = "rackn-system-upgrade-tracking"
 
 // judge checks the invariants. An incomplete run is only checked for lost data.
-func (t *trial) judge(ctx context.Context, outcome string, whole bool, r *result) (wrong []string) {
+func (t *trial) judge(ctx context.Context, outcome string, whole bool, r *result) (violations []string) {
 	last, two := t.w.end()
-	wrong = append(wrong, two...)
+	violations = append(violations, two...)
 	complain := func(err error) {
 		if err != nil {
-			wrong = append(wrong, err.Error())
+			violations = append(violations, err.Error())
 		}
 	}
 	err := t.ready(ctx)
@@ -33,21 +33,21 @@ func (t *trial) judge(ctx context.Context, outcome string, whole bool, r *result
 	}
 	bad, open := linearizable(ops)
 	if !t.lossy {
-		wrong = append(wrong, bad...)
+		violations = append(violations, bad...)
 	}
 	r.requests, r.open = len(ops), len(open)
 	if err != nil || !whole {
-		return wrong
+		return violations
 	}
 	if outcome != "cleared" { // a cleared upgrade has no status
 		last = t.settled(ctx, last)
 	}
 	complain(t.checkEnded(last, outcome))
-	complain(t.runsAllowed(ctx, outcome))
-	complain(t.movedOnce(ctx, outcome))
-	complain(t.same(ctx))
+	complain(t.checkBuilds(ctx, outcome))
+	complain(t.checkMigratedOnce(ctx, outcome))
+	complain(t.checkSameRecords(ctx))
 	complain(t.checkEachCanStop(ctx))
-	return wrong
+	return violations
 }
 
 // ready waits until every member serves. It restarts only members that an injected fault killed.
@@ -56,13 +56,13 @@ func (t *trial) ready(ctx context.Context) error {
 	defer cancel()
 	for _, m := range t.c.Members {
 		err := lab.Until(ctx, m.Name+" to be ready", func() (bool, error) {
-			if _, runs := m.Daemon(); !runs && t.journal.harmed(m.Name) {
+			if _, runs := m.Daemon(); !runs && t.journal.targeted(m.Name) {
 				t.journal.note("start %s, which is dead", m.Name)
 				if err := m.Start(); err != nil {
 					return false, err
 				}
 			}
-			ask, cancel := context.WithTimeout(ctx, askFor)
+			ask, cancel := context.WithTimeout(ctx, pollTimeout)
 			defer cancel()
 			return m.Ready(ask)
 		})
@@ -106,8 +106,8 @@ func (t *trial) checkEnded(s lab.Status, outcome string) error {
 	return nil
 }
 
-// runsAllowed checks what the members run against the outcome.
-func (t *trial) runsAllowed(ctx context.Context, outcome string) error {
+// checkBuilds checks that the members run builds that the outcome allows.
+func (t *trial) checkBuilds(ctx context.Context, outcome string) error {
 	switch {
 	case t.service != nil:
 		return errors.Join(t.judgeService(ctx, outcome), t.run(ctx, outcome, t.old))
@@ -143,8 +143,8 @@ func (t *trial) run(ctx context.Context, outcome string, builds ...lab.Build) er
 	})
 }
 
-// same checks that all members hold the same records.
-func (t *trial) same(ctx context.Context) error {
+// checkSameRecords checks that all members hold the same records.
+func (t *trial) checkSameRecords(ctx context.Context) error {
 	return lab.Until(ctx, "all members to hold the same", func() (bool, error) {
 		var first string
 		for i, m := range t.c.Members {

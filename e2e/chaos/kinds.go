@@ -19,7 +19,7 @@ const (
 	// recovers: the build is good. The upgrade finishes, or fails because of the fault and then finishes on a
 	// retry.
 	recovers verdict = iota
-	// stays: the build is bad. It is refused, or it fails and every member runs the old one. A good build
+	// stays: the build is bad. It is refused, or it fails and every member runs the old build. A good build
 	// must then succeed.
 	stays
 	// halts: the build starts but does not work. It goes no further than the first member.
@@ -38,27 +38,27 @@ type scenario struct {
 	next    lab.Build
 	archive func(context.Context, *artifacts) (string, error) // nil: a package of next
 	prepare func(*lab.Member) error
-	power   *power // nil: its disks are ordinary ones
+	power   *power // nil: no simulated power cuts
 	before  strike // before the clients start
 	between strike // after staging, before the start
 	strike  []strike
-	early   bool // the strikes begin with the staging
+	early   bool // faults start during staging
 	options string
 	verdict verdict
 
-	lossy    bool // the build loses writes: its history proves nothing
-	clears   bool // it may end unstaged
-	controls bool // it may be left paused or held
+	lossy    bool // the build loses writes, so linearizability is not required
+	clears   bool // the upgrade may end unstaged
+	controls bool // the upgrade may be left paused or held
 	restage  bool // continuing requires staging again
 
-	stageFor time.Duration // the limit of one attempt to stage
+	stageTimeout time.Duration // timeout of one staging attempt
 
-	moves string // the migration that the package brings; "" is none
+	migration string // name of the package's migration, if any
 
 	service *service // nil: theseusd is upgraded
 }
 
-// kind is a kind of run, drawn as often as its weight says.
+// kind is a type of scenario. It is chosen with a probability proportional to its weight.
 type kind struct {
 	name   string
 	weight int
@@ -69,7 +69,7 @@ func kinds() []kind {
 	all := []kind{
 		{"crash", 6, drawCrash},
 		{"bad-build", 2, drawBad},
-		{"bad-elf", 1, drawSpoiled},
+		{"bad-elf", 1, drawCorrupt},
 		{"partition", 4, drawPartition},
 		{"freeze", 3, drawFreeze},
 		{"disk-full", 3, drawFull},
@@ -98,7 +98,7 @@ func kinds() []kind {
 func (o options) draw(a *artifacts, n int) (name string, s scenario) {
 	r := o.random(n)
 	k := o.pick(r, n)
-	s = scenario{old: v100, next: v110, leader: r.IntN(size), via: r.IntN(size), stageFor: 20 * time.Second}
+	s = scenario{old: v100, next: v110, leader: r.IntN(size), via: r.IntN(size), stageTimeout: 20 * time.Second}
 	s.options = fmt.Sprintf(`{"probation":"%ds","deadline":"20s"}`, r.IntN(2))
 	if r.IntN(5) == 0 {
 		s.options = strings.Replace(s.options, "}", `,"onFailure":"rollback"}`, 1)
@@ -107,7 +107,7 @@ func (o options) draw(a *artifacts, n int) (name string, s scenario) {
 	return k.name, s
 }
 
-// kinds returns the kinds that -only names; "service" names all that begin with it.
+// kinds returns the kinds selected by -only. A prefix such as "service" selects all "service-" kinds.
 func (o options) kinds() []kind {
 	return slices.DeleteFunc(kinds(), func(k kind) bool {
 		return o.only != "" && k.name != o.only && !strings.HasPrefix(k.name, o.only+"-")
@@ -152,12 +152,12 @@ func drawMoment(r *rand.Rand, s *scenario) moment {
 	return moment{step: one(r, turnSteps), after: between(r, 0, 300*time.Millisecond)}
 }
 
-func drawWho(r *rand.Rand) memberRole {
+func drawRole(r *rand.Rand) memberRole {
 	return memberRole{leads: r.IntN(2) == 0, nth: r.IntN(size - 1)}
 }
 
 func drawCrash(a *artifacts, r *rand.Rand, n int, s *scenario) {
-	point, side, w := one(r, a.points), one(r, []string{"before", "after"}), drawWho(r)
+	point, side, w := one(r, a.points), one(r, []string{"before", "after"}), drawRole(r)
 	s.old, s.next = crash100, crash110
 	s.what = fmt.Sprintf("%s:%s, %s", point, side, w)
 	s.prepare = func(m *lab.Member) error {
@@ -181,38 +181,38 @@ func drawBad(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	}
 }
 
-func drawSpoiled(a *artifacts, r *rand.Rand, n int, s *scenario) {
-	sort := one(r, spoils())
+func drawCorrupt(a *artifacts, r *rand.Rand, n int, s *scenario) {
+	sort := one(r, corruptions())
 	s.what, s.verdict = string(sort), stays
-	s.archive = func(ctx context.Context, a *artifacts) (string, error) { return a.spoiledArchive(ctx, sort) }
+	s.archive = func(ctx context.Context, a *artifacts) (string, error) { return a.corruptArchive(ctx, sort) }
 }
 
 func drawPartition(a *artifacts, r *rand.Rand, n int, s *scenario) {
-	at, w, c, long := drawMoment(r, s), drawWho(r), one(r, cuts()), between(r, 300*time.Millisecond, 7*time.Second)
-	s.what = fmt.Sprintf("%s %s, %s, for %s", w, c, at, long)
-	s.strike = []strike{partition(at, w, c, long)}
+	at, w, c, length := drawMoment(r, s), drawRole(r), one(r, cuts()), between(r, 300*time.Millisecond, 7*time.Second)
+	s.what = fmt.Sprintf("%s %s, %s, for %s", w, c, at, length)
+	s.strike = []strike{partition(at, w, c, length)}
 }
 
 func drawFreeze(a *artifacts, r *rand.Rand, n int, s *scenario) {
-	at, w, long := drawMoment(r, s), drawWho(r), between(r, 1500*time.Millisecond, 8*time.Second)
-	s.what = fmt.Sprintf("%s, %s, for %s", w, at, long)
-	s.strike = []strike{freeze(at, w, long)}
+	at, w, length := drawMoment(r, s), drawRole(r), between(r, 1500*time.Millisecond, 8*time.Second)
+	s.what = fmt.Sprintf("%s, %s, for %s", w, at, length)
+	s.strike = []strike{freeze(at, w, length)}
 }
 
 func drawFull(a *artifacts, r *rand.Rand, n int, s *scenario) {
-	at, nth, long := drawMoment(r, s), r.IntN(size), between(r, 300*time.Millisecond, 5*time.Second)
+	at, nth, length := drawMoment(r, s), r.IntN(size), between(r, 300*time.Millisecond, 5*time.Second)
 	dir, which := (*lab.Member).Data, "data"
 	if r.IntN(3) == 0 {
 		dir, which = (*lab.Member).Bin, "binaries"
 	}
-	s.what = fmt.Sprintf("%s of n%d, %s, for %s", which, nth+1, at, long)
+	s.what = fmt.Sprintf("%s of n%d, %s, for %s", which, nth+1, at, length)
 	s.prepare = func(m *lab.Member) error {
 		if m.Name != fmt.Sprintf("n%d", nth+1) {
 			return nil
 		}
-		return small(dir(m))
+		return mountSmallDisk(dir(m))
 	}
-	s.strike = []strike{full(at, nth, dir, long)}
+	s.strike = []strike{full(at, nth, dir, length)}
 }
 
 func drawFlip(a *artifacts, r *rand.Rand, n int, s *scenario) {
@@ -242,7 +242,7 @@ func drawDelete(a *artifacts, r *rand.Rand, n int, s *scenario) {
 		at.after += time.Second
 	}
 	s.clears, s.what = true, "DELETE "+at.String()
-	s.strike = []strike{act(at, r.IntN(size), "DELETE", "/api/v3/system/upgrade/stage")}
+	s.strike = []strike{sendRequest(at, r.IntN(size), "DELETE", "/api/v3/system/upgrade/stage")}
 }
 
 func drawControl(a *artifacts, r *rand.Rand, n int, s *scenario) {
@@ -250,7 +250,7 @@ func drawControl(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	var words []string
 	for range 1 + r.IntN(4) {
 		path := one(r, []string{pausePath, resumePath, rollbackPath})
-		s.strike = append(s.strike, act(at, r.IntN(size), "POST", path))
+		s.strike = append(s.strike, sendRequest(at, r.IntN(size), "POST", path))
 		words = append(words, fmt.Sprintf("%s %s", path[strings.LastIndex(path, "/")+1:], at))
 		at = later(r, at)
 	}
@@ -262,10 +262,10 @@ func drawControl(a *artifacts, r *rand.Rand, n int, s *scenario) {
 }
 
 func drawKill(a *artifacts, r *rand.Rand, n int, s *scenario) {
-	at, rest, watchers := drawMoment(r, s), between(r, 0, 2*time.Second), r.IntN(2) == 0
+	at, downtime, watchers := drawMoment(r, s), between(r, 0, 2*time.Second), r.IntN(2) == 0
 	victims := r.Perm(size)[:1+r.IntN(size)]
-	s.what = fmt.Sprintf("%d members, %s, back after %s", len(victims), at, rest)
-	s.strike = []strike{kill(at, victims, watchers, rest)}
+	s.what = fmt.Sprintf("%d members, %s, back after %s", len(victims), at, downtime)
+	s.strike = []strike{kill(at, victims, watchers, downtime)}
 }
 
 const stormKills = 50
@@ -273,8 +273,8 @@ const stormKills = 50
 func drawStorm(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	var all []strike
 	for range stormKills {
-		at, rest := moment{after: between(r, 0, 800*time.Millisecond)}, between(r, 0, 500*time.Millisecond)
-		all = append(all, kill(at, r.Perm(size)[:1+r.IntN(size)], false, rest))
+		at, downtime := moment{after: between(r, 0, 800*time.Millisecond)}, between(r, 0, 500*time.Millisecond)
+		all = append(all, kill(at, r.Perm(size)[:1+r.IntN(size)], false, downtime))
 	}
 	s.what, s.verdict, s.between = fmt.Sprintf("%d times", stormKills), finishes, inOrder(all)
 }

@@ -21,7 +21,7 @@ func (t *trial) leave(r *result, keep string) (err error) {
 			}
 			err = errors.Join(err, s.kv.Close(ctx))
 		}
-		if len(r.wrong) > 0 || t.allLogs {
+		if len(r.violations) > 0 || t.allLogs {
 			r.logs = keep
 			err = errors.Join(err, t.keepLogs(keep))
 		}
@@ -46,5 +46,5 @@ func (t *trial) keepLogs(dir string) error {
 			errs = append(errs, err, os.WriteFile(filepath.Join(dir, m.Name+"-kv.log"), raw, 0o644))
 		}
 	}
-	return errors.Join(append(errs, os.WriteFile(filepath.Join(dir, "run.txt"), []byte(t.story()), 0o644))...)
+	return errors.Join(append(errs, os.WriteFile(filepath.Join(dir, "run.txt"), []byte(t.runLog()), 0o644))...)
 }

@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	profile     = "chaos"
-	keys        = 4                     // params that all clients write and read
-	pace        = 75 * time.Millisecond // from the end of a request to the next: the machine has other clusters, too
-	lurkers     = 4
-	staleReader = size            // client ID of lurk's reads in the history
-	answer      = 4 * time.Second // request timeout
-	paths       = "/api/v3/profiles/" + profile + "/params"
+	profile        = "chaos"
+	keys           = 4                     // params that all clients write and read
+	pace           = 75 * time.Millisecond // pause between requests, to leave CPU for other clusters
+	staleReadConns = 4
+	staleReader    = size            // client ID of prepareStaleReads in the history
+	requestTimeout = 4 * time.Second // request timeout
+	paths          = "/api/v3/profiles/" + profile + "/params"
 )
 
 // load is a set of clients that write and read one profile's params, and their history.
@@ -64,9 +64,9 @@ func (l *load) note(o ...operation) {
 // prepareStaleReads opens connections to m before it is frozen. ask sends a consistent read over each, which m finds as
 // soon as it resumes: a former leader must not answer from stale state. The function that ask returns records
 // the responses.
-func (l *load) prepareStaleReads(ctx context.Context, m *lab.Member) (ask func() (hear func())) {
+func (l *load) prepareStaleReads(ctx context.Context, m *lab.Member) (ask func() (awaitResponses func())) {
 	var conns []*lab.Conn
-	for range lurkers {
+	for range staleReadConns {
 		if conn, err := lab.Dial(ctx, m.API, l.c.CA); err == nil {
 			conns = append(conns, conn)
 		}
@@ -145,7 +145,7 @@ func seen(client int, got map[string]int, call, back int64) (ops []operation) {
 	return ops
 }
 
-// status is the upgrade as the client's member has it.
+// status returns the upgrade's status from the client's member.
 func (c *client) status() (lab.Status, error) {
 	var p struct{ Params lab.Status }
 	a, err := c.do(lab.Request{Method: "GET", Path: lab.StatusPath})
@@ -162,7 +162,7 @@ func param(key int) string { return fmt.Sprintf("p%d", key) }
 
 // do sends r once.
 func (c *client) do(r lab.Request) (a lab.Answer, err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), answer)
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	if c.conn == nil {
 		if c.conn, err = lab.Dial(ctx, c.m.API, c.load.c.CA); err != nil {

@@ -23,30 +23,30 @@ import (
 
 // options are the flags.
 type options struct {
-	seed     uint64
-	run      int // only this one; 0: all
-	runs     int // number of runs; 0: until the time is up
-	duration time.Duration
-	side     int // clusters at once
-	only     string
-	dir      string // working directory; empty: a temporary one
-	keep     string // where the logs of a run that failed go
-	all      bool   // keep the logs of every run
-	forgets  string // files whose syncs do nothing
+	seed       uint64
+	run        int // number of the only run to execute; 0: all
+	runs       int // number of runs; 0: until the time is up
+	duration   time.Duration
+	side       int // number of concurrent clusters
+	only       string
+	dir        string // working directory; empty: a temporary one
+	keep       string // directory for the logs of failed runs
+	all        bool   // keep the logs of every run
+	skipSyncOf string // file name for which fsync is ignored
 }
 
 func main() {
 	var o options
-	flag.Uint64Var(&o.seed, "seed", 0, "what everything is drawn from; 0: a random one")
+	flag.Uint64Var(&o.seed, "seed", 0, "random seed; 0: pick one")
 	flag.IntVar(&o.run, "run", 0, "make only the run with this number")
-	flag.IntVar(&o.runs, "runs", 0, "make as many runs, however long that takes")
+	flag.IntVar(&o.runs, "runs", 0, "number of runs, regardless of -duration")
 	flag.DurationVar(&o.duration, "duration", 7*time.Minute, "begin no run after this time, unless -runs is given")
 	flag.IntVar(&o.side, "side", 2, "clusters side by side")
 	flag.StringVar(&o.only, "only", "", "make runs of this kind only")
 	flag.StringVar(&o.dir, "dir", "", "new directory for builds, packages and clusters; empty: a temporary one")
 	flag.StringVar(&o.keep, "keep", ".build/chaos", "directory for the logs of runs that fail")
 	flag.BoolVar(&o.all, "logs", false, "keep the logs of every run")
-	flag.StringVar(&o.forgets, "forget", "", "let syncs of files of this name do nothing before power cuts, to see that it is found")
+	flag.StringVar(&o.skipSyncOf, "forget", "", "ignore fsync for files of this name, to check that power cuts expose the loss")
 	flag.Parse()
 	if len(o.kinds()) == 0 {
 		fmt.Fprintf(os.Stderr, "chaos: there is no kind %q: kinds.go and service.go list them\n", o.only)
@@ -68,7 +68,7 @@ func main() {
 }
 
 // errViolations is returned when a run violated an invariant.
-var errViolations = errors.New("not all runs kept what is promised")
+var errViolations = errors.New("some runs violated an invariant")
 
 // all executes the runs and prints their results.
 func all(ctx context.Context, o options) error {

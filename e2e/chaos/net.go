@@ -8,8 +8,7 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// network is a bridge with a network namespace for each member of a cluster.
-// The clients are at the bridge.
+// network is a bridge with one network namespace per member. Clients connect from the bridge's address.
 type network struct{ place int }
 
 func ip(args ...string) error { return command("ip", args...) }
@@ -22,13 +21,15 @@ func command(name string, args ...string) error {
 	return nil
 }
 
-func (n network) bridge() string        { return fmt.Sprintf("br%d", n.place) }
-func (n network) space(i int) string    { return fmt.Sprintf("p%dn%d", n.place, i+1) }
-func (n network) cable(i int) string    { return "v" + n.space(i) }
-func (n network) host(i int) string     { return fmt.Sprintf("10.99.%d.%d", n.place, i+1) }
-func (n network) gate() string          { return fmt.Sprintf("10.99.%d.254/24", n.place) }
-func (n network) inside(i int) []string { return []string{"nsenter", "--net=/run/netns/" + n.space(i)} }
-func (n network) of(m *lab.Member) int  { return int(m.Name[1] - '1') }
+func (n network) bridge() string         { return fmt.Sprintf("br%d", n.place) }
+func (n network) namespace(i int) string { return fmt.Sprintf("p%dn%d", n.place, i+1) }
+func (n network) veth(i int) string      { return "v" + n.namespace(i) }
+func (n network) host(i int) string      { return fmt.Sprintf("10.99.%d.%d", n.place, i+1) }
+func (n network) gateway() string        { return fmt.Sprintf("10.99.%d.254/24", n.place) }
+func (n network) inside(i int) []string {
+	return []string{"nsenter", "--net=/run/netns/" + n.namespace(i)}
+}
+func (n network) of(m *lab.Member) int { return int(m.Name[1] - '1') }
 func (n network) others(i int) [2]string {
 	return [2]string{n.host((i + 1) % size), n.host((i + 2) % size)}
 }
@@ -37,15 +38,15 @@ func (n network) others(i int) [2]string {
 func (n network) create() error {
 	steps := [][]string{
 		{"link", "add", n.bridge(), "type", "bridge"},
-		{"addr", "add", n.gate(), "dev", n.bridge()},
+		{"addr", "add", n.gateway(), "dev", n.bridge()},
 		{"link", "set", n.bridge(), "up"},
 	}
 	for i := range size {
-		s := n.space(i)
+		s := n.namespace(i)
 		steps = append(steps, [][]string{
 			{"netns", "add", s},
-			{"link", "add", n.cable(i), "type", "veth", "peer", "name", "eth0", "netns", s},
-			{"link", "set", n.cable(i), "master", n.bridge(), "up"},
+			{"link", "add", n.veth(i), "type", "veth", "peer", "name", "eth0", "netns", s},
+			{"link", "set", n.veth(i), "master", n.bridge(), "up"},
 			{"-n", s, "addr", "add", n.host(i) + "/24", "dev", "eth0"},
 			{"-n", s, "link", "set", "lo", "up"},
 			{"-n", s, "link", "set", "eth0", "up"},
@@ -61,14 +62,14 @@ func (n network) create() error {
 
 func (n network) drop() {
 	for i := range size {
-		ip("netns", "del", n.space(i)) // this also removes its veth
-		ip("link", "del", n.cable(i))
+		ip("netns", "del", n.namespace(i)) // this also removes its veth
+		ip("link", "del", n.veth(i))
 	}
 	ip("link", "del", n.bridge())
 }
 
-// settle gives a member its own namespace and addresses.
-func (n network) settle(m *lab.Member) {
+// attach gives a member its own namespace and addresses.
+func (n network) attach(m *lab.Member) {
 	i := n.of(m)
 	m.API, m.Raft, m.Under = n.host(i)+":8092", n.host(i)+":8093", n.inside(i)
 }
@@ -79,25 +80,25 @@ type cut string
 const (
 	cutAll  cut = "from everybody"
 	cutPeer cut = "from its peers"                   // clients still reach it
-	cutOut  cut = "so that no peer receives from it" // it hears them
-	cutIn   cut = "so that it receives from no peer" // they hear it
+	cutOut  cut = "so that no peer receives from it" // incoming packets still arrive
+	cutIn   cut = "so that it receives from no peer" // outgoing packets still arrive
 )
 
 func cuts() []cut { return []cut{cutAll, cutPeer, cutOut, cutIn} }
 
-// sever cuts member i off; join undoes every cut of it.
+// sever partitions member i from the network; join restores all its links.
 func (n network) sever(i int, c cut) error {
 	if c == cutAll {
-		return ip("link", "set", n.cable(i), "down")
+		return ip("link", "set", n.veth(i), "down")
 	}
 	for k, peer := range n.others(i) {
 		if c != cutIn {
-			if err := ip("-n", n.space(i), "route", "replace", "blackhole", peer); err != nil {
+			if err := ip("-n", n.namespace(i), "route", "replace", "blackhole", peer); err != nil {
 				return err
 			}
 		}
 		if c != cutOut {
-			if err := ip("-n", n.space((i+1+k)%size), "route", "replace", "blackhole", n.host(i)); err != nil {
+			if err := ip("-n", n.namespace((i+1+k)%size), "route", "replace", "blackhole", n.host(i)); err != nil {
 				return err
 			}
 		}
@@ -107,8 +108,8 @@ func (n network) sever(i int, c cut) error {
 
 func (n network) join(i int) error {
 	for k, peer := range n.others(i) {
-		ip("-n", n.space(i), "route", "del", "blackhole", peer)
-		ip("-n", n.space((i+1+k)%size), "route", "del", "blackhole", n.host(i))
+		ip("-n", n.namespace(i), "route", "del", "blackhole", peer)
+		ip("-n", n.namespace((i+1+k)%size), "route", "del", "blackhole", n.host(i))
 	}
-	return ip("link", "set", n.cable(i), "up")
+	return ip("link", "set", n.veth(i), "up")
 }

@@ -14,20 +14,20 @@ import (
 // power simulates disks that lose unsynced data at a power cut. Each member has one for data and one for
 // binaries.
 type power struct {
-	seed    uint64
-	forgets string // syncs of files of this name do nothing
-	disks   [size][]*lossyfs.Disk
+	seed       uint64
+	skipSyncOf string // file name for which fsync is ignored
+	disks      [size][]*lossyfs.Disk
 }
 
-// dirs are the directories of m that are disks of their own, in the order of power.disks.
+// dirs returns the directories of m that get their own disk, in the order of power.disks.
 func dirs(m *lab.Member) []string { return []string{m.Data(), m.Bin()} }
 
-// install puts the directories of member i on disks.
+// install mounts simulated disks on the directories of member i.
 func (p *power) install(i int, m *lab.Member) error {
 	for k, dir := range dirs(m) {
 		d := lossyfs.New(p.seed + uint64(i*len(dirs(m))+k))
-		d.Forgets = p.forgets
-		if err := mounted(dir, func() error { return d.Mount(dir) }); err != nil {
+		d.Forgets = p.skipSyncOf
+		if err := mountWithContents(dir, func() error { return d.Mount(dir) }); err != nil {
 			return err
 		}
 		d.Settle()
@@ -38,8 +38,8 @@ func (p *power) install(i int, m *lab.Member) error {
 
 // outage cuts the power of some members at one moment, and starts each again after a while.
 type outage struct {
-	after time.Duration // since the outage before
-	rests map[int]time.Duration
+	after     time.Duration // delay before the next outage
+	downtimes map[int]time.Duration
 }
 
 func drawPower(a *artifacts, r *rand.Rand, n int, s *scenario) {
@@ -47,12 +47,12 @@ func drawPower(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	s.power = &power{seed: r.Uint64()}
 	var all []outage
 	for range 1 + r.IntN(3) {
-		o := outage{after: between(r, 0, 3*time.Second), rests: map[int]time.Duration{}}
+		o := outage{after: between(r, 0, 3*time.Second), downtimes: map[int]time.Duration{}}
 		for _, i := range r.Perm(size)[:one(r, []int{1, size, size})] {
-			o.rests[i] = between(r, 0, 3*time.Second)
+			o.downtimes[i] = between(r, 0, 3*time.Second)
 		}
 		all = append(all, o)
-		s.what += fmt.Sprintf("%d, ", len(o.rests))
+		s.what += fmt.Sprintf("%d, ", len(o.downtimes))
 	}
 	s.what += "members, " + at.String()
 	s.strike = []strike{outages(at, all)}
@@ -70,7 +70,7 @@ func outages(at moment, all []outage) strike {
 			return nil
 		}
 		for _, o := range all {
-			if err := o.strike(ctx, t); err != nil || !pass(ctx, o.after) {
+			if err := o.strike(ctx, t); err != nil || !sleep(ctx, o.after) {
 				return err
 			}
 		}
@@ -80,23 +80,23 @@ func outages(at moment, all []outage) strike {
 
 func (o outage) strike(ctx context.Context, t *trial) error {
 	var disks []*lossyfs.Disk
-	for i := range o.rests {
+	for i := range o.downtimes {
 		t.journal.markDown(t.c.Members[i], "power cut")
 		disks = append(disks, t.power.disks[i]...)
 	}
 	lossyfs.Cut(disks...)
-	back := make(chan error, len(o.rests))
-	for i := range o.rests {
+	back := make(chan error, len(o.downtimes))
+	for i := range o.downtimes {
 		go func() { back <- o.restart(ctx, t, i) }()
 	}
 	var err error
-	for range o.rests {
+	for range o.downtimes {
 		err = errors.Join(err, <-back)
 	}
 	return err
 }
 
-// restart starts member i on what a power cut has left.
+// restart remounts the disks of member i after a power cut, and starts it.
 func (o outage) restart(ctx context.Context, t *trial, i int) error {
 	m := t.c.Members[i]
 	if err := m.Kill(context.WithoutCancel(ctx)); err != nil {
@@ -107,6 +107,6 @@ func (o outage) restart(ctx context.Context, t *trial, i int) error {
 			return err
 		}
 	}
-	pass(ctx, o.rests[i])
+	sleep(ctx, o.downtimes[i])
 	return t.revive(m)
 }

@@ -11,8 +11,9 @@ import (
 	"github.com/theseusd/theseus/e2e/lab"
 )
 
-// checkEachCanStop stops each member in turn, once the cluster calls that safe, and writes through the
-// others. The member that was started last goes last: a restart would hide that it does not append.
+// checkEachCanStop stops each member in turn, once the cluster reports it safe to stop, and writes through
+// the others. The most recently started member is stopped last, because a restart would hide that it no
+// longer appends to its log.
 func (t *trial) checkEachCanStop(ctx context.Context) error {
 	if err := t.ready(ctx); err != nil {
 		return err
@@ -23,14 +24,14 @@ func (t *trial) checkEachCanStop(ctx context.Context) error {
 		pids[m] = p.PID
 	}
 	for _, m := range slices.SortedFunc(slices.Values(t.c.Members), func(a, b *lab.Member) int { return pids[a] - pids[b] }) {
-		if err := t.spares(ctx, m); err != nil {
+		if err := t.checkCanStop(ctx, m); err != nil {
 			return fmt.Errorf("do without %s: %w", m.Name, err)
 		}
 	}
 	return nil
 }
 
-func (t *trial) spares(ctx context.Context, m *lab.Member) error {
+func (t *trial) checkCanStop(ctx context.Context, m *lab.Member) error {
 	other := t.others(m)[0]
 	err := withinMinute(ctx, "it to be safe to stop", func(ctx context.Context) (bool, error) {
 		a, err := t.c.Do(ctx, other, lab.Request{Method: "GET", Path: "/api/v3/system/consensus/safe-to-stop/" + m.Name})
@@ -75,7 +76,7 @@ func withinMinute(ctx context.Context, what string, cond func(context.Context) (
 	minute, cancel := context.WithTimeoutCause(ctx, time.Minute, errors.New("not within a minute"))
 	defer cancel()
 	return lab.Until(minute, what, func() (bool, error) {
-		ask, cancel := context.WithTimeout(ctx, 20*time.Second) // not cut short: the last answer is the reason
+		ask, cancel := context.WithTimeout(ctx, 20*time.Second) // may outlast the minute, so that the last response explains the failure
 		defer cancel()
 		return cond(ask)
 	})

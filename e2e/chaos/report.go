@@ -18,7 +18,7 @@ type result struct {
 	outcome        string
 	requests, open int
 	took           time.Duration
-	wrong          []string
+	violations     []string
 	logs           string // where the logs are, when something is wrong
 }
 
@@ -41,10 +41,10 @@ func (r *report) add(x result) {
 	defer r.mu.Unlock()
 	r.all = append(r.all, x)
 	fmt.Fprintf(r.out, "%4d %-10s %-60s %-22s %5d operations %5.1fs\n", x.n, x.kind, x.what, x.outcome, x.requests, x.took.Seconds())
-	for _, w := range x.wrong {
+	for _, w := range x.violations {
 		fmt.Fprintf(r.out, "     VIOLATION %s\n", w)
 	}
-	if len(x.wrong) > 0 {
+	if len(x.violations) > 0 {
 		fmt.Fprintf(r.out, "     logs in %s; again: %s\n", x.logs, r.again(x))
 	}
 }
@@ -65,8 +65,8 @@ func (r *report) end() error {
 		}
 		kinds[x.kind][x.outcome]++
 		requests, open = requests+x.requests, open+x.open
-		if len(x.wrong) > 0 {
-			bad = append(bad, fmt.Sprintf("%s # %s %s: %.300s", r.again(x), x.kind, x.what, strings.Join(x.wrong, "; ")))
+		if len(x.violations) > 0 {
+			bad = append(bad, fmt.Sprintf("%s # %s %s: %.300s", r.again(x), x.kind, x.what, strings.Join(x.violations, "; ")))
 		}
 	}
 	fmt.Fprintf(r.out, "\n%d runs in %s, %d operations in their histories, %d histories of a key not decided\n",
@@ -75,10 +75,10 @@ func (r *report) end() error {
 		fmt.Fprintf(r.out, "  %-10s %s\n", kind, counts(kinds[kind]))
 	}
 	if len(bad) > 0 {
-		fmt.Fprintf(r.out, "%d runs did not keep what is promised:\n  %s\n", len(bad), strings.Join(bad, "\n  "))
+		fmt.Fprintf(r.out, "%d runs violated an invariant:\n  %s\n", len(bad), strings.Join(bad, "\n  "))
 		return errViolations
 	}
-	fmt.Fprintf(r.out, "every run ended as promised; all of it again: make chaos SEED=%d RUNS=%d%s\n", r.o.seed, len(r.all), r.o.kind())
+	fmt.Fprintf(r.out, "every run ended as promised; to repeat: make chaos SEED=%d RUNS=%d%s\n", r.o.seed, len(r.all), r.o.kind())
 	return nil
 }
 

@@ -15,15 +15,15 @@ import (
 	crashpoint "github.com/theseusd/theseus/internal/crash"
 )
 
-// The versions of the example service that a run goes between.
+// The old and new versions of the example service.
 const kvOld, kvNew = "1.0.0", "1.1.0"
 
 // service is the part of a run that upgrades the example service instead of theseusd. Each
 // instance shares the network namespace of its member, so a partition cuts both off.
 type service struct {
 	fault    string // of the new version
-	rollback string // the manifest's rule
-	outages  bool   // instances are killed, so two may be down without the upgrade's fault
+	rollback string // the manifest's rollback rule
+	outages  bool   // the scenario kills instances, so two may be down at once
 
 	kv   *lab.KV
 	load *lab.KVLoad
@@ -39,7 +39,7 @@ func serviceKinds() []kind {
 	}
 }
 
-// ofService makes a scenario one of the example service.
+// ofService makes the scenario upgrade the example service.
 func (s *scenario) ofService() {
 	s.service = &service{rollback: "always"}
 	s.options = strings.Replace(s.options, "}", `,"healthWait":"15s"}`, 1)
@@ -104,13 +104,13 @@ func drawServiceReboot(a *artifacts, r *rand.Rand, n int, s *scenario) {
 }
 
 func drawReboot(a *artifacts, r *rand.Rand, n int, s *scenario) {
-	at, rest, hosts := drawMoment(r, s), between(r, 0, 3*time.Second), r.Perm(size)[:1+r.IntN(size)]
-	s.what = fmt.Sprintf("reboot of %d hosts, %s, back after %s", len(hosts), at, rest)
-	s.strike = []strike{reboot(at, hosts, rest)}
+	at, downtime, hosts := drawMoment(r, s), between(r, 0, 3*time.Second), r.Perm(size)[:1+r.IntN(size)]
+	s.what = fmt.Sprintf("reboot of %d hosts, %s, back after %s", len(hosts), at, downtime)
+	s.strike = []strike{reboot(at, hosts, downtime)}
 }
 
 // reboot kills every process of some hosts, and starts their members and supervisors again.
-func reboot(at moment, hosts []int, rest time.Duration) strike {
+func reboot(at moment, hosts []int, downtime time.Duration) strike {
 	return func(ctx context.Context, t *trial) (err error) {
 		if !at.await(ctx, t) {
 			return nil
@@ -119,7 +119,7 @@ func reboot(at moment, hosts []int, rest time.Duration) strike {
 			t.journal.markDown(t.c.Members[i], "powered off")
 			err = errors.Join(err, t.service.kv.Hosts[i].PowerOff(context.WithoutCancel(ctx)))
 		}
-		pass(ctx, rest)
+		sleep(ctx, downtime)
 		for _, i := range hosts {
 			err = errors.Join(err, t.service.kv.Hosts[i].Supervise(), t.revive(t.c.Members[i]))
 		}
@@ -127,7 +127,7 @@ func reboot(at moment, hosts []int, rest time.Duration) strike {
 	}
 }
 
-// arm lets every member die at the scenario's crash point, once.
+// arm enables the scenario's crash point on every member, for one crash each.
 func arm(_ context.Context, t *trial) (err error) {
 	for _, m := range t.c.Members {
 		t.journal.target(m)
@@ -136,12 +136,12 @@ func arm(_ context.Context, t *trial) (err error) {
 	return err
 }
 
-// crashInTurn restarts each member that dies at its crash point. With withoutQuorum the other two
-// members are down for that long when it is back.
-func crashInTurn(rest, withoutQuorum time.Duration) strike {
+// crashInTurn restarts each member that dies at its crash point. If withoutQuorum is positive, the other two
+// members stay down for that long after the first restart.
+func crashInTurn(downtime, withoutQuorum time.Duration) strike {
 	return func(ctx context.Context, t *trial) (err error) {
-		for died := map[*lab.Member]bool{}; err == nil && pass(ctx, lookEvery); {
-			i := slices.IndexFunc(t.c.Members, func(m *lab.Member) bool { return !died[m] && there(crashMarker(m)) })
+		for died := map[*lab.Member]bool{}; err == nil && sleep(ctx, pollInterval); {
+			i := slices.IndexFunc(t.c.Members, func(m *lab.Member) bool { return !died[m] && exists(crashMarker(m)) })
 			if i < 0 {
 				continue
 			}
@@ -156,9 +156,9 @@ func crashInTurn(rest, withoutQuorum time.Duration) strike {
 				t.journal.markDown(other, "killed")
 				err = errors.Join(err, other.Kill(context.WithoutCancel(ctx)))
 			}
-			pass(ctx, rest)
+			sleep(ctx, downtime)
 			if err = errors.Join(err, m.Kill(context.WithoutCancel(ctx)), t.revive(m)); len(others) > 0 {
-				pass(ctx, withoutQuorum)
+				sleep(ctx, withoutQuorum)
 			}
 			for _, other := range others {
 				err = errors.Join(err, t.revive(other))

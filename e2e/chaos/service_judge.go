@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// servicePackage is a signed package of the example service.
+// servicePackage returns a signed package of the example service.
 func (t *trial) servicePackage(ctx context.Context, version, fault string) (string, error) {
 	cli, key, err := t.artifacts.tools(ctx)
 	if err != nil {
@@ -50,8 +50,8 @@ func (t *trial) startService(ctx context.Context) error {
 	return nil
 }
 
-// serviceRuns waits until every instance is healthy and undrained, and runs one of some
-// versions. Its files and the cluster's report must be of the same version.
+// serviceRuns waits until every instance is healthy, undrained and running one of versions. Its files and the
+// cluster's report must show the same version.
 func (t *trial) serviceRuns(ctx context.Context, outcome string, versions ...string) error {
 	kv := t.service.kv
 	return withinMinute(ctx, "the instances to run "+strings.Join(versions, " or "), func(ctx context.Context) (bool, error) {
@@ -92,8 +92,8 @@ func (t *trial) judgeService(ctx context.Context, outcome string) error {
 
 var kvStart = regexp.MustCompile(`(?m)^(\S+ \S+) kv (\S+) listens on`)
 
-// revertedPastPoint fails if, under the rule until-last, an instance started the old version
-// while the last start of every instance had been of the new one. It reads the supervisors' logs.
+// revertedPastPoint returns an error if, under the rule until-last, an instance started the old version after
+// all instances were on the new one. It reads the supervisors' logs.
 func (s *service) revertedPastPoint() error {
 	if s.rollback != "until-last" {
 		return nil
@@ -108,12 +108,12 @@ func (s *service) revertedPastPoint() error {
 		if err != nil {
 			return err
 		}
-		for _, startCluster := range kvStart.FindAllStringSubmatch(string(log), -1) {
-			at, err := time.Parse("2006/01/02 15:04:05.000000", startCluster[1])
+		for _, match := range kvStart.FindAllStringSubmatch(string(log), -1) {
+			at, err := time.Parse("2006/01/02 15:04:05.000000", match[1])
 			if err != nil {
 				return err
 			}
-			starts = append(starts, start{at, h.Name, startCluster[2]})
+			starts = append(starts, start{at, h.Name, match[2]})
 		}
 	}
 	if len(starts) < size {

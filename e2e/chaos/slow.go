@@ -11,7 +11,7 @@ import (
 func drawSlow(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	nth, rate := r.IntN(size), one(r, []int{300_000, 400_000})
 	s.what = fmt.Sprintf("n%d at %d kB/s; n%d leads, staged through n%d", nth+1, rate/1000, s.leader+1, s.via+1)
-	s.stageFor = 15 * time.Minute // if the member receives and leads, 40 MB cross its link three times: 7 minutes
+	s.stageTimeout = 15 * time.Minute // if the member receives and leads, 40 MB cross its link three times: 7 minutes
 	s.before = func(_ context.Context, t *trial) error {
 		t.journal.note("n%d: link of %d bytes a second", nth+1, rate)
 		return t.net.throttle(nth, rate)
@@ -21,8 +21,8 @@ func drawSlow(a *artifacts, r *rand.Rand, n int, s *scenario) {
 // throttle limits the link of member i to a rate in bytes a second, in each direction.
 func (n network) throttle(i, rate int) error {
 	limit := []string{"root", "tbf", "rate", fmt.Sprint(rate, "bps"), "burst", "16k", "latency", "50ms"}
-	if err := command("tc", append([]string{"qdisc", "replace", "dev", n.cable(i)}, limit...)...); err != nil {
+	if err := command("tc", append([]string{"qdisc", "replace", "dev", n.veth(i)}, limit...)...); err != nil {
 		return err
 	}
-	return command("tc", append([]string{"-n", n.space(i), "qdisc", "replace", "dev", "eth0"}, limit...)...)
+	return command("tc", append([]string{"-n", n.namespace(i), "qdisc", "replace", "dev", "eth0"}, limit...)...)
 }

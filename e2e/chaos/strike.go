@@ -60,15 +60,15 @@ func (m moment) String() string {
 // await waits for the moment. It returns false if the upgrade ends first.
 func (m moment) await(ctx context.Context, t *trial) bool {
 	for m.step != "" && !t.w.saw(m.step) || m.moving && !t.moving(ctx) {
-		if !pass(ctx, lookEvery) {
+		if !sleep(ctx, pollInterval) {
 			return false
 		}
 	}
-	return pass(ctx, m.after)
+	return sleep(ctx, m.after)
 }
 
-// pass sleeps for d, and reports whether ctx is still live.
-func pass(ctx context.Context, d time.Duration) bool {
+// sleep sleeps for d, and reports whether ctx is still live.
+func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):
 		return ctx.Err() == nil
@@ -80,7 +80,7 @@ func pass(ctx context.Context, d time.Duration) bool {
 // memberRole selects a member by its role at the time of the strike.
 type memberRole struct {
 	leads bool
-	nth   int // of the others
+	nth   int // index among the followers
 }
 
 func (w memberRole) String() string {
@@ -93,7 +93,7 @@ func (w memberRole) String() string {
 // find returns the selected member, or any member while there is no leader.
 func (w memberRole) find(ctx context.Context, t *trial) *lab.Member {
 	for _, asked := range t.c.Members {
-		ask, cancel := context.WithTimeout(ctx, askFor)
+		ask, cancel := context.WithTimeout(ctx, pollTimeout)
 		leader, err := t.c.Leader(ask, asked)
 		cancel()
 		if err != nil || leader == nil {
@@ -116,7 +116,7 @@ func (t *trial) dead() (names []string) {
 	return names
 }
 
-func (t *trial) story() string {
+func (t *trial) runLog() string {
 	return fmt.Sprintf("%s\n%s\n%s\n", t.what, t.journal, t.describeStatus())
 }
 
@@ -143,11 +143,11 @@ func (t *trial) revive(m *lab.Member) error {
 // heal removes any fault that a strike has left.
 func (t *trial) heal(context.Context) (err error) {
 	for i, m := range t.c.Members {
-		err = errors.Join(err, t.net.join(i), spare(m.Data()), spare(m.Bin()))
+		err = errors.Join(err, t.net.join(i), removeFiller(m.Data()), removeFiller(m.Bin()))
 	}
 	t.resumeAll()
 	for _, m := range t.c.Members {
-		if t.journal.harmed(m.Name) {
+		if t.journal.targeted(m.Name) {
 			err = errors.Join(err, t.revive(m))
 		}
 	}
@@ -165,7 +165,7 @@ func (t *trial) resumeAll() {
 }
 
 // crash lets a member die at a crash point, and starts it again after a while.
-func crash(w memberRole, leader int, rest time.Duration) strike {
+func crash(w memberRole, leader int, downtime time.Duration) strike {
 	return func(ctx context.Context, t *trial) error {
 		m := t.c.Members[leader]
 		if !w.leads {
@@ -175,13 +175,13 @@ func crash(w memberRole, leader int, rest time.Duration) strike {
 		if err := os.Mkdir(filepath.Dir(crashMarker(m)), 0o755); err != nil {
 			return err
 		}
-		for !there(crashMarker(m)) {
-			if !pass(ctx, lookEvery) {
+		for !exists(crashMarker(m)) {
+			if !sleep(ctx, pollInterval) {
 				return nil // the crash point was not reached
 			}
 		}
 		t.journal.markDown(m, "died at its crash point")
-		pass(ctx, rest)
+		sleep(ctx, downtime)
 		return t.revive(m)
 	}
 }
@@ -190,13 +190,13 @@ func crash(w memberRole, leader int, rest time.Duration) strike {
 // so creating the directory arms the crash once.
 func crashMarker(m *lab.Member) string { return filepath.Join(m.Dir, "crash", "note") }
 
-func there(path string) bool {
+func exists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil
 }
 
 // partition cuts a member off for a while.
-func partition(at moment, w memberRole, c cut, long time.Duration) strike {
+func partition(at moment, w memberRole, c cut, length time.Duration) strike {
 	return func(ctx context.Context, t *trial) error {
 		if !at.await(ctx, t) {
 			return nil
@@ -207,7 +207,7 @@ func partition(at moment, w memberRole, c cut, long time.Duration) strike {
 		if err := t.net.sever(i, c); err != nil {
 			return err
 		}
-		pass(ctx, long)
+		sleep(ctx, length)
 		t.journal.markUp(m)
 		return t.net.join(i)
 	}
@@ -217,7 +217,7 @@ func partition(at moment, w memberRole, c cut, long time.Duration) strike {
 const deliveryDelay = 30 * time.Millisecond
 
 // freeze stops a member's process for a while.
-func freeze(at moment, w memberRole, long time.Duration) strike {
+func freeze(at moment, w memberRole, length time.Duration) strike {
 	return func(ctx context.Context, t *trial) error {
 		if !at.await(ctx, t) {
 			return nil
@@ -230,18 +230,18 @@ func freeze(at moment, w memberRole, long time.Duration) strike {
 		t.journal.markDown(m, fmt.Sprintf("process %d stopped", p.PID))
 		ask := t.l.prepareStaleReads(ctx, m)
 		syscall.Kill(p.PID, syscall.SIGSTOP)
-		pass(ctx, long)
-		hear := ask()
-		pass(context.WithoutCancel(ctx), deliveryDelay)
+		sleep(ctx, length)
+		awaitResponses := ask()
+		sleep(context.WithoutCancel(ctx), deliveryDelay)
 		t.journal.markUp(m)
 		syscall.Kill(p.PID, syscall.SIGCONT)
-		hear()
+		awaitResponses()
 		return nil
 	}
 }
 
 // full fills a disk of a member for a while.
-func full(at moment, nth int, dir func(*lab.Member) string, long time.Duration) strike {
+func full(at moment, nth int, dir func(*lab.Member) string, length time.Duration) strike {
 	return func(ctx context.Context, t *trial) error {
 		if !at.await(ctx, t) {
 			return nil
@@ -250,13 +250,13 @@ func full(at moment, nth int, dir func(*lab.Member) string, long time.Duration) 
 		t.journal.target(m) // not down: it notices only when it writes
 		t.journal.note("%s: full: %s", m.Name, dir(m))
 		err := fill(dir(m))
-		pass(ctx, long)
-		return errors.Join(err, spare(dir(m)), t.revive(m))
+		sleep(ctx, length)
+		return errors.Join(err, removeFiller(dir(m)), t.revive(m))
 	}
 }
 
 // kill kills the daemons of members, with their watchers or without.
-func kill(at moment, victims []int, watchers bool, rest time.Duration) strike {
+func kill(at moment, victims []int, watchers bool, downtime time.Duration) strike {
 	return func(ctx context.Context, t *trial) (err error) {
 		if !at.await(ctx, t) {
 			return nil
@@ -273,9 +273,9 @@ func kill(at moment, victims []int, watchers bool, rest time.Duration) strike {
 				err = errors.Join(err, m.Kill(context.WithoutCancel(ctx)))
 			}
 		}
-		pass(ctx, rest)
+		sleep(ctx, downtime)
 		for slices.ContainsFunc(killed, lab.Process.Runs) { // a live process would prevent the restart
-			pass(context.WithoutCancel(ctx), time.Millisecond)
+			sleep(context.WithoutCancel(ctx), time.Millisecond)
 		}
 		for _, i := range victims {
 			err = errors.Join(err, t.revive(t.c.Members[i]))
@@ -284,7 +284,7 @@ func kill(at moment, victims []int, watchers bool, rest time.Duration) strike {
 	}
 }
 
-// inOrder makes strikes one after the other.
+// inOrder returns a strike that runs the given strikes in sequence.
 func inOrder(all []strike) strike {
 	return func(ctx context.Context, t *trial) error {
 		for _, s := range all {
@@ -296,8 +296,8 @@ func inOrder(all []strike) strike {
 	}
 }
 
-// act sends one request through a member and accepts any valid response. Its effect is checked at the end.
-func act(at moment, through int, method, path string) strike {
+// sendRequest sends one request through a member and accepts any valid response. Its effect is checked at the end.
+func sendRequest(at moment, through int, method, path string) strike {
 	return func(ctx context.Context, t *trial) error {
 		if !at.await(ctx, t) {
 			return nil
@@ -317,7 +317,7 @@ func act(at moment, through int, method, path string) strike {
 func flip(nth int, where float64, of func(*lab.Member) []string) strike {
 	return func(ctx context.Context, t *trial) error {
 		m := t.c.Members[nth]
-		file := big(ctx, m, of)
+		file := awaitLargeFile(ctx, m, of)
 		if file == "" {
 			return nil // staging is over and left no file here
 		}
@@ -342,21 +342,21 @@ func flip(nth int, where float64, of func(*lab.Member) []string) strike {
 	}
 }
 
-// big waits for a large file of a member, which may be partly written.
-func big(ctx context.Context, m *lab.Member, of func(*lab.Member) []string) string {
+// awaitLargeFile waits for a large file of a member, which may be partly written.
+func awaitLargeFile(ctx context.Context, m *lab.Member, of func(*lab.Member) []string) string {
 	for {
 		for _, file := range of(m) {
 			if info, err := os.Stat(file); err == nil && info.Size() > 1<<20 {
 				return file
 			}
 		}
-		if !pass(ctx, 2*time.Millisecond) {
+		if !sleep(ctx, 2*time.Millisecond) {
 			return ""
 		}
 	}
 }
 
-// archives are a member's own copies of archives.
+// archives returns the paths of m's stored packages.
 func archives(m *lab.Member) []string {
 	files, _ := filepath.Glob(filepath.Join(m.Data(), "state", "*", "archives", "*"))
 	return files

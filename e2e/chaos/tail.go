@@ -16,14 +16,14 @@ import (
 
 const (
 	tailWrites = 20
-	largeEntry = 500_000 // bytes: eight fill one message of Raft
+	largeEntry = 500_000 // bytes; eight entries fill one Raft message
 )
 
 // tail leaves a leader with entries that are never committed: its followers are killed, it takes
 // writes and is killed too, and it returns after they have elected another leader.
 type tail struct {
 	bytes int // of each write
-	// away is done while the former leader is down, through the new one. It may be nil.
+	// away, if set, runs against the new leader while the former leader is down.
 	away func(ctx context.Context, t *trial, leader *lab.Member) error
 	// back starts the former leader. If it is nil, the member is simply started.
 	back func(ctx context.Context, t *trial, former *lab.Member) error
@@ -35,8 +35,9 @@ func drawTail(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	s.strike = []strike{tl.at(at)}
 }
 
-// drawCompaction has a tail meet a log that was cut to nothing, as unstaging does. It comes before
-// the clients start: their writes would soon outgrow the tail, and hide a member that is stuck on it.
+// drawCompaction combines an uncommitted tail with the full log compaction that unstaging causes. It runs
+// before the clients start, because their writes would soon outgrow the tail and hide a member that is stuck
+// on it.
 func drawCompaction(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	tl, first := tail{bytes: 10}, r.IntN(2) == 0
 	s.what = "after an uncommitted tail"
@@ -60,17 +61,19 @@ func drawCompaction(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	}
 }
 
-// drawLogFull has the former leader return with a full disk, to more entries than one message holds.
+// drawLogFull restarts the former leader with a full disk, when it is more than one Raft message behind.
 func drawLogFull(a *artifacts, r *rand.Rand, n int, s *scenario) {
-	long := between(r, time.Second, 5*time.Second)
-	s.what = fmt.Sprintf("for %s, over an uncommitted tail", long)
-	s.prepare = func(m *lab.Member) error { return small(m.Data()) }
+	length := between(r, time.Second, 5*time.Second)
+	s.what = fmt.Sprintf("for %s, over an uncommitted tail", length)
+	s.prepare = func(m *lab.Member) error { return mountSmallDisk(m.Data()) }
 	s.between = tail{bytes: one(r, []int{10, largeEntry}),
 		away: func(ctx context.Context, t *trial, leader *lab.Member) error {
-			t.burst(ctx, leader, "kept", largeEntry)(answer)
+			t.burst(ctx, leader, "kept", largeEntry)(requestTimeout)
 			return nil
 		},
-		back: func(ctx context.Context, t *trial, former *lab.Member) error { return t.returnFull(ctx, former, long) },
+		back: func(ctx context.Context, t *trial, former *lab.Member) error {
+			return t.restartWithFullDisk(ctx, former, length)
+		},
 	}.leave
 }
 
@@ -116,7 +119,7 @@ func (tl tail) leave(ctx context.Context, t *trial) (err error) {
 	return t.restart(ctx, former)
 }
 
-// burst opens connections to m. Send creates a profile over each, and waits that long for the answers.
+// burst opens connections to m. send creates a profile over each, and waits up to wait for the responses.
 func (t *trial) burst(ctx context.Context, m *lab.Member, prefix string, bytes int) (send func(wait time.Duration)) {
 	var conns []*lab.Conn
 	for range tailWrites {
@@ -153,14 +156,14 @@ func (t *trial) unstage(ctx context.Context, through *lab.Member) error {
 	})
 }
 
-// returnFull starts m, and fills its disk before it hears from the others.
-func (t *trial) returnFull(ctx context.Context, m *lab.Member, long time.Duration) error {
+// restartWithFullDisk starts m, and fills its disk before it hears from the others.
+func (t *trial) restartWithFullDisk(ctx context.Context, m *lab.Member, length time.Duration) error {
 	i := t.net.of(m)
 	if err := errors.Join(t.net.sever(i, cutPeer), m.Start()); err != nil {
 		return err
 	}
 	err := lab.Until(ctx, m.Name+" to open its log", func() (bool, error) {
-		ask, cancel := context.WithTimeout(ctx, askFor)
+		ask, cancel := context.WithTimeout(ctx, pollTimeout)
 		defer cancel()
 		_, err := m.Ready(ask)
 		return err != nil && strings.Contains(err.Error(), "there is no leader"), err
@@ -170,6 +173,6 @@ func (t *trial) returnFull(ctx context.Context, m *lab.Member, long time.Duratio
 	}
 	t.journal.note("%s: full: %s", m.Name, m.Data())
 	err = errors.Join(fill(m.Data()), t.net.join(i))
-	pass(ctx, long)
-	return errors.Join(err, spare(m.Data()), t.revive(m))
+	sleep(ctx, length)
+	return errors.Join(err, removeFiller(m.Data()), t.revive(m))
 }

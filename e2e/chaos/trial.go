@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	size       = 3
-	runTimeout = 8 * time.Minute  // timeout of a run, plus one attempt to stage
-	endWithin  = 3 * time.Minute  // from the removal of the last fault to the end, on a busy machine
-	controlFor = 10 * time.Second // timeout for a scenario's control requests
+	size           = 3
+	runTimeout     = 8 * time.Minute  // timeout of a run, plus one attempt to stage
+	endTimeout     = 3 * time.Minute  // from the removal of the last fault to the end, on a busy machine
+	controlTimeout = 10 * time.Second // timeout for a scenario's control requests
 )
 
 // trial is one run: a cluster and its faults.
@@ -37,30 +37,30 @@ type trial struct {
 	journal   *journal
 }
 
-// try makes run n.
+// try executes run n.
 func (o options) try(ctx context.Context, a *artifacts, place, n int) (r result) {
 	began := time.Now()
 	k, s := o.draw(a, n)
 	if s.power != nil {
-		s.power.forgets = o.forgets
+		s.power.skipSyncOf = o.skipSyncOf
 	}
 	r = result{n: n, kind: k, what: s.what}
 	t := &trial{scenario: s, artifacts: a, net: network{place}, dir: filepath.Join(a.builder.Dir, "runs", fmt.Sprint(n)), allLogs: o.all,
 		journal: &journal{targets: map[string]bool{}, down: map[string]time.Time{}}}
 	if err := t.make(ctx); err != nil {
-		r.outcome, r.wrong = "not begun", []string{err.Error()}
+		r.outcome, r.violations = "not begun", []string{err.Error()}
 		return r
 	}
-	limit := runTimeout + t.stageFor
+	limit := runTimeout + t.stageTimeout
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the run took longer than %s", limit))
 	defer cancel()
-	outcome, wrong, err := t.play(ctx, o.seed+uint64(n), &r)
+	outcome, violations, err := t.play(ctx, o.seed+uint64(n), &r)
 	if err != nil {
-		wrong = append(wrong, err.Error())
+		violations = append(violations, err.Error())
 	}
-	r.outcome, r.wrong, r.took = outcome, wrong, time.Since(began)
+	r.outcome, r.violations, r.took = outcome, violations, time.Since(began)
 	if err := t.leave(&r, filepath.Join(o.keep, fmt.Sprintf("%d-%d", o.seed, n))); err != nil {
-		r.wrong = append(r.wrong, err.Error())
+		r.violations = append(r.violations, err.Error())
 	}
 	return r
 }
@@ -73,7 +73,7 @@ func (t *trial) make(ctx context.Context) (err error) {
 	if t.file, err = t.goodPackage(ctx); err != nil || !t.bad() {
 		return err
 	}
-	switch { // a bad one comes first
+	switch { // the bad package is staged first
 	case t.service != nil:
 		t.file, err = t.servicePackage(ctx, kvNew, t.service.fault)
 	case t.archive != nil:
@@ -92,16 +92,16 @@ func (t *trial) goodPackage(ctx context.Context) (string, error) {
 	return t.pack(ctx, t.good())
 }
 
-// pack is a package of b, with the migration of the scenario.
+// pack returns a package of b with the scenario's migration, if any.
 func (t *trial) pack(ctx context.Context, b lab.Build) (string, error) {
-	if t.moves != "" {
-		return t.artifacts.moving(ctx, b, t.moves)
+	if t.migration != "" {
+		return t.artifacts.moving(ctx, b, t.migration)
 	}
 	return t.artifacts.archive(ctx, b)
 }
 
 // play executes a run, from starting the cluster to the verdict.
-func (t *trial) play(ctx context.Context, seed uint64, r *result) (outcome string, wrong []string, err error) {
+func (t *trial) play(ctx context.Context, seed uint64, r *result) (outcome string, violations []string, err error) {
 	if err := t.startCluster(ctx); err != nil {
 		return "not begun", nil, fmt.Errorf("make the cluster: %w", err)
 	}
@@ -124,10 +124,10 @@ func (t *trial) play(ctx context.Context, seed uint64, r *result) (outcome strin
 	t.w = startWatch(ctx, t)
 	outcome, err = t.upgrade(ctx)
 	if err == nil && t.verdict == finishes && outcome != "finished" {
-		err = fmt.Errorf("it ended %s, and nothing was done that is a reason", outcome)
+		err = fmt.Errorf("it ended %s, although the fault should not affect it", outcome)
 	}
 	if err == nil && (t.verdict == recovers && outcome != "finished" || t.verdict == stays) {
-		outcome, err = t.once(ctx, outcome)
+		outcome, err = t.retryWithoutFaults(ctx, outcome)
 	}
 	if err != nil {
 		err = fmt.Errorf("%w; it was %s", err, t.describeStatus())
@@ -145,7 +145,7 @@ func (t *trial) startCluster(ctx context.Context) error {
 		return err
 	}
 	t.c, err = lab.Start(ctx, lab.Plan{Dir: t.dir, Bin: t.bin, TrustedKey: key + ".pub", Prepare: func(m *lab.Member) error {
-		t.net.settle(m)
+		t.net.attach(m)
 		if t.service != nil {
 			if err := lab.WithServices(m); err != nil {
 				return err
@@ -165,7 +165,7 @@ func (t *trial) startCluster(ctx context.Context) error {
 	return err
 }
 
-// upgrade stages and starts while the scenario strikes, and waits for the end.
+// upgrade stages and starts the upgrade while injecting faults, and waits for it to end.
 func (t *trial) upgrade(ctx context.Context) (outcome string, err error) {
 	over, stop := context.WithCancel(ctx)
 	defer stop()
@@ -198,7 +198,7 @@ func (t *trial) upgrade(ctx context.Context) (outcome string, err error) {
 func (t *trial) awaitControls(ctx context.Context, done <-chan struct{}) {
 	select {
 	case <-done:
-	case <-time.After(controlFor):
+	case <-time.After(controlTimeout):
 	case <-ctx.Done():
 	}
 }
@@ -218,9 +218,9 @@ func (t *trial) stageAndStart(ctx context.Context) (outcome string, err error) {
 }
 
 func (t *trial) staged(ctx context.Context, file string) (refused bool, err error) {
-	there := false
+	upgraded := false
 	err = lab.Until(ctx, "the archive to be staged", func() (bool, error) {
-		ask, cancel := context.WithTimeout(ctx, t.stageFor)
+		ask, cancel := context.WithTimeout(ctx, t.stageTimeout)
 		defer cancel()
 		a, err := t.c.Stage(ask, t.c.Members[t.via], file)
 		if err != nil {
@@ -233,12 +233,12 @@ func (t *trial) staged(ctx context.Context, file string) (refused bool, err erro
 		}
 		t.journal.note("stage: %d %.300s", a.Status, a.Body)
 		if strings.Contains(string(a.Body), "every member runs this build") || strings.Contains(string(a.Body), "every host runs this package") {
-			there = true
+			upgraded = true
 			return true, nil
 		}
 		return t.isOver(ctx), fmt.Errorf("stage: %d %.300s", a.Status, a.Body)
 	})
-	if there {
+	if upgraded {
 		return false, errAlreadyUpgraded
 	}
 	return refused, err
@@ -276,7 +276,7 @@ func (t *trial) isOver(ctx context.Context) bool {
 
 // look returns m's status of the upgrade: staged, working, paused, completing, finished, failed or cleared.
 func (t *trial) look(ctx context.Context, m *lab.Member) (outcome string, s lab.Status, err error) {
-	ask, cancel := context.WithTimeout(ctx, askFor)
+	ask, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
 	s, err = t.c.Status(ask, m)
 	var refusal *model.Error
@@ -305,8 +305,8 @@ func (t *trial) ends(ctx context.Context, healed <-chan struct{}) (outcome strin
 		case <-healed:
 		case <-ctx.Done():
 		}
-		if pass(ctx, endWithin) {
-			cancel(fmt.Errorf("no end within %s", endWithin))
+		if sleep(ctx, endTimeout) {
+			cancel(fmt.Errorf("no end within %s", endTimeout))
 		}
 	}()
 	err = lab.Until(ctx, "the upgrade to end", func() (bool, error) {
@@ -330,7 +330,7 @@ func (t *trial) ends(ctx context.Context, healed <-chan struct{}) (outcome strin
 // resumeUpgrade resumes an upgrade that a scenario left paused or held.
 func (t *trial) resumeUpgrade(ctx context.Context, m *lab.Member, outcome string) {
 	path := map[string]string{"paused": resumePath, "completing": completePath}[outcome]
-	if (t.controls || t.moves != "") && path != "" {
+	if (t.controls || t.migration != "") && path != "" {
 		a, err := t.c.Do(ctx, m, lab.Request{Method: "POST", Path: path})
 		t.journal.note("POST %s: %d %.100s %v", path, a.Status, a.Body, err)
 	}
@@ -350,9 +350,9 @@ func (t *trial) allowed() []string {
 	return some
 }
 
-// once upgrades again without faults. A good build must then reach every member, even after a bad one was
+// retryWithoutFaults upgrades again without faults. A good build must then reach every member, even after a bad one was
 // tried.
-func (t *trial) once(ctx context.Context, outcome string) (string, error) {
+func (t *trial) retryWithoutFaults(ctx context.Context, outcome string) (string, error) {
 	t.verdict, t.starts, t.clears = recovers, 0, false
 	if err := t.checkUnchanged(ctx, outcome); err != nil {
 		return outcome, err
@@ -369,11 +369,11 @@ func (t *trial) once(ctx context.Context, outcome string) (string, error) {
 	if err := t.started(ctx, `{"probation":"0s","deadline":"30s","force":true}`); err != nil {
 		return outcome, err
 	}
-	nobody := make(chan struct{})
-	close(nobody)
-	end, err := t.ends(ctx, nobody)
+	noFaults := make(chan struct{})
+	close(noFaults)
+	end, err := t.ends(ctx, noFaults)
 	if err == nil && end != "finished" {
-		err = fmt.Errorf("with nobody harmed, a good build ended %s", end)
+		err = fmt.Errorf("without faults, a good build ended %s", end)
 	}
 	return outcome + ", then " + end, err
 }

@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	lookEvery = 40 * time.Millisecond
-	askFor    = 1500 * time.Millisecond
+	pollInterval = 40 * time.Millisecond
+	pollTimeout  = 1500 * time.Millisecond
 	// longDown is how long a member must be down before it is a violation to restart another. The upgrade may
 	// have checked just before the fault.
 	longDown = 6 * time.Second
 )
 
-// outSteps are those of a member that has left or is about to.
+// outSteps lists the steps in which a member is, or is about to be, out of service.
 var outSteps = []string{"claimed", "draining", "leaving"}
 
 // turnSteps lists, in order, the member steps that a strike can wait for.
@@ -31,11 +31,11 @@ type watch struct {
 	stop context.CancelFunc
 	done sync.WaitGroup
 
-	mu    sync.Mutex // guards the fields below
-	last  lab.Status
-	steps map[string]bool
-	wrong []string
-	left  map[string]bool // the "member attempt" pairs whose leaving was checked
+	mu         sync.Mutex // guards the fields below
+	last       lab.Status
+	steps      map[string]bool
+	violations []string
+	left       map[string]bool // the "member attempt" pairs whose leaving was checked
 }
 
 func startWatch(ctx context.Context, t *trial) *watch {
@@ -43,12 +43,12 @@ func startWatch(ctx context.Context, t *trial) *watch {
 	ctx, w.stop = context.WithCancel(ctx)
 	for _, m := range t.c.Members {
 		w.done.Go(func() {
-			asks := &client{load: t.l, m: m}
-			defer asks.hangUp()
+			poller := &client{load: t.l, m: m}
+			defer poller.hangUp()
 			for ctx.Err() == nil {
-				w.look(asks)
+				w.look(poller)
 				select {
-				case <-time.After(lookEvery * size):
+				case <-time.After(pollInterval * size):
 				case <-ctx.Done():
 				}
 			}
@@ -57,17 +57,17 @@ func startWatch(ctx context.Context, t *trial) *watch {
 	return w
 }
 
-// look asks one member for the record. A member counts as dead only if it was so
-// before and after.
-func (w *watch) look(asks *client) {
+// look reads the status from one member. A member counts as dead only if it was dead both before and after
+// the request.
+func (w *watch) look(poller *client) {
 	dead := w.t.dead()
-	s, err := asks.status()
+	s, err := poller.status()
 	if err != nil {
 		return
 	}
 	after := w.t.dead()
 	dead = slices.DeleteFunc(dead, func(name string) bool { return !slices.Contains(after, name) })
-	w.note(asks.m, s, dead)
+	w.note(poller.m, s, dead)
 }
 
 func (w *watch) note(by *lab.Member, s lab.Status, dead []string) {
@@ -83,12 +83,12 @@ func (w *watch) note(by *lab.Member, s lab.Status, dead []string) {
 		}
 	}
 	for _, name := range dead {
-		if !w.t.journal.harmed(name) && !slices.Contains(out, name) {
+		if !w.t.journal.targeted(name) && !slices.Contains(out, name) {
 			out = append(out, name)
 		}
 	}
 	if len(out) > 1 {
-		w.wrong = append(w.wrong, fmt.Sprintf("%s are out of service at once, seen through %s", out, by.Name))
+		w.violations = append(w.violations, fmt.Sprintf("%s are out of service at once, seen through %s", out, by.Name))
 	}
 }
 
@@ -103,7 +103,7 @@ func (w *watch) checkTurn(n lab.Node) {
 	w.left[step] = true
 	for _, name := range w.t.journal.downFor(longDown, at) {
 		if name != n.Name {
-			w.wrong = append(w.wrong, fmt.Sprintf("%s was %s while %s had been down for more than %s", n.Name, n.Step, name, longDown))
+			w.violations = append(w.violations, fmt.Sprintf("%s was %s while %s had been down for more than %s", n.Name, n.Step, name, longDown))
 		}
 	}
 }
@@ -115,8 +115,8 @@ func (w *watch) saw(step string) bool {
 	return slices.ContainsFunc(turnSteps[slices.Index(turnSteps, step):], func(s string) bool { return w.steps[s] })
 }
 
-func (w *watch) end() (last lab.Status, wrong []string) {
+func (w *watch) end() (last lab.Status, violations []string) {
 	w.stop()
 	w.done.Wait()
-	return w.last, w.wrong
+	return w.last, w.violations
 }

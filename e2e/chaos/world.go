@@ -19,7 +19,7 @@ const roleEnv = "THESEUS_CHAOS_WORLD"
 func enter(ctx context.Context, o *options) error {
 	switch os.Getenv(roleEnv) {
 	case "first":
-		return first()
+		return runInit()
 	case "inside":
 		return all(ctx, *o)
 	}
@@ -35,26 +35,26 @@ func enter(ctx context.Context, o *options) error {
 		o.dir = after.Dir
 	}
 	runtime.LockOSThread() // the child dies with the thread that started it
-	cmd := again(ctx, "first", "-dir", o.dir, "-seed", fmt.Sprint(o.seed))
+	cmd := reexec(ctx, "first", "-dir", o.dir, "-seed", fmt.Sprint(o.seed))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL,
 		Cloneflags: syscall.CLONE_NEWPID | syscall.CLONE_NEWNS | syscall.CLONE_NEWNET}
 	return cmd.Run()
 }
 
-// again returns a command that reruns this program with more flags.
-func again(ctx context.Context, as string, more ...string) *exec.Cmd {
+// reexec returns a command that reruns this program with more flags.
+func reexec(ctx context.Context, as string, more ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "/proc/self/exe", append(os.Args[1:], more...)...)
 	cmd.Env = append(os.Environ(), roleEnv+"="+as)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	return cmd
 }
 
-// first runs as PID 1: it sets up the namespaces, starts the worker, and reaps orphans.
-func first() error {
-	if err := furnish(); err != nil {
+// runInit runs as PID 1: it sets up the namespaces, starts the worker, and reaps orphans.
+func runInit() error {
+	if err := setUpNamespaces(); err != nil {
 		return err
 	}
-	cmd := again(context.Background(), "inside")
+	cmd := reexec(context.Background(), "inside")
 	if err := cmd.Start(); err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func first() error {
 	}
 }
 
-func furnish() error {
+func setUpNamespaces() error {
 	if err := syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, ""); err != nil {
 		return fmt.Errorf("make mounts private: %w", err)
 	}

@@ -23,7 +23,7 @@ import (
 
 const (
 	limit    = 30 * time.Minute      // overall timeout, including builds
-	pace     = 17 * time.Millisecond // of each client: 58 requests a second
+	pace     = 17 * time.Millisecond // per client: 58 requests a second
 	requests = 10_000                // the load runs until it has made this many requests,
 	longer   = time.Minute           // but no longer than this after the upgrade
 	idleRate = 50.0                  // requests a second of one client on an idle machine
@@ -71,7 +71,7 @@ type demo struct {
 	shown   bool // the table was printed
 }
 
-func (d *demo) say(format string, args ...any) { fmt.Fprintf(d.out, format+"\n", args...) }
+func (d *demo) printf(format string, args ...any) { fmt.Fprintf(d.out, format+"\n", args...) }
 
 // prepare builds both versions, packs and signs 1.1.0, and starts three members.
 func (d *demo) prepare(ctx context.Context) error {
@@ -79,7 +79,7 @@ func (d *demo) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.say("build 1.0.0 and 1.1.0")
+	d.printf("build 1.0.0 and 1.1.0")
 	if d.old, err = w.Binaries(ctx, lab.Build{Version: "1.0.0"}); err != nil {
 		return err
 	}
@@ -92,16 +92,16 @@ func (d *demo) prepare(ctx context.Context) error {
 		return err
 	}
 	d.builder, d.key = w, key
-	d.say("pack 1.1.0 and sign it")
+	d.printf("pack 1.1.0 and sign it")
 	if d.archive, err = w.Package(ctx, cli, "1.1.0", d.next, key); err != nil {
 		return err
 	}
-	d.say("start three members of 1.0.0 and join them")
+	d.printf("start three members of 1.0.0 and join them")
 	d.cluster, err = lab.Start(ctx, lab.Plan{Dir: filepath.Join(d.dir, "cluster"), Bin: d.old, TrustedKey: key + ".pub", Prepare: lab.WithServices})
 	return err
 }
 
-// upgrade stages, runs and follows the upgrade under load, and judges it.
+// upgrade stages and runs the upgrade under load, and checks the result.
 func (d *demo) upgrade(ctx context.Context) error {
 	before, err := d.cluster.Look(ctx)
 	if err != nil {
@@ -119,12 +119,12 @@ func (d *demo) upgrade(ctx context.Context) error {
 	end, err := d.roll(ctx, followers[0])
 	if err == nil {
 		more, cancel := context.WithTimeout(ctx, longer)
-		lab.Until(more, "more requests", func() (bool, error) { return load.Tallies().Requests() >= requests, nil }) // fewer will do
+		lab.Until(more, "more requests", func() (bool, error) { return load.Tallies().Requests() >= requests, nil }) // a timeout is not an error
 		cancel()
 		err = ctx.Err()
 	}
 	r := report{before: before, end: end, tallies: load.Stop()}
-	r.looks, r.two = watch.Stop()
+	r.polls, r.overlaps = watch.Stop()
 	if err != nil {
 		return errors.Join(err, r.failures())
 	}
@@ -140,22 +140,22 @@ func (d *demo) upgrade(ctx context.Context) error {
 	}
 	r.print(d.out, d.cluster)
 	d.shown = true
-	return r.broken(d.cluster)
+	return r.violations(d.cluster)
 }
 
 func (d *demo) roll(ctx context.Context, follower *lab.Member) (lab.Status, error) {
-	d.say("stage 1.1.0 through %s, a follower", follower.Name)
+	d.printf("stage 1.1.0 through %s, a follower", follower.Name)
 	if err := d.cluster.Staged(ctx, follower, d.archive); err != nil {
 		return lab.Status{}, err
 	}
-	d.say("run, with a soak of 0: it completes at once")
+	d.printf("run, with a soak of 0: it completes at once")
 	if err := d.cluster.Run(ctx, follower, ""); err != nil {
 		return lab.Status{}, err
 	}
-	return d.cluster.Follow(ctx, func(line string) { d.say("  %s", line) })
+	return d.cluster.Follow(ctx, func(line string) { d.printf("  %s", line) })
 }
 
-// close stops all processes unless keep is set. It keeps the directory if it is still of interest.
+// close stops all processes unless keep is set. It keeps the directory if keep is set or the demo failed.
 func (d *demo) close(ctx context.Context, keep bool, err error) error {
 	if d.cluster == nil {
 		return errors.Join(err, d.after.End())
@@ -164,17 +164,17 @@ func (d *demo) close(ctx context.Context, keep bool, err error) error {
 	if err != nil && !interrupted {
 		for _, m := range d.cluster.Members {
 			if !d.shown {
-				d.say("\n--- the end of %s\n%s", m.Log(), m.LogTail(15))
+				d.printf("\n--- the end of %s\n%s", m.Log(), m.LogTail(15))
 			}
 		}
-		d.say("\neverything is in %s, the logs too; rm -r removes it", d.dir)
+		d.printf("\neverything is in %s, the logs too; rm -r removes it", d.dir)
 	}
 	if keep {
-		d.say("\nstill running; to look at it:\n")
+		d.printf("\nstill running; to look at it:\n")
 		for _, v := range d.cluster.Environment(d.cluster.Members[0])[2:] {
-			d.say("  export %s", v)
+			d.printf("  export %s", v)
 		}
-		d.say("\nto end it:\n\n  kill%s; rm -r %s", d.pids(), d.dir)
+		d.printf("\nto end it:\n\n  kill%s; rm -r %s", d.pids(), d.dir)
 		return errors.Join(err, d.after.Leave())
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)

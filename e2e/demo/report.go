@@ -15,11 +15,11 @@ type report struct {
 	before, after lab.Snapshot
 	end           lab.Status
 	tallies       lab.Tallies
-	image         string // of the theseusd of 1.1.0
+	image         string // digest of theseusd 1.1.0
 	lost          error
-	receipt       string // as the members saw it
-	looks         int
-	two           []string
+	receipt       string // the cluster's receipt of the upgrade
+	polls         int
+	overlaps      []string
 }
 
 func (r report) print(w io.Writer, c *lab.Cluster) {
@@ -36,11 +36,11 @@ func (r report) print(w io.Writer, c *lab.Cluster) {
 	fmt.Fprintf(w, "requests             %d by %d raw clients that never retry, %d failed\n", r.tallies.Requests(), len(r.tallies), r.tallies.Failed())
 	fmt.Fprintf(w, "slowest client       %.0f requests a second\n", r.tallies.SlowestRate())
 	fmt.Fprintf(w, "longest write stall  %s\n", millis(r.tallies.LongestStall()))
-	fmt.Fprintf(w, "never two down       looked %d times, saw two %d times\n", r.looks, len(r.two))
+	fmt.Fprintf(w, "never two down       looked %d times, saw two %d times\n", r.polls, len(r.overlaps))
 	fmt.Fprintf(w, "upgrade              %s: %s\n", r.end.Status, r.end.Final)
 	fmt.Fprintf(w, "\nThe longest wait is that of one client of the member between two answers, also while another\nmember restarts, and the stall that between two acknowledged writes. Its own pace is in it: %s and %s.\n", pace, 2*pace)
 	if r.receipt != "" {
-		fmt.Fprintf(w, "\nThe receipt, signed by the cluster, has what the members saw of each other:\n\n%s\n", r.receipt)
+		fmt.Fprintf(w, "\nThe receipt, signed by the cluster, shows the members' measurements of each other:\n\n%s\n", r.receipt)
 	}
 	if r.tallies.SlowestRate() < idleRate || r.tallies.LongestGap() >= idleOut {
 		fmt.Fprintf(w, "This machine is busy: a client makes %.0f requests a second on an idle one,\nand no member is unavailable for %s there.\n", float64(time.Second)/float64(pace), idleOut)
@@ -53,24 +53,24 @@ func millis(d time.Duration) string {
 	return fmt.Sprintf("%.0f ms", float64(d)/float64(time.Millisecond))
 }
 
-// broken returns an error that lists every violated guarantee.
-func (r report) broken(c *lab.Cluster) error {
+// violations returns an error that lists every violated guarantee.
+func (r report) violations(c *lab.Cluster) error {
 	var errs []error
-	promise := func(kept bool, format string, args ...any) {
+	require := func(kept bool, format string, args ...any) {
 		if !kept {
 			errs = append(errs, fmt.Errorf(format, args...))
 		}
 	}
-	promise(r.end.Status == "finished" && r.end.Completed, "the upgrade is %q: %s", r.end.Status, r.end.Final)
+	require(r.end.Status == "finished" && r.end.Completed, "the upgrade is %q: %s", r.end.Status, r.end.Final)
 	for _, m := range c.Members {
 		was, is := r.before.Members[m.Name], r.after.Members[m.Name]
-		promise(was.Version == "1.0.0" && is.Version == "1.1.0", "%s went from version %q to %q", m.Name, was.Version, is.Version)
-		promise(is.Image == r.image && is.Says == r.image, "%s runs %s and says %s, not %s", m.Name, is.Image, is.Says, r.image)
-		promise(is.PID == was.PID, "%s was process %d and is %d", m.Name, was.PID, is.PID)
+		require(was.Version == "1.0.0" && is.Version == "1.1.0", "%s went from version %q to %q", m.Name, was.Version, is.Version)
+		require(is.Image == r.image && is.Says == r.image, "%s runs %s and says %s, not %s", m.Name, is.Image, is.Says, r.image)
+		require(is.PID == was.PID, "%s was process %d and is %d", m.Name, was.PID, is.PID)
 	}
-	promise(r.after.Leader != "", "nobody leads")
-	promise(r.tallies.Requests() > 0, "no request was made")
-	promise(r.looks > 0 && len(r.two) == 0, "two members were out of service at once: looked %d times: %q", r.looks, r.two)
+	require(r.after.Leader != "", "nobody leads")
+	require(r.tallies.Requests() > 0, "no request was made")
+	require(r.polls > 0 && len(r.overlaps) == 0, "two members were out of service at once: looked %d times: %q", r.polls, r.overlaps)
 	return errors.Join(append(errs, r.failures(), r.lost)...)
 }
 

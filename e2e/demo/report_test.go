@@ -17,15 +17,15 @@ func TestReport_SlowIsNoFailure(t *testing.T) {
 	}
 	begun := time.Now()
 	slow := lab.Tally{Addr: "127.0.0.1:8092", Requests: 210, First: begun, Last: begun.Add(10 * time.Second), Gap: 3 * time.Second}
-	r := report{before: at("1.0.0", "old"), after: at("1.1.0", "new"), image: "new", looks: 1, tallies: lab.Tallies{slow},
+	r := report{before: at("1.0.0", "old"), after: at("1.1.0", "new"), image: "new", polls: 1, tallies: lab.Tallies{slow},
 		end: lab.Status{Status: "finished", Completed: true}}
 	var out bytes.Buffer
 	r.print(&out, c)
-	if err := r.broken(c); err != nil || !strings.Contains(out.String(), "21 requests a second\n") || !strings.Contains(out.String(), "This machine is busy") {
+	if err := r.violations(c); err != nil || !strings.Contains(out.String(), "21 requests a second\n") || !strings.Contains(out.String(), "This machine is busy") {
 		t.Errorf("exited with %v, output:\n%s", err, &out)
 	}
 	r.tallies[0].Failed = 1
-	if err := r.broken(c); err == nil {
+	if err := r.violations(c); err == nil {
 		t.Error("a request failed, but no error was returned")
 	}
 }

@@ -18,7 +18,7 @@ type Builder struct {
 	Dir  string
 	root string // of the source tree
 
-	mu       sync.Mutex // guards things
+	mu       sync.Mutex // guards products
 	products map[string]*product
 }
 
@@ -61,7 +61,7 @@ func sourceTree() (string, error) {
 	}
 }
 
-// Root is the directory of the source tree.
+// Root returns the root of the source tree.
 func (b *Builder) Root() string { return b.root }
 
 // Once returns the path of the named product, and calls make to create it if it does not exist yet.
@@ -135,7 +135,7 @@ func (b *Builder) linked(ctx context.Context, source string, build Build) (dir s
 	})
 }
 
-// source is a directory with the source of a commit.
+// source returns a directory with the source of commit, or the working tree if commit is empty.
 func (b *Builder) source(ctx context.Context, commit string) (string, error) {
 	if commit == "" {
 		return b.root, nil
@@ -154,8 +154,8 @@ func (b *Builder) source(ctx context.Context, commit string) (string, error) {
 	})
 }
 
-// Key returns the path of a signing key called name; the public half has the
-// suffix .pub. cli is a theseus to make it with.
+// Key returns the path of the named signing key, generated with the theseus binary cli. The public key has
+// the suffix .pub.
 func (b *Builder) Key(ctx context.Context, cli, name string) (path string, err error) {
 	return b.Once("keys/"+name, func(path string) error {
 		_, err := Output(ctx, "", nil, cli, "package", "keygen", "--key", path)

@@ -25,7 +25,7 @@ type Client struct {
 	Addr   string
 	CA     *x509.CertPool
 	Fresh  bool          // a new connection for every request
-	Pace   time.Duration // from the start of one request to that of the next, on average; 0: at once
+	Pace   time.Duration // average interval between request starts; 0: no delay
 	Next   func(n int) Request
 	Writes func(n int) bool            // whether request n writes; nil: none does
 	Accept func(n int, a Answer) error // validates the response to request n
@@ -43,12 +43,12 @@ type Tally struct {
 	Addr     string
 	Requests int
 	Failed   int
-	Unsent   int           // of those that failed: the connection ended before the request went out
-	Failures []Failure     // the first of them
+	Unsent   int           // failed requests that were never sent
+	Failures []Failure     // the first keptFailures failures
 	First    time.Time     // start of the first request
-	Last     time.Time     // last good answer, or First before there is one
-	Gap      time.Duration // the longest time without a good answer
-	GapEnd   time.Time     // and when it ended
+	Last     time.Time     // time of the last successful response, or First
+	Gap      time.Duration // longest time without a successful response
+	GapEnd   time.Time     // end of that gap
 	Stall    time.Duration // the longest time without an acknowledged write
 	Slowest  time.Duration // the longest response time
 	Dials    int

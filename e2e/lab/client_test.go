@@ -27,7 +27,7 @@ func server(t *testing.T, h http.HandlerFunc) (addr string, ca *x509.CertPool) {
 	return s.Listener.Addr().String(), ca
 }
 
-// client asks for /ok and wants 200.
+// client returns a Client that requests /ok and expects status 200.
 func client(addr string, ca *x509.CertPool) *Client {
 	return &Client{
 		Name: "test", Addr: addr, CA: ca,

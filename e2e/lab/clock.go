@@ -37,7 +37,7 @@ func (p Process) SetClock(ahead time.Duration) error {
 	if err != nil {
 		return err
 	}
-	return p.between(from, to, func() error {
+	return p.whileStoppedOutside(from, to, func() error {
 		_, err := mem.WriteAt(clockAhead(ahead), from+at)
 		return err
 	})
@@ -85,8 +85,8 @@ func symbolIn(library []byte, name string) (at int64, err error) {
 	return 0, errors.Join(err, fmt.Errorf("there is no %s", name))
 }
 
-// between calls f while p is stopped and none of its threads is between two addresses.
-func (p Process) between(from, to int64, f func() error) error {
+// whileStoppedOutside calls f while p is stopped and no thread is executing in the address range [from, to).
+func (p Process) whileStoppedOutside(from, to int64, f func() error) error {
 	defer p.Signal(syscall.SIGCONT)
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); {
 		if err := p.Signal(syscall.SIGSTOP); err != nil {

@@ -35,7 +35,7 @@ func TestProcess_SetClock(t *testing.T) {
 	p := Process{PID: cmd.Process.Pid}
 	var lived int64
 	for _, ahead := range []time.Duration{0, 30 * time.Hour, -5 * time.Hour, 0} {
-		if _, err := fmt.Fprintln(in); err != nil { // it runs once it has answered
+		if _, err := fmt.Fprintln(in); err != nil { // a reply shows that the child has started
 			t.Fatal(err)
 		}
 		var wall, since int64

@@ -21,11 +21,11 @@ import (
 // Plan configures a cluster.
 type Plan struct {
 	Dir        string // holds all of the cluster's files
-	Bin        string // with the theseusd and theseus that its members start with
+	Bin        string // directory with the initial theseusd and theseus
 	TrustedKey string // file; empty: unsigned packages are allowed
 	Size       int    // 0: three
 	Voters     int    // the other members are observers; 0: all vote
-	APIPort    int    // of every member; 0: free ones
+	APIPort    int    // for every member; 0: pick free ports
 	User       *syscall.Credential
 	Env        []string
 	// Prepare is called with each member when it is installed, before its first start.
@@ -38,7 +38,7 @@ type Cluster struct {
 	CA      *x509.CertPool
 	CAFile  string
 	Auth    string // an Authorization header
-	Token   string // the one in Auth
+	Token   string // the bearer token in Auth
 	cli     string
 }
 
@@ -146,14 +146,14 @@ func (c *Cluster) Invite(ctx context.Context, m *Member) error {
 	return c.InviteWith(m, token)
 }
 
-// InviteWith gives m a join token that was made before.
+// InviteWith gives m an existing join token.
 func (c *Cluster) InviteWith(m *Member, token string) error {
 	file := filepath.Join(m.Dir, "join-token")
 	if err := os.WriteFile(file, []byte(token), 0o600); err != nil {
 		return err
 	}
 	m.Args = append(m.Args, "--join", c.Members[0].Endpoint(), "--join-token-file", file)
-	return m.give(file)
+	return m.chown(file)
 }
 
 // AwaitVoter waits until m is a voter.
@@ -173,7 +173,7 @@ func voter(peers []model.Peer, name string) bool {
 	return false
 }
 
-// Stop kills everything that runs a binary of a member, watchers included.
+// Stop kills all processes of all members, including watchers.
 func (c *Cluster) Stop(ctx context.Context) error {
 	var errs []error
 	for _, m := range c.Members {
@@ -253,7 +253,7 @@ func (c *Cluster) Leader(ctx context.Context, m *Member) (*Member, error) {
 // elected right after the transfer.
 const transferTimeout = 20 * time.Second
 
-// Transfer hands leadership to m, and waits until every member says so.
+// Transfer transfers leadership to m, and waits until every member reports m as leader.
 func (c *Cluster) Transfer(ctx context.Context, m *Member) error {
 	asked, err := time.Now(), c.HandOver(ctx, m)
 	if err != nil {
@@ -273,7 +273,7 @@ func (c *Cluster) Transfer(ctx context.Context, m *Member) error {
 	})
 }
 
-// HandOver asks once for leadership to go to a member, and returns when that member was elected.
+// HandOver requests one leadership transfer, and returns when the target is elected.
 func (c *Cluster) HandOver(ctx context.Context, to *Member) error {
 	a, err := c.Do(ctx, c.Members[0], Text("POST", "/api/v3/system/consensus/transfer", "", `{"to":"`+to.Name+`"}`))
 	if err == nil && a.Status != http.StatusAccepted {

@@ -20,8 +20,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Conn is one TLS connection to a member's API. It writes requests itself, one
-// after the other, and never sends one again: net/http's Transport would.
+// Conn is one TLS connection to a member's API. Unlike net/http's Transport, it never resends a request.
 type Conn struct {
 	tls  *tls.Conn
 	in   *bufio.Reader
@@ -48,7 +47,7 @@ type Answer struct {
 	Status int
 	Header http.Header
 	Body   []byte
-	Close  bool // the member said that it closes the connection
+	Close  bool // the response announced that the connection will close
 }
 
 // Problem returns a standard error response as an error.
@@ -83,7 +82,7 @@ func Dial(ctx context.Context, addr string, ca *x509.CertPool) (*Conn, error) {
 	return DialFrom(ctx, "", addr, ca)
 }
 
-// DialFrom is Dial from an address of this machine.
+// DialFrom is like Dial, but uses the local IP address from.
 func DialFrom(ctx context.Context, from, addr string, ca *x509.CertPool) (*Conn, error) {
 	host, _, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -143,7 +142,7 @@ func explain(ctx context.Context, err error) error {
 	return err
 }
 
-// Send writes r, and does not wait for its answer.
+// Send writes r without waiting for the response.
 func (c *Conn) Send(r Request) error {
 	var head bytes.Buffer
 	fmt.Fprintf(&head, "%s %s HTTP/1.1\r\nHost: %s\r\nAccept: application/json\r\n", r.Method, r.Path, c.host)
@@ -195,7 +194,7 @@ func (c *Conn) sendChunked(body io.Reader) error {
 	}
 }
 
-// Receive reads the answer to a request of this method.
+// Receive reads the response to a request with the given method.
 func (c *Conn) Receive(method string) (Answer, error) {
 	resp, err := http.ReadResponse(c.in, &http.Request{Method: method})
 	if err != nil {
@@ -209,7 +208,7 @@ func (c *Conn) Receive(method string) (Answer, error) {
 	return Answer{Status: resp.StatusCode, Header: resp.Header, Body: body, Close: resp.Close}, nil
 }
 
-// Text makes a request whose body is text.
+// Text returns a request with a string body.
 func Text(method, path, auth, body string) Request {
 	return Request{Method: method, Path: path, Auth: auth, Body: strings.NewReader(body), Size: int64(len(body))}
 }

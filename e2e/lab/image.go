@@ -17,8 +17,8 @@ type fileState struct {
 	changed       syscall.Timespec
 }
 
-// ctimeGrain is more than the granularity of a ctime. A younger file could be written again
-// without a change of it, so its digest is not cached.
+// ctimeGrain exceeds the granularity of ctime. A newer file could be rewritten without changing its ctime, so
+// its digest is not cached.
 const ctimeGrain = 2 * time.Second
 
 // images caches digests: tests compare the same binaries many times.

@@ -67,7 +67,7 @@ func (b *Builder) KVPackage(ctx context.Context, cli, key string, build KVBuild)
 	})
 }
 
-// Root is the directory that stands for m's host, for services.
+// Root returns the directory that serves as the root of m's host for services.
 func (m *Member) Root() string { return filepath.Join(m.Dir, "host") }
 
 // WithServices is a Plan.Prepare for members that manage the services below their Root.
@@ -90,8 +90,8 @@ type KVHost struct {
 	port    *os.File
 }
 
-// StartKV installs a version of the example service on every host, as someone without Theseus
-// would, and waits until it is healthy. Close the result even if there is an error.
+// StartKV installs the example service on every host without Theseus, and waits until it is healthy. Close
+// the result even if there is an error.
 func (c *Cluster) StartKV(ctx context.Context, program, version string) (*KV, error) {
 	kv := &KV{cluster: c}
 	var peers []string
@@ -119,7 +119,7 @@ func (c *Cluster) StartKV(ctx context.Context, program, version string) (*KV, er
 	return kv, kv.AwaitHealthy(ctx)
 }
 
-// SetFault has the manifest's commands on this host misbehave; "" ends that.
+// SetFault injects a fault into the manifest's commands on this host; "" clears it.
 func (h *KVHost) SetFault(fault string) error {
 	lines := slices.Clone(h.env)
 	if fault != "" {
@@ -156,7 +156,7 @@ func (h *KVHost) Command(ctx context.Context, name string) error {
 // PowerOff kills the member, the instance and its supervisor.
 func (h *KVHost) PowerOff(ctx context.Context) error { return KillBelow(ctx, h.Name, h.Dir) }
 
-// PowerOn starts all of them again.
+// PowerOn starts the supervisor and the member.
 func (h *KVHost) PowerOn() error { return errors.Join(h.Supervise(), h.Start()) }
 
 // Ask sends a request to the instance. Any status but 200 is an error.
@@ -192,7 +192,7 @@ func (kv *KV) AwaitHealthy(ctx context.Context) error {
 	})
 }
 
-// Versions are those that the running instances report, in the order of the hosts.
+// Versions returns each instance's version, or "down", in host order.
 func (kv *KV) Versions(ctx context.Context) (all []string) {
 	for _, h := range kv.Hosts {
 		version, err := h.Ask(ctx, "GET", "/version", "")
@@ -204,7 +204,7 @@ func (kv *KV) Versions(ctx context.Context) (all []string) {
 	return all
 }
 
-// Leader is the host whose instance leads.
+// Leader waits for a leader and returns its host.
 func (kv *KV) Leader(ctx context.Context) (leader *KVHost, err error) {
 	err = Until(ctx, "an instance of kv to lead", func() (bool, error) {
 		for _, leader = range kv.Hosts {
@@ -217,7 +217,7 @@ func (kv *KV) Leader(ctx context.Context) (leader *KVHost, err error) {
 	return leader, err
 }
 
-// Adopt adopts the service on every host, and waits until every member knows all as healthy.
+// Adopt adopts the service on every host, and waits until every member reports all instances healthy.
 func (kv *KV) Adopt(ctx context.Context, pkg, publicKey string) error {
 	for _, h := range kv.Hosts {
 		if _, err := kv.cluster.CLI(ctx, h.Member, "service", "adopt", pkg, "--trusted-key", publicKey, "--root", h.Root(), "--yes"); err != nil {
@@ -253,7 +253,7 @@ func (kv *KV) Close(ctx context.Context) (err error) {
 	return err
 }
 
-// KVLoad writes to the service all the time, and watches how many instances are down.
+// KVLoad writes to the service continuously, and records when two instances are down.
 type KVLoad struct {
 	Acknowledged, Failed int
 	TwoDown              []string // when two instances were down at once
@@ -312,7 +312,7 @@ func (l *KVLoad) Stop() {
 	<-l.done
 }
 
-// Lost is an error unless the service has every write that it acknowledged.
+// Lost returns an error if an acknowledged write is missing.
 func (l *KVLoad) Lost(ctx context.Context) error {
 	var all map[string]string
 	err := Until(ctx, "kv to list its keys", func() (bool, error) {

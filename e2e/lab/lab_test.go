@@ -6,11 +6,11 @@ import (
 	"testing"
 )
 
-// pretendEnv has the test binary be a process to look at, see member_test.go.
-const pretendEnv = "LAB_PRETEND"
+// fakeDaemonEnv makes the test binary act as a fake daemon; see member_test.go.
+const fakeDaemonEnv = "LAB_PRETEND"
 
 func TestMain(m *testing.M) {
-	if os.Getenv(pretendEnv) != "" {
+	if os.Getenv(fakeDaemonEnv) != "" {
 		io.Copy(io.Discard, os.Stdin)
 		return
 	}

@@ -18,7 +18,7 @@ const ringSize = 16
 // Load is a set of raw clients on every member of a cluster.
 type Load struct {
 	cluster *Cluster
-	talkers []*loadClient
+	clients []*loadClient
 
 	stop context.CancelFunc
 	done sync.WaitGroup
@@ -29,14 +29,13 @@ type Load struct {
 type loadClient struct {
 	Client
 	profile string
-	every   int           // which of its requests write: 1 all, 2 every other
+	every   int           // 1: every request is a write; 2: every second one
 	acked   [ringSize]int // the last acknowledged value of each param; 0: none
 	sent    [ringSize]int // the last value sent
 }
 
-// StartLoad starts two clients on every member, one that keeps its connection
-// and one that opens a new one for every request, with pace between their
-// requests. Reads and writes take turns.
+// StartLoad starts two clients per member: one reuses its connection, the other opens one per request. Both
+// alternate reads and writes, at intervals of pace.
 func (c *Cluster) StartLoad(ctx context.Context, pace time.Duration) (*Load, error) {
 	l := &Load{cluster: c}
 	for _, m := range c.Members {
@@ -56,8 +55,8 @@ func (c *Cluster) StartWriters(ctx context.Context, pace time.Duration) (*Load, 
 	return l, l.start(ctx)
 }
 
-// StartTolerantLoad starts one client on every member that keeps its connection. Reads and
-// writes take turns; a write whose answer is tolerated is no failure.
+// StartTolerantLoad starts one keep-alive client per member, which alternates reads and writes. A write does
+// not count as failed if tolerated accepts its response.
 func (c *Cluster) StartTolerantLoad(ctx context.Context, pace time.Duration, tolerated func(Answer) bool) (*Load, error) {
 	l := &Load{cluster: c}
 	for _, m := range c.Members {
@@ -77,13 +76,13 @@ func (l *Load) add(m *Member, kind string, pace time.Duration, every int) *Clien
 	t := &loadClient{profile: "load-" + m.Name + "-" + kind, every: every}
 	t.Client = Client{Name: m.Name + " " + kind, Addr: m.API, CA: l.cluster.CA, Pace: pace,
 		Next: t.next(l.cluster.Auth), Writes: t.writes, Accept: t.accept}
-	l.talkers = append(l.talkers, t)
+	l.clients = append(l.clients, t)
 	return &t.Client
 }
 
 // start creates the profiles and lets the clients run.
 func (l *Load) start(ctx context.Context) error {
-	for i, t := range l.talkers {
+	for i, t := range l.clients {
 		m := l.cluster.Members[i%len(l.cluster.Members)]
 		if err := l.cluster.CreateProfile(ctx, m, t.profile); err != nil {
 			return err
@@ -91,7 +90,7 @@ func (l *Load) start(ctx context.Context) error {
 	}
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
 	l.stop = stop
-	for _, t := range l.talkers {
+	for _, t := range l.clients {
 		l.done.Go(func() { t.Run(running) })
 	}
 	return nil
@@ -99,7 +98,7 @@ func (l *Load) start(ctx context.Context) error {
 
 func (t *loadClient) writes(n int) bool { return n%t.every == 0 }
 
-// slot is the param that request n writes.
+// slot returns the index of the param that request n writes.
 func (t *loadClient) slot(n int) int { return n / t.every % ringSize }
 
 func (t *loadClient) next(auth string) func(int) Request {
@@ -138,17 +137,17 @@ func (l *Load) Stop() Tallies {
 // Tallies returns the results so far.
 func (l *Load) Tallies() Tallies {
 	var all Tallies
-	for _, t := range l.talkers {
+	for _, t := range l.clients {
 		all = append(all, t.Tally())
 	}
 	return all
 }
 
-// Lost compares what the cluster holds with what it acknowledged, by consistent
-// reads through m. Call it after Stop; nil means that nothing was lost.
+// Lost returns an error if consistent reads through m show that an acknowledged write is missing. Call it
+// after Stop.
 func (l *Load) Lost(ctx context.Context, m *Member) error {
 	var errs []error
-	for _, t := range l.talkers {
+	for _, t := range l.clients {
 		var params map[string]int
 		path := "/api/v3/profiles/" + t.profile + "/params?consistent=true"
 		if err := l.cluster.Get(ctx, m, path, &params); err != nil {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// wrote returns a talker whose writes up to n were acknowledged.
-func wrote(n int) *loadClient {
+// clientAfter returns a client whose first n requests succeeded.
+func clientAfter(n int) *loadClient {
 	t := &loadClient{profile: "p", every: 2}
 	next := t.next("")
 	for i := range n {
@@ -17,8 +17,8 @@ func wrote(n int) *loadClient {
 	return t
 }
 
-// holds returns the params of a cluster that lost none of t's writes.
-func holds(t *loadClient) map[string]int {
+// storedParams returns the params of a cluster that lost none of t's writes.
+func storedParams(t *loadClient) map[string]int {
 	params := map[string]int{}
 	for i, value := range t.acked {
 		if value != 0 {
@@ -29,11 +29,11 @@ func holds(t *loadClient) map[string]int {
 }
 
 func TestLoad_FindsLostWrite(t *testing.T) {
-	w := wrote(9) // five writes: 1, 3, 5, 7, 9
-	if err := w.lost(holds(w)); err != nil {
+	w := clientAfter(9) // five writes: 1, 3, 5, 7, 9
+	if err := w.lost(storedParams(w)); err != nil {
 		t.Errorf("nothing is lost: %v", err)
 	}
-	params := holds(w)
+	params := storedParams(w)
 	params["p4"] = 0
 	if err := w.lost(params); err == nil || !strings.Contains(err.Error(), "param p4: 9 was acknowledged, it holds 0") {
 		t.Errorf("a lost write was not found: %v", err)
@@ -41,9 +41,9 @@ func TestLoad_FindsLostWrite(t *testing.T) {
 }
 
 func TestLoad_UnacknowledgedWrite(t *testing.T) {
-	w := wrote(9)
+	w := clientAfter(9)
 	w.next("")(10)
-	params := holds(w)
+	params := storedParams(w)
 	if err := w.lost(params); err != nil {
 		t.Errorf("the write was not applied: %v", err)
 	}

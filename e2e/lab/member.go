@@ -25,27 +25,27 @@ type Member struct {
 	API  string // host:port
 	Raft string
 	Dir  string
-	Args []string // flags beside those that every member gets
+	Args []string // additional flags
 	Env  []string
 	User *syscall.Credential // nil: the harness's user
 	// Under is a command prefix that execs the daemon, for example to enter a namespace.
 	Under []string
 
-	ports  []*os.File   // reserved ports
-	served atomic.Int64 // cached PID of the daemon
+	ports     []*os.File   // reserved ports
+	daemonPID atomic.Int64 // cached PID of the daemon
 }
 
-// Bin is the directory of its binaries, Data its data directory.
+// Bin and Data return m's binary and data directories.
 func (m *Member) Bin() string  { return filepath.Join(m.Dir, "bin") }
 func (m *Member) Data() string { return filepath.Join(m.Dir, "data") }
 
-// Binary is the path of its theseusd.
+// Binary returns the path of m's theseusd.
 func (m *Member) Binary() string { return filepath.Join(m.Bin(), "theseusd") }
 
-// Log is the file that its processes write to.
+// Log returns the path of m's log file.
 func (m *Member) Log() string { return filepath.Join(m.Dir, "log") }
 
-// Endpoint is the URL of its API.
+// Endpoint returns the URL of m's API.
 func (m *Member) Endpoint() string { return "https://" + m.API }
 
 // assignAddresses assigns m's addresses on host. An apiPort of 0 picks a free port.
@@ -79,25 +79,25 @@ func (m *Member) install(from string) error {
 			return fmt.Errorf("install %s: %w", m.Name, err)
 		}
 	}
-	return m.own()
+	return m.chownAll()
 }
 
-// own changes the owner of m's files to its user. This clears file capabilities.
-func (m *Member) own() error {
+// chownAll changes the owner of m's files to its user. This clears file capabilities.
+func (m *Member) chownAll() error {
 	return filepath.WalkDir(m.Dir, func(path string, _ os.DirEntry, err error) error {
-		return errors.Join(err, m.give(path))
+		return errors.Join(err, m.chown(path))
 	})
 }
 
-// give changes the owner of one file to m's user.
-func (m *Member) give(path string) error {
+// chown changes the owner of one file to m's user.
+func (m *Member) chown(path string) error {
 	if m.User == nil {
 		return nil
 	}
 	return os.Lchown(path, int(m.User.Uid), int(m.User.Gid))
 }
 
-// CopyFile copies a file that may be started at once.
+// CopyFile copies a file so that the copy can be executed immediately.
 func CopyFile(from, to string) error { return localrun.CopyProgram(from, to) }
 
 // Start starts the process without waiting. If the member is already running, the new process exits.
@@ -133,7 +133,7 @@ func (m *Member) Processes() ([]Process, error) { return ProcessesIn(m.Bin()) }
 // Daemon returns the serving process, if any. A newly forked child looks the same until it execs.
 func (m *Member) Daemon() (Process, bool) {
 	// Try the cached PID first: scanning all processes of a busy machine is expensive.
-	if p, runs := processIn(m.Bin(), int(m.served.Load())); runs && p.Serves() {
+	if p, runs := processIn(m.Bin(), int(m.daemonPID.Load())); runs && p.Serves() {
 		return p, true
 	}
 	all, err := m.Processes()
@@ -145,11 +145,11 @@ func (m *Member) Daemon() (Process, bool) {
 	if err != nil || i < 0 {
 		return Process{}, false
 	}
-	m.served.Store(int64(all[i].PID))
+	m.daemonPID.Store(int64(all[i].PID))
 	return all[i], true
 }
 
-// Signal sends s to the process that serves.
+// Signal sends s to m's daemon.
 func (m *Member) Signal(s syscall.Signal) error {
 	p, runs := m.Daemon()
 	if !runs {
@@ -158,7 +158,7 @@ func (m *Member) Signal(s syscall.Signal) error {
 	return p.Signal(s)
 }
 
-// Stop asks the process to end and waits until nothing of m runs.
+// Stop sends SIGTERM to the daemon and waits until all of m's processes have exited.
 func (m *Member) Stop(ctx context.Context) error {
 	if err := m.Signal(syscall.SIGTERM); err != nil {
 		return err
@@ -166,14 +166,14 @@ func (m *Member) Stop(ctx context.Context) error {
 	return Until(ctx, m.Name+" to stop", m.Gone)
 }
 
-// Kill ends everything of m at once, watchers first, so that none starts it again.
+// Kill kills all of m's processes, watchers first so that they cannot restart the daemon.
 func (m *Member) Kill(ctx context.Context) error { return KillBelow(ctx, m.Name, m.Bin()) }
 
 // KillBelow ends every process whose executable lies below dir.
 func KillBelow(ctx context.Context, name, dir string) error {
 	return Until(ctx, name+" to be gone", func() (bool, error) {
 		all, err := ProcessesIn(dir)
-		slices.SortFunc(all, func(a, b Process) int { return order(a) - order(b) })
+		slices.SortFunc(all, func(a, b Process) int { return killOrder(a) - killOrder(b) })
 		for _, p := range all {
 			err = errors.Join(err, p.Signal(syscall.SIGKILL))
 		}
@@ -181,14 +181,14 @@ func KillBelow(ctx context.Context, name, dir string) error {
 	})
 }
 
-func order(p Process) int {
+func killOrder(p Process) int {
 	if p.Serves() {
 		return 1
 	}
 	return 0
 }
 
-// Gone reports whether nothing of m runs.
+// Gone reports whether all of m's processes have exited.
 func (m *Member) Gone() (bool, error) {
 	all, err := m.Processes()
 	return err == nil && len(all) == 0, err
@@ -227,7 +227,7 @@ func (m *Member) Capabilities(ctx context.Context) (string, error) {
 	return caps, err
 }
 
-// LogTail is the end of its log.
+// LogTail returns the last lines of m's log.
 func (m *Member) LogTail(lines int) string {
 	raw, err := os.ReadFile(m.Log())
 	if err != nil {

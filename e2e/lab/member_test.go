@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// pretend starts a copy of the test binary as if it were m's theseusd.
-func pretend(t *testing.T, m *Member, args ...string) *exec.Cmd {
+// startFakeDaemon starts a copy of the test binary as if it were m's theseusd.
+func startFakeDaemon(t *testing.T, m *Member, args ...string) *exec.Cmd {
 	t.Helper()
 	check(t, os.MkdirAll(m.Bin(), 0o755))
 	path := filepath.Join(m.Bin(), "theseusd")
@@ -16,7 +16,7 @@ func pretend(t *testing.T, m *Member, args ...string) *exec.Cmd {
 		check(t, CopyFile(must[string](t)(os.Executable()), path))
 	}
 	cmd := exec.Command(path, args...)
-	cmd.Env = append(os.Environ(), pretendEnv+"=1")
+	cmd.Env = append(os.Environ(), fakeDaemonEnv+"=1")
 	must[any](t)(cmd.StdinPipe())
 	check(t, cmd.Start())
 	t.Cleanup(func() { cmd.Process.Kill(); cmd.Wait() })
@@ -25,11 +25,11 @@ func pretend(t *testing.T, m *Member, args ...string) *exec.Cmd {
 
 func TestDaemon_BinaryReplaced(t *testing.T) {
 	m := &Member{Name: "n1", Dir: t.TempDir()}
-	pretend(t, m, "watch")
+	startFakeDaemon(t, m, "watch")
 	if p, runs := m.Daemon(); runs {
 		t.Errorf("a watcher was taken for the daemon: %+v", p)
 	}
-	cmd := pretend(t, m, "--listen", "x")
+	cmd := startFakeDaemon(t, m, "--listen", "x")
 	image := must[string](t)(FileImage(m.Binary()))
 	check(t, os.WriteFile(m.Binary()+".next", []byte("new"), 0o755))
 	check(t, os.Rename(m.Binary()+".next", m.Binary()))
@@ -45,9 +45,9 @@ func TestDaemon_BinaryReplaced(t *testing.T) {
 
 func TestKill_AllProcesses(t *testing.T) {
 	m, other := &Member{Name: "n1", Dir: t.TempDir()}, &Member{Name: "n2", Dir: t.TempDir()}
-	pretend(t, m, "watch")
-	pretend(t, m, "--listen", "x")
-	pretend(t, other, "--listen", "x")
+	startFakeDaemon(t, m, "watch")
+	startFakeDaemon(t, m, "--listen", "x")
+	startFakeDaemon(t, other, "--listen", "x")
 
 	check(t, m.Kill(t.Context()))
 
@@ -61,7 +61,7 @@ func TestKill_AllProcesses(t *testing.T) {
 
 func TestProcess_ReadsProcStats(t *testing.T) {
 	m := &Member{Name: "n1", Dir: t.TempDir()}
-	pretend(t, m, "--listen", "x")
+	startFakeDaemon(t, m, "--listen", "x")
 	p, _ := m.Daemon()
 	for _, field := range []string{"CapEff", "RssAnon", "VmRSS"} {
 		if got := must[string](t)(p.Status(field)); got == "" {

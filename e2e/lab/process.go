@@ -23,15 +23,15 @@ func ProcessesIn(dir string) ([]Process, error) {
 	if err != nil {
 		return nil, err
 	}
-	var bootstrap []Process
+	var found []Process
 	for _, e := range entries {
 		if pid, err := strconv.Atoi(e.Name()); err == nil {
 			if p, ok := processIn(dir, pid); ok {
-				bootstrap = append(bootstrap, p)
+				found = append(found, p)
 			}
 		}
 	}
-	return bootstrap, nil
+	return found, nil
 }
 
 // processIn returns process pid if its executable is below dir. It returns false for kernel threads, other
@@ -46,7 +46,7 @@ func processIn(dir string, pid int) (Process, bool) {
 	return Process{PID: pid, Exe: strings.TrimSuffix(exe, " (deleted)"), Args: args}, true
 }
 
-// Runs reports whether p has not ended. After a SIGKILL that may take some milliseconds.
+// Runs reports whether p is still running. A process may outlive SIGKILL by a few milliseconds.
 func (p Process) Runs() bool {
 	_, err := os.Readlink(procPath(p.PID, "exe"))
 	return err == nil
@@ -64,10 +64,10 @@ func (p Process) Serves() bool {
 // Image returns the digest of p's running executable as sha256:<hex>.
 func (p Process) Image() (string, error) { return FileImage(procPath(p.PID, "exe")) }
 
-// Status is one field of /proc/PID/status, such as CapEff or RssAnon.
+// Status returns a field of /proc/PID/status, such as CapEff or RssAnon.
 func (p Process) Status(field string) (string, error) { return p.field("status", field) }
 
-// IO is one count of /proc/PID/io, such as write_bytes.
+// IO returns a counter of /proc/PID/io, such as write_bytes.
 func (p Process) IO(field string) (int64, error) {
 	value, err := p.field("io", field)
 	if err != nil {

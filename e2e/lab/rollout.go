@@ -66,7 +66,7 @@ type Node struct {
 	Steps   []struct{ Step, Began, Ended, Took string }
 }
 
-// Impact is what other members saw of a member in an upgrade.
+// Impact holds a member's availability during an upgrade, as measured by the other members.
 type Impact struct {
 	Out    string `json:"out-of-service"`
 	Stall  string `json:"longest-stall"`
@@ -74,7 +74,7 @@ type Impact struct {
 	Failed int    `json:"failed-probes"`
 }
 
-// Out reports whether the member has left or is about to.
+// Out reports whether the member is, or is about to be, out of service.
 func (n Node) Out() bool {
 	return slices.Contains([]string{"claimed", "draining", "leaving"}, n.Step)
 }
@@ -108,8 +108,8 @@ func (c *Cluster) Staged(ctx context.Context, m *Member, file string) error {
 	return nil
 }
 
-// Run starts the staged upgrade through m, with the options in body. It completes at
-// once unless body says how it is completed.
+// Run starts the staged upgrade through m, with the options in body. There is no soak unless body configures
+// completion.
 func (c *Cluster) Run(ctx context.Context, m *Member, body string) error {
 	a, err := c.Do(ctx, m, Text("POST", RunPath, "", withoutSoak(body)))
 	if err != nil {
@@ -123,8 +123,8 @@ func (c *Cluster) Run(ctx context.Context, m *Member, body string) error {
 
 // withoutSoak disables the soak in a run's options, unless they already configure completion.
 func withoutSoak(body string) string {
-	for _, said := range []string{`"soak"`, `"hold":`, `"background"`} {
-		if strings.Contains(body, said) {
+	for _, option := range []string{`"soak"`, `"hold":`, `"background"`} {
+		if strings.Contains(body, option) {
 			return body
 		}
 	}
@@ -162,20 +162,20 @@ const StaleAfter = 2 * time.Second
 // the members, since one may be down.
 func (c *Cluster) Follow(ctx context.Context, tell func(line string)) (Status, error) {
 	var last Status
-	told, asked, inVain := 0, 0, 0
+	printed, asked, failures := 0, 0, 0
 	err := Until(ctx, "the upgrade to end", func() (bool, error) {
-		ask, cancel := context.WithTimeout(ctx, StaleAfter+time.Duration(inVain)*time.Second)
+		ask, cancel := context.WithTimeout(ctx, StaleAfter+time.Duration(failures)*time.Second)
 		defer cancel()
 		m := c.Members[asked%len(c.Members)]
 		asked++
 		s, err := c.Status(ask, m)
 		if err != nil {
-			inVain++
+			failures++
 			return false, err
 		}
-		inVain = 0
-		for ; told < len(s.Transcript); told++ {
-			tell(s.Transcript[told])
+		failures = 0
+		for ; printed < len(s.Transcript); printed++ {
+			tell(s.Transcript[printed])
 		}
 		last = s
 		return s.ended(), nil
@@ -221,7 +221,7 @@ type Snapshot struct {
 // Running is one member's process.
 type Running struct {
 	PID     int
-	Image   string // of the running executable, as the kernel has it
+	Image   string // digest of the running executable, from /proc
 	Version string // as reported by the member
 	Says    string // the image that the member reports
 }
@@ -239,7 +239,7 @@ func (c *Cluster) Look(ctx context.Context) (Snapshot, error) {
 		}
 		m := c.Named(p.Name)
 		if m == nil {
-			return s, fmt.Errorf("the cluster has a member %q that nobody started", p.Name)
+			return s, fmt.Errorf("the cluster has a member %q that the harness did not start", p.Name)
 		}
 		r, err := c.running(ctx, m)
 		if err != nil {
@@ -260,7 +260,7 @@ func (c *Cluster) running(ctx context.Context, m *Member) (Running, error) {
 	return Running{PID: p.PID, Image: image}, err
 }
 
-// State returns all profiles as m has them.
+// State returns all profiles as JSON, from a consistent read through m.
 func (c *Cluster) State(ctx context.Context, m *Member) (string, error) {
 	var profiles []json.RawMessage
 	if err := c.Get(ctx, m, "/api/v3/profiles?consistent=true", &profiles); err != nil {

@@ -6,14 +6,14 @@ import (
 	"os"
 )
 
-// ShellService is a service without a process: its manifest's commands are all there is. Its files
-// are the directory dist on the first member. The cluster must accept unsigned packages.
+// ShellService is a service that has manifest commands but no process. Its files come from the directory dist
+// on the first member. The cluster must accept unsigned packages.
 type ShellService struct {
 	Name   string
 	Fields string // lines of the manifest, other than name, version, files and running-version
 }
 
-// Build returns the path of a package.
+// Build builds a package of the given version and returns its path.
 func (s ShellService) Build(ctx context.Context, c *Cluster, version string) (file string, err error) {
 	m := c.Members[0]
 	manifest := "name: " + s.Name + "\nversion: " + version + "\nfiles: {/opt/" + s.Name + ": dist}\n" +

@@ -46,7 +46,7 @@ func overwrite(image, old, with []byte) error {
 	return nil
 }
 
-// stamp is the text that the Makefile sets into a program.
+// stamp returns the version string that the Makefile links into a binary.
 func stamp(program, version string) []byte {
 	return fmt.Appendf(nil, "theseus-version:%s=%s;", program, version)
 }

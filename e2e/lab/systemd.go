@@ -16,12 +16,12 @@ import (
 // It has only its own units and a read-only /proc/sys, so it affects the host only through the shared
 // directory and the network.
 type Machine struct {
-	dir    string   // private directory
-	shared string   // the only directory shared with the host
-	own    []string // environment of the boot scripts
-	cmd    *exec.Cmd
-	ended  chan struct{} // closed when cmd exits
-	pid    int           // host PID of its systemd
+	dir     string   // private directory
+	shared  string   // the only directory shared with the host
+	bootEnv []string // environment of the boot scripts
+	cmd     *exec.Cmd
+	ended   chan struct{} // closed when cmd exits
+	pid     int           // host PID of its systemd
 }
 
 // enterCgroupScript creates the machine's cgroup and enters it.
@@ -74,25 +74,25 @@ exec env -i container=theseus PATH="$PATH" LANG=C \
 // targets are the targets that a service with default dependencies needs.
 var targets = []string{"sysinit", "basic", "shutdown", "network-online", "multi-user"}
 
-// BootSystemd boots a machine below dir that shares the directory shared, with
-// units by their file names.
+// BootSystemd boots a machine below dir that shares the directory shared with the host. units maps unit file
+// names to their contents.
 func BootSystemd(ctx context.Context, dir, shared string, units map[string]string) (*Machine, error) {
-	m := &Machine{dir: dir, shared: shared, own: []string{"ROOT=/", "UNITS=/run/units"}}
+	m := &Machine{dir: dir, shared: shared, bootEnv: []string{"ROOT=/", "UNITS=/run/units"}}
 	return m, m.bootWith(ctx, units)
 }
 
-// BootAlone is BootSystemd with a network of its own, which is a loopback device.
+// BootAlone is like BootSystemd, but gives the machine its own loopback-only network.
 func BootAlone(ctx context.Context, dir, shared string, units map[string]string) (*Machine, error) {
-	m := &Machine{dir: dir, shared: shared, own: []string{"ROOT=/", "UNITS=/run/units", "NET=--net"}}
+	m := &Machine{dir: dir, shared: shared, bootEnv: []string{"ROOT=/", "UNITS=/run/units", "NET=--net"}}
 	return m, m.bootWith(ctx, units)
 }
 
 // BootRoot boots a machine on an overlay of root, with the units installed there. With alone it gets its own
 // loopback-only network.
 func BootRoot(ctx context.Context, dir, shared, root string, alone bool) (*Machine, error) {
-	m := &Machine{dir: dir, shared: shared, own: []string{"ROOT=" + root, "UNITS=/run/units:/etc/systemd/system:/lib/systemd/system"}}
+	m := &Machine{dir: dir, shared: shared, bootEnv: []string{"ROOT=" + root, "UNITS=/run/units:/etc/systemd/system:/lib/systemd/system"}}
 	if alone {
-		m.own = append(m.own, "NET=--net")
+		m.bootEnv = append(m.bootEnv, "NET=--net")
 	}
 	return m, m.bootWith(ctx, nil)
 }
@@ -125,7 +125,7 @@ func (m *Machine) boot(ctx context.Context) error {
 	}
 	defer log.Close()
 	m.cmd = exec.Command("unshare", "--mount", "--propagation", "private", "sh", "-e", "-c", enterCgroupScript, m.dir+"/boot") // named for the reaper
-	m.cmd.Env = append([]string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "DIR=" + m.dir, "SHARED=" + m.shared, "GROUP=" + m.group(), "SCRIPT=" + bootScript}, m.own...)
+	m.cmd.Env = append([]string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "DIR=" + m.dir, "SHARED=" + m.shared, "GROUP=" + m.group(), "SCRIPT=" + bootScript}, m.bootEnv...)
 	m.cmd.Stdout, m.cmd.Stderr = log, log
 	m.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := m.cmd.Start(); err != nil {
@@ -147,8 +147,8 @@ func (m *Machine) boot(ctx context.Context) error {
 		return strings.TrimSpace(out) == "active", err
 	})
 	if err != nil {
-		said, _ := os.ReadFile(log.Name())
-		return errors.Join(fmt.Errorf("%w: %s", err, said), m.Halt(context.WithoutCancel(ctx)))
+		output, _ := os.ReadFile(log.Name())
+		return errors.Join(fmt.Errorf("%w: %s", err, output), m.Halt(context.WithoutCancel(ctx)))
 	}
 	return nil
 }
@@ -156,7 +156,7 @@ func (m *Machine) boot(ctx context.Context) error {
 // group returns the cgroup's name, which is as unique as the shared directory's.
 func (m *Machine) group() string { return filepath.Base(m.shared) }
 
-// child is the only child of process pid.
+// child returns the PID of the only child of process pid.
 func child(pid int) (int, error) {
 	raw, err := os.ReadFile(procPath(pid, filepath.Join("task", strconv.Itoa(pid), "children")))
 	if err != nil {
@@ -213,7 +213,7 @@ mount -t cgroup2 cgroup2 "$DIR/cgroup"
 find "$DIR/cgroup/$GROUP" -depth -type d -exec rmdir {} +
 `
 
-// Halt ends everything that runs in the machine at once.
+// Halt kills all processes in the machine.
 func (m *Machine) Halt(ctx context.Context) error {
 	err := m.cmd.Process.Kill() // also kills its child, PID 1, and so all others
 	if errors.Is(err, os.ErrProcessDone) {

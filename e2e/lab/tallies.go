@@ -5,7 +5,7 @@ import "time"
 // Tallies holds the results of several clients.
 type Tallies []Tally
 
-// Requests is how many requests were made.
+// Requests returns the total number of requests.
 func (ts Tallies) Requests() (n int) {
 	for _, t := range ts {
 		n += t.Requests
@@ -21,7 +21,7 @@ func (ts Tallies) Failed() (n int) {
 	return n
 }
 
-// Failures are the first failures of each client.
+// Failures returns the first failures of each client.
 func (ts Tallies) Failures() (all []Failure) {
 	for _, t := range ts {
 		all = append(all, t.Failures...)
@@ -29,7 +29,7 @@ func (ts Tallies) Failures() (all []Failure) {
 	return all
 }
 
-// Of are the tallies of the clients that talk to addr.
+// Of returns the tallies of the clients of addr.
 func (ts Tallies) Of(addr string) (some Tallies) {
 	for _, t := range ts {
 		if t.Addr == addr {
@@ -48,7 +48,7 @@ func (ts Tallies) LongestGap() (longest time.Duration) {
 	return longest
 }
 
-// GapEnd is when the longest gap ended.
+// GapEnd returns the time at which the longest gap ended.
 func (ts Tallies) GapEnd() (end time.Time) {
 	for _, t := range ts {
 		if t.Gap == ts.LongestGap() {
@@ -58,8 +58,7 @@ func (ts Tallies) GapEnd() (end time.Time) {
 	return end
 }
 
-// LongestStall is the longest time that one of the clients was without an
-// acknowledged write.
+// LongestStall returns the longest time that any client had no acknowledged write.
 func (ts Tallies) LongestStall() (longest time.Duration) {
 	for _, t := range ts {
 		longest = max(longest, t.Stall)
@@ -67,7 +66,7 @@ func (ts Tallies) LongestStall() (longest time.Duration) {
 	return longest
 }
 
-// SlowestRate is the rate of the client that made the fewest requests a second.
+// SlowestRate returns the lowest request rate of any client, per second.
 func (ts Tallies) SlowestRate() float64 {
 	slowest := 0.0
 	for i, t := range ts {

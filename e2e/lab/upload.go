@@ -26,7 +26,7 @@ func (c *Cluster) BeginUpload(ctx context.Context, m *Member, digest string, at,
 	return c.BeginPost(ctx, m, StagePath+"?sha256="+digest, more)
 }
 
-// BeginPost sends the head of a POST, with more header lines in more.
+// BeginPost sends the headers of a POST, including the extra header lines in more.
 func (c *Cluster) BeginPost(ctx context.Context, m *Member, path, more string) (*Sending, error) {
 	conn, err := Dial(ctx, m.API, c.CA)
 	if err != nil {
@@ -92,7 +92,7 @@ func (c *Cluster) SendRest(ctx context.Context, m *Member, file, digest string) 
 	return a, s.Sent, err
 }
 
-// FileDigest is the SHA-256 of a file, in hex.
+// FileDigest returns the SHA-256 of a file, in hex.
 func FileDigest(file string) (string, error) {
 	image, err := FileImage(file)
 	digest, ok := strings.CutPrefix(image, "sha256:")

@@ -19,7 +19,7 @@ type Watch struct {
 	two  []string
 }
 
-// Watch starts a Watch. Stop it.
+// Watch starts polling the cluster. The caller must call Stop.
 func (c *Cluster) Watch(ctx context.Context) *Watch {
 	ctx, stop := context.WithCancel(ctx)
 	w := &Watch{c: c, stop: stop}

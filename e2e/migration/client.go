@@ -69,13 +69,13 @@ func (c *client) each(show func(page)) error {
 		if err != nil || len(profiles) == 0 {
 			return err
 		}
-		p := look(profiles)
+		p := summarize(profiles)
 		show(p)
 		after = p.last
 	}
 }
 
-func look(profiles []profile) (p page) {
+func summarize(profiles []profile) (p page) {
 	for _, one := range profiles {
 		p.last = one.Name
 		for _, value := range one.Params {
@@ -94,15 +94,15 @@ func look(profiles []profile) (p page) {
 // direction is the direction of a migration: from the old form to the new one, or back.
 type direction struct {
 	from, to int // forms
-	step     int // what it adds to the count of moves
+	step     int // added to an item's "moves" counter
 	number   func(any) any
 }
 
-func forth() direction {
+func forward() direction {
 	return direction{from: 1, to: 2, step: 1, number: func(n any) any { return fmt.Sprint(n) }}
 }
 
-func back() direction {
+func backward() direction {
 	return direction{from: 2, to: 1, step: -1, number: func(n any) any { return json.Number(fmt.Sprint(n)) }}
 }
 
@@ -118,7 +118,7 @@ func (c *client) movePage(after string, direction direction) (p page, conflicts 
 			return p, conflicts, err
 		}
 		if err = c.write(changes); !errors.Is(err, errConflict) || conflicts == maxConflicts {
-			return look(profiles), conflicts, err
+			return summarize(profiles), conflicts, err
 		}
 	}
 }

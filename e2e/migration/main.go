@@ -29,9 +29,9 @@ func run(args []string) error {
 	}
 	switch strings.Join(args, " ") {
 	case "run":
-		return move(c, forth())
+		return move(c, forward())
 	case "undo":
-		return move(c, back())
+		return move(c, backward())
 	case "estimate":
 		return estimate(c)
 	case "check":
@@ -149,11 +149,11 @@ func parseCheckpoint(token string) (c checkpoint, err error) {
 	if len(parts) != 3 {
 		return c, fmt.Errorf("the checkpoint is %q", token)
 	}
-	var wrong error
+	var totalErr error
 	c.done, err = strconv.Atoi(parts[0])
-	c.total, wrong = strconv.Atoi(parts[1])
+	c.total, totalErr = strconv.Atoi(parts[1])
 	c.name = parts[2]
-	return c, errors.Join(err, wrong)
+	return c, errors.Join(err, totalErr)
 }
 
 func cutLast(s, sep string) (before, after string, found bool) {

@@ -62,7 +62,7 @@ func run(ctx context.Context, args []string) (err error) {
 	return nil
 }
 
-// studio is a cluster, and the same dashboard on several screens.
+// studio holds a cluster and its dashboard, open on several screens.
 type studio struct {
 	service
 	out     string

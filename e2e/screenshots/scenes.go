@@ -19,15 +19,15 @@ type scene struct {
 var scenes = []scene{
 	{name: "idle", view: "Now", shows: "All 3 members run 1.0.0", screens: []string{"light", "dark"}},
 	{name: "staged", view: "Upgrade", do: func(s *studio, p *browser.Page) error { return p.Choose(s.bad) }, shows: "Nothing blocks the start.", screens: []string{"light"}},
-	{name: "failed", view: "Now", do: starts("1.0.1", "10s"), shows: "has failed", screens: []string{"light", "dark", "phone"}},
+	{name: "failed", view: "Now", do: startUpgrade("1.0.1", "10s"), shows: "has failed", screens: []string{"light", "dark", "phone"}},
 	{name: "question", view: "Now", do: func(_ *studio, p *browser.Page) error { return p.Click("Unstage 1.0.1") }, shows: "Cannot be undone", screens: []string{"light"}},
-	{name: "reverted", do: goesBack, shows: "Rolled back to 1.0.0", screens: []string{"light"}},
-	{name: "rolling", do: rolls, shows: "Upgrading 1.0.0 → 1.1.0", screens: []string{"light", "dark", "phone"}},
+	{name: "reverted", do: rollBack, shows: "Rolled back to 1.0.0", screens: []string{"light"}},
+	{name: "rolling", do: rollOut, shows: "Upgrading 1.0.0 → 1.1.0", screens: []string{"light", "dark", "phone"}},
 	{name: "handover", view: "Now", shows: "leadership, n1 → ", screens: []string{"light", "dark"}},
 	{name: "soaking", view: "Now", shows: "Complete now", screens: []string{"light"}},
-	{name: "finished", view: "Now", do: asks("Complete now"), shows: "The last upgrade was", screens: []string{"light", "phone"}},
+	{name: "finished", view: "Now", do: clickAndConfirm("Complete now"), shows: "The last upgrade was", screens: []string{"light", "phone"}},
 	{name: "story", view: "Story", shows: "Export as JSON", screens: []string{"light", "dark", "phone"}},
-	{name: "jobs", view: "Jobs", do: asks("Run a job"), shows: "asked for by admin", screens: []string{"light"}},
+	{name: "jobs", view: "Jobs", do: clickAndConfirm("Run a job"), shows: "asked for by admin", screens: []string{"light"}},
 	{name: "members", view: "Members", shows: "Make leader", screens: []string{"light"}},
 	{name: "backups", view: "Backups", shows: "auto-", screens: []string{"light"}},
 }
@@ -62,11 +62,11 @@ func (s *studio) play(one scene) error {
 	return nil
 }
 
-// starts starts what is staged, accepts nothing, and opens the view Now.
-func starts(version, probation string) func(*studio, *browser.Page) error {
+// startUpgrade returns an action that starts the staged upgrade and opens the Now view.
+func startUpgrade(version, probation string) func(*studio, *browser.Page) error {
 	return func(_ *studio, p *browser.Page) error {
 		start := "Start the upgrade to " + version
-		return inTurn(
+		return inSequence(
 			func() error { return p.Visit("Upgrade") },
 			func() error { return p.Click(start) },
 			func() error { return p.Type("probation", probation) },
@@ -76,8 +76,8 @@ func starts(version, probation string) func(*studio, *browser.Page) error {
 	}
 }
 
-// asks presses a button, and confirms it.
-func asks(button string) func(*studio, *browser.Page) error {
+// clickAndConfirm returns an action that clicks a button and confirms the dialog.
+func clickAndConfirm(button string) func(*studio, *browser.Page) error {
 	return func(_ *studio, p *browser.Page) error {
 		if err := p.Click(button); err != nil {
 			return err
@@ -86,30 +86,30 @@ func asks(button string) func(*studio, *browser.Page) error {
 	}
 }
 
-// goesBack answers the pending question, and rolls the good build back from the first member.
-func goesBack(s *studio, p *browser.Page) error {
-	return inTurn(
+// rollBack confirms the open dialog, starts the good build, and rolls it back after the first member.
+func rollBack(s *studio, p *browser.Page) error {
+	return inSequence(
 		func() error { return p.Click("Unstage 1.0.1") },
 		func() error { return p.Visit("Upgrade") },
 		func() error { return p.Choose(s.good) },
 		func() error { return p.Await("Nothing blocks the start.") },
-		func() error { return starts("1.1.0", "8s")(s, p) },
+		func() error { return startUpgrade("1.1.0", "8s")(s, p) },
 		func() error { return p.Await("n2 runs 1.1.0 on probation") },
-		func() error { return asks("Roll back to 1.0.0")(s, p) },
+		func() error { return clickAndConfirm("Roll back to 1.0.0")(s, p) },
 	)
 }
 
-// rolls brings the good build to the second member.
-func rolls(s *studio, p *browser.Page) error {
-	return inTurn(
-		func() error { return starts("1.1.0", "8s")(s, p) },
+// rollOut upgrades until the second member is on probation.
+func rollOut(s *studio, p *browser.Page) error {
+	return inSequence(
+		func() error { return startUpgrade("1.1.0", "8s")(s, p) },
 		func() error { return s.screens["dark"].Visit("Now") },
 		func() error { return s.screens["phone"].Visit("Now") },
 		func() error { return p.Await("n3 runs 1.1.0 on probation") },
 	)
 }
 
-func inTurn(steps ...func() error) error {
+func inSequence(steps ...func() error) error {
 	for _, step := range steps {
 		if err := step(); err != nil {
 			return err

@@ -37,25 +37,25 @@ func (s *studio) openService(ctx context.Context, w *lab.Builder, key string) (e
 
 var serviceScenes = []scene{
 	{name: "services", view: "Services", do: func(s *studio, _ *browser.Page) error { return s.adopt() }, shows: "Restart kv", screens: []string{"light", "dark", "phone"}},
-	{name: "service-patch", do: patches, shows: "on probation", screens: []string{"light"}},
-	{name: "service-idle", do: asks("Complete now"), shows: "The last upgrade was kv", screens: []string{"light"}},
+	{name: "service-patch", do: startPatch, shows: "on probation", screens: []string{"light"}},
+	{name: "service-idle", do: clickAndConfirm("Complete now"), shows: "The last upgrade was kv", screens: []string{"light"}},
 	{name: "service-staged", view: "Upgrade", do: func(s *studio, p *browser.Page) error { return p.Choose(s.oneWay) }, shows: "Nothing blocks the start.", screens: []string{"light"}},
-	{name: "service-point", view: "Now", do: starts("kv 1.5.0", "1s"), shows: "Pass the point of no return", screens: []string{"light", "dark", "phone"}},
-	{name: "service-story", do: passesPoint, shows: "The point of no return was passed", screens: []string{"light"}},
+	{name: "service-point", view: "Now", do: startUpgrade("kv 1.5.0", "1s"), shows: "Pass the point of no return", screens: []string{"light", "dark", "phone"}},
+	{name: "service-story", do: passPoint, shows: "The point of no return was passed", screens: []string{"light"}},
 }
 
-// patches starts an upgrade to other files of the same version.
-func patches(s *studio, p *browser.Page) error {
-	return inTurn(
+// startPatch starts an upgrade to other files of the same version.
+func startPatch(s *studio, p *browser.Page) error {
+	return inSequence(
 		func() error { return p.Visit("Upgrade") },
 		func() error { return p.Choose(s.patch) },
-		func() error { return starts("kv 1.4.0", "3s")(s, p) },
+		func() error { return startUpgrade("kv 1.4.0", "3s")(s, p) },
 	)
 }
 
-func passesPoint(s *studio, p *browser.Page) error {
-	return inTurn(
-		func() error { return asks("Pass the point of no return")(s, p) },
+func passPoint(s *studio, p *browser.Page) error {
+	return inSequence(
+		func() error { return clickAndConfirm("Pass the point of no return")(s, p) },
 		func() error { return p.Await("The last upgrade was kv 1.4.0 → 1.5.0") },
 		func() error { return p.Visit("Story") },
 	)

@@ -26,7 +26,7 @@ func (e event) name() string { return strings.TrimSpace(e.Package + " " + e.Test
 // judge collects the results of one group.
 type judge struct {
 	w               io.Writer
-	output          map[string][]string // of tests not over yet, by name
+	output          map[string][]string // output of unfinished tests, by name
 	plain           []string            // lines that are not events
 	events, passed  int
 	failed, skipped []string
@@ -119,7 +119,7 @@ func (j *judge) end(e event, show bool) {
 	}
 }
 
-// verdict names every failure of the group; exit is how its command ended.
+// verdict returns an error that lists the group's failures. exit is the error of its command.
 func (j *judge) verdict(allowed []string, exit error) error {
 	var errs []error
 	for _, failure := range j.failed {

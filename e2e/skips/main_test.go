@@ -10,8 +10,8 @@ import (
 const passed = `{"Action":"pass","Package":"p","Test":"TestA"}
 `
 
-// judged runs one group that prints events and exits with 0.
-func judged(events string, list []byte, w io.Writer) error {
+// runOneGroup runs one group that prints events and exits with 0.
+func runOneGroup(events string, list []byte, w io.Writer) error {
 	return run([]string{"unit"}, list, func(_ string, out io.Writer) error {
 		_, err := io.WriteString(out, events)
 		return err
@@ -51,7 +51,7 @@ func TestRun_Failures(t *testing.T) {
 		{"no test matched", `{"Action":"pass","Package":"p"}`, "", "no test passed"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			err := judged(row.events, []byte(row.list), t.Output())
+			err := runOneGroup(row.events, []byte(row.list), t.Output())
 			if row.want == "" && err != nil || row.want != "" && (err == nil || !strings.Contains(err.Error(), row.want)) {
 				t.Errorf("got %v, want %q", err, row.want)
 			}
@@ -61,7 +61,7 @@ func TestRun_Failures(t *testing.T) {
 
 func TestRun_ShowsFailedOutput(t *testing.T) {
 	var out strings.Builder
-	judged(`{"Action":"output","Package":"p","Test":"TestB","Output":"it broke\n"}
+	runOneGroup(`{"Action":"output","Package":"p","Test":"TestB","Output":"it broke\n"}
 {"Action":"fail","Package":"p","Test":"TestB"}`, nil, &out)
 	if !strings.Contains(out.String(), "it broke\n") {
 		t.Errorf("got %q", out.String())
@@ -69,7 +69,7 @@ func TestRun_ShowsFailedOutput(t *testing.T) {
 }
 
 func TestRun_RepeatsFailureMessages(t *testing.T) {
-	err := judged(`{"Action":"output","Package":"p","Test":"TestB","Output":"a long log\n"}
+	err := runOneGroup(`{"Action":"output","Package":"p","Test":"TestB","Output":"a long log\n"}
 {"Action":"output","Package":"p","Test":"TestB","Output":"    b_test.go:7: it broke\n"}
 {"Action":"output","Package":"p","Test":"TestB","Output":"        in this way\n"}
 {"Action":"output","Package":"p","Test":"TestB","Output":"    another long log\n"}
@@ -82,7 +82,7 @@ func TestRun_RepeatsFailureMessages(t *testing.T) {
 
 func TestRun_NamesSlowestTests(t *testing.T) {
 	var out strings.Builder
-	judged(`{"Action":"pass","Package":"p","Test":"TestQuick","Elapsed":1}
+	runOneGroup(`{"Action":"pass","Package":"p","Test":"TestQuick","Elapsed":1}
 {"Action":"pass","Package":"p","Test":"TestLong","Elapsed":30}
 {"Action":"pass","Package":"p","Test":"TestLonger","Elapsed":60}
 {"Action":"pass","Package":"p","Test":"TestLonger/part","Elapsed":59}`, nil, &out)

@@ -40,7 +40,7 @@ func main() {
 
 // tally holds the results of all clients, for the benchmark to read.
 type tally struct {
-	Took   []time.Duration // of each good request
+	Took   []time.Duration // latency of each successful request
 	Failed int
 }
 
@@ -69,7 +69,7 @@ func load(args []string) error {
 func connect(endpoint string) (*clientv3.Client, error) {
 	c, err := clientv3.New(clientv3.Config{
 		Endpoints: []string{endpoint},
-		TLS:       &tls.Config{InsecureSkipVerify: true}, // the servers make certificates for themselves
+		TLS:       &tls.Config{InsecureSkipVerify: true}, // the servers use self-signed certificates
 		Logger:    zap.NewNop(),
 	})
 	if err != nil {
