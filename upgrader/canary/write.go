@@ -111,7 +111,7 @@ func readers(on ledger.Picture, canary string) (ids []string) {
 func (p *Prover) answerWrite(ctx context.Context, in json.RawMessage) (any, error) {
 	var c model.Canary
 	if err := json.Unmarshal(in, &c); err != nil {
-		return nil, model.Problemf(model.Malformed, "read the question: %v", err)
+		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
 	}
 	a, err := p.Cluster.Propose(ctx, fsm.New(fsm.OpCanaryWrite, fsm.CanaryWrite{Canary: c}))
 	if err == nil {

@@ -41,7 +41,7 @@ type resultResponse struct {
 func (c *Comparer) handleRecords(ctx context.Context, in json.RawMessage) (any, error) {
 	var q recordsRequest
 	if err := json.Unmarshal(in, &q); err != nil {
-		return nil, model.Problemf(model.Malformed, "read the question: %v", err)
+		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
 	}
 	if err := c.Service.Fault(); err != nil {
 		return nil, model.Problemf(model.Unavailable, "%v", err)
@@ -95,7 +95,7 @@ type digestResponse struct {
 func (c *Comparer) handleDigest(ctx context.Context, in json.RawMessage) (any, error) {
 	var q digestRequest
 	if err := json.Unmarshal(in, &q); err != nil {
-		return nil, model.Problemf(model.Malformed, "read the question: %v", err)
+		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
 	}
 	digest, err := c.digestAt(ctx, q.Index)
 	if err != nil {

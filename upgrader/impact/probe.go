@@ -114,7 +114,7 @@ func (p *Prober) ask(ctx context.Context, m model.Member, w probeRequest) error 
 func (p *Prober) handleProbe(ctx context.Context, in json.RawMessage) (any, error) {
 	var w probeRequest
 	if err := json.Unmarshal(in, &w); err != nil {
-		return nil, model.Problemf(model.Malformed, "read the question: %v", err)
+		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
 	}
 	var err error
 	if w.Write {

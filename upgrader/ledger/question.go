@@ -32,7 +32,7 @@ const catchUpLimit = 10 * time.Second
 func Asked(ctx context.Context, l Log, question json.RawMessage) (*model.Upgrade, error) {
 	var q Question
 	if err := json.Unmarshal(question, &q); err != nil {
-		return nil, model.Problemf(model.Malformed, "read the question: %v", err)
+		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, catchUpLimit)
 	defer cancel()

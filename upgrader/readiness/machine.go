@@ -50,7 +50,7 @@ func (c *Checker) answerMachine(ctx context.Context, in json.RawMessage) (any, e
 	var q Question
 	err := json.Unmarshal(in, &q)
 	if err != nil {
-		return nil, model.Problemf(model.Malformed, "read the question: %v", err)
+		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
 	}
 	if a.Findings, err = c.Machine(ctx, q); err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func (c *Checker) answerMachine(ctx context.Context, in json.RawMessage) (any, e
 func (c *Checker) answerReady(ctx context.Context, in json.RawMessage) (any, error) {
 	var q ReadyQuestion
 	if err := json.Unmarshal(in, &q); err != nil {
-		return nil, model.Problemf(model.Malformed, "read the question: %v", err)
+		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
 	}
 	found := []string{}
 	if q.Image == c.Self.Image {

@@ -44,7 +44,7 @@ type Estimate struct {
 func (c *Checker) answerEstimate(ctx context.Context, in json.RawMessage) (any, error) {
 	var q EstimateQuestion
 	if err := json.Unmarshal(in, &q); err != nil {
-		return nil, model.Problemf(model.Malformed, "read the question: %v", err)
+		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
 	}
 	up, err := ledger.Asked(ctx, c.Records, in)
 	if err != nil {

@@ -97,7 +97,7 @@ func (h *Holder) prepare(ctx context.Context, up *model.Upgrade) (final bool, er
 	if up.Turn.Back {
 		image = row.Image
 	} else if err := h.keepOrigin(row); err != nil {
-		return true, fmt.Errorf("keep what it ran before: %w", err)
+		return true, fmt.Errorf("keep the previous binary: %w", err)
 	}
 	if final, err := h.placeBinary(ctx, up, image); err != nil {
 		return final, err

@@ -79,7 +79,7 @@ type partialResponse struct {
 func (r *Receiver) handlePartial(_ context.Context, in json.RawMessage) (any, error) {
 	var q partialRequest
 	if err := json.Unmarshal(in, &q); err != nil {
-		return nil, model.Problemf(model.Malformed, "read the question: %v", err)
+		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
 	}
 	if q.Drop {
 		if err := r.Records.Uploads().DropPartial(q.Digest); err != nil && !errors.Is(err, blob.ErrBusy) {
@@ -104,7 +104,7 @@ type rangeRequest struct {
 func (r *Receiver) handleRange(_ context.Context, in json.RawMessage) (io.ReadCloser, int64, error) {
 	var q rangeRequest
 	if err := json.Unmarshal(in, &q); err != nil {
-		return nil, 0, model.Problemf(model.Malformed, "read the question: %v", err)
+		return nil, 0, model.Problemf(model.Malformed, "decode the request: %v", err)
 	}
 	p, err := r.Records.Uploads().Partial(q.Digest)
 	if err != nil {

@@ -46,7 +46,7 @@ var (
 	printable = regexp.MustCompile(`^[ -~\t]*$`)
 )
 
-// Check returns why the rules cannot be applied to a package.
+// Check returns an error if a package's fields are not valid.
 func (p Package) Check() error {
 	if !validName.MatchString(p.Name) {
 		return fmt.Errorf("%.80q is not the name of a package", p.Name)
@@ -67,7 +67,7 @@ func (p Package) Check() error {
 
 func (p Package) source() string { return cmp.Or(p.Source, p.Name) }
 
-// parsed returns the parts of a version. Of one that dpkg only warns about, they are still usable.
+// parsed returns the parts of a version. They are usable even for a version that dpkg warns about.
 func parsed(text string) version.Version {
 	v, _ := version.Parse(text)
 	return v
@@ -76,7 +76,7 @@ func parsed(text string) version.Version {
 // Compare orders two versions as dpkg does; see deb-version(7).
 func Compare(a, b string) int { return version.Compare(parsed(a), parsed(b)) }
 
-// repacked matches what Debian appends to the version of the software's makers.
+// repacked matches the suffix that Debian appends to an upstream version.
 var repacked = regexp.MustCompile(`([+~]|\.dfsg|\.ds).*`)
 
 // Upstream returns the forms that the software itself may report for a package's version.

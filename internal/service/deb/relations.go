@@ -86,7 +86,7 @@ func (s set) breaks(p, other Package) bool {
 	})
 }
 
-// Replace returns the packages of a host once others have taken the place of those with their names.
+// Replace returns the host's packages, with others replacing the packages of the same names.
 func Replace(host, others []Package) []Package {
 	return append(slices.DeleteFunc(slices.Clone(host), func(p Package) bool {
 		return slices.ContainsFunc(others, func(o Package) bool {
@@ -95,8 +95,8 @@ func Replace(host, others []Package) []Package {
 	}), others...)
 }
 
-// Objections returns the relationships that keep packages from running on a host, each with a
-// remedy. The packages along are upgraded together with them.
+// Objections returns the unmet dependencies and conflicts of packages on a host, each with a remedy. The
+// packages in along are upgraded at the same time.
 func Objections(packages, along, host []Package) (found []string) {
 	carried := slices.Concat(packages, along)
 	after := set(Replace(host, carried))
@@ -131,7 +131,7 @@ func (s set) withSiblingsOf(p Package) set {
 	return s
 }
 
-// describe names what the set has of a dependency.
+// describe names the installed versions of a dependency's packages.
 func (s set) describe(r dependency.Relation) string {
 	var have []string
 	for _, p := range s {

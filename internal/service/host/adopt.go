@@ -66,8 +66,8 @@ func (p Plan) Adopt(ctx context.Context) (done Adopted, err error) {
 	return done, nil
 }
 
-// enableHelper enables the root helper's socket, which stays off on a host without services. It
-// returns what the operator still has to do.
+// enableHelper enables the root helper's socket, which stays off on a host without services. If that fails,
+// it returns a note for the operator.
 func (p Plan) enableHelper(ctx context.Context) (notes []string) {
 	s := p.service
 	if s.root != "" || os.Geteuid() != 0 {
@@ -131,8 +131,8 @@ type adopter struct {
 	Plan
 	service
 	runner         runner
-	earlier        adoption // zero at the first
-	version        string   // that runs
+	earlier        adoption // zero in a first adoption
+	version        string // the running version
 	unknownVersion error    // why version is ""
 	healthy        bool     // before the adoption
 
@@ -140,7 +140,7 @@ type adopter struct {
 	swapped []string // the paths that this adoption has made links
 }
 
-// adopt does the steps that undo can take back.
+// adopt performs the steps that undo can reverse.
 func (a *adopter) adopt(ctx context.Context) (done Adopted, err error) {
 	st, err := readOptional[state](a.file(stateFile))
 	if err != nil {
@@ -208,7 +208,7 @@ func (a *adopter) adopt(ctx context.Context) (done Adopted, err error) {
 	return Adopted{Version: current.Manifest.Version, Image: current.Image, Notes: slices.Concat(hazards, doubts, trial, holds.notes)}, nil
 }
 
-// putToUse tries a tree that has new files, links the paths to it, and looks at the service again.
+// putToUse tests a tree that has new files, links the paths to it, and probes the service again.
 func (a *adopter) putToUse(ctx context.Context, t treeRecord, hasNew bool) (notes []string, err error) {
 	if hasNew {
 		if notes, err = a.tryTree(ctx, t); err != nil {
@@ -254,17 +254,17 @@ func (a adopter) finish(image string) error {
 			return err
 		}
 	}
-	if len(a.swapped) > 0 { // for the times of the moved files
+	if len(a.swapped) > 0 { // index the moved files' new timestamps
 		if _, err := tree.WriteIndex(dir, a.index(image)); err != nil {
 			return err
 		}
 	}
-	if !sameKeys(record.Keys, a.earlier.Keys) { // the lists of the old keys may be a thief's
+	if !sameKeys(record.Keys, a.earlier.Keys) { // a stolen old key may have signed the stored lists
 		if err := durable.Remove(a.file(keyListsFile)); err != nil {
 			return err
 		}
 	}
-	if err := errors.Join(writeJSON(a.file(memberFile), a.Member), a.calmNeedrestart(record.Paths)); err != nil {
+	if err := errors.Join(writeJSON(a.file(memberFile), a.Member), a.exemptFromNeedrestart(record.Paths)); err != nil {
 		return err
 	}
 	if a.Manifest.Commands[manifest.Backup] != "" {

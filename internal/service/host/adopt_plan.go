@@ -28,14 +28,14 @@ type AdoptOptions struct {
 	// Keys are the public keys to pin, each as one word. Without any, those of an earlier adoption
 	// stay; DefaultKeys are pinned if there are none.
 	Keys, DefaultKeys []string
-	// AllowWritableParent says that the service does not write above an adopted path by its real path.
+	// AllowWritableParent asserts that the service does not use its real path to write above an adopted path.
 	AllowWritableParent bool
 }
 
 // Plan is the adoption of one service, checked but not begun.
 type Plan struct {
 	Manifest manifest.Service
-	RunAs    string   // who runs the commands
+	RunAs    string // the user that runs the commands
 	Keys     []string // to pin
 	OwnKeys  bool     // Keys are the service's own: a key list can replace them, but adds none beside them
 	Member   string   // to pin
@@ -110,7 +110,7 @@ func (p *Plan) complete(ctx context.Context, proof staging.Proof, o AdoptOptions
 		return err
 	}
 	p.Member = cmp.Or(o.Member, member, o.DefaultMember)
-	// A service that has followed the cluster's keys goes on doing so when root replaces them.
+	// A service that used the cluster's keys keeps following them when root replaces them.
 	p.Keys, p.OwnKeys = o.Keys, len(earlier.Keys) == 0 || earlier.OwnKeys || !sameKeys(o.Keys, o.DefaultKeys)
 	if len(p.Keys) == 0 {
 		p.Keys, p.OwnKeys = earlier.Keys, earlier.OwnKeys
@@ -139,7 +139,8 @@ func (p *Plan) complete(ctx context.Context, proof staging.Proof, o AdoptOptions
 	return err
 }
 
-// checkHost reads the package's tree, and looks for hazards before the operator is asked. Adopt looks again.
+// checkHost reads the package's tree, and checks for hazards before the operator confirms. Adopt repeats the
+// check.
 func (p *Plan) checkHost(ctx context.Context, pkg *staging.Package) (err error) {
 	r, _, err := pkg.Tree(p.service.name)
 	if err != nil {

@@ -15,13 +15,13 @@ import (
 type snapshot struct {
 	files   map[string][]byte // by name
 	current string            // image
-	trees   []string          // images, also of those that a release has left
+	trees   []string // images, including trees left by a release
 }
 
 func (s service) snapshot() (snapshot, error) {
 	current, _ := s.readCurrent() // adoption is also the remedy for a lost link
 	saved := snapshot{files: map[string][]byte{}, current: current.Image}
-	saved.trees, _ = s.treeDirs() // which fails only if the next line does
+	saved.trees, _ = s.treeDirs() // the next line reports the same error
 	entries, err := os.ReadDir(s.dir())
 	for _, e := range entries {
 		if strings.HasSuffix(e.Name(), ".json") && err == nil {
@@ -31,7 +31,7 @@ func (s service) snapshot() (snapshot, error) {
 	return saved, err
 }
 
-// undo takes back an adoption that failed.
+// undo reverses a failed adoption.
 func (a adopter) undo(ctx context.Context, saved snapshot) (notes []string, err error) {
 	for _, path := range a.swapped {
 		if err := a.putBack(path); err != nil {

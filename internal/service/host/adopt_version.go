@@ -14,8 +14,8 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
-// checkVersion refuses to label files that have drifted from the current tree with the version of
-// a process that is older than they are.
+// checkVersion refuses files that changed after the service's process started. They would be labelled with
+// the old process's version.
 func (a adopter) checkVersion(ctx context.Context, current treeRecord) (notes []string, err error) {
 	if a.earlier.Format == 0 {
 		return nil, a.checkRestarted()
@@ -52,7 +52,7 @@ func (a adopter) checkVersion(ctx context.Context, current treeRecord) (notes []
 	return nil, nil
 }
 
-// checkRestarted refuses a first adoption after an update of the program that no restart has followed.
+// checkRestarted refuses a first adoption if the program was updated and not restarted since.
 func (a adopter) checkRestarted() error {
 	p := a.prover(treeRecord{Manifest: a.Manifest})
 	for _, pid := range proc.All() {
@@ -63,7 +63,8 @@ func (a adopter) checkRestarted() error {
 	return nil
 }
 
-// processes returns those of the service's unit, or without one those that run adopted files.
+// processes returns the processes of the service's unit. Without a unit, it returns the processes that run
+// adopted files.
 func (a adopter) processes(ctx context.Context, current treeRecord) ([]int, error) {
 	if name := a.Manifest.Unit; name != "" {
 		return unit.Unit{Name: name, Timeout: time.Minute}.Processes(ctx)
@@ -75,7 +76,7 @@ func (a adopter) processes(ctx context.Context, current treeRecord) ([]int, erro
 	}), nil
 }
 
-// startedBeforeChange goes by the inode's time, because a package manager sets the modification time.
+// startedBeforeChange compares with the file's ctime, because a package manager sets the mtime.
 func startedBeforeChange(pid int, file string) bool {
 	started, runs := proc.StartTime(pid)
 	earlier := func(info os.FileInfo, err error) bool {

@@ -14,7 +14,7 @@ import (
 
 // The first tree of a service: a copy of the files that are installed at its adoption.
 
-// intactTree returns the current tree, if any, and whether it still is what is installed.
+// intactTree returns the current tree, if any, and whether it still matches the installed files.
 func (a adopter) intactTree() (current treeRecord, intact bool) {
 	current, err := a.readCurrent()
 	if err != nil || a.earlier.Format == 0 {
@@ -43,7 +43,7 @@ func (a adopter) lacking(t treeRecord) (paths []string) {
 	return paths
 }
 
-// capture copies those of the host paths that exist to the scratch tree.
+// capture copies the existing host paths to the scratch tree.
 func (a adopter) capture(layout tree.Layout, paths []string) error {
 	if err := errors.Join(a.newScratch(), tree.MakeDirs(a.scratchTree())); err != nil {
 		return err
@@ -59,8 +59,8 @@ func (a adopter) capture(layout tree.Layout, paths []string) error {
 	return nil
 }
 
-// retained returns the trees that the service may be running from, although a new baseline replaces
-// them: the current one, and those that a release or an earlier adoption has left.
+// retained returns the trees that a new baseline replaces, but that the service may still run from: the
+// current tree, and trees left by a release or an earlier adoption.
 func (a adopter) retained(current treeRecord) ([]string, error) {
 	images, err := a.treeDirs()
 	return slices.DeleteFunc(images, func(image string) bool {
@@ -68,8 +68,8 @@ func (a adopter) retained(current treeRecord) ([]string, error) {
 	}), err
 }
 
-// newBaseline makes the scratch tree the current one. Its files are those that the host paths lead
-// to, so the service sees no change. before is the current tree, if there is one.
+// newBaseline makes the scratch tree the current one. It holds the same files as the host paths, so the
+// service sees no change. before is the current tree, if there is one.
 func (a adopter) newBaseline(layout tree.Layout, before treeRecord, st state) (treeRecord, error) {
 	t := treeRecord{Baseline: true, Manifest: a.Manifest}
 	t.Manifest.Version, t.Manifest.From = a.version, ""

@@ -12,10 +12,10 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
-// Debian's rules for the packages that a tree comes from. They need only read access, so that
-// theseusd applies them whatever the release of the root helper.
+// This file applies Debian's rules to the packages that a tree comes from. It needs only read access, so
+// theseusd applies them even with an old root helper.
 
-// checkOffer applies the rules to a package. It only refuses, so it needs no verified manifest.
+// checkOffer applies the rules to a package. It can only refuse, so the manifest need not be verified yet.
 func (l Local) checkOffer(ctx context.Context, m manifest.Manifest, adopted []string) error {
 	for _, block := range m.Services {
 		if !slices.Contains(adopted, block.Name) {
@@ -64,7 +64,7 @@ func (s service) checkDebs(ctx context.Context, next manifest.Debs) error {
 	if err != nil {
 		return err
 	}
-	// dpkg's version stands in where the current tree has no record of a package.
+	// Use dpkg's version for a package that the current tree has no record of.
 	adopted := slices.DeleteFunc(slices.Clone(installed), func(p deb.Package) bool {
 		return !slices.Contains(names, p.Name) && !slices.Contains(names, p.Name+":"+p.Arch)
 	})
@@ -89,7 +89,7 @@ func (s service) checkDebs(ctx context.Context, next manifest.Debs) error {
 	return nil
 }
 
-// refuseOlder refuses a package whose version is lower than that of its namesake in use.
+// refuseOlder refuses a package whose version is lower than the installed one.
 func refuseOlder(next, inUse []deb.Package) error {
 	for _, p := range next {
 		for _, old := range inUse {
@@ -109,7 +109,7 @@ func (s service) owners(a adoption) (files map[string][]string, names []string, 
 	return files, slices.Compact(names), err
 }
 
-// debNamed returns the package of a name among those that a tree comes from.
+// debNamed returns the tree's Debian package with that name.
 func (t treeRecord) debNamed(name string) (deb.Package, bool) {
 	i := slices.IndexFunc(t.Debs.Own, func(p deb.Package) bool { return p.Name == name })
 	if i < 0 {

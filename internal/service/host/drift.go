@@ -44,7 +44,7 @@ func (l Local) Drift(_ context.Context, name string) ([]string, error) {
 	return found, nil
 }
 
-// hidden reports whether this user may not look at a host path. The root helper may.
+// hidden reports whether this user lacks the permission to stat a host path. The root helper has it.
 func (s service) hidden(path string) bool {
 	_, err := os.Lstat(s.root + path)
 	return errors.Is(err, fs.ErrPermission)
@@ -70,7 +70,8 @@ func replacedFile(file string) string {
 	return filepath.Join(filepath.Dir(file), "."+filepath.Base(file)+".replaced")
 }
 
-// relink is the remedy for a replaced link that keeps both the tree's version and the installed files.
+// relink returns the remedy for a replaced link. The remedy keeps both the tree's version and the installed
+// files.
 func (s service) relink(path string) string {
 	file := shellWord(s.root + path)
 	command := "ln -s " + shellWord(s.file(currentLink)+path) + " " + file
@@ -87,8 +88,8 @@ func shellWord(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-// checkStrays refuses a tree with written files that no adopted link leads to, as a program leaves
-// them that writes beside its real path. A new tree or a release would take them from the service.
+// checkStrays refuses a tree with new files outside the adopted paths. A program creates those when it writes
+// beside its real path, and would lose them in an upgrade or a release.
 func (s service) checkStrays(t treeRecord, a adoption) error {
 	if t.Image == "" || a.Unfinished != "" {
 		return nil
@@ -106,7 +107,8 @@ func (s service) isStray(file string, a adoption) bool {
 	return !slices.ContainsFunc(a.Paths, func(path string) bool { return tree.Within(file, path) && s.linked(path) })
 }
 
-// describeStray has the service start last: from the tree it would no longer find the moved file.
+// describeStray returns a remedy that starts the service last, because from the tree it would not find the
+// moved file.
 func (s service) describeStray(dir, file string) string {
 	move := "move that file to " + s.root + file
 	if exists(s.root + file) {

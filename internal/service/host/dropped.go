@@ -44,7 +44,7 @@ func (s service) regularFiles(image string) (paths []string, err error) {
 	return paths, err
 }
 
-// addDropped names the files of a first tree that the tree image lacks, and that no known package had.
+// addDropped reports the files of a baseline that the next tree lacks, and that no known package installed.
 func (s service) addDropped(in *Inspection, image string) error {
 	v, err := s.view()
 	if err != nil || !v.current.Baseline || v.current.Image == image {
@@ -84,7 +84,7 @@ func (s service) addDropped(in *Inspection, image string) error {
 	return err
 }
 
-// packagedPaths returns the host paths that the distribution or a Theseus package has brought.
+// packagedPaths returns the host paths that the distribution or a Theseus package installed.
 func (s service) packagedPaths(a adoption) (map[string]bool, error) {
 	owners, _, err := s.owners(a)
 	if err != nil {

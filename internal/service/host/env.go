@@ -6,7 +6,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// EnvWarnings returns what the operator should know about the service's env file.
+// EnvWarnings returns warnings about the service's env file.
 func (p Plan) EnvWarnings() []string { return shell.EnvWarnings(p.service.envFile()) }
 
 // addEnv adds the same warnings before an upgrade.

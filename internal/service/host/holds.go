@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
-// holds is what an adoption does about the distribution's packages.
+// holds is an adoption's plan for holding the distribution's packages.
 type holds struct {
 	service
 	owners  map[string][]string
@@ -22,8 +22,8 @@ type holds struct {
 	adopted adoption
 }
 
-// planHolds finds the packages that own the adopted files, and adds those to a.Holds that release
-// has to lift: all but those that the operator holds.
+// planHolds finds the packages that own the adopted files. It adds them to a.Holds for a release to lift,
+// unless the operator holds them already.
 func (s service) planHolds(ctx context.Context, a *adoption) (h holds, err error) {
 	system := distro.System{Root: s.root}
 	h.service, h.adopted = s, *a
@@ -66,11 +66,12 @@ func (h holds) apply(ctx context.Context) error {
 	return h.recordDebs(ctx)
 }
 
-// releasedDebs names the file in which a release notes the packages of files that dpkg has not installed.
+// releasedDebs returns the file in which a release records the Debian packages of files that dpkg did not
+// install.
 func (s service) releasedDebs() string { return s.root + treesDir + "/." + s.name + ".released" }
 
-// recordDebs notes in a baseline's record which packages its files come from. They are dpkg's, unless
-// the baseline was made of a changed or released tree, whose packages it then keeps.
+// recordDebs stores in a baseline's record which packages its files come from. These are dpkg's packages,
+// unless the baseline was made from a changed or released tree, whose packages it then keeps.
 func (h holds) recordDebs(ctx context.Context) error {
 	system := distro.System{Root: h.root}
 	t, err := h.readCurrent()
@@ -157,8 +158,8 @@ func (s service) liftHolds(ctx context.Context, a adoption, version string) (not
 	return notes, nil
 }
 
-// differences says, for each of dpkg's packages whose files in the current tree are not that
-// version's, what they are. It goes by the tree's record, and else by dpkg's checksums.
+// differences describes each package whose files in the current tree differ from dpkg's version. It uses the
+// tree's record, or else dpkg's checksums.
 func (s service) differences(ctx context.Context, a adoption, packages map[string]deb.Package) (map[string]string, error) {
 	t, err := s.readCurrent()
 	if err != nil {
@@ -172,7 +173,7 @@ func (s service) differences(ctx context.Context, a adoption, packages map[strin
 	if err != nil {
 		return nil, err
 	}
-	// Without checksums all go by the service's own package: an extension has a version of its own.
+	// Without checksums, compare the service's own package: an extension has a version of its own.
 	unchanged := t.Baseline || slices.ContainsFunc(slices.Collect(maps.Values(packages)), func(p deb.Package) bool { return manifest.IsVersionOf(p, t.Manifest.Version) })
 	differs := map[string]string{}
 	for name, p := range packages {

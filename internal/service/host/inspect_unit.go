@@ -56,7 +56,7 @@ func (s service) inspectUnit(ctx context.Context, in *Inspection, current, next 
 	} else if why := p.startsCopy(now); why != "" {
 		in.add(pass.FindingUnit, model.Hard, why, "correct its ExecStart=")
 	}
-	p.addStrangers(in, now)
+	p.addOtherUsers(in, now)
 	return p.addLeftBehind(ctx, in, now.Processes, next)
 }
 
@@ -87,9 +87,9 @@ func (p prover) addLeftBehind(ctx context.Context, in *Inspection, pids []int, n
 	return nil
 }
 
-// addStrangers finds processes that run the service's files, and that a switch would not restart: those of
-// another unit, and a second instance outside any. An operator's use of another adopted program is fine.
-func (p prover) addStrangers(in *Inspection, now unit.State) {
+// addOtherUsers finds processes that run the service's files, and that a switch would not restart: those of
+// another unit, and a second instance outside any unit. An operator's use of another adopted program is fine.
+func (p prover) addOtherUsers(in *Inspection, now unit.State) {
 	var servers []string
 	for _, pid := range now.Processes {
 		if program := proc.Executable(pid); p.current(program) || p.earlier(program) {
@@ -116,8 +116,8 @@ func (p prover) addStrangers(in *Inspection, now unit.State) {
 	}
 }
 
-// lasting returns a function that reports whether a process outlives a short wait, as a monitoring
-// check does not. Only its first call waits.
+// lasting returns a function that reports whether a process survives a short wait, which a monitoring check
+// does not. Only its first call waits.
 func lasting() func(pid int) bool {
 	wait := sync.OnceFunc(func() { time.Sleep(time.Second) })
 	return func(pid int) bool {
@@ -126,9 +126,9 @@ func lasting() func(pid int) bool {
 	}
 }
 
-// startsCopy says that the next start of a unit runs another copy of an adopted program, or returns "".
+// startsCopy describes a unit whose next start would run another copy of an adopted program, or returns "".
 func (p prover) startsCopy(now unit.State) string {
-	if own := p.twin(now.Program); own != "" && !isScript(now.Program) {
+	if own := p.adoptedNamesake(now.Program); own != "" && !isScript(now.Program) {
 		return fmt.Sprintf("%s starts %s, which is another copy of %s", p.Manifest.Unit, now.Program, own)
 	}
 	return ""

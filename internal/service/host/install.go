@@ -22,14 +22,14 @@ import (
 	"github.com/theseusd/theseus/staging/archivefile"
 )
 
-// limits leave a package's size and ratio to the member's configuration, which staging has applied.
+// limits are generous, because staging has already applied the member's limits on size and ratio.
 var limits = archivefile.Limits{Size: 1 << 40, Entries: archivefile.DefaultLimits().Entries, Ratio: 2000}
 
 // Offer is a package whose proof is known, and whose bytes are fetched only if a tree is missing.
 type Offer struct {
 	Proof    staging.Proof
 	Lists    []model.KeyList
-	Services []string // those of the package to install
+	Services []string // the package's services to install
 	// Open returns the package. It may use the directory scratch, which is deleted afterwards.
 	Open func(scratch string) (*staging.Package, error)
 }
@@ -93,7 +93,7 @@ type installation struct {
 // InstallOffer is Install for a package that is yet to be fetched. It installs all trees or none.
 func (l Local) InstallOffer(ctx context.Context, o Offer) (err error) {
 	var missing []installation
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(o.Services))) { // one order for all locks
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(o.Services))) { // a fixed lock order prevents deadlocks
 		s := l.service(name)
 		if _, err := s.adopted(); err != nil {
 			return err
@@ -249,8 +249,8 @@ func CheckRoom(dir string, size int64) error {
 	return nil
 }
 
-// keepsPackages refuses a tree that has none of the files that one of the distribution's packages
-// had in an adopted directory. A tree that has some of them upgrades that package.
+// keepsPackages refuses a tree that drops all of a Debian package's files from an adopted directory. A tree
+// that has some of them upgrades that package.
 func (in installation) keepsPackages() error {
 	owners, err := readOptional[map[string][]string](in.file(ownersFile))
 	if err != nil {
@@ -273,7 +273,7 @@ func exists(file string) bool {
 	return err == nil
 }
 
-// forget removes the record of a tree, which then no longer counts.
+// forget removes the record of a tree, so that it no longer counts as installed.
 func (s service) forget(image string) error { return durable.Remove(s.treeDir(image) + ".json") }
 
 // commit makes the scratch tree durable and gives it its name. The caller writes its record.

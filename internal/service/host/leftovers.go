@@ -13,9 +13,9 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/tree"
 )
 
-// Files that Theseus no longer needs. Those that are in use, or were written to, are never deleted.
+// This file deletes files that Theseus no longer needs, unless they are in use or were written to.
 
-// setAside gives the spare of a file a name with the time, if there is a spare.
+// setAside renames a file's spare, if it has one, to a name with a timestamp.
 func setAside(file string) error {
 	info, err := os.Lstat(spare(file))
 	switch {
@@ -29,7 +29,7 @@ func setAside(file string) error {
 	return os.Rename(spare(file), spare(file)+"-"+strconv.FormatInt(time.Now().UnixNano(), 10))
 }
 
-// leftovers returns the files that were set aside for the host paths, each with the time of that.
+// leftovers returns the files that were set aside for the host paths, with their timestamps.
 func (s service) leftovers(paths []string) map[string]time.Time {
 	all := map[string]time.Time{}
 	for _, path := range paths {
@@ -77,7 +77,7 @@ func (s service) discard(image string) error {
 	return errors.Join(os.RemoveAll(s.index(image)), os.RemoveAll(dir))
 }
 
-// treeDirs returns the images of all directories of trees, whole or not.
+// treeDirs returns the images of all tree directories, including incomplete ones.
 func (s service) treeDirs() (images []string, err error) {
 	entries, err := os.ReadDir(s.dir())
 	for _, e := range entries {

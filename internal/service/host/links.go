@@ -14,8 +14,8 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/tree"
 )
 
-// linked reports whether a host path is a link through current. The root may be spelled in
-// another way than at adoption.
+// linked reports whether a host path is a link through current. It accepts a root that is spelled differently
+// than at adoption.
 func (s service) linked(path string) bool {
 	target, err := os.Readlink(s.root + path)
 	dir, ours := strings.CutSuffix(target, "/"+currentLink+path)
@@ -27,13 +27,13 @@ func (s service) linked(path string) bool {
 	return errOne == nil && errOther == nil && os.SameFile(one, other)
 }
 
-// spare is the name beside a host path under which its replacement is prepared.
+// spare returns the temporary name beside a host path, where its replacement is prepared.
 func spare(file string) string {
 	return filepath.Join(filepath.Dir(file), "."+filepath.Base(file)+".theseus-swap")
 }
 
-// link makes a host path a link through current, and reports whether it was none before. What was
-// installed is the path's spare then.
+// link replaces a host path with a link through current, and reports whether it did. The installed file
+// becomes the path's spare.
 func (s service) link(path string) (swapped bool, err error) {
 	file := s.root + path
 	if err := setAside(file); err != nil || s.linked(path) { // the spare of an interrupted adoption
@@ -46,7 +46,7 @@ func (s service) link(path string) (swapped bool, err error) {
 	return s.linked(path), err
 }
 
-// swapForLink puts a link in the place of a file in one step. The file becomes its spare.
+// swapForLink atomically replaces a file with a link. The file becomes its spare.
 func swapForLink(file, target string) error {
 	if err := os.Symlink(target, spare(file)); err != nil {
 		return err
@@ -119,8 +119,8 @@ func (s service) checkUnchanged(path, dir string) error {
 	return err
 }
 
-// settle moves the spare of a linked path into the tree in dir, in the place of its copy, so that
-// the running service keeps its inodes. On another file system the spare stays until a switch.
+// settle moves the spare of a linked path into the tree in dir, replacing its copy, so that the running
+// service keeps its inodes. On another file system the spare stays until a switch.
 func (s service) settle(path, dir string, links map[string]string) error {
 	file := s.root + path
 	if !exists(spare(file)) || isLink(spare(file)) {
@@ -154,9 +154,9 @@ func sameLink(link, target string) bool {
 	return got == target
 }
 
-// unlink puts the files of the tree in dir in the place of a link through current, and leaves a link
-// to them in the tree, for a process that knows their real path. Within one file system they are
-// moved, so whatever is open stays so. It can be repeated, and leaves other paths alone.
+// unlink replaces a link through current with the files of the tree in dir. It leaves a link to them in the
+// tree, for a process that knows their real path. Within one file system they are moved, so open files stay
+// valid. It can be repeated, and leaves other paths alone.
 func (s service) unlink(path, dir string) error {
 	file, inTree := s.root+path, dir+path
 	if err := setAside(file); err != nil {

@@ -65,7 +65,7 @@ func (s service) describe() (d Service, listed bool) {
 	return d, true
 }
 
-// Prune implements Host. It also spares a tree that a process still runs from.
+// Prune implements Host. It also keeps a tree that a process still runs from.
 func (l Local) Prune(ctx context.Context, name string, keep []string) error {
 	s := l.service(name)
 	v, err := s.view()
@@ -112,7 +112,7 @@ func (s service) retire(keep []string) ([]string, error) {
 	return keep, err
 }
 
-// deleteTrees deletes the files of all trees but those in keep, and what an interrupted install left.
+// deleteTrees deletes all trees except those in keep, and the remains of an interrupted install.
 func (s service) deleteTrees(keep []string) error {
 	entries, err := os.ReadDir(s.dir())
 	for _, e := range entries {

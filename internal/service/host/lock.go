@@ -15,8 +15,8 @@ import (
 // installWait is how long an install or prune waits for another one.
 const installWait = 30 * time.Minute
 
-// lock takes a lock file, waiting until ctx ends or the limit has passed. The lock ends with this
-// process. The error of a lock that stayed taken is model.Conflict, with the text busy.
+// lock takes a lock file, waiting until ctx ends or the limit has passed. The lock ends with this process.
+// After the limit the error is a model.Conflict with the text busy.
 func lock(ctx context.Context, path string, limit time.Duration, busy string) (unlock func(), err error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -27,7 +27,7 @@ func lock(ctx context.Context, path string, limit time.Duration, busy string) (u
 		switch err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); {
 		case err == nil:
 			return func() {
-				unix.Flock(int(f.Fd()), unix.LOCK_UN) // a child before its exec shares the descriptor
+				unix.Flock(int(f.Fd()), unix.LOCK_UN) // a forked child shares the descriptor until its exec
 				f.Close()
 			}, nil
 		case !errors.Is(err, unix.EWOULDBLOCK):

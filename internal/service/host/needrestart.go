@@ -12,9 +12,9 @@ func (s service) needrestartFile() string {
 	return s.root + "/etc/needrestart/conf.d/theseus-" + s.name + ".conf"
 }
 
-// calmNeedrestart keeps needrestart from restarting an interpreter at the next run of apt. It takes
-// a script whose inode has changed since the start, as by a move, for an updated one.
-func (s service) calmNeedrestart(paths []string) error {
+// exemptFromNeedrestart keeps needrestart from restarting an interpreter at the next run of apt. needrestart
+// treats a script as updated if it was moved after the process started.
+func (s service) exemptFromNeedrestart(paths []string) error {
 	if !exists(filepath.Dir(s.needrestartFile())) {
 		return nil
 	}

@@ -34,7 +34,7 @@ func (a Response) unreadField() string {
 	return ""
 }
 
-// completeOld adds the unit's state to the probe of such a helper.
+// completeOld adds the unit's state to a probe from a level 0 helper.
 func (p *Probe) completeOld(ctx context.Context, m manifest.Service) {
 	if p.Version == "" {
 		p.NoVersion = "running-version fails or prints nothing"
@@ -47,7 +47,7 @@ func (p *Probe) completeOld(ctx context.Context, m manifest.Service) {
 	}
 }
 
-// inspectForOld is Inspect for a service of such a helper.
+// inspectForOld replaces Inspect if the helper is at level 0.
 func (s service) inspectForOld(ctx context.Context, image string) (in Inspection, err error) {
 	t, err := s.tree(image)
 	if err != nil {

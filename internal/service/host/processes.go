@@ -8,8 +8,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/proc"
 )
 
-// treeFinder returns a function that names the image of the tree that a file in /proc leads
-// into, or "".
+// treeFinder returns a function that maps a path from /proc to the image of the tree that contains it, or "".
 func (s service) treeFinder() func(file string) string {
 	dir, err := filepath.EvalSymlinks(s.dir())
 	return func(file string) string {

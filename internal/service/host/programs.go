@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/manifest"
 )
 
-// lookUp prints those of its arguments that are no command, neither on the host nor in the next tree.
+// lookUp prints the arguments that are not commands on the host or in the next tree.
 const lookUp = `for name; do
 	command -v "$name" >/dev/null && continue
 	case $name in /*) dirs=/ ;; *) dirs=$PATH ;; esac

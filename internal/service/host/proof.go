@@ -14,20 +14,21 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/unit"
 )
 
-// The proof that a service runs its current tree. Its version is none: a patch has the same one.
+// This file proves that a service runs its current tree. The reported version cannot prove it, because a
+// patch may keep the version.
 
 var (
-	// interpreter matches the programs that may leave no trace of their code but a directory.
+	// interpreter matches programs whose loaded code may show only as a working directory.
 	interpreter = regexp.MustCompile(`^(python|pypy|node|bun|deno|ruby|perl|php|java|dotnet|mono|beam|lua|tclsh|uwsgi)`)
 	script      = regexp.MustCompile(`\.(py|pyz|[cm]?js|ts|rb|pl|php|sh|lua|tcl|jar|war|dll|beam)$`)
 )
 
-// prover judges the files that processes use against one tree.
+// prover compares the files that processes use with one tree.
 type prover struct {
 	service
 	treeRecord
 	inTree string   // the tree's real directory
-	trees  string   // that of all trees
+	trees  string // the real directory of all trees
 	places []string // the adopted paths, by name and with the links above them resolved
 }
 
@@ -46,8 +47,8 @@ func (p prover) adopted(file string) bool {
 	})
 }
 
-// current reports whether a file is one of the tree's. A first tree stands for the files that
-// were installed, wherever adoption has left them.
+// current reports whether a file belongs to the tree. For a baseline that includes the originally installed
+// files, wherever adoption has left them.
 func (p prover) current(u proc.Use) bool {
 	if u.Kind == proc.Argument && (p.adopted(u.Path) || p.adopted(realPlace(u.Path))) {
 		return true
@@ -56,7 +57,7 @@ func (p prover) current(u proc.Use) bool {
 	return tree.Within(u.Path, p.inTree) || p.Baseline && !inOtherTree && (p.adopted(u.Path) || tree.Within(u.Path, p.trees))
 }
 
-// earlier reports whether a file is of another tree, or one that a link to the tree has replaced.
+// earlier reports whether a file belongs to another tree, or was replaced by a link to this one.
 func (p prover) earlier(u proc.Use) bool {
 	replaced := slices.ContainsFunc(p.places, func(place string) bool { return tree.Within(u.Path, replacedFile(place)) })
 	return (tree.Within(u.Path, p.trees) || p.adopted(u.Path) || replaced) && u.Kind != proc.Argument && !p.current(u)
@@ -68,8 +69,8 @@ func isCode(file string) bool {
 	return script.MatchString(file) || err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0
 }
 
-// proof looks at the processes of a unit. stale names one that runs an earlier tree. unproven says
-// why none is known to run any.
+// proof inspects the processes of a unit. stale names a process that runs an earlier tree. unproven says why
+// no process is known to run any tree.
 func (s service) proof(t treeRecord, now unit.State) (stale, unproven string) {
 	p, name, native, server := s.prover(t), t.Manifest.Unit, false, 0
 	isStale := func(u proc.Use) string {
@@ -106,8 +107,8 @@ func (s service) proof(t treeRecord, now unit.State) (stale, unproven string) {
 	return "", p.unproven(uses, now.Program)
 }
 
-// trace returns a use which shows that a process runs adopted files, and reports whether it is one of
-// code. For an interpreter any use of an adopted path does, or working in the directory that holds one.
+// trace returns a use which shows that a process runs adopted files, and whether that file is code. For an
+// interpreter, any use of an adopted path counts, and so does working in its parent directory.
 func (p prover) trace(uses []proc.Use) (found proc.Use, code bool) {
 	ours := func(u proc.Use) bool { return p.current(u) || p.earlier(u) }
 	for _, u := range uses {
@@ -133,12 +134,12 @@ func interprets(u proc.Use) bool {
 	return u.Kind == proc.Program && interpreter.MatchString(filepath.Base(u.Path))
 }
 
-// unproven judges a unit whose programs are all outside the tree, as an interpreter is.
+// unproven checks a unit whose programs are all outside the tree, such as an interpreter.
 func (p prover) unproven(uses []proc.Use, execStart string) string {
 	trace, code := p.trace(uses)
 	for _, u := range uses {
 		if u.Kind == proc.Program || u.Kind == proc.Argument && !code && isCode(u.Path) {
-			if own := p.twin(u.Path); own != "" {
+			if own := p.adoptedNamesake(u.Path); own != "" {
 				return fmt.Sprintf("%s in %s, which is another copy of %s", u, p.Manifest.Unit, own)
 			}
 		}
@@ -158,12 +159,12 @@ type treeProcess struct {
 	started uint64
 }
 
-// processes returns those of a service without a unit.
+// processes returns the processes of a service without a unit.
 func (p prover) processes() (all []treeProcess) {
 	for _, pid := range proc.All() {
 		program := proc.Executable(pid)
 		if !tree.Within(program.Path, p.trees) && !p.adopted(program.Path) || proc.Variable(pid, "THESEUS_SERVICE") != "" {
-			continue // a command of the manifest has that variable
+			continue // only the manifest's commands have that variable
 		}
 		if started := proc.Started(pid); started != 0 {
 			all = append(all, treeProcess{program, started})

@@ -12,15 +12,15 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/tree"
 )
 
-// Copies of adopted code, which a service may run in place of its tree.
+// This file finds copies of adopted code, which a service may run instead of its tree.
 
 var (
 	loadable = regexp.MustCompile(`\.(jar|so[.0-9]*)$`)
 	soname   = regexp.MustCompile(`^lib.*\.so\.[0-9]+`)
 )
 
-// twin returns the adopted program or script that has the name of a file elsewhere, or "".
-func (p prover) twin(file string) string {
+// adoptedNamesake returns the adopted program or script with the same name as file, or "".
+func (p prover) adoptedNamesake(file string) string {
 	if !filepath.IsAbs(file) || p.adopted(file) || p.adopted(realPlace(file)) || tree.Within(file, p.trees) {
 		return ""
 	}
@@ -65,9 +65,9 @@ func (p prover) shadow(pid int) (other, own string) {
 	return "", ""
 }
 
-// loadedCopy describes a JAR or library that a process has from elsewhere, although one of that name
-// is adopted. An adopted directory may hold common names, so there only a module counts, and a file
-// that comes first on the command line.
+// loadedCopy describes a JAR or library that a process has loaded from elsewhere, although one of that name
+// is adopted. An adopted directory may hold common names, so there it checks only modules, and a file that
+// comes first on the command line.
 func (p prover) loadedCopy(uses []proc.Use) string {
 	named := map[string]bool{}
 	for _, u := range uses {
@@ -76,7 +76,7 @@ func (p prover) loadedCopy(uses []proc.Use) string {
 		named[name] = named[name] || first
 		own := p.otherVersion(u)
 		if own == "" && loadable.MatchString(name) {
-			if twin := p.twin(u.Path); first || strings.HasSuffix(name, ".so") || slices.Contains(p.places, twin) {
+			if twin := p.adoptedNamesake(u.Path); first || strings.HasSuffix(name, ".so") || slices.Contains(p.places, twin) {
 				own = twin
 			}
 		}
@@ -87,8 +87,8 @@ func (p prover) loadedCopy(uses []proc.Use) string {
 	return ""
 }
 
-// otherVersion returns the adopted library with the soname of one that is mapped from elsewhere, as
-// after ldconfig has preferred that one. A first tree may stand for any of them.
+// otherVersion returns the adopted library that has the soname of a library mapped from elsewhere, as happens
+// when ldconfig prefers the other one. A baseline may match any of them.
 func (p prover) otherVersion(u proc.Use) string {
 	name := soname.FindString(filepath.Base(u.Path))
 	if name == "" || u.Kind != proc.Mapped || p.Baseline || tree.Within(u.Path, p.trees) {

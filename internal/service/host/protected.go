@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// CheckProtected returns an error if a user other than root and this one can change a file or one
-// of the directories between it and top. What does not exist is protected if its directory is.
+// CheckProtected returns an error if a user other than root and this one can change a file, or a directory
+// between it and top. A missing file is protected if its directory is.
 func CheckProtected(top, file string) error {
 	if err := checkOwners(top, file); err != nil {
 		return err

@@ -44,8 +44,7 @@ func Release(ctx context.Context, root, name string) (notes []string, err error)
 	return s.release(ctx, false, nil)
 }
 
-// release needs all locks. undo says that it takes back a first adoption that failed.
-// The trees in keep stay.
+// release needs all locks. undo is true if it reverses a failed first adoption. The trees in keep stay.
 func (s service) release(ctx context.Context, undo bool, keep []string) (notes []string, err error) {
 	a, err := s.readAdoption()
 	if model.KindOf(err) == model.NotFound {
@@ -86,7 +85,7 @@ func (s service) release(ctx context.Context, undo bool, keep []string) (notes [
 	for _, file := range s.dropLeftovers(a.Paths) {
 		notes = append(notes, file+" holds earlier files that are in use or were written to: check and delete it after the service's next restart")
 	}
-	if released { // the links that remain of the tree are no written files
+	if released { // so that the remaining links do not count as written files
 		if _, err := tree.WriteIndex(s.treeDir(current.Image), s.index(current.Image)); err != nil {
 			return nil, err
 		}
@@ -123,8 +122,8 @@ func mountOf(file string) [3]uint64 {
 	return [3]uint64{uint64(stat.Dev_major), uint64(stat.Dev_minor), stat.Mnt_id}
 }
 
-// sweep deletes the directory of a service that is not adopted. It spares the trees in keep, those
-// that processes use, and those into which files were written.
+// sweep deletes the directory of a service that is not adopted. It keeps the trees in keep, trees that
+// processes use, and trees into which files were written.
 func (s service) sweep(keep []string) (notes []string, err error) {
 	images, err := s.treeDirs()
 	for _, image := range images {

@@ -104,7 +104,7 @@ func (s service) carryOut(ctx context.Context, v view, interrupted bool) (Result
 		v.Killed = w.killed(ctx)
 	}
 	if failure == nil {
-		v.Began = time.Now() // so that the log of a failure has no lines of the version before
+		v.Began = time.Now() // so that the log of a failure has no lines from the previous version
 		if failure = w.startNext(ctx, swapped); failure == nil && !restarted() {
 			failure = fmt.Errorf("stop and start succeeded, but no process of %s has ended: correct the manifest's stop", s.name)
 		}
@@ -131,10 +131,10 @@ type switcher struct {
 	from, to   treeRecord
 	companions []unit.Companion
 	back       bool
-	mayBeDown  bool // so a stop that fails may have had nothing to stop
+	mayBeDown  bool // a failed stop may only mean that the service was down
 }
 
-// newer is the manifest whose stop and before-rollback count.
+// newer returns the manifest whose commands stop and before-rollback are used.
 func (w switcher) newer() manifest.Service {
 	if w.back {
 		return w.from.Manifest
@@ -183,8 +183,8 @@ func (w switcher) stop(ctx context.Context) error {
 	return err
 }
 
-// down reports whether nothing shows that the service runs: no process of its tree, and probes
-// that fail instead of hanging.
+// down reports whether the service appears stopped: no process runs its tree, and its probes fail instead of
+// hanging.
 func (w switcher) down(ctx context.Context) bool {
 	if slices.Contains(w.treesInUse(), w.from.Image) {
 		return false
@@ -196,8 +196,8 @@ func (w switcher) down(ctx context.Context) bool {
 	return healthy.Failure != "" && !healthy.TimedOut
 }
 
-// watchRestart is called before a switch. Its function reports whether a restart without a unit
-// has ended a process, if any is known. The tree is the same, so no probe could tell.
+// watchRestart is called before a switch. The returned function reports whether a restart without a unit has
+// ended a known process. The tree stays the same, so a probe could not show that.
 func (w switcher) watchRestart() (restarted func() bool) {
 	if w.to.Manifest.Unit != "" || w.from.Image != w.to.Image || w.mayBeDown {
 		return func() bool { return true }

@@ -65,9 +65,9 @@ func (w switcher) killed(ctx context.Context) string {
 	return now.Killed
 }
 
-// timeHealthy is called before a stop. It returns a function that reports whether the command healthy
-// still succeeds, as it does if it asks another host or program. The service is down meanwhile, so a
-// command that hangs gets only a little longer than it took here.
+// timeHealthy is called before a stop. The returned function reports whether the command healthy still
+// succeeds after the stop, which means that it asks another host or program. The service is down meanwhile,
+// so the command gets only a little more time than it took here.
 func (w switcher) timeHealthy(ctx context.Context) (succeeds func() bool) {
 	m, began := w.to.Manifest, time.Now()
 	if m.Unit == "" || w.mayBeDown || recipes.ChecksHost(m) || w.run(ctx, m, manifest.Healthy).Failure != "" {
@@ -105,7 +105,7 @@ func (w switcher) startUnit(ctx context.Context, m manifest.Service) error {
 	return u.Revive(ctx, w.companions)
 }
 
-// leftStopped names the companions after a failed start that no revert follows.
+// leftStopped names the companions that stay stopped after a failed start without a revert.
 func (w switcher) leftStopped() string {
 	var names []string
 	for _, c := range w.companions {
@@ -130,7 +130,7 @@ func (w switcher) startedWhole(ctx context.Context) bool {
 
 // bootID identifies this boot of the host.
 func bootID() string {
-	raw, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // without it, all boots are one
+	raw, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // if it is unreadable, reboots go undetected
 	return strings.TrimSpace(string(raw))
 }
 

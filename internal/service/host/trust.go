@@ -11,9 +11,9 @@ import (
 	"github.com/theseusd/theseus/staging/keylist"
 )
 
-// keys returns the keys of a service after the stored and the offered key lists. news says that
-// an offered list made a difference.
-func (s service) keys(a adoption, offered []model.KeyList) (p keylist.Pinned, news bool, err error) {
+// keys returns a service's keys after applying the stored and the offered key lists. changed is true if an
+// offered list made a difference.
+func (s service) keys(a adoption, offered []model.KeyList) (p keylist.Pinned, changed bool, err error) {
 	stored, err := readOptional[[]model.KeyList](s.file(keyListsFile))
 	if err != nil {
 		return p, false, err
@@ -22,17 +22,18 @@ func (s service) keys(a adoption, offered []model.KeyList) (p keylist.Pinned, ne
 	return p, !slices.Equal(p.Lists, stored), err
 }
 
-// follow is keys, and stores the lists, so that a caller cannot take back a revocation by leaving
-// its list out. It needs the install lock.
+// follow is like keys, and also stores the lists, so that a caller cannot undo a revocation by omitting its
+// list. It needs the install lock.
 func (s service) follow(a adoption, offered []model.KeyList) (keylist.Pinned, error) {
-	p, news, err := s.keys(a, offered)
-	if err == nil && news {
+	p, changed, err := s.keys(a, offered)
+	if err == nil && changed {
 		err = writeJSON(s.file(keyListsFile), p.Lists)
 	}
 	return p, err
 }
 
-// verify checks a package against the keys of a service. unpinned decides where none are pinned; it may be nil.
+// verify checks a package against a service's keys. unpinned supplies the keys if none are pinned; it may be
+// nil.
 func (s service) verify(a adoption, o Offer, unpinned func() (staging.Trust, error)) (facts staging.Facts, err error) {
 	if len(a.Keys) == 0 {
 		if unpinned == nil {
@@ -62,7 +63,7 @@ func (s service) pinAgain() string {
 	return "run `theseus service adopt PACKAGE --trusted-key K.pub" + s.rootFlag() + "` on this host"
 }
 
-// FollowKeys has a service follow the cluster's key lists.
+// FollowKeys applies the cluster's key lists to a service.
 func (l Local) FollowKeys(ctx context.Context, name string, lists []model.KeyList) error {
 	s := l.service(name)
 	unlock, err := s.lockInstall(ctx, installWait)
@@ -77,7 +78,7 @@ func (l Local) FollowKeys(ctx context.Context, name string, lists []model.KeyLis
 	return err
 }
 
-// FollowKeys has the root helper do that.
+// FollowKeys passes the key lists to the root helper.
 func (r remote) FollowKeys(ctx context.Context, name string, lists []model.KeyList) error {
 	a, err := r.call(ctx, Request{Operation: OpKeys, Services: []string{name}, Lists: lists}, nil)
 	if a.fromOldHelper() {
@@ -110,8 +111,8 @@ func RelayKeys(ctx context.Context, c Config, lists []model.KeyList) (issues []s
 
 func (r router) relayKeys(ctx context.Context, s service, a adoption, member staging.Trust, lists []model.KeyList) error {
 	remedy := s.pinAgain()
-	p, news, err := s.keys(a, lists)
-	if err == nil && news {
+	p, changed, err := s.keys(a, lists)
+	if err == nil && changed {
 		if failure := r.manager(s.name).FollowKeys(ctx, s.name, lists); failure != nil {
 			remedy = "it has not got the latest key list, because " + failure.Error()
 			p, _, err = s.keys(a, nil)

@@ -58,7 +58,7 @@ func (t *tree) addDeb(p deb.Package) error {
 	return nil
 }
 
-// debsOf returns the Debian packages of one of a package's trees, and those of the others.
+// debsOf returns the Debian packages of the tree t, and those of the package's other trees.
 func debsOf(t *tree, all []*tree) manifest.Debs {
 	d := manifest.Debs{Own: t.debs}
 	for _, other := range all {
@@ -72,7 +72,8 @@ func debsOf(t *tree, all []*tree) manifest.Debs {
 	return d
 }
 
-// debVersionWarning returns a warning if a service has Debian packages and none of its version, or "".
+// debVersionWarning returns a warning if none of a service's Debian packages has the service's version, or
+// "".
 func debVersionWarning(s manifest.Service) string {
 	if len(s.Debs.Own) == 0 || s.Debs.Version(s.Version) != "" {
 		return ""

@@ -33,7 +33,7 @@ import (
 
 // Options are the optional inputs of a build.
 type Options struct {
-	Text    []byte             // stands for the manifest file's content; nil reads the file
+	Text    []byte // replaces the manifest file's content; nil reads the file
 	Key     *staging.Key       // nil leaves the package unsigned
 	Version string             // replaces the manifest's top-level version; "" keeps it
 	Notes   []byte             // for operators; nil is none
@@ -41,7 +41,7 @@ type Options struct {
 	Warn    func(text string)  // may be nil
 }
 
-// BuildFile builds the package out from a manifest file, whole or not at all. Equal input gives equal bytes.
+// BuildFile builds the package out from a manifest file, atomically. Equal input gives equal bytes.
 func BuildFile(ctx context.Context, out, manifestFile string, o Options) error {
 	if err := buildFile(ctx, out, manifestFile, o); err != nil {
 		if errors.Is(err, ctx.Err()) {

@@ -92,8 +92,8 @@ func (t *tree) measure(ctx context.Context) error {
 	return err
 }
 
-// platformOf returns the platform of an ELF file that begins with head. Other files have none,
-// nor has ELF for a machine that no host can be, such as BPF or firmware.
+// platformOf returns the platform of an ELF file that begins with head. It returns "" for other files, and
+// for ELF machine types that are not hosts, such as BPF or firmware.
 func platformOf(head []byte) string {
 	if !strings.HasPrefix(string(head), "\x7fELF") {
 		return ""

@@ -48,7 +48,7 @@ type probeAnswer struct {
 func (a *Agent) answerProbe(ctx context.Context, in json.RawMessage) (any, error) {
 	var q probeQuestion
 	if err := json.Unmarshal(in, &q); err != nil {
-		return nil, model.Problemf(model.Malformed, "read the question: %v", err)
+		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
 	}
 	return a.inspect(ctx, q)
 }

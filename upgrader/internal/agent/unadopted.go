@@ -21,7 +21,7 @@ const pathPresent = "/service/present"
 func (a *Agent) answerPresent(ctx context.Context, in json.RawMessage) (any, error) {
 	var at host.Place
 	if err := json.Unmarshal(in, &at); err != nil {
-		return nil, model.Problemf(model.Malformed, "read the question: %v", err)
+		return nil, model.Problemf(model.Malformed, "decode the request: %v", err)
 	}
 	return a.Host.Present(ctx, at), nil
 }

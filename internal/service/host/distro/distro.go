@@ -1,4 +1,4 @@
-// Package distro asks the host's package manager who owns adopted files, and holds those packages.
+// Package distro finds the distribution's packages that own adopted files, and holds those packages.
 package distro
 
 import (
@@ -128,10 +128,10 @@ func (s System) list(ctx context.Context, names []name) (string, error) {
 	return "", nil
 }
 
-// Hold does what apt-mark hold does, for the dpkg below Root.
+// Hold is like apt-mark hold, for the dpkg below Root.
 func (s System) Hold(ctx context.Context, names []string) error { return s.mark(ctx, names, "hold") }
 
-// Unhold does what apt-mark unhold does.
+// Unhold is like apt-mark unhold.
 func (s System) Unhold(ctx context.Context, names []string) error {
 	return s.mark(ctx, names, "install")
 }

@@ -22,7 +22,7 @@ type Package struct {
 const paragraph = `${db:Status-Want} ${db:Status-Status}\nPackage: ${Package}\nVersion: ${Version}\nArchitecture: ${Architecture}\n` +
 	`Multi-Arch: ${Multi-Arch}\nSource: ${Source}\nBreaks: ${Breaks}\nProvides: ${Provides}\n\n`
 
-// show calls each with the packages of these names, or with all, and their states.
+// show calls each for every named package, or for all packages if there are no names.
 func (s System) show(ctx context.Context, each func(p Package, state string), names ...string) error {
 	out, err := s.query(ctx, append([]string{"--show", "--showformat=" + paragraph, "--"}, names...)...)
 	for text := range strings.SplitSeq(out, "\n\n") {
@@ -45,7 +45,7 @@ func (s System) Package(ctx context.Context, name string) (found Package, err er
 	return found, err
 }
 
-// Installed returns the packages that can meet a dependency: not those that are removed or not configured.
+// Installed returns the packages that can meet a dependency, which excludes removed and unconfigured ones.
 func (s System) Installed(ctx context.Context) (all []deb.Package, err error) {
 	err = s.show(ctx, func(p Package, state string) {
 		if state == "installed" || strings.HasPrefix(state, "triggers-") {
@@ -68,7 +68,7 @@ func (s System) Files(ctx context.Context, p deb.Package) ([]string, error) {
 // Sums is a set of MD5 sums, which dpkg keeps of the files that it installed.
 type Sums map[string]bool
 
-// Sums returns the sums of all files of some packages. It lacks those of a package that has none.
+// Sums returns the checksums of the files of the named packages. A package without checksums is skipped.
 func (s System) Sums(ctx context.Context, names []string) (Sums, error) {
 	sums := Sums{}
 	for _, name := range names {
@@ -91,8 +91,8 @@ func (s System) Sums(ctx context.Context, names []string) (Sums, error) {
 	return sums, nil
 }
 
-// Cover reports whether the sums include each of some files. It goes by content alone, because an
-// adopted link has become a copy of its target, which may be another package's.
+// Cover reports whether the sums include every one of the files. It compares only contents, because an
+// adopted link has become a copy of its target, which may belong to another package.
 func (sums Sums) Cover(dir string, paths []string) bool {
 	return !slices.ContainsFunc(paths, func(path string) bool {
 		if _, err := os.Readlink(dir + path); err == nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/proc"
 )
 
-// AppArmor knows a file by its real path, which in a tree is another one.
+// AppArmor identifies a file by its real path, which changes when the file moves into a tree.
 
 // profile is the head of an AppArmor profile.
 type profile struct {

@@ -1,5 +1,5 @@
-// Package hazard finds what would break, or be lost, if a service's paths became links into a tree.
-// It only reads.
+// Package hazard finds the reasons why replacing a service's paths with links into a tree would break the
+// service or lose files. It only reads.
 package hazard
 
 import (
@@ -22,21 +22,21 @@ type Service struct {
 	Root  string   // the directory before every host path; "" is none
 	Trees string   // the host path of the directory of its trees
 	Paths []string // the host paths that are to be copied or replaced
-	User  string   // who runs the service: a name or a number
+	User  string // the service's user: a name or a number
 	Unit  Unit     // zero without one
 
 	Package     Contents        // of the adopting package
 	SameVersion bool            // the package has the version that runs
 	Distributed map[string]bool // the host paths of the files that the distribution installed
 
-	AllowWritableParent bool // the service is known not to write above its paths by its real path
+	AllowWritableParent bool // the operator asserts that the service does not write above its real paths
 }
 
 // finding is a reason why a host path cannot be in a tree.
 type finding struct {
 	path, why string
-	remedy    string // "" is to leave path out
-	shallow   bool   // only the directory itself must stay, not its entries
+	remedy    string // "" means to leave path out
+	shallow   bool // only the directory must stay on the host; its entries may move
 }
 
 // place is an adopted path that exists.
@@ -66,8 +66,8 @@ func (s Service) place(path string) (p place, err error) {
 // file returns the real file of a host path in the place.
 func (p place) file(path string) string { return p.real + path[len(p.path):] }
 
-// Check returns a model.Refused that names the first hazard and the paths to adopt instead. The
-// notes are about lesser ones.
+// Check returns a model.Refused that names the first hazard and the paths to adopt instead. The notes
+// describe minor hazards.
 func (s Service) Check() (notes []string, err error) {
 	var places []place
 	for _, path := range s.Paths {

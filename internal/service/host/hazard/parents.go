@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/proc"
 )
 
-// A program that goes by its real path takes the tree's directories for those above its adopted
-// path. It can read their files through links, but can neither create nor replace one.
+// A program that resolves its real path sees the tree's directories as the parents of its adopted path. It
+// can read their files through links, but can neither create nor replace one.
 
 var isNative = pattern(`\.(so(\.[0-9.]+)?|a|bc|node)$`)
 
@@ -34,14 +34,14 @@ func (s Service) writableParent(p place, written map[string]proc.Use) (found []f
 	return nil, nil
 }
 
-// writeSign returns what suggests that the service writes in a directory, or "".
+// writeSign returns evidence that the service writes in a directory, or "".
 func (s Service) writeSign(dir string, written map[string]proc.Use) string {
 	real, _ := filepath.EvalSymlinks(dir)
 	info, err := os.Stat(real)
-	if err != nil || info.Mode()&fs.ModeSticky != 0 { // as /tmp, which is no service's own
+	if err != nil || info.Mode()&fs.ModeSticky != 0 { // a shared directory such as /tmp
 		return ""
 	}
-	// Whoever adopts can write there in any case.
+	// The adopting user can always write there, so that is no evidence.
 	ownUser := s.Unit.Name == "" && s.User == strconv.Itoa(os.Geteuid())
 	switch u, open := written[real]; {
 	case open:

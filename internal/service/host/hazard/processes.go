@@ -26,8 +26,8 @@ func inodeOf(info fs.FileInfo) inode {
 
 func procFile(pid int, name string) string { return "/proc/" + strconv.Itoa(pid) + "/" + name }
 
-// usesOf returns the uses of each place by all other processes. Those that started this one, such as
-// the operator's shell, may work in a place or name it.
+// usesOf returns the uses of each place by all other processes. This process's ancestors, such as the
+// operator's shell, may work in a place or name it.
 func usesOf(places []place) map[string][]use {
 	inodes := map[inode]string{}
 	for _, p := range places {
@@ -118,7 +118,8 @@ func inUse(uses []use) (found []finding) {
 	return found
 }
 
-// Writer describes a file at or below real that a process writes or works in; "" is none.
+// Writer describes a file at or below real that a process writes to or works in. It returns "" if there is
+// none.
 func Writer(real string) (string, error) {
 	p, err := Service{}.place(real)
 	if found := inUse(usesOf([]place{p})[real]); err == nil && len(found) > 0 {
@@ -127,7 +128,7 @@ func Writer(real string) (string, error) {
 	return "", err
 }
 
-// Used reports whether a process uses a file at or below real, or whether that cannot be told.
+// Used reports whether a process uses a file at or below real. It also reports true if the check fails.
 func Used(real string) bool {
 	p, err := Service{}.place(real)
 	return err != nil || len(usesOf([]place{p})) > 0

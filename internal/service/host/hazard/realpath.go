@@ -10,8 +10,8 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/tree"
 )
 
-// realPath finds a link to a program in another directory that may look for its parts from its real
-// path. A tree has the program under the link's name, and so among the link's neighbours.
+// realPath finds a link to a program in another directory, if that program may locate its files relative to
+// its real path. In a tree the program replaces the link, so those files are no longer beside it.
 func (s Service) realPath(p place) []finding {
 	root, _ := filepath.EvalSymlinks(s.Root + "/")
 	beside, _ := filepath.EvalSymlinks(filepath.Dir(s.Root + p.path))

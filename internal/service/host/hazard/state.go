@@ -18,8 +18,8 @@ import (
 	"github.com/theseusd/theseus/internal/service/host/tree"
 )
 
-// Data, logs and configuration that no process has open. An upgrade replaces an adopted directory
-// by the package's, so the service would lose them.
+// This file finds data, logs and configuration that no process has open. An upgrade replaces an adopted
+// directory with the package's, so the service would lose them.
 
 func pattern(text string) func(path string) bool {
 	compiled := sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("(?i)" + text) })
@@ -34,7 +34,7 @@ var (
 	isStateFile     = pattern(`\.(db|sqlite3?|[lmr]db|aof|wal|pid|log(\.[0-9]+)?(\.gz)?)$|-(wal|shm|journal)$|/(\.env|nohup\.out)$`)
 )
 
-// NamesState reports whether the name of a file is one for data, logs or configuration.
+// NamesState reports whether a file's name suggests data, logs or configuration.
 func NamesState(path string) bool {
 	return isStateDir(path) || isStateFile(path) || isConfiguration(path)
 }
@@ -42,15 +42,15 @@ func NamesState(path string) bool {
 // installTime is the time within which the files of one installation are written.
 const installTime = 10 * time.Minute
 
-// survey is what the rules know about a directory as a whole.
+// survey holds the facts about a whole directory that the rules need.
 type survey struct {
 	Service
 	place
 	code      map[string]bool // programs and the distribution's files, and the directories above them
-	shipped   map[string]bool // those of code that the package or the distribution has
-	filled    map[string]bool // directories that hold anything
+	shipped   map[string]bool // the entries of code that the package or the distribution has
+	filled    map[string]bool // directories that are not empty
 	named     map[string]int  // files that a process names on its command line or reads, with its id
-	installed time.Time       // of the newest code, or file that the package has too
+	installed time.Time // time of the newest program or packaged file
 	writable  func(fs.FileInfo) bool
 }
 
@@ -89,7 +89,7 @@ func (s Service) state(p place, uses []use) (found []finding) {
 	return found
 }
 
-// judge returns why a file looks like the host's own, or "".
+// judge returns why a file looks specific to this host, or "".
 func (v survey) judge(path string) string {
 	entry, _, _ := strings.Cut(path[len(v.path)+1:], "/")
 	info, top := v.files[path], v.path+"/"+entry
@@ -149,8 +149,8 @@ func head(file string, size int) string {
 	return string(start[:n])
 }
 
-// writableBy returns whether the mode of a file lets a user write it. For root, who can write
-// anything, modes tell nothing.
+// writableBy returns a function that reports whether a file's mode lets the user write to it. Modes give no
+// evidence for root, who can write anything.
 func writableBy(name string) func(fs.FileInfo) bool {
 	u, err := user.Lookup(name)
 	if err != nil {

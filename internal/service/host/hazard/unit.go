@@ -21,7 +21,7 @@ type Unit struct {
 var UnitSettings = []string{"WorkingDirectory", "ReadWritePaths", "BindPaths", "PIDFile", "EnvironmentFiles",
 	"RootDirectory", "RootImage", "InaccessiblePaths", "TemporaryFileSystem", "BindReadOnlyPaths", "NoExecPaths", "ExecPaths"}
 
-// paths returns the paths of some settings; of SOURCE:DESTINATION the source.
+// paths returns the paths in the named settings. Of SOURCE:DESTINATION it returns the source.
 func (u Unit) paths(settings ...string) (paths []string) {
 	for _, setting := range settings {
 		for _, word := range u.Settings[setting] {
@@ -33,7 +33,7 @@ func (u Unit) paths(settings ...string) (paths []string) {
 	return paths
 }
 
-// covers returns the length of the longest path of some settings that holds file, or -1.
+// covers returns the length of the longest path in the named settings that contains file, or -1.
 func (u Unit) covers(file string, settings ...string) int {
 	longest := -1
 	for _, dir := range u.paths(settings...) {

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Capture copies what the host path leads to into the new file or directory to, and adds the links
-// that leave the tree to l.Links. It does not sync.
+// Capture copies the target of a host path to the new file or directory to, and adds the links that leave the
+// tree to l.Links. It does not sync.
 func (l Layout) Capture(path, to string) error {
 	from, err := filepath.EvalSymlinks(l.Root + path)
 	if err != nil {
@@ -52,8 +52,8 @@ func MakeWritable(top string) error {
 	})
 }
 
-// Difference returns the first path, below the two, in which a copy differs from its original by
-// type, size or time. It does not compare caches or the targets of links.
+// Difference returns the first relative path at which a copy differs from its original in type, size or time.
+// It does not compare caches or the targets of links.
 func Difference(original, copied string) (below string, differs bool, err error) {
 	for _, pair := range [][2]string{{original, copied}, {copied, original}} {
 		err := walkInfo(pair[0], func(file string, one fs.FileInfo) error {

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Layout is what a tree may hold.
+// Layout describes the paths and links that a tree may hold.
 type Layout struct {
 	Root  string   // the directory before every host path; "" is none
 	Paths []string // the adopted host paths
@@ -54,7 +54,7 @@ func absolute(dir, target string) string {
 	return filepath.Join(dir, target)
 }
 
-// Sync makes all that was written to the file system of dir durable.
+// Sync flushes the whole file system of dir to disk.
 func Sync(dir string) error {
 	f, err := os.Open(dir)
 	if err != nil {

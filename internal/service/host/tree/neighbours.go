@@ -10,8 +10,8 @@ import (
 	"syscall"
 )
 
-// marker is a file in each unpacked tree that its index omits. A CLI of protocol level 7 takes it
-// for drift, and so adds no path to that tree: it would delete the host's file through a link.
+// marker is a file in each unpacked tree that its index omits. A CLI of protocol level 7 sees it as drift,
+// and so adds no path to that tree. Adding one would delete the host's file through a link.
 const marker = ".theseus-neighbours"
 
 // parents returns the directories above the adopted paths, except /. A directory precedes those in it.

@@ -117,7 +117,7 @@ func (u *unpacker) writeFile(name string, h *tar.Header, content io.Reader) erro
 	if err := errors.Join(err, f.Chmod(fs.FileMode(h.Mode)&0o555|0o400), f.Close()); err != nil {
 		return err
 	}
-	// A time in the past, so that a write in the same clock tick shows.
+	// Use a past time, so that a write in the same clock tick is detected.
 	past := time.Now().Add(-2 * time.Second)
 	return u.root.Chtimes(name, past, past)
 }

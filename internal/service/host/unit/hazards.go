@@ -22,7 +22,7 @@ type Hazard struct {
 
 func (h Hazard) String() string { return h.What + ": " + h.Remedy }
 
-// hazards returns those of stopping and starting one unit of the group of the service own.
+// hazards returns the hazards of stopping and starting the unit p, which is in the group of the service own.
 func (g group) hazards(p, own properties) (found []Hazard) {
 	name, isOwn := p.name(), p.name() == own.name()
 	if !isOwn {
@@ -106,8 +106,7 @@ func missingPrograms(p properties) (found []Hazard) {
 	return found
 }
 
-// unmetConditions has systemd-analyze test the unit's conditions and assertions, and returns
-// those that fail.
+// unmetConditions runs systemd-analyze on the unit's conditions and assertions, and returns those that fail.
 func unmetConditions(ctx context.Context, p properties) string {
 	var lines []string
 	for _, c := range slices.Concat(p.rows("Conditions"), p.rows("Asserts")) {
@@ -118,7 +117,7 @@ func unmetConditions(ctx context.Context, p properties) string {
 		if field[bool](c, 2) {
 			line += "!"
 		}
-		// A condition that a file is absent may be about one that the stop removes.
+		// Skip a test for an absent file in /run, since the stop may remove that file.
 		if !field[bool](c, 2) || field[bool](c, 1) || !strings.HasPrefix(field[string](c, 3), "/run/") {
 			lines = append(lines, line+field[string](c, 3))
 		}

@@ -27,9 +27,9 @@ func (u Unit) session(ctx context.Context) (_ context.Context, b *bus, end func(
 	return ctx, b, func() { b.close(); cancel() }
 }
 
-// State is what systemd says of a unit at one moment.
+// State is a unit's state as systemd reports it.
 type State struct {
-	Name        string // that an alias stands for
+	Name        string // the real name, if an alias was given
 	Description string // of the state, with the unit's name
 	Active      bool
 	// Changing is set while a job or the start or shutdown of the host may still start the unit,
@@ -156,7 +156,7 @@ func (u Unit) Trouble(ctx context.Context, companions []Companion, thisBoot bool
 	return t, nil
 }
 
-// Starting returns an active service whose ExecStart= names a file that fits, or "".
+// Starting returns an active service whose ExecStart= names a file for which fits is true, or "".
 func Starting(ctx context.Context, fits func(file string) bool) (name string, err error) {
 	ctx, b, end := Unit{Timeout: time.Minute}.session(ctx)
 	defer end()

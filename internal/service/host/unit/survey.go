@@ -53,8 +53,8 @@ func (u Unit) Survey(ctx context.Context) (s Survey, err error) {
 	return s, nil
 }
 
-// Again returns the companions of a survey together with those of an earlier stop that may still
-// be down, as far as their units exist. After a reboot, only those count that a boot starts.
+// Again merges the current companions with those of an earlier stop, which may still be down. It drops units
+// that no longer exist, and after a reboot also units that a boot does not start.
 func (u Unit) Again(ctx context.Context, now, earlier []Companion, rebooted bool) ([]Companion, error) {
 	ctx, b, end := u.session(ctx)
 	defer end()
