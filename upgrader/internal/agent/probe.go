@@ -40,7 +40,7 @@ func (r reading) check(image string) error {
 	case r.Image != image:
 		return failure("its link current leads to another tree")
 	case !r.Healthy:
-		return failureOf(r.Reason)
+		return failure(cmp.Or(r.Reason, "it is not healthy"))
 	}
 	return failureOf(cmp.Or(r.Mismatch, r.Defect))
 }

@@ -167,3 +167,9 @@ func TestProbe_AnotherUnitForgetsStarts(t *testing.T) {
 		}
 	}
 }
+
+func TestReading_UnhealthyWithoutReason(t *testing.T) {
+	if err := (reading{}).check(""); !isFailure(err) {
+		t.Errorf("got %v, want a failure", err)
+	}
+}
