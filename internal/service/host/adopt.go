@@ -132,7 +132,7 @@ type adopter struct {
 	service
 	runner         runner
 	earlier        adoption // zero in a first adoption
-	version        string // the running version
+	version        string   // the running version
 	unknownVersion error    // why version is ""
 	healthy        bool     // before the adoption
 

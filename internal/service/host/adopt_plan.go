@@ -35,7 +35,7 @@ type AdoptOptions struct {
 // Plan is the adoption of one service, checked but not begun.
 type Plan struct {
 	Manifest manifest.Service
-	RunAs    string // the user that runs the commands
+	RunAs    string   // the user that runs the commands
 	Keys     []string // to pin
 	OwnKeys  bool     // Keys are the service's own: a key list can replace them, but adds none beside them
 	Member   string   // to pin

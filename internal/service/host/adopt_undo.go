@@ -15,7 +15,7 @@ import (
 type snapshot struct {
 	files   map[string][]byte // by name
 	current string            // image
-	trees   []string // images, including trees left by a release
+	trees   []string          // images, including trees left by a release
 }
 
 func (s service) snapshot() (snapshot, error) {

@@ -28,7 +28,7 @@ type prover struct {
 	service
 	treeRecord
 	inTree string   // the tree's real directory
-	trees  string // the real directory of all trees
+	trees  string   // the real directory of all trees
 	places []string // the adopted paths, by name and with the links above them resolved
 }
 

@@ -33,7 +33,7 @@ import (
 
 // Options are the optional inputs of a build.
 type Options struct {
-	Text    []byte // replaces the manifest file's content; nil reads the file
+	Text    []byte             // replaces the manifest file's content; nil reads the file
 	Key     *staging.Key       // nil leaves the package unsigned
 	Version string             // replaces the manifest's top-level version; "" keeps it
 	Notes   []byte             // for operators; nil is none

@@ -22,7 +22,7 @@ type Service struct {
 	Root  string   // the directory before every host path; "" is none
 	Trees string   // the host path of the directory of its trees
 	Paths []string // the host paths that are to be copied or replaced
-	User  string // the service's user: a name or a number
+	User  string   // the service's user: a name or a number
 	Unit  Unit     // zero without one
 
 	Package     Contents        // of the adopting package
@@ -36,7 +36,7 @@ type Service struct {
 type finding struct {
 	path, why string
 	remedy    string // "" means to leave path out
-	shallow   bool // only the directory must stay on the host; its entries may move
+	shallow   bool   // only the directory must stay on the host; its entries may move
 }
 
 // place is an adopted path that exists.

@@ -50,7 +50,7 @@ type survey struct {
 	shipped   map[string]bool // the entries of code that the package or the distribution has
 	filled    map[string]bool // directories that are not empty
 	named     map[string]int  // files that a process names on its command line or reads, with its id
-	installed time.Time // time of the newest program or packaged file
+	installed time.Time       // time of the newest program or packaged file
 	writable  func(fs.FileInfo) bool
 }
 
