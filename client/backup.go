@@ -48,7 +48,7 @@ func (c *Client) download(ctx context.Context, path string, w io.Writer) (size i
 	}
 	if size, err = io.Copy(stallWriter{w, stall}, res.Body); err != nil {
 		if ctx.Err() == nil && limited.Err() != nil {
-			err = fmt.Errorf("nothing came for %s", r.within)
+			err = fmt.Errorf("no data received for %s", r.within)
 		}
 		return size, fmt.Errorf("receive %s: %w", path, err)
 	}

@@ -33,7 +33,7 @@ func TestBackup_SlowResponse(t *testing.T) {
 }
 
 func TestDownload_Stalled(t *testing.T) {
-	for answer, says := range map[string]string{"": "no answer within 1m0s", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf": "nothing came for 1m0s"} {
+	for answer, says := range map[string]string{"": "no answer within 1m0s", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf": "no data received for 1m0s"} {
 		synctest.Test(t, func(t *testing.T) {
 			c := piped(t, func(conn net.Conn) {
 				defer conn.Close()

@@ -43,10 +43,10 @@ type Watcher struct {
 const streamIdleTimeout = 45 * time.Second
 
 // errStreamIdle ends a stream that has been idle for too long.
-var errStreamIdle = fmt.Errorf("nothing came for %s", streamIdleTimeout)
+var errStreamIdle = fmt.Errorf("no data received for %s", streamIdleTimeout)
 
 // errStopWatching ends a stream once See has returned true.
-var errStopWatching = errors.New("this was enough")
+var errStopWatching = errors.New("stopped by the callback")
 
 // Run delivers events until See returns true, and then returns nil. Otherwise it returns the error
 // that stopped it.

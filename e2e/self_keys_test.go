@@ -51,7 +51,7 @@ func TestKeys_AllLost(t *testing.T) {
 	m.Args = []string{"--trusted-key", key(t, "found") + ".pub"}
 	check(t, m.Start())
 	check(t, m.AwaitReady(ctx))
-	if shown := k.run("system", "keys", "show", "-o", "table"); !strings.Contains(shown, "none of its own trusted keys begins a list") {
+	if shown := k.run("system", "keys", "show", "-o", "table"); !strings.Contains(shown, "none of its local trusted keys signed") {
 		t.Errorf("the member does not report that it has no key list: %s", shown)
 	}
 	k.install("keys-new.json", "found", trust("release"))

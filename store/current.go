@@ -65,7 +65,7 @@ func (c *current) change(f func(*bolt.Tx) (canWait bool, err error)) (err error)
 	defer func() {
 		if what := recover(); what != nil {
 			c.log.Error("internal error in this version", "panic", what, "stack", string(debug.Stack()))
-			err = fmt.Errorf("a mistake of this version: %v", what)
+			err = fmt.Errorf("internal error in this version: %v", what)
 		}
 	}()
 	return c.use(func(g *generation) error { return g.records.UpdateLater(f) })

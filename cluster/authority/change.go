@@ -33,7 +33,7 @@ func (a *Authority) Rotate(ctx context.Context) error {
 func (a *Authority) Retire(ctx context.Context) error {
 	err := a.request(ctx, "asked for the current CA of the API to be retired", func(cas model.Authorities) (r changeRequest, err error) {
 		if cas.Next == nil {
-			return r, model.Problemf(model.Conflict, "retire the CA of the API: there is none to take its place: make one with `theseus system ha rotate-ca`, and give clients the new tls/ca.pem first")
+			return r, model.Problemf(model.Conflict, "retire the CA of the API: there is no next CA: make one with `theseus system ha rotate-ca`, and give clients the new tls/ca.pem first")
 		}
 		r.Retire, err = pki.Fingerprint(cas.Current.Cert)
 		return r, err
@@ -116,7 +116,7 @@ func (s caState) changed(r changeRequest, now time.Time) (cas model.Authorities,
 		return cas, true, nil
 	}
 	if s.exposed(*cas.Next) {
-		return cas, true, model.Problemf(model.Conflict, "retire the CA of the API: a voter was removed that has the key of the next one, too: make another with `theseus system ha rotate-ca`, and give clients the new tls/ca.pem first")
+		return cas, true, model.Problemf(model.Conflict, "retire the CA of the API: a removed voter also has the next CA's key: make another with `theseus system ha rotate-ca`, and give clients the new tls/ca.pem first")
 	}
 	cas, err = s.promoteNext(now)
 	return cas, false, err

@@ -91,7 +91,7 @@ func (ms *Members) checkEnrolled(v *fsm.View, m model.Member, c model.Cluster) e
 		return err
 	}
 	if err != nil || e.Incarnation != m.Incarnation {
-		return model.Problemf(model.Refused, "join: %s is no member, and no join token was used for it: to join it needs an empty data directory and a join token", m.Name)
+		return model.Problemf(model.Refused, "join: %s is not a member, and no join token was used for it: to join it needs an empty data directory and a join token", m.Name)
 	}
 	return checkUnexpired(v, e, time.Now())
 }

@@ -26,7 +26,7 @@ func (e *KeyError) Error() string {
 		return fmt.Sprintf("member %s has another key on record than the one that is shown: restore tls/member.key in its data directory; "+
 			"if that is lost, remove the member with `theseus system ha remove %s`, and start it with an empty data directory and a join token", e.Member, e.Member)
 	}
-	return e.Member + " is no member, and no join token was used for it: to join it needs an empty data directory and a join token"
+	return e.Member + " is not a member, and no join token was used for it: to join it needs an empty data directory and a join token"
 }
 
 // Known returns a member's recorded public key. If there is none, it returns "", and ca reports whether a

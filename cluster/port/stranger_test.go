@@ -29,7 +29,7 @@ func TestTurnAway_HeaderLimit(t *testing.T) {
 		fmt.Fprintf(conn, "POST /ping HTTP/1.1\r\nHost: x\r\nX: %s\r\nContent-Length: %d\r\n\r\n%s",
 			strings.Repeat("x", c.header), c.body, strings.Repeat(" ", c.body)) // the server may close the connection early
 		response, _ := io.ReadAll(conn)
-		if strings.Contains(string(response), "stranger is no member") != c.answered {
+		if strings.Contains(string(response), "stranger is not a member") != c.answered {
 			t.Errorf("header of %d bytes, body of %d: got the response %q", c.header, c.body, response)
 		}
 		conn.Close()

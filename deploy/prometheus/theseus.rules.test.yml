@@ -154,7 +154,7 @@ tests:
           - exp_labels: {job: "theseus", severity: "warning"}
             exp_annotations:
               summary: "The members of theseus run 2 versions, and no upgrade is running."
-              description: "`theseus system ha peers` shows who runs what, and `theseus system upgrade status` whether an upgrade can be continued."
+              description: "`theseus system ha peers` shows each member's version, and `theseus system upgrade status` whether an upgrade can be continued."
   - name: a service that restarts on one host, and is sick and has drifted on another
     interval: 1m
     input_series:
@@ -205,7 +205,7 @@ tests:
           - exp_labels: {job: "theseus", severity: "warning"}
             exp_annotations:
               summary: "The members of theseus run 2 versions, and no upgrade is running."
-              description: "`theseus system ha peers` shows who runs what, and `theseus system upgrade status` whether an upgrade can be continued."
+              description: "`theseus system ha peers` shows each member's version, and `theseus system upgrade status` whether an upgrade can be continued."
   - name: a failure after the point of no return, one before it, and a requested rollback
     interval: 1m
     input_series:

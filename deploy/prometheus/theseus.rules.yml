@@ -78,7 +78,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The members of {{ $labels.job }} run {{ $value }} versions, and no upgrade is running.
-          description: "`theseus system ha peers` shows who runs what, and `theseus system upgrade status` whether an upgrade can be continued."
+          description: "`theseus system ha peers` shows each member's version, and `theseus system upgrade status` whether an upgrade can be continued."
 
       - alert: TheseusServiceUnhealthy
         expr: theseus_service_healthy == 0

@@ -19,7 +19,7 @@ func Lock(f *os.File, limit time.Duration) error {
 			return fmt.Errorf("lock %s: %w", f.Name(), err)
 		}
 		if time.Now().After(end) {
-			return fmt.Errorf("lock %s: another process has had it for %s: end that, and try again", f.Name(), limit)
+			return fmt.Errorf("lock %s: another process has held it for %s: stop that process and try again", f.Name(), limit)
 		}
 	}
 }

@@ -64,7 +64,7 @@ func (t *tarball) files() error {
 		case errors.Is(err, io.EOF):
 			return t.end(end)
 		case errors.Is(err, tar.ErrHeader) && len(t.names) == 0:
-			return malformed("it is neither a zip nor a tar.gz archive, what it unpacks to is not a tar file (%v): "+notPackageHint, err)
+			return malformed("it is neither a zip nor a tar.gz archive; its content is not a tar file (%v): "+notPackageHint, err)
 		case err != nil && !errors.Is(err, tar.ErrInsecurePath): // names are checked below
 			return err
 		}

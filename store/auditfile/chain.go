@@ -142,11 +142,11 @@ func (c *chain) continues(before *chain) error {
 	case first.Seq > last.Seq+1:
 		return fmt.Errorf("the export ends with line %d, and the oldest that the cluster still has is line %d: the lines between them cannot be verified; export more often", last.Seq, first.Seq)
 	case first.Seq == last.Seq+1 && first.Previous != digest:
-		return fmt.Errorf("line %d (index %d, %s) is not the one that the cluster had: the trail was written again", last.Seq, last.Index, last.At)
+		return fmt.Errorf("line %d (index %d, %s) differs from the cluster's: the trail was rewritten", last.Seq, last.Index, last.At)
 	}
 	for _, i := range shared(before, c) {
 		if a := before.acts[i]; before.digests[i] != c.digests[a.Seq-c.acts[0].Seq] {
-			return fmt.Errorf("line %d (index %d, %s) is another one in the cluster now: it was changed", a.Seq, a.Index, a.At)
+			return fmt.Errorf("line %d (index %d, %s) differs in the cluster: it was changed", a.Seq, a.Index, a.At)
 		}
 	}
 	return nil

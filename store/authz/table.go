@@ -90,7 +90,7 @@ func (t Table) check(c claim) error {
 	}
 	r, known := t.rules[c.op]
 	if !known {
-		return refuse("nothing says who may propose it")
+		return refuse("it has no authorization rule")
 	}
 	if len(c.body) > r.size && !c.by.Leads {
 		return refuse("it has %d bytes, and the limit is %d", len(c.body), r.size)
@@ -126,7 +126,7 @@ func (r rule) allowedText() string {
 		names = append(names, w.name)
 	}
 	if len(names) == 0 {
-		return "nobody may propose it"
+		return "no member may propose it"
 	}
 	return "only " + strings.Join(names, " or ") + " may propose it"
 }

@@ -29,7 +29,7 @@ type checkpoint struct {
 
 // ErrLost is returned for a failed sync and for every later change. The next Open restores the file to its
 // last successful sync.
-var ErrLost = errors.New("what that may have lost is applied again at the next start")
+var ErrLost = errors.New("any lost changes are replayed at the next start")
 
 const (
 	checkpointSuffix = ".checkpoint"
@@ -108,7 +108,7 @@ func newCheckpoint(db *bolt.DB) (p *checkpoint, err error) {
 		p.copies, err = os.OpenFile(db.Path()+checkpointSuffix, os.O_RDWR, 0)
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("keep %s as it is: %w", db.Path(), err), p.end())
+		return nil, errors.Join(fmt.Errorf("create a checkpoint of %s: %w", db.Path(), err), p.end())
 	}
 	return p, nil
 }

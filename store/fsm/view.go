@@ -258,7 +258,7 @@ func glimpse(tx *bolt.Tx, bucket, key []byte, into any) error {
 		return nil
 	}
 	if err := json.Unmarshal(raw, into); err != nil {
-		return fmt.Errorf("look at record %s/%s: %w", bucket, key, err)
+		return fmt.Errorf("read record %s/%s: %w", bucket, key, err)
 	}
 	return nil
 }

@@ -81,7 +81,7 @@ func Read(raw []byte) (s model.SignedReceipt, err error) {
 type UnknownCAError struct{ Reason string }
 
 func (e *UnknownCAError) Error() string {
-	return "the receipt is signed for another CA than these, or was changed: " + e.Reason
+	return "the receipt is not certified by any of these CAs, or was changed: " + e.Reason
 }
 
 // Verify checks a receipt's signature against the CA certificates (PEM) in cas, and returns its content.

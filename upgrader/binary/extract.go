@@ -71,7 +71,7 @@ func writePart(ctx context.Context, files sidecar.Files, r io.Reader, image stri
 		return "", err
 	}
 	if got := digest.Prefix + hex.EncodeToString(h.Sum(nil)); got != image {
-		return "", fmt.Errorf("its bytes are %s, and %s was wanted", got, image)
+		return "", fmt.Errorf("its digest is %s, expected %s", got, image)
 	}
 	return f.Name(), f.Sync()
 }

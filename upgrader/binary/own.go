@@ -102,9 +102,9 @@ func (o *Own) Present() error {
 		return model.Problemf(model.Refused,
 			"this process runs %s, which was deleted: restore the executable", o.Path)
 	case err != nil:
-		return fmt.Errorf("look at the own executable: %w", err)
+		return fmt.Errorf("inspect the installed binary: %w", err)
 	case !info.Mode().IsRegular():
-		return model.Problemf(model.Refused, "this process runs %s, and what is there now is not a regular file", o.Path)
+		return model.Problemf(model.Refused, "this process runs %s, and that path is no longer a regular file", o.Path)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ func checkPID1(path string, pid int) []Finding {
 		return nil
 	}
 	return []Finding{{"not PID 1", path,
-		"this process is PID 1, as in a container: a new executable that fails could not be reverted from inside, and the container's image would still have the old one",
+		"this process is PID 1, as in a container: a new binary that fails could not be reverted from inside, and the container's image would still have the old one",
 		"upgrade the image: one member at a time, the leader last, start a container with the new theseusd in place of the old one, on the same data directory; " +
 			"when all run it, `theseus system upgrade` the same archive (docs/manual-upgrade.md)"}}
 }
@@ -46,7 +46,7 @@ func (o *Own) checkAttributes() error {
 	}
 	runs, err := fileattr.OfRunning()
 	if err == nil && now != runs {
-		err = fmt.Errorf("it was replaced while it runs: what is there has %s; what runs has %s", now, runs)
+		err = fmt.Errorf("it was replaced while it runs: the file has %s; the running binary has %s", now, runs)
 	}
 	return err
 }

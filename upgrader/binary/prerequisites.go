@@ -52,7 +52,7 @@ func (o *Own) replaceable(ctx context.Context, dataDir string, room uint64) []Fi
 	}
 	if err := o.checkAttributes(); err != nil {
 		found = append(found, Finding{"binary as it runs", o.Path, err.Error(),
-			"give it what the running one has (chown, chmod, setcap), or restart this member on it"})
+			"give it the attributes of the running binary (chown, chmod, setcap), or restart this member on it"})
 	}
 	if err := checkNotMountPoint(o.Path); err != nil {
 		found = append(found, Finding{"binary no mount point", o.Path, err.Error(), "mount its directory in place of the file"})

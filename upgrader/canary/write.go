@@ -42,7 +42,7 @@ func (p *Prover) writeThrough(ctx context.Context, on ledger.Picture, member str
 	}
 	reader, after, err := p.readElsewhere(ctx, on, member)
 	if err != nil {
-		return nil, fmt.Errorf("read what was written through %s: %w", through, err)
+		return nil, fmt.Errorf("read back the write through %s: %w", through, err)
 	}
 	switch after {
 	case c:
@@ -50,7 +50,7 @@ func (p *Prover) writeThrough(ctx context.Context, on ledger.Picture, member str
 	case before:
 		return []string{fmt.Sprintf("%s answered a write that is not read through %s: its writes are lost", through, on.Members[reader].Name)}, nil
 	}
-	return nil, fmt.Errorf("read what was written through %s: another write came in between", through)
+	return nil, fmt.Errorf("read back the write through %s: another write came in between", through)
 }
 
 // readElsewhere reads through the other member that answers first, or through the canary if it is alone.

@@ -107,9 +107,9 @@ func (k *Keys) issue(c keylist.Chain, have int) string {
 	case k.Own.AllowUnsigned:
 		return "it accepts any package, whatever the list of trusted keys says: start it without --allow-unsigned"
 	case c.Last.Number == 0:
-		return "none of its own trusted keys begins a list of trusted keys of the cluster, so that it goes by its own alone: start it with the --trusted-key of the other members, or install a new first list (docs/keys.md)"
+		return "none of its local trusted keys signed the cluster's first key list, so it trusts only its local keys: start it with the --trusted-key of the other members, or install a new first list (docs/keys.md)"
 	case c.Passed > 0:
-		return "another list of trusted keys was installed after the one that it goes by, and none of its own trusted keys begins that: start it with the --trusted-key of the other members alone (docs/keys.md)"
+		return "the cluster has a newer key list that none of its local trusted keys can verify: start it with the --trusted-key of the other members alone (docs/keys.md)"
 	}
 	return ""
 }

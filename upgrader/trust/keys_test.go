@@ -200,7 +200,7 @@ func TestIssues_LocalKeyOutsideChain(t *testing.T) {
 	}
 	// An administrator has changed the key on the other hosts, but not on this one.
 	c.put(keylist.List{Number: 1, Threshold: 1, Keys: []model.TrustedKey{named("build", build)}}, other)
-	if found := c.member(root).Issues(); len(found) != 1 || !strings.Contains(found[0], "another list") {
+	if found := c.member(root).Issues(); len(found) != 1 || !strings.Contains(found[0], "a newer key list") {
 		t.Errorf("member on the old list: issues = %q", found)
 	}
 	if found := outsider.Issues(); len(found) > 0 {

@@ -120,7 +120,7 @@ func writeNames(w io.Writer, raw json.RawMessage) error {
 }
 
 // ErrNoNames is the error of Names for an answer whose objects have no names.
-var ErrNoNames = errors.New("write names: there are none in this; use -o json or table")
+var ErrNoNames = errors.New("this output has no names: use -o json or table")
 
 // Names returns the names of the objects in a response: a list, a list inside an unnamed object, or a single
 // object.

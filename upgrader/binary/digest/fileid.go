@@ -32,7 +32,7 @@ func (id FileID) Holds(fd int) (bool, error) {
 func IdentifyPath(path string) (id FileID, regular bool, err error) {
 	var st unix.Stat_t
 	if err := unix.Lstat(path, &st); err != nil {
-		return id, false, fmt.Errorf("look at %s: %w", path, err)
+		return id, false, fmt.Errorf("inspect %s: %w", path, err)
 	}
 	return FileID{st.Ino, st.Size, st.Ctim.Nano()}, st.Mode&unix.S_IFMT == unix.S_IFREG, nil
 }

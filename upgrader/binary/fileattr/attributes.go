@@ -35,7 +35,7 @@ func Plain(mode uint32) Attributes {
 func OfRunning() (Attributes, error) {
 	var st unix.Stat_t
 	if err := unix.Stat(digest.Self, &st); err != nil {
-		return Attributes{}, fmt.Errorf("look at the running executable: %w", err)
+		return Attributes{}, fmt.Errorf("inspect the running binary: %w", err)
 	}
 	caps, err := RunningCapabilities()
 	if err != nil {
@@ -49,7 +49,7 @@ func OfRunning() (Attributes, error) {
 func Of(path string) (Attributes, error) {
 	var st unix.Stat_t
 	if err := unix.Lstat(path, &st); err != nil {
-		return Attributes{}, fmt.Errorf("look at %s: %w", path, err)
+		return Attributes{}, fmt.Errorf("inspect %s: %w", path, err)
 	}
 	caps, err := CapabilitiesOf(path)
 	if err != nil {
@@ -68,11 +68,11 @@ func (a Attributes) Apply(ctx context.Context, path string) error {
 	}
 	if has.uid != a.uid || has.gid != a.gid {
 		if err := os.Lchown(path, int(a.uid), int(a.gid)); err != nil {
-			return fmt.Errorf("give an executable the owner %d:%d: %w", a.uid, a.gid, err)
+			return fmt.Errorf("set the owner of a binary to %d:%d: %w", a.uid, a.gid, err)
 		}
 	}
 	if err := unix.Chmod(path, a.mode); err != nil {
-		return fmt.Errorf("give an executable the mode %#o: %w", a.mode, err)
+		return fmt.Errorf("set the mode of a binary to %#o: %w", a.mode, err)
 	}
 	if err := a.xattrs.apply(path, has.xattrs); err != nil {
 		return err

@@ -88,7 +88,7 @@ func (a extended) apply(path string, has extended) error {
 	}
 	for name, value := range want {
 		if err := unix.Setxattr(path, name, value, 0); err != nil {
-			return fmt.Errorf("give an executable the attribute %s: %w", name, err)
+			return fmt.Errorf("set the attribute %s of a binary: %w", name, err)
 		}
 	}
 	return nil

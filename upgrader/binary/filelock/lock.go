@@ -72,7 +72,7 @@ func Holder(dir string) (pid int, held bool, err error) {
 		return 0, false, nil
 	}
 	if err != nil {
-		return 0, false, fmt.Errorf("look at the lock of the data directory: %w", err)
+		return 0, false, fmt.Errorf("inspect the lock of the data directory: %w", err)
 	}
 	defer f.Close()
 	// A shared lock detects an exclusive one, and is released when f is closed.

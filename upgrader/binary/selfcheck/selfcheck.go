@@ -133,7 +133,7 @@ func readReport(stdout []byte) (r Report, err error) {
 		head.V = Version // the version that the decoder's error will name
 	}
 	if err := strictjson.DecodeVersion(stdout, head.V, &r); err != nil {
-		return r, fmt.Errorf("what it printed is not a report of version 1 to %d: %w%s", Version, err, launch.Tail(stdout))
+		return r, fmt.Errorf("its output is not a report of version 1 to %d: %w%s", Version, err, launch.Tail(stdout))
 	}
 	if r.Version == "" || r.Image == "" || r.Platform == "" {
 		return r, errors.New("its report does not say version, image and platform")

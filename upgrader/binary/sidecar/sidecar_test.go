@@ -26,7 +26,7 @@ func TestLocked_TimesOut(t *testing.T) {
 			t.Error("the callback ran without the lock")
 			return nil
 		})
-		if err == nil || !strings.Contains(err.Error(), files.Dir()+": another process has had it for 30s") {
+		if err == nil || !strings.Contains(err.Error(), files.Dir()+": another process has held it for 30s") {
 			t.Errorf("got %v", err)
 		}
 	})

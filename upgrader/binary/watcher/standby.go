@@ -42,7 +42,7 @@ func (s *Standby) Follow() error {
 		}
 		s.conn.Close()
 	}
-	return fmt.Errorf("have the watcher that stands by follow: %w", err)
+	return fmt.Errorf("activate the standby watcher: %w", err)
 }
 
 // End stops the standby without waiting for it.

@@ -89,7 +89,7 @@ func Start(path, code string, sockets map[string]syscall.Conn) error {
 func start(path, code string, sockets map[string]syscall.Conn, flags ...string) (conn *os.File, err error) {
 	fd, err := unix.PidfdOpen(os.Getpid(), 0)
 	if err != nil {
-		return nil, fmt.Errorf("open the own process: %w", err)
+		return nil, fmt.Errorf("open a pidfd for this process: %w", err)
 	}
 	self := os.NewFile(uintptr(fd), "pidfd")
 	defer self.Close()
@@ -168,5 +168,5 @@ func awaitReady(conn *os.File) error {
 	case readyWatches + "\n", readyBusy + "\n":
 		return nil
 	}
-	return fmt.Errorf("it did not say that it follows this process: %w", err)
+	return fmt.Errorf("the watcher did not report ready: %w", err)
 }

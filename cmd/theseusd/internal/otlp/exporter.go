@@ -138,7 +138,7 @@ func (x *Exporter) send(ctx context.Context, spans []trace.Span) {
 	switch {
 	case missed > 0 && x.dropped == 0:
 		if err == nil {
-			err = errors.New("it does not take them fast enough")
+			err = errors.New("the collector is too slow: the span queue is full")
 		}
 		x.Log.Warn("spans are dropped until the trace collector takes them", "collector", host(x.URL), "error", err)
 	case missed == 0 && x.dropped > 0:
