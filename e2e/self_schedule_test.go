@@ -80,7 +80,7 @@ func TestSchedule_WindowAndHistory(t *testing.T) {
 			t.Errorf("%s is %s after %d attempts", n.Name, n.Step, n.Attempt)
 		}
 	}
-	turns := stamps(t, end, ": its turn")
+	turns := stamps(t, end, ": turn granted")
 	const stampLag = time.Second // between reading the clock and writing the timestamp
 	if slices.ContainsFunc(turns, func(at time.Time) bool { return at.After(closes.Add(stampLag)) && at.Before(opens) }) {
 		t.Errorf("closed from %s to %s, and turns were given at %v", closes, opens, turns)
