@@ -51,7 +51,7 @@ func TestAudit_RecordsUserChanges(t *testing.T) {
 		t.Error(diff)
 	}
 	if strings.Contains(fmt.Sprint(acts), "hunter2") {
-		t.Error("the trail has the value of a param")
+		t.Error("the audit trail leaks a param's value")
 	}
 }
 
@@ -68,7 +68,7 @@ func TestAudit_Paging(t *testing.T) {
 		t.Errorf("%d acts\n%s", len(all), diff)
 	}
 	if few := m.acts(t, fmt.Sprintf("?class=data&limit=2&before=%d", all[0].Index)); !cmp.Equal(few, all[1:3]) {
-		t.Errorf("of one class: %+v", few)
+		t.Errorf("filtered by class: %+v", few)
 	}
 	if none := m.acts(t, "?class=upgrade"); len(none) != 0 {
 		t.Errorf("empty class: %+v", none)

@@ -126,7 +126,7 @@ func TestProfiles_Paging(t *testing.T) {
 			t.Errorf("%s: %q, want %q", query, got, want)
 		}
 		if got := w.Header().Get("X-DRP-LIST-FILTER-COUNT"); got != fmt.Sprint(len(names)) {
-			t.Errorf("%s: a count of %s", query, got)
+			t.Errorf("%s: count is %s", query, got)
 		}
 	}
 	m.want(t, "GET", patched+"?limit=1&after=pb", "", 200, `[{"Validated":true,"Available":true,"Errors":[],"ReadOnly":false,"Meta":{},"Endpoint":"","Bundle":"","Partial":false,"Name":"pc","Description":"","Documentation":"","Params":{},"Profiles":[]}]`)

@@ -32,7 +32,7 @@ func (m *member) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}{io.TeeReader(r.Body, sent), r.Body}
 	}
 	m.API.ServeHTTP(w, r)
-	// The description gives encodings and forms in prose, so that generated clients keep one kind of body.
+	// openapi.yaml describes encodings and forms only in prose, so that generated clients have one body type.
 	asked.Body = io.NopCloser(bytes.NewReader(textfile.Normalize(sent.Bytes())))
 	if strings.HasPrefix(asked.Header.Get("Content-Type"), "multipart/form-data") {
 		asked.Header.Set("Content-Type", "application/octet-stream")

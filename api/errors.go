@@ -55,8 +55,8 @@ func stoppedProblem(stopped *store.StoppedError) error {
 	return model.Problemf(model.Unavailable, "this member has %v; ask another member; %s", stopped, stopped.Remedy())
 }
 
-// heldRefused is the response to a write that a migration blocks. That lasts longer than the
-// elections that clients otherwise wait out.
+// heldRefused is the response to a write that a migration blocks. Its Retry-After is long, because a
+// migration lasts longer than an election.
 func heldRefused() error {
 	return &rest.Refusal{Status: http.StatusServiceUnavailable, Header: map[string]string{"Retry-After": "10"},
 		Message: "the upgrade is migrating the data, and other writes are refused until that is done: reads are served, and `theseus system upgrade progress` shows how far it is"}

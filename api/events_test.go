@@ -78,7 +78,7 @@ func TestEvents_ResumeExactlyOnce(t *testing.T) {
 			}
 		}
 	}
-	// The index of an entry stands for all that it changed.
+	// An entry's bare index covers all of its changes.
 	if index, part, several := strings.Cut(all[2].ID, "."); !several || part != "1" || all[3].ID != index {
 		t.Errorf("the ids of one entry are %s and %s", all[2].ID, all[3].ID)
 	}
@@ -118,7 +118,7 @@ func TestEvents_Filters(t *testing.T) {
 	}
 	wrong := m.want(t, "GET", "/api/v3/events?filter=profiles.*.*.Name=Re(()", "", 400, "").Body.String()
 	if strings.Contains(wrong, "no such field") || !strings.Contains(wrong, "Re(") {
-		t.Errorf("the error does not blame the expression: %s", wrong)
+		t.Errorf("the error does not mention the expression: %s", wrong)
 	}
 }
 
@@ -138,7 +138,7 @@ func TestEvents_NeedReadPermission(t *testing.T) {
 	}
 }
 
-// As drpcli sends it, with all fields.
+// The request has all fields, as drpcli sends it.
 func TestEvents_Post(t *testing.T) {
 	m := patching(t)
 	from := strconv.FormatUint(m.cluster.store.Applied(), 10)
@@ -284,7 +284,7 @@ func (l *listener) want(all ...string) {
 	}
 }
 
-// As drpcli v4.8.0 does it in "profiles wait": it hangs if one of its messages is not answered.
+// Mimics "profiles wait" of drpcli v4.8.0, which hangs if one of its messages gets no reply.
 func TestWebsocket_DrpcliWait(t *testing.T) {
 	m := patching(t)
 	s := newSite(t)
@@ -325,14 +325,14 @@ func TestWebsocket_Refused(t *testing.T) {
 		header http.Header
 		opens  bool
 	}{
-		"a login in the header":       {"", good, true},
-		"a password in the query":     {"?token=admin:secret", nil, true},
-		"a token in the query":        {"?Token=" + m.token(t, ""), nil, true},
-		"no login":                    {"", nil, false},
-		"a wrong password":            {"?token=admin:wrong", nil, false},
-		"a page of another site":      {"?token=admin:secret", http.Header{"Origin": {"https://elsewhere.example"}}, false},
-		"a page that may":             {"?token=admin:secret", http.Header{"Origin": {"https://tools.example"}, "Sec-Fetch-Site": {"cross-site"}}, true},
-		"a parameter that is unknown": {"?token=admin:secret&x=1", nil, false},
+		"a login in the header":   {"", good, true},
+		"a password in the query": {"?token=admin:secret", nil, true},
+		"a token in the query":    {"?Token=" + m.token(t, ""), nil, true},
+		"no login":                {"", nil, false},
+		"a wrong password":        {"?token=admin:wrong", nil, false},
+		"cross-site origin":       {"?token=admin:secret", http.Header{"Origin": {"https://elsewhere.example"}}, false},
+		"allowed origin":          {"?token=admin:secret", http.Header{"Origin": {"https://tools.example"}, "Sec-Fetch-Site": {"cross-site"}}, true},
+		"unknown parameter":       {"?token=admin:secret&x=1", nil, false},
 	} {
 		l, err := m.listen(t, s, try.query, try.header)
 		if (err == nil) != try.opens {

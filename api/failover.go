@@ -49,8 +49,8 @@ const (
 	longestFailOverWait  = 5 * time.Second
 )
 
-// failOverSafe reports whether another voter has all that the leader had at the time of the
-// request, and so could take over at once.
+// failOverSafe reports whether another voter has caught up with the leader as of the request, and so could
+// take over immediately.
 func (a *consensusRoutes) failOverSafe(_ http.Header, r *http.Request) (int, any, error) {
 	wait, err := failOverWait(r)
 	if err != nil {

@@ -123,8 +123,8 @@ func (g *gate) reread(next rest.Handler) rest.Handler {
 	}
 }
 
-// named puts the upgrade that a request names, if any, into its context. It first brings the store
-// up to date, since the client may have seen that upgrade on another member.
+// named adds the upgrade that a request names, if any, to the request's context. It first brings the store up
+// to date, since the client may have seen that upgrade on another member.
 func (g *gate) named(next rest.Handler) rest.Handler {
 	return func(h http.Header, r *http.Request) (int, any, error) {
 		names := r.Header.Values(target.Header)

@@ -131,7 +131,7 @@ func TestS11_StoppedStoreRefuses(t *testing.T) {
 		m.want(t, "GET", path, "", 200, "")
 	}
 	if w := m.want(t, "GET", "/api/v3/info", "", 200, ""); !strings.Contains(w.Body.String(), "from.the.future") {
-		t.Errorf("info hides it: %s", w.Body)
+		t.Errorf("info does not report the stopped store: %s", w.Body)
 	}
 	for _, r := range routes(t, m) {
 		w := m.do(r.Method, filled(r), "{}")

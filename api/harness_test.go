@@ -541,7 +541,7 @@ func checkShape(t *testing.T, what string, r *http.Response, body []byte) {
 		return
 	}
 	if e.Code != r.StatusCode || e.Type == "" || len(e.Messages) == 0 || e.Messages[0] == "" {
-		t.Errorf("%s: %d %s says too little", what, r.StatusCode, body)
+		t.Errorf("%s: %d %s lacks the code, type or message", what, r.StatusCode, body)
 	}
 }
 

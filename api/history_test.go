@@ -65,7 +65,7 @@ func TestTranscript_ParsedLines(t *testing.T) {
 	m.failed(t, "u1")
 	past := m.want(t, "GET", "/api/v3/system/upgrade/history/u1/transcript", "", 200, "").Body.String()
 	if last := `"text":"failed: no disk","phase":"failed"}]`; past != m.want(t, "GET", now, "", 200, "").Body.String() || !strings.HasSuffix(strings.TrimSpace(past), last) {
-		t.Errorf("the history tells %s", past)
+		t.Errorf("transcript in the history: %s", past)
 	}
 }
 

@@ -49,7 +49,7 @@ func TestJobs_RegistryTrigger(t *testing.T) {
 		return shown.Status == "done"
 	})
 	if shown.Action != "work" || shown.RetriesTotal != 2 || shown.ScheduledAt == "" {
-		t.Errorf("it is shown as %+v", shown)
+		t.Errorf("the job is shown as %+v", shown)
 	}
 }
 
@@ -86,7 +86,7 @@ func TestJobs_FollowLog(t *testing.T) {
 	}
 	want("n1 begins")
 	want("it began")
-	m.work <- nil // only now: what came before was seen as it came
+	m.work <- nil // end the job only now, to show that the earlier lines were streamed
 	want("n1: done")
 	for lines.Scan() {
 		if text := lines.Text(); text != "" && text != "0" && len(text) > 4 {

@@ -28,7 +28,7 @@ func listed(t *testing.T) *member {
 	return m
 }
 
-// As Digital Rebar's client v4.8.0 sends them.
+// The queries are those of Digital Rebar's client v4.8.0.
 func TestList_DrpcliFilterAndSort(t *testing.T) {
 	m := listed(t)
 	const all, tracking = "pa pb pc pd", " " + model.TrackingProfile
@@ -72,10 +72,10 @@ func TestList_DrpcliFilterAndSort(t *testing.T) {
 			}
 			names := strings.Fields(want)
 			if n := w.Header().Get("X-DRP-LIST-FILTER-COUNT"); n != fmt.Sprint(len(names)) {
-				t.Errorf("%s %s: a count of %s, want %d", method, query, n, len(names))
+				t.Errorf("%s %s: count is %s, want %d", method, query, n, len(names))
 			}
 			if n := w.Header().Get("X-DRP-LIST-TOTAL-COUNT"); n != "5" {
-				t.Errorf("%s %s: %s in all", method, query, n)
+				t.Errorf("%s %s: total is %s", method, query, n)
 			}
 			if method == "GET" {
 				if got := strings.Join(namesIn(t, w.Body.Bytes()), " "); got != want {

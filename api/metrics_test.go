@@ -59,7 +59,7 @@ func TestMetrics_ScrapeWaitsForStart(t *testing.T) {
 	m.want(t, "GET", "/livez", "", http.StatusOK, `{"status":"ok"}`)
 	m.SetReady(m.deps())
 	if got := <-answer; got != http.StatusOK {
-		t.Errorf("it was answered %d", got)
+		t.Errorf("the scrape returned %d", got)
 	}
 }
 
@@ -81,7 +81,7 @@ func TestMetrics_DowntimeEndsBeforeServing(t *testing.T) {
 	d.Status = figures{d.Status, func() {
 		select {
 		case <-m.gate.started:
-			t.Error("it answers already")
+			t.Error("the gate opened before the metrics")
 		default:
 			asked = true
 		}

@@ -147,7 +147,7 @@ func TestS29_StaleAttemptRefused(t *testing.T) {
 	}
 	m.want(t, "GET", "/api/v3/profiles", "", 200, "["+answered+"]")
 	if w := m.do("POST", "/api/v3/profiles/p1/params/a/b", "2", as(next)...); w.Code != 200 {
-		t.Errorf("the one on record: %d %s", w.Code, w.Body)
+		t.Errorf("write by the current attempt: %d %s", w.Code, w.Body)
 	}
 	delete(m.upgrader.passes, next)
 	if w := m.do("GET", "/api/v3/profiles", "", as(next)...); w.Code != 401 {
@@ -242,7 +242,7 @@ func TestProgress_PublicAndPrivate(t *testing.T) {
 func TestProgress_NeverWaits(t *testing.T) {
 	m := newMember(t)
 	if w := m.want(t, "GET", "/upgradeprogress", "", 503, ""); w.Header().Get("Retry-After") == "" {
-		t.Errorf("while it starts: %s", w.Body)
+		t.Errorf("during startup: %s", w.Body)
 	}
 	m.upgrader.progress = model.MigrationReport{State: "none", MigrationCount: model.MigrationCount{Percent: 100}, Migrations: []model.MigrationProgress{}}
 	m.SetReady(m.deps())

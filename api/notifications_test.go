@@ -22,7 +22,7 @@ func TestReceiver_SecretShownOnce(t *testing.T) {
 		t.Errorf("the key is %q", first)
 	}
 	if again := put(`{"url":"https://hooks.example.com/T0SECRET","events":["upgrade.failed"]}`); again != "" {
-		t.Errorf("it had a key, and got %q", again)
+		t.Errorf("a receiver with a key was given a new one: %q", again)
 	}
 	m.want(t, "PUT", "/api/v3/notifications/chat", `{"url":"slack://hook:T0SECRETT-B0SECRETB-XXXXXXXXXXXXXXXXXXSECRET@webhook"}`, 200, "")
 	for _, path := range []string{"/api/v3/notifications", "/api/v3/audit", "/api/v3/info", "/api/v3/system/consensus/fullstate", "/api/v3/logs"} {

@@ -36,7 +36,7 @@ func TestPatch_DrpcliProfile(t *testing.T) {
 		{"update --ref", `[{"op":"test","path":"","from":"","value":` + changed + `},{"op":"replace","path":"/Description","from":"","value":"d1"}]`, answered},
 		{"addprofile", `[{"op":"test","path":"/Profiles","from":"","value":[]},{"op":"replace","path":"/Profiles","from":"","value":["global"]}]`, strings.Replace(answered, `"Profiles":[]`, `"Profiles":["global"]`, 1)},
 		{"null for a list", `[{"op":"replace","path":"/Profiles","from":"","value":null}]`, answered},
-		{"what the server owns", `[{"op":"replace","path":"/ReadOnly","from":"","value":true},{"op":"replace","path":"/Available","from":"","value":false}]`, answered},
+		{"server-owned fields", `[{"op":"replace","path":"/ReadOnly","from":"","value":true},{"op":"replace","path":"/Available","from":"","value":false}]`, answered},
 	} {
 		m.want(t, "PATCH", p1, row.body, 200, row.answer)
 		m.want(t, "GET", p1, "", 200, row.answer)

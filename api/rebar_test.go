@@ -31,13 +31,13 @@ func TestDrpcli_OtherRoutes(t *testing.T) {
 		{"meta set again", "PATCH", "/meta/profiles/p1", `[{"op":"test","path":"","from":"","value":{}},{"op":"add","path":"/k","from":"","value":"w"}]`, 409, ""},
 		{"a number in meta", "PATCH", "/meta/profiles/p1", `[{"op":"add","path":"/n","from":"","value":1}]`, 400, ""},
 		{"meta get", "GET", "/meta/profiles/p1", "", 200, `{"k":"v"}`},
-		{"meta of none", "GET", "/meta/profiles/p2", "", 404, `{"Model":"profiles","Key":"p2","Type":"GET","Messages":["Not Found"],"Code":404}`},
+		{"meta of unknown profile", "GET", "/meta/profiles/p2", "", 404, `{"Model":"profiles","Key":"p2","Type":"GET","Messages":["Not Found"],"Code":404}`},
 		{"profiles actions", "GET", "/profiles/p1/actions", "", 200, "[]"},
-		{"profiles actions of none", "GET", "/profiles/p2/actions", "", 404, ""},
+		{"actions of unknown profile", "GET", "/profiles/p2/actions", "", 404, ""},
 		{"system actions", "GET", "/system/actions", "", 200, `[{"Provider":"theseus","Model":"system","Command":"work","RequiredParams":[],"OptionalParams":[]}]`},
 		{"system action", "GET", "/system/actions/work", "", 200, `{"Provider":"theseus","Model":"system","Command":"work","RequiredParams":[],"OptionalParams":[]}`},
-		{"system action of none", "GET", "/system/actions/play", "", 404, ""},
-		{"system runaction of none", "POST", "/system/actions/play", "{}", 404, ""},
+		{"unknown system action", "GET", "/system/actions/play", "", 404, ""},
+		{"run unknown system action", "POST", "/system/actions/play", "{}", 404, ""},
 		{"system runaction with a param", "POST", "/system/actions/work", `{"k":"v"}`, 400, ""},
 		{"system runaction", "POST", "/system/actions/work", "{}", 201, ""},
 		{"certs get", "GET", "/system/cert", "", 200, ""},
@@ -87,11 +87,11 @@ func TestLeadership_ActiveAndPassive(t *testing.T) {
 	m.cluster.noLead = true // as during an election, which this member could still win
 	m.want(t, "POST", "/api/v3/system/passive", "", 503, "")
 	if got := strings.Join(m.cluster.asked, ", "); got != "hand over to m1, hand over to " {
-		t.Errorf("it asked to %s", got)
+		t.Errorf("cluster calls: %s", got)
 	}
 }
 
-// As `drpcli profiles show NAME --wait 2` does.
+// Mimics `drpcli profiles show NAME --wait 2`.
 func TestRead_LongPoll(t *testing.T) {
 	m := patching(t)
 	const p1 = "/api/v3/profiles/p1"
@@ -125,6 +125,6 @@ func TestRead_LongPoll(t *testing.T) {
 	}
 	tag = w.Header().Get("ETag")
 	if w := waits(func() { m.SetDraining(true) }); w.Code != 304 {
-		t.Errorf("the member stops: %d %s", w.Code, w.Body)
+		t.Errorf("long poll during a drain: got %d %s, want 304", w.Code, w.Body)
 	}
 }

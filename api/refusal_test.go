@@ -39,7 +39,7 @@ func TestQuery_UnknownRefusedEverywhere(t *testing.T) {
 	for _, r := range routes(t, m) {
 		for name, value := range map[string]string{"Name": "Eq(p1)", "offset": "1", "slim": "Params", "sort": "Name", "params": "a", "Limit": "1", "": ""} {
 			if e := r.Endpoint; slices.Contains(e.Params, name) || e.Fields != nil && name != "" && (slices.Contains(e.Fields.Names, name) || e.Fields.Other([]string{value})) {
-				continue // a list, which takes it
+				continue // lists accept this parameter
 			}
 			m.refused(t, httptest.NewRequest(r.Method, filled(r)+"?"+name+"="+value, nil), fmt.Sprintf(`query parameter \"%s\"`, name))
 		}
@@ -70,7 +70,7 @@ func TestQuery_ErrorListsSupported(t *testing.T) {
 	}
 }
 
-// A real drpcli sends them.
+// drpcli sends these parameters.
 func TestQuery_IgnoredParameters(t *testing.T) {
 	m := readyMember(t)
 	m.want(t, "POST", "/api/v3/profiles?force=true", sent, 201, answered)

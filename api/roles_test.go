@@ -26,7 +26,7 @@ func expected(t *testing.T) map[string]string {
 			continue
 		}
 		if len(words) != 3 || least[words[1]+" "+words[2]] != "" {
-			t.Fatalf("not a role, a method and a path, or the second of a route: %s", line)
+			t.Fatalf("malformed or duplicate line, want ROLE METHOD PATH: %s", line)
 		}
 		least[words[1]+" "+words[2]] = words[0]
 	}

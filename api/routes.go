@@ -31,7 +31,7 @@ func (a *API) route() {
 	a.routeConsensus()
 }
 
-// open makes an endpoint that needs no login.
+// open returns an endpoint that needs no login.
 func (a *API) open(h rest.Handler) rest.Endpoint { return a.router.Endpoint(h) }
 
 // The minimum roles of routes.
@@ -41,7 +41,7 @@ const (
 	admin    = access.Admin
 )
 
-// known makes an endpoint that needs a role. It waits until this member has started.
+// known returns an endpoint that requires a role. It waits until this member has started.
 func (a *API) known(needed access.Role, h rest.Handler) rest.Endpoint {
 	return a.router.Endpoint(h, a.gate.whenStarted, a.withLogin(needed))
 }
@@ -55,7 +55,7 @@ func (a *API) waiting(h rest.Handler) rest.Handler {
 	return rest.WhenChanged(func() <-chan struct{} { return a.changed() }, h)
 }
 
-// list makes a read of all objects of a kind, with filtering, sorting and paging.
+// list returns an endpoint that lists all objects of a kind, with filtering, sorting and paging.
 func (a *API) list(needed access.Role, k listing.Kind, h rest.Handler) rest.Endpoint {
 	return k.Endpoint(a.read(needed, k.Of(h)))
 }
@@ -64,7 +64,7 @@ func kindOfUsers() listing.Kind { return listing.Of[model.Account]("users", "Nam
 
 func kindOfJobs() listing.Kind { return listing.Of[model.Job]("jobs", "id") }
 
-// vital makes a read that works even if the store has stopped.
+// vital returns a read endpoint that works even if the store has stopped.
 func (a *API) vital(needed access.Role, h rest.Handler) rest.Endpoint {
 	return a.known(needed, a.gate.current(h)).Asks("consistent")
 }
@@ -73,7 +73,7 @@ func (a *API) write(needed access.Role, h rest.Handler) rest.Endpoint {
 	return a.known(needed, a.gate.unlessStopped(a.gate.indexed(h)))
 }
 
-// patch makes a write that depends on the current records.
+// patch returns a write endpoint whose result depends on the current records.
 func (a *API) patch(needed access.Role, h rest.Handler) rest.Endpoint {
 	return a.write(needed, a.gate.reread(h)).WithBody()
 }

@@ -19,7 +19,7 @@ func TestShapes_TypesWithoutUserData(t *testing.T) {
 		"/api/v3/info": "object", "/api/v3/info.version": "string", "/api/v3/info.api_port": "number",
 		"/api/v3/info.features": "list", "/api/v3/info.features[]": "string", "/api/v3/info.ha_enabled": "bool",
 		"/api/v3/system/consensus/peers": "list",
-		"/api/v3/system/keys.issue":      "string", // members of two versions answer with the same fields, whatever they have
+		"/api/v3/system/keys.issue":      "string", // the fields must not depend on the member's data, since versions are compared
 	} {
 		if shapes[at] != kind {
 			t.Errorf("%s is %q, not %q", at, shapes[at], kind)
@@ -27,7 +27,7 @@ func TestShapes_TypesWithoutUserData(t *testing.T) {
 	}
 	for at := range shapes {
 		if strings.Contains(at, "Params.") || strings.HasPrefix(at, "/api/v3/system/upgrade/check") {
-			t.Errorf("%s is in it", at)
+			t.Errorf("the shapes contain %s", at)
 		}
 	}
 }

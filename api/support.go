@@ -102,7 +102,8 @@ func (a *supportRoutes) bundle(h http.Header, r *http.Request) (int, any, error)
 	return http.StatusOK, rest.Download{Kind: "application/octet-stream", Size: int64(len(file)), Body: io.NopCloser(bytes.NewReader(file))}, nil
 }
 
-// audit records the request. A bundle is needed most without a quorum, so a failure does not refuse it.
+// audit records the request in the audit trail. A failure is not fatal, because a bundle is needed most when
+// there is no quorum.
 func (a *supportRoutes) audit(r *http.Request) error {
 	ctx, cancel := context.WithTimeout(r.Context(), bundleNote)
 	defer cancel()
@@ -166,7 +167,7 @@ func (a *supportRoutes) upgrade() (*model.Profile, error) {
 	return &p, err
 }
 
-// jobs omits what a migration writes freely, since that may quote profiles.
+// jobs omits free-form text from migrations, which may quote profiles.
 func (a *supportRoutes) jobs() ([]model.Job, error) {
 	all, err := a.deps.Jobs.Jobs()
 	all = slices.Clone(all)

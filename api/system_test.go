@@ -73,7 +73,7 @@ func TestStatus_CachedUntilChange(t *testing.T) {
 	m.upgrader.profile = &model.Profile{Params: map[string]any{"status": "working"}}
 	must(t, m.cluster, fsm.OpProbe, fsm.Probe{})
 	if got := m.want(t, "GET", "/api/v3/system/upgrade/status", "", 200, "").Body.String(); !strings.Contains(got, "working") {
-		t.Errorf("an old state: %s", got)
+		t.Errorf("stale status: %s", got)
 	}
 	m.upgrader.profile = nil
 	must(t, m.cluster, fsm.OpProbe, fsm.Probe{})
@@ -136,8 +136,7 @@ func TestPeers_List(t *testing.T) {
 	}
 }
 
-// The fields are those that a client of Digital Rebar was seen to accept; it
-// refuses any other.
+// Digital Rebar's client was observed to accept these fields, and rejects any other.
 func TestState_OnlyDigitalRebarFields(t *testing.T) {
 	m := readyMember(t)
 	must(t, m.cluster, fsm.OpMemberReport, fsm.MemberReport{Member: model.Member{ID: "m1", API: "https://127.0.0.1:8092"}})

@@ -17,7 +17,7 @@ func TestSteering_ReturnsProfile(t *testing.T) {
 				t.Errorf("got %d %s", a.Code, a.Body)
 			}
 			if string(m.upgrader.got) != how || m.upgrader.by != "admin" {
-				t.Errorf("%s was asked by %q", m.upgrader.got, m.upgrader.by)
+				t.Errorf("%s was requested by %q", m.upgrader.got, m.upgrader.by)
 			}
 
 			m.upgrader.err = model.Problemf(model.NotFound, "nothing is staged")

@@ -84,7 +84,7 @@ func TestUpload_GapReportsOffset(t *testing.T) {
 	}
 	m.upgrader.err = &upload.Gap{From: 9}
 	if w := m.do("POST", stagePath+"?sha256="+someDigest, "bytes"); w.Header().Get("Range") != "" {
-		t.Errorf("Range %q of nothing", w.Header().Get("Range"))
+		t.Errorf("Range is %q although no bytes were received", w.Header().Get("Range"))
 	}
 }
 

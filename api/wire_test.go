@@ -83,7 +83,7 @@ func TestDrpcli_RecordedCommands(t *testing.T) {
 				w := m.do(e.method, e.path, e.body, e.header...)
 				tag = w.Header().Get("ETag")
 				if w.Code != e.status {
-					t.Errorf("%s %s is answered %d %s, want %d", e.method, e.path, w.Code, w.Body, e.status)
+					t.Errorf("%s %s returned %d %s, want %d", e.method, e.path, w.Code, w.Body, e.status)
 				}
 				if e.method != http.MethodHead {
 					checkShape(t, e.method+" "+e.path, w.Result(), w.Body.Bytes())

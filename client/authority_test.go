@@ -15,7 +15,7 @@ func TestShownCA_WrongHost(t *testing.T) {
 	if err != nil || Fingerprint(ca) != Fingerprint(s.Certificate()) {
 		t.Errorf("%v, %v", ca, err)
 	}
-	// It is for 127.0.0.1, and not for this name.
+	// The certificate is valid for 127.0.0.1, but not for this name.
 	if _, err := ShownCA(t.Context(), strings.Replace(s.URL, "127.0.0.1", "localhost", 1)); err == nil || !strings.Contains(err.Error(), "localhost") {
 		t.Errorf("a certificate for another name: %v", err)
 	}

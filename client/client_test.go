@@ -331,7 +331,7 @@ func (c cuttable) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// net/http has read the body by then, and tries again by itself.
+// The write fails after net/http has consumed the body, and net/http then retries by itself.
 func TestFailover_ResendsWholeBody(t *testing.T) {
 	dying := serve(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `{}`) })
 	var got string
@@ -365,7 +365,7 @@ func TestFailover_ResendsWholeBody(t *testing.T) {
 	}
 }
 
-// Its store has stopped, and every other member answers.
+// One member's store has stopped, so the read must go to another member.
 func TestFailover_StoppedStore(t *testing.T) {
 	ill := serve(t, func(w http.ResponseWriter, _ *http.Request) { refuse(w, http.StatusServiceUnavailable, "system") })
 	well := serve(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `{}`) })

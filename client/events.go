@@ -172,7 +172,7 @@ func (w *Watcher) take(line string) error {
 		}
 		enough, err := w.See(e)
 		if err != nil {
-			return err // it is sent again, if that may help
+			return err // the event is redelivered if the error is transient
 		}
 		w.After = w.next // the stream may break before the event's closing blank line
 		if enough {

@@ -42,7 +42,7 @@ type follow struct {
 	seen bool
 
 	staging bool    // it has waited for a staging
-	before  Upgrade // the ended upgrade that was on record meanwhile, if any
+	before  Upgrade // the previous, ended upgrade seen during that wait, if any
 }
 
 // Run returns the final state once the upgrade has finished or failed. It also waits for the last

@@ -219,8 +219,8 @@ type Upgrade struct {
 	Point *PointOfNoReturn `json:"point-of-no-return"`
 	// Restart marks a rolling restart of the service.
 	Restart bool `json:"restart"`
-	// FromLabel and ToLabel are for display where a service's version does not say all, such as
-	// "1.22.1-9+deb12u12", or "3.4.23 (5d41402a)" in a patch.
+	// FromLabel and ToLabel are display labels for cases where a service's version alone is ambiguous, such
+	// as "1.22.1-9+deb12u12", or "3.4.23 (5d41402a)" for a patch.
 	FromLabel string `json:"from-label"`
 	ToLabel   string `json:"to-label"`
 
@@ -296,7 +296,7 @@ type WaitingFor struct {
 	Then    string   `json:"then"` // what happens at Until
 	Why     string   `json:"why"`  // the obstacle, which is also the end of What; may be empty
 	Choices []string `json:"choices"`
-	// Confirming is set while the last probes of an upgrade of services, which may still fail it, are awaited.
+	// Confirming is set while a service upgrade waits for its last probes, which may still fail it.
 	Confirming bool `json:"confirming,omitempty"`
 }
 

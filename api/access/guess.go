@@ -112,10 +112,11 @@ func (l *logins) check(key digest, g guess) (bool, error) {
 	return fits, err
 }
 
-// cachedResult returns the cached result of a guess, or an error if its network is throttled. A new guess counts as
-// a failure immediately, so parallel guesses gain nothing. A repeated wrong password is free, so a program
-// with an old password locks no one out. A throttled network's earlier valid logins keep working, but only
-// until too many other passwords were refused: always accepting the right one would reveal it.
+// cachedResult returns the cached result of a guess, or an error if its network is throttled. A new guess
+// counts as a failure immediately, so parallel guesses gain nothing. A repeated wrong password is not
+// counted, so a program with an old password locks no one out. Logins that succeeded earlier keep working on
+// a throttled network, but only until too many other passwords have been refused. Otherwise an attacker could
+// keep guessing until one was accepted.
 func (l *logins) cachedResult(key digest, from netip.Prefix, now time.Time) (guessResult, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -64,7 +64,7 @@ func TestThrottle_KnownNetworkLimit(t *testing.T) {
 		m.seen(operator, fmt.Sprint("wrong", answered))
 		answered++
 		if answered > 1000 {
-			t.Fatal("guesses are answered without a limit")
+			t.Fatal("password guesses are not limited")
 		}
 	}
 	if answered < failureBurst {

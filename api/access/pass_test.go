@@ -22,11 +22,11 @@ func TestPass_NotCountedAsFailure(t *testing.T) {
 		}
 	}
 	if m.reads != 0 || m.control.logins.throttle.networks.Len() != 0 {
-		t.Errorf("the cluster was asked %d times, %d addresses wait", m.reads, m.control.logins.throttle.networks.Len())
+		t.Errorf("%d cluster lookups, %d throttled addresses", m.reads, m.control.logins.throttle.networks.Len())
 	}
 }
 
-// A job's command of another kind would stop every member.
+// A job write that wraps any other command would stop every member.
 func TestPass_OnlyProfileCommands(t *testing.T) {
 	pass := &model.Pass{Job: "j1", Epoch: 1, Action: "item-form"}
 	r := httptest.NewRequest("POST", "/", nil).WithContext(context.WithValue(t.Context(), passKey{}, pass))

@@ -19,8 +19,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Refused requests cost their sender nothing, so they are aggregated by kind and network instead of logged
-// one by one.
+// Refused requests are cheap to send, so they are aggregated by kind and network instead of logged one by
+// one.
 const (
 	failedLogin    = "failed login"
 	throttledLogin = "throttled login" // too many had failed

@@ -43,7 +43,7 @@ func (t throttle) of(from netip.Prefix) *tally {
 	return held
 }
 
-// debt is the time at which all failures are forgiven.
+// debt tracks recent failures as the time at which they will all have expired.
 type debt struct{ until time.Time }
 
 // wait returns the time until another failure is allowed, or 0.
@@ -62,7 +62,7 @@ func (d *debt) add(now time.Time) {
 	d.until = d.until.Add(failureForgiven)
 }
 
-// forgive takes one failure back.
+// forgive removes one failure from the count.
 func (d *debt) forgive() { d.until = d.until.Add(-failureForgiven) }
 
 // throttled returns the error for a throttled login.

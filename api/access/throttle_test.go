@@ -17,7 +17,7 @@ func TestThrottle_FailuresExpire(t *testing.T) {
 	fail := func(host string) { th.of(graceful.Network(host)).failures.add(now) }
 	for range failureBurst {
 		if wait := wait("192.0.2.1", now); wait > 0 {
-			t.Fatalf("wait %s too early", wait)
+			t.Fatalf("throttled for %s before the limit was reached", wait)
 		}
 		fail("192.0.2.1")
 	}

@@ -55,7 +55,7 @@ func TestToken_InvalidRefused(t *testing.T) {
 	for name, auth := range map[string]string{
 		"none": "", "empty": "Bearer ", "nonsense": "Bearer x y", "unknown": "Bearer " + newSecret(),
 		"expired": "Bearer " + strings.Repeat("A", 43), "for joining": "Bearer " + strings.Repeat("E", 43),
-		"of a user who is gone": "Bearer " + strings.Repeat("I", 43),
+		"deleted user": "Bearer " + strings.Repeat("I", 43),
 	} {
 		if got := m.status(auth); got != 401 {
 			t.Errorf("%s: %d", name, got)

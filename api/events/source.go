@@ -46,12 +46,12 @@ type Source struct {
 	Opened func(op fsm.Op) error
 	// Committed returns the commit index known to this member.
 	Committed func() uint64
-	// ReadIndex waits until this member has applied all that the cluster had at the time of the call.
+	// ReadIndex waits until this member has applied every entry committed before the call.
 	ReadIndex func(ctx context.Context) error
 }
 
 const (
-	heartbeat        = 15 * time.Second // a follower returns at least so often
+	heartbeat        = 15 * time.Second // longest time that a follower blocks
 	batch            = 256              // changes that are read at once
 	readIndexTimeout = 10 * time.Second // timeout for learning the cluster's commit index
 )

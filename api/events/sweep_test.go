@@ -50,6 +50,6 @@ func TestFollower_SlowGetsReset(t *testing.T) {
 	l.add(fsm.OpProfileDelete, fsm.ProfileDelete{Name: "pa"})
 	m.catchUp(1)
 	if e := next(); e.Action != "delete" || e.ID != fmt.Sprint(len(l.entries)) {
-		t.Errorf("behind it comes %+v", e)
+		t.Errorf("the event after the reset is %+v", e)
 	}
 }

@@ -16,8 +16,8 @@ func (s scrape) cluster(f report.Figures) {
 	}
 }
 
-// upgrade adds the current upgrade. For an upgrade of services it omits the series about theseusd's versions
-// and binaries.
+// upgrade adds the metrics of the current upgrade. For a service upgrade it omits the series about theseusd's
+// versions and binaries.
 func (s scrape) upgrade(f report.Figures) {
 	up := f.Upgrade
 	if up == nil {

@@ -176,7 +176,7 @@ func TestDrain_RefusesSlowBody(t *testing.T) {
 		wantAnswer(t, c, http.StatusServiceUnavailable, "nothing was changed; send it to another member")
 	}
 	if done {
-		t.Error("it was done")
+		t.Error("the handler completed the request")
 	}
 }
 
@@ -245,7 +245,7 @@ func TestBody_EarlyRefusalCloses(t *testing.T) {
 			t.Errorf("%s: the connection stayed open", name)
 		}
 		if rest, err := io.ReadAll(c.In); len(rest) > 0 {
-			t.Errorf("%s: went on with %q, %v", name, rest, err)
+			t.Errorf("%s: unexpected further data %q, %v", name, rest, err)
 		}
 	}
 }
@@ -266,7 +266,7 @@ func TestBody_CompleteKeepsConnection(t *testing.T) {
 	for _, want := range []int{201, 409, 409} {
 		send(t, c, "Content-Length: 7\r\n\r\n"+`{"a":1}`)
 		if r := wantAnswer(t, c, want, ""); r.Close {
-			t.Errorf("%d: the connection ends", want)
+			t.Errorf("%d: the connection was closed", want)
 		}
 	}
 }
@@ -301,7 +301,7 @@ func TestBody_MinimumRate(t *testing.T) {
 	for range 3 {
 		slow.count(minProgressBytes-1, time.Minute)
 		if slow.waited != time.Minute {
-			t.Errorf("%s are counted", slow.waited)
+			t.Errorf("waited = %s, want 1m", slow.waited)
 		}
 		if slow.count(1, time.Second); slow.waited != 0 {
 			t.Error("the idle timeout was not reset by progress")
@@ -320,7 +320,7 @@ func TestBody_AnonymousSizeLimit(t *testing.T) {
 	called = false
 	wantAnswer(t, s.begun(t, 1<<30, strings.Repeat("x", anonymousLimit+1)), http.StatusRequestEntityTooLarge, "65536 bytes, the limit without a login")
 	if called {
-		t.Error("it was handled")
+		t.Error("the handler was called")
 	}
 }
 

@@ -33,8 +33,8 @@ func TestCompress_WhenAccepted(t *testing.T) {
 		"nobody asks":          {Page{Kind: TextKind, Data: []byte(large)}, "GET", "", false, large},
 		"refused":              {Page{Kind: TextKind, Data: []byte(large)}, "GET", "gzip;q=0", false, large},
 		"another":              {Page{Kind: TextKind, Data: []byte(large)}, "GET", "br", false, large},
-		"in one packet anyway": {Page{Kind: TextKind, Data: []byte("short")}, "GET", "gzip", false, "short"},
-		"only the header":      {Page{Kind: TextKind, Data: []byte(large)}, "HEAD", "gzip", false, ""},
+		"fits one packet":      {Page{Kind: TextKind, Data: []byte("short")}, "GET", "gzip", false, "short"},
+		"HEAD request":         {Page{Kind: TextKind, Data: []byte(large)}, "HEAD", "gzip", false, ""},
 		"in pieces":            {pieces(), "GET", "gzip", true, strings.Repeat(large, 3)},
 		"in pieces, not asked": {pieces(), "GET", "", false, strings.Repeat(large, 3)},
 	} {

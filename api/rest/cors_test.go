@@ -16,18 +16,18 @@ func TestCORS_AllowedOrigins(t *testing.T) {
 		readable     string // Access-Control-Allow-Origin
 		status       int
 	}{
-		"none is allowed, and reads":     {nil, "GET", mine, "", 200},
-		"none is allowed, and writes":    {nil, "POST", mine, "", 403},
-		"none is allowed, and asks":      {nil, "OPTIONS", mine, "", 405},
-		"it is allowed, and reads":       {[]string{mine}, "GET", mine, mine, 200},
-		"it is allowed, and writes":      {[]string{mine}, "POST", mine, mine, 200},
-		"it is allowed, and asks":        {[]string{mine}, "OPTIONS", mine, mine, 200},
-		"another is allowed, and reads":  {[]string{mine}, "GET", other, "", 200},
-		"another is allowed, and writes": {[]string{mine}, "POST", other, "", 403},
-		"another is allowed, and asks":   {[]string{mine}, "OPTIONS", other, "", 200},
-		"all may read, and it reads":     {[]string{"*"}, "GET", other, "*", 200},
-		"all may read, and it writes":    {[]string{"*"}, "POST", other, "*", 403},
-		"it writes where all may read":   {[]string{"*", mine}, "POST", mine, "*", 200},
+		"no origins allowed, GET":          {nil, "GET", mine, "", 200},
+		"no origins allowed, POST":         {nil, "POST", mine, "", 403},
+		"no origins allowed, preflight":    {nil, "OPTIONS", mine, "", 405},
+		"listed origin, GET":               {[]string{mine}, "GET", mine, mine, 200},
+		"listed origin, POST":              {[]string{mine}, "POST", mine, mine, 200},
+		"listed origin, preflight":         {[]string{mine}, "OPTIONS", mine, mine, 200},
+		"unlisted origin, GET":             {[]string{mine}, "GET", other, "", 200},
+		"unlisted origin, POST":            {[]string{mine}, "POST", other, "", 403},
+		"unlisted origin, preflight":       {[]string{mine}, "OPTIONS", other, "", 200},
+		"wildcard, GET":                    {[]string{"*"}, "GET", other, "*", 200},
+		"wildcard, POST":                   {[]string{"*"}, "POST", other, "*", 403},
+		"wildcard and listed origin, POST": {[]string{"*", mine}, "POST", mine, "*", 200},
 	} {
 		s := New(slog.New(slog.DiscardHandler), func(err error) error { return err })
 		if err := s.AllowOrigins(row.allowed); err != nil {

@@ -44,8 +44,7 @@ func (s *Router) count(r *http.Request, v *request) (answered func()) {
 // Trace records API requests in r. Call it before serving.
 func (s *Router) Trace(r *trace.Recorder) { s.recorder = r }
 
-// begin returns a request's place in its trace. Pages, health checks and in-process requests are
-// not recorded.
+// begin returns a request's trace context. Pages, health checks and in-process requests are not recorded.
 func (s *Router) begin(r *http.Request) trace.Place {
 	header := r.Header.Get(trace.Header)
 	if Inside(r) || !strings.HasPrefix(strings.TrimLeft(r.URL.Path, "/"), Root[1:]+"/") {

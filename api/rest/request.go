@@ -83,9 +83,9 @@ func SetLogin(r *http.Request, login any) { requestOf(r).login = login }
 // Login returns the value given to SetLogin, or nil.
 func Login(r *http.Request) any { return requestOf(r).login }
 
-// Recheck registers a check to repeat after a client may have stalled: at the end of r's body, and
-// before each piece of a stream. If it fails, the body's reader gets its error instead of io.EOF,
-// and a stream ends.
+// Recheck registers a check that is repeated wherever a client may have stalled: at the end of r's body, and
+// before each piece of a stream. If it fails, reading the body returns its error instead of io.EOF, and a
+// stream ends.
 func Recheck(r *http.Request, check func() error) {
 	v := requestOf(r)
 	v.recheck = check

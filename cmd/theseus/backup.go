@@ -151,7 +151,8 @@ func readBackup(path string) (model.BackupContents, error) {
 	return backupfile.Read(f, nil)
 }
 
-// readBackupArgument reads the FILE of a command, which may be meant as the name of a stored backup.
+// readBackupArgument reads a command's FILE argument. The user may have meant the name of a stored backup
+// instead.
 func readBackupArgument(file string) (model.BackupContents, error) {
 	found, err := readBackup(file)
 	switch {

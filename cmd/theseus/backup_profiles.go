@@ -41,7 +41,7 @@ func (p *profileRestore) asked(c *cobra.Command) (bool, error) {
 		return false, cli.Usage(c, errors.New("--profile is empty: name a profile"))
 	case len(p.options.Profiles) > 0:
 		return true, nil
-	case p.options.DryRun: // also from the environment: the full restore would be real
+	case p.options.DryRun: // even if set in the environment, since a full restore has no dry run
 		return false, cli.Usage(c, errors.New("--dry-run needs --profile"))
 	}
 	return false, cli.Without(c, "without --profile", "force")

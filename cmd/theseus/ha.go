@@ -73,7 +73,8 @@ func peers(w io.Writer, raw json.RawMessage) error {
 	return nil
 }
 
-// memberReader shows the member whose id is at path. Programs of Digital Rebar expect the id.
+// memberReader shows the member whose ID the API returns at path. Programs written for Digital Rebar expect
+// the ID.
 func memberReader(a *cli.App, name, short, path string) *cobra.Command {
 	return cli.Leaf(name, short, 0, 0, func(c *cobra.Command, _ []string) error {
 		return a.With(c, func(api *client.Client) error {

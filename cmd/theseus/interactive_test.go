@@ -45,7 +45,7 @@ func startSession(t *testing.T, r *recording, env []string, args ...string) *ter
 func (k *terminalSession) listen() {
 	defer close(k.said)
 	for b := make([]byte, 4096); ; {
-		n, err := k.control.Read(b) // EIO when the last one has closed the other side
+		n, err := k.control.Read(b) // EIO once the terminal's other side is fully closed
 		k.said <- string(b[:n])
 		if err != nil {
 			return

@@ -58,7 +58,7 @@ func TestLogin_AsksToTrustCA(t *testing.T) {
 	}
 
 	k = startSession(t, r, env, "login")
-	k.expect("User [eve]: ") // she and the CA are known
+	k.expect("User [eve]: ") // the user name and the CA are remembered
 	k.typed("\n")
 	k.expect("Password of eve: ")
 	k.awaitEchoOff()
@@ -67,7 +67,7 @@ func TestLogin_AsksToTrustCA(t *testing.T) {
 		t.Errorf("exit code %d:\n%s", code, k.all)
 	}
 
-	// The name now refers to another cluster, whose context is kept after a "no".
+	// The name now belongs to another cluster's context, which is kept if the user answers "no".
 	book := filepath.Join(dir, ".config", "theseus", "contexts.json")
 	was, err := os.ReadFile(book)
 	if err != nil {
@@ -144,7 +144,7 @@ func TestLogin_SkipsDeadMember(t *testing.T) {
 	}
 }
 
-// An editor or a copy may leave out the end of the last line, and there are two CAs while one is being replaced.
+// An editor or a copy may drop the final newline. There are two CAs during a rotation.
 func TestLogin_CAWithoutNewline(t *testing.T) {
 	r := record(t, "GET /info 200 {}", "GET /users/admin/token?ttl=28800 200 {\"Token\":\"abc\"}", "GET /system/consensus/peers 200 []", "GET /system/consensus/ca 200 @cas")
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

@@ -48,7 +48,7 @@ the next login. ` + "`theseus context delete`" + ` forgets them.`
 	return c
 }
 
-// revoke ends the login of a context. One that has ended already is fine.
+// revoke revokes a context's token. A token that is already invalid is not an error.
 func revoke(ctx context.Context, in contexts.Context) error {
 	api, err := client.New(client.Config{Endpoint: in.Endpoints[0], Others: in.Endpoints[1:], Token: in.Token, CA: []byte(in.CA)})
 	if err != nil {

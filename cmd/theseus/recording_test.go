@@ -126,7 +126,7 @@ func (r *recording) requests() string {
 	return strings.Join(r.asked, "\n") + "\n"
 }
 
-// record writes answers down for a test without a script.
+// record sets up canned responses for a test without a script.
 func record(t *testing.T, lines ...string) *recording {
 	t.Helper()
 	dir := t.TempDir()

@@ -18,7 +18,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// restartSilence is how long the endpoint may stay away: longer than the cluster waits for a member.
+// restartSilence is how long the endpoint may be unreachable. It is longer than the cluster waits for a
+// member.
 const restartSilence = 6 * time.Minute
 
 func restartCommand(a *cli.App) *cobra.Command {
@@ -81,8 +82,8 @@ var (
 	jobFailure     = regexp.MustCompile(`^(\S+) \S+: failed: `)
 )
 
-// followRestart prints the job's log until it ends. If the endpoint stays away, as when it is the
-// member that cannot start, it asks the other members.
+// followRestart prints the job's log until the job ends. If the endpoint stays unreachable, for example
+// because that member cannot start, it asks the other members.
 func followRestart(ctx context.Context, a *cli.App, api *client.Client, id string) (raw json.RawMessage, j model.Job, err error) {
 	members, last := append([]*client.Client{api}, otherMembers(ctx, api)...), ""
 	for heard := time.Now(); ; {

@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	}})
 }
 
-// A script without a file answers has no server to talk to.
+// A script gets a server only if it has a file named "answers".
 func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script", RequireExplicitExec: true, RequireUniqueNames: true, Setup: serveAnswers,

@@ -131,7 +131,7 @@ func confirmAdoption(c *cobra.Command, a *cli.App, plans []host.Plan, root strin
 	return err
 }
 
-// describeAdoption lists what an operator allows by an adoption.
+// describeAdoption lists the permissions that an adoption grants.
 func describeAdoption(p host.Plan, root string) []string {
 	m := p.Manifest
 	lines := []string{"service " + m.Name}

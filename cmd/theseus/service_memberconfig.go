@@ -15,7 +15,7 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-// memberConfig is what an adoption takes from the configuration file of theseusd.
+// memberConfig holds the theseusd settings that an adoption needs.
 type memberConfig struct {
 	Name        string        `yaml:"name"`
 	TrustedKeys setup.KeyList `yaml:"trusted-key"`
@@ -23,7 +23,8 @@ type memberConfig struct {
 	root, path string
 }
 
-// readMemberConfig reads the default configuration file. It is empty if this user has none to read.
+// readMemberConfig reads the default configuration file. The result is empty if the file is missing or
+// unreadable.
 func readMemberConfig(root string) (c memberConfig, err error) {
 	if root != "" {
 		if c.root, err = filepath.Abs(root); err != nil {

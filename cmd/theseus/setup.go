@@ -80,7 +80,7 @@ func checkJoin(join *setup.Join) error {
 	return nil
 }
 
-// setUpHost makes every check first, and then starts the member.
+// setUpHost runs all checks, and then starts the member.
 func setUpHost(ctx context.Context, a *cli.App, s setup.Settings, join setup.Join) (*setup.Config, error) {
 	if err := setup.CheckHost(); err != nil {
 		return nil, err
@@ -114,7 +114,8 @@ func setUpHost(ctx context.Context, a *cli.App, s setup.Settings, join setup.Joi
 	return config, setup.Start(ctx, config, join)
 }
 
-// checkRunning refuses what would need a restart of a running member, and a cluster that does not answer.
+// checkRunning returns an error if the changes would require restarting a running member, or if the cluster
+// does not respond.
 func checkRunning(ctx context.Context, config *setup.Config, join setup.Join) error {
 	running := setup.Running(ctx)
 	if running && config.Changed() {

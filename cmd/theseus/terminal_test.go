@@ -33,7 +33,7 @@ func onTerminal(t *testing.T, r *recording, env []string, args ...string) string
 	tty.Close()
 	var all strings.Builder
 	for b := make([]byte, 4096); ; {
-		n, err := control.Read(b) // EIO when the last one has closed the other side
+		n, err := control.Read(b) // EIO once the terminal's other side is fully closed
 		all.Write(b[:n])
 		if err != nil {
 			break
@@ -97,7 +97,7 @@ func TestTerminal_DefaultFormat(t *testing.T) {
 
 var update = flag.Bool("update", false, "write the pictures into testdata")
 
-// The answers are those of real members.
+// The responses were recorded from real members.
 func TestStatus_Fits80x24(t *testing.T) {
 	r := record(t, "GET /info 200 @info", "GET /system/consensus/peers 200 @peers", "GET /services 200 []", "GET /jobs 200 []", "GET /system/upgrade/status 200 @status")
 	for name, from := range map[string]string{"info": "testdata/rolling/info.json", "peers": "testdata/rolling/peers.json", "status": "upgrade/testdata/rolling.json"} {

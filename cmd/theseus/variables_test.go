@@ -22,7 +22,7 @@ func everyCommand(c *cobra.Command) []*cobra.Command {
 
 // allFlags returns a command's flags, including inherited ones.
 func allFlags(c *cobra.Command) (all []*pflag.Flag) {
-	c.InheritedFlags() // has cobra gather them
+	c.InheritedFlags() // makes cobra collect them
 	c.Flags().VisitAll(func(f *pflag.Flag) { all = append(all, f) })
 	return all
 }
@@ -58,7 +58,7 @@ func TestVariables_EveryFlag(t *testing.T) {
 				continue
 			}
 			count++
-			fresh := everyCommand(rootCommand(&cli.App{}))[i] // flags keep what they are set to
+			fresh := everyCommand(rootCommand(&cli.App{}))[i] // flags keep their values, so use a new tree
 			g := allFlags(fresh)[j]
 			text, want := otherValue(t, g)
 			if err := cli.FromEnvironment(fresh, func(asked string) string {

@@ -95,7 +95,7 @@ func (f *firstPassword) run(ctx context.Context) error {
 		if err == nil {
 			hash, err = f.hash()
 		}
-		if err == nil && hash != tried { // a try takes some ten milliseconds
+		if err == nil && hash != tried { // a check takes tens of milliseconds
 			err = f.try(hash, textfile.Readings(text))
 			tried = hash
 		}
@@ -107,7 +107,7 @@ func (f *firstPassword) run(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-changed:
-			launch.Pause(ctx, passwordPoll) // every write is a change
+			launch.Pause(ctx, passwordPoll) // rate limit, since every write signals a change
 		}
 	}
 }

@@ -62,7 +62,7 @@ func TestAdminPassword_FileRemoved(t *testing.T) {
 	p.stop()
 }
 
-// As echo "$PASSWORD" writes it when that is not set.
+// `echo "$PASSWORD"` writes an empty line if the variable is unset.
 func TestAdminPassword_EmptyLine(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, adminPassword), []byte("\n"), 0o600); err != nil {

@@ -35,7 +35,7 @@ func (d *daemon) keepAddress(id string) {
 	}
 }
 
-// chooseHost chooses between the host on record, "" if there is none, and a guess.
+// chooseHost chooses between the recorded host ("" if none) and a guessed one.
 func chooseHost(recorded, guess string, here []net.Addr) string {
 	ip := net.ParseIP(recorded)
 	local := func(a net.Addr) bool { n, ok := a.(*net.IPNet); return ok && n.IP.Equal(ip) }

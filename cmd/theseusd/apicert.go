@@ -20,7 +20,7 @@ const earlyWarning = 14 * 24 * time.Hour
 // apiCertificate selects the TLS certificate for an API client: the operator's or the cluster's.
 type apiCertificate struct {
 	certFiles
-	// Cluster is the certificate that the cluster's CA has signed. It may wait for it.
+	// Cluster returns the certificate signed by the cluster's CA. It may block until one exists.
 	Cluster func(*tls.ClientHelloInfo) (*tls.Certificate, error)
 
 	mu    sync.Mutex       // guards the fields below
@@ -80,9 +80,9 @@ func (c *apiCertificate) Ends() (at time.Time, some bool) {
 	return c.pair.Leaf.NotAfter, true
 }
 
-// Choose selects the certificate for a handshake. The cluster's goes to clients that trust only its CA:
-// joiners and other daemons, which identify themselves, local programs such as migrations, and clients that
-// request a name missing from the operator's certificate.
+// Choose selects the certificate for a handshake. The cluster's certificate is served to clients that trust
+// only the cluster's CA: joiners and other daemons, which identify themselves, and local programs such as
+// migrations. It is also served if the requested name is missing from the operator's certificate.
 func (c *apiCertificate) Choose(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	c.mu.Lock()
 	own := c.pair

@@ -17,7 +17,7 @@ import (
 // certFiles names the PEM files of a certificate chain and its private key.
 type certFiles struct {
 	Cert, Key string
-	Host      string // by which clients reach this member: the certificate has to name it
+	Host      string // the host that clients connect to; the certificate must cover it
 }
 
 // timeError marks a certificate whose only problem is its validity period.

@@ -34,7 +34,7 @@ func newIssuer(t *testing.T) issuer {
 	return issuer{cert, key}
 }
 
-// certify writes a certificate for hosts that begins a day before at, and its key.
+// certify writes a certificate for hosts, valid from one day before at, and its key.
 func (i issuer) certify(t *testing.T, f certFiles, at time.Time, hosts ...string) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -187,7 +187,7 @@ func TestAPICert_Choose(t *testing.T) {
 	}{
 		"by the host name":                                 {&tls.Config{ServerName: certHost}, own},
 		"by an unknown name":                               {&tls.Config{ServerName: "balancer.test"}, own},
-		"by a name that only the cluster's has":            {&tls.Config{ServerName: "localhost"}, cluster},
+		"by a name only in the cluster certificate":        {&tls.Config{ServerName: "localhost"}, cluster},
 		"by address, on this machine":                      {&tls.Config{ServerName: "127.0.0.1"}, cluster},
 		"by host name, asking for the cluster certificate": {&tls.Config{ServerName: certHost, NextProtos: []string{pki.ProtocolCluster, "http/1.1"}}, cluster},
 	} {

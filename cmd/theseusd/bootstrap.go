@@ -48,7 +48,7 @@ func warnJoinIgnored(c config.Config, records *store.Store, log *slog.Logger) er
 			return nil // it is joining one
 		}
 		members, err := v.Members()
-		if err == nil && len(members) <= 1 { // none: it stopped before it had recorded itself
+		if err == nil && len(members) <= 1 { // no members: the first start ended before recording this one
 			log.Warn("--join is ignored: this member has data, and is a cluster of its own; to join it to the other one, start it with that cluster's join token", "join", c.Join, "token", j.Check())
 		}
 		return err

@@ -80,7 +80,7 @@ func TestStart_DataLost(t *testing.T) {
 	p.stop()
 	for _, lose := range []func() error{
 		func() error { return os.RemoveAll(p.data()) },
-		func() error { return os.Mkdir(p.data(), 0o700) }, // as a mount point without its mount
+		func() error { return os.Mkdir(p.data(), 0o700) }, // like a mount point with nothing mounted
 	} {
 		if err := lose(); err != nil {
 			t.Fatal(err)

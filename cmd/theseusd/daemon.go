@@ -54,7 +54,7 @@ const (
 	inheritAPI  = "api"
 	inheritRaft = "raft"
 	inheritLock = "lock"
-	inheritExe  = "exe"   // the executable of the image before
+	inheritExe  = "exe"   // the executable that ran before the exec
 	inheritLeft = "left-" // plus a number: an unread connection
 )
 
@@ -69,7 +69,7 @@ type daemon struct {
 	stderr    *logQueue      // output of log
 	tail      *logtail.Tail  // the newest lines of log
 	hangups   <-chan os.Signal
-	ending    <-chan struct{} // closed when this process is asked to end
+	ending    <-chan struct{} // closed when this process is asked to stop
 	unnotify  func() bool     // cancels the stop notice to the watcher
 
 	lockFile     *os.File
@@ -84,7 +84,7 @@ type daemon struct {
 	traces       *trace.Recorder // nil without a collector
 	served       chan error      // how serving ended
 
-	nameIssues []string // why --name was not taken
+	nameIssues []string // why --name was not applied
 	deb        owndeb.Watch
 
 	trusted  staging.Trust
@@ -96,7 +96,7 @@ type daemon struct {
 	jobs     *jobs.Runner
 }
 
-// lock takes the data directory, or takes it over from the image before.
+// lock locks the data directory, or inherits the lock across an exec.
 func (d *daemon) lock() (err error) {
 	if d.lockFile = d.inherited.File(inheritLock); d.lockFile != nil {
 		return nil
@@ -347,7 +347,7 @@ func (d *daemon) openJobs(context.Context) error {
 	return nil
 }
 
-// close closes what is open, in reverse. It may be called on a half opened daemon.
+// close closes the open components in reverse order. It is safe on a partly opened daemon.
 func (d *daemon) close() error {
 	var errs []error
 	if d.server != nil {

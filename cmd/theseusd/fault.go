@@ -39,8 +39,8 @@ func faultWhenServing() {
 // hangsAt is when a build with FAULT=hang-late hangs.
 var hangsAt atomic.Pointer[time.Time]
 
-// faultInLoop hangs with FAULT=hang-late, some seconds after the member has joined: its
-// main loop does, while its process lives and its sockets stay open.
+// faultInLoop hangs the main loop with FAULT=hang-late, a few seconds after the member has joined. The
+// process stays alive and its sockets stay open.
 func faultInLoop() {
 	if !fault.Is("hang-late") {
 		return

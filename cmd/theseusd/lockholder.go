@@ -20,8 +20,8 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/filelock"
 )
 
-// lockHolderTimeout is how long the holder of the data directory has to answer or to end: it may be
-// starting too, or have been killed a moment ago.
+// lockHolderTimeout is how long to wait for the lock's holder to respond or exit. It may still be starting,
+// or may just have been killed.
 const lockHolderTimeout = 10 * time.Second
 
 // lockOrYield locks the data directory. It returns false and no error if a healthy daemon already holds it.

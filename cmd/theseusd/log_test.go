@@ -33,7 +33,7 @@ func TestLog_ClosedReader(t *testing.T) {
 	p.stop() // which is logged
 }
 
-// fill writes to a pipe until it takes no more.
+// fill writes to a pipe until it is full.
 func fill(t *testing.T, fd int) {
 	t.Helper()
 	err := syscall.SetNonblock(fd, true)
@@ -65,7 +65,7 @@ func TestLog_StalledReader(t *testing.T) {
 	p.stop()
 }
 
-// Raft warns of an election before it.
+// At the first start, Raft logs an election warning before the cluster is created.
 func TestLog_FirstStart(t *testing.T) {
 	r, w := pipe(t)
 	p := newProcess(t)

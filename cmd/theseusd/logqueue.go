@@ -23,7 +23,7 @@ type logQueue struct {
 	lines   chan entry
 	bytes   atomic.Int64 // in lines
 	dropped atomic.Int64 // since the last queued line
-	lost    atomic.Int64 // in all: dropped, or not written
+	lost    atomic.Int64 // total dropped or not written
 	notice  atomic.Pointer[slog.Handler]
 	trouble atomic.Pointer[string] // why output is failing, or nil
 }
@@ -95,7 +95,7 @@ func (q *logQueue) Flush() {
 	}
 }
 
-// run writes line after line until the process ends.
+// run writes queued lines until the process exits.
 func (q *logQueue) run() {
 	missing := int64(0) // lost lines not yet reported
 	for l := range q.lines {

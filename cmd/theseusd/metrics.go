@@ -16,16 +16,16 @@ type metricsSource struct {
 	stderr *logQueue
 	keys   *pki.Keys
 	cert   *apiCertificate
-	dir    string // of the data
+	dir    string // the data directory
 	log    *logtail.Tail
-	host   string // by which clients know this member
+	host   string // the host that clients connect to
 }
 
 func (v metricsSource) Log() []logtail.Line { return v.log.Lines() }
 
 // Certificate returns the certificate served to clients that use this member's own address.
 func (v metricsSource) Certificate() (*tls.Certificate, error) {
-	return v.cert.Choose(&tls.ClientHelloInfo{ServerName: v.host}) // without a connection: there is a certificate by now
+	return v.cert.Choose(&tls.ClientHelloInfo{ServerName: v.host}) // no connection is needed, since a certificate exists by now
 }
 
 func (v metricsSource) Connections() int { return v.server.Connections() }

@@ -19,11 +19,11 @@ func (d *daemon) checkNewName() error {
 	return fmt.Errorf("--name %w", err)
 }
 
-// keepName keeps the name on record, unless --name sets another one that can be used. A member
-// with state always starts: it may be in the middle of an upgrade.
+// keepName keeps the recorded name, unless --name sets a different, usable one. A bad name never stops an
+// existing member from starting, since it may be in the middle of an upgrade.
 func (d *daemon) keepName(id string) {
 	var members []model.Member
-	d.store.View(func(v *fsm.View) (err error) { // records that cannot be read hold no name to keep
+	d.store.View(func(v *fsm.View) (err error) { // on a read error there is no name to keep
 		members, err = v.Members()
 		return err
 	})
@@ -43,7 +43,8 @@ func (d *daemon) keepName(id string) {
 	d.conf.Name = recorded
 }
 
-// renameRefusal returns the recorded name of member id, or "", and why it cannot take name instead.
+// renameRefusal returns the recorded name of member id ("" if none), and the reason why it cannot be renamed
+// to name.
 func renameRefusal(members []model.Member, id, name string) (recorded string, refusal error) {
 	refusal = model.CheckMemberName(name)
 	for _, m := range members {

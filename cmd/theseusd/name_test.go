@@ -32,7 +32,7 @@ func TestName_RefusedAtFirstStart(t *testing.T) {
 	}
 }
 
-// The name is on record when the member serves; the later starts have another host name, or an unusable --name.
+// The first start records the name. Later starts have a different host name, or an unusable --name.
 func TestName_KeptAcrossRestarts(t *testing.T) {
 	p := newProcess(t)
 	p.env = []string{"THESEUS_ADMIN_PASSWORD=a long password"}

@@ -72,7 +72,7 @@ func copyExecutable(from, to string) error {
 		return err
 	}
 	defer in.Close()
-	syscall.ForkLock.RLock() // a child that has it open for writing would keep it from being executed
+	syscall.ForkLock.RLock() // a child that inherited the open file would make exec fail with ETXTBSY
 	defer syscall.ForkLock.RUnlock()
 	out, err := os.OpenFile(to, os.O_CREATE|os.O_WRONLY, 0o755)
 	if err != nil {

@@ -14,8 +14,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/launch"
 )
 
-// Once accepting is parked, new connections wait for the requests in flight. Those are cut when none
-// has finished for parkLimit, or after busyParkLimit. The watcher allows 15 s until the exec.
+// Once the server stops accepting, new connections queue until the requests in flight finish. Those requests
+// are aborted if none has finished for parkLimit, or after busyParkLimit in total. The watcher allows 15 s
+// until the exec.
 const (
 	parkLimit     = 2 * time.Second
 	busyParkLimit = 8 * time.Second
@@ -108,7 +109,7 @@ func (d *daemon) exec(leader string) error {
 		inheritRaft: d.raftListener.(syscall.Conn),
 		inheritLock: d.lockFile,
 	}
-	if exe, err := os.Open(digest.Self); err == nil { // without it the next image hashes the kept file
+	if exe, err := os.Open(digest.Self); err == nil { // otherwise the next binary has to hash the kept file
 		defer exe.Close()
 		files[inheritExe] = exe
 	}
@@ -145,7 +146,7 @@ func (d *daemon) exitFatally(err error) error {
 	return err
 }
 
-// flushLog writes out the log before this image ends.
+// flushLog flushes the log before an exec or exit.
 func (d *daemon) flushLog() {
 	d.tail.Flush()
 	d.stderr.Flush()

@@ -60,8 +60,8 @@ func lostServices(now, next string) (problems []string) {
 	return problems
 }
 
-// needSupervisor names the changes that a re-execution cannot apply, because it keeps the sockets
-// and the lock on the data directory, and the other members wait for it at its address.
+// needSupervisor lists the changed settings that a re-execution cannot apply. A re-execution keeps the
+// sockets and the data directory's lock, and the other members expect this one at its old address.
 func needSupervisor(now, next config.Config) (problems []string) {
 	if next.Guessed {
 		next.Advertise = now.Advertise // a guess does not replace the recorded address
@@ -77,7 +77,7 @@ func needSupervisor(now, next config.Config) (problems []string) {
 	return problems
 }
 
-// restarts gives the API and the runner of jobs the rolling restarts.
+// restarts provides rolling restarts to the API and the job runner.
 type restarts struct {
 	upgrader *upgrader.Upgrader
 	jobs     *jobs.Runner

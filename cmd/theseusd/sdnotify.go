@@ -15,8 +15,8 @@ import (
 // serviceManager sends sd_notify(3) messages to the supervisor, such as systemd for a unit
 // with Type=notify. Without such a supervisor it does nothing.
 //
-// The environment that names it outlives a re-execution, as the process does; no
-// child gets it.
+// The supervisor's environment variables survive a re-execution, but are not passed to
+// child processes.
 type serviceManager struct {
 	listens    bool          // a supervisor is listening
 	every      time.Duration // between heartbeats

@@ -74,18 +74,18 @@ func TestSdNotify_Heartbeats(t *testing.T) {
 	go func() {
 		pass := time.NewTicker(time.Millisecond)
 		defer pass.Stop()
-		for round.Err() == nil { // the main loop goes round
+		for round.Err() == nil { // simulate a running main loop
 			m.Beat()
 			<-pass.C
 		}
 	}()
-	for pings := 0; pings < 20; { // many times patience
+	for pings := 0; pings < 20; { // many times the silence limit
 		if hear(t, c) == "WATCHDOG=1" {
 			pings++
 		}
 	}
 	stands()
-	for left := 20; ; left-- { // and soon none without it
+	for left := 20; ; left-- { // pings stop soon after the loop does
 		if err := c.SetReadDeadline(time.Now().Add(time.Second)); err != nil {
 			t.Fatal(err)
 		}

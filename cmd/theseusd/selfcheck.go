@@ -49,7 +49,7 @@ func (t trial) run(w io.Writer, args []string) error {
 	spare := make([]byte, trialBallast)
 	defer runtime.KeepAlive(spare)
 	var image string
-	var hashed errgroup.Group // meanwhile
+	var hashed errgroup.Group // hash concurrently
 	hashed.Go(func() (err error) {
 		image, err = selfcheck.Image()
 		return err
@@ -80,7 +80,7 @@ func (t trial) run(w io.Writer, args []string) error {
 	return nil
 }
 
-// tryAll tries the copies at the same time, and returns a report of each that extends common.
+// tryAll tries the copies concurrently. It returns one report per copy, each based on common.
 func tryAll(copies []trialCopy, common selfcheck.Report) []selfcheck.Report {
 	reports := make([]selfcheck.Report, len(copies))
 	var trying sync.WaitGroup
@@ -98,7 +98,7 @@ func tryAll(copies []trialCopy, common selfcheck.Report) []selfcheck.Report {
 	return reports
 }
 
-// trialCopy is a copy of the records, with a file of commands to apply to it; "" is none.
+// trialCopy is a copy of the records, and an optional file of commands to apply to it.
 type trialCopy struct{ records, commands string }
 
 // copies returns the copies to try, in order. An older caller passes only one, and reads only one report.
@@ -120,8 +120,8 @@ func (t trial) copies() (all []trialCopy) {
 	return all
 }
 
-// try reads every record of the copy and applies one command of every type to
-// it; or it applies the commands that it was given and then reads every record.
+// try reads every record of the copy and applies one command of every type. If it was given commands, it
+// applies those instead, and then reads every record.
 func (t trialCopy) try(r *selfcheck.Report) error {
 	c, err := replay.Open(t.records)
 	if err != nil {

@@ -120,7 +120,7 @@ func (d *daemon) run(ctx context.Context) error {
 	return err
 }
 
-// startupBurst is about how long a new image needs to answer the clients that have waited for it.
+// startupBurst is roughly how long a new binary needs to serve the clients that queued during the exec.
 const startupBurst = 100 * time.Millisecond
 
 // afterStartupBurst runs a background task. After a re-execution it pauses first, because the task begins

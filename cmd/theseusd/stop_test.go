@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/binary/sidecar"
 )
 
-// A start may be long, and a watcher that hears nothing for seconds restores the previous executable.
+// Startup may be slow, and a watcher that gets no heartbeat for seconds restores the previous binary.
 func TestStop_DuringStartNotifiesWatcher(t *testing.T) {
 	p := newProcess(t)
 	records, a := attempt.Beside(p.binary()), attempt.Attempt{V: sidecar.Version, Upgrade: "u", Number: 1, DataDir: p.data()}
@@ -23,7 +23,7 @@ func TestStop_DuringStartNotifiesWatcher(t *testing.T) {
 	}
 	log, said := p.logFile()
 	p.start(log)
-	p.logs(said, "no watcher runs") // for there is no previous executable
+	p.logs(said, "no watcher runs") // because there is no previous binary
 	if err := p.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +35,7 @@ func TestStop_DuringStartNotifiesWatcher(t *testing.T) {
 	})
 }
 
-// In a container that was restarted a daemon often has the pid that it had before.
+// In a restarted container, the daemon often gets the same PID as before.
 func TestStart_IgnoresStaleStopNotice(t *testing.T) {
 	heartbeat, err := attempt.NewHeartbeat(slog.New(slog.DiscardHandler))
 	if err != nil {

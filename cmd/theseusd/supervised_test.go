@@ -25,7 +25,7 @@ func TestSupervised_Setting(t *testing.T) {
 		env  string
 		want bool
 	}{
-		{"not at all", nil, "", false},
+		{"not supervised", nil, "", false},
 		{"flag", []string{"--supervised"}, "", true},
 		{"environment", nil, "true", true},
 		{"file", []string{"--config", file}, "", true},

@@ -42,7 +42,7 @@ func (d *daemon) report() support.Report {
 	return r
 }
 
-// secrets returns those in the configuration and in the files that it names.
+// secrets returns the secrets in the configuration and in the files that it names.
 func (d *daemon) secrets() []string {
 	tokens := []string{d.conf.JoinToken}
 	for _, path := range []string{d.conf.JoinTokenFile, filepath.Join(d.conf.DataDir, adminPassword)} {

@@ -242,7 +242,7 @@ func TestAdmit_RewritesForgedAct(t *testing.T) {
 		t.Errorf("the act is %+v", a)
 	}
 	if c.ID != lie.ID || c.At != in(0) {
-		t.Errorf("it has the id %s, not %s, and is of %s", c.ID, lie.ID, c.At)
+		t.Errorf("command has ID %s (want %s) and time %s", c.ID, lie.ID, c.At)
 	}
 }
 
@@ -255,7 +255,7 @@ func TestAdmit_EnrolWithOthersKey(t *testing.T) {
 	}{
 		{"a newcomer", model.Enrolment{ID: "new", Key: "k", Token: "t"}, true},
 		{"without a join token", model.Enrolment{ID: "new", Key: "k"}, false},
-		{"one that asks again", model.Enrolment{ID: "enrolled", Key: "its own", Token: "t"}, true},
+		{"retry by the same joiner", model.Enrolment{ID: "enrolled", Key: "its own", Token: "t"}, true},
 		{"with another key", model.Enrolment{ID: "enrolled", Key: "k", Token: "t"}, false},
 		{"another member", model.Enrolment{ID: "n1", Key: "k", Token: "t"}, false},
 	} {
@@ -287,8 +287,8 @@ func TestAdmit_Chunks(t *testing.T) {
 		{"the first", "n2", fsm.Chunk{Payload: make([]byte, fsm.ChunkSize)}, true},
 		{"the last", "n2", fsm.Chunk{Number: 1, Payload: make([]byte, 2)}, true},
 		{"too short", "n2", fsm.Chunk{Payload: make([]byte, 2)}, false},
-		{"behind the end", "n2", fsm.Chunk{Number: 2, Payload: make([]byte, fsm.ChunkSize)}, false},
-		{"far behind the end", "n2", fsm.Chunk{Number: 1<<32 - 1, Payload: make([]byte, 1)}, false},
+		{"past the end", "n2", fsm.Chunk{Number: 2, Payload: make([]byte, fsm.ChunkSize)}, false},
+		{"far past the end", "n2", fsm.Chunk{Number: 1<<32 - 1, Payload: make([]byte, 1)}, false},
 		{"of another archive", "n2", fsm.Chunk{Digest: [32]byte{1}, Payload: make([]byte, 2)}, false},
 		{"of another member", "n1", fsm.Chunk{Number: 1, Payload: make([]byte, 2)}, false},
 	} {

@@ -81,7 +81,7 @@ func ofData() map[fsm.Op]rule {
 		fsm.OpEventPost:     by(user()).upTo(dataLimit),
 
 		fsm.OpBackupMade:    by(backup),
-		fsm.OpRestoreBegin:  by(everyMember()), // for a user, whom the commit names
+		fsm.OpRestoreBegin:  by(everyMember()), // on behalf of a user, who is named in the commit
 		fsm.OpRestorePut:    by(everyMember()).upTo(dataLimit),
 		fsm.OpRestoreDrop:   by(everyMember()),
 		fsm.OpRestoreCommit: by(user()),
@@ -131,8 +131,8 @@ func ofUpgrade() map[fsm.Op]rule {
 	}
 }
 
-// controlRules returns the rules for operators' requests on an upgrade, which the leader also makes when they
-// are due.
+// controlRules returns the rules for operators' upgrade commands. The leader also proposes these itself when
+// they are due.
 func controlRules() map[fsm.Op]rule {
 	return map[fsm.Op]rule{
 		fsm.OpUpgradeStart:    by(user()).upTo(dataLimit),

@@ -144,7 +144,7 @@ func fixTimestamp(c *fsm.Command, now time.Time) bool {
 // rewriteAct returns the act with the leader's own description and member name, which the proposer could have
 // forged. The leader cannot verify the user.
 func rewriteAct(c fsm.Command, a fsm.Audit, by Proposer) []byte {
-	if by.Name != "" { // it is on record
+	if by.Name != "" { // the member's name is known
 		a.Through = by.Name
 	}
 	level := fsm.FirstLevel
@@ -159,8 +159,8 @@ func rewriteAct(c fsm.Command, a fsm.Audit, by Proposer) []byte {
 	return act.Encode()
 }
 
-// mayBring refuses chunks that are no part of the archive being staged, or that another member
-// receives: each member keeps them on its disk.
+// mayBring refuses chunks that are not part of the package being staged, or whose upload another member is
+// receiving. Every member stores chunks on disk, so they must be limited.
 func mayBring(by Proposer, data []byte, on *fsm.View) error {
 	c, err := fsm.DecodeChunk(data)
 	if err != nil {

@@ -95,7 +95,8 @@ func author() who {
 	})}
 }
 
-// host matches a member that enrols a joiner, unless the joiner is another member, which has its own key.
+// host matches a member that enrols a joiner. It does not match if the joiner is another existing member,
+// which has its own key.
 func host() who {
 	return who{"the member that was shown a join token, for whom the cluster does not know by another key", about(func(c claim, body fsm.MemberEnrol) (bool, error) {
 		if !c.given || body.Enrolment.Token == "" {

@@ -47,8 +47,7 @@ func (r Record) Place() []byte {
 	return append([]byte(r.Bucket+"\x00"), r.Key...)
 }
 
-// Digest adds r to a digest of records. Each part goes after its length, so that
-// no two lists look alike.
+// Digest adds r to a digest of records. Each part is length-prefixed, so that the encoding is unambiguous.
 func (r Record) Digest(sum hash.Hash) {
 	for _, part := range [][]byte{r.Place(), r.Value} {
 		sum.Write(binary.BigEndian.AppendUint64(nil, uint64(len(part))))
@@ -61,7 +60,7 @@ type trailer struct {
 	SHA256  string `json:"sha256"`
 }
 
-// Writer writes a backup. The first error sticks.
+// Writer writes a backup. It keeps the first error, which Close returns.
 type Writer struct {
 	to      *bufio.Writer
 	sum     hash.Hash

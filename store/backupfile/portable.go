@@ -11,13 +11,12 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// Every released reader refuses a record with a field that it does not know, and the
-// oldest knows the fields of protocol level 3. So a history record is written with those
-// fields only, and its newer fields go into one more line of its transcript, as JSON. Older
-// readers see a valid record and keep that line when they restore it. Read puts the fields
+// Every released reader rejects unknown fields, and the oldest knows only those of protocol level 3. So a
+// history record is written with those fields only, and its newer fields are stored as JSON in an extra
+// transcript line. Older readers see a valid record and keep that line on restore. Read moves the fields
 // back.
 
-// newerFields begins that line. All other lines of a transcript begin with a time.
+// newerFields is the prefix of the extra transcript line. All other lines begin with a time.
 const newerFields = "fields of a later release: "
 
 // atLevel3 returns u without the fields that were added after protocol level 3.
@@ -87,8 +86,8 @@ func changedFields(from, to model.Upgrade) (map[string]json.RawMessage, error) {
 	return fields[1], nil
 }
 
-// unfoldNewer reverses foldNewer. If a later release has put fields into the line that this
-// one does not know, the record stays as it is: the line is the only place that can hold them.
+// unfoldNewer reverses foldNewer. If the line has unknown fields from a later release, the record is left
+// unchanged, since only the line can hold them.
 func unfoldNewer(value json.RawMessage) (json.RawMessage, error) {
 	var u model.Upgrade
 	if err := strictjson.Known(value, &u); err != nil {

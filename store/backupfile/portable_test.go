@@ -95,8 +95,8 @@ func shape(t *testing.T, file []byte) (lines []any) {
 	return lines
 }
 
-// testdata/level3.backup is what 87bf390 writes of the same records, so it has every field
-// that the oldest reader knows.
+// testdata/level3.backup holds the same records as written by commit 87bf390, so it has every field that the
+// oldest reader knows.
 func TestWriter_OnlyLevel3Fields(t *testing.T) {
 	old, err := os.ReadFile("testdata/level3.backup")
 	if err != nil {

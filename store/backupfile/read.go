@@ -135,8 +135,7 @@ func (b *reader) take(r *Record) error {
 	return nil
 }
 
-// readStrictly reads a record as strictly as the store itself does, and gives it the form
-// that it had in the store.
+// readStrictly decodes a record as strictly as the store does, and converts it back to its stored form.
 func readStrictly(r *Record) (err error) {
 	if len(r.Key) == 0 || len(r.Key) > KeyLimit {
 		return errors.New("its key is empty or too long")

@@ -45,7 +45,7 @@ func codes() map[string]error {
 	return map[string]error{"conflict": ErrConflict, "not-found": ErrNotFound, "exists": ErrExists, "invalid": ErrInvalid, "held": ErrHeld, "stale": ErrStale, "stopped": ErrStopped}
 }
 
-// code returns the answer code for err. ok is false if err is a fault.
+// code returns the answer code for err. ok is false if err is a fault rather than a refused command.
 func code(err error) (word string, ok bool) {
 	if err == nil {
 		return "", true

@@ -22,7 +22,7 @@ const (
 )
 
 // Audit is the body of OpAudit. Without a wrapped command it only adds the audit line. The proposer chooses
-// the class, so versions may differ in it; classIn makes one exception.
+// the line's class, so different versions may choose differently; classIn overrides it in one case.
 type Audit struct {
 	model.Actor
 	Class model.AuditClass `json:"class"`
@@ -124,7 +124,7 @@ func IsSkipped(acts []model.Act, index uint64, digest string) bool {
 	return len(acts) > 0 && acts[0].Index == index && acts[0].What == skippedText(index, digest)
 }
 
-// actOps returns the rows for acts. table holds the commands that an act can wrap.
+// actOps returns the table rows for audited commands. table holds the commands that an act can wrap.
 func actOps(table map[Op]op) map[Op]op {
 	all := audited()
 	inner := func(e entry, name Op, body json.RawMessage) error {

@@ -36,7 +36,7 @@ func TestAudit_OmitsRefusedCommand(t *testing.T) {
 		t.Errorf("the trail is %+v", acts)
 	}
 	if strings.Contains(fmt.Sprint(acts), "hunter2") {
-		t.Error("the trail has the value of a param")
+		t.Error("the audit trail leaks a param's value")
 	}
 }
 
@@ -89,11 +89,11 @@ func TestAudit_ChainsOldLines(t *testing.T) {
 	}
 	c.give(NewAudit(FirstLevel, model.Act{Actor: somebody(), What: "asked for something"}))
 	if before := c.verified(); before.Unchained != long+1 {
-		t.Errorf("%d lines are in no chain", before.Unchained)
+		t.Errorf("%d lines are unchained", before.Unchained)
 	}
 	c.note(model.AuditAdmin, "first")
 	if before := c.verified(); before.Unchained != 10 || len(c.trail()) != long+2 {
-		t.Errorf("%d of %d lines are in no chain", before.Unchained, len(c.trail()))
+		t.Errorf("%d of %d lines are unchained", before.Unchained, len(c.trail()))
 	}
 	at := c.next
 	c.give(Skipped(at, "digest", time.Unix(0, 0)))
@@ -103,7 +103,7 @@ func TestAudit_ChainsOldLines(t *testing.T) {
 
 	all := now.Summaries(nil)
 	if len(all) != 3 || all[0].Lines != 2 || all[1].Class != model.AuditEarlier || all[1].Lines != 2 || all[1].Taken != at+1 || all[2].Lines != long || now.Unchained != 0 {
-		t.Errorf("got %+v, and %d in no chain", all, now.Unchained)
+		t.Errorf("got %+v, and %d unchained lines", all, now.Unchained)
 	}
 	err := c.View(func(v *View) error {
 		acts, err := v.Acts(at+1, 1)
@@ -144,7 +144,7 @@ func TestAudit_DetectsTampering(t *testing.T) {
 		}
 	}
 	if _, err := auditfile.Read(whole); err != nil {
-		t.Errorf("as it is: %v", err)
+		t.Errorf("unmodified trail: %v", err)
 	}
 
 	again := newCommands(t) // rebuilt from the start, so its chain is consistent
@@ -180,7 +180,7 @@ func TestAudit_OwnLoginClass(t *testing.T) {
 	}
 }
 
-// Nor must a viewer who keeps changing their own password.
+// A viewer who keeps changing their own password must not evict admins' lines.
 func TestAudit_AdminPasswordClass(t *testing.T) {
 	c := newCommands(t)
 	for name, role := range map[string]string{"admin": model.AdminRole, "bob": "viewer"} {

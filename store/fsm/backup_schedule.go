@@ -22,7 +22,7 @@ type ScheduledBackups struct {
 	Last     *model.Backup         `json:"last,omitempty"`
 	Kept     []string              `json:"kept,omitempty"` // names of the retained backups, newest first
 	Failure  *model.BackupFailure  `json:"failure,omitempty"`
-	Attempts int                   `json:"attempts,omitempty"` // all that were ever recorded
+	Attempts int                   `json:"attempts,omitempty"` // total number of recorded attempts
 }
 
 // BackupSchedule sets the schedule.

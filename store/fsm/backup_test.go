@@ -108,7 +108,7 @@ func TestRestore_RoundTrip(t *testing.T) {
 			t.Errorf("a member is gone: %v", err)
 		}
 		if id, _, err := v.Restoring(); id != "" || err != nil {
-			t.Errorf("restore %q goes on: %v", id, err)
+			t.Errorf("restore %q is still in progress: %v", id, err)
 		}
 		return nil
 	})
@@ -155,7 +155,7 @@ func TestRestore_HistoryOrder(t *testing.T) {
 	c.must(OpUpgradeClear, UpgradeRef{ID: "new"})
 	c.wantHistory(append([]string{"new"}, before[:historyKept-1]...)...)
 	if id := newest(); id != "new" {
-		t.Errorf("the newest is %q", id)
+		t.Errorf("newest history entry is %q", id)
 	}
 }
 
@@ -178,11 +178,11 @@ func TestBackup_OmitsSecretsAndActiveWork(t *testing.T) {
 	file := string(inUse(t).backup())
 	for _, secret := range []string{"dGhlIGtleSBvZiB0aGUgQ0E", "the key of the CA", "a hash of a token", "a member", "a job"} {
 		if strings.Contains(file, secret) {
-			t.Errorf("%q is in it", secret)
+			t.Errorf("the backup contains %q", secret)
 		}
 	}
 	if !strings.Contains(file, "a hash") {
-		t.Error("the password of the user is not in it")
+		t.Error("the backup lacks the user's password hash")
 	}
 }
 
@@ -216,7 +216,7 @@ func TestRestore_NeedsNewCluster(t *testing.T) {
 		c := fresh(t)
 		use(c)
 		if err := c.do(OpRestoreBegin, RestoreBegin{ID: "r"}); !errors.Is(err, ErrConflict) {
-			t.Errorf("with %s it begins: %v", name, err)
+			t.Errorf("restore began although %s exists: %v", name, err)
 		}
 	}
 	for name, use := range map[string]func(*commands){
@@ -290,6 +290,6 @@ func TestBackups_KeepsNewest(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(all) != backupsKept || all[0].Name != "24" || all[backupsKept-1].Name != "5" {
-		t.Errorf("%d on record: %+v", len(all), all)
+		t.Errorf("%d backups recorded: %+v", len(all), all)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/store/auditfile"
 )
 
-// actPart locates the acts of one kind. Their keys are a prefix followed by the log index.
+// actPart locates the audit records (acts) of one kind. Their keys are a prefix followed by the log index.
 type actPart struct{ bucket, prefix []byte }
 
 // Each kind of act has its own key range and quota, so that frequent automated writes cannot evict the start
@@ -96,7 +96,7 @@ const (
 	chainBatchSize = 100 // unchained acts of each kind moved per command, so that a long old trail delays no write
 )
 
-// mayChain returns an error if the class cannot have a chain.
+// mayChain returns an error if the audit class cannot have a hash chain.
 func mayChain(tx *bolt.Tx, c model.AuditClass) error {
 	known := c != "" && tx.Bucket(bucketChains).Get([]byte(c)) != nil
 	if known || c != "" && len(c) <= 32 && !strings.Contains(string(c), "\x00") && fewer(tx, bucketChains, maxChains) {

@@ -15,7 +15,8 @@ type ClusterLevel struct {
 	Level  int `json:"level"`
 }
 
-// ClusterFloor records the leader's version. It is a compare-and-set on the previous floor.
+// ClusterFloor records the leader's version as the version floor. It is a compare-and-set on the previous
+// floor.
 type ClusterFloor struct {
 	Before  string `json:"before"`
 	Version string `json:"version"`

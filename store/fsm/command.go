@@ -91,7 +91,7 @@ func EncodeChunk(c Chunk) []byte {
 // IsChunk reports whether an entry of the log is a chunk.
 func IsChunk(data []byte) bool { return len(data) > 0 && data[0] == chunkMark }
 
-// DecodeChunk reads what EncodeChunk wrote; the payload shares data's memory.
+// DecodeChunk decodes the output of EncodeChunk. The payload shares data's memory.
 func DecodeChunk(data []byte) (Chunk, error) {
 	var c Chunk
 	if len(data) <= chunkHeader || data[0] != chunkMark {

@@ -46,7 +46,7 @@ func TestFailedBuild_KeptUntilCompletion(t *testing.T) {
 	c.failed(c.bring("one", "1.2.0"))
 	again := model.Archive{Digest: "packed-again", Images: map[string]string{"linux/amd64": "sha256:new"}}
 	if why := c.cluster().FailedBefore(again); why != "it died" {
-		t.Errorf("the build in another archive: %q", why)
+		t.Errorf("same build in another package: %q", why)
 	}
 	elsewhere := model.Archive{Digest: "x", Images: map[string]string{"linux/arm64": "sha256:other"}}
 	if why := c.cluster().FailedBefore(elsewhere); why != "" {
@@ -66,10 +66,10 @@ func TestComplete_ChecksVersions(t *testing.T) {
 		what, says, runs string // the versions of the package and of the member with its image
 		allowed          bool
 	}{
-		{"a label that is true", "1.2.0", "1.2.0", true},
+		{"label matches the binary", "1.2.0", "1.2.0", true},
 		{"another build of the version", "1.1.0", "1.1.0", true},
-		{"a label that is higher than what runs", "9.9.9", "1.2.0", false},
-		{"a label that is lower than what runs", "1.1.0", "1.2.0", false},
+		{"label above the running version", "9.9.9", "1.2.0", false},
+		{"label below the running version", "1.1.0", "1.2.0", false},
 		{"a version below the cluster's", "1.0.0", "1.0.0", false},
 	} {
 		c := singleMember(t, row.runs, "sha256:new")

@@ -24,7 +24,7 @@ func TestConversion_GatedAndRunOnce(t *testing.T) {
 		return all
 	}
 	if all := left(cluster); len(all) != 0 {
-		t.Errorf("before the completion there is %+v", all)
+		t.Errorf("before completion: got %+v", all)
 	}
 	cluster.Version = "1.1.0"
 	if all := left(cluster); len(all) != 1 || all[0].Name != eraUsers {

@@ -43,7 +43,7 @@ func TestConversion_Batches(t *testing.T) {
 			t.Fatal(err)
 		}
 		if want := min(batch*limit, records); at.Count != int64(want) || bytes.Equal(before, at.After) {
-			t.Fatalf("after batch %d it is %+v", batch, at)
+			t.Fatalf("progress after batch %d: %+v", batch, at)
 		}
 		if batch == 1 { // add profiles on both sides of the cursor
 			c.must(OpProfileCreate, ProfileCreate{Profile: model.Profile{Name: "p00a", Description: "+"}})
@@ -53,7 +53,7 @@ func TestConversion_Batches(t *testing.T) {
 		all, err := v.Profiles()
 		for _, p := range all {
 			if p.Description != "+" {
-				t.Errorf("%s is described %q", p.Name, p.Description)
+				t.Errorf("%s has description %q", p.Name, p.Description)
 			}
 		}
 		return err

@@ -106,7 +106,7 @@ func TestForms_Released(t *testing.T) {
 	}
 }
 
-// sameLevel returns a test for commands that open at the same level as the given one.
+// sameLevel returns a predicate that matches commands introduced at the same protocol level as the given one.
 func sameLevel(command string) func(string) bool {
 	_, level, _ := strings.Cut(command, " ")
 	return func(line string) bool { return strings.HasSuffix(line, " "+level) }

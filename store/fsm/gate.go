@@ -39,7 +39,8 @@ func older(a, b string) bool {
 	return err == nil && one.LessThan(other)
 }
 
-// gate returns an error if the cluster does not allow the row. what names it in the error.
+// gate returns an error if the cluster does not allow this command yet. The parameter what names the command
+// in the error.
 func (row op) gate(what string, cluster model.Cluster) error {
 	if row.level > cluster.Level {
 		return fmt.Errorf("%s needs protocol level %d, the cluster is at %d: %w", what, row.level, cluster.Level, ErrGate)

@@ -75,7 +75,7 @@ func TestHistory_KeepsEndedUpgrades(t *testing.T) {
 			t.Errorf("c ended at %q: %q", u.Ended, u.Final)
 		}
 		if _, missing := itemOf(v, "never started"); !errors.Is(missing, ErrNotFound) {
-			t.Errorf("what never ran: %v", missing)
+			t.Errorf("upgrade that never started: got %v, want ErrNotFound", missing)
 		}
 		return err
 	})
@@ -131,7 +131,7 @@ func TestHistory_SupersededRelease(t *testing.T) {
 	err := c.View(func(v *View) error {
 		u, err := itemOf(v, "a")
 		if !u.Completed {
-			t.Error("the history says that a was never completed")
+			t.Error("the history does not mark upgrade a as completed")
 		}
 		return err
 	})

@@ -48,11 +48,11 @@ func TestReceipts_NumberingAndEviction(t *testing.T) {
 	}
 	err := c.View(func(v *View) error {
 		if _, err := (Past{v}).Receipt("u2"); !errors.Is(err, ErrNotFound) {
-			t.Errorf("the second is kept: %v", err)
+			t.Errorf("receipt of u2: got %v, want ErrNotFound", err)
 		}
 		r, err := Past{v}.Receipt("u3")
 		if r.Number != 3 {
-			t.Errorf("the third is %+v", r)
+			t.Errorf("receipt of u3 is %+v, want number 3", r)
 		}
 		return err
 	})
@@ -72,7 +72,7 @@ func TestReceiver_ConcurrentKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := put("second", ""); !errors.Is(err, ErrExists) {
-		t.Errorf("the second key was answered %v", err)
+		t.Errorf("storing the second key returned %v", err)
 	}
 	if err := put("second", "first"); err != nil {
 		t.Error(err)

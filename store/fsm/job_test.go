@@ -75,7 +75,7 @@ func TestJob_FailureKeepsCheckpoint(t *testing.T) {
 	c.must(OpJobTrigger, JobAsk{ID: "j"})
 	c.stale("j", OpJobTrigger, JobAsk{ID: "j"})
 	if j := c.job("j"); j.State != model.JobWaiting || j.Failures != 0 || j.Attempts != 3 || j.Checkpoint != "2" {
-		t.Errorf("triggered it is %+v", j)
+		t.Errorf("job after trigger: %+v", j)
 	}
 }
 

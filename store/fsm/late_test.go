@@ -67,7 +67,7 @@ func TestLate_FollowsUnstagedRelease(t *testing.T) {
 	allowed(t, "clear", propose(OpUpgradeClear, UpgradeRef{ID: "u1"}))
 	conflicts(t, "clear again", propose(OpUpgradeClear, UpgradeRef{ID: "u1"}))
 	if u := c.kept((*View).Upgrade); u != nil {
-		t.Errorf("it is still there: %+v", u)
+		t.Errorf("the upgrade was not cleared: %+v", u)
 	}
 
 	allowed(t, "back", propose(OpUpgradeBack, UpgradeMember{ID: "u1", Member: "n3"}))
@@ -99,11 +99,11 @@ func TestLate_NewMemberAddedToPlan(t *testing.T) {
 	c, propose := fleet(t)
 	allowed(t, "report", propose(OpMemberReport, reported("n4", "old")))
 	if err := propose(OpUpgradeBack, UpgradeMember{ID: "u1", Member: "n5"}); !errors.Is(err, ErrNotFound) {
-		t.Errorf("nobody is back: %v", err)
+		t.Errorf("return of an unknown member: got %v, want ErrNotFound", err)
 	}
 	allowed(t, "back", propose(OpUpgradeBack, UpgradeMember{ID: "u1", Member: "n4"}))
 	if p := c.kept((*View).Upgrade).Member("n4"); p == nil || p.Step != model.StepWaiting || p.Image != "old" {
-		t.Errorf("its place is %+v", p)
+		t.Errorf("progress of n4 is %+v", p)
 	}
 }
 

@@ -86,7 +86,7 @@ func behaviourIn(tx *bolt.Tx) (behaviour, error) {
 	return behaviourAt(r.Level), err
 }
 
-// Commands of level 3 gained optional fields later. These methods close those fields.
+// Some level 3 commands gained optional fields later. These methods refuse those fields at earlier levels.
 
 func (c UpgradeStart) gate(cluster model.Cluster) error {
 	return cmp.Or(gateOptions(c.Options, cluster), gateDebs(nil, c.Members, cluster))

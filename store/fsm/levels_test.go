@@ -16,7 +16,8 @@ func TestLevel3_FailedBuildAndCompletion(t *testing.T) {
 
 	// An upgrade that is not completed does not block a staging.
 	c.must(OpStageAnnounce, StageAnnounce{Staging: model.Staging{ID: "next"}})
-	// Completion goes by the image alone, and keeps the failed build, which is named by its package.
+	// Completion checks only the image. It keeps the record of the failed build, which is identified by its
+	// package.
 	c.must(OpUpgradeComplete, UpgradeComplete{ID: "package", Version: "1.0.0"})
 	if got := c.cluster(); got.Version != "1.0.0" || len(got.Failed) != 1 || got.Failed["package"] != "it died" {
 		t.Errorf("the cluster is at %s with the failed builds %v", got.Version, got.Failed)

@@ -241,7 +241,7 @@ func endMigration(e entry, u *model.Upgrade, forget bool, note string) error {
 	return err
 }
 
-// held wraps a row so that it is refused while a migration blocks writes.
+// held wraps a command so that it is refused while a migration blocks writes.
 func held(row op) op {
 	apply := row.apply
 	row.apply = func(e entry, body json.RawMessage) error {

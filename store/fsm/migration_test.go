@@ -133,7 +133,7 @@ func TestMigration_SerialAndOnce(t *testing.T) {
 	again.Again = true
 	c.must(OpJobMigrate, again)
 	if u := c.upgrade(); u.Job == "" || len(u.Migrated) != 0 {
-		t.Errorf("run again, the upgrade has job %q, migrated %q", u.Job, u.Migrated)
+		t.Errorf("after the rerun, the upgrade has job %q, migrated %q", u.Job, u.Migrated)
 	}
 }
 
@@ -223,14 +223,14 @@ func TestParamsChange_Atomic(t *testing.T) {
 	raw := func(text string) json.RawMessage { return json.RawMessage(text) }
 	set := ParamChange{Profile: "data", Key: "k", Was: raw("1"), Now: raw(`{"n":1.50}`)}
 	for name, wrong := range map[string]ParamChange{
-		"another value":       {Profile: "data", Key: "k", Was: raw("2"), Now: raw("3")},
-		"there already":       {Profile: "data", Key: "k", Now: raw("3")},
-		"not there":           {Profile: "other", Key: "k", Was: raw("null"), Now: raw("3")},
-		"another way to say":  {Profile: "data", Key: "k", Was: raw("1.0"), Now: raw("3")},
-		"changed in the same": {Profile: "data", Key: "k", Was: raw("1"), Now: raw("3")},
+		"another value":                {Profile: "data", Key: "k", Was: raw("2"), Now: raw("3")},
+		"there already":                {Profile: "data", Key: "k", Now: raw("3")},
+		"not there":                    {Profile: "other", Key: "k", Was: raw("null"), Now: raw("3")},
+		"1.0 instead of 1":             {Profile: "data", Key: "k", Was: raw("1.0"), Now: raw("3")},
+		"changed earlier in the batch": {Profile: "data", Key: "k", Was: raw("1"), Now: raw("3")},
 	} {
 		batch := ParamsChange{Changes: []ParamChange{{Profile: "other", Key: "new", Now: raw("null")}, wrong}}
-		if name == "changed in the same" {
+		if name == "changed earlier in the batch" {
 			batch.Changes[0] = set
 		}
 		if err := c.do(OpParamsChange, batch); !errors.Is(err, ErrConflict) {

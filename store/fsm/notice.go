@@ -18,7 +18,7 @@ const (
 // concurrent requests cannot both create one.
 type ReceiverPut struct {
 	Receiver model.Receiver `json:"receiver"`
-	Was      string         `json:"was,omitempty"` // KeyDigest of the one on record
+	Was      string         `json:"was,omitempty"` // KeyDigest of the stored receiver's key
 }
 
 // KeyDigest returns the digest of a receiver's key, or "" if there is no key.
@@ -85,7 +85,7 @@ func noticeOps() map[Op]op {
 
 var keyOutbox = []byte("outbox")
 
-// changeOutbox applies change and stores the result. It returns the error no if nothing changed.
+// changeOutbox applies change and stores the result. If nothing changed, it returns the error passed as no.
 func (e entry) changeOutbox(no error, change func(*outbox.Box) bool) error {
 	b, _, err := get[outbox.Box](e.tx, bucketRecords, keyOutbox)
 	if err != nil {

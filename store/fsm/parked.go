@@ -7,9 +7,9 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// A finished upgrade of services that a host has yet to follow is parked when it is unstaged
-// or the next one is staged, and its package stays. When that host is back and the cluster is
-// idle, its member recalls the upgrade, and takes its turn like any other.
+// A finished service upgrade may still have a lagging host. When such an upgrade is unstaged, or the next one
+// is staged, it is parked: its record and package are kept. Once the host is back and the cluster is idle,
+// the host's member recalls the upgrade and takes a normal turn.
 
 var keyParked = []byte("parked")
 
@@ -32,8 +32,7 @@ func changeParked(e entry, change func([]model.Upgrade) []model.Upgrade) error {
 	return e.put(bucketRecords, keyParked, all)
 }
 
-// park takes a finished upgrade of services off the record. It replaces parked ones of the
-// same services.
+// park moves a finished service upgrade to the parked list. It replaces parked upgrades of the same services.
 func park(e entry, u model.Upgrade) error {
 	u.Completed, u.Paused = true, nil
 	if err := e.drop(bucketRecords, keyUpgrade); err != nil {
@@ -56,8 +55,8 @@ func park(e entry, u model.Upgrade) error {
 	})
 }
 
-// recallUpgrade makes a parked upgrade the one on record, or clears the way for the release
-// of theseusd, for a member that lags behind it.
+// recallUpgrade lets a lagging member catch up. It makes a parked upgrade the current one, or clears the
+// current one so that the member can follow the theseusd release.
 func recallUpgrade(e entry, c UpgradeMember) error {
 	if err := mayStage(e); err != nil {
 		return err

@@ -20,8 +20,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// The records are JSON values in flat buckets. One-of-a-kind records live in
-// bucketRecords under their names; the others in a bucket of their kind.
+// The records are JSON values in flat buckets. Singleton records are stored by name in bucketRecords; every
+// other kind has its own bucket.
 var (
 	bucketMeta     = []byte("meta")
 	bucketRecords  = []byte("records")
@@ -48,7 +48,7 @@ var (
 	keyStaging = []byte("staging")
 	keyUpgrade = []byte("upgrade")
 	keyCanary  = []byte("canary")
-	keyRelease = []byte("release") // the upgrade that finished last, unstaged since
+	keyRelease = []byte("release") // the last finished upgrade, once it is unstaged
 	keyKeys    = []byte("keys")    // lists of trusted keys
 )
 

@@ -126,7 +126,7 @@ func TestRollback_BlocksForwardTurns(t *testing.T) {
 	c.must(OpUpgradeRevert, UpgradeRevert{ID: "u", From: model.PhaseRolling, Going: []string{"n1"}})
 	u := c.upgrade()
 	if u.Phase != model.PhaseReverting || u.Rollback != "" || u.Member("n1").Step != model.StepReverting || u.Member("n2").Step != model.StepReverted || u.Member("n3").Step != model.StepExcluded {
-		t.Errorf("goes back as %+v", u)
+		t.Errorf("upgrade after the rollback began: %+v", u)
 	}
 	if p := u.Member("n1"); p.Before != p.Attempt {
 		t.Errorf("its attempts are counted from %d of %d", p.Before, p.Attempt)
@@ -271,7 +271,7 @@ func TestUnfit_RecordsBuildAndReverts(t *testing.T) {
 	c.must(OpTurnStep, TurnStep{ID: id, Member: "n1", Attempt: 1, From: model.StepWaiting, To: model.StepDone})
 	c.must(OpUpgradeUnfit, unfit)
 	if why := c.cluster().FailedBefore(model.Archive{Digest: "packed-again", Images: map[string]string{"linux/amd64": "sha256:new"}}); why != unfit.Why {
-		t.Errorf("the build in another archive failed before: %q", why)
+		t.Errorf("failure of the same build in another package: %q", why)
 	}
 	c.must(OpUpgradeMove, UpgradeMove{ID: id, From: model.PhaseRolling, To: model.PhaseFailed})
 	c.must(OpTurnBack, TurnRef{ID: id, Member: "n1", Attempt: 2})

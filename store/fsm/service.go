@@ -7,8 +7,7 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// The commands that only upgrades of services need. All other commands of an upgrade serve
-// theseusd and services alike.
+// Commands used only by service upgrades. All other upgrade commands apply to both theseusd and services.
 const (
 	OpUpgradePass    Op = "upgrade.pass"
 	OpUpgradePoint   Op = "upgrade.point"
@@ -19,7 +18,7 @@ const (
 	OpServiceRestart Op = "service.restart"
 )
 
-// serviceLevel is the protocol level that has services.
+// serviceLevel is the protocol level that introduced services.
 const serviceLevel = 7
 
 // UpgradePass moves the upgrade on to the next service.
@@ -34,8 +33,8 @@ type UpgradePass struct {
 type UpgradePoint struct {
 	ID     string `json:"id"`
 	Reason string `json:"reason"`
-	// Member holds the turn that is about to pass the point, and must not if a stop or a
-	// rollback was requested. "" means that the service has passed it already.
+	// Member is the turn holder that is about to pass the point. The command is then refused if a stop or
+	// rollback was requested. "" means that the service has already passed the point.
 	Member string `json:"member,omitempty"`
 	Note   string `json:"note"`
 }
@@ -95,8 +94,8 @@ func changePass(e entry, c UpgradePass) error {
 	})
 }
 
-// passPoint and the request for a rollback exclude each other by the order of the log. A
-// point that the service has passed by itself cancels that request.
+// passPoint records the point of no return. Log order decides a race with a rollback request: the first one
+// wins. If the service has already passed the point by itself, the rollback request is cancelled.
 func passPoint(e entry, c UpgradePoint) error {
 	return changeUpgrade(e, c.ID, c.Note, func(u *model.Upgrade) error {
 		if !kind.Of(u).HasPasses || u.NoReturn != nil {
@@ -189,7 +188,7 @@ func completeServices(e entry, c UpgradeComplete) error {
 	})
 }
 
-// lags reports whether a host has yet to follow a finished upgrade.
+// lags reports whether a host has not yet caught up with a finished upgrade.
 func lags(p model.Progress) bool { return p.Step != model.StepDone && p.Step != model.StepSkipped }
 
 // hostReturned queues every instance of a skipped or failed member for a turn.

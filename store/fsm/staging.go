@@ -50,8 +50,8 @@ func announce(e entry, c StageAnnounce) error {
 	return e.put(bucketRecords, keyStaging, c.Staging)
 }
 
-// mayStage refuses the next upgrade until the one before has finished, has no open turn and is
-// completed: otherwise staging would end its rollback unseen.
+// mayStage refuses a new upgrade until the previous one has finished, has no open turn and is completed.
+// Otherwise staging would silently make its rollback impossible.
 func mayStage(e entry) error {
 	b, err := behaviourIn(e.tx)
 	if err != nil {
@@ -72,7 +72,8 @@ func mayStage(e entry) error {
 	return nil
 }
 
-// vacate makes room for the next upgrade. The one on record, if any, has finished: see mayStage.
+// vacate moves the current upgrade, if any, out of the way of the next one. mayStage has checked that it is
+// finished.
 func vacate(e entry) error {
 	before, ok, err := get[model.Upgrade](e.tx, bucketRecords, keyUpgrade)
 	if err != nil || !ok {

@@ -129,9 +129,9 @@ func TestBackup_DamageRefused(t *testing.T) {
 	}
 	lines := bytes.SplitAfter(file, []byte("\n"))
 	for name, other := range map[string][][]byte{
-		"a record gone":  slices.Delete(slices.Clone(lines), 5, 6),
-		"a record twice": slices.Insert(slices.Clone(lines), 5, lines[5]),
-		"two swapped":    slices.Concat(lines[:5], [][]byte{lines[6], lines[5]}, lines[7:]),
+		"missing record":   slices.Delete(slices.Clone(lines), 5, 6),
+		"duplicate record": slices.Insert(slices.Clone(lines), 5, lines[5]),
+		"two swapped":      slices.Concat(lines[:5], [][]byte{lines[6], lines[5]}, lines[7:]),
 	} {
 		if _, _, err := readAll(bytes.Join(other, nil)); err == nil {
 			t.Errorf("%s: accepted, want an error", name)
@@ -167,6 +167,6 @@ func TestProbes_BoundedAndKeepPeak(t *testing.T) {
 		all.Add(m.Probes)
 	}
 	if diff := cmp.Diff(u.Impact[1].Probes, all); diff != "" || at == "" {
-		t.Errorf("the series adds up to something else: %s", diff)
+		t.Errorf("the series has the wrong total: %s", diff)
 	}
 }

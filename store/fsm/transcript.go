@@ -40,10 +40,10 @@ func (e entry) addLine(u model.Upgrade, member, text string) error {
 	return nil
 }
 
-// OpUpgradeEvent adds a line about one member to the transcript, with its meaning.
+// OpUpgradeEvent adds a transcript line about one member, tagged with an event type.
 const OpUpgradeEvent Op = "upgrade.event"
 
-// UpgradeEvent is a note of a member, or with Leader set, its hand-over.
+// UpgradeEvent is a note from a member or, if Leader is set, a leadership transfer.
 type UpgradeEvent struct {
 	ID     string `json:"id"`
 	Member string `json:"member"`           // id
@@ -54,8 +54,8 @@ type UpgradeEvent struct {
 	Refusal string `json:"refusal,omitempty"`
 }
 
-// Command returns the event as a command for a cluster. Below protocol level 7 that is a note
-// without a meaning.
+// Command returns the event as a command for a cluster. Below protocol level 7 it is a plain note without an
+// event type.
 func (c UpgradeEvent) Command(cluster model.Cluster) (Op, any) {
 	if Gate(OpUpgradeEvent, cluster) != nil {
 		return OpUpgradeNote, UpgradeRef{ID: c.ID, Note: c.Note}

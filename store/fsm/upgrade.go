@@ -66,7 +66,7 @@ type UpgradeComplete struct {
 	Version string `json:"version"`
 	Note    string `json:"note"`
 
-	// Without are the ids of the members that an operator decided not to wait for.
+	// Without lists the IDs of members that an operator chose not to wait for.
 	Without []string `json:"without,omitempty"`
 }
 
@@ -254,7 +254,7 @@ func clearUpgrade(e entry, c UpgradeRef) error {
 	case u.Phase == model.PhaseFinished && u.Rollback != "":
 		return ErrConflict // a rollback is pending
 	case !kind.Of(&u).MovesCluster && u.Turn != nil:
-		return ErrConflict // a late host would lose its turn in the middle
+		return ErrConflict // would interrupt a lagging host's turn
 	case u.Phase != model.PhaseFinished && (u.Turn != nil || u.Phase.Status() == "working" && !u.Stop):
 		return ErrConflict
 	}
@@ -332,7 +332,7 @@ func changeUpgradeOf(e entry, id, member, note string, change func(*model.Upgrad
 	return errors.Join(e.addLine(u, member, note), e.putUpgrade(key, u))
 }
 
-// changeRecord passes the upgrade of that id to do, and does not write it.
+// changeRecord calls do with the upgrade that has the given ID. It does not store the result.
 func changeRecord(e entry, id string, do func(*model.Upgrade) error) error {
 	_, u, err := findUpgrade(e, id)
 	if err != nil {

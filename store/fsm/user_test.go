@@ -23,7 +23,7 @@ func TestUser_LastAdminProtected(t *testing.T) {
 			t.Errorf("delete %s: %v", name, err)
 		}
 		if err := c.do(OpUserRole, UserRole{Name: name, Role: "viewer"}); !errors.Is(err, ErrConflict) {
-			t.Errorf("another role for %s: %v", name, err)
+			t.Errorf("changing the role of %s: %v", name, err)
 		}
 	}
 	refused("admin")
@@ -47,7 +47,7 @@ func TestUser_DuplicateRefused(t *testing.T) {
 	}
 	for op, body := range map[Op]any{OpUserRole: UserRole{Name: "bob"}, OpUserPassword: UserPassword{Name: "bob"}, OpUserDelete: UserDelete{Name: "bob"}} {
 		if err := c.do(op, body); !errors.Is(err, ErrNotFound) {
-			t.Errorf("%s of nobody: %v", op, err)
+			t.Errorf("%s for an unknown user: %v", op, err)
 		}
 	}
 }

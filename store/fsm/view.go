@@ -208,8 +208,8 @@ func (s Stored) Params(keys ...string) (map[string]json.RawMessage, error) {
 // Size returns the stored size in bytes, or 0 if there is no such profile.
 func (s Stored) Size() int { return profiles.In(s.tx).Size(s.name) }
 
-// Digest returns the digest by which a ProfileChange names the state that it replaces. For a
-// missing profile it is the digest of no bytes.
+// Digest returns the digest of the stored profile, for ProfileChange.Was. For a missing profile it is the
+// digest of empty input.
 func (s Stored) Digest() string { return EntryDigest(recordIn(s.tx, bucketProfiles, s.name)) }
 
 // ProfileSizes yields the name and stored size of each profile that sorts after after.

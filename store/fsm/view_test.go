@@ -119,7 +119,7 @@ func TestMisfit_MatchesApply(t *testing.T) {
 				t.Error(err)
 			}
 			if err := c.do(OpParamsChange, change); !errors.Is(err, row.err) {
-				t.Errorf("the command was answered %v", err)
+				t.Errorf("the command returned %v", err)
 			}
 		})
 	}

@@ -60,7 +60,7 @@ func TestRehearsal_MatchesReplay(t *testing.T) {
 		t.Fatalf("%d commands had an upgrade on record, %v", upgrades, err)
 	}
 	if after := digestOf(t, c); after != before {
-		t.Error("the rehearsal left something behind")
+		t.Error("the rehearsal changed the copy")
 	}
 }
 
@@ -119,7 +119,7 @@ func TestRehearsal_ViewReturnsCopies(t *testing.T) {
 		u := seen(t, r.View())
 		u.Turn.Claimed, u.Members[0].Step = true, model.StepFailed
 		if u := seen(t, r.View()); u.Turn.Claimed || u.Members[0].Step != model.StepWaiting {
-			t.Errorf("a reader changed it: turn %+v, member %+v", u.Turn, u.Members[0])
+			t.Errorf("a reader modified the cached upgrade: turn %+v, member %+v", u.Turn, u.Members[0])
 		}
 		return nil
 	}); err != nil {

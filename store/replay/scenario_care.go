@@ -5,7 +5,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// scenarioCare is a backup schedule that fails once, the trouble about that, and a restored profile.
+// scenarioCare covers a backup schedule that fails once, the resulting trouble, and a profile restore.
 func scenarioCare(int) []fsm.Command {
 	failed := model.Notice{ID: "failed", Type: model.NoticeBackupFailed, About: model.NoticeData{Trouble: "failed"}}
 	return []fsm.Command{

@@ -31,7 +31,7 @@ func TestScenario_CoversEveryCommand(t *testing.T) {
 			}
 			command := commandOf(t, e.Data)
 			if a.Code != "" {
-				t.Errorf("%s at %d is answered %q", command.Op, e.Index, a.Code)
+				t.Errorf("%s at %d returned %q", command.Op, e.Index, a.Code)
 			}
 			did[command.Op] = true
 		}

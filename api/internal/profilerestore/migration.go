@@ -11,7 +11,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/policy"
 )
 
-// migrationState is what a cluster's records say about the form of its profiles.
+// migrationState holds the records that show which migrations a cluster's profiles have been through.
 type migrationState struct {
 	cluster  model.Cluster
 	jobs     []model.Job
@@ -40,8 +40,8 @@ func stateIn(v *fsm.View) (s migrationState, err error) {
 	return s, nil
 }
 
-// mismatch explains why a backup's profiles may be in another form than the cluster's. It returns
-// "" if no migration lies between them. history is that of the backup.
+// mismatch explains why a backup's profiles may have a different format from the cluster's. It returns "" if
+// no migration separates them. history is the backup's upgrade history.
 func (s migrationState) mismatch(backup model.BackupHeader, history []model.Upgrade) string {
 	if why := versionGap(backup.Version, s.cluster.Version, slices.Concat(s.upgrades, history)); why != "" {
 		return why

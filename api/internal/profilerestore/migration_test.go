@@ -29,14 +29,14 @@ func TestMismatch(t *testing.T) {
 		{name: "same version", version: "1.2.0", here: upgrades{hop("1.1.0", "1.2.0", form)}, jobs: job(model.JobDone, before)},
 		{name: "other jobs", version: "1.2.0", jobs: []model.Job{{Action: "verify", State: model.JobRunning}}},
 		{name: "no migration between", version: "1.0.0", here: upgrades{hop("1.1.0", "1.2.0"), hop("1.0.0", "1.1.0"), hop("0.9.0", "1.0.0", form)}},
-		{name: "newer, by its own history", version: "1.3.0", history: upgrades{hop("1.2.0", "1.3.0")}},
+		{name: "newer backup, judged by its history", version: "1.3.0", history: upgrades{hop("1.2.0", "1.3.0")}},
 		{name: "made after the migration of a held upgrade", version: "1.2.0", cluster: "c", here: upgrades{held}},
 		{name: "migration between", version: "1.0.0", here: upgrades{hop("1.0.0", "1.1.0"), hop("1.1.0", "1.2.0", form)}, want: "1.2.0 has the migration form"},
 		{name: "newer and migrated", version: "1.3.0", history: upgrades{hop("1.2.0", "1.3.0", form)}, want: "1.3.0 has the migration form"},
 		{name: "gap in the history", version: "1.0.0", here: upgrades{hop("1.1.0", "1.2.0"), service}, want: "no history shows"},
 		{name: "contract after the backup", version: "1.2.0", jobs: job(model.JobDone, later), want: "has run since"},
 		{name: "failed migration", version: "1.2.0", jobs: job(model.JobFailed, before), want: "has not finished"},
-		{name: "its job is forgotten", version: "1.2.0", cluster: "c", here: upgrades{late}, want: "has run the migration form"},
+		{name: "migration job evicted", version: "1.2.0", cluster: "c", here: upgrades{late}, want: "has run the migration form"},
 		{name: "another cluster during a held upgrade", version: "1.2.0", cluster: "other", here: upgrades{held}, want: "has run the migration form"},
 	} {
 		s := migrationState{cluster: model.Cluster{ID: "c", Version: "1.2.0"}, jobs: c.jobs, upgrades: c.here}

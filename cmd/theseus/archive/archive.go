@@ -71,7 +71,7 @@ func opened(name string, f *os.File) (*File, error) {
 	}
 	in := &File{ReadCloser: f, File: f, Size: info.Size()}
 	if in.Size == 0 {
-		return in, nil // the server says what is wrong with it
+		return in, nil // let the server report the problem
 	}
 	sum := sha256.New()
 	if _, err := io.Copy(sum, io.NewSectionReader(f, 0, in.Size)); err != nil {

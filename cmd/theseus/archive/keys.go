@@ -79,7 +79,7 @@ func (f *listFlags) list(c *cobra.Command) (l keylist.List, err error) {
 		if err != nil {
 			return l, err
 		}
-		if !json.Valid(text) { // it cannot be the list as it was signed: a shell has re-encoded it
+		if !json.Valid(text) { // a shell has re-encoded the file, so it differs from the signed list
 			text = textfile.Normalize(text)
 		}
 		if l, err = keylist.After(string(text)); err != nil {

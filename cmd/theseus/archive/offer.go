@@ -26,8 +26,8 @@ func (f *CatalogFlags) Offer(c *cobra.Command, a *cli.App, to string) (newest st
 	return newest, latest(in.Items(), to), nil
 }
 
-// latest returns the candidates for a path: version to, the latest release of each line, and earlier ones
-// that are reachable from other versions. items are sorted newest first.
+// latest returns the candidate versions for an upgrade path: the target (to), the latest release of each
+// line, and earlier releases that are reachable from other versions. items are sorted newest first.
 func latest(items []catalog.Item, to string) (releases []string) {
 	seen := map[string]bool{}
 	for _, it := range items {

@@ -38,7 +38,7 @@ func (k *keyFlags) define(f *pflag.FlagSet, what string) {
 	f.StringVar(&k.passphrase, "passphrase-file", "", "file with the passphrase of the key")
 }
 
-// passphrases returns the readings of the passphrase file. A new key gets the first.
+// passphrases returns the possible decodings of the passphrase file. A new key uses the first.
 func (k *keyFlags) passphrases() ([]string, error) {
 	if k.passphrase == "" {
 		return []string{""}, nil

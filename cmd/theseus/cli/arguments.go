@@ -78,7 +78,7 @@ func Typed(c *cobra.Command, name string) bool {
 	return f != nil && f.Changed && f.Annotations[fromVariable] == nil
 }
 
-// Without refuses flags that were typed and have no effect, for the reason given.
+// Without rejects flags on the command line that would have no effect, and gives the reason.
 func Without(c *cobra.Command, why string, names ...string) error {
 	for _, name := range names {
 		if Typed(c, name) {

@@ -70,7 +70,8 @@ func (a *App) Secret(ctx context.Context, question string) (string, error) {
 	return password, nil
 }
 
-// ExistingSecret is Secret for a password that is already set. It returns the readings to try, in order.
+// ExistingSecret is like Secret for an existing password. It returns the possible decodings of the input, in
+// the order to try them.
 func (a *App) ExistingSecret(ctx context.Context, question string) ([]string, error) {
 	raw, err := a.secretLine(ctx, question)
 	return textfile.Readings(raw), err

@@ -35,7 +35,8 @@ func (p *Progress) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Progress returns a reader that shows an upload's progress, followed by the message then.
+// Progress returns a reader that shows an upload's progress. It prints the text in then once everything is
+// sent.
 func (a *App) Progress(from io.Reader, size int64, then string) *Progress {
 	return &Progress{from: from, size: size, to: a.Stderr, redraw: a.ErrTerminal, then: then}
 }

@@ -115,8 +115,9 @@ func setFrom(c *cobra.Command, f *pflag.Flag, name, text string) error {
 	return err
 }
 
-// ofEnvironment returns the variables that set the flags which text names: as --flag, as its
-// first word, or as "option flag". Elsewhere a word such as "catalog" is prose.
+// ofEnvironment returns the environment variables that set the flags mentioned in text. A flag counts as
+// mentioned if it appears as --flag, as the first word, or as "option flag". Elsewhere a word such as
+// "catalog" is ordinary prose.
 func ofEnvironment(c *cobra.Command, text string) (names []string) {
 	words := strings.FieldsFunc(text, func(r rune) bool { return r != '-' && r != '_' && !unicode.IsLetter(r) })
 	var flags []string

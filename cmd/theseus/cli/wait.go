@@ -43,7 +43,8 @@ func MaxWait(f *pflag.FlagSet) func(c *cobra.Command, do func() error) error {
 	}
 }
 
-// UnlessWaited returns err, or a timeout error with the message goes if --max-wait expired.
+// UnlessWaited returns err, unless --max-wait expired. It then returns a timeout error whose message includes
+// the text in goes.
 func UnlessWaited(ctx context.Context, err error, goes string) error {
 	var told *maxWaitError
 	if err == nil || errors.As(err, &told) || !errors.As(context.Cause(ctx), &told) {

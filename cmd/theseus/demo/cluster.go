@@ -23,7 +23,7 @@ const (
 	lookEvery  = 20 * time.Millisecond
 )
 
-// cluster is three members, and the login of its operator.
+// cluster holds the three demo members and the operator's login.
 type cluster struct {
 	members  []*member
 	password string
@@ -32,7 +32,7 @@ type cluster struct {
 	api      *client.Client
 }
 
-// start makes a cluster below dir: the first member alone, and the others join it.
+// start creates a cluster in dir: it bootstraps the first member, and the others join it.
 func start(ctx context.Context, dir string, r release) (c *cluster, err error) {
 	c = &cluster{}
 	for _, name := range []string{"n1", "n2", "n3"} {

@@ -68,7 +68,7 @@ func ReadConfig(path string) (*Config, error) {
 		dataDir: cmp.Or(file.DataDir, "/var/lib/theseus")}, nil
 }
 
-// Add notes the settings that the file lacks. It refuses one that the file has with another value.
+// Add adds the settings that the file lacks. It returns an error if the file sets one to a different value.
 func (c *Config) Add(s Settings) error {
 	differs := func(name, has string) error {
 		return model.Problemf(model.Conflict, "%s has %s: %s, and setup changes no setting: leave out --%[2]s, or edit the file", c.path, name, has)

@@ -70,7 +70,7 @@ func run(ctx context.Context, name string, args ...string) (string, error) {
 	return out, err
 }
 
-// create writes a file with the content of another unless it exists.
+// create copies a file, unless the destination exists.
 func create(path string, mode fs.FileMode, open func(string) (fs.File, error), from string) error {
 	if exists(path) {
 		return nil

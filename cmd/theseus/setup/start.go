@@ -66,7 +66,7 @@ func Start(ctx context.Context, c *Config, join Join) (err error) {
 	return err
 }
 
-// setJoin gives the unit's next start a join, or takes it away.
+// setJoin sets or clears the join address and token for the unit's next start.
 func setJoin(ctx context.Context, join Join) error {
 	var err error
 	switch {

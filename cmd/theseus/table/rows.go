@@ -97,7 +97,8 @@ func cell(raw json.RawMessage) string {
 	return b.String()
 }
 
-// separators keeps the parts of a cell apart where Printable would drop the character between them.
+// separators replaces the separator characters that Printable would drop, so that a cell's parts do not run
+// together.
 var separators = strings.NewReplacer("\t", " ", "\r", `\r`, "\v", `\v`, "\f", `\f`, "\x00", `\0`, "\u0085", `\u0085`)
 
 // Row writes one line of a table.
@@ -119,7 +120,7 @@ func writeNames(w io.Writer, raw json.RawMessage) error {
 	return err
 }
 
-// ErrNoNames is the error of Names for an answer whose objects have no names.
+// ErrNoNames is returned by Names if the objects in a response have no names.
 var ErrNoNames = errors.New("this output has no names: use -o json or table")
 
 // Names returns the names of the objects in a response: a list, a list inside an unnamed object, or a single

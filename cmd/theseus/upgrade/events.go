@@ -87,7 +87,7 @@ func (f *feed) over() bool {
 }
 
 func (f *feed) see(ctx context.Context, e client.Event) (over bool, err error) {
-	if e.Type == model.EventReset { // read first: when that fails, the event comes again
+	if e.Type == model.EventReset { // read before printing: if the read fails, the event is redelivered
 		now, err := f.api.Upgrade(ctx, true)
 		if err != nil {
 			return false, err

@@ -217,7 +217,7 @@ func (e *upgradeFailed) WentBack() bool {
 	return len(e.at(model.StepReverted)) > 0 && len(e.at(model.StepFailed, model.StepDone, model.StepSkipped)) == 0
 }
 
-// at names the members that stand at one of these steps.
+// at returns the names of the members that are at one of these steps.
 func (e *upgradeFailed) at(steps ...model.Step) (names []string) {
 	for _, n := range e.last.Nodes {
 		if slices.Contains(steps, model.Step(n.Step)) {

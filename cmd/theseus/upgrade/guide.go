@@ -129,7 +129,7 @@ func (g *guide) upgradeStaged(api *client.Client) error {
 			return err
 		}
 		later := "theseus system upgrade start"
-		if g.o.Force { // without it that is refused
+		if g.o.Force { // the start would be refused without --force
 			later += " --force"
 		}
 		what := "the cluster"
@@ -236,7 +236,7 @@ func (g *guide) put(api *client.Client, known *client.Upgrade) (name string, err
 
 func (g *guide) putArchive(api *client.Client, known *client.Upgrade, in *archive.File) (name string, err error) {
 	defer in.Close()
-	// The package of a completed upgrade may be due again, for a host that has adopted its service since.
+	// A completed upgrade's package may be needed again, by a host that has adopted the service since.
 	if known != nil && in.Digest != "" && known.Archive == "sha256:"+in.Digest && !(known.OfService() && known.Completed) {
 		return known.Archive, g.app.Tell(nil, "this package is staged already")
 	}

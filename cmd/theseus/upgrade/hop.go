@@ -16,7 +16,7 @@ import (
 
 const pollEvery = 500 * time.Millisecond
 
-// runHops takes the hops in order, and stops at the first failure.
+// runHops runs the hops in order, and stops at the first failure.
 func (j *multiHop) runHops() (err error) {
 	defer func() {
 		if j.last.Raw != nil && j.app.Lines() != j.app.Stdout {
@@ -39,7 +39,7 @@ func (j *multiHop) runHops() (err error) {
 	return nil
 }
 
-// nextStep returns what to do after a hop ended with err, or "" if the error says so itself.
+// nextStep returns advice for a hop that ended with err, or "" if the error already includes advice.
 func nextStep(err error) string {
 	var failed *upgradeFailed
 	switch {
@@ -55,8 +55,8 @@ func nextStep(err error) string {
 	return ""
 }
 
-// runHop runs one hop from whatever state it is in. A last hop that this command starts ends as a
-// single upgrade does, with its rollback still possible during the soak.
+// runHop runs one hop from its current state. If this command starts the last hop, that hop ends like a
+// single upgrade: a rollback stays possible during the soak.
 func (j *multiHop) runHop(h hops.Hop, final bool) error {
 	api, told, err := j.begin(h)
 	if err != nil {
@@ -85,8 +85,8 @@ func (j *multiHop) runHop(h hops.Hop, final bool) error {
 	return j.verify(h.Item.Version)
 }
 
-// begin stages and starts a hop as far as that is still needed. It returns a client that is bound
-// to the hop, and the transcript lines that are not news.
+// begin stages and starts a hop, skipping the steps already done. It returns a client bound to the hop, and
+// the earlier transcript lines, which need not be printed.
 func (j *multiHop) begin(h hops.Hop) (api *client.Client, told []string, err error) {
 	ctx, file := j.c.Context(), j.files[h.Item.SHA256]
 	if file == nil {
@@ -134,7 +134,7 @@ func (j *multiHop) optionsFor(u client.Upgrade) client.RunOptions {
 // waitsForOperator reports whether the options leave the completion of a hop to the operator.
 func (j *multiHop) waitsForOperator() bool { return j.o.Hold || j.o.Mode == model.ModeBackground }
 
-// leavesSoaking reports whether a finished hop soaks, and the options do not cut that short.
+// leavesSoaking reports whether a finished hop is soaking and the options do not end the soak early.
 func (j *multiHop) leavesSoaking(u client.Upgrade) bool {
 	return u.Outcome == model.OutcomeSoaking && (j.o.Soak == nil || *j.o.Soak > 0)
 }
@@ -183,7 +183,8 @@ func completedMeanwhile(ctx context.Context, api *client.Client, archive string)
 	return err == nil && u.Archive == archive && u.Completed
 }
 
-// undoneInSoak follows a hop that was finished and no longer is, and returns why the path ends there.
+// undoneInSoak follows a hop that left the finished state during its soak, and returns the error that ends
+// the path.
 func (j *multiHop) undoneInSoak(api *client.Client) (err error) {
 	if j.last, err = watch(j.app, j.c, api, j.last.Transcript); err != nil {
 		return err

@@ -12,8 +12,8 @@ import (
 // settleLimit is how long a verification is repeated, since a member may just be restarting.
 const settleLimit = 30 * time.Second
 
-// verifyFirst refuses a path with a problem that would stop it after the first hop, which may
-// be too late for a rollback.
+// verifyFirst verifies the cluster before the first hop. A problem found only after that hop would stop the
+// path, possibly too late for a rollback.
 func (j *multiHop) verifyFirst() error {
 	return j.settle("before the first hop", "nothing was changed; repair it and repeat this command", j.hops[0].Item.Services)
 }
@@ -56,7 +56,8 @@ func (j *multiHop) settle(when, remedy string, next []catalog.Service) error {
 	}
 }
 
-// ignored reports whether --ignore accepts a finding. A start counts drift among its issues.
+// ignored reports whether --ignore accepts a finding. The preflight check of a start reports drift under
+// "issues".
 func ignored(f model.Finding, names []string) bool {
 	return slices.Contains(names, f.Name) || (f.Name == model.FindingIssue || f.Name == model.FindingDrift) && slices.Contains(names, "issues")
 }

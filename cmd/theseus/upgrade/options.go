@@ -46,7 +46,7 @@ func checkBeforeUpload(c *cobra.Command, api *client.Client, in *archive.File, o
 	}
 	it, err := servicesIn(c.Context(), in)
 	if err != nil {
-		return c.Context().Err() // the member says what is wrong with the package
+		return c.Context().Err() // let the member report the problem with the package
 	}
 	if err := checkKind(o, it); err != nil {
 		return cli.Usage(c, err)

@@ -34,15 +34,15 @@ func (p path) pending() *client.Upgrade {
 	return p.record
 }
 
-// started reports whether an upgrade has no more use for its package file.
+// started reports whether an upgrade is far enough along that its package file is no longer needed.
 func started(u *client.Upgrade) bool {
 	return u != nil && (u.Status == "working" || u.Status == "finished")
 }
 
-// subject returns the catalog's name for what an upgrade replaces.
+// subject returns the catalog name of the software being upgraded.
 func subject(u client.Upgrade) string { return cmp.Or(u.Service, staging.Product) }
 
-// position reads the versions that run. Call it after a consistent read through the same member.
+// position reads the running versions. Call it after a consistent read through the same member.
 func position(ctx context.Context, api *client.Client, target catalog.Item) (hops.Position, error) {
 	var info model.Info
 	if _, err := api.Read(ctx, "info", nil, &info); err != nil {
@@ -135,7 +135,7 @@ func (p path) asPlan() model.Plan {
 	return plan
 }
 
-// outOfReach is the refusal of a catalog's package that may need several hops.
+// outOfReach is the error for a catalog package that was refused and may need several hops.
 type outOfReach struct {
 	error
 	item catalog.Item
@@ -143,7 +143,7 @@ type outOfReach struct {
 
 func (e *outOfReach) Unwrap() error { return e.error }
 
-// Advice names the command that takes the hops.
+// Advice suggests the command for a multi-hop upgrade.
 func (e *outOfReach) Advice() string {
 	command := "theseus system upgrade --to " + e.item.Version
 	if e.item.OfServices() {

@@ -13,7 +13,7 @@ func TestSchedule_StartTime(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The night in which the clock is set back.
+	// The night on which daylight saving time ends.
 	now := time.Date(2026, 10, 24, 22, 30, 15, 0, berlin)
 	for at, want := range map[string]string{
 		"22:31":                     "2026-10-24T22:31:00+02:00",

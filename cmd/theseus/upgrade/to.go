@@ -41,7 +41,7 @@ func (t *toFlags) define(f *pflag.FlagSet) {
 	helptext.FlagGroup(f, "for a catalog", "to", "service", "catalog", "trusted-key", "allow-unsigned")
 }
 
-// asked reports whether --to names the target. A typed package overrides THESEUS_TO.
+// asked reports whether --to names the target. A package on the command line overrides THESEUS_TO.
 func (t *toFlags) asked(c *cobra.Command, args []string) (bool, error) {
 	named := len(args) > 0 || cli.Typed(c, "file") || cli.Typed(c, "staged")
 	switch {
@@ -197,7 +197,7 @@ func (j *multiHop) download(in *catalog.Catalog) error {
 	return nil
 }
 
-// checkRules refuses a hop of Theseus that the index allows and the package itself does not. The
+// checkRules refuses a Theseus hop that the catalog's index allows but the package's own rules forbid. The
 // catalog has already compared the rules of services.
 func checkRules(h hops.Hop, packaged catalog.Item) error {
 	at := hops.Position{Theseus: h.From}
@@ -207,7 +207,7 @@ func checkRules(h hops.Hop, packaged catalog.Item) error {
 	return nil
 }
 
-// checkPlatforms refuses a package that a member would refuse only when its hop is staged.
+// checkPlatforms rejects an unsuitable package early. A member would reject it only when its hop is staged.
 func (j *multiHop) checkPlatforms(it catalog.Item, peers []model.Peer) error {
 	var services []model.Service
 	if it.OfServices() && len(it.Platforms) > 0 {

@@ -35,9 +35,8 @@ func unstageCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-// confirmUnstage asks a person at a terminal before unstage makes an upgrade permanent, or leaves
-// members on the version of a failed one. It returns a client for the upgrade that was seen, and a
-// description of such members.
+// confirmUnstage prompts on a terminal if unstaging would make an upgrade permanent, or leave members on the
+// version of a failed upgrade. It returns a client bound to that upgrade, and a description of those members.
 func confirmUnstage(a *cli.App, c *cobra.Command, api *client.Client) (_ *client.Client, ahead string, err error) {
 	u, err := onRecord(c.Context(), api)
 	if err == nil && u != nil {
@@ -63,7 +62,7 @@ func confirmUnstage(a *cli.App, c *cobra.Command, api *client.Client) (_ *client
 	return api, ahead, err
 }
 
-// leftAhead describes the hosts that a failed upgrade of a service has upgraded, or returns "".
+// leftAhead describes the hosts that a failed service upgrade left on the new version, or returns "".
 func leftAhead(u client.Upgrade) string {
 	names := namesAt(u, model.StepDone)
 	if u.Status != "failed" || !u.OfService() || u.Restart || names == "" {

@@ -11,8 +11,8 @@ import (
 	"github.com/theseusd/theseus/internal/timetext"
 )
 
-// inZone normalizes the windows in text, and gives each that names no time zone that of this
-// machine, which the members need not share.
+// inZone normalizes the windows in text. Windows without a time zone get this machine's zone, since the
+// members may be in another.
 func inZone(text string, zone func() (string, bool)) (string, error) {
 	text, err := timetext.Window(text)
 	if err != nil {
@@ -23,7 +23,7 @@ func inZone(text string, zone func() (string, bool)) (string, error) {
 		words := strings.Fields(w)
 		windows[i] = strings.Join(words, " ")
 		if len(words) == 0 || !strings.Contains(words[len(words)-1], ":") {
-			continue // it names one, or the server says what is wrong with it
+			continue // it has a zone, or is invalid and the server will reject it
 		}
 		name, known := zone()
 		if !known {
@@ -66,8 +66,8 @@ func zoneName(local *time.Location, path string) (name string, known bool) {
 	if err != nil {
 		return "", false
 	}
-	// A container may have the host's zone file mounted over the link's target, which is Etc/UTC
-	// as a rule. Loading that name would read the same file.
+	// In a container, the host's zone file may be mounted over the link's target, usually Etc/UTC. Loading
+	// that name would read the same file.
 	compared := zone
 	if strings.HasSuffix(name, "UTC") {
 		compared = time.UTC

@@ -37,7 +37,7 @@ func (c Config) Hosts(api net.Listener) []string {
 	if name, err := os.Hostname(); err == nil {
 		hosts = append(hosts, name)
 	}
-	// A host name, or a name from an earlier release, may be one that no certificate can hold.
+	// Drop names that are invalid in a certificate, such as some host names or names from an earlier release.
 	return slices.DeleteFunc(hosts, func(host string) bool { return model.CheckMemberName(host) != nil })
 }
 

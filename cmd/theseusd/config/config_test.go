@@ -190,7 +190,7 @@ func TestReadToken_TrailingNewline(t *testing.T) {
 	}
 }
 
-// The file is good as it is, and with every comment sign before a setting removed.
+// The sample is valid both as shipped and with every setting uncommented.
 func TestSampleConfig_Complete(t *testing.T) {
 	raw, err := os.ReadFile("../../../docs/config.yaml")
 	if err != nil {

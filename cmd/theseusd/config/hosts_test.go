@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// No certificate can be made with such a name, and the member would wait for one for ever.
+// A certificate cannot hold such a name, so the member would wait for its certificate forever.
 func TestHosts_WithoutNonASCIIName(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -43,8 +43,8 @@ func (c *Config) expandHomes() error {
 	return nil
 }
 
-// expandHome replaces a leading ~ by the home directory. A path that exists as it is written stays:
-// earlier releases created a directory named ~, and a member's data may be in it.
+// expandHome replaces a leading ~ with the home directory, unless the literal path exists. Earlier releases
+// created a directory named ~, which may hold a member's data.
 func expandHome(path *string) error {
 	rest, tilde := strings.CutPrefix(*path, "~")
 	if !tilde {
@@ -66,8 +66,8 @@ func expandHome(path *string) error {
 	return nil
 }
 
-// checkDataDir refuses a setting that would put the data below the working directory without saying
-// so. Earlier releases did that, and a member whose data is there keeps it.
+// checkDataDir rejects a setting that would implicitly put the data under the working directory. Earlier
+// releases allowed that, so it is accepted if the data is already there.
 func checkDataDir(dir string) error {
 	if _, err := os.Lstat(filepath.Join(dir, "state")); err == nil {
 		if _, err := os.Lstat(filepath.Join(dir, "tls")); err == nil {

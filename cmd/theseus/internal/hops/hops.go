@@ -14,7 +14,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/policy"
 )
 
-// Position is what a cluster runs.
+// Position holds the versions that a cluster runs.
 type Position struct {
 	Theseus  string              // the cluster version
 	Services map[string][]string // by adopted service, the version on each of its hosts
@@ -120,7 +120,7 @@ func (p Position) RaisesLimit(it catalog.Item, value string) (why string) {
 	return why
 }
 
-// ErrArrived is in the error of Plan if the target runs already.
+// ErrArrived is wrapped in Plan's error if the target version is already running.
 var ErrArrived = model.Problemf(model.Refused, "there is nothing to upgrade")
 
 // Plan returns the fewest hops from p to the target, and recommendations. Among equally short
@@ -146,7 +146,7 @@ func Plan(p Position, target catalog.Item, items []catalog.Item) (path []Hop, wa
 	return ofTheseus(p, steps)
 }
 
-// ofTheseus returns the path to steps[0].
+// ofTheseus returns the upgrade path of Theseus itself to steps[0].
 func ofTheseus(p Position, steps []catalog.Item) (path []Hop, warnings []string, err error) {
 	var known []policy.Release
 	byReference := map[string]catalog.Item{}
@@ -195,7 +195,8 @@ func ofServices(p Position, steps []catalog.Item) ([]Hop, error) {
 	return nil, noPath(p, steps, seen)
 }
 
-// noPath names the latest version that can be reached, and why the one after it cannot follow.
+// noPath returns an error that names the latest reachable version, and explains why the next one is
+// unreachable.
 func noPath(p Position, steps []catalog.Item, reached []bool) error {
 	target, at := steps[0], p
 	if last := slices.Index(reached, true); last >= 0 {

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// attemptLimit bounds one backup. If it cuts off only the second copy, the backup counts.
+	// attemptLimit is the timeout of one backup. The backup still counts if only the second copy times out.
 	attemptLimit = time.Hour
 	pruneRetry   = time.Minute
 )
@@ -54,7 +54,7 @@ func (r *Runner) Run(ctx context.Context) error {
 }
 
 func (r *Runner) pass(ctx context.Context, now time.Time) error {
-	leading := r.Cluster.Leading() // first: a leader has applied its predecessor's results
+	leading := r.Cluster.Leading() // check before reading: a leader has applied its predecessor's results
 	var record fsm.ScheduledBackups
 	err := r.Records.View(func(v *fsm.View) (err error) {
 		record, err = v.ScheduledBackups()

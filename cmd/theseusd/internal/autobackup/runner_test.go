@@ -46,7 +46,7 @@ func (f *fixture) MakeScheduled(context.Context) (model.Backup, error) {
 
 func (f *fixture) PruneScheduled() error { f.pruned++; return nil }
 
-// run passes time, and checks when backups were attempted.
+// run advances the clock, and checks when backups were attempted.
 func (f *fixture) run(d, step time.Duration, want string) {
 	f.t.Helper()
 	f.attempts = nil

@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/staging"
 )
 
-// answer carries out a request, and logs it unless it only reads.
+// answer executes a request, and logs it unless it is read-only.
 func (s Server) answer(ctx context.Context, q host.Request, c *call) host.Response {
 	a, err := s.carryOut(ctx, q, c)
 	if err != nil {
@@ -32,7 +32,7 @@ func (s Server) carryOut(ctx context.Context, q host.Request, c *call) (a host.R
 		}
 	}
 	name := q.Services[0]
-	// These run no command, or only those of a switch whose record has the member's name.
+	// These operations run no commands, except those of a switch, whose record already has the member's name.
 	if !slices.Contains([]host.Operation{host.OpInstall, host.OpKeys, host.OpDrift, host.OpPrune, host.OpResume}, q.Operation) {
 		if local, err = local.AsPinnedMember(name, q.Image); err != nil {
 			return a, err

@@ -30,13 +30,13 @@ const (
 	ioLimit    = time.Minute // for a request, an answer, and each part of a package
 )
 
-// plainName matches a member's name, which may get pinned as THESEUS_MEMBER. It is no path, no
-// option and nothing that a shell expands.
+// plainName matches a member name that is safe to pin as THESEUS_MEMBER: it cannot be a path, an option or a
+// shell expansion.
 var plainName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.:@-]{0,252}$`) })
 
 // Server answers calls on a Unix socket.
 type Server struct {
-	Root    string // the directory before every host path; "" is none
+	Root    string // prefix of every host path; "" for none
 	Callers []int  // the user IDs that may call
 	Log     *slog.Logger
 }
@@ -109,7 +109,7 @@ func (s Server) serve(ctx context.Context, conn *net.UnixConn) {
 		defer cancel()
 	}
 	if q.Operation != host.OpInstall {
-		go func() { // a caller that is gone ends its command; a switch ignores this
+		go func() { // cancel the command if the caller disconnects; a switch ignores this
 			c.in.ReadByte()
 			cancel()
 		}()

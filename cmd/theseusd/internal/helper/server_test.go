@@ -21,7 +21,7 @@ import (
 	"github.com/theseusd/theseus/staging/keylist"
 )
 
-// fixture is a helper on a root of its own, where version 1.0.0 of the service app is adopted.
+// fixture is a helper with its own root directory, in which version 1.0.0 of the service "app" is adopted.
 type fixture struct {
 	*testing.T
 	root string
@@ -53,7 +53,7 @@ func (f fixture) newKey() *staging.Key {
 	return new(must(staging.LoadKey(path, "")))
 }
 
-// build returns a package whose stop waits while the file gate exists.
+// build returns a package whose stop command blocks while the file "gate" exists.
 func (f fixture) build(version string, key *staging.Key) []byte {
 	dir := f.TempDir()
 	f.write(dir+"/app", version)

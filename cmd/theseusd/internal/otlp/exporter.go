@@ -19,7 +19,7 @@ import (
 const (
 	queueSpans = 4096
 	batchSpans = 512
-	gather     = 2 * time.Second // between the first span of a batch and its end
+	gather     = 2 * time.Second // how long a batch collects spans
 	sendLimit  = 5 * time.Second
 )
 
@@ -75,7 +75,7 @@ func (x *Exporter) Flush(ctx context.Context) {
 	}
 }
 
-// Run sends spans until ctx is over.
+// Run sends spans until ctx is done.
 func (x *Exporter) Run(ctx context.Context) {
 	for {
 		select {
@@ -90,7 +90,7 @@ func (x *Exporter) Run(ctx context.Context) {
 	}
 }
 
-// batch sends a span with those that come soon after it.
+// batch collects the spans that arrive shortly after the first, and sends them together.
 func (x *Exporter) batch(ctx context.Context, first trace.Span) {
 	all := []trace.Span{first}
 	end := time.After(gather)
@@ -123,7 +123,7 @@ func (x *Exporter) drain(ctx context.Context) {
 	}
 }
 
-// send posts spans once. The log says when the collector begins to fail, and when it takes spans again.
+// send posts spans without retrying. It logs when the collector starts failing and when it recovers.
 func (x *Exporter) send(ctx context.Context, spans []trace.Span) {
 	err := x.post(ctx, spans)
 	if ctx.Err() != nil {

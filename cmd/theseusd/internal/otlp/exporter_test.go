@@ -17,7 +17,7 @@ import (
 	"github.com/theseusd/theseus/internal/trace"
 )
 
-// run has an exporter send to a collector until the test ends.
+// run starts an exporter that sends to a collector until the test ends.
 func run(t *testing.T, collector http.HandlerFunc) (x *Exporter, log *bytes.Buffer) {
 	t.Helper()
 	s := httptest.NewServer(collector)

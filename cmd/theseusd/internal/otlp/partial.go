@@ -6,7 +6,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// partialSuccess is a collector's answer of 200 in which it rejects some spans.
+// partialSuccess is a 200 response in which the collector rejects some spans.
 type partialSuccess struct {
 	rejected int64
 	reason   string

@@ -1,4 +1,5 @@
-// Package owndeb warns when Debian's unrelated package theseus can replace the deb of Theseus, or has.
+// Package owndeb warns if Debian's unrelated package "theseus" could replace, or has replaced, this project's
+// deb.
 package owndeb
 
 import (
@@ -19,7 +20,7 @@ const (
 	replaced = "Debian's unrelated package theseus has replaced Theseus on this host, so the member will not start again: " + remedy
 )
 
-// Watch reads dpkg's list of packages whenever it has changed.
+// Watch rereads dpkg's package list whenever it changes.
 type Watch struct {
 	Root string // the host's root directory; "" is the real one
 	Log  *slog.Logger
@@ -58,8 +59,8 @@ func (w *Watch) update(path string) {
 	w.issues = found
 }
 
-// warnings judges the entry of theseus. dpkg keeps our configuration file in it, marked as
-// obsolete, after another package has taken the name; and likewise the pin after a downgrade.
+// warnings checks dpkg's entry for "theseus". After another package has taken the name, the entry still lists
+// our configuration file, marked as obsolete. The same holds for the apt pin after a downgrade.
 func warnings(status string) []string {
 	_, entry, _ := strings.Cut("\n"+status, "\nPackage: theseus\n")
 	entry, _, _ = strings.Cut(entry, "\n\n")

@@ -54,7 +54,8 @@ func TestWatch_Issues(t *testing.T) {
 	}
 }
 
-// TestDeb_AptKeepsIt asks apt about a repository that offers another theseus. The epoch alone and the pin alone must do.
+// TestDeb_AptKeepsIt runs apt against a repository that offers another package named theseus. Either the
+// epoch or the pin alone must keep ours installed.
 func TestDeb_AptKeepsIt(t *testing.T) {
 	config, err := os.ReadFile("../../deploy/package/nfpm.yaml")
 	pin, pinErr := os.ReadFile("../../deploy/package/deb/preferences")

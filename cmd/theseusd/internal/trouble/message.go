@@ -16,7 +16,7 @@ const (
 	namesInData = 100 // the outbox is one record, with 200 messages
 )
 
-// words holds the parts of the messages about one kind of trouble. Hosts follow start and end.
+// words holds the message fragments for one kind of trouble. Host names are appended to start and end.
 type words struct{ start, end, inspect string }
 
 func wordsFor(kind, service string) words {
@@ -32,7 +32,7 @@ func wordsFor(kind, service string) words {
 	return words{"the scheduled backup failed", "scheduled backups succeed again", "theseus backup schedule show"}
 }
 
-// opening returns a new trouble of subjects with the same kind and service, and its message.
+// opening returns a new trouble for subjects of the same kind and service, and the message that announces it.
 func opening(cluster string, subjects []subject, seen map[subject]condition, now time.Time) (model.Trouble, model.Notice) {
 	first := subjects[0]
 	one := model.Trouble{ID: newID(), Type: first.kind, Service: first.service, Since: model.Stamp(now)}
@@ -56,7 +56,7 @@ func opening(cluster string, subjects []subject, seen map[subject]condition, now
 	return one, n
 }
 
-// ending returns the message that a trouble is over.
+// ending returns the message for a trouble that has ended.
 func ending(cluster string, one model.Trouble, seen map[subject]condition) model.Notice {
 	w := wordsFor(one.Type, one.Service)
 	var parts []string
@@ -91,7 +91,7 @@ func dataOf(cluster string, one model.Trouble) model.NoticeData {
 	return d
 }
 
-// namesOf returns the names of the hosts whose part ended in this way.
+// namesOf returns the names of the trouble's hosts that ended with the given result.
 func namesOf(one model.Trouble, ended string) (names []string) {
 	for _, h := range one.Hosts {
 		if h.Ended == ended {

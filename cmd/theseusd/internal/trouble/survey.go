@@ -10,7 +10,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// subject is one thing that can be in trouble, in one way.
+// subject identifies one possible fault: its kind, and the member or service that it affects.
 type subject struct {
 	kind    string // the type of the message that announces it
 	service string
@@ -69,7 +69,7 @@ func survey(p ledger.Picture, peers []model.Peer, scheduled bool, failure *model
 	return all
 }
 
-// turn names what an upgrade or a rolling restart has taken out of service. The service is "" for
+// turn identifies an instance that an upgrade or rolling restart has taken out of service. service is "" for
 // theseusd.
 type turn struct{ member, service string }
 

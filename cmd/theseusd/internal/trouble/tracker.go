@@ -17,19 +17,18 @@ const (
 	maxPerPass = 10
 )
 
-// tracker applies the grace period. It is the leader's memory only: a new leader starts the periods
-// again, which delays a message but neither loses nor repeats it.
+// tracker applies the grace period. Its state is only in the leader's memory, so a new leader restarts the
+// periods. That delays a message, but never loses or repeats it.
 type tracker struct {
 	grace   time.Duration
-	failing map[subject]time.Duration // not announced yet: the time it was bad, less the time it was good
-	well    map[subject]time.Duration // announced: the time it has been good without a break
+	failing map[subject]time.Duration // not announced yet: unhealthy time minus healthy time
+	well    map[subject]time.Duration // announced: continuous healthy time
 }
 
 func newTracker(grace time.Duration) *tracker { return &tracker{grace: grace} }
 
-// step takes a survey that follows the previous one by elapsed. It returns the open troubles as
-// they should be recorded, and the messages about the change. If they are not recorded, the next
-// step returns them again.
+// step processes a survey; elapsed is the time since the previous one. It returns the open troubles to
+// record, and the messages about the change. If they are not recorded, the next step returns them again.
 func (t *tracker) step(cluster string, open []model.Trouble, seen map[subject]condition, elapsed time.Duration, now time.Time) (next []model.Trouble, notices []model.Notice) {
 	t.count(open, seen, elapsed)
 	for _, one := range open {
@@ -56,8 +55,8 @@ func (t *tracker) step(cluster string, open []model.Trouble, seen map[subject]co
 	return next, notices
 }
 
-// count advances the periods. Good time only reduces a subject's bad time, so one that crashes in
-// a loop is announced too.
+// count advances the grace periods. Healthy time reduces a subject's unhealthy time without resetting it, so
+// a crash loop is announced too.
 func (t *tracker) count(open []model.Trouble, seen map[subject]condition, elapsed time.Duration) {
 	announced := map[subject]bool{}
 	for _, one := range open {
@@ -95,7 +94,7 @@ func subjectOf(one model.Trouble, member string) subject {
 	return subject{one.Type, one.Service, member}
 }
 
-// How a host's part in a trouble ends.
+// The ways in which a trouble can end for one host.
 const (
 	recovered = "recovered"
 	removed   = "removed"

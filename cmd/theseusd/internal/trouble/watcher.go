@@ -78,7 +78,7 @@ func (w *Watcher) pass(ctx context.Context, now time.Time) error {
 	if w.tracker == nil {
 		w.tracker = newTracker(w.Grace)
 	}
-	// The time for which this process was frozen says nothing about the others.
+	// Cap the elapsed time: a pause of this process must not count against other members.
 	elapsed := min(now.Sub(w.last), w.poll()+peer.Limit)
 	w.last = now
 	open, notices := w.tracker.step(p.Cluster.ID, troubles.Open, survey(p, peers, backups.Schedule != nil, backups.Failure), elapsed, now)

@@ -71,7 +71,7 @@ func (f *fixture) notices() []model.Notice {
 	return testrecords.Read(f.Records, func(v *fsm.View) (outbox.Box, error) { return fsm.Past{View: v}.Outbox() }).Notices
 }
 
-// expect passes time, and checks the type and first line of each new message.
+// expect advances the clock, and checks the type and first line of each new message.
 func (f *fixture) expect(d time.Duration, want ...string) {
 	f.t.Helper()
 	f.pass(d)
@@ -143,7 +143,7 @@ func TestWatcher_Services(t *testing.T) {
 	f.report("n1", model.Instance{Service: "kv", Reason: "refused"})
 	f.expect(2*grace, "service.unhealthy kv is unhealthy on n1: refused")
 	f.report("n1", model.Instance{Service: "kv", Healthy: true})
-	f.down["n1"] = true // its report proves nothing now
+	f.down["n1"] = true // its last report is now stale
 	f.expect(2*grace, n1Down)
 	f.down["n1"] = false
 	f.expect(2*grace, "service.drift-over kv matches its package again on n1", "service.healthy kv is healthy again on n1", "member.up theseusd is up again on n1")
@@ -226,7 +226,7 @@ func TestSurvey_Turns(t *testing.T) {
 		{"theseusd is rolled back", model.PhaseReverting, model.Progress{Step: model.StepLeaving}, true, unknown, unknown},
 		{"reverted after a failure", model.PhaseFailed, model.Progress{Step: model.StepLeaving}, true, unknown, unknown},
 		{"down before its turn", model.PhaseRolling, model.Progress{Step: model.StepWaiting}, true, bad, unknown},
-		{"it did not return", model.PhaseFailed, model.Progress{Step: model.StepFailed}, true, bad, unknown},
+		{"member did not return", model.PhaseFailed, model.Progress{Step: model.StepFailed}, true, bad, unknown},
 		{"the service restarts", model.PhaseRolling, model.Progress{Service: "kv", Step: model.StepProbation}, false, good, unknown},
 		{"another service restarts", model.PhaseRolling, model.Progress{Service: "web", Step: model.StepLeaving}, false, good, bad},
 		{"the member dies in a service's turn", model.PhaseRolling, model.Progress{Service: "kv", Step: model.StepDraining}, true, bad, unknown},
