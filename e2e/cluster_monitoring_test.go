@@ -171,15 +171,15 @@ func checkMetricNames(t *testing.T, ofServices bool, scrapes []scraped) {
 		}
 	}
 	page := string(must[[]byte](t)(os.ReadFile(filepath.Join(builder.Root(), "docs", "monitoring.md"))))
-	checkCompletedStatus := map[string]bool{}
+	seen := map[string]bool{}
 	for _, name := range regexp.MustCompile(`theseus_[a-z_]+`).FindAllString(page, -1) {
-		if checkCompletedStatus[name] = true; required(name) && !there[name] && !there[name+"_count"] {
+		if seen[name] = true; required(name) && !there[name] && !there[name+"_count"] {
 			t.Errorf("docs/monitoring.md has %s, and no member", name)
 		}
 	}
 	for name := range there {
 		base := regexp.MustCompile(`_(bucket|sum|count)$`).ReplaceAllString(name, "")
-		if strings.HasPrefix(name, "theseus_") && !checkCompletedStatus[base] {
+		if strings.HasPrefix(name, "theseus_") && !seen[base] {
 			t.Errorf("docs/monitoring.md lacks %s", base)
 		}
 	}

@@ -25,11 +25,11 @@ func TestChaos_Sample(t *testing.T) {
 	must[string](t)(lab.Output(t.Context(), builder.Root(), os.Environ(), "go", "build", "-o", program, "./e2e/chaos"))
 	cmd := exec.CommandContext(t.Context(), program, "-seed", seed, "-runs", fmt.Sprint(chaosRuns))
 	cmd.Dir = builder.Root()
-	var checkCompletedStatus bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &checkCompletedStatus, &checkCompletedStatus
+	var printed bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &printed, &printed
 	err := cmd.Run()
-	t.Logf("%s", checkCompletedStatus.String())
-	if err != nil || !strings.Contains(checkCompletedStatus.String(), "every run ended as promised") {
+	t.Logf("%s", printed.String())
+	if err != nil || !strings.Contains(printed.String(), "every run ended as promised") {
 		t.Fatalf("chaos with SEED=%s: %v", seed, err)
 	}
 }

@@ -188,12 +188,12 @@ func TestS16_RollbackWithoutSpareVoter(t *testing.T) {
 				t.Errorf("soak status: %+v", s)
 			}
 
-			checkCompletedStatus := must[string](t)(c.CLI(ctx, m, "system", "upgrade", "rollback", "-o", "table"))
+			printed := must[string](t)(c.CLI(ctx, m, "system", "upgrade", "rollback", "-o", "table"))
 			back := must[lab.Status](t)(c.Status(ctx, m))
 
 			if back.Status != "failed" || back.Back != model.BackDone || back.Outcome != model.OutcomeRolledBack ||
-				!strings.Contains(checkCompletedStatus, "rolled back to 1.0.0, as admin requested") || strings.Contains(checkCompletedStatus, "staged 1.1.0") {
-				t.Errorf("upgrade ended as %+v, with transcript %s", back, checkCompletedStatus)
+				!strings.Contains(printed, "rolled back to 1.0.0, as admin requested") || strings.Contains(printed, "staged 1.1.0") {
+				t.Errorf("upgrade ended as %+v, with transcript %s", back, printed)
 			}
 			runs(t, c, before, v100, samePID)
 			a, err := c.Do(ctx, m, get("/api/v3/profiles/kept?consistent=true"))

@@ -203,8 +203,8 @@ func leastPrivilege(t *testing.T, c *lab.Cluster, hook string) {
 	if left := processesWith(t, "LEFT="+hook); len(left) > 0 {
 		t.Errorf("hooks have left %v", left)
 	}
-	if checkCompletedStatus := processesWith(t, "THESEUS_ADMIN_PASSWORD=once"); len(checkCompletedStatus) > 0 {
-		t.Errorf("after an upgrade the first password is in %v", checkCompletedStatus)
+	if found := processesWith(t, "THESEUS_ADMIN_PASSWORD=once"); len(found) > 0 {
+		t.Errorf("after an upgrade the first password is in %v", found)
 	}
 }
 

@@ -120,7 +120,7 @@ var errUnknownField = errors.New("this version does not know it: leave it out, o
 
 func parseString(value *yaml.Node, into *string) error {
 	if value.Kind != yaml.ScalarNode || value.Tag == "!!null" || value.Value == "" {
-		return errors.New("it must be a text")
+		return errors.New("expected a non-empty string")
 	}
 	*into = value.Value
 	return nil

@@ -70,7 +70,7 @@ func readMigration(item *yaml.Node, number int) (one model.Migration, err error)
 	case one.Phase == "":
 		return one, itemError(item, "phase", number, errors.New("it is missing; it must be expand, migrate, contract or task"))
 	case one.Undo && one.Phase != model.Migrate:
-		return one, itemError(item, "undo", number, errors.New("only data moved in the phase migrate can be undone: leave it out"))
+		return one, itemError(item, "undo", number, errors.New("it is allowed only in the phase migrate: remove it"))
 	case one.Stall > 0 && one.Phase != model.Migrate:
 		return one, itemError(item, "stall", number, errors.New("only a migration of the phase migrate can block other writes: leave it out"))
 	}

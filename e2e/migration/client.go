@@ -151,7 +151,8 @@ func form(value json.RawMessage) int {
 	return item.Form
 }
 
-// moved returns an item in the other form, keeping its other fields. In the new form its number is a string.
+// moved converts an item between the old and the new format. The new format stores the number as a string.
+// Other fields are kept.
 func (w direction) moved(was json.RawMessage) (json.RawMessage, error) {
 	item := map[string]any{}
 	d := json.NewDecoder(bytes.NewReader(was))

@@ -66,7 +66,7 @@ func (l List) check() error {
 	}
 	switch {
 	case l.Number < 1 || (l.Number == 1) != (l.After == ""):
-		return refuse("number %d, after %q: the first has the number 1, and each other one names the one before it", l.Number, l.After)
+		return refuse("number %d, after %q: the first list must be number 1, and each later list must name its predecessor", l.Number, l.After)
 	case len(l.Keys) == 0 || len(l.Keys) > keysLimit || len(l.Revoked) > revokedLimit:
 		return refuse("it has %d keys and %d that are revoked: expected 1 to %d, and %d at most", len(l.Keys), len(l.Revoked), keysLimit, revokedLimit)
 	case l.Threshold < 1 || l.Threshold > len(l.Keys):

@@ -186,12 +186,12 @@ func TestJudge_AfterHeal(t *testing.T) {
 	m.heal()
 	m.wantDeaths(1, false)
 	for _, number := range []int{0, attempt.Unnumbered} {
-		if v, wantNoRevert, err := m.own.Records().Judge(a, number, "late"); wantNoRevert || v.Deaths != 1 || err != nil {
-			t.Errorf("daemon %d: %+v, judged %v, %v", number, v, wantNoRevert, err)
+		if v, judged, err := m.own.Records().Judge(a, number, "late"); judged || v.Deaths != 1 || err != nil {
+			t.Errorf("daemon %d: %+v, judged %v, %v", number, v, judged, err)
 		}
 	}
-	if v, wantNoRevert, err := m.own.Records().Judge(a, 1, "the next one"); !wantNoRevert || v.Deaths != 2 || err != nil {
-		t.Errorf("%+v, judged %v, %v", v, wantNoRevert, err)
+	if v, judged, err := m.own.Records().Judge(a, 1, "the next one"); !judged || v.Deaths != 2 || err != nil {
+		t.Errorf("%+v, judged %v, %v", v, judged, err)
 	}
 }
 

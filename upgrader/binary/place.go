@@ -46,7 +46,7 @@ func (o *Own) checkAttributes() error {
 	}
 	runs, err := fileattr.OfRunning()
 	if err == nil && now != runs {
-		err = fmt.Errorf("it was replaced while it runs: the file has %s; the running binary has %s", now, runs)
+		err = fmt.Errorf("it was replaced after this process started: the file has %s, and the running binary %s", now, runs)
 	}
 	return err
 }

@@ -26,10 +26,10 @@ func TestRetryDelay_RetryAfter(t *testing.T) {
 }
 
 func TestNext_EndOfTroubleWaitsForItsStart(t *testing.T) {
-	newNotice := model.NoticeData{Trouble: "down"}
+	about := model.NoticeData{Trouble: "down"}
 	box := outbox.Box{Notices: []model.Notice{
-		{ID: "down", About: newNotice, Deliveries: []model.Delivery{{To: "pager", Attempts: 2}, {To: "chat", Attempts: 1, Over: true}}},
-		{ID: "up", About: newNotice, Deliveries: []model.Delivery{{To: "pager"}, {To: "chat"}}},
+		{ID: "down", About: about, Deliveries: []model.Delivery{{To: "pager", Attempts: 2}, {To: "chat", Attempts: 1, Over: true}}},
+		{ID: "up", About: about, Deliveries: []model.Delivery{{To: "pager"}, {To: "chat"}}},
 	}}
 	for to, want := range map[string]string{"pager": "down", "chat": "up"} {
 		if n, _ := new(Sender).next(box, to); n == nil || n.ID != want {

@@ -54,8 +54,8 @@ const dirPrefix = "self-check-"
 type Executable struct {
 	Path    string
 	Version string // the version that it must report
-	// Image is the verified sha256:<hex> of a binary that has passed a trial run. Such a binary does
-	// not hash itself, and skips a scenario that it has passed. With "" every check is made.
+	// Image is the binary's verified sha256:<hex>, set if it has already passed a trial run. The binary then
+	// skips hashing itself and the scenarios that it has passed. If it is empty, all checks run.
 	Image string
 }
 

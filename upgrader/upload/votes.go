@@ -121,7 +121,7 @@ func (d *distributor) await(ctx context.Context, id string) error {
 	}
 }
 
-// outcome returns nil if an ended staging became the staged upgrade, and an error otherwise.
+// outcome returns nil if the staging with that ID succeeded and is now the staged upgrade.
 func outcome(p ledger.Picture, id string) error {
 	if p.Upgrade != nil && p.Upgrade.ID == id {
 		return nil

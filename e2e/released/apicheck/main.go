@@ -71,7 +71,7 @@ func (a apidiff) compare(ctx context.Context, r released.Release, dir, current s
 	if err := r.Extract(ctx, ".", dir); err != nil {
 		return "", err
 	}
-	// Nothing in them is promised, so they need not be compiled.
+	// cmd and e2e are not public API, so skip compiling them.
 	if err := errors.Join(os.RemoveAll(filepath.Join(dir, "cmd")), os.RemoveAll(filepath.Join(dir, "e2e"))); err != nil {
 		return "", err
 	}

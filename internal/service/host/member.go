@@ -23,7 +23,7 @@ func (l Local) AsPinnedMember(name, image string) (Local, error) {
 	for _, t := range []treeRecord{current, next} {
 		for _, line := range t.Manifest.Commands {
 			if strings.Contains(line, "THESEUS_MEMBER") {
-				return l, refused("the commands of %s use THESEUS_MEMBER, which was pinned as %s, and the member calls itself %s: if it is right, run `theseus service adopt PACKAGE --member %[3]s%[4]s` on this host", name, pinned, caller, s.rootFlag())
+				return l, refused("the commands of %s use THESEUS_MEMBER, which is pinned to %s, but this member is named %s: if that name is correct, run `theseus service adopt PACKAGE --member %[3]s%[4]s` on this host", name, pinned, caller, s.rootFlag())
 			}
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-func TestPoint_Order(t *testing.T) {
+func TestPoint_RecordedPerRule(t *testing.T) {
 	for rule, c := range map[model.RollbackRule]struct{ host, story string }{
 		model.RollbackNever:       {"n1", "drain [point] [leaving]"},
 		model.RollbackUntilLast:   {"n2", "drain hand-over [point] [leaving]"},
