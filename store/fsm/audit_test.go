@@ -135,7 +135,7 @@ func TestAudit_DetectsTampering(t *testing.T) {
 	for name, trail := range map[string][][]byte{
 		"was changed":     changed,
 		"are missing":     slices.Delete(slices.Clone(whole), 4, 5),
-		"another order":   {whole[0], whole[4], whole[2]},
+		"out of order":    {whole[0], whole[4], whole[2]},
 		"were deleted":    whole[2:],
 		"read line 1 of ": {[]byte("x")},
 	} {

@@ -77,7 +77,7 @@ func (s *Service) setText(name, text string) error {
 		return nil
 	case "unit":
 		if s.Unit = strings.TrimSuffix(text, ".service") + ".service"; s.Unit == "theseusd.service" {
-			return errors.New("Theseus upgrades itself from a package of its own: name the unit of the service")
+			return errors.New("theseusd is upgraded from a package of its own: name the unit of the service")
 		}
 		return unless(unitPattern().MatchString(s.Unit) && !otherUnit.MatchString(text), "is not a systemd service: name one such as etcd.service or postgresql@15-main.service")
 	case "user":

@@ -117,7 +117,7 @@ func TestParseSource_Mistakes(t *testing.T) {
 		`line 3, field "unit": "--now" is not`:                     with("pg.service", "--now"),
 		`line 3, field "unit": "pg@.service" is not`:               with("pg.service", "pg@.service"),
 		`line 3, field "unit": "pg.socket" is not`:                 with("pg.service", "pg.socket"),
-		`line 3, field "unit": Theseus upgrades itself`:            with("pg.service", "theseusd"),
+		`line 3, field "unit": theseusd is upgraded`:               with("pg.service", "theseusd"),
 		`line 1, field "name": theseus is reserved`:                with("pg", "theseus"),
 		`line 1, field "name": "../pg" is not`:                     with("pg", "../pg"),
 		`line 1, field "name": "Pg" is not`:                        with("pg", "Pg"),

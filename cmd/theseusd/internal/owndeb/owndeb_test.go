@@ -57,8 +57,8 @@ func TestWatch_Issues(t *testing.T) {
 // TestDeb_AptKeepsIt runs apt against a repository that offers another package named theseus. Either the
 // epoch or the pin alone must keep ours installed.
 func TestDeb_AptKeepsIt(t *testing.T) {
-	config, err := os.ReadFile("../../deploy/package/nfpm.yaml")
-	pin, pinErr := os.ReadFile("../../deploy/package/deb/preferences")
+	config, err := os.ReadFile("../../../../deploy/package/nfpm.yaml")
+	pin, pinErr := os.ReadFile("../../../../deploy/package/deb/preferences")
 	epoch := regexp.MustCompile(`(?m)^epoch: "(\d+)"$`).FindSubmatch(config)
 	if err := errors.Join(err, pinErr); err != nil || epoch == nil {
 		t.Fatalf("the deb needs an epoch and a pin: %v", err)
