@@ -749,6 +749,7 @@ components:
         service: {type: string, description: the name of the package; left out for theseusd}
         from: {type: string, description: version of the cluster when it was staged}
         to: {type: string}
+        kind: {type: string, example: service-restart, description: "of the run: upgrade, service-upgrade or service-restart"}
         restart: {type: boolean, description: it is a rolling restart of the service}
         from-label: {type: string, example: 3.4.23 (5d41402a), description: "for display, where a service's version does not say all: with its Debian revision, or in a patch with the start of its image"}
         to-label: {type: string, description: "the same for the new version"}

@@ -7,6 +7,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"github.com/theseusd/theseus/internal/kind"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -150,11 +151,17 @@ func gateOptions(o model.Options, cluster model.Cluster) error {
 }
 
 func (c ServiceRestart) gate(cluster model.Cluster) error {
-	return cmp.Or(gateOptions(c.Upgrade.Options, cluster), gateDebs(c.Upgrade.Archive.Services, c.Upgrade.Members, cluster))
+	return cmp.Or(gateKind(c.Upgrade.Archive, cluster), gateOptions(c.Upgrade.Options, cluster), gateDebs(c.Upgrade.Archive.Services, c.Upgrade.Members, cluster))
 }
 
 func (c StageCommit) gate(cluster model.Cluster) error {
-	return gateDebs(c.Upgrade.Archive.Services, c.Upgrade.Members, cluster)
+	return cmp.Or(gateKind(c.Upgrade.Archive, cluster), gateDebs(c.Upgrade.Archive.Services, c.Upgrade.Members, cluster))
+}
+
+// gateKind refuses a run whose kind is newer than the cluster's level.
+func gateKind(a model.Archive, cluster model.Cluster) error {
+	k := kind.OfArchive(a)
+	return op{level: k.Level}.gate("a run of the kind "+k.ID, cluster)
 }
 
 // GateDebVersions reports whether a cluster may record the Debian versions of services.
@@ -199,5 +206,5 @@ func (c StageAnnounce) gate(cluster model.Cluster) error {
 			return op{level: 5}.gate(fmt.Sprintf("the field stall or undo of migration %s", m.Name), cluster)
 		}
 	}
-	return nil
+	return gateKind(c.Staging.Archive, cluster)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/theseusd/theseus/internal/kind"
+	"github.com/theseusd/theseus/internal/kind/servicerestart"
 	"github.com/theseusd/theseus/model"
 )
 
@@ -154,7 +155,7 @@ func noteServiceBackup(e entry, c ServiceBackup) error {
 
 func restartService(e entry, c ServiceRestart) error {
 	u := c.Upgrade
-	if kind.Of(&u).HasPackage || u.Phase != model.PhaseStaged {
+	if kind.Of(&u) != &servicerestart.Kind || u.Phase != model.PhaseStaged {
 		return ErrInvalid
 	}
 	if err := mayStage(e); err != nil {
@@ -169,8 +170,8 @@ func restartService(e entry, c ServiceRestart) error {
 	return startUpgrade(e, UpgradeStart{ID: u.ID, Options: u.Options, Members: u.Members, Note: c.Note})
 }
 
-// completeServices leaves the cluster version alone: that is the version of theseusd.
-func completeServices(e entry, c UpgradeComplete) error {
+// completeRun completes a run that does not move the cluster version.
+func completeRun(e entry, c UpgradeComplete) error {
 	return changeUpgrade(e.about(model.LineComplete), c.ID, c.Note, func(u *model.Upgrade) error {
 		if u.Phase != model.PhaseFinished || u.Completed || u.Rollback != "" {
 			return ErrConflict

@@ -205,7 +205,7 @@ func soakUpgrade(e entry, c UpgradeSoak) error {
 // everywhere.
 func completeUpgrade(e entry, c UpgradeComplete) error {
 	if _, u, err := findUpgrade(e, c.ID); err == nil && !kind.Of(&u).MovesCluster {
-		return completeServices(e, c)
+		return completeRun(e, c)
 	}
 	members, err := list[model.Member](e.tx, bucketMembers)
 	if err != nil {

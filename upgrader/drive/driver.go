@@ -33,7 +33,7 @@ type Config struct {
 	Cluster Cluster
 	// Applied returns the log index that this member has applied.
 	Applied func() uint64
-	// Daemon and Services are the two possible subjects of an upgrade.
+	// Daemon carries out upgrades of theseusd, and Services every other kind of run.
 	Daemon, Services Subject
 	// Armed returns the attempt that this member has prepared a swap for, or 0.
 	//

@@ -39,7 +39,7 @@ var ErrPending = errors.New("it continues in the background")
 // subject returns the Subject of an upgrade.
 func (d *Driver) subject(up *model.Upgrade) Subject {
 	switch {
-	case kind.Of(up).HasPasses:
+	case !kind.Of(up).MovesCluster:
 		return d.Services
 	case d.Daemon != nil:
 		return d.Daemon

@@ -58,16 +58,23 @@ func RefuseAbsent(p ledger.Picture) error {
 
 // RefuseCompleted returns the error for a rollback of a completed upgrade.
 func RefuseCompleted(up *model.Upgrade) error {
-	return model.Problemf(model.Conflict, "the upgrade to %s, and cannot be rolled back any more: %s", CompletedText(up), kind.Of(up).AfterCompletion)
+	return model.Problemf(model.Conflict, "%s was completed%s, and cannot be rolled back any more: %s", runName(up), completedAt(up), kind.Of(up).AfterCompletion)
 }
 
 // CompletedText says which version was completed, and when.
 func CompletedText(up *model.Upgrade) string {
-	text := up.Archive.Title() + " was completed"
+	return up.Archive.Title() + " was completed" + completedAt(up)
+}
+
+// completedAt returns " at TIME", or "" if that line has been trimmed from the transcript.
+func completedAt(up *model.Upgrade) string {
 	for _, l := range transcript.Read(up, nil) {
 		if l.Completes() {
-			return text + " at " + l.At
+			return " at " + l.At
 		}
 	}
-	return text // the line has been trimmed from the transcript
+	return ""
 }
+
+// runName names a run, as in "the upgrade to 1.2.0".
+func runName(up *model.Upgrade) string { return kind.Of(up).Name(up.Archive) }

@@ -16,6 +16,7 @@ import (
 // Past summarizes an ended upgrade for the history list.
 type Past struct {
 	ID        string `json:"id"`                // the upgrade's ID, with the suffix -2, -3 and so on for later runs
+	Kind      string `json:"kind"`              // of the run, such as upgrade or service-restart
 	Service   string `json:"service,omitempty"` // absent for theseusd
 	From      string `json:"from"`              // the cluster version at staging
 	To        string `json:"to"`
@@ -145,7 +146,7 @@ func findPast(v *fsm.View, id string) (u model.Upgrade, now []model.Member, err 
 // Summary returns an upgrade's entry in the history list. now holds the current members by ID.
 func Summary(u model.Upgrade, now map[string]model.Member) Past {
 	from, to := pass.Labels(&u)
-	return Past{ID: u.RunID(), Service: u.Archive.Service, From: u.From, To: u.Archive.Version, Archive: "sha256:" + u.Archive.Digest,
+	return Past{ID: u.RunID(), Kind: kind.Of(&u).ID, Service: u.Archive.Service, From: u.From, To: u.Archive.Version, Archive: "sha256:" + u.Archive.Digest,
 		Status: pastStatus(u), Final: pastFinal(u, now), By: u.By,
 		Staged: u.Staged, Started: u.Started, Ended: u.Ended, Took: between(u.Started, u.Ended), Completed: u.Completed,
 		Outcome: pastOutcome(u), AskedBy: askedBy(&u), Restart: u.Archive.Restart, FromLabel: from, ToLabel: to}
@@ -187,6 +188,7 @@ func finalVersion(u model.Upgrade, row model.Progress, now model.Member) string 
 		return row.From
 	}
 	switch {
+	case !kind.Of(&u).MovesCluster:
 	case rollout.Finished(row), row.Step == model.StepReverting, row.Step == model.StepFailed && now.Image == u.Archive.Images[now.Platform]:
 		return u.Archive.Version
 	case row.Step == model.StepFailed && now.Image != row.Image:

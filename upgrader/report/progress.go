@@ -37,7 +37,7 @@ func noMigrations(up *model.Upgrade) model.MigrationReport {
 	r := model.MigrationReport{State: dataNone, What: "there is no upgrade on record", Migrations: []model.MigrationProgress{},
 		MigrationCount: model.MigrationCount{Percent: 100}}
 	if up != nil {
-		r.Version, r.Mode, r.What = up.Archive.Version, modeOf(up), "the upgrade to "+up.Archive.Version+" brings no migrations"
+		r.Version, r.Mode, r.What = up.Archive.Version, modeOf(up), runName(up)+" brings no migrations"
 	}
 	return r
 }

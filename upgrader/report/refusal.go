@@ -34,12 +34,12 @@ func RefuseUncompleted(p ledger.Picture, up *model.Upgrade) error {
 			why += ", and can be rolled back until then"
 		}
 	}
-	return model.Problemf(model.Conflict, "the upgrade to %s %s; to stage the next, complete it first: `%s`", up.Archive.Title(), why, how)
+	return model.Problemf(model.Conflict, "%s %s; to stage the next, complete it first: `%s`", runName(up), why, how)
 }
 
 // RefuseRollingBack returns the error for an operation that is impossible during a rollback.
 func RefuseRollingBack(up *model.Upgrade) error {
-	return model.Problemf(model.Conflict, "the upgrade to %s is being rolled back, asked by %s: %s", up.Archive.Title(), up.Rollback, StatusHint)
+	return model.Problemf(model.Conflict, "%s is being rolled back, asked by %s: %s", runName(up), up.Rollback, StatusHint)
 }
 
 // RefuseInBetween returns the error for an operation that is impossible while an upgrade's data is between
@@ -49,7 +49,7 @@ func RefuseInBetween(p ledger.Picture, up *model.Upgrade, what string) error {
 	if names := rollout.Unfinished(up, model.Expand, model.Migrate); len(names) > 0 {
 		why = "waits for " + DataText(p, names)
 	}
-	return model.Problemf(model.Conflict, "the upgrade to %s %s; complete it before %s: `theseus system upgrade progress` shows its progress", up.Archive.Title(), why, what)
+	return model.Problemf(model.Conflict, "%s %s; complete it before %s: `theseus system upgrade progress` shows its progress", runName(up), why, what)
 }
 
 // RefuseRollback returns an error if a rollback is impossible, or would leave members on a later version.
@@ -58,7 +58,7 @@ func RefuseRollback(p ledger.Picture) error {
 	case !kind.Of(up).CanRevert:
 		return model.Problemf(model.Conflict, "%s, so there is nothing to roll back: `theseus system upgrade unstage` stops it", kind.Of(up).NoRollback)
 	case up.NoReturn != nil:
-		return model.Problemf(model.Conflict, "the upgrade to %s cannot be rolled back: %s", up.Archive.Title(), rollout.NoReturnText(up))
+		return model.Problemf(model.Conflict, "%s cannot be rolled back: %s", runName(up), rollout.NoReturnText(up))
 	}
 	ids := Bound(p)
 	if len(ids) == 0 {

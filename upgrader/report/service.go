@@ -148,8 +148,8 @@ func pointSoaksUntil(up *model.Upgrade) string {
 	return stampOf(t.Add(up.Options.Soak - up.Soaked))
 }
 
-// serviceIssues calls add for the drift that hosts report, and for each failure in the upgrade of services on
-// record.
+// serviceIssues calls add for the drift that hosts report, and for each failure in the run on record, unless that
+// upgrades theseusd.
 func serviceIssues(p ledger.Picture, add func(member, what string)) {
 	for id, m := range p.Members {
 		for _, in := range m.Services {
@@ -159,7 +159,7 @@ func serviceIssues(p ledger.Picture, add func(member, what string)) {
 		}
 	}
 	up := p.Upgrade
-	if !kind.Of(up).HasPasses {
+	if kind.Of(up).MovesCluster {
 		return
 	}
 	checked := map[string]bool{} // a host's findings are in each of its rows
@@ -173,7 +173,7 @@ func serviceIssues(p ledger.Picture, add func(member, what string)) {
 		if row = currentRow(p, row); row.Step != model.StepFailed && row.Step != model.StepReverted || row.Reason == "" {
 			continue
 		}
-		text := fmt.Sprintf("%s failed there at %s: %s", kind.Of(up).Name(up.Archive), row.Since, row.Reason)
+		text := fmt.Sprintf("%s failed there at %s: %s", runName(up), row.Since, row.Reason)
 		if in := p.Members[row.ID].Instance(row.Service); row.Step == model.StepReverted && in != nil && in.Image == row.Image && in.Healthy {
 			text += fmt.Sprintf("; it runs %s again, and needs no repair: %s", model.VersionLabel(in.Version, in.DebVersion), afterRevert(p))
 		}

@@ -17,6 +17,7 @@ func Profile(p ledger.Picture) model.Profile {
 	p = p.Whole()
 	up := p.Upgrade
 	params := map[string]any{
+		"kind":         kind.Of(up).ID,
 		"status":       up.Status(),
 		"transcript":   append([]string{}, up.Transcript...),
 		"progress":     Percent(up),

@@ -47,7 +47,7 @@ func (v Situation) moveTo(to model.Phase, final, note string) Action {
 func endRun(v Situation) Action {
 	to, final := model.PhaseFailed, v.failure()
 	if v.U.Phase == model.PhaseMigrating || v.U.Phase == model.PhaseVerifying && allVerified(v) {
-		to, final = model.PhaseFinished, v.kind().Finished(v.U.Archive, append(v.leftOut(), Unadopted(v.U)...))
+		to, final = model.PhaseFinished, v.kind().Finished(v.U, v.Members, append(v.leftOut(), Unadopted(v.U)...))
 	}
 	return v.moveTo(to, final, string(to)+": "+final)
 }
@@ -121,7 +121,7 @@ func (v Situation) failure() string {
 // grantBlockers describes the members whose silence blocked the next turn, or the lack of a quorum that
 // would result.
 func (v Situation) grantBlockers() (why []string) {
-	if v.kind().HasPasses {
+	if !v.kind().RestartsMember {
 		return []string{"no host could get the turn within " + Span(Limit(v.U)) + ": " + v.obstacle()}
 	}
 	if short := v.quorumShortfall(); short != "" {

@@ -12,7 +12,7 @@ import (
 //
 // Deprecated: read the record's field Final.
 func EveryMember(but []string, version string) string {
-	return self.Kind.Finished(model.Archive{Version: version}, but)
+	return self.Kind.Finished(&model.Upgrade{Archive: model.Archive{Version: version}}, nil, but)
 }
 
 // EveryHost is like EveryMember for an upgrade of services.
@@ -20,9 +20,9 @@ func EveryMember(but []string, version string) string {
 // Deprecated: read the record's field Final.
 func EveryHost(but []string, a model.Archive) string {
 	if a.Restart {
-		return servicerestart.Kind.Finished(a, but)
+		return servicerestart.Kind.Finished(&model.Upgrade{Archive: a}, nil, but)
 	}
-	return serviceupgrade.Kind.Finished(a, but)
+	return serviceupgrade.Kind.Finished(&model.Upgrade{Archive: a}, nil, but)
 }
 
 // IsUnkept reports whether an issue was made by Unkept.

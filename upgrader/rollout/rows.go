@@ -20,7 +20,7 @@ func Rows(members map[string]model.Member, origin func(model.Member) (version, i
 			row.Step, row.Reason, row.Boot = model.StepExcluded, "left out by the operator", m.Boot
 		}
 		if before != nil {
-			carryOver(&row, before.Member(id), before.Archive.RunsOn(m))
+			carryOver(&row, before.Member(id), kind.UnitOn(before, id, m).Arrived)
 		}
 		all = append(all, row)
 	}

@@ -15,6 +15,7 @@ const ChooseRollback = "theseus system upgrade rollback: every member is reverte
 
 // Kind is an upgrade of theseusd.
 var Kind = spec.Kind{
+	ID:     "upgrade",
 	Traits: spec.Traits{RestartsMember: true, MovesCluster: true, HasPackage: true, CanRevert: true},
 	Unit: func(up *model.Upgrade, _ model.Progress, m model.Member) spec.Unit {
 		return spec.Unit{Version: m.Version, Image: m.Image, Target: up.Archive.Images[m.Platform], Arrived: up.Archive.RunsOn(m)}
@@ -23,11 +24,11 @@ var Kind = spec.Kind{
 		Name:    func(a model.Archive) string { return "the upgrade to " + a.Title() },
 		Subject: func(_ model.Archive, from, to string) string { return "the upgrade from " + from + " to " + to },
 		Change:  func(_ model.Archive, cluster, _, to string) string { return cluster + " -> " + to },
-		Finished: func(a model.Archive, but []string) string {
+		Finished: func(up *model.Upgrade, _ map[string]model.Member, but []string) string {
 			if len(but) == 0 {
-				return "every member runs " + a.Version
+				return "every member runs " + up.Archive.Version
 			}
-			return "every member but " + strings.Join(but, ", ") + " runs " + a.Version
+			return "every member but " + strings.Join(but, ", ") + " runs " + up.Archive.Version
 		},
 		Completed: func(a model.Archive, cluster string) string { return "cluster version " + cluster + " -> " + a.Version },
 		Reverted: func(_ model.Progress, host, from, to string) string {

@@ -9,6 +9,7 @@ import (
 
 // Kind is a restart of a service.
 var Kind = spec.Kind{
+	ID: "service-restart", Level: 7,
 	Traits: spec.Traits{AnyProcessResumes: true, HasPasses: true},
 	Unit: func(up *model.Upgrade, row model.Progress, m model.Member) spec.Unit {
 		return serviceupgrade.Instance(up, m.Instance(row.Service), row.Image)
@@ -20,8 +21,8 @@ func words() spec.Words {
 	w := serviceupgrade.Kind.Words
 	w.Name = name
 	w.Subject = func(a model.Archive, _, _ string) string { return name(a) }
-	w.Finished = func(a model.Archive, but []string) string {
-		return a.Service + " was restarted on " + serviceupgrade.EveryHost(but)
+	w.Finished = func(up *model.Upgrade, _ map[string]model.Member, but []string) string {
+		return up.Archive.Service + " was restarted on " + serviceupgrade.EveryHost(but)
 	}
 	w.NoRollback = "a restart changes no files"
 	w.Choices.Stop = "theseus system upgrade unstage: stop after the current step"

@@ -13,6 +13,7 @@ import (
 
 // Kind is an upgrade of services.
 var Kind = spec.Kind{
+	ID: "service-upgrade", Level: 7,
 	Traits: spec.Traits{HasPackage: true, CanRevert: true, AnyProcessResumes: true, HasPasses: true},
 	Unit: func(up *model.Upgrade, row model.Progress, m model.Member) spec.Unit {
 		target := row.Image
@@ -26,8 +27,10 @@ var Kind = spec.Kind{
 		Subject: func(a model.Archive, from, to string) string {
 			return "the upgrade of " + a.Service + " from " + from + " to " + to
 		},
-		Change:    func(a model.Archive, _, from, to string) string { return a.Service + " " + from + " -> " + to },
-		Finished:  func(a model.Archive, but []string) string { return EveryHost(but) + " runs " + a.Title() },
+		Change: func(a model.Archive, _, from, to string) string { return a.Service + " " + from + " -> " + to },
+		Finished: func(up *model.Upgrade, _ map[string]model.Member, but []string) string {
+			return EveryHost(but) + " runs " + up.Archive.Title()
+		},
 		Completed: func(a model.Archive, _ string) string { return a.Title() },
 		Reverted: func(row model.Progress, host, from, to string) string {
 			return row.Service + " on " + host + " was reverted from " + from + " to " + to

@@ -5,6 +5,10 @@ import "github.com/theseusd/theseus/model"
 
 // Kind describes a kind of run to the decision tables, the reports and the state machine.
 type Kind struct {
+	// ID names the kind in the API.
+	ID string
+	// Level is the first protocol level whose records may hold such a run.
+	Level int
 	Traits
 	// Unit returns the state of a row's unit by its member's last report.
 	Unit func(up *model.Upgrade, row model.Progress, m model.Member) Unit
@@ -54,8 +58,8 @@ type Words struct {
 	Subject func(a model.Archive, from, to string) string
 	// Change names the two sides of a run in its first line. cluster is the cluster version.
 	Change func(a model.Archive, cluster, from, to string) string
-	// Finished is the result of a run that has reached all hosts but those named.
-	Finished func(a model.Archive, but []string) string
+	// Finished is the result of a run that has reached all hosts but those named. members is by ID.
+	Finished func(up *model.Upgrade, members map[string]model.Member, but []string) string
 	// Completed is the result of the completion.
 	Completed func(a model.Archive, cluster string) string
 	// Reverted says that a row's unit went back from one version to another.
