@@ -35,14 +35,14 @@ func TestCanary_FindingsAndErrors(t *testing.T) {
 		found, fail string // "" for none
 	}{
 		"healthy":                         {func(*fleet) {}, "", ""},
-		"write lost":                      {func(c *fleet) { c.override("n1", "/upgrade/canary/write", nothing) }, "name-of-n1 answered a write that is not read through name-of-n", ""},
+		"write lost":                      {func(c *fleet) { c.override("n1", "/upgrade/canary/write", nothing) }, "name-of-n1 acknowledged a write that cannot be read through name-of-n", ""},
 		"write lost after an earlier one": {func(c *fleet) { c.writeOtherCanary("old"); c.override("n1", "/upgrade/canary/write", nothing) }, "its writes are lost", ""},
 		"a write came in between": {func(c *fleet) {
 			c.override("n1", "/upgrade/canary/write", func(context.Context, json.RawMessage) (any, error) {
 				c.writeOtherCanary("late")
 				return struct{}{}, nil
 			})
-		}, "", "another write came in between"},
+		}, "", "a concurrent write replaced it"},
 		"canary down":        {func(c *fleet) { c.members["n1"].down = true }, "", "write through name-of-n1"},
 		"one reader down":    {func(c *fleet) { c.members["n3"].down = true }, "", ""},
 		"all readers down":   {func(c *fleet) { c.members["n2"].down, c.members["n3"].down = true, true }, "", "through name-of-n3"},

@@ -97,7 +97,7 @@ func TestCompare_MinorityResyncs(t *testing.T) {
 		c.corrupt(altered)
 		compare()
 		c.wantOut(altered)
-		c.wantIssue("name-of-"+altered+": its records differ", "copies theirs automatically")
+		c.wantIssue("name-of-"+altered+": its records differ", "copies the majority's records automatically")
 		if !c.members[altered].up.Store.Replaced() {
 			t.Error("the member does not resync")
 		}
@@ -113,7 +113,7 @@ func TestCompare_NoMajority(t *testing.T) {
 		}
 		c.comparing()()
 		c.wantOut()
-		c.wantIssue("no majority has the same", "name-of-n1", "against", "name-of-"+ids[len(ids)-1], "ha transfer NAME`); only then", "resync")
+		c.wantIssue("no majority agrees", "name-of-n1", "against", "name-of-"+ids[len(ids)-1], "ha transfer NAME`); only then", "resync")
 	}
 }
 

@@ -146,7 +146,7 @@ func TestEstimate_Timeout(t *testing.T) {
 	answer, err := c.members["n1"].answers["/upgrade/estimate"](t.Context(), question)
 	c.do(err)
 	all := answer.([]readiness.Estimate)
-	if len(all) != 2 || all[0].Error == "" || all[0].Unfit || all[1].Error != "the migrations before it took all the time" {
+	if len(all) != 2 || all[0].Error == "" || all[0].Unfit || all[1].Error != "earlier migrations used up the time limit" {
 		t.Errorf("answered %+v", all)
 	}
 }

@@ -34,7 +34,7 @@ type duty struct {
 func (u *Upgrader) duties() []duty {
 	return []duty{
 		{"update this member's report", u.report},
-		{"reconcile its disk with the record", u.cleaner.Clean},
+		{"reconcile local files with the upgrade record", u.cleaner.Clean},
 		{"vote on a package that is being staged", u.attester.Attend},
 		{"start a scheduled upgrade", u.starter.StartDue},
 		{"run the post hook after its turn", u.hooks.AfterTurn},
@@ -98,7 +98,7 @@ func (u *Upgrader) pass(ctx context.Context, duties []duty) (acted bool, sleep t
 		return false, recoveryInterval
 	}
 	if err != nil {
-		u.troubles.note(ctx, "read the record", err)
+		u.troubles.note(ctx, "read the upgrade record", err)
 		return false, retryDelay
 	}
 	u.timeline.Heed(p, u.Cluster.Leading())
@@ -158,7 +158,7 @@ func (u *Upgrader) self(ctx context.Context, p ledger.Picture) model.Member {
 	if fsm.Gate(fsm.OpUpgradePass, p.Cluster) == nil {
 		self.Services = u.agent.Reported(p.Members[self.ID].Services)
 	} else if adopted, _ := u.agent.Instances(); len(adopted) > 0 {
-		self.Issues = append(self.Issues, fmt.Sprintf("its host has adopted %s, and the cluster is at protocol level %d, which has no services: complete an upgrade of every member to this release", adopted[0].Service, p.Cluster.Level))
+		self.Issues = append(self.Issues, fmt.Sprintf("its host has adopted %s, and the cluster is at protocol level %d, which does not support services: complete an upgrade of every member to this release", adopted[0].Service, p.Cluster.Level))
 	}
 	for i, issue := range self.Issues { // match the stored form: a path may contain invalid UTF-8
 		self.Issues[i] = strings.ToValidUTF8(issue, "\uFFFD")

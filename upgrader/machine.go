@@ -42,7 +42,7 @@ func (u *Upgrader) checkSignature(ctx context.Context, q readiness.Question) []m
 		return nil
 	}
 	if err := u.Keys.Check(ctx, p.Upgrade.Archive); err != nil {
-		return []model.Finding{{Name: preflight.Signature, Severity: model.Hard, What: err.Error(), Remedy: "unstage it, and stage a package that is signed by keys which `theseus system keys show` names"}}
+		return []model.Finding{{Name: preflight.Signature, Severity: model.Hard, What: err.Error(), Remedy: "unstage it, and stage a package that is signed by keys that `theseus system keys show` lists"}}
 	}
 	return nil
 }

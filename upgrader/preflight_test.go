@@ -123,7 +123,7 @@ func TestStart_SoftFindings(t *testing.T) {
 	c.behindBy("n2", time.Hour)
 	p := c.look("n1")
 	_, err := c.tryStart("n1", p, model.Options{})
-	if model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "name-of-n2: its clock is behind the others' (1h0m0s, the limit is 500ms)") ||
+	if model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "name-of-n2: its clock is behind the other members' clocks (1h0m0s, the limit is 500ms)") ||
 		!strings.Contains(err.Error(), "accept it with --ignore clock-offset") {
 		t.Errorf("got error %v", err)
 	}
@@ -131,7 +131,7 @@ func TestStart_SoftFindings(t *testing.T) {
 	if err != nil || len(accepted) != 1 || !accepted[0].Ignored {
 		t.Errorf("accepted %+v, %v", accepted, err)
 	}
-	const note = "; accepted by admin: clock-offset (name-of-n2: its clock is behind the others', 1h0m0s)"
+	const note = "; accepted by admin: clock-offset (name-of-n2: its clock is behind the other members' clocks, 1h0m0s)"
 	if got := start.Accepted("admin", accepted); got != note {
 		t.Errorf("noted %q", got)
 	}
@@ -247,7 +247,7 @@ func TestStart_MemberCannotAppend(t *testing.T) {
 func TestStart_RecordsDiffer(t *testing.T) {
 	for altered, want := range map[string]string{
 		"n2":    "name-of-n2: its records differ from those of the majority: make an empty file named resync",
-		"n1 n2": "the members' records differ, and no majority has the same: name-of-n1 against name-of-n2 against name-of-n3: decide which records are right",
+		"n1 n2": "the members' records differ, and no majority agrees: name-of-n1 against name-of-n2 against name-of-n3: decide which records are right",
 	} {
 		c := newFleet(t, "", "n1", "n2", "n3")
 		for id := range strings.FieldsSeq(altered) {

@@ -274,11 +274,11 @@ func TestCanary_RollbackTest(t *testing.T) {
 		{"log replaced by a snapshot", good, "", "is not proven, commands replayed: 0 (commands after", func(c *fleet) {
 			c.do(errors.Join(c.members["n1"].up.Store.Log().Release(), c.members["n1"].up.Store.Log().DeleteRange(0, c.index-1)))
 		}},
-		{"version mismatch", good, "the executable says that it is version 1.0.0, not 0.9.0", "", func(c *fleet) {
+		{"version mismatch", good, "the executable reports version 1.0.0, not 0.9.0", "", func(c *fleet) {
 			c.done(fsm.OpUpgradeStart, fsm.UpgradeStart{ID: stagedID, Members: []model.Progress{{ID: "n1", From: "0.9.0", Image: imageAt(t, good)}}})
 		}},
 		{"records unreadable", daemon(t, dir, "badstate"), "cannot read members", "", nil},
-		{"replay differs", daemon(t, dir, "badreplay"), "makes other records than 1.1.0 from the commands from index", "", nil},
+		{"replay differs", daemon(t, dir, "badreplay"), "produces different records from 1.1.0 for the commands at index", "", nil},
 	} {
 		t.Run(one.name, func(t *testing.T) {
 			c := newFleet(t, one.kept, "n1", "n2")

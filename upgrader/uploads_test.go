@@ -71,7 +71,7 @@ func TestUpload_IsolatedPerUser(t *testing.T) {
 	for i := range 9 {
 		last = errors.Join(last, stage(part(fmt.Sprint("user ", i), digest, 0, "x")))
 	}
-	if model.KindOf(last) != model.Conflict || !strings.Contains(last.Error(), "n1 keeps 8 uploads of others that were interrupted, the limit") {
+	if model.KindOf(last) != model.Conflict || !strings.Contains(last.Error(), "n1 keeps 8 interrupted uploads of other users, the limit") {
 		t.Errorf("more uploads than are kept: %v", last)
 	}
 }

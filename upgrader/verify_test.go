@@ -202,7 +202,7 @@ func TestVerify_Findings(t *testing.T) {
 		"write fails": {func(c *fleet) { c.override("n2", "/upgrade/canary/write", broken(errors.New("no leader"))) },
 			[]string{"write name-of-n2: a write through it fails: no leader"}},
 		"its writes are lost": {func(c *fleet) { c.override("n2", "/upgrade/canary/write", broken(nil)) },
-			[]string{"write name-of-n2: answered a write that is not read through name-of-n2"}},
+			[]string{"write name-of-n2: acknowledged a write that cannot be read through name-of-n2"}},
 		"it cannot read": {func(c *fleet) { c.members["n2"].noIndex = errors.New("no quorum") },
 			[]string{"read name-of-n2: a consistent read through it fails: no quorum", "read name-of-n2: a consistent read through it fails: no quorum"}},
 		"concurrent verifications": {func(c *fleet) {
@@ -212,7 +212,7 @@ func TestVerify_Findings(t *testing.T) {
 				c.writeOtherCanary(fmt.Sprint(n))
 				return struct{}{}, nil
 			})
-		}, []string{"read name-of-n2: what was written through it could not be read back: other verifications wrote in between each time"}},
+		}, []string{"read name-of-n2: a write through it could not be read back: concurrent verifications overwrote it each time"}},
 		"it reports an issue itself": {func(c *fleet) {
 			m := c.members["n2"].up.Self
 			m.Version, m.Image, m.Issues = "1.0.0", "sha256:new", []string{"its executable is gone"}

@@ -103,7 +103,7 @@ func (j *Judge) checkQuorumWithout(ctx context.Context, p ledger.Picture, m mode
 		var err error
 		if lagging, err = j.lagging(ctx, healthy); err != nil {
 			return model.Absence{}, model.Problemf(model.Conflict,
-				"cannot tell whether the others can write without %s: %v: try again", m.Name, err).About("members", m.Name)
+				"cannot tell whether the other members can write without %s: %v: try again", m.Name, err).About("members", m.Name)
 		}
 	}
 	for _, id := range lagging {
@@ -137,7 +137,7 @@ func (j *Judge) lagging(ctx context.Context, ids []string) ([]string, error) {
 func refusal(m model.Member, lacking rollout.Lacking, short string) error {
 	help := lacking.Help()
 	if help == "" {
-		help = "nothing can be written meanwhile; a cluster of three or more can do without one"
+		help = "nothing can be written meanwhile; a cluster of three or more tolerates one absent member"
 	}
 	return model.Problemf(model.Conflict, "%s: %s", short, help).About("members", m.Name)
 }

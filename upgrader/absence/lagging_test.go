@@ -36,7 +36,7 @@ func TestMayStop_Lagging(t *testing.T) {
 		"one of five lags":  {replicating{members{"1": nil, "2": nil, "3": nil, "4": nil, "5": nil}, []string{"3"}, nil}, ""},
 		"released follower": {replicating{three, []string{"2"}, map[string]error{"2": released}}, "n2 is up, but not ready yet"},
 		"released leader":   {replicating{three, nil, map[string]error{"2": released, "3": released}}, ""},
-		"no leader":         {replicating{three, nil, map[string]error{"2": errors.New("there is no leader")}}, "cannot tell whether the others can write without n1: there is no leader"},
+		"no leader":         {replicating{three, nil, map[string]error{"2": errors.New("there is no leader")}}, "cannot tell whether the other members can write without n1: there is no leader"},
 	} {
 		_, err := (&Judge{Cluster: c.cluster}).judge(t.Context(), pictureOf(c.cluster.members), "n1")
 		if (err == nil) != (c.why == "") || err != nil && (model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), c.why)) {

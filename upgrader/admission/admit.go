@@ -112,7 +112,7 @@ func withFacts(a model.Archive, facts staging.Facts) model.Archive {
 // checkCompatible refuses a package that the members may not be upgraded to.
 func checkCompatible(p ledger.Picture, a model.Archive) error {
 	if a.OfServices() && fsm.Gate(fsm.OpUpgradePass, p.Cluster) != nil {
-		return model.Problemf(model.Refused, "%s is a package of services, which protocol level %d of this cluster does not have: first complete an upgrade of theseusd to this release", a.Title(), p.Cluster.Level)
+		return model.Problemf(model.Refused, "%s is a package of services, which this cluster's protocol level %d does not support: first complete an upgrade of theseusd to this release", a.Title(), p.Cluster.Level)
 	}
 	for _, b := range a.Services {
 		if (manifest.WideVersion(b.Version, b.From) || manifest.WideVersion(a.Version, "")) && fsm.GateDebVersions(p.Cluster) != nil {
@@ -124,7 +124,7 @@ func checkCompatible(p ledger.Picture, a model.Archive) error {
 	}
 	for _, m := range a.Migrations {
 		if (m.Stall > 0 || m.Undo) && fsm.Gate(fsm.OpJobUndo, p.Cluster) != nil {
-			return model.Problemf(model.Refused, "migration %s of the package of %s uses stall or undo, which protocol level %d of this cluster does not have: build the package without them, or first complete an upgrade that has no such migration",
+			return model.Problemf(model.Refused, "migration %s of the package of %s uses stall or undo, which this cluster's protocol level %d does not support: build the package without them, or first complete an upgrade that has no such migration",
 				m.Name, a.Version, p.Cluster.Level)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 
 // drop ends a staging whose receiver has been silent for too long.
 func (a *Attester) drop(ctx context.Context, s *model.Staging) error {
-	a.Log.Warn("dropping a staging: its receiver does not answer", "receiver", s.Receiver, "digest", s.Archive.Digest)
+	a.Log.Warn("cancelling staging: the receiving member does not answer", "receiver", s.Receiver, "digest", s.Archive.Digest)
 	return a.ledger.Propose(ctx, fsm.OpStageDrop, fsm.StageRef{ID: s.ID})
 }
 

@@ -62,7 +62,7 @@ func (k *Keeper) handleDrop(_ context.Context, in json.RawMessage) (any, error) 
 func (k *Keeper) handleKeep(ctx context.Context, in json.RawMessage) (any, error) {
 	var q keepRequest
 	if err := json.Unmarshal(in, &q); err != nil || !isBackup(q.Name) {
-		return nil, model.Problemf(model.Malformed, "read which backup is to be kept: %q, %v", q.Name, err)
+		return nil, model.Problemf(model.Malformed, "decode the backup copy request: %q, %v", q.Name, err)
 	}
 	return struct{}{}, k.keep(ctx, q)
 }

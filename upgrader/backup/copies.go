@@ -62,12 +62,12 @@ func (k *Keeper) keep(ctx context.Context, q keepRequest) error {
 	_, err = k.files.write(q.Name, func(w io.Writer) error {
 		found, err := backupfile.Read(io.TeeReader(body, w), func(model.BackupHeader, backupfile.Record) error { return nil })
 		if err == nil && found.SHA256 != q.SHA256 {
-			err = fmt.Errorf("its digest is %s, and that of the original %s", found.SHA256, q.SHA256)
+			err = fmt.Errorf("the copy has digest %s, but the original has %s", found.SHA256, q.SHA256)
 		}
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("keep the backup %s: %w", q.Name, err)
+		return fmt.Errorf("store the backup %s: %w", q.Name, err)
 	}
 	return nil
 }
@@ -211,7 +211,7 @@ func (k *Keeper) Drop(ctx context.Context, name string) error {
 	}
 	switch {
 	case len(unanswered) > 0 && len(removed) > 0:
-		return model.Problemf(model.Unavailable, "the backup %s is removed on %s, and may be left on %s: remove it again when that answers",
+		return model.Problemf(model.Unavailable, "the backup %s was removed on %s, but may remain on %s: remove it again when all members answer",
 			name, strings.Join(removed, ", "), strings.Join(unanswered, ", ")).About("backups", name)
 	case len(removed) == 0:
 		return noBackup(name, unanswered)

@@ -197,5 +197,5 @@ func noBackup(name string, unanswered []string) error {
 	if len(unanswered) > 0 {
 		return model.Problemf(model.Unavailable, "no member that answers has the backup %q: %s", name, strings.Join(unanswered, "; ")).About("backups", name)
 	}
-	return model.Problemf(model.NotFound, "there is no backup %q: `theseus backup list` names all", name).About("backups", name)
+	return model.Problemf(model.NotFound, "there is no backup %q: `theseus backup list` lists the backups", name).About("backups", name)
 }

@@ -103,7 +103,7 @@ func (k *Keeper) make(ctx context.Context, kind, reason, by string) (b model.Bac
 		return b, err
 	}
 	if err := k.ledger.Propose(ctx, fsm.OpBackupMade, fsm.BackupMade{Backup: b}); err != nil {
-		return b, fmt.Errorf("note the backup %s: %w", b.Name, err)
+		return b, fmt.Errorf("record the backup %s: %w", b.Name, err)
 	}
 	k.copy(ctx, p, &b)
 	return b, nil

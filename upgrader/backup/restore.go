@@ -53,7 +53,7 @@ func (k *Keeper) Restore(ctx context.Context, body io.Reader, by string) (model.
 func (k *Keeper) spoolRestore(body io.Reader) (*os.File, error) {
 	f, err := os.CreateTemp(k.DataDir, ".restore-*")
 	if err != nil {
-		return nil, fmt.Errorf("keep the backup: %w", err)
+		return nil, fmt.Errorf("store the backup: %w", err)
 	}
 	if err := os.Remove(f.Name()); err != nil {
 		return nil, errors.Join(err, f.Close())
@@ -90,7 +90,7 @@ func (k *Keeper) restorable(ctx context.Context) error {
 }
 
 func errInUse() error {
-	return model.Problemf(model.Conflict, "this cluster is in use: a backup is restored only into a new one, that has no profiles, no users but its first and no upgrades: start theseusd on empty data directories")
+	return model.Problemf(model.Conflict, "this cluster is in use: a backup can be restored only into a new cluster with no profiles, no upgrades and only its initial user: start theseusd on empty data directories")
 }
 
 // checkCompatible returns an error if an intact backup cannot be restored into this cluster.
@@ -104,13 +104,13 @@ func (k *Keeper) checkCompatible(found model.BackupContents) error {
 	}
 	switch h := found.Header; {
 	case h.Level > p.Cluster.Level && !policy.Older(p.Cluster.Version, h.Version):
-		return model.Problemf(model.Refused, "the backup is of protocol level %d, and this cluster is at %d: restore it into a new cluster of the build that wrote it (%s), or of a later one",
+		return model.Problemf(model.Refused, "the backup has protocol level %d, but this cluster is at %d: restore it into a new cluster of the build that wrote it (%s), or of a later one",
 			h.Level, p.Cluster.Level, h.Product)
 	case policy.Older(p.Cluster.Version, h.Version):
-		return model.Problemf(model.Refused, "the backup is of a cluster of version %s (protocol level %d), and this one is at %s (%d): restore it into a cluster of %s or later",
+		return model.Problemf(model.Refused, "the backup is from a cluster at version %s (protocol level %d), but this cluster is at %s (%d): restore it into a cluster of %s or later",
 			h.Version, h.Level, p.Cluster.Version, p.Cluster.Level, h.Version)
 	case found.Users == 0:
-		return model.Problemf(model.Refused, "the backup holds no user: nobody could log in")
+		return model.Problemf(model.Refused, "the backup holds no user, so logging in would be impossible")
 	}
 	return nil
 }

@@ -60,7 +60,7 @@ func (o *Own) aliasFindings() []Finding {
 		return nil
 	}
 	if target, err := filepath.EvalSymlinks(link.Executable); err == nil && target != o.Path {
-		return []Finding{{name, link.Executable, fmt.Sprintf("the supervisor starts this symlink, which now leads to %s, and this member runs %s", target, o.Path),
+		return []Finding{{name, link.Executable, fmt.Sprintf("the supervisor starts this symlink, which now points to %s, but this member runs %s", target, o.Path),
 			"point the symlink at the running binary, or restart this member"}}
 	}
 	if o.aliased(link) {

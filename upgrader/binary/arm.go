@@ -126,7 +126,7 @@ func (o *Own) verifyNext(image string) (digest.FileID, error) {
 	}
 	got, err := o.digests.OfFile(f)
 	if err == nil && got != image {
-		err = fmt.Errorf("%s is %s, not %s", next, got, image)
+		err = fmt.Errorf("%s has digest %s, expected %s", next, got, image)
 	}
 	if err != nil {
 		return before, err

@@ -33,7 +33,7 @@ func (o *Own) Claim(dataDir string) error {
 	if found {
 		pid, held, err := filelock.Holder(there.DataDir)
 		if err != nil {
-			return fmt.Errorf("check whether the member with data directory %s runs, which has claimed %s (remove %s if that member does not exist any more): %w",
+			return fmt.Errorf("check whether the member with data directory %s, which has claimed %s, is running (remove %s if that member does not exist any more): %w",
 				there.DataDir, o.Path, o.sidecars().Path("owner"), err)
 		}
 		if held {

@@ -170,7 +170,7 @@ func (c *CLI) restore(r replacement) error {
 	}
 	kept, err := digest.Of(c.at.Previous())
 	if err == nil && kept != r.From {
-		err = fmt.Errorf("%s is %s, and %s was kept", c.at.Previous(), kept, r.From)
+		err = fmt.Errorf("%s has digest %s, expected %s", c.at.Previous(), kept, r.From)
 	}
 	if err != nil {
 		return err

@@ -277,7 +277,7 @@ func TestPrerequisites_MovedSymlink(t *testing.T) {
 	if err := errors.Join(os.WriteFile(other, nil, 0o755), os.Remove(link), os.Symlink(other, link)); err != nil {
 		t.Fatal(err)
 	}
-	if found := m.findings(); len(found) != 1 || found[0].Name != "symlink healable" || !strings.Contains(found[0].What, "now leads to "+other) {
+	if found := m.findings(); len(found) != 1 || found[0].Name != "symlink healable" || !strings.Contains(found[0].What, "now points to "+other) {
 		t.Errorf("findings: %v", found)
 	}
 }

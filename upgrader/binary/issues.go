@@ -33,7 +33,7 @@ func (o *Own) binaryIssue() string {
 	case err != nil:
 		return fmt.Sprintf("its executable cannot be read: %v", err)
 	case at != o.Image:
-		return fmt.Sprintf("its executable %s was replaced while it runs: %s is there now and starts at the next restart, %s runs",
+		return fmt.Sprintf("its executable %s was replaced while it runs: %s is installed and starts at the next restart, but %s is running",
 			o.Path, at, o.Image)
 	}
 	return ""

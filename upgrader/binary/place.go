@@ -21,7 +21,7 @@ func checkPID1(path string, pid int) []Finding {
 	return []Finding{{"not PID 1", path,
 		"this process is PID 1, as in a container: a new binary that fails could not be reverted from inside, and the container's image would still have the old one",
 		"upgrade the image: one member at a time, the leader last, start a container with the new theseusd in place of the old one, on the same data directory; " +
-			"when all run it, `theseus system upgrade` the same archive (docs/manual-upgrade.md)"}}
+			"when all members run it, run `theseus system upgrade` with the same archive (docs/manual-upgrade.md)"}}
 }
 
 // checkNotMountPoint returns an error if the file is a mount point, such as a single file bound into a
@@ -91,7 +91,7 @@ func (c *CLI) checkRegularFile() error {
 	case info.Mode()&os.ModeSymlink != 0:
 		to, err := filepath.EvalSymlinks(c.at.Executable)
 		if err != nil {
-			return fmt.Errorf("it is a symlink that leads nowhere: %w", err)
+			return fmt.Errorf("it is a dangling symlink: %w", err)
 		}
 		return fmt.Errorf("it is a symlink: name the file itself, %s", to)
 	case !info.Mode().IsRegular():

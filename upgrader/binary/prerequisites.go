@@ -166,7 +166,7 @@ func (o *Own) unrestorable(err error) Finding {
 	caps, _ := fileattr.CapabilitiesOf(o.Path)
 	if caps.None() {
 		return Finding{"owner and mode restorable", o.Path, err.Error(),
-			fmt.Sprintf("let it belong to the user with uid %d", os.Geteuid())}
+			fmt.Sprintf("change its owner to the user with uid %d", os.Geteuid())}
 	}
 	with := caps
 	with.Permitted |= 1 << unix.CAP_SETFCAP

@@ -18,7 +18,7 @@ func (e *NotKeptError) Error() string {
 	if e.Got == "" {
 		return fmt.Sprintf("the previous executable was not kept: %s is missing", e.Path)
 	}
-	return fmt.Sprintf("the previous executable %s is %s, not %s", e.Path, e.Got, e.Want)
+	return fmt.Sprintf("the previous executable %s has digest %s, expected %s", e.Path, e.Got, e.Want)
 }
 
 // Kept returns the path of the binary with this image (sha256:<hex>) that was kept for a rollback, or a

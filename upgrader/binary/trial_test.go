@@ -40,7 +40,7 @@ func TestSelfCheck_Failures(t *testing.T) {
 		"chatty": "not a report of version 1 to 4",
 		"flood":  "printed more than 65536 bytes",
 		"future": "it has version 5, this program reads version 4",
-		"mute":   "does not say version",
+		"mute":   "lacks the version",
 	} {
 		limit := time.Minute
 		if variant == "hang" {

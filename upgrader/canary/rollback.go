@@ -26,7 +26,7 @@ func (p *Prover) KeptReads(ctx context.Context, up *model.Upgrade) (findings []s
 func (p *Prover) tryKept(ctx context.Context, up *model.Upgrade) (t trial.Result, err error) {
 	row := up.Member(p.Self.ID)
 	if row == nil {
-		return t, fmt.Errorf("prove that it can be rolled back: %s has no part in this upgrade", p.Self.Name)
+		return t, fmt.Errorf("prove that it can be rolled back: %s does not take part in this upgrade", p.Self.Name)
 	}
 	if row.Image == p.Self.Image {
 		return trial.Result{Note: "it runs the previous version"}, nil
@@ -72,7 +72,7 @@ func (p *Prover) Rollback(ctx context.Context, member string, up *model.Upgrade)
 // command was replayed, the run has only read the records.
 func rollbackNote(t trial.Result, from string) string {
 	if t.Replayed == 0 && t.Note != "" {
-		return fmt.Sprintf("the previous binary (%s) reads its records; that it applies new commands alike is not proven, %s", from, t.Scope())
+		return fmt.Sprintf("the previous binary (%s) reads its records; it is not proven that it applies new commands identically, %s", from, t.Scope())
 	}
 	return fmt.Sprintf("rollback to %s is proven, %s", from, t.Scope())
 }

@@ -34,7 +34,7 @@ func (p *Prover) compareShapes(ctx context.Context, on ledger.Picture, member st
 	for id, shapes := range map[string]*map[string]string{older: &known, member: &theirs} {
 		both.Go(func() error {
 			if err := p.ask(ctx, id, pathShapes, struct{}{}, shapes); err != nil {
-				return fmt.Errorf("ask %s for the shapes of its API: %w", on.Members[id].Name, err)
+				return fmt.Errorf("ask %s for its API response shapes: %w", on.Members[id].Name, err)
 			}
 			return nil
 		})

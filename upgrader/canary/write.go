@@ -48,9 +48,9 @@ func (p *Prover) writeThrough(ctx context.Context, on ledger.Picture, member str
 	case c:
 		return nil, nil
 	case before:
-		return []string{fmt.Sprintf("%s answered a write that is not read through %s: its writes are lost", through, on.Members[reader].Name)}, nil
+		return []string{fmt.Sprintf("%s acknowledged a write that cannot be read through %s: its writes are lost", through, on.Members[reader].Name)}, nil
 	}
-	return nil, fmt.Errorf("read back the write through %s: another write came in between", through)
+	return nil, fmt.Errorf("read back the write through %s: a concurrent write replaced it", through)
 }
 
 // readElsewhere reads through the other member that answers first, or through the canary if it is alone.

@@ -74,7 +74,7 @@ func (f *Follower) GoOn(ctx context.Context, p ledger.Picture) error {
 	}
 	switch table.Decide(rows(), s) {
 	case resync:
-		f.Log.Warn("starting again with the records of the other members")
+		f.Log.Warn("restarting to copy the records of the other members")
 		return f.Exchange.Restart(ctx)
 	case waitForSpace:
 		return fmt.Errorf("continue after the disk failed: %s", s.full)
@@ -82,7 +82,7 @@ func (f *Follower) GoOn(ctx context.Context, p ledger.Picture) error {
 		f.Log.Info("the disk that stopped the store accepts writes again: restarting")
 		return f.Exchange.Restart(ctx)
 	case skipToo:
-		f.Log.Warn("the other members have skipped the log entry at which this one stopped: starting again to do the same")
+		f.Log.Warn("the other members have skipped the log entry at which this one stopped: restarting to skip it too")
 		return f.Exchange.Restart(ctx)
 	case takeRelease:
 		return f.takeRelease(ctx, p)

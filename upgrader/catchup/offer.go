@@ -196,7 +196,7 @@ func (r *Releases) handleLateClaim(ctx context.Context, in json.RawMessage) (any
 		}
 	}
 	err = r.Ledger.Propose(ctx, fsm.OpUpgradeLate, fsm.UpgradeLate{ID: c.Upgrade, Member: c.Member, Boot: c.Boot,
-		Note: fmt.Sprintf("%s: stopped at what its version cannot read; its turn is claimed through %s", name, r.Self.Name)})
+		Note: fmt.Sprintf("%s: stopped at data that its version cannot read; its turn is claimed through %s", name, r.Self.Name)})
 	if errors.Is(err, fsm.ErrConflict) {
 		return nil, model.Problemf(model.Conflict, "%s cannot be upgraded now: another member is being upgraded, or a newer upgrade is in progress and must be completed or unstaged first", name)
 	}

@@ -15,22 +15,22 @@ type situation struct {
 type action string
 
 const (
-	resync          action = "start again, and copy the records of the others"
-	waitForOperator action = "leave it as it is"
-	waitForSpace    action = "wait for room"
-	restart         action = "start again"
-	skipToo         action = "start again, and skip that entry too"
+	resync          action = "restart, and copy the other members' records"
+	waitForOperator action = "wait for an operator"
+	waitForSpace    action = "wait for disk space"
+	restart         action = "restart"
+	skipToo         action = "restart, and skip that entry too"
 	takeRelease     action = "copy the release that another member runs, test it, and switch to it"
 )
 
 func rows() []table.Row[situation, action] {
 	return []table.Row[situation, action]{
-		table.When("every member", "the others have replaced what it had, or outvoted it", outvoted, resync),
-		table.When("every member", "its records are damaged, or those of the others have not helped", needsOperator, waitForOperator),
-		table.When("every member", "it was the disk, which takes writes again, and less than 16 MiB are free", diskStillFull, waitForSpace),
-		table.When("every member", "it was the disk, which takes writes again", recovered, restart),
+		table.When("every member", "the other members have replaced its records, or outvoted it", outvoted, resync),
+		table.When("every member", "its records are damaged, or a resync has not helped", needsOperator, waitForOperator),
+		table.When("every member", "a disk failure stopped it, the disk accepts writes again, and less than 16 MiB are free", diskStillFull, waitForSpace),
+		table.When("every member", "a disk failure stopped it, and the disk accepts writes again", recovered, restart),
 		table.When("every member", "a majority of the other voters has skipped the log entry at which it stopped", skipped, skipToo),
-		table.When("every member", "it was anything else, such as what only a later version reads", otherwise, takeRelease),
+		table.When("every member", "it stopped for another reason, such as data that only a later version reads", otherwise, takeRelease),
 	}
 }
 

@@ -73,6 +73,6 @@ func undecided(members map[string]model.Member, d tally) model.Finding {
 	}
 	slices.Sort(sides)
 	return model.Finding{Name: model.FindingDiffers, Severity: model.Hard,
-		What:   "the members' records differ, and no majority has the same: " + strings.Join(sides, " against "),
-		Remedy: "decide which records are right (`--via NAME` reads from one member), and make a member that has those the leader (`theseus system ha transfer NAME`); only then, on each of the others, one at a time, " + store.ResyncHint}
+		What:   "the members' records differ, and no majority agrees: " + strings.Join(sides, " against "),
+		Remedy: "decide which records are right (`--via NAME` reads from one member), and transfer leadership to a member that has them (`theseus system ha transfer NAME`); only then, on each of the others, one at a time, " + store.ResyncHint}
 }

@@ -55,9 +55,9 @@ func (c *Comparer) judge(p ledger.Picture, index uint64, digests map[string]reco
 func (c *Comparer) outvote(r *compared, id string) (remedy string) {
 	r.Outvoted[id] = c.outvoted[id].recent() >= rollout.Attempts
 	if r.Outvoted[id] {
-		return "it has copied theirs " + model.Counted(rollout.Attempts, "time") + " lately, and differs again: test its memory and its disk; then " + store.ResyncHint
+		return "it has copied the majority's records " + model.Counted(rollout.Attempts, "time") + " recently, and differs again: test its memory and its disk; then " + store.ResyncHint
 	}
-	return "it is out of service, and copies theirs automatically"
+	return "it is out of service, and copies the majority's records automatically"
 }
 
 // groupByFormat splits the digests into comparable groups, each keyed by member.

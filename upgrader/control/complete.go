@@ -44,7 +44,7 @@ func (s *Service) Complete(ctx context.Context, body []byte, by string) error {
 	}
 	if rollout.HeldAtPoint(up) && !rollout.Resting(up) {
 		if len(without) > 0 {
-			return model.Problemf(model.Refused, "without: the upgrade waits before its point of no return, and for no member: leave it out")
+			return model.Problemf(model.Refused, "without: the upgrade is held before its point of no return and is not waiting for a member: leave this option out")
 		}
 		note := "the step past the point of no return was approved by " + by
 		return explainConflict(s.propose(ctx, fsm.OpUpgradeApprove, fsm.UpgradeApprove{ID: up.ID, Run: up.Runs, By: by, Note: note}), "completed")
@@ -128,7 +128,7 @@ func completeWithout(p ledger.Picture, named []string, unwell map[string]string)
 			reasons = append(reasons, fmt.Sprintf("%s: %s, remove it with `theseus system ha remove %s`, or complete without it: `theseus system upgrade complete --without %s`",
 				m.Name, report.FollowText(up, m), m.Name, m.Name))
 		default:
-			reasons = append(reasons, fmt.Sprintf("%s: repair that, roll back, or complete all the same: `theseus system upgrade complete --without %s`", unwell[m.ID], m.Name))
+			reasons = append(reasons, fmt.Sprintf("%s: fix the cause, roll back, or complete anyway: `theseus system upgrade complete --without %s`", unwell[m.ID], m.Name))
 		}
 		ids = append(ids, m.ID)
 	}

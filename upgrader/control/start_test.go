@@ -155,7 +155,7 @@ func TestStart_NoteDescribesCompletion(t *testing.T) {
 		want string
 	}{
 		{``, start.DefaultSoak, "soaks for 30m at the end, can be rolled back until then, and completes"},
-		{`{"soak":"0"}`, 0, "completes at once at the end, and cannot be rolled back any more then"},
+		{`{"soak":"0"}`, 0, "completes immediately at the end, and cannot be rolled back after that"},
 		{`{"hold":true}`, 0, "waits for `theseus system upgrade complete` at the end"},
 	} {
 		s, _ := stagedFor(t, 1)

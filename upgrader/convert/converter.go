@@ -105,7 +105,7 @@ func (c *Converter) Job(ctx context.Context, a *jobs.Attempt) error {
 		at := left[0]
 		err = c.propose(ctx, fsm.OpStoreConvert, fsm.Convert{Name: at.Name, After: at.After, Limit: batch})
 		if err != nil {
-			return fmt.Errorf("convert %s behind %d records: %w", at.Name, at.Count, err)
+			return fmt.Errorf("convert %s after %d records: %w", at.Name, at.Count, err)
 		}
 		done := min(at.Count+batch, total)
 		if err := a.Save(ctx, done, total, fmt.Sprintf("%s %d", at.Name, done)); err != nil {

@@ -19,13 +19,13 @@ type action string
 
 const (
 	raiseLevel action = "raise the protocol level to that of this build"
-	makeJob    action = "make the job `" + fsm.ConvertAction + "`"
+	makeJob    action = "create the job `" + fsm.ConvertAction + "`"
 )
 
 func rows() []table.Row[situation, action] {
 	return []table.Row[situation, action]{
-		table.When("the leader", "the protocol level is an earlier one, and every member runs this build", levelDue, raiseLevel),
-		table.When("the leader", "records are in an earlier form, and no job for them waits, runs or has failed", jobDue, makeJob),
+		table.When("the leader", "the protocol level is below that of this build, and every member runs this build", levelDue, raiseLevel),
+		table.When("the leader", "records are in an older format, and no conversion job is waiting, running or failed", jobDue, makeJob),
 	}
 }
 

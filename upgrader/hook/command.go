@@ -41,7 +41,7 @@ func (r *Runner) run(ctx context.Context, which, path string, t turn) error {
 	case err == nil, errors.Is(err, exec.ErrWaitDelay) && cmd.ProcessState.Success():
 		return nil
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		err = fmt.Errorf("no end within %s", rollout.Span(limit))
+		err = fmt.Errorf("timed out after %s", rollout.Span(limit))
 	}
 	return fmt.Errorf("%s hook %s: %w%s", which, path, err, scrub.Output(output.String()))
 }

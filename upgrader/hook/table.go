@@ -15,7 +15,7 @@ const runPost action = "run the post hook, and note it if that fails"
 
 func rows() []table.Row[situation, action] {
 	return []table.Row[situation, action]{
-		table.When("every member", "its turn is over, however that ended, and the post hook has not run since", postDue, runPost),
+		table.When("every member", "its turn has ended, with any outcome, and the post hook has not run since", postDue, runPost),
 	}
 }
 

@@ -24,15 +24,15 @@ func Connector(tlsConfig func() (*tls.Config, error)) func(context.Context, mode
 	return func(ctx context.Context, m model.Member) error {
 		r, err := http.NewRequestWithContext(ctx, http.MethodGet, m.API+"/livez", nil)
 		if err != nil {
-			return fmt.Errorf("ask the API of %s: %w", m.Name, err)
+			return fmt.Errorf("query the API of %s: %w", m.Name, err)
 		}
 		resp, err := client.Do(r)
 		if err != nil {
-			return fmt.Errorf("ask the API of %s: %w", m.Name, err)
+			return fmt.Errorf("query the API of %s: %w", m.Name, err)
 		}
 		resp.Body.Close()
 		if resp.StatusCode != http.StatusOK {
-			return fmt.Errorf("ask the API of %s: it answers %s", m.Name, resp.Status)
+			return fmt.Errorf("query the API of %s: status %s", m.Name, resp.Status)
 		}
 		return nil
 	}

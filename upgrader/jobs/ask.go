@@ -56,7 +56,7 @@ func (r *Runner) createMigration(ctx context.Context, action, by, reason string)
 		return j, false, err
 	}
 	if !known {
-		return j, false, model.Problemf(model.Refused, "action: there is no %q; there are %s, and the migrations of the last upgrade's package", action, strings.Join(r.Known(), ", "))
+		return j, false, model.Problemf(model.Refused, "action: unknown action %q; valid actions are %s, and the migrations of the last upgrade's package", action, strings.Join(r.Known(), ", "))
 	}
 	c.By, c.Reason, c.Note = by, reason, action+": begins, asked for by "+by
 	ctx, cancel := context.WithTimeout(ctx, actLimit)
@@ -132,7 +132,7 @@ func errActive(j model.Job) error {
 // answer returns the job's record after a proposal that ended with err.
 func (r *Runner) answer(id string, made bool, err error) (j model.Job, _ bool, _ error) {
 	if errors.Is(err, fsm.ErrConflict) || errors.Is(err, fsm.ErrExists) {
-		return j, false, model.Problemf(model.Conflict, "another request was faster: `theseus jobs list` shows what is running").About("jobs", id)
+		return j, false, model.Problemf(model.Conflict, "a concurrent request changed the job first: `theseus jobs list` shows what is running").About("jobs", id)
 	}
 	if err == nil {
 		j, err = r.Job(id)

@@ -15,7 +15,7 @@ var ErrStale = errors.New("another attempt has taken over the job")
 
 // ErrAgain is returned by an action that has not failed but must be restarted. The job waits, and is taken
 // again unless it is paused.
-var ErrAgain = errors.New("it is started again")
+var ErrAgain = errors.New("the job will be restarted")
 
 // linesKept limits the unsaved log lines. The oldest are dropped first.
 const linesKept = 500

@@ -333,7 +333,7 @@ func TestTrigger_UnknownAction(t *testing.T) {
 	l := newLedger(t)
 	r := New(Config{Store: l.store, Cluster: member{l, "n1"}, Actions: map[string]Action{"b": nil, "a": nil}, Carried: noMigrations})
 	_, _, err := r.Trigger(context.Background(), "c", "admin", "")
-	if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), `no "c"; there are a, b`) {
+	if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), `unknown action "c"; valid actions are a, b`) {
 		t.Errorf("%v", err)
 	}
 	if _, err := r.Job("none"); model.KindOf(err) != model.NotFound {

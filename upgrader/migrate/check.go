@@ -59,7 +59,7 @@ func (r *Runner) Complete(ctx context.Context, p ledger.Picture) error {
 func (r *Runner) Ready(ctx context.Context, p ledger.Picture) error {
 	up := p.Upgrade
 	if names := rollout.Unfinished(up, model.Expand, model.Migrate); len(names) > 0 {
-		return model.Problemf(model.Conflict, "the upgrade to %s waits for %s; `theseus system upgrade progress` shows how far it is", up.Archive.Version, report.DataText(p, names))
+		return model.Problemf(model.Conflict, "the upgrade to %s waits for %s; `theseus system upgrade progress` shows the progress", up.Archive.Version, report.DataText(p, names))
 	}
 	left, err := r.finalCheck(ctx, up, func() {})
 	if err != nil || len(left) == 0 {
@@ -122,9 +122,9 @@ func (r *Runner) record(ctx context.Context, op fsm.Op, body any) error {
 // far.
 func leftText(left map[string]string, times int) (all []string) {
 	for name, why := range left {
-		next := "it runs again: complete when it is done: `theseus system upgrade progress`"
+		next := "the migration runs again: complete the upgrade when it is done: `theseus system upgrade progress`"
 		if times >= rollout.Attempts {
-			next = fmt.Sprintf("that was found %d times, and it is not retried automatically: fix the cause, then `theseus jobs run %s`, and complete when it is done", times, name)
+			next = fmt.Sprintf("this happened %d times, so the migration is not retried automatically: fix the cause, then `theseus jobs run %s`, and complete when it is done", times, name)
 		}
 		all = append(all, fmt.Sprintf("the final check of %s: %s; %s", name, why, next))
 	}

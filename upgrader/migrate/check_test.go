@@ -38,7 +38,7 @@ func TestComplete_LeftoverDataRemigrates(t *testing.T) {
 		p, r := finished(t, map[string]string{sample.Form: clean, sample.Index: dirty})
 		if byItself {
 			p.do(r.Complete(t.Context(), p.look()))
-		} else if err := r.Ready(t.Context(), p.look()); model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "the final check of "+sample.Index+": exit status 1: 5 items are old; it runs again") {
+		} else if err := r.Ready(t.Context(), p.look()); model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "the final check of "+sample.Index+": exit status 1: 5 items are old; the migration runs again") {
 			t.Errorf("Ready = %v", err)
 		}
 		up := p.look().Upgrade
@@ -52,7 +52,7 @@ func TestComplete_LeftoverDataRemigrates(t *testing.T) {
 }
 
 func TestLeftText_RetryLimit(t *testing.T) {
-	for times, want := range map[int]string{1: "it runs again: complete when it is done", rollout.Attempts - 1: "it runs again", rollout.Attempts: "`theseus jobs run " + sample.Form + "`, and complete"} {
+	for times, want := range map[int]string{1: "the migration runs again: complete the upgrade when it is done", rollout.Attempts - 1: "the migration runs again", rollout.Attempts: "`theseus jobs run " + sample.Form + "`, and complete"} {
 		if got := leftText(map[string]string{sample.Form: "5 items are old"}, times); !strings.Contains(got[0], "5 items are old") || !strings.Contains(got[0], want) {
 			t.Errorf("time %d: %q, want %q", times, got, want)
 		}

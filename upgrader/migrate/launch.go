@@ -94,7 +94,7 @@ func writeExecutable(path string, from io.Reader, want string) error {
 		return err
 	}
 	if is := "sha256:" + hex.EncodeToString(sum.Sum(nil)); is != want {
-		return fmt.Errorf("it is %s, and %q was attested", is, want)
+		return fmt.Errorf("its digest is %s, but %q was attested", is, want)
 	}
 	return nil
 }

@@ -158,7 +158,7 @@ func (r *Runner) Carried(name string) (c fsm.JobMigrate, known bool, err error) 
 	}
 	c, due := rollout.MigrationNow(up, rollout.Observed{Members: p.Members}, name)
 	if !due {
-		return c, true, model.Problemf(model.Conflict, "%s is a migration of the upgrade to %s, and runs automatically %s: `theseus system upgrade progress` shows how far it is",
+		return c, true, model.Problemf(model.Conflict, "%s is a migration of the upgrade to %s, and runs automatically %s: `theseus system upgrade progress` shows the progress",
 			name, up.Archive.Version, report.Ripeness(up.Archive.Migration(name).Phase))
 	}
 	c.Again = true

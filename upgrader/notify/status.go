@@ -75,9 +75,9 @@ func issueOf(r model.ReceiverStatus, now time.Time) string {
 	case r.Error == "":
 		return ""
 	case r.Waiting == 0:
-		return fmt.Sprintf("notifications: %s did not get the last message, which was %s; `theseus notify test %s` tries it", r.Name, r.Error, r.Name)
+		return fmt.Sprintf("notifications: %s did not get the last message, which was %s; `theseus notify test %s` tests the receiver", r.Name, r.Error, r.Name)
 	case err == nil && now.Sub(made) > issueThreshold:
-		return fmt.Sprintf("notifications: %s has not received %s since %s: %s; `theseus notify test %s` tries it", r.Name, messages, r.Since, r.Error, r.Name)
+		return fmt.Sprintf("notifications: %s has not received %s since %s: %s; `theseus notify test %s` tests the receiver", r.Name, messages, r.Since, r.Error, r.Name)
 	}
 	return ""
 }

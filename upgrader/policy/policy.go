@@ -95,7 +95,7 @@ func (p point) String() string {
 
 func decide(a, b point, o Options) Verdict {
 	if o.SameImage {
-		return Verdict{Allowed: true, Skip: true, Rule: SameImage, Reason: fmt.Sprintf("%s is running already, from this very build", a)}
+		return Verdict{Allowed: true, Skip: true, Rule: SameImage, Reason: fmt.Sprintf("%s is running already, from the same build", a)}
 	}
 	switch order := b.Compare(a.Version); {
 	case order == 0:

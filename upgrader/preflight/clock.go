@@ -70,7 +70,7 @@ func offsetFinding(member string, off time.Duration) model.Finding {
 		where = "behind"
 	}
 	return model.Finding{Name: ClockOffset, Severity: model.Soft, Member: member,
-		What:     "its clock is " + where + " the others'",
+		What:     "its clock is " + where + " the other members' clocks",
 		Measured: off.Abs().Round(100 * time.Millisecond).String(), Limit: OffsetMost.String(),
 		Remedy: "synchronize the clocks of all members (chrony, systemd-timesyncd)"}
 }

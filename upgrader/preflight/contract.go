@@ -18,7 +18,7 @@ func Companions(rules map[string]string, params map[string]any) (found []model.F
 	for _, name := range slices.Sorted(maps.Keys(rules)) {
 		if what, has := companion(rules[name], params[name]); what != "" {
 			found = append(found, model.Finding{Name: Companion, Severity: model.Soft, What: name + " " + what, Measured: has, Limit: rules[name],
-				Remedy: fmt.Sprintf("install a version of %s that fits, and record it with `theseus profiles set %s param %s to 3.5.0`, with its own version",
+				Remedy: fmt.Sprintf("install a compatible version of %s, and record it with `theseus profiles set %s param %s to 3.5.0` (replace 3.5.0 with that version)",
 					name, model.CompanionsProfile, name)})
 		}
 	}
@@ -43,7 +43,7 @@ func companion(rule string, value any) (what, has string) {
 		return fmt.Sprintf("has a version that cannot be read: %v", err), has
 	}
 	if !fits.Check(v) {
-		return "runs beside the cluster in a version that does not fit", has
+		return "runs beside the cluster in an incompatible version", has
 	}
 	return "", ""
 }
@@ -53,7 +53,7 @@ func Settings(rules map[string]string, params map[string]any) (found []model.Fin
 	for _, name := range slices.Sorted(maps.Keys(rules)) {
 		want, has, what := rules[name], "not set", "the setting "+name+" is not set"
 		if value := params[name]; value != nil {
-			has, what = text(value), "the setting "+name+" has another value"
+			has, what = text(value), "the setting "+name+" has a different value"
 		}
 		if has != want {
 			found = append(found, model.Finding{Name: Setting, Severity: model.Soft, What: what, Measured: has, Limit: want,

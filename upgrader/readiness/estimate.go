@@ -85,11 +85,11 @@ func (c *Checker) Migrations(ctx context.Context, p ledger.Picture, o model.Opti
 		return e.found
 	}
 	if reason := e.missing(names); reason != "" {
-		return []model.Finding{{Name: preflight.Migrations, Severity: model.Advice, What: "how long the data takes to migrate could not be estimated: " + reason}}
+		return []model.Finding{{Name: preflight.Migrations, Severity: model.Advice, What: "the migration time could not be estimated: " + reason}}
 	}
 	cost, err := c.writeCost(ctx)
 	if err != nil {
-		return []model.Finding{{Name: preflight.Migrations, Severity: model.Advice, What: fmt.Sprintf("how long the data takes to migrate could not be estimated: time a write: %v", err)}}
+		return []model.Finding{{Name: preflight.Migrations, Severity: model.Advice, What: fmt.Sprintf("the migration time could not be estimated: time a write: %v", err)}}
 	}
 	return []model.Finding{e.forecast(names, cost)}
 }
@@ -131,7 +131,7 @@ func (e *estimates) forecast(names []string, cost time.Duration) model.Finding {
 		items, commits, read = items+one.Items, commits+one.Commits, read+one.Took
 	}
 	complete := read + time.Duration(commits)*cost
-	background, how := 2*complete, "pausing as long as it works"
+	background, how := 2*complete, "pausing half of the time"
 	if rate := e.options.Throttle; rate > 0 {
 		complete = max(complete, time.Duration(float64(items)/float64(rate)*float64(time.Second)))
 		background, how = complete, fmt.Sprintf("at most %d items per second", rate)
@@ -139,7 +139,7 @@ func (e *estimates) forecast(names []string, cost time.Duration) model.Finding {
 	return model.Finding{Name: preflight.Migrations, Severity: model.Advice,
 		What: fmt.Sprintf("%s: %d items are to be migrated in %d writes. In mode complete that takes about %s at least, and other writes are refused meanwhile; in mode background about %s, %s, while the cluster serves",
 			strings.Join(names, ", "), items, commits, roughly(complete), roughly(background), how),
-		Measured: fmt.Sprintf("%s a write, %s to read it all", cost.Round(10*time.Microsecond), read.Round(time.Millisecond)),
+		Measured: fmt.Sprintf("%s per write, %s to read all items", cost.Round(10*time.Microsecond), read.Round(time.Millisecond)),
 		Remedy:   "choose with `--mode complete` or `--mode background`"}
 }
 

@@ -49,7 +49,7 @@ func TestForecast_UsesSlowestMember(t *testing.T) {
 		throttle int64
 		want     string
 	}{
-		{0, "1200 items are to be migrated in 12 writes. In mode complete that takes about 4m at least, and other writes are refused meanwhile; in mode background about 8m, pausing as long as it works, while"},
+		{0, "1200 items are to be migrated in 12 writes. In mode complete that takes about 4m at least, and other writes are refused meanwhile; in mode background about 8m, pausing half of the time, while"},
 		{2, "In mode complete that takes about 10m at least, and other writes are refused meanwhile; in mode background about 10m, at most 2 items per second, while"},
 		{1000, "In mode complete that takes about 4m at least, and other writes are refused meanwhile; in mode background about 4m, at most 1000 items per second"},
 	} {

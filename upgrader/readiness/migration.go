@@ -63,7 +63,7 @@ func (c *Checker) answerEstimate(ctx context.Context, in json.RawMessage) (any, 
 // since it may not support estimates.
 func (c *Checker) estimateOne(ctx context.Context, up *model.Upgrade, m model.Migration) Estimate {
 	if ctx.Err() != nil {
-		return Estimate{Name: m.Name, Error: "the migrations before it took all the time"}
+		return Estimate{Name: m.Name, Error: "earlier migrations used up the time limit"}
 	}
 	began := time.Now()
 	estimate, err := c.Estimate(ctx, up, m)

@@ -39,7 +39,7 @@ func HourOf(s *model.Schedule, now time.Time) (Hour, time.Time, error) {
 	if s.At != "" {
 		var err error
 		if at, err = time.Parse(time.RFC3339, s.At); err != nil {
-			return Early, at, fmt.Errorf("read when the start is scheduled: %w", err)
+			return Early, at, fmt.Errorf("parse the scheduled start time: %w", err)
 		}
 	}
 	if s.Options.Window != "" {
@@ -107,7 +107,7 @@ func Open(o model.Options, now time.Time) bool {
 
 // TooLate returns the reason for dropping a start that was due at the given time.
 func TooLate(up *model.Upgrade, at time.Time) string {
-	reason := "no member led then"
+	reason := "the cluster had no leader at that time"
 	if refused := Issues(up); len(refused) > 0 {
 		reason = refused[len(refused)-1]
 	}

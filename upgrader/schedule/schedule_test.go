@@ -92,7 +92,7 @@ func TestIssues(t *testing.T) {
 
 func TestTooLate(t *testing.T) {
 	u := &model.Upgrade{Phase: model.PhaseStaged, Transcript: []string{"1 scheduled by admin: at 2"}}
-	if got := TooLate(u, noon()); got != "it could not start within 15m of 2026-11-21T12:00:00Z: no member led then" {
+	if got := TooLate(u, noon()); got != "it could not start within 15m of 2026-11-21T12:00:00Z: the cluster had no leader at that time" {
 		t.Error(got)
 	}
 	u.Transcript = append(u.Transcript, "2 "+NoteRefused+"n2: is full", "3 "+NoteRefused+"n3: is down")

@@ -22,7 +22,7 @@ func (o Request) atLevel(c model.Cluster) (options model.Options, found []model.
 	options = o.Options
 	refuse := func(name, remedy string) {
 		found = append(found, preflight.Hard(protocolLevel,
-			fmt.Sprintf("run option %s: the cluster is at protocol level %d, which does not have it", name, c.Level), remedy))
+			fmt.Sprintf("run option %s: the cluster is at protocol level %d, which does not support it", name, c.Level), remedy))
 	}
 	if options.Soak > 0 && !canSoak(c) {
 		if o.has("soak") {

@@ -20,7 +20,7 @@ func Note(p ledger.Picture, o model.Options, by string) string {
 		verb += " again"
 	}
 	from, to := pass.Versions(p.Upgrade)
-	note := fmt.Sprintf("%s by %s: %s, %s a member, probation %s",
+	note := fmt.Sprintf("%s by %s: %s, %s per member, probation %s",
 		verb, by, kind.Of(p.Upgrade).Change(p.Upgrade.Archive, p.Cluster.Version, from, to), rollout.Span(o.Deadline), rollout.Span(o.Probation))
 	if o.Force {
 		note += ", with --force"
@@ -71,9 +71,9 @@ func completionText(p ledger.Picture, o model.Options) string {
 	case o.Soak > 0:
 		return fmt.Sprintf("soaks for %s at the end, %s, and completes", rollout.Span(o.Soak), back)
 	case !canSoak(p.Cluster):
-		return fmt.Sprintf("completes at once at the end, and cannot be rolled back any more then: protocol level %d has no soak", p.Cluster.Level)
+		return fmt.Sprintf("completes immediately at the end, and cannot be rolled back after that: protocol level %d has no soak", p.Cluster.Level)
 	}
-	return "completes at once at the end, and cannot be rolled back any more then"
+	return "completes immediately at the end, and cannot be rolled back after that"
 }
 
 // Accepted describes the findings that the operator ignored, for the transcript.

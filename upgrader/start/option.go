@@ -62,7 +62,7 @@ func Ineffective(p ledger.Picture, o model.Options) (found []model.Finding) {
 	}
 	a := up.Archive
 	if o.Throttle > 0 && len(a.Migrations) == 0 {
-		add("throttle", "no migration comes with the upgrade to "+a.Version, "leave it out")
+		add("throttle", "the upgrade to "+a.Version+" has no migrations", "leave it out")
 	}
 	moves := func(m model.Migration) bool { return m.Phase == model.Migrate }
 	if o.Mode == model.ModeBackground && !slices.ContainsFunc(a.Migrations, moves) {

@@ -181,7 +181,7 @@ func (r Body) parseSafety(o *model.Options) error {
 	}
 	for _, name := range r.Ignore {
 		if names := preflight.Ignorable(); !slices.Contains(names, name) {
-			return model.Problemf(model.Refused, "run option ignore: there is no finding %q that may be ignored; there are %s", name, strings.Join(names, ", "))
+			return model.Problemf(model.Refused, "run option ignore: there is no finding %q that may be ignored; valid names are %s", name, strings.Join(names, ", "))
 		}
 		if !slices.Contains(o.Ignore, name) {
 			o.Ignore = append(o.Ignore, name)
@@ -191,7 +191,7 @@ func (r Body) parseSafety(o *model.Options) error {
 		return model.Problemf(model.Malformed, "run option holdAfter: %d is below 0", r.HoldAfter)
 	}
 	if r.Backup != "" && r.Backup != model.BackupNone {
-		return model.Problemf(model.Malformed, "run option backup: %q is not none; left out, one is made before a minor or major upgrade", r.Backup)
+		return model.Problemf(model.Malformed, "run option backup: %q is invalid: the only value is none; by default a backup is made before a minor or major upgrade", r.Backup)
 	}
 	o.Hold, o.HoldAfter, o.Force, o.Backup = r.Hold, r.HoldAfter, r.Force, r.Backup
 	return nil

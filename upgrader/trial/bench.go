@@ -88,7 +88,7 @@ func (b *workspace) readNow() error {
 
 func ofThisVersion(err error) error {
 	if err != nil {
-		return fmt.Errorf("this version itself: %w", err)
+		return fmt.Errorf("check with the running version: %w", err)
 	}
 	return nil
 }

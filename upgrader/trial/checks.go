@@ -51,7 +51,7 @@ func (b *workspace) run(ctx context.Context) Result {
 		return Result{Findings: found}
 	}
 	if !reports[0].Replays() {
-		return Result{Note: fmt.Sprintf("records only, no replay: the self-check of %s is an earlier one", reports[0].Version)}
+		return Result{Note: fmt.Sprintf("records only, no replay: the self-check of %s uses an older format", reports[0].Version)}
 	}
 	t := Result{Replayed: reports[1].Replayed, Note: b.note, Findings: b.replayFindings(reports[1]), outgrown: b.outgrown}
 	if scenario != nil && len(t.Findings) == 0 {
@@ -107,7 +107,7 @@ func (b *workspace) selfCheck(ctx context.Context, checks ...check) ([]selfcheck
 func (b *workspace) readFindings(r selfcheck.Report) []string {
 	found := append(r.Findings, b.reportFindings(r)...)
 	if len(found) == 0 && r.Digest != b.digest {
-		found = append(found, fmt.Sprintf("%s reads other records than %s: %s, not %s", r.Version, b.Self.Version, r.Digest, b.digest))
+		found = append(found, fmt.Sprintf("%s reads different records from %s: %s, not %s", r.Version, b.Self.Version, r.Digest, b.digest))
 	}
 	return found
 }
@@ -115,7 +115,7 @@ func (b *workspace) readFindings(r selfcheck.Report) []string {
 // reportFindings checks the version, platform and capabilities that the binary reports.
 func (b *workspace) reportFindings(r selfcheck.Report) (found []string) {
 	if r.Version != b.version {
-		found = append(found, fmt.Sprintf("the executable says that it is version %s, not %s", r.Version, b.version))
+		found = append(found, fmt.Sprintf("the executable reports version %s, not %s", r.Version, b.version))
 	}
 	if r.Platform != b.Self.Platform {
 		found = append(found, fmt.Sprintf("%s is built for %s, this member is %s", r.Version, r.Platform, b.Self.Platform))
@@ -142,10 +142,10 @@ func (b *workspace) replayFindings(r selfcheck.Report) []string {
 	case r.Replayed != b.commands.Count():
 		return []string{fmt.Sprintf("%s replayed %d commands of %d", r.Version, r.Replayed, b.commands.Count())}
 	case r.Digest != b.digest:
-		return []string{fmt.Sprintf("%s makes other records than %s from the commands from index %d to %d: %s, not %s",
+		return []string{fmt.Sprintf("%s produces different records from %s for the commands at index %d to %d: %s, not %s",
 			r.Version, b.Self.Version, b.commands.After+1, b.index, r.Digest, b.digest)}
 	case r.Tried != b.sampled:
-		return []string{fmt.Sprintf("%s makes other records than %s of one command of every type: %s, not %s",
+		return []string{fmt.Sprintf("%s produces different records from %s for one command of every type: %s, not %s",
 			r.Version, b.Self.Version, r.Tried, b.sampled)}
 	}
 	return nil

@@ -153,12 +153,12 @@ func TestRun_DetectsDifferences(t *testing.T) {
 		"none":      "",
 		"earlier":   "",
 		"first":     "",
-		"version":   "says that it is version 1.2.0, not 1.1.0",
+		"version":   "reports version 1.2.0, not 1.1.0",
 		"platform":  "is built for plan9/mips",
-		"reading":   "1.1.0 reads other records than 1.0.0",
-		"replaying": "makes other records than 1.0.0 from the commands from index 2 to 3",
-		"samples":   "of one command of every type",
-		"scenario":  "in a scenario of a cluster's life",
+		"reading":   "1.1.0 reads different records from 1.0.0",
+		"replaying": "produces different records from 1.0.0 for the commands at index 2 to 3",
+		"samples":   "for one command of every type",
+		"scenario":  "in the cluster lifecycle scenario",
 		"finding":   "a finding of its own",
 	} {
 		t.Run(fault, func(t *testing.T) {

@@ -54,7 +54,7 @@ func (b *workspace) scenarioFindings(r selfcheck.Report, scenario *replay.Comman
 	}
 	for i := range want.Steps {
 		if i >= len(r.Steps) || r.Steps[i] != want.Steps[i] {
-			return []string{fmt.Sprintf("%s makes other records than %s of %s, in a scenario of a cluster's life",
+			return []string{fmt.Sprintf("%s produces different records from %s for %s, in the cluster lifecycle scenario",
 				r.Version, b.Self.Version, scenario.Name(i))}
 		}
 	}

@@ -105,7 +105,7 @@ func (k *Keys) issue(c keylist.Chain, have int) string {
 	case have == 0:
 		return ""
 	case k.Own.AllowUnsigned:
-		return "it accepts any package, whatever the list of trusted keys says: start it without --allow-unsigned"
+		return "it accepts any package, regardless of the list of trusted keys: start it without --allow-unsigned"
 	case c.Last.Number == 0:
 		return "none of its local trusted keys signed the cluster's first key list, so it trusts only its local keys: start it with the --trusted-key of the other members, or install a new first list (docs/keys.md)"
 	case c.Passed > 0:
@@ -143,7 +143,7 @@ func (k *Keys) verify(p staging.Proof, a model.Archive) error {
 	}
 	facts, err := p.Verify(t)
 	if err == nil && !matchesSigned(a, facts) {
-		err = model.Problemf(model.Refused, "the package is for other programs than the record of the upgrade states: unstage it, and stage it again")
+		err = model.Problemf(model.Refused, "the programs in the package do not match the upgrade record: unstage it, and stage it again")
 	}
 	return err
 }

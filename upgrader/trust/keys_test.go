@@ -172,7 +172,7 @@ func TestCheck_RecordMismatch(t *testing.T) {
 	} {
 		a := c.stage(key)
 		change(&a)
-		if err := c.member(key).Check(t.Context(), a); err == nil || !strings.Contains(err.Error(), "other programs than the record") {
+		if err := c.member(key).Check(t.Context(), a); err == nil || !strings.Contains(err.Error(), "do not match the upgrade record") {
 			t.Errorf("%s: got %v", what, err)
 		}
 	}

@@ -128,7 +128,7 @@ func (d *distributor) renew(ctx context.Context, id string) (stop func()) {
 				return
 			case <-tick:
 				if err := d.ledger.Propose(ctx, fsm.OpStageRenew, fsm.StageRef{ID: id}); err != nil && ctx.Err() == nil {
-					d.Log.Warn("could not renew the lease of a staging", "error", err)
+					d.Log.Warn("could not renew the staging lease", "error", err)
 				}
 			}
 		}
@@ -139,6 +139,6 @@ func (d *distributor) renew(ctx context.Context, id string) (stop func()) {
 func (d *distributor) drop(ctx context.Context, id string) {
 	err := d.ledger.Propose(ctx, fsm.OpStageDrop, fsm.StageRef{ID: id})
 	if err != nil && !errors.Is(err, fsm.ErrConflict) {
-		d.Log.Warn("could not drop a staging; it ends with its lease", "error", err)
+		d.Log.Warn("could not cancel staging; it ends when its lease expires", "error", err)
 	}
 }

@@ -94,7 +94,7 @@ func (r *Receiver) makeRoomFor(name string) error {
 		}
 	}
 	if others+len(own) >= maxPartials {
-		return model.Problemf(model.Conflict, "%s keeps %d uploads of others that were interrupted, the limit: use another member, or wait: each is deleted a day after its last byte", r.Self.Name, others)
+		return model.Problemf(model.Conflict, "%s keeps %d interrupted uploads of other users, the limit: use another member, or wait: each is deleted a day after its last byte", r.Self.Name, others)
 	}
 	return nil
 }

@@ -48,7 +48,7 @@ func (r *Receiver) Received(ctx context.Context, by, digest string) (Received, e
 	}
 	most, err := r.largestPartial(ctx, nameOf(by, digest))
 	if err == nil && most.Size == 0 {
-		err = model.Problemf(model.NotFound, "no member has any of the upload sha256:%s", digest).About("uploads", digest)
+		err = model.Problemf(model.NotFound, "no member has any part of the upload sha256:%s", digest).About("uploads", digest)
 	}
 	got.Size, got.Total = most.Size, most.Total
 	return got, err
@@ -145,7 +145,7 @@ func (r *Receiver) largestPartial(ctx context.Context, digest string) (most hold
 	peer.Everyone(ctx, p.Members, func(ctx context.Context, m model.Member) []string {
 		var a partialResponse
 		if err := r.Peers.Call(ctx, m.ID, pathPartial, partialRequest{Digest: digest}, &a); err != nil {
-			r.Log.Debug("ask for the progress of an upload", "member", m.Name, "error", err)
+			r.Log.Debug("could not query the progress of an upload", "member", m.Name, "error", err)
 			return nil
 		}
 		mu.Lock()

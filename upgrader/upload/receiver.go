@@ -132,7 +132,7 @@ func (r *Receiver) admitAndDistribute(ctx context.Context, spool *blob.Spool, a 
 	r.hold(a.Digest, true)
 	defer r.hold(a.Digest, false)
 	if err := spool.Keep(); err != nil {
-		return info, 0, fmt.Errorf("stage: keep the upload: %w", err)
+		return info, 0, fmt.Errorf("stage: store the upload: %w", err)
 	}
 	return info, NewlyStaged, r.distributor.distribute(ctx, a, by, exclude)
 }

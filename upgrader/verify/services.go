@@ -122,10 +122,10 @@ func instanceFindings(want model.VerifyService, in model.Instance) (found []mode
 	const remedy = "bring every host to one package with `theseus system upgrade FILE`"
 	switch {
 	case !manifest.SameVersion(in.Version, want.Version):
-		found = append(found, model.Finding{Name: model.FindingVersion, What: "runs another version of " + want.Name + " than expected",
+		found = append(found, model.Finding{Name: model.FindingVersion, What: "runs a different version of " + want.Name + " than expected",
 			Measured: in.Version, Limit: want.Version, Remedy: remedy})
 	case want.Image != "" && in.Image != want.Image:
-		found = append(found, model.Finding{Name: model.FindingImage, What: "runs other files of " + want.Name + " " + in.Version + " than expected",
+		found = append(found, model.Finding{Name: model.FindingImage, What: "runs different files of " + want.Name + " " + in.Version + " than expected",
 			Measured: in.Image, Limit: want.Image, Remedy: remedy})
 	}
 	if !in.Healthy {

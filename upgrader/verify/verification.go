@@ -99,7 +99,7 @@ func (v *verification) checkMember(m model.Member, s Standing) {
 	row.Version, row.Image, row.Applied, row.OK = s.Version, s.Image, s.Applied, true
 	if s.Image != m.Image || s.Version != m.Version {
 		v.addFinding(model.Finding{Name: model.FindingRecord, Member: m.Name, What: "its version is not recorded",
-			Measured: s.Version + " " + s.Image, Limit: m.Version + " " + m.Image, Remedy: "try again, it reports automatically; else restart it"})
+			Measured: s.Version + " " + s.Image, Limit: m.Version + " " + m.Image, Remedy: "try again, since the member reports its version automatically; otherwise restart it"})
 	}
 	if s.Lost != "" {
 		v.addFinding(model.Finding{Name: model.FindingCapabilities, Member: m.Name, What: "its binary lacks capabilities that the previous one has",
@@ -123,7 +123,7 @@ func (v *verification) checkVersion(m model.Member, s Standing) {
 		}
 		want := v.release.Archive.Images[m.Platform]
 		if want != "" && s.Image != want && s.Version == v.report.Version {
-			v.addFinding(model.Finding{Name: model.FindingImage, Member: m.Name, What: "runs another build of " + s.Version + " than the release on record",
+			v.addFinding(model.Finding{Name: model.FindingImage, Member: m.Name, What: "runs a different build of " + s.Version + " than the release on record",
 				Measured: s.Image, Limit: want, Remedy: remedy})
 		}
 	}

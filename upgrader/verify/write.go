@@ -45,7 +45,7 @@ func (v *verification) probe(ctx context.Context, m, other model.Member) {
 			return
 		}
 	}
-	v.addFinding(model.Finding{Name: model.FindingRead, Member: m.Name, What: "what was written through it could not be read back: other verifications wrote in between each time",
+	v.addFinding(model.Finding{Name: model.FindingRead, Member: m.Name, What: "a write through it could not be read back: concurrent verifications overwrote it each time",
 		Remedy: "try again when no other verification runs"})
 }
 
@@ -57,7 +57,7 @@ func (v *verification) readBack(ctx context.Context, m, other model.Member, befo
 			v.addFinding(model.Finding{Name: model.FindingRead, Member: by.Name, What: fmt.Sprintf("a consistent read through it fails: %v", err)})
 			return true
 		case got == before:
-			v.addFinding(model.Finding{Name: model.FindingWrite, Member: m.Name, What: fmt.Sprintf("answered a write that is not read through %s: its writes are lost, or the reads of %s are stale", by.Name, by.Name)})
+			v.addFinding(model.Finding{Name: model.FindingWrite, Member: m.Name, What: fmt.Sprintf("acknowledged a write that cannot be read through %s: its writes are lost, or the reads of %s are stale", by.Name, by.Name)})
 			return true
 		case got != c:
 			return false

@@ -33,7 +33,7 @@ func (p Package) String() string { return p.Name + " " + p.Version }
 func ParseControl(text []byte) (Package, error) {
 	fields, err := textproto.NewReader(bufio.NewReader(bytes.NewReader(bytes.TrimSpace(text)))).ReadMIMEHeader()
 	if err != nil && !errors.Is(err, io.EOF) {
-		return Package{}, fmt.Errorf("it is no list of fields: %.200q", err)
+		return Package{}, fmt.Errorf("not a list of control fields: %.200q", err)
 	}
 	source, _, _ := strings.Cut(fields.Get("Source"), " ") // a version may follow
 	return Package{Name: strings.ToLower(fields.Get("Package")), Version: fields.Get("Version"), Arch: fields.Get("Architecture"),

@@ -104,7 +104,7 @@ var remedies = map[string]string{
 	"files":           "map each host path to its source, as in `/usr/bin/etcd: dist/etcd`",
 	"paths":           "build the package with `theseus package build`",
 	"running-version": "give a command that prints the version of the running service",
-	"healthy":         "give a command that exits 0 when this host's instance does its job",
+	"healthy":         "give a command that exits 0 when this host's instance is healthy",
 	"unit":            "name the systemd unit, or give the commands start and stop",
 	"start":           "give both start and stop, or a unit in their place",
 	"stop":            "give both start and stop, or a unit in their place",

@@ -57,5 +57,5 @@ func inBound(operator, text string, v version) (bool, error) {
 			return within, nil
 		}
 	}
-	return false, fmt.Errorf("%q is no bound such as >= 3.3", operator+text)
+	return false, fmt.Errorf("%q is not a version bound such as >= 3.3", operator+text)
 }

@@ -124,7 +124,7 @@ func (p *parser) block(mapping *yaml.Node, extra ...string) (block, error) {
 		case slices.Contains(known, f.name):
 			b[f.name] = f
 		case p.packed:
-			return nil, f.errorf("this version of Theseus does not know it: build the package with `theseus package build` of this version, or upgrade Theseus first")
+			return nil, f.errorf("this version of Theseus does not know this field: build the package with `theseus package build` of this version, or upgrade Theseus first")
 		case strings.HasPrefix(f.name, "/"):
 			return nil, f.errorf("a host path belongs to the field files: indent it below that field")
 		default:
@@ -209,7 +209,7 @@ func (p *parser) service(b block, where string) (Service, error) {
 		return s, err
 	}
 	if !p.packed && strings.HasPrefix(s.Commands[RunningVersion], debsComment) {
-		return s, b[string(RunningVersion)].errorf("the build writes its first line: remove that")
+		return s, b[string(RunningVersion)].errorf("its first line is reserved for the package build: remove that line")
 	}
 	if err := s.ExtractDebs(); err != nil {
 		return s, b[string(RunningVersion)].errorf("%v", err)

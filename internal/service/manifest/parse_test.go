@@ -98,14 +98,14 @@ func TestParseSource_Mistakes(t *testing.T) {
 		`line 1: a Markdown code fence`:                            "```yaml\n" + minimal + "```\n",
 		`line 1: it has a no-break space`:                          with(": ", ":\u00a0"),
 		`line 8: a second YAML document`:                           minimal + "---\nname: b\n",
-		`line 8, field "name": it is already in line 1`:            minimal + "name: b\n",
+		`line 8, field "name": it is already set in line 1`:            minimal + "name: b\n",
 		`line 8, field "helthy": there is no such field`:           minimal + "helthy: b\n",
 		`line 8, field "paths": there is no such field`:            minimal + "paths: [/a]\n",
 		`line 7, field "/usr/bin/pg": a host path belongs`:         with("  /usr", "/usr"),
 		`line 5, field "healthy": YAML anchors`:                    with("true", "&a true"),
 		`line 5, field "healthy": YAML reads a leading "!"`:        with("true", "! grep -q down f"),
 		`line 2, field "version": YAML reads a leading "!"`:        with("15.20", "!!binary MTUuMjA="),
-		`line 5, field "healthy": expected a text`:                 with("true", "[ -e f ]"),
+		`line 5, field "healthy": expected a string`:                 with("true", "[ -e f ]"),
 		`line 5, field "healthy": it has no value`:                 with("true", ""),
 		`line 5, field "healthy": it contains a NUL`:               with("true", `"a\0"`),
 		`field "healthy": it is missing`:                           with("healthy: true\n", ""),
@@ -161,7 +161,7 @@ func TestParseSource_Mistakes(t *testing.T) {
 func TestParse_Mistakes(t *testing.T) {
 	packed := string(mustParse(t, minimal, "").Format())
 	for want, text := range map[string]string{
-		`field "files": this version of Theseus does not know it`: minimal,
+		`field "files": this version of Theseus does not know this field`: minimal,
 		`field "paths": "/../pg" is not in its shortest form`:     strings.Replace(packed, "/usr/bin/pg", "/../pg", 1),
 		`field "platform": "amd64" is not`:                        packed + "    platform: amd64\n",
 	} {

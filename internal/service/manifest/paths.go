@@ -90,7 +90,7 @@ func checkClaims(claims []claim) error {
 		for _, earlier := range claims[:i] {
 			switch {
 			case c.path == earlier.path:
-				return c.at.errorf("%s belongs to %s already: a host path has one service, so give each service its own files", c.path, earlier.service)
+				return c.at.errorf("%s already belongs to %s: a host path has one service, so give each service its own files", c.path, earlier.service)
 			case within(c.path, earlier.path) || within(earlier.path, c.path):
 				return c.at.errorf("%s overlaps %s of line %d: keep one of them", c.path, earlier.path, earlier.at.line)
 			}

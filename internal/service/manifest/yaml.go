@@ -31,7 +31,7 @@ func (f field) empty() bool {
 func (f field) text() (string, error) {
 	switch {
 	case f.value.Kind != yaml.ScalarNode:
-		return "", f.errorf("expected a text: put the value in quotes if it begins with [ or {")
+		return "", f.errorf("expected a string: put the value in quotes if it begins with [ or {")
 	case f.empty():
 		return "", f.errorf("it has no value: give one, or leave the field out")
 	case strings.ContainsRune(f.value.Value, 0):
@@ -59,7 +59,7 @@ func fieldsOf(mapping *yaml.Node) ([]field, error) {
 	for i := 0; i+1 < len(mapping.Content); i += 2 {
 		f := field{mapping.Content[i].Value, mapping.Content[i].Line, mapping.Content[i+1]}
 		if first, twice := lines[f.name]; twice {
-			return nil, f.errorf("it is already in line %d: keep one", first)
+			return nil, f.errorf("it is already set in line %d: keep one", first)
 		}
 		lines[f.name] = f.line
 		fields = append(fields, f)

@@ -181,9 +181,9 @@ func (a *archive) resolve(name string) (string, error) {
 		n, found := a.nodes[next]
 		switch rest = rest[1:]; {
 		case !found && links > 0:
-			return "", fmt.Errorf("%[1]s is a link to %[2]q, which it does not hold: name the archive that has the target, as in OTHER.deb:%[2]s", name, path.Join(next, path.Join(rest...)))
+			return "", fmt.Errorf("%[1]s is a link to %[2]q, which is not in the archive: name the archive that has the target, as in OTHER.deb:%[2]s", name, path.Join(next, path.Join(rest...)))
 		case !found:
-			return "", fmt.Errorf("it holds no %s%s: write the path inside the archive after a colon, as in ARCHIVE:PATH", name, a.similar(name))
+			return "", fmt.Errorf("the archive contains no %s%s: write the path inside the archive after a colon, as in ARCHIVE:PATH", name, a.similar(name))
 		case n.mode&fs.ModeSymlink == 0:
 			at = next
 			continue
@@ -201,7 +201,7 @@ func (a *archive) resolve(name string) (string, error) {
 func (a *archive) similar(name string) string {
 	for _, entry := range slices.Sorted(maps.Keys(a.nodes)) {
 		if path.Base(entry) == path.Base(name) {
-			return fmt.Sprintf(" (but %q)", entry)
+			return fmt.Sprintf(" (did you mean %q?)", entry)
 		}
 	}
 	return ""

@@ -91,10 +91,10 @@ func TestBuild_ArchiveRefusals(t *testing.T) {
 	for source, want := range map[string]string{
 		"none_*.deb":               "no file matches",
 		"g*.deb":                   "matches good.deb and good2.deb",
-		"good.deb":                 "it holds no app: write the path inside",
-		"good.deb:a":               `it holds no a (but "x/a")`,
+		"good.deb":                 "the archive contains no app: write the path inside",
+		"good.deb:a":               `the archive contains no a (did you mean "x/a"?)`,
 		"good.deb:*/a":             `matches both "x/a" and "y/a"`,
-		"good.deb:dangling":        `dangling is a link to "x/b", which it does not hold`,
+		"good.deb:dangling":        `dangling is a link to "x/b", which is not in the archive`,
 		"good.deb:loop":            "a loop of links",
 		"good.deb:dev":             "/app/null would be a device",
 		"[good.deb:x, good.deb:y]": "/app/a comes from two sources",

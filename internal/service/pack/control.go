@@ -33,7 +33,7 @@ func readControl(r io.Reader, compression string) (p deb.Package, err error) {
 		case relative(h.Name) != "control":
 			continue
 		case h.Size > maxControl:
-			return p, fmt.Errorf("it has %d bytes", h.Size)
+			return p, fmt.Errorf("too large: %d bytes", h.Size)
 		}
 		text, err := io.ReadAll(in)
 		if err != nil {

@@ -37,7 +37,7 @@ func TestBuild_ControlRefusals(t *testing.T) {
 		"Package: app\nVersion: 1.20-2\n": "take all files from one version",
 		"Package: app\n":                  "version string is empty",
 		"Version: 1\n":                    "is not the name of a package",
-		"no field\n":                      "no list of fields",
+		"no field\n":                      "not a list of control fields",
 		"Package: app\nVersion: 1\nDepends: lib (>= 1\n": "the relationships of app",
 	} {
 		p := newProject(t, "/a: a.deb", "/b: b.deb")

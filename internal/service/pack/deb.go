@@ -51,7 +51,7 @@ func (a *archive) openDebData(in *bufio.Reader) (io.ReadCloser, error) {
 		member := &io.LimitedReader{R: in, N: size}
 		if compression, found := strings.CutPrefix(name, "data.tar"); found {
 			if a.control.Name == "" {
-				return nil, errors.New("no control.tar comes before its data")
+				return nil, errors.New("no control.tar before data.tar")
 			}
 			return decompress(bufio.NewReader(member), compression)
 		}

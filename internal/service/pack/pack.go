@@ -59,7 +59,7 @@ func checkSyntax(command string) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("sh cannot read it (%s): correct the command", cmp.Or(strings.Join(strings.Fields(string(out)), " "), err.Error()))
+	return fmt.Errorf("sh cannot parse it (%s): correct the command", cmp.Or(strings.Join(strings.Fields(string(out)), " "), err.Error()))
 }
 
 func buildFile(ctx context.Context, out, manifestFile string, o Options) error {

@@ -23,7 +23,7 @@ import (
 // maxSize bounds the trees of a package. It leaves room for the other files and for gzip's framing.
 var maxSize = archivefile.DefaultLimits().Size - 4<<20
 
-var errTooLarge = errors.New("the files are larger than a package may be, 2 GiB: leave out data and other files that need no upgrade")
+var errTooLarge = errors.New("the files exceed the package size limit of 2 GiB: leave out data and other files that need no upgrade")
 
 // node is a file, directory or link of a source.
 type node struct {

@@ -38,7 +38,7 @@ func (r Records) VerdictOn(a Attempt) (Verdict, error) {
 	if err == nil && e.Deaths > v.Deaths {
 		v.Deaths = e.Deaths
 		if !v.PutBack {
-			v.Reason = "the cause is not known: the process that watched it ended too"
+			v.Reason = "the cause is not known: the watcher process ended too"
 		}
 	}
 	return v, err

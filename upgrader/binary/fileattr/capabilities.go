@@ -108,10 +108,10 @@ func loadCapabilities(name string) (c Capabilities, err error) {
 		if errors.Is(cause, unix.ENOTSUP) {
 			return c, nil
 		}
-		return c, errors.Join(errors.New("they cannot be read: not of a version that this program knows"), cause)
+		return c, errors.Join(errors.New("cannot be read: unsupported format version"), cause)
 	}
 	if err != nil {
-		return c, fmt.Errorf("they cannot be read: %w", err)
+		return c, fmt.Errorf("cannot be read: %w", err)
 	}
 	for n := range 64 {
 		bit := uint64(1) << n

@@ -136,7 +136,7 @@ func readReport(stdout []byte) (r Report, err error) {
 		return r, fmt.Errorf("its output is not a report of version 1 to %d: %w%s", Version, err, launch.Tail(stdout))
 	}
 	if r.Version == "" || r.Image == "" || r.Platform == "" {
-		return r, errors.New("its report does not say version, image and platform")
+		return r, errors.New("its report lacks the version, image or platform")
 	}
 	return r, nil
 }

@@ -126,7 +126,7 @@ func (f Files) Drop(kind string) error {
 func (f Files) Sweep(pattern string, keep []string) error {
 	entries, err := os.ReadDir(f.Dir())
 	if err != nil {
-		return fmt.Errorf("sweep beside the executable: %w", err)
+		return fmt.Errorf("remove leftover files beside the executable: %w", err)
 	}
 	want, prefix := strings.CutSuffix(filepath.Base(f.Path(pattern)), "*")
 	var errs []error

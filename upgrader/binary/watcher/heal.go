@@ -29,7 +29,7 @@ func Heal(args []string, putBack PutBack, log *slog.Logger) error {
 	path := f.String("binary", "", "path of the executable that is about to be started")
 	err := f.Parse(args)
 	if errors.Is(err, flag.ErrHelp) || err == nil && (*path == "" || f.NArg() > 0) {
-		return errors.New("heal: --binary and a path are needed and nothing else: a supervisor calls this before it starts the daemon")
+		return errors.New("heal: expected only --binary PATH: a supervisor calls this before it starts the daemon")
 	}
 	if err != nil {
 		return fmt.Errorf("heal: %w", err)
@@ -86,7 +86,7 @@ func (h *healer) decide(a attempt.Attempt) error {
 	}
 	v, err := h.records.Announce(a, at == a.NewImage)
 	if err != nil && at == a.NewImage { // without a count, a bad build would be started for ever
-		reason := fmt.Sprintf("its deaths cannot be counted: %v", err)
+		reason := fmt.Sprintf("its crashes cannot be counted: %v", err)
 		h.log.Error("restoring the previous binary", "reason", reason)
 		return h.putBack(h.path, reason)
 	}

@@ -106,7 +106,7 @@ func (s *monitor) verdict(start, deadline time.Duration) string {
 	case start > 0 && s.opening > start:
 		return fmt.Sprintf("it did not open its store within %s of its start", start)
 	case s.apart > apartLimit:
-		return fmt.Sprintf("it could not rejoin for %s, though the others have a leader", apartLimit)
+		return fmt.Sprintf("it could not rejoin for %s, though the other members have a leader", apartLimit)
 	case s.alone > max(deadline, silenceLimit): // the daemon starts as Alone and checks once a second
 		return fmt.Sprintf("it saw no quorum for %s", max(deadline, silenceLimit))
 	}

@@ -35,12 +35,12 @@ func Watch(ctx context.Context, args []string, putBack PutBack, log *slog.Logger
 	f := flag.NewFlagSet("watch", flag.ContinueOnError)
 	f.SetOutput(io.Discard)
 	f.StringVar(&path, "binary", "", "path of the executable whose attempt is open")
-	f.IntVar(&pid, "pid", 0, "the daemon, whose pidfd is descriptor 3")
+	f.IntVar(&pid, "pid", 0, "process ID of the daemon, whose pidfd is descriptor 3")
 	f.BoolVar(&detach, "detach", false, "continue in another process, and exit")
 	f.BoolVar(&standby, "standby", false, "wait for the begin message on descriptor 4, and exit if it is closed")
 	err := f.Parse(args)
 	if errors.Is(err, flag.ErrHelp) || err == nil && (path == "" || pid <= 0 || f.NArg() > 0) {
-		return errors.New("watch: --binary and --pid are needed and nothing else: this command is for the daemon's internal use")
+		return errors.New("watch: expected --binary and --pid, and no other arguments: this command is for the daemon's internal use")
 	}
 	if err != nil {
 		return fmt.Errorf("watch: %w", err)

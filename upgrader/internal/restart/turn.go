@@ -33,7 +33,7 @@ type turnAnswer struct {
 func (r *Restarter) answerTurn(_ context.Context, raw json.RawMessage) (any, error) {
 	var a attempt
 	if err := strictjson.Decode(raw, &a); err != nil {
-		return nil, model.Problemf(model.Malformed, "read the turn of a restart: %v", err)
+		return nil, model.Problemf(model.Malformed, "decode the restart turn request: %v", err)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

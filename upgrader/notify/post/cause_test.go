@@ -98,10 +98,10 @@ func TestCheck_NamesURLProblem(t *testing.T) {
 		"https://hooks.example.com:99999/":                                    "url: port: expected 1 to 65535",
 		"smtp://mail.example.com:99999/?from=a@example.com&to=b@example.com":  "url: port: expected 1 to 65535",
 		"smtp://u:hunter2@x/?from=a@example.com&to=b@example.com&auth=Login":  "url: auth: expected one of None, Plain, CRAMMD5, Unknown, OAuth2",
-		"smtp://u:hunter2@x/?from=a@example.com&to=b@example.com&timeout=1x2": "url: timeout: smtp does not know this value",
+		"smtp://u:hunter2@x/?from=a@example.com&to=b@example.com&timeout=1x2": "url: timeout: invalid value for smtp",
 		"smtp://u:hunter2@x/?to=b@example.com":                                "url: from: it is missing",
 		"smtp://u:hunter2@x/?from=b@example.com":                              "url: to: it is missing",
-		"slack://hunter2":                                                     "url: it is not what slack expects, see https://shoutrrr.nickfedor.com",
+		"slack://hunter2":                                                     "url: invalid format for slack, see https://shoutrrr.nickfedor.com",
 	} {
 		r := model.Receiver{URL: url}
 		if IsWebhook(r) {

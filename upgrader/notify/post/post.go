@@ -81,7 +81,7 @@ func (p *Poster) send(ctx context.Context, r model.Receiver, n model.Notice) err
 // textOf returns the human-readable message. The id in its last line identifies duplicates.
 func textOf(n model.Notice) string { return n.Text + "\n\nmessage " + n.ID }
 
-var errURL = errors.New("url: expected one such as https://hooks.example.com/theseus or smtp://user:password@mail.example.com/?from=a@example.com&to=b@example.com")
+var errURL = errors.New("url: expected a URL such as https://hooks.example.com/theseus or smtp://user:password@mail.example.com/?from=a@example.com&to=b@example.com")
 
 // Check validates a receiver. Its errors contain no secrets.
 func Check(r model.Receiver) error {
@@ -95,7 +95,7 @@ func Check(r model.Receiver) error {
 		_, err = keyOf(r.Secret)
 		return err
 	case r.Secret != "":
-		return fmt.Errorf("secret: only a webhook, with a URL of http or https, has one")
+		return fmt.Errorf("secret: only a webhook (an http or https URL) can have a secret")
 	}
 	_, err = serviceOf(r)
 	return err

@@ -161,7 +161,7 @@ func urlError(u *url.URL, err error) error {
 	case u.Scheme == smtp.Scheme:
 		return mailOptionError(u.Query())
 	}
-	return fmt.Errorf("url: it is not what %s expects, see https://shoutrrr.nickfedor.com", u.Scheme)
+	return fmt.Errorf("url: invalid format for %s, see https://shoutrrr.nickfedor.com", u.Scheme)
 }
 
 // mailOptionError returns an error for the first mail option with an invalid value.
@@ -177,7 +177,7 @@ func mailOptionError(options url.Values) error {
 				return fmt.Errorf("url: %s: expected one of %s", name, strings.Join(values.Names(), ", "))
 			}
 		}
-		return fmt.Errorf("url: %s: smtp does not know this value", name)
+		return fmt.Errorf("url: %s: invalid value for smtp", name)
 	}
 	return fmt.Errorf("url: expected options of smtp: %s", strings.Join(known.QueryFields(), ", "))
 }

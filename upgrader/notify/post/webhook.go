@@ -33,7 +33,7 @@ func NewSecret() string {
 func keyOf(secret string) ([]byte, error) {
 	key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(secret, secretPrefix))
 	if err != nil || len(key) < 24 || len(key) > 64 {
-		return nil, errors.New("secret: expected 24 to 64 bytes as base64, with whsec_ before them")
+		return nil, errors.New("secret: expected 24 to 64 bytes as base64, with the prefix whsec_")
 	}
 	return key, nil
 }
