@@ -19,7 +19,7 @@ import (
 const (
 	// Limit is how long a member may take to attest its copy.
 	Limit = 5 * time.Minute
-	// Lease is how long the receiver of a staging may be silent before it is dropped.
+	// Lease is how long the receiving member may be silent before its staging is dropped.
 	Lease = time.Minute
 )
 

@@ -63,7 +63,7 @@ func (a *Attester) dropped(ctx context.Context, of model.Archive) string {
 		return ""
 	}
 	a.Busy(Limit)
-	all, err := a.packaged(ctx, of)
+	all, err := a.packageMigrations(ctx, of)
 	if err != nil {
 		return fmt.Sprintf("it is not known whether migrations of the package will be skipped: %v", err)
 	}
@@ -79,8 +79,8 @@ func (a *Attester) dropped(ctx context.Context, of model.Archive) string {
 	return "migrations of the package that are skipped: " + strings.Join(names, ", ") + ": within a release line the format of the data does not change"
 }
 
-// packaged returns the migrations in the package's own manifest.
-func (a *Attester) packaged(ctx context.Context, of model.Archive) ([]model.Migration, error) {
+// packageMigrations returns the migrations in the package's own manifest.
+func (a *Attester) packageMigrations(ctx context.Context, of model.Archive) ([]model.Migration, error) {
 	archive, err := a.Records.Archive(of.Digest)
 	if err != nil {
 		return nil, fmt.Errorf("open its copy of the archive: %w", err)

@@ -167,7 +167,7 @@ func TestSwap_FileChangedAfterHash(t *testing.T) {
 	if err := os.WriteFile(m.own.Next(next), variantBytes("exit"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	if answer, err := m.ask("swap"); err == nil || !strings.Contains(answer, "not "+next) {
+	if answer, err := m.ask("swap"); err == nil || !strings.Contains(answer, "expected "+next) {
 		t.Errorf("Swap response: %q, %v", answer, err)
 	}
 	if at := image(t, m.path); at != m.own.Image {

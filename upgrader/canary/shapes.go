@@ -29,9 +29,9 @@ func (p *Prover) compareShapes(ctx context.Context, on ledger.Picture, member st
 	if p.Shapes == nil || older == "" {
 		return nil, false, nil
 	}
-	var known, theirs map[string]string
+	var oldShapes, newShapes map[string]string
 	var both errgroup.Group
-	for id, shapes := range map[string]*map[string]string{older: &known, member: &theirs} {
+	for id, shapes := range map[string]*map[string]string{older: &oldShapes, member: &newShapes} {
 		both.Go(func() error {
 			if err := p.ask(ctx, id, pathShapes, struct{}{}, shapes); err != nil {
 				return fmt.Errorf("ask %s for its API response shapes: %w", on.Members[id].Name, err)
@@ -42,7 +42,7 @@ func (p *Prover) compareShapes(ctx context.Context, on ledger.Picture, member st
 	if err := both.Wait(); err != nil {
 		return nil, false, err
 	}
-	for _, gone := range lostShapes(known, theirs) {
+	for _, gone := range lostShapes(oldShapes, newShapes) {
 		findings = append(findings, fmt.Sprintf("%s: the API of %s is not compatible with clients of %s: %s",
 			on.Members[member].Name, on.Members[member].Version, on.Members[older].Version, gone))
 	}
@@ -59,14 +59,14 @@ func (p *Prover) older(on ledger.Picture, canary string) string {
 	return ""
 }
 
-// lostShapes describes the fields of ours that theirs lacks or has with another type. Nulls and empty lists
+// lostShapes describes the fields of oldShapes that newShapes lacks or has with another type. Nulls and empty lists
 // on either side carry no type, and are ignored.
-func lostShapes(ours, theirs map[string]string) (lost []string) {
-	for at, kind := range ours {
-		got, there := theirs[at]
+func lostShapes(oldShapes, newShapes map[string]string) (lost []string) {
+	for at, kind := range oldShapes {
+		got, there := newShapes[at]
 		switch {
 		case kind == "null" || got == "null" || got == kind:
-		case !there && parentEmpty(theirs, at):
+		case !there && parentEmpty(newShapes, at):
 		case !there:
 			lost = append(lost, at+" is missing")
 		default:
@@ -77,12 +77,12 @@ func lostShapes(ours, theirs map[string]string) (lost []string) {
 	return lost
 }
 
-// parentEmpty reports whether the parent of the path at is null or an empty list in theirs.
-func parentEmpty(theirs map[string]string, at string) bool {
+// parentEmpty reports whether the parent of the path at is null or an empty list in newShapes.
+func parentEmpty(newShapes map[string]string, at string) bool {
 	for cut := strings.LastIndexAny(at, ".["); cut > 0; cut = strings.LastIndexAny(at[:cut], ".[") {
-		kind, there := theirs[at[:cut]]
+		kind, there := newShapes[at[:cut]]
 		list := there && kind == "list" && strings.HasPrefix(at[cut:], "[]")
-		if _, some := theirs[at[:cut]+"[]"]; kind == "null" && there || list && !some {
+		if _, some := newShapes[at[:cut]+"[]"]; kind == "null" && there || list && !some {
 			return true
 		}
 		if there {

@@ -13,7 +13,7 @@ import (
 )
 
 func TestLostShapes(t *testing.T) {
-	ours := map[string]string{
+	oldShapes := map[string]string{
 		"/info": "object", "/info.version": "string", "/info.errors": "list", "/info.errors[]": "string",
 		"/profiles": "list", "/profiles[]": "object", "/profiles[].Name": "string", "/info.note": "null",
 	}
@@ -35,12 +35,12 @@ func TestLostShapes(t *testing.T) {
 			"/profiles is missing", "/profiles[] is missing", "/profiles[].Name is missing"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			theirs := map[string]string{}
-			for k, v := range ours {
-				theirs[k] = v
+			newShapes := map[string]string{}
+			for k, v := range oldShapes {
+				newShapes[k] = v
 			}
-			c.change(theirs)
-			if diff := cmp.Diff(c.want, lostShapes(ours, theirs)); diff != "" {
+			c.change(newShapes)
+			if diff := cmp.Diff(c.want, lostShapes(oldShapes, newShapes)); diff != "" {
 				t.Error(diff)
 			}
 		})

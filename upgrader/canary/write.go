@@ -62,9 +62,9 @@ func (p *Prover) readElsewhere(ctx context.Context, on ledger.Picture, canary st
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	asked := readers(on, canary)
-	answers := make(chan answer, len(asked))
-	for _, id := range asked {
+	readerIDs := readers(on, canary)
+	answers := make(chan answer, len(readerIDs))
+	for _, id := range readerIDs {
 		go func() {
 			a := answer{from: id}
 			a.read, a.err = p.Read(ctx, id)
@@ -72,7 +72,7 @@ func (p *Prover) readElsewhere(ctx context.Context, on ledger.Picture, canary st
 		}()
 	}
 	var errs []error
-	for range asked {
+	for range readerIDs {
 		a := <-answers
 		if a.err == nil {
 			return a.from, a.read, nil

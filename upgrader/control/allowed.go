@@ -17,7 +17,7 @@ import (
 func pausable(p ledger.Picture) (changes bool, err error) {
 	up := p.Upgrade
 	if up.Phase.Status() != "working" || up.Rollback != "" && !rollout.MovesBack(up) { // that rollback begins when the turn ends, even if paused
-		return false, unpausable(up, p.Job)
+		return false, pauseRefusal(up, p.Job)
 	}
 	return up.Paused == nil, nil
 }

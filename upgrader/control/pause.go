@@ -22,8 +22,8 @@ func (s *Service) Pause(ctx context.Context, by string) error {
 	return explainConflict(s.propose(ctx, fsm.OpUpgradePause, fsm.UpgradePause{ID: p.Upgrade.ID, By: by, Note: rollout.PausedBy + by}), "paused")
 }
 
-// unpausable explains why an upgrade cannot be paused, and what can be paused instead.
-func unpausable(up *model.Upgrade, j *model.Job) error {
+// pauseRefusal explains why an upgrade cannot be paused, and what can be paused instead.
+func pauseRefusal(up *model.Upgrade, j *model.Job) error {
 	switch {
 	case j != nil && (j.State == model.JobWaiting || j.State == model.JobRunning):
 		return model.Problemf(model.Conflict, "no member waits for its turn, but data is being migrated: `theseus jobs pause %s` pauses that", j.ID)

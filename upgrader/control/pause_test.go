@@ -10,7 +10,7 @@ import (
 
 func TestPause_SuggestsJobPause(t *testing.T) {
 	up, job := sample.Bringing(model.PhaseFinished), sample.JobAt(sample.Form, model.JobRunning, 1, 2)
-	if err := unpausable(up, &job); model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "`theseus jobs pause "+job.ID+"`") {
+	if err := pauseRefusal(up, &job); model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "`theseus jobs pause "+job.ID+"`") {
 		t.Errorf("%v", err)
 	}
 }

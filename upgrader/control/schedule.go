@@ -45,11 +45,11 @@ func (s *Service) Cancel(ctx context.Context, by string) error {
 	if p.Upgrade != nil && rollout.MovesBack(p.Upgrade) {
 		return s.cancelRollback(ctx, p.Upgrade, by)
 	}
-	return uncancellable(p)
+	return cancelRefusal(p)
 }
 
-// uncancellable explains why there is nothing to cancel.
-func uncancellable(p ledger.Picture) error {
+// cancelRefusal explains why there is nothing to cancel.
+func cancelRefusal(p ledger.Picture) error {
 	up := p.Upgrade
 	switch {
 	case up == nil || up.Status() != "working":

@@ -93,7 +93,7 @@ func TestStart_IneffectiveOptions(t *testing.T) {
 		{`{"holdAfter":3}`, 3, nil, "run option holdAfter has no effect: 3 members to upgrade in all"},
 		{`{"holdAfter":2,"exclude":["n3"]}`, 3, nil, "run option holdAfter has no effect: 2 members to upgrade in all"},
 		{`{"holdAfter":1}`, 1, nil, "run option holdAfter has no effect: 1 member to upgrade in all"},
-		{`{"throttle":5}`, 1, nil, "run option throttle has no effect: no migration"},
+		{`{"throttle":5}`, 1, nil, "run option throttle has no effect: the upgrade to 1.1.0 has no migrations"},
 		{`{"throttle":5}`, 1, []model.Migration{drop}, ""},
 		{`{"throttle":0}`, 1, nil, ""},
 		{`{"mode":"background"}`, 1, []model.Migration{drop}, "run option mode has no effect: no data"},

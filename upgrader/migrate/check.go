@@ -68,7 +68,7 @@ func (r *Runner) Ready(ctx context.Context, p ledger.Picture) error {
 	if err := r.remigrate(ctx, up, left); err != nil {
 		return err
 	}
-	return &model.Problem{Kind: model.Conflict, Messages: leftText(left, up.Again+1)}
+	return &model.Problem{Kind: model.Conflict, Messages: finalCheckText(left, up.Again+1)}
 }
 
 // finalCheck runs each data migration's check, and returns the failures by migration name. It calls before
@@ -118,9 +118,9 @@ func (r *Runner) record(ctx context.Context, op fsm.Op, body any) error {
 	return ledger.IgnoreConflict(r.ledger.Propose(ctx, op, body))
 }
 
-// leftText describes the final check's failures and the next step. times is the number of failed checks so
+// finalCheckText describes the final check's failures and the next step. times is the number of failed checks so
 // far.
-func leftText(left map[string]string, times int) (all []string) {
+func finalCheckText(left map[string]string, times int) (all []string) {
 	for name, why := range left {
 		next := "the migration runs again: complete the upgrade when it is done: `theseus system upgrade progress`"
 		if times >= rollout.Attempts {

@@ -53,7 +53,7 @@ func TestComplete_LeftoverDataRemigrates(t *testing.T) {
 
 func TestLeftText_RetryLimit(t *testing.T) {
 	for times, want := range map[int]string{1: "the migration runs again: complete the upgrade when it is done", rollout.Attempts - 1: "the migration runs again", rollout.Attempts: "`theseus jobs run " + sample.Form + "`, and complete"} {
-		if got := leftText(map[string]string{sample.Form: "5 items are old"}, times); !strings.Contains(got[0], "5 items are old") || !strings.Contains(got[0], want) {
+		if got := finalCheckText(map[string]string{sample.Form: "5 items are old"}, times); !strings.Contains(got[0], "5 items are old") || !strings.Contains(got[0], want) {
 			t.Errorf("time %d: %q, want %q", times, got, want)
 		}
 	}

@@ -19,9 +19,9 @@ func Silence(err error) error {
 // with a remedy.
 func Finding(m model.Member, err error) model.Finding {
 	f := model.Finding{Name: model.FindingAnswers, Member: m.Name}
-	var said *model.Problem
-	if errors.As(err, &said) {
-		f.What = "is not healthy: " + said.Error()
+	var healthErr *model.Problem
+	if errors.As(err, &healthErr) {
+		f.What = "is not healthy: " + healthErr.Error()
 		return f
 	}
 	f.What = fmt.Sprintf("does not answer on %s: %v", m.Raft, Silence(err))

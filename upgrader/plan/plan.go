@@ -60,7 +60,7 @@ func readReleases(known []string) (all []policy.Release, err error) {
 	}
 	for _, text := range known {
 		r, ok := model.ParseRelease(text)
-		if !ok || !policy.Readable(r.Version) || r.From != "" && !policy.Readable(r.From) || slices.ContainsFunc(r.Skips, notLine) {
+		if !ok || !policy.Readable(r.Version) || r.From != "" && !policy.Readable(r.From) || slices.ContainsFunc(r.Skips, isNotReleaseLine) {
 			return nil, model.Problemf(model.Malformed, "known: %q is not a semantic version such as 1.2.3, or one with its rules such as 1.3.0 from 1.0.5 skips 1.1", text)
 		}
 		all = append(all, policy.Release{Version: r.Version, Lowest: r.From, Skips: r.Skips, Source: fromNamed})
@@ -68,8 +68,10 @@ func readReleases(known []string) (all []policy.Release, err error) {
 	return all, nil
 }
 
-// notLine reports whether text is not a release line such as 1.2.
-func notLine(text string) bool { return strings.Count(text, ".") != 1 || !policy.Readable(text+".0") }
+// isNotReleaseLine reports whether text is not a release line such as 1.2.
+func isNotReleaseLine(text string) bool {
+	return strings.Count(text, ".") != 1 || !policy.Readable(text+".0")
+}
 
 // planHops returns the plan without its steps.
 func planHops(p ledger.Picture, to string, known []policy.Release) (model.Plan, error) {
@@ -78,7 +80,7 @@ func planHops(p ledger.Picture, to string, known []policy.Release) (model.Plan, 
 	var none *policy.NoWay
 	switch {
 	case errors.As(err, &none) && none.Rule == policy.Equal && (uncompleted(p) || stagedAgain(p)):
-		// no hop is needed, only a completion or bringing every member to one build
+		// No hop is needed: only a completion, or bringing every member to the same build.
 	case errors.As(err, &none) && none.Rule == policy.Equal:
 		return plan, model.Problemf(model.Refused, "the cluster is at %s already: there is nothing to plan", plan.From)
 	case err != nil:

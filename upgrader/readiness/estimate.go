@@ -138,13 +138,13 @@ func (e *estimates) forecast(names []string, cost time.Duration) model.Finding {
 	}
 	return model.Finding{Name: preflight.Migrations, Severity: model.Advice,
 		What: fmt.Sprintf("%s: %d items are to be migrated in %d writes. In mode complete that takes about %s at least, and other writes are refused meanwhile; in mode background about %s, %s, while the cluster serves",
-			strings.Join(names, ", "), items, commits, roughly(complete), roughly(background), how),
+			strings.Join(names, ", "), items, commits, formatRoughly(complete), formatRoughly(background), how),
 		Measured: fmt.Sprintf("%s per write, %s to read all items", cost.Round(10*time.Microsecond), read.Round(time.Millisecond)),
 		Remedy:   "choose with `--mode complete` or `--mode background`"}
 }
 
-// roughly formats d with a precision that suits an estimate.
-func roughly(d time.Duration) string {
+// formatRoughly formats d with a precision that suits an estimate.
+func formatRoughly(d time.Duration) string {
 	switch {
 	case d < time.Second:
 		return "a second"

@@ -92,7 +92,7 @@ func (r *round) ask(ctx context.Context, m model.Member) (preflight.Reading, []m
 	var a Answer
 	err := r.checker.Cluster.Call(ctx, m.ID, pathMachine, r.question(m), &a)
 	if model.KindOf(err) == model.NotFound {
-		found, err := r.askEarlier(ctx, m)
+		found, err := r.askOlderBuild(ctx, m)
 		return preflight.Reading{}, found, err
 	}
 	if err != nil {
@@ -110,8 +110,8 @@ func (r *round) question(m model.Member) Question {
 	return q
 }
 
-// askEarlier runs the checks that every build supports.
-func (r *round) askEarlier(ctx context.Context, m model.Member) (found []model.Finding, err error) {
+// askOlderBuild runs the checks that every build supports.
+func (r *round) askOlderBuild(ctx context.Context, m model.Member) (found []model.Finding, err error) {
 	var reported []string
 	if _, err := peer.Ask(ctx, r.checker.Cluster, m.ID); err != nil {
 		return nil, err

@@ -73,7 +73,7 @@ func checkWhileRunning(up *model.Upgrade, o Request, options model.Options) []mo
 	if found := checkRollingBack(up); len(found) > 0 {
 		return found
 	}
-	other := differing(up.Options, options)
+	other := differingOptions(up.Options, options)
 	if !o.At.IsZero() {
 		other = append(other, "at")
 	}

@@ -15,9 +15,9 @@ import (
 	"github.com/theseusd/theseus/upgrader/report"
 )
 
-// differing returns the names of the options that differ between a and b. The start time is not
+// differingOptions returns the names of the options that differ between a and b. The start time is not
 // recorded, so it is not compared.
-func differing(a, b model.Options) []string {
+func differingOptions(a, b model.Options) []string {
 	same := map[string]bool{
 		"deadline":  a.Deadline == b.Deadline,
 		"probation": a.Probation == b.Probation,

@@ -68,7 +68,7 @@ func Parse(body []byte, now time.Time) (Request, error) {
 		return o, model.Problemf(model.Malformed, "read the run options as JSON: %v", err)
 	}
 	var err error
-	if o.givenNames, err = given(body); err != nil {
+	if o.givenNames, err = givenOptions(body); err != nil {
 		return o, err
 	}
 	for _, read := range []func(*model.Options) error{r.parseLimits, r.parseSafety, r.parseMigration, r.parseSoak, r.parseMore} {
@@ -90,9 +90,9 @@ func (o Request) has(name string) bool {
 	return slices.ContainsFunc(o.givenNames, func(option string) bool { return strings.EqualFold(option, name) })
 }
 
-// given returns the names of the options in a body, except null ones. It refuses an empty string:
+// givenOptions returns the names of the options in a body, except null ones. It refuses an empty string:
 // otherwise a script with an unset variable would start at once instead of scheduling.
-func given(body []byte) (names []string, err error) {
+func givenOptions(body []byte) (names []string, err error) {
 	var all map[string]json.RawMessage
 	if err := json.Unmarshal(body, &all); err != nil {
 		return nil, model.Problemf(model.Malformed, "read the run options as JSON: %v", err)

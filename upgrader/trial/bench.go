@@ -82,11 +82,11 @@ func (b *workspace) readNow() error {
 		}
 		b.samples = fsm.Samples(b.cluster)
 		b.sampled, err = c.DigestAfter((&replay.Commands{After: b.index}).Sampled(b.index, b.samples))
-		return ofThisVersion(err)
+		return wrapOwnCheckError(err)
 	})
 }
 
-func ofThisVersion(err error) error {
+func wrapOwnCheckError(err error) error {
 	if err != nil {
 		return fmt.Errorf("check with the running version: %w", err)
 	}

@@ -27,15 +27,15 @@ func (b *workspace) run(ctx context.Context) Result {
 	if err != nil {
 		return Result{Findings: []string{err.Error()}}
 	}
-	asked := []check{{fileNow, ""}, {fileStaged, fileCommands}}
+	inputs := []check{{fileNow, ""}, {fileStaged, fileCommands}}
 	if scenario != nil {
-		asked = append(asked, check{fileBlank, fileScenario})
+		inputs = append(inputs, check{fileBlank, fileScenario})
 	}
 	var reports []selfcheck.Report
 	var want replay.Replayed
 	both, ctx := errgroup.WithContext(ctx) // in parallel, because the self-check is usually a single process
 	both.Go(func() (err error) {
-		reports, err = b.selfChecks(ctx, asked)
+		reports, err = b.selfChecks(ctx, inputs)
 		return err
 	})
 	both.Go(func() (err error) {

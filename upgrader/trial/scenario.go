@@ -44,7 +44,7 @@ func (b *workspace) reference(commands *replay.Commands) (r replay.Replayed, err
 		r, err = c.Replay(commands)
 		return err
 	})
-	return r, ofThisVersion(err)
+	return r, wrapOwnCheckError(err)
 }
 
 // scenarioFindings compares the binary's result after each command of the scenario with want.

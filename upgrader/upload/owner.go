@@ -32,8 +32,8 @@ func nameOf(by, digest string) string {
 
 func (in Request) name() string { return nameOf(in.By, in.Digest) }
 
-// isOf reports whether the named upload is of the given digest, for any user.
-func isOf(name, digest string) bool { return strings.HasPrefix(digest, name[ownerDigits:]) }
+// hasDigest reports whether the named upload is of the given digest, for any user.
+func hasDigest(name, digest string) bool { return strings.HasPrefix(digest, name[ownerDigits:]) }
 
 // withSlot calls receive, unless too many uploads are in progress.
 func (r *Receiver) withSlot(by string, receive func() error) error {

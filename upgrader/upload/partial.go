@@ -25,7 +25,7 @@ const (
 
 const partialTTL = 24 * time.Hour // since the last byte
 
-// Received is an upload's progress on the member that has the most of it.
+// Received is an upload's progress on the member that has received the most bytes.
 type Received struct {
 	Path  string
 	Size  int64 // bytes received, from the start
@@ -128,15 +128,15 @@ func (p partialReader) ReadAt(b []byte, off int64) (int, error) {
 	return p.uploads.ReadPartial(p.digest, b, off)
 }
 
-// holding is one member's part of an upload.
-type holding struct {
+// memberPart is one member's part of an upload.
+type memberPart struct {
 	partialResponse
 	member, name string
 }
 
 // largestPartial returns the member with the largest part of an upload. Members that do not respond are
 // ignored.
-func (r *Receiver) largestPartial(ctx context.Context, digest string) (most holding, err error) {
+func (r *Receiver) largestPartial(ctx context.Context, digest string) (most memberPart, err error) {
 	p, err := r.ledger.Look()
 	if err != nil {
 		return most, err
@@ -151,7 +151,7 @@ func (r *Receiver) largestPartial(ctx context.Context, digest string) (most hold
 		mu.Lock()
 		defer mu.Unlock()
 		if a.Size > most.Size || a.Size == most.Size && m.ID == r.Self.ID {
-			most = holding{a, m.ID, m.Name}
+			most = memberPart{a, m.ID, m.Name}
 		}
 		return nil
 	})
@@ -181,7 +181,7 @@ func (r *Receiver) Sweep(_ context.Context, p ledger.Picture) error {
 	}
 	for _, one := range all {
 		why := ""
-		if p.Upgrade != nil && isOf(one.Digest, p.Upgrade.Archive.Digest) {
+		if p.Upgrade != nil && hasDigest(one.Digest, p.Upgrade.Archive.Digest) {
 			why = "it is staged"
 		}
 		if time.Since(one.Touched) > partialTTL {

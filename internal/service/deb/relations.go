@@ -48,7 +48,7 @@ func (p Package) is(want dependency.Possibility) bool {
 // set is the packages of one host.
 type set []Package
 
-// sameArch compares two architectures. "all" stands for the host's own, which is that of dpkg.
+// sameArch compares two architectures. "all" stands for the host's architecture, as dpkg reports it.
 func (s set) sameArch(a, b string) bool {
 	if b == "all" {
 		a, b = b, a

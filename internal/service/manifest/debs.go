@@ -15,13 +15,15 @@ import (
 // Debs are the Debian packages that a service's files come from.
 type Debs struct {
 	Own []deb.Package `json:"own"` // sorted by name
-	// Along are those of the package's other services, which count for dependencies.
+	// Along lists the Debian packages of the package's other services. They count when dependencies are
+	// checked.
 	Along []deb.Package `json:"along,omitempty"`
 }
 
-// debsComment begins a first line of the packed command running-version, which holds the Debs as
-// JSON. The root helper of protocol level 7 refuses a manifest with a new field, and drops YAML comments.
-// It keeps commands in a tree's record, where later releases find this line again.
+// debsComment is the prefix of a comment line that stores the Debs as JSON, at the top of the packed
+// running-version command. A manifest field would not work: the root helper of protocol level 7 refuses
+// unknown fields and drops YAML comments. It does keep commands in a tree's record, where later releases find
+// this line.
 const debsComment = "# theseus-debs "
 
 // Version returns the version of the package that is the service itself, or "" if none has the
@@ -40,7 +42,7 @@ func IsVersionOf(p deb.Package, service string) bool {
 	return slices.ContainsFunc(deb.Upstream(p.Version), func(v string) bool { return SameVersion(v, service) })
 }
 
-// packedCommand returns a command as the packed manifest has it.
+// packedCommand returns a command as it is written in the packed manifest.
 func (s Service) packedCommand(c Command) string {
 	if c != RunningVersion || len(s.Debs.Own) == 0 {
 		return s.Commands[c]

@@ -22,7 +22,7 @@ var (
 	rollbackRules   = []model.RollbackRule{model.RollbackAlways, model.RollbackUntilLast, model.RollbackUntilLeader, model.RollbackNever}
 )
 
-// set reads a field whose value is a text.
+// set reads a field with a string value.
 func (s *Service) set(f field) error {
 	text, err := f.text()
 	if err != nil {

@@ -13,14 +13,14 @@ var (
 	firstBound  = regexp.MustCompile(`^[\s,]*([<>=!~^]*)\s*([^\s,]+)[\s,]*`)
 )
 
-// CheckFrom returns why a text is no value of the field from.
+// CheckFrom returns an error if a string is not a valid value of the "from" field.
 func CheckFrom(from string) error {
 	_, err := inRange(from, version{numbers: make([]uint64, 3)})
 	return err
 }
 
-// inRange reports whether a value of the field from allows a version. Ranges are those of
-// Masterminds/semver, whose bounds may also be versions of a wider form.
+// inRange reports whether a version satisfies the "from" field. Ranges use the syntax of Masterminds/semver,
+// but bounds may also be non-semver versions (see type version).
 func inRange(from string, v version) (allowed bool, err error) {
 	if whole, err := semver.NewConstraint(from); err == nil {
 		whole.IncludePrerelease = true

@@ -32,9 +32,9 @@ type Manifest struct {
 type Service struct {
 	Name    string `json:"name"`
 	Version string `json:"version"`
-	// Paths are the absolute host paths of the field files, sorted.
+	// Paths are the absolute host paths in the "files" field, sorted.
 	Paths []string `json:"paths"`
-	// Platform is that of the tree's ELF files, such as linux/amd64; "" fits every platform.
+	// Platform is the platform of the tree's ELF files, such as linux/amd64; "" matches every platform.
 	Platform string `json:"platform,omitempty"`
 
 	Unit string `json:"unit,omitempty"` // "" if the commands start and stop are set
@@ -88,8 +88,8 @@ var (
 	allCommands      = slices.Concat(basicCommands, optionalCommands)
 )
 
-// Build returns the service as a package holds it. The digests are those of the package's
-// manifest.yaml and of the service's inner tar.
+// Build returns the service's record for a package. The arguments include the digests of manifest.yaml and of
+// the service's inner tar.
 func (s Service) Build(manifest, tree [sha256.Size]byte) model.ServiceBuild {
 	image := sha256.Sum256(slices.Concat(manifest[:], tree[:], []byte(s.Name)))
 	b := model.ServiceBuild{Name: s.Name, Version: s.Version, Image: "sha256:" + hex.EncodeToString(image[:]),

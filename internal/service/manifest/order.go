@@ -24,7 +24,7 @@ type version struct {
 var (
 	// The groups are epoch, numbers, a prerelease's word and number, a patch level, and a semver or Debian suffix.
 	wideVersion = regexp.MustCompile(`^(?:(\d{1,9}):)?v?(\d+(?:\.\d+)*)(?:[._~]?((?i:alpha|beta|dev|pre|rc))\.?(\d*)|([._]?[A-Za-z]+\d*|_\d+))?(?:[-~]([0-9A-Za-z.~-]+))?(?:\+[0-9A-Za-z.+~-]+)?$`)
-	// earlierVersion begins the versions that the manifests of protocol level 7 may have.
+	// earlierVersion matches the start of the versions that protocol level 7 accepts in a manifest.
 	earlierVersion = regexp.MustCompile(`^v?\d+\.\d+`)
 )
 
@@ -75,7 +75,7 @@ func (v version) compare(w version) int {
 	return v.core().Compare(w.core())
 }
 
-// Compare orders two versions. A text that is no version equals every other.
+// Compare orders two versions. An invalid version compares equal to any other.
 func Compare(a, b string) int {
 	order, _ := compareTexts(a, b)
 	return order
@@ -90,13 +90,13 @@ func compareTexts(a, b string) (order int, ok bool) {
 	return one.compare(other), true
 }
 
-// SameVersion reports whether two texts name one version: 15.20, v15.20 and 15.20.0 do.
+// SameVersion reports whether two strings name the same version, as 15.20, v15.20 and 15.20.0 do.
 func SameVersion(a, b string) bool {
 	order, ok := compareTexts(a, b)
 	return ok && order == 0
 }
 
-// Lower reports whether version a is lower than b. A text that is no version is not.
+// Lower reports whether version a is lower than b. It is false if either is invalid.
 func Lower(a, b string) bool { return Compare(a, b) < 0 }
 
 // Prerelease reports whether a version comes before its release, as 2.0.0-rc.1 and 17beta2 do.
@@ -111,8 +111,8 @@ func sameLine(a, b string) bool {
 	return okA && okB && one.compareEpochs(other) == 0 && slices.Equal(one.numbers[:2], other.numbers[:2])
 }
 
-// WideVersion reports whether a version, or one in a range from, has a form that protocol level 7 refuses
-// in a manifest.
+// WideVersion reports whether a version, or a bound in a "from" range, has a form that protocol level 7
+// refuses in a manifest.
 func WideVersion(version, from string) bool {
 	_, notSemantic := semver.NewVersion(version)
 	_, wideRange := semver.NewConstraint(cmp.Or(from, "*"))

@@ -30,8 +30,8 @@ func Parse(text []byte) (Manifest, error) {
 	return s.Manifest, err
 }
 
-// ParseSource reads the manifest that a package is built from. A version other than ""
-// replaces that of the top level.
+// ParseSource reads the manifest that a package is built from. A non-empty version overrides the top-level
+// version.
 func ParseSource(text []byte, version string) (Source, error) {
 	if err := checkVersion(version); version != "" && err != nil {
 		return Source{}, err
@@ -226,7 +226,7 @@ func (p *parser) service(b block, where string) (Service, error) {
 	return s, checkCommands(s, b, where)
 }
 
-// read sets those of the named fields that b has.
+// read sets each of the named fields that is present in b.
 func (p *parser) read(s *Service, b block, names ...string) error {
 	for _, name := range names {
 		f, there := b[name]

@@ -98,14 +98,14 @@ func TestParseSource_Mistakes(t *testing.T) {
 		`line 1: a Markdown code fence`:                            "```yaml\n" + minimal + "```\n",
 		`line 1: it has a no-break space`:                          with(": ", ":\u00a0"),
 		`line 8: a second YAML document`:                           minimal + "---\nname: b\n",
-		`line 8, field "name": it is already set in line 1`:            minimal + "name: b\n",
+		`line 8, field "name": it is already set in line 1`:        minimal + "name: b\n",
 		`line 8, field "helthy": there is no such field`:           minimal + "helthy: b\n",
 		`line 8, field "paths": there is no such field`:            minimal + "paths: [/a]\n",
 		`line 7, field "/usr/bin/pg": a host path belongs`:         with("  /usr", "/usr"),
 		`line 5, field "healthy": YAML anchors`:                    with("true", "&a true"),
 		`line 5, field "healthy": YAML reads a leading "!"`:        with("true", "! grep -q down f"),
 		`line 2, field "version": YAML reads a leading "!"`:        with("15.20", "!!binary MTUuMjA="),
-		`line 5, field "healthy": expected a string`:                 with("true", "[ -e f ]"),
+		`line 5, field "healthy": expected a string`:               with("true", "[ -e f ]"),
 		`line 5, field "healthy": it has no value`:                 with("true", ""),
 		`line 5, field "healthy": it contains a NUL`:               with("true", `"a\0"`),
 		`field "healthy": it is missing`:                           with("healthy: true\n", ""),
@@ -149,7 +149,7 @@ func TestParseSource_Mistakes(t *testing.T) {
 		`line 9, field "services": there is no such field`:         minimal + "services:\n- services: []\n",
 		`line 10, field "name": two services are called pg`:        minimal + "services:\n- name: pg\n- unit: b\n",
 		`line 3, field "unit": a and b both have the unit`:         minimal + "services:\n- name: a\n- name: b\n",
-		`line 7, field "files": /usr/bin/pg belongs to a already`:  minimal + "services:\n- name: a\n- {name: b, unit: b}\n",
+		`line 7, field "files": /usr/bin/pg already belongs to a`:  minimal + "services:\n- name: a\n- {name: b, unit: b}\n",
 		`line 9, field "healthy": it is missing`:                   minimal + "services:\n- healthy:\n",
 	} {
 		if _, err := ParseSource([]byte(text), ""); err == nil || !strings.HasPrefix(err.Error(), want) {
@@ -162,8 +162,8 @@ func TestParse_Mistakes(t *testing.T) {
 	packed := string(mustParse(t, minimal, "").Format())
 	for want, text := range map[string]string{
 		`field "files": this version of Theseus does not know this field`: minimal,
-		`field "paths": "/../pg" is not in its shortest form`:     strings.Replace(packed, "/usr/bin/pg", "/../pg", 1),
-		`field "platform": "amd64" is not`:                        packed + "    platform: amd64\n",
+		`field "paths": "/../pg" is not in its shortest form`:             strings.Replace(packed, "/usr/bin/pg", "/../pg", 1),
+		`field "platform": "amd64" is not`:                                packed + "    platform: amd64\n",
 	} {
 		if _, err := Parse([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)

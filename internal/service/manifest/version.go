@@ -6,8 +6,8 @@ import (
 	"github.com/theseusd/theseus/model"
 )
 
-// MayFollow returns why version next may not replace version running. from is the manifest's
-// field of that name. The same version is always allowed: its files may differ.
+// MayFollow returns an error if version next may not replace version running. from is the manifest's "from"
+// field. The same version is always allowed: its files may differ.
 func MayFollow(next, from, running string) error {
 	now, ok := parseVersion(running)
 	if !ok {
@@ -57,7 +57,7 @@ func PointText(service, version string, rule model.RollbackRule) string {
 	return fmt.Sprintf("%s %s cannot be rolled back once %s", service, version, when)
 }
 
-// CheckRelease returns why a manifest could not have this name or version.
+// CheckRelease returns an error if the name or version is not valid in a manifest.
 func CheckRelease(name, version string) error {
 	var s Service
 	if err := s.setText("name", name); err != nil {

@@ -67,7 +67,7 @@ func fieldsOf(mapping *yaml.Node) ([]field, error) {
 	return fields, nil
 }
 
-// document returns the mapping that a text consists of.
+// document parses a YAML text and returns its top-level mapping.
 func document(text []byte) (*yaml.Node, error) {
 	var doc, more yaml.Node
 	d := yaml.NewDecoder(bytes.NewReader(text))
@@ -90,11 +90,11 @@ func document(text []byte) (*yaml.Node, error) {
 	}
 }
 
-// pasted matches what a copy from a web page or a chat leaves in a text.
-var pasted = regexp.MustCompile("(?m)^```|^ *([^ #:\n]+:)?\u00a0")
+// pasteArtifact matches artifacts of pasting from a web page or chat: code fences and no-break spaces.
+var pasteArtifact = regexp.MustCompile("(?m)^```|^ *([^ #:\n]+:)?\u00a0")
 
 func syntaxError(text []byte, err error) error {
-	if at := pasted.FindIndex(text); at != nil {
+	if at := pasteArtifact.FindIndex(text); at != nil {
 		line := 1 + bytes.Count(text[:at[0]], []byte("\n"))
 		if text[at[0]] == '`' {
 			return fmt.Errorf("line %d: a Markdown code fence is not YAML: remove the line", line)

@@ -45,12 +45,12 @@ func readArchive(ctx context.Context, file string) (*archive, error) {
 	a := &archive{nodes: map[string]node{".": {mode: fs.ModeDir}}}
 	data, err := a.openTar(f)
 	if err != nil {
-		return nil, damaged(err)
+		return nil, unpackError(err)
 	}
 	defer data.Close()
 	spool, err := os.CreateTemp("", "theseus-pack-")
 	if err != nil {
-		return nil, damaged(err)
+		return nil, unpackError(err)
 	}
 	a.spool = spool
 	if err := errors.Join(os.Remove(spool.Name()), a.read(cancelable{ctx, data})); err != nil {
@@ -60,8 +60,8 @@ func readArchive(ctx context.Context, file string) (*archive, error) {
 	return a, nil
 }
 
-// damaged adds a remedy to an error from unpacking.
-func damaged(err error) error {
+// unpackError adds a remedy to an error from unpacking.
+func unpackError(err error) error {
 	var disk *fs.PathError
 	if errors.As(err, &disk) && disk.Op != "read" {
 		return fmt.Errorf("%w: set TMPDIR to a directory with room for the unpacked archive", err)
@@ -80,7 +80,7 @@ func (a *archive) read(data io.Reader) error {
 			}
 		}
 		if err != nil && !errors.Is(err, tar.ErrInsecurePath) {
-			return damaged(err)
+			return unpackError(err)
 		}
 		if h.Typeflag == tar.TypeXGlobalHeader {
 			continue
@@ -101,14 +101,14 @@ func (a *archive) add(h *tar.Header, content io.Reader, buf []byte) error {
 	case h.Typeflag == tar.TypeLink:
 		var found bool
 		if n, found = a.nodes[relative(h.Linkname)]; !found {
-			return damaged(fmt.Errorf("%q is a hard link to the missing file %q", h.Name, h.Linkname))
+			return unpackError(fmt.Errorf("%q is a hard link to the missing file %q", h.Name, h.Linkname))
 		}
 	case h.Typeflag == tar.TypeSymlink:
 		n.link = h.Linkname
 	case n.mode.IsRegular():
 		written, err := io.CopyBuffer(struct{ io.Writer }{a.spool}, content, buf)
 		if err != nil {
-			return damaged(err)
+			return unpackError(err)
 		}
 		n.spool, n.offset, n.size = a.spool, a.size, written
 		a.size += written
@@ -183,7 +183,7 @@ func (a *archive) resolve(name string) (string, error) {
 		case !found && links > 0:
 			return "", fmt.Errorf("%[1]s is a link to %[2]q, which is not in the archive: name the archive that has the target, as in OTHER.deb:%[2]s", name, path.Join(next, path.Join(rest...)))
 		case !found:
-			return "", fmt.Errorf("the archive contains no %s%s: write the path inside the archive after a colon, as in ARCHIVE:PATH", name, a.similar(name))
+			return "", fmt.Errorf("the archive contains no %s%s: write the path inside the archive after a colon, as in ARCHIVE:PATH", name, a.suggestSimilar(name))
 		case n.mode&fs.ModeSymlink == 0:
 			at = next
 			continue
@@ -197,8 +197,8 @@ func (a *archive) resolve(name string) (string, error) {
 	return at, nil
 }
 
-// similar names an entry with the same last element as a missing path, for an error.
-func (a *archive) similar(name string) string {
+// suggestSimilar names an entry with the same last element as a missing path, for an error.
+func (a *archive) suggestSimilar(name string) string {
 	for _, entry := range slices.Sorted(maps.Keys(a.nodes)) {
 		if path.Base(entry) == path.Base(name) {
 			return fmt.Sprintf(" (did you mean %q?)", entry)

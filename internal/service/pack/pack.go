@@ -105,7 +105,7 @@ func buildFile(ctx context.Context, out, manifestFile string, o Options) error {
 	return durable.Write(out, 0o644, func(w io.Writer) error { return write(ctx, w, source.Manifest, trees, o) })
 }
 
-// write writes the package. Its proof comes first, so that a receiver can refuse it early.
+// write writes the package. The signed manifest and sums come first, so that a receiver can refuse it early.
 func write(ctx context.Context, w io.Writer, m manifest.Manifest, trees []*tree, o Options) error {
 	small := map[string][]byte{archivefile.ManifestName: m.Format()}
 	if o.Notes != nil {

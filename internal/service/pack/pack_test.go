@@ -179,11 +179,11 @@ func TestBuild_Refusals(t *testing.T) {
 	for want, prepare := range map[string]func(p project){
 		`app.yaml: line 8, field "/opt/app": `:                                func(p project) { check(t, os.RemoveAll(p.path("dist"))) },
 		`app.yaml: line 1, field "nam"`:                                       func(p project) { p.write("app.yaml", "nam: a", 0o644) },
-		`line 1, field "drain": sh cannot parse it`:                            func(p project) { p.write("app.yaml", "drain: echo \"oops\n"+head+"  /opt/app: dist\n", 0o644) },
+		`line 1, field "drain": sh cannot parse it`:                           func(p project) { p.write("app.yaml", "drain: echo \"oops\n"+head+"  /opt/app: dist\n", 0o644) },
 		"/opt/app/b would have the setuid":                                    func(p project) { p.write("dist/b", "", 0o755|fs.ModeSetuid) },
 		"/opt/app/b would be a device, pipe":                                  func(p project) { check(t, syscall.Mkfifo(p.path("dist/b"), 0o644)) },
 		"/opt/app/b is built for linux/arm64, but /opt/app/a for linux/amd64": func(p project) { p.write("dist/b", elf(arm64), 0o644) },
-		"exceed the package size limit":                                        func(p project) { check(t, os.Truncate(p.path("dist/a"), 2<<30)) },
+		"exceed the package size limit":                                       func(p project) { check(t, os.Truncate(p.path("dist/a"), 2<<30)) },
 	} {
 		p := newProject(t, "/opt/app: dist")
 		p.write("dist/a", elf(amd64), 0o755)

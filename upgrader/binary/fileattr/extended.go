@@ -72,7 +72,7 @@ func readXattr(read func(buf []byte) (int, error)) ([]byte, error) {
 	}
 }
 
-// apply replaces the extended attributes of path, currently has, with a.
+// apply sets the extended attributes of path to a. has holds the current ones.
 func (a extended) apply(path string, has extended) error {
 	if a == has {
 		return nil

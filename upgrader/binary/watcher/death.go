@@ -33,7 +33,7 @@ func (w *watcher) handleDeath(ctx context.Context, daemon *process) (*process, e
 	}
 	v, judged, err := w.records.Judge(w.attempt, daemon.number, how)
 	if err != nil {
-		return w.unrecorded(ctx, other, how, err)
+		return w.countDeathInMemory(ctx, other, how, err)
 	}
 	if !judged && v.PutBack {
 		return nil, nil
@@ -52,13 +52,13 @@ func (w *watcher) afterDeath(ctx context.Context, other *process, how string) (*
 		return other, nil
 	}
 	if w.deaths >= maxDeaths {
-		return w.giveUp(ctx, fmt.Sprintf("theseusd died %d times in this attempt; the last time: %s", w.deaths, how))
+		return w.revertAndStart(ctx, fmt.Sprintf("theseusd died %d times in this attempt; the last time: %s", w.deaths, how))
 	}
 	return w.resume(ctx)
 }
 
-// unrecorded handles a death that cannot be written to disk: it is counted in memory.
-func (w *watcher) unrecorded(ctx context.Context, other *process, how string, err error) (*process, error) {
+// countDeathInMemory handles a death that cannot be written to disk: it is counted in memory.
+func (w *watcher) countDeathInMemory(ctx context.Context, other *process, how string, err error) (*process, error) {
 	w.deaths++
 	w.log.Error("could not record a crash of the daemon", "how", how, "deaths", w.deaths, "error", err)
 	return w.afterDeath(ctx, other, how)
@@ -100,7 +100,7 @@ func (w *watcher) resume(ctx context.Context) (*process, error) {
 	}
 	p, err := w.startWithRetry(ctx)
 	if err != nil {
-		return w.giveUp(ctx, fmt.Sprintf("it cannot be executed: %v", err))
+		return w.revertAndStart(ctx, fmt.Sprintf("it cannot be executed: %v", err))
 	}
 	w.log.Info("restarted the daemon", "pid", p.pid)
 	return p, nil
@@ -133,9 +133,9 @@ func (w *watcher) await(ctx context.Context) (*process, error) {
 	return nil, nil
 }
 
-// giveUp restores and starts the old binary. It returns an error if that is installed already: the new build
+// revertAndStart restores and starts the old binary. It returns an error if that is installed already: the new build
 // is not the cause, and another start would not help.
-func (w *watcher) giveUp(ctx context.Context, reason string) (*process, error) {
+func (w *watcher) revertAndStart(ctx context.Context, reason string) (*process, error) {
 	if at, err := digest.Of(w.path); err == nil && at == w.attempt.OldImage {
 		return nil, fmt.Errorf("the previous executable is installed, and it fails too: %s", reason)
 	}

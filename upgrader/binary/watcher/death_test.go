@@ -56,7 +56,7 @@ func TestGiveUp_KillsEarlyDaemon(t *testing.T) {
 	w := &watcher{path: path, records: attempt.Beside(path), log: slog.New(slog.DiscardHandler),
 		attempt: attempt.Attempt{DataDir: dir, Supervised: true},
 		putBack: func(at, reason string) error { why = at + ": " + reason; return nil }}
-	if _, err := w.giveUp(t.Context(), "it is bad"); err != nil || why != path+": it is bad" {
+	if _, err := w.revertAndStart(t.Context(), "it is bad"); err != nil || why != path+": it is bad" {
 		t.Errorf("put back %q, %v", why, err)
 	}
 	var waitOrKill *exec.ExitError

@@ -84,7 +84,7 @@ func (s *monitor) add(passed time.Duration) {
 	s.alone = extend(s.alone, passed, !s.fresh && s.last.Contact == attempt.Alone)
 }
 
-// extend returns so+passed while a condition still holds, and 0 otherwise.
+// extend adds the elapsed time to a duration while a condition holds, and resets it to 0 otherwise.
 func extend(total, passed time.Duration, still bool) time.Duration {
 	if !still {
 		return 0

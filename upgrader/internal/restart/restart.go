@@ -55,7 +55,7 @@ type Daemon interface {
 	Busy(time.Duration)
 	// RunDrainHook runs the drain hook, and has the post hook run once the turn has ended.
 	RunDrainHook(ctx context.Context, job string, attempt int) error
-	// Spared returns an error if the other voters could not write without this member.
+	// Spared returns an error if the other voters would lack a quorum without this member.
 	Spared(ctx context.Context) error
 	// Drain asks clients to reconnect, and waits for open requests. Undrain undoes it.
 	Drain(ctx context.Context)
@@ -111,7 +111,7 @@ type checkAnswer struct {
 	Problems []string `json:"problems"`
 }
 
-// check refuses a restart for the state of the cluster, or for any member's settings.
+// check returns an error if the cluster's state or any member's settings prevent a restart.
 func (r *Restarter) check(ctx context.Context, ignoreQuorum bool) error {
 	p, err := r.Records.Look()
 	if err != nil {
@@ -142,7 +142,7 @@ func (r *Restarter) check(ctx context.Context, ignoreQuorum bool) error {
 	return nil
 }
 
-// upgrading refuses a restart while an upgrade may take a member or a service out.
+// upgrading returns an error while an upgrade may stop a member or a service.
 func upgrading(p ledger.Picture) error {
 	const remedy = "restart the members when it has ended; `theseus system upgrade status` shows its state"
 	if p.Staging != nil {

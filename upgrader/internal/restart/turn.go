@@ -12,7 +12,7 @@ import (
 	"github.com/theseusd/theseus/upgrader/ledger"
 )
 
-// spareLimit is how long a member waits for the others to be a quorum without it.
+// spareLimit is how long a member waits for the other voters to form a quorum without it.
 const spareLimit = 30 * time.Second
 
 // attempt identifies one pass of a job over the members.
@@ -83,23 +83,23 @@ func (r *Restarter) granted() (*model.Job, error) {
 
 // reexec returns only if it fails.
 func (r *Restarter) reexec(ctx context.Context, a attempt) error {
-	if err := r.mayLeave(ctx, a); err != nil {
+	if err := r.checkCanRestart(ctx, a); err != nil {
 		return err
 	}
 	if err := r.Daemon.RunDrainHook(ctx, a.Job, a.Number); err != nil {
 		return err
 	}
 	r.Daemon.Drain(ctx)
-	if err := r.mayLeave(ctx, a); err != nil { // the hook and the drain may have taken a minute
+	if err := r.checkCanRestart(ctx, a); err != nil { // the hook and the drain may have taken a minute
 		return err
 	}
 	r.Log.Info("restarting to read the settings again", "job", a.Job)
 	return errors.Join(errors.New("could not re-execute"), r.Daemon.Reexec(ctx))
 }
 
-// mayLeave checks the quorum, the turn and the settings. An upgrade that starts after the
+// checkCanRestart checks the quorum, the turn and the settings. An upgrade that starts after the
 // consistent read finds this member's loop busy, and grants no turn until the member is back.
-func (r *Restarter) mayLeave(ctx context.Context, a attempt) error {
+func (r *Restarter) checkCanRestart(ctx context.Context, a attempt) error {
 	r.Daemon.Busy(spareLimit + 2*callLimit)
 	err := retry(ctx, spareLimit, func(ctx context.Context) error {
 		if len(r.Cluster.Voters()) >= 3 {
