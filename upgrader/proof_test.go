@@ -252,7 +252,7 @@ func TestCanary_RollbackTest(t *testing.T) {
 	}{
 		{"replay matches", good, "", "is proven, commands replayed: 2", nil},
 		{"previous binary missing", good, "was not kept", "", func(c *fleet) { c.do(os.Remove(c.members["n1"].up.Own.Previous())) }},
-		{"previous binary replaced", good, "not sha256:", "", func(c *fleet) {
+		{"previous binary replaced", good, "expected sha256:", "", func(c *fleet) {
 			path := c.members["n1"].up.Own.Previous()
 			c.do(errors.Join(os.Remove(path), os.WriteFile(path, []byte("another"), 0o755)))
 		}},

@@ -72,7 +72,7 @@ func (p *Prover) Rollback(ctx context.Context, member string, up *model.Upgrade)
 // command was replayed, the run has only read the records.
 func rollbackNote(t trial.Result, from string) string {
 	if t.Replayed == 0 && t.Note != "" {
-		return fmt.Sprintf("the previous binary (%s) reads its records; it is not proven that it applies new commands identically, %s", from, t.Scope())
+		return fmt.Sprintf("the previous binary (%s) reads its records; whether it applies new commands identically is not proven, %s", from, t.Scope())
 	}
 	return fmt.Sprintf("rollback to %s is proven, %s", from, t.Scope())
 }
