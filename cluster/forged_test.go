@@ -51,7 +51,7 @@ func TestAuth_CAKeyGrantsNoMembership(t *testing.T) {
 		must(t, err)
 		c.Write([]byte("POST /ping HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n{}"))
 		answer, _ := io.ReadAll(c)
-		if response := string(answer); response != "" && !strings.Contains(response, "has another key on record") {
+		if response := string(answer); response != "" && !strings.Contains(response, "presented a key that differs from its recorded key") {
 			t.Errorf("%s: got the response %q", protocol, response)
 		}
 		c.Close()
@@ -68,7 +68,7 @@ func TestAuth_CAKeyGrantsNoMembership(t *testing.T) {
 			c.(*tls.Conn).Handshake()
 		}
 	}()
-	if _, err := one.keys.Dial(h.ctx(), l.Addr().String(), port.ProtocolCall, other.self.ID); err == nil || !strings.Contains(err.Error(), "has another key on record") {
+	if _, err := one.keys.Dial(h.ctx(), l.Addr().String(), port.ProtocolCall, other.self.ID); err == nil || !strings.Contains(err.Error(), "presented a key that differs from its recorded key") {
 		t.Errorf("dialing the impostor: got %v, want a key error", err)
 	}
 }

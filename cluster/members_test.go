@@ -168,7 +168,7 @@ func TestRemove_DownToOneMember(t *testing.T) {
 	must(t, leader.node.Remove(h.ctx(), leader.self.ID)) // the leader again, now one of two
 	h.leader().write("alone")
 	err := h.leader().node.Remove(h.ctx(), h.leader().self.Name)
-	if model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "no other to lead") {
+	if model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "no other member can take over") {
 		t.Errorf("remove the last: %v", err)
 	}
 	if err := h.leader().node.Remove(h.ctx(), "nobody"); model.KindOf(err) != model.NotFound {

@@ -72,7 +72,7 @@ func TestObserver_NotInQuorum(t *testing.T) {
 	h.observe("o")
 	h.members[1].kill()
 	err := h.members[0].node.members.Removable(h.ctx(), h.members[2].self.ID)
-	if model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "of the 2 voters that would be left only 1 answer") {
+	if model.KindOf(err) != model.Conflict || !strings.Contains(err.Error(), "of the 2 remaining voters only 1 answer") {
 		t.Errorf("remove the observer without a quorum: %v", err)
 	}
 	h.members[1].start(Config{})

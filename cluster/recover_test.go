@@ -215,13 +215,13 @@ func TestRecover_InvalidPeersFile(t *testing.T) {
 	m.kill()
 	me := fmt.Sprintf(`{"id":%q,"address":%q}`, m.self.ID, m.self.Raft)
 	for name, c := range map[string]struct{ text, word string }{
-		"not JSON":          {"hello", "want a list"},
+		"not JSON":          {"hello", "expected a list"},
 		"unknown field":     {`[{"id":"a","addres":"b:1"}]`, "addres"},
 		"no id":             {`[{"address":"127.0.0.1:1"}]`, "member 1 has no id"},
 		"no port":           {`[{"id":"a","address":"127.0.0.1"}]`, "HOST:PORT"},
-		"duplicate member":  {"[" + me + "," + me + "]", "named twice"},
-		"no voter":          {fmt.Sprintf(`[{"id":%q,"address":%q,"non_voter":true}]`, m.self.ID, m.self.Raft), "names no voter"},
-		"omits this member": {`[{"id":"a","address":"127.0.0.1:1"}]`, "does not name this member"},
+		"duplicate member":  {"[" + me + "," + me + "]", "listed twice"},
+		"no voter":          {fmt.Sprintf(`[{"id":%q,"address":%q,"non_voter":true}]`, m.self.ID, m.self.Raft), "lists no voter"},
+		"omits this member": {`[{"id":"a","address":"127.0.0.1:1"}]`, "does not list this member"},
 	} {
 		m.writePeersFile(c.text)
 		m.listen(m.self.Raft)

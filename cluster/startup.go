@@ -147,7 +147,7 @@ func (n *Node) awaitRecord(ctx context.Context) error {
 				return err
 			}
 			if err := n.Keys.AwaitServing(ctx); err != nil {
-				return model.Problemf(model.Unavailable, "no voter has signed a certificate for the API of this member: %w", err)
+				return model.Problemf(model.Unavailable, "no voter has signed this member's API certificate: %w", err)
 			}
 			return nil
 		} else if !errors.Is(err, fsm.ErrNotFound) {
@@ -176,7 +176,7 @@ func (c Config) keyLookup(peers []join.Peer) pki.Known {
 			return nil // keys stay usable even if the cluster record is unreadable
 		})
 		if err != nil && !errors.Is(err, boltfile.ErrClosed) { // a handshake may outlast the store at a restart
-			c.Log.Error("could not look for the key of a member", "id", id, "error", err)
+			c.Log.Error("could not look up a member's key", "id", id, "error", err)
 		}
 		return key, ca
 	}

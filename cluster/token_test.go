@@ -120,7 +120,7 @@ func TestJoinToken_ExpiresWithCA(t *testing.T) {
 	must(t, err)
 
 	j := h.joinWith(now + "." + secret)
-	if err := h.add("n2").tryOpen(Config{Join: &j}); err == nil || !strings.Contains(err.Error(), "the token is not one of this cluster, or has expired") {
+	if err := h.add("n2").tryOpen(Config{Join: &j}); err == nil || !strings.Contains(err.Error(), "the token does not belong to this cluster, or has expired") {
 		t.Errorf("got %v", err)
 	}
 	h.join("n3")

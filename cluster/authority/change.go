@@ -33,7 +33,7 @@ func (a *Authority) Rotate(ctx context.Context) error {
 func (a *Authority) Retire(ctx context.Context) error {
 	err := a.request(ctx, "asked for the current CA of the API to be retired", func(cas model.Authorities) (r changeRequest, err error) {
 		if cas.Next == nil {
-			return r, model.Problemf(model.Conflict, "retire the CA of the API: there is no next CA: make one with `theseus system ha rotate-ca`, and give clients the new tls/ca.pem first")
+			return r, model.Problemf(model.Conflict, "retire the API CA: there is no next CA: make one with `theseus system ha rotate-ca`, and give clients the new tls/ca.pem first")
 		}
 		r.Retire, err = pki.Fingerprint(cas.Current.Cert)
 		return r, err
@@ -64,7 +64,7 @@ func (a *Authority) request(ctx context.Context, what string, of func(model.Auth
 		return err
 	}
 	if s.cas.Number == 0 {
-		return model.Problemf(model.Conflict, "change the CA of the API: the cluster keeps the CA of an earlier release until the upgrade of all members is completed: try again then")
+		return model.Problemf(model.Conflict, "change the API CA: the cluster keeps the CA of an earlier release until the upgrade of all members is completed: try again after that")
 	}
 	r, err := of(s.cas)
 	if err != nil {
@@ -73,7 +73,7 @@ func (a *Authority) request(ctx context.Context, what string, of func(model.Auth
 	if err := a.Commits.Note(ctx, model.AuditAdmin, what); err != nil {
 		return err
 	}
-	return a.Router.Through(ctx, "change the CA of the API", func(ctx context.Context, leader string) error {
+	return a.Router.Through(ctx, "change the API CA", func(ctx context.Context, leader string) error {
 		return a.Calls.Call(ctx, leader, pathChange, r, nil)
 	})
 }
@@ -81,7 +81,7 @@ func (a *Authority) request(ctx context.Context, what string, of func(model.Auth
 func (a *Authority) answerChange(ctx context.Context, _ string, body []byte) (any, error) {
 	var r changeRequest
 	if err := strictjson.Decode(body, &r); err != nil {
-		return nil, model.Problemf(model.Malformed, "change the CA of the API: %w", err)
+		return nil, model.Problemf(model.Malformed, "change the API CA: %w", err)
 	}
 	for {
 		if !a.Raft.Leading() {
@@ -116,7 +116,7 @@ func (s caState) changed(r changeRequest, now time.Time) (cas model.Authorities,
 		return cas, true, nil
 	}
 	if s.exposed(*cas.Next) {
-		return cas, true, model.Problemf(model.Conflict, "retire the CA of the API: a removed voter also has the next CA's key: make another with `theseus system ha rotate-ca`, and give clients the new tls/ca.pem first")
+		return cas, true, model.Problemf(model.Conflict, "retire the API CA: a removed voter also has the next CA's key: make another with `theseus system ha rotate-ca`, and give clients the new tls/ca.pem first")
 	}
 	cas, err = s.promoteNext(now)
 	return cas, false, err

@@ -112,7 +112,7 @@ func (i Issuer) Found(cluster string) ([]fsm.Command, error) {
 	}, nil
 }
 
-var errNoCopy = errors.New("this member has no copy of the key of the API's CA")
+var errNoCopy = errors.New("this member has no copy of the API CA's key")
 
 // copyOf returns the copy of a CA's key that is sealed for a member's public key, or nil.
 func copyOf(a model.Authority, id, key string) []byte {
@@ -175,7 +175,7 @@ func (a *Authority) voterSigner(ctx context.Context) remoteSigner {
 				return got, nil
 			}
 		}
-		return got, fmt.Errorf("ask the voters for a certificate of the API: %w", err)
+		return got, fmt.Errorf("ask the voters for an API certificate: %w", err)
 	}
 }
 
@@ -183,24 +183,24 @@ func (a *Authority) voterSigner(ctx context.Context) remoteSigner {
 func (a *Authority) answerCertify(_ context.Context, peer string, body []byte) (any, error) {
 	var r pki.ServerRequest
 	if err := strictjson.Decode(body, &r); err != nil {
-		return nil, model.Problemf(model.Malformed, "sign a certificate of the API: %w", err)
+		return nil, model.Problemf(model.Malformed, "sign an API certificate: %w", err)
 	}
 	asked, err := r.Hosts()
 	if err != nil {
-		return nil, model.Problemf(model.Malformed, "sign a certificate of the API: %w", err)
+		return nil, model.Problemf(model.Malformed, "sign an API certificate: %w", err)
 	}
 	var cas model.Authorities
 	err = a.Store.View(func(v *fsm.View) error {
 		m, err := v.Member(peer)
 		if err != nil {
-			return model.Problemf(model.Unavailable, "sign a certificate of the API: member %s is not on record here yet", peer)
+			return model.Problemf(model.Unavailable, "sign an API certificate: member %s is not in this member's records yet", peer)
 		}
 		its, err := unclaimed(v, m, asked)
 		if err != nil {
 			return err
 		}
 		if len(its) != len(asked) {
-			return model.Problemf(model.Forbidden, "sign a certificate of the API for %s: some of the names %v belong to other members", m.Name, asked)
+			return model.Problemf(model.Forbidden, "sign an API certificate for %s: some of the names %v belong to other members", m.Name, asked)
 		}
 		cas, err = fsm.Authorities(v)
 		return err

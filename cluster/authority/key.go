@@ -39,7 +39,7 @@ func (a *Authority) putKey(ctx context.Context) error {
 	answer, err := a.Commits.Propose(ctx, fsm.New(fsm.OpMemberEnrol, fsm.MemberEnrol{Enrolment: model.Enrolment{
 		ID: a.Self.ID, Name: a.Self.Name, Raft: a.Self.Raft, Incarnation: a.Self.Incarnation, Key: key, Token: e.Token}}))
 	if err = errors.Join(err, answer.Err()); err != nil {
-		return fmt.Errorf("put the key of this member on record: %w", err)
+		return fmt.Errorf("record this member's key: %w", err)
 	}
 	return nil
 }

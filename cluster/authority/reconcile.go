@@ -63,7 +63,7 @@ func (a *Authority) reconcile(ctx context.Context) error {
 		return nil
 	}
 	if err == nil {
-		a.Log.Info("changed the CAs of the API", "reason", why)
+		a.Log.Info("changed the API CAs", "reason", why)
 	}
 	return err
 }
@@ -115,7 +115,7 @@ func (s caState) seal(a model.Authority, key []byte) ([]model.KeyCopy, error) {
 	for _, m := range s.lackingCopy(a) {
 		sealed, err := pki.Seal(a.Cert, key, s.keys[m.ID])
 		if err != nil {
-			return nil, fmt.Errorf("share the key of the API's CA with %s: %w", m.ID, err)
+			return nil, fmt.Errorf("share the API CA's key with %s: %w", m.ID, err)
 		}
 		copies = slices.DeleteFunc(copies, func(c model.KeyCopy) bool { return c.Member == m.ID })
 		copies = append(copies, model.KeyCopy{Member: m.ID, Key: s.keys[m.ID], Sealed: sealed})
@@ -199,7 +199,7 @@ func (a *Authority) copies(ctx context.Context, s caState, of model.Authority) (
 			return all, nil
 		}
 	}
-	return nil, fmt.Errorf("share the key of the API's CA: %w", err)
+	return nil, fmt.Errorf("share the API CA's key: %w", err)
 }
 
 // copiesRequest asks for the sealed copies of the key of a CA (PEM). They are no more secret than the
@@ -211,7 +211,7 @@ type copiesRequest struct {
 func (a *Authority) answerCopies(_ context.Context, _ string, body []byte) (any, error) {
 	var r copiesRequest
 	if err := strictjson.Decode(body, &r); err != nil {
-		return nil, model.Problemf(model.Malformed, "share the key of the API's CA: %w", err)
+		return nil, model.Problemf(model.Malformed, "share the API CA's key: %w", err)
 	}
 	s, err := a.readState()
 	if err != nil {
@@ -222,7 +222,7 @@ func (a *Authority) answerCopies(_ context.Context, _ string, body []byte) (any,
 		of = s.cas.Newest()
 	}
 	if !bytes.Equal(of.Cert, r.CA) {
-		return nil, model.Problemf(model.Unavailable, "share the key of the API's CA: it is not on record here")
+		return nil, model.Problemf(model.Unavailable, "share the API CA's key: the CA is not in this member's records")
 	}
 	key, err := a.Open(of)
 	if err != nil {
@@ -236,7 +236,7 @@ func (a *Authority) put(ctx context.Context, cas model.Authorities) error {
 	cas.Number++
 	answer, err := a.Commits.Propose(ctx, fsm.New(fsm.OpAuthorityPut, fsm.AuthorityPut{Authorities: cas}))
 	if err = errors.Join(err, answer.Err()); err != nil {
-		return fmt.Errorf("change the CAs of the API: %w", err)
+		return fmt.Errorf("change the API CAs: %w", err)
 	}
 	return nil
 }

@@ -41,7 +41,7 @@ func (p *proposal) attempt(ctx context.Context, leader string) (reply, error) {
 			return r, err
 		}
 		if p.inDoubt {
-			return r, model.Problemf(model.Unavailable, "%s: the leader did not answer in time, and it may have been carried out: check before you try again", p.what)
+			return r, model.Problemf(model.Unavailable, "%s: the leader did not answer in time, and the request may have been carried out: check before you try again", p.what)
 		}
 		p.after = r.ExpiredAt // no copy was appended: this member is just lagging
 	}

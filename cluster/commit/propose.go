@@ -47,7 +47,7 @@ func (c *Client) Propose(ctx context.Context, command fsm.Command) (_ fsm.Answer
 		if fault := c.Store.Fault(); fault != nil {
 			return a, consensus.Stopped(fault)
 		}
-		return a, model.Problemf(model.Unavailable, "%s: it is committed, and not applied on this member in time: %w", what, err)
+		return a, model.Problemf(model.Unavailable, "%s: the command is committed, but this member did not apply it in time: %w", what, err)
 	}
 	return a, nil
 }

@@ -14,7 +14,7 @@ import (
 func Fresh(s *store.Store) (bool, error) {
 	last, err := s.Log().LastIndex()
 	if err != nil {
-		return false, fmt.Errorf("look for the state of a cluster: %w", err)
+		return false, fmt.Errorf("check for existing cluster state: %w", err)
 	}
 	return last == 0 && s.Applied() == 0, nil
 }

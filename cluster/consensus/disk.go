@@ -55,7 +55,7 @@ func newDisk(lifetime context.Context, l Log, dir string, barred bool, records a
 }
 
 // errBarred is returned for appends and votes before Admit.
-var errBarred = errors.New("the Raft log of this member is missing: it accepts nothing and does not vote until the others have removed its vote")
+var errBarred = errors.New("the Raft log of this member is missing: it accepts no entries and does not vote until the others have removed its vote")
 
 // Admit allows appends and votes.
 func (d *Disk) Admit() {

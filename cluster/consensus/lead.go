@@ -139,7 +139,7 @@ func (r *Raft) standDown() {
 	r.log.Error("the store stopped; this member leaves raft", "error", r.store.Fault())
 	if r.store.Replaced() {
 		if err := datadir.AskForResync(r.dir); err != nil {
-			r.log.Error("could not record that the next start copies the records of the other members", "error", err)
+			r.log.Error("could not schedule a resync for the next start", "error", err)
 		}
 	}
 	if r.Elected() {

@@ -19,7 +19,7 @@ const (
 )
 
 var (
-	errRefusing = errors.New("cannot append the leader's entries, so it does not count for the quorum: see its log and the leader's; if that lasts, restart it")
+	errRefusing = errors.New("cannot append the leader's entries, so it does not count for the quorum: see its log and the leader's; if this persists, restart it")
 	errStarved  = fmt.Errorf("gets heartbeats but no entries for %s, so it does not count for the quorum: see the leader's log, and check that large packets pass between them (MTU)", starvedLimit)
 )
 

@@ -169,7 +169,7 @@ func decideAside(dir string, j join.Invitation) (*aside, error) {
 	}
 	to := &aside{To: beforeJoin + time.Now().UTC().Format("20060102T150405Z")}
 	if err := os.Mkdir(filepath.Join(dir, to.To), 0o700); err != nil {
-		return nil, fmt.Errorf("join %s: set the present data aside: %w", j.URL, err)
+		return nil, fmt.Errorf("join %s: set the existing data aside: %w", j.URL, err)
 	}
 	return to, to.write(dir)
 }
@@ -179,7 +179,7 @@ func decideAside(dir string, j join.Invitation) (*aside, error) {
 func checkAlone(dir string, j join.Invitation, fingerprint string) (same bool, err error) {
 	s, err := store.Open(dir, store.Options{})
 	if err != nil {
-		return false, fmt.Errorf("join %s: read the present data: %w", j.URL, err)
+		return false, fmt.Errorf("join %s: read the existing data: %w", j.URL, err)
 	}
 	defer s.Close()
 	var members []model.Member
@@ -192,7 +192,7 @@ func checkAlone(dir string, j join.Invitation, fingerprint string) (same bool, e
 		members, err = v.Members()
 		return err
 	}); err != nil {
-		return false, fmt.Errorf("join %s: read the present data: %w", j.URL, err)
+		return false, fmt.Errorf("join %s: read the existing data: %w", j.URL, err)
 	}
 	if len(members) > 1 && !same {
 		return false, model.Problemf(model.Refused, "join %s: this data directory belongs to another cluster, of %d members: remove this member there first (`theseus system ha remove`), and give it a data directory of its own",

@@ -42,7 +42,7 @@ func recordFiles() []string { return []string{"raft.db", "raft-wal", "state"} }
 // The data directory must be locked, with nothing in it open. Resync resumes after a crash.
 func Resync(dir string, log *slog.Logger) error {
 	if lostLog(dir) {
-		log.Error("the Raft log of this member is missing, its records are there", "directory", dir)
+		log.Error("this member has records but no Raft log", "directory", dir)
 		if err := AskForResync(dir); err != nil {
 			return err
 		}
@@ -66,7 +66,7 @@ func Resync(dir string, log *slog.Logger) error {
 		log.Warn("there is no other member to copy records from: continuing with those on this disk")
 		return durable.Remove(path)
 	}
-	log.Warn("copying the records of the other members; those of this member are set aside", "directory", filepath.Join(dir, r.To))
+	log.Warn("copying the records of the other members; this member's own records are set aside", "directory", filepath.Join(dir, r.To))
 	if err := r.run(dir); err != nil {
 		return fmt.Errorf("copy the records of the other members: %w", err)
 	}

@@ -60,7 +60,7 @@ func (h *Health) awaitNoLeader(ctx context.Context) bool {
 	}
 }
 
-var errNotElected = errors.New("it was not elected")
+var errNotElected = errors.New("this member was not elected")
 
 // haveElected makes s start an election, and waits until it is the leader.
 func (h *Health) haveElected(ctx context.Context, s consensus.Server) error {

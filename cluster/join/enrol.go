@@ -128,7 +128,7 @@ func refusal(status int, raw []byte) error {
 	}
 	var e model.Error
 	if err := json.Unmarshal(raw, &e); err != nil || len(e.Messages) == 0 {
-		return model.Problemf(kind, "it answered %d %s", status, http.StatusText(status))
+		return model.Problemf(kind, "the server answered %d %s", status, http.StatusText(status))
 	}
 	return &model.Problem{Kind: kind, Messages: e.Messages}
 }
@@ -136,7 +136,7 @@ func refusal(status int, raw []byte) error {
 // check verifies that an answer matches the token's CA and this member's ID.
 func check(a Answer, id, fingerprint string) error {
 	if got, err := pki.Fingerprint([]byte(a.CA)); err != nil || got != fingerprint {
-		return fmt.Errorf("join: the answer's CA: %w", errWrongCluster)
+		return fmt.Errorf("join: read the CA in the response: %w", errWrongCluster)
 	}
 	if a.Certificate == "" && len(a.Peers) > 0 && !slices.ContainsFunc(a.Peers, func(p Peer) bool { return p.Key == "" }) {
 		return nil
@@ -146,7 +146,7 @@ func check(a Answer, id, fingerprint string) error {
 		return fmt.Errorf("join: read the certificate that was issued: %w", err)
 	}
 	if got, err := pki.MemberID(cert); err != nil || got != id || len(a.Peers) == 0 {
-		return errors.New("join: the answer holds no certificate for this member, or names no members")
+		return errors.New("join: the response has no certificate for this member, or lists no members")
 	}
 	return nil
 }

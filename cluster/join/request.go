@@ -46,10 +46,10 @@ func NewRequest(m model.Member, token string, csr []byte) Request {
 // Check validates the request. The ID goes into a certificate, so it must not look like a host name.
 func (r Request) Check() error {
 	if r.ID == "" || r.Name == "" || r.API == "" || r.Raft == "" || r.Incarnation == "" {
-		return model.Problemf(model.Malformed, "join: ID, Name, API, Raft and Incarnation are needed")
+		return model.Problemf(model.Malformed, "join: ID, Name, API, Raft and Incarnation are required")
 	}
 	if !regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`).MatchString(r.ID) {
-		return model.Problemf(model.Malformed, "join: ID %q: expected a UUID, as member.json in the data directory has it", r.ID)
+		return model.Problemf(model.Malformed, "join: ID %q: expected a UUID, as in member.json in the data directory", r.ID)
 	}
 	if err := model.CheckMemberName(r.Name); err != nil {
 		return model.Problemf(model.Malformed, "join: Name %v: set another one with --name", err)

@@ -93,7 +93,7 @@ func (ms *Members) PutOnRecord(ctx context.Context, m model.Member) error {
 		}
 		return nil
 	}
-	if err := ms.Raft.Remove(ctx, fmt.Sprintf("remove %s again", m.Name), m.ID); err != nil {
+	if err := ms.Raft.Remove(ctx, fmt.Sprintf("undo adding %s", m.Name), m.ID); err != nil {
 		return err
 	}
 	if err := ms.Store.View(Frozen); err != nil {
@@ -126,9 +126,9 @@ func (ms *Members) answerJoin(ctx context.Context, peer string, body []byte) (an
 func (ms *Members) checkSelfIsMember() error {
 	switch {
 	case len(ms.Raft.Servers()) == 0:
-		return model.Problemf(model.Unavailable, "join: %s has not joined yet itself: ask another member", ms.Self.Name)
+		return model.Problemf(model.Unavailable, "join: %s itself has not joined yet: ask another member", ms.Self.Name)
 	case ms.Health.Removed():
-		return model.Problemf(model.Unavailable, "join: %s was removed from the cluster itself: ask another member", ms.Self.Name)
+		return model.Problemf(model.Unavailable, "join: %s itself was removed from the cluster: ask another member", ms.Self.Name)
 	}
 	return nil
 }
@@ -149,7 +149,7 @@ func (ms *Members) answerAdd(ctx context.Context, _ string, body []byte) (any, e
 
 func readJoiner(body []byte) (m model.Member, err error) {
 	if err = strictjson.Decode(body, &m); err != nil {
-		err = model.Problemf(model.Malformed, "join: read the joiner: %w", err)
+		err = model.Problemf(model.Malformed, "join: decode the joining member: %w", err)
 	}
 	return m, err
 }

@@ -113,7 +113,7 @@ func (ms *Members) noteEnrolment(ctx context.Context, c model.Cluster, r join.Re
 	case errors.Is(err, fsm.ErrExists):
 		return nil
 	case errors.Is(err, fsm.ErrConflict):
-		return model.Problemf(model.Refused, "join: the join token has no uses left, or was revoked: make another with `theseus system ha join-token`, with --uses for more")
+		return model.Problemf(model.Refused, "join: the join token has no uses left, or was revoked: create another with `theseus system ha join-token`; --uses sets how many members it admits")
 	}
 	return err
 }

@@ -35,7 +35,7 @@ func (ms *Members) forgetGone(ctx context.Context) {
 		return err
 	})
 	if err != nil {
-		ms.Log.Warn("could not look for members that were removed", "error", err)
+		ms.Log.Warn("could not check for removed members", "error", err)
 		return
 	}
 	servers := ms.Raft.Servers() // read after the records, because a joiner enters the configuration first

@@ -50,7 +50,7 @@ func (ms *Members) HandOver(ctx context.Context, to string) error {
 	if leader == to || to == "" && leader != from {
 		return nil
 	}
-	return model.Problemf(model.Unavailable, "hand over to %s: tried %d times, %s leads (%v): is it up and caught up? see `theseus system ha peers`",
+	return model.Problemf(model.Unavailable, "hand over to %s: after %d attempts the leader is %s (%v): check that the successor is up and caught up with `theseus system ha peers`",
 		orAny(to), handOverTries, leader, err)
 }
 
@@ -65,7 +65,7 @@ func orAny(id string) string {
 func (ms *Members) candidate(member string) (id string, err error) {
 	if member == "" {
 		if len(ms.Raft.Voters()) < 2 {
-			return "", model.Problemf(model.Conflict, "hand over: there is no other voter to lead")
+			return "", model.Problemf(model.Conflict, "hand over: there is no other voter to become leader")
 		}
 		return "", nil
 	}

@@ -83,7 +83,7 @@ func (ms *Members) revoke(ctx context.Context, id string) error {
 		return fmt.Errorf("remove member %s: %w", id, err)
 	}
 	if fsm.Gate(fsm.OpMemberRevoke, record) != nil {
-		ms.Log.Warn("until the upgrade is completed the cluster does not remember who was removed: stop the removed member and delete its data directory", "id", id)
+		ms.Log.Warn("the cluster does not record removed members until the upgrade is completed: stop the removed member and delete its data directory", "id", id)
 		return nil
 	}
 	a, err := ms.Commits.Propose(ctx, fsm.New(fsm.OpMemberRevoke, fsm.MemberRevoke{ID: id}))
@@ -97,7 +97,7 @@ func (ms *Members) revoke(ctx context.Context, id string) error {
 // a running upgrade.
 func (ms *Members) Removable(ctx context.Context, id string) error {
 	if id == ms.Self.ID {
-		return model.Problemf(model.Conflict, "remove member %s: it is the leader and there is no other to lead: to end a cluster, stop its last member and delete its data directory", ms.Self.Name)
+		return model.Problemf(model.Conflict, "remove member %s: it is the leader and no other member can take over: to shut down a cluster, stop its last member and delete its data directory", ms.Self.Name)
 	}
 	alive := ms.Health.Alive(ctx)
 	if err := ms.Store.View(Frozen); err != nil && slices.Contains(alive, id) {
@@ -114,7 +114,7 @@ func (ms *Members) Removable(ctx context.Context, id string) error {
 		}
 	}
 	if up <= rest/2 {
-		return model.Problemf(model.Conflict, "remove member %s: of the %d voters that would be left only %d answer, too few for a quorum: start the others first, or remove members that no longer exist", id, rest, up)
+		return model.Problemf(model.Conflict, "remove member %s: of the %d remaining voters only %d answer, too few for a quorum: start the others first, or remove members that no longer exist", id, rest, up)
 	}
 	return nil
 }

@@ -27,10 +27,10 @@ const (
 // of which the cluster stores only the hash.
 func (ms *Members) NewJoinToken(ctx context.Context, ttl time.Duration, uses int) (token string, expires time.Time, err error) {
 	if ttl < 0 || ttl > maxTokenTTL {
-		return "", expires, model.Problemf(model.Malformed, "make a join token: it cannot last %s: choose a ttl of up to %s", ttl, maxTokenTTL)
+		return "", expires, model.Problemf(model.Malformed, "make a join token: invalid ttl %s: choose a ttl of up to %s", ttl, maxTokenTTL)
 	}
 	if uses < 0 || uses > maxTokenUses {
-		return "", expires, model.Problemf(model.Malformed, "make a join token: it cannot allow %d members: choose uses of 1 to %d", uses, maxTokenUses)
+		return "", expires, model.Problemf(model.Malformed, "make a join token: invalid uses %d: choose 1 to %d", uses, maxTokenUses)
 	}
 	var record model.Cluster
 	var cas model.Authorities
@@ -59,7 +59,7 @@ func (ms *Members) NewJoinToken(ctx context.Context, ttl time.Duration, uses int
 	for _, c := range commands {
 		a, err := ms.Commits.Propose(ctx, c)
 		if err == nil && errors.Is(a.Err(), fsm.ErrConflict) {
-			err = model.Problemf(model.Conflict, "the CA of the API was retired meanwhile: try again")
+			err = model.Problemf(model.Conflict, "the API CA was retired in the meantime: try again")
 		}
 		if err != nil {
 			return "", expires, fmt.Errorf("make a join token: %w", err)
@@ -113,7 +113,7 @@ func (ms *Members) RevokeJoinToken(ctx context.Context, name string) error {
 
 // checkToken returns an error if a join token is unknown or has expired.
 func checkToken(v *fsm.View, token string, now time.Time) error {
-	refused := model.Problemf(model.Unauthorized, "join: the token is not one of this cluster, or has expired: get one with `theseus system ha join-token`")
+	refused := model.Problemf(model.Unauthorized, "join: the token does not belong to this cluster, or has expired: get one with `theseus system ha join-token`")
 	_, secret, err := join.SplitToken(token)
 	if err != nil {
 		return refused

@@ -129,7 +129,7 @@ func encodeCert(der []byte) []byte {
 func ParseCertificate(raw []byte) (*x509.Certificate, error) {
 	block, _ := pem.Decode(raw)
 	if block == nil || block.Type != "CERTIFICATE" {
-		return nil, errors.New("no PEM certificate in it")
+		return nil, errors.New("no PEM certificate found")
 	}
 	return x509.ParseCertificate(block.Bytes)
 }
@@ -159,7 +159,7 @@ func encodeKey(key *ecdsa.PrivateKey) ([]byte, error) {
 func decodeKey(raw []byte) (*ecdsa.PrivateKey, error) {
 	block, _ := pem.Decode(raw)
 	if block == nil {
-		return nil, errors.New("no PEM key in it")
+		return nil, errors.New("no PEM key found")
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
@@ -167,7 +167,7 @@ func decodeKey(raw []byte) (*ecdsa.PrivateKey, error) {
 	}
 	ec, ok := key.(*ecdsa.PrivateKey)
 	if !ok {
-		return nil, fmt.Errorf("it holds a %T, not an ECDSA key", key)
+		return nil, fmt.Errorf("got a %T, not an ECDSA key", key)
 	}
 	return ec, nil
 }

@@ -26,7 +26,7 @@ func (k *Keys) Accept(ctx context.Context, raw net.Conn, admit func(Peer) error,
 		NextProtos: protocols, SessionTicketsDisabled: true,
 		VerifyConnection: func(s tls.ConnectionState) (err error) {
 			if peer.Protocol = s.NegotiatedProtocol; peer.Protocol == "" {
-				return errors.New("the client names no protocol")
+				return errors.New("no ALPN protocol was negotiated")
 			}
 			if peer.ID, peer.Stranger, err = k.identify(s.PeerCertificates, t.roots, x509.ExtKeyUsageClientAuth, k.now); err != nil {
 				return err
@@ -70,7 +70,7 @@ func (k *Keys) DialAt(ctx context.Context, address, protocol, want string, at fu
 			case err != nil:
 				return err
 			case want != "" && id != want:
-				return fmt.Errorf("member %s answers where %s was expected", id, want)
+				return fmt.Errorf("reached member %s instead of %s", id, want)
 			case stranger != nil:
 				return stranger
 			}

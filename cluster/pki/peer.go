@@ -23,7 +23,7 @@ type KeyError struct {
 
 func (e *KeyError) Error() string {
 	if e.Other {
-		return fmt.Sprintf("member %s has another key on record than the one that is shown: restore tls/member.key in its data directory; "+
+		return fmt.Sprintf("member %s presented a key that differs from its recorded key: restore tls/member.key in its data directory; "+
 			"if that is lost, remove the member with `theseus system ha remove %s`, and start it with an empty data directory and a join token", e.Member, e.Member)
 	}
 	return e.Member + " is not a member, and no join token was used for it: to join it needs an empty data directory and a join token"

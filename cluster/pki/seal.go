@@ -50,23 +50,23 @@ func (k *Keys) Unseal(caPEM, sealed []byte) ([]byte, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.member == nil {
-		return nil, errors.New("open the CA's key: this member has no key yet")
+		return nil, errors.New("unseal the CA's key: this member has no key yet")
 	}
 	own, ok := k.member.PrivateKey.(*ecdsa.PrivateKey)
 	if !ok {
-		return nil, fmt.Errorf("open the CA's key: this member has a %T, not an ECDSA key", k.member.PrivateKey)
+		return nil, fmt.Errorf("unseal the CA's key: this member has a %T, not an ECDSA key", k.member.PrivateKey)
 	}
 	exchange, err := own.ECDH()
 	if err != nil {
-		return nil, fmt.Errorf("open the CA's key: %w", err)
+		return nil, fmt.Errorf("unseal the CA's key: %w", err)
 	}
 	private, err := hpke.NewDHKEMPrivateKey(exchange)
 	if err != nil {
-		return nil, fmt.Errorf("open the CA's key: %w", err)
+		return nil, fmt.Errorf("unseal the CA's key: %w", err)
 	}
 	key, err := hpke.Open(private, hpke.HKDFSHA256(), hpke.AES256GCM(), sealedFor(caPEM), sealed)
 	if err != nil {
-		return nil, fmt.Errorf("open the CA's key: %w", err)
+		return nil, fmt.Errorf("unseal the CA's key: %w", err)
 	}
 	return key, nil
 }

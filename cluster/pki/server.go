@@ -32,7 +32,7 @@ func (k *Keys) Trust(id string, cas []byte) error {
 	defer k.mu.Unlock()
 	trusted, err := parseAll(cas)
 	if err != nil {
-		return fmt.Errorf("trust the CAs of the API: %w", err)
+		return fmt.Errorf("trust the API CAs: %w", err)
 	}
 	for _, old := range k.cas {
 		if !slices.ContainsFunc(trusted, old.Equal) {
@@ -52,7 +52,7 @@ func (k *Keys) Distrust(cas []byte) error {
 	defer k.mu.Unlock()
 	trusted, err := parseAll(cas)
 	if err != nil {
-		return fmt.Errorf("trust the CAs of the API: %w", err)
+		return fmt.Errorf("trust the API CAs: %w", err)
 	}
 	return k.trustOnly(trusted)
 }
@@ -106,7 +106,7 @@ func (k *Keys) selfSign(id string) error {
 func (k *Keys) Wanted(caPEM []byte, name string, hosts []string, renew bool) (*ServerRequest, error) {
 	ca, err := ParseCertificate(caPEM)
 	if err != nil {
-		return nil, fmt.Errorf("read the CA of the API: %w", err)
+		return nil, fmt.Errorf("read the API CA: %w", err)
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -122,7 +122,7 @@ func (k *Keys) Wanted(caPEM []byte, name string, hosts []string, renew bool) (*S
 	der, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{
 		Subject: pkix.Name{CommonName: s.name}, DNSNames: s.dns, IPAddresses: s.ips}, key)
 	if err != nil {
-		return nil, fmt.Errorf("ask for a certificate of the API: %w", err)
+		return nil, fmt.Errorf("ask for an API certificate: %w", err)
 	}
 	r := &ServerRequest{CSR: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der})}
 	if ours {
@@ -188,7 +188,7 @@ func (k *Keys) Serve(caPEM, certPEM []byte) error {
 	}
 	server, err := k.loadPair("server")
 	if err == nil && server == nil {
-		err = errors.New("the key of the API is missing")
+		err = errors.New("the API's private key is missing")
 	}
 	if err != nil {
 		return err

@@ -59,7 +59,7 @@ func MemberID(c *x509.Certificate) (string, error) {
 			return id, nil
 		}
 	}
-	return "", errors.New("the certificate names no member")
+	return "", errors.New("the certificate has no member ID")
 }
 
 // fits reports whether a certificate has exactly the names in s.
@@ -107,7 +107,7 @@ func ReadRequest(raw []byte) (Request, error) {
 func readCSR(raw []byte) (*x509.CertificateRequest, error) {
 	block, _ := pem.Decode(raw)
 	if block == nil || block.Type != "CERTIFICATE REQUEST" {
-		return nil, errors.New("no PEM certificate request in it")
+		return nil, errors.New("no PEM certificate request found")
 	}
 	r, err := x509.ParseCertificateRequest(block.Bytes)
 	if err != nil {

@@ -31,7 +31,7 @@ type NotLeaderError struct {
 	Cause   error
 }
 
-func (e *NotLeaderError) Error() string { return fmt.Sprintf("it does not lead: %v", e.Cause) }
+func (e *NotLeaderError) Error() string { return fmt.Sprintf("not the leader: %v", e.Cause) }
 
 // notMemberError refuses a call from a non-member.
 type notMemberError struct {

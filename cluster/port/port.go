@@ -161,7 +161,7 @@ func (p *Port) Dial(ctx context.Context, address, protocol, member string) (net.
 func (p *Port) Park() error {
 	l, ok := p.listener.(interface{ SetDeadline(time.Time) error })
 	if !ok {
-		return fmt.Errorf("pause the member port: a %T takes no deadline", p.listener)
+		return fmt.Errorf("pause the member port: a %T does not support deadlines", p.listener)
 	}
 	p.mu.Lock()
 	p.parked = true

@@ -106,7 +106,7 @@ func (c *Calls) Answerer(path string) (Answer, error) {
 	defer c.mu.RUnlock()
 	a, ok := c.answers[path]
 	if !ok {
-		return nil, model.Problemf(model.NotFound, "member %s does not answer %s: it runs another version, or is starting", c.self.Name, path)
+		return nil, model.Problemf(model.NotFound, "member %s does not serve %s: it runs another version, or is starting", c.self.Name, path)
 	}
 	return a, nil
 }

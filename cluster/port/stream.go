@@ -74,7 +74,7 @@ func (c *Calls) streamTo(w http.ResponseWriter, r *http.Request, answer Stream, 
 	w.Header().Set("Content-Length", strconv.FormatInt(size, 10))
 	w.WriteHeader(http.StatusOK)
 	if _, err := io.CopyN(w, body, size); err != nil {
-		c.log.Warn("could not send bytes to a member", "path", r.URL.Path, "error", err)
+		c.log.Warn("could not stream a response to a member", "path", r.URL.Path, "error", err)
 		panic(http.ErrAbortHandler)
 	}
 	return nil

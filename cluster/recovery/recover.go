@@ -62,7 +62,7 @@ func Recover(dir string, s *store.Store, self model.Member, log *slog.Logger) er
 func ReplaceConfiguration(s *store.Store, self model.Member, raw []byte) error {
 	var peers []filePeer
 	if err := strictjson.Decode(raw, &peers); err != nil {
-		return model.Problemf(model.Malformed, "want a list of {\"id\", \"address\", \"non_voter\"}: %v", err)
+		return model.Problemf(model.Malformed, "expected a list of {\"id\", \"address\", \"non_voter\"}: %v", err)
 	}
 	c, err := configurationOf(peers, self)
 	if err != nil {
@@ -144,11 +144,11 @@ func configurationOf(peers []filePeer, self model.Member) (c raft.Configuration,
 			return c, model.Problemf(model.Malformed, "member %d has no id", i+1)
 		}
 		if _, _, err := net.SplitHostPort(p.Address); err != nil {
-			return c, model.Problemf(model.Malformed, "member %s: address %q: expected HOST:PORT of its port for members", p.ID, p.Address)
+			return c, model.Problemf(model.Malformed, "member %s: address %q: expected the HOST:PORT of its member port", p.ID, p.Address)
 		}
 		s := raft.Server{ID: raft.ServerID(p.ID), Address: raft.ServerAddress(p.Address), Suffrage: raft.Voter}
 		if slices.ContainsFunc(c.Servers, func(other raft.Server) bool { return other.ID == s.ID }) {
-			return c, model.Problemf(model.Malformed, "member %s is named twice", p.ID)
+			return c, model.Problemf(model.Malformed, "member %s is listed twice", p.ID)
 		}
 		if p.NonVoter {
 			s.Suffrage = raft.Nonvoter
@@ -160,9 +160,9 @@ func configurationOf(peers []filePeer, self model.Member) (c raft.Configuration,
 	}
 	switch {
 	case voters == 0:
-		return c, model.Problemf(model.Malformed, "it names no voter, and a cluster needs one")
+		return c, model.Problemf(model.Malformed, "the file lists no voter; a cluster needs at least one")
 	case !mine:
-		return c, model.Problemf(model.Malformed, "it does not name this member, id %s at address %s", self.ID, self.Raft)
+		return c, model.Problemf(model.Malformed, "the file does not list this member (id %s, address %s)", self.ID, self.Raft)
 	}
 	return c, nil
 }

@@ -27,7 +27,7 @@ func Skip(dir string, log *slog.Logger) error {
 	}
 	done, err := skip(s, e)
 	if err = errors.Join(err, s.Close()); err != nil {
-		return fmt.Errorf("skip log entry %d, as %s says: %w", e.Index, filepath.Join(dir, "skip-entry.json"), err)
+		return fmt.Errorf("skip log entry %d, as requested in %s: %w", e.Index, filepath.Join(dir, "skip-entry.json"), err)
 	}
 	log.Warn("log entry to be skipped", "index", e.Index, "digest", e.Digest, "result", done)
 	return datadir.EndSkipping(dir)
@@ -40,7 +40,7 @@ func Skip(dir string, log *slog.Logger) error {
 // shared entries stay identical.
 func skip(s *store.Store, e datadir.LogEntry) (done string, err error) {
 	if e.Index <= s.Applied() {
-		return "this member has skipped it", s.View(func(v *fsm.View) error {
+		return "this member has already skipped it", s.View(func(v *fsm.View) error {
 			acts, err := v.Acts(e.Index+1, 1)
 			if err == nil && !fsm.IsSkipped(acts, e.Index, e.Digest) {
 				err = model.Problemf(model.Conflict, "this member has applied it: members that cannot apply it need this member's version. Remove the file to start this one")
@@ -53,7 +53,7 @@ func skip(s *store.Store, e datadir.LogEntry) (done string, err error) {
 		return "", err
 	}
 	if len(logs) == 0 {
-		return "this member has not received it, and gets what the others have in its place", nil
+		return "this member has not received it, and will get the replacement entry from the other members", nil
 	}
 	at := logs[0]
 	skipped := fsm.Skipped(e.Index, e.Digest, at.AppendedAt).Encode()

@@ -77,7 +77,7 @@ type request struct {
 
 func (q request) stopping() error {
 	if q.writes {
-		return model.Problemf(model.Unavailable, "%s: this member is stopping, and it may have been carried out: check before you try again", q.what)
+		return model.Problemf(model.Unavailable, "%s: this member is stopping, and the request may have been carried out: check before you try again", q.what)
 	}
 	return model.Problemf(model.Unavailable, "%s: this member is stopping", q.what)
 }
@@ -116,11 +116,11 @@ func (r *Router) gaveUp(ctx context.Context, q request, last error) error {
 	const peers = "see which members are up with `theseus system ha peers`"
 	switch why := r.Health.NoLeader(); {
 	case why != "" && q.writes:
-		return model.Problemf(model.Unavailable, "%s: it may have been carried out, check before you try again: %s", q.what, why)
+		return model.Problemf(model.Unavailable, "%s: the request may have been carried out; check before you try again: %s", q.what, why)
 	case why != "":
 		return model.Problemf(model.Unavailable, "%s: %s", q.what, why)
 	case q.writes:
-		return model.Problemf(model.Unavailable, "%s: no leader answered in time, and it may have been carried out: %s, check, and try again (%v)", q.what, peers, last)
+		return model.Problemf(model.Unavailable, "%s: no leader answered in time, and the request may have been carried out: %s, check the result, and try again (%v)", q.what, peers, last)
 	}
 	return model.Problemf(model.Unavailable, "%s: no leader answered in time: %s, and try again (%v)", q.what, peers, last)
 }
@@ -148,7 +148,7 @@ func (r *Router) watchTarget(ctx context.Context, target, led string) error {
 	for tick := time.After(pingInterval); ; {
 		changed := r.Raft.Leadership()
 		if now, known := r.Raft.Leader(); known && now != led && now != target {
-			return &port.NotLeaderError{Leader: now, Cause: errors.New("another member leads now")}
+			return &port.NotLeaderError{Leader: now, Cause: errors.New("another member is now the leader")}
 		}
 		select {
 		case <-changed:

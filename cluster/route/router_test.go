@@ -126,7 +126,7 @@ func TestThrough_Shutdown(t *testing.T) {
 		end()
 		return &port.NotLeaderError{Cause: errors.New("no leader")}
 	})
-	if model.KindOf(err) != model.Unavailable || !strings.Contains(err.Error(), "do it: this member is stopping, and it may have been carried out") {
+	if model.KindOf(err) != model.Unavailable || !strings.Contains(err.Error(), "do it: this member is stopping, and the request may have been carried out") {
 		t.Errorf("got %v", err)
 	}
 }
