@@ -119,7 +119,7 @@ func Lacking() (missing []string) {
 	if abi, err := ll.LandlockGetABIVersion(); err != nil {
 		missing = append(missing, fmt.Sprintf("Landlock cannot be used: %v", err))
 	} else if abi < signalsABI {
-		missing = append(missing, "Landlock cannot keep them from sending signals to the daemon: Linux 6.12 or later can")
+		missing = append(missing, "Landlock cannot keep child processes from sending signals to the daemon: that requires Linux 6.12 or later")
 	}
 	g, err := newGroup()
 	if err != nil {

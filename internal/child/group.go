@@ -28,7 +28,7 @@ func newGroup() (g group, err error) {
 		g.dir, err = os.Open(path)
 	}
 	if err != nil {
-		return g, errors.Join(fmt.Errorf("use a control group (Linux 5.14 or later can kill one): %w", err), os.Remove(path))
+		return g, errors.Join(fmt.Errorf("use a control group (killing one requires Linux 5.14 or later): %w", err), os.Remove(path))
 	}
 	return g, nil
 }

@@ -185,7 +185,7 @@ func (s *Server) Progressing(ctx context.Context, pause time.Duration) (context.
 func (s *Server) finishShutdown(ctx context.Context, err error) error {
 	left, late := waitForZero(ctx, s.conns.inFlight)
 	if late != nil {
-		late = fmt.Errorf("shut the API down: %d connections were cut: %w", left, late)
+		late = fmt.Errorf("shut down the API: %d connections were cut: %w", left, late)
 	}
 	// http.Server closes the listener only if Serve has registered it. Close it here, or a late Serve could
 	// close it while the next server uses the socket.

@@ -39,7 +39,7 @@ func bind(addr netip.AddrPort) (*os.File, error) {
 		err = syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1)
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("keep %s: %w", addr, err), f.Close())
+		return nil, errors.Join(fmt.Errorf("reserve %s: %w", addr, err), f.Close())
 	}
 	return f, nil
 }

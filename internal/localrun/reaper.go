@@ -71,7 +71,7 @@ func (r *Reaper) Include(dir string) error {
 func (r *Reaper) End() error {
 	err := errors.Join(r.harness.Close(), r.cmd.Wait())
 	if err != nil {
-		return fmt.Errorf("remove what the tests left: %w: %s", err, r.cmd.Stderr)
+		return fmt.Errorf("clean up after the tests: %w: %s", err, r.cmd.Stderr)
 	}
 	return nil
 }
@@ -125,7 +125,7 @@ func kill(dir string) error {
 			syscall.Kill(pid, syscall.SIGKILL) // on failure the process has exited, or is reported below
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("processes %v of %s do not end", pids, dir)
+			return fmt.Errorf("processes %v of %s did not exit", pids, dir)
 		}
 	}
 }

@@ -105,9 +105,9 @@ func parseTimes(text string) (from, to int, err error) {
 	}
 	switch {
 	case from == day:
-		return 0, 0, fmt.Errorf("it can open at 00:00 and not at 24:00")
+		return 0, 0, fmt.Errorf("a window cannot open at 24:00: use 00:00")
 	case from == to:
-		return 0, 0, fmt.Errorf("it closes when it opens; a whole day is 00:00-24:00")
+		return 0, 0, fmt.Errorf("the start and end times are equal; a whole day is 00:00-24:00")
 	case to < from:
 		to += day
 	}

@@ -96,7 +96,7 @@ func (t *tracer) follow() error {
 
 func exitError(status syscall.WaitStatus) error {
 	if status.ExitStatus() != 0 {
-		return fmt.Errorf("it ended with exit code %d, signal %v", status.ExitStatus(), status.Signal())
+		return fmt.Errorf("the process ended with exit code %d, signal %v", status.ExitStatus(), status.Signal())
 	}
 	return nil
 }
@@ -137,7 +137,7 @@ func (t *tracer) call(thread int) error {
 		return nil // another thread is ending the process
 	}
 	if errno != 0 {
-		return fmt.Errorf("ask for a system call: %w", errno)
+		return fmt.Errorf("get the system call information: %w", errno)
 	}
 	synced := t.syncs[thread]
 	switch {
