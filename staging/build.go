@@ -167,7 +167,7 @@ func (all *programs) add(name, path string) (stated archivefile.Statement, err e
 		return stated, fmt.Errorf("build the package: %w", err)
 	}
 	if err != nil || size == 0 {
-		return stated, model.Problemf(model.Refused, "build the package: %s is not a file with a program in it", path)
+		return stated, model.Problemf(model.Refused, "build the package: %s is empty or not a regular file", path)
 	}
 	found, sum := archivefile.FinderFor(name), sha256.New()
 	if _, err := io.Copy(io.MultiWriter(sum, found), f); err != nil {

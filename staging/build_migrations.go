@@ -36,7 +36,7 @@ func (all *programs) migrations(m Manifest, dirs map[string]string) error {
 			path := filepath.Join(dirs[platform], one.Name)
 			_, err := all.add(migrationName(one.Name, platform), path)
 			if errors.Is(err, fs.ErrNotExist) {
-				return model.Problemf(model.Refused, "build the package: there is no %s, the program of the migration %s for %s: put it there, or take the migration from the manifest", path, one.Name, platform)
+				return model.Problemf(model.Refused, "build the package: there is no %s, the program of the migration %s for %s: put it there, or remove the migration from the manifest", path, one.Name, platform)
 			}
 			if err != nil {
 				return err

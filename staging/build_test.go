@@ -115,7 +115,7 @@ func TestBuild_InvalidRecipe(t *testing.T) {
 		{"an invalid version", Recipe{Version: "1.1", Bins: two}, []string{`"version"`, `"1.1"`}},
 		{"no platform", Recipe{Version: "1.1.0"}, []string{`"platforms"`}},
 		{"a malformed platform", Recipe{Version: "1.1.0", Bins: map[string]string{"amd64": "x"}}, []string{`"platforms"`, `"amd64"`}},
-		{"an empty daemon", Recipe{Version: "1.1.0", Bins: empty}, []string{"theseusd", "not a file with a program"}},
+		{"an empty daemon", Recipe{Version: "1.1.0", Bins: empty}, []string{"theseusd", "empty or not a regular file"}},
 		{"another version in the extra manifest", Recipe{Version: "1.1.0", Bins: two, Extra: []byte("version: 1.2.0\n")}, []string{`"version"`, `"1.2.0"`, `"1.1.0"`}},
 		{"other platforms in the extra manifest", Recipe{Version: "1.1.0", Bins: two, Extra: []byte("platforms: [linux/s390x]\n")}, []string{`"platforms"`, "linux/s390x"}},
 		{"an unknown field", Recipe{Version: "1.1.0", Bins: two, Extra: []byte("needs: {}\n")}, []string{`"needs"`, "line 1"}},

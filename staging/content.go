@@ -51,7 +51,7 @@ func damaged(name string, err error) error {
 	if errors.As(err, &medium) {
 		return fmt.Errorf("read the package: %s: %w", name, medium.Err)
 	}
-	return archivefile.Refused("%s cannot be unpacked (%v): the archive is damaged; send it again, and compare its checksum with the one that was published with it", name, err)
+	return archivefile.Refused("%s cannot be unpacked (%v): the archive is damaged; send it again, and compare its checksum with the published one", name, err)
 }
 
 // contextReader is a reader that fails once its context is done.

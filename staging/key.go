@@ -40,7 +40,7 @@ func (k Key) sign(message []byte, comment string) []byte {
 func Keygen(path, passphrase string) error {
 	for _, p := range []string{path, path + ".pub"} {
 		if _, err := os.Lstat(p); !errors.Is(err, fs.ErrNotExist) {
-			return model.Problemf(model.Conflict, "make a key: %s is there already: choose another name, or move it away", p)
+			return model.Problemf(model.Conflict, "make a key: %s already exists: choose another name, or move it away", p)
 		}
 	}
 	public, private, err := minisign.GenerateKey(nil)
@@ -83,7 +83,7 @@ func LoadKey(path, passphrase string) (Key, error) {
 	var k Key
 	if !minisign.IsEncrypted(text) {
 		if err := k.private.UnmarshalText(text); err != nil {
-			return Key{}, model.Problemf(model.Malformed, "read the key: %s is not a private key of minisign (%v): make one with `theseus package keygen --key FILE`", path, err)
+			return Key{}, model.Problemf(model.Malformed, "read the key: %s is not a minisign private key (%v): make one with `theseus package keygen --key FILE`", path, err)
 		}
 		return k, nil
 	}

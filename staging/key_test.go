@@ -115,7 +115,7 @@ func TestLoadKey_NotAKey(t *testing.T) {
 		_, err := LoadTrust([]string{path}, false)
 		checkProblem(t, err, model.Malformed, path, ".pub")
 	}
-	if _, err := LoadTrust([]string{toolKey[1:]}, false); err == nil || !strings.Contains(err.Error(), "neither a public key") {
+	if _, err := LoadTrust([]string{toolKey[1:]}, false); err == nil || !strings.Contains(err.Error(), "neither a minisign public key") {
 		t.Errorf("a key with a letter missing: %v", err)
 	}
 }

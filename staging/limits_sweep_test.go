@@ -29,14 +29,14 @@ func TestLimits_Enforced(t *testing.T) {
 		limits  archivefile.Limits
 		names   []string
 	}{
-		{"bytes", good(&key).bytes(t), archivefile.Limits{Size: 100, Entries: 100, Ratio: 100}, []string{"100, the limit"}},
-		{"bytes of a tar.gz", good(&key).in(t, archivefile.TarGz), archivefile.Limits{Size: 100, Entries: 100, Ratio: 100}, []string{"100, the limit"}},
-		{"entries", many.bytes(t), few, []string{"38 files", "37, the limit"}},
-		{"entries of a tar.gz", many.in(t, archivefile.TarGz), few, []string{"38 files", "37, the limit"}},
+		{"bytes", good(&key).bytes(t), archivefile.Limits{Size: 100, Entries: 100, Ratio: 100}, []string{"the limit of 100"}},
+		{"bytes of a tar.gz", good(&key).in(t, archivefile.TarGz), archivefile.Limits{Size: 100, Entries: 100, Ratio: 100}, []string{"the limit of 100"}},
+		{"entries", many.bytes(t), few, []string{"38 files", "the limit of 37"}},
+		{"entries of a tar.gz", many.in(t, archivefile.TarGz), few, []string{"38 files", "the limit of 37"}},
 		{"total ratio", spread.bytes(t), archivefile.DefaultLimits(), []string{"it unpacks", "100 times"}},
 		{"total ratio of a tar.gz", spread.in(t, archivefile.TarGz), archivefile.DefaultLimits(), []string{"it unpacks", "100 times"}},
-		{"zero limits", good(&key).bytes(t), archivefile.Limits{}, []string{"0, the limit"}},
-		{"zero entries for a tar.gz", good(&key).in(t, archivefile.TarGz), archivefile.Limits{Size: 1 << 20}, []string{"0, the limit"}},
+		{"zero limits", good(&key).bytes(t), archivefile.Limits{}, []string{"the limit of 0"}},
+		{"zero entries for a tar.gz", good(&key).in(t, archivefile.TarGz), archivefile.Limits{Size: 1 << 20}, []string{"the limit of 0"}},
 		{"more entries than stated", misstated(t, 5000, 8), archivefile.Limits{Size: 1 << 30, Entries: 100, Ratio: 100}, []string{"list of its files"}},
 		{"fewer entries than stated", misstated(t, 3, 60000), archivefile.Limits{Size: 1 << 30, Entries: 100, Ratio: 100}, []string{"60000 files"}},
 	}

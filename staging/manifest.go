@@ -48,10 +48,10 @@ func decodeManifest(text []byte) (Manifest, error) {
 		return m, archivefile.Refused("%s is not YAML: %v", archivefile.ManifestName, err)
 	}
 	if len(doc.Content) != 1 || doc.Content[0].Kind != yaml.MappingNode {
-		return m, archivefile.Refused("%s is not a list of fields; it needs at least name, version and platforms", archivefile.ManifestName)
+		return m, archivefile.Refused("%s is not a mapping of fields; it needs at least name, version and platforms", archivefile.ManifestName)
 	}
 	if !errors.Is(d.Decode(&more), io.EOF) {
-		return m, archivefile.Refused("%s holds more than one document: keep the first", archivefile.ManifestName)
+		return m, archivefile.Refused("%s contains more than one document: keep the first", archivefile.ManifestName)
 	}
 	return m, m.read("", doc.Content[0])
 }
@@ -62,7 +62,7 @@ func (m *Manifest) read(group string, fields *yaml.Node) error {
 	for i := 0; i+1 < len(fields.Content); i += 2 {
 		key, value := fields.Content[i], fields.Content[i+1]
 		if seen[key.Value] {
-			return fieldError(group, key, errors.New("it is there twice: keep one"))
+			return fieldError(group, key, errors.New("it appears twice: keep one"))
 		}
 		seen[key.Value] = true
 		if group == "" && key.Value == migrations {
@@ -73,7 +73,7 @@ func (m *Manifest) read(group string, fields *yaml.Node) error {
 		}
 		if isGroup(group, key.Value) {
 			if value.Kind != yaml.MappingNode || len(value.Content) == 0 {
-				return fieldError(group, key, errors.New("it must hold fields: leave it out if it has none"))
+				return fieldError(group, key, errors.New("it must be a mapping of fields: leave it out if it has none"))
 			}
 			if err := m.read(dotted(group, key.Value), value); err != nil {
 				return err
@@ -116,7 +116,7 @@ func (m *Manifest) set(group, field string, value *yaml.Node) error {
 	return errUnknownField
 }
 
-var errUnknownField = errors.New("this version does not know it: leave it out, or upgrade first to a release that reads it")
+var errUnknownField = errors.New("unknown to this version: leave it out, or upgrade first to a release that reads it")
 
 func parseString(value *yaml.Node, into *string) error {
 	if value.Kind != yaml.ScalarNode || value.Tag == "!!null" || value.Value == "" {
@@ -160,7 +160,7 @@ func (m Manifest) check() error {
 			return archivefile.Refused("%s, field \"platforms\": %q is not of the form os/arch, such as linux/amd64", archivefile.ManifestName, platform)
 		}
 		if i > 0 && platform == m.Platforms[i-1] {
-			return archivefile.Refused("%s, field \"platforms\": %q is there twice", archivefile.ManifestName, platform)
+			return archivefile.Refused("%s, field \"platforms\": %q appears twice", archivefile.ManifestName, platform)
 		}
 	}
 	return m.checkRules()

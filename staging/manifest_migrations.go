@@ -24,11 +24,11 @@ const migrationsLimit = 32
 func (m *Manifest) readMigrations(key, value *yaml.Node) error {
 	switch {
 	case value.Kind != yaml.SequenceNode:
-		return fieldError("", key, errors.New("it must be a list of fields, such as [{name: item-form, phase: migrate}]"))
+		return fieldError("", key, errors.New("it must be a list of mappings, such as [{name: item-form, phase: migrate}]"))
 	case len(value.Content) == 0:
 		return fieldError("", key, errors.New("it is empty: leave it out"))
 	case len(value.Content) > migrationsLimit:
-		return fieldError("", key, fmt.Errorf("it lists %d, more than %d, the limit: combine some", len(value.Content), migrationsLimit))
+		return fieldError("", key, fmt.Errorf("it lists %d, more than the limit of %d: combine some", len(value.Content), migrationsLimit))
 	}
 	for i, item := range value.Content {
 		one, err := readMigration(item, i+1)
@@ -36,7 +36,7 @@ func (m *Manifest) readMigrations(key, value *yaml.Node) error {
 			return err
 		}
 		if slices.ContainsFunc(m.Migrations, func(other model.Migration) bool { return other.Name == one.Name }) {
-			return itemError(item, "", i+1, fmt.Errorf("there are two of the name %q: rename one", one.Name))
+			return itemError(item, "", i+1, fmt.Errorf("two migrations are named %q: rename one", one.Name))
 		}
 		m.Migrations = append(m.Migrations, one)
 	}
@@ -50,14 +50,14 @@ func (m *Manifest) readMigrations(key, value *yaml.Node) error {
 // readMigration parses one item. number is its position, for errors.
 func readMigration(item *yaml.Node, number int) (one model.Migration, err error) {
 	if item.Kind != yaml.MappingNode {
-		return one, itemError(item, "", number, errors.New("it must hold fields, such as {name: item-form, phase: migrate}"))
+		return one, itemError(item, "", number, errors.New("it must be a mapping of fields, such as {name: item-form, phase: migrate}"))
 	}
 	seen := map[string]bool{}
 	for i := 0; i+1 < len(item.Content); i += 2 {
 		key, value := item.Content[i], item.Content[i+1]
 		err := setMigration(&one, key.Value, value)
 		if seen[key.Value] {
-			err = errors.New("it is there twice: keep one")
+			err = errors.New("it appears twice: keep one")
 		}
 		if err != nil {
 			return one, itemError(key, key.Value, number, err)
@@ -115,10 +115,10 @@ func parseMigrationName(value *yaml.Node, into *string) error {
 	}
 	switch *into {
 	case "verify", "backup", "convert-records":
-		return fmt.Errorf("%q is a job that every cluster has: choose another name", *into)
+		return fmt.Errorf("%q is the name of a built-in job: choose another name", *into)
 	}
 	if ok, err := regexp.MatchString(`^[a-z0-9][a-z0-9-]{0,39}$`, *into); !ok || err != nil {
-		return fmt.Errorf("%q is not a name of a migration: use at most 40 small letters, digits and dashes, and begin with a letter or a digit", *into)
+		return fmt.Errorf("%q is not a valid migration name: use at most 40 lower-case letters, digits and dashes, and begin with a letter or a digit", *into)
 	}
 	return nil
 }

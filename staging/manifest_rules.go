@@ -86,7 +86,7 @@ func parseReleaseLines(value *yaml.Node, into *[]string) error {
 			return fmt.Errorf("%q is not a release line such as 3.3", line)
 		}
 		if i > 0 && line == (*into)[i-1] {
-			return fmt.Errorf("%q is there twice", line)
+			return fmt.Errorf("%q appears twice", line)
 		}
 	}
 	if len(*into) == 0 {
@@ -197,12 +197,12 @@ func (m Manifest) checkRules() error {
 		return archivefile.Refused("%s, field \"version\": %q: %v", archivefile.ManifestName, m.Version, err)
 	}
 	if from := m.Rules.Lowest; from != "" && !semver.MustParse(from).LessThan(own) {
-		return archivefile.Refused("%s, field %q: no member that runs %s or later can be upgraded to %s: name a lower version", archivefile.ManifestName, "reachable.from", from, m.Version)
+		return archivefile.Refused("%s, field %q: no member that runs %s or later can be upgraded to %s: specify a lower version", archivefile.ManifestName, "reachable.from", from, m.Version)
 	}
 	for _, line := range m.Rules.Skips {
 		first := semver.MustParse(line + ".0")
 		if first.GreaterThan(own) || first.Major() == own.Major() && first.Minor() == own.Minor() {
-			return archivefile.Refused("%s, field %q: nothing is skipped from %s to %s: name a line below it", archivefile.ManifestName, "reachable.skips", line, m.Version)
+			return archivefile.Refused("%s, field %q: an upgrade from %s to %s skips no release line: specify an earlier line", archivefile.ManifestName, "reachable.skips", line, m.Version)
 		}
 	}
 	return nil

@@ -46,7 +46,7 @@ func TestTarGz_DuplicateSumsFailEarly(t *testing.T) {
 	archive := d.in(t, archivefile.TarGz)
 	m := &meter{r: bytes.NewReader(archive)}
 	_, err := Open(m, int64(len(archive)), archivefile.DefaultLimits())
-	checkProblem(t, err, model.Refused, "side by side")
+	checkProblem(t, err, model.Refused, "conflict on some file systems")
 	if m.read > int64(len(archive))/4 {
 		t.Errorf("read %d of %d bytes, and kept them", m.read, len(archive))
 	}

@@ -37,7 +37,7 @@ func (s sums) migrations(m Manifest) error {
 	}
 	for _, name := range s.names() {
 		if strings.HasPrefix(name, archivefile.MigrationsDir) && !declared[name] {
-			return archivefile.Refused("it holds %s, but %s declares no such migration for such a platform: declare it there or leave the file out", name, archivefile.ManifestName)
+			return archivefile.Refused("it contains %s, but %s declares no such migration for that platform: declare it there or leave the file out", name, archivefile.ManifestName)
 		}
 	}
 	return nil

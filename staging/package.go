@@ -54,7 +54,7 @@ func Open(r io.ReaderAt, size int64, l archivefile.Limits) (*Package, error) {
 // r and never closes it. ctx applies only to this call.
 func OpenContext(ctx context.Context, r io.ReaderAt, size int64, l archivefile.Limits) (*Package, error) {
 	if size > l.Size {
-		return nil, archivefile.TooLarge("it is %d bytes long, more than %d, the limit", size, l.Size)
+		return nil, archivefile.TooLarge("it is %d bytes long, more than the limit of %d", size, l.Size)
 	}
 	s := &archivefile.Source{R: r, Size: size, Left: int64(l.Entries)*archivefile.DirectoryShare + archivefile.DirectoryRoom}
 	format, err := archivefile.Detect(s)

@@ -129,7 +129,7 @@ func (s sums) programs(m Manifest) error {
 	}
 	for _, name := range s.names() {
 		if platform, is := archivefile.PlatformOf(name); is && !named[platform] {
-			return archivefile.Refused("it holds %s, but %s does not name the platform %s: add it there or leave the file out", name, archivefile.ManifestName, platform)
+			return archivefile.Refused("it contains %s, but %s does not name the platform %s: add it there or leave the file out", name, archivefile.ManifestName, platform)
 		}
 	}
 	return nil

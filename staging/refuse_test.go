@@ -72,11 +72,11 @@ func TestVerify_Refusals(t *testing.T) {
 		{"a file after the signature", func(d *draft) { d.tail = []part{{name: "late", body: "x"}} },
 			model.Refused, []string{"late", "not in sha256sums"}},
 		{"sums of a file that is not there", func(d *draft) { d.sums["gone"] = archivefile.Digest{} },
-			model.Refused, []string{"gone", "does not hold"}},
+			model.Refused, []string{"gone", "does not contain"}},
 		{"sums that name a file twice", func(d *draft) { d.text = new(string(d.sums.format()) + string(d.sums.format())) },
 			model.Refused, []string{"sha256sums, line 6", "second time"}},
 		{"sums that name themselves", func(d *draft) { d.sums[archivefile.SumsName] = archivefile.Digest{} },
-			model.Refused, []string{"cannot cover"}},
+			model.Refused, []string{"cannot have a checksum"}},
 		{"path traversal in the sums", func(d *draft) { d.sums["../x"] = archivefile.Digest{} },
 			model.Refused, []string{"sha256sums, line 1", "../x", "leads out"}},
 		{"sums of another algorithm", func(d *draft) { d.text = new("d41d8cd98f00b204e9800998ecf8427e  manifest.yaml\n") },
@@ -93,7 +93,7 @@ func TestVerify_Refusals(t *testing.T) {
 		},
 			model.Refused, []string{`"name"`, "argo"}},
 		{"a manifest with an unknown field", func(d *draft) { d.replace(archivefile.ManifestName, goodManifest+"barriers: [1.0.5]\n") },
-			model.Refused, []string{"line 4", `"barriers"`, "does not know"}},
+			model.Refused, []string{"line 4", `"barriers"`, "unknown to this version"}},
 
 		{"no daemon for a platform of the manifest", func(d *draft) { d.remove("bin/linux/arm64/theseusd") },
 			model.Refused, []string{"bin/linux/arm64/theseusd", "--bin linux/arm64=DIR"}},
@@ -133,11 +133,11 @@ func TestVerify_Refusals(t *testing.T) {
 		{"a directory without a trailing slash", func(d *draft) { d.add(part{name: "dir", mode: fs.ModeDir | 0o755}) },
 			model.Refused, []string{"dir", "neither a regular file"}},
 		{"a name twice", func(d *draft) { d.tail = []part{{name: "docs/CHANGES", body: "it is better now\n"}} },
-			model.Refused, []string{"docs/CHANGES", "side by side"}},
+			model.Refused, []string{"docs/CHANGES", "conflict on some file systems"}},
 		{"names that differ by case", func(d *draft) { d.add(part{name: "DOCS/changes", body: "x"}) },
-			model.Refused, []string{"docs/CHANGES", "DOCS/changes", "side by side"}},
+			model.Refused, []string{"docs/CHANGES", "DOCS/changes", "conflict on some file systems"}},
 		{"a file and a directory of the same name", func(d *draft) { d.add(part{name: "docs/CHANGES/more", body: "x"}) },
-			model.Refused, []string{"docs/CHANGES", "docs/CHANGES/more", "side by side"}},
+			model.Refused, []string{"docs/CHANGES", "docs/CHANGES/more", "conflict on some file systems"}},
 	}, key, trust, formats...)
 }
 

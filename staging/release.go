@@ -32,7 +32,7 @@ func SignRelease(path string, key Key) error {
 		return err
 	}
 	if len(r.Missing) > 0 {
-		return model.Problemf(model.NotFound, "sign a release: %s names %s, which is not beside it: put it there, or list the files again with sha256sum", path, r.Missing[0])
+		return model.Problemf(model.NotFound, "sign a release: %s lists %s, which is not in the same directory: put it there, or list the files again with sha256sum", path, r.Missing[0])
 	}
 	return durable.WriteBytes(path+".minisig", 0o644, key.sign(text, Product+" release"))
 }
@@ -48,7 +48,7 @@ func VerifyRelease(path string, t Trust) (Released, error) {
 		return Released{}, fmt.Errorf("verify a release: %w", err)
 	}
 	if signatures == nil && !t.AllowUnsigned {
-		return Released{}, model.Problemf(model.Refused, "%[1]s is not signed (no %[1]s.minisig): put the signature beside it that was published with the release; what is verified here is the list, SHA256SUMS, and a package with `theseus package verify`", filepath.Base(path))
+		return Released{}, model.Problemf(model.Refused, "%[1]s is not signed (no %[1]s.minisig): put the release's published signature in the same directory; this command verifies the checksum list, SHA256SUMS: to verify a package, use `theseus package verify`", filepath.Base(path))
 	}
 	signer, err := t.JudgeDocument(filepath.Base(path), text, signatures)
 	if err != nil {
@@ -56,7 +56,7 @@ func VerifyRelease(path string, t Trust) (Released, error) {
 	}
 	r, err := compare(path, text)
 	if err == nil && len(r.Files) == 0 {
-		err = model.Problemf(model.NotFound, "verify a release: none of the files that %s names is beside it: put it into the directory that they are in", path)
+		err = model.Problemf(model.NotFound, "verify a release: none of the files that %s lists is in the same directory: move it to the directory that contains them", path)
 	}
 	r.Signer = signer
 	return r, err

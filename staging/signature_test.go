@@ -45,7 +45,7 @@ func TestSignatures_Threshold(t *testing.T) {
 		} {
 			facts, err := VerifyFile(t.Context(), signedBy(t, f, row.keys...), archivefile.DefaultLimits(), trust)
 			if !row.fits {
-				checkProblem(t, err, model.Refused, "1 of these are trusted here, where 2 are needed", "--add")
+				checkProblem(t, err, model.Refused, "1 of these are trusted here, but 2 are required", "--add")
 			} else if err != nil || !facts.Trusted {
 				t.Errorf("%s, %d keys: %+v, %v", f, len(row.keys), facts, err)
 			}

@@ -30,7 +30,7 @@ func readSums(text []byte) (all sums, err error) {
 	for i, line := range strings.Split(strings.TrimSuffix(string(text), "\n"), "\n") {
 		name, d, err := parseSum(line)
 		if _, twice := all[name]; err == nil && twice {
-			err = fmt.Errorf("it names %q a second time", name)
+			err = fmt.Errorf("it lists %q a second time", name)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", i+1, err)
@@ -53,7 +53,7 @@ func parseSum(line string) (name string, d archivefile.Digest, err error) {
 		return "", d, fmt.Errorf("%q: %s", name, why)
 	}
 	if name == archivefile.SumsName || name == archivefile.SignatureName {
-		return "", d, fmt.Errorf("it names %s, which it cannot cover", name)
+		return "", d, fmt.Errorf("it lists %s, which cannot have a checksum in this file", name)
 	}
 	return name, d, nil
 }
@@ -86,7 +86,7 @@ func (s sums) cover(entries map[string]archivefile.Entry) error {
 	}
 	for _, name := range s.names() {
 		if _, there := entries[name]; !there {
-			return archivefile.Refused("%s names %s, which the package does not hold: build it again with `theseus package build`", archivefile.SumsName, name)
+			return archivefile.Refused("%s names %s, which the package does not contain: build it again with `theseus package build`", archivefile.SumsName, name)
 		}
 	}
 	return nil

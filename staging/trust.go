@@ -52,7 +52,7 @@ func LoadTrust(keys []string, allowUnsigned bool) (Trust, error) {
 func keysOf(path string) ([]minisign.PublicKey, error) {
 	text, err := textfile.ReadArmored(path)
 	if err != nil {
-		return nil, fmt.Errorf("read trusted key: %q is neither a public key of minisign nor a file with one: %w", path, err)
+		return nil, fmt.Errorf("read trusted key: %q is neither a minisign public key nor a file with one: %w", path, err)
 	}
 	var keys []minisign.PublicKey
 	for i, line := range strings.Split(string(text), "\n") {
@@ -77,7 +77,7 @@ func TrustIn(list int, keys []string, needs int) (Trust, error) {
 	for _, text := range keys {
 		var key minisign.PublicKey
 		if err := key.UnmarshalText([]byte(text)); err != nil || key.String() != text {
-			return Trust{}, model.Problemf(model.Malformed, "%q is not a public key of minisign: give it as one word, the second line of the .pub file", text)
+			return Trust{}, model.Problemf(model.Malformed, "%q is not a minisign public key: give it as one word, the second line of the .pub file", text)
 		}
 		t.keys = append(t.keys, key)
 	}
@@ -108,7 +108,7 @@ func (t Trust) unsigned() (signature, error) {
 	if t.AllowUnsigned {
 		return signature{}, nil
 	}
-	return signature{}, archivefile.Refused("it is not signed (no %s): get the signed one from its publisher, or sign it with `theseus package sign`; only for tests there is theseusd --allow-unsigned", archivefile.SignatureName)
+	return signature{}, archivefile.Refused("it is not signed (no %s): get the signed one from its publisher, or sign it with `theseus package sign`; for tests only, use theseusd --allow-unsigned", archivefile.SignatureName)
 }
 
 // checkSignature checks the signatures in text against message.
@@ -122,7 +122,7 @@ func (t Trust) checkSignature(message, text []byte) (signature, error) {
 	case by.trusted || t.AllowUnsigned:
 		return by, nil
 	case t.Needs > 1:
-		return signature{}, archivefile.Refused("%s: have it signed by another one with `theseus package sign --add`", t.shortfall(by))
+		return signature{}, archivefile.Refused("%s: have it signed by another key with `theseus package sign --add`", t.shortfall(by))
 	case t.list > 0:
 		return signature{}, archivefile.Refused("%s: have it signed by a key that is in the list, or add the key to a new list", t.shortfall(by))
 	}
@@ -133,7 +133,7 @@ func (t Trust) checkSignature(message, text []byte) (signature, error) {
 func (t Trust) shortfall(by signature) string {
 	switch {
 	case t.Needs > 1:
-		return fmt.Sprintf("it is signed by %s, and %d of these are trusted here, where %d are needed", by.signer, len(by.valid), t.Needs)
+		return fmt.Sprintf("it is signed by %s, and %d of these are trusted here, but %d are required", by.signer, len(by.valid), t.Needs)
 	case t.list > 0:
 		return fmt.Sprintf("it is signed by key %s, which is not in list %d of trusted keys", by.signer, t.list)
 	}

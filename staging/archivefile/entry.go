@@ -34,13 +34,13 @@ func entryError(name string, cause error) error {
 	if len(name) > NameLimit {
 		name = name[:NameLimit] + "..."
 	}
-	return Refused("%q: %v; a package holds only plain files and directories with clean relative names: build it with `theseus package build`", name, cause)
+	return Refused("%q: %v; a package may contain only plain files and directories with clean relative names: build it with `theseus package build`", name, cause)
 }
 
 // disjoint checks that the named files can be unpacked together.
 func disjoint(names []string) error {
 	if first, second := collision(names); second != "" {
-		return Refused("%q and %q cannot exist side by side on every system: leave one of them out", first, second)
+		return Refused("%q and %q conflict on some file systems: leave one of them out", first, second)
 	}
 	return nil
 }
@@ -54,5 +54,5 @@ func Unreadable(f Format, err error) error {
 	case errors.Is(err, errLongDirectory):
 		return TooLarge("%v: build it with `theseus package build`", err)
 	}
-	return malformed("the %s archive is truncated or damaged (%v): send it again, and compare its checksum with the one that was published with it", f, err)
+	return malformed("the %s archive is truncated or damaged (%v): send it again, and compare its checksum with the published one", f, err)
 }

@@ -24,7 +24,7 @@ func ParseFormat(name string) (Format, error) {
 	if f := Format(name); slices.Contains([]Format{Zip, TarGz}, f) {
 		return f, nil
 	}
-	return "", model.Problemf(model.Malformed, "there is no format %q: a package is a %s or a %s", name, Zip, TarGz)
+	return "", model.Problemf(model.Malformed, "unknown format %q: a package is a %s or a %s", name, Zip, TarGz)
 }
 
 // FormatFor returns the format for a new package, by its file name. For an existing one, use
@@ -64,7 +64,7 @@ func Detect(s *Source) (Format, error) {
 	case bytes.HasPrefix(head, []byte(gzipMark)):
 		return TarGz, nil
 	}
-	return "", malformed("it is neither a zip nor a tar.gz archive, it begins with %q: "+notPackageHint, head)
+	return "", malformed("it is neither a zip nor a tar.gz archive; it begins with %q: "+notPackageHint, head)
 }
 
 // List returns an archive's files. If they are all in one top folder, their names are relative to

@@ -73,7 +73,7 @@ func (s *stream) check() error {
 		name, out, in = "it", s.out, read
 	}
 	if out > ratioFloor && out/s.ratio > in {
-		return TooLarge("%s unpacks to %d bytes and more from %d, more than %d times as many: build the package with `theseus package build`", name, out, in, s.ratio)
+		return TooLarge("%s unpacks to at least %d bytes from %d, a compression ratio above %d: build the package with `theseus package build`", name, out, in, s.ratio)
 	}
 	return nil
 }

@@ -55,7 +55,7 @@ func limitOf(name string) int64 {
 // Fits checks a metadata file against its size limit.
 func Fits(name string, size int64) error {
 	if limit := limitOf(name); size > limit {
-		return TooLarge("%s is %d bytes long, more than %d, the limit", name, size, limit)
+		return TooLarge("%s is %d bytes long, more than the limit of %d", name, size, limit)
 	}
 	return nil
 }

@@ -32,14 +32,14 @@ func (l Limits) check(entries []Entry, archive int64) error {
 	for _, e := range entries {
 		packed, unpacked = add(packed, e.packed), add(unpacked, e.Size)
 		if e.Size > ratioFloor && e.Size/ratio > e.packed {
-			return TooLarge("%s unpacks to %d bytes from %d, more than %d times as many: build the package with `theseus package build`", e.Name, e.Size, e.packed, ratio)
+			return TooLarge("%s unpacks to %d bytes from %d, a compression ratio above %d: build the package with `theseus package build`", e.Name, e.Size, e.packed, ratio)
 		}
 	}
 	if packed > archive {
-		return Refused("its files state %d packed bytes, more than the %d of the archive: they overlap; build the package with `theseus package build`", packed, archive)
+		return Refused("its files declare %d compressed bytes, more than the archive's %d, so they overlap; build the package with `theseus package build`", packed, archive)
 	}
 	if unpacked > ratioFloor && unpacked/ratio > archive {
-		return TooLarge("it unpacks to %d bytes from %d, more than %d times as many: build the package with `theseus package build`", unpacked, archive, ratio)
+		return TooLarge("it unpacks to %d bytes from %d, a compression ratio above %d: build the package with `theseus package build`", unpacked, archive, ratio)
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ func CheckNotes(text []byte) error {
 	case len(bytes.TrimSpace(text)) == 0:
 		return errors.New("it is empty: leave it out")
 	case len(text) > NotesLimit:
-		return errors.New("it is too long: write at most 16 KiB, and where to read more")
+		return errors.New("it is too long: write at most 16 KiB, and link to the details")
 	case !utf8.Valid(text):
 		return errors.New(plain)
 	}

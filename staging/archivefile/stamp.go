@@ -24,7 +24,7 @@ func Foreign(name string, says Statement) string {
 		return ""
 	}
 	goos, arch, _ := strings.Cut(platform, "/")
-	return fmt.Sprintf("it is built for %s, and the package has it for %s: build it with GOOS=%s GOARCH=%s, or package it for the platform that it is built for",
+	return fmt.Sprintf("it is built for %s, but the package lists it for %s: build it with GOOS=%s GOARCH=%s, or package it for the platform that it is built for",
 		says.platform, platform, goos, arch)
 }
 

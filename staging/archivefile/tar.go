@@ -96,7 +96,7 @@ func (t *tarball) file(h *tar.Header) error {
 	}
 	t.names = append(t.names, h.Name)
 	if len(t.names) > t.limits.Entries {
-		return TooLarge("it holds at least %d files, more than %d, the limit: pack what belongs together into one file", len(t.names), t.limits.Entries)
+		return TooLarge("it contains at least %d files, more than the limit of %d: combine related files into one", len(t.names), t.limits.Entries)
 	}
 	t.in.begin(h.Name)
 	if h.Typeflag == tar.TypeDir {
@@ -127,7 +127,7 @@ func (t *tarball) entry(h *tar.Header) (Entry, error) {
 // end checks that the files are followed by the end marker and only zeros. Tools disagree on
 // whether to unpack anything after it.
 func (t *tarball) end(last int64) error {
-	t.in.begin("what follows the last file")
+	t.in.begin("the data after the last file")
 	_, err := io.CopyBuffer(zeros{}, t.in, t.buf)
 	switch {
 	case errors.Is(err, errNonZero) || errors.Is(err, gzip.ErrHeader):
@@ -153,7 +153,7 @@ func (t *tarball) readError(err error) error {
 }
 
 // errNonZero is returned for bytes other than zero.
-var errNonZero = errors.New("there is more")
+var errNonZero = errors.New("unexpected non-zero data")
 
 // zeros is a writer that accepts only zero bytes.
 type zeros struct{}

@@ -15,7 +15,7 @@ func unzip(s *Source, l Limits) ([]Entry, error) {
 		return nil, Unreadable(Zip, err)
 	}
 	if stated > uint64(l.Entries) {
-		return nil, TooLarge("it holds %d files, more than %d, the limit: pack what belongs together into one file", stated, l.Entries)
+		return nil, TooLarge("it contains %d files, more than the limit of %d: combine related files into one", stated, l.Entries)
 	}
 	z, err := zip.NewReader(s, s.Size)
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // names are checked below
@@ -32,7 +32,7 @@ func unzip(s *Source, l Limits) ([]Entry, error) {
 // files returns the regular files, and refuses entries other than files and directories.
 func files(all []*zip.File, size int64, l Limits) ([]Entry, error) {
 	if len(all) > l.Entries {
-		return nil, TooLarge("it holds %d files, more than %d, the limit: pack what belongs together into one file", len(all), l.Entries)
+		return nil, TooLarge("it contains %d files, more than the limit of %d: combine related files into one", len(all), l.Entries)
 	}
 	var names []string
 	var entries []Entry
@@ -67,7 +67,7 @@ func checkZipEntry(f *zip.File) error {
 	case f.Flags&1 != 0:
 		return errors.New("it is encrypted")
 	case f.Method != zip.Store && f.Method != zip.Deflate:
-		return fmt.Errorf("it is packed by method %d, neither stored nor deflated", f.Method)
+		return fmt.Errorf("it is compressed with method %d, neither stored nor deflated", f.Method)
 	case f.UncompressedSize64 > 1<<62 || f.CompressedSize64 > 1<<62:
 		return errors.New("its size is not valid")
 	}

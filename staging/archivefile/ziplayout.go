@@ -119,7 +119,7 @@ func (s *Source) checkLocalHeader(f *zip.File, at int64) (next int64, err error)
 	}
 	encoded, err := s.readBytes(next, descriptorLength)
 	if err == nil && !bytes.Equal(encoded, append([]byte(descriptorMark), stated(f)...)) {
-		err = entryError(f.Name, errors.New("its data descriptor states another size or checksum than the directory"))
+		err = entryError(f.Name, errors.New("the size or checksum in its data descriptor differs from the directory"))
 	}
 	return next + descriptorLength, err
 }
@@ -143,9 +143,9 @@ func compareHeaders(f *zip.File, local []byte, name string, extra []byte) error 
 	case flags != f.Flags || flags&^flagsKnown != 0:
 		return fmt.Errorf("its flags are %#x in its local header and %#x in the directory", flags, f.Flags)
 	case method != f.Method:
-		return fmt.Errorf("it is packed by method %d in its local header and %d in the directory", method, f.Method)
+		return fmt.Errorf("it is compressed with method %d in its local header and %d in the directory", method, f.Method)
 	case !agrees(encoded, stated(f), flags&flagDescriptor != 0):
-		return errors.New("it has another size or checksum in its local header than in the directory")
+		return errors.New("the size or checksum in its local header differs from the directory")
 	}
 	for _, fields := range [][]byte{extra, f.Extra} {
 		if err := checkExtras(fields); err != nil {

@@ -68,7 +68,7 @@ func describeAll(ctx context.Context, d directory, trust staging.Trust) ([]Item,
 		items = append(items, it)
 	}
 	if len(items) == 0 {
-		return nil, model.Problemf(model.NotFound, "it holds no package: put some in, with names that end in .zip, .tar.gz or .tgz")
+		return nil, model.Problemf(model.NotFound, "it contains no package: add files whose names end in .zip, .tar.gz or .tgz")
 	}
 	return sorted(items)
 }

@@ -104,7 +104,7 @@ func TestBuild_InvalidInput(t *testing.T) {
 		})
 	}
 	_, err := Build(t.Context(), t.TempDir(), staging.Trust{AllowUnsigned: true}, nil)
-	wantProblem(t, err, model.NotFound, "holds no package")
+	wantProblem(t, err, model.NotFound, "contains no package")
 	_, err = Build(t.Context(), filepath.Join(t.TempDir(), "gone"), staging.Trust{AllowUnsigned: true}, nil)
 	if err == nil {
 		t.Error("Build succeeded on a missing directory")

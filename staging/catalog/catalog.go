@@ -105,7 +105,7 @@ func (c *Catalog) notFound(reference, name string) error {
 
 func alternatives(reference string, items []Item) string {
 	if strings.ContainsAny(reference, "@:=/") {
-		return "a name is written theseus, theseus-1.1.0 or theseus-stable"
+		return "expected a name such as theseus, theseus-1.1.0 or theseus-stable"
 	}
 	if len(items) == 0 {
 		return "it is empty"
@@ -133,7 +133,7 @@ func readSmall(ctx context.Context, s source, file string, limit int64) ([]byte,
 		return nil, err
 	}
 	if int64(len(text)) > limit {
-		return nil, model.Problemf(model.TooLarge, "%s is longer than %d bytes, the limit", file, limit)
+		return nil, model.Problemf(model.TooLarge, "%s is longer than the limit of %d bytes", file, limit)
 	}
 	return text, nil
 }

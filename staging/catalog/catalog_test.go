@@ -30,7 +30,7 @@ func TestFind_References(t *testing.T) {
 	for reference, word := range map[string]string{
 		"theseus-1.3.0": "it has theseus-1.2.0-rc.1 (testing), theseus-1.1.0 (stable), theseus-1.0.0 (stable)",
 		"theseus-1.1":   "it has", "theseus-": "it has", "": "it has", "drp": "it has", "theseus-vstable": "it has",
-		"theseus@1.1.0": "a name is written", "catalog:theseus": "a name is written",
+		"theseus@1.1.0": "expected a name such as", "catalog:theseus": "expected a name such as",
 	} {
 		_, err := c.Find(reference)
 		wantProblem(t, err, model.NotFound, s.dir, word)

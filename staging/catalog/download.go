@@ -55,7 +55,7 @@ func (c *Catalog) complete(ctx context.Context, item Item, p *partial) (staging.
 		return staging.Facts{}, err
 	}
 	if got := p.digest(); got != item.SHA256 {
-		return staging.Facts{}, p.reject("%s has the sha256 %s, %s says %s: one of them was changed or damaged; ask the owner of the catalog", item.File, got, indexName, item.SHA256)
+		return staging.Facts{}, p.reject("%s has the sha256 %s, but %s lists %s: one of them was changed or damaged; ask the owner of the catalog", item.File, got, indexName, item.SHA256)
 	}
 	facts, err := c.verifyItem(ctx, item, p.file)
 	if model.KindOf(err) != "" {
@@ -105,7 +105,7 @@ func (c *Catalog) part(ctx context.Context, item Item, p *partial) error {
 	}
 	defer s.Close()
 	if s.size >= 0 && s.size != item.Size {
-		return p.reject("%s is %d bytes long, %s says %d: one of them was changed or damaged; ask the owner of the catalog", item.File, s.size, indexName, item.Size)
+		return p.reject("%s is %d bytes long, but %s lists %d: one of them was changed or damaged; ask the owner of the catalog", item.File, s.size, indexName, item.Size)
 	}
 	if s.from != p.have || s.from == 0 {
 		if err := p.restart(s.tag); err != nil {
@@ -116,7 +116,7 @@ func (c *Catalog) part(ctx context.Context, item Item, p *partial) error {
 		return err
 	}
 	if p.have != item.Size {
-		return p.reject("%s does not have the %d bytes that %s says: one of them was changed or damaged; ask the owner of the catalog", item.File, item.Size, indexName)
+		return p.reject("%s does not have the %d bytes that %s lists: one of them was changed or damaged; ask the owner of the catalog", item.File, item.Size, indexName)
 	}
 	return nil
 }
@@ -128,13 +128,13 @@ func (c *Catalog) verifyItem(ctx context.Context, item Item, f *os.File) (stagin
 		return facts, err
 	}
 	if (facts.Service != "") != item.OfServices() || item.OfServices() && facts.Service != item.Name {
-		return facts, model.Problemf(model.Refused, "%s is a package of %s, which %s does not say: ask the owner of the catalog to build it again", item.File, cmp.Or(facts.Service, staging.Product), indexName)
+		return facts, model.Problemf(model.Refused, "%s is a package of %s, which does not match its entry in %s: ask the owner of the catalog to build it again", item.File, cmp.Or(facts.Service, staging.Product), indexName)
 	}
 	if facts.Version != item.Version {
-		return facts, model.Problemf(model.Refused, "%s is of version %s, %s says %s: ask the owner of the catalog", item.File, facts.Version, indexName, item.Version)
+		return facts, model.Problemf(model.Refused, "%s has version %s, but %s lists %s: ask the owner of the catalog", item.File, facts.Version, indexName, item.Version)
 	}
 	if have := platforms(facts); !slices.Equal(have, slices.Sorted(slices.Values(item.Platforms))) {
-		return facts, model.Problemf(model.Refused, "%s is for %v, %s says %v: ask the owner of the catalog", item.File, have, indexName, item.Platforms)
+		return facts, model.Problemf(model.Refused, "%s is for %v, but %s lists %v: ask the owner of the catalog", item.File, have, indexName, item.Platforms)
 	}
 	if !slices.Equal(services(facts), item.Services) {
 		return facts, model.Problemf(model.Refused, "the services of %s or their rules differ from those in %s: ask the owner of the catalog to build it again", item.File, indexName)

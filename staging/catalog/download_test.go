@@ -55,10 +55,10 @@ func TestDownload_FailureKeepsTarget(t *testing.T) {
 		"missing": {func(s *fixture) { check(s.T, os.Remove(filepath.Join(s.dir, "theseus-1.1.0.zip"))) }, model.NotFound, "theseus-1.1.0.zip"},
 		"another version inside": {func(s *fixture) {
 			s.replace("version: 1.1.0", "version: 1.1.5")
-		}, model.Refused, "is of version 1.1.0, catalog.yaml says 1.1.5"},
+		}, model.Refused, "has version 1.1.0, but catalog.yaml lists 1.1.5"},
 		"another platform inside": {func(s *fixture) {
 			s.replace("[linux/amd64]", "[linux/arm64]")
-		}, model.Refused, "is for [linux/amd64], catalog.yaml says [linux/arm64]"},
+		}, model.Refused, "is for [linux/amd64], but catalog.yaml lists [linux/arm64]"},
 		"unsigned package": {func(s *fixture) { s.swap(nil) }, model.Refused, "it is not signed"},
 		"untrusted signer": {func(s *fixture) { s.swap(newKey(s.T)) }, model.Refused, "not trusted here"},
 		"not a package": {func(s *fixture) {

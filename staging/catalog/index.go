@@ -39,10 +39,10 @@ func parseIndex(text []byte) ([]Item, error) {
 		return nil, refused("it cannot be read: %v; if it is newer than this program, get a newer one", err)
 	}
 	if err := d.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
-		return nil, refused("it holds more than one document: keep the first")
+		return nil, refused("it contains more than one document: keep the first")
 	}
 	if len(i.Items) > itemsLimit {
-		return nil, model.Problemf(model.TooLarge, "%s: it has %d items, more than %d, the limit: split the catalog", indexName, len(i.Items), itemsLimit)
+		return nil, model.Problemf(model.TooLarge, "%s: it has %d items, more than the limit of %d: split the catalog", indexName, len(i.Items), itemsLimit)
 	}
 	for n, it := range i.Items {
 		if err := it.check(); err != nil {
@@ -60,7 +60,7 @@ func sorted(items []Item) ([]Item, error) {
 	slices.SortStableFunc(items, order)
 	for i := 1; i < len(items); i++ {
 		if order(items[i-1], items[i]) == 0 {
-			return nil, refused("it has both %s as %s and %s as %s, and neither is the newer: keep one", items[i-1].Reference(), items[i-1].File, items[i].Reference(), items[i].File)
+			return nil, refused("it has both %s as %s and %s as %s, and neither is newer: keep one", items[i-1].Reference(), items[i-1].File, items[i].Reference(), items[i].File)
 		}
 	}
 	return items, nil

@@ -121,7 +121,7 @@ func checkPlatforms(all []string) error {
 			return fmt.Errorf("platforms: %q is not of the form os/arch, such as linux/amd64", platform)
 		}
 		if seen[platform] {
-			return fmt.Errorf("platforms: %q is there twice", platform)
+			return fmt.Errorf("platforms: %q appears twice", platform)
 		}
 		seen[platform] = true
 	}

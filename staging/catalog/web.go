@@ -107,7 +107,7 @@ func streamFrom(file string, from int64, a *http.Response) (*stream, error) {
 		}
 		return nil, problem(model.Refused, file, a, "the server returned the wrong range (Content-Range %q)", a.Header.Get("Content-Range"))
 	case http.StatusRequestedRangeNotSatisfiable:
-		return nil, problem(model.Refused, file, a, "it is shorter than %s says", indexName)
+		return nil, problem(model.Refused, file, a, "it is shorter than the size in %s", indexName)
 	case http.StatusNotFound, http.StatusGone:
 		return nil, problem(model.NotFound, file, a, "it does not exist")
 	case http.StatusUnauthorized:
@@ -119,7 +119,7 @@ func streamFrom(file string, from int64, a *http.Response) (*stream, error) {
 }
 
 func problem(kind model.Kind, file string, a *http.Response, format string, args ...any) *model.Problem {
-	return model.Problemf(kind, "%s: %s (answer %d of %s)", file, fmt.Sprintf(format, args...), a.StatusCode, a.Request.URL.Host)
+	return model.Problemf(kind, "%s: %s (status %d from %s)", file, fmt.Sprintf(format, args...), a.StatusCode, a.Request.URL.Host)
 }
 
 // parseRange parses "bytes 5-9/10" and returns the total size. fits reports whether the range runs
@@ -153,7 +153,7 @@ func connectionError(ctx context.Context, file string, err error) error {
 	err = proxy.Cause(err)
 	var authority x509.UnknownAuthorityError
 	if errors.As(err, &authority) {
-		return model.Problemf(model.Unavailable, "%s: %w: make the system trust the CA of the catalog, or name its file by SSL_CERT_FILE", file, err)
+		return model.Problemf(model.Unavailable, "%s: %w: make the system trust the CA of the catalog, or set SSL_CERT_FILE to its file", file, err)
 	}
 	return model.Problemf(model.Unavailable, "%s: %w", file, err)
 }

@@ -43,7 +43,7 @@ func (c Chain) Next(own staging.Trust, signed model.KeyList) (Chain, error) {
 	}
 	for _, k := range c.Last.Revoked {
 		if !slices.ContainsFunc(l.Revoked, func(o model.TrustedKey) bool { return staging.KeyBytes(o.Key) == staging.KeyBytes(k.Key) }) {
-			return c, model.Problemf(model.Refused, "list %d of trusted keys does not say that %s is revoked: a key that was revoked stays so", l.Number, k.Name)
+			return c, model.Problemf(model.Refused, "list %d of trusted keys does not list %s as revoked: a revoked key must stay revoked", l.Number, k.Name)
 		}
 	}
 	by, signers := staging.Trust{}, fmt.Sprintf("%d keys of list %d", c.Last.Threshold, c.Last.Number)

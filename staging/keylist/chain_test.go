@@ -130,7 +130,7 @@ func TestRevoked_StaysRevoked(t *testing.T) {
 			t.Errorf("the revoked key is trusted again: %q", got)
 		}
 		_, err := Follow(own, []model.KeyList{one, two}).Next(own, again)
-		if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "does not say that a is revoked") {
+		if model.KindOf(err) != model.Refused || !strings.Contains(err.Error(), "does not list a as revoked") {
 			t.Error(err)
 		}
 	}
@@ -151,7 +151,7 @@ func TestRevoked_SameKeyOtherID(t *testing.T) {
 		{Number: 1, Threshold: 1, Keys: append(k.named("b"), again), Revoked: k.named("a")},
 		{Number: 1, Threshold: 2, Keys: append(k.named("a"), again)},
 	} {
-		if _, err := l.Text(); model.KindOf(err) != model.Malformed || !strings.Contains(err.Error(), "the key is there twice") {
+		if _, err := l.Text(); model.KindOf(err) != model.Malformed || !strings.Contains(err.Error(), "the key appears twice") {
 			t.Errorf("%+v: %v", l, err)
 		}
 	}

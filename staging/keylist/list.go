@@ -33,7 +33,7 @@ var keyName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`
 // Parse parses and validates a list.
 func Parse(text string) (l List, err error) {
 	if len(text) > textLimit {
-		return l, model.Problemf(model.TooLarge, "the list of trusted keys has %d bytes, more than %d, the limit", len(text), textLimit)
+		return l, model.Problemf(model.TooLarge, "the list of trusted keys has %d bytes, more than the limit of %d", len(text), textLimit)
 	}
 	if err := strictjson.Decode([]byte(text), &l); err != nil {
 		return l, model.Problemf(model.Malformed, "read the list of trusted keys: %v: make it with `theseus package keys make`", err)
@@ -68,7 +68,7 @@ func (l List) check() error {
 	case l.Number < 1 || (l.Number == 1) != (l.After == ""):
 		return refuse("number %d, after %q: the first list must be number 1, and each later list must name its predecessor", l.Number, l.After)
 	case len(l.Keys) == 0 || len(l.Keys) > keysLimit || len(l.Revoked) > revokedLimit:
-		return refuse("it has %d keys and %d that are revoked: expected 1 to %d, and %d at most", len(l.Keys), len(l.Revoked), keysLimit, revokedLimit)
+		return refuse("it has %d keys and %d revoked keys: expected 1 to %d keys and at most %d revoked keys", len(l.Keys), len(l.Revoked), keysLimit, revokedLimit)
 	case l.Threshold < 1 || l.Threshold > len(l.Keys):
 		return refuse("threshold %d: expected 1 to %d, the number of its keys", l.Threshold, len(l.Keys))
 	}
@@ -80,7 +80,7 @@ func (l List) check() error {
 		}
 		key := staging.KeyBytes(k.Key) // a revoked key must not return under another ID
 		if names[k.Name] || keys[key] {
-			return refuse("%s: the name or the key is there twice", k.Name)
+			return refuse("%s: the name or the key appears twice", k.Name)
 		}
 		names[k.Name], keys[key], all = true, true, append(all, k.Key)
 	}
