@@ -42,7 +42,7 @@ func TestArchive_MissingChunk(t *testing.T) {
 		t.Fatal(err)
 	}
 	n, err := a.ReadAt(make([]byte, len(c.Bytes)), 0)
-	if n != fsm.ChunkSize || err == nil || !strings.Contains(err.Error(), "chunk 1 is not here") {
+	if n != fsm.ChunkSize || err == nil || !strings.Contains(err.Error(), "chunk 1 is missing") {
 		t.Errorf("read %d bytes, %v", n, err)
 	}
 }

@@ -143,7 +143,7 @@ func (c *current) discard(old *generation) {
 	c.retire(old.close)
 	err := crash.Point("install-remove", func() error { return os.RemoveAll(old.dir) })
 	if err != nil {
-		c.log.Warn("could not remove the state before the snapshot", "error", err)
+		c.log.Warn("could not remove the state that the snapshot replaced", "error", err)
 	}
 }
 

@@ -56,7 +56,7 @@ func liveName(state string) (string, error) {
 	}
 	name := strings.TrimSuffix(string(raw), "\n")
 	if name == "" || name != filepath.Base(name) || strings.HasPrefix(name, ".") {
-		return "", fmt.Errorf("read %s: %q names no generation", filepath.Join(state, currentFile), name)
+		return "", fmt.Errorf("read %s: %q is not a generation name", filepath.Join(state, currentFile), name)
 	}
 	return name, nil
 }

@@ -51,7 +51,7 @@ func stopIn(tx *bolt.Tx) (*StoppedError, error) {
 	}
 	var stop StoppedError
 	if err := strictjson.Decode(raw, &stop); err != nil {
-		return nil, fmt.Errorf("read where the store stopped: %w", err)
+		return nil, fmt.Errorf("read the entry at which the store stopped: %w", err)
 	}
 	return &stop, nil
 }

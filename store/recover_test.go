@@ -90,7 +90,7 @@ func TestOpen_KeepsUnreadableLog(t *testing.T) {
 		}
 	}
 	change(version(2))
-	if _, err := Open(s.dir, Options{}); err == nil || !strings.Contains(err.Error(), "does not know its version 2") {
+	if _, err := Open(s.dir, Options{}); err == nil || !strings.Contains(err.Error(), "unknown entry version 2") {
 		t.Errorf("Open: got %v, want an error about the version", err)
 	}
 	change(version(1))

@@ -54,7 +54,7 @@ func (n Snapshots) Create(version raft.SnapshotVersion, index, term uint64, conf
 		return nil, err
 	}
 	if version != snapshotVersion {
-		return nil, fmt.Errorf("snapshot of version %d: this version knows %d", version, snapshotVersion)
+		return nil, fmt.Errorf("unsupported snapshot version %d: this release reads version %d", version, snapshotVersion)
 	}
 	return &sink{store: n.store, meta: raft.SnapshotMeta{
 		Version: version, ID: snapshotID(fsm.Position{Index: index, Term: term}), Index: index, Term: term,
@@ -104,7 +104,7 @@ func (n Snapshots) recordSnapshot(meta raft.SnapshotMeta) error {
 	to := fsm.Position{Index: meta.Index, Term: meta.Term}
 	err := n.store.current.update(func(tx *bolt.Tx) error { return recordSnapshotIn(tx, meta) })
 	if err != nil {
-		return fmt.Errorf("note snapshot at %d: %w", meta.Index, err)
+		return fmt.Errorf("record snapshot at %d: %w", meta.Index, err)
 	}
 	n.store.progress.advance(to)
 	return nil

@@ -115,7 +115,7 @@ func decodeStreamHeader(raw []byte) (h streamHeader, err error) {
 		return h, fmt.Errorf("read its header: %w", err)
 	}
 	if format.Format != streamFormat {
-		return h, fmt.Errorf("its format is %d, this version knows %d", format.Format, streamFormat)
+		return h, fmt.Errorf("its format is %d, but this version reads format %d", format.Format, streamFormat)
 	}
 	if err := strictjson.Decode(raw, &h); err != nil {
 		return h, fmt.Errorf("read its header: %w", err)
@@ -161,7 +161,7 @@ func checkEnd(r io.Reader, sum uint32) error {
 		return errors.New("its checksum does not match its content")
 	}
 	if n, _ := r.Read(end[:1]); n > 0 {
-		return errors.New("there are bytes after its end")
+		return errors.New("unexpected data after its end")
 	}
 	return nil
 }

@@ -64,7 +64,7 @@ func Read(lines [][]byte) (*Trail, error) {
 	}
 	for class, c := range t.chains {
 		if first := c.acts[0].Seq; first > 1 && len(c.acts) < Kept { // lines are dropped only when a class is full
-			broken[class] = errors.Join(broken[class], fmt.Errorf("class %s: it begins with line %d and has only %d: older ones were deleted", class, first, len(c.acts)))
+			broken[class] = errors.Join(broken[class], fmt.Errorf("class %s: it begins with line %d and has only %d lines: older ones were deleted", class, first, len(c.acts)))
 		}
 	}
 	return t, joinByClass(broken)

@@ -34,23 +34,23 @@ func until[B any](what string, most time.Duration, of func(B) string) func(claim
 			return fmt.Errorf("%s: %w", what, err)
 		}
 		if last := c.now.Add(most + maxClockSkew); at.After(last) {
-			return fmt.Errorf("%s is %s, and the latest that is possible is %s: check the clock of that member", what, at.UTC().Format(time.RFC3339), last.UTC().Format(time.RFC3339))
+			return fmt.Errorf("%s is %s, but the latest allowed time is %s: check the clock of that member", what, at.UTC().Format(time.RFC3339), last.UTC().Format(time.RFC3339))
 		}
 		return nil
 	}
 }
 
 func tokenEnds() func(claim) error {
-	return until("the end of the token", model.LongestToken, func(c fsm.TokenPut) string { return c.Token.Expires })
+	return until("the token's expiry", model.LongestToken, func(c fsm.TokenPut) string { return c.Token.Expires })
 }
 
 func pruneBefore() func(claim) error {
-	return until("the time before which tokens have expired", 0, func(c fsm.TokenPrune) string { return c.Before })
+	return until("the cutoff for expired tokens", 0, func(c fsm.TokenPrune) string { return c.Before })
 }
 
 func inviteEnds() func(claim) error {
-	ends := until("the end of the join token", model.LongestToken, func(c fsm.InviteMake) string { return c.Token.Expires })
-	before := until("the time before which tokens have expired", 0, func(c fsm.InviteMake) string { return c.Before })
+	ends := until("the join token's expiry", model.LongestToken, func(c fsm.InviteMake) string { return c.Token.Expires })
+	before := until("the cutoff for expired tokens", 0, func(c fsm.InviteMake) string { return c.Before })
 	return func(c claim) error {
 		if err := ends(c); err != nil {
 			return err

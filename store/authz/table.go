@@ -67,10 +67,10 @@ func (t Table) Admit(by Proposer, data []byte, now time.Time, on *fsm.View) ([]b
 	}
 	var a fsm.Audit // a superset of fsm.Act
 	if err := json.Unmarshal(c.Body, &a); err != nil {
-		return nil, fmt.Errorf("read an act: %w", err)
+		return nil, fmt.Errorf("read an audit record: %w", err)
 	}
 	if n := len(a.By) + len(a.From); a.By == "" || n > nameLimit {
-		return nil, &RefusedError{Command: c.Op, Reason: fmt.Sprintf("it names a user and an address with %d bytes: a user is needed, and the limit is %d", n, nameLimit)}
+		return nil, &RefusedError{Command: c.Op, Reason: fmt.Sprintf("its user and address have %d bytes: a user is required, and the limit is %d", n, nameLimit)}
 	}
 	if one.op, one.body, one.given = a.Op, a.Body, true; a.Op != "" {
 		if err := t.check(one); err != nil {

@@ -26,12 +26,12 @@ func leader() who {
 
 // user matches a user who is logged in at the member, and named by the enclosing act.
 func user() who {
-	return who{"a user, in an act", func(c claim) (bool, error) { return c.given, nil }}
+	return who{"a user, in an audited request", func(c claim) (bool, error) { return c.given, nil }}
 }
 
 // itself matches the member that a command is about.
 func itself[B any](member func(B) string) who {
-	return who{"the member that it is about", about(func(c claim, body B) (bool, error) {
+	return who{"the affected member", about(func(c claim, body B) (bool, error) {
 		return member(body) == c.by.ID, nil
 	})}
 }
@@ -60,7 +60,7 @@ func runner[B any](job func(B) string) who {
 
 // recipient matches a user who uploads a package to the proposing member.
 func recipient() who {
-	return who{"the member that receives the upload, for a user", about(func(c claim, body fsm.StageAnnounce) (bool, error) {
+	return who{"the member that receives the upload, on behalf of a user", about(func(c claim, body fsm.StageAnnounce) (bool, error) {
 		return c.given && body.Staging.Receiver == c.by.ID, nil
 	})}
 }
@@ -89,7 +89,7 @@ func holder() who {
 
 // author matches the member that a note is about, while the cluster cannot read upgrade.event.
 func author() who {
-	return who{"the member that it is about, below protocol level 7", about(func(c claim, body fsm.UpgradeRef) (bool, error) {
+	return who{"the affected member, below protocol level 7", about(func(c claim, body fsm.UpgradeRef) (bool, error) {
 		r, err := c.on.Recorded("")
 		return fsm.Gate(fsm.OpUpgradeEvent, model.Cluster{Level: r.Level}) != nil && legacy.IsAbout(body.Note, c.by.Name), err
 	})}
@@ -98,7 +98,7 @@ func author() who {
 // host matches a member that enrols a joiner. It does not match if the joiner is another existing member,
 // which has its own key.
 func host() who {
-	return who{"the member that was shown a join token, for whom the cluster does not know by another key", about(func(c claim, body fsm.MemberEnrol) (bool, error) {
+	return who{"the member that received a join token, for a joiner that has no other key on record", about(func(c claim, body fsm.MemberEnrol) (bool, error) {
 		if !c.given || body.Enrolment.Token == "" {
 			return false, nil
 		}

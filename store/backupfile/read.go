@@ -77,7 +77,7 @@ func (b *reader) header() error {
 		Format int `json:"format"`
 	}
 	if err := json.Unmarshal(line, &peek); err != nil || peek.Format == 0 {
-		return errors.New("it is not a backup: it does not begin with the header of one")
+		return errors.New("it is not a backup: it does not begin with a backup header")
 	}
 	if bytes.HasSuffix(line, []byte("\r\n")) {
 		return errors.New("its line ends were changed to CRLF, which breaks its checksum: copy the backup again in binary mode, or convert it back with dos2unix")
@@ -172,12 +172,12 @@ func (b *reader) end(line []byte) error {
 	b.found.SHA256, b.found.Digest = hex.EncodeToString(b.sum.Sum(nil)), hex.EncodeToString(b.digest.Sum(nil))
 	switch {
 	case t.SHA256 != b.found.SHA256:
-		return fmt.Errorf("the file is damaged: its lines have SHA-256 %s, and its last line says %s", b.found.SHA256, t.SHA256)
+		return fmt.Errorf("the file is damaged: its lines have SHA-256 %s, but its last line says %s", b.found.SHA256, t.SHA256)
 	case t.Records != b.found.Records:
-		return fmt.Errorf("the file is damaged: it has %d records, and its last line says %d", b.found.Records, t.Records)
+		return fmt.Errorf("the file is damaged: it has %d records, but its last line says %d", b.found.Records, t.Records)
 	}
 	if _, err := b.from.ReadByte(); !errors.Is(err, io.EOF) {
-		return errors.New("there is more after the end")
+		return errors.New("unexpected data after the last line")
 	}
 	return nil
 }

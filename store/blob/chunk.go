@@ -112,7 +112,7 @@ func readChunks(tx *bolt.Tx, by copier, p []byte, off int64) (n int, err error) 
 		number := off / fsm.ChunkSize
 		chunk := Payload(tx, uint32(number))
 		if chunk == nil || len(chunk) < fsm.ChunkSize && (number+1)*fsm.ChunkSize < size {
-			return n, fmt.Errorf("chunk %d is not here", number)
+			return n, fmt.Errorf("chunk %d is missing", number)
 		}
 		step, err := by.Copy(p[n:], chunk[off%fsm.ChunkSize:])
 		n += step

@@ -124,7 +124,7 @@ func (d *Dir) KeepOnly(keep map[string]bool) error {
 			continue
 		}
 		if err := os.RemoveAll(filepath.Join(d.path, e.Name())); err != nil {
-			return fmt.Errorf("remove an archive that no record names: %w", err)
+			return fmt.Errorf("remove an unreferenced archive: %w", err)
 		}
 	}
 	return durable.SyncDir(d.path)

@@ -123,7 +123,7 @@ func (p *checkpoint) pin(db *bolt.DB) (*bolt.Tx, []byte, error) {
 	meta := make([]byte, metaSize)
 	_, err = p.db.ReadAt(meta, int64(tx.ID()%2)*int64(db.Info().PageSize))
 	if err == nil && (!isMeta(meta) || txOf(meta) != uint64(tx.ID())) {
-		err = errors.New("its meta page is not the one of the last commit")
+		err = errors.New("its meta page does not belong to the last commit")
 	}
 	if err != nil {
 		return nil, nil, errors.Join(err, tx.Rollback())

@@ -18,7 +18,7 @@ func (b *File) Copy(to, value []byte) (int, error) {
 	}
 	n, err := b.file.ReadAt(to[:size], int64(reflect.ValueOf(value).Pointer()-b.Info().Data))
 	if errors.Is(err, io.EOF) {
-		err = Damaged(b.Path(), "it ends within a value")
+		err = Damaged(b.Path(), "truncated value")
 	}
 	return n, err
 }

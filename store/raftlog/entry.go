@@ -29,7 +29,7 @@ const (
 	formCRC   = 2 // a stub with a CRC-32C, from protocol level 7
 )
 
-var errEntry = errors.New("not an entry of the log")
+var errEntry = errors.New("invalid log entry")
 
 // stub replaces a chunk's payload in the log. Its number, length and sum must match the package file.
 type stub struct {
@@ -102,7 +102,7 @@ func decodeEntry(raw []byte, l *raft.Log) (*stub, error) {
 		return nil, fmt.Errorf("%w: too short (%d bytes)", errEntry, len(raw))
 	}
 	if raw[0] != entryVersion {
-		return nil, fmt.Errorf("%w: this version does not know its version %d", errEntry, raw[0])
+		return nil, fmt.Errorf("%w: unknown entry version %d", errEntry, raw[0])
 	}
 	extensions, rest, err := cutSized(raw[entryHeader:])
 	if err != nil {
@@ -138,7 +138,7 @@ func decodeData(form byte, data []byte, l *raft.Log) (*stub, error) {
 	case formStub, formCRC:
 		return decodeStub(form, data)
 	}
-	return nil, fmt.Errorf("%w: this version does not know its form %d", errEntry, form)
+	return nil, fmt.Errorf("%w: unknown entry form %d", errEntry, form)
 }
 
 func decodeStub(form byte, data []byte) (*stub, error) {

@@ -55,7 +55,7 @@ func retentionIn(tx *bolt.Tx) (r retention, on bool, err error) {
 		return r, false, nil
 	}
 	if err := strictjson.Decode(raw, &r); err != nil {
-		return r, true, fmt.Errorf("read which commands are retained: %w", err)
+		return r, true, fmt.Errorf("read the range of retained commands: %w", err)
 	}
 	return r, true, nil
 }
@@ -173,7 +173,7 @@ func commandIn(in entries, index uint64) ([]byte, error) {
 // Errors returned by Commands.
 var (
 	ErrCompacted = errors.New("the log does not reach back that far")
-	ErrTooMuch   = errors.New("there are more than can be replayed")
+	ErrTooMuch   = errors.New("too many commands to replay")
 )
 
 // Commands calls each for the commands in (after, through], in order.

@@ -154,7 +154,7 @@ func Chain(all map[string]model.Receipt) (linked int, err error) {
 		case before.receipt.Number+1 != next.receipt.Number:
 			continue
 		case before.digest != next.receipt.Previous:
-			return 0, fmt.Errorf("receipt %d is not the one that receipt %d follows: one of them was replaced", before.receipt.Number, next.receipt.Number)
+			return 0, fmt.Errorf("receipt %d is not the predecessor of receipt %d: one of them was replaced", before.receipt.Number, next.receipt.Number)
 		}
 		linked++
 	}

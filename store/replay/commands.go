@@ -124,7 +124,7 @@ func readCommands(r io.Reader) (*Commands, error) {
 		return nil, err
 	}
 	if head.V != fileVersion {
-		return nil, fmt.Errorf("they have version %d, this program reads version %d", head.V, fileVersion)
+		return nil, fmt.Errorf("the commands have version %d, this program reads version %d", head.V, fileVersion)
 	}
 	c := &Commands{After: head.After, each: head.Each}
 	for {

@@ -33,7 +33,7 @@ func Open(path string) (*Copy, error) {
 // New creates empty records.
 func New(path string) (*Copy, error) {
 	if err := boltfile.Create(path); err != nil {
-		return nil, fmt.Errorf("make records: %w", err)
+		return nil, fmt.Errorf("create records: %w", err)
 	}
 	return Open(path)
 }

@@ -77,7 +77,7 @@ func (l *Log) Get(index uint64) ([]byte, error) {
 
 func (p place) check(index uint64, data []byte) error {
 	if sum(data) != p.sum {
-		return boltfile.Damaged(p.in.path, fmt.Sprintf("entry %d is not what was written", index))
+		return boltfile.Damaged(p.in.path, fmt.Sprintf("entry %d is corrupt", index))
 	}
 	return nil
 }

@@ -45,7 +45,7 @@ func (l *Log) open() error {
 		}
 	}
 	if len(l.segments) == 0 {
-		return boltfile.Damaged(l.dir, "it holds no segment of the log")
+		return boltfile.Damaged(l.dir, "it contains no log segment")
 	}
 	if err := l.read(); err != nil {
 		return err
@@ -104,7 +104,7 @@ func (l *Log) read() error {
 	return nil
 }
 
-var errFrame = errors.New("a record that this version does not know")
+var errFrame = errors.New("unknown or malformed record")
 
 // applyFrame updates the index from a frame in s whose payload is at offset at. During Open, a cut may refer
 // to missing entries, whose segments were already deleted.

@@ -184,7 +184,7 @@ func (s *segment) checkTail(limit int64, rest []byte) (torn bool, err error) {
 	if limit == 0 && s.salt.isTorn(rest, int(s.size)) {
 		return true, nil
 	}
-	return false, boltfile.Damaged(s.path, fmt.Sprintf("the entries at byte %d are not what was written", s.size))
+	return false, boltfile.Damaged(s.path, fmt.Sprintf("the entries at byte %d are corrupt", s.size))
 }
 
 // write appends a frame durably.
