@@ -29,7 +29,7 @@ func busy(ctx context.Context, b *bench) error {
 			return err
 		}
 		t := table{title: fmt.Sprintf("rolling upgrade under %d clients at full speed", busyClients)}
-		t.add("from the start to the end", "%.1f s", took.Seconds())
+		t.add("total duration", "%.1f s", took.Seconds())
 		t.add("longest wait of a write", "%.0f ms", millis(slowest(tallies)))
 		t.failures(tallies)
 		t.print(b)

@@ -23,7 +23,7 @@ var drainLoads = []struct {
 
 // drain measures how long a member serves after it starts draining.
 func drain(ctx context.Context, b *bench) error {
-	t := table{title: "drain of a member, until it leaves, the median of three members"}
+	t := table{title: "drain time of a member until it restarts, median of three members"}
 	requests, failed := 0, 0
 	for _, drainLoad := range drainLoads {
 		err := b.with(ctx, members, func(c *lab.Cluster) error {

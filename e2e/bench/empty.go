@@ -47,7 +47,7 @@ func turn(ctx context.Context, b *bench) error {
 			turns = append(turns, took/members)
 		}
 		t := table{title: fmt.Sprintf("a service whose commands do nothing, median of %d upgrades", serviceRounds)}
-		t.aim("one host's turn, with the choice of that host", "%.0f ms", median(turns, millis), 300)
+		t.aim("one host's turn, including host selection", "%.0f ms", median(turns, millis), 300)
 		t.print(b)
 		return nil
 	})

@@ -67,7 +67,7 @@ func etcd(ctx context.Context, b *bench) (err error) {
 				}
 			}
 		}
-		t := table{title: fmt.Sprintf("three members beside three of etcd %s, medians of %d alternating rounds", other.version, trafficRounds)}
+		t := table{title: fmt.Sprintf("three members compared with three of etcd %s, medians of %d alternating rounds", other.version, trafficRounds)}
 		for _, d := range all {
 			t.add(fmt.Sprintf("%s, %d at a time", d.what, d.clients), "%.0f a second, %.2f ms", d.theseusResult.rate(), d.theseusResult.latency())
 			t.add("  etcd", "%.0f a second, %.2f ms", d.etcdResult.rate(), d.etcdResult.latency())

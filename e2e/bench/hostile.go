@@ -40,10 +40,10 @@ func hostile(ctx context.Context, b *bench) error {
 	for _, r := range disturb {
 		failed += r.failed
 	}
-	t := table{title: fmt.Sprintf("the same upgrade beside %d connections without a login, medians of %d", hostileClients, rollRounds)}
+	t := table{title: fmt.Sprintf("the same upgrade with %d unauthenticated connections, medians of %d", hostileClients, rollRounds)}
 	t.add("longest out of service, baseline", "%.0f ms", median(calm, worst))
 	t.add("longest out of service, with those connections", "%.0f ms", median(disturb, worst))
-	t.aim("  times the baseline", "%.2f", median(disturb, worst)/median(calm, worst), 1.5)
+	t.aim("  ratio to the baseline", "%.2f", median(disturb, worst)/median(calm, worst), 1.5)
 	t.aim("writes that failed", "%.0f", float64(failed), 0)
 	t.print(b)
 	return nil

@@ -72,7 +72,7 @@ func cpuTicks(c *lab.Cluster) (all []int64, err error) {
 	for _, m := range c.Members {
 		p, runs := m.Daemon()
 		if !runs {
-			return nil, fmt.Errorf("%s does not run", m.Name)
+			return nil, fmt.Errorf("%s is not running", m.Name)
 		}
 		one, err := p.CPU()
 		if err != nil {
@@ -120,7 +120,7 @@ func loss(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	t := table{title: fmt.Sprintf("no write is acknowledged after the leader is lost, medians of %d", lossRounds)}
+	t := table{title: fmt.Sprintf("write outage after the leader is lost, medians of %d", lossRounds)}
 	t.aim("its process is killed", "%.0f ms", median(killed, millis), 100)
 	t.aim("its machine does not respond", "%.0f ms", median(stopped, millis), 600)
 	t.print(b)
@@ -148,7 +148,7 @@ func loseLeader(ctx context.Context, c *lab.Cluster, how syscall.Signal, back fu
 		return 0, err
 	}
 	stall, _ = ws.stall(lost, ended)
-	return stall, lab.Until(ctx, "all members to agree on who leads", func() (bool, error) {
+	return stall, lab.Until(ctx, "all members to agree on the leader", func() (bool, error) {
 		now, err := c.Leader(ctx, c.Members[0])
 		for _, m := range c.Members[1:] {
 			other, otherErr := c.Leader(ctx, m)

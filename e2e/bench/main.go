@@ -93,7 +93,7 @@ func run(ctx context.Context, w io.Writer, names []string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, after.End()) }()
-	fmt.Fprintf(w, "%d cores, load %s; each number is of this run\n", runtime.NumCPU(), load())
+	fmt.Fprintf(w, "%d cores, load %s; all numbers were measured in this run\n", runtime.NumCPU(), load())
 	b, err := newBench(ctx, w, after.Dir)
 	if err != nil {
 		return err
@@ -115,7 +115,7 @@ func named(names []string) (some []measure, err error) {
 	}
 	for _, name := range names {
 		if !slices.ContainsFunc(some, func(m measure) bool { return m.name == name }) {
-			return nil, fmt.Errorf("there is no measure %q; `go doc ./e2e/bench` has their names", name)
+			return nil, fmt.Errorf("unknown measure %q; `go doc ./e2e/bench` lists them", name)
 		}
 	}
 	return some, nil

@@ -62,7 +62,7 @@ func stopMeters(all []*meter, err error) (uses []usage, _ error) {
 func startMeter(ctx context.Context, m *lab.Member) (*meter, error) {
 	p, runs := m.Daemon()
 	if !runs {
-		return nil, fmt.Errorf("%s does not run", m.Name)
+		return nil, fmt.Errorf("%s is not running", m.Name)
 	}
 	t := &meter{process: p}
 	var err error

@@ -31,7 +31,7 @@ func timesOf(transcript []string, what string) (all []time.Time, err error) {
 		all = append(all, at)
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf("the transcript never says %q: %q", what, transcript)
+		return nil, fmt.Errorf("the transcript does not contain %q: %q", what, transcript)
 	}
 	return all, nil
 }

@@ -106,7 +106,7 @@ func (p *peers) ask(ctx context.Context, d *workload) error {
 		return err
 	}
 	if len(reply.Took) == 0 || reply.Failed > 0 {
-		return fmt.Errorf("%d requests to etcd were good, %d failed", len(reply.Took), reply.Failed)
+		return fmt.Errorf("%d requests to etcd succeeded, %d failed", len(reply.Took), reply.Failed)
 	}
 	d.etcdResult.rates = append(d.etcdResult.rates, float64(len(reply.Took))/peerTime.Seconds())
 	d.etcdResult.took = append(d.etcdResult.took, reply.Took...)

@@ -47,7 +47,7 @@ func reads(ctx context.Context, b *bench) error {
 		defer end()
 		daemon, runs := m.Daemon()
 		if !runs {
-			return fmt.Errorf("%s does not run", m.Name)
+			return fmt.Errorf("%s is not running", m.Name)
 		}
 		ours := &server{addr: m.API, process: daemon}
 		if err := alternateReads(ctx, c.CA, request, bare, ours); err != nil {
@@ -79,7 +79,7 @@ func compare(b *bench, size int, bare, ours *server) {
 	t := table{title: fmt.Sprintf("reads of the status, %d bytes, %d connections, medians of %d alternating rounds", size, readers, readRounds)}
 	t.add("a bare handler", "%.0f a second", median(bare.rates, same))
 	t.add("theseusd", "%.0f a second", median(ours.rates, same))
-	t.atLeast("  times the bare handler", "%.2f", median(ratios, same), 0.8)
+	t.atLeast("  ratio to the bare handler", "%.2f", median(ratios, same), 0.8)
 	t.add("CPU of the bare handler", "%.1f µs a request", bare.cost())
 	t.add("CPU of theseusd", "%.1f µs a request", ours.cost())
 	t.print(b)
@@ -105,7 +105,7 @@ func (s *server) read(ctx context.Context, ca *x509.CertPool, r lab.Request) err
 	}
 	good := tallies.Requests() - tallies.Failed()
 	if good == 0 {
-		return fmt.Errorf("read from %s: no good answer: %q", s.addr, tallies.Failures())
+		return fmt.Errorf("read from %s: no successful response: %q", s.addr, tallies.Failures())
 	}
 	s.rates, s.good, s.cpu = append(s.rates, float64(good)/took), s.good+good, s.cpu+after-before
 	return nil

@@ -17,7 +17,7 @@ const (
 
 // rolloutResult holds one rollout's measurements, from its writers and its transcript.
 type rolloutResult struct {
-	whole       time.Duration // from the first claim to the last done
+	whole       time.Duration // first claim to last member done
 	out         []time.Duration
 	stall, own  time.Duration // longest write stall of the cluster, and of any one writer
 	calm, alone time.Duration // the same without a rollout
@@ -51,7 +51,7 @@ func rollout(ctx context.Context, b *bench) error {
 		requests, failed = requests+r.requests, failed+r.failed
 	}
 	t := table{title: fmt.Sprintf("rolling upgrade of three members, probation 0, one writer each, medians of %d", rollRounds)}
-	t.add("from the first claim to the last done", "%.0f ms", median(runs, whole))
+	t.add("first claim to last member done", "%.0f ms", median(runs, whole))
 	t.add(fmt.Sprintf("  the same with %.7s", lastRelease.Commit), "%.0f ms", median(before, whole))
 	t.aim("  times that", "%.2f", median(runs, whole)/median(before, whole), 0.5)
 	for i := range members {

@@ -33,7 +33,7 @@ func scaleRollout(ctx context.Context, b *bench) error {
 			runs[i] = append(runs[i], r)
 		}
 	}
-	t := table{title: fmt.Sprintf("rolling upgrade by the number of members, probation 0, as many writes for all sizes, medians of %d", rollRounds)}
+	t := table{title: fmt.Sprintf("rolling upgrade by the number of members, probation 0, the same write load for all sizes, medians of %d", rollRounds)}
 	each, turn := make([]float64, len(sizes)), make([]float64, len(sizes)) // ms per member; CPU per member and turn
 	requests, failed := 0, 0
 	for i, size := range sizes {
@@ -42,17 +42,17 @@ func scaleRollout(ctx context.Context, b *bench) error {
 		}
 		whole := of(func(r rolloutResult) time.Duration { return r.whole })
 		each[i] = whole / float64(size)
-		t.add(fmt.Sprintf("%d: from the first claim to the last done", size), "%.0f ms, %.0f for each member", whole, each[i])
+		t.add(fmt.Sprintf("%d: first claim to last member done", size), "%.0f ms, %.0f for each member", whole, each[i])
 		turn[i] = of(func(r rolloutResult) time.Duration { return r.cpu }) / float64(size*size)
-		t.add("  CPU of each member for each one upgraded", "%.0f ms", turn[i])
+		t.add("  CPU per member, per upgraded member", "%.0f ms", turn[i])
 		t.add("  longest write stall, the cluster and the worst member", "%.0f and %.0f ms",
 			of(func(r rolloutResult) time.Duration { return r.stall }), of(func(r rolloutResult) time.Duration { return r.own }))
 		for _, r := range runs[i] {
 			requests, failed = requests+r.requests, failed+r.failed
 		}
 	}
-	t.aim("time for each member of 7, times that of 3", "%.2f", each[3]/each[1], 1)
-	t.aim("  CPU of each for each one upgraded, likewise", "%.2f", turn[3]/turn[1], 1)
+	t.aim("time per member, ratio of 7 members to 3", "%.2f", each[3]/each[1], 1)
+	t.aim("  CPU per member, per upgraded member, ratio of 7 to 3", "%.2f", turn[3]/turn[1], 1)
 	t.aim(fmt.Sprintf("writes that failed, of %d", requests), "%.0f", float64(failed), 0)
 	t.print(b)
 	return nil

@@ -68,7 +68,7 @@ func service(ctx context.Context, b *bench) (err error) {
 			return err
 		}
 	}
-	t := table{title: fmt.Sprintf("a patch of etcd on three systemd hosts, beside a playbook with serial: 1, medians of %d alternating rounds", serviceRounds)}
+	t := table{title: fmt.Sprintf("a patch of etcd on three systemd hosts, compared with a playbook with serial: 1, medians of %d alternating rounds", serviceRounds)}
 	took := func(d disturbance) float64 { return d.took.Seconds() }
 	failed := func(d disturbance) float64 { return float64(d.failed) }
 	stall := func(d disturbance) float64 { return millis(d.stall) }

@@ -85,10 +85,10 @@ func printStaged(b *bench, rounds []stageRound) {
 	t.add(lastRelease.Name(), "%.2f s, with %.2f s of CPU", of(func(r stageRound) float64 { return r.released.whole.Seconds() }),
 		of(func(r stageRound) float64 { return r.released.cpu().Seconds() }))
 	t.add("this build", "%.2f s, with %.2f s of CPU", of(func(r stageRound) float64 { return r.whole.Seconds() }), of(func(r stageRound) float64 { return r.cpu().Seconds() }))
-	t.add("  times the three files", "%.1f", of(func(r stageRound) float64 { return r.whole.Seconds() / r.three.Seconds() }))
-	t.aim("  times the limit", "%.1f", of(func(r stageRound) float64 { return r.whole.Seconds() / r.limit.Seconds() }), 1.5)
-	t.aim("  CPU, times that of "+lastRelease.Name(), "%.2f", of(func(r stageRound) float64 { return r.cpu().Seconds() / r.released.cpu().Seconds() }), 0.5)
-	t.aim("  bytes written by a member, times the package", "%.2f",
+	t.add("  ratio to the three files", "%.1f", of(func(r stageRound) float64 { return r.whole.Seconds() / r.three.Seconds() }))
+	t.aim("  ratio to the limit", "%.1f", of(func(r stageRound) float64 { return r.whole.Seconds() / r.limit.Seconds() }), 1.5)
+	t.aim("  CPU, ratio to "+lastRelease.Name(), "%.2f", of(func(r stageRound) float64 { return r.cpu().Seconds() / r.released.cpu().Seconds() }), 0.5)
+	t.aim("  bytes written by a member, ratio to the package size", "%.2f",
 		of(func(r stageRound) float64 {
 			return r.most(func(u usage) float64 { return float64(u.written) / stageSize })
 		}), 1.2)
@@ -111,10 +111,10 @@ func memory(ctx context.Context, b *bench) error {
 		}
 		perMiB = append(perMiB, s.whole.Seconds()/float64(size/mib))
 		t.add(fmt.Sprintf("%d MiB", size/mib), "%.1f s, with %.1f s of CPU", s.whole.Seconds(), s.cpu().Seconds())
-		t.aim("  times the limit", "%.1f", s.whole.Seconds()/limit.Seconds(), 1.5)
-		t.aim("  peak of anonymous memory, the member that needs most", "%.0f MiB", s.most(func(u usage) float64 { return float64(u.peak) / mib }), 160)
+		t.aim("  ratio to the limit", "%.1f", s.whole.Seconds()/limit.Seconds(), 1.5)
+		t.aim("  peak of anonymous memory, highest of all members", "%.0f MiB", s.most(func(u usage) float64 { return float64(u.peak) / mib }), 160)
 	}
-	t.aim("time per MiB, the largest times the small", "%.2f", perMiB[1]/perMiB[0], 1.1)
+	t.aim("time per MiB, ratio of the largest to the small package", "%.2f", perMiB[1]/perMiB[0], 1.1)
 	t.print(b)
 	return nil
 }

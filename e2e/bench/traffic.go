@@ -115,7 +115,7 @@ func traffic(ctx context.Context, b *bench) error {
 		t := table{title: fmt.Sprintf("writes and consistent reads, three members, medians of %d alternating rounds", trafficRounds)}
 		t.add("a bare file: append 100 bytes and sync them", "%.0f a second", median(syncs, func(r float64) float64 { return r }))
 		for _, w := range all {
-			t.add(fmt.Sprintf("%s, %d at a time", w.what, w.clients), "%.0f a second, %.2f ms, %.0f µs of CPU and %.1f KiB written of all members each",
+			t.add(fmt.Sprintf("%s, %d at a time", w.what, w.clients), "%.0f a second, %.2f ms, %.0f µs of CPU and %.1f KiB written per request, all members together",
 				w.burstResult.rate(), w.burstResult.latency(), w.burstResult.cost(), w.burstResult.written())
 		}
 		t.print(b)

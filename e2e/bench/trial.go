@@ -37,7 +37,7 @@ func trial(ctx context.Context, b *bench) error {
 		t := table{title: fmt.Sprintf("one member with %d profiles", profiles)}
 		t.aim("trial run of the next version, and proof of the rollback", "%.0f ms", millis(r.trial+r.proof), 1000)
 		t.add("  the trial run alone", "%.0f ms", millis(r.trial))
-		t.add("  CPU of it, self-checks too", "%.0f ms", millis(r.cost.cpu))
+		t.add("  its CPU, including self-checks", "%.0f ms", millis(r.cost.cpu))
 		t.add("  written by the member", "%.1f MiB", float64(r.cost.written)/mib)
 		t.aim("  anonymous memory of a self-check", "%.0f MiB", float64(r.check)/mib, 64)
 		t.add("  memory growth of the member", "%.0f MiB", float64(r.cost.memoryGrowth())/mib)

@@ -140,7 +140,7 @@ type corruption string
 const (
 	badEntryPoint corruption = "an invalid entry point"
 	garbage       corruption = "garbage"
-	truncated     corruption = "half of it"
+	truncated     corruption = "truncation to half its size"
 )
 
 func corruptions() []corruption { return []corruption{badEntryPoint, garbage, truncated} }

@@ -44,7 +44,7 @@ func jumps(at moment, w memberRole, all []jump) strike {
 				return err
 			}
 		}
-		t.journal.note("%s: its clock is set right", m.Name)
+		t.journal.note("%s: its clock is corrected", m.Name)
 		return setClock(m, 0)
 	}
 }

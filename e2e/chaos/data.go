@@ -111,7 +111,7 @@ func (t *trial) checkMigratedOnce(ctx context.Context, outcome string) error {
 		}
 		for key, item := range params {
 			if item.Form != 2 || item.Moves != 1 {
-				return fmt.Errorf("%s of %s is %+v: want it moved, and once", key, itemProfile(i), item)
+				return fmt.Errorf("%s of %s is %+v: want it moved exactly once", key, itemProfile(i), item)
 			}
 		}
 		if len(params) != itemsPerProfile {

@@ -52,7 +52,7 @@ func (t *trial) judge(ctx context.Context, outcome string, whole bool, r *result
 
 // ready waits until every member serves. It restarts only members that an injected fault killed.
 func (t *trial) ready(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, time.Minute, fmt.Errorf("not within a minute"))
+	ctx, cancel := context.WithTimeoutCause(ctx, time.Minute, fmt.Errorf("timed out after a minute"))
 	defer cancel()
 	for _, m := range t.c.Members {
 		err := lab.Until(ctx, m.Name+" to be ready", func() (bool, error) {
@@ -101,7 +101,7 @@ func (t *trial) checkEnded(s lab.Status, outcome string) error {
 		}
 	}
 	if s.Status == "failed" && s.Final == "" {
-		return fmt.Errorf("it failed and does not say why")
+		return fmt.Errorf("the upgrade failed without a reason")
 	}
 	return nil
 }
@@ -129,14 +129,14 @@ func (t *trial) run(ctx context.Context, outcome string, builds ...lab.Build) er
 		}
 		images = append(images, image)
 	}
-	return lab.Until(ctx, "every member to be seen", func() (bool, error) {
+	return lab.Until(ctx, "every member to report its state", func() (bool, error) {
 		s, err := t.c.Look(ctx)
 		if err != nil || len(s.Members) != size {
 			return false, err
 		}
 		for name, r := range s.Members {
 			if !slices.Contains(images, r.Image) || r.Says != r.Image {
-				return false, fmt.Errorf("the outcome is %s, and %s runs %s (%s), which says %s", outcome, name, r.Version, r.Image, r.Says)
+				return false, fmt.Errorf("the outcome is %s, and %s runs %s (%s), but reports %s", outcome, name, r.Version, r.Image, r.Says)
 			}
 		}
 		return true, nil
@@ -145,7 +145,7 @@ func (t *trial) run(ctx context.Context, outcome string, builds ...lab.Build) er
 
 // checkSameRecords checks that all members hold the same records.
 func (t *trial) checkSameRecords(ctx context.Context) error {
-	return lab.Until(ctx, "all members to hold the same", func() (bool, error) {
+	return lab.Until(ctx, "all members to have the same records", func() (bool, error) {
 		var first string
 		for i, m := range t.c.Members {
 			state, err := t.records(ctx, m)
@@ -156,7 +156,7 @@ func (t *trial) checkSameRecords(ctx context.Context) error {
 				first = state
 			}
 			if state != first {
-				return false, fmt.Errorf("%s holds other records than %s: %s and %s", m.Name, t.c.Members[0].Name, state, first)
+				return false, fmt.Errorf("%s has different records from %s: %s and %s", m.Name, t.c.Members[0].Name, state, first)
 			}
 		}
 		return true, nil

@@ -221,7 +221,7 @@ func drawFlip(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	switch r.IntN(3) {
 	case 0:
 		s.early = true
-		s.what += ", on its way"
+		s.what += ", in transit"
 		s.strike = []strike{flip(nth, where, archives)}
 	case 1:
 		s.between = flip(nth, where, archives)

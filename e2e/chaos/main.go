@@ -38,18 +38,18 @@ type options struct {
 func main() {
 	var o options
 	flag.Uint64Var(&o.seed, "seed", 0, "random seed; 0: pick one")
-	flag.IntVar(&o.run, "run", 0, "make only the run with this number")
+	flag.IntVar(&o.run, "run", 0, "execute only the run with this number")
 	flag.IntVar(&o.runs, "runs", 0, "number of runs, regardless of -duration")
-	flag.DurationVar(&o.duration, "duration", 7*time.Minute, "begin no run after this time, unless -runs is given")
-	flag.IntVar(&o.side, "side", 2, "clusters side by side")
-	flag.StringVar(&o.only, "only", "", "make runs of this kind only")
+	flag.DurationVar(&o.duration, "duration", 7*time.Minute, "start no new run after this time, unless -runs is given")
+	flag.IntVar(&o.side, "side", 2, "clusters in parallel")
+	flag.StringVar(&o.only, "only", "", "execute only runs of this kind")
 	flag.StringVar(&o.dir, "dir", "", "new directory for builds, packages and clusters; empty: a temporary one")
 	flag.StringVar(&o.keep, "keep", ".build/chaos", "directory for the logs of runs that fail")
 	flag.BoolVar(&o.all, "logs", false, "keep the logs of every run")
 	flag.StringVar(&o.skipSyncOf, "forget", "", "ignore fsync for files of this name, to check that power cuts expose the loss")
 	flag.Parse()
 	if len(o.kinds()) == 0 {
-		fmt.Fprintf(os.Stderr, "chaos: there is no kind %q: kinds.go and service.go list them\n", o.only)
+		fmt.Fprintf(os.Stderr, "chaos: unknown kind %q: kinds.go and service.go list them\n", o.only)
 		os.Exit(2)
 	}
 	for o.seed == 0 {

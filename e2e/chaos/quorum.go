@@ -25,7 +25,7 @@ func (t *trial) checkEachCanStop(ctx context.Context) error {
 	}
 	for _, m := range slices.SortedFunc(slices.Values(t.c.Members), func(a, b *lab.Member) int { return pids[a] - pids[b] }) {
 		if err := t.checkCanStop(ctx, m); err != nil {
-			return fmt.Errorf("do without %s: %w", m.Name, err)
+			return fmt.Errorf("check that the cluster works without %s: %w", m.Name, err)
 		}
 	}
 	return nil
@@ -33,7 +33,7 @@ func (t *trial) checkEachCanStop(ctx context.Context) error {
 
 func (t *trial) checkCanStop(ctx context.Context, m *lab.Member) error {
 	other := t.others(m)[0]
-	err := withinMinute(ctx, "it to be safe to stop", func(ctx context.Context) (bool, error) {
+	err := withinMinute(ctx, "the member to be safe to stop", func(ctx context.Context) (bool, error) {
 		a, err := t.c.Do(ctx, other, lab.Request{Method: "GET", Path: "/api/v3/system/consensus/safe-to-stop/" + m.Name})
 		if err == nil && a.Status != http.StatusOK {
 			err = a.Problem()
@@ -43,7 +43,7 @@ func (t *trial) checkCanStop(ctx context.Context, m *lab.Member) error {
 	if err != nil {
 		return err
 	}
-	t.journal.markDown(m, "stopped by the judge")
+	t.journal.markDown(m, "stopped for the quorum check")
 	if err := m.Stop(ctx); err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (t *trial) writes(ctx context.Context, m *lab.Member) error {
 }
 
 func withinMinute(ctx context.Context, what string, cond func(context.Context) (bool, error)) error {
-	minute, cancel := context.WithTimeoutCause(ctx, time.Minute, errors.New("not within a minute"))
+	minute, cancel := context.WithTimeoutCause(ctx, time.Minute, errors.New("timed out after a minute"))
 	defer cancel()
 	return lab.Until(minute, what, func() (bool, error) {
 		ask, cancel := context.WithTimeout(ctx, 20*time.Second) // may outlast the minute, so that the last response explains the failure

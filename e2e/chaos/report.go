@@ -33,7 +33,7 @@ type report struct {
 }
 
 func (r *report) begin() {
-	fmt.Fprintf(r.out, "SEED=%d, %d clusters side by side\n", r.o.seed, r.o.side)
+	fmt.Fprintf(r.out, "SEED=%d, %d clusters in parallel\n", r.o.seed, r.o.side)
 }
 
 func (r *report) add(x result) {
@@ -45,7 +45,7 @@ func (r *report) add(x result) {
 		fmt.Fprintf(r.out, "     VIOLATION %s\n", w)
 	}
 	if len(x.violations) > 0 {
-		fmt.Fprintf(r.out, "     logs in %s; again: %s\n", x.logs, r.again(x))
+		fmt.Fprintf(r.out, "     logs in %s; to repeat: %s\n", x.logs, r.again(x))
 	}
 }
 
@@ -69,7 +69,7 @@ func (r *report) end() error {
 			bad = append(bad, fmt.Sprintf("%s # %s %s: %.300s", r.again(x), x.kind, x.what, strings.Join(x.violations, "; ")))
 		}
 	}
-	fmt.Fprintf(r.out, "\n%d runs in %s, %d operations in their histories, %d histories of a key not decided\n",
+	fmt.Fprintf(r.out, "\n%d runs in %s, %d operations in their histories, %d key histories with undecided linearizability\n",
 		len(r.all), time.Since(r.began).Round(time.Second), requests, open)
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
 		fmt.Fprintf(r.out, "  %-10s %s\n", kind, counts(kinds[kind]))
@@ -78,7 +78,7 @@ func (r *report) end() error {
 		fmt.Fprintf(r.out, "%d runs violated an invariant:\n  %s\n", len(bad), strings.Join(bad, "\n  "))
 		return errViolations
 	}
-	fmt.Fprintf(r.out, "every run ended as promised; to repeat: make chaos SEED=%d RUNS=%d%s\n", r.o.seed, len(r.all), r.o.kind())
+	fmt.Fprintf(r.out, "no run violated an invariant; to repeat: make chaos SEED=%d RUNS=%d%s\n", r.o.seed, len(r.all), r.o.kind())
 	return nil
 }
 

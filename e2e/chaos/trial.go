@@ -124,13 +124,13 @@ func (t *trial) play(ctx context.Context, seed uint64, r *result) (outcome strin
 	t.w = startWatch(ctx, t)
 	outcome, err = t.upgrade(ctx)
 	if err == nil && t.verdict == finishes && outcome != "finished" {
-		err = fmt.Errorf("it ended %s, although the fault should not affect it", outcome)
+		err = fmt.Errorf("the upgrade ended %s, although the fault should not affect it", outcome)
 	}
 	if err == nil && (t.verdict == recovers && outcome != "finished" || t.verdict == stays) {
 		outcome, err = t.retryWithoutFaults(ctx, outcome)
 	}
 	if err != nil {
-		err = fmt.Errorf("%w; it was %s", err, t.describeStatus())
+		err = fmt.Errorf("%w; last status: %s", err, t.describeStatus())
 	}
 	return outcome, t.judge(ctx, outcome, err == nil, r), err
 }
@@ -306,7 +306,7 @@ func (t *trial) ends(ctx context.Context, healed <-chan struct{}) (outcome strin
 		case <-ctx.Done():
 		}
 		if sleep(ctx, endTimeout) {
-			cancel(fmt.Errorf("no end within %s", endTimeout))
+			cancel(fmt.Errorf("the upgrade did not end within %s", endTimeout))
 		}
 	}()
 	err = lab.Until(ctx, "the upgrade to end", func() (bool, error) {
@@ -318,7 +318,7 @@ func (t *trial) ends(ctx context.Context, healed <-chan struct{}) (outcome strin
 			}
 			t.resumeUpgrade(ctx, m, one)
 			if !slices.Contains(t.allowed(), one) || outcome != "" && one != outcome {
-				return false, fmt.Errorf("%s says %s, waiting for %+v", m.Name, one, s.WaitingFor)
+				return false, fmt.Errorf("%s reports %s, waiting for %+v", m.Name, one, s.WaitingFor)
 			}
 			outcome = one
 		}

@@ -167,14 +167,14 @@ func (d *demo) close(ctx context.Context, keep bool, err error) error {
 				d.printf("\n--- the end of %s\n%s", m.Log(), m.LogTail(15))
 			}
 		}
-		d.printf("\neverything is in %s, the logs too; rm -r removes it", d.dir)
+		d.printf("\nall files, including the logs, are in %s; remove them with rm -r", d.dir)
 	}
 	if keep {
-		d.printf("\nstill running; to look at it:\n")
+		d.printf("\nstill running; to inspect it:\n")
 		for _, v := range d.cluster.Environment(d.cluster.Members[0])[2:] {
 			d.printf("  export %s", v)
 		}
-		d.printf("\nto end it:\n\n  kill%s; rm -r %s", d.pids(), d.dir)
+		d.printf("\nto stop it:\n\n  kill%s; rm -r %s", d.pids(), d.dir)
 		return errors.Join(err, d.after.Leave())
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)

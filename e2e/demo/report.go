@@ -38,12 +38,12 @@ func (r report) print(w io.Writer, c *lab.Cluster) {
 	fmt.Fprintf(w, "longest write stall  %s\n", millis(r.tallies.LongestStall()))
 	fmt.Fprintf(w, "never two down       looked %d times, saw two %d times\n", r.polls, len(r.overlaps))
 	fmt.Fprintf(w, "upgrade              %s: %s\n", r.end.Status, r.end.Final)
-	fmt.Fprintf(w, "\nThe longest wait is that of one client of the member between two answers, also while another\nmember restarts, and the stall that between two acknowledged writes. Its own pace is in it: %s and %s.\n", pace, 2*pace)
+	fmt.Fprintf(w, "\nThe longest wait is the time between two responses to one client of the member, also while another\nmember restarts. The stall is the time between two acknowledged writes. They include the client's\nown pauses of %s and %s.\n", pace, 2*pace)
 	if r.receipt != "" {
 		fmt.Fprintf(w, "\nThe receipt, signed by the cluster, shows the members' measurements of each other:\n\n%s\n", r.receipt)
 	}
 	if r.tallies.SlowestRate() < idleRate || r.tallies.LongestGap() >= idleOut {
-		fmt.Fprintf(w, "This machine is busy: a client makes %.0f requests a second on an idle one,\nand no member is unavailable for %s there.\n", float64(time.Second)/float64(pace), idleOut)
+		fmt.Fprintf(w, "This machine is busy: on an idle machine, a client makes %.0f requests a second\nand no member is unavailable for as long as %s.\n", float64(time.Second)/float64(pace), idleOut)
 	}
 }
 
@@ -65,8 +65,8 @@ func (r report) violations(c *lab.Cluster) error {
 	for _, m := range c.Members {
 		was, is := r.before.Members[m.Name], r.after.Members[m.Name]
 		require(was.Version == "1.0.0" && is.Version == "1.1.0", "%s went from version %q to %q", m.Name, was.Version, is.Version)
-		require(is.Image == r.image && is.Says == r.image, "%s runs %s and says %s, not %s", m.Name, is.Image, is.Says, r.image)
-		require(is.PID == was.PID, "%s was process %d and is %d", m.Name, was.PID, is.PID)
+		require(is.Image == r.image && is.Says == r.image, "%s runs %s and reports %s, expected %s", m.Name, is.Image, is.Says, r.image)
+		require(is.PID == was.PID, "%s changed its PID from %d to %d", m.Name, was.PID, is.PID)
 	}
 	require(r.after.Leader != "", "nobody leads")
 	require(r.tallies.Requests() > 0, "no request was made")

@@ -324,7 +324,7 @@ func (l *KVLoad) Lost(ctx context.Context) error {
 	})
 	for _, key := range l.keys {
 		if err == nil && all[key] != key {
-			err = fmt.Errorf("the write of %s was acknowledged, and is lost", key)
+			err = fmt.Errorf("the write of %s was acknowledged but lost", key)
 		}
 	}
 	return err

@@ -164,7 +164,7 @@ func (t *loadClient) lost(params map[string]int) error {
 	for i, acked := range t.acked {
 		// A write that was sent and not acknowledged may have been applied.
 		if got := params[fmt.Sprintf("p%d", i)]; got != acked && got != t.sent[i] {
-			errs = append(errs, fmt.Errorf("profile %s, param p%d: %d was acknowledged, it holds %d", t.profile, i, acked, got))
+			errs = append(errs, fmt.Errorf("profile %s, param p%d: %d was acknowledged, but the value is %d", t.profile, i, acked, got))
 		}
 	}
 	return errors.Join(errs...)

@@ -35,7 +35,7 @@ func TestLoad_FindsLostWrite(t *testing.T) {
 	}
 	params := storedParams(w)
 	params["p4"] = 0
-	if err := w.lost(params); err == nil || !strings.Contains(err.Error(), "param p4: 9 was acknowledged, it holds 0") {
+	if err := w.lost(params); err == nil || !strings.Contains(err.Error(), "param p4: 9 was acknowledged, but the value is 0") {
 		t.Errorf("a lost write was not found: %v", err)
 	}
 }

@@ -153,7 +153,7 @@ func (m *Member) Daemon() (Process, bool) {
 func (m *Member) Signal(s syscall.Signal) error {
 	p, runs := m.Daemon()
 	if !runs {
-		return fmt.Errorf("signal %s: it does not run", m.Name)
+		return fmt.Errorf("signal %s: it is not running", m.Name)
 	}
 	return p.Signal(s)
 }

@@ -254,7 +254,7 @@ func (c *Cluster) Look(ctx context.Context) (Snapshot, error) {
 func (c *Cluster) running(ctx context.Context, m *Member) (Running, error) {
 	p, runs := m.Daemon()
 	if !runs {
-		return Running{}, fmt.Errorf("%s does not run", m.Name)
+		return Running{}, fmt.Errorf("%s is not running", m.Name)
 	}
 	image, err := p.Image()
 	return Running{PID: p.PID, Image: image}, err

@@ -136,7 +136,7 @@ func (m *Machine) boot(ctx context.Context) error {
 	defer giveUp(nil)
 	go func() {
 		err := m.cmd.Wait()
-		giveUp(fmt.Errorf("it ended: %w", err))
+		giveUp(fmt.Errorf("systemd exited: %w", err))
 		close(m.ended)
 	}()
 	err = Until(booting, "systemd to boot", func() (bool, error) {

@@ -23,7 +23,7 @@ const pageSize = 10
 const maxConflicts = 100
 
 // errConflict means that an item changed between the read and the write.
-var errConflict = errors.New("an item is not as it was read")
+var errConflict = errors.New("an item changed after it was read")
 
 // client talks to the member that runs the migration.
 type client struct {
@@ -55,7 +55,7 @@ func newClient() (*client, error) {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(pem) {
-		return nil, errors.New("read the cluster's CA: there is no certificate in it")
+		return nil, errors.New("read the cluster's CA: no certificate found")
 	}
 	c := &client{endpoint: os.Getenv("THESEUS_ENDPOINT"), token: os.Getenv("THESEUS_TOKEN")}
 	c.http.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}}
@@ -163,7 +163,7 @@ func (w direction) moved(was json.RawMessage) (json.RawMessage, error) {
 	moves, _ := item["moves"].(json.Number)
 	times, err := strconv.Atoi(moves.String())
 	if err != nil {
-		return nil, fmt.Errorf("how often it was moved: %w", err)
+		return nil, fmt.Errorf("parse the item's move count: %w", err)
 	}
 	item["form"], item["n"], item["moves"] = w.to, w.number(item["n"]), times+w.step
 	return json.Marshal(item)
@@ -176,7 +176,7 @@ func (c *client) read(after string) (profiles []profile, err error) {
 		return nil, err
 	}
 	if status != http.StatusOK {
-		return nil, fmt.Errorf("read the profiles behind %q: %d %s", after, status, body)
+		return nil, fmt.Errorf("read the profiles after %q: %d %s", after, status, body)
 	}
 	return profiles, json.Unmarshal(body, &profiles)
 }

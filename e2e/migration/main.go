@@ -56,7 +56,7 @@ func move(c *client, direction direction) error {
 	for {
 		passed, conflicts, err := c.movePage(at.name, direction)
 		if conflicts > 0 {
-			fmt.Printf("log %d times somebody else wrote to an item behind %q\n", conflicts, at.name)
+			fmt.Printf("log %d write conflicts on items after %q\n", conflicts, at.name)
 		}
 		if err != nil || passed.items == 0 && passed.last == "" {
 			return err
@@ -70,7 +70,7 @@ func move(c *client, direction direction) error {
 		}
 		if waits && at.done >= waitAt {
 			line, err := in.ReadString('\n') // the member sends nothing until the next checkpoint
-			return errors.Join(fmt.Errorf("wait to be ended: read %q", line), err)
+			return errors.Join(fmt.Errorf("wait to be stopped: unexpected input %q", line), err)
 		}
 	}
 }
@@ -81,7 +81,7 @@ func begin(c *client) (at checkpoint, err error) {
 		return parseCheckpoint(token)
 	}
 	err = c.each(func(p page) { at.total += p.items })
-	fmt.Printf("log %d items are there\n", at.total)
+	fmt.Printf("log found %d items\n", at.total)
 	return at, err
 }
 
@@ -90,7 +90,7 @@ func failsAt(total int) (int, error) {
 	_, times, _ := cutLast(os.Getenv("THESEUS_MIGRATION"), "-")
 	limit, err := strconv.Atoi(times)
 	if err != nil {
-		return 0, fmt.Errorf("the name of the migration does not say how often it fails: %w", err)
+		return 0, fmt.Errorf("parse the failure count in the migration's name: %w", err)
 	}
 	attempt, err := strconv.Atoi(os.Getenv("THESEUS_ATTEMPT"))
 	if err != nil || attempt > limit {
@@ -136,10 +136,10 @@ func (c checkpoint) reportProgress(in *bufio.Reader) error {
 	fmt.Printf("checkpoint %d %d %d/%d/%s\n", c.done, c.total, c.done, c.total, c.name)
 	line, err := in.ReadString('\n')
 	if err != nil {
-		return fmt.Errorf("wait for the checkpoint to be on record: %w", err)
+		return fmt.Errorf("wait for the checkpoint to be recorded: %w", err)
 	}
 	if strings.TrimSpace(line) != "go" {
-		return fmt.Errorf("wait for the checkpoint to be on record: it was answered %q", line)
+		return fmt.Errorf("wait for the checkpoint to be recorded: unexpected answer %q", line)
 	}
 	return nil
 }
@@ -147,7 +147,7 @@ func (c checkpoint) reportProgress(in *bufio.Reader) error {
 func parseCheckpoint(token string) (c checkpoint, err error) {
 	parts := strings.SplitN(token, "/", 3)
 	if len(parts) != 3 {
-		return c, fmt.Errorf("the checkpoint is %q", token)
+		return c, fmt.Errorf("invalid checkpoint %q", token)
 	}
 	var totalErr error
 	c.done, err = strconv.Atoi(parts[0])

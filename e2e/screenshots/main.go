@@ -43,7 +43,7 @@ func run(ctx context.Context, args []string) (err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("it took longer than %s", limit))
 	defer cancel()
 	if len(args) != 1 {
-		return errors.New("name the directory that the pictures go to, and nothing else")
+		return errors.New("expected one argument: the output directory for the screenshots")
 	}
 	if err := os.MkdirAll(args[0], 0o755); err != nil {
 		return err

@@ -47,7 +47,7 @@ type tally struct {
 func load(args []string) error {
 	flags := flag.NewFlagSet("load", flag.ContinueOnError)
 	endpoint := flags.String("endpoint", "", "URL of a member")
-	clients := flags.Int("clients", 1, "how many, each with a connection of its own")
+	clients := flags.Int("clients", 1, "number of clients, each with its own connection")
 	span := flags.Duration("for", time.Second, "how long")
 	reads := flags.Bool("reads", false, "linearizable reads in place of writes")
 	if err := flags.Parse(args); err != nil {
