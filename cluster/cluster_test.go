@@ -198,7 +198,7 @@ func TestHandOver_DeadTarget(t *testing.T) {
 	h := newCluster(t, 3)
 	h.members[2].kill()
 	err := h.members[0].node.HandOver(h.ctx(), "n3")
-	if model.KindOf(err) != model.Unavailable || !strings.Contains(err.Error(), "leads") {
+	if model.KindOf(err) != model.Unavailable || !strings.Contains(err.Error(), "the leader is") {
 		t.Errorf("got %v", err)
 	}
 	h.members[0].write("served on")

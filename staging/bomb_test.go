@@ -20,7 +20,7 @@ func TestOpen_StopsEarlyOnBomb(t *testing.T) {
 	archive := d.in(t, archivefile.TarGz)
 	m := &meter{r: bytes.NewReader(archive)}
 	_, err := Open(m, int64(len(archive)), archivefile.DefaultLimits())
-	checkProblem(t, err, model.TooLarge, "100 times")
+	checkProblem(t, err, model.TooLarge, "ratio above 100")
 	if m.read > int64(len(archive))/2 {
 		t.Errorf("read %d of %d bytes", m.read, len(archive))
 	}

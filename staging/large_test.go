@@ -38,7 +38,7 @@ func TestTarGz_EndOfArchive(t *testing.T) {
 		{"a second tar.gz", append(bytes.Clone(whole), whole...), model.Malformed, "after the end"},
 		{"a comment in its header", commented(t, body), model.Malformed, "comment"},
 		{"garbage and zeros instead of an end marker", zipped(t, append(append(files, noise(200<<10)...), make([]byte, 64<<20)...)), model.Malformed, "damaged"},
-		{"a bomb of zeros after its end", zipped(t, append(bytes.Clone(body), make([]byte, 64<<20)...)), model.TooLarge, "100 times"},
+		{"a bomb of zeros after its end", zipped(t, append(bytes.Clone(body), make([]byte, 64<<20)...)), model.TooLarge, "ratio above 100"},
 	}
 	for _, r := range rows {
 		t.Run(r.what, func(t *testing.T) {

@@ -198,7 +198,7 @@ func TestVerify_InvalidMigrations(t *testing.T) {
 		{"a bomb", start(func(d *draft) {
 			d.at("migrations/linux/amd64/item-form").method = 8
 			d.replace("migrations/linux/amd64/item-form", strings.Repeat("\x00", 8<<20))
-		}), model.TooLarge, []string{"100 times"}},
+		}), model.TooLarge, []string{"ratio above 100"}},
 	}, key, trust, formats...)
 }
 

@@ -180,7 +180,7 @@ func TestVerify_ZipRefusals(t *testing.T) {
 		}, model.Refused, []string{"docs/CHANGES", "damaged"}},
 		{"an excessive compression ratio", func(d *draft) {
 			d.add(part{name: "zeros", body: strings.Repeat("\x00", 8<<20), method: zip.Deflate})
-		}, model.TooLarge, []string{"zeros", "100 times"}},
+		}, model.TooLarge, []string{"zeros", "ratio above 100"}},
 	}, key, trust, archivefile.Zip)
 }
 

@@ -53,10 +53,10 @@ func TestVerify_TarRefusals(t *testing.T) {
 		{"a high ratio after a low one", func(d *draft) {
 			d.replace("bin/linux/amd64/theseusd", noise(200<<10)+daemonFor("amd64"))
 			d.add(part{name: "zeros", body: strings.Repeat("\x00", 8<<20)})
-		}, model.TooLarge, []string{"zeros unpacks", "100 times"}},
+		}, model.TooLarge, []string{"zeros unpacks", "ratio above 100"}},
 		{"a high ratio before a low one", func(d *draft) {
 			d.parts = append([]part{{name: "zeros", body: strings.Repeat("\x00", 3<<20)}, {name: "noise", body: noise(60 << 10)}}, d.parts...)
-		}, model.TooLarge, []string{"100 times"}},
+		}, model.TooLarge, []string{"ratio above 100"}},
 	}, key, trust, archivefile.TarGz)
 }
 

@@ -185,7 +185,7 @@ func (a *Authority) answerCertify(_ context.Context, peer string, body []byte) (
 	if err := strictjson.Decode(body, &r); err != nil {
 		return nil, model.Problemf(model.Malformed, "sign an API certificate: %w", err)
 	}
-	asked, err := r.Hosts()
+	requested, err := r.Hosts()
 	if err != nil {
 		return nil, model.Problemf(model.Malformed, "sign an API certificate: %w", err)
 	}
@@ -195,12 +195,12 @@ func (a *Authority) answerCertify(_ context.Context, peer string, body []byte) (
 		if err != nil {
 			return model.Problemf(model.Unavailable, "sign an API certificate: member %s is not in this member's records yet", peer)
 		}
-		its, err := unclaimed(v, m, asked)
+		allowed, err := unclaimed(v, m, requested)
 		if err != nil {
 			return err
 		}
-		if len(its) != len(asked) {
-			return model.Problemf(model.Forbidden, "sign an API certificate for %s: some of the names %v belong to other members", m.Name, asked)
+		if len(allowed) != len(requested) {
+			return model.Problemf(model.Forbidden, "sign an API certificate for %s: some of the names %v belong to other members", m.Name, requested)
 		}
 		cas, err = fsm.Authorities(v)
 		return err
@@ -212,7 +212,7 @@ func (a *Authority) answerCertify(_ context.Context, peer string, body []byte) (
 }
 
 // unclaimed returns the hosts that belong to m or to no member.
-func unclaimed(v *fsm.View, m model.Member, hosts []string) (its []string, err error) {
+func unclaimed(v *fsm.View, m model.Member, hosts []string) (allowed []string, err error) {
 	members, err := v.Members()
 	if err != nil {
 		return nil, err
@@ -226,10 +226,10 @@ func unclaimed(v *fsm.View, m model.Member, hosts []string) (its []string, err e
 	}
 	for _, h := range hosts {
 		if slices.Contains(own, h) || !slices.Contains(claimed, h) {
-			its = append(its, h)
+			allowed = append(allowed, h)
 		}
 	}
-	return its, nil
+	return allowed, nil
 }
 
 // hostNames returns a member's name and the hosts of its API and Raft addresses.

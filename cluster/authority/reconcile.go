@@ -112,7 +112,7 @@ func (s caState) newCA(now time.Time) (*model.Authority, error) {
 // seal returns the copies of a CA's key, adding one for each voter that has none.
 func (s caState) seal(a model.Authority, key []byte) ([]model.KeyCopy, error) {
 	copies := slices.Clone(a.Copies)
-	for _, m := range s.lackingCopy(a) {
+	for _, m := range s.votersWithoutKey(a) {
 		sealed, err := pki.Seal(a.Cert, key, s.keys[m.ID])
 		if err != nil {
 			return nil, fmt.Errorf("share the API CA's key with %s: %w", m.ID, err)
@@ -123,8 +123,8 @@ func (s caState) seal(a model.Authority, key []byte) ([]model.KeyCopy, error) {
 	return copies, nil
 }
 
-// lackingCopy returns the voters that have no copy of a CA's key.
-func (s caState) lackingCopy(a model.Authority) (all []consensus.Server) {
+// votersWithoutKey returns the voters that have no copy of a CA's key.
+func (s caState) votersWithoutKey(a model.Authority) (all []consensus.Server) {
 	for _, m := range s.servers {
 		if m.Voter && s.keys[m.ID] != "" && copyOf(a, m.ID, s.keys[m.ID]) == nil {
 			all = append(all, m)
@@ -149,7 +149,7 @@ func (s caState) exposed(a model.Authority) bool {
 func (a *Authority) shared(ctx context.Context, s caState) (cas model.Authorities, why string, err error) {
 	cas = s.cas
 	for _, one := range []*model.Authority{&cas.Current, cas.Next} {
-		if one == nil || len(s.lackingCopy(*one)) == 0 {
+		if one == nil || len(s.votersWithoutKey(*one)) == 0 {
 			continue
 		}
 		if one.Copies, err = a.copies(ctx, s, *one); err != nil {

@@ -36,8 +36,8 @@ func (c *Client) Note(ctx context.Context, class model.AuditClass, what string) 
 	return err
 }
 
-// givenBy attributes a command to ctx's actor.
-func (c *Client) givenBy(ctx context.Context, command fsm.Command) (fsm.Command, error) {
+// withActor attributes a command to ctx's actor.
+func (c *Client) withActor(ctx context.Context, command fsm.Command) (fsm.Command, error) {
 	a, level, some, err := c.audited(ctx)
 	if err != nil || !some {
 		return command, err

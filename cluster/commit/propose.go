@@ -36,7 +36,7 @@ func (c *Client) Propose(ctx context.Context, command fsm.Command) (_ fsm.Answer
 			return fsm.Answer{}, model.Problemf(model.Unavailable, "%s: %s", what, why)
 		}
 	}
-	if command, err = c.givenBy(ctx, command); err != nil {
+	if command, err = c.withActor(ctx, command); err != nil {
 		return fsm.Answer{}, err
 	}
 	a, committed, err := c.append(ctx, proposal{what: what, data: encoded(command)})

@@ -10,7 +10,7 @@ import (
 )
 
 // applier passes committed entries to the store. It does not shut Raft down when the store stops, because the
-// shutdown would wait for this goroutine. standDown does that.
+// shutdown would wait for this goroutine. leaveRaft does that.
 type applier struct {
 	store      *store.Store
 	answered   func([]fsm.Answer) // called with the results of Apply

@@ -92,9 +92,9 @@ func (c *Contact) heard() {
 	c.alarm = time.AfterFunc(SilentAfter, c.Suspect)
 }
 
-// heardInTerm counts the first message of a term as a heartbeat. Otherwise the election would count as
+// recordTermStart counts the first message of a term as a heartbeat. Otherwise the election would count as
 // silence, and the new leader would be replaced before its first heartbeat is due.
-func (c *Contact) heardInTerm(term uint64) {
+func (c *Contact) recordTermStart(term uint64) {
 	c.mu.Lock()
 	first := term > c.term
 	c.term = max(c.term, term)

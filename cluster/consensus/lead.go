@@ -107,7 +107,7 @@ func (r *Raft) watchLeadership() {
 		case <-seen:
 		case <-stopped:
 			stopped = nil
-			r.running.Go(r.standDown)
+			r.running.Go(r.leaveRaft)
 		case <-r.lifetime.Done():
 			return
 		}
@@ -133,9 +133,9 @@ func (r *Raft) takeOver() {
 	}
 }
 
-// standDown shuts Raft down after the store has stopped. It first tries to transfer leadership. Afterwards
+// leaveRaft shuts Raft down after the store has stopped. It first tries to transfer leadership. Afterwards
 // the member neither votes nor responds (S11).
-func (r *Raft) standDown() {
+func (r *Raft) leaveRaft() {
 	r.log.Error("the store stopped; this member leaves raft", "error", r.store.Fault())
 	if r.store.Replaced() {
 		if err := datadir.AskForResync(r.dir); err != nil {

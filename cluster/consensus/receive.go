@@ -91,7 +91,7 @@ func succeeded(a raft.RPCResponse) bool {
 }
 
 func (r receiver) appendEntries(q *raft.AppendEntriesRequest) raft.RPCResponse {
-	r.Contact.heardInTerm(q.Term)
+	r.Contact.recordTermStart(q.Term)
 	capCommit(q) // leaders of older releases do not cap it
 	before, failures := r.logEnd(), r.Disk.failedAppends.Load()
 	a := r.deliver(raft.RPC{Command: r.pastSnapshot(q)})
@@ -164,7 +164,7 @@ func (r receiver) pastSnapshot(q *raft.AppendEntriesRequest) *raft.AppendEntries
 }
 
 func (r receiver) installSnapshot(q *raft.InstallSnapshotRequest, content io.Reader) raft.RPCResponse {
-	r.Contact.heardInTerm(q.Term)
+	r.Contact.recordTermStart(q.Term)
 	content = stallReader{content, func() { r.inbound.close(string(q.ID)) }}
 	if r.holds(q) {
 		_, err := io.Copy(io.Discard, content)

@@ -67,14 +67,14 @@ func (h *Health) replaceLeader(ctx context.Context) (again bool) {
 	if !known || leader == h.Self.ID || !there || !self.Voter {
 		return false
 	}
-	answers := h.askWhoLost(ctx, leader)
+	answers := h.pollVoters(ctx, leader)
 	best, agreed := lostAnswer{}, 0
 	for _, a := range answers {
 		if !a.Lost {
 			continue
 		}
 		agreed++
-		if a.above(best) {
+		if a.betterCandidate(best) {
 			best = a
 		}
 	}
@@ -92,23 +92,23 @@ func (h *Health) replaceLeader(ctx context.Context) (again bool) {
 	return true
 }
 
-// above reports whether a is a better candidate than b, by last term, last index and then ID.
-func (a lostAnswer) above(b lostAnswer) bool {
+// betterCandidate reports whether a is a better candidate than b, by last term, last index and then ID.
+func (a lostAnswer) betterCandidate(b lostAnswer) bool {
 	return a.Index > 0 && cmp.Or(cmp.Compare(a.Term, b.Term), cmp.Compare(a.Index, b.Index), cmp.Compare(a.id, b.id)) > 0
 }
 
-// askWhoLost asks all voters except the leader in parallel, including this one. Older builds do not know the
+// pollVoters asks all voters except the leader in parallel, including this one. Older builds do not know the
 // call, and count as not having lost the leader.
-func (h *Health) askWhoLost(ctx context.Context, leader string) map[string]lostAnswer {
+func (h *Health) pollVoters(ctx context.Context, leader string) map[string]lostAnswer {
 	ctx, cancel := context.WithTimeout(ctx, lostLimit)
 	defer cancel()
-	voters, asked := h.Raft.Voters(), 0
+	voters, queried := h.Raft.Voters(), 0
 	heard := make(chan lostAnswer, len(voters))
 	for _, voter := range voters {
 		if voter == leader {
 			continue
 		}
-		asked++
+		queried++
 		go func() {
 			var a lostAnswer
 			if h.Calls.Call(ctx, voter, pathLost, lostRequest{Leader: leader}, &a) != nil {
@@ -119,7 +119,7 @@ func (h *Health) askWhoLost(ctx context.Context, leader string) map[string]lostA
 		}()
 	}
 	answers, agreed, grace := map[string]lostAnswer{}, 0, time.After(lostGrace)
-	for len(answers) < asked {
+	for len(answers) < queried {
 		select {
 		case a := <-heard:
 			answers[a.id] = a

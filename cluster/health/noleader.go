@@ -12,10 +12,10 @@ import (
 
 // leaderless describes why there is no leader, and for how many checks there has been none.
 type leaderless struct {
-	why    string
-	rounds int
-	asked  bool // the last check queried the voters
-	quorum bool // a majority of them answered
+	why     string
+	rounds  int
+	checked bool // the last check queried the voters
+	quorum  bool // a majority of them answered
 }
 
 // Quorum reports whether enough voters are up to write. That is so if there is a leader, which would step
@@ -25,7 +25,7 @@ func (h *Health) Quorum() (there, known bool) {
 		return true, true
 	}
 	now := h.leaderless.Load()
-	return now != nil && now.quorum, now != nil && now.asked
+	return now != nil && now.quorum, now != nil && now.checked
 }
 
 // NoLeader returns why this member knows no leader, with a remedy. It returns "" if there is a leader, or if
@@ -86,7 +86,7 @@ func (h *Health) whyNoLeader(ctx context.Context, long bool) leaderless {
 		p, answers := pongs[s.ID]
 		switch {
 		case p.Leading: // a leader exists but does not reach this member, which is reported separately
-			return leaderless{asked: true, quorum: true}
+			return leaderless{checked: true, quorum: true}
 		case !s.Voter:
 			continue
 		case answers && p.Unable == "":
@@ -102,11 +102,11 @@ func (h *Health) whyNoLeader(ctx context.Context, long bool) leaderless {
 	case voters == 0: // a joiner knows no members yet
 		return leaderless{}
 	case able <= voters/2:
-		return leaderless{asked: true, why: fmt.Sprintf("there is no leader: %s. Start the members that are down; %s", strings.Join(silent, ", "), consensus.RecoverHint)}
+		return leaderless{checked: true, why: fmt.Sprintf("there is no leader: %s. Start the members that are down; %s", strings.Join(silent, ", "), consensus.RecoverHint)}
 	case long:
-		return leaderless{asked: true, quorum: true, why: fmt.Sprintf("there is no leader, and %d of %d voters answer: see their logs for why the election fails", able, voters)}
+		return leaderless{checked: true, quorum: true, why: fmt.Sprintf("there is no leader, and %d of %d voters answer: see their logs for why the election fails", able, voters)}
 	}
-	return leaderless{asked: true, quorum: true}
+	return leaderless{checked: true, quorum: true}
 }
 
 func (h *Health) nameOf(s consensus.Server) string {

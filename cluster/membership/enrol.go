@@ -19,24 +19,24 @@ func (ms *Members) Enrol(ctx context.Context, r join.Request) (join.Answer, erro
 	if err := ms.Commits.ReadIndex(ctx); err != nil {
 		return join.Answer{}, err
 	}
-	asked, err := pki.ReadRequest([]byte(r.CSR))
+	csr, err := pki.ReadRequest([]byte(r.CSR))
 	if err != nil {
 		return join.Answer{}, model.Problemf(model.Malformed, "join: read CSR: %w", err)
 	}
-	record, err := ms.admissible(r, asked.Key)
+	record, err := ms.admissible(r, csr.Key)
 	if err != nil {
 		return join.Answer{}, err
 	}
-	if err := ms.noteEnrolment(ctx, record, r, asked.Key); err != nil {
+	if err := ms.noteEnrolment(ctx, record, r, csr.Key); err != nil {
 		return join.Answer{}, err
 	}
 	ms.Log.Info("enrolled a new member", "member", r.Name, "id", r.ID, "raft", r.Raft)
-	return ms.enrolAnswer(r.ID, asked)
+	return ms.enrolAnswer(r.ID, csr)
 }
 
 // enrolAnswer returns the joiner's credentials: the members' keys or, if the cluster record still holds the
 // CA's key, a certificate from that CA.
-func (ms *Members) enrolAnswer(id string, asked pki.Request) (a join.Answer, err error) {
+func (ms *Members) enrolAnswer(id string, csr pki.Request) (a join.Answer, err error) {
 	err = ms.Store.View(func(v *fsm.View) error {
 		record, err := v.Cluster()
 		if err != nil {
@@ -59,7 +59,7 @@ func (ms *Members) enrolAnswer(id string, asked pki.Request) (a join.Answer, err
 		if record.CAKey == nil {
 			return nil
 		}
-		cert, err := pki.IssueMember(record.CACert, record.CAKey, id, asked.Public)
+		cert, err := pki.IssueMember(record.CACert, record.CAKey, id, csr.Public)
 		a.Certificate = string(cert)
 		return err
 	})

@@ -9,9 +9,9 @@ import (
 type Clock struct {
 	Wall func() time.Time // the local clock; nil means time.Now
 
-	mu     sync.Mutex // guards the fields below
-	theirs time.Time  // the other members' time at asked; zero if the local clock is right
-	asked  time.Time
+	mu        sync.Mutex // guards the fields below
+	peerTime  time.Time  // the other members' time at sampledAt; zero if the local clock is right
+	sampledAt time.Time
 }
 
 // Own returns the local clock's time, even if it is wrong.
@@ -27,22 +27,22 @@ func (c *Clock) Own() time.Time {
 func (c *Clock) Now() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.theirs.IsZero() {
+	if c.peerTime.IsZero() {
 		return c.Own()
 	}
-	return c.theirs.Add(time.Since(c.asked))
+	return c.peerTime.Add(time.Since(c.sampledAt))
 }
 
 // Following reports whether the clock uses the other members' time.
 func (c *Clock) Following() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return !c.theirs.IsZero()
+	return !c.peerTime.IsZero()
 }
 
 // Follow sets the clock to the other members' current time. The zero time switches back to the local clock.
-func (c *Clock) Follow(theirs time.Time) {
+func (c *Clock) Follow(peerTime time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.theirs, c.asked = theirs, time.Now()
+	c.peerTime, c.sampledAt = peerTime, time.Now()
 }

@@ -133,11 +133,11 @@ func (k *Keys) Wanted(caPEM []byte, name string, hosts []string, renew bool) (*S
 
 // Hosts returns the names and addresses in the request.
 func (r ServerRequest) Hosts() ([]string, error) {
-	asked, err := readCSR(r.CSR)
+	req, err := readCSR(r.CSR)
 	if err != nil {
 		return nil, err
 	}
-	return names(asked.DNSNames, asked.IPAddresses, nil), nil
+	return names(req.DNSNames, req.IPAddresses, nil), nil
 }
 
 // Certify signs a member's API certificate with a CA and its key (PEM). The certificate is valid only for
@@ -147,7 +147,7 @@ func Certify(caPEM, keyPEM []byte, r ServerRequest, now time.Time) ([]byte, erro
 	if err != nil {
 		return nil, err
 	}
-	asked, err := readCSR(r.CSR)
+	req, err := readCSR(r.CSR)
 	if err != nil {
 		return nil, err
 	}
@@ -160,7 +160,7 @@ func Certify(caPEM, keyPEM []byte, r ServerRequest, now time.Time) ([]byte, erro
 			return nil, fmt.Errorf("read the previous certificate: %w", err)
 		}
 	}
-	return a.issue(asked.PublicKey, subject{name: asked.Subject.CommonName, dns: asked.DNSNames, ips: asked.IPAddresses,
+	return a.issue(req.PublicKey, subject{name: req.Subject.CommonName, dns: req.DNSNames, ips: req.IPAddresses,
 		usage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}, now, before)
 }
 

@@ -93,7 +93,7 @@ func TestDial_VerifiesMember(t *testing.T) {
 	from, to := open(t, ca, members, "from", true), open(t, ca, members, "to", true)
 	run(from, to)
 	_, err := from.port.Dial(t.Context(), members["to"], ProtocolCall, "another")
-	if err == nil || !strings.Contains(err.Error(), "where another was expected") {
+	if err == nil || !strings.Contains(err.Error(), "instead of another") {
 		t.Errorf("dialing the wrong member ID: got %v", err)
 	}
 	if _, err := foreignKeys(t).Dial(t.Context(), members["to"], ProtocolCall, "to"); err == nil {

@@ -13,15 +13,15 @@ import (
 type RemovedError struct{ model.Removal }
 
 func (e *RemovedError) Error() string {
-	who := e.Name
-	if who == "" {
-		who = e.ID
+	name := e.Name
+	if name == "" {
+		name = e.ID
 	}
 	when := ""
 	if at, err := time.Parse(time.RFC3339, e.At); err == nil {
 		when = " on " + at.Format(time.RFC3339)
 	}
-	return who + " was removed from the cluster" + when + ": to join again it needs an empty data directory and a join token"
+	return name + " was removed from the cluster" + when + ": to join again it needs an empty data directory and a join token"
 }
 
 // refusals logs, with a rate limit, requests from removed members and from clients that claim a member's ID

@@ -57,71 +57,71 @@ func (p *fakeCluster) setLeader(id string) {
 }
 
 // send routes a request from member c, and returns the members that it tried.
-func (p *fakeCluster) send(t *testing.T, try func(ctx context.Context, leader string) error) (asked []string, err error) {
+func (p *fakeCluster) send(t *testing.T, try func(ctx context.Context, leader string) error) (tried []string, err error) {
 	t.Helper()
 	p.changed = make(chan struct{})
 	r := Router{Self: "c", Raft: p, Health: p, Life: t.Context()}
 	err = r.Through(t.Context(), "do it", func(ctx context.Context, leader string) error {
-		asked = append(asked, leader)
+		tried = append(tried, leader)
 		return try(ctx, leader)
 	})
-	return asked, err
+	return tried, err
 }
 
 func TestThrough_FollowsRedirect(t *testing.T) {
 	p := &fakeCluster{leader: "a"}
-	asked, err := p.send(t, func(_ context.Context, leader string) error {
+	tried, err := p.send(t, func(_ context.Context, leader string) error {
 		if leader == "a" {
 			return &port.NotLeaderError{Leader: "b", Cause: errors.New("it handed over")}
 		}
 		return nil
 	})
-	if err != nil || !slices.Equal(asked, []string{"a", "b"}) {
-		t.Errorf("asked %v: %v", asked, err)
+	if err != nil || !slices.Equal(tried, []string{"a", "b"}) {
+		t.Errorf("asked %v: %v", tried, err)
 	}
 }
 
 func TestThrough_WaitsForLeader(t *testing.T) {
 	p := &fakeCluster{}
-	asked, err := p.send(t, func(_ context.Context, leader string) error {
+	tried, err := p.send(t, func(_ context.Context, leader string) error {
 		if now, led := p.Leader(); led && now == leader {
 			return nil
 		}
 		p.setLeader("b")
 		return &port.NotLeaderError{Cause: errors.New("no leader")}
 	})
-	if err != nil || asked[len(asked)-1] != "b" {
-		t.Errorf("asked %v: %v", asked, err)
+	if err != nil || tried[len(tried)-1] != "b" {
+		t.Errorf("asked %v: %v", tried, err)
 	}
 }
 
 // A suspended or disconnected leader does not close its connections.
 func TestThrough_SilentLeader(t *testing.T) {
 	p := &fakeCluster{leader: "a", silent: "a"}
-	asked, err := p.send(t, func(ctx context.Context, leader string) error {
+	tried, err := p.send(t, func(ctx context.Context, leader string) error {
 		if leader != "a" {
 			return nil
 		}
 		<-ctx.Done()
 		return ctx.Err()
 	})
-	if err != nil || !slices.Equal(asked[:1], []string{"a"}) || len(asked) != 2 {
-		t.Errorf("asked %v: %v", asked, err)
+	if err != nil || !slices.Equal(tried[:1], []string{"a"}) || len(tried) != 2 {
+		t.Errorf("asked %v: %v", tried, err)
 	}
 }
 
 func TestThrough_RefusalIsNotRetried(t *testing.T) {
 	p := &fakeCluster{leader: "a"}
-	asked, err := p.send(t, func(context.Context, string) error { return model.Problemf(model.Conflict, "no") })
-	if model.KindOf(err) != model.Conflict || len(asked) != 1 {
-		t.Errorf("asked %v: %v", asked, err)
+	tried, err := p.send(t, func(context.Context, string) error { return model.Problemf(model.Conflict, "no") })
+	if model.KindOf(err) != model.Conflict || len(tried) != 1 {
+		t.Errorf("asked %v: %v", tried, err)
 	}
 }
 
 func TestThrough_Shutdown(t *testing.T) {
-	life, end := context.WithCancel(t.Context())
+	lifetime, end := context.WithCancel(t.Context())
 	p := &fakeCluster{changed: make(chan struct{})}
-	r := Router{Self: "c", Raft: p, Health: p, Life: life}
+	r := Router{Self: "c", Raft: p, Health: p, Life: lifetime}
 	err := r.Through(t.Context(), "do it", func(context.Context, string) error {
 		end()
 		return &port.NotLeaderError{Cause: errors.New("no leader")}
@@ -166,14 +166,14 @@ func TestTimeout_LocalWriteInDoubt(t *testing.T) {
 // leader.
 func TestThrough_RetriesElectedMember(t *testing.T) {
 	p, tries := &fakeCluster{leader: "b"}, 0
-	asked, err := p.send(t, func(_ context.Context, leader string) error {
+	tried, err := p.send(t, func(_ context.Context, leader string) error {
 		if tries++; tries < 4 {
 			return &port.NotLeaderError{Leader: "b", Cause: errors.New("its barrier has not passed")}
 		}
 		return nil
 	})
-	if err != nil || !slices.Equal(asked, []string{"b", "b", "b", "b"}) {
-		t.Errorf("asked %v: %v", asked, err)
+	if err != nil || !slices.Equal(tried, []string{"b", "b", "b", "b"}) {
+		t.Errorf("asked %v: %v", tried, err)
 	}
 }
 
@@ -182,9 +182,9 @@ func TestHint_OnlyWithoutKnownLeader(t *testing.T) {
 	for leader, want := range map[string]string{"": "b", "a": "a"} {
 		p := &fakeCluster{leader: leader, changed: make(chan struct{})}
 		r := Router{Self: "c", Raft: p, Health: p, Hint: "b", Life: t.Context()}
-		err := r.Through(t.Context(), "do it", func(_ context.Context, asked string) error {
-			if asked != want {
-				t.Errorf("leader %q: tried %s", leader, asked)
+		err := r.Through(t.Context(), "do it", func(_ context.Context, tried string) error {
+			if tried != want {
+				t.Errorf("leader %q: tried %s", leader, tried)
 			}
 			return nil
 		})

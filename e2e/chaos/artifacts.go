@@ -148,8 +148,8 @@ func corruptions() []corruption { return []corruption{badEntryPoint, garbage, tr
 // of corrupts a good binary. It keeps the version stamp, which packing requires.
 func (s corruption) of(raw []byte) []byte {
 	raw = s.bytes(raw)
-	if says := []byte("theseus-version:theseusd=" + v110.Version + ";"); !bytes.Contains(raw, says) {
-		raw = append(raw, says...)
+	if stamp := []byte("theseus-version:theseusd=" + v110.Version + ";"); !bytes.Contains(raw, stamp) {
+		raw = append(raw, stamp...)
 	}
 	return raw
 }

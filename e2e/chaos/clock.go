@@ -27,12 +27,12 @@ func drawClock(a *artifacts, r *rand.Rand, n int, s *scenario) {
 		all = append(all, j)
 	}
 	s.what += ", " + at.String()
-	s.strike, s.verdict = []strike{jumps(at, w, all)}, finishes
+	s.injectors, s.verdict = []injector{jumps(at, w, all)}, finishes
 	s.options = strings.Replace(s.options, `"20s"`, `"1m"`, 1) // enough for a slow machine, and less than any jump
 }
 
 // jumps applies each clock offset to a member in turn, and then resets the clock.
-func jumps(at moment, w memberRole, all []jump) strike {
+func jumps(at moment, w memberRole, all []jump) injector {
 	return func(ctx context.Context, t *trial) error {
 		if !at.await(ctx, t) {
 			return nil

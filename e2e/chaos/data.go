@@ -30,19 +30,19 @@ func drawData(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	switch r.IntN(3) {
 	case 0:
 		downtime := between(r, 0, 2*time.Second)
-		what, s.strike = fmt.Sprintf("%s killed, back after %s", w, downtime), []strike{killOne(at, w, downtime)}
+		what, s.injectors = fmt.Sprintf("%s killed, back after %s", w, downtime), []injector{killOne(at, w, downtime)}
 	case 1:
 		length := between(r, 1500*time.Millisecond, 6*time.Second)
-		what, s.strike = fmt.Sprintf("%s stopped for %s", w, length), []strike{freeze(at, w, length)}
+		what, s.injectors = fmt.Sprintf("%s stopped for %s", w, length), []injector{freeze(at, w, length)}
 	case 2:
 		c, length := one(r, cuts()), between(r, 300*time.Millisecond, 6*time.Second)
-		what, s.strike = fmt.Sprintf("%s %s for %s", w, c, length), []strike{partition(at, w, c, length)}
+		what, s.injectors = fmt.Sprintf("%s %s for %s", w, c, length), []injector{partition(at, w, c, length)}
 	}
 	s.what = fmt.Sprintf("mode %s, %d attempts fail, %s %s", mode, fails, what, at)
 }
 
 // killOne kills the daemon of a member, but not its watcher.
-func killOne(at moment, w memberRole, downtime time.Duration) strike {
+func killOne(at moment, w memberRole, downtime time.Duration) injector {
 	return func(ctx context.Context, t *trial) error {
 		if !at.await(ctx, t) {
 			return nil

@@ -30,21 +30,21 @@ const (
 
 // scenario describes one run. All random choices are made before it starts.
 type scenario struct {
-	what    string
-	leader  int // the initial leader
-	via     int // the member that receives the stage and start requests
-	starts  int // further members that get a concurrent start request
-	old     lab.Build
-	next    lab.Build
-	archive func(context.Context, *artifacts) (string, error) // nil: a package of next
-	prepare func(*lab.Member) error
-	power   *power // nil: no simulated power cuts
-	before  strike // before the clients start
-	between strike // after staging, before the start
-	strike  []strike
-	early   bool // faults start during staging
-	options string
-	verdict verdict
+	what      string
+	leader    int // the initial leader
+	via       int // the member that receives the stage and start requests
+	starts    int // further members that get a concurrent start request
+	old       lab.Build
+	next      lab.Build
+	archive   func(context.Context, *artifacts) (string, error) // nil: a package of next
+	prepare   func(*lab.Member) error
+	power     *power   // nil: no simulated power cuts
+	before    injector // before the clients start
+	between   injector // after staging, before the start
+	injectors []injector
+	early     bool // faults start during staging
+	options   string
+	verdict   verdict
 
 	lossy    bool // the build loses writes, so linearizability is not required
 	clears   bool // the upgrade may end unstaged
@@ -164,7 +164,7 @@ func drawCrash(a *artifacts, r *rand.Rand, n int, s *scenario) {
 		m.Env = append(m.Env, "THESEUS_CRASH="+point+":"+side, "THESEUS_CRASH_LOG="+crashMarker(m))
 		return nil
 	}
-	s.strike = []strike{crash(w, s.leader, between(r, 0, 3*time.Second))}
+	s.injectors = []injector{crash(w, s.leader, between(r, 0, 3*time.Second))}
 }
 
 func drawBad(a *artifacts, r *rand.Rand, n int, s *scenario) {
@@ -190,13 +190,13 @@ func drawCorrupt(a *artifacts, r *rand.Rand, n int, s *scenario) {
 func drawPartition(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	at, w, c, length := drawMoment(r, s), drawRole(r), one(r, cuts()), between(r, 300*time.Millisecond, 7*time.Second)
 	s.what = fmt.Sprintf("%s %s, %s, for %s", w, c, at, length)
-	s.strike = []strike{partition(at, w, c, length)}
+	s.injectors = []injector{partition(at, w, c, length)}
 }
 
 func drawFreeze(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	at, w, length := drawMoment(r, s), drawRole(r), between(r, 1500*time.Millisecond, 8*time.Second)
 	s.what = fmt.Sprintf("%s, %s, for %s", w, at, length)
-	s.strike = []strike{freeze(at, w, length)}
+	s.injectors = []injector{freeze(at, w, length)}
 }
 
 func drawFull(a *artifacts, r *rand.Rand, n int, s *scenario) {
@@ -212,7 +212,7 @@ func drawFull(a *artifacts, r *rand.Rand, n int, s *scenario) {
 		}
 		return mountSmallDisk(dir(m))
 	}
-	s.strike = []strike{full(at, nth, dir, length)}
+	s.injectors = []injector{full(at, nth, dir, length)}
 }
 
 func drawFlip(a *artifacts, r *rand.Rand, n int, s *scenario) {
@@ -222,7 +222,7 @@ func drawFlip(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	case 0:
 		s.early = true
 		s.what += ", in transit"
-		s.strike = []strike{flip(nth, where, archives)}
+		s.injectors = []injector{flip(nth, where, archives)}
 	case 1:
 		s.between = flip(nth, where, archives)
 	default:
@@ -242,7 +242,7 @@ func drawDelete(a *artifacts, r *rand.Rand, n int, s *scenario) {
 		at.after += time.Second
 	}
 	s.clears, s.what = true, "DELETE "+at.String()
-	s.strike = []strike{sendRequest(at, r.IntN(size), "DELETE", "/api/v3/system/upgrade/stage")}
+	s.injectors = []injector{sendRequest(at, r.IntN(size), "DELETE", "/api/v3/system/upgrade/stage")}
 }
 
 func drawControl(a *artifacts, r *rand.Rand, n int, s *scenario) {
@@ -250,7 +250,7 @@ func drawControl(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	var words []string
 	for range 1 + r.IntN(4) {
 		path := one(r, []string{pausePath, resumePath, rollbackPath})
-		s.strike = append(s.strike, sendRequest(at, r.IntN(size), "POST", path))
+		s.injectors = append(s.injectors, sendRequest(at, r.IntN(size), "POST", path))
 		words = append(words, fmt.Sprintf("%s %s", path[strings.LastIndex(path, "/")+1:], at))
 		at = later(r, at)
 	}
@@ -265,13 +265,13 @@ func drawKill(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	at, downtime, watchers := drawMoment(r, s), between(r, 0, 2*time.Second), r.IntN(2) == 0
 	victims := r.Perm(size)[:1+r.IntN(size)]
 	s.what = fmt.Sprintf("%d members, %s, back after %s", len(victims), at, downtime)
-	s.strike = []strike{kill(at, victims, watchers, downtime)}
+	s.injectors = []injector{kill(at, victims, watchers, downtime)}
 }
 
 const stormKills = 50
 
 func drawStorm(a *artifacts, r *rand.Rand, n int, s *scenario) {
-	var all []strike
+	var all []injector
 	for range stormKills {
 		at, downtime := moment{after: between(r, 0, 800*time.Millisecond)}, between(r, 0, 500*time.Millisecond)
 		all = append(all, kill(at, r.Perm(size)[:1+r.IntN(size)], false, downtime))
@@ -286,7 +286,7 @@ func drawMixed(a *artifacts, r *rand.Rand, n int, s *scenario) {
 		other := *s
 		one(r, []func(*artifacts, *rand.Rand, int, *scenario){drawPartition, drawFreeze, drawControl, drawKill, drawKill})(a, r, n, &other)
 		words = append(words, other.what)
-		s.strike = append(s.strike, other.strike...)
+		s.injectors = append(s.injectors, other.injectors...)
 		s.early, s.controls = s.early || other.early, s.controls || other.controls
 	}
 	s.what = strings.Join(words, " + ")

@@ -2,7 +2,7 @@
 // from the seed, upgrades three members under load, removes the fault, and checks the invariants in
 // CONTRIBUTING.md. It exits 0 only if all runs pass.
 //
-// trial.go is one run from start to verdict. kinds.go lists the kinds of run, strike.go injects
+// trial.go is one run from start to verdict. kinds.go lists the kinds of run, inject.go injects
 // their faults, and judge.go checks the result. Runs have their own namespaces (world.go), so they
 // leave nothing behind.
 package main

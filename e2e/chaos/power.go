@@ -55,22 +55,22 @@ func drawPower(a *artifacts, r *rand.Rand, n int, s *scenario) {
 		s.what += fmt.Sprintf("%d, ", len(o.downtimes))
 	}
 	s.what += "members, " + at.String()
-	s.strike = []strike{outages(at, all)}
+	s.injectors = []injector{outages(at, all)}
 	if r.IntN(3) == 0 { // so that acknowledged writes are on two members only
 		other := *s
 		drawPartition(a, r, n, &other)
-		s.strike, s.early = append(s.strike, other.strike...), s.early || other.early
+		s.injectors, s.early = append(s.injectors, other.injectors...), s.early || other.early
 		s.what += " + " + other.what
 	}
 }
 
-func outages(at moment, all []outage) strike {
+func outages(at moment, all []outage) injector {
 	return func(ctx context.Context, t *trial) error {
 		if !at.await(ctx, t) {
 			return nil
 		}
 		for _, o := range all {
-			if err := o.strike(ctx, t); err != nil || !sleep(ctx, o.after) {
+			if err := o.inject(ctx, t); err != nil || !sleep(ctx, o.after) {
 				return err
 			}
 		}
@@ -78,7 +78,7 @@ func outages(at moment, all []outage) strike {
 	}
 }
 
-func (o outage) strike(ctx context.Context, t *trial) error {
+func (o outage) inject(ctx context.Context, t *trial) error {
 	var disks []*lossyfs.Disk
 	for i := range o.downtimes {
 		t.journal.markDown(t.c.Members[i], "power cut")

@@ -79,7 +79,7 @@ func drawServiceCrash(a *artifacts, r *rand.Rand, n int, s *scenario) {
 		s.what += fmt.Sprintf(", no quorum for %s", withoutQuorum)
 	}
 	s.between = arm
-	s.strike = []strike{crashInTurn(between(r, 0, 3*time.Second), withoutQuorum)}
+	s.injectors = []injector{crashInTurn(between(r, 0, 3*time.Second), withoutQuorum)}
 }
 
 func drawServiceBad(a *artifacts, r *rand.Rand, n int, s *scenario) {
@@ -106,11 +106,11 @@ func drawServiceReboot(a *artifacts, r *rand.Rand, n int, s *scenario) {
 func drawReboot(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	at, downtime, hosts := drawMoment(r, s), between(r, 0, 3*time.Second), r.Perm(size)[:1+r.IntN(size)]
 	s.what = fmt.Sprintf("reboot of %d hosts, %s, back after %s", len(hosts), at, downtime)
-	s.strike = []strike{reboot(at, hosts, downtime)}
+	s.injectors = []injector{reboot(at, hosts, downtime)}
 }
 
 // reboot kills every process of some hosts, and starts their members and supervisors again.
-func reboot(at moment, hosts []int, downtime time.Duration) strike {
+func reboot(at moment, hosts []int, downtime time.Duration) injector {
 	return func(ctx context.Context, t *trial) (err error) {
 		if !at.await(ctx, t) {
 			return nil
@@ -138,7 +138,7 @@ func arm(_ context.Context, t *trial) (err error) {
 
 // crashInTurn restarts each member that dies at its crash point. If withoutQuorum is positive, the other two
 // members stay down for that long after the first restart.
-func crashInTurn(downtime, withoutQuorum time.Duration) strike {
+func crashInTurn(downtime, withoutQuorum time.Duration) injector {
 	return func(ctx context.Context, t *trial) (err error) {
 		for died := map[*lab.Member]bool{}; err == nil && sleep(ctx, pollInterval); {
 			i := slices.IndexFunc(t.c.Members, func(m *lab.Member) bool { return !died[m] && exists(crashMarker(m)) })

@@ -19,8 +19,8 @@ const (
 	largeEntry = 500_000 // bytes; eight entries fill one Raft message
 )
 
-// tail leaves a leader with entries that are never committed: its followers are killed, it takes
-// writes and is killed too, and it returns after they have elected another leader.
+// tail is a fault that leaves a leader with uncommitted entries. Its followers are killed, then it takes
+// writes and is killed too. It returns after the followers have elected another leader.
 type tail struct {
 	bytes int // of each write
 	// away, if set, runs against the new leader while the former leader is down.
@@ -32,7 +32,7 @@ type tail struct {
 func drawTail(a *artifacts, r *rand.Rand, n int, s *scenario) {
 	at, tl := drawMoment(r, s), tail{bytes: one(r, []int{10, largeEntry})}
 	s.what = fmt.Sprintf("writes of %d bytes, %s", tl.bytes, at)
-	s.strike = []strike{tl.at(at)}
+	s.injectors = []injector{tl.at(at)}
 }
 
 // drawCompaction combines an uncommitted tail with the full log compaction that unstaging causes. It runs
@@ -52,7 +52,7 @@ func drawCompaction(a *artifacts, r *rand.Rand, n int, s *scenario) {
 			err = t.unstage(ctx, t.c.Members[t.via])
 		}
 		if err == nil {
-			err = tl.leave(ctx, t)
+			err = tl.cleanUp(ctx, t)
 		}
 		if err != nil {
 			return err
@@ -74,28 +74,28 @@ func drawLogFull(a *artifacts, r *rand.Rand, n int, s *scenario) {
 		back: func(ctx context.Context, t *trial, former *lab.Member) error {
 			return t.restartWithFullDisk(ctx, former, length)
 		},
-	}.leave
+	}.cleanUp
 }
 
-func (tl tail) at(when moment) strike {
+func (tl tail) at(when moment) injector {
 	return func(ctx context.Context, t *trial) error {
 		if !when.await(ctx, t) {
 			return nil
 		}
-		if err := tl.leave(ctx, t); ctx.Err() == nil {
+		if err := tl.cleanUp(ctx, t); ctx.Err() == nil {
 			return err
 		}
 		return nil // the upgrade has ended, and heal starts the members
 	}
 }
 
-func (tl tail) leave(ctx context.Context, t *trial) (err error) {
+func (tl tail) cleanUp(ctx context.Context, t *trial) (err error) {
 	former := memberRole{leads: true}.find(ctx, t)
 	followers := t.others(former)
 	send := t.burst(ctx, former, "uncommitted", tl.bytes)
 	for _, m := range followers {
 		t.journal.markDown(m, "killed")
-		m.Signal(syscall.SIGKILL) // at once: the leader steps down within half a second. Kill follows
+		m.Signal(syscall.SIGKILL) // kill at once, because the leader steps down within half a second; Kill waits for the exit below
 	}
 	send(time.Second)
 	t.journal.markDown(former, "killed with an uncommitted tail")

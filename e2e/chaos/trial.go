@@ -59,7 +59,7 @@ func (o options) try(ctx context.Context, a *artifacts, place, n int) (r result)
 		violations = append(violations, err.Error())
 	}
 	r.outcome, r.violations, r.took = outcome, violations, time.Since(began)
-	if err := t.leave(&r, filepath.Join(o.keep, fmt.Sprintf("%d-%d", o.seed, n))); err != nil {
+	if err := t.cleanUp(&r, filepath.Join(o.keep, fmt.Sprintf("%d-%d", o.seed, n))); err != nil {
 		r.violations = append(r.violations, err.Error())
 	}
 	return r
@@ -172,7 +172,7 @@ func (t *trial) upgrade(ctx context.Context) (outcome string, err error) {
 	struck, done := make(chan error, 1), make(chan struct{})
 	begin := sync.OnceFunc(func() {
 		go func() {
-			struck <- t.strikes(over)
+			struck <- t.injectFaults(over)
 			close(done)
 		}()
 	})

@@ -21,7 +21,7 @@ const (
 // outSteps lists the steps in which a member is, or is about to be, out of service.
 var outSteps = []string{"claimed", "draining", "leaving"}
 
-// turnSteps lists, in order, the member steps that a strike can wait for.
+// turnSteps lists, in order, the member steps that an injector can wait for.
 var turnSteps = []string{"claimed", "draining", "leaving", "probation", "done"}
 
 // watch polls a cluster. It keeps the last status, the steps seen, and each case in which the upgrade had

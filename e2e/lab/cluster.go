@@ -255,15 +255,15 @@ const transferTimeout = 20 * time.Second
 
 // Transfer transfers leadership to m, and waits until every member reports m as leader.
 func (c *Cluster) Transfer(ctx context.Context, m *Member) error {
-	asked, err := time.Now(), c.HandOver(ctx, m)
+	requestedAt, err := time.Now(), c.HandOver(ctx, m)
 	if err != nil {
 		return err
 	}
 	return Until(ctx, m.Name+" to lead", func() (bool, error) {
 		for _, one := range c.Members {
 			leader, err := c.Leader(ctx, one)
-			if err == nil && leader != m && time.Since(asked) > transferTimeout {
-				asked, err = time.Now(), c.HandOver(ctx, m)
+			if err == nil && leader != m && time.Since(requestedAt) > transferTimeout {
+				requestedAt, err = time.Now(), c.HandOver(ctx, m)
 			}
 			if err != nil || leader != m {
 				return false, err

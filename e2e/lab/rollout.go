@@ -158,16 +158,16 @@ func (c *Cluster) UpToDate(ctx context.Context, m *Member) (Status, error) {
 // the machine is busy.
 const StaleAfter = 2 * time.Second
 
-// Follow waits until the upgrade has ended, and passes each new transcript line to tell. It rotates through
+// Follow waits until the upgrade has ended, and passes each new transcript line to onLine. It rotates through
 // the members, since one may be down.
-func (c *Cluster) Follow(ctx context.Context, tell func(line string)) (Status, error) {
+func (c *Cluster) Follow(ctx context.Context, onLine func(line string)) (Status, error) {
 	var last Status
-	printed, asked, failures := 0, 0, 0
+	printed, polls, failures := 0, 0, 0
 	err := Until(ctx, "the upgrade to end", func() (bool, error) {
 		ask, cancel := context.WithTimeout(ctx, StaleAfter+time.Duration(failures)*time.Second)
 		defer cancel()
-		m := c.Members[asked%len(c.Members)]
-		asked++
+		m := c.Members[polls%len(c.Members)]
+		polls++
 		s, err := c.Status(ask, m)
 		if err != nil {
 			failures++
@@ -175,7 +175,7 @@ func (c *Cluster) Follow(ctx context.Context, tell func(line string)) (Status, e
 		}
 		failures = 0
 		for ; printed < len(s.Transcript); printed++ {
-			tell(s.Transcript[printed])
+			onLine(s.Transcript[printed])
 		}
 		last = s
 		return s.ended(), nil

@@ -94,7 +94,7 @@ func (j *judge) take(e event) {
 		}
 		j.end(e, false)
 	case "skip":
-		if e.Test != "" { // a package without tests is no skip
+		if e.Test != "" { // a package without tests does not count as skipped
 			j.skipped = append(j.skipped, e.name())
 		}
 		j.end(e, e.Test != "")
@@ -136,7 +136,7 @@ func (j *judge) verdict(allowed []string, exit error) error {
 	if j.events > 0 && j.passed == 0 {
 		errs = append(errs, errors.New("no test passed"))
 	}
-	if exit != nil && len(j.failed) == 0 { // no test explains it: lint, or the go command itself
+	if exit != nil && len(j.failed) == 0 { // a failure outside any test, such as lint or the go command itself
 		tail := j.plain[max(0, len(j.plain)-moreLines):]
 		errs = append(errs, fmt.Errorf("%w\n  %s", exit, strings.Join(tail, "\n  ")))
 	}

@@ -22,8 +22,8 @@ type turns struct {
 }
 
 type waiter struct {
-	given chan struct{}
-	since time.Time
+	granted chan struct{}
+	since   time.Time
 }
 
 // overdueAfter is how long a connection may be passed over for later ones.
@@ -44,7 +44,7 @@ func (t *turns) take(evicted <-chan struct{}) bool {
 	t.waiting = append(t.waiting, w)
 	t.mu.Unlock()
 	select {
-	case <-w.given:
+	case <-w.granted:
 		return true
 	case <-evicted:
 	case <-time.After(headerTimeout):
@@ -70,7 +70,7 @@ func (t *turns) end() {
 	if t.oldest = !t.oldest && time.Since(t.waiting[0].since) >= overdueAfter; t.oldest {
 		next = 0
 	}
-	close(t.waiting[next].given)
+	close(t.waiting[next].granted)
 	t.waiting = slices.Delete(t.waiting, next, next+1)
 }
 

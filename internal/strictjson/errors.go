@@ -21,10 +21,10 @@ func inJSONTerms(err error) error {
 	if wrong.Field != "" {
 		what = fmt.Sprintf("the field %.64q", wrong.Field)
 	}
-	return fmt.Errorf("%s is %s: expected %s", what, given(wrong.Value), expected(wrong.Type))
+	return fmt.Errorf("%s is %s: expected %s", what, describeValue(wrong.Value), expected(wrong.Type))
 }
 
-func given(value string) string {
+func describeValue(value string) string {
 	switch {
 	case value == "bool":
 		return "true or false"

@@ -18,14 +18,14 @@ type Statement struct {
 
 // Foreign returns a problem if the named binary is built for a different platform than its path
 // says, or "".
-func Foreign(name string, says Statement) string {
+func Foreign(name string, stated Statement) string {
 	platform, _ := executableFor(name)
-	if says.platform == "" || says.platform == platform {
+	if stated.platform == "" || stated.platform == platform {
 		return ""
 	}
 	goos, arch, _ := strings.Cut(platform, "/")
 	return fmt.Sprintf("it is built for %s, but the package lists it for %s: build it with GOOS=%s GOARCH=%s, or package it for the platform that it is built for",
-		says.platform, platform, goos, arch)
+		stated.platform, platform, goos, arch)
 }
 
 // Mislabelled returns a problem if the stamps found in the named binary do not match the package's

@@ -24,7 +24,7 @@ type List struct {
 
 const (
 	textLimit    = 64 << 10 // bytes of a list
-	keysLimit    = 32       // keys; this many signatures fit into a package
+	keysLimit    = 32       // keys per list; a package has room for this many signatures
 	revokedLimit = 256      // revoked keys
 )
 

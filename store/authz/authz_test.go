@@ -224,9 +224,9 @@ func TestAdmit_SizeLimit(t *testing.T) {
 // The leader writes every field of an audit line except the user.
 func TestAdmit_RewritesForgedAct(t *testing.T) {
 	db := recordsOf(t, "n2")
-	who := model.Actor{By: "eve", From: "192.0.2.1", Through: "n1"}
+	actor := model.Actor{By: "eve", From: "192.0.2.1", Through: "n1"}
 	create := fsm.New(fsm.OpUserCreate, fsm.UserCreate{User: model.User{Name: "mallory", Role: "admin"}})
-	lie := fsm.New(fsm.OpAudit, fsm.Audit{Actor: who, Class: model.AuditData, What: "looked at a profile", Op: create.Op, Body: create.Body})
+	lie := fsm.New(fsm.OpAudit, fsm.Audit{Actor: actor, Class: model.AuditData, What: "looked at a profile", Op: create.Op, Body: create.Body})
 	lie.At = "2027-06-01T00:00:00Z"
 	entry, err := admit(t, db, Proposer{ID: "n2", Name: "n2"}, lie.Encode())
 	if err != nil {
@@ -237,8 +237,8 @@ func TestAdmit_RewritesForgedAct(t *testing.T) {
 	if err := errors.Join(json.Unmarshal(entry, &c), json.Unmarshal(c.Body, &a)); err != nil {
 		t.Fatal(err)
 	}
-	who.Through = "n2"
-	if a.Actor != who || a.Class != model.AuditAdmin || a.What != "created user mallory with the role admin" || a.Op != create.Op || string(a.Body) != string(create.Body) {
+	actor.Through = "n2"
+	if a.Actor != actor || a.Class != model.AuditAdmin || a.What != "created user mallory with the role admin" || a.Op != create.Op || string(a.Body) != string(create.Body) {
 		t.Errorf("the act is %+v", a)
 	}
 	if c.ID != lie.ID || c.At != in(0) {

@@ -22,9 +22,9 @@ const nameLimit = 4 << 10
 // maxClockSkew is the tolerated clock skew between members.
 const maxClockSkew = time.Hour
 
-// until limits how far ahead a time in a command may be.
-func until[B any](what string, most time.Duration, of func(B) string) func(claim) error {
-	return func(c claim) error {
+// notLaterThan limits how far ahead a time in a command may be.
+func notLaterThan[B any](what string, most time.Duration, of func(B) string) func(proposal) error {
+	return func(c proposal) error {
 		var body B
 		if err := json.Unmarshal(c.body, &body); err != nil {
 			return fmt.Errorf("read its body: %w", err)
@@ -40,18 +40,18 @@ func until[B any](what string, most time.Duration, of func(B) string) func(claim
 	}
 }
 
-func tokenEnds() func(claim) error {
-	return until("the token's expiry", model.LongestToken, func(c fsm.TokenPut) string { return c.Token.Expires })
+func tokenExpiry() func(proposal) error {
+	return notLaterThan("the token's expiry", model.LongestToken, func(c fsm.TokenPut) string { return c.Token.Expires })
 }
 
-func pruneBefore() func(claim) error {
-	return until("the cutoff for expired tokens", 0, func(c fsm.TokenPrune) string { return c.Before })
+func pruneBefore() func(proposal) error {
+	return notLaterThan("the cutoff for expired tokens", 0, func(c fsm.TokenPrune) string { return c.Before })
 }
 
-func inviteEnds() func(claim) error {
-	ends := until("the join token's expiry", model.LongestToken, func(c fsm.InviteMake) string { return c.Token.Expires })
-	before := until("the cutoff for expired tokens", 0, func(c fsm.InviteMake) string { return c.Before })
-	return func(c claim) error {
+func inviteExpiry() func(proposal) error {
+	ends := notLaterThan("the join token's expiry", model.LongestToken, func(c fsm.InviteMake) string { return c.Token.Expires })
+	before := notLaterThan("the cutoff for expired tokens", 0, func(c fsm.InviteMake) string { return c.Before })
+	return func(c proposal) error {
 		if err := ends(c); err != nil {
 			return err
 		}
@@ -60,7 +60,7 @@ func inviteEnds() func(claim) error {
 }
 
 // nameTaken refuses a member that uses another member's name, since audit lines identify members by name.
-func nameTaken(c claim) error {
+func nameTaken(c proposal) error {
 	var body fsm.MemberReport
 	if err := json.Unmarshal(c.body, &body); err != nil {
 		return fmt.Errorf("read its body: %w", err)

@@ -8,19 +8,19 @@ import (
 
 // rule is a row of the table.
 type rule struct {
-	may  []who             // any of them
-	size int               // maximum body size in bytes
-	also func(claim) error // an additional check
+	allowed []role               // any of them
+	size    int                  // maximum body size in bytes
+	also    func(proposal) error // an additional check
 }
 
-func onlyBy(may ...who) rule { return rule{may: may, size: small} }
+func onlyBy(allowed ...role) rule { return rule{allowed: allowed, size: small} }
 
 // by returns a rule that allows the given proposers and the leader, which often acts for other members.
-func by(may ...who) rule { return onlyBy(append(may, leader())...) }
+func by(allowed ...role) rule { return onlyBy(append(allowed, leader())...) }
 
 func (r rule) upTo(size int) rule { r.size = size; return r }
 
-func (r rule) unless(why func(claim) error) rule { r.also = why; return r }
+func (r rule) unless(why func(proposal) error) rule { r.also = why; return r }
 
 // rules returns the authorization table, with a row for each log command.
 func rules() map[fsm.Op]rule {
@@ -43,7 +43,7 @@ func ofMembers() map[fsm.Op]rule {
 		fsm.OpCanaryWrite:  by(itself(func(c fsm.CanaryWrite) string { return c.Canary.Member })),
 
 		fsm.OpMemberReport: by(itself(func(c fsm.MemberReport) string { return c.Member.ID })).unless(nameTaken), // the leader reports new members
-		fsm.OpMemberEnrol:  by(itself(func(c fsm.MemberEnrol) string { return c.Enrolment.ID }), host()),
+		fsm.OpMemberEnrol:  by(itself(func(c fsm.MemberEnrol) string { return c.Enrolment.ID }), enroller()),
 		fsm.OpMemberRevoke: onlyBy(leader()),
 		fsm.OpMemberRemove: onlyBy(leader()),
 	}
@@ -55,14 +55,14 @@ func ofUsers() map[fsm.Op]rule {
 		fsm.OpUserRole:       onlyBy(user()),
 		fsm.OpUserPassword:   onlyBy(user()),
 		fsm.OpUserDelete:     onlyBy(user()),
-		fsm.OpTokenPut:       onlyBy(user()).unless(tokenEnds()),
-		fsm.OpTokenIssue:     onlyBy(user()).unless(tokenEnds()),
+		fsm.OpTokenPut:       onlyBy(user()).unless(tokenExpiry()),
+		fsm.OpTokenIssue:     onlyBy(user()).unless(tokenExpiry()),
 		fsm.OpTokenRevoke:    onlyBy(user()),
 		fsm.OpTokenPrune:     by(everyMember()).unless(pruneBefore()), // occasionally, at a login
 		fsm.OpKeysPut:        onlyBy(user()).upTo(outputLimit),        // each member checks the list itself
 		fsm.OpReceiverPut:    onlyBy(user()),
 		fsm.OpReceiverDelete: onlyBy(user()),
-		fsm.OpInviteMake:     onlyBy(user()).unless(inviteEnds()),
+		fsm.OpInviteMake:     onlyBy(user()).unless(inviteExpiry()),
 		fsm.OpInviteRevoke:   onlyBy(user()),
 	}
 }

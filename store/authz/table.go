@@ -20,14 +20,14 @@ type Proposer struct {
 	Leads bool
 }
 
-// claim is a command that a member proposes.
-type claim struct {
-	by    Proposer
-	op    fsm.Op
-	body  json.RawMessage
-	given bool // wrapped in an act that names a user
-	now   time.Time
-	on    *fsm.View
+// proposal is a command that a member proposes.
+type proposal struct {
+	by     Proposer
+	op     fsm.Op
+	body   json.RawMessage
+	byUser bool // wrapped in an act that names a user
+	now    time.Time
+	on     *fsm.View
 }
 
 // RefusedError says why a member may not propose a command.
@@ -51,13 +51,13 @@ func NewTable() Table { return Table{rules: rules()} }
 // and rewrites an act's description and member.
 func (t Table) Admit(by Proposer, data []byte, now time.Time, on *fsm.View) ([]byte, error) {
 	if fsm.IsChunk(data) {
-		return data, mayBring(by, data, on)
+		return data, checkChunk(by, data, on)
 	}
 	var c fsm.Command
 	if err := json.Unmarshal(data, &c); err != nil {
 		return nil, fmt.Errorf("read a proposal: %w", err)
 	}
-	one := claim{by: by, op: c.Op, body: c.Body, now: now, on: on}
+	one := proposal{by: by, op: c.Op, body: c.Body, now: now, on: on}
 	moved := fixTimestamp(&c, now)
 	if c.Op != fsm.OpAct && c.Op != fsm.OpAudit {
 		if err := t.check(one); err != nil || !moved {
@@ -72,7 +72,7 @@ func (t Table) Admit(by Proposer, data []byte, now time.Time, on *fsm.View) ([]b
 	if n := len(a.By) + len(a.From); a.By == "" || n > nameLimit {
 		return nil, &RefusedError{Command: c.Op, Reason: fmt.Sprintf("its user and address have %d bytes: a user is required, and the limit is %d", n, nameLimit)}
 	}
-	if one.op, one.body, one.given = a.Op, a.Body, true; a.Op != "" {
+	if one.op, one.body, one.byUser = a.Op, a.Body, true; a.Op != "" {
 		if err := t.check(one); err != nil {
 			return nil, err
 		}
@@ -84,7 +84,7 @@ func (t Table) Admit(by Proposer, data []byte, now time.Time, on *fsm.View) ([]b
 }
 
 // check applies the command's rule.
-func (t Table) check(c claim) error {
+func (t Table) check(c proposal) error {
 	refuse := func(format string, args ...any) error {
 		return &RefusedError{Command: c.op, Reason: fmt.Sprintf(format, args...)}
 	}
@@ -95,11 +95,11 @@ func (t Table) check(c claim) error {
 	if len(c.body) > r.size && !c.by.Leads {
 		return refuse("it has %d bytes, and the limit is %d", len(c.body), r.size)
 	}
-	may, err := r.allows(c)
+	allowed, err := r.allows(c)
 	if err != nil {
 		return err
 	}
-	if !may {
+	if !allowed {
 		return refuse("%s", r.allowedText())
 	}
 	if r.also != nil {
@@ -110,8 +110,8 @@ func (t Table) check(c claim) error {
 	return nil
 }
 
-func (r rule) allows(c claim) (bool, error) {
-	for _, w := range r.may {
+func (r rule) allows(c proposal) (bool, error) {
+	for _, w := range r.allowed {
 		if is, err := w.is(c); is || err != nil {
 			return is, err
 		}
@@ -122,7 +122,7 @@ func (r rule) allows(c claim) (bool, error) {
 // allowedText lists the allowed proposers for an error message.
 func (r rule) allowedText() string {
 	var names []string
-	for _, w := range r.may {
+	for _, w := range r.allowed {
 		names = append(names, w.name)
 	}
 	if len(names) == 0 {
@@ -159,9 +159,9 @@ func rewriteAct(c fsm.Command, a fsm.Audit, by Proposer) []byte {
 	return act.Encode()
 }
 
-// mayBring refuses chunks that are not part of the package being staged, or whose upload another member is
+// checkChunk refuses chunks that are not part of the package being staged, or whose upload another member is
 // receiving. Every member stores chunks on disk, so they must be limited.
-func mayBring(by Proposer, data []byte, on *fsm.View) error {
+func checkChunk(by Proposer, data []byte, on *fsm.View) error {
 	c, err := fsm.DecodeChunk(data)
 	if err != nil {
 		return err

@@ -78,11 +78,11 @@ func TestChangeFeed_Complete(t *testing.T) {
 					t.Errorf("%s at %d: the feed lacks %s of %+v; it has %+v", op, e.Index, action, one, got)
 				}
 			}
-			told := len(slices.DeleteFunc(got, func(o changes.Change) bool { return o.Kind != fsm.KindTranscript }))
-			if told != len(a.Lines) {
-				t.Errorf("%s at %d: the feed has %d lines of the transcript, want %d", op, e.Index, told, len(a.Lines))
+			reported := len(slices.DeleteFunc(got, func(o changes.Change) bool { return o.Kind != fsm.KindTranscript }))
+			if reported != len(a.Lines) {
+				t.Errorf("%s at %d: the feed has %d lines of the transcript, want %d", op, e.Index, reported, len(a.Lines))
 			}
-			was, lines = is, lines+told
+			was, lines = is, lines+reported
 		}
 		if lines == 0 {
 			t.Error("no command of the scenario added a line to a transcript")

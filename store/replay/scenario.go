@@ -278,15 +278,15 @@ func scenarioUsers(int) []fsm.Command {
 
 // scenarioActs returns user commands, first unchained and then chained.
 func scenarioActs(int) []fsm.Command {
-	who := model.Actor{By: "admin", From: "192.0.2.1", Through: "n1"}
-	note := model.Act{Actor: who, What: "drill", Class: model.AuditWork}
+	actor := model.Actor{By: "admin", From: "192.0.2.1", Through: "n1"}
+	note := model.Act{Actor: actor, What: "drill", Class: model.AuditWork}
 	const chained = 6 // the protocol level
 	return []fsm.Command{
-		fsm.New(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: "acts"}}).GivenBy(who, fsm.FirstLevel),
-		fsm.New(fsm.OpParamSet, fsm.ParamSet{Profile: "acts", Key: "k", Value: "v"}).GivenBy(who, fsm.FirstLevel),
-		fsm.New(fsm.OpJobMake, fsm.JobMake{ID: "job three", Action: "drill", By: "admin"}).GivenBy(who, fsm.FirstLevel),
+		fsm.New(fsm.OpProfileCreate, fsm.ProfileCreate{Profile: model.Profile{Name: "acts"}}).GivenBy(actor, fsm.FirstLevel),
+		fsm.New(fsm.OpParamSet, fsm.ParamSet{Profile: "acts", Key: "k", Value: "v"}).GivenBy(actor, fsm.FirstLevel),
+		fsm.New(fsm.OpJobMake, fsm.JobMake{ID: "job three", Action: "drill", By: "admin"}).GivenBy(actor, fsm.FirstLevel),
 		fsm.NewAudit(fsm.FirstLevel, note),
-		fsm.New(fsm.OpParamSet, fsm.ParamSet{Profile: "acts", Key: "k", Value: "w"}).GivenBy(who, chained),
+		fsm.New(fsm.OpParamSet, fsm.ParamSet{Profile: "acts", Key: "k", Value: "w"}).GivenBy(actor, chained),
 		fsm.NewAudit(chained, note), fsm.NewAudit(chained, note),
 	}
 }

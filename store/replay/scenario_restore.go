@@ -37,7 +37,7 @@ func scenarioRestore(int) []fsm.Command {
 func scenarioRecord(bucket string, key string, value any) backupfile.Record {
 	raw, err := json.Marshal(value)
 	if err != nil {
-		panic(fmt.Sprintf("scenario %s/%s: encode as JSON: %v", bucket, key, err)) // they are our own structs
+		panic(fmt.Sprintf("scenario %s/%s: encode as JSON: %v", bucket, key, err)) // unreachable: these structs always encode
 	}
 	return backupfile.Record{Bucket: bucket, Key: []byte(key), Value: raw}
 }

@@ -186,7 +186,7 @@ func TestCut_FreesSegments(t *testing.T) {
 }
 
 func TestOpen_IncompleteLog(t *testing.T) {
-	for name, spoil := range map[string]func(dir string) error{
+	for name, corrupt := range map[string]func(dir string) error{
 		"a segment is missing":     func(dir string) error { return os.Remove(segmentPath(dir, 2)) },
 		"a segment is shorter":     func(dir string) error { return os.Truncate(segmentPath(dir, 2), segmentSize/2) },
 		"the directory is missing": os.RemoveAll,
@@ -200,7 +200,7 @@ func TestOpen_IncompleteLog(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if err := errors.Join(l.Close(), spoil(l.dir)); err != nil {
+			if err := errors.Join(l.Close(), corrupt(l.dir)); err != nil {
 				t.Fatal(err)
 			}
 			if _, err := Open(l.dir); !errors.As(err, new(*boltfile.DamagedError)) || !strings.Contains(err.Error(), l.dir) {

@@ -18,8 +18,8 @@ var levels = []string{
 	"./upgrader/binary/sidecar.Version",
 }
 
-// contradictions are the changes that a later release has made to an earlier one, by the
-// name of the earlier one. The later release stands.
+// contradictions lists, by release name, the incompatible changes that a later release already made. They are
+// accepted, because the later release takes precedence.
 var contradictions = map[string][]string{
 	"87bf390": {
 		"./client.(*Client).Check: changed from func(context.Context, any) error to func(context.Context, RunOptions, any) error",

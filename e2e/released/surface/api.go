@@ -12,8 +12,8 @@ import (
 // pathVariable matches a variable of a route. Clients do not see its name.
 var pathVariable = regexp.MustCompile(`\{\w+\}`)
 
-// addAPI adds each route with its parameters, and the JSON fields of its request and of its
-// answers. The tests of package api hold the description to what is served.
+// addAPI adds each route with its parameters, and the JSON fields of its request and responses. The tests of
+// package api check that the OpenAPI description matches the server.
 func (s Surface) addAPI(root string) error {
 	doc, err := openapi3.NewLoader().LoadFromFile(filepath.Join(root, "api", "openapi.yaml"))
 	if err != nil {
@@ -51,8 +51,8 @@ func (s Surface) addBody(subject string, content openapi3.Content) {
 	}
 }
 
-// fields returns the dotted paths of the properties below a schema. within are the schemas
-// that enclose it, and end a recursion.
+// fields returns the dotted paths of the properties below a schema. within lists the enclosing schemas, to
+// stop recursion.
 func fields(ref *openapi3.SchemaRef, prefix string, within []*openapi3.Schema) (names []string) {
 	if ref == nil || slices.Contains(within, ref.Value) {
 		return nil

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// unlisted are the hidden commands and the aliases, which no help names.
+// unlisted holds the hidden commands and the aliases, which appear in no help text.
 var unlisted = []string{
 	"theseus help", "theseus man", "theseus system ha failOverSafe", "theseus system upgrade remove",
 	"theseusd heal", "theseusd man", "theseusd seed", "theseusd self-check", "theseusd watch",
@@ -23,8 +23,8 @@ var (
 	variable     = regexp.MustCompile(`\bTHESEUS_[A-Z_]+`)
 )
 
-// addPrograms builds both programs and adds what their help names. The daemon's settings
-// and environment variables are derived from its flags.
+// addPrograms builds both programs and adds the names in their help texts. The daemon's settings and
+// environment variables are derived from its flags.
 func (s Surface) addPrograms(ctx context.Context, root, bin string) error {
 	build := exec.CommandContext(ctx, "go", "build", "-trimpath", "-ldflags=-s -w", "-o", bin+"/", "./cmd/theseus", "./cmd/theseusd")
 	build.Dir = root

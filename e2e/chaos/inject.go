@@ -23,23 +23,23 @@ const (
 	rollbackPath = "/api/v3/system/upgrade/rollback"
 )
 
-// strike injects a fault and removes it. It stops early when ctx ends, and always removes the fault.
-type strike func(ctx context.Context, t *trial) error
+// injector injects a fault and removes it. It stops early when ctx ends, and always removes the fault.
+type injector func(ctx context.Context, t *trial) error
 
-// strikes runs all strikes of the scenario concurrently.
-func (t *trial) strikes(ctx context.Context) error {
-	errs := make(chan error, len(t.strike))
-	for _, s := range t.strike {
+// injectFaults runs all injectors of the scenario concurrently.
+func (t *trial) injectFaults(ctx context.Context) error {
+	errs := make(chan error, len(t.injectors))
+	for _, s := range t.injectors {
 		go func() { errs <- s(ctx, t) }()
 	}
 	var all error
-	for range t.strike {
+	for range t.injectors {
 		all = errors.Join(all, <-errs)
 	}
 	return all
 }
 
-// moment is when a strike begins: a delay after the start, after a member first reaches a step, or after the
+// moment is when an injector begins: a delay after the start, after a member first reaches a step, or after the
 // migration starts.
 type moment struct {
 	step   string
@@ -77,7 +77,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// memberRole selects a member by its role at the time of the strike.
+// memberRole selects a member by its role at the time of the fault.
 type memberRole struct {
 	leads bool
 	nth   int // index among the followers
@@ -140,7 +140,7 @@ func (t *trial) revive(m *lab.Member) error {
 	return m.Start()
 }
 
-// heal removes any fault that a strike has left.
+// heal removes any fault that an injector has left.
 func (t *trial) heal(context.Context) (err error) {
 	for i, m := range t.c.Members {
 		err = errors.Join(err, t.net.join(i), removeFiller(m.Data()), removeFiller(m.Bin()))
@@ -165,7 +165,7 @@ func (t *trial) resumeAll() {
 }
 
 // crash lets a member die at a crash point, and starts it again after a while.
-func crash(w memberRole, leader int, downtime time.Duration) strike {
+func crash(w memberRole, leader int, downtime time.Duration) injector {
 	return func(ctx context.Context, t *trial) error {
 		m := t.c.Members[leader]
 		if !w.leads {
@@ -196,7 +196,7 @@ func exists(path string) bool {
 }
 
 // partition cuts a member off for a while.
-func partition(at moment, w memberRole, c cut, length time.Duration) strike {
+func partition(at moment, w memberRole, c cut, length time.Duration) injector {
 	return func(ctx context.Context, t *trial) error {
 		if !at.await(ctx, t) {
 			return nil
@@ -217,7 +217,7 @@ func partition(at moment, w memberRole, c cut, length time.Duration) strike {
 const deliveryDelay = 30 * time.Millisecond
 
 // freeze stops a member's process for a while.
-func freeze(at moment, w memberRole, length time.Duration) strike {
+func freeze(at moment, w memberRole, length time.Duration) injector {
 	return func(ctx context.Context, t *trial) error {
 		if !at.await(ctx, t) {
 			return nil
@@ -241,7 +241,7 @@ func freeze(at moment, w memberRole, length time.Duration) strike {
 }
 
 // full fills a disk of a member for a while.
-func full(at moment, nth int, dir func(*lab.Member) string, length time.Duration) strike {
+func full(at moment, nth int, dir func(*lab.Member) string, length time.Duration) injector {
 	return func(ctx context.Context, t *trial) error {
 		if !at.await(ctx, t) {
 			return nil
@@ -256,7 +256,7 @@ func full(at moment, nth int, dir func(*lab.Member) string, length time.Duration
 }
 
 // kill kills the daemons of members, with their watchers or without.
-func kill(at moment, victims []int, watchers bool, downtime time.Duration) strike {
+func kill(at moment, victims []int, watchers bool, downtime time.Duration) injector {
 	return func(ctx context.Context, t *trial) (err error) {
 		if !at.await(ctx, t) {
 			return nil
@@ -284,8 +284,8 @@ func kill(at moment, victims []int, watchers bool, downtime time.Duration) strik
 	}
 }
 
-// inOrder returns a strike that runs the given strikes in sequence.
-func inOrder(all []strike) strike {
+// inOrder returns an injector that runs the given injectors in sequence.
+func inOrder(all []injector) injector {
 	return func(ctx context.Context, t *trial) error {
 		for _, s := range all {
 			if err := s(ctx, t); err != nil {
@@ -297,7 +297,7 @@ func inOrder(all []strike) strike {
 }
 
 // sendRequest sends one request through a member and accepts any valid response. Its effect is checked at the end.
-func sendRequest(at moment, through int, method, path string) strike {
+func sendRequest(at moment, through int, method, path string) injector {
 	return func(ctx context.Context, t *trial) error {
 		if !at.await(ctx, t) {
 			return nil
@@ -314,7 +314,7 @@ func sendRequest(at moment, through int, method, path string) strike {
 }
 
 // flip changes a byte of a file of a member.
-func flip(nth int, where float64, of func(*lab.Member) []string) strike {
+func flip(nth int, where float64, of func(*lab.Member) []string) injector {
 	return func(ctx context.Context, t *trial) error {
 		m := t.c.Members[nth]
 		file := awaitLargeFile(ctx, m, of)

@@ -10,35 +10,35 @@ import (
 	"github.com/theseusd/theseus/store/fsm"
 )
 
-// who is a class of proposer that a rule allows.
-type who struct {
+// role is a class of proposer that a rule allows.
+type role struct {
 	name string // as in "only NAME may propose it"
-	is   func(claim) (bool, error)
+	is   func(proposal) (bool, error)
 }
 
-func everyMember() who {
-	return who{"a member", func(claim) (bool, error) { return true, nil }}
+func everyMember() role {
+	return role{"a member", func(proposal) (bool, error) { return true, nil }}
 }
 
-func leader() who {
-	return who{"the leader", func(c claim) (bool, error) { return c.by.Leads, nil }}
+func leader() role {
+	return role{"the leader", func(c proposal) (bool, error) { return c.by.Leads, nil }}
 }
 
 // user matches a user who is logged in at the member, and named by the enclosing act.
-func user() who {
-	return who{"a user, in an audited request", func(c claim) (bool, error) { return c.given, nil }}
+func user() role {
+	return role{"a user, in an audited request", func(c proposal) (bool, error) { return c.byUser, nil }}
 }
 
 // itself matches the member that a command is about.
-func itself[B any](member func(B) string) who {
-	return who{"the affected member", about(func(c claim, body B) (bool, error) {
+func itself[B any](member func(B) string) role {
+	return role{"the affected member", about(func(c proposal, body B) (bool, error) {
 		return member(body) == c.by.ID, nil
 	})}
 }
 
 // about adapts a predicate on a typed command body.
-func about[B any](is func(claim, B) (bool, error)) func(claim) (bool, error) {
-	return func(c claim) (bool, error) {
+func about[B any](is func(proposal, B) (bool, error)) func(proposal) (bool, error) {
+	return func(c proposal) (bool, error) {
 		var body B
 		if err := json.Unmarshal(c.body, &body); err != nil {
 			return false, fmt.Errorf("read its body: %w", err)
@@ -48,8 +48,8 @@ func about[B any](is func(claim, B) (bool, error)) func(claim) (bool, error) {
 }
 
 // runner matches the job's recorded runner.
-func runner[B any](job func(B) string) who {
-	return who{"the member that runs the job", about(func(c claim, body B) (bool, error) {
+func runner[B any](job func(B) string) role {
+	return role{"the member that runs the job", about(func(c proposal, body B) (bool, error) {
 		j, err := c.on.Job(job(body))
 		if errors.Is(err, fsm.ErrNotFound) {
 			return true, nil // the job has ended and was evicted, so the command has no effect
@@ -59,23 +59,23 @@ func runner[B any](job func(B) string) who {
 }
 
 // recipient matches a user who uploads a package to the proposing member.
-func recipient() who {
-	return who{"the member that receives the upload, on behalf of a user", about(func(c claim, body fsm.StageAnnounce) (bool, error) {
-		return c.given && body.Staging.Receiver == c.by.ID, nil
+func recipient() role {
+	return role{"the member that receives the upload, on behalf of a user", about(func(c proposal, body fsm.StageAnnounce) (bool, error) {
+		return c.byUser && body.Staging.Receiver == c.by.ID, nil
 	})}
 }
 
 // receiver matches the member that receives a staging's upload.
-func receiver() who {
-	return who{"the member that receives the upload", about(func(c claim, body fsm.StageRef) (bool, error) {
+func receiver() role {
+	return role{"the member that receives the upload", about(func(c proposal, body fsm.StageRef) (bool, error) {
 		s, err := c.on.Staging()
 		return s == nil || s.ID != body.ID || s.Receiver == c.by.ID, err // without the staging there is nothing to change
 	})}
 }
 
 // holder matches the member that holds the turn.
-func holder() who {
-	return who{"the member whose turn it is", about(func(c claim, body fsm.UpgradeWait) (bool, error) {
+func holder() role {
+	return role{"the member whose turn it is", about(func(c proposal, body fsm.UpgradeWait) (bool, error) {
 		current, err := c.on.Upgrade()
 		if err != nil {
 			return false, err
@@ -88,18 +88,18 @@ func holder() who {
 }
 
 // author matches the member that a note is about, while the cluster cannot read upgrade.event.
-func author() who {
-	return who{"the affected member, below protocol level 7", about(func(c claim, body fsm.UpgradeRef) (bool, error) {
+func author() role {
+	return role{"the affected member, below protocol level 7", about(func(c proposal, body fsm.UpgradeRef) (bool, error) {
 		r, err := c.on.Recorded("")
 		return fsm.Gate(fsm.OpUpgradeEvent, model.Cluster{Level: r.Level}) != nil && legacy.IsAbout(body.Note, c.by.Name), err
 	})}
 }
 
-// host matches a member that enrols a joiner. It does not match if the joiner is another existing member,
+// enroller matches a member that enrols a joiner. It does not match if the joiner is another existing member,
 // which has its own key.
-func host() who {
-	return who{"the member that received a join token, for a joiner that has no other key on record", about(func(c claim, body fsm.MemberEnrol) (bool, error) {
-		if !c.given || body.Enrolment.Token == "" {
+func enroller() role {
+	return role{"the member that received a join token, for a joiner that has no other key on record", about(func(c proposal, body fsm.MemberEnrol) (bool, error) {
+		if !c.byUser || body.Enrolment.Token == "" {
 			return false, nil
 		}
 		known, err := c.on.Enrolment(body.Enrolment.ID)

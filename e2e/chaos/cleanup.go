@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// leave stops the cluster and deletes the run's files, except the logs of a failed run.
-func (t *trial) leave(r *result, keep string) (err error) {
+// cleanUp stops the cluster and deletes the run's files, except the logs of a failed run.
+func (t *trial) cleanUp(r *result, keep string) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
 	if t.c != nil {
