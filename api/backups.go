@@ -53,7 +53,7 @@ func (a *backupRoutes) get(h http.Header, r *http.Request) (int, any, error) {
 	}
 	if err := a.note(r, model.AuditAdmin, "fetched backup "+name); err != nil {
 		body.Close()
-		return 0, nil, model.Problemf(model.Unavailable, "send backup %s: who fetches it has to be in the audit trail first: %w; without a quorum copy the file from the directory backups in the data directory of a member", name, err)
+		return 0, nil, model.Problemf(model.Unavailable, "send backup %s: the download must first be recorded in the audit trail: %w; without a quorum, copy the file from backups/ in a member's data directory", name, err)
 	}
 	h.Set("Content-Disposition", `attachment; filename="`+name+`"`)
 	return http.StatusOK, rest.Download{Kind: "application/octet-stream", Size: size, Body: body}, nil

@@ -79,7 +79,7 @@ func TestChanges_Malformed(t *testing.T) {
 		`{"Changes":[{"Profile":"p1","Key":"a/b","Was":1,"now":2,"Now":3}]}`:                      {400, `Changes[0] (Profile \"p1\", Key \"a/b\"): the key \"Now\" is given twice`},
 		`{"Changes":[` + good + `]} {}`:                                                           {400, "more bytes"},
 		`{"Changes":[{"Profile":"` + model.TrackingProfile + `","Key":"k"}]}`:                     {403, "read-only"},
-		`{"Changes":[{"Profile":"p1","Key":"k","Now":"` + strings.Repeat("x", bodyLimit) + `"}]}`: {413, "larger than 1048576"},
+		`{"Changes":[{"Profile":"p1","Key":"k","Now":"` + strings.Repeat("x", bodyLimit) + `"}]}`: {413, "larger than the limit of 1048576"},
 	} {
 		w := m.want(t, "PATCH", patched, body, row.status, "")
 		if !strings.Contains(w.Body.String(), row.says) {

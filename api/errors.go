@@ -59,5 +59,5 @@ func stoppedProblem(stopped *store.StoppedError) error {
 // migration lasts longer than an election.
 func heldRefused() error {
 	return &rest.Refusal{Status: http.StatusServiceUnavailable, Header: map[string]string{"Retry-After": "10"},
-		Message: "the upgrade is migrating the data, and other writes are refused until that is done: reads are served, and `theseus system upgrade progress` shows how far it is"}
+		Message: "the upgrade is migrating the data, and other writes are refused until that is done: reads are served, and `theseus system upgrade progress` shows the progress"}
 }

@@ -36,7 +36,7 @@ func openUpload(r *http.Request) (*uploadBody, error) {
 		return &uploadBody{Reader: body}, nil
 	}
 	if r.Header.Get("Content-Range") != "" {
-		return nil, model.Problemf(model.Malformed, "Content-Range: a part cannot be sent as a form: send its bytes as the body, with curl as --data-binary @FILE")
+		return nil, model.Problemf(model.Malformed, "Content-Range: a part cannot be sent as a form: send its bytes as the body, as in curl --data-binary @FILE")
 	}
 	form := multipart.NewReader(body, params["boundary"])
 	part, err := form.NextPart()
@@ -86,14 +86,14 @@ func (f *formFile) Read(p []byte) (n int, err error) {
 func (f *formFile) finish() error {
 	next, err := f.form.NextPart()
 	if err == nil {
-		return model.Problemf(model.Malformed, "read the form: it has the fields %.64q and %.64q: send the file alone, and options in the query", f.part.FormName(), next.FormName())
+		return model.Problemf(model.Malformed, "read the form: it has the fields %.64q and %.64q: send only the file, and put options in the query", f.part.FormName(), next.FormName())
 	}
 	if err != io.EOF { // a truncated form wraps io.EOF
 		return badForm(err)
 	}
 	const epilogueLimit = 4 << 10
 	if _, err = io.CopyN(io.Discard, f.body, epilogueLimit); err == nil {
-		err = errors.New("it has data after its end")
+		err = errors.New("unexpected data after its end")
 	}
 	if err == io.EOF {
 		return err

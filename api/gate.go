@@ -132,7 +132,7 @@ func (g *gate) named(next rest.Handler) rest.Handler {
 		case len(names) == 0:
 			return next(h, r)
 		case len(names) > 1 || !target.Valid(names[0]):
-			return 0, nil, model.Problemf(model.Malformed, "header %s: expected one value sha256:<64 hex digits>, as in the param archive of the upgrade's status", target.Header)
+			return 0, nil, model.Problemf(model.Malformed, "header %s: expected one value sha256:<64 hex digits>, as in the archive param of the upgrade status", target.Header)
 		}
 		return g.reread(next)(h, r.WithContext(target.With(r.Context(), names[0])))
 	}

@@ -33,7 +33,7 @@ func (a *historyRoutes) listActs(_ http.Header, r *http.Request) (int, any, erro
 	}
 	before, err := rest.QueryNumber(r, "before", 0, 1, math.MaxInt)
 	if err != nil {
-		return 0, nil, model.Problemf(model.Malformed, "%v: expected the index of an audit entry, as in the answer", err)
+		return 0, nil, model.Problemf(model.Malformed, "%v: expected the index of an audit entry, from an earlier response", err)
 	}
 	class, one, err := rest.QueryValue(r, "class")
 	if err != nil {
@@ -103,7 +103,7 @@ func (a *historyRoutes) receipt(_ http.Header, r *http.Request) (int, any, error
 		}
 		one, err = fsm.Past{View: v}.Receipt(of.ID)
 		if errors.Is(err, fsm.ErrNotFound) {
-			return model.Problemf(model.NotFound, "upgrade %s has no receipt: one is made some seconds after the end of an upgrade, unless that was started before every member could measure its impact; the cluster keeps the last 100", of.ID)
+			return model.Problemf(model.NotFound, "upgrade %s has no receipt: a receipt is created a few seconds after an upgrade ends, unless the upgrade started before every member could measure its impact; the cluster keeps the last 100", of.ID)
 		}
 		return err
 	})

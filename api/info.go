@@ -135,7 +135,7 @@ func (a *memberRoutes) newToken(_ http.Header, r *http.Request) (int, any, error
 	}
 	user := rest.User(r)
 	if name := r.PathValue("name"); name != user {
-		return 0, nil, model.Problemf(model.Forbidden, "%s is logged in, and can make tokens for no other user", user).About("users", name)
+		return 0, nil, model.Problemf(model.Forbidden, "%s cannot create tokens for another user", user).About("users", name)
 	}
 	secret, err := a.issue(r, time.Duration(seconds)*time.Second, access.Role(role))
 	if err != nil {

@@ -69,7 +69,7 @@ func TestUpload_Form(t *testing.T) {
 		t.Errorf("the size of the form, %d, was taken for that of the file", total)
 	}
 	for body, says := range map[string]string{
-		part + strings.Replace(part, `"file"`, `"exclude"`, 1) + end: `\"exclude\": send the file alone`,
+		part + strings.Replace(part, `"file"`, `"exclude"`, 1) + end: `\"exclude\": send only the file`,
 		end: "read the form",
 	} {
 		if w := m.do("POST", stagePath, body, "Content-Type", kind); w.Code != 400 || !strings.Contains(w.Body.String(), says) {

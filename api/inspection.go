@@ -44,7 +44,7 @@ func (a *inspectionRoutes) plan(_ http.Header, r *http.Request) (int, any, error
 		return 0, nil, err
 	}
 	if came && to == "" {
-		return 0, nil, model.Problemf(model.Malformed, "to: it is empty: name a version, or leave it out for the one that is staged")
+		return 0, nil, model.Problemf(model.Malformed, "to: it is empty: name a version, or omit it to use the staged version")
 	}
 	plan, err := a.status.Plan(to, rest.QueryList(r, "known"))
 	return http.StatusOK, plan, err

@@ -98,7 +98,7 @@ func (a *jobRoutes) pace(_ http.Header, r *http.Request) (int, any, error) {
 		return 0, nil, err
 	}
 	if q.Rate == nil || *q.Rate < 0 {
-		return 0, nil, model.Problemf(model.Malformed, `rate: expected the maximum of items per second, as in {"rate": 500}; 0 is no limit`)
+		return 0, nil, model.Problemf(model.Malformed, `rate: expected the maximum number of items per second, as in {"rate": 500}; 0 is no limit`)
 	}
 	j, err := a.jobs.Pace(r.Context(), r.PathValue("id"), rest.User(r), *q.Rate)
 	return http.StatusOK, j, err

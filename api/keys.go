@@ -61,7 +61,7 @@ func (a *keyRoutes) put(_ http.Header, r *http.Request) (int, any, error) {
 		err = a.access.Write(r, fsm.OpKeysPut, fsm.KeysPut{List: l, Have: have})
 	}
 	if errors.Is(err, fsm.ErrConflict) {
-		err = model.Problemf(model.Conflict, "another list of trusted keys was installed at the same time: look at that one first")
+		err = model.Problemf(model.Conflict, "another list of trusted keys was installed at the same time: review that list first")
 	}
 	if err != nil {
 		return 0, nil, err

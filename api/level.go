@@ -15,7 +15,7 @@ func requireCommand(from records, op fsm.Op, feature string) error {
 			return err
 		}
 		if err = fsm.Gate(op, c); errors.Is(err, fsm.ErrGate) {
-			return model.Problemf(model.Conflict, "%s is not possible at protocol level %d: complete the upgrade to this version on every member first; `theseus system upgrade status` shows it", feature, c.Level)
+			return model.Problemf(model.Conflict, "%s is not possible at protocol level %d: complete the upgrade to this version on every member first; `theseus system upgrade status` shows its progress", feature, c.Level)
 		}
 		return err
 	})

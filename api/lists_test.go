@@ -97,10 +97,10 @@ func TestList_InvalidQuery(t *testing.T) {
 		"Name=Re(()":        `error parsing regexp`,
 		"Name=Between(a)":   `expected two values`,
 		"ReadOnly=perhaps":  `expected true or false`,
-		"ReadOnly=Re(t)":    `Re is for fields with text`,
+		"ReadOnly=Re(t)":    `Re applies only to text fields`,
 		"sort=Params":       `sort=\"Params\": expected one of`,
 		"reverse=perhaps":   `reverse=\"perhaps\"`,
-		"slim=Name":         `slim: \"Name\" is not known`,
+		"slim=Name":         `slim: \"Name\" is unknown`,
 	} {
 		w := m.do("GET", "/api/v3/profiles?"+strings.NewReplacer("(", "%28", ")", "%29").Replace(query), "")
 		if got := fmt.Sprint(w.Code, " ", w.Body); w.Code < 400 || !strings.Contains(got, says) {

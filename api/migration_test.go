@@ -164,7 +164,7 @@ func TestPass_OnlyProfiles(t *testing.T) {
 		if may == (w.Code == 403) {
 			t.Errorf("%s %s: %d %s", r.Method, r.Path, w.Code, w.Body)
 		}
-		if !may && r.Method != "HEAD" && !strings.Contains(w.Body.String(), "the migration item-form may read") {
+		if !may && r.Method != "HEAD" && !strings.Contains(w.Body.String(), "the migration item-form may only read") {
 			t.Errorf("%s %s does not say why: %s", r.Method, r.Path, w.Body)
 		}
 	}

@@ -74,7 +74,7 @@ func (a *notificationRoutes) put(_ http.Header, r *http.Request) (int, any, erro
 	}
 	for _, e := range is.Events {
 		if !slices.Contains(model.NoticeTypes(), e) {
-			return 0, nil, model.Problemf(model.Refused, "events: %q: expected some of %q, or none for all", e, model.NoticeTypes()).About("notifications", is.Name)
+			return 0, nil, model.Problemf(model.Refused, "events: %q: expected any of %q, or an empty list for all events", e, model.NoticeTypes()).About("notifications", is.Name)
 		}
 	}
 	if i := slices.IndexFunc(is.Events, aboutTrouble); i >= 0 {
@@ -128,7 +128,7 @@ func (a *notificationRoutes) delete(_ http.Header, r *http.Request) (int, any, e
 		err = a.access.Write(r, fsm.OpReceiverDelete, fsm.ReceiverDelete{Name: name})
 	}
 	if errors.Is(err, fsm.ErrNotFound) {
-		err = model.Problemf(model.NotFound, "there is no receiver %q of notifications", name).About("notifications", name)
+		err = model.Problemf(model.NotFound, "there is no notification receiver %q", name).About("notifications", name)
 	}
 	return http.StatusOK, rest.Empty{}, err
 }

@@ -3,15 +3,15 @@ info:
   title: Theseus
   version: "3"
   description: |
-    Any member answers any request. Reads come from the member's own store; X-Theseus-Index says how new it is, and
-    consistent=true makes a read linearizable. Writes are passed on to the leader, held for up to ten seconds while
+    Any member answers any request. Reads come from the member's own store; X-Theseus-Index gives its log index, and
+    consistent=true makes a read linearizable. Writes are forwarded to the leader, held for up to ten seconds while
     leadership moves, and answered when the answering member has applied them. HEAD is GET without the body. While an
-    upgrade migrates data with nobody else writing, writes to profiles are answered 503 with Retry-After, and reads served.
+    upgrade migrates data and blocks other writers, writes to profiles are answered 503 with Retry-After, and reads are served.
     Lists, users, profiles and jobs have an ETag, and If-None-Match is answered 304. Answers of more than 1400 bytes are sent with gzip if
     Accept-Encoding has it.
 
-    What a route does not support is refused with 400, and changes nothing: query parameters that are not described here, a
-    body where none is (but {}), conditions on a write (If-Match and its like), Content-Encoding, and headers that name another
+    A request with anything that its route does not support is refused with 400 and changes nothing: undocumented query parameters, an
+    unexpected body (except {}), conditions on a write (such as If-Match), Content-Encoding, and headers that override the
     method. force, decode, aggregate and compose, which Digital Rebar's clients send, are accepted below /api/v3 and change nothing.
     Every GET and HEAD accepts and ignores the parameter _, which polling clients add to get past caches.
 servers:
@@ -28,22 +28,22 @@ components:
     consistent:
       name: consistent
       in: query
-      description: true for an answer that is at least as new as everything the cluster had answered before
+      description: true for a linearizable read, which reflects every earlier response of the cluster
       schema: {type: boolean, default: false}
     upgrade:
       name: X-Theseus-Upgrade
       in: header
-      description: the upgrade that the request is for, by the param `archive` of its status; 409 when another one is on record
+      description: the upgrade that the request is for, as the param `archive` of its status; 409 if the current upgrade is a different one
       schema: {type: string, pattern: "^sha256:[0-9a-f]{64}$"}
     limit:
       name: limit
       in: query
-      description: how many objects to answer at most
+      description: maximum number of objects to return
       schema: {type: integer, minimum: 0}
     offset:
       name: offset
       in: query
-      description: how many objects to leave out at the beginning
+      description: number of objects to skip
       schema: {type: integer, minimum: 0}
     sort:
       name: sort
@@ -53,17 +53,17 @@ components:
     reverse:
       name: reverse
       in: query
-      description: true for the opposite order
+      description: true to reverse the order
       schema: {type: boolean, default: false}
     slim:
       name: slim
       in: query
-      description: what to leave empty, Params, Meta or both with a comma between; the objects have Partial true then
+      description: "fields to leave empty: Params, Meta or both, separated by a comma; the objects then have Partial set to true"
       schema: {type: string}
     params:
       name: params
       in: query
-      description: the names of the params to answer, with commas between; all others are left out
+      description: comma-separated names of the params to return; all others are omitted
       schema: {type: string}
     fields:
       name: fields
@@ -71,8 +71,8 @@ components:
       style: form
       explode: true
       description: >-
-        Filters, all of which have to fit: FIELD=VALUE, or FIELD=OP(VALUE) with Eq, Ne, Lt, Lte, Gt, Gte, Re, In(a,b), Nin(a,b), Between(a,b)
-        or Except(a,b). Any field with a text, a number, or true and false will do. Profiles are filtered by a param as well, with an operator: NAME=Eq(VALUE).
+        Filters, all of which must match: FIELD=VALUE, or FIELD=OP(VALUE) with Eq, Ne, Lt, Lte, Gt, Gte, Re, In(a,b), Nin(a,b), Between(a,b)
+        or Except(a,b). Any string, number or boolean field can be used. Profiles can also be filtered by a param, with an operator: NAME=Eq(VALUE).
       schema: {type: object, additionalProperties: {type: string}}
     name:
       name: name
@@ -88,7 +88,7 @@ components:
       name: key
       in: path
       required: true
-      description: the rest of the path; slashes belong to it
+      description: the rest of the path, including slashes
       schema: {type: string}
   responses:
     job:
@@ -97,17 +97,17 @@ components:
         application/json:
           schema: {$ref: "#/components/schemas/Job"}
     check:
-      description: What the trial run found, on every member.
+      description: The findings of the trial run on every member.
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Check"}
     verify:
-      description: What every member runs, and what is wrong.
+      description: Each member's version, and any problems found.
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Verify"}
     error:
-      description: What went wrong, and what to do. 503 carries Retry-After.
+      description: The error and its remedy. 503 carries Retry-After.
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
@@ -117,7 +117,7 @@ components:
         application/json:
           schema: {type: object}
     keys:
-      description: The keys, and the list that they are from as it was signed.
+      description: The keys, and the signed list that they come from.
       content:
         application/json:
           schema: {$ref: "#/components/schemas/TrustedKeys"}
@@ -135,7 +135,7 @@ components:
         application/json:
           schema: {type: object}
     value:
-      description: The bare value; null when there is none.
+      description: The bare value; null if it is not set.
       content:
         application/json:
           schema: {}
@@ -145,12 +145,12 @@ components:
         application/json:
           schema: {type: string}
     blob:
-      description: What was uploaded.
+      description: The uploaded package.
       content:
         application/json:
           schema: {$ref: "#/components/schemas/BlobInfo"}
     health:
-      description: The state in a word; with verbose, every condition.
+      description: The state as one word; with verbose, every condition.
       content:
         application/json:
           schema:
@@ -205,20 +205,20 @@ components:
     Event:
       type: object
       properties:
-        ID: {type: string, description: where it stands in the log}
+        ID: {type: string, description: its position in the log}
         Time: {type: string}
-        Type: {type: string, description: "profiles, members, jobs, users or transcript; any other of a posted event; reset for events that are not kept any more"}
-        Action: {type: string, description: "create, update or delete; of a posted event any word"}
+        Type: {type: string, description: "profiles, members, jobs, users or transcript; any other type for a posted event; reset if older events are no longer stored"}
+        Action: {type: string, description: "create, update or delete; any word for a posted event"}
         Key: {type: string, description: the name or the id of the object}
         Principal: {type: string, description: "the user; empty: a member did it automatically"}
-        Object: {description: "the object by now; null: it was deleted"}
+        Object: {description: the object's current value; null if it was deleted}
     Index:
       type: object
       properties:
         Type: {type: string, enum: [string, boolean, integer]}
         Unique: {type: boolean}
         Unordered: {type: boolean}
-        Regex: {type: boolean, description: Re works}
+        Regex: {type: boolean, description: the Re operator is supported}
     Action:
       type: object
       properties:
@@ -230,11 +230,11 @@ components:
     TrustedKeys:
       type: object
       properties:
-        number: {type: integer, description: "of the list; 0: there is none, and the keys are those of --trusted-key"}
-        threshold: {type: integer, description: how many of the keys have to sign a package}
+        number: {type: integer, description: "number of the list; 0: there is no list, and the keys come from --trusted-key"}
+        threshold: {type: integer, description: number of keys that must sign a package}
         keys: {type: array, items: {$ref: "#/components/schemas/TrustedKey"}}
         revoked: {type: array, items: {$ref: "#/components/schemas/TrustedKey"}}
-        issue: {type: string, description: "why the member does not go by the lists of the cluster; empty: it does"}
+        issue: {type: string, description: why the member does not use the cluster's key lists; empty if it does}
         list: {type: string, description: the text that was signed}
         signatures: {type: string}
     Package:
@@ -245,18 +245,18 @@ components:
         version: {type: string}
         platforms: {type: array, items: {type: string}, description: "such as linux/amd64"}
         signer: {type: string, description: "ids of the keys that signed it, separated by commas; empty: it is not signed"}
-        trusted: {type: boolean, description: "the member accepts the signatures; false only with --allow-unsigned, or after a key was taken out of the list"}
-        keys: {type: array, items: {$ref: "#/components/schemas/TrustedKey"}, description: "those that signed it, of the keys that the member trusts"}
-        notes: {type: string, description: "what its builder says to operators, in plain text; empty: nothing"}
+        trusted: {type: boolean, description: "the member accepts the signatures; false only with --allow-unsigned, or after a key was removed from the list"}
+        keys: {type: array, items: {$ref: "#/components/schemas/TrustedKey"}, description: the trusted keys that signed it}
+        notes: {type: string, description: "the builder's notes for operators, in plain text; may be empty"}
         migrations:
           type: array
-          description: those that this upgrade runs
+          description: the migrations that this upgrade runs
           items:
             type: object
             properties:
               name: {type: string}
               phase: {$ref: "#/components/schemas/MigrationPhase"}
-              undo: {type: boolean, description: it can move its data back for a rollback}
+              undo: {type: boolean, description: the migration can be undone for a rollback}
     TrustedKey:
       type: object
       properties:
@@ -266,39 +266,39 @@ components:
       type: object
       properties:
         id: {type: string}
-        number: {type: integer, description: jobs are in this order}
+        number: {type: integer, description: sequence number of the job}
         action: {type: string}
-        state: {type: string, enum: [waiting, running, done, failed, canceled], description: failed waits for an operator}
+        state: {type: string, enum: [waiting, running, done, failed, canceled], description: a failed job waits for an operator}
         by: {type: string}
         reason: {type: string}
         made: {type: string}
         started: {type: string}
         ended: {type: string}
-        epoch: {type: integer, description: goes up with every runner}
-        runner: {type: string, description: the id of the member that has it}
+        epoch: {type: integer, description: increases with each new runner}
+        runner: {type: string, description: the id of the member that runs the job}
         boot: {type: string}
         failures: {type: integer, description: attempts that failed since it was last triggered}
-        attempts: {type: integer, description: attempts that failed in all}
+        attempts: {type: integer, description: total number of failed attempts}
         error: {type: string}
         done: {type: integer}
         total: {type: integer}
         checkpoint: {type: string, description: where the next attempt continues}
         log: {type: array, items: {type: string}}
-        ignore-quorum: {type: boolean, description: a rolling restart may take out a voter that the quorum needs}
+        ignore-quorum: {type: boolean, description: a rolling restart may restart a voter that the quorum needs}
         migration:
           type: object
-          description: only of a job that migrates data
+          description: present only for a job that migrates data
           properties:
-            upgrade: {type: string, description: its id}
+            upgrade: {type: string, description: the id of the upgrade}
             phase: {$ref: "#/components/schemas/MigrationPhase"}
-            holds: {type: boolean, description: writes of others are refused while it is running}
-            rate: {type: integer, description: "items a second at most; 0: no limit"}
-            gentle: {type: boolean, description: it rests as long as it works}
-            paused: {type: string, description: 'who has it paused; "": it continues'}
+            holds: {type: boolean, description: other writes are refused while it runs}
+            rate: {type: integer, description: "maximum items per second; 0: no limit"}
+            gentle: {type: boolean, description: the migration sleeps for as long as it works}
+            paused: {type: string, description: who paused it; empty if it is not paused}
             paused-at: {type: string, description: when it was paused}
-            began: {type: string, description: "of the present attempt, as from and told"}
-            from: {type: integer, description: how much was done when it began}
-            told: {type: string, description: when it last said how far it is}
+            began: {type: string, description: "start of the current attempt, to which from and told also refer"}
+            from: {type: integer, description: items done when the attempt began}
+            told: {type: string, description: time of the last progress report}
     MigrationPhase: {type: string, enum: [expand, migrate, contract, task]}
     MigrationCount:
       type: object
@@ -307,19 +307,19 @@ components:
         done: {type: integer, description: items}
         total: {type: integer, description: "0: not known yet"}
         percent: {type: integer, minimum: 0, maximum: 100}
-        rate: {type: number, description: "items a second in the present attempt; 0: not known"}
+        rate: {type: number, description: "items per second in the current attempt; 0: unknown"}
         eta: {type: integer, description: "seconds; -1: not known"}
     MigrationReport:
-      description: How far the data of an upgrade is.
+      description: Progress of an upgrade's data migration.
       allOf:
         - $ref: "#/components/schemas/MigrationCount"
         - type: object
           required: [version, mode, state, what, migrations]
           properties:
-            version: {type: string, description: 'that the data is migrated for; "": there is no upgrade'}
+            version: {type: string, description: the version that the data is migrated for; empty if there is no upgrade}
             mode: {type: string, description: 'complete or background; "": there is no upgrade'}
             state: {type: string, enum: [none, waiting, running, paused, failed, done, completed]}
-            what: {type: string, description: "the same in a sentence, with what to do"}
+            what: {type: string, description: "the state as a sentence, with the next step"}
             migrations:
               type: array
               items:
@@ -337,7 +337,7 @@ components:
     NewUser:
       type: object
       properties:
-        Name: {type: string, description: needed where the path does not have it}
+        Name: {type: string, description: required if the path does not include it}
         Roles: {type: [array, "null"], minItems: 1, maxItems: 1, items: {$ref: "#/components/schemas/Role"}}
         Password: {type: string, minLength: 8, description: when a user is created}
     User:
@@ -365,21 +365,21 @@ components:
             properties:
               Profile: {type: string}
               Key: {type: string}
-              Was: {description: "the param as it has to be; absent: there must be none"}
-              Now: {description: "the param as it becomes; absent: it is removed"}
+              Was: {description: "the param's expected current value; absent: the param must not exist"}
+              Now: {description: "the param's new value; absent: the param is removed"}
     Backup:
       type: object
       properties:
         name: {type: string}
         member: {type: string, description: "the id of a member that has the file"}
         copies: {type: array, items: {type: string}, description: "the names of all members that have it"}
-        alone: {type: string, description: "of one just made, why no other member has a copy; left out when one has"}
+        alone: {type: string, description: "for a new backup, why no other member has a copy; omitted if one has"}
         made: {type: string}
         by: {type: string}
         version: {type: string, description: cluster version}
         index: {type: integer}
         size: {type: integer}
-        sha256: {type: string, description: of the file but for its last line}
+        sha256: {type: string, description: digest of the file without its last line}
         reason: {type: string}
     BackupSchedule:
       type: object
@@ -401,7 +401,7 @@ components:
         last: {$ref: "#/components/schemas/Backup"}
         failure:
           type: object
-          description: The failed attempts since the last good backup; absent if there are none.
+          description: The failed attempts since the last successful backup; absent if there are none.
           required: [since, at, attempts, member, error]
           properties:
             since: {type: string, description: the first attempt}
@@ -426,13 +426,13 @@ components:
               changed: {type: array, items: {type: string}, description: keys of params}
               removed: {type: array, items: {type: string}, description: keys of params}
               fields: {type: array, items: {type: string}, description: other fields that differ}
-        mismatch: {type: string, description: "why the backup may be of another migration state; if present, the restore needs force"}
+        mismatch: {type: string, description: "why the backup's migration state may differ from the cluster's; if present, the restore needs force"}
         restored: {type: boolean, description: false after a dry run}
     Trouble:
       type: object
       required: [id, type, since, text]
       properties:
-        id: {type: string, description: of the message that announced it}
+        id: {type: string, description: id of the message that announced it}
         type: {$ref: "#/components/schemas/NotificationType"}
         service: {type: string}
         since: {type: string, description: when it was announced}
@@ -456,7 +456,7 @@ components:
             product: {type: string, description: version of the program that wrote the backup}
             version: {type: string, description: cluster version}
             level: {type: integer, description: protocol level}
-            cluster: {type: string, description: id of the cluster that it is of}
+            cluster: {type: string, description: id of the cluster that was backed up}
             made: {type: string}
             by: {type: string}
             reason: {type: string}
@@ -465,7 +465,7 @@ components:
         profiles: {type: integer}
         users: {type: integer}
         sha256: {type: string}
-        digest: {type: string, description: of the records alone}
+        digest: {type: string, description: digest of the records only}
         cluster: {type: string, description: the new id of this cluster}
     RegistryJob:
       type: object
@@ -487,7 +487,7 @@ components:
         Key: {type: string}
         Type: {type: string}
         Messages: {type: array, items: {type: string}, minItems: 1}
-        Code: {type: integer, description: the status}
+        Code: {type: integer, description: the HTTP status}
     BlobInfo:
       type: object
       properties:
@@ -497,7 +497,7 @@ components:
       type: object
       required: [Name]
       properties:
-        Name: {type: string, description: "begins with a letter; letters, digits, - _ . and blanks"}
+        Name: {type: string, description: "begins with a letter; letters, digits, - _ . and spaces"}
         Description: {type: string}
         Documentation: {type: string}
         Meta: {type: object, additionalProperties: {type: string}}
@@ -512,9 +512,9 @@ components:
         Bundle: {type: string}
     NewProfile:
       type: object
-      description: "A profile as a client sends it: null is the same as nothing, and what the server says of a profile is ignored."
+      description: "A profile as a client sends it: null is the same as an absent field, and fields set by the server are ignored."
       properties:
-        Name: {type: string, description: "begins with a letter; letters, digits, - _ . and blanks; needed where the path does not have it"}
+        Name: {type: string, description: "begins with a letter; letters, digits, - _ . and spaces; required if the path does not include it"}
         Description: {type: string}
         Documentation: {type: string}
         Meta: {type: [object, "null"], additionalProperties: {type: string}}
@@ -540,42 +540,42 @@ components:
         server_hostname: {type: string, description: the name of the member}
         address: {type: string}
         api_port: {type: integer}
-        ha_id: {type: string, description: of the cluster}
+        ha_id: {type: string, description: id of the cluster}
         ha_enabled: {type: boolean, description: there are other members}
-        ha_is_active: {type: boolean, description: it leads}
-        ha_active_id: {type: string, description: "of the member that leads; empty: none is known"}
-        ha_status: {type: string, enum: [Up, In-Sync, Connecting], description: "Up: it leads; Connecting: no member is known that does"}
+        ha_is_active: {type: boolean, description: this member is the leader}
+        ha_active_id: {type: string, description: id of the leader; empty if no leader is known}
+        ha_status: {type: string, enum: [Up, In-Sync, Connecting], description: "Up: this member is the leader; Connecting: no leader is known"}
         cluster_version: {type: string}
         features: {type: array, items: {type: string}}
-        errors: {type: array, items: {type: string}, description: what keeps the member from its work or from an upgrade}
+        errors: {type: array, items: {type: string}, description: problems that prevent the member from working or from being upgraded}
     ClusterState:
       type: object
       properties:
         LoadBalanced: {type: boolean}
         Enabled: {type: boolean, description: there are other members}
         ConsensusEnabled: {type: boolean}
-        ConsensusJoin: {type: string, description: the URL of the member that leads}
+        ConsensusJoin: {type: string, description: the URL of the leader}
         VirtAddr: {type: string}
         ServerHostname: {type: string}
-        ActiveUri: {type: string, description: the URL of the member that leads}
+        ActiveUri: {type: string, description: the URL of the leader}
         Token: {type: string, maxLength: 0}
-        HaID: {type: string, description: of the cluster}
+        HaID: {type: string, description: id of the cluster}
         Valid: {type: boolean}
-        Roots: {type: array, maxItems: 0, description: no keys are given out}
+        Roots: {type: array, maxItems: 0, description: never includes keys}
         ConsensusID: {type: string}
         VirtInterface: {type: string}
         VirtInterfaceScript: {type: string}
         ConsensusAddr: {type: string}
         ApiUrl: {type: string}
-        Passive: {type: boolean, description: it does not lead}
+        Passive: {type: boolean, description: this member is not the leader}
         Observer: {type: boolean}
     Finding:
       type: object
       required: [name, severity, what]
       properties:
-        name: {type: string, description: stable; what --ignore takes of soft ones}
-        severity: {type: string, enum: [hard, soft, advice], description: "soft: an operator may accept it; advice: it refuses nothing"}
-        member: {type: string, description: "by name; absent: the cluster as a whole"}
+        name: {type: string, description: stable name; --ignore takes it for soft findings}
+        severity: {type: string, enum: [hard, soft, advice], description: "soft: an operator may accept it; advice: it never blocks"}
+        member: {type: string, description: member name; absent for the whole cluster}
         service: {type: string, description: "in a verification, the service that it is about"}
         what: {type: string}
         measured: {type: string}
@@ -591,8 +591,8 @@ components:
         Name: {type: string}
         Passive: {type: boolean}
         Observer: {type: boolean}
-        Offline: {type: boolean, description: "it does not answer, or answers that it cannot do its part"}
-        Reason: {type: string, description: "why it cannot do its part, and what to do"}
+        Offline: {type: boolean, description: "the member does not respond, or reports that it cannot work"}
+        Reason: {type: string, description: "why the member cannot work, and the remedy"}
         Voter: {type: boolean}
         Leader: {type: boolean}
         Applied: {type: integer}
@@ -604,21 +604,21 @@ components:
       type: object
       additionalProperties: false
       properties:
-        deadline: {type: string, default: 1h, description: for a member's whole turn}
+        deadline: {type: string, default: 1h, description: time limit for a member's whole turn}
         probation: {type: string, default: 10s, description: how long a new member must stay healthy}
-        at: {type: string, format: date-time, description: "when to start, at most 30 days ahead; what passed less than a minute ago is now"}
+        at: {type: string, format: date-time, description: "when to start, at most 30 days ahead; a time less than a minute ago means now"}
         window: {type: string, example: "Mon-Fri 22:00-04:00 Europe/Berlin", description: "when members may be upgraded: [DAYS ]HH:MM[:SS]-HH:MM[:SS][ ZONE], several separated by ;"}
-        exclude: {type: array, items: {type: string}, description: "names or ids of members to leave out; without it those that the run before left out, or the staging"}
-        await: {type: string, default: 0s, description: how much longer members that are down may take to come to the checking}
+        exclude: {type: array, items: {type: string}, description: "names or ids of members to leave out; default: those excluded from the previous run or from staging"}
+        await: {type: string, default: 0s, description: how much longer to wait for members that are down to join the checking phase}
         soak: {type: string, default: 30m, description: "how long the upgrade can still be rolled back when every member is done, before it completes automatically; 0 is at once; not with hold, nor with mode background"}
         hold: {type: boolean, description: completion waits for an operator}
-        holdAfter: {type: integer, minimum: 0, description: "members through, then it pauses; 0 is never"}
+        holdAfter: {type: integer, minimum: 0, description: pause after this number of members; 0 is never}
         onFailure: {type: string, enum: [halt, rollback], default: halt}
         ignore: {type: array, items: {type: string}, description: "soft findings that are accepted, by name"}
-        force: {type: boolean, description: a build that failed before is tried again}
-        backup: {type: string, enum: [none], description: "left out, one is made before a minor or major upgrade"}
-        mode: {type: string, enum: [complete, background], default: complete, description: "how data is migrated: as part of the upgrade, with nobody else writing meanwhile, or while the cluster serves"}
-        throttle: {type: integer, minimum: 0, description: "items that migrations move in a second at most; 0: no limit"}
+        force: {type: boolean, description: retry a build that failed before}
+        backup: {type: string, enum: [none], description: by default a backup is made before a minor or major upgrade}
+        mode: {type: string, enum: [complete, background], default: complete, description: "how data is migrated: during the upgrade, with other writes refused, or in the background while the cluster serves"}
+        throttle: {type: integer, minimum: 0, description: "maximum items per second for migrations; 0: no limit"}
         stall: {type: string, default: 2m, description: "how long a migration may block other writes without progress, before it is paused"}
         healthWait: {type: string, example: 90s, description: "how long a new version of a service may take to become healthy; without it, the manifest's timeout"}
         maxUnavailable: {type: string, example: "10%", description: "lowers how many instances of a service may be down at once: a number or a percentage; without it, the manifest's max-unavailable"}
@@ -626,7 +626,7 @@ components:
       type: object
       properties:
         Name: {type: string}
-        Version: {type: string, description: the lowest that a host runs}
+        Version: {type: string, description: the lowest version that any host runs}
         Members:
           type: array
           items:
@@ -636,7 +636,7 @@ components:
               Version: {type: string}
               DebVersion: {type: string, example: 1.22.1-9+deb12u12, description: the version of the Debian package that its files come from}
               Image: {type: string, description: the digest of its tree}
-              Healthy: {type: boolean, description: false too if the member does not answer}
+              Healthy: {type: boolean, description: also false if the member does not respond}
               Leader: {type: boolean}
               Offline: {type: boolean, description: the member does not answer}
               Reason: {type: string, description: why it is not healthy}
@@ -645,11 +645,11 @@ components:
       type: object
       required: [from, to, hops]
       properties:
-        from: {type: string, description: "the version of the cluster, or the one that a completion that is due makes it"}
+        from: {type: string, description: "the cluster version, or the version after a completion that is due"}
         to: {type: string}
         service: {type: string, description: the name of the package; left out for theseusd}
-        from-label: {type: string, example: 3.4.23 (5d41402a), description: "for display, where a service's version does not say all: with its Debian revision, or in a patch with the start of its image"}
-        to-label: {type: string, description: "the same for the new version"}
+        from-label: {type: string, example: 3.4.23 (5d41402a), description: "a display version for a service, where the version alone is ambiguous: adds the Debian revision, or for a patch the start of the image digest"}
+        to-label: {type: string, description: "like from-label, for the new version"}
         hops:
           type: array
           items:
@@ -660,27 +660,27 @@ components:
               to: {type: string, description: "a version, or a release line such as 3.2.x where no version is known"}
               rule: {type: string, enum: [patch, minor, major, exception, manifest]}
               reason: {type: string}
-              known: {type: string, enum: [staged, named], description: where the version is known from; absent where it is not}
+              known: {type: string, enum: [staged, named], description: the source that lists this version; absent if there is none}
               backup: {type: boolean, description: a backup is made before it}
-        warn: {type: array, items: {type: string}, description: what is recommended instead}
-        first: {type: array, items: {type: string}, description: what has to be done before the first hop}
+        warn: {type: array, items: {type: string}, description: a recommended alternative}
+        first: {type: array, items: {type: string}, description: a step required before the first hop}
         steps:
           type: array
-          description: what the first hop does, in its order, if it is started without options
+          description: the steps of the first hop, in order, if it is started without options
           items:
             type: object
             required: [step, what]
             properties:
               step: {type: string, enum: [checking, rolling, verifying, migrating, soaking]}
               what: {type: string}
-              takes: {type: string, example: 1m30s, description: "how long it is expected to take, by the upgrades before; absent where that is not known"}
+              takes: {type: string, example: 1m30s, description: "expected duration, based on earlier upgrades; absent if unknown"}
     Check:
       type: object
       properties:
-        version: {type: string, description: that was tried}
+        version: {type: string, description: the version that was tested}
         archive: {type: string, description: "sha256:<hex>"}
         ok: {type: boolean}
-        findings: {type: array, items: {$ref: "#/components/schemas/Finding"}, description: of the cluster as a whole}
+        findings: {type: array, items: {$ref: "#/components/schemas/Finding"}, description: findings for the whole cluster}
         members:
           type: array
           description: by name
@@ -689,14 +689,14 @@ components:
             properties:
               id: {type: string}
               name: {type: string}
-              findings: {type: array, items: {$ref: "#/components/schemas/Finding"}, description: "none: the new version can take over there"}
-              replayed: {type: integer, description: commands since the staging that both versions made the same of}
-              note: {type: string, description: 'why not more was tried, or ""'}
+              findings: {type: array, items: {$ref: "#/components/schemas/Finding"}, description: empty if the new version can take over on this member}
+              replayed: {type: integer, description: number of commands since staging for which both versions produced the same result}
+              note: {type: string, description: why the trial run was limited; otherwise empty}
               took: {type: string, examples: [1.2s]}
     Verify:
       type: object
       properties:
-        version: {type: string, description: that every member should run}
+        version: {type: string, description: the version that every member should run}
         cluster: {type: string, description: the cluster version}
         archive: {type: string, description: '"sha256:<hex>" of the release on record, or ""'}
         ok: {type: boolean}
@@ -712,14 +712,14 @@ components:
               ok: {type: boolean}
               version: {type: string}
               image: {type: string, description: "sha256:<hex> of the executable that runs"}
-              applied: {type: integer, description: index of the log}
-              wrote: {type: boolean, description: a write went through it}
-              read: {type: boolean, description: "and was read through it, and through another"}
+              applied: {type: integer, description: index of the last applied log entry}
+              wrote: {type: boolean, description: a test write through this member succeeded}
+              read: {type: boolean, description: the test write was read back through this member and through another}
         findings:
           type: array
           description: "empty: no problems found. Their names are answers, version, image, record, capabilities, write, read and issue; for services also unhealthy, drift and leader."
           items: {$ref: "#/components/schemas/Finding"}
-        notes: {type: array, items: {type: string}, description: "what is worth knowing, and no fault"}
+        notes: {type: array, items: {type: string}, description: informational notes that are not faults}
         services:
           type: array
           description: "the adopted services, by name; left out when there are none"
@@ -727,11 +727,11 @@ components:
             type: object
             properties:
               name: {type: string}
-              version: {type: string, description: that every host should run}
-              image: {type: string, description: of the package that brought it; empty when no upgrade did}
+              version: {type: string, description: the version that every host should run}
+              image: {type: string, description: image of the package that installed it; empty if no upgrade did}
               hosts:
                 type: array
-                description: "those that answered, by name"
+                description: the hosts that responded, by name
                 items:
                   type: object
                   properties:
@@ -751,12 +751,12 @@ components:
         to: {type: string}
         kind: {type: string, example: service-restart, description: "of the run: upgrade, service-upgrade or service-restart"}
         restart: {type: boolean, description: it is a rolling restart of the service}
-        from-label: {type: string, example: 3.4.23 (5d41402a), description: "for display, where a service's version does not say all: with its Debian revision, or in a patch with the start of its image"}
-        to-label: {type: string, description: "the same for the new version"}
+        from-label: {type: string, example: 3.4.23 (5d41402a), description: "a display version for a service, where the version alone is ambiguous: adds the Debian revision, or for a patch the start of the image digest"}
+        to-label: {type: string, description: "like from-label, for the new version"}
         archive: {type: string, description: "sha256:<hex>"}
         status: {type: string, enum: [finished, failed]}
         outcome: {type: string, enum: [completed, soaking, held, rolled-back, stopped, failed]}
-        asked-by: {type: string, description: "who asked for the rollback, or for the end; left out when nobody did"}
+        asked-by: {type: string, description: the user who requested the rollback or the stop; omitted if neither was requested}
         final-state: {type: string}
         by: {type: string, description: who staged it}
         staged: {type: string, format: date-time}
@@ -766,22 +766,22 @@ components:
         completed: {type: boolean}
     Line:
       type: object
-      description: A line of a transcript, with how the cluster stood from then on.
+      description: A transcript line, with the cluster's state from that line on.
       required: [at, kind, text]
       properties:
         at: {type: string, format: date-time}
         kind:
           type: string
           enum: [phase, step, hand-over, migration, note]
-          description: "what it says: the upgrade is in another phase, a member is in another step, another member leads, something of a migration, or anything else"
+          description: "the subject of the line: a change of phase, of a member's step or of the leader, a migration, or anything else"
         member: {type: string, description: name; absent when it is about the whole cluster}
-        text: {type: string, description: "the line of `transcript` behind the time"}
-        phase: {type: string, enum: [staged, checking, rolling, verifying, migrating, finished, reverting, failed], description: of the upgrade}
-        step: {type: string, description: "of the member that the line is about. It holds until its next line with another, or until a run (phase `checking`) or a rollback (`reverting`) begins"}
-        leader: {type: string, description: "name, by the hand-overs of the run; absent where they do not say: elections are not in the transcript"}
+        text: {type: string, description: the line of `transcript` without its time}
+        phase: {type: string, enum: [staged, checking, rolling, verifying, migrating, finished, reverting, failed], description: the upgrade's phase}
+        step: {type: string, description: "the step of the member that the line is about. It applies until a later line gives that member another step, or until a run (phase `checking`) or a rollback (`reverting`) begins"}
+        leader: {type: string, description: "the leader's name, derived from the run's hand-overs; absent if they do not show it, since elections are not in the transcript"}
         took: {type: string, description: how long a hand-over took, example: 15ms}
         completed: {type: boolean, description: the line records the completion}
-        service: {type: string, description: "of the member's step, in an upgrade of services"}
+        service: {type: string, description: "the service that the member's step belongs to, in an upgrade of services"}
     PastUpgrade:
       allOf:
         - $ref: "#/components/schemas/Past"
@@ -790,7 +790,7 @@ components:
             runs: {type: integer}
             options:
               type: object
-              description: of its last run
+              description: the options of its last run
               properties:
                 deadline: {type: string}
                 probation: {type: string}
@@ -846,19 +846,19 @@ components:
                   id: {type: string}
                   name: {type: string}
                   service: {type: string, description: a member has one entry for each of its services; left out for theseusd}
-                  from: {type: string, description: version that it ran before}
-                  runs: {type: string, description: version that it ran at the end; empty when that is not known}
+                  from: {type: string, description: the version that the member ran before}
+                  runs: {type: string, description: the version that the member ran at the end; empty if unknown}
                   from-deb: {type: string, description: "the Debian version for from, if a service has one"}
                   runs-deb: {type: string, description: the same for runs}
                   step: {type: string}
                   reason: {type: string}
-                  attempts: {type: integer, description: in the direction that it went last in this run}
+                  attempts: {type: integer, description: attempts in its latest direction (upgrade or revert) in this run}
                   claimed: {type: string, description: when it last took its turn}
                   settled: {type: string, description: when that turn ended}
                   out: {type: string, example: 12.1s, description: "from claimed to settled, probation included"}
                   steps:
                     type: array
-                    description: when it was in which step of this run
+                    description: the times of its steps in this run
                     items:
                       type: object
                       required: [step, began]
@@ -880,7 +880,7 @@ components:
         signature: {type: string}
     Impact:
       type: object
-      description: what the upgrade did to clients of a member, as others saw it by requests through it; left out where there were none
+      description: the upgrade's impact on a member's clients, measured by other members' requests through it; omitted if there were none
       required: [out-of-service, longest-stall, probes, failed-probes]
       properties:
         out-of-service: {type: string, example: 312ms, description: "the longest wait for a new connection to be served; 0s for a member that had no turn and failed no probe"}
@@ -889,13 +889,13 @@ components:
         failed-probes: {type: integer}
         series:
           type: array
-          description: in the course of time; the earlier, the coarser
+          description: a time series; older samples are coarser
           items:
             type: object
             required: [at, slowest-ms, failed]
             properties:
               at: {type: string, format: date-time}
-              slowest-ms: {type: integer, description: "the slowest answer from then on until the next of these, in milliseconds"}
+              slowest-ms: {type: integer, description: "the slowest response between this sample and the next, in milliseconds"}
               failed: {type: integer}
     EnrolRequest:
       type: object
@@ -911,13 +911,13 @@ components:
         Image: {type: string}
         Platform: {type: string}
         Incarnation: {type: string}
-        Observer: {type: boolean, description: it wants no vote}
+        Observer: {type: boolean, description: join without a vote}
         CSR: {type: string, description: PEM}
 paths:
   /healthz:
     get:
       operationId: getHealth
-      summary: The process answers.
+      summary: Liveness check.
       security: []
       responses:
         "200": {$ref: "#/components/responses/health"}
@@ -925,7 +925,7 @@ paths:
   /livez:
     get:
       operationId: getLiveness
-      summary: The process answers, as /healthz.
+      summary: Liveness check, the same as /healthz.
       security: []
       responses:
         "200": {$ref: "#/components/responses/health"}
@@ -933,17 +933,17 @@ paths:
   /readyz:
     get:
       operationId: getReadiness
-      summary: Whether this member should be sent requests.
+      summary: Whether this member is ready for requests.
       security: []
       parameters:
-        - {name: verbose, in: query, description: names every condition, schema: {type: string}}
+        - {name: verbose, in: query, description: list every condition, schema: {type: string}}
       responses:
         "200": {$ref: "#/components/responses/health"}
         default: {$ref: "#/components/responses/error"}
   /metrics:
     get:
       operationId: getMetrics
-      summary: What this member measures, for Prometheus. With --metrics-public it needs no login.
+      summary: This member's metrics, for Prometheus. With --metrics-public it needs no login.
       responses:
         "200":
           description: Prometheus' text format, version 0.0.4.
@@ -953,7 +953,7 @@ paths:
   /upgradeprogress:
     get:
       operationId: getPublicProgress
-      summary: How far the data of an upgrade is, in numbers, for everybody.
+      summary: Progress of an upgrade's data migration, as numbers. It needs no login.
       security: []
       responses:
         "200":
@@ -965,9 +965,9 @@ paths:
                   - $ref: "#/components/schemas/MigrationCount"
                   - type: object
                     properties:
-                      status: {type: string, enum: [none, staged, working, finished, failed], description: of the upgrade}
+                      status: {type: string, enum: [none, staged, working, finished, failed], description: the upgrade's status}
                       mode: {type: string}
-                      state: {type: string, enum: [none, waiting, running, paused, failed, done, completed], description: of its data}
+                      state: {type: string, enum: [none, waiting, running, paused, failed, done, completed], description: the state of its data migration}
         default: {$ref: "#/components/responses/error"}
   /openapi.yaml:
     get:
@@ -1006,7 +1006,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/key"}]
     get:
       operationId: getDashboardFile
-      summary: What the dashboard is made of.
+      summary: The dashboard's static files.
       security: []
       responses:
         "200":
@@ -1019,7 +1019,7 @@ paths:
   /api/v3/info:
     get:
       operationId: getInfo
-      summary: The member that answers.
+      summary: Information about the member that receives the request.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200":
@@ -1031,7 +1031,7 @@ paths:
   /api/v3/users:
     get:
       operationId: listUsers
-      summary: All users, by name. For admins, as all below that is not said to be for others.
+      summary: All users, by name. For admins, like the other user routes unless they state otherwise.
       parameters:
         - {$ref: "#/components/parameters/consistent"}
         - {$ref: "#/components/parameters/limit"}
@@ -1045,14 +1045,14 @@ paths:
         "200":
           description: The users.
           headers:
-            X-DRP-LIST-FILTER-COUNT: {description: how many are in the answer, schema: {type: integer}}
+            X-DRP-LIST-FILTER-COUNT: {description: number of objects in the response, schema: {type: integer}}
           content:
             application/json:
               schema: {type: array, items: {$ref: "#/components/schemas/User"}}
         default: {$ref: "#/components/responses/error"}
     post:
       operationId: createUser
-      summary: Create a user, a viewer unless Roles says otherwise. Without a Password nobody can log in as that user yet.
+      summary: Create a user, a viewer unless Roles says otherwise. A user without a Password cannot log in yet.
       requestBody: {$ref: "#/components/requestBodies/user"}
       responses:
         "201": {$ref: "#/components/responses/user"}
@@ -1061,8 +1061,8 @@ paths:
     parameters: [{$ref: "#/components/parameters/name"}]
     get:
       operationId: getUser
-      summary: One user. Who is no admin sees their own.
-      description: "With If-None-Match and Prefer: wait=SECONDS as a profile."
+      summary: One user. Users other than admins can see only themselves.
+      description: "Supports long polling with If-None-Match and Prefer: wait=SECONDS, like a profile."
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200": {$ref: "#/components/responses/user"}
@@ -1076,7 +1076,7 @@ paths:
         default: {$ref: "#/components/responses/error"}
     patch:
       operationId: patchUser
-      summary: The same for clients that send what differs. 409 if a test of the patch fails.
+      summary: Change a user's role with a patch. 409 if a test of the patch fails.
       requestBody: {$ref: "#/components/requestBodies/patch"}
       responses:
         "200": {$ref: "#/components/responses/user"}
@@ -1091,7 +1091,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/name"}]
     put:
       operationId: changePassword
-      summary: Change a password. All tokens of the user end. For admins, and for the user, logged in with the password.
+      summary: Change a password and revoke all of the user's tokens. For admins, and for the user when logged in with the password.
       requestBody:
         required: true
         content:
@@ -1109,7 +1109,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/name"}]
     get:
       operationId: listTokens
-      summary: The tokens of a user that are valid. For admins, and for the user, logged in with the password.
+      summary: A user's valid tokens. For admins, and for the user when logged in with the password.
       parameters:
         - {$ref: "#/components/parameters/consistent"}
         - {$ref: "#/components/parameters/limit"}
@@ -1121,7 +1121,7 @@ paths:
         - {$ref: "#/components/parameters/fields"}
       responses:
         "200":
-          description: The tokens, without their secrets. The first that expires is the first.
+          description: The tokens, without their secrets, in order of expiry.
           content:
             application/json:
               schema:
@@ -1134,24 +1134,24 @@ paths:
                     Role: {type: string}
                     Made: {type: string, format: date-time}
                     Expires: {type: string, format: date-time}
-                    Parent: {type: string, description: the ID of the token that it was made with}
+                    Parent: {type: string, description: the ID of the token that was used to create it}
         default: {$ref: "#/components/responses/error"}
   /api/v3/users/{name}/tokens/{id}:
     parameters: [{$ref: "#/components/parameters/name"}, {$ref: "#/components/parameters/id"}]
     delete:
       operationId: revokeToken
-      summary: Revoke a token, with those that were made with it. For admins, for the user, logged in with the password, and for whoever has the token. The id `current` is the token of the request.
+      summary: Revoke a token and all tokens created with it. For admins, for the user when logged in with the password, and for the token's holder. The id `current` means the token of the request.
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/users/{name}/token:
     get:
       operationId: createToken
-      summary: Log in. The token is good on every member. One that is made with another token ends with it at the latest.
+      summary: Log in. The token is valid on every member. A token created with another token does not outlive it.
       parameters:
         - {$ref: "#/components/parameters/name"}
         - {name: ttl, in: query, description: seconds, schema: {type: integer, minimum: 1, maximum: 2592000, default: 28800}}
-        - {name: role, in: query, description: what the token may do; not more than who asks, schema: {type: string, enum: [viewer, operator, admin]}}
+        - {name: role, in: query, description: the token's role; at most the caller's, schema: {type: string, enum: [viewer, operator, admin]}}
       responses:
         "200":
           description: A token for the user who is logged in.
@@ -1166,7 +1166,7 @@ paths:
   /api/v3/profiles:
     get:
       operationId: listProfiles
-      summary: All profiles, in the order of the bytes of their names. With limit alone, or with limit and after, it is a page, without the tracking profile.
+      summary: All profiles, in byte order of their names. With limit alone, or with limit and after, it returns one page, without the tracking profile.
       parameters:
         - {$ref: "#/components/parameters/consistent"}
         - {$ref: "#/components/parameters/limit"}
@@ -1176,12 +1176,12 @@ paths:
         - {$ref: "#/components/parameters/slim"}
         - {$ref: "#/components/parameters/params"}
         - {$ref: "#/components/parameters/fields"}
-        - {name: after, in: query, description: "with limit and nothing else, the name behind which to begin", schema: {type: string}}
+        - {name: after, in: query, description: start after this name; can be combined only with limit, schema: {type: string}}
       responses:
         "200":
           description: The profiles.
           headers:
-            X-DRP-LIST-FILTER-COUNT: {description: how many are in the answer, schema: {type: integer}}
+            X-DRP-LIST-FILTER-COUNT: {description: number of objects in the response, schema: {type: integer}}
           content:
             application/json:
               schema: {type: array, items: {$ref: "#/components/schemas/Profile"}}
@@ -1196,8 +1196,8 @@ paths:
     patch:
       operationId: changeParams
       summary: >-
-        Change params of any profiles, all or none, if each is as it has to be. 404 when there is no such profile, 409
-        when a param is not as Was says. The body may be 1 MiB at most.
+        Atomically change params of any profiles, if each has its expected value. 404 when there is no such profile, 409
+        when a param does not match Was. The body may be 1 MiB at most.
       requestBody:
         required: true
         content:
@@ -1225,14 +1225,14 @@ paths:
         default: {$ref: "#/components/responses/error"}
     patch:
       operationId: patchProfile
-      summary: Change a profile as it is on record. 409 if a test of the patch fails; nothing is changed then.
+      summary: Patch the stored profile. 409 if a test of the patch fails; nothing is changed then.
       requestBody: {$ref: "#/components/requestBodies/patch"}
       responses:
         "200": {$ref: "#/components/responses/profile"}
         default: {$ref: "#/components/responses/error"}
     delete:
       operationId: deleteProfile
-      summary: Remove a profile; answers it as it was.
+      summary: Remove a profile and return its last value.
       responses:
         "200": {$ref: "#/components/responses/profile"}
         default: {$ref: "#/components/responses/error"}
@@ -1254,7 +1254,7 @@ paths:
         default: {$ref: "#/components/responses/error"}
     patch:
       operationId: patchParams
-      summary: Change the params as they are on record, as PATCH of the profile does.
+      summary: Patch the stored params, like PATCH of the profile.
       requestBody: {$ref: "#/components/requestBodies/patch"}
       responses:
         "200": {$ref: "#/components/responses/params"}
@@ -1277,7 +1277,7 @@ paths:
         default: {$ref: "#/components/responses/error"}
     delete:
       operationId: deleteParam
-      summary: Remove a param; answers its value as it was.
+      summary: Remove a param and return its last value.
       responses:
         "200": {$ref: "#/components/responses/value"}
         default: {$ref: "#/components/responses/error"}
@@ -1297,7 +1297,7 @@ paths:
   /api/v3/system/upgrade/stage:
     get:
       operationId: getUpload
-      summary: How much of an upload was received, on the member that has most; 404 when no member has any.
+      summary: The received size of an upload, on the member that has the most; 404 when no member has any of it.
       parameters:
         - {$ref: "#/components/parameters/consistent"}
         - name: sha256
@@ -1321,9 +1321,9 @@ paths:
       operationId: stageUpgrade
       summary: Upload an upgrade archive; answers when every member has verified its own copy.
       description: |
-        An upload that says its sha256 can be resumed through any member: ask with GET how much was received, and send the
-        rest with Content-Range. A part that does not reach the end is answered 202 when it is on disk, one that does not
-        begin where the upload ends 416 with the place to continue from (and a Range header).
+        An upload that gives its sha256 can be resumed through any member: use GET to find how much was received, and send the
+        rest with Content-Range. A part that does not reach the end is answered 202 once it is on disk. A part that does not
+        begin where the upload ends is answered 416, with the offset to continue from (and a Range header).
       parameters:
         - name: sha256
           in: query
@@ -1357,7 +1357,7 @@ paths:
     delete:
       operationId: unstageUpgrade
       parameters: [{$ref: "#/components/parameters/upgrade"}]
-      summary: Delete the upgrade; 202 while the current step ends first. One that has finished is completed first.
+      summary: Delete the upgrade; 202 if the current step must end first. A finished upgrade is completed first.
       responses:
         "200":
           description: Done.
@@ -1366,7 +1366,7 @@ paths:
               schema:
                 type: object
                 properties:
-                  completed: {type: string, description: "version whose upgrade was completed by it, so that it cannot be rolled back any more"}
+                  completed: {type: string, description: "the version whose upgrade this request completed, so that it can no longer be rolled back"}
         "202": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/system/upgrade/run:
@@ -1374,7 +1374,7 @@ paths:
       operationId: startUpgrade
       parameters: [{$ref: "#/components/parameters/upgrade"}]
       summary: >-
-        Begin what is staged, or continue with what failed. While an upgrade works nothing new begins, and options other than its own are refused with 409.
+        Start the staged upgrade, or retry a failed one. If an upgrade is running, nothing new starts, and options that differ from its own are refused with 409.
       requestBody:
         content:
           application/json:
@@ -1392,7 +1392,7 @@ paths:
   /api/v3/system/upgrade/transcript:
     get:
       operationId: listLines
-      summary: The transcript of the upgrade on record as data, the oldest line first; 404 when nothing is staged.
+      summary: The transcript of the current upgrade as data, oldest line first; 404 when nothing is staged.
       description: It has the last 1000 lines. `reverse=true&limit=20` answers the newest 20, `member=n2&kind=step` the steps of one member.
       parameters:
         - {$ref: "#/components/parameters/consistent"}
@@ -1470,8 +1470,8 @@ paths:
       operationId: getUpgradeReceipt
       summary: The receipt of an upgrade that has ended, signed by the cluster.
       description: >-
-        Its payload says who approved the upgrade, what each member ran before and after, and what clients noticed. The certificate in the protected header (x5c) is
-        signed by the CA of the API. `theseus system upgrade receipt --file` verifies it without a member. 404 until it is made, some seconds after the end.
+        Its payload records who approved the upgrade, each member's version before and after, and the impact on clients. The certificate in the protected header (x5c) is
+        signed by the CA of the API. `theseus system upgrade receipt --file` verifies it offline. 404 until it is created, a few seconds after the upgrade ends.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200":
@@ -1491,11 +1491,11 @@ paths:
   /api/v3/system/upgrade/progress:
     get:
       operationId: getUpgradeProgress
-      summary: How far the data of the upgrade is, and each of its migrations.
+      summary: Progress of the upgrade's data migration, overall and for each migration.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200":
-          description: How far it is.
+          description: The progress.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/MigrationReport"}
@@ -1503,7 +1503,7 @@ paths:
   /api/v3/system/upgrade/exec:
     post:
       operationId: upgradeMember
-      summary: Ask the member that answers to upgrade itself; it does so when it is its turn.
+      summary: Ask the member that receives the request to upgrade itself; it does so when its turn comes.
       responses:
         "202": {$ref: "#/components/responses/done"}
         "204": {description: It runs the staged image already.}
@@ -1511,24 +1511,24 @@ paths:
   /api/v3/audit:
     get:
       operationId: listAudit
-      summary: The audit trail, the newest act first.
+      summary: The audit trail, newest entry first.
       parameters:
         - {$ref: "#/components/parameters/consistent"}
         - name: limit
           in: query
-          description: how many acts at most
+          description: maximum number of entries
           schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
         - name: before
           in: query
-          description: only acts before the one with this index
+          description: only entries before this index
           schema: {type: integer, minimum: 1}
         - name: class
           in: query
-          description: only acts of this class
+          description: only entries of this class
           schema: {type: string, enum: [admin, upgrade, work, data, login, password, join, refused]}
       responses:
         "200":
-          description: The acts.
+          description: The entries.
           content:
             application/json:
               schema:
@@ -1536,28 +1536,28 @@ paths:
                 items:
                   type: object
                   properties:
-                    index: {type: integer, description: of its entry in the log}
+                    index: {type: integer, description: index of its log entry}
                     at: {type: string, format: date-time}
-                    by: {type: string, description: "the user; no login: what was refused"}
+                    by: {type: string, description: the user; "no login" for refused requests}
                     from: {type: string, description: the address that the request came from}
-                    through: {type: string, description: "the member that was asked, by name"}
-                    what: {type: string, description: in words}
+                    through: {type: string, description: the name of the member that received the request}
+                    what: {type: string, description: a description of the action}
                     sum:
                       type: object
-                      description: of requests that were refused, which have one line together
+                      description: present for refused requests, which share one entry
                       properties:
                         count: {type: integer}
                         first: {type: string, format: date-time}
                         last: {type: string, format: date-time}
-                    class: {type: string, description: "the chain that it is in; each holds its last 10,000 acts"}
-                    seq: {type: integer, description: "in its chain, from 1, without gaps"}
-                    previous: {type: string, description: "the SHA-256, in hex, of the act before in its chain, as compact JSON"}
-                    taken: {type: integer, description: the index at which an act from before there were chains was taken into one}
+                    class: {type: string, description: "the hash chain that it belongs to; each keeps its last 10,000 entries"}
+                    seq: {type: integer, description: "position in its chain, from 1, without gaps"}
+                    previous: {type: string, description: "the SHA-256, in hex, of the previous entry in its chain, as compact JSON"}
+                    taken: {type: integer, description: "for an entry that predates hash chaining, the index at which it was added to a chain"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/features:
     get:
       operationId: listFeatures
-      summary: What of this version may be used, and what is off until an upgrade is completed, and why.
+      summary: Which features of this version are available, and which are off until an upgrade is completed, with the reason.
       parameters:
         - {$ref: "#/components/parameters/consistent"}
         - {$ref: "#/components/parameters/limit"}
@@ -1605,8 +1605,8 @@ paths:
     post:
       operationId: createJob
       summary: >-
-        Have an action done. A job of it that waits for an operator is tried again where it stopped (202), else a new one is
-        made (201). 409 while one is running, 422 for an action that there is not.
+        Run an action. If one of its jobs waits for an operator, that job is retried from where it stopped (202); otherwise a new job is
+        created (201). 409 while one is running, 422 for an unknown action.
       requestBody: {$ref: "#/components/requestBodies/job"}
       responses:
         "201": {$ref: "#/components/responses/job"}
@@ -1617,38 +1617,38 @@ paths:
     get:
       operationId: getJob
       summary: One job, with its log.
-      description: "With If-None-Match and Prefer: wait=SECONDS as a profile."
+      description: "Supports long polling with If-None-Match and Prefer: wait=SECONDS, like a profile."
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200": {$ref: "#/components/responses/job"}
         default: {$ref: "#/components/responses/error"}
     delete:
       operationId: cancelJob
-      summary: Cancel a job for good. What it did stays done. 409 when it is over.
+      summary: Cancel a job permanently. Its changes are not undone. 409 if it has ended.
       responses:
         "200": {$ref: "#/components/responses/job"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/events:
     get:
       operationId: followEvents
-      summary: What becomes of profiles, members, jobs, users and the upgrade, as server-sent events.
+      summary: Changes to profiles, members, jobs, users and the upgrade, as server-sent events.
       description: |
-        Each event has the index of its entry in the log as its id. A client that comes again, to any member, with the last id that it has seen misses nothing and gets nothing
-        twice. A block with an id and no data only says how far the client is. An event of the type reset says that older events are not kept any more, and what to read again. The stream ends when the
-        member restarts or the login ends. Each event is sent to those who may read its object; users are for admins.
+        Each event's id is the index of its log entry. A client that reconnects to any member with the last id it has seen receives every later event exactly
+        once. A block with an id and no data only updates the client's position. An event of type reset means that older events are no longer stored, and names what to read again. The stream ends when the
+        member restarts or the login ends. Each event is sent only to users who may read its object; user events go only to admins.
       security: [{password: []}, {token: []}, {query: []}]
       parameters:
         - name: Last-Event-ID
           in: header
-          description: the id of the last event that was seen, as browsers send it; it counts more than after
+          description: the id of the last event seen, as browsers send it; it takes precedence over after
           schema: {type: string}
         - name: after
           in: query
-          description: the same for other clients; or what X-Theseus-Index said when an object was read. Without it, events come from now on.
+          description: like Last-Event-ID, for other clients; also accepts the X-Theseus-Index of an earlier read. By default the stream starts now.
           schema: {type: string}
         - name: filter
           in: query
-          description: TYPE.ACTION.KEY, each of them * or a list with commas; with .FIELD=VALUE behind it only if the object has that, as in the filters of lists
+          description: TYPE.ACTION.KEY, each part * or a comma-separated list; append .FIELD=VALUE to match only objects with that value, as in list filters
           schema: {type: string, default: "*.*.*"}
         - name: once
           in: query
@@ -1656,31 +1656,31 @@ paths:
           schema: {type: boolean, default: false}
       responses:
         "200":
-          description: One event after the other; the data of each is an Event.
+          description: A stream of events; the data of each is an Event.
           content:
             text/event-stream: {schema: {type: string}}
         default: {$ref: "#/components/responses/error"}
     post:
       operationId: postEvent
-      summary: Tell those who follow of an event of your own. 422 for a type that the cluster has itself.
+      summary: Publish a custom event to subscribers. 422 for a type that is reserved for the cluster.
       requestBody:
         required: true
         content:
           application/json:
             schema: {$ref: "#/components/schemas/Event"}
       responses:
-        "204": {description: It is in the log. Time and Principal are those of the request.}
+        "204": {description: The event is in the log. Time and Principal are taken from the request.}
         default: {$ref: "#/components/responses/error"}
   /api/v3/ws:
     get:
       operationId: openWebsocket
       summary: The same events over a websocket, as Digital Rebar's clients expect it.
       description: |
-        The client sends "register FILTER" and "deregister FILTER" as text, with a filter as that of /api/v3/events. Each is answered by an event of the type websocket, whose Action is the word and whose Key is the filter. Events come from
+        The client sends "register FILTER" and "deregister FILTER" as text, with a filter like that of /api/v3/events. Each is answered by an event of type websocket, whose Action is the command and whose Key is the filter. Matching events are sent from
         then on. The member closes the connection when it restarts (1012), or when it does not understand a message or the login ends (1008).
       security: [{password: []}, {token: []}, {query: []}]
       responses:
-        "101": {description: What follows are messages of text; each has an Event.}
+        "101": {description: "Text messages follow, each with one Event."}
         default: {$ref: "#/components/responses/error"}
   /api/v3/jobs/{id}/log:
     parameters: [{$ref: "#/components/parameters/id"}]
@@ -1691,11 +1691,11 @@ paths:
         - {$ref: "#/components/parameters/consistent"}
         - name: follow
           in: query
-          description: true continues with the lines that come, until the job ends or waits for an operator, or the member restarts
+          description: true streams new lines until the job ends or waits for an operator, or the member restarts
           schema: {type: boolean, default: false}
       responses:
         "200":
-          description: A line each, with its time.
+          description: The log lines, each with its time.
           content:
             text/plain: {schema: {type: string}}
         default: {$ref: "#/components/responses/error"}
@@ -1703,7 +1703,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/id"}]
     post:
       operationId: pauseJob
-      summary: Have the migration of a job rest, after the current step. 409 for a job that migrates nothing or is over.
+      summary: Pause a job's migration after the current step. 409 for a job that is not a migration or has ended.
       responses:
         "200": {$ref: "#/components/responses/job"}
         default: {$ref: "#/components/responses/error"}
@@ -1711,7 +1711,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/id"}]
     post:
       operationId: resumeJob
-      summary: Have a migration continue that was paused.
+      summary: Resume a paused migration.
       responses:
         "200": {$ref: "#/components/responses/job"}
         default: {$ref: "#/components/responses/error"}
@@ -1719,7 +1719,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/id"}]
     post:
       operationId: paceJob
-      summary: Say how fast a migration may go, from now on.
+      summary: Set a migration's rate limit.
       requestBody:
         required: true
         content:
@@ -1729,14 +1729,14 @@ paths:
               additionalProperties: false
               required: [rate]
               properties:
-                rate: {type: integer, minimum: 0, description: "items a second at most; 0: no limit"}
+                rate: {type: integer, minimum: 0, description: "maximum items per second; 0: no limit"}
       responses:
         "200": {$ref: "#/components/responses/job"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/backups:
     get:
       operationId: listBackups
-      summary: The backups on all members, the newest first. Members whose backups are missing are in silent, and in errors with the cause if they are up. 409 if no member can list.
+      summary: The backups on all members, newest first. Members whose backups could not be listed are named in silent, and also in errors with the cause if they are up. 409 if no member can list its backups.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200":
@@ -1747,7 +1747,7 @@ paths:
         default: {$ref: "#/components/responses/error"}
     post:
       operationId: createBackup
-      summary: Make a backup of the records on the member that answers.
+      summary: Create a backup of the records on the member that receives the request.
       requestBody:
         content:
           application/json: {schema: {type: object, properties: {reason: {type: string}}}}
@@ -1762,7 +1762,7 @@ paths:
       operationId: restoreBackup
       summary: >-
         Restore a backup into a new cluster. Its records are replaced on all members at once, users too, and every login
-        ends. 409 for a cluster in use, 422 for a file that is damaged or of a later version.
+        ends. 409 for a cluster in use, 422 for a file that is damaged or from a later version.
       requestBody:
         description: The file itself, or a form (multipart/form-data) with the file as its only field.
         content:
@@ -1778,12 +1778,12 @@ paths:
       operationId: restoreProfiles
       summary: >-
         Create or replace single profiles from a backup in a running cluster, all or none. 404 for a profile that the backup
-        lacks, 409 for a backup of another migration state or below protocol level 7, 422 for a damaged backup.
+        lacks, 409 for a backup with a different migration state or below protocol level 7, 422 for a damaged backup.
       parameters:
         - {name: profile, in: query, required: true, description: the profiles to restore, schema: {type: array, items: {type: string}}}
-        - {name: backup, in: query, description: "the name of a stored backup, in the place of a body", schema: {type: string}}
+        - {name: backup, in: query, description: "the name of a stored backup, instead of a body", schema: {type: string}}
         - {name: dry-run, in: query, description: only report what would change, schema: {type: boolean}}
-        - {name: force, in: query, description: accept a backup of another migration state, schema: {type: boolean}}
+        - {name: force, in: query, description: accept a backup whose migration state differs from the cluster's, schema: {type: boolean}}
       requestBody:
         description: The file itself, or a form (multipart/form-data) with the file as its only field.
         content:
@@ -1797,7 +1797,7 @@ paths:
   /api/v3/backups/schedule:
     get:
       operationId: getBackupSchedule
-      summary: The backup schedule, its last good backup and its next attempt. 404 if there is none.
+      summary: The backup schedule, its last successful backup and its next attempt. 404 if there is none.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200":
@@ -1856,7 +1856,7 @@ paths:
         default: {$ref: "#/components/responses/error"}
     post:
       operationId: createRegistryJob
-      summary: Docker Trusted Registry's way to have an action done; Basic with a token in the place of the password will do.
+      summary: Run an action as in Docker Trusted Registry; Basic authentication with a token as the password is accepted.
       requestBody: {$ref: "#/components/requestBodies/job"}
       responses:
         "202":
@@ -1868,7 +1868,7 @@ paths:
   /api/v3/system/upgrade/package:
     get:
       operationId: getUpgradePackage
-      summary: What the package of the upgrade is, and who has signed it, as the member has verified its own copy. 404 if nothing is staged, or the member has no copy.
+      summary: The upgrade's package and its signers, from the member's own verified copy. 404 if nothing is staged, or the member has no copy.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200":
@@ -1881,12 +1881,12 @@ paths:
     get:
       operationId: getUpgradePlan
       summary: >-
-        The upgrades that lead from the version of the cluster to another, with the rule and the reason of each. 400 for what is
-        no version, 404 when nothing is staged and no version is asked for, 422 when no way leads there.
+        The upgrade path from the cluster version to another, with the rule and the reason for each hop. 400 for an invalid
+        version, 404 when nothing is staged and no version is given, 422 when there is no path.
       parameters:
         - {$ref: "#/components/parameters/consistent"}
-        - {name: to, in: query, description: the target version; without it the one that is staged, schema: {type: string}}
-        - {name: known, in: query, description: "versions that there are packages of, as in 3.1.3,3.2.2; one may say what its package asks for, as in 3.6.0 from 2.9.5 skips 3.3 3.4", schema: {type: string}}
+        - {name: to, in: query, description: "the target version; default: the staged version", schema: {type: string}}
+        - {name: known, in: query, description: "available versions, as in 3.1.3,3.2.2; each may include its package's rules, as in 3.6.0 from 2.9.5 skips 3.3 3.4", schema: {type: string}}
       responses:
         "200":
           description: The plan.
@@ -1905,8 +1905,8 @@ paths:
     post:
       operationId: checkUpgrade
       summary: >-
-        Report what blocks a run with these options, and change nothing. Every member tries out what is staged: it reads a copy
-        of the records and replays the commands since the staging. It takes as long as that does. If it is ok, the run is accepted.
+        Report what blocks a run with these options, without changing anything. Every member does a trial run of the staged binary: it reads a copy
+        of the records and replays the commands since staging. The request waits for the trial runs. If the result is ok, the run is accepted.
       requestBody:
         content:
           application/json:
@@ -1925,8 +1925,8 @@ paths:
     post:
       operationId: verifyMembers
       summary: >-
-        Ask every member, observers too, what it runs and whether it is healthy, and write and read through each. Nothing is
-        changed but the record that is written for that. 409 while an upgrade is in progress, which does so itself.
+        Ask every member, including observers, for its version and health, and test a write and a read through each. Nothing is
+        changed except the test record. 409 while an upgrade is in progress, since the upgrade runs these checks itself.
       responses:
         "200": {$ref: "#/components/responses/verify"}
         default: {$ref: "#/components/responses/error"}
@@ -1934,7 +1934,7 @@ paths:
     post:
       operationId: completeUpgrade
       parameters: [{$ref: "#/components/parameters/upgrade"}]
-      summary: Move the cluster version although members that were left out have not followed yet.
+      summary: Complete the upgrade and raise the cluster version, even if excluded members have not been upgraded yet.
       requestBody:
         content:
           application/json:
@@ -1953,7 +1953,7 @@ paths:
     post:
       operationId: pauseUpgrade
       parameters: [{$ref: "#/components/parameters/upgrade"}]
-      summary: "Pause the upgrade after the current step, members that are done stay so."
+      summary: Pause the upgrade after the current step; members that are already upgraded stay upgraded.
       responses:
         "202": {$ref: "#/components/responses/profile"}
         default: {$ref: "#/components/responses/error"}
@@ -1969,7 +1969,7 @@ paths:
     post:
       operationId: rollBackUpgrade
       parameters: [{$ref: "#/components/parameters/upgrade"}]
-      summary: "Take the whole rollout back to the version before, until it is completed."
+      summary: Roll back all members to the previous version. Possible until the upgrade is completed.
       responses:
         "202": {$ref: "#/components/responses/profile"}
         default: {$ref: "#/components/responses/error"}
@@ -1996,7 +1996,7 @@ paths:
   /api/v3/system/consensus/leader:
     get:
       operationId: getLeader
-      summary: The member that leads.
+      summary: The leader.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200": {$ref: "#/components/responses/word"}
@@ -2004,7 +2004,7 @@ paths:
   /api/v3/system/consensus/active:
     get:
       operationId: getActive
-      summary: The member that leads, by Digital Rebar's name for it.
+      summary: The leader, under Digital Rebar's name for it.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200": {$ref: "#/components/responses/word"}
@@ -2012,7 +2012,7 @@ paths:
   /api/v3/system/consensus/id:
     get:
       operationId: getMemberID
-      summary: The member that answers.
+      summary: The member that receives the request.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200": {$ref: "#/components/responses/word"}
@@ -2054,19 +2054,19 @@ paths:
   /api/v3/system/consensus/introduction:
     get:
       operationId: getIntroduction
-      summary: Always 403; a join token does what Digital Rebar's introduction does, without private keys.
+      summary: Always 403; a join token replaces Digital Rebar's introduction, without exposing private keys.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         default: {$ref: "#/components/responses/error"}
   /api/v3/system/consensus/failOverSafe:
     post:
       operationId: checkFailOver
-      summary: Whether another voter has all that the leader has.
+      summary: Whether another voter has caught up with the leader.
       parameters:
         - {name: waitFor, in: query, schema: {type: string}, description: "How long it may take to become so, 50ms to 5s."}
       responses:
         "200":
-          description: Whether it is so.
+          description: True or false.
           content:
             application/json:
               schema: {type: boolean}
@@ -2075,8 +2075,8 @@ paths:
     get:
       operationId: checkSafeToStop
       summary: >-
-        Whether a member, by name or id, may be stopped for a while: the other voters are asked whether they are healthy, as an
-        upgrade asks them before it restarts a member. 409 says why not, and what to wait for.
+        Whether a member, by name or id, can be stopped safely. It checks the health of the other voters, as an
+        upgrade does before it restarts a member. 409 gives the reason, and what to wait for.
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}}
         - {$ref: "#/components/parameters/consistent"}
@@ -2090,15 +2090,15 @@ paths:
                 required: [member, voters, left, quorum, notes]
                 properties:
                   member: {type: string}
-                  voters: {type: integer, description: "of the cluster, this member too if it is one"}
+                  voters: {type: integer, description: "number of voters, including this member if it is one"}
                   left: {type: integer, description: voters that are healthy without it}
-                  quorum: {type: integer, description: voters that it takes to write}
-                  notes: {type: array, items: {type: string}, description: "what a stop sets back, such as a migration"}
+                  quorum: {type: integer, description: number of voters required for a write}
+                  notes: {type: array, items: {type: string}, description: "work that a stop would delay, such as a migration"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/system/keys:
     get:
       operationId: getTrustedKeys
-      summary: The keys that the member accepts packages by.
+      summary: The signing keys that the member trusts.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200": {$ref: "#/components/responses/keys"}
@@ -2115,7 +2115,7 @@ paths:
               additionalProperties: false
               properties:
                 list: {type: string, description: the text that was signed}
-                signatures: {type: string, description: "those of minisign over it, one after the other"}
+                signatures: {type: string, description: "its minisign signatures, concatenated"}
       responses:
         "200": {$ref: "#/components/responses/keys"}
         default: {$ref: "#/components/responses/error"}
@@ -2156,7 +2156,7 @@ paths:
     parameters: [{name: name, in: path, required: true, schema: {type: string}}]
     post:
       operationId: restartService
-      summary: Restart a service on one host at a time, its leader last. The routes of an upgrade show and steer it.
+      summary: Restart a service on one host at a time, its leader last. Use the upgrade routes to follow and control it.
       requestBody:
         content:
           application/json:
@@ -2167,7 +2167,7 @@ paths:
   /api/v3/troubles:
     get:
       operationId: listTroubles
-      summary: The troubles outside of upgrades that were announced and are not over, oldest first.
+      summary: The announced, unresolved troubles outside of upgrades, oldest first.
       parameters:
         - {$ref: "#/components/parameters/consistent"}
         - {$ref: "#/components/parameters/limit"}
@@ -2207,7 +2207,7 @@ paths:
   /api/v3/notifications:
     get:
       operationId: listNotificationReceivers
-      summary: Who receives messages about upgrades and troubles, and how these get there. Secrets are not shown.
+      summary: The receivers of notifications about upgrades and troubles, with their delivery status. Secrets are not shown.
       parameters:
         - {$ref: "#/components/parameters/consistent"}
         - {$ref: "#/components/parameters/limit"}
@@ -2228,21 +2228,21 @@ paths:
                   type: object
                   properties:
                     name: {type: string}
-                    place: {type: string, description: "the scheme of its URL and, where that is no secret, the host"}
-                    events: {type: array, items: {$ref: "#/components/schemas/NotificationType"}, description: empty is all}
+                    place: {type: string, description: "the scheme of its URL, and the host unless that is secret"}
+                    events: {type: array, items: {$ref: "#/components/schemas/NotificationType"}, description: empty means all}
                     signed: {type: boolean}
                     waiting: {type: integer, description: messages that it has not received yet}
-                    since: {type: string, format: date-time, description: when the oldest of them was made}
-                    attempts: {type: integer, description: to send that one}
-                    error: {type: string, description: "of the last attempt, or why the last message was given up"}
-                    given-up: {type: integer, description: "messages that it did not get, of the last 200"}
+                    since: {type: string, format: date-time, description: creation time of the oldest waiting message}
+                    attempts: {type: integer, description: attempts to send the oldest waiting message}
+                    error: {type: string, description: "the error of the last attempt, or why the last message was dropped"}
+                    given-up: {type: integer, description: undelivered messages among the last 200}
                     received: {type: string, format: date-time, description: when it received the last message}
         default: {$ref: "#/components/responses/error"}
   /api/v3/notifications/{name}:
     parameters: [{$ref: "#/components/parameters/name"}]
     put:
       operationId: putNotificationReceiver
-      summary: Set who receives messages about upgrades.
+      summary: Add or change a notification receiver.
       requestBody:
         required: true
         content:
@@ -2252,9 +2252,9 @@ paths:
               additionalProperties: false
               required: [url]
               properties:
-                url: {type: string, description: "of a webhook (http or https), or of a service such as smtp or slack; see docs/monitoring.md"}
-                secret: {type: string, description: "the key that signs what a webhook gets: whsec_ and base64. Without it the webhook keeps the one that it has, or gets a new one"}
-                events: {type: array, items: {type: string}, description: "types of messages; none is all"}
+                url: {type: string, description: "URL of a webhook (http or https), or of a service such as smtp or slack; see docs/monitoring.md"}
+                secret: {type: string, description: "the key that signs webhook requests: whsec_ followed by base64. If omitted, the webhook keeps its key or gets a new one"}
+                events: {type: array, items: {type: string}, description: message types; empty means all}
       responses:
         "200":
           description: The receiver.
@@ -2278,10 +2278,10 @@ paths:
     parameters: [{$ref: "#/components/parameters/name"}]
     post:
       operationId: testNotificationReceiver
-      summary: Have every member that may lead send a test message to a receiver.
+      summary: Send a test message to a receiver from every member that can become leader.
       responses:
         "200":
-          description: How it went, by member.
+          description: The result for each member.
           content:
             application/json:
               schema:
@@ -2290,12 +2290,12 @@ paths:
                   type: object
                   properties:
                     member: {type: string}
-                    error: {type: string, description: missing if the receiver has taken the message}
+                    error: {type: string, description: absent if the receiver accepted the message}
         default: {$ref: "#/components/responses/error"}
   /api/v3/system/consensus/ca:
     get:
       operationId: listCAs
-      summary: The CAs that clients of the API need, the one that signs first.
+      summary: The CAs that API clients need, the current one first.
       parameters:
         - {$ref: "#/components/parameters/consistent"}
         - {$ref: "#/components/parameters/limit"}
@@ -2319,21 +2319,21 @@ paths:
                     State: {type: string, enum: [current, next], description: "current: it signs the certificates of the API; next: it does once the current one is retired"}
                     Since: {type: string, format: date-time}
                     Until: {type: string, format: date-time}
-                    Pending: {type: array, items: {type: string}, description: members that are yet to take it}
-                    Exposed: {type: boolean, description: "of the next one: a voter was removed that has its key, so it has to be replaced (`ca/rotate`)"}
+                    Pending: {type: array, items: {type: string}, description: members that have not adopted it yet}
+                    Exposed: {type: boolean, description: "for the next CA: a removed voter has its key, so it must be replaced (`ca/rotate`)"}
                     Certificate: {type: string, description: PEM}
         default: {$ref: "#/components/responses/error"}
   /api/v3/system/consensus/ca/rotate:
     post:
       operationId: rotateCA
-      summary: Make a new CA for the API. The current one signs until it is retired.
+      summary: Create a new CA for the API. The current one signs until it is retired.
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/system/consensus/ca/retire:
     post:
       operationId: retireCA
-      summary: Have the new CA sign from now on, and revoke all join tokens. Clients that do not know it refuse the API.
+      summary: Switch to the new CA and revoke all join tokens. Clients that do not trust the new CA can no longer connect.
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/error"}
@@ -2360,15 +2360,15 @@ paths:
                 items:
                   type: object
                   properties:
-                    Name: {type: string, description: "what to call it; nobody can join with it"}
-                    By: {type: string, description: who made it}
+                    Name: {type: string, description: an identifier for the token; it cannot be used to join}
+                    By: {type: string, description: the user who created it}
                     Expires: {type: string, format: date-time}
                     Uses: {type: integer, description: "how many members can join with it; 0: any number"}
                     Used: {type: integer, description: how many have used it}
         default: {$ref: "#/components/responses/error"}
     post:
       operationId: createJoinToken
-      summary: Make a token that lets members join until it expires.
+      summary: Create a token that lets members join until it expires.
       requestBody:
         content:
           application/json:
@@ -2392,16 +2392,16 @@ paths:
   /api/v3/system/consensus/tokens/{name}:
     delete:
       operationId: revokeJoinToken
-      summary: Revoke a join token, also for whom it has enrolled and who is no member yet.
+      summary: Revoke a join token, also for joiners that enrolled with it and are not members yet.
       parameters:
-        - {name: name, in: path, required: true, description: as the list has it, schema: {type: string}}
+        - {name: name, in: path, required: true, description: the name shown in the list of tokens, schema: {type: string}}
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/error"}
   /api/v3/system/consensus/enroll:
     post:
       operationId: enrollMember
-      summary: Put a joiner's key on record; the join token in the body is the login.
+      summary: Enrol a joiner's key; the join token in the body authenticates the request.
       security: []
       requestBody:
         required: true
@@ -2410,7 +2410,7 @@ paths:
             schema: {$ref: "#/components/schemas/EnrolRequest"}
       responses:
         "200":
-          description: What a joiner needs to speak to the members.
+          description: The data that a joiner needs to connect to the members.
           content:
             application/json:
               schema:
@@ -2432,7 +2432,7 @@ paths:
   /api/v3/system/consensus/transfer:
     post:
       operationId: transferLeadership
-      summary: Hand leadership over.
+      summary: Transfer leadership.
       requestBody:
         content:
           application/json:
@@ -2468,7 +2468,7 @@ paths:
   /api/v3/indexes:
     get:
       operationId: getIndexes
-      summary: By which fields each type can be filtered and sorted.
+      summary: The fields by which each type can be filtered and sorted.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200":
@@ -2481,7 +2481,7 @@ paths:
     parameters: [{name: type, in: path, required: true, schema: {type: string}}]
     get:
       operationId: getIndex
-      summary: The same of one type.
+      summary: The fields by which one type can be filtered and sorted.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200":
@@ -2494,11 +2494,11 @@ paths:
     parameters: [{name: type, in: path, required: true, schema: {type: string}}]
     get:
       operationId: listObjects
-      summary: The objects of a type that Digital Rebar has and Theseus has none of, such as machines; an empty object for prefs. 404 for any other type.
+      summary: An empty list for Digital Rebar types that Theseus does not have, such as machines; an empty object for prefs. 404 for any other type.
       parameters: [{$ref: "#/components/parameters/consistent"}, {$ref: "#/components/parameters/fields"}]
       responses:
         "200":
-          description: None.
+          description: An empty result.
           content:
             application/json:
               schema: {oneOf: [{type: array, maxItems: 0}, {type: object, maxProperties: 0}]}
@@ -2511,18 +2511,18 @@ paths:
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200":
-          description: Texts, by name.
+          description: Strings, by name.
           content:
             application/json:
               schema: {type: object, additionalProperties: {type: string}}
         default: {$ref: "#/components/responses/error"}
     patch:
       operationId: patchMeta
-      summary: Change it as it is on record, as PATCH of the profile does.
+      summary: Patch the stored Meta, like PATCH of the profile.
       requestBody: {$ref: "#/components/requestBodies/patch"}
       responses:
         "200":
-          description: What became of it.
+          description: The updated Meta.
           content:
             application/json:
               schema: {type: object, additionalProperties: {type: string}}
@@ -2531,11 +2531,11 @@ paths:
     parameters: [{$ref: "#/components/parameters/name"}]
     get:
       operationId: listProfileActions
-      summary: What can be run for a profile.
+      summary: The actions available for a profile.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200":
-          description: There is nothing.
+          description: Always empty.
           content:
             application/json:
               schema: {type: array, maxItems: 0}
@@ -2543,7 +2543,7 @@ paths:
   /api/v3/system/actions:
     get:
       operationId: listActions
-      summary: What an operator can have the cluster run once, as a job.
+      summary: The actions that an operator can run as a job.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200":
@@ -2556,7 +2556,7 @@ paths:
     parameters: [{$ref: "#/components/parameters/name"}]
     get:
       operationId: getAction
-      summary: One of them.
+      summary: One action.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200":
@@ -2567,7 +2567,7 @@ paths:
         default: {$ref: "#/components/responses/error"}
     post:
       operationId: runAction
-      summary: Run it, as POST /api/v3/jobs does.
+      summary: Run an action, like POST /api/v3/jobs.
       requestBody:
         description: no action takes parameters
         content:
@@ -2580,7 +2580,7 @@ paths:
   /api/v3/system/cert:
     get:
       operationId: getCertificate
-      summary: The certificate that this member shows to clients, with its chain. The private key leaves no member.
+      summary: The certificate that this member presents to clients, with its chain. The private key never leaves the member.
       parameters: [{$ref: "#/components/parameters/consistent"}]
       responses:
         "200":
@@ -2603,7 +2603,7 @@ paths:
   /api/v3/system/passive:
     post:
       operationId: becomePassive
-      summary: Have another member lead, if this one does. 409 where there is no other voter.
+      summary: Transfer leadership away, if this member is the leader. 409 if there is no other voter.
       responses:
         "200": {$ref: "#/components/responses/done"}
         default: {$ref: "#/components/responses/error"}
@@ -2617,7 +2617,7 @@ paths:
         - {name: since, in: query, description: "Only lines from this time on.", schema: {type: string, format: date-time}}
         - {name: after, in: query, description: "Only lines after this cursor, the field next of an earlier response.", schema: {type: string}}
         - {name: level, in: query, description: "The lowest level.", schema: {type: string, enum: [debug, info, warn, error]}}
-        - {name: limit, in: query, description: "Only so many of the newest lines. A response also holds at most 1 MiB.", schema: {type: integer, minimum: 1}}
+        - {name: limit, in: query, description: Only this number of the newest lines. A response also holds at most 1 MiB., schema: {type: integer, minimum: 1}}
       responses:
         "200":
           description: The lines, oldest first.
@@ -2686,5 +2686,5 @@ paths:
                     IgnorePublish: {type: boolean}
                     Level: {type: string, enum: [debug, info, warn, error]}
                     Message: {type: string}
-                    Data: {type: array, items: {type: string}, description: "names and values, in turns"}
+                    Data: {type: array, items: {type: string}, description: alternating names and values}
         default: {$ref: "#/components/responses/error"}

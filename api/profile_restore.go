@@ -55,7 +55,7 @@ func (a *profileRestoreRoutes) restore(_ http.Header, r *http.Request) (int, any
 	}
 	err = a.access.Write(r, fsm.OpProfilesRestore, selection.Command(plan.Mismatch != ""))
 	if model.KindOf(err) == model.TooLarge { // protocol level 3 had no limit on a profile
-		err = model.Problemf(model.TooLarge, "the profile is larger than a follower can forward: nothing was restored; send the request to the leader, which `theseus system ha leader` names")
+		err = model.Problemf(model.TooLarge, "the profile is larger than a follower can forward: nothing was restored; send the request to the leader, shown by `theseus system ha leader`")
 	}
 	plan.Restored = true
 	return http.StatusOK, plan, err

@@ -40,11 +40,11 @@ func TestRestoreProfiles(t *testing.T) {
 		`{"name":"web","action":"replace","added":["lost"],"changed":["big"],"removed":["new"],"fields":["Description"]}],"restored":`
 	index := m.cluster.store.Applied()
 	m.says(t, "POST", three+"&dry-run=true", backup, 200, plan+"false")
-	m.says(t, "POST", three+"&dry-run=true", old, 200, `"mismatch":"the backup is of version 0.9.0`)
+	m.says(t, "POST", three+"&dry-run=true", old, 200, `"mismatch":"the backup is from version 0.9.0`)
 	m.says(t, "POST", three, old, 409, "force the restore")
 	m.says(t, "POST", three+"&profile=nosuch", backup, 404, "nosuch")
 	m.says(t, "POST", restoreProfiles+"profile=web%20", backup, 404, "has no profile")
-	m.says(t, "POST", restoreProfiles+"profile="+model.TrackingProfile, backup, 422, "shows the upgrade")
+	m.says(t, "POST", restoreProfiles+"profile="+model.TrackingProfile, backup, 422, "tracks the upgrade")
 	m.says(t, "POST", three, backup[:len(backup)-5], 422, "truncated")
 	m.says(t, "POST", three, strings.Replace(backup, "12:00:00Z", "12:00:01Z", 1), 422, "damaged")
 	m.says(t, "POST", three, "", 400, "either")

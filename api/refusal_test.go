@@ -56,7 +56,7 @@ func TestQuery_ErrorListsSupported(t *testing.T) {
 		"GET /api/v3/users/admin/token?ttl=60&scope=x":       `which takes role, ttl`,
 		"GET /api/v3/profiles?limit=1;offset=1":              `read the query: invalid semicolon separator in query`,
 		"GET /api/v3/profiles?limit=1&limit=2":               `query parameter limit: it is given more than once`,
-		"GET /api/v3/profiles?limit=":                        `limit=\"\": expected a number, 0 at least`,
+		"GET /api/v3/profiles?limit=":                        `limit=\"\": expected a number of at least 0`,
 		"GET /api/v3/audit?before=0":                         `before=\"0\"`,
 		"GET /api/v3/audit?limit=x":                          `limit=\"x\"`,
 		"GET /api/v3/profiles?consistent=perhaps":            `consistent=\"perhaps\": expected true or false`,

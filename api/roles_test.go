@@ -50,7 +50,7 @@ func TestRoles_ByRoute(t *testing.T) {
 				t.Fatalf("%s: testdata/roles.txt does not say who may use it", route)
 			}
 			w := m.do(r.Method, filled(r), "{}")
-			said := "this needs the role " + least + `, and admin has the role "` + role + `"`
+			said := "this needs the role " + least + `, but admin has the role "` + role + `"`
 			var answer model.Error
 			if w.Code == http.StatusForbidden {
 				if err := json.Unmarshal(w.Body.Bytes(), &answer); err != nil {

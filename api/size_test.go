@@ -29,7 +29,7 @@ func TestProfile_SizeLimits(t *testing.T) {
 			t.Errorf("%s %s: something was changed", method, path)
 		}
 	}
-	const large = "param k: its value has 524289 bytes as JSON, more than 524288, the limit"
+	const large = "param k: its value has 524289 bytes as JSON, over the limit of 524288"
 	value := text(paramLimit + 1)
 	refused("POST", params+"/k", value, large)
 	refused("POST", params, `{"k":`+value+`}`, large)
@@ -38,7 +38,7 @@ func TestProfile_SizeLimits(t *testing.T) {
 	refused("PATCH", "/api/v3/profiles", `{"Changes":[{"Profile":"p1","Key":"k","Now":`+value+`}]}`, large)
 
 	m.want(t, "POST", params+"/k", text(paramLimit), 200, "")
-	full := fmt.Sprintf("bytes as JSON, more than %d, the limit", model.ProfileLimit)
+	full := fmt.Sprintf("bytes as JSON, over the limit of %d", model.ProfileLimit)
 	refused("POST", params+"/l", text(paramLimit), full)
 	refused("PATCH", "/api/v3/profiles", `{"Changes":[{"Profile":"p1","Key":"l","Now":`+text(paramLimit)+`}]}`, full)
 	m.want(t, "POST", params+"/k", "1", 200, "")

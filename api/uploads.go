@@ -71,7 +71,7 @@ func (a *uploadRoutes) received(_ http.Header, r *http.Request) (int, any, error
 		return 0, nil, err
 	}
 	if digest == "" {
-		return 0, nil, model.Problemf(model.Malformed, "sha256: missing: name the upload by the SHA-256 of the whole archive, in hex")
+		return 0, nil, model.Problemf(model.Malformed, "sha256: missing: identify the upload by the SHA-256 of the whole archive, in hex")
 	}
 	got, err := a.uploads.Received(r.Context(), rest.User(r), digest)
 	return http.StatusOK, got, err
@@ -106,11 +106,11 @@ func readUpload(r *http.Request) (up upload.Request, err error) {
 		return up, nil
 	}
 	if up.Digest == "" {
-		return up, model.Problemf(model.Malformed, "Content-Range: a partial upload is named by its digest: add the query ?sha256=<hex of the whole archive>")
+		return up, model.Problemf(model.Malformed, "Content-Range: a partial upload is identified by its digest: add the query ?sha256=<hex of the whole archive>")
 	}
 	up.Part, up.Total, err = parseRange(said)
 	if err == nil && up.Part.From != upload.NoBytes && r.ContentLength >= 0 && r.ContentLength != up.Part.Until-up.Part.From {
-		err = model.Problemf(model.Malformed, "Content-Range: %s is %d bytes, and the body has %d", said, up.Part.Until-up.Part.From, r.ContentLength)
+		err = model.Problemf(model.Malformed, "Content-Range: %s is %d bytes, but the body has %d", said, up.Part.Until-up.Part.From, r.ContentLength)
 	}
 	return up, err
 }

@@ -130,6 +130,6 @@ func wantAnswer(t *testing.T, c *gracefultest.Conn, status int, word string) {
 func TestUpload_EndedByDrain(t *testing.T) {
 	m, s := readyMember(t), newSite(t)
 	s.serve(t, m.API).LameDuck()
-	wantAnswer(t, s.begun(t, m, resumable, 10, "bytes"), http.StatusServiceUnavailable, "what it received is kept")
+	wantAnswer(t, s.begun(t, m, resumable, 10, "bytes"), http.StatusServiceUnavailable, "the data received so far is kept")
 	wantAnswer(t, s.begun(t, m, stagePath, 10, "bytes"), http.StatusServiceUnavailable, "nothing was changed")
 }

@@ -33,7 +33,7 @@ func (*empty) UnmarshalJSON(raw []byte) error {
 	if slices.Contains([]string{"null", `""`, "false", "[]", "{}"}, string(bytes.TrimSpace(raw))) {
 		return nil
 	}
-	return errors.New("a user has a Name, Roles and a Password, and the other fields have to be empty")
+	return errors.New("a user has only Name, Roles and Password; the other fields must be empty")
 }
 
 // userRequest is a user in a request.
@@ -98,7 +98,7 @@ func (a *userRoutes) list(http.Header, *http.Request) (int, any, error) {
 func (a *userRoutes) get(_ http.Header, r *http.Request) (int, any, error) {
 	name, who := rest.Name(r), access.LoginOf(r)
 	if who.Role != access.Admin && who.User != name {
-		return 0, nil, model.Problemf(model.Forbidden, "%s is logged in, and can see no other user: ask an admin", who.User).About("users", name)
+		return 0, nil, model.Problemf(model.Forbidden, "%s may not view other users: ask an admin", who.User).About("users", name)
 	}
 	u, err := a.account(name)
 	return http.StatusOK, u, err
@@ -271,7 +271,7 @@ func revoked(r *http.Request) (name, id string, err error) {
 	who := access.LoginOf(r)
 	if id == currentToken {
 		if who.Token == "" {
-			return name, id, model.Problemf(model.Malformed, "%s is logged in with a password, and not with a token: name the token by its ID", who.User).About("users", name)
+			return name, id, model.Problemf(model.Malformed, "%s is logged in with a password, not a token: specify the token's ID", who.User).About("users", name)
 		}
 		id = who.Token
 	}

@@ -101,7 +101,7 @@ func TestUsers_DrpcliPatch(t *testing.T) {
 		{`[{"op":"replace","path":"/Name","from":"","value":"other"}]`, 422, "cannot be renamed"},
 		{`[{"op":"add","path":"/Password","from":"","value":"x"}]`, 400, "/password"},
 		{`[{"op":"remove","path":"/Nothing","from":"","value":null}]`, 400, "Patch error at line 0"},
-		{`[{"op":"add","path":"/Description","from":"","value":"d"}]`, 400, "have to be empty"},
+		{`[{"op":"add","path":"/Description","from":"","value":"d"}]`, 400, "must be empty"},
 		{`{"Roles":["king"]}`, 400, "expected one of"},
 		{`{"Roles":`, 400, "expected JSON"},
 		{`7`, 400, "expected an object"},
@@ -245,7 +245,7 @@ func TestUsers_NeedProtocolLevel(t *testing.T) {
 	m.SetReady(m.deps())
 	for _, request := range [][3]string{{"POST", "", `{"Name":"bob"}`}, {"PUT", "/admin", `{"Roles":["admin"]}`}, {"DELETE", "/admin", ""},
 		{"PUT", "/admin/password", `{"Password":"long enough"}`}, {"GET", "/admin/token?role=viewer", ""}} {
-		if got := m.want(t, request[0], users+request[1], request[2], 409, "").Body.String(); !strings.Contains(got, "once the upgrade to this version is completed") {
+		if got := m.want(t, request[0], users+request[1], request[2], 409, "").Body.String(); !strings.Contains(got, "only after the upgrade to this version is completed") {
 			t.Errorf("%v: %s", request, got)
 		}
 	}

@@ -40,7 +40,7 @@ func ShownCA(ctx context.Context, endpoint string) (*x509.Certificate, error) {
 	}
 	last := chain[len(chain)-1]
 	if !last.IsCA {
-		return nil, fmt.Errorf("%s shows a certificate without the CA that has signed it: name that by --ca-cert", base)
+		return nil, fmt.Errorf("%s presents a certificate without its issuing CA: pass the CA with --ca-cert", base)
 	}
 	is.Roots = x509.NewCertPool()
 	is.Roots.AddCert(last)
@@ -67,7 +67,7 @@ func fetchChain(ctx context.Context, base *url.URL) ([]*x509.Certificate, error)
 	}
 	answer.Body.Close()
 	if answer.TLS == nil || len(answer.TLS.PeerCertificates) == 0 {
-		return nil, errors.New("it shows no certificate")
+		return nil, errors.New("the server presented no certificate")
 	}
 	return answer.TLS.PeerCertificates, nil
 }

@@ -96,7 +96,7 @@ func withoutLogin(s string) string {
 
 func apart(s string) string {
 	if strings.Contains(s, "@") {
-		return ", and the login apart from it"
+		return ", without credentials in the URL"
 	}
 	return ""
 }
@@ -108,7 +108,7 @@ func trust(c Config) (*tls.Config, error) {
 	}
 	t.RootCAs = x509.NewCertPool()
 	if !t.RootCAs.AppendCertsFromPEM(c.CA) {
-		return nil, errors.New("read the CA certificate: no PEM certificate in it")
+		return nil, errors.New("read the CA certificate: no PEM certificate found")
 	}
 	return t, nil
 }

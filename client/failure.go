@@ -25,7 +25,7 @@ type Unreachable struct {
 
 func (e *Unreachable) Error() string {
 	if e.Sent {
-		return fmt.Sprintf("ask %s: the request was sent and not answered, and may have been carried out: %v", e.Endpoint, e.Err)
+		return fmt.Sprintf("call %s: the request was sent but not answered, and may have been carried out: %v", e.Endpoint, e.Err)
 	}
 	return fmt.Sprintf("cannot reach %s: %v", e.Endpoint, e.Err)
 }

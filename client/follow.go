@@ -15,7 +15,7 @@ import (
 var ErrCleared = errors.New("the upgrade was unstaged while it was followed: every member stays on the version that it runs")
 
 // ErrDropped is returned by a Follower when the staging that it waited for ends without an upgrade.
-var ErrDropped = errors.New("the package was not staged: its upload broke off, was refused or was cancelled; see the output of the command that sent it, and stage it again")
+var ErrDropped = errors.New("the package was not staged: its upload was interrupted, refused or cancelled; see the output of the command that sent it, and stage it again")
 
 // Follower polls an upgrade until it ends. When a member stops answering, it switches to the other
 // members of the upgrade. Until and the callbacks are optional.

@@ -142,7 +142,7 @@ func decode(path string, body []byte, into any) error {
 	d := json.NewDecoder(bytes.NewReader(body))
 	d.UseNumber()
 	if err := d.Decode(into); err != nil {
-		return fmt.Errorf("read the answer of %s: %w", path, err)
+		return fmt.Errorf("read the response to %s: %w", path, err)
 	}
 	return nil
 }

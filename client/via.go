@@ -14,15 +14,15 @@ import (
 func (c *Client) Via(ctx context.Context, member string) (*Client, error) {
 	var peers []model.Peer
 	if _, err := c.Read(ctx, "system/consensus/peers", nil, &peers); err != nil {
-		return nil, fmt.Errorf("look for member %s: %w", member, err)
+		return nil, fmt.Errorf("look up member %s: %w", member, err)
 	}
 	i := slices.IndexFunc(peers, func(p model.Peer) bool { return p.Name == member || p.ConsensusID == member })
 	if i < 0 {
-		return nil, model.Problemf(model.NotFound, "there is no member %q at %s; there are %s", member, c.Endpoint(), named(peers))
+		return nil, model.Problemf(model.NotFound, "there is no member %q at %s; the members are %s", member, c.Endpoint(), named(peers))
 	}
 	via, err := c.at(peers[i].ApiUrl)
 	if err != nil {
-		return nil, fmt.Errorf("ask member %s: %w", member, err)
+		return nil, fmt.Errorf("contact member %s: %w", member, err)
 	}
 	return via, nil
 }

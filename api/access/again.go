@@ -23,7 +23,7 @@ func (a *Control) recheckLogin(who Login) error {
 }
 
 func loginEnded() error {
-	return unauthorized("the login ended, or its role was changed, before the whole request had come: nothing was changed; log in again")
+	return unauthorized("the login ended, or its role was changed, before the request was fully received: nothing was changed; log in again")
 }
 
 // currentRole returns a login's current role, or a not-found error if the login has ended.

@@ -134,7 +134,7 @@ func (a *Control) Opened(op fsm.Op) error {
 		return err
 	})
 	if err == nil && errors.Is(closed, fsm.ErrGate) {
-		return model.Problemf(model.Conflict, "users, roles, tokens, trusted keys and notifications can be changed, and profiles patched, once the upgrade to this version is completed on every member: `theseus system upgrade status` shows it")
+		return model.Problemf(model.Conflict, "users, roles, tokens, trusted keys and notifications can be changed, and profiles patched, only after the upgrade to this version is completed on every member: `theseus system upgrade status` shows its progress")
 	}
 	return errors.Join(err, closed)
 }

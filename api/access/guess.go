@@ -148,7 +148,7 @@ const minPasswordLength = 8
 // Hash hashes a new password, with limited concurrency.
 func (a *Control) Hash(ctx context.Context, password string) (string, error) {
 	if len(password) < minPasswordLength {
-		return "", model.Problemf(model.Malformed, "Password: it has %d characters, and needs at least %d", len(password), minPasswordLength)
+		return "", model.Problemf(model.Malformed, "Password: it has %d characters, but needs at least %d", len(password), minPasswordLength)
 	}
 	select {
 	case a.logins.hashing <- struct{}{}:

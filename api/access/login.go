@@ -58,7 +58,7 @@ func bearer(r *http.Request) (token string, ok bool) {
 
 // badCredentials returns the same error for an unknown user and a wrong password.
 func badCredentials() error {
-	return unauthorized("bad credentials: the user or the password is wrong; the first password, of admin, is in the file admin-password in the data directory of the first member until it is changed")
+	return unauthorized("bad credentials: the user or the password is wrong; until it is changed, the initial admin password is in the file admin-password in the first member's data directory")
 }
 
 func unauthorized(message string) error {

@@ -35,9 +35,9 @@ func checkPass(pass model.Pass, r *http.Request) error {
 	switch {
 	case at == "/info" && reads:
 	case at != "/profiles" && !strings.HasPrefix(at, "/profiles/"):
-		return model.Problemf(model.Forbidden, "the migration %s may read /api/v3/info and work on /api/v3/profiles, and nothing else", pass.Action)
+		return model.Problemf(model.Forbidden, "the migration %s may only read /api/v3/info and access /api/v3/profiles", pass.Action)
 	case pass.Reads && !reads:
-		return model.Problemf(model.Forbidden, "the migration %s may only read now: it estimates or checks", pass.Action)
+		return model.Problemf(model.Forbidden, "the migration %s may only read while it runs an estimate or a check", pass.Action)
 	}
 	return nil
 }

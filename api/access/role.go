@@ -29,7 +29,7 @@ func permit(who Login, needed Role) error {
 	if who.Role.Covers(needed) {
 		return nil
 	}
-	return model.Problemf(model.Forbidden, "this needs the role %s, and %s has the role %q: ask an admin", needed, who.User, who.Role)
+	return model.Problemf(model.Forbidden, "this needs the role %s, but %s has the role %q: ask an admin", needed, who.User, who.Role)
 }
 
 // RoleOf returns a token's effective role: the lower of its own and its user's.

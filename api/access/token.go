@@ -70,7 +70,7 @@ func (a *Control) findToken(ctx context.Context, shown guess, hash string) (veri
 		}
 	}
 	if err := a.config.Cluster.ReadIndex(ctx); err != nil {
-		return t, model.Problemf(model.Unavailable, "this member does not know the token, and cannot ask the others, because no leader answers: try again, or use user and password, which need no leader: `THESEUS_KEY=user:password theseus ...`")
+		return t, model.Problemf(model.Unavailable, "this member does not know the token and cannot look it up, because no leader responds: try again, or use a user name and password, which need no leader: `THESEUS_KEY=user:password theseus ...`")
 	}
 	if t, err = a.tokenAt(hash); errors.Is(err, fsm.ErrNotFound) {
 		a.logins.wrongs.Add(a.logins.digest(shown), struct{}{})
@@ -133,7 +133,7 @@ func tokenHash(secret string) string {
 func (a *Control) Issue(r *http.Request, ttl time.Duration, role Role) (secret string, err error) {
 	who, now := LoginOf(r), time.Now()
 	if role != "" && !who.Role.Covers(role) {
-		return "", model.Problemf(model.Forbidden, "role %q: %s has the role %q, and can make tokens for that or a lesser one (%s, %s, %s)", role, who.User, who.Role, Viewer, Operator, Admin)
+		return "", model.Problemf(model.Forbidden, "role %q: %s has the role %q, and can create tokens only for that role or a lower one (%s, %s, %s)", role, who.User, who.Role, Viewer, Operator, Admin)
 	}
 	if err := a.checkTokenLimit(who.User, now); err != nil {
 		return "", err

@@ -76,7 +76,7 @@ func TestToken_NotYetApplied(t *testing.T) {
 		}
 	}
 	w := m.get("/info", "Bearer "+newSecret())
-	if w.Code != 503 || !strings.Contains(w.Body.String(), "user and password") {
+	if w.Code != 503 || !strings.Contains(w.Body.String(), "user name and password") {
 		t.Errorf("failed token lookup: %d %s", w.Code, w.Body)
 	}
 	if got := m.status(basicOf("secret")); got != 200 {

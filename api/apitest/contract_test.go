@@ -39,7 +39,7 @@ func TestCompare_FindsUndescribed(t *testing.T) {
 		{"/boats", 500, "anything", ""},
 		{"/ships/a?limit=many", 200, `{}`, "the request was accepted"},
 		{"/ships/a", 200, `{"name":1}`, "value must be a string"},
-		{"/ships/a", 200, `{"nmae":"x","planks":[{"name":"y","age":3}]}`, "it has no .nmae, .planks[].age"},
+		{"/ships/a", 200, `{"nmae":"x","planks":[{"name":"y","age":3}]}`, "missing .nmae, .planks[].age"},
 		{"/ships/a", 404, `{}`, "status is not supported"},
 	} {
 		answer := Answer{Status: row.status, Header: http.Header{"Content-Type": {"application/json"}}, Body: []byte(row.body)}

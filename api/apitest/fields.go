@@ -28,7 +28,7 @@ func (a Answer) onlyKnownFields(of *openapi3.Operation) error {
 	}
 	if unknown := undescribed(kind.Schema, "", body); len(unknown) > 0 {
 		slices.Sort(unknown)
-		return fmt.Errorf("it has no %s", strings.Join(slices.Compact(unknown), ", "))
+		return fmt.Errorf("missing %s", strings.Join(slices.Compact(unknown), ", "))
 	}
 	return nil
 }

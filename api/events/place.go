@@ -30,7 +30,7 @@ func parsePosition(where, id string) (p position, err error) {
 		p.part, err = strconv.Atoi(part)
 	}
 	if err != nil || several && (p.part < 1 || p.index < 1) || p.String() != id {
-		return p, model.Problemf(model.Malformed, "%s %q: expected the id of an event, or what X-Theseus-Index says, such as 1234", where, id)
+		return p, model.Problemf(model.Malformed, "%s %q: expected an event ID or a value of X-Theseus-Index, such as 1234", where, id)
 	}
 	return p, nil
 }

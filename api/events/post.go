@@ -41,17 +41,17 @@ func (s *Source) mayPost(e model.Event, object json.RawMessage) error {
 	}
 	for name, word := range map[string]string{"Type": e.Type, "Action": e.Action} {
 		if word == "" || len(word) > wordLimit || strings.ContainsAny(word, ".,*= \t\r\n") {
-			return refuse("%s %q: expected a word without . , * = and blanks", name, word)
+			return refuse("%s %q: expected a word without spaces or any of . , * =", name, word)
 		}
 	}
 	ours := slices.ContainsFunc(s.Kinds, func(k Kind) bool { return k.List.Name == e.Type })
 	switch {
 	case ours || e.Type == model.EventReset || e.Type == typeSocket:
-		return refuse("Type %q: the cluster makes these events itself: choose another type", e.Type)
+		return refuse("Type %q: reserved for the cluster's own events: choose another type", e.Type)
 	case len(e.Key) > wordLimit:
-		return refuse("Key: it has %d bytes, and may have %d", len(e.Key), wordLimit)
+		return refuse("Key: it has %d bytes, but the limit is %d", len(e.Key), wordLimit)
 	case len(object) > objectLimit:
-		return refuse("Object: it has %d bytes of JSON, and may have %d", len(object), objectLimit)
+		return refuse("Object: it has %d bytes of JSON, but the limit is %d", len(object), objectLimit)
 	}
 	return nil
 }

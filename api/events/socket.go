@@ -29,7 +29,7 @@ const (
 func (s *Source) Socket(_ http.Header, r *http.Request) (int, any, error) {
 	if !strings.EqualFold(r.Header.Get("Upgrade"), "websocket") {
 		return 0, nil, &rest.Refusal{Status: http.StatusUpgradeRequired, Header: map[string]string{"Upgrade": "websocket"},
-			Message: "this is a websocket: connect with a client for that, or read /api/v3/events"}
+			Message: "this is a websocket endpoint: connect with a websocket client, or read /api/v3/events"}
 	}
 	if err := fits(r.Header); err != nil {
 		return 0, nil, err
@@ -132,7 +132,7 @@ func (c *socket) heed(message string) error {
 	case "register":
 		f, err := c.source.parseFilter(input)
 		if err != nil || !c.register(input, f) {
-			return &closeReason{websocket.StatusPolicyViolation, "register: expected TYPE.ACTION.KEY or TYPE.ACTION.KEY.FIELD=VALUE, 1000 at most"}
+			return &closeReason{websocket.StatusPolicyViolation, "register: expected TYPE.ACTION.KEY or TYPE.ACTION.KEY.FIELD=VALUE, and at most 1000 filters"}
 		}
 	case "deregister":
 		c.deregister(input)

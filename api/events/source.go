@@ -91,7 +91,7 @@ func (s *Source) follow(ctx context.Context, role access.Role, after *position, 
 		return nil, err
 	}
 	if f.at.index > s.Committed() {
-		f.lost = fmt.Sprintf("this cluster has not come to %s yet: the id is of another cluster, or the log was recovered from an older copy", f.at)
+		f.lost = fmt.Sprintf("this cluster has not reached %s yet: the ID is from another cluster, or the log was recovered from an older copy", f.at)
 	}
 	return f, nil
 }
@@ -200,7 +200,7 @@ func (f *follower) read() (more bool, err error) {
 		return err
 	})
 	if errors.Is(err, changes.ErrForgotten) {
-		f.lost = fmt.Sprintf("the events after %s are not kept any more", f.at)
+		f.lost = fmt.Sprintf("the events after %s are no longer stored", f.at)
 		return true, nil
 	}
 	for _, e := range entries {

@@ -46,7 +46,7 @@ func (k Kind) filterBy(name, input string) (filter, error) {
 	}
 	if op == "Re" {
 		if t := k.fields[name]; t != "" && t != text {
-			return refuse("Re is for fields with text")
+			return refuse("Re applies only to text fields")
 		}
 		if len(arguments) > patternLimit {
 			return refuse("the regular expression has more than " + strconv.Itoa(patternLimit) + " bytes")

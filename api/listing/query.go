@@ -67,7 +67,7 @@ func count(r *http.Request, name, negative string, fallback int) (int, error) {
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil {
-		return 0, model.Problemf(model.Malformed, "%s=%q: expected a number, 0 at least", name, text)
+		return 0, model.Problemf(model.Malformed, "%s=%q: expected a number of at least 0", name, text)
 	}
 	if n < 0 {
 		return 0, &rest.Refusal{Status: http.StatusNotAcceptable, Message: negative}

@@ -19,7 +19,7 @@ func slimmed(r *http.Request) (s slimming, err error) {
 	s.without, s.only = rest.QueryList(r, "slim"), rest.QueryList(r, "params")
 	for _, field := range s.without {
 		if field != "Params" && field != "Meta" {
-			return s, model.Problemf(model.Malformed, "slim: %q is not known: expected Params, Meta or both", field)
+			return s, model.Problemf(model.Malformed, "slim: %q is unknown: expected Params, Meta or both", field)
 		}
 	}
 	return s, nil

@@ -13,7 +13,7 @@ func (s scrape) backups(v *fsm.View) error {
 	if err != nil {
 		return err
 	}
-	s.timestamp("backup_last_success_timestamp_seconds", "When the newest backup of any kind was made.", last)
+	s.timestamp("backup_last_success_timestamp_seconds", "Creation time of the newest backup of any kind.", last)
 	record, err := v.ScheduledBackups()
 	if err != nil || record.Schedule == nil {
 		return err
@@ -22,10 +22,10 @@ func (s scrape) backups(v *fsm.View) error {
 	if record.Failure != nil {
 		failures = record.Failure.Attempts
 	}
-	s.gauge("backup_failed_attempts", "Failed attempts since the last good scheduled backup.", float64(failures))
+	s.gauge("backup_failed_attempts", "Failed attempts since the last successful scheduled backup.", float64(failures))
 	due, err := backupschedule.Due(record, time.Now())
 	if err == nil {
-		s.timestamp("backup_due_timestamp_seconds", "When the schedule asks for the backup after the last good one.", due)
+		s.timestamp("backup_due_timestamp_seconds", "Time at which the next scheduled backup is due, counted from the last successful one.", due)
 	}
 	return err
 }

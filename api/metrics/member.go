@@ -6,19 +6,19 @@ import (
 
 // member adds the metrics of this member and its process.
 func (s scrape) member(o *memberState) {
-	s.is("build_info", "The theseusd that runs.", "version", o.Self.Version, "image", o.Self.Image)
+	s.is("build_info", "Build information of the running theseusd.", "version", o.Self.Version, "image", o.Self.Image)
 	ready := true
 	for check, holds := range o.Checks() {
-		s.flag("ready_check", "Whether a condition of being ready holds, as /readyz?verbose names them.", holds, "check", check)
+		s.flag("ready_check", "Whether a readiness condition holds; /readyz?verbose lists the conditions.", holds, "check", check)
 		ready = ready && holds
 	}
-	s.flag("ready", "Whether this member should be sent requests, as /readyz.", ready)
-	s.span("out_of_service_seconds", "From when this member recorded that it restarts for the last upgrade or rollback until it served again.", o.downtime)
+	s.flag("ready", "Whether this member is ready for requests, as reported by /readyz.", ready)
+	s.span("out_of_service_seconds", "Time from this member's recorded restart until it served again, in the last upgrade or rollback.", o.downtime)
 	for what, at := range o.Process.Certificates() {
-		s.timestamp("certificate_expiry_timestamp_seconds", "When a certificate expires.", at, "certificate", what)
+		s.timestamp("certificate_expiry_timestamp_seconds", "Expiry time of a certificate.", at, "certificate", what)
 	}
-	s.gauge("http_connections", "Open connections of clients.", float64(o.Process.Connections()))
-	s.add(prometheus.CounterValue, "log_lines_dropped_total", "Lines that the log lacks because it was not read fast enough, or could not be written.", float64(o.Process.LostLines()), nil)
+	s.gauge("http_connections", "Open client connections.", float64(o.Process.Connections()))
+	s.add(prometheus.CounterValue, "log_lines_dropped_total", "Log lines dropped because the log was not read fast enough, or could not be written.", float64(o.Process.LostLines()), nil)
 }
 
 // disk adds this member's disk usage.

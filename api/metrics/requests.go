@@ -17,11 +17,11 @@ type requests struct {
 func newRequests() *requests {
 	return &requests{
 		total: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "theseus_http_requests_total",
-			Help: "Requests that were answered, by route."}, []string{"method", "route", "code"}),
+			Help: "Completed requests, by route."}, []string{"method", "route", "code"}),
 		took: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "theseus_http_request_duration_seconds",
-			Help: "Time until a request was answered in full.", Buckets: []float64{.005, .025, .1, .5, 2.5, 10}}, []string{"method", "route"}),
+			Help: "Time to send the complete response to a request.", Buckets: []float64{.005, .025, .1, .5, 2.5, 10}}, []string{"method", "route"}),
 		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{Name: "theseus_http_requests_in_flight",
-			Help: "Requests that are being answered."}),
+			Help: "Requests in flight."}),
 	}
 }
 

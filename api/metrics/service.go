@@ -16,7 +16,7 @@ func (s scrape) services(member string, f report.Figures) {
 // passes adds the services of the upgrade on record.
 func (s scrape) passes(f report.Figures) {
 	for _, p := range f.Passes {
-		s.is("service_upgrade_info", "A service of the upgrade on record.", "service", p.Service, "from", p.From, "to", p.To)
+		s.is("service_upgrade_info", "A service in the current or latest upgrade.", "service", p.Service, "from", p.From, "to", p.To)
 		s.flag("service_upgrade_irreversible", "Whether the upgrade has passed its point of no return.", p.Irreversible, "service", p.Service)
 		for member, reverted := range p.Reverted {
 			s.flag("service_upgrade_reverted", "Whether a host was reverted to its previous version of the service in this upgrade.", reverted, "service", p.Service, "member", member)

@@ -19,7 +19,7 @@ func (s scrape) troubles(v *fsm.View) error {
 		open[one.Type]++
 	}
 	for _, kind := range slices.Sorted(maps.Keys(model.TroubleTypes())) {
-		s.gauge("troubles", "Troubles that were announced and are not over.", float64(open[kind]), "type", kind)
+		s.gauge("troubles", "Troubles that were announced and are unresolved.", float64(open[kind]), "type", kind)
 	}
 	return nil
 }

@@ -8,10 +8,10 @@ import (
 
 // cluster adds the version metrics.
 func (s scrape) cluster(f report.Figures) {
-	s.is("cluster_info", "The version that the cluster is at: an upgrade moves it when it is completed.", "version", f.Version)
+	s.is("cluster_info", "The cluster version, which changes when an upgrade is completed.", "version", f.Version)
 	for _, m := range f.Members {
 		if m.Version != "" {
-			s.is("member_info", "The version that a member runs, as this one has it on record.", "member", m.Name, "version", m.Version)
+			s.is("member_info", "The version that a member runs, according to this member's records.", "member", m.Name, "version", m.Version)
 		}
 	}
 }
@@ -25,14 +25,14 @@ func (s scrape) upgrade(f report.Figures) {
 	}
 	ofDaemon := len(f.Passes) == 0
 	if ofDaemon {
-		s.is("upgrade_info", "The upgrade on record.", "from", up.From, "to", up.To)
+		s.is("upgrade_info", "The current or latest upgrade.", "from", up.From, "to", up.To)
 	}
-	s.is("upgrade_status", "How the upgrade on record is; there is no outcome while it is running.", "status", up.Status, "phase", up.Phase, "outcome", up.Outcome)
-	s.gauge("upgrade_progress_ratio", "How much of the upgrade is done, from 0 to 1.", up.Progress)
-	s.flag("upgrade_needs_operator", "Whether the upgrade continues only after an operator has done something.", up.Stuck)
+	s.is("upgrade_status", "Status of the current or latest upgrade; a running upgrade has no outcome.", "status", up.Status, "phase", up.Phase, "outcome", up.Outcome)
+	s.gauge("upgrade_progress_ratio", "Progress of the upgrade, from 0 to 1.", up.Progress)
+	s.flag("upgrade_needs_operator", "Whether the upgrade is waiting for an operator.", up.Stuck)
 	s.flag("upgrade_rollback_requested", "Whether an operator has requested the rollback of this upgrade.", up.RollbackRequested)
-	s.timestamp("upgrade_start_time_seconds", "When the upgrade was started.", up.Began)
-	s.span("upgrade_duration_seconds", "From the start of the upgrade to its end, or until now.", up.Took(time.Now()))
+	s.timestamp("upgrade_start_time_seconds", "Start time of the upgrade.", up.Began)
+	s.span("upgrade_duration_seconds", "Duration of the upgrade, so far if it is still running.", up.Took(time.Now()))
 	for _, m := range f.Members {
 		s.progress(m, up.Turn)
 		if ofDaemon && m.Step != "" {
@@ -46,10 +46,10 @@ func (s scrape) progress(m report.MemberFigures, limit time.Duration) {
 	if m.Step == "" {
 		return
 	}
-	s.is("upgrade_member_step", "Where a member is in the upgrade.", "member", m.Name, "step", string(m.Step))
-	s.span("upgrade_member_turn_seconds", "How long the last turn of a member took, with its probation.", m.Took, "member", m.Name)
+	s.is("upgrade_member_step", "A member's current step in the upgrade.", "member", m.Name, "step", string(m.Step))
+	s.span("upgrade_member_turn_seconds", "Duration of a member's last turn, including probation.", m.Took, "member", m.Name)
 	if !m.Turn.IsZero() {
-		s.timestamp("upgrade_turn_start_time_seconds", "When the turn began that a member has now.", m.Turn, "member", m.Name)
-		s.span("upgrade_turn_limit_seconds", "How long that turn may take, with its probation.", limit, "member", m.Name)
+		s.timestamp("upgrade_turn_start_time_seconds", "Start time of a member's current turn.", m.Turn, "member", m.Name)
+		s.span("upgrade_turn_limit_seconds", "Time limit of a member's current turn, including probation.", limit, "member", m.Name)
 	}
 }

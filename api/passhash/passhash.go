@@ -70,7 +70,7 @@ func parsePHC(phc string) (c cost, salt, hash []byte, err error) {
 		return c, nil, nil, fmt.Errorf("read a password hash: it is not argon2id, version %d, in PHC form", argon2.Version)
 	}
 	if _, err := fmt.Sscanf(parts[3], "m=%d,t=%d,p=%d", &c.memory, &c.time, &c.lanes); err != nil {
-		return c, nil, nil, fmt.Errorf("read a password hash: its costs: %w", err)
+		return c, nil, nil, fmt.Errorf("read a password hash: cost parameters: %w", err)
 	}
 	salt, err1 := base64.RawStdEncoding.DecodeString(parts[4])
 	hash, err2 := base64.RawStdEncoding.DecodeString(parts[5])

@@ -234,11 +234,11 @@ func (g *sizeLimiter) reserve(name string, change sizeFunc) (by int, err error) 
 // fit refuses a value or profile that exceeds its limit, unless it already did and does not grow.
 func (s sizes) fit(size int) *model.Problem {
 	if s.value > 0 {
-		return model.Problemf(model.TooLarge, "param %s: its value has %d bytes as JSON, more than %d, the limit: nothing was changed", s.key, s.value, paramLimit)
+		return model.Problemf(model.TooLarge, "param %s: its value has %d bytes as JSON, over the limit of %d: nothing was changed", s.key, s.value, paramLimit)
 	}
 	if size > model.ProfileLimit && size > s.was {
-		return model.Problemf(model.TooLarge, "the profile would have %d bytes as JSON, more than %d, the limit: nothing was changed. "+
-			"Remove params that are not needed, or use another profile too", size, model.ProfileLimit)
+		return model.Problemf(model.TooLarge, "the profile would have %d bytes as JSON, over the limit of %d: nothing was changed. "+
+			"Remove params that are not needed, or move some to another profile", size, model.ProfileLimit)
 	}
 	return nil
 }

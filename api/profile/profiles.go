@@ -68,7 +68,7 @@ func profileError(name string, err error) error {
 // writable returns an error for the tracking profile, which is read-only.
 func writable(name string) error {
 	if name == model.TrackingProfile {
-		return model.Problemf(model.Forbidden, "it shows the system upgrade and is read-only: stage, run and unstage under /api/v3/system/upgrade").About("profiles", name)
+		return model.Problemf(model.Forbidden, "it tracks the system upgrade and is read-only: stage, run and unstage under /api/v3/system/upgrade").About("profiles", name)
 	}
 	return nil
 }
@@ -119,7 +119,7 @@ func (a *Routes) Create(_ http.Header, r *http.Request) (int, any, error) {
 		return 0, nil, err
 	}
 	if !profileName().MatchString(p.Name) {
-		return 0, nil, model.Problemf(model.Refused, "Name %q: it must begin with a letter, followed by letters, digits, - _ . or blanks, and have two characters at least", p.Name).About("profiles", p.Name)
+		return 0, nil, model.Problemf(model.Refused, "Name %q: it must begin with a letter, followed by letters, digits, - _ . or spaces, and have at least two characters", p.Name).About("profiles", p.Name)
 	}
 	err = a.replace(p, func() error { return a.Write(r, fsm.OpProfileCreate, fsm.ProfileCreate{Profile: p}) })
 	return http.StatusCreated, p, profileError(p.Name, err)

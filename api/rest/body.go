@@ -154,12 +154,12 @@ func (b *body) late() error {
 		return model.Problemf(model.Unavailable, "this member is stopping, and the request was not complete in time: nothing was changed; send it to another member, or to this one when it has restarted")
 	}
 	if !b.limit.IsZero() {
-		return model.Problemf(model.Unavailable, "this member is stopping: what it received is kept; continue through another member, or through this one when it has restarted")
+		return model.Problemf(model.Unavailable, "this member is stopping: the data received so far is kept; continue through another member, or through this one when it has restarted")
 	}
 	if b.within > 0 && time.Since(b.began) >= b.within {
-		return model.Problemf(model.Malformed, "receive the request: it was not complete after %s, the limit without a login", b.within)
+		return model.Problemf(model.Malformed, "receive the request: it was not complete after %s, the limit for unauthenticated requests", b.within)
 	}
-	return model.Problemf(model.Malformed, "receive the request: %d bytes came in %s: send at least %d KiB in that time", b.came, b.idle, minProgressBytes>>10)
+	return model.Problemf(model.Malformed, "receive the request: %d bytes arrived in %s: send at least %d KiB in that time", b.came, b.idle, minProgressBytes>>10)
 }
 
 // Resumable marks r's body as one that the client can resume, so that a drain ends it early.

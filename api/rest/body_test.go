@@ -123,7 +123,7 @@ func TestDrain_ReadsBufferedUpload(t *testing.T) {
 	<-called
 	s.LameDuck() // before a byte is read
 	close(begin)
-	wantAnswer(t, c, http.StatusServiceUnavailable, "what it received is kept")
+	wantAnswer(t, c, http.StatusServiceUnavailable, "the data received so far is kept")
 	if n := <-got; n != int64(len(came)) {
 		t.Errorf("read %d of the %d bytes sent", n, len(came))
 	}
@@ -147,7 +147,7 @@ func TestDrain_EndsActiveUpload(t *testing.T) {
 	}()
 	<-called
 	s.LameDuck()
-	wantAnswer(t, c, http.StatusServiceUnavailable, "what it received is kept")
+	wantAnswer(t, c, http.StatusServiceUnavailable, "the data received so far is kept")
 }
 
 // A client can be slow on purpose. A complete request is served however long that takes.
@@ -196,7 +196,7 @@ func TestDrain_NonResumableGetsLonger(t *testing.T) {
 		<-called
 	}
 	s.LameDuck()
-	wantAnswer(t, resumable, http.StatusServiceUnavailable, "what it received is kept")
+	wantAnswer(t, resumable, http.StatusServiceUnavailable, "the data received so far is kept")
 	if err := c.Send("bytes"); err != nil {
 		t.Fatal(err)
 	}
@@ -276,7 +276,7 @@ func TestBody_IdleTimeout(t *testing.T) {
 		_, err := ReadBody(r)
 		return http.StatusOK, Empty{}, err
 	})
-	if r := wantAnswer(t, s.begun(t, 1000, "the beginning"), http.StatusBadRequest, "bytes came in 50ms"); !r.Close {
+	if r := wantAnswer(t, s.begun(t, 1000, "the beginning"), http.StatusBadRequest, "bytes arrived in 50ms"); !r.Close {
 		t.Error("the connection stayed open")
 	}
 }
@@ -318,7 +318,7 @@ func TestBody_AnonymousSizeLimit(t *testing.T) {
 	})
 	wantAnswer(t, s.begun(t, anonymousLimit, strings.Repeat("x", anonymousLimit)), http.StatusOK, fmt.Sprint(anonymousLimit))
 	called = false
-	wantAnswer(t, s.begun(t, 1<<30, strings.Repeat("x", anonymousLimit+1)), http.StatusRequestEntityTooLarge, "65536 bytes, the limit without a login")
+	wantAnswer(t, s.begun(t, 1<<30, strings.Repeat("x", anonymousLimit+1)), http.StatusRequestEntityTooLarge, "the limit of 65536 bytes without a login")
 	if called {
 		t.Error("the handler was called")
 	}

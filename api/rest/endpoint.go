@@ -176,7 +176,7 @@ func noBody(r *http.Request) error {
 		return err
 	}
 	if len(raw) > emptyLimit || strictjson.Decode(text, &Empty{}) != nil {
-		return model.Problemf(model.Malformed, "%s %s takes no body, and the request has one: nothing was changed", r.Method, r.URL.Path)
+		return model.Problemf(model.Malformed, "%s %s takes no body, but the request has one: nothing was changed", r.Method, r.URL.Path)
 	}
 	return nil
 }

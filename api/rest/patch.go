@@ -98,9 +98,9 @@ func (patch Patch) operate(doc any, limit int) (any, error) {
 		case err != nil:
 			return nil, err
 		case len(value) > limit:
-			return nil, model.Problemf(model.TooLarge, "Patch error at line %d: the object would be larger than %d bytes, the limit", i, limit)
+			return nil, model.Problemf(model.TooLarge, "Patch error at line %d: the object would be larger than the limit of %d bytes", i, limit)
 		case deeperThan(patchedNestLimit, value):
-			return nil, model.Problemf(model.Malformed, "Patch error at line %d: the object would be nested more than %d deep, the limit", i, patchedNestLimit)
+			return nil, model.Problemf(model.Malformed, "Patch error at line %d: the object would be nested deeper than the limit of %d", i, patchedNestLimit)
 		}
 	}
 	return doc, nil

@@ -63,7 +63,7 @@ func TestPatch_Refused(t *testing.T) {
 		{`[{"op":"add","op":"remove","path":"/a","value":1}]`, model.Malformed, "twice"},
 		{`[null]`, model.Malformed, "path is missing"},
 		{`null`, model.Malformed, "expected an object"},
-		{`[` + deeper(0) + `,` + deeper(900) + `,` + deeper(1800) + `]`, model.Malformed, "nested more than"},
+		{`[` + deeper(0) + `,` + deeper(900) + `,` + deeper(1800) + `]`, model.Malformed, "nested deeper than"},
 		{`[{"op":"add","path":"/a/-","value":"` + strings.Repeat("x", 600<<10) + `"},{"op":"copy","from":"/a","path":"/b"}]`, model.TooLarge, "line 1"},
 	} {
 		err := Patch(c.patch).Apply(json.RawMessage(`{"a":[1,null]}`), new(json.RawMessage))

@@ -72,7 +72,7 @@ func (s *Router) explain(h http.Header, r *http.Request, err error) (int, any) {
 		}
 	default:
 		s.logInternal(r, err)
-		e.Code, e.Messages = http.StatusInternalServerError, []string{"internal error: the log of this member has it under request " + requestOf(r).id}
+		e.Code, e.Messages = http.StatusInternalServerError, []string{"internal error: see this member's log for request " + requestOf(r).id}
 	}
 	switch {
 	case e.Code == http.StatusUnauthorized:

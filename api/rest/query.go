@@ -92,7 +92,7 @@ func (e Endpoint) known() string {
 func asked(r *http.Request, name string) []string {
 	v := requestOf(r)
 	if !slices.Contains(v.at.Params, name) {
-		panic(fmt.Sprintf("the handler reads the query parameter %s, which its route does not name", name))
+		panic(fmt.Sprintf("the handler reads the query parameter %s, which its route does not declare", name))
 	}
 	return v.query[name]
 }
@@ -120,7 +120,7 @@ func QueryNumber(r *http.Request, name string, fallback, least, most int) (int, 
 	case err == nil && n >= least && n <= most:
 		return n, nil
 	case most == math.MaxInt:
-		return 0, model.Problemf(model.Malformed, "%s=%q: expected a number, %d at least", name, text, least)
+		return 0, model.Problemf(model.Malformed, "%s=%q: expected a number of at least %d", name, text, least)
 	}
 	return 0, model.Problemf(model.Malformed, "%s=%q: expected a number from %d to %d", name, text, least, most)
 }

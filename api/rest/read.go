@@ -31,14 +31,14 @@ func ReadBody(r *http.Request) ([]byte, error) {
 		return nil, err
 	}
 	if bytes.HasPrefix(raw, []byte("--")) && strings.HasPrefix(r.Header.Get("Content-Type"), "multipart/") {
-		return nil, model.Problemf(model.Malformed, "read the body: it is a form: send the JSON itself, with curl as --data-binary @FILE")
+		return nil, model.Problemf(model.Malformed, "read the body: it is a form: send the JSON itself, as in curl --data-binary @FILE")
 	}
 	text, err := textfile.Decode(raw)
 	if err != nil {
 		return nil, model.Problemf(model.Malformed, "read the body: %v", err)
 	}
 	if len(text) > bodyLimit {
-		return nil, model.Problemf(model.TooLarge, "the body is larger than %d bytes in UTF-8, the limit", bodyLimit)
+		return nil, model.Problemf(model.TooLarge, "the body is larger than the limit of %d bytes in UTF-8", bodyLimit)
 	}
 	return text, nil
 }
@@ -51,7 +51,7 @@ func readLimited(r *http.Request) ([]byte, error) {
 	}
 	raw, err := receive(r, int64(limit))
 	if err == nil && len(raw) > limit {
-		return nil, model.Problemf(model.TooLarge, "the body is larger than %d bytes, the limit%s", limit, who)
+		return nil, model.Problemf(model.TooLarge, "the body is larger than the limit of %d bytes%s", limit, who)
 	}
 	return raw, err
 }
@@ -99,7 +99,7 @@ func readJSON(r *http.Request, into any, strict bool) error {
 
 func checkJSON(text []byte) error {
 	if deeperThan(nestLimit, text) {
-		return fmt.Errorf("it is nested more than %d deep, the limit", nestLimit)
+		return fmt.Errorf("it is nested deeper than the limit of %d", nestLimit)
 	}
 	return strictjson.Check(text)
 }

@@ -137,7 +137,7 @@ func secure() http.Header {
 
 // crossOrigin refuses a cross-site request.
 func crossOrigin(http.Header, *http.Request) (int, any, error) {
-	return 0, nil, model.Problemf(model.Forbidden, "a page of another site sent this request (cross-site requests are refused)")
+	return 0, nil, model.Problemf(model.Forbidden, "a page from another site sent this request (cross-site requests are refused)")
 }
 
 func unknownRoute(http.Header, *http.Request) (int, any, error) {

@@ -112,7 +112,7 @@ func verifyCommand(a *cli.App) *cobra.Command {
 			if earlier == nil {
 				return cli.Usage(c, fmt.Errorf("--offline needs the FILE of an export"))
 			}
-			if err := cli.Without(c, "with --offline, which works offline", "endpoint", "via", "insecure", "ca-cert"); err != nil {
+			if err := cli.Without(c, "with --offline, which contacts no member", "endpoint", "via", "insecure", "ca-cert"); err != nil {
 				return err
 			}
 			return showVerifiedTrail(a, c, earlier, nil)
@@ -162,11 +162,11 @@ func showVerifiedTrail(a *cli.App, c *cobra.Command, trail, earlier *auditfile.T
 		return err
 	}
 	if trail.Unchained > 0 {
-		fmt.Fprintf(a.Stderr, "%s in no chain yet, as they are from before there was one: changes of them do not show\n", model.Counted(trail.Unchained, "line"))
+		fmt.Fprintf(a.Stderr, "%s written before hash chaining began and not chained yet: changes to them cannot be detected\n", model.Counted(trail.Unchained, "line"))
 	}
 	for _, s := range all {
 		if s.Taken > 0 {
-			fmt.Fprintf(a.Stderr, "class %s is from before there were chains: changes of it show since index %d of the log\n", s.Class, s.Taken)
+			fmt.Fprintf(a.Stderr, "class %s predates hash chaining: changes to it are detectable only from log index %d\n", s.Class, s.Taken)
 		}
 	}
 	return a.Tell(nil, "no change was found")

@@ -86,7 +86,7 @@ func (e *unfetchedError) Unwrap() error { return e.error }
 
 // Advice says where the backup is.
 func (e *unfetchedError) Advice() string {
-	return fmt.Sprintf("backup %s was made and is stored on %s; no file was written: `theseus backup get %s FILE` fetches it", e.made.Name, whereBackup(e.made), e.made.Name)
+	return fmt.Sprintf("backup %s was created and is stored on %s; no file was written: `theseus backup get %s FILE` fetches it", e.made.Name, whereBackup(e.made), e.made.Name)
 }
 
 func backupGetCommand(a *cli.App) *cobra.Command {
@@ -182,14 +182,14 @@ func restoreCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("restore FILE", "Restore a backup into a new cluster, or single profiles into a running one", 1, 1, nil)
 	c.Long = c.Short + `.
 
-Without --profile the cluster must be new: no profiles, no users but its first,
+Without --profile the cluster must be new: no profiles, no users but the initial one,
 no upgrades. Its records are replaced on all members at once, the users and
 their passwords too, and every login ends. It keeps its members and its CA, and
 gets a new id.
 
 With --profile only those profiles are created or replaced, all or none. FILE
 may then also be the name of a stored backup. A backup is refused if a migration
-may lie between its data and the cluster's.`
+may separate its data from the cluster's.`
 	profiles := profileRestoreFlags(a, c)
 	yes := c.Flags().Bool("yes", false, "do not ask for confirmation")
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -214,7 +214,7 @@ may lie between its data and the cluster's.`
 
 // confirmRestore prompts the user, and returns an error unless the answer is yes.
 func confirmRestore(a *cli.App, c *cobra.Command, found model.BackupContents) error {
-	yes, err := a.AskYes(c.Context(), fmt.Sprintf("Replace the records of this cluster by %s and %s of %s, version %s?",
+	yes, err := a.AskYes(c.Context(), fmt.Sprintf("Replace the records of this cluster with %s and %s from %s, version %s?",
 		model.Counted(found.Profiles, "profile"), model.Counted(found.Users, "user"), found.Header.Made, found.Header.Version))
 	if !yes && c.Context().Err() == nil {
 		return cli.Usage(c, errors.New("not restored: answer yes, or add --yes"))
@@ -233,7 +233,7 @@ func restore(a *cli.App, c *cobra.Command, api *client.Client, path string) erro
 		return err
 	}
 	r, err := api.Restore(c.Context(), f, info.Size())
-	return a.Tell(err, "restored %s and %s; log in with the passwords of the backup", model.Counted(r.Profiles, "profile"), model.Counted(r.Users, "user"))
+	return a.Tell(err, "restored %s and %s; log in with the passwords from the backup", model.Counted(r.Profiles, "profile"), model.Counted(r.Users, "user"))
 }
 
 func backupsTable(w io.Writer, raw json.RawMessage) error {

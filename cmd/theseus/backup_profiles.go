@@ -30,7 +30,7 @@ func profileRestoreFlags(a *cli.App, c *cobra.Command) *profileRestore {
 	p := &profileRestore{app: a}
 	c.Flags().StringSliceVar(&p.options.Profiles, "profile", nil, "restore only these profiles, into a running cluster (separated by commas, or repeated)")
 	c.Flags().BoolVar(&p.options.DryRun, "dry-run", false, "with --profile: only show what would change")
-	c.Flags().BoolVar(&p.options.Force, "force", false, "with --profile: accept a backup of another migration state")
+	c.Flags().BoolVar(&p.options.Force, "force", false, "with --profile: accept a backup whose migration state differs from the cluster's")
 	return p
 }
 

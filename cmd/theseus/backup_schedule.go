@@ -17,9 +17,9 @@ import (
 )
 
 func backupScheduleCommand(a *cli.App) *cobra.Command {
-	return cli.Group("schedule", "Have the leader make backups regularly",
+	return cli.Group("schedule", "Schedule regular backups by the leader",
 		backupScheduleSetCommand(a),
-		a.Reader("show", "Show the schedule, its last good backup and its next attempt", backupScheduleTable, "backups/schedule"),
+		a.Reader("show", "Show the schedule, its last successful backup and its next attempt", backupScheduleTable, "backups/schedule"),
 		cli.Leaf("remove", "Remove the schedule; its backups stay", 0, 0, func(c *cobra.Command, _ []string) error {
 			return a.With(c, func(api *client.Client) error {
 				return a.Tell(api.RemoveBackupSchedule(c.Context()), "removed the backup schedule; its backups stay")
@@ -31,7 +31,7 @@ func backupScheduleSetCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("set {--every INTERVAL | --at TIME}", "Set or replace the backup schedule", 0, 0, nil)
 	c.Long = c.Short + `.
 
-The first backup is made at once, and so is one that was missed. After each good
+The first backup is made at once, and so is one that was missed. After each successful
 backup the scheduled ones beyond --keep are removed. Manual backups and those
 made before an upgrade are not counted or removed.`
 	var s model.BackupSchedule

@@ -26,7 +26,7 @@ func watchCommand(a *cli.App) *cobra.Command {
 	c := cli.Leaf("watch [FILTER]", "Print events as they happen, until you interrupt it", 0, 1, nil)
 	c.Long = c.Short + `.
 
-A FILTER is TYPE.ACTION.KEY, each of them * or a list with commas, such as profiles.update.*
+A FILTER is TYPE.ACTION.KEY, each part * or a comma-separated list, such as profiles.update.*
 or *.*.rackn-system-upgrade-tracking. As JSON each event is one line. If the member restarts,
 the stream resumes on another member after the last event.`
 	after := c.Flags().String("after", "", "start after this event ID or log index (default: now)")

@@ -209,7 +209,7 @@ theseus jobs show "$(theseus jobs list -o name | tail -n 1)"
 #: theseus jobs log
 theseus jobs log "$(theseus jobs list -o name | tail -n 1)"
 
-# Only a job that is not over can be canceled, and only a migration paused: a test of migrations does.
+# Only a running job can be canceled, and only a migration paused, so a migration test runs these.
 
 #: theseus jobs cancel
 # theseus jobs cancel ID
@@ -235,7 +235,7 @@ theseus backup get "$(theseus backup list -o name | tail -n 1)" cluster.backup
 #: theseus backup verify
 theseus backup verify cluster.backup
 
-# A cluster that is in use refuses it: a test of backups does it in a new one.
+# A cluster in use refuses a restore, so a backup test runs it in a new cluster.
 
 #: theseus backup restore
 # theseus backup restore cluster.backup
@@ -265,7 +265,7 @@ theseus notify set ops --url-file ops.url --events upgrade.failed,upgrade.waitin
 #: theseus notify list
 theseus notify list
 
-# Nobody listens there, which is what it has to say.
+# Nothing listens at that URL, so the command reports a failure.
 if theseus notify test ops; then exit 1; fi
 
 #: theseus notify test

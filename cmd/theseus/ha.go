@@ -33,9 +33,9 @@ func haCommand(a *cli.App) *cobra.Command {
 		a.Reader("dump", "Show the member's own role in the cluster, and every member", table.Record, "system/consensus/fullstate"),
 		failOverSafeCommand(a), safeToStopCommand(a), joinTokenCommand(a), joinTokensCommand(a), removeCommand(a), transferCommand(a),
 		caCommand(a), changeCommand(a, "rotate-ca", "Create a new CA for the API, to replace the current one", "rotate",
-			"made a new CA for the API. Give it to every client (theseus system ha ca --pem), then run: theseus system ha retire-ca"),
+			"created a new CA for the API. Give it to every client (theseus system ha ca --pem), then run: theseus system ha retire-ca"),
 		changeCommand(a, "retire-ca", "Retire the current CA of the API: clients need the new one from now on", "retire",
-			"retired the CA of the API; the new one signs from now on. Join tokens from before are revoked: make others with theseus system ha join-token"))
+			"retired the CA of the API; the new one signs from now on. Earlier join tokens are revoked: create new ones with theseus system ha join-token"))
 }
 
 func peersCommand(a *cli.App) *cobra.Command {
@@ -229,7 +229,7 @@ func removeCommand(a *cli.App) *cobra.Command {
 			if err := a.Tell(err, "removed %s", args[0]); err != nil {
 				return err
 			}
-			return a.Tell(nil, "a removed voter held the key of the API's CA, so a new CA is made (below protocol level 6, once the upgrade is completed): theseus system ha ca shows what to do")
+			return a.Tell(nil, "a removed voter held the key of the API's CA, so a new CA is created (below protocol level 6, once the upgrade is completed): theseus system ha ca shows what to do")
 		})
 	})
 }
@@ -239,7 +239,7 @@ func transferCommand(a *cli.App) *cobra.Command {
 		to := strings.Join(args, "")
 		return a.With(c, func(api *client.Client) error {
 			_, err := api.Write(c.Context(), "POST", "system/consensus/transfer", map[string]string{"to": to}, nil)
-			return a.Tell(err, "leadership is being handed over; theseus system ha leader shows to whom")
+			return a.Tell(err, "leadership is being handed over; theseus system ha leader shows the new leader")
 		})
 	})
 }

@@ -216,7 +216,7 @@ func TestGuide_Declined(t *testing.T) {
 		code   int
 		says   string
 	}{
-		"no":             {"no\n", 1, "not started, as you answered: the package stays staged"},
+		"no":             {"no\n", 1, "not started, as you declined: the package stays staged"},
 		"nothing":        {"\n", 1, "not started"},
 		"another word":   {"sure\n", 1, "not started"},
 		"an interrupt":   {"\x03", 130, "interrupted"},

@@ -52,7 +52,7 @@ func getKeysCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			if t.Number == 0 {
-				return errors.New("there is no list of trusted keys yet: make the first one with `theseus package keys make`")
+				return errors.New("there is no list of trusted keys yet: create the first one with `theseus package keys make`")
 			}
 			if !json.Valid([]byte(t.List)) {
 				return errors.New("the member's response is not a list of trusted keys")

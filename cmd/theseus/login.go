@@ -47,11 +47,11 @@ that of tls/ca.pem in the data directory of a member. Without a terminal give --
 	c.Flags().StringVar(&l.user, "user", "", "user name (default: the user in THESEUS_KEY, else the last user, else admin)")
 	cli.DurationVar(c.Flags(), &l.ttl, "ttl", 8*time.Hour, "how long the login lasts, 30 days at most")
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
-		if err := cli.Without(c, "with theseus login, which remembers whom to trust", "insecure", "via"); err != nil {
+		if err := cli.Without(c, "with theseus login, which saves the CA to trust", "insecure", "via"); err != nil {
 			return err
 		}
 		if l.print != "" {
-			if err := cli.Without(c, "with --ca-fingerprint, which says whom to trust", "ca-cert"); err != nil {
+			if err := cli.Without(c, "with --ca-fingerprint, which identifies the CA to trust", "ca-cert"); err != nil {
 				return err
 			}
 			if l.print, err = fingerprint(l.print); err != nil {
@@ -59,7 +59,7 @@ that of tls/ca.pem in the data directory of a member. Without a terminal give --
 			}
 		}
 		if l.ttl < time.Second {
-			return cli.Usage(c, fmt.Errorf("ttl %s: expected a second at least", l.ttl))
+			return cli.Usage(c, fmt.Errorf("ttl %s: expected at least 1s", l.ttl))
 		}
 		endpoints, name, err := a.Target(args...)
 		if err != nil {
@@ -180,7 +180,7 @@ func (l *loginFlow) askToReplace(c *cobra.Command, made contexts.Context) error 
 		return taken
 	}
 	l.Tell(nil, "%v", taken)
-	yes, err := l.AskYes(c.Context(), fmt.Sprintf("Replace it, so that %s is %s from now on?", made.Name, l.endpoint))
+	yes, err := l.AskYes(c.Context(), fmt.Sprintf("Replace it, so that %s refers to %s from now on?", made.Name, l.endpoint))
 	l.replace = yes
 	if err != nil || !yes {
 		return errorOr(err, errKept)
@@ -194,7 +194,7 @@ func confirmReplace(b *contexts.Book, made contexts.Context) error {
 	if err != nil || known.Same(made) {
 		return nil
 	}
-	return model.Problemf(model.Refused, "context %s is another cluster, %s: name this one by --context, or run `theseus context delete %s` first",
+	return model.Problemf(model.Refused, "context %s refers to another cluster, %s: name this one with --context, or run `theseus context delete %s` first",
 		made.Name, strings.Join(known.Endpoints, " "), made.Name)
 }
 
@@ -220,7 +220,7 @@ func (l *loginFlow) remember(ctx context.Context, api *client.Client, made conte
 	if err != nil {
 		return errors.Join(err, revoke(context.WithoutCancel(ctx), made))
 	}
-	l.Tell(nil, "logged in to %s as %s until %s; it has %s", made.Name, made.User, made.Expires, model.Counted(l.members, "member"))
+	l.Tell(nil, "logged in to %s as %s until %s; the cluster has %s", made.Name, made.User, made.Expires, model.Counted(l.members, "member"))
 	if unused := l.Unused(made); unused != "" {
 		l.Tell(nil, "%s is the current context, but %s", made.Name, unused)
 	}
@@ -261,4 +261,4 @@ func (l *loginFlow) contextName() string {
 var errUntrusted = errors.New("the CA of the cluster is not trusted: nothing was sent")
 
 // errKept is returned when an operator keeps a context.
-var errKept = errors.New("not logged in: give this cluster another name by --context")
+var errKept = errors.New("not logged in: give this cluster another name with --context")

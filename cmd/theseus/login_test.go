@@ -52,7 +52,7 @@ func TestLogin_AsksToTrustCA(t *testing.T) {
 	k.awaitEchoOff()
 	k.typed("hush\n")
 	k.expect("logged in to 127.0.0.1 as eve")
-	k.expect("it has 1 member")
+	k.expect("the cluster has 1 member")
 	if code := k.waitExit(); code != 0 {
 		t.Errorf("exit code %d:\n%s", code, k.all)
 	}
@@ -83,7 +83,7 @@ func TestLogin_AsksToTrustCA(t *testing.T) {
 		k.expect("Password of eve: ")
 		k.awaitEchoOff()
 		k.typed("hush\n")
-		k.expect("context 127.0.0.1 is another cluster")
+		k.expect("context 127.0.0.1 refers to another cluster")
 		k.expect("from now on? (yes or no) [no]: ")
 		k.typed(answer + "\n")
 		code := k.waitExit()

@@ -21,7 +21,7 @@ func logoutCommand(a *cli.App) *cobra.Command {
 The cluster is the current one, or that of --context. Its members and its CA are remembered for
 the next login. ` + "`theseus context delete`" + ` forgets them.`
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := cli.Without(c, "with theseus logout, which is for a context", "endpoint", "insecure", "ca-cert", "via"); err != nil {
+		if err := cli.Without(c, "with theseus logout, which acts on a saved context", "endpoint", "insecure", "ca-cert", "via"); err != nil {
 			return err
 		}
 		in, err := a.Context()

@@ -118,7 +118,7 @@ func (r *logReader) choose(ctx context.Context, names []string, q client.LogQuer
 	}
 	for _, name := range names {
 		if !slices.ContainsFunc(r.sources, func(s *logSource) bool { return s.peer.Name == name || s.peer.ConsensusID == name }) {
-			return model.Problemf(model.NotFound, "there is no member %q; there are %s", name, strings.Join(known, ", "))
+			return model.Problemf(model.NotFound, "there is no member %q; the members are %s", name, strings.Join(known, ", "))
 		}
 	}
 	return nil

@@ -30,7 +30,7 @@ func notifyCommand(a *cli.App) *cobra.Command {
 			})
 		}),
 		testCommand(a),
-		a.Reader("troubles", "List the troubles that were announced and are not over", troubleList, "troubles"))
+		a.Reader("troubles", "List the troubles that were announced and are unresolved", troubleList, "troubles"))
 }
 
 func setCommand(a *cli.App) *cobra.Command {
@@ -43,12 +43,12 @@ It often contains a secret, so it is read from a file and never shown.
 Webhook requests are signed. A new key is shown only once; --secret-out writes it to a file instead.
 That file is left unchanged if the webhook keeps its key.`
 	from := c.Flags().String("url-file", "", "file whose first line is the URL; - is stdin")
-	secret := c.Flags().String("secret-file", "", "file whose first line is the key of a webhook, whsec_ and base64 (default: it keeps its key, or gets a new one)")
+	secret := c.Flags().String("secret-file", "", "file whose first line is the webhook's key: whsec_ followed by base64 (default: keep the current key, or generate one)")
 	out := c.Flags().String("secret-out", "", "file that a new key is written to (default: stdout)")
 	events := c.Flags().StringSlice("events", nil, "only these types of messages: "+strings.Join(model.NoticeTypes(), ", "))
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if *from == "" {
-			return cli.Usage(c, errors.New("url-file: it is missing"))
+			return cli.Usage(c, errors.New("--url-file FILE is missing"))
 		}
 		body := map[string]any{"events": *events}
 		for field, file := range map[string]string{"url": *from, "secret": *secret} {
@@ -88,7 +88,7 @@ func saveSecret(a *cli.App, file, secret string) error {
 			return nil
 		}
 		fmt.Fprint(a.Stdout, secret)
-		return fmt.Errorf("the receiver is set, and its key is on stdout alone: write it to a file: %v", err)
+		return fmt.Errorf("the receiver is set, but its key could only be printed to stdout: save it to a file: %v", err)
 	}
 	_, err := fmt.Fprint(a.Stdout, secret)
 	return err
@@ -126,7 +126,7 @@ func testCommand(a *cli.App) *cobra.Command {
 				}
 			}
 			if len(failed) > 0 {
-				return fmt.Errorf("%s did not receive the message of %s", args[0], strings.Join(failed, ", "))
+				return fmt.Errorf("%s did not receive the message from %s", args[0], strings.Join(failed, ", "))
 			}
 			return err
 		})

@@ -69,12 +69,12 @@ if the service is a systemd unit. It needs no login.
 
 The paths that the package's manifest names become links to the installed files, which move into a
 tree: the first version to roll back to. Nothing is restarted. A directory that holds data or is
-worked in is refused, and an adoption that fails is undone. Repeat the command to finish an
+a working directory is refused, and a failed adoption is undone. Repeat the command to finish an
 interrupted adoption, or to allow other paths, another unit, user, commands or keys.`
 	c.Flags().StringArrayVar(&keys, "trusted-key", nil, "public key, or file with one, that may sign this service's packages (repeatable; default: the keys of the last adoption, else those of /etc/theseus/config.yaml)")
 	c.Flags().StringVar(&member, "member", "", "this host's member, for THESEUS_MEMBER (default: that of the last adoption, else the name in /etc/theseus/config.yaml, else the host name)")
 	c.Flags().StringVar(&root, "root", "", rootUsage)
-	c.Flags().BoolVar(&allowWritableParent, "allow-writable-parent", false, "the service may write in a directory above an adopted path, but does not find it by the real path of its code")
+	c.Flags().BoolVar(&allowWritableParent, "allow-writable-parent", false, "allow the service to write in a directory above an adopted path; safe only if it does not locate that directory by the real path of its code")
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return cli.Offline(c)
 }
@@ -151,7 +151,7 @@ func describeAdoption(p host.Plan, root string) []string {
 		add("trusted keys", strings.Join(p.Keys, ", ")+"; this package is signed by "+p.Signer)
 	}
 	if p.OwnKeys {
-		add("key lists", "can replace these keys, but add none beside them")
+		add("key lists", "can replace these keys, but cannot add further keys")
 	}
 	user, _ := shell.LookupUser(p.RunAs) // the plan has checked it
 	add("commands run as", user.Name)

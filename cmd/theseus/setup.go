@@ -58,7 +58,7 @@ On the first host it logs you in, and prints the command for the other hosts. If
 yet, it creates the signing key ` + signingKey + ` in the current directory.`
 	f := c.Flags()
 	f.StringVar(&s.Name, "name", "", "name of this member (default: the host name)")
-	f.StringVar(&s.Advertise, "advertise", "", "host name or address at which others reach this member (default: the address of the default route)")
+	f.StringVar(&s.Advertise, "advertise", "", "host name or address at which other hosts reach this member (default: the address of the default route)")
 	f.StringVar(&s.Listen, "listen", "", "address of the API (default :8092)")
 	f.StringArrayVar(&s.TrustedKeys, "trusted-key", nil, "public key, or file with one, that may sign packages (repeatable)")
 	f.StringVar(&join.URL, "join", "", "URL of a member of the cluster to join")
@@ -119,7 +119,7 @@ func setUpHost(ctx context.Context, a *cli.App, s setup.Settings, join setup.Joi
 func checkRunning(ctx context.Context, config *setup.Config, join setup.Join) error {
 	running := setup.Running(ctx)
 	if running && config.Changed() {
-		return model.Problemf(model.Conflict, "theseusd runs already, and setup does not restart it: edit %s, and run `systemctl restart theseusd`", setup.ConfigFile)
+		return model.Problemf(model.Conflict, "theseusd is already running, and setup does not restart it: edit %s, and run `systemctl restart theseusd`", setup.ConfigFile)
 	}
 	if join.URL == "" {
 		return nil
@@ -140,7 +140,7 @@ func checkRunning(ctx context.Context, config *setup.Config, join setup.Join) er
 			return nil
 		}
 	}
-	return model.Problemf(model.Conflict, "this host is a member of another cluster than the token's: if that is a cluster of one, run `systemctl stop theseusd` and then this command again; its data is set aside")
+	return model.Problemf(model.Conflict, "this host is a member of a different cluster than the token's: if it is that cluster's only member, run `systemctl stop theseusd` and then this command again; its data is set aside")
 }
 
 // trustNewKey creates a signing key in the current directory, and adds it to the configuration.

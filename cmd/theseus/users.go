@@ -88,7 +88,7 @@ func tokenCommand(a *cli.App) *cobra.Command {
 	role := c.Flags().String("role", "", "role of the token, if lower than the user's: "+roles)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if *ttl < time.Second {
-			return cli.Usage(c, fmt.Errorf("ttl %s: expected a second at least", *ttl))
+			return cli.Usage(c, fmt.Errorf("ttl %s: expected at least 1s", *ttl))
 		}
 		query := url.Values{"ttl": {strconv.Itoa(int(*ttl / time.Second))}}
 		if *role != "" {

@@ -57,9 +57,9 @@ func (c *apiCertificate) Issues(now time.Time) []string {
 	defer c.mu.Unlock()
 	switch {
 	case c.fault != nil && c.pair == nil:
-		return []string{fmt.Sprintf("the API shows the certificate of the cluster's CA, since its own is invalid: %v", c.fault)}
+		return []string{fmt.Sprintf("the API serves a certificate issued by the cluster's CA, because the configured one is invalid: %v", c.fault)}
 	case c.fault != nil:
-		return []string{fmt.Sprintf("the API shows the certificate from before the last reload, which expires at %s: %v", stamp(c.pair.Leaf.NotAfter), c.fault)}
+		return []string{fmt.Sprintf("the API serves the certificate from before the last reload, which expires at %s: %v", stamp(c.pair.Leaf.NotAfter), c.fault)}
 	case c.pair == nil:
 		return nil
 	}

@@ -62,7 +62,7 @@ func (f certFiles) load() (tls.Certificate, error) {
 func (f certFiles) checkKeyMode() error {
 	info, err := os.Stat(f.Key)
 	if err == nil && info.Mode().Perm()&0o007 != 0 {
-		return fmt.Errorf("every user of this host can access it: run `chmod o= %s`, and replace the key if somebody may have read it", f.Key)
+		return fmt.Errorf("every user of this host can access it: run `chmod o= %s`, and replace the key if it may have been exposed", f.Key)
 	}
 	return err
 }
@@ -70,7 +70,7 @@ func (f certFiles) checkKeyMode() error {
 // checkServerCert fails if c is not a valid server certificate for host.
 func checkServerCert(c *x509.Certificate, host string) error {
 	if uses := c.ExtKeyUsage; len(uses) > 0 && !slices.Contains(uses, x509.ExtKeyUsageServerAuth) && !slices.Contains(uses, x509.ExtKeyUsageAny) {
-		return errors.New("it is not for servers: its extended key usage lacks serverAuth")
+		return errors.New("it is not a server certificate: its extended key usage lacks serverAuth")
 	}
 	if c.VerifyHostname(host) == nil {
 		return nil
@@ -79,7 +79,7 @@ func checkServerCert(c *x509.Certificate, host string) error {
 	for _, ip := range c.IPAddresses {
 		named = append(named, ip.String())
 	}
-	return fmt.Errorf("it does not name %s, by which clients reach this member: it names %s. Get one that does, or set --advertise to a name that it has",
+	return fmt.Errorf("it does not name %s, by which clients reach this member: it names %s. Get a certificate for that name, or set --advertise to one of its names",
 		host, strings.Join(named, ", "))
 }
 

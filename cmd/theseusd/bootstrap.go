@@ -19,7 +19,7 @@ func checkBootstrap(c config.Config) error {
 		return join.Invitation{URL: c.Join, Token: c.JoinToken}.Check()
 	}
 	if c.Observer {
-		return errors.New("--observer: an observer cannot create a cluster; name the cluster to observe by --join and a join token")
+		return errors.New("--observer: an observer cannot create a cluster; name the cluster to observe with --join and a join token")
 	}
 	if _, err := givenPassword(); err != nil {
 		return err
@@ -29,10 +29,10 @@ func checkBootstrap(c config.Config) error {
 		return err
 	}
 	if aside := datadir.LastAside(c.DataDir); aside != "" {
-		return model.Problemf(model.Refused, "the member that ran here joined another cluster, and its state in %s is missing. Its data from before that is in %s: to use it again, move everything in there to %[1]s; "+
+		return model.Problemf(model.Refused, "the member that ran here joined another cluster, and its state in %s is missing. Its data from before the join is in %s: to use it again, move that directory's contents to %[1]s; "+
 			"or join the cluster again with --join and a join token", c.DataDir, aside)
 	}
-	return model.Problemf(model.Refused, "the member that ran here kept its state in %s, and there is none: not creating a second cluster at the same address. "+
+	return model.Problemf(model.Refused, "the member that ran here kept its state in %s, which is now missing: refusing to create a second cluster at the same address. "+
 		"Mount or restore that directory; or join the cluster again with --join and a join token; or remove %s to create a new cluster", c.DataDir, file)
 }
 

@@ -33,7 +33,7 @@ does not look at the data directory, so it can run beside a member.`,
 			return err
 		}
 		if err := model.CheckMemberName(conf.Name); err != nil { // no error: a member with state still starts
-			c.PrintErrf("warning: a new member would not start, and an existing one keeps its name; set another --name than %v\n", err)
+			c.PrintErrf("warning: a new member would not start, and an existing one keeps its name; choose a different --name: %v\n", err)
 		}
 		_, err = fmt.Fprintln(c.OutOrStdout(), "the settings are valid")
 		return err

@@ -38,7 +38,7 @@ func TestStart_RefusedLeavesNoFiles(t *testing.T) {
 		{args: []string{"--trusted-key", "/no/such.pub"}, word: "/no/such.pub"},
 		{args: []string{"--api-cert", "/no/such.pem"}, word: "set both or neither"},
 		{args: []string{"--api-cert", "/no/such.pem", "--api-key", "/no/such.key"}, word: "/no/such.key"},
-		{args: []string{"--api-cert", "/no/such.pem", "--api-key", "/no/such.key", "--listen", ":0"}, word: "set --advertise, too"},
+		{args: []string{"--api-cert", "/no/such.pem", "--api-key", "/no/such.key", "--listen", ":0"}, word: "also set --advertise"},
 		{args: []string{"--log-level", "loud"}, word: `"loud"`},
 		{args: []string{"--log-format", "xml"}, word: `"xml"`},
 		{args: []string{"--observer"}, word: "an observer cannot create a cluster"},
@@ -87,7 +87,7 @@ func TestStart_DataLost(t *testing.T) {
 		}
 		before := len(p.left())
 		output, err := p.runToExit()
-		if err == nil || !strings.Contains(output, "not creating a second cluster") || !strings.Contains(output, ".theseusd.owner") {
+		if err == nil || !strings.Contains(output, "refusing to create a second cluster") || !strings.Contains(output, ".theseusd.owner") {
 			t.Errorf("exit error %v, output %s", err, output)
 		}
 		if left := p.left(); len(left) != before {
@@ -165,7 +165,7 @@ func TestStart_NamesDataBeforeJoin(t *testing.T) {
 		}
 	}
 	output, err := p.runToExit()
-	if err == nil || !strings.Contains(output, "Its data from before that is in "+filepath.Join(p.data(), "before-join-x")) {
+	if err == nil || !strings.Contains(output, "Its data from before the join is in "+filepath.Join(p.data(), "before-join-x")) {
 		t.Errorf("exit error %v, output %s", err, output)
 	}
 }

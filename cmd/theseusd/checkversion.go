@@ -36,7 +36,7 @@ func (d *daemon) checkBinaryVersion(context.Context) error {
 		return err
 	}
 	if r.Level > fsm.Level {
-		return model.Problemf(model.Refused, "the state is newer than this binary: the cluster is at protocol level %d, and %s, a build of %s, reads up to %d: install the theseusd there that the other members run, and start it again",
+		return model.Problemf(model.Refused, "the state is newer than this binary: the cluster is at protocol level %d, and %s, a build of %s, reads up to %d: replace it with the theseusd that the other members run, and start it again",
 			r.Level, d.own.Path, version, fsm.Level)
 	}
 	return nil
@@ -52,7 +52,7 @@ func checkManualInstall(recorded, version, path string) error {
 		return nil
 	}
 	if v.Rule == policy.Downgrade {
-		return model.Problemf(model.Refused, "the state is newer than this binary: the cluster is at version %s, and %s is %s: put theseusd %s there and start it again",
+		return model.Problemf(model.Refused, "the state is newer than this binary: the cluster is at version %s, and %s is %s: replace it with theseusd %s and start it again",
 			recorded, path, version, recorded)
 	}
 	return model.Problemf(model.Refused, "this binary cannot continue from the state on this disk: %s: restore theseusd %s at %s, and upgrade the cluster with `theseus system upgrade`",
@@ -65,5 +65,5 @@ func checkJoinerVersion(recorded, version string) error {
 	if v.Allowed {
 		return nil
 	}
-	return model.Problemf(model.Refused, "%s: start it with theseusd %s, and upgrade it together with the others by `theseus system upgrade`", v.Reason, recorded)
+	return model.Problemf(model.Refused, "%s: start it with theseusd %s, and upgrade it together with the others using `theseus system upgrade`", v.Reason, recorded)
 }

@@ -97,7 +97,7 @@ func TestEntitle_LowerProtocolLevel(t *testing.T) {
 func TestMayJoin_Versions(t *testing.T) {
 	for version, want := range map[string]string{
 		"1.0.0": "", "1.0.0+rebuilt": "", "1.0.9": "", "1.1.4": "", "2.0.3": "",
-		"1.2.0": "upgrade to 1.1.x first: start it with theseusd 1.0.0, and upgrade it together with the others by `theseus system upgrade`",
+		"1.2.0": "upgrade to 1.1.x first: start it with theseusd 1.0.0, and upgrade it together with the others using `theseus system upgrade`",
 		"2.1.0": "upgrade to 2.0.x first: start it with theseusd 1.0.0",
 		"3.0.0": "skips a major version",
 	} {

@@ -102,7 +102,7 @@ func (d *daemon) lock() (err error) {
 		return nil
 	}
 	if err := os.MkdirAll(d.conf.DataDir, 0o700); err != nil {
-		return fmt.Errorf("make the data directory: %w", err)
+		return fmt.Errorf("create the data directory: %w", err)
 	}
 	d.lockFile, err = filelock.DataDir(d.conf.DataDir)
 	return err
@@ -151,7 +151,7 @@ func (d *daemon) firstStart() error {
 // member serves anyway.
 func (d *daemon) rewatch() {
 	if err := watcher.Resume(d.own.Path); err != nil {
-		d.log.Error("no watcher runs for this attempt to start a new binary", "error", err)
+		d.log.Error("could not resume the watcher; the new binary starts unwatched", "error", err)
 	}
 }
 

@@ -44,7 +44,7 @@ func lockOrYield(ctx context.Context, c config.Config, log *slog.Logger, lock fu
 		}
 		select {
 		case <-ctx.Done():
-			return false, fmt.Errorf("%w, which does not answer as healthy at the address that this one should listen on; stop it first, or start this one with its own --data-dir: %w", held, why)
+			return false, fmt.Errorf("%w, which does not report healthy at this process's listen address; stop it first, or start this one with its own --data-dir: %w", held, why)
 		case <-time.After(lockHolderTimeout / 100):
 		}
 	}
@@ -72,7 +72,7 @@ func askHealth(ctx context.Context, c config.Config) error {
 		return err
 	}
 	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("/healthz answers %s", answer.Status)
+		return fmt.Errorf("/healthz returned %s", answer.Status)
 	}
 	return nil
 }

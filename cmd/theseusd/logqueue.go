@@ -117,7 +117,7 @@ func (q *logQueue) write(line []byte) (missing int64) {
 	if _, err := q.out.Write(line); err != nil {
 		missing = 1
 		q.lost.Add(1)
-		q.blame("its log cannot be written, and lines are lost: " + err.Error() + "; restart this member with a log that is read")
+		q.blame("its log cannot be written, and lines are lost: " + err.Error() + "; restart this member with a working log destination")
 	} else {
 		q.trouble.Store(nil)
 	}

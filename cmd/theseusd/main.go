@@ -103,7 +103,7 @@ func platform() string { return runtime.GOOS + "/" + runtime.GOARCH }
 
 func crashPointsCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "crash-points", Short: "List the points a test can kill this program at", Hidden: true, Args: cobra.NoArgs,
+		Use: "crash-points", Short: "List the crash points available to tests", Hidden: true, Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if !crash.Enabled {
 				return errors.New("this build has no crash points: build with TAGS=fault")

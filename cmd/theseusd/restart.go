@@ -71,7 +71,7 @@ func needSupervisor(now, next config.Config) (problems []string) {
 		{"raft-listen", now.RaftListen, next.RaftListen}, {"advertise", now.Advertise, next.Advertise},
 	} {
 		if s.now != s.next {
-			problems = append(problems, fmt.Sprintf("%s has changed from %s to %s, which only a new process applies: run `theseus system ha safe-to-stop %s`, then restart it with its supervisor", s.name, s.now, s.next, now.Name))
+			problems = append(problems, fmt.Sprintf("%s has changed from %s to %s, which takes effect only in a new process: run `theseus system ha safe-to-stop %s`, then restart it with its supervisor", s.name, s.now, s.next, now.Name))
 		}
 	}
 	return problems

@@ -29,7 +29,7 @@ func selfCheckCommand() *cobra.Command {
 	}
 	var t trial
 	c.Flags().StringArrayVar(&t.records, "records", nil, "copy of the member's records; may be repeated")
-	c.Flags().StringArrayVar(&t.commands, "commands", nil, "commands to apply to a copy: those named last are for the copies named last")
+	c.Flags().StringArrayVar(&t.commands, "commands", nil, "commands to apply to a copy; files are paired with --records starting from the last")
 	c.Flags().IntVar(&t.report, "report", selfcheck.Version, "version of the report that the caller reads")
 	c.RunE = func(c *cobra.Command, args []string) error { return t.run(c.OutOrStdout(), args) }
 	return c
@@ -63,7 +63,7 @@ func (t trial) run(w io.Writer, args []string) error {
 		r.Findings = append(r.Findings, fmt.Sprintf("theseusd %s does not accept this member's settings: %v", version, err))
 	} else {
 		if err := certificateFiles(conf).Check(); err != nil {
-			r.Findings = append(r.Findings, fmt.Sprintf("theseusd %s cannot show the certificate of the API that is configured: %v", version, err))
+			r.Findings = append(r.Findings, fmt.Sprintf("theseusd %s cannot serve the configured API certificate: %v", version, err))
 		}
 		r.Findings = append(r.Findings, tryListening(conf)...)
 	}

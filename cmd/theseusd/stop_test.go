@@ -23,7 +23,7 @@ func TestStop_DuringStartNotifiesWatcher(t *testing.T) {
 	}
 	log, said := p.logFile()
 	p.start(log)
-	p.logs(said, "no watcher runs") // because there is no previous binary
+	p.logs(said, "could not resume the watcher") // because there is no previous binary
 	if err := p.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}

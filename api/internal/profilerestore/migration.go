@@ -76,7 +76,7 @@ func versionGap(backup, cluster string, upgrades []model.Upgrade) string {
 	if policy.Older(high, low) {
 		low, high = high, low
 	}
-	versions := fmt.Sprintf("the backup is of version %s and the cluster at %s", backup, cluster)
+	versions := fmt.Sprintf("the backup is from version %s and the cluster is at %s", backup, cluster)
 	for at := low; at != high; {
 		next := ""
 		for _, u := range upgrades {
@@ -92,7 +92,7 @@ func versionGap(backup, cluster string, upgrades []model.Upgrade) string {
 			}
 		}
 		if next == "" {
-			return fmt.Sprintf("%s, and no history shows whether a migration lies between %s and %s", versions, at, high)
+			return fmt.Sprintf("%s, and the history does not show whether there is a migration between %s and %s", versions, at, high)
 		}
 		at = next
 	}

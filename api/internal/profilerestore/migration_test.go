@@ -33,7 +33,7 @@ func TestMismatch(t *testing.T) {
 		{name: "made after the migration of a held upgrade", version: "1.2.0", cluster: "c", here: upgrades{held}},
 		{name: "migration between", version: "1.0.0", here: upgrades{hop("1.0.0", "1.1.0"), hop("1.1.0", "1.2.0", form)}, want: "1.2.0 has the migration form"},
 		{name: "newer and migrated", version: "1.3.0", history: upgrades{hop("1.2.0", "1.3.0", form)}, want: "1.3.0 has the migration form"},
-		{name: "gap in the history", version: "1.0.0", here: upgrades{hop("1.1.0", "1.2.0"), service}, want: "no history shows"},
+		{name: "gap in the history", version: "1.0.0", here: upgrades{hop("1.1.0", "1.2.0"), service}, want: "the history does not show"},
 		{name: "contract after the backup", version: "1.2.0", jobs: job(model.JobDone, later), want: "has run since"},
 		{name: "failed migration", version: "1.2.0", jobs: job(model.JobFailed, before), want: "has not finished"},
 		{name: "migration job evicted", version: "1.2.0", cluster: "c", here: upgrades{late}, want: "has run the migration form"},

@@ -40,7 +40,7 @@ func Read(backup io.Reader, names []string) (s Selection, err error) {
 		missing[name] = true
 	}
 	if missing[model.TrackingProfile] {
-		return s, model.Problemf(model.Refused, "profile %s shows the upgrade, and cannot be restored", model.TrackingProfile)
+		return s, model.Problemf(model.Refused, "profile %s tracks the upgrade and cannot be restored", model.TrackingProfile)
 	}
 	s.contents, err = backupfile.Read(io.LimitReader(backup, readLimit), func(_ model.BackupHeader, r backupfile.Record) error {
 		switch {

@@ -1,4 +1,4 @@
-// What an operator can ask of the upgrade now, as the members say it.
+// The upgrade actions that the members currently offer to an operator.
 import { namesOf } from "./services.js";
 
 const titles = {
@@ -11,7 +11,7 @@ const titles = {
   unstage: ({ to, status, permanent, restart }) => (status === "working" ? "Stop and unstage" : permanent ? `Make ${to} permanent and unstage it` : `Unstage ${restart ?? to}`),
 };
 
-// actionsOf are the buttons for an upgrade. One that is not known here has its command for a title.
+// actionsOf returns the buttons for an upgrade. An unknown action uses its command as its title.
 export function actionsOf(params) {
   const { of, from, to } = namesOf(params);
   const about = { from: of + from, to: of + to, restart: params.restart && `the restart of ${params.service}`, status: params.status, outcome: params.outcome, scheduled: params.scheduled,

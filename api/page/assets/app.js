@@ -1,4 +1,4 @@
-// The dashboard: who is logged in, which view is open, and the cluster that it shows.
+// The dashboard's root: the login, the open view and the cluster state.
 import { html, render, useEffect, useErrorBoundary, useMemo, useState } from "./html.js";
 import { Frame } from "./parts/frame.js";
 import { resume } from "./session.js";
@@ -34,7 +34,7 @@ const views = [
 ];
 
 function App() {
-  const [login, setLogin] = useState({ count: 0 }); // of this page, with what ended the one before
+  const [login, setLogin] = useState({ count: 0 }); // the current login, and why the previous one ended
   const ended = (notice) => setLogin((last) => ({ count: last.count + 1, notice }));
   const session = useMemo(() => resume(ended), [login.count]);
   if (!session) return html`<${Login} notice=${login.notice} entered=${() => setLogin({ count: login.count + 1 })} />`;
@@ -51,7 +51,7 @@ function Dashboard({ session }) {
   <//>`;
 }
 
-// Safely shows a view. What one cannot show leaves the others usable: the member may have been
+// Safely renders a view, and keeps the other views usable if it throws: the member may have been
 // upgraded since the page was loaded.
 function Safely({ view, ...props }) {
   const [error] = useErrorBoundary();
@@ -59,7 +59,7 @@ function Safely({ view, ...props }) {
   return html`<${view.View} ...${props} />`;
 }
 
-// useUploads sends archives, whichever view is open meanwhile.
+// useUploads uploads packages, and continues when the view changes.
 function useUploads(client) {
   const [sending, setSending] = useState(null);
   const send = async (file) => {
@@ -73,7 +73,7 @@ function useUploads(client) {
   return { sending, send };
 }
 
-// useView is the view that the address names.
+// useView returns the view named in the URL.
 function useView() {
   const named = () => views.find((view) => `#/${view.name}` === location.hash) ?? views[0];
   const [view, setView] = useState(named);
@@ -81,7 +81,7 @@ function useView() {
     const moved = () => {
       if (location.hash === "#main") return;
       setView(named());
-      document.getElementById("main").focus(); // so that a keyboard continues there
+      document.getElementById("main").focus(); // so that keyboard navigation continues there
     };
     addEventListener("hashchange", moved);
     setView(named()); // the links are shown before this runs

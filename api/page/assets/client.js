@@ -1,6 +1,6 @@
 // Requests to the API of the member that served the page.
 
-// Refused is an answer of 400 and above: what the member says about it, for people, and what it is about.
+// Refused is a response with status 400 or above. It holds the member's message and the object it concerns.
 export class Refused extends Error {
   constructor(status, messages, about) {
     super(messages.join("; "));
@@ -8,12 +8,12 @@ export class Refused extends Error {
   }
 }
 
-// Unanswered is a request without an answer: the member restarts, or cannot be reached.
+// Unanswered is a request without a response: the member is restarting or unreachable.
 export class Unanswered extends Error {}
 
 const root = "/api/v3/";
 
-// Client asks in the name of one login. ended is called when that is not valid any more.
+// Client sends requests for one login. ended is called when the login is no longer valid.
 export class Client {
   constructor(authorization, ended = () => {}) {
     this.authorization = authorization;
@@ -21,7 +21,7 @@ export class Client {
   }
 
   // ask sends a request and returns the whole response. Cookies and the browser's own
-  // password dialog are left out of it.
+  // password dialog are disabled.
   async ask(path, options = {}) {
     const headers = { Authorization: this.authorization, ...options.headers };
     let response;
@@ -45,7 +45,7 @@ export class Client {
     return (await this.ask(path, options)).json();
   }
 
-  // send is for what changes something; body is written as JSON.
+  // send makes a write request; body is encoded as JSON.
   async send(method, path, body, headers) {
     const response = await this.ask(path, { method, headers, body: body && JSON.stringify(body) });
     return response.status === 204 ? null : response.json();

@@ -1,13 +1,13 @@
-// What the members report and what the record of the upgrade says, put together.
+// Combines the members' reports with the upgrade record.
 import { untouched } from "./steps.js";
 
-// The way of a member that is upgraded.
+// The steps of a member's upgrade.
 export const way = ["waiting", "claimed", "draining", "leaving", "probation", "done"];
 
-// What a step is called where there is room for a word only.
+// One-word labels for the steps.
 export const words = { leaving: "restarting" };
 
-// How much of its plank is replaced in each step.
+// The fraction of a member's plank that is drawn as replaced in each step.
 const shares = { claimed: 0.15, draining: 0.3, leaving: 0.5, probation: 0.75, done: 1, skipped: 1, reverting: 1 };
 
 // membersOf joins each member with its row in the upgrade, if there is one.
@@ -26,12 +26,12 @@ export function membersOf(seen) {
   });
 }
 
-// directionOf is where an upgrade goes or went: "back" for a rollback.
+// directionOf returns an upgrade's direction: "back" for a rollback.
 export const directionOf = (upgrade) => (upgrade?.["roll-back"] ? "back" : "forth");
 
 export const hasTurn = (member) => way.slice(1, -1).includes(member.step);
 
-// plankOf is how a member's plank looks: how much of it is new, its state in a word, its icon.
+// plankOf returns the look of a member's plank: its replaced fraction, its state label and its icon.
 export function plankOf(member, seen) {
   const { upgrade } = seen;
   const plank = (state, share, icon) => ({ state, share, icon });
@@ -46,15 +46,15 @@ export function plankOf(member, seen) {
   return share === 1 ? plank("new", 1, "check") : plank("old", 0, "dot");
 }
 
-// quorumOf is how many voters there are, how many answer, and how many it takes to write.
+// quorumOf returns the number of voters, how many respond, and the quorum size.
 export function quorumOf(members) {
   const voters = members.filter((member) => member.voter);
   const needed = Math.floor(voters.length / 2) + 1;
   return { voters: voters.length, up: voters.filter((member) => !member.offline).length, needed };
 }
 
-// columns are how many members stand beside each other: under their planks, as long as they fit.
+// columns returns the number of member cards in a row: one under each plank, if they fit.
 export const columns = (members) => (members.length > 4 ? 3 : members.length);
 
-// shortly is the beginning and the end of a digest.
+// shortly abbreviates a digest to its beginning and end.
 export const shortly = (image) => image.replace(/^(sha256:.{4}).*(.{4})$/, "$1…$2");

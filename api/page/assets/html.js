@@ -1,4 +1,4 @@
-// What every module that draws needs: preact's elements, written as HTML.
+// The html template tag, which builds preact elements.
 import htm from "htm";
 import { h } from "preact";
 

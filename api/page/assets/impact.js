@@ -1,7 +1,7 @@
-// What an upgrade did to clients, by the requests that members sent through each other.
+// An upgrade's impact on clients, measured by the probes that members sent through each other.
 import { millis } from "./moment.js";
 
-// impactOf is that of all members together, or null when none was probed.
+// impactOf returns the combined impact of all members, or null if none was probed.
 export function impactOf(members) {
   const all = members.map((member) => member.impact).filter(Boolean);
   if (all.length === 0) return null;

@@ -1,7 +1,7 @@
 // Reads and writes profiles, without rounding numbers or overwriting another user's change.
 import { parse, print } from "./json.js";
 
-const wholeTest = 128 << 10; // characters up to which a patch tests all params; a request has at most 1 MiB
+const wholeTest = 128 << 10; // the size in characters up to which a patch tests all params; a request has at most 1 MiB
 
 const pathOf = (name) => `profiles/${encodeURIComponent(`Name:${name}`)}`;
 

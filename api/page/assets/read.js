@@ -1,8 +1,8 @@
-// What a view reads of the API while it is open.
+// Hooks that read from the API while a view is open.
 import { useEffect, useState } from "./html.js";
 
-// useRead is the last answer to a path, why there is none (problem and status), and a way to ask at once. It asks again
-// when news is another event, and after every so many milliseconds.
+// useRead returns the last response for a path, any error (problem and status), and a function to reload. It also reloads
+// when news changes, and at the given interval in milliseconds.
 export function useRead(session, path, every, news) {
   const [state, setState] = useState({});
   const [asked, setAsked] = useState(0);

@@ -1,11 +1,11 @@
-// Services on the page: their hosts in the place of the members, and the names of their upgrades.
+// Helpers for services: their hosts, shown instead of the members, and the names of their upgrades.
 import { membersOf } from "./cluster.js";
 import { useRead } from "./read.js";
 
-// ofService reports whether an upgrade, present or past, is one of services.
+// ofService reports whether a current or past upgrade is a service upgrade.
 export const ofService = (upgrade) => Boolean(upgrade?.passes);
 
-// namesOf are the versions of an upgrade as people read them: with a Debian revision, or in a patch the start of an image.
+// namesOf returns an upgrade's display versions: with a Debian revision, or for a patch the start of the image digest.
 // of is the name of the service and a space, or "" for theseusd.
 export function namesOf(upgrade) {
   return {
@@ -24,13 +24,13 @@ export function titleOf(past) {
   return `${past.service ? `${past.service} ` : ""}${past["from-label"] ?? past.from} → ${past["to-label"] ?? past.to}`;
 }
 
-// healthOf is the state of a host that the list of services has, in a word or two.
+// healthOf returns a short label for the state of a host in the service list.
 export function healthOf(host) {
   if (host.Offline) return "unknown";
   return host.Healthy ? "healthy" : "not healthy";
 }
 
-// useSubject is what a view draws: the hosts of the service while its upgrade is not completed,
+// useSubject returns the rows that a view draws: the service's hosts while its upgrade is not completed,
 // and otherwise the members. upgrade is null once it is completed.
 export function useSubject(seen, session) {
   const upgrade = seen.upgrade?.completed ? null : seen.upgrade;

@@ -1,11 +1,11 @@
-// Who is logged in. A token is kept for this tab only, and only until the tab is closed.
+// The login session. The token is kept for this tab only, until the tab is closed.
 import { Client } from "./client.js";
 
 const place = "theseus.session";
 const ranks = ["viewer", "operator", "admin"];
 
 export class Session {
-  #ended; // called once, with why if it was not the user
+  #ended; // called once, with the reason unless the user logged out
 
   constructor(kept, ended) {
     Object.assign(this, kept); // user, role and token
@@ -14,13 +14,13 @@ export class Session {
   }
 
   #end(why) {
-    if (!this.#ended) return; // requests of before are still answered
+    if (!this.#ended) return; // earlier requests may still be in flight
     sessionStorage.removeItem(place);
     this.#ended(why);
     this.#ended = null;
   }
 
-  // logOut has the cluster forget the token, too.
+  // logOut also revokes the token.
   async logOut() {
     const path = `users/${encodeURIComponent(this.user)}/tokens/current`;
     await this.client.ask(path, { method: "DELETE", signal: AbortSignal.timeout(5000) }).then(
@@ -29,14 +29,14 @@ export class Session {
     );
   }
 
-  // may reports whether the role of the user is at least this one. The members decide: this
-  // only leaves out what they would refuse.
+  // may reports whether the user has at least this role. The members enforce roles; this
+  // only hides actions that they would refuse.
   may(role) {
     return ranks.indexOf(this.role) >= ranks.indexOf(role);
   }
 }
 
-// logIn has a member give out a token for a password.
+// logIn exchanges a password for a token.
 export async function logIn(user, password) {
   const name = encodeURIComponent(user);
   const client = new Client(`Basic ${base64(`${user}:${password}`)}`);
@@ -45,7 +45,7 @@ export async function logIn(user, password) {
   sessionStorage.setItem(place, JSON.stringify({ user, role: Roles[0], token: Token }));
 }
 
-// resume is the session of this tab, or null.
+// resume returns this tab's session, or null.
 export function resume(ended) {
   const kept = JSON.parse(sessionStorage.getItem(place));
   return kept && new Session(kept, ended);

@@ -1,14 +1,14 @@
-// How an object of the API looks, from its description.
+// Renders the schemas of the OpenAPI description.
 
-const deepest = 5; // objects in each other
+const deepest = 5; // maximum nesting depth
 
-// resolved is what a reference in the description stands for.
+// resolved follows a reference in the description.
 export function resolved(doc, thing) {
   if (!thing?.$ref) return thing;
   return resolved(doc, thing.$ref.slice(2).split("/").reduce((at, name) => at[name], doc));
 }
 
-// shapeOf is a schema as people read it: a line for each field, with its type and meaning.
+// shapeOf formats a schema: a line for each field, with its type and meaning.
 export function shapeOf(doc, schema, indent = "", depth = 0) {
   const one = resolved(doc, schema) ?? {};
   if (one.allOf) return one.allOf.map((part) => shapeOf(doc, part, indent, depth)).join("\n");

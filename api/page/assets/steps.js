@@ -1,4 +1,4 @@
-// attemptOf is the last attempt of a member: its steps by name.
+// attemptOf returns the steps of a member's last attempt, by name.
 export function attemptOf(steps) {
   const first = steps.findLastIndex((one) => one.step === "claimed");
   return Object.fromEntries(steps.slice(Math.max(first, 0)).map((one) => [one.step, one]));

@@ -1,5 +1,5 @@
-// eventsOf are the server-sent events in an answer, as they come. The browser's own EventSource
-// sends no token.
+// eventsOf yields the server-sent events of a response as they arrive. The browser's own EventSource
+// cannot send a token.
 export async function* eventsOf(response) {
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   for (let rest = ""; ; ) {

@@ -1,14 +1,14 @@
-// An upgrade archive on its way to the cluster. It is sent in parts, and a part that was cut is
-// sent again from where it ended.
+// Uploads a package to the cluster. It is sent in parts, and an interrupted part is
+// resumed where it stopped.
 import { Refused, Unanswered } from "./client.js";
 
-// A part has so many bytes. If a proxy refuses that, it gets the default limit of nginx, then half as much each time.
+// The part size in bytes. If a proxy refuses it, the size drops to nginx's default limit, then halves each time.
 const [largestPart, proxyPart, smallestPart] = [8 << 20, 1 << 20, 64 << 10];
-const hashable = 1 << 30; // bytes that a browser can hash; what is larger is sent in one piece
-const patience = 60; // seconds without a byte more
+const hashable = 1 << 30; // the largest file that a browser can hash, in bytes; a larger one is sent in one piece
+const patience = 60; // seconds without progress
 const path = "system/upgrade/stage";
 
-// upload sends a file, and calls tell with how much of it the cluster has.
+// upload sends a file, and calls tell with the amount that the cluster has received.
 export async function upload(client, file, tell) {
   tell(0);
   if (file.size > hashable) {
@@ -34,7 +34,7 @@ export async function upload(client, file, tell) {
   }
 }
 
-// sendPart returns where the next part begins; null: the archive is staged.
+// sendPart returns the offset of the next part, or null once the package is staged.
 async function sendPart(client, named, file, at, part) {
   const end = Math.min(at + part, file.size);
   const range = at === end ? `bytes */${file.size}` : `bytes ${at}-${end - 1}/${file.size}`;
@@ -51,11 +51,11 @@ async function received(client, named) {
   }
 }
 
-// A member says in each refusal what it is about.
+// A member's errors always name their subject.
 const tooLargeForProxy = (error) => error.status === 413 && error.about === undefined;
 
-// passing reports whether it is worth to try again. A member waits a minute for the rest of a part that was cut,
-// and takes no other one until then.
+// passing reports whether an error is worth a retry. A member waits a minute for the rest of an interrupted part,
+// and accepts no other part until then.
 const passing = (error) => error instanceof Unanswered || (error instanceof Refused && ([416, 502, 503, 504].includes(error.status) || (error.status === 409 && error.about === "uploads")));
 
 async function digest(file) {

@@ -1,14 +1,14 @@
-// The cluster as the member that answers knows it, kept up to date.
+// Keeps an up-to-date copy of the cluster state, as seen by the member that serves the page.
 import { Refused, Unanswered } from "./client.js";
 import { eventsOf } from "./stream.js";
 
 const name = "rackn-system-upgrade-tracking";
-const pause = 100; // milliseconds between two readings, however much happens
+const pause = 100; // minimum milliseconds between two reads
 const patience = 5000; // milliseconds without an answer until the member counts as lost
 
-// Watch has in seen what was answered last. That stays when no answer comes: lost says since
-// when, and why. upgrade is null when there is none, and news has the last event of each type.
-// served is the version that the page is of.
+// Watch keeps the last responses in seen, also while the member does not respond; lost then holds the
+// time and the reason. upgrade is null when there is none, and news has the last event of each type.
+// served is the version that served the page.
 export class Watch {
   #open = null; // aborted when the page is hidden or closed
   #next = Promise.withResolvers(); // the next event
@@ -20,7 +20,7 @@ export class Watch {
     this.seen = { lost: null, news: {} };
   }
 
-  // start watches while somebody can see the page: browsers open few connections to a member,
+  // start watches only while the page is visible: browsers open few connections to a member,
   // and all their tabs share them.
   start() {
     const turn = () => {
@@ -37,10 +37,10 @@ export class Watch {
     };
   }
 
-  // #repeat does work again at the next event, or after the time that it returns, in milliseconds.
+  // #repeat reruns work at the next event, or after the number of milliseconds that work returns.
   async #repeat(work, signal) {
     for (let failures = 0; !signal.aborted; ) {
-      const event = this.#next.promise; // also one that comes during the work
+      const event = this.#next.promise; // includes an event that arrives during the work
       try {
         const rest = await work.call(this, signal);
         failures = 0;
@@ -55,7 +55,7 @@ export class Watch {
     }
   }
 
-  // #follow reads events until the stream ends: the member restarts then.
+  // #follow reads events until the stream ends, which happens when the member restarts.
   async #follow(signal) {
     const response = await this.client.ask("events?filter=members,jobs,users,transcript.*.*", { signal });
     for await (const event of eventsOf(response)) {
@@ -87,7 +87,7 @@ export class Watch {
   }
 
   async #readPeers(signal) {
-    const soon = AbortSignal.any([signal, AbortSignal.timeout(patience)]); // one that hangs refuses nothing
+    const soon = AbortSignal.any([signal, AbortSignal.timeout(patience)]); // a hanging member returns no error
     const [peers, info] = await Promise.all([this.client.get("system/consensus/peers", { signal }), this.client.get("info", { signal: soon })]);
     const last = this.seen.info;
     const before = last && last.local_id !== info.local_id ? last.server_hostname : this.seen.before;
@@ -100,7 +100,7 @@ export class Watch {
   }
 
   #lose(error) {
-    if (error instanceof Refused && error.status !== 503) return; // it answers
+    if (error instanceof Refused && error.status !== 503) return; // the member is reachable
     const why = error instanceof Unanswered ? "" : error.message;
     this.#see({ lost: { since: this.seen.lost?.since ?? new Date(), why } });
   }

@@ -93,7 +93,7 @@ func download(ctx context.Context, url string) (*File, error) {
 	}
 	if answer.StatusCode != http.StatusOK {
 		answer.Body.Close()
-		return nil, fmt.Errorf("download %s: the answer is %s", r.URL.Redacted(), answer.Status)
+		return nil, fmt.Errorf("download %s: the server returned %s", r.URL.Redacted(), answer.Status)
 	}
 	return &File{ReadCloser: answer.Body, Size: answer.ContentLength}, nil
 }

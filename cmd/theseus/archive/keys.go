@@ -122,7 +122,7 @@ func trusted(c *cobra.Command, given string) (k model.TrustedKey, err error) {
 	if all := t.Keys(); len(all) == 1 {
 		return model.TrustedKey{Name: name, Key: all[0]}, nil
 	}
-	return k, fmt.Errorf("read trusted key: %s has more than one: give each of them a name", key)
+	return k, fmt.Errorf("read trusted key: %s contains more than one key: give each key its own name", key)
 }
 
 func signKeysCommand(a *cli.App) *cobra.Command {

@@ -136,7 +136,7 @@ func buildCommand(a *cli.App) *cobra.Command {
 	key.define(c.Flags(), "file with the private key to sign with; without one the package is not signed")
 	c.Flags().StringVar(&version, "version", "", "version of the binaries; for a service it overrides the version in SERVICE.yaml")
 	c.Flags().StringArrayVar(&bins, "bin", nil, "directory with theseusd and theseus for a platform, as linux/amd64=DIR (repeatable)")
-	c.Flags().StringArrayVar(&migrations, "migrations", nil, "directory with the programs of the migrations that the manifest declares for a platform, as linux/amd64=DIR (repeatable)")
+	c.Flags().StringArrayVar(&migrations, "migrations", nil, "directory with a platform's programs for the migrations in the manifest, as linux/amd64=DIR (repeatable)")
 	c.Flags().StringVar(&manifest, "manifest", "", "file with additional manifest fields")
 	c.Flags().StringVar(&notes, "notes", "", "plain-text file with notes that operators see before the upgrade")
 	c.Flags().StringVar(&format, "format", "", "zip or tar.gz (default: tar.gz if FILE ends in .tar.gz or .tgz, else zip)")
@@ -292,7 +292,7 @@ func verifyFile(a *cli.App, c *cobra.Command, file string, trust staging.Trust) 
 
 // warnUnstamped warns of a package whose programs have no version stamp.
 func warnUnstamped(a *cli.App, name string) {
-	fmt.Fprintf(a.Stderr, "warning: %s has programs without a version stamp, as those of release 87bf390 are: "+
+	fmt.Fprintf(a.Stderr, "warning: %s has programs without a version stamp, like those of release 87bf390: "+
 		"their version cannot be checked, and members of later releases refuse to stage the package\n", table.Printable(name))
 }
 

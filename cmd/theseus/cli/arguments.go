@@ -65,7 +65,7 @@ func Misread(c *cobra.Command, err error) error {
 	if errors.As(err, &answer) && answer.Code == http.StatusBadRequest {
 		text := strings.Join(answer.Messages, "; ")
 		if strings.Contains(text, "unknown field") { // the client is newer than the server
-			text += ": the member runs an older release, which does not have this option: leave it out"
+			text += ": the member runs an older release, which does not have this option: omit it"
 		}
 		return Usage(c, errors.New(text))
 	}

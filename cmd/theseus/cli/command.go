@@ -49,7 +49,7 @@ type usageError struct {
 // Usage returns a usage error. If err concerns a flag set from the environment, it names the variable.
 func Usage(c *cobra.Command, err error) error {
 	if names := ofEnvironment(c, err.Error()); len(names) > 0 {
-		err = fmt.Errorf("%w; it is from %s", err, strings.Join(names, ", "))
+		err = fmt.Errorf("%w; the value comes from %s", err, strings.Join(names, ", "))
 	}
 	return &usageError{c.CommandPath(), err}
 }

@@ -120,7 +120,7 @@ func (a *App) From(err error, value string, variables ...string) error {
 	if i < 0 {
 		return err
 	}
-	from := "; it is from " + variables[i]
+	from := "; the value comes from " + variables[i]
 	var problem *model.Problem
 	if errors.As(err, &problem) && len(problem.Messages) > 0 { // only its messages are printed
 		named := *problem

@@ -44,7 +44,7 @@ func exits() []exit {
 		{6, "conflict", "conflict, or a precondition is not met", either(
 			Answered(model.Conflict, http.StatusConflict, http.StatusPreconditionFailed),
 			Answered(model.Refused, http.StatusUnprocessableEntity))},
-		{7, "reverted", "the upgrade was rolled back: it failed, or another operator asked for that", func(err error) bool {
+		{7, "reverted", "the upgrade was rolled back: it failed, or another operator requested it", func(err error) bool {
 			var f failure
 			return errors.As(err, &f) && f.WentBack()
 		}},

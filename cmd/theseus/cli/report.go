@@ -83,7 +83,7 @@ func advice(err error) []string {
 		all = append(all, advised.Advice())
 	}
 	if errors.Is(err, client.ErrCleared) {
-		all = append(all, "theseus system upgrade status shows the members that run another version than the cluster's, and what to do")
+		all = append(all, "theseus system upgrade status shows the members whose version differs from the cluster's, and what to do")
 	}
 	switch {
 	case errors.As(err, &e) && e.Code == http.StatusUnauthorized:

@@ -60,7 +60,7 @@ func Read(path string) (b Book, err error) {
 		return b, fmt.Errorf("read the contexts: %w", err)
 	}
 	if info.Mode().Perm()&0o077 != 0 {
-		return b, model.Problemf(model.Refused, "%s has logins, and others can read it: run `chmod 600 %s`", path, path)
+		return b, model.Problemf(model.Refused, "%s contains logins and is readable by other users: run `chmod 600 %s`", path, path)
 	}
 	raw, err := textfile.ReadFile(path, 4*textfile.Limit)
 	if err == nil {
@@ -112,7 +112,7 @@ func (b *Book) Named(name string) (*Context, error) {
 	for _, c := range b.Contexts {
 		names = append(names, c.Name)
 	}
-	return nil, model.Problemf(model.NotFound, "there is no context %q; there are %q: `theseus login` makes one", name, names)
+	return nil, model.Problemf(model.NotFound, "there is no context %q; the contexts are %q: `theseus login` creates one", name, names)
 }
 
 func (b *Book) index(name string) int {

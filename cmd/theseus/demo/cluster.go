@@ -47,7 +47,7 @@ func start(ctx context.Context, dir string, r release) (c *cluster, err error) {
 	}
 	var invitation struct{ Token string }
 	if _, err := c.api.Write(ctx, "POST", "system/consensus/tokens", map[string]any{}, &invitation); err != nil {
-		return nil, fmt.Errorf("make a join token: %w", err)
+		return nil, fmt.Errorf("create a join token: %w", err)
 	}
 	secret := filepath.Join(dir, "join-token")
 	if err := os.WriteFile(secret, []byte(invitation.Token), 0o600); err != nil {
@@ -132,7 +132,7 @@ func (c *cluster) awaitVoters(ctx context.Context) error {
 		}
 		for _, p := range peers {
 			if !p.Voter {
-				return fmt.Errorf("%s has none", p.Name)
+				return fmt.Errorf("%s is not a voter", p.Name)
 			}
 		}
 		return nil

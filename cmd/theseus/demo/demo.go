@@ -67,7 +67,7 @@ func run(ctx context.Context, a *cli.App, dir string) error {
 }
 
 func tell(w io.Writer, c *cluster, r release) {
-	fmt.Fprintf(w, `Three members run, on this machine alone. Open this page in a browser:
+	fmt.Fprintf(w, `Three members are running, on this machine only. Open this page in a browser:
 
   %s/
   user admin, password %s
@@ -76,7 +76,7 @@ If the browser is on another machine, run this there first, and leave it open:
 
   ssh -N -L %[3]s:%[3]s THIS-MACHINE
 
-The browser does not know its certificate: accept it, it was made just now. Then drop one of
+The browser will warn about the newly generated certificate: accept it. Then drop one of
 these packages on the page, and start the upgrade. Unstage it before you drop the other one:
 
 `, c.members[0].endpoint(), c.password, strings.TrimPrefix(c.members[0].endpoint(), "https://"))
@@ -84,7 +84,7 @@ these packages on the page, and start the upgrade. Unstage it before you drop th
 		fmt.Fprintln(w, "  "+p)
 	}
 	fmt.Fprintf(w, `
-The same from another terminal:
+To use the CLI from another terminal:
 
   export THESEUS_ENDPOINT=%s THESEUS_CA_CERT=%s THESEUS_KEY='admin:%s'
   %s system upgrade status

@@ -88,7 +88,7 @@ func (l *load) String() string {
 	defer l.mu.Unlock()
 	said := fmt.Sprintf("%d writes, %d failed, the slowest took %d ms", l.writes, l.failed, l.slowest.Milliseconds())
 	if l.why != nil {
-		said += fmt.Sprintf("; the first that failed: %v", l.why)
+		said += fmt.Sprintf("; first failure: %v", l.why)
 	}
 	return said
 }

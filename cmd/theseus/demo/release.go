@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	badNotes = `A release with a fault: it crashes at its start.
+	badNotes = `A faulty release: it crashes at startup.
 Start the upgrade and watch the first member. It is reverted, and the others are not touched.
 Then unstage this package, and try the good one.
 `
@@ -48,7 +48,7 @@ func makeRelease(dir string) (r release, err error) {
 	found.Write(binary)
 	stamps := found.Stamps()
 	if len(stamps) != 1 {
-		return r, fmt.Errorf("%s has no version: install a release, or run `make try` in the source", path)
+		return r, fmt.Errorf("%s has no version: install a release, or run `make try` in the source tree", path)
 	}
 	// A version is replaced in place, so the demo's must be as long as the real one.
 	version := func(patch int) string {

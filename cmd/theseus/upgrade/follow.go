@@ -56,7 +56,7 @@ func checkInstances(ctx context.Context, api *client.Client, u client.Upgrade) e
 				return n.Name == m.Name && slices.Contains([]model.Step{model.StepDone, model.StepSkipped}, model.Step(n.Step))
 			}
 			if faults := m.Issues; (!m.Healthy || len(faults) > 0) && slices.ContainsFunc(u.Nodes, upgraded) {
-				return model.Problemf(model.Refused, "this package was rolled out before, and %s on %s is not sound now: %s", s.Name, m.Name, cmp.Or(m.Reason, strings.Join(faults, "; ")))
+				return model.Problemf(model.Refused, "this package was rolled out before, and %s on %s has a problem now: %s", s.Name, m.Name, cmp.Or(m.Reason, strings.Join(faults, "; ")))
 			}
 		}
 	}
@@ -180,7 +180,7 @@ func followEnd(last client.Upgrade, err error) error {
 type rolledBackError struct{ last client.Upgrade }
 
 func (e *rolledBackError) Error() string {
-	return "the upgrade was undone: " + e.last.AskedBy + " had it rolled back"
+	return "the upgrade was undone: " + e.last.AskedBy + " requested a rollback"
 }
 
 func (e *rolledBackError) WentBack() bool { return true }
@@ -201,7 +201,7 @@ func (e *upgradeFailed) Error() string {
 func (e *upgradeFailed) Advice() string {
 	const choices = "`theseus system upgrade why` shows what you can do"
 	if e.WentBack() && e.last.OfService() { // its hosts may have come from several versions
-		return "every host runs what it ran before; " + choices
+		return "every host runs its previous version; " + choices
 	}
 	if e.WentBack() && e.last.From != "" {
 		return "every member runs " + e.last.From + " now; " + choices
@@ -268,7 +268,7 @@ func hindrance(u client.Upgrade) string {
 	case u.WaitingFor != nil && u.WaitingFor.Why != "":
 		return u.WaitingFor.Why
 	case u.BeingReverted() != "":
-		return u.BeingReverted() + " is to be reverted, when every other member is up"
+		return u.BeingReverted() + " will be reverted once every other member is up"
 	case u.Held() && !u.Over():
 		return "paused by " + u.Paused.By + ": resume it with theseus system upgrade resume"
 	}

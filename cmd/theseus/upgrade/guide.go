@@ -170,7 +170,7 @@ func (g *guide) chooseMode(u client.Upgrade) error {
 // upgradeSingle upgrades a single server in one step.
 func (g *guide) upgradeSingle(api *client.Client, info model.Info) error {
 	if g.staged {
-		return model.Problemf(model.Conflict, "%s stages nothing: it upgrades itself in one step, name a FILE", api.Endpoint())
+		return model.Problemf(model.Conflict, "%s does not stage packages, but upgrades itself in one step: name a FILE", api.Endpoint())
 	}
 	in, err := g.archive("")
 	if err != nil {
@@ -186,7 +186,7 @@ func (g *guide) upgradeSingle(api *client.Client, info model.Info) error {
 // declined is the error for a declined confirmation.
 type declined struct{ then string }
 
-func (e *declined) Error() string { return "not started, as you answered: " + e.then }
+func (e *declined) Error() string { return "not started, as you declined: " + e.then }
 
 func (g *guide) agree(question, otherwise string) error {
 	if g.yes {

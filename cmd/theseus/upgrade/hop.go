@@ -33,7 +33,7 @@ func (j *multiHop) runHops() (err error) {
 		j.write(title)
 		if err := j.runHop(h, i == len(j.hops)-1); err != nil {
 			j.write("stopped in " + title + nextStep(err))
-			return cli.UnlessWaited(j.c.Context(), err, "the current hop continues; the same command takes the remaining ones")
+			return cli.UnlessWaited(j.c.Context(), err, "the current hop continues; repeat the command for the remaining hops")
 		}
 	}
 	return nil

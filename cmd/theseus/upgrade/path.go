@@ -116,11 +116,11 @@ func pendingUpgradeError(u client.Upgrade, target catalog.Item) error {
 	}
 	switch u.Status {
 	case "working":
-		remedy = "wait for its end with `theseus system upgrade status --follow`"
+		remedy = "wait for it to end with `theseus system upgrade status --follow`"
 	case "finished":
 		remedy = "end it with `theseus system upgrade complete`, or `rollback`"
 	}
-	return model.Problemf(model.Conflict, "%s is on record (%s), and is not the catalog's first hop to %s %s: %s", what, u.Status, target.Name, target.Version, remedy)
+	return model.Problemf(model.Conflict, "%s already exists (%s), and is not the catalog's first hop to %s %s: %s", what, u.Status, target.Name, target.Version, remedy)
 }
 
 // asPlan returns the path in the form of `theseus system upgrade plan`.

@@ -28,7 +28,7 @@ func TestPath_ResumesFromRecord(t *testing.T) {
 		"failed and superseded": {record("failed", "1.1.0"), "unstage"},
 		"another build":         {client.Upgrade{Status: "staged", To: "1.1.1", Archive: "sha256:other"}, "unstage"},
 		"past the target":       {record("finished", "1.3.0"), "rollback"},
-		"of a service":          {client.Upgrade{Status: "working", Service: "kv", To: "1.1.1"}, "kv 1.1.1 is on record (working)"},
+		"of a service":          {client.Upgrade{Status: "working", Service: "kv", To: "1.1.1"}, "kv 1.1.1 already exists (working)"},
 		"completed":             {client.Upgrade{Status: "finished", Service: "kv", Completed: true}, "1.1.1 1.2.0"},
 	} {
 		p, err := path{record: &c.record}.plan(hops.Position{Theseus: "1.0.0"}, items[1], items)

@@ -129,7 +129,7 @@ func readReceipt(ctx context.Context, api *client.Client, id string) (signed mod
 	}
 	r, err = receiptfile.Verify(signed, []byte(pem.String()))
 	if unknown := new(receiptfile.UnknownCAError); errors.As(err, &unknown) {
-		err = fmt.Errorf("%w; if the CA was replaced since, verify it with --file and the CA certificate of that time", err)
+		err = fmt.Errorf("%w; if the CA was replaced since, verify it with --file and the CA certificate in use at that time", err)
 	}
 	return signed, r, err
 }
@@ -178,7 +178,7 @@ func verifyFiles(a *cli.App, c *cobra.Command, names []string) error {
 	})
 	said := "verified: the cluster of this CA has signed " + model.Counted(len(all), "receipt")
 	if len(all) > 1 {
-		said += fmt.Sprintf(", and %d of them follow the one before", linked)
+		said += fmt.Sprintf(", and %d of them link to the previous receipt", linked)
 	}
 	return a.Tell(err, "%s", said)
 }

@@ -102,7 +102,7 @@ func upload(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, 
 
 // notStaged explains the state of an upload that --max-wait cut short.
 func notStaged(ctx context.Context, err error) error {
-	return cli.UnlessWaited(ctx, err, "what was received is kept for a day: the same command resumes the upload, and theseus system upgrade status shows whether the package is staged")
+	return cli.UnlessWaited(ctx, err, "the data received so far is kept for a day: the same command resumes the upload, and theseus system upgrade status shows whether the package is staged")
 }
 
 // inlineLimit is the timeout for the inline upgrade of a single server.
@@ -110,13 +110,13 @@ const inlineLimit = 15 * time.Minute
 
 // inline upgrades a single server in one request, and waits until it runs another version.
 func inline(a *cli.App, c *cobra.Command, api *client.Client, in *archive.File, before string) error {
-	p := a.Progress(in, in.Size, "the server checks it")
+	p := a.Progress(in, in.Size, "the server is checking it")
 	blob, err := api.Inline(c.Context(), p, in.Size)
 	p.End()
 	if err != nil {
 		return err
 	}
-	if err := a.Tell(nil, "accepted: %s, %s; waiting for another version than %s", blob.Path, table.Size(blob.Size), before); err != nil {
+	if err := a.Tell(nil, "accepted: %s, %s; waiting for a version other than %s", blob.Path, table.Size(blob.Size), before); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(c.Context(), inlineLimit)
@@ -142,7 +142,7 @@ func otherVersion(ctx context.Context, api *client.Client, before string) (strin
 		select {
 		case <-look.C:
 		case <-ctx.Done():
-			return "", errors.Join(fmt.Errorf("the server still says %s: %w", before, ctx.Err()), err)
+			return "", errors.Join(fmt.Errorf("the server still reports version %s: %w", before, ctx.Err()), err)
 		}
 	}
 }

@@ -94,7 +94,7 @@ func checkConflicts(o client.RunOptions) error {
 	if why := manifest.WrongUnavailable(o.MaxUnavailable); o.MaxUnavailable != "" && why != "" {
 		return errors.New("--max-unavailable " + why)
 	}
-	const waits = "the upgrade waits for theseus system upgrade complete, however long that takes: leave out one of the two"
+	const waits = "the upgrade waits for theseus system upgrade complete, with no time limit: omit one of the two flags"
 	switch {
 	case o.HoldAfter < 0:
 		return fmt.Errorf("--hold-after %d is below 0", o.HoldAfter)
@@ -111,8 +111,8 @@ func checkConflicts(o client.RunOptions) error {
 // startFlags defines runFlags plus the scheduling flags.
 func startFlags(f *pflag.FlagSet) func(*cobra.Command) (client.RunOptions, error) {
 	run := runFlags(f)
-	at := f.String("at", "", `when to start: 22:00 (the next), "2026-11-21 22:00" or RFC 3339`)
-	window := f.String("window", "", `when members may be upgraded: "22:00-04:00", "Mon-Fri 22:00-04:00 Europe/Berlin"; several with ;`)
+	at := f.String("at", "", `when to start: 22:00 (its next occurrence), "2026-11-21 22:00" or RFC 3339`)
+	window := f.String("window", "", `when members may be upgraded: "22:00-04:00", "Mon-Fri 22:00-04:00 Europe/Berlin"; separate several with ;`)
 	helptext.FlagGroup(f, "for scheduling", "at", "window")
 	return func(c *cobra.Command) (client.RunOptions, error) {
 		o, err := run(c)

@@ -148,7 +148,7 @@ func (j *multiHop) describe() []string {
 	for i, h := range j.hops {
 		line := fmt.Sprintf("  %d. %s -> %s", i+1, h.From, h.Item.Version)
 		if u := j.pending(); i == 0 && u != nil {
-			line += " (" + u.Status + "; it is continued)"
+			line += " (" + u.Status + "; it will be resumed)"
 		}
 		lines = append(lines, line)
 		for _, point := range h.OneWay {

@@ -57,7 +57,7 @@ func confirmUnstage(a *cli.App, c *cobra.Command, api *client.Client) (_ *client
 	}
 	yes, err := a.AskYes(c.Context(), question)
 	if err == nil && !yes {
-		err = errors.New("not unstaged, as you answered: nothing was changed")
+		err = errors.New("not unstaged, as you declined: nothing was changed")
 	}
 	return api, ahead, err
 }

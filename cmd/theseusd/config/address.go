@@ -47,7 +47,7 @@ func (c Config) checkCertificate() error {
 	case (c.APICert == "") != (c.APIKey == ""):
 		return errors.New("--api-cert and --api-key: set both or neither")
 	case c.APICert != "" && c.Guessed:
-		return errors.New("--api-cert: set --advertise, too, to a host name or an address that the certificate names: clients and other members reach this member by it")
+		return errors.New("--api-cert: also set --advertise to a host name or an address that the certificate names: clients and other members reach this member by it")
 	}
 	return nil
 }

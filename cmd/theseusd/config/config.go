@@ -81,7 +81,7 @@ func DefineFlags(f *pflag.FlagSet) {
 	f.String("post-hook", "", "executable to run after this member was upgraded, even if the upgrade failed (default: none)")
 	f.String("service-root", "", "prefix for all paths of adopted services, to run several members on one host (default: none)")
 	f.Bool("metrics-public", false, "serve /metrics without authentication")
-	f.String("trouble-grace", "2m", "how long a fault outside an upgrade must last before a notification, and be absent before it is over; the leader's value applies")
+	f.String("trouble-grace", "2m", "how long a fault outside an upgrade must last before a notification, and be absent before it counts as resolved; the leader's value applies")
 	f.StringArray("cors-origin", nil, "origin whose pages may use the API in a browser, as in https://tools.example.com; * allows reads from any origin (repeatable, default: none)")
 	f.StringArray("trusted-proxy", nil, "address or network of a reverse proxy whose X-Forwarded-For header names the client (repeatable, default: none)")
 	f.String("trace-endpoint", "", "OpenTelemetry collector to send traces to, by OTLP over HTTP, as in http://localhost:4318 (default: none)")

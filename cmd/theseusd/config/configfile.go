@@ -67,7 +67,7 @@ func oneMapping(raw []byte) ([]*yaml.Node, error) {
 		return nil, err
 	}
 	if err := d.Decode(&second); !errors.Is(err, io.EOF) {
-		return nil, errors.Join(errors.New("there is a second document behind a line ---: expected one"), err)
+		return nil, errors.Join(errors.New("there is a second document after a --- line: expected only one"), err)
 	}
 	root := resolveAlias(first.Content[0])
 	if root.Tag == "!!null" {
@@ -104,7 +104,7 @@ func fromNode(f *pflag.FlagSet, name string, node *yaml.Node) error {
 	for _, value := range values {
 		value = resolveAlias(value)
 		if value.Kind != yaml.ScalarNode {
-			return fmt.Errorf("%s: expected a value, not settings below it", name)
+			return fmt.Errorf("%s: expected a value, not nested settings", name)
 		}
 		if !open || value.Tag == "!!null" {
 			continue

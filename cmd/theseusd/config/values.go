@@ -56,11 +56,11 @@ func expandHome(path *string) error {
 		return err
 	}
 	if rest != "" && rest[0] != '/' {
-		return fmt.Errorf("path %q: only ~/ stands for a home directory: write the whole path", *path)
+		return fmt.Errorf("path %q: only ~/ stands for a home directory: use the full path", *path)
 	}
 	home, err := os.UserHomeDir()
 	if err != nil {
-		return fmt.Errorf("path %q: %w: write the whole path", *path, err)
+		return fmt.Errorf("path %q: %w: use the full path", *path, err)
 	}
 	*path = filepath.Join(home, rest)
 	return nil

@@ -31,7 +31,7 @@ func TestLoad_Tilde(t *testing.T) {
 	if err != nil || c.DataDir != filepath.Join(home, "theseus") || c.TrustedKeys[0] != filepath.Join(home, "release.pub") {
 		t.Errorf("%+v, %v", c, err)
 	}
-	if _, err := settings(t, nil, nil, "data-dir: ~bob/theseus"); err == nil || !strings.Contains(err.Error(), "whole path") {
+	if _, err := settings(t, nil, nil, "data-dir: ~bob/theseus"); err == nil || !strings.Contains(err.Error(), "full path") {
 		t.Errorf("another user's home: %v", err)
 	}
 

@@ -1,8 +1,8 @@
-// A button that asks before it changes something.
+// A button that asks for confirmation before it changes something.
 import { html, useState } from "../html.js";
 import { Question } from "./question.js";
 
-// run is called with the fields of the question, which are the children.
+// run is called with the dialog's form fields, which are the children.
 export function Act({ label, title, danger, run, children }) {
   const [asks, ask] = useState(false);
   return html`<button class=${danger ? "danger" : ""} onClick=${() => ask(true)}>${label}</button>

@@ -1,4 +1,4 @@
-// A button for each thing that can be done now, with its consequence.
+// A button for each available action, with its consequence.
 import { actionsOf } from "../actions.js";
 import { html, useState } from "../html.js";
 import { Moment } from "../moment.js";

@@ -1,4 +1,4 @@
-// Where an upgrade archive is dropped or chosen.
+// The drop zone and file picker for a package.
 import { html, useRef, useState } from "../html.js";
 import { size } from "../moment.js";
 import { Prose } from "./prose.js";

@@ -1,4 +1,4 @@
-// What a check has found, a card for each member, and what helps.
+// The findings of a check and their remedies, with a card for each member.
 import { columns } from "../cluster.js";
 import { html } from "../html.js";
 import { Icon } from "./icon.js";

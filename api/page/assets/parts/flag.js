@@ -1,10 +1,10 @@
-// The flag over the leader. When leadership moves it travels, and an arc shows from where.
+// The flag over the leader. It moves with the leadership, and an arc shows where it came from.
 import { html, useEffect, useRef, useState } from "../html.js";
 import { Icon } from "./icon.js";
 
 const shown = 5000; // milliseconds that the arc stays
 
-// With optional, it is no fault that nobody leads.
+// With optional, a missing leader is not shown as a fault.
 export function Flag({ members, optional }) {
   const leader = members.find((member) => member.role === "leader");
   const before = useBefore(leader?.name);
@@ -23,7 +23,7 @@ function Arc({ from, to, text }) {
     <em role="status" style=${{ left: `${(from + to) / 2}%` }}>${text}</em>`;
 }
 
-// useBefore is the value before this one, for a while after it has changed.
+// useBefore returns the previous value for a while after a change.
 function useBefore(value) {
   const last = useRef(value);
   const [before, setBefore] = useState(null);

@@ -1,4 +1,4 @@
-// What is around every view: where one is, who one is, and whether the member answers.
+// The frame around every view: navigation, the user, and the connection state.
 import { useFocusFallback } from "../focus.js";
 import { html } from "../html.js";
 import { Moment } from "../moment.js";
@@ -25,7 +25,7 @@ function Link({ seen }) {
   return html`<span class="link ${state}" role="status">${text}</span>`;
 }
 
-// Lost says how old the page is. Another member has its own address, and a login of its own.
+// Lost shows how stale the page is. It cannot switch members: each has its own address and login.
 function Lost({ seen }) {
   const others = seen.peers.filter((peer) => peer.ConsensusID !== seen.info.local_id && !peer.Offline);
   return html`<p class="lost" role="status">

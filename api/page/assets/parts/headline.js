@@ -1,4 +1,4 @@
-// The state of the cluster in a sentence, and in three numbers that stay where they are.
+// The cluster's state as one sentence and three numbers in fixed positions.
 import { quorumOf } from "../cluster.js";
 import { html } from "../html.js";
 import { impactOf } from "../impact.js";
@@ -37,7 +37,7 @@ function sentence(seen, members) {
 
 const isThrough = (member) => ["done", "skipped"].includes(member.step);
 
-// unfinished says what is left of an upgrade that is not completed.
+// unfinished describes the remaining work of an upgrade that is not completed.
 function unfinished(upgrade) {
   if (ofService(upgrade) && !upgrade["rollback-possible"]) return "The upgrade is not completed, and cannot be rolled back.";
   return upgrade.outcome === "soaking" ? "Soaking: the upgrade can still be rolled back, and completes automatically." : "The upgrade is not completed: it can still be rolled back.";
@@ -49,7 +49,7 @@ function restarting(upgrade, hosts) {
   return { title: upgrade.paused ? `The restart of ${upgrade.service} is paused` : `Restarting ${upgrade.service}`, more: upgrade["working-state"] ?? upgrade["waiting-for"]?.what };
 }
 
-// serving says what the cluster runs after all.
+// serving describes the version that the cluster ended up running.
 function serving(members) {
   const versions = [...new Set(members.map((member) => member.version))].join(" and ");
   if (members[0]?.service) return `Hosts run ${versions}.`;
@@ -85,7 +85,7 @@ function Numbers({ seen, members }) {
     <${Left} upgrade=${upgrade} />`;
 }
 
-// Left is the time to the end of what runs: of the rollout, or of the soak.
+// Left shows the time left in the rollout or the soak.
 function Left({ upgrade }) {
   const soaks = upgrade.outcome === "soaking" || (upgrade["point-of-no-return"]?.next && upgrade["waiting-for"]?.timeout !== true);
   const end = soaks ? upgrade["waiting-for"]?.until : upgrade["expected-end"];
@@ -94,7 +94,7 @@ function Left({ upgrade }) {
   return html`<${Number} ...${split(span(new Date(end) - now))} of=${soaks ? "can still be rolled back" : "left, about"} />`;
 }
 
-// split takes a duration apart for a number and what it counts.
+// split separates a duration into a number and a unit.
 function split(text) {
   const [value, ...unit] = text.split(" ");
   return { value, unit: unit.join(" ") };

@@ -4,12 +4,12 @@ import { html } from "../html.js";
 import { Flag } from "./flag.js";
 import { Icon } from "./icon.js";
 
-const length = 1200; // of the drawing; the page stretches it
+const length = 1200; // in drawing units; the page scales the drawing
 const outline = "M6 12C400 34 800 30 1194 2C1184 46 1130 84 1050 88L110 88C50 84 20 50 6 12Z";
 const strakes = "M0 34C400 52 800 48 1200 26M0 56C400 68 800 66 1200 50M0 76C400 80 800 80 1200 74";
 const waves = `M0 93q25 -4 50 0${"t50 0".repeat(23)}`;
 
-// Hull draws members as they are now, or as they were: then it may be unknown who led.
+// Hull draws the members' current or past state. For a past state the leader may be unknown.
 export function Hull({ seen, members, past }) {
   const planks = members.map((member) => ({ member, ...plankOf(member, seen) }));
   const progress = seen.upgrade ? seen.upgrade.progress : 100;
@@ -51,14 +51,14 @@ function Labels({ planks, upgrade }) {
 }
 
 function versions(member, state, upgrade) {
-  if (state !== "turn" || upgrade.restart || upgrade["from-version"] === upgrade["to-version"]) return member.version; // a restart and a patch keep it
+  if (state !== "turn" || upgrade.restart || upgrade["from-version"] === upgrade["to-version"]) return member.version; // a restart or a patch keeps the version
   const [from, to] = [member.from ?? upgrade["from-version"], member.to ?? upgrade["to-version"]];
   return directionOf(upgrade) === "back" ? `${to} → ${from}` : `${from} → ${to}`;
 }
 
 const states = { new: "current", old: "to be upgraded", turn: "being upgraded", failed: "needs attention" };
 
-// spoken is the drawing for who does not see it.
+// spoken describes the drawing for screen readers.
 function spoken(planks) {
   return planks.map(({ member, state }) => `${member.name}: ${member.version}, ${member.role}, ${states[state]}`).join("; ");
 }

@@ -1,9 +1,9 @@
-// What clients of each member noticed, in the course of time.
+// The impact on each member's clients over time.
 import { html } from "../html.js";
 import { millis, Moment, span } from "../moment.js";
 
-const length = 600; // of the drawing; the page stretches it
-const slow = 250; // milliseconds that a person notices
+const length = 600; // in drawing units; the page scales the drawing
+const slow = 250; // the delay, in milliseconds, that a person notices
 const legend = { quick: `answered within ${slow} ms`, slow: "answered later", bad: "a request failed" };
 
 export function Impact({ members }) {

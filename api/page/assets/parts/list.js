@@ -1,8 +1,8 @@
-// A view that is a table of what the API lists.
+// A view that shows an API list as a table.
 import { html } from "../html.js";
 import { Prose } from "./prose.js";
 
-// Columns have a title, what they show of a row, and whether a phone has no room for them. above
+// Each column has a title, a function that renders its cell, and a flag that hides it on phones. above
 // goes between the headline and the table.
 export function List({ title, note, read, rows, columns, empty, above, children }) {
   return html`

@@ -1,4 +1,4 @@
-// A member in full: what it runs, and what it does in the upgrade.
+// A member's card: its version and its progress in the upgrade.
 import { directionOf, hasTurn, plankOf, shortly } from "../cluster.js";
 import { html } from "../html.js";
 import { Moment, span } from "../moment.js";
@@ -31,13 +31,13 @@ function Version({ member, seen }) {
     <code title=${member.image}>${shortly(member.image)}</code></p>`;
 }
 
-// targetOf is the version that members are on their way to; "": they are at rest.
+// targetOf returns the version that members are moving to, or "" if there is none.
 function targetOf(upgrade) {
   if (!upgrade || upgrade.completed || upgrade.outcome === "rolled-back") return "";
   return upgrade[directionOf(upgrade) === "back" ? "from-version" : "to-version"];
 }
 
-// hostTarget is targetOf for a host of a service. It goes by the step: a patch keeps the version.
+// hostTarget is targetOf for a host of a service. It uses the step, because a patch keeps the version.
 function hostTarget(host, upgrade) {
   if (upgrade.restart || !targetOf(upgrade) || host.step === "probation") return "";
   if (directionOf(upgrade) === "back") return host.step === "reverted" ? "" : host.from;

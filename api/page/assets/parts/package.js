@@ -1,4 +1,4 @@
-// What is staged: who has signed it, and what its builder says.
+// The staged package: its signer and its notes for operators.
 import { shortly } from "../cluster.js";
 import { html } from "../html.js";
 import { Moment, size } from "../moment.js";
@@ -20,14 +20,14 @@ export function Package({ upgrade, made, problem }) {
   </div><//>`;
 }
 
-// Signer is whose signature the member that answers has verified.
+// Signer shows the signer, as verified by the member that serves the page.
 function Signer({ made }) {
   if (!made.signer) return html`<${Icon} name="warning" />nobody`;
   const names = made.keys.map((key) => key.name).join(", ");
   return html`<${Icon} name=${made.trusted ? "check" : "warning"} />key ${made.signer}, ${made.trusted ? `trusted as ${names}` : "not trusted"}`;
 }
 
-// Staged is who has brought it, and when: the first line of the transcript says so, until there are too many.
+// Staged shows who staged the package and when, from the transcript's first line, unless that line was trimmed.
 function Staged({ upgrade }) {
   const said = /^(\S+) staged .* by ([^:]+)/.exec(upgrade.transcript[0]);
   return said && html`staged by ${said[2]} at <${Moment} at=${said[1]} />`;

@@ -1,4 +1,4 @@
-// What will happen, and until when it can be undone.
+// The upgrade plan, and how long a rollback stays possible.
 import { html } from "../html.js";
 import { millis, span } from "../moment.js";
 import { Prose } from "./prose.js";

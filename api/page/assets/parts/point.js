@@ -19,7 +19,7 @@ export function Point({ upgrade }) {
   </section>`;
 }
 
-// Passes says how far each service is, if the package has several.
+// Passes shows each service's progress, if the package has several.
 export function Passes({ upgrade }) {
   if (!(upgrade.passes?.length > 1)) return null;
   return html`<ol class="passes" aria-label="Services of the package, in order">

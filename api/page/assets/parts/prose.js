@@ -1,4 +1,4 @@
-// Text from a member, with its times, digests and commands as people read them.
+// Formats the times, digests and commands in a member's message for display.
 import { shortly } from "../cluster.js";
 import { html } from "../html.js";
 import { Moment } from "../moment.js";

@@ -1,4 +1,4 @@
-// A question before something is changed. What refuses it is shown in its place. Without run it
+// A confirmation dialog for a change. If the change is refused, the dialog shows the error. Without run it
 // only shows its children.
 import { html, useEffect, useRef, useState } from "../html.js";
 import { Prose } from "./prose.js";

@@ -1,4 +1,4 @@
-// The steps of one member on its way through an upgrade, and how long each took.
+// One member's upgrade steps, and how long each took.
 import { way, words } from "../cluster.js";
 import { html } from "../html.js";
 import { span, useClock } from "../moment.js";

@@ -1,4 +1,4 @@
-// What helps, with a button for each command in it that is one request.
+// A remedy, with a button for each of its commands that maps to a single request.
 import { html } from "../html.js";
 import { Act } from "./act.js";
 import { Prose } from "./prose.js";

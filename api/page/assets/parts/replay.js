@@ -20,8 +20,8 @@ export function Replay({ past, lines }) {
   </div>`;
 }
 
-// membersAt is where each member stood: the last step that it had taken by then. In a rollback
-// it runs the version before from its probation on.
+// membersAt returns each member's last step at a transcript line. In a rollback a member
+// runs the previous version from the start of its probation.
 function membersAt(past, line, back) {
   const upgraded = back ? ["claimed", "draining", "leaving", "done"] : ["probation", "done"];
   return past.members.map((member) => {

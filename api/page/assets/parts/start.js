@@ -1,8 +1,8 @@
-// What may be said at the start of an upgrade.
+// The options for starting an upgrade.
 import { html } from "../html.js";
 import { ofService } from "../services.js";
 
-// StartOptions offers the soft findings of a check to be accepted, by name.
+// StartOptions lets the operator accept a check's soft findings, by name.
 export function StartOptions({ report, upgrade }) {
   const unit = ofService(upgrade) ? "host" : "member";
   const found = [...(report?.findings ?? []), ...(report?.members ?? []).flatMap((member) => member.findings)];
@@ -34,7 +34,7 @@ function End({ upgrade, unit }) {
   </select></label>`;
 }
 
-// optionsIn are the options of a run that a form has.
+// optionsIn returns the run options in a form.
 export function optionsIn(form) {
   const options = {};
   const [at, end, ignore] = [form.get("at"), form.get("end"), form.getAll("ignore")];

@@ -1,4 +1,4 @@
-// The turn of each member in an upgrade, beside those of the others.
+// A timeline of all members' turns in an upgrade.
 import { html } from "../html.js";
 import { Moment, span } from "../moment.js";
 
@@ -16,7 +16,7 @@ export function Timeline({ past, lines }) {
   </div>`;
 }
 
-// Soaked is how long the upgrade could still be rolled back: often a hundred times as long as the rest.
+// Soaked shows how long a rollback stayed possible, often a hundred times as long as the rollout.
 function Soaked({ past, lines }) {
   const end = past.completed && lines.findLast((line) => line.completed);
   return end && html`<li>then soaked for ${span(new Date(end.at) - new Date(past.ended))}, and was completed at <${Moment} at=${end.at} /></li>`;

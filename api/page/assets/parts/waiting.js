@@ -1,4 +1,4 @@
-// What the upgrade waits for, and until when: nothing stands still without a reason.
+// Shows what the upgrade is waiting for, and its deadline.
 import { html } from "../html.js";
 import { Moment, useClock } from "../moment.js";
 import { Icon } from "./icon.js";

@@ -1,4 +1,4 @@
-// What the API can do, as its description says, and what it answers now.
+// The API's routes, from the OpenAPI description, with their live responses.
 import { html, useState } from "../html.js";
 import { Prose } from "../parts/prose.js";
 import { useDescription } from "../read.js";
@@ -38,7 +38,7 @@ function Detail({ call, doc, session }) {
 
 const schemaIn = (one) => one?.content?.["application/json"]?.schema;
 
-// Now shows what a route answers at present.
+// Now shows a route's current response.
 function Now({ path, session }) {
   const [answer, setAnswer] = useState("");
   const ask = () => session.client.get(path).then((said) => setAnswer(JSON.stringify(said, null, 2)), (error) => setAnswer(error.message));

@@ -4,7 +4,7 @@ import { List } from "../parts/list.js";
 import { Prose } from "../parts/prose.js";
 import { useRead } from "../read.js";
 
-const size = 50; // acts on a page
+const size = 50; // entries per page
 const classes = { upgrade: "upgrades", admin: "members and users", work: "jobs, backups and leadership", data: "data", login: "logins", refused: "what was refused" };
 
 export function Audit({ session }) {

@@ -1,7 +1,7 @@
 import { html, useState } from "../html.js";
 import { logIn } from "../session.js";
 
-// Login asks who it is. notice says why it asks again.
+// Login is the login form. notice explains why the user must log in again.
 export function Login({ notice, entered }) {
   const [state, setState] = useState({ problem: notice });
   const submit = async (event) => {

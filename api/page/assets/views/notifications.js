@@ -8,7 +8,7 @@ import { useDescription, useRead } from "../read.js";
 export function Notifications({ session }) {
   const { client } = session;
   const receivers = useRead(session, "notifications", 5000);
-  const [key, setKey] = useState(null); // of the webhook that was just added
+  const [key, setKey] = useState(null); // the key of the webhook that was just added
   const [test, setTest] = useState(null);
   const may = session.may("admin");
   const path = (name) => `notifications/${encodeURIComponent(name)}`;

@@ -1,4 +1,4 @@
-// The cluster as it is now.
+// The cluster's current state.
 import { columns } from "../cluster.js";
 import { html } from "../html.js";
 import { Moment } from "../moment.js";
@@ -21,7 +21,7 @@ import { ServiceSummary } from "./services.js";
 const shown = 12; // lines of the transcript
 
 export function Now({ seen, session, uploads }) {
-  const { upgrade, members, services } = useSubject(seen, session); // what is completed is in the story
+  const { upgrade, members, services } = useSubject(seen, session); // completed upgrades are shown in the history
   const wait = upgrade?.["waiting-for"];
   const issues = seen.upgrade?.issues ?? seen.info.errors;
   return html`
@@ -53,7 +53,7 @@ const Issues = ({ issues, session }) => html`<ul class="issues">
   ${issues.map((issue) => html`<li key=${issue}><${Icon} name="warning" /><div><${Remedy} text=${issue} session=${session} /></div></li>`)}
 </ul>`;
 
-// Rest is what there is to see and to do while no upgrade is staged.
+// Rest is the view while no upgrade is staged.
 function Rest({ session, uploads }) {
   const { data } = useRead(session, "system/upgrade/history?limit=1", 30000);
   const last = data?.[0];

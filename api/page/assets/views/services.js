@@ -55,7 +55,7 @@ function Restart({ service, session }) {
   <//>`;
 }
 
-// ServiceSummary is a line for each service, for the view of a cluster at rest.
+// ServiceSummary shows a line for each service while no upgrade is staged.
 export function ServiceSummary({ services }) {
   return html`<ul class="issues">${services.map((service) => {
     const healthy = service.Members.filter((host) => host.Healthy).length;

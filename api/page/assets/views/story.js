@@ -1,4 +1,4 @@
-// Upgrades of the past: how they ended, and what happened.
+// Past upgrades: their outcomes and transcripts.
 import { html, useState } from "../html.js";
 import { millis, Moment, span } from "../moment.js";
 import { Icon } from "../parts/icon.js";
@@ -53,20 +53,20 @@ function Past({ id, session, news }) {
     </div>`;
 }
 
-// Outcomes are the steps of each member, how long they took, and how it ended.
+// Outcomes shows each member's steps, their durations, and the member's outcome.
 const Outcomes = ({ members }) => html`<ul class="outcomes">${members.map((member) => html`<li key=${member.id + member.service}>
   <h3>${member.name} <small>${member.service && `${member.service} `}${member.from === member.runs ? `${member.from}${member.service && member.step === "done" ? "" : ", as before"}` : `${member.from} → ${member.runs || "unknown"}`}</small></h3>
   <${Rail} member=${member} />
   ${member.reason && html`<p><small><${Prose} text=${member.reason} /></small></p>`}
 </li>`)}</ul>`;
 
-// Export saves all that is known of an upgrade, as the API has it.
+// Export saves all of the API's data about an upgrade.
 function Export({ past, session }) {
   const name = `upgrade-${past.service ? `${past.service}-` : ""}${past.from}-to-${past.to}-${past.id}.json`;
   return html`<${Receipt} id=${past.id} session=${session} /> <button onClick=${() => save(name, [JSON.stringify(past, null, 2)], "application/json")}>Export as JSON</button>`;
 }
 
-// Receipt saves what the cluster has signed. It makes it some seconds after the end.
+// Receipt saves the signed receipt, which the cluster creates a few seconds after the upgrade ends.
 function Receipt({ id, session }) {
   const [problem, setProblem] = useState("");
   const fetch = () => session.client.get(`system/upgrade/history/${id}/receipt`).then((signed) => save(`receipt-${id}.json`, [JSON.stringify(signed)], "application/json"), (error) => setProblem(error.message));

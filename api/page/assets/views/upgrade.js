@@ -1,4 +1,4 @@
-// From an archive to the start of an upgrade: upload, plan and findings.
+// The steps before an upgrade starts: upload, plan and findings.
 import { html, useEffect, useState } from "../html.js";
 import { Actions } from "../parts/actions.js";
 import { Drop } from "../parts/drop.js";
@@ -31,7 +31,7 @@ export function Upgrade({ seen, session, uploads }) {
 // Staged offers the start once the package and the findings are shown, or the reason why they cannot be.
 function Staged({ upgrade, session }) {
   const read = useRead(session, "system/upgrade/package", 30000, upgrade.archive);
-  const made = read.data?.digest === upgrade.archive ? read.data : null; // not that of the package before
+  const made = read.data?.digest === upgrade.archive ? read.data : null; // ignore the previous package's result
   const prepared = usePrepared(session, upgrade);
   const staged = upgrade.status === "staged";
   const shown = (made || read.problem) && (!staged || prepared.report || prepared.problem);
@@ -44,8 +44,8 @@ function Staged({ upgrade, session }) {
     ${prepared.plan?.steps && html`<${Panel} title="Plan"><${Plan} plan=${prepared.plan} upgrade=${upgrade} /><//>`}`;
 }
 
-// usePrepared is what is asked once of each archive that is staged: the plan, and what a check
-// finds. The check has every member try the new version.
+// usePrepared fetches the plan and the check's findings, once for each staged package.
+// The check runs the new version on every member.
 function usePrepared(session, upgrade) {
   const [found, setFound] = useState({});
   const archive = upgrade?.status === "staged" ? upgrade.archive : null;

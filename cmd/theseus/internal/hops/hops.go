@@ -133,7 +133,7 @@ func Plan(p Position, target catalog.Item, items []catalog.Item) (path []Hop, wa
 	case p.Runs(target):
 		return nil, nil, fmt.Errorf("the cluster runs %s %s already: %w", target.Name, target.Version, ErrArrived)
 	case p.Ahead(target):
-		return nil, nil, model.Problemf(model.Refused, "%s %s is older than a version that runs, and a downgrade is not supported: name a later version; `theseus status` shows the running ones", target.Name, target.Version)
+		return nil, nil, model.Problemf(model.Refused, "%s %s is older than a running version, and a downgrade is not supported: name a later version; `theseus status` shows the running ones", target.Name, target.Version)
 	}
 	steps := slices.DeleteFunc(slices.Clone(items), func(it catalog.Item) bool {
 		return it.Name != target.Name || it.Channel != catalog.Stable || !manifest.Lower(it.Version, target.Version)
@@ -166,7 +166,7 @@ func ofTheseus(p Position, steps []catalog.Item) (path []Hop, warnings []string,
 		path = append(path, Hop{From: h.From, Item: byReference[h.Source]})
 	}
 	if len(missing) > 0 {
-		return nil, nil, model.Problemf(model.Refused, "there is no upgrade path from %s to %s: the catalog has no stable package of %s %s: add what is missing, and build the catalog again",
+		return nil, nil, model.Problemf(model.Refused, "there is no upgrade path from %s to %s: the catalog has no stable package of %s %s: add the missing package, and build the catalog again",
 			p.Theseus, steps[0].Version, staging.Product, strings.Join(missing, ", "))
 	}
 	return path, way.Warn, nil

@@ -49,7 +49,7 @@ type Runner struct {
 // Run makes the backups that are due while this member leads, and removes this member's expired
 // ones, until ctx is done.
 func (r *Runner) Run(ctx context.Context) error {
-	return jobs.Poll(ctx, time.Second, r.Log, "could not follow the backup schedule; trying again",
+	return jobs.Poll(ctx, time.Second, r.Log, "could not run the backup schedule; trying again",
 		func(ctx context.Context) error { return r.pass(ctx, time.Now()) })
 }
 

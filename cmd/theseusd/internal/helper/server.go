@@ -141,7 +141,7 @@ func (c *call) readRequest() (q host.Request, err error) {
 		var part []byte
 		part, err = c.in.ReadSlice('\n')
 		if line = append(line, part...); len(line) > maxRequest {
-			return q, model.Problemf(model.TooLarge, "a request to the root helper may have %d bytes", maxRequest)
+			return q, model.Problemf(model.TooLarge, "a request to the root helper may have at most %d bytes", maxRequest)
 		}
 	}
 	if err != nil {
@@ -149,7 +149,7 @@ func (c *call) readRequest() (q host.Request, err error) {
 	}
 	var version struct{ Protocol int }
 	if json.Unmarshal(line, &version) == nil && version.Protocol != host.Protocol {
-		return q, model.Problemf(model.Refused, "the root helper speaks protocol %d, and theseusd %d: install the deb or rpm of the cluster's version", host.Protocol, version.Protocol)
+		return q, model.Problemf(model.Refused, "the root helper speaks protocol %d, but theseusd speaks %d: install the deb or rpm of the cluster's version", host.Protocol, version.Protocol)
 	}
 	if err = strictjson.Decode(line, &q); err == nil && !plainName().MatchString(q.Member) {
 		err = fmt.Errorf("a member that manages services needs a name of letters, digits and _.:@-, not %.64q", q.Member)

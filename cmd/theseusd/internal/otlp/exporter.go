@@ -140,9 +140,9 @@ func (x *Exporter) send(ctx context.Context, spans []trace.Span) {
 		if err == nil {
 			err = errors.New("the collector is too slow: the span queue is full")
 		}
-		x.Log.Warn("spans are dropped until the trace collector takes them", "collector", host(x.URL), "error", err)
+		x.Log.Warn("spans are dropped until the trace collector accepts them", "collector", host(x.URL), "error", err)
 	case missed == 0 && x.dropped > 0:
-		x.Log.Info("the trace collector takes spans again", "collector", host(x.URL), "dropped", x.dropped)
+		x.Log.Info("the trace collector accepts spans again", "collector", host(x.URL), "dropped", x.dropped)
 		x.dropped = 0
 	}
 	x.dropped += missed
@@ -170,7 +170,7 @@ func (x *Exporter) post(ctx context.Context, spans []trace.Span) error {
 	defer answer.Body.Close()
 	text, _ := io.ReadAll(io.LimitReader(answer.Body, 64<<10)) // the status counts, even if the body breaks off
 	if answer.StatusCode/100 != 2 {
-		return fmt.Errorf("it answers %s", answer.Status)
+		return fmt.Errorf("the collector returned %s", answer.Status)
 	}
 	if p := partialSuccessIn(text); p.rejected > 0 {
 		return p
