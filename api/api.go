@@ -174,7 +174,7 @@ func (a *API) SetReady(d Deps) {
 	a.notified = notificationRoutes{notifier: d.Notifier, records: d.Store, access: a.access}
 	// Open the metrics before the gate, so that their durations never start earlier than a client's
 	// first response.
-	a.metrics.Open(metrics.Sources{Self: d.Self, Process: d.Process, Cluster: d.Cluster, Status: d.Status, Records: d.Store, Checks: a.gate.holding, Restart: a.restart.last})
+	a.metrics.Open(metrics.Sources{Self: d.Self, Process: d.Process, Cluster: d.Cluster, Status: d.Status, Records: d.Store, Checks: a.gate.readinessChecks, Restart: a.restart.last})
 	a.gate.open(d)
 }
 

@@ -35,7 +35,7 @@ func TestAudit_RecordsUserChanges(t *testing.T) {
 
 	acts := m.acts(t, "")
 
-	var said []string
+	var entries []string
 	for i, a := range acts {
 		if a.Actor != (model.Actor{By: "admin", From: "192.0.2.1", Through: "n1"}) || a.At == "" {
 			t.Errorf("%+v", a)
@@ -44,10 +44,10 @@ func TestAudit_RecordsUserChanges(t *testing.T) {
 			t.Errorf("%d comes after %d", a.Index, acts[i-1].Index)
 		}
 		what, _, _ := strings.Cut(a.What, ", good until")
-		said = append(said, what)
+		entries = append(entries, what)
 	}
 	want := []string{"deleted profile web", "got a token for admin", "removed param key of profile web", "set param key of profile web", "created profile web"}
-	if diff := cmp.Diff(want, said); diff != "" {
+	if diff := cmp.Diff(want, entries); diff != "" {
 		t.Error(diff)
 	}
 	if strings.Contains(fmt.Sprint(acts), "hunter2") {

@@ -28,11 +28,11 @@ func (a *backupScheduleRoutes) get(http.Header, *http.Request) (int, any, error)
 }
 
 func (a *backupScheduleRoutes) put(h http.Header, r *http.Request) (int, any, error) {
-	asked := model.BackupSchedule{Keep: backupschedule.DefaultKeep}
-	if err := rest.ReadStrict(r, &asked); err != nil {
+	requested := model.BackupSchedule{Keep: backupschedule.DefaultKeep}
+	if err := rest.ReadStrict(r, &requested); err != nil {
 		return 0, nil, err
 	}
-	schedule, err := backupschedule.Normalize(asked)
+	schedule, err := backupschedule.Normalize(requested)
 	if err != nil {
 		return 0, nil, model.Problemf(model.Malformed, "%v", err).About("backups", "schedule")
 	}

@@ -49,11 +49,11 @@ func (m *member) events(t *testing.T, query string, header ...string) (all []mod
 }
 
 // names returns a short description of each event.
-func names(all []model.Event) (said []string) {
+func names(all []model.Event) (labels []string) {
 	for _, e := range all {
-		said = append(said, fmt.Sprintf("%s.%s.%s by %s", e.Type, e.Action, e.Key, e.Principal))
+		labels = append(labels, fmt.Sprintf("%s.%s.%s by %s", e.Type, e.Action, e.Key, e.Principal))
 	}
-	return said
+	return labels
 }
 
 func TestEvents_ResumeExactlyOnce(t *testing.T) {
@@ -167,8 +167,8 @@ func TestEvents_ResetAfterGap(t *testing.T) {
 			t.Errorf("%s: got %+v, and ended at %s", name, all, last)
 			continue
 		}
-		if told := fmt.Sprint(all[0].Object); !strings.Contains(told, at) || !strings.Contains(told, "/api/v3/profiles") {
-			t.Errorf("%s: told %s", name, told)
+		if object := fmt.Sprint(all[0].Object); !strings.Contains(object, at) || !strings.Contains(object, "/api/v3/profiles") {
+			t.Errorf("%s: told %s", name, object)
 		}
 	}
 }

@@ -41,8 +41,8 @@ func (g *gate) open(d Deps) {
 // starting returns why this member does not serve yet.
 func (g *gate) starting() *model.Problem {
 	why := "its store is not open yet"
-	if said := g.awaited.Load(); said != nil {
-		why = *said
+	if reason := g.awaited.Load(); reason != nil {
+		why = *reason
 	}
 	return model.Problemf(model.Unavailable, "this member is starting: %s", why)
 }

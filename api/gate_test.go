@@ -151,11 +151,11 @@ func TestS11_StoppedStoreRefuses(t *testing.T) {
 func TestErrors_StoreConflict(t *testing.T) {
 	for err, kind := range map[error]model.Kind{fsm.ErrConflict: model.Conflict, fsm.ErrGate: model.Conflict,
 		fsm.ErrNotFound: model.NotFound, context.Canceled: model.Unavailable} {
-		if said := translated(errors.Join(errors.New("propose"), err)); model.KindOf(said) != kind {
-			t.Errorf("%v: %v", err, said)
+		if problem := translated(errors.Join(errors.New("propose"), err)); model.KindOf(problem) != kind {
+			t.Errorf("%v: %v", err, problem)
 		}
 	}
-	if said := translated(strconv.ErrRange); model.KindOf(said) != "" {
-		t.Errorf("an internal error is exposed: %v", said)
+	if problem := translated(strconv.ErrRange); model.KindOf(problem) != "" {
+		t.Errorf("an internal error is exposed: %v", problem)
 	}
 }

@@ -62,8 +62,8 @@ func (g *gate) readyz(_ http.Header, r *http.Request) (int, any, error) {
 	return 0, nil, &model.Problem{Kind: model.Unavailable, Messages: bad}
 }
 
-// holding returns whether each readiness condition holds, by name.
-func (g *gate) holding() map[string]bool {
+// readinessChecks returns whether each readiness condition holds, by name.
+func (g *gate) readinessChecks() map[string]bool {
 	all := map[string]bool{}
 	for _, c := range g.checks() {
 		all[c.name] = c.reason == ""

@@ -82,8 +82,8 @@ func (a *historyRoutes) lines(_ http.Header, r *http.Request) (int, any, error) 
 	return http.StatusOK, all, err
 }
 
-// linesNow returns the parsed transcript of the upgrade on record.
-func (a *historyRoutes) linesNow(http.Header, *http.Request) (int, any, error) {
+// currentLines returns the parsed transcript of the upgrade on record.
+func (a *historyRoutes) currentLines(http.Header, *http.Request) (int, any, error) {
 	p, err := ledger.Ledger{Records: a.records}.Look()
 	if err != nil {
 		return 0, nil, err

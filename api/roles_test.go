@@ -50,14 +50,14 @@ func TestRoles_ByRoute(t *testing.T) {
 				t.Fatalf("%s: testdata/roles.txt does not say who may use it", route)
 			}
 			w := m.do(r.Method, filled(r), "{}")
-			said := "this needs the role " + least + `, but admin has the role "` + role + `"`
+			message := "this needs the role " + least + `, but admin has the role "` + role + `"`
 			var answer model.Error
 			if w.Code == http.StatusForbidden {
 				if err := json.Unmarshal(w.Body.Bytes(), &answer); err != nil {
 					t.Fatal(err)
 				}
 			}
-			refused := strings.Contains(strings.Join(answer.Messages, ""), said)
+			refused := strings.Contains(strings.Join(answer.Messages, ""), message)
 			if may := least == "anybody" || i >= slices.Index(order, least); refused == may || w.Code == http.StatusUnauthorized {
 				t.Errorf("%s as %s: got %d %s; the minimum role is %s", route, role, w.Code, w.Body, least)
 			}

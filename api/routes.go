@@ -64,8 +64,8 @@ func kindOfUsers() listing.Kind { return listing.Of[model.Account]("users", "Nam
 
 func kindOfJobs() listing.Kind { return listing.Of[model.Job]("jobs", "id") }
 
-// vital returns a read endpoint that works even if the store has stopped.
-func (a *API) vital(needed access.Role, h rest.Handler) rest.Endpoint {
+// alwaysReadable returns a read endpoint that works even if the store has stopped.
+func (a *API) alwaysReadable(needed access.Role, h rest.Handler) rest.Endpoint {
 	return a.known(needed, a.gate.current(h)).Asks("consistent")
 }
 
@@ -115,7 +115,7 @@ func (a *API) routeMember() {
 	r.Get("/page/*", a.open(page.Asset))
 	r.Get("/upgradeprogress", a.open(a.gate.atOnce(a.tracked.getOpen)))
 	r.Get("/metrics", a.router.Endpoint(a.scrape, a.gate.whenStarted, a.unlessPublic(viewer)))
-	r.Get(rest.Root+"/info", a.vital(viewer, a.member.info))
+	r.Get(rest.Root+"/info", a.alwaysReadable(viewer, a.member.info))
 	r.Get(rest.Root+"/audit", a.read(viewer, a.past.listActs).Asks("limit", "before", "class"))
 	r.Get(rest.Root+"/features", a.list(viewer, listing.Of[model.Feature]("features", "name"), a.inspected.features))
 	r.Post(rest.Root+"/system/restart", a.write(operator, a.restart.start).WithBody())
@@ -251,10 +251,10 @@ func (a *API) routeUpgrade() {
 	r.Post(upgrade+"/rollback", a.write(operator, a.gate.named(a.rollout.rollback)))
 	r.Post(upgrade+"/complete", a.write(operator, a.gate.named(a.rollout.complete)).WithBody())
 
-	r.Get(upgrade+"/status", a.vital(viewer, a.tracked.get))
+	r.Get(upgrade+"/status", a.alwaysReadable(viewer, a.tracked.get))
 	r.Get(upgrade+"/progress", a.read(viewer, a.tracked.getProgress))
 	lines := listing.Of[transcript.Line]("transcript", "")
-	r.Get(upgrade+"/transcript", a.list(viewer, lines, a.past.linesNow))
+	r.Get(upgrade+"/transcript", a.list(viewer, lines, a.past.currentLines))
 	r.Get(upgrade+"/history", a.list(viewer, listing.Of[report.Past]("history", "id"), a.past.list))
 	r.Get(upgrade+"/history/{id}", a.read(viewer, a.past.get))
 	r.Get(upgrade+"/history/{id}/transcript", a.list(viewer, lines, a.past.lines))
@@ -265,7 +265,7 @@ func (a *API) routeConsensus() {
 	const consensus = rest.Root + "/system/consensus"
 	r, c := a.router, &a.consensus
 	peers := listing.Of[model.Peer]("peers", "ConsensusID")
-	r.Get(consensus+"/peers", peers.Endpoint(a.vital(viewer, peers.Of(c.peers))))
+	r.Get(consensus+"/peers", peers.Endpoint(a.alwaysReadable(viewer, peers.Of(c.peers))))
 	r.Get(consensus+"/leader", a.read(viewer, c.getLeader))
 	r.Get(consensus+"/active", a.read(viewer, c.getLeader))
 	r.Get(consensus+"/id", a.read(viewer, c.ownID))

@@ -121,11 +121,11 @@ func TestStage_VersionRules(t *testing.T) {
 		if err := json.Unmarshal(w.Body.Bytes(), &e); err != nil || len(e.Messages) != 1 {
 			t.Fatalf("%s: %v: %s", row.what, err, w.Body)
 		}
-		said := fmt.Sprintf("%d %s", w.Code, e.Messages[0])
-		if strings.Contains(said, errPassedRules.Error()) {
-			said = "may go"
+		summary := fmt.Sprintf("%d %s", w.Code, e.Messages[0])
+		if strings.Contains(summary, errPassedRules.Error()) {
+			summary = "may go"
 		}
-		fmt.Fprintf(&got, "%s: %s to %s: %s\n", row.what, row.from, row.to, said)
+		fmt.Fprintf(&got, "%s: %s to %s: %s\n", row.what, row.from, row.to, summary)
 	}
 	goldenFile(t, "testdata/rules.txt", got.String())
 }

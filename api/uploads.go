@@ -66,7 +66,7 @@ func stagedStatus(came upload.Outcome) int {
 
 // received returns an upload's progress.
 func (a *uploadRoutes) received(_ http.Header, r *http.Request) (int, any, error) {
-	digest, err := digestAsked(r)
+	digest, err := requestedDigest(r)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -95,46 +95,46 @@ func (a *uploadRoutes) inline(_ http.Header, r *http.Request) (int, any, error) 
 // readUpload parses the query and headers that describe an upload.
 func readUpload(r *http.Request) (up upload.Request, err error) {
 	up = upload.Request{By: rest.User(r), Total: max(0, r.ContentLength), Exclude: rest.QueryList(r, "exclude")}
-	if up.Digest, err = digestAsked(r); err != nil {
+	if up.Digest, err = requestedDigest(r); err != nil {
 		return up, err
 	}
 	if up.Digest != "" {
 		rest.Resumable(r)
 	}
-	said := r.Header.Get("Content-Range")
-	if said == "" {
+	value := r.Header.Get("Content-Range")
+	if value == "" {
 		return up, nil
 	}
 	if up.Digest == "" {
 		return up, model.Problemf(model.Malformed, "Content-Range: a partial upload is identified by its digest: add the query ?sha256=<hex of the whole archive>")
 	}
-	up.Part, up.Total, err = parseRange(said)
+	up.Part, up.Total, err = parseRange(value)
 	if err == nil && up.Part.From != upload.NoBytes && r.ContentLength >= 0 && r.ContentLength != up.Part.Until-up.Part.From {
-		err = model.Problemf(model.Malformed, "Content-Range: %s is %d bytes, but the body has %d", said, up.Part.Until-up.Part.From, r.ContentLength)
+		err = model.Problemf(model.Malformed, "Content-Range: %s is %d bytes, but the body has %d", value, up.Part.Until-up.Part.From, r.ContentLength)
 	}
 	return up, err
 }
 
-// digestAsked returns the hex SHA-256 that names an upload, or "".
-func digestAsked(r *http.Request) (string, error) {
-	said, came, err := rest.QueryValue(r, "sha256")
+// requestedDigest returns the hex SHA-256 that names an upload, or "".
+func requestedDigest(r *http.Request) (string, error) {
+	value, came, err := rest.QueryValue(r, "sha256")
 	if !came || err != nil {
 		return "", err
 	}
-	raw, err := hex.DecodeString(strings.TrimPrefix(said, "sha256:"))
+	raw, err := hex.DecodeString(strings.TrimPrefix(value, "sha256:"))
 	if err != nil || len(raw) != 32 {
-		return "", model.Problemf(model.Malformed, "sha256: %q is not a SHA-256 in hex: expected 64 digits", said)
+		return "", model.Problemf(model.Malformed, "sha256: %q is not a SHA-256 in hex: expected 64 digits", value)
 	}
 	return hex.EncodeToString(raw), nil
 }
 
 // parseRange parses "bytes A-B/TOTAL", with both ends included (RFC 9110, 14.4), or "bytes */TOTAL"
 // for an empty body.
-func parseRange(said string) (*upload.Part, int64, error) {
+func parseRange(value string) (*upload.Part, int64, error) {
 	bad := func(why string) (*upload.Part, int64, error) {
-		return nil, 0, model.Problemf(model.Malformed, "Content-Range: %q %s: expected bytes FIRST-LAST/TOTAL", said, why)
+		return nil, 0, model.Problemf(model.Malformed, "Content-Range: %q %s: expected bytes FIRST-LAST/TOTAL", value, why)
 	}
-	rest, isBytes := strings.CutPrefix(said, "bytes ")
+	rest, isBytes := strings.CutPrefix(value, "bytes ")
 	span, whole, cut := strings.Cut(rest, "/")
 	total, err := strconv.ParseUint(whole, 10, 62)
 	if !isBytes || !cut || err != nil || total == 0 {

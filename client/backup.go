@@ -44,7 +44,7 @@ func (c *Client) download(ctx context.Context, path string, w io.Writer) (size i
 		if res.StatusCode >= 400 {
 			return 0, &Refusal{c.Endpoint(), refusal(res.StatusCode, body)}
 		}
-		return 0, &Refusal{c.Endpoint(), strange(res.StatusCode, body)}
+		return 0, &Refusal{c.Endpoint(), foreignResponseError(res.StatusCode, body)}
 	}
 	if size, err = io.Copy(stallWriter{w, stall}, res.Body); err != nil {
 		if ctx.Err() == nil && limited.Err() != nil {

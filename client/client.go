@@ -80,7 +80,7 @@ func (c *Client) at(endpoint string) (*Client, error) {
 func parseEndpoint(s string) (*url.URL, error) {
 	u, err := url.Parse(strings.TrimRight(s, "/"))
 	if err != nil || u.Scheme != "https" || u.Host == "" || u.Path != "" || u.RawQuery != "" || u.User != nil {
-		return nil, fmt.Errorf("endpoint %q: expected https://host:port%s", withoutLogin(s), apart(s))
+		return nil, fmt.Errorf("endpoint %q: expected https://host:port%s", withoutLogin(s), credentialsHint(s))
 	}
 	return u, nil
 }
@@ -94,7 +94,7 @@ func withoutLogin(s string) string {
 	return s[:begin] + s[max(begin, strings.LastIndex(s, "@")+1):]
 }
 
-func apart(s string) string {
+func credentialsHint(s string) string {
 	if strings.Contains(s, "@") {
 		return ", without credentials in the URL"
 	}

@@ -63,7 +63,7 @@ func (e *Refusal) Unwrap() error { return e.Err }
 func refusal(status int, body []byte) error {
 	var e model.Error
 	if err := json.Unmarshal(body, &e); err != nil || e.Type == "" && len(e.Messages) == 0 {
-		return strange(status, body)
+		return foreignResponseError(status, body)
 	}
 	e.Code = status
 	return &e
@@ -72,7 +72,7 @@ func refusal(status int, body []byte) error {
 // notTheseus is the error type for responses from a proxy or another server.
 const notTheseus = "CLIENT_ERROR"
 
-func strange(status int, body []byte) error {
+func foreignResponseError(status int, body []byte) error {
 	if status == http.StatusRequestEntityTooLarge {
 		return &model.Error{Type: notTheseus, Code: status, Messages: []string{
 			"a proxy refuses the request as too large (413): raise its limit, which is client_max_body_size in nginx, or use a member directly"}}

@@ -224,7 +224,7 @@ func (c *Client) once(ctx context.Context, r request) (answer, error) {
 	case a.status >= 400:
 		return a, &Refusal{c.Endpoint(), refusal(a.status, body)}
 	case a.status >= 300:
-		return a, &Refusal{c.Endpoint(), strange(a.status, body)}
+		return a, &Refusal{c.Endpoint(), foreignResponseError(a.status, body)}
 	}
 	return a, nil
 }
@@ -236,8 +236,8 @@ func clockOffset(h http.Header) time.Duration {
 	if err != nil {
 		return 0
 	}
-	if apart := time.Until(at); apart < -2*time.Second || apart > time.Second {
-		return apart
+	if credentialsHint := time.Until(at); credentialsHint < -2*time.Second || credentialsHint > time.Second {
+		return credentialsHint
 	}
 	return 0
 }

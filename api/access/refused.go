@@ -183,14 +183,14 @@ func (a *Control) writeRefused(ctx context.Context) {
 }
 
 func (a *Control) actOf(what refusal, t refusalCount) model.Act {
-	said := fmt.Sprintf("%s, the last %s", model.Counted(t.count, what.kind), t.by)
+	summary := fmt.Sprintf("%s, the last %s", model.Counted(t.count, what.kind), t.by)
 	from := what.from.Addr().String()
 	switch {
 	case what == refusal{}:
-		said, from = model.Counted(t.count, "refused request")+" from other addresses", "many"
+		summary, from = model.Counted(t.count, "refused request")+" from other addresses", "many"
 	case !what.from.IsSingleIP():
 		from = what.from.String()
 	}
-	return model.Act{Actor: model.Actor{By: "no login", From: from, Through: a.config.Through}, Class: model.AuditRefused, What: said,
+	return model.Act{Actor: model.Actor{By: "no login", From: from, Through: a.config.Through}, Class: model.AuditRefused, What: summary,
 		Sum: &model.Sum{Count: t.count, First: t.first.UTC().Format(time.RFC3339), Last: t.last.UTC().Format(time.RFC3339)}}
 }

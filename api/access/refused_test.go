@@ -92,10 +92,10 @@ func TestRefusals_ThrottleAndRoleAudited(t *testing.T) {
 	r := httptest.NewRequest(http.MethodGet, "/", nil)
 	m.control.Refused(r, lackedRole, "of bob", permit(Login{User: "bob", Role: Viewer}, Admin))
 	m.control.writeRefused(t.Context())
-	said := fmt.Sprint(m.acts(t))
+	trail := fmt.Sprint(m.acts(t))
 	for _, want := range []string{`1 throttled login, the last as "admin"`, `1 refused request, the last of bob: this needs the role admin`} {
-		if !strings.Contains(said, want) {
-			t.Errorf("no %q in %s", want, said)
+		if !strings.Contains(trail, want) {
+			t.Errorf("no %q in %s", want, trail)
 		}
 	}
 }
@@ -121,8 +121,8 @@ func TestRefusals_HideTokenAsUserName(t *testing.T) {
 		t.Fatalf("got %d", got)
 	}
 	m.control.writeRefused(t.Context())
-	said := fmt.Sprint(m.acts(t))
-	if strings.Contains(said, secret) || !strings.Contains(said, "1 failed login, the last with a token as the user") {
-		t.Errorf("got %s", said)
+	trail := fmt.Sprint(m.acts(t))
+	if strings.Contains(trail, secret) || !strings.Contains(trail, "1 failed login, the last with a token as the user") {
+		t.Errorf("got %s", trail)
 	}
 }

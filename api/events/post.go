@@ -25,7 +25,7 @@ func (s *Source) Post(_ http.Header, r *http.Request) (int, any, error) {
 	if err := rest.ReadLoose(r, &e); err != nil {
 		return 0, nil, err
 	}
-	if err := s.mayPost(e.Event, e.Object); err != nil {
+	if err := s.checkPost(e.Event, e.Object); err != nil {
 		return 0, nil, err
 	}
 	if err := s.Opened(fsm.OpEventPost); err != nil {
@@ -34,8 +34,8 @@ func (s *Source) Post(_ http.Header, r *http.Request) (int, any, error) {
 	return http.StatusNoContent, nil, s.Write(r, fsm.OpEventPost, fsm.EventPost{Type: e.Type, Action: e.Action, Key: e.Key, Object: e.Object})
 }
 
-// mayPost refuses an event that no filter could name, or that could be mistaken for one of the cluster's.
-func (s *Source) mayPost(e model.Event, object json.RawMessage) error {
+// checkPost refuses an event that no filter could name, or that could be mistaken for one of the cluster's.
+func (s *Source) checkPost(e model.Event, object json.RawMessage) error {
 	refuse := func(format string, args ...any) error {
 		return model.Problemf(model.Refused, format, args...).About("events", e.Key)
 	}

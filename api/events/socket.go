@@ -118,7 +118,7 @@ func (c *socket) listen() error {
 	for {
 		_, message, err := c.conn.Read(context.Background())
 		if err == nil {
-			err = c.heed(string(message))
+			err = c.handleMessage(string(message))
 		}
 		if err != nil {
 			return err
@@ -126,7 +126,7 @@ func (c *socket) listen() error {
 	}
 }
 
-func (c *socket) heed(message string) error {
+func (c *socket) handleMessage(message string) error {
 	word, input, _ := strings.Cut(strings.TrimSpace(message), " ")
 	switch word {
 	case "register":

@@ -20,7 +20,7 @@ func (s *Source) Stream(h http.Header, r *http.Request) (int, any, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	wants, err := s.asked(r)
+	wants, err := s.requestedFilters(r)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -53,8 +53,8 @@ func seen(r *http.Request) (*position, error) {
 	return &p, err
 }
 
-// asked returns the query's filter, or one that matches all events.
-func (s *Source) asked(r *http.Request) (func() []filter, error) {
+// requestedFilters returns the query's filter, or one that matches all events.
+func (s *Source) requestedFilters(r *http.Request) (func() []filter, error) {
 	input, came, err := rest.QueryValue(r, "filter")
 	if err != nil {
 		return nil, err

@@ -83,12 +83,12 @@ func (q Query) choose(s Source) (chosen []found, all int, err error) {
 		return chosen, len(names), err
 	}
 	for {
-		some, err := s.Next()
-		if err != nil || len(some) == 0 {
+		active, err := s.Next()
+		if err != nil || len(active) == 0 {
 			return chosen, all, err
 		}
-		all += len(some)
-		for _, item := range some {
+		all += len(active)
+		for _, item := range active {
 			o, err := q.read(item)
 			if err != nil {
 				return nil, 0, err
@@ -128,7 +128,7 @@ type answer struct {
 	source Source
 	left   []found
 	begun  bool
-	some   bool
+	active bool
 	over   bool
 }
 
@@ -160,10 +160,10 @@ func (l *answer) next() (piece []byte, err error) {
 		if item.JSON, err = l.query.slim.of(item.JSON); err != nil {
 			return nil, err
 		}
-		if l.some {
+		if l.active {
 			piece = append(piece, ',')
 		}
-		l.some, piece = true, append(piece, item.JSON...)
+		l.active, piece = true, append(piece, item.JSON...)
 	}
 	if len(l.left) == 0 {
 		l.over, piece = true, append(piece, "]\n"...)

@@ -22,9 +22,9 @@ type filter struct {
 
 // parseOperation parses a filter of the form Op(ARGUMENTS).
 func parseOperation(input string) (op, arguments string, is bool) {
-	op, rest, some := strings.Cut(input, "(")
+	op, rest, active := strings.Cut(input, "(")
 	word := op != "" && strings.Trim(op, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz") == ""
-	if !some || !word || !strings.HasSuffix(rest, ")") {
+	if !active || !word || !strings.HasSuffix(rest, ")") {
 		return "", "", false
 	}
 	return op, strings.TrimSuffix(rest, ")"), true
@@ -62,7 +62,7 @@ func (k Kind) filterBy(name, input string) (filter, error) {
 		values = strings.Split(arguments, ",")
 	}
 	for _, value := range values {
-		if why := k.unfit(name, value); why != "" {
+		if why := k.invalidReason(name, value); why != "" {
 			return refuse(why)
 		}
 	}
@@ -76,8 +76,8 @@ func (k Kind) filterBy(name, input string) (filter, error) {
 	return filter{name, fits}, nil
 }
 
-// unfit returns why a value is invalid for a field, or "".
-func (k Kind) unfit(name, value string) string {
+// invalidReason returns why a value is invalid for a field, or "".
+func (k Kind) invalidReason(name, value string) string {
 	switch k.fields[name] {
 	case boolean:
 		if _, err := strconv.ParseBool(value); err != nil {

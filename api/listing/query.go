@@ -89,7 +89,7 @@ func (k Kind) Filter(name, input string) (fits func(raw []byte) bool, err error)
 
 // Plain reports whether q wants unmodified objects in source order. It may still ask for a page.
 func (q Query) Plain() bool {
-	return len(q.filters) == 0 && q.sort == "" && !q.reverse && q.Offset == 0 && !q.slim.some()
+	return len(q.filters) == 0 && q.sort == "" && !q.reverse && q.Offset == 0 && !q.slim.active()
 }
 
 func (q Query) fits(o object) bool {

@@ -25,12 +25,12 @@ func slimmed(r *http.Request) (s slimming, err error) {
 	return s, nil
 }
 
-func (s slimming) some() bool { return len(s.without)+len(s.only) > 0 }
+func (s slimming) active() bool { return len(s.without)+len(s.only) > 0 }
 
 // of returns the slimmed object, with Partial set if it has that field.
 func (s slimming) of(raw []byte) ([]byte, error) {
 	var o object
-	if !s.some() {
+	if !s.active() {
 		return raw, nil
 	}
 	if err := json.Unmarshal(raw, &o); err != nil {
@@ -71,7 +71,7 @@ func Slim(next rest.Handler) rest.Handler {
 			return 0, nil, err
 		}
 		status, body, err := next(h, r)
-		if err != nil || !s.some() {
+		if err != nil || !s.active() {
 			return status, body, err
 		}
 		raw, err := rest.Rendered(body)

@@ -146,7 +146,7 @@ type sizes struct {
 	value   int    // that value's size, or 0
 }
 
-func (s *sizes) look(key string, was, is int) {
+func (s *sizes) noteParamSize(key string, was, is int) {
 	if is > paramLimit && is > was {
 		s.key, s.value = key, is
 	}
@@ -165,7 +165,7 @@ func replaced(change func(*model.Profile)) sizeFunc {
 		s := sizes{was: v.Stored(name).Size(), is: encodedSize(after)}
 		for key, value := range after.Params {
 			if s.is > paramLimit {
-				s.look(key, encodedSize(before.Params[key]), encodedSize(value))
+				s.noteParamSize(key, encodedSize(before.Params[key]), encodedSize(value))
 			}
 		}
 		return s, nil
@@ -184,7 +184,7 @@ func changed(values map[string]int) sizeFunc {
 		s := sizes{was: size, is: size}
 		for key, is := range values {
 			was := len(before[key])
-			s.look(key, was, is)
+			s.noteParamSize(key, was, is)
 			s.is += pairSize(key, is) - pairSize(key, was)
 		}
 		return s, nil

@@ -50,8 +50,8 @@ func (c *compressors) compress(h http.Header, r *http.Request, p *Page) {
 }
 
 func takesGzip(r *http.Request) bool {
-	for _, said := range r.Header.Values("Accept-Encoding") {
-		for one := range strings.SplitSeq(said, ",") {
+	for _, header := range r.Header.Values("Accept-Encoding") {
+		for one := range strings.SplitSeq(header, ",") {
 			name, quality, _ := strings.Cut(one, ";")
 			if strings.EqualFold(strings.TrimSpace(name), "gzip") {
 				return strings.Trim(quality, " q=0.") != "" || strings.TrimSpace(quality) == ""

@@ -48,7 +48,7 @@ func TestCORS_AllowedOrigins(t *testing.T) {
 		if w.Code != row.status || h.Get("Access-Control-Allow-Origin") != row.readable || h.Get("Access-Control-Allow-Credentials") != "" {
 			t.Errorf("%s: %d %v", name, w.Code, h)
 		}
-		if asked := row.method == http.MethodOptions && row.readable != ""; asked != (h.Get("Access-Control-Allow-Headers") != "") {
+		if queryValues := row.method == http.MethodOptions && row.readable != ""; queryValues != (h.Get("Access-Control-Allow-Headers") != "") {
 			t.Errorf("%s: %v", name, h)
 		}
 	}

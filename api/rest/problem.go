@@ -59,13 +59,13 @@ func (s *Router) explain(h http.Header, r *http.Request, err error) (int, any) {
 	var refused *Refusal
 	e := &model.Error{}
 	e.Model, e.Key = subject(r.URL.Path)
-	switch said := s.translate(err); {
-	case errors.As(said, &problem):
+	switch translated := s.translate(err); {
+	case errors.As(translated, &problem):
 		e.Code, e.Messages = statusOf(problem.Kind), problem.Messages
 		if problem.Model != "" {
 			e.Model, e.Key = problem.Model, problem.Key
 		}
-	case errors.As(said, &refused):
+	case errors.As(translated, &refused):
 		e.Code, e.Messages = refused.Status, []string{refused.Message}
 		for name, value := range refused.Header {
 			h.Set(name, value)

@@ -31,8 +31,8 @@ func (v *request) takeQuery(r *http.Request) error {
 	}
 	r.URL.RawQuery = ""
 	var unknown []string
-	for name, said := range values {
-		if !slices.Contains(v.at.Params, name) && !v.at.ignores(r, name) && !v.at.Fields.take(name, said) {
+	for name, given := range values {
+		if !slices.Contains(v.at.Params, name) && !v.at.ignores(r, name) && !v.at.Fields.take(name, given) {
 			unknown = append(unknown, strconv.Quote(name))
 		}
 	}
@@ -53,9 +53,9 @@ func (f *Fields) take(name string, values []string) bool {
 // AskedFields returns the query's field filters.
 func AskedFields(r *http.Request) url.Values {
 	v, fields := requestOf(r), url.Values{}
-	for name, said := range v.query {
+	for name, given := range v.query {
 		if !slices.Contains(v.at.Params, name) && !v.at.ignores(r, name) {
-			fields[name] = said
+			fields[name] = given
 		}
 	}
 	return fields
@@ -72,24 +72,24 @@ func (e Endpoint) ignores(r *http.Request, name string) bool {
 
 // known describes the parameters that the route accepts.
 func (e Endpoint) known() string {
-	said := "takes no query parameter"
+	accepted := "takes no query parameter"
 	if len(e.Params) > 0 {
-		said = "takes " + strings.Join(slices.Sorted(slices.Values(e.Params)), ", ")
+		accepted = "takes " + strings.Join(slices.Sorted(slices.Values(e.Params)), ", ")
 	}
 	if e.Fields != nil {
-		said += ", and filters by " + strings.Join(e.Fields.Names, ", ")
+		accepted += ", and filters by " + strings.Join(e.Fields.Names, ", ")
 	}
 	switch {
 	case e.options && e.Body:
-		said += ", and its options in the body, as JSON"
+		accepted += ", and its options in the body, as JSON"
 	case e.options:
-		said += "; POST takes options in the body, as JSON"
+		accepted += "; POST takes options in the body, as JSON"
 	}
-	return said
+	return accepted
 }
 
-// asked returns a query parameter's values. It panics if the route does not declare the parameter.
-func asked(r *http.Request, name string) []string {
+// queryValues returns a query parameter's values. It panics if the route does not declare the parameter.
+func queryValues(r *http.Request, name string) []string {
 	v := requestOf(r)
 	if !slices.Contains(v.at.Params, name) {
 		panic(fmt.Sprintf("the handler reads the query parameter %s, which its route does not declare", name))
@@ -99,7 +99,7 @@ func asked(r *http.Request, name string) []string {
 
 // QueryValue returns a parameter that may appear once. came is false if it is absent.
 func QueryValue(r *http.Request, name string) (value string, came bool, err error) {
-	switch all := asked(r, name); len(all) {
+	switch all := queryValues(r, name); len(all) {
 	case 0:
 		return "", false, nil
 	case 1:
@@ -139,12 +139,12 @@ func QuerySwitch(r *http.Request, name string) (bool, error) {
 }
 
 // QueryValues returns the values of a parameter that may be repeated, exactly as they were sent.
-func QueryValues(r *http.Request, name string) []string { return asked(r, name) }
+func QueryValues(r *http.Request, name string) []string { return queryValues(r, name) }
 
 // QueryList returns the values of a parameter that may be repeated or comma-separated.
 func QueryList(r *http.Request, name string) (all []string) {
-	for _, said := range asked(r, name) {
-		for _, one := range strings.Split(said, ",") {
+	for _, given := range queryValues(r, name) {
+		for _, one := range strings.Split(given, ",") {
 			if one = strings.TrimSpace(one); one != "" {
 				all = append(all, one)
 			}

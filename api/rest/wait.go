@@ -61,8 +61,8 @@ func tagged(next Handler) Handler {
 
 // preferredWait returns the client's preferred wait (RFC 7240), or 0 if it is absent or malformed.
 func preferredWait(r *http.Request) time.Duration {
-	for _, said := range r.Header.Values("Prefer") {
-		for _, one := range strings.Split(said, ",") {
+	for _, header := range r.Header.Values("Prefer") {
+		for _, one := range strings.Split(header, ",") {
 			name, value, _ := strings.Cut(one, "=")
 			seconds, err := strconv.Atoi(strings.TrimSpace(value))
 			if strings.EqualFold(strings.TrimSpace(name), "wait") && err == nil && seconds > 0 {

@@ -193,7 +193,7 @@ may separate its data from the cluster's.`
 	profiles := profileRestoreFlags(a, c)
 	yes := c.Flags().Bool("yes", false, "do not ask for confirmation")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if single, err := profiles.asked(c); err != nil {
+		if single, err := profiles.requested(c); err != nil {
 			return err
 		} else if single {
 			return profiles.run(c, args[0], *yes)

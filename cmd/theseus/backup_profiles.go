@@ -34,8 +34,8 @@ func profileRestoreFlags(a *cli.App, c *cobra.Command) *profileRestore {
 	return p
 }
 
-// asked reports whether single profiles are to be restored.
-func (p *profileRestore) asked(c *cobra.Command) (bool, error) {
+// requested reports whether single profiles are to be restored.
+func (p *profileRestore) requested(c *cobra.Command) (bool, error) {
 	switch {
 	case slices.Contains(p.options.Profiles, ""), c.Flags().Changed("profile") && len(p.options.Profiles) == 0:
 		return false, cli.Usage(c, errors.New("--profile is empty: name a profile"))

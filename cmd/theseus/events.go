@@ -67,12 +67,12 @@ func line(e client.Event) string {
 	if e.Type != "transcript" && e.Type != model.EventReset {
 		return ""
 	}
-	said, err := table.Decode[struct{ Text, Reason string }](e.Object)
+	object, err := table.Decode[struct{ Text, Reason string }](e.Object)
 	if err != nil {
 		return ""
 	}
 	if e.Type == model.EventReset {
-		return said.Reason
+		return object.Reason
 	}
-	return said.Text
+	return object.Text
 }

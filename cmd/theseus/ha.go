@@ -134,13 +134,13 @@ exit code is 0 if the cluster can write without NAME, and 6, with the reason, if
 			if _, err := api.Read(c.Context(), client.Path("system", "consensus", "safe-to-stop", args[0]), nil, &raw); err != nil {
 				return err
 			}
-			return a.Show(c, raw, absence)
+			return a.Show(c, raw, safeToStopTable)
 		})
 	}
 	return c
 }
 
-func absence(w io.Writer, raw json.RawMessage) error {
+func safeToStopTable(w io.Writer, raw json.RawMessage) error {
 	a, err := table.Decode[model.Absence](raw)
 	if err != nil {
 		return err

@@ -168,10 +168,10 @@ func TestLogin_CAWithoutNewline(t *testing.T) {
 	}
 	env := map[string]string{"HOME": r.dir, "THESEUS_KEY": "admin:secret"}
 	for _, args := range [][]string{{"login", r.URL, "--ca-cert", file}, {"info", "get"}} {
-		var said bytes.Buffer
-		a := &cli.App{Stdout: &said, Stderr: &said, Env: func(name string) string { return env[name] }}
+		var output bytes.Buffer
+		a := &cli.App{Stdout: &output, Stderr: &output, Env: func(name string) string { return env[name] }}
 		if code := run(t.Context(), a, args); code != 0 {
-			t.Errorf("%s: exit code %d: %s", args, code, &said)
+			t.Errorf("%s: exit code %d: %s", args, code, &output)
 		}
 	}
 }

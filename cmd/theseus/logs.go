@@ -96,11 +96,11 @@ type logReader struct {
 
 // logSource is one member's log, and how far it has been read.
 type logSource struct {
-	peer  model.Peer
-	query client.LogQuery
-	log   model.MemberLog // the last response
-	err   error           // of the last request
-	told  string          // the last warning
+	peer        model.Peer
+	query       client.LogQuery
+	log         model.MemberLog // the last response
+	err         error           // of the last request
+	lastWarning string          // the last warning
 }
 
 func (r *logReader) choose(ctx context.Context, names []string, q client.LogQuery) error {
@@ -209,10 +209,10 @@ func (r *logReader) print(sources []*logSource, limit int) error {
 		} else if s.log.Omitted > 0 && (limit == 0 || len(s.log.Lines) < limit) {
 			warning = model.Counted(s.log.Omitted, "older line") + " did not fit into the response: select fewer with --level"
 		}
-		if warning != "" && warning != s.told {
+		if warning != "" && warning != s.lastWarning {
 			r.app.Tell(nil, "the log of %s is incomplete: %s", s.peer.Name, warning)
 		}
-		s.told = warning
+		s.lastWarning = warning
 	}
 	return nil
 }

@@ -71,7 +71,7 @@ func statusCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		return a.With(c, func(api *client.Client) error {
-			o, err := look(c, a, api)
+			o, err := fetchOverview(c, a, api)
 			if err != nil {
 				return err
 			}
@@ -86,7 +86,7 @@ func statusCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-func look(c *cobra.Command, a *cli.App, api *client.Client) (o overview, err error) {
+func fetchOverview(c *cobra.Command, a *cli.App, api *client.Client) (o overview, err error) {
 	var info model.Info
 	if _, err := api.Read(c.Context(), "info", nil, &info); err != nil {
 		return o, err

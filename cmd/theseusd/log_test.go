@@ -71,15 +71,15 @@ func TestLog_FirstStart(t *testing.T) {
 	p := newProcess(t)
 	p.start(w)
 	w.Close()
-	var told string
+	var logLine string
 	s := bufio.NewScanner(r)
 	for s.Scan() && !strings.Contains(s.Text(), "msg=serving") {
 		if strings.Contains(s.Text(), `level=INFO msg="created a new single-member cluster`) {
-			told = s.Text()
+			logLine = s.Text()
 		}
 	}
-	if !strings.Contains(told, adminPassword) {
-		t.Errorf("startup log is %q, %v", told, s.Err())
+	if !strings.Contains(logLine, adminPassword) {
+		t.Errorf("startup log is %q, %v", logLine, s.Err())
 	}
 	p.stop()
 }

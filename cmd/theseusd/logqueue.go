@@ -28,7 +28,7 @@ type logQueue struct {
 	trouble atomic.Pointer[string] // why output is failing, or nil
 }
 
-const unread = "its log is not read fast enough, and lines are dropped: check the program that reads it"
+const slowReaderIssue = "its log is not read fast enough, and lines are dropped: check the program that reads it"
 
 type entry struct {
 	text    []byte
@@ -62,11 +62,11 @@ func (q *logQueue) Write(line []byte) (int, error) {
 	q.bytes.Add(-n)
 	q.dropped.Add(1)
 	q.lost.Add(1)
-	q.blame(unread)
+	q.setTrouble(slowReaderIssue)
 	return len(line), nil
 }
 
-func (q *logQueue) blame(trouble string) { q.trouble.Store(&trouble) }
+func (q *logQueue) setTrouble(trouble string) { q.trouble.Store(&trouble) }
 
 // Issues returns problems with the log output. It is safe for concurrent use.
 func (q *logQueue) Issues() []string {
@@ -117,7 +117,7 @@ func (q *logQueue) write(line []byte) (missing int64) {
 	if _, err := q.out.Write(line); err != nil {
 		missing = 1
 		q.lost.Add(1)
-		q.blame("its log cannot be written, and lines are lost: " + err.Error() + "; restart this member with a working log destination")
+		q.setTrouble("its log cannot be written, and lines are lost: " + err.Error() + "; restart this member with a working log destination")
 	} else {
 		q.trouble.Store(nil)
 	}

@@ -21,14 +21,14 @@ func TestStop_DuringStartNotifiesWatcher(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	log, said := p.logFile()
+	log, logged := p.logFile()
 	p.start(log)
-	p.logs(said, "could not resume the watcher") // because there is no previous binary
+	p.logs(logged, "could not resume the watcher") // because there is no previous binary
 	if err := p.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
 	p.until("its last word", func() error {
-		if _, said := records.LastWord(a, p.cmd.Process.Pid); !said {
+		if _, found := records.LastWord(a, p.cmd.Process.Pid); !found {
 			return errors.New("it says nothing")
 		}
 		return nil
@@ -53,7 +53,7 @@ func TestStart_IgnoresStaleStopNotice(t *testing.T) {
 	d := &daemon{heartbeat: heartbeat}
 	d.notifyOnStop(t.Context())
 	defer d.unnotify()
-	if _, said := records.LastWord(a, os.Getpid()); said {
+	if _, found := records.LastWord(a, os.Getpid()); found {
 		t.Error("an earlier process's stop notice still applies")
 	}
 }

@@ -19,10 +19,10 @@ func Unknown(c *cobra.Command, word string) error {
 	if len(near) == 0 {
 		near = commandsNamed(c.Root(), word)
 	}
-	return errors.New(fmt.Sprintf("unknown command %q", word) + meant(near))
+	return errors.New(fmt.Sprintf("unknown command %q", word) + didYouMean(near))
 }
 
-func meant(near []string) string {
+func didYouMean(near []string) string {
 	if len(near) == 0 {
 		return ""
 	}
@@ -56,7 +56,7 @@ func unknownFlag(c *cobra.Command, err error) error {
 	for i := range near {
 		near[i] = "--" + near[i]
 	}
-	return fmt.Errorf("%w%s", err, meant(near))
+	return fmt.Errorf("%w%s", err, didYouMean(near))
 }
 
 // Misread turns a server's rejection of a malformed request into a usage error.

@@ -95,8 +95,8 @@ func (a *App) secretLine(ctx context.Context, question string) ([]byte, error) {
 // AskYes asks a yes/no question. The default is no.
 func (a *App) AskYes(ctx context.Context, question string) (bool, error) {
 	answer, err := a.Ask(ctx, question+" (yes or no)", "no")
-	said := strings.ToLower(answer)
-	return said == "yes" || said == "y", err
+	lower := strings.ToLower(answer)
+	return lower == "yes" || lower == "y", err
 }
 
 // answer waits for read or an interrupt. The read itself cannot be cancelled.

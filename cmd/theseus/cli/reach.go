@@ -13,7 +13,7 @@ import (
 // Reach connects and logs in to a member. On a terminal it prompts for missing or wrong settings.
 func (a *App) Reach(ctx context.Context) (*client.Client, model.Info, error) {
 	for logins := 0; ; {
-		api, info, err := a.knock(ctx)
+		api, info, err := a.tryConnect(ctx)
 		if err == nil || !a.InTerminal {
 			return api, info, err
 		}
@@ -28,7 +28,7 @@ func (a *App) Reach(ctx context.Context) (*client.Client, model.Info, error) {
 	}
 }
 
-func (a *App) knock(ctx context.Context) (api *client.Client, info model.Info, err error) {
+func (a *App) tryConnect(ctx context.Context) (api *client.Client, info model.Info, err error) {
 	if api, err = a.dial(ctx); err != nil {
 		return nil, info, err
 	}

@@ -46,9 +46,9 @@ func MaxWait(f *pflag.FlagSet) func(c *cobra.Command, do func() error) error {
 // UnlessWaited returns err, unless --max-wait expired. It then returns a timeout error whose message includes
 // the text in goes.
 func UnlessWaited(ctx context.Context, err error, goes string) error {
-	var told *maxWaitError
-	if err == nil || errors.As(err, &told) || !errors.As(context.Cause(ctx), &told) {
+	var timeout *maxWaitError
+	if err == nil || errors.As(err, &timeout) || !errors.As(context.Cause(ctx), &timeout) {
 		return err
 	}
-	return &maxWaitError{told.limit, goes}
+	return &maxWaitError{timeout.limit, goes}
 }

@@ -62,9 +62,9 @@ func write(client *http.Client, m *member, token string, n int) error {
 		return err
 	}
 	defer answer.Body.Close()
-	said, err := io.ReadAll(answer.Body)
+	text, err := io.ReadAll(answer.Body)
 	if err == nil && answer.StatusCode >= 300 {
-		err = fmt.Errorf("%s: %s: %s", m.name, answer.Status, said)
+		err = fmt.Errorf("%s: %s: %s", m.name, answer.Status, text)
 	}
 	return err
 }
@@ -86,9 +86,9 @@ func (l *load) note(err error, took time.Duration) {
 func (l *load) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	said := fmt.Sprintf("%d writes, %d failed, the slowest took %d ms", l.writes, l.failed, l.slowest.Milliseconds())
+	text := fmt.Sprintf("%d writes, %d failed, the slowest took %d ms", l.writes, l.failed, l.slowest.Milliseconds())
 	if l.why != nil {
-		said += fmt.Sprintf("; first failure: %v", l.why)
+		text += fmt.Sprintf("; first failure: %v", l.why)
 	}
-	return said
+	return text
 }

@@ -32,7 +32,7 @@ func (s *scene) members(now time.Time, room int) []line {
 		if hasTurn(n) && usual > took {
 			left = formatDuration(usual - took)
 		}
-		rows = append(rows, []string{n.Name, bar(n), step(n), model.VersionLabel(n.Version, n.DebVersion), some(took), left, outOfService(n)})
+		rows = append(rows, []string{n.Name, bar(n), step(n), model.VersionLabel(n.Version, n.DebVersion), durationOrEmpty(took), left, outOfService(n)})
 		colours = append(colours, s.colourOf(n))
 	}
 	all := []line{{}}
@@ -155,7 +155,7 @@ func meanTurn(nodes []client.Node) (mean time.Duration) {
 	return mean / time.Duration(max(1, count))
 }
 
-func some(d time.Duration) string {
+func durationOrEmpty(d time.Duration) string {
 	if d <= 0 {
 		return ""
 	}

@@ -56,11 +56,11 @@ func (s *scene) picture(now time.Time, columns, rows int) []string {
 	if !s.silent.IsZero() && silent >= outageDelay {
 		facts = append([]Fact{{Name: "no answer", Text: "for " + formatDuration(silent) + ", retrying: " + s.why, Bad: true}}, facts...)
 	}
-	said := factLines(facts, now, columns)
+	factRows := factLines(facts, now, columns)
 	if len(s.upgrade.Nodes) > 0 {
-		all = append(all, s.members(now, max(3, room-len(said)-8))...)
+		all = append(all, s.members(now, max(3, room-len(factRows)-8))...)
 	}
-	all = append(all, said...)
+	all = append(all, factRows...)
 	if left := room - len(all) - 1; left > 0 && len(s.lines) > 0 {
 		all = append(all, line{})
 		for _, l := range s.lines[max(0, len(s.lines)-left):] {

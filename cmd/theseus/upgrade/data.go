@@ -205,20 +205,20 @@ func formatTimeLeft(seconds int64) string {
 	if seconds < 0 {
 		return ""
 	}
-	var said []string
+	var parts []string
 	for _, unit := range []struct {
 		name string
 		size int64
 	}{{"d", 24 * 3600}, {"h", 3600}, {"m", 60}, {"s", 1}} {
-		if n := seconds / unit.size; n > 0 || len(said) > 0 {
-			said = append(said, strconv.FormatInt(n, 10)+unit.name)
+		if n := seconds / unit.size; n > 0 || len(parts) > 0 {
+			parts = append(parts, strconv.FormatInt(n, 10)+unit.name)
 		}
 		seconds %= unit.size
 	}
-	if len(said) == 0 {
+	if len(parts) == 0 {
 		return "0s"
 	}
-	return strings.Join(said[:min(2, len(said))], " ")
+	return strings.Join(parts[:min(2, len(parts))], " ")
 }
 
 // backgroundAdvice returns advice for a migration that continues after the upgrade or awaits manual completion,

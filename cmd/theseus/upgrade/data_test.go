@@ -14,10 +14,10 @@ func TestMeter_RateLimit(t *testing.T) {
 			Migrations: []model.MigrationProgress{{Name: "a", State: dataRunning, MigrationCount: model.MigrationCount{Total: 100, Done: int64(percent), Percent: percent, ETA: -1}}}}
 	}
 	var m meter
-	var told []string
+	var printed []string
 	see := func(r model.MigrationReport) {
 		if line := m.line(r); line != "" {
-			told = append(told, line)
+			printed = append(printed, line)
 		}
 	}
 	for percent := range 2*meterPolls + 1 {
@@ -34,7 +34,7 @@ func TestMeter_RateLimit(t *testing.T) {
 		"data: a: 0 of 100, 0 %", "data: a: 6 of 100, 6 %", "data: a: 12 of 100, 12 %",
 		"data: paused by admin", "data: paused by somebody else", "data: a: 12 of 100, 12 %",
 	}
-	if diff := cmp.Diff(want, told); diff != "" {
+	if diff := cmp.Diff(want, printed); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }

@@ -26,7 +26,7 @@ func TestExitCode_UpgradeOutcomes(t *testing.T) {
 		{failed("n2: not back", model.StepDone, model.StepFailed), 1},
 		{failed("n2: not back, n3 went back", model.StepReverted, model.StepFailed), 1},
 		{failed("n1: no room", model.StepWaiting), 1},
-		{&followBroken{err: &client.Unreachable{Err: errors.New("refused")}}, 5},
+		{&followError{err: &client.Unreachable{Err: errors.New("refused")}}, 5},
 		{failed("n2: died three times", model.StepReverted, model.StepWaiting), 7},
 		{failed("n2: died three times", model.StepDone, model.StepReverted), 1}, // n1 stays on the new version
 		{failed("n2: died three times", model.StepSkipped, model.StepReverted), 1},
@@ -43,9 +43,9 @@ func TestExitCode_UpgradeOutcomes(t *testing.T) {
 func TestFollow_AdviceWhenBroken(t *testing.T) {
 	gone := &client.Unreachable{Err: errors.New("refused")}
 	for status, want := range map[string]bool{"": false, "working": true} {
-		var told interface{ Advice() string }
-		if err := followEnd(client.Upgrade{Status: status}, gone); !errors.As(err, &told) || strings.Contains(told.Advice(), "continues") != want {
-			t.Errorf("%q: %v", status, told)
+		var advised interface{ Advice() string }
+		if err := followEnd(client.Upgrade{Status: status}, gone); !errors.As(err, &advised) || strings.Contains(advised.Advice(), "continues") != want {
+			t.Errorf("%q: %v", status, advised)
 		}
 	}
 }

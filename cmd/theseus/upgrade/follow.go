@@ -20,9 +20,9 @@ import (
 )
 
 // followUpgrade prints the transcript until the upgrade ends, reaches --hold-after, or needs a migration
-// retried. It skips the lines in told; nil skips those of earlier runs.
-func followUpgrade(a *cli.App, c *cobra.Command, api *client.Client, told []string) error {
-	_, err := follow(a, c, api, told)
+// retried. It skips the lines in printed; nil skips those of earlier runs.
+func followUpgrade(a *cli.App, c *cobra.Command, api *client.Client, printed []string) error {
+	_, err := follow(a, c, api, printed)
 	return err
 }
 
@@ -63,8 +63,8 @@ func checkInstances(ctx context.Context, api *client.Client, u client.Upgrade) e
 	return nil
 }
 
-func follow(a *cli.App, c *cobra.Command, api *client.Client, told []string) (client.Upgrade, error) {
-	last, err := watch(a, c, api, told)
+func follow(a *cli.App, c *cobra.Command, api *client.Client, printed []string) (client.Upgrade, error) {
+	last, err := watch(a, c, api, printed)
 	if err != nil {
 		return last, err
 	}
@@ -75,9 +75,9 @@ func follow(a *cli.App, c *cobra.Command, api *client.Client, told []string) (cl
 }
 
 // watch writes the transcript until the upgrade ends or waits for an operator, and returns that state.
-func watch(a *cli.App, c *cobra.Command, api *client.Client, told []string) (client.Upgrade, error) {
+func watch(a *cli.App, c *cobra.Command, api *client.Client, printed []string) (client.Upgrade, error) {
 	lines := a.Lines()
-	s := &transcriptPrinter{lines: lines, status: a.Stderr, told: told}
+	s := &transcriptPrinter{lines: lines, status: a.Stderr, printed: printed}
 	if a.OutTerminal && a.ErrTerminal {
 		s.screen = live.Open(a.Stderr, a.Colour(), a.Size)
 	}
@@ -151,17 +151,17 @@ func reportEnd(a *cli.App, last client.Upgrade) error {
 	return a.Tell(nil, "not completed: waits for %s%s; you can %s", last.WaitingFor.What, until, strings.Join(last.WaitingFor.Choices, "; "))
 }
 
-// followBroken is the error for losing track of an upgrade, which may still be running.
-type followBroken struct {
+// followError is the error for losing track of an upgrade, which may still be running.
+type followError struct {
 	err  error
 	seen bool
 }
 
-func (e *followBroken) Error() string { return "follow the upgrade: " + e.err.Error() }
-func (e *followBroken) Unwrap() error { return e.err }
+func (e *followError) Error() string { return "follow the upgrade: " + e.err.Error() }
+func (e *followError) Unwrap() error { return e.err }
 
 // Advice returns the remedy to print with the error.
-func (e *followBroken) Advice() string {
+func (e *followError) Advice() string {
 	if !e.seen {
 		return detachedAdvice(client.Upgrade{})
 	}
@@ -173,7 +173,7 @@ func followEnd(last client.Upgrade, err error) error {
 	if errors.As(err, &answer) || errors.Is(err, client.ErrCleared) || errors.Is(err, client.ErrDropped) {
 		return err
 	}
-	return &followBroken{err, last.Status != ""}
+	return &followError{err, last.Status != ""}
 }
 
 // rolledBackError is the error for an upgrade that another operator rolled back.
@@ -235,13 +235,13 @@ type transcriptPrinter struct {
 	lines, status io.Writer
 	screen        *live.Screen // nil: there is no terminal
 
-	told []string
-	mute bool // the current outage was already reported
-	data meter
+	printed []string
+	mute    bool // the current outage was already reported
+	data    meter
 
-	stuck string    // the current obstacle
-	since time.Time // when the upgrade became blocked
-	said  string    // the obstacle last printed
+	stuck        string    // the current obstacle
+	since        time.Time // when the upgrade became blocked
+	lastObstacle string    // the obstacle last printed
 }
 
 // stuckAfter is how long an obstacle must last before it is printed. Most clear by themselves.
@@ -250,20 +250,20 @@ const stuckAfter = 5 * time.Second
 // reportObstacle prints a lasting obstacle once, since the transcript has no line for it.
 func (s *transcriptPrinter) reportObstacle(u client.Upgrade) {
 	before := s.stuck
-	if s.stuck = hindrance(u); s.stuck == "" {
-		s.said = ""
+	if s.stuck = blockedBy(u); s.stuck == "" {
+		s.lastObstacle = ""
 		return
 	}
 	if before == "" {
 		s.since = time.Now()
 	}
-	if s.stuck != s.said && time.Since(s.since) >= stuckAfter {
-		s.said = s.stuck
+	if s.stuck != s.lastObstacle && time.Since(s.since) >= stuckAfter {
+		s.lastObstacle = s.stuck
 		fmt.Fprintln(s.status, table.Printable("waiting: "+s.stuck))
 	}
 }
 
-func hindrance(u client.Upgrade) string {
+func blockedBy(u client.Upgrade) string {
 	switch {
 	case u.WaitingFor != nil && u.WaitingFor.Why != "":
 		return u.WaitingFor.Why
@@ -277,11 +277,11 @@ func hindrance(u client.Upgrade) string {
 
 func (s *transcriptPrinter) see(u client.Upgrade) {
 	s.mute = false
-	if s.told == nil { // a plain follow shows only the current run
-		s.told = append([]string{}, u.Earlier()...)
+	if s.printed == nil { // a plain follow shows only the current run
+		s.printed = append([]string{}, u.Earlier()...)
 	}
-	fresh := newTranscriptLines(s.told, u.Transcript)
-	s.told = append(s.told, fresh...)
+	fresh := newTranscriptLines(s.printed, u.Transcript)
+	s.printed = append(s.printed, fresh...)
 	if s.screen != nil {
 		s.screen.See(u, fresh, facts(u))
 		return
@@ -304,9 +304,9 @@ func facts(u client.Upgrade) (all []live.Fact) {
 			all = append(all, live.Fact{Name: name, Text: text, Bad: name == "blocked by" || name == "ended" && u.Status == "failed" && !u.RolledBack()})
 		}
 	}
-	add("blocked by", hindrance(u))
+	add("blocked by", blockedBy(u))
 	if u.WaitingFor == nil {
-		add("now", doing(u))
+		add("now", currentActivity(u))
 	}
 	if hasMigrationProgress(u) {
 		add("data", strings.TrimPrefix(dataLine(*u.Migration), "data: "))
@@ -328,8 +328,8 @@ func facts(u client.Upgrade) (all []live.Fact) {
 func (s *transcriptPrinter) staging(what string) {
 	if s.screen != nil {
 		s.screen.Await(what)
-	} else if what != s.said {
-		s.said = what
+	} else if what != s.lastObstacle {
+		s.lastObstacle = what
 		fmt.Fprintln(s.status, table.Printable("waiting: "+what))
 	}
 }
@@ -345,10 +345,10 @@ func (s *transcriptPrinter) lost(err error) {
 }
 
 // newTranscriptLines returns the transcript lines not yet printed. The server keeps only the last lines, so the overlap
-// is the longest suffix of told that is a prefix of transcript.
-func newTranscriptLines(told, transcript []string) []string {
-	for k := range told {
-		if common := told[k:]; len(common) <= len(transcript) && slices.Equal(common, transcript[:len(common)]) {
+// is the longest suffix of printed that is a prefix of transcript.
+func newTranscriptLines(printed, transcript []string) []string {
+	for k := range printed {
+		if common := printed[k:]; len(common) <= len(transcript) && slices.Equal(common, transcript[:len(common)]) {
 			return transcript[len(common):]
 		}
 	}

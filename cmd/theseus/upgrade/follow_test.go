@@ -31,17 +31,17 @@ func TestFollow_ObstaclePrintedOnce(t *testing.T) {
 
 func TestFollow_TruncatedTranscript(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var all, told []string
+		var all, printed []string
 		gone := 0
 		for n := range rapid.IntRange(1, 20).Draw(t, "looks") {
 			for range rapid.IntRange(0, 5).Draw(t, "new") {
 				all = append(all, fmt.Sprint("line ", len(all), " of look ", n))
 			}
 			// The last printed line remains: the server keeps more lines than arrive between two polls.
-			gone = rapid.IntRange(gone, max(gone, len(told)-1)).Draw(t, "gone")
-			told = append(told, newTranscriptLines(told, all[gone:])...)
+			gone = rapid.IntRange(gone, max(gone, len(printed)-1)).Draw(t, "gone")
+			printed = append(printed, newTranscriptLines(printed, all[gone:])...)
 		}
-		if diff := cmp.Diff(all, told); diff != "" {
+		if diff := cmp.Diff(all, printed); diff != "" {
 			t.Fatalf("(-want +got):\n%s", diff)
 		}
 	})

@@ -137,7 +137,7 @@ func (g *guide) upgradeStaged(api *client.Client) error {
 			what = u.Service
 		}
 		from, to := u.Versions()
-		if err := g.agree(fmt.Sprintf("Upgrade %s from %s to %s now?", what, from, to), "the package stays staged: "+later+" starts the upgrade"); err != nil {
+		if err := g.confirmOrDecline(fmt.Sprintf("Upgrade %s from %s to %s now?", what, from, to), "the package stays staged: "+later+" starts the upgrade"); err != nil {
 			return err
 		}
 		if _, err := api.Start(ctx, g.o); err != nil {
@@ -156,12 +156,12 @@ func (g *guide) chooseMode(u client.Upgrade) error {
 	g.write("data is migrated: complete does it as part of the upgrade, and refuses other writes meanwhile;",
 		"background does it while the cluster serves, and the upgrade waits for theseus system upgrade complete")
 	for {
-		said, err := g.app.Ask(g.c.Context(), "Mode, complete or background", model.ModeComplete)
+		answer, err := g.app.Ask(g.c.Context(), "Mode, complete or background", model.ModeComplete)
 		if err != nil {
 			return err
 		}
-		if said == model.ModeComplete || said == model.ModeBackground {
-			g.o.Mode = said
+		if answer == model.ModeComplete || answer == model.ModeBackground {
+			g.o.Mode = answer
 			return nil
 		}
 	}
@@ -177,7 +177,7 @@ func (g *guide) upgradeSingle(api *client.Client, info model.Info) error {
 		return err
 	}
 	defer in.Close()
-	if err := g.agree("Upgrade the server from "+info.Version+" now?", "nothing was sent"); err != nil {
+	if err := g.confirmOrDecline("Upgrade the server from "+info.Version+" now?", "nothing was sent"); err != nil {
 		return err
 	}
 	return upgradeWithPackage(g.app, g.c, api, in, info, g.o)
@@ -188,7 +188,7 @@ type declined struct{ then string }
 
 func (e *declined) Error() string { return "not started, as you declined: " + e.then }
 
-func (g *guide) agree(question, otherwise string) error {
+func (g *guide) confirmOrDecline(question, otherwise string) error {
 	if g.yes {
 		return nil
 	}

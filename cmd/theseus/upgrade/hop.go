@@ -58,11 +58,11 @@ func nextStep(err error) string {
 // runHop runs one hop from its current state. If this command starts the last hop, that hop ends like a
 // single upgrade: a rollback stays possible during the soak.
 func (j *multiHop) runHop(h hops.Hop, final bool) error {
-	api, told, err := j.begin(h)
+	api, printed, err := j.begin(h)
 	if err != nil {
 		return err
 	}
-	if j.last, err = watch(j.app, j.c, api, told); err != nil {
+	if j.last, err = watch(j.app, j.c, api, printed); err != nil {
 		return err
 	}
 	switch err := reportEnd(j.app, j.last); {
@@ -87,7 +87,7 @@ func (j *multiHop) runHop(h hops.Hop, final bool) error {
 
 // begin stages and starts a hop, skipping the steps already done. It returns a client bound to the hop, and
 // the earlier transcript lines, which need not be printed.
-func (j *multiHop) begin(h hops.Hop) (api *client.Client, told []string, err error) {
+func (j *multiHop) begin(h hops.Hop) (api *client.Client, printed []string, err error) {
 	ctx, file := j.c.Context(), j.files[h.Item.SHA256]
 	if file == nil {
 		return j.api.ForUpgrade(j.record.Archive), earlierTranscript(*j.record), nil

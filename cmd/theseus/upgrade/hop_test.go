@@ -16,7 +16,7 @@ func TestNextStep(t *testing.T) {
 		err  error
 		want string // "": nothing is added
 	}{
-		{&followBroken{err: context.Canceled}, "the same command resumes"},
+		{&followError{err: context.Canceled}, "the same command resumes"},
 		{&model.Error{Code: 503}, "the same command resumes"},
 		{&model.Error{Code: 409}, "is refused until"},
 		{cli.UsageOf("theseus", errors.New("bad option")), "correct the options"},

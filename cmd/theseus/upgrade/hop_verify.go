@@ -26,7 +26,7 @@ func (j *multiHop) verify(version string) error {
 // settle runs `theseus system upgrade verify` until it passes, for settleLimit at most. The hosts
 // of the services in next may differ in version and files.
 func (j *multiHop) settle(when, remedy string, next []catalog.Service) error {
-	ctx, told := j.c.Context(), false
+	ctx, announced := j.c.Context(), false
 	for until := time.Now().Add(settleLimit); ; {
 		var report model.VerifyReport
 		err := j.api.Verify(ctx, &report)
@@ -46,8 +46,8 @@ func (j *multiHop) settle(when, remedy string, next []catalog.Service) error {
 		case err != nil:
 			problems = []string{err.Error()}
 		}
-		if !told {
-			told = true
+		if !announced {
+			announced = true
 			j.write(fmt.Sprintf("waiting up to %s for the cluster to pass its verification; %s, such as %s", settleLimit, model.Counted(len(problems), "problem"), problems[0]))
 		}
 		if err := sleep(ctx, 4*pollEvery); err != nil {

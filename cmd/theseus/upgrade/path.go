@@ -135,16 +135,16 @@ func (p path) asPlan() model.Plan {
 	return plan
 }
 
-// outOfReach is the error for a catalog package that was refused and may need several hops.
-type outOfReach struct {
+// needsHopsError is the error for a catalog package that was refused and may need several hops.
+type needsHopsError struct {
 	error
 	item catalog.Item
 }
 
-func (e *outOfReach) Unwrap() error { return e.error }
+func (e *needsHopsError) Unwrap() error { return e.error }
 
 // Advice suggests the command for a multi-hop upgrade.
-func (e *outOfReach) Advice() string {
+func (e *needsHopsError) Advice() string {
 	command := "theseus system upgrade --to " + e.item.Version
 	if e.item.OfServices() {
 		command += " --service " + e.item.Name
@@ -161,5 +161,5 @@ func suggestHops(ctx context.Context, api *client.Client, item *catalog.Item, re
 	if err != nil || at.Runs(*item) || at.Ahead(*item) || at.Refusal(*item) == "" {
 		return refusal
 	}
-	return &outOfReach{refusal, *item}
+	return &needsHopsError{refusal, *item}
 }

@@ -72,14 +72,14 @@ func showReceipt(a *cli.App, c *cobra.Command, api *client.Client, id string) er
 	if err != nil {
 		return err
 	}
-	said := "verified: the cluster has signed this receipt"
+	verdict := "verified: the cluster has signed this receipt"
 	if outdated(r, of) {
-		said += fmt.Sprintf("; since then the outcome is %q, which is not signed yet", of.Outcome)
+		verdict += fmt.Sprintf("; since then the outcome is %q, which is not signed yet", of.Outcome)
 	}
 	return a.Tell(a.Show(c, raw, func(w io.Writer, _ json.RawMessage) error {
 		receiptTable(w, r)
 		return nil
-	}), "%s", said)
+	}), "%s", verdict)
 }
 
 const (
@@ -176,11 +176,11 @@ func verifyFiles(a *cli.App, c *cobra.Command, names []string) error {
 		}
 		return nil
 	})
-	said := "verified: the cluster of this CA has signed " + model.Counted(len(all), "receipt")
+	verdict := "verified: the cluster of this CA has signed " + model.Counted(len(all), "receipt")
 	if len(all) > 1 {
-		said += fmt.Sprintf(", and %d of them link to the previous receipt", linked)
+		verdict += fmt.Sprintf(", and %d of them link to the previous receipt", linked)
 	}
-	return a.Tell(err, "%s", said)
+	return a.Tell(err, "%s", verdict)
 }
 
 func receiptTable(w io.Writer, r model.Receipt) {

@@ -30,16 +30,16 @@ code is 0 when every member was reverted, 8 when one could not be.`
 				if _, err := api.Rollback(c.Context()); err != nil {
 					return err
 				}
-				return followBack(a, c, api, before.Transcript)
+				return followRollback(a, c, api, before.Transcript)
 			})
 		})
 	}
 	return c
 }
 
-// followBack follows a rollback, skipping the transcript lines in before. An older server reports a requested
+// followRollback follows a rollback, skipping the transcript lines in before. An older server reports a requested
 // rollback as a failure, which counts as success here.
-func followBack(a *cli.App, c *cobra.Command, api *client.Client, before []string) error {
+func followRollback(a *cli.App, c *cobra.Command, api *client.Client, before []string) error {
 	err := followUpgrade(a, c, api, before)
 	var failed *upgradeFailed
 	if errors.As(err, &failed) && failed.WentBack() {

@@ -65,7 +65,7 @@ func picture(t *testing.T, file, at string) (drawn string) {
 	}
 	synctest.Test(t, func(t *testing.T) { // its clock does not go on meanwhile
 		var out bytes.Buffer
-		s := &transcriptPrinter{screen: live.Open(&out, false, func() (int, int) { return 80, 24 }), told: []string{}}
+		s := &transcriptPrinter{screen: live.Open(&out, false, func() (int, int) { return 80, 24 }), printed: []string{}}
 		profile.Params.Ahead = time.Until(then)
 		s.see(profile.Params)
 		drawn = strings.NewReplacer("\r", "", "\x1b[K", "", "\x1b[J", "").Replace(out.String())

@@ -111,7 +111,7 @@ func upgradeTable(w io.Writer, raw json.RawMessage) error {
 	}
 	table.Optional(w, "rollback", u.RollBack)
 	table.Optional(w, "working on", workingOn(u))
-	table.Said(w, "doing", doing(u))
+	table.Said(w, "doing", currentActivity(u))
 	if u.WaitingFor != nil {
 		table.Said(w, "waiting for", awaited(u.WaitingFor))
 		table.Optional(w, "since", u.WaitingFor.Since)
@@ -163,8 +163,8 @@ func obstacle(w io.Writer, f *client.WaitingFor) {
 	}
 }
 
-// doing returns the current activity, without the obstacle.
-func doing(u client.Upgrade) string {
+// currentActivity returns the current activity, without the obstacle.
+func currentActivity(u client.Upgrade) string {
 	if u.WaitingFor == nil || u.WaitingFor.Why == "" {
 		return u.WorkingState
 	}

@@ -118,7 +118,7 @@ func upgradeThrough(g guide, t *toFlags) error {
 		if !j.yes && !j.app.InTerminal {
 			return cli.Usage(j.c, errors.New("cannot prompt without a terminal: confirm the path with --yes or THESEUS_YES=true"))
 		}
-		if err := j.agree(fmt.Sprintf("Upgrade %s from %s to %s now?", target.Name, j.hops[0].From, target.Version), "nothing was changed"); err != nil {
+		if err := j.confirmOrDecline(fmt.Sprintf("Upgrade %s from %s to %s now?", target.Name, j.hops[0].From, target.Version), "nothing was changed"); err != nil {
 			return err
 		}
 		return j.runHops()

@@ -36,7 +36,7 @@ func whyTable(w io.Writer, raw json.RawMessage) error {
 		table.Row(w, "service", u.Service)
 	}
 	table.Optional(w, "outcome", outcome(u.Outcome, u.AskedBy))
-	table.Said(w, "doing", doing(u))
+	table.Said(w, "doing", currentActivity(u))
 	if u.WaitingFor == nil {
 		table.Row(w, "waiting for", "nothing: it has ended")
 	} else {

@@ -14,7 +14,7 @@ import (
 
 // answer executes a request, and logs it unless it is read-only.
 func (s Server) answer(ctx context.Context, q host.Request, c *call) host.Response {
-	a, err := s.carryOut(ctx, q, c)
+	a, err := s.execute(ctx, q, c)
 	if err != nil {
 		a = failed(err)
 	}
@@ -24,7 +24,7 @@ func (s Server) answer(ctx context.Context, q host.Request, c *call) host.Respon
 	return a
 }
 
-func (s Server) carryOut(ctx context.Context, q host.Request, c *call) (a host.Response, err error) {
+func (s Server) execute(ctx context.Context, q host.Request, c *call) (a host.Response, err error) {
 	local := host.OpenLocal(host.Config{Root: s.Root, Member: q.Member}) // no Trust: only pinned keys count
 	for _, name := range q.Services {
 		if err := local.CheckPrivileged(name); err != nil {
