@@ -165,7 +165,7 @@ func TestStage_ChecksBinariesNotLabel(t *testing.T) {
 	for program, says := range map[string]string{
 		buildstamp.Text("theseusd", "1.1.0"): errPassedRules.Error(),
 		buildstamp.Text("theseusd", "1.0.1"): "bin/linux/amd64/theseusd: it is version 1.0.1, and the package states 1.1.0",
-		"\x7fELF\x02\x01\x01" + strings.Repeat("\x00", 9) + "\x02\x00\xb7\x00" + buildstamp.Text("theseusd", "1.1.0"): "bin/linux/amd64/theseusd: it is built for linux/arm64, and the package has it for linux/amd64",
+		"\x7fELF\x02\x01\x01" + strings.Repeat("\x00", 9) + "\x02\x00\xb7\x00" + buildstamp.Text("theseusd", "1.1.0"): "bin/linux/amd64/theseusd: it is built for linux/arm64, but the package lists it for linux/amd64",
 		"a daemon that does not say": "bin/linux/amd64/theseusd: it does not state its version",
 	} {
 		w := m.want(t, "POST", stagePath, foreignPackage(t, key, "1.1.0", program), 422, "")

@@ -47,7 +47,7 @@ func TestJob_RetriesAcrossLeaders(t *testing.T) {
 	if j.Attempts != 3 || !strings.Contains(text, next.Name+" continues") || !strings.Contains(text, down.Name+": ") {
 		t.Errorf("the job is %+v", j)
 	}
-	refused(t, must[lab.Answer](t)(c.Do(ctx, next, lab.Text("POST", "/api/v3/jobs", "", `{"action":"metadatastoremigration"}`))), 422, "there is no")
+	refused(t, must[lab.Answer](t)(c.Do(ctx, next, lab.Text("POST", "/api/v3/jobs", "", `{"action":"metadatastoremigration"}`))), 422, "unknown action")
 	check(t, down.Signal(syscall.SIGCONT))
 	check(t, down.AwaitReady(ctx))
 	c.Auth = "Basic " + base64.StdEncoding.EncodeToString([]byte("admin:"+c.Token))

@@ -29,7 +29,7 @@ func TestChaos_Sample(t *testing.T) {
 	cmd.Stdout, cmd.Stderr = &printed, &printed
 	err := cmd.Run()
 	t.Logf("%s", printed.String())
-	if err != nil || !strings.Contains(printed.String(), "every run ended as promised") {
+	if err != nil || !strings.Contains(printed.String(), "no run violated an invariant") {
 		t.Fatalf("chaos with SEED=%s: %v", seed, err)
 	}
 }

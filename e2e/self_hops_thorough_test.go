@@ -69,7 +69,7 @@ func TestHops_KilledThenBadHop(t *testing.T) {
 
 		h.exits(t, 7, args, "in 2 hops", "verified the cluster before the first hop", "stopped in hop 1 of 2", "--force")
 		h.runs(v[2])
-		h.exits(t, 6, args, "(failed; it is continued)", "--force")
+		h.exits(t, 6, args, "(failed; it will be resumed)", "--force")
 
 		h.publish(t, 0)
 		h.exits(t, 6, args, "unstage")
@@ -89,8 +89,8 @@ func TestHops_Resume(t *testing.T) {
 			return append([]string{"--to", v[hop], "--service", h.name, "--yes", "--probation", "0s"}, more...)
 		}
 		check(t, h.c.Staged(ctx, m, h.file(1)))
-		h.exits(t, 6, to(4, "--hold"), "(staged; it is continued)", "verified the cluster on "+v[1], "theseus system upgrade complete")
-		h.exits(t, 0, to(2, "--soak", "1h"), "(finished; it is continued)", "completed "+v[1], "hop 2 of 2", "not completed")
+		h.exits(t, 6, to(4, "--hold"), "(staged; it will be resumed)", "verified the cluster on "+v[1], "theseus system upgrade complete")
+		h.exits(t, 0, to(2, "--soak", "1h"), "(finished; it will be resumed)", "completed "+v[1], "hop 2 of 2", "not completed")
 		h.exits(t, 124, to(4, "--soak", "1h", "--max-wait", "3s"))
 		if s := must[lab.Status](t)(h.c.UpToDate(ctx, m)); s.To != v[2] || s.Outcome != model.OutcomeSoaking {
 			t.Fatalf("the soak was cut short: %+v", s)

@@ -135,7 +135,7 @@ func TestManual_ReplacedBinary(t *testing.T) {
 
 	check(t, m.Stop(ctx))
 	swap(t, m, v100)
-	refuses(t, m, "the state is newer than this binary", "put theseusd 1.1.0 there")
+	refuses(t, m, "the state is newer than this binary", "replace it with theseusd 1.1.0")
 	swap(t, m, crash110)
 	serves(t, m)
 	awaitInfoErrors(t, c, m, "n1: runs 1.1.0 (sha256:", "`theseus system upgrade unstage`", "the same build of 1.1.0", "`theseus system upgrade FILE`")

@@ -59,7 +59,7 @@ func TestCheck_ReportsAllFindings(t *testing.T) {
 		t.Errorf("the CLI ended %v and shows %s", err, table)
 	}
 	a := must[lab.Answer](t)(c.Do(ctx, m, lab.Text("POST", lab.RunPath, "", quick)))
-	refused(t, a, http.StatusConflict, "n1: nothing can be written in "+closed.Data(), "n2: its clock is ahead of the others' (1h0m0s, the limit is 500ms)",
+	refused(t, a, http.StatusConflict, "n1: nothing can be written in "+closed.Data(), "n2: its clock is ahead of the other members' clocks (1h0m0s, the limit is 500ms)",
 		"--ignore clock-offset", "n3: not enough free disk space", "n3: not enough free inodes", "free or add disk space")
 	a = must[lab.Answer](t)(c.Do(ctx, m, lab.Text("POST", lab.RunPath, "", `{"ignore":["clock-offset","disk"]}`)))
 	refused(t, a, http.StatusUnprocessableEntity, `"disk"`, "clock-offset, clock-sync, commands, companion")
@@ -79,7 +79,7 @@ func TestCheck_ReportsAllFindings(t *testing.T) {
 	}
 	check(t, c.Run(ctx, m, `{"probation":"1s","ignore":["clock-offset"]}`))
 	end := followed(t, c)
-	if text := strings.Join(end.Transcript, "\n"); end.Status != "finished" || !strings.Contains(text, "accepted by admin: clock-offset (n2: its clock is ahead of the others', 1h0m0s)") {
+	if text := strings.Join(end.Transcript, "\n"); end.Status != "finished" || !strings.Contains(text, "accepted by admin: clock-offset (n2: its clock is ahead of the other members' clocks, 1h0m0s)") {
 		t.Errorf("upgrade ended as %+v", end)
 	}
 	for _, each := range c.Members {

@@ -119,14 +119,14 @@ func TestTrial_DivergentRecords(t *testing.T) {
 	check(t, c.Staged(ctx, c.Members[0], archive(t, lab.Build{Version: "1.1.0", Fault: "badreplay"})))
 	r := checkReport(ctx, t, c, "POST")
 	for _, one := range r.Members { // there are no writes yet, so the drill finds it
-		if found := one.Refusals(); len(found) != 1 || !strings.Contains(found[0].What, "makes other records than 1.0.0 of command param.set at index") {
+		if found := one.Refusals(); len(found) != 1 || !strings.Contains(found[0].What, "produces different records from 1.0.0 for command param.set at index") {
 			t.Errorf("before any write: %+v", one)
 		}
 	}
 	written(ctx, t, c, 1)
 	check(t, c.Run(ctx, c.Members[0], quick))
 	end := followed(t, c)
-	if end.Status != "failed" || strings.Count(end.Final, "1.1.0 makes other records than 1.0.0 from the commands from index") != 3 {
+	if end.Status != "failed" || strings.Count(end.Final, "1.1.0 produces different records from 1.0.0 for the commands at index") != 3 {
 		t.Errorf("the upgrade ended %+v", end)
 	}
 	runs(t, c, before, v100, samePID)

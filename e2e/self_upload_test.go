@@ -56,7 +56,7 @@ func TestUpload_ResumeOnOtherMember(t *testing.T) {
 
 	s := cutAt(t, c, first, file, digest, size*2/5/batch*batch+1<<16)
 	check(t, first.Stop(ctx))
-	refused(t, must[lab.Answer](t)(s.Answer()), http.StatusServiceUnavailable, "what it received is kept")
+	refused(t, must[lab.Answer](t)(s.Answer()), http.StatusServiceUnavailable, "the data received so far is kept")
 	check(t, s.Cut())
 	check(t, first.Start())
 	check(t, first.AwaitReady(ctx))

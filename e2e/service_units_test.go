@@ -120,7 +120,7 @@ func TestUnits_Soak(t *testing.T) {
 			[]string{"app became unhealthy during the soak: it has died, and systemd has restarted it"}},
 		{"a slow start on purpose", `stage; soaking; touch /run/slow; systemctl restart app; await 'theseus service list -o json | grep -q "healthy failed"'
 			theseus system upgrade complete || true; rm /run/slow; healthy; theseus system upgrade complete; outcome`,
-			[]string{"app on n1: healthy failed (exit status 1): repair that, roll back, or complete all the same", upgradeEnded}},
+			[]string{"app on n1: healthy failed (exit status 1): fix the cause, roll back, or complete anyway", upgradeEnded}},
 		{"a dependent keeps dying", `unit worker.service PartOf=app.service StartLimitIntervalSec=0 [Service] Restart=always RestartSec=0 'ExecStart=/bin/sh -c "until [ -e /run/gate ]; do sleep 0.05; done; echo no queue; sleep 1; exit 1"'
 			systemctl start worker; stage; soaking; touch /run/gate; await 'status | grep -q "during the soak"'; rm /run/gate; await 'status | grep -q "^n1 *reverted"'; status`,
 			[]string{"and it ran before it was stopped with app", `the log of worker.service ends with "no queue`}},
@@ -146,7 +146,7 @@ func TestUnits_AfterUpgrade(t *testing.T) {
 			rm /run/app/version; await 'theseus service list -o json | grep -q "healthy failed"'; theseus system upgrade app.zip || echo "exit $?"; systemctl restart app; healthy
 			mv /opt/app /opt/link; cp -rL /opt/link /opt/app; await 'theseus service list -o json | grep -q "no longer a link"'; theseus system upgrade app.zip || true; rm -r /opt/app; mv /opt/link /opt/app
 			await '! theseus service list -o json | grep -q "no longer a link"'`,
-			[]string{"sound", "app on n1 is not sound now: healthy failed", "exit 6", "is not sound now: /opt/app is no longer a link"}},
+			[]string{"sound", "app on n1 has a problem now: healthy failed", "exit 6", "has a problem now: /opt/app is no longer a link"}},
 		{"a rollback with a replaced link", `stage; soaking; mv /opt/app /opt/link; cp -rL /opt/link /opt/app; : >/run/starts
 			theseus system upgrade rollback || true; echo "$(wc -l </run/starts) starts"; rm -r /opt/app; mv /opt/link /opt/app; theseus system upgrade rollback`,
 			[]string{"was not reverted", "/opt/app is no longer a link", "0 starts", "rolled back to 1.0.0"}},
