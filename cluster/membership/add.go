@@ -45,7 +45,7 @@ func (ms *Members) add(ctx context.Context, m model.Member) error {
 			return err
 		}
 	}
-	ms.Log.Info("member joined", "member", m.Name, "id", m.ID, "raft", m.Raft, "observer", m.Observer)
+	ms.Log.Info("member joined", "name", m.Name, "id", m.ID, "raft", m.Raft, "observer", m.Observer)
 	return nil
 }
 

@@ -30,7 +30,7 @@ func (ms *Members) Enrol(ctx context.Context, r join.Request) (join.Answer, erro
 	if err := ms.noteEnrolment(ctx, record, r, csr.Key); err != nil {
 		return join.Answer{}, err
 	}
-	ms.Log.Info("enrolled a new member", "member", r.Name, "id", r.ID, "raft", r.Raft)
+	ms.Log.Info("enrolled a new member", "name", r.Name, "id", r.ID, "raft", r.Raft)
 	return ms.enrolAnswer(r.ID, csr)
 }
 

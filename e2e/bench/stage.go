@@ -182,7 +182,7 @@ func (b *bench) receiveThree(file string) (time.Duration, error) {
 			}
 			defer answer.Body.Close()
 			if answer.StatusCode != http.StatusOK {
-				return fmt.Errorf("the bare receiver answered %s", answer.Status)
+				return fmt.Errorf("the baseline upload server returned %s", answer.Status)
 			}
 			return nil
 		})

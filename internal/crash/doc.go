@@ -32,13 +32,13 @@ func Points() []string {
 // TurnPoints returns the crash points of a service's turn, in order.
 func TurnPoints() []string {
 	return []string{
-		"service-drain",     // the command drain runs
+		"service-drain",     // the drain command runs
 		"service-point",     // the point of no return is recorded
-		"service-hand-over", // the command hand-over runs
+		"service-hand-over", // the hand-over command runs
 		"service-leaving",   // leaving is recorded
 		"service-switch",    // the host switches the service: see HostPoints
 		"service-probation", // probation is recorded
-		"service-undrain",   // the command undrain runs
+		"service-undrain",   // the undrain command runs
 		"service-done",      // done is recorded
 		"service-fail",      // a failure is written to the journal
 		"service-reverted",  // reverted is recorded

@@ -70,7 +70,7 @@ func (v Situation) objection(id string) string {
 		for _, id := range v.Leaders {
 			names = append(names, v.name(id))
 		}
-		return fmt.Sprintf("%s has more than one leader (%s): repair the service, or the manifest's command leader", v.U.Pass, strings.Join(names, ", "))
+		return fmt.Sprintf("%s has more than one leader (%s): repair the service, or the manifest's leader command", v.U.Pass, strings.Join(names, ", "))
 	}
 	return strings.Join(why, "; ")
 }

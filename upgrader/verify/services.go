@@ -112,7 +112,7 @@ func (v *verification) verifyService(s model.VerifyService, instances map[string
 	}
 	if slices.Sort(leaders); len(leaders) > 1 {
 		v.addFinding(model.Finding{Name: model.FindingLeader, Service: s.Name, What: s.Name + " has more than one leader: " + strings.Join(leaders, ", "),
-			Remedy: "repair the service, or the manifest's command leader"})
+			Remedy: "repair the service, or the manifest's leader command"})
 	}
 	slices.SortFunc(s.Hosts, func(a, b model.VerifyHost) int { return cmp.Compare(a.Name, b.Name) })
 	v.report.Services = append(v.report.Services, s)

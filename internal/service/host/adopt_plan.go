@@ -93,7 +93,7 @@ func PlanAdoption(ctx context.Context, pkg io.ReaderAt, size int64, o AdoptOptio
 		plans = append(plans, plan)
 	}
 	if len(plans) == 0 {
-		return nil, nil, refused("%s is not installed on this host: %s does not exist. Install and start the service first, or correct the manifest's field files", m.Name, root+m.Services[0].Paths[0])
+		return nil, nil, refused("%s is not installed on this host: %s does not exist. Install and start the service first, or correct the manifest's files field", m.Name, root+m.Services[0].Paths[0])
 	}
 	return plans, skipped, nil
 }
@@ -199,12 +199,12 @@ func (p Plan) earlier() (adoption, error) {
 		for _, other := range others {
 			theirs, _ := other.readAdoption() // the loop below catches a path that leads into a tree
 			if other != s && slices.ContainsFunc(theirs.Paths, func(their string) bool { return s.overlap(path, their) }) {
-				return a, refused("%s belongs to the service %s, and a path can belong to only one: leave it out of the manifest's field files, or release %[2]s", s.root+path, other.name)
+				return a, refused("%s belongs to the service %s, and a path can belong to only one: leave it out of the manifest's files field, or release %[2]s", s.root+path, other.name)
 			}
 		}
 		for _, own := range []string{treesDir, envDir, backupsDir} {
 			if s.overlap(path, own) {
-				return a, refused("%s overlaps %s, where Theseus keeps its own files: name only the service's programs in the manifest's field files", s.root+path, s.root+own)
+				return a, refused("%s overlaps %s, where Theseus keeps its own files: name only the service's programs in the manifest's files field", s.root+path, s.root+own)
 			}
 		}
 	}

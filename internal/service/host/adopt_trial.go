@@ -20,7 +20,7 @@ func (a adopter) tryTree(ctx context.Context, t treeRecord) (notes []string, err
 	if a.runner.run(ctx, t.Manifest, manifest.Check, "THESEUS_NEW="+cmp.Or(a.root, "/")).Failure != "" {
 		return []string{"warning: the first tree could not be tried, because the installed files fail the manifest's check too: " + failure}, ctx.Err()
 	}
-	return nil, refused("%s was not adopted, because it would not start from a tree: the installed files pass the manifest's check, but in their copy %s. Add what it lacks to the manifest's field files", a.name, failure)
+	return nil, refused("%s was not adopted, because it would not start from a tree: the installed files pass the manifest's check, but in their copy %s. Add what it lacks to the manifest's files field", a.name, failure)
 }
 
 // probeAgain fails if the service answers worse than before its paths became links.
@@ -40,7 +40,7 @@ func (a adopter) probeAgain(ctx context.Context) (notes []string, err error) {
 			return nil, nil
 		}
 		if attempt >= a.Manifest.Threshold() {
-			return nil, refused("%s was not adopted, because once its paths were links, %s. Name only the service's programs and libraries in the manifest's field files", a.name, why)
+			return nil, refused("%s was not adopted, because once its paths were links, %s. Name only the service's programs and libraries in the manifest's files field", a.name, why)
 		}
 		time.Sleep(time.Second)
 	}
@@ -64,5 +64,5 @@ func (a adopter) proveUnit(ctx context.Context, t treeRecord) error {
 	if why == "" {
 		return nil
 	}
-	return refused("%s was not adopted, because %s: name the unit that runs the service in the manifest's field unit, and the files that it runs in the field files; if its processes cannot show their files, give start and stop in place of unit", a.name, why)
+	return refused("%s was not adopted, because %s: name the unit that runs the service in the manifest's unit field, and the files that it runs in the files field; if its processes cannot show their files, give start and stop in place of unit", a.name, why)
 }

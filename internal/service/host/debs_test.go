@@ -87,7 +87,7 @@ func (d debian) upgrade(pkg string) {
 }
 
 // asReleased rewrites the record of the current tree as c29b97f2 has it: without the field debs,
-// and with the command running-version as a package's manifest has it.
+// and with the running-version command as a package's manifest has it.
 func (d debian) asReleased() {
 	s := service{d.root, "app"}
 	t := must(s.readCurrent())

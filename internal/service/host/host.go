@@ -126,7 +126,7 @@ type Result struct {
 	// Failure names the step, its exit status or time limit, and the end of its output, in one
 	// line with secrets masked; "" is success.
 	Failure string `json:"failure,omitempty"`
-	// Backup is the directory that the command backup wrote to.
+	// Backup is the directory that the backup command wrote to.
 	Backup string `json:"backup,omitempty"`
 	Empty  bool   `json:"empty,omitempty"` // it wrote no data there, as when it sends the backup elsewhere
 }

@@ -75,7 +75,7 @@ func (r runner) compareProbes(ctx context.Context, current, next manifest.Servic
 		case old.Version != "" && !manifest.SameVersion(new.Version, old.Version):
 			err = fmt.Errorf("the instance runs %s, but the new manifest's running-version prints %q", old.Version, new.Version)
 		case new.Leader != old.Leader && current.Commands[manifest.Leader] != "" && next.Commands[manifest.Leader] != "":
-			err = fmt.Errorf("the new manifest's command leader answers %t, and the current one %t", new.Leader, old.Leader)
+			err = fmt.Errorf("the new manifest's leader command answers %t, and the current one %t", new.Leader, old.Leader)
 		default:
 			return nil
 		}

@@ -114,7 +114,7 @@ func (s service) checkUnchanged(path, dir string) error {
 	}
 	below, differs, err := tree.Difference(original, dir+path)
 	if err == nil && differs {
-		err = refused("%s was not adopted, because %s was written during the adoption: leave it out of the manifest's field files", s.name, s.root+path+below)
+		err = refused("%s was not adopted, because %s was written during the adoption: leave it out of the manifest's files field", s.name, s.root+path+below)
 	}
 	return err
 }

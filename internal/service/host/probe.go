@@ -23,7 +23,7 @@ var probes = []manifest.Command{manifest.Healthy, manifest.RunningVersion, manif
 // systemdLimit is how long systemd may take to answer in a probe.
 const systemdLimit = 5 * time.Second
 
-// probe runs the probes of a manifest. A command leader without an answer makes the instance
+// probe runs the probes of a manifest. A leader command without an answer makes the instance
 // unhealthy, because a leader must not be stopped as if it were a follower.
 func (r runner) probe(ctx context.Context, m manifest.Service) (p Probe) {
 	var all sync.WaitGroup
@@ -82,7 +82,7 @@ func (p *Probe) add(now unit.State) {
 	switch {
 	case now.Active:
 	case p.Healthy:
-		p.Healthy, p.Reason = false, now.Description+", although the command healthy succeeds"
+		p.Healthy, p.Reason = false, now.Description+", although the healthy command succeeds"
 	default:
 		p.Reason = fmt.Sprintf("%s, and %s", now.Description, p.Reason)
 	}

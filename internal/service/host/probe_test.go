@@ -57,7 +57,7 @@ func TestInspect_Commands(t *testing.T) {
 		"by the new manifest healthy failed (exit status 7)":         {"healthy", "exit 7"},
 		"by the new manifest running-version prints nothing":         {"running-version", "true"},
 		`the new manifest's running-version prints "2.0"`:            {"running-version", "echo 2.0"},
-		"command leader answers false, and the current one true":     {"leader", "false"},
+		"leader command answers false, and the current one true":     {"leader", "false"},
 		"the manifest's undrain calls /usr/bin/no-balancer":          {"undrain", "/usr/bin/no-balancer up"},
 		"its hand-over is from an earlier Redis recipe, and erases ": {"leader", "true", "hand-over", ": get-master-addr-by-name replicaof promoted run_id caught_up"},
 	} {

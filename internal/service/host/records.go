@@ -322,7 +322,7 @@ func (s service) admits(a adoption, m manifest.Service) error {
 func (s service) covers(a adoption, m manifest.Service) error {
 	for _, path := range a.Paths {
 		if !slices.Contains(m.Paths, path) {
-			return refused("%s %s lacks the adopted path %s: add it to the manifest's field files, or run `theseus service release %[1]s%[4]s` and adopt this package", s.name, m.Version, path, s.rootFlag())
+			return refused("%s %s lacks the adopted path %s: add it to the manifest's files field, or run `theseus service release %[1]s%[4]s` and adopt this package", s.name, m.Version, path, s.rootFlag())
 		}
 	}
 	return nil

@@ -65,7 +65,7 @@ func (w switcher) killed(ctx context.Context) string {
 	return now.Killed
 }
 
-// timeHealthy is called before a stop. The returned function reports whether the command healthy still
+// timeHealthy is called before a stop. The returned function reports whether the healthy command still
 // succeeds after the stop, which means that it asks another host or program. The service is down meanwhile,
 // so the command gets only a little more time than it took here.
 func (w switcher) timeHealthy(ctx context.Context) (succeeds func() bool) {

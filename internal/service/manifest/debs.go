@@ -54,7 +54,7 @@ func (s Service) packedCommand(c Command) string {
 	return line.String() + s.Commands[c]
 }
 
-// ExtractDebs moves the Debs of a packed manifest from the command running-version to their field.
+// ExtractDebs moves the Debs of a packed manifest from the running-version command to their field.
 func (s *Service) ExtractDebs() error {
 	text, found := strings.CutPrefix(s.Commands[RunningVersion], debsComment)
 	if !found {

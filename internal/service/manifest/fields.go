@@ -127,11 +127,11 @@ func checkCommands(s Service, b block, where string) error {
 	case ownSupervisor && b.has("unit"):
 		return b["unit"].errorf("the service also has the command start or stop: keep either the unit or the commands")
 	case b.has("hand-over") && !b.has("leader"):
-		return b["hand-over"].errorf("it runs only on the leader: add the command leader")
+		return b["hand-over"].errorf("it runs only on the leader: add the leader command")
 	case s.Rollback == model.RollbackUntilLeader && !b.has("leader"):
-		return b["rollback"].errorf("until-leader needs to know the leader: add the command leader, or use until-last")
+		return b["rollback"].errorf("until-leader needs to know the leader: add the leader command, or use until-last")
 	case b.has("leader") && b.has("max-unavailable") && s.MaxUnavailable != "1":
-		return b["max-unavailable"].errorf("a service with a leader is upgraded one host at a time: remove this field, or the command leader")
+		return b["max-unavailable"].errorf("a service with a leader is upgraded one host at a time: remove this field, or the leader command")
 	case ownSupervisor:
 		return require(b, where, "start", "stop")
 	}

@@ -18,7 +18,7 @@ type Source struct {
 	Files map[string][]Origin // by host path
 }
 
-// Origin is one value of the field files: a file, a directory, or an archive with an optional path inside.
+// Origin is one value of the files field: a file, a directory, or an archive with an optional path inside.
 type Origin struct {
 	Text string
 	Line int
@@ -126,7 +126,7 @@ func (p *parser) block(mapping *yaml.Node, extra ...string) (block, error) {
 		case p.packed:
 			return nil, f.errorf("this version of Theseus does not know this field: build the package with `theseus package build` of this version, or upgrade Theseus first")
 		case strings.HasPrefix(f.name, "/"):
-			return nil, f.errorf("a host path belongs to the field files: indent it below that field")
+			return nil, f.errorf("a host path belongs to the files field: indent it below that field")
 		default:
 			return nil, f.errorf("there is no such field: use one of %s", strings.Join(known, ", "))
 		}
@@ -134,7 +134,7 @@ func (p *parser) block(mapping *yaml.Node, extra ...string) (block, error) {
 	return b, nil
 }
 
-// services reads the blocks of the field services, or the top level if there is no such field.
+// services reads the blocks of the services field, or the top level if there is no such field.
 func (p *parser) services(top block) ([]Service, error) {
 	list, several := top["services"]
 	if !several {

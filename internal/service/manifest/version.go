@@ -11,7 +11,7 @@ import (
 func MayFollow(next, from, running string) error {
 	now, ok := parseVersion(running)
 	if !ok {
-		return fmt.Errorf("its version %q cannot be read: correct the command running-version, and adopt the service again", running)
+		return fmt.Errorf("its version %q cannot be read: correct the running-version command, and adopt the service again", running)
 	}
 	switch {
 	case SameVersion(next, running):
@@ -19,13 +19,13 @@ func MayFollow(next, from, running string) error {
 	case Lower(next, running):
 		return fmt.Errorf("%s is lower than %s, which runs there: stage %[2]s or a later version", next, running)
 	case from == "" && !sameLine(next, running):
-		return fmt.Errorf("%s is not in the release line of %s, which runs there: if the service supports this step, allow it with the manifest's field from", next, running)
+		return fmt.Errorf("%s is not in the release line of %s, which runs there: if the service supports this step, allow it with the manifest's from field", next, running)
 	case from == "":
 		return nil
 	}
 	allowed, err := inRange(from, now)
 	if err != nil {
-		return fmt.Errorf("the manifest's field from: %w", err)
+		return fmt.Errorf("the manifest's from field: %w", err)
 	}
 	if !allowed {
 		return fmt.Errorf("%s may only follow versions %s, and %s runs there: upgrade to such a version first", next, from, running)

@@ -38,7 +38,7 @@ func TestMayFollow(t *testing.T) {
 		{"3.4.23", "", "3.3.15", "not in the release line"},
 		{"3.4.16", "*", "3.4.23", "is lower than"},
 		{"3.4.23", "", "unknown", "cannot be read"},
-		{"3.4.23", "old", "3.4.16", "field from"},
+		{"3.4.23", "old", "3.4.16", "from field"},
 	} {
 		err := MayFollow(c.next, c.from, c.running)
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {

@@ -85,7 +85,7 @@ func document(text []byte) (*yaml.Node, error) {
 		case err != nil:
 			return nil, syntaxError(text, err)
 		case more.Content[0].Tag != "!!null":
-			return nil, fmt.Errorf("line %d: a second YAML document begins: list several services in the field services", more.Line)
+			return nil, fmt.Errorf("line %d: a second YAML document begins: list several services in the services field", more.Line)
 		}
 	}
 }

@@ -16,7 +16,7 @@ import (
 
 var archiveSuffixes = []string{".deb", ".tar.gz", ".tgz"}
 
-// sources resolves the values of the field files. It unpacks each archive once.
+// sources resolves the values of the files field. It unpacks each archive once.
 type sources struct {
 	dir      string              // of the manifest
 	archives map[string]*archive // by file

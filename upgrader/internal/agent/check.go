@@ -132,7 +132,7 @@ func (a *Agent) backUp(ctx context.Context, t *task) error {
 	}
 	note := fmt.Sprintf("%s: made a backup of %s in %s", a.Self.Name, service, made.Backup)
 	if made.Empty {
-		note = fmt.Sprintf("%s: the command backup of %s succeeded, and left %s empty", a.Self.Name, service, made.Backup)
+		note = fmt.Sprintf("%s: the backup command of %s succeeded, and left %s empty", a.Self.Name, service, made.Backup)
 	}
 	t.outcome = rollout.Action{Op: fsm.OpServiceBackup, Body: fsm.ServiceBackup{ID: up.ID, Member: a.Self.ID,
 		Backup: model.ServiceBackup{Service: service, Member: a.Self.Name, Path: made.Backup, Run: up.Runs},

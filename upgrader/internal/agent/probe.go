@@ -131,7 +131,7 @@ func (a *Agent) read(s host.Service, got host.Probe) reading {
 	}
 	remedy := "restart it"
 	if got.Unproven != "" {
-		r.Mismatch, remedy = got.Unproven, "check the manifest's field unit, and that unit's ExecStart="
+		r.Mismatch, remedy = got.Unproven, "check the manifest's unit field, and that unit's ExecStart="
 	}
 	if r.Mismatch != "" && r.Healthy && !s.Switching {
 		r.Issues = append(slices.Clone(r.Issues), r.Mismatch+": "+remedy)

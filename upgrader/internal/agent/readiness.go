@@ -137,7 +137,7 @@ func (a *Agent) leaderless(ctx context.Context, up *model.Upgrade, b model.Servi
 		}
 	}
 	f := model.Finding{Name: pass.FindingLeader, Severity: model.Advice, What: "no instance of " + b.Name + " that takes part is its leader",
-		Remedy: "check that the command leader exits 0 on the leader"}
+		Remedy: "check that the leader command exits 0 on the leader"}
 	if pass.Has(up, b.Name, manifest.HandOver) && !slices.ContainsFunc(up.Members, func(p model.Progress) bool { return !rollout.Included(p) }) {
 		f.Severity = model.Soft
 	}
@@ -153,15 +153,15 @@ func serviceFindings(up *model.Upgrade, b model.ServiceBuild, members map[string
 	switch {
 	case len(leaders) > 1:
 		found = append(found, preflight.Hard(pass.FindingLeader, fmt.Sprintf("%s has more than one leader: %s", b.Name, strings.Join(leaders, ", ")),
-			"repair the service, or the manifest's command leader"))
+			"repair the service, or the manifest's leader command"))
 	case len(leaders) == 1 && !pass.Has(up, b.Name, manifest.HandOver):
 		found = append(found, model.Finding{Name: pass.FindingLeader, Severity: model.Advice,
-			What: fmt.Sprintf("%s leads on %s, which goes last and has no command hand-over: its clients lose their connections, and any failover is up to the service", b.Name, leaders[0])})
+			What: fmt.Sprintf("%s leads on %s, which goes last and has no hand-over command: its clients lose their connections, and any failover is up to the service", b.Name, leaders[0])})
 	}
 	if text := rollout.PointText(up, b.Name); text != "" && up.NoReturn == nil {
 		f := model.Finding{Name: preflight.Rollback, Severity: model.Advice, What: text + pass.SoakText(up)}
 		if !pass.Has(up, b.Name, manifest.Backup) {
-			f.Remedy = "the manifest has no command backup, so take a backup before you start"
+			f.Remedy = "the manifest has no backup command, so take a backup before you start"
 		}
 		found = append(found, f)
 	}

@@ -46,7 +46,7 @@ func TestFindings(t *testing.T) {
 			elected := time.Now().Add(1500 * time.Millisecond)
 			w.leaders, m.alter = nil, func(p *host.Probe) { p.Leader = time.Now().After(elected) }
 		}, "", ""},
-		"no command leader":  {func(w *world, _ *member) { w.leaders = nil; w.without("leader") }, "", ""},
+		"no leader command":  {func(w *world, _ *member) { w.leaders = nil; w.without("leader") }, "", ""},
 		"no hand-over":       {func(w *world, _ *member) { w.without("hand-over") }, "advice leader", "db leads on n3"},
 		"point of no return": {func(w *world, _ *member) { w.build.Rollback = model.RollbackNever; w.without("backup") }, "advice rollback", "take a backup"},
 		"other host":         {func(_ *world, m *member) { release(m) }, "", ""},

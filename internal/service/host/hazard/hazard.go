@@ -109,9 +109,9 @@ func (s Service) refusal(p place, found []finding) error {
 	if f.path == p.path {
 		text = fmt.Sprintf("%s cannot be adopted, because it %s: ", s.Root+p.path, f.why)
 	}
-	remedy := "leave it out of the manifest's field files"
+	remedy := "leave it out of the manifest's files field"
 	if safe := s.safePaths(p, found); len(safe) > 0 {
-		remedy = "in the manifest's field files, name " + List(safe, 40) + " instead"
+		remedy = "in the manifest's files field, name " + List(safe, 40) + " instead"
 	}
 	if f.remedy == "" && f.path != p.path && !f.shallow {
 		for _, outer := range found {

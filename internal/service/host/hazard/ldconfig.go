@@ -25,6 +25,6 @@ func (s Service) checkLibrary(path string) error {
 	if path == installed {
 		return nil
 	}
-	return model.Problemf(model.Refused, "%s cannot be adopted, because ldconfig would change which file %s is: in the manifest's field files, name only %s, with the new library as its source, such as `new.deb:%s`",
+	return model.Problemf(model.Refused, "%s cannot be adopted, because ldconfig would change which file %s is: in the manifest's files field, name only %s, with the new library as its source, such as `new.deb:%s`",
 		s.Root+path, filepath.Base(link), installed, link)
 }

@@ -21,7 +21,7 @@ func (s Service) realPath(p place) []finding {
 		return nil
 	}
 	return []finding{{path: p.path, why: fmt.Sprintf("is a link to %s, which may look for its parts beside that file", p.real),
-		remedy: fmt.Sprintf("in the manifest's field files, name %s instead; the link then leads to each version", filepath.Join("/", strings.TrimPrefix(p.real, root)))}}
+		remedy: fmt.Sprintf("in the manifest's files field, name %s instead; the link then leads to each version", filepath.Join("/", strings.TrimPrefix(p.real, root)))}}
 }
 
 func hasNeighbours(file string) bool {

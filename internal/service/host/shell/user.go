@@ -26,7 +26,7 @@ func LookupUser(name string) (User, error) {
 	case err != nil && name == self:
 		return User{Name: name}, nil
 	case err != nil:
-		return User{}, fmt.Errorf("the user %s is not in /etc/passwd: name a local user in the manifest's field user", name)
+		return User{}, fmt.Errorf("the user %s is not in /etc/passwd: name a local user in the manifest's user field", name)
 	case u.Uid == self:
 		return User{Name: u.Username, Home: u.HomeDir}, nil
 	}

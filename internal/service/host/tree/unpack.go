@@ -78,7 +78,7 @@ func (u *unpacker) add(h *tar.Header, content io.Reader) error {
 	case h.Mode&(syscall.S_ISUID|syscall.S_ISGID) != 0:
 		return refuse("/%s has a setuid or setgid bit", name)
 	case !u.holds("/"+name) && !(h.Typeflag == tar.TypeDir && u.leadsTo("/"+name)):
-		return refuse("its tree has /%s, which the manifest's field files does not name", name)
+		return refuse("its tree has /%s, which the manifest's files field does not name", name)
 	}
 	if err := u.makeDir(filepath.Dir(name)); err != nil {
 		return err

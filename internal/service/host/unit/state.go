@@ -116,7 +116,7 @@ func (u Unit) User(ctx context.Context) (string, error) {
 	case err != nil:
 		return "", err
 	case p.text("LoadState") != "loaded":
-		return "", fmt.Errorf("the unit %s is %s on this host: install the service first, or correct the manifest's field unit", u.Name, p.text("LoadState"))
+		return "", fmt.Errorf("the unit %s is %s on this host: install the service first, or correct the manifest's unit field", u.Name, p.text("LoadState"))
 	case p.text("User") != "":
 		return p.text("User"), nil
 	}
