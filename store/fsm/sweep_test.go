@@ -102,7 +102,7 @@ func TestAudit_EvictsPerClass(t *testing.T) {
 	if err := now.Continues(early); err != nil {
 		t.Errorf("after most lines were evicted: %v", err)
 	}
-	if _, err := auditfile.Read(slices.Delete(c.trail(), 1, 2)); err == nil || !strings.Contains(err.Error(), "class data: it begins with line 102 and has only 9999: older ones were deleted") {
+	if _, err := auditfile.Read(slices.Delete(c.trail(), 1, 2)); err == nil || !strings.Contains(err.Error(), "class data: it begins with line 102 and has only 9999 lines: older ones were deleted") {
 		t.Errorf("without the oldest remaining line: %v", err)
 	}
 }
